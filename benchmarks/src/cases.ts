@@ -5,6 +5,8 @@
  * Clients are spread over connections as a service's instances would: 64 clients are 8 processes of 8
  * callers.
  */
+import { goGroups } from './go-cases.ts';
+import type { GoLoad } from './go-generator.ts';
 import type { KeyOrder, Share } from './load/job.ts';
 import type { Operation } from './load/operations.ts';
 
@@ -21,6 +23,8 @@ export interface Group {
   readonly oursOnly?: true;
   /** Our server backs up continuously to a folder on the same disk. */
   readonly backup?: true;
+  /** Further flags for our server. */
+  readonly ourFlags?: readonly string[];
   /** Caps the repetitions, for a group that takes minutes to preload. */
   readonly repeats?: number;
   readonly cases: readonly Case[];
@@ -36,6 +40,8 @@ export interface Accounts {
 export interface Fill {
   /** Number of keys to preload, 100 per transaction. */
   readonly keys: number;
+  /** Size of their values, `VALUE_BYTES` by default. */
+  readonly valueBytes?: number;
   /** Number of versions to write to one extra key. */
   readonly versionsOfOneKey?: number;
   /** Number of single puts to random keys, which creates history for compactions to remove. */
@@ -80,6 +86,8 @@ export type Case =
       readonly ratePerSec: number;
     })
   | (Common & { readonly kind: 'keep-alive'; readonly clients: Clients; readonly leases: number })
+  /** The load comes from etcd's Go client. */
+  | (Common & { readonly kind: 'go'; readonly load: GoLoad })
   /** No load and no probe: measures the CPU time of an idle server. */
   | (Common & { readonly kind: 'idle' })
   /** kill -9, start again on the same folder, until the first linearizable get is answered. */
@@ -121,6 +129,7 @@ export const PUTS_PER_TXN = 100;
 const filledRevision = (keys: number) => 1 + Math.ceil(keys / PUTS_PER_TXN);
 
 export const groups: readonly Group[] = [
+  ...goGroups,
   putGroup(1, ONE),
   putGroup(64, C64),
   { ...groupOf64('put over TLS, 64 clients', put(M)), tls: true },
@@ -367,6 +376,15 @@ export function quick(all: readonly Group[]): Group[] {
           },
         }),
     cases: group.cases.map((one): Case => {
+      if (one.kind === 'go') {
+        const { keys, items, connections } = one.load;
+        const less = {
+          keys: fewer(keys),
+          items: Math.min(items, 100),
+          connections: Math.min(connections, 8),
+        };
+        return { ...one, load: { ...one.load, ...less } };
+      }
       if (one.kind === 'watch') return { ...one, watchers: Math.min(one.watchers, 100), ratePerSec: 20 };
       if (one.kind === 'keep-alive') return { ...one, leases: 100 };
       if (one.kind !== 'closed' && one.kind !== 'open') return one;

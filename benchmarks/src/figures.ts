@@ -15,6 +15,8 @@ export interface Figures {
   readonly maxMs?: number;
   /** User and system time of the server for each completed call. */
   readonly serverCpuUs?: number;
+  /** The main thread's part of that. It means nothing for etcd, whose work moves between threads. */
+  readonly mainCpuUs?: number;
   /** Bytes written to the block device by all processes. */
   readonly writtenBytesPerCall?: number;
   /** Page cache that the server made dirty: see `process-figures.ts`. */
@@ -56,6 +58,7 @@ export function loadFigures(result: JobResult): Figures {
     p999Ms: latency.p999Us / 1_000,
     maxMs: latency.maxUs / 1_000,
     serverCpuUs: (result.serverCpuSec * 1e6) / calls,
+    mainCpuUs: (result.mainCpuSec * 1e6) / calls,
     ...(result.diskWrittenBytes === undefined
       ? {}
       : { writtenBytesPerCall: result.diskWrittenBytes / calls }),

@@ -5,6 +5,8 @@ import { existsSync, readFileSync, statSync } from 'node:fs';
 export interface ProcessFigures {
   /** User and system time of all threads, with the 10 ms grain of /proc/PID/stat. */
   readonly cpuSec: number;
+  /** The main thread's part of `cpuSec`. */
+  readonly mainCpuSec: number;
   /** Anonymous memory (heaps and stacks). Memory-mapped store files are page cache and do not count. */
   readonly anonymousBytes: number;
   /**
@@ -22,17 +24,53 @@ export function processFigures(pids: readonly number[]): ProcessFigures {
   const sum = (name: keyof ProcessFigures) => each.reduce((total, figures) => total + figures[name], 0);
   return {
     cpuSec: sum('cpuSec'),
+    mainCpuSec: sum('mainCpuSec'),
     anonymousBytes: sum('anonymousBytes'),
     dirtiedBytes: sum('dirtiedBytes'),
   };
 }
 
-function figuresOfOne(pid: number): ProcessFigures {
-  const stat = readFileSync(`/proc/${pid}/stat`, 'utf8');
+/** What a server used during a measurement. */
+export interface Usage {
+  /** Length of the measurement. */
+  readonly seconds: number;
+  readonly serverCpuSec: number;
+  readonly mainCpuSec: number;
+  readonly serverDirtiedBytes: number;
+  readonly diskWrittenBytes: number | undefined;
+}
+
+/** Begins a measurement, which the returned function ends. */
+export function startUsage(pids: readonly number[], folder: string): () => Usage {
+  const diskBefore = deviceWrittenBytes(folder);
+  const before = processFigures(pids);
+  const fromMs = performance.now();
+  return () => {
+    const seconds = (performance.now() - fromMs) / 1_000;
+    const after = processFigures(pids);
+    const diskAfter = deviceWrittenBytes(folder);
+    return {
+      seconds,
+      serverCpuSec: after.cpuSec - before.cpuSec,
+      mainCpuSec: after.mainCpuSec - before.mainCpuSec,
+      serverDirtiedBytes: after.dirtiedBytes - before.dirtiedBytes,
+      diskWrittenBytes:
+        diskBefore === undefined || diskAfter === undefined ? undefined : diskAfter - diskBefore,
+    };
+  };
+}
+
+function cpuSecOf(statPath: string): number {
+  const stat = readFileSync(statPath, 'utf8');
   // The name, in parentheses, may hold blanks; utime and stime are fields 14 and 15.
   const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
+  return (Number(fields[11]) + Number(fields[12])) / TICKS_PER_SEC;
+}
+
+function figuresOfOne(pid: number): ProcessFigures {
   return {
-    cpuSec: (Number(fields[11]) + Number(fields[12])) / TICKS_PER_SEC,
+    cpuSec: cpuSecOf(`/proc/${pid}/stat`),
+    mainCpuSec: cpuSecOf(`/proc/${pid}/task/${pid}/stat`),
     anonymousBytes: kernelCount(`/proc/${pid}/status`, /^RssAnon:\s+(\d+) kB/m) * 1024,
     dirtiedBytes: kernelCount(`/proc/${pid}/io`, /^write_bytes: (\d+)/m),
   };

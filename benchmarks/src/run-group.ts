@@ -2,6 +2,7 @@
  * Runs a group against one server: preloads a fresh folder, then runs each case with a warm-up, a stall probe
  * and memory sampling.
  */
+
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
@@ -9,6 +10,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { createAccounts } from './accounts.ts';
 import { type Case, type Fill, type Group, PUTS_PER_TXN, VALUE_BYTES } from './cases.ts';
 import { type Figures, loadFigures, type ServerName } from './figures.ts';
+import { runGoJob } from './go-generator.ts';
 import type { GeneratorProcess } from './load/generator-process.ts';
 import type { Job, JobResult } from './load/job.ts';
 import { startMeanwhile } from './meanwhile.ts';
@@ -21,6 +23,8 @@ export interface Settings {
   readonly warmupSec: number;
   /** Server (all its members) on core 0, generator on core 1. */
   readonly pin: boolean;
+  /** Further flags for our server, in every group. */
+  readonly ourFlags: readonly string[];
   /** Data folders are made below it. */
   readonly dataDirectory: string;
   readonly generator: GeneratorProcess;
@@ -32,6 +36,7 @@ export interface Settings {
 }
 
 const SERVER_CORE = 0;
+export const GENERATOR_CORE = 1;
 const MIB = 1024 * 1024;
 const MEMORY_EVERY_MS = 50;
 const READY_TIMEOUT_MS = 300_000;
@@ -42,6 +47,7 @@ const SCATTER = 7_919;
 export async function runGroup(group: Group, name: ServerName, settings: Settings): Promise<void> {
   const folder = mkdtempSync(join(settings.dataDirectory, `bench-${name}-`));
   const backup = group.backup ? [`--backup-to=${join(folder, 'backup')}`] : [];
+  const ourFlags = name === 'quorate' ? [...backup, ...(group.ourFlags ?? []), ...settings.ourFlags] : [];
   let server: ServerUnderTest | undefined;
   try {
     const start = async () => {
@@ -50,7 +56,7 @@ export async function runGroup(group: Group, name: ServerName, settings: Setting
         members: group.members ?? 1,
         tls: group.tls ?? false,
         folder,
-        flags: [`--quota-backend-bytes=${QUOTA_BYTES}`, ...backup],
+        flags: [`--quota-backend-bytes=${QUOTA_BYTES}`, ...ourFlags],
         env: settings.profileDirectory === null ? {} : profiling(settings.profileDirectory),
         readyTimeoutMs: READY_TIMEOUT_MS,
       });
@@ -104,8 +110,7 @@ async function load(
   try {
     const beside =
       kind === undefined ? undefined : startMeanwhile(kind, server.endpoints[0], settings.warmupSec * 1_000);
-    const job = { ...jobOf(one, server, settings), ...server.tls, token };
-    const result: JobResult = await settings.generator.run(job, () => probe.reset());
+    const result = await generate(one, server, settings, token, () => probe.reset());
     const longestStallMs = probe.longestMs();
     const besideSec = settings.warmupSec + settings.seconds;
     const work = await beside?.stop();
@@ -127,12 +132,26 @@ async function load(
   }
 }
 
+function generate(
+  one: Exclude<Case, { kind: 'restart' | 'idle' }>,
+  server: ServerUnderTest,
+  settings: Settings,
+  token: string | undefined,
+  onMeasuring: () => void,
+): Promise<JobResult> {
+  const { generator, seconds, warmupSec } = settings;
+  if (one.kind !== 'go')
+    return generator.run({ ...jobOf(one, server, settings), ...server.tls, token }, onMeasuring);
+  const core = settings.pin ? GENERATOR_CORE : null;
+  return runGoJob({ ...one.load, ...target(server), ...server.tls, seconds, warmupSec, core }, onMeasuring);
+}
+
 function target({ endpoints, pids, folder }: ServerUnderTest) {
   return { endpoints: [endpoints[0]], serverPids: pids, serverFolder: folder };
 }
 
 function jobOf(
-  one: Exclude<Case, { kind: 'restart' | 'idle' }>,
+  one: Exclude<Case, { kind: 'restart' | 'idle' | 'go' }>,
   server: ServerUnderTest,
   settings: Settings,
 ): Job {
@@ -161,7 +180,11 @@ function jobOf(
 
 async function fill(what: Fill, server: ServerUnderTest, generator: GeneratorProcess): Promise<void> {
   const base = { kind: 'closed', ...target(server), connections: 8 } as const;
-  const putMany = { kind: 'put-many', puts: PUTS_PER_TXN, valueBytes: VALUE_BYTES } as const;
+  const putMany = {
+    kind: 'put-many',
+    puts: PUTS_PER_TXN,
+    valueBytes: what.valueBytes ?? VALUE_BYTES,
+  } as const;
   const step = (PUTS_PER_TXN * SCATTER) % what.keys || PUTS_PER_TXN;
   const filled = await generator.run({
     ...base,

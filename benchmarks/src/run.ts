@@ -7,6 +7,7 @@
  * What runs is in `cases.ts`, how a case runs in `run-group.ts`, the load itself in `load/generator.ts`.
  * Every option is explained in the README.
  */
+
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -17,11 +18,11 @@ import { findEtcd } from '@quorate/testing';
 import findReference from '../../tests/reference/global-setup.ts';
 import { type Case, type Group, groups, quick } from './cases.ts';
 import { median, type Run, type ServerName } from './figures.ts';
+import { buildGoGenerator } from './go-generator.ts';
 import { GeneratorProcess } from './load/generator-process.ts';
 import { markdown } from './report.ts';
-import { pin, runGroup, type Settings } from './run-group.ts';
+import { GENERATOR_CORE, pin, runGroup, type Settings } from './run-group.ts';
 
-const GENERATOR_CORE = 1;
 const ATTEMPTS = 3;
 
 // Exit normally on a signal, so that the exit hooks stop the servers.
@@ -39,6 +40,7 @@ const { values } = parseArgs({
     'data-dir': { type: 'string', default: tmpdir() },
     out: { type: 'string' },
     profile: { type: 'string' },
+    flag: { type: 'string', multiple: true, default: [] },
     list: { type: 'boolean', default: false },
   },
 });
@@ -73,11 +75,16 @@ async function main(): Promise<void> {
       seconds,
       warmupSec,
       pin: values.pin,
+      ourFlags: values.flag,
       dataDirectory: values['data-dir'],
       generator,
       profileDirectory: values.profile === undefined ? null : resolve(values.profile),
     };
     for (const group of chosen) {
+      if (group.cases.some(({ kind }) => kind === 'go') && (await buildGoGenerator()) === null) {
+        console.error(`Go is missing: ${group.name} is left out`);
+        continue;
+      }
       for (let repeat = 0; repeat < Math.min(repeats, group.repeats ?? repeats); repeat++) {
         for (const server of servers) {
           if (group.oursOnly && server !== 'quorate') continue;

@@ -1,4 +1,5 @@
 /** The IPC messages to and from the generator process. */
+import type { Usage } from '../process-figures.ts';
 import type { LatencySummary } from './histogram.ts';
 import type { Operation } from './operations.ts';
 
@@ -59,23 +60,16 @@ export type Job =
       readonly leases: number;
     });
 
-export interface JobResult {
-  /** Length of the measurement. */
-  readonly seconds: number;
+export interface JobResult extends Usage {
   /** Successful calls during the measurement, or received events for a watch job. */
   readonly completed: number;
   readonly failed: number;
   /** Status and message of the first failure, as reported to a regular client. */
   readonly firstFailure: string | undefined;
   /** Covers everything counted in `completed`. */
-  readonly latency: LatencySummary;
-  /** By kind of operation; watching has `put` and `event`. */
-  readonly latencyByKind: Readonly<Record<string, LatencySummary>>;
+  readonly latency: Omit<LatencySummary, 'meanUs'>;
   /** Share of one core that the generator used. */
   readonly generatorBusy: number;
-  readonly serverCpuSec: number;
-  readonly serverDirtiedBytes: number;
-  readonly diskWrittenBytes: number | undefined;
 }
 
 export type FromGenerator =

@@ -1,6 +1,6 @@
 /** Collects latencies, failures and the resource usage of server and generator after the warm-up. */
 import { cpuUsage } from 'node:process';
-import { deviceWrittenBytes, type ProcessFigures, processFigures } from '../process-figures.ts';
+import { startUsage, type Usage } from '../process-figures.ts';
 import { Histogram } from './histogram.ts';
 import type { JobResult } from './job.ts';
 
@@ -10,12 +10,8 @@ export class Measurement {
   readonly #histograms = new Map<string, Histogram>();
   #recording = false;
   #failed = 0;
-  #beganMs = 0;
-  #endedMs = 0;
-  #serverBefore: ProcessFigures | undefined;
-  #serverAfter: ProcessFigures | undefined;
-  #diskBefore: number | undefined;
-  #diskAfter: number | undefined;
+  #endUsage: (() => Usage) | undefined;
+  #usage: Usage | undefined;
   #cpuBefore: NodeJS.CpuUsage = cpuUsage();
   #cpu: NodeJS.CpuUsage = cpuUsage();
 
@@ -50,45 +46,30 @@ export class Measurement {
   }
 
   begin(): void {
-    this.#diskBefore = deviceWrittenBytes(this.#serverFolder);
-    this.#serverBefore = processFigures(this.#serverPids);
+    this.#endUsage = startUsage(this.#serverPids, this.#serverFolder);
     this.#cpuBefore = cpuUsage();
-    this.#beganMs = performance.now();
     this.#recording = true;
   }
 
   end(): void {
     this.#recording = false;
-    this.#endedMs = performance.now();
     this.#cpu = cpuUsage(this.#cpuBefore);
-    this.#serverAfter = processFigures(this.#serverPids);
-    this.#diskAfter = deviceWrittenBytes(this.#serverFolder);
+    this.#usage = this.#endUsage?.();
   }
 
   /** @param counted names whose calls are the result's `completed` */
   result(counted: readonly string[], firstFailure: string | undefined): JobResult {
-    const before = this.#serverBefore;
-    const after = this.#serverAfter;
-    if (before === undefined || after === undefined) throw new Error('the measurement has not run');
-    const seconds = (this.#endedMs - this.#beganMs) / 1_000;
+    const usage = this.#usage;
+    if (usage === undefined) throw new Error('the measurement has not run');
     const all = new Histogram();
     for (const name of counted) all.add(this.histogram(name));
     return {
-      seconds,
+      ...usage,
       completed: all.count,
       failed: this.#failed,
       firstFailure,
       latency: all.summary(),
-      latencyByKind: Object.fromEntries(
-        [...this.#histograms].map(([name, found]) => [name, found.summary()]),
-      ),
-      generatorBusy: (this.#cpu.user + this.#cpu.system) / 1e6 / seconds,
-      serverCpuSec: after.cpuSec - before.cpuSec,
-      serverDirtiedBytes: after.dirtiedBytes - before.dirtiedBytes,
-      diskWrittenBytes:
-        this.#diskBefore === undefined || this.#diskAfter === undefined
-          ? undefined
-          : this.#diskAfter - this.#diskBefore,
+      generatorBusy: (this.#cpu.user + this.#cpu.system) / 1e6 / usage.seconds,
     };
   }
 }

@@ -1,0 +1,76 @@
+package main
+
+import (
+	cryptorand "crypto/rand"
+	"log"
+	"math/rand/v2"
+
+	clientv3 "go.etcd.io/etcd/client/v3"
+)
+
+// A call is one request on a random one of `keys` keys.
+type call func(client *clientv3.Client, keys int, value string)
+
+func put(client *clientv3.Client, keys int, value string) {
+	must(client.Put(ctx, key(rand.IntN(keys)), value))
+}
+
+func get(client *clientv3.Client, keys int, _ string) {
+	expectKeys(must(client.Get(ctx, key(rand.IntN(keys)))), 1)
+}
+
+func rangeOf100(client *clientv3.Client, keys int, _ string) {
+	from := rand.IntN(keys - 100)
+	expectKeys(must(client.Get(ctx, key(from), clientv3.WithRange(key(from+100)))), 100)
+}
+
+func compareAndPut(client *clientv3.Client, keys int, value string) {
+	k := key(rand.IntN(keys))
+	exists := clientv3.Compare(clientv3.Version(k), ">", 0)
+	must(client.Txn(ctx).If(exists).Then(clientv3.OpPut(k, value)).Else(clientv3.OpGet(k)).Commit())
+}
+
+func mixed(client *clientv3.Client, keys int, value string) {
+	[]call{put, get}[rand.IntN(2)](client, keys, value)
+}
+
+func expectKeys(response *clientv3.GetResponse, count int) {
+	if len(response.Kvs) != count {
+		log.Fatalf("expected %d keys, got %d", count, len(response.Kvs))
+	}
+}
+
+func (j job) value() string {
+	bytes := make([]byte, j.ValueBytes)
+	must(cryptorand.Read(bytes))
+	return string(bytes)
+}
+
+// closedLoop keeps one call open for each caller.
+func closedLoop(do call) func(job, *meter) {
+	return func(j job, m *meter) {
+		clients, value := j.connectAll(), j.value()
+		for i := range j.Callers {
+			go func() {
+				for {
+					m.time(func() { do(clients[i%len(clients)], j.Keys, value) })
+				}
+			}()
+		}
+		m.observe(j)
+	}
+}
+
+// putAndRead gives every server the same amount of work, so that their memory can be compared: a put and a
+// get for each key, and a range for every tenth.
+func putAndRead(j job, m *meter) {
+	clients, value := j.connectAll(), j.value()
+	repeat := func(count int, do func(client *clientv3.Client, i int)) {
+		j.forEach(count, func(i int) { m.time(func() { do(clients[i%len(clients)], i) }) })
+	}
+	m.begin()
+	repeat(j.Keys, func(client *clientv3.Client, i int) { must(client.Put(ctx, key(i), value)) })
+	repeat(j.Keys, func(client *clientv3.Client, _ int) { get(client, j.Keys, value) })
+	repeat(j.Keys/10, func(client *clientv3.Client, _ int) { rangeOf100(client, j.Keys, value) })
+	m.end()
+}

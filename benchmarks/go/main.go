@@ -1,0 +1,110 @@
+// The load generator that uses etcd's own Go client, with its default settings.
+//
+// It takes one job as JSON in its first argument (see ../src/go-generator.ts), prints "measuring" when the
+// measurement begins, and a line of JSON when it ends. Any failed call ends the program with status 1.
+package main
+
+import (
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/json"
+	"fmt"
+	"io"
+	"log"
+	"os"
+	"runtime/debug"
+	"sync"
+	"sync/atomic"
+
+	clientv3 "go.etcd.io/etcd/client/v3"
+	"go.uber.org/zap"
+)
+
+type job struct {
+	Workload    string
+	Endpoints   []string
+	CA          string
+	Connections int
+	Callers     int
+	Keys        int
+	ValueBytes  int
+	Items       int
+	WarmupSec   float64
+	Seconds     float64
+}
+
+var workloads = map[string]func(job, *meter){
+	"put":          closedLoop(put),
+	"get":          closedLoop(get),
+	"txn":          closedLoop(compareAndPut),
+	"range":        closedLoop(rangeOf100),
+	"mixed":        closedLoop(mixed),
+	"put-and-read": putAndRead,
+	"fan-out":      fanOut,
+	"idle-watches": idleWatches,
+	"leases":       leases,
+	"connections":  connections,
+}
+
+var ctx = context.Background()
+
+func main() {
+	// The generator shares the machine with the server, so trade its memory for its CPU time.
+	debug.SetGCPercent(400)
+	var j job
+	check(json.Unmarshal([]byte(os.Args[1]), &j))
+	workload, known := workloads[j.Workload]
+	if !known {
+		log.Fatalf("there is no workload %q", j.Workload)
+	}
+	go workload(j, &meter{})
+	// The connections stay open until the caller has sampled the server.
+	must(io.Copy(io.Discard, os.Stdin))
+}
+
+func (j job) connect(i int) *clientv3.Client {
+	config := clientv3.Config{Endpoints: []string{j.Endpoints[i%len(j.Endpoints)]}, Logger: zap.NewNop()}
+	if j.CA != "" {
+		config.TLS = &tls.Config{RootCAs: x509.NewCertPool()}
+		config.TLS.RootCAs.AppendCertsFromPEM([]byte(j.CA))
+	}
+	client := must(clientv3.New(config))
+	must(client.Get(ctx, key(0)))
+	return client
+}
+
+func (j job) connectAll() []*clientv3.Client {
+	clients := make([]*clientv3.Client, j.Connections)
+	j.forEach(len(clients), func(i int) { clients[i] = j.connect(i) })
+	return clients
+}
+
+// forEach runs do(0) to do(count-1) on the job's callers and waits for them.
+func (j job) forEach(count int, do func(i int)) {
+	var next atomic.Int64
+	var callers sync.WaitGroup
+	for range j.Callers {
+		callers.Go(func() {
+			for i := int(next.Add(1)); i <= count; i = int(next.Add(1)) {
+				do(i - 1)
+			}
+		})
+	}
+	callers.Wait()
+}
+
+const prefix = "bench/"
+
+func key(i int) string { return fmt.Sprintf("%s%08x", prefix, i) }
+
+func check(err error) {
+	if err != nil {
+		log.Fatal(err)
+	}
+}
+
+func must[T any](value T, err error) T {
+	check(err)
+	return value
+}

@@ -1,0 +1,57 @@
+/** The cases whose load comes from etcd's Go client. */
+import type { Case, Group } from './cases.ts';
+import type { GoLoad } from './go-generator.ts';
+
+const K = 1_000;
+const M = 1_000_000;
+const USUAL = { connections: 8, callers: 64, keys: 100 * K, valueBytes: 256, items: 0 };
+
+function go(name: string, workload: GoLoad['workload'], load: Partial<GoLoad> = {}, unit = 'calls'): Case {
+  return { name, unit, kind: 'go', load: { ...USUAL, workload, ...load } };
+}
+
+const alone = (one: Case, more: Partial<Group> = {}): Group => ({ name: one.name, cases: [one], ...more });
+
+export const goGroups: readonly Group[] = [
+  alone(go('clientv3: put, 1 client', 'put', { connections: 1, callers: 1 })),
+  alone(go('clientv3: put, 64 clients', 'put')),
+  alone(go('clientv3: put, 256 clients', 'put', { callers: 256 })),
+  {
+    name: 'clientv3: 100k keys',
+    fill: { keys: 100 * K },
+    cases: [
+      go('clientv3: get, linearizable, 64 clients', 'get'),
+      go('clientv3: range of 100 keys', 'range'),
+      go('clientv3: txn, compare and put, 64 clients', 'txn'),
+    ],
+  },
+  alone(go('clientv3: 100 watchers of a prefix', 'fan-out', { items: 100, callers: 8 }, 'events')),
+  alone(go('clientv3: 1,000 watchers of a prefix', 'fan-out', { items: K, callers: 8 }, 'events')),
+  alone(go('clientv3: memory, 40,000 puts and reads', 'put-and-read', { keys: 40 * K })),
+  alone(go('clientv3: memory, 10,000 keys under full load', 'mixed', { keys: 10 * K, callers: 256 }), {
+    fill: { keys: 10 * K },
+  }),
+  alone(go('clientv3: put of 64 kB, 64 clients', 'put', { keys: K, valueBytes: 65_536 })),
+  alone(go('clientv3: put, 64 clients, 1M keys', 'put', { keys: M }), { fill: { keys: M } }),
+  alone(go('clientv3: put, 64 clients, 5M keys', 'put', { keys: 5 * M }), {
+    fill: { keys: 5 * M },
+    repeats: 1,
+  }),
+  alone(
+    go(
+      'scale: 100,000 idle watches, 1,000 connections',
+      'idle-watches',
+      { items: 100 * K, connections: K },
+      'watches',
+    ),
+  ),
+  alone(go('scale: 100,000 leases kept alive', 'leases', { items: 100 * K, callers: 256 }, 'renewals')),
+  alone(go('scale: 10,000 TLS connections', 'connections', { connections: 10 * K }, 'connections'), {
+    tls: true,
+  }),
+  alone(go('scale: 5M keys of 1 kB, gets and puts', 'mixed', { keys: 5 * M, valueBytes: K }), {
+    fill: { keys: 5 * M, valueBytes: K },
+    ourFlags: ['--memory-limit=512MB'],
+    repeats: 1,
+  }),
+];

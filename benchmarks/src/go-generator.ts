@@ -1,0 +1,82 @@
+/** Runs the generator in `../go`, which makes its load with etcd's own Go client: one process for each job. */
+import { createInterface } from 'node:readline';
+import { text } from 'node:stream/consumers';
+import { spawnBound } from '@quorate/testing';
+import { buildGo } from '../../tests/support/go.ts';
+import type { JobResult } from './load/job.ts';
+import { processFigures, startUsage } from './process-figures.ts';
+
+export interface GoLoad {
+  readonly workload:
+    | 'put'
+    | 'get'
+    | 'txn'
+    | 'range'
+    | 'mixed'
+    | 'put-and-read'
+    | 'fan-out'
+    | 'idle-watches'
+    | 'leases'
+    | 'connections';
+  readonly connections: number;
+  /** Concurrent calls, over all connections. */
+  readonly callers: number;
+  readonly keys: number;
+  readonly valueBytes: number;
+  /** Number of watches or leases. */
+  readonly items: number;
+}
+
+export interface GoJob extends GoLoad {
+  readonly endpoints: readonly string[];
+  /** PEM. When set, connections use TLS. */
+  readonly ca?: string;
+  readonly serverPids: readonly number[];
+  readonly serverFolder: string;
+  readonly warmupSec: number;
+  readonly seconds: number;
+  /** The core to pin the generator to, if any. */
+  readonly core: number | null;
+}
+
+/** Bounds everything but the measurement, because Go's client waits forever for a server that is gone. */
+const GRACE_SEC = 300;
+
+/** @returns the path of the program, or null when this machine has no Go */
+export async function buildGoGenerator(): Promise<string | null> {
+  const folder = await buildGo({ module: 'benchmarks/go', programs: { generator: '.' } });
+  return folder && `${folder}/generator`;
+}
+
+/**
+ * @param onMeasuring called when the warm-up ends
+ * @throws Error if a call fails
+ */
+export async function runGoJob(job: GoJob, onMeasuring: () => void): Promise<JobResult> {
+  const program = await buildGoGenerator();
+  if (program === null) throw new Error('this case needs Go');
+  const pinning = job.core === null ? [] : ['taskset', '-c', String(job.core)];
+  const [command, ...args] = [...pinning, program, JSON.stringify(job)];
+  const timeout = Math.ceil(job.warmupSec + job.seconds + GRACE_SEC) * 1_000;
+  const child = spawnBound(command, args, { stdio: ['pipe', 'pipe', 'pipe'], timeout });
+  const errors = text(child.stderr);
+  const lines = createInterface({ input: child.stdout })[Symbol.asyncIterator]();
+  const nextLine = async () => {
+    const line = await lines.next();
+    if (line.done) throw new Error(`the Go generator ended: ${await errors}`);
+    return line.value;
+  };
+  const generatorCpuSec = () => processFigures([child.pid as number]).cpuSec;
+  try {
+    await nextLine();
+    const cpuBeforeSec = generatorCpuSec();
+    const endUsage = startUsage(job.serverPids, job.serverFolder);
+    onMeasuring();
+    const latency = JSON.parse(await nextLine()) as JobResult['latency'];
+    const usage = endUsage();
+    const generatorBusy = (generatorCpuSec() - cpuBeforeSec) / usage.seconds;
+    return { ...usage, completed: latency.count, failed: 0, firstFailure: undefined, latency, generatorBusy };
+  } finally {
+    child.kill('SIGKILL');
+  }
+}
