@@ -23,6 +23,8 @@ export interface Group {
   readonly oursOnly?: true;
   /** Our server backs up continuously to a folder on the same disk. */
   readonly backup?: true;
+  /** The null server can run this group. */
+  readonly hasFloor?: true;
   /** Further flags for our server. */
   readonly ourFlags?: readonly string[];
   /** Caps the repetitions, for a group that takes minutes to preload. */

@@ -1,7 +1,9 @@
 /** The metrics of one case on one server, and their median over several runs. */
 import type { JobResult } from './load/job.ts';
 
-export type ServerName = 'quorate' | 'etcd';
+/** `null` is the floor: see `null-server.ts`. */
+export const SERVERS = ['quorate', 'null', 'etcd'] as const;
+export type ServerName = (typeof SERVERS)[number];
 
 /**
  * All fields but `failure` are numbers, so that medians can be taken per field. Those that do not apply to a

@@ -13,11 +13,12 @@ function go(name: string, workload: GoLoad['workload'], load: Partial<GoLoad> = 
 const alone = (one: Case, more: Partial<Group> = {}): Group => ({ name: one.name, cases: [one], ...more });
 
 export const goGroups: readonly Group[] = [
-  alone(go('clientv3: put, 1 client', 'put', { connections: 1, callers: 1 })),
-  alone(go('clientv3: put, 64 clients', 'put')),
-  alone(go('clientv3: put, 256 clients', 'put', { callers: 256 })),
+  alone(go('clientv3: put, 1 client', 'put', { connections: 1, callers: 1 }), { hasFloor: true }),
+  alone(go('clientv3: put, 64 clients', 'put'), { hasFloor: true }),
+  alone(go('clientv3: put, 256 clients', 'put', { callers: 256 }), { hasFloor: true }),
   {
     name: 'clientv3: 100k keys',
+    hasFloor: true,
     fill: { keys: 100 * K },
     cases: [
       go('clientv3: get, linearizable, 64 clients', 'get'),
@@ -31,7 +32,7 @@ export const goGroups: readonly Group[] = [
   alone(go('clientv3: memory, 10,000 keys under full load', 'mixed', { keys: 10 * K, callers: 256 }), {
     fill: { keys: 10 * K },
   }),
-  alone(go('clientv3: put of 64 kB, 64 clients', 'put', { keys: K, valueBytes: 65_536 })),
+  alone(go('clientv3: put of 64 kB, 64 clients', 'put', { keys: K, valueBytes: 65_536 }), { hasFloor: true }),
   alone(go('clientv3: put, 64 clients, 1M keys', 'put', { keys: M }), { fill: { keys: M } }),
   alone(go('clientv3: put, 64 clients, 5M keys', 'put', { keys: 5 * M }), {
     fill: { keys: 5 * M },

@@ -1,4 +1,6 @@
-/** Runs the generator in `../go`, which makes its load with etcd's own Go client: one process for each job. */
+/**
+ * Runs the generator in `../go`, which makes its load with etcd's own Go client: one process for each job.
+ */
 import { createInterface } from 'node:readline';
 import { text } from 'node:stream/consumers';
 import { spawnBound } from '@quorate/testing';

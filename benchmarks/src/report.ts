@@ -1,6 +1,6 @@
 /** Formats the results table: one row per case and server, and the ratio between the servers. */
 import { cpus } from 'node:os';
-import { type Figures, medianFigures, type Run, type ServerName } from './figures.ts';
+import { type Figures, medianFigures, type Run, SERVERS, type ServerName } from './figures.ts';
 
 /** Above this utilisation the generator is the bottleneck, so compare the servers' CPU time instead. */
 const BUSY_LIMIT = 0.85;
@@ -24,9 +24,8 @@ interface Row {
 
 export function medianRows(runs: readonly Run[]): Row[] {
   const names = [...new Set(runs.map(({ name }) => name))];
-  const servers = ['quorate', 'etcd'] as const;
   return names.flatMap((name) =>
-    servers.flatMap((server) => {
+    SERVERS.flatMap((server) => {
       const same = runs.filter((run) => run.name === name && run.server === server);
       const [first] = same;
       if (first === undefined) return [];
@@ -91,7 +90,7 @@ function loadTable(rows: readonly Row[]): string {
       `${count(figures.idleMemoryMib)} / ${count(figures.peakMemoryMib)}`,
       one(figures.longestStallMs),
       `${Math.round(busy * 100)} %${busy > BUSY_LIMIT ? ' **busy**' : ''}`,
-      server === 'quorate' && etcd !== undefined
+      server !== 'etcd' && etcd !== undefined
         ? `${ratio(figures.perSec, etcd.perSec)}, ${ratio(figures.serverCpuUs, etcd.serverCpuUs)}`
         : '',
     ];

@@ -17,7 +17,7 @@ import { parseArgs } from 'node:util';
 import { findEtcd } from '@quorate/testing';
 import findReference from '../../tests/reference/global-setup.ts';
 import { type Case, type Group, groups, quick } from './cases.ts';
-import { median, type Run, type ServerName } from './figures.ts';
+import { median, type Run, SERVERS, type ServerName } from './figures.ts';
 import { buildGoGenerator } from './go-generator.ts';
 import { GeneratorProcess } from './load/generator-process.ts';
 import { markdown } from './report.ts';
@@ -31,7 +31,7 @@ for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => 
 const { values } = parseArgs({
   options: {
     only: { type: 'string', default: '' },
-    servers: { type: 'string', default: 'quorate,etcd' },
+    servers: { type: 'string', default: SERVERS.join() },
     repeats: { type: 'string' },
     seconds: { type: 'string' },
     warmup: { type: 'string' },
@@ -88,6 +88,7 @@ async function main(): Promise<void> {
       for (let repeat = 0; repeat < Math.min(repeats, group.repeats ?? repeats); repeat++) {
         for (const server of servers) {
           if (group.oursOnly && server !== 'quorate') continue;
+          if (server === 'null' && !group.hasFloor) continue;
           await calibrate(group, servers, settings, runs);
           runs.push(...(await tried(group, server, repeat, settings, runs)));
         }
@@ -170,12 +171,13 @@ function peak(name: Case['name'], runs: readonly Run[]): number {
 }
 
 function serverName(name: string): ServerName {
-  if (name === 'quorate' || name === 'etcd') return name;
-  throw new Error(`--servers knows quorate and etcd, not ${name}`);
+  const known = SERVERS.find((server) => server === name);
+  if (known === undefined) throw new Error(`--servers knows ${SERVERS.join(', ')}, not ${name}`);
+  return known;
 }
 
 function isInstalled(server: ServerName): boolean {
-  const found = server === 'quorate' || findEtcd() !== null;
+  const found = server !== 'etcd' || findEtcd() !== null;
   if (!found) console.error('the real etcd is missing: only quorate runs');
   return found;
 }

@@ -4,10 +4,19 @@
  * Members connect directly and use the default heartbeat and election timeout. Their data folders share a
  * parent, so all logs are on the same disk.
  */
+import { once } from 'node:events';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { fileURLToPath } from 'node:url';
 import { connect } from '@quorate/client';
-import { ClusterMember, freePorts, startEtcd, startQuorate, TestCertificate } from '@quorate/testing';
+import {
+  ClusterMember,
+  freePorts,
+  spawnBound,
+  startEtcd,
+  startQuorate,
+  TestCertificate,
+} from '@quorate/testing';
 import type { ServerName } from './figures.ts';
 
 const OUTPUT_CHARACTERS = 4_000;
@@ -27,8 +36,8 @@ export interface ServerUnderTest {
   end(signal: NodeJS.Signals): Promise<void>;
 }
 
-export interface StartOptions {
-  readonly name: ServerName;
+export interface StartOptions<Name extends ServerName = 'quorate' | 'etcd'> {
+  readonly name: Name;
   readonly members: number;
   /** For one member only. */
   readonly tls?: boolean;
@@ -39,9 +48,32 @@ export interface StartOptions {
 }
 
 /** Resolves when a linearizable get is answered (by every member). */
-export function startServer(options: StartOptions): Promise<ServerUnderTest> {
+export function startServer({ name, ...rest }: StartOptions<ServerName>): Promise<ServerUnderTest> {
+  if (name === 'null') return startNull(rest.folder);
+  const options = { name, ...rest };
   if (options.tls) return startWithTls(options);
   return options.members === 1 ? startOne(options) : startCluster(options);
+}
+
+async function startNull(folder: string): Promise<ServerUnderTest> {
+  const program = fileURLToPath(new URL('./null-server.ts', import.meta.url));
+  const child = spawnBound(process.execPath, ['--conditions=@quorate/source', program, folder], {
+    stdio: ['pipe', 'pipe', 'pipe'],
+  });
+  child.stderr.pipe(process.stderr);
+  const exited = once(child, 'exit');
+  const [port] = await once(child.stdout, 'data', { signal: AbortSignal.timeout(60_000) });
+  return {
+    name: 'null',
+    endpoints: [`127.0.0.1:${Number(port)}`],
+    pids: [child.pid as number],
+    folder,
+    output: () => '',
+    async end(signal) {
+      child.kill(signal);
+      await exited;
+    },
+  };
 }
 
 async function startWithTls(options: StartOptions): Promise<ServerUnderTest> {
