@@ -10,11 +10,9 @@ export default {
   ...packageBuild({ entry: [] }),
   entry: {
     main: 'src/main.ts',
-    'wal/writer-worker': '../../packages/wal/src/writer/writer-worker.ts',
     'mvcc/writer-worker': '../../packages/mvcc/src/writer/writer-worker.ts',
     'mvcc/receiver-worker': '../../packages/mvcc/src/snapshot/receiver-worker.ts',
     'server/snapshot-worker': '../../packages/server/src/offline/etcd-format/snapshot-worker.ts',
-    'server/failpoint-module': '../../packages/server/src/node/failpoint-module.ts',
   },
   sourcemap: false,
   // The bundler's own shaking does; a second one over this much takes minutes.

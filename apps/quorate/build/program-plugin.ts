@@ -2,7 +2,7 @@
  * Adjusts the executable's bundle in four ways.
  *
  * - *Workers* are located relative to `import.meta.url`, as in `./writer-worker.js`. The bundle merges all
- *   packages into one folder, so each package's workers get a subfolder: `wal/writer-worker.js`.
+ *   packages into one folder, so each package's workers get a subfolder: `mvcc/writer-worker.js`.
  * - *Node's built-in modules* are fetched at run time instead of imported. An import evaluates every export
  *   of `node:fs` or `node:crypto`, including lazy ones that load further modules.
  * - *Native packages* stay external and are loaded with `require`: their CommonJS build is one file, not
@@ -16,7 +16,7 @@ import type { Options } from 'tsup';
 type Plugin = NonNullable<Options['esbuildPlugins']>[number];
 
 /** Packages with workers or other files that are found by URL. */
-const HOSTS = /\/packages\/(wal|mvcc|server)\/src\/[^?]*\.ts$/;
+const HOSTS = /\/packages\/(mvcc|server)\/src\/[^?]*\.ts$/;
 const NATIVE = /^(lmdb|@node-rs\/crc32|koffi)$/;
 /** Lets bundled CommonJS code run inside an ES module. */
 export const BANNER =

@@ -36,7 +36,7 @@ const AT_START = /^start|^walBeforeSegment|^walAfterSegmentCut/;
 const OFTEN = /^(raft|before|after|walBeforeWrite|walBeforeSync|walAfterSync|mvccAfterCommit)/;
 
 function nthOf(name: string): number {
-  if (AT_START.test(name)) return name.startsWith('start') ? 1 : 2;
+  if (AT_START.test(name)) return name.startsWith('start') ? 1 : 3;
   if (name === 'beforeLogRelease') return 2;
   return OFTEN.test(name) ? 60 : 2;
 }

@@ -1,6 +1,6 @@
 /**
  * The log against the least it could do: one write and one fdatasync of the same bytes, batch after batch, to
- * a file that already has its blocks, on the same kind of thread, woken the same way. With several batches
+ * a file that already has its blocks, with the sync in the thread pool. With several batches
  * under way the log may join them in one sync.
  *
  *   node --conditions=@quorate/source packages/wal/bench/append.ts [--rounds=15] [--directory=/path]
@@ -10,13 +10,11 @@
  *
  * Rounds of both alternate, so that a busy neighbour hits both; the table gives medians over rounds.
  */
-import { mkdtempSync, rmSync } from 'node:fs';
+import { closeSync, fdatasync, mkdtempSync, openSync, rmSync, writeSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { parseArgs } from 'node:util';
-import { Worker } from 'node:worker_threads';
+import { parseArgs, promisify } from 'node:util';
 import { nodeDisk, openWal, type Wal } from '@quorate/wal';
-import type { RawSetup } from './raw-worker.ts';
 
 const { values } = parseArgs({
   options: {
@@ -100,26 +98,15 @@ function fillRaw(path: string): void {
   file.close();
 }
 
-function rawThread(path: string, batchBytes: number): { contender: Contender; worker: Worker } {
-  const shared = new SharedArrayBuffer(8);
-  const control = new Int32Array(shared);
-  const batch = new SharedArrayBuffer(batchBytes);
-  const source = Buffer.alloc(batchBytes, 7);
-  const worker = new Worker(new URL('./raw-worker.ts', import.meta.url), {
-    workerData: { shared, batch, path, fileBytes: RAW_BYTES } satisfies RawSetup,
-  });
-  let number = 0;
-  const contender: Contender = (count) =>
-    timed(count, async () => {
-      // The bytes have to reach the thread here too.
-      source.copy(Buffer.from(batch));
-      number++;
-      const answer = Atomics.waitAsync(control, 1, number - 1);
-      Atomics.store(control, 0, number);
-      Atomics.notify(control, 0);
-      if (answer.async) await answer.value;
+function rawContender(descriptor: number, batchBytes: number): Contender {
+  const batch = Buffer.alloc(batchBytes, 7);
+  const sync = promisify(fdatasync);
+  const places = Math.floor(RAW_BYTES / batchBytes);
+  return (count) =>
+    timed(count, (index) => {
+      writeSync(descriptor, batch, 0, batchBytes, (index % places) * batchBytes);
+      return sync(descriptor);
     });
-  return { contender, worker };
 }
 
 function median(numbers: number[]): number {
@@ -150,13 +137,14 @@ try {
     fillRaw(rawPath);
     const { wal } = await openWal({ directory: join(folder, `wal-${at}`), metadata: Buffer.from('bench') });
     if (!values.new) await settle(wal);
-    const raw = rawThread(rawPath, batchBytes);
+    const descriptor = openSync(rawPath, 'r+');
+    const raw = rawContender(descriptor, batchBytes);
     const against = (inFlight: number, mayBlock: boolean): ReturnType<typeof compare> =>
-      compare(logContender(wal, shape, { inFlight, mayBlock }), raw.contender);
+      compare(logContender(wal, shape, { inFlight, mayBlock }), raw);
     const lone = await against(1, false);
     const direct = await against(1, true);
     const busy = await against(4, false);
-    await raw.worker.terminate();
+    closeSync(descriptor);
     await wal.close();
     const rate = (result: { log: number; raw: number }): number =>
       Math.round((result.raw / result.log) * 100);

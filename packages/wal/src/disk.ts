@@ -10,8 +10,11 @@ export interface DiskFile {
   readonly path: string;
   /** Writes all of `data` or throws, extending the file if needed. `data` may be reused on return. */
   write(data: Uint8Array, offset: number): void;
-  /** Reads up to `length` bytes at `offset`; shorter only at the end of the file. */
-  read(offset: number, length: number): Uint8Array;
+  /**
+   * Reads up to `length` bytes at `offset`; shorter only at the end of the file.
+   * @param scratch at least `length` bytes, which may be used for the result instead of new memory
+   */
+  read(offset: number, length: number, scratch?: Uint8Array): Uint8Array;
   size(): number;
   /** Cuts the file to `length` bytes. */
   truncate(length: number): void;

@@ -8,7 +8,7 @@
  *   DiskError (LOCKED)  another process has the log open
  */
 
-/** A write or sync failed, or the writer thread died. The log accepts nothing afterwards. */
+/** A write or sync failed. The log accepts nothing afterwards. */
 export class WalFailedError extends Error {
   override readonly name = 'WalFailedError';
   readonly code = 'WAL_FAILED';

@@ -14,9 +14,7 @@ import {
 import { FRAME_HEADER_BYTES, FrameKind, parseFrameHeader, sealFrame } from './format/frame.ts';
 import { decodeLogBody, decodeMarker, encodeMarker } from './format/frame-body.ts';
 import { TermIndex, termRuns } from './segments/term-index.ts';
-import { batchBytes, encodeBatch, viewBatch } from './writer/batch.ts';
-import { fillGroup, planGroup } from './writer/group-commit.ts';
-import { createRing, RingConsumer, RingProducer } from './writer/ring.ts';
+import { type Batch, fillGroup, planGroup } from './writer/group-commit.ts';
 
 describe('CRC-32C', () => {
   it("is Castagnoli's: the check value of RFC 3720 and of its zeros", () => {
@@ -148,7 +146,7 @@ describe('the term index', () => {
 
 describe('groups', () => {
   it('batches that follow each other share a frame; a replacement or a marker begins the next', () => {
-    const batch = (first: number, count: number, marker: Buffer | null = null): Buffer => {
+    const batch = (first: number, count: number, marker: Buffer | null = null): Batch => {
       const entries = Array.from({ length: count }, (_, i) => ({
         index: first + i,
         term: 2,
@@ -156,7 +154,7 @@ describe('groups', () => {
         data: Buffer.from([first + i]),
       }));
       const hardState = { term: 2, vote: 1n, commit: first };
-      const content = {
+      return {
         entries,
         hardState,
         marker,
@@ -164,23 +162,13 @@ describe('groups', () => {
         lastIndex: first + count - 1,
         lastTerm: 2,
       };
-      const bytes = Buffer.alloc(batchBytes(content));
-      encodeBatch(bytes, content);
-      return bytes;
     };
     const marker = encodeMarker({
       index: 3,
       term: 2,
       conf: { voters: [1n], votersOutgoing: [], learners: [], learnersNext: [], autoLeave: false },
     });
-    const waiting = [
-      batch(7, 2),
-      batch(9, 1),
-      batch(9, 2),
-      batch(11, 1),
-      batch(12, 1, marker),
-      batch(13, 1),
-    ].map(viewBatch);
+    const waiting = [batch(7, 2), batch(9, 1), batch(9, 2), batch(11, 1), batch(12, 1, marker), batch(13, 1)];
     const frames: string[] = [];
     for (let start = 0; start < waiting.length; ) {
       const group = planGroup(waiting, start);
@@ -203,7 +191,7 @@ describe('groups', () => {
 });
 
 describe('batches', () => {
-  it('stand in shared memory as the body of their frame, whatever the sizes and places of their entries', () => {
+  it('read back from the body of their frame, whatever the sizes and places of their entries', () => {
     const entry = fc.record({ bytes: fc.integer({ min: 0, max: 700 }), skipped: fc.nat(9), term: fc.nat(3) });
     fc.assert(
       fc.property(fc.array(entry, { maxLength: 20 }), fc.boolean(), fc.boolean(), (kinds, marked, stated) => {
@@ -216,17 +204,10 @@ describe('batches', () => {
         const hardState = stated ? { term: 2, vote: 1n, commit: 3 } : null;
         const marker = marked ? encodeMarker(meta) : null;
         const content = { entries, hardState, marker, restart: marked, lastIndex: 6, lastTerm: 0 };
-        const target = Buffer.from(new SharedArrayBuffer(batchBytes(content))).fill(0xee);
-        encodeBatch(target, content);
-
-        const view = viewBatch(target);
-        const group = planGroup([view], 0);
-        const alone = view.blocks.subarray(CONTENT_AT, CONTENT_AT + group.contentBytes);
-        const copied = Buffer.alloc(group.contentBytes);
-        fillGroup(copied, group, [view], 0);
+        const group = planGroup([content], 0);
+        const alone = Buffer.alloc(CONTENT_AT + group.contentBytes, 0xee).subarray(CONTENT_AT);
+        fillGroup(alone, group, [content], 0);
         const body = alone.subarray(FRAME_HEADER_BYTES);
-        expect(body.equals(copied.subarray(FRAME_HEADER_BYTES))).toBe(true);
-        expect(view.blocks.length).toBe(blockCount(group.contentBytes) * BLOCK_BYTES);
 
         sealFrame(alone, { ...group, kind: FrameKind.log, sequence: 1, previous: 0 });
         const frame = decodeLogBody(parseFrameHeader(alone, 0)!, body)!;
@@ -238,72 +219,6 @@ describe('batches', () => {
           plain(entries.map((one, i) => ({ ...one, index: group.firstIndex + i }))),
         );
       }),
-    );
-  });
-});
-
-describe('the ring', () => {
-  it('has all its room behind a batch that found it empty, so that those that follow can join its frame or the next', () => {
-    const ring = createRing(1024);
-    const producer = new RingProducer(ring);
-    const consumer = new RingConsumer(ring);
-    const push = (): boolean => producer.tryPush(64, () => {});
-    for (let i = 0; i < 3; i++) expect(push()).toBe(true);
-    consumer.take(() => Buffer.alloc(0));
-    consumer.release(3);
-    for (let i = 0; i < 16; i++) expect(push()).toBe(true);
-    expect(push()).toBe(false);
-    expect(consumer.take(() => Buffer.alloc(0)).length).toBe(16);
-  });
-
-  it('gives every batch once, in order and whole, over any mixture of sizes and turns', () => {
-    const turn = fc.record({
-      sizes: fc.array(fc.integer({ min: 1, max: 90 }), { maxLength: 6 }),
-      released: fc.nat(6),
-    });
-    fc.assert(
-      fc.property(fc.array(turn, { maxLength: 60 }), (turns) => {
-        const ring = createRing(1024);
-        const producer = new RingProducer(ring);
-        const consumer = new RingConsumer(ring);
-        const messages: Buffer[] = [];
-        const sent: string[] = [];
-        const received: string[] = [];
-        let number = 0;
-        for (const { sizes, released } of turns) {
-          for (const words of sizes) {
-            const bytes = words * 8;
-            const write = (target: Buffer): void => {
-              target.fill(number & 0xff);
-              target.writeUInt32LE(bytes, 0);
-            };
-            if (producer.isTooLarge(bytes)) {
-              if (!producer.hasRoomForMessage()) continue;
-              const message = Buffer.alloc(bytes);
-              write(message);
-              messages.push(message);
-              producer.pushMessage();
-            } else if (!producer.tryPush(bytes, write)) {
-              continue;
-            }
-            sent.push(`${bytes} of ${number++ & 0xff}`);
-          }
-          const taken = consumer.take(() => messages.shift()!);
-          const kept = taken.slice(0, released);
-          for (const batch of kept) {
-            expect(batch.subarray(4).every((byte) => byte === batch.at(-1))).toBe(true);
-            received.push(`${batch.length} of ${batch.at(-1)}`);
-          }
-          // What was not released is taken again: put messages back.
-          for (const batch of taken.slice(released).reverse())
-            if (batch.length > 512) messages.unshift(batch);
-          consumer.release(kept.length);
-        }
-        for (const batch of consumer.take(() => messages.shift()!))
-          received.push(`${batch.length} of ${batch.at(-1)}`);
-        expect(received).toEqual(sent);
-      }),
-      { numRuns: 300 },
     );
   });
 });

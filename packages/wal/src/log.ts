@@ -8,14 +8,15 @@ import type { Entry, HardState, SnapshotMeta } from '@quorate/raft';
 import { assert } from './assert.ts';
 import type { Disk } from './disk.ts';
 import { WalFailedError } from './errors.ts';
+import { FRAME_HEADER_BYTES } from './format/frame.ts';
 import { encodeMarker } from './format/frame-body.ts';
 import type { LogIndex } from './segments/log-index.ts';
 import { SegmentReader } from './segments/segment-reader.ts';
 import { type TermIndex, type TermRun, termRuns } from './segments/term-index.ts';
 import type { SegmentInfo, Wal, WalBatch, WalDone } from './wal.ts';
-import { type BatchContent, batchBytes } from './writer/batch.ts';
 import { checkBatch } from './writer/batch-check.ts';
-import type { WrittenFrame } from './writer/frame-writer.ts';
+import { type Batch, batchBytes } from './writer/group-commit.ts';
+import type { WrittenFrame } from './writer/segment-writer.ts';
 import type { WriteQueue, WriteQueueEvents } from './writer/write-queue.ts';
 
 interface InFlightBatch {
@@ -238,11 +239,12 @@ export class WriteAheadLog implements Wal {
     );
   }
 
-  #submit(content: BatchContent, batch: Omit<InFlightBatch, 'bytes'>, mayBlock: boolean): void {
-    const bytes = batchBytes(content);
-    this.#inFlight.push({ ...batch, bytes });
+  #submit(content: Batch, batch: Omit<InFlightBatch, 'bytes'>, mayBlock: boolean): void {
+    const bytes = FRAME_HEADER_BYTES + batchBytes(content);
+    const { runs, entryCount, restartAt, callbacks } = batch;
+    this.#inFlight.push({ bytes, runs, entryCount, restartAt, callbacks });
     this.#pendingBytes += bytes;
-    this.#queue!.submit(content, bytes, mayBlock);
+    this.#queue!.submit(content, mayBlock);
   }
 
   #onWritten(frames: readonly WrittenFrame[]): void {
@@ -259,13 +261,13 @@ export class WriteAheadLog implements Wal {
       this.#newestSegment = frame.segment;
     }
     this.#writtenBytes += frame.bytes;
-    let runs: TermRun[] = [];
+    const runs: TermRun[] = [];
     let entryCount = 0;
     for (const batch of batches) {
-      runs = runs.concat(batch.runs);
+      for (const run of batch.runs) runs.push(run);
       entryCount += batch.entryCount;
       this.#pendingBytes -= batch.bytes;
-      callbacks.push(...batch.callbacks);
+      for (const callback of batch.callbacks) callbacks.push(callback);
     }
     this.#index.apply(frame, { restartAt: batches[0]!.restartAt, runs, entryCount });
   }

@@ -8,17 +8,19 @@
  * 5. Start the writer after the last frame.
  */
 import type { Disk } from './disk.ts';
+import { runBlocking } from './disk-task.ts';
 import { WalFailedError, WalMetadataError, WalMissingError } from './errors.ts';
 import { NO_FAILPOINTS } from './failpoints.ts';
 import { MAX_METADATA_BYTES } from './format/frame-body.ts';
 import { WriteAheadLog } from './log.ts';
 import { nodeDisk } from './node/disk.ts';
+import { nodePool } from './node/pool.ts';
 import { type LogContents, readLog, repairTail } from './recovery/recovery.ts';
 import { joinPath, LOCK_NAME } from './segments/segment-name.ts';
 import type { OpenedWal, Recovered, WalOptions } from './wal.ts';
 import { InlineQueue } from './writer/inline-queue.ts';
+import { PoolQueue } from './writer/pool-queue.ts';
 import { SegmentWriter, type WriterOptions } from './writer/segment-writer.ts';
-import { WriterThread } from './writer/thread-queue.ts';
 
 export const WAL_DEFAULTS = {
   /** Small enough to release space promptly, large enough that starting a new segment is rare. */
@@ -30,30 +32,19 @@ export const WAL_DEFAULTS = {
 const MIN_SEGMENT_BYTES = 4096;
 
 /**
- * Opens or creates a log. Without `disk` it writes on a thread of its own.
+ * Opens or creates a log. Without `disk` it waits for the disk in libuv's thread pool.
  * @throws DiskError with code LOCKED while another process has it open
  * @throws WalCorruptionError | WalMetadataError | WalMissingError; nothing was changed then
  */
 export async function openWal(options: WalOptions): Promise<OpenedWal> {
   if (options.disk !== undefined) return openWalInline({ ...options, disk: options.disk });
   const settings = settingsOf(options, nodeDisk);
-  // The thread starts while the log is being read.
-  const thread = new WriterThread({
-    directory: settings.directory,
-    segmentBytes: settings.segmentBytes,
-    spareSegments: settings.spareSegments,
-    noSync: settings.noSync,
-    failpointModule: options.failpointModule ?? null,
-  });
-  let prepared: Prepared | null = null;
+  const { contents, log, recovered, lock } = prepare(options, settings);
   try {
-    prepared = prepare(options, settings);
-    const queue = await thread.begin(prepared.contents.writer, prepared.log.events);
-    prepared.log.attach(queue);
-    return { wal: prepared.log, recovered: prepared.recovered };
+    log.attach(new PoolQueue(settings, contents.writer, log.events, nodePool));
+    return { wal: log, recovered };
   } catch (error) {
-    prepared?.lock.release();
-    await thread.abandon();
+    lock.release();
     throw error;
   }
 }
@@ -133,7 +124,6 @@ function prepare(options: WalOptions, settings: WriterOptions): Prepared {
 }
 
 function create(options: WalOptions, settings: WriterOptions): LogContents {
-  const none = new Uint8Array(0);
   const writer = new SegmentWriter(settings, {
     segments: [],
     offset: 0,
@@ -141,12 +131,12 @@ function create(options: WalOptions, settings: WriterOptions): LogContents {
     chain: 0,
     lastIndex: 0,
     lastTerm: 0,
-    hardState: none,
-    marker: none,
+    hardState: null,
+    marker: new Uint8Array(0),
     metadata: options.metadata,
   });
   try {
-    writer.cut();
+    runBlocking(settings.disk, writer.cut());
   } finally {
     writer.close();
   }

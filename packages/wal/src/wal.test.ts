@@ -1,4 +1,4 @@
-/** What a host sees of an open log, the same with the writer on its own thread and on the caller's. */
+/** What a host sees of an open log, the same with the writer on the thread pool and on the caller's thread. */
 import { mkdtempSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -35,7 +35,7 @@ function append(wal: Wal, batch: Partial<WalBatch>): Promise<void> {
 }
 
 for (const [mode, extra] of [
-  ['the writer thread', {}],
+  ['the thread pool', {}],
   ["the caller's thread", { disk: nodeDisk }],
 ] as const) {
   describe(`a log with its writer on ${mode}`, () => {
@@ -171,7 +171,7 @@ for (const [mode, extra] of [
       await wal.close();
     });
 
-    it('takes batches larger than a segment and than the memory shared with the thread', {
+    it('takes batches larger than a segment and than a group', {
       timeout: 30_000,
     }, async () => {
       const { wal } = await open();

@@ -2,8 +2,8 @@
  * The public interface of the write-ahead log.
  *
  * The host appends batches and is called back when each is durable. Batches appended during one sync share
- * the next write and sync (group commit). Writing normally runs on its own thread; with the `disk` option it
- * runs deterministically on the caller's, for simulation.
+ * the next write and sync (group commit). Writing normally runs in libuv's thread pool; with the `disk` option it
+ * runs deterministically on the caller's thread, for simulation.
  *
  * - Callbacks run in append order, never inside `append`, and only once the batch is durable.
  * - A batch is atomic, and survives a crash only if all earlier ones do.
@@ -38,17 +38,15 @@ export interface WalOptions {
   readonly disk?: Disk;
   /** With `disk`: schedules a flush. Default `queueMicrotask`; a simulator passes its own event queue. */
   readonly schedule?: (flush: () => void) => void;
-  /** With `disk`: the hook for `WAL_FAILPOINTS`. */
+  /** The hook for `WAL_FAILPOINTS`. */
   readonly failpoint?: Failpoint;
-  /** Without `disk`: URL of a module whose default export is a `Failpoint`; the writer thread imports it. */
-  readonly failpointModule?: string;
 }
 
 /** One step of persistence, in raft's terms the durable part of one `Ready`. */
 export interface WalBatch {
   /**
    * Contiguous, ascending. The first may replace entries already in the log (`index <= lastIndex`) but must
-   * not leave a gap. The bytes are copied before `append` returns.
+   * not leave a gap. Nothing in a batch may be changed until `done` is called.
    */
   readonly entries: readonly Entry[];
   readonly hardState: HardState | null;

@@ -1,10 +1,10 @@
 /** The next segment is preallocated in small steps between writes, and is ready when needed. */
 import { Random, SimDisk } from '@quorate/testing';
 import { expect, it } from 'vitest';
+import { runBlocking } from '../src/disk-task.ts';
 import { NO_FAILPOINTS } from '../src/failpoints.ts';
 import { openWalInline } from '../src/index.ts';
 import { readLog } from '../src/recovery/recovery.ts';
-import { batchBytes, encodeBatch } from '../src/writer/batch.ts';
 import { SegmentWriter } from '../src/writer/segment-writer.ts';
 import { DIRECTORY, entry, METADATA } from './images.ts';
 
@@ -35,9 +35,10 @@ function setUp() {
     last++;
     const entries = [entry(last, 1, new Uint8Array(dataBytes))];
     const content = { entries, hardState: null, marker: null, restart: false, lastIndex: last, lastTerm: 1 };
-    const encoded = Buffer.alloc(batchBytes(content));
-    encodeBatch(encoded, content);
-    writer.write([encoded], () => {});
+    runBlocking(
+      disk,
+      writer.flush([content], 0, () => {}),
+    );
   };
   const spareBytes = (): number => {
     const name = disk.list(DIRECTORY).find((one) => one.endsWith('.spare'));
@@ -47,7 +48,7 @@ function setUp() {
     file.close();
     return bytes;
   };
-  return { writer, write, spareBytes };
+  return { disk, writer, write, spareBytes };
 }
 
 it('beside writing it keeps pace from the half of a segment on, and is whole when the segment is full', () => {
@@ -59,7 +60,6 @@ it('beside writing it keeps pace from the half of a segment on, and is whole whe
     if (writer.state.offset + 62 * 1024 > SEGMENT_BYTES) expect(before).toBe(SEGMENT_BYTES);
     write(60 * 1024);
     if (writer.state.segments.length > 1) break;
-    writer.prepareStep(false);
     expect(spareBytes() - before).toBeLessThanOrEqual(STEP_BYTES);
   }
   expect(spareBytes()).toBe(0); // The spare file has become the current segment.
@@ -68,17 +68,16 @@ it('beside writing it keeps pace from the half of a segment on, and is whole whe
 it('beside large writes it fills as much as they took', () => {
   const { writer, write, spareBytes } = setUp();
   write(3 * 1024 * 1024);
-  writer.prepareStep(false);
   expect(spareBytes()).toBeGreaterThanOrEqual(2 * writer.state.offset - SEGMENT_BYTES);
 });
 
 it('while nobody writes it is filled to its end in steps', () => {
-  const { writer, spareBytes } = setUp();
+  const { disk, writer, spareBytes } = setUp();
   let steps = 0;
-  while (writer.prepareStep(true)) {
+  while (runBlocking(disk, writer.prepareStep(true))) {
     steps++;
     expect(spareBytes()).toBe(steps * STEP_BYTES);
-    expect(writer.mayPrepare).toBe(steps * STEP_BYTES < SEGMENT_BYTES);
+    expect(writer.hasIdleWork).toBe(steps * STEP_BYTES < SEGMENT_BYTES);
   }
   expect(spareBytes()).toBe(SEGMENT_BYTES);
 });

@@ -59,14 +59,13 @@ describe('case-01 SIGKILL', () => {
   });
 });
 
-describe('case-02 crash at every failpoint of the writer thread', () => {
+describe('case-02 crash at every failpoint of the writer', () => {
   const sometimes = WAL_FAILPOINTS.filter((name) => name !== 'walBeforeRepair');
   for (const name of sometimes) {
     it(`${name}: nothing acknowledged is lost`, { timeout: 60_000 }, async () => {
-      const failpointModule = new URL('./kill-at.ts', import.meta.url).href;
       // The first visits create the log; a later one ends the process. Releases begin late.
-      const env = { KILL_AT: name, KILL_NTH: name.includes('Release') ? '2' : '4' };
-      const run = startWriter({ ...TASK, directory, releaseBehind: 100, failpointModule }, { env });
+      const killAt = { name, nth: name.includes('Release') ? 2 : 4 };
+      const run = startWriter({ ...TASK, directory, releaseBehind: 100, killAt });
       expect(await run.ended).toEqual({ code: null, signal: 'SIGKILL' });
       await checkLog(lastAck(run.lines));
     });

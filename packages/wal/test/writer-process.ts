@@ -2,7 +2,7 @@
  * A process that writes a log and says on stdout what is durable, for tests that end it from outside.
  *
  * `WRITER` (JSON): directory, batches in all, batches under way at once, entries a batch, segmentBytes,
- * failpointModule. Lines: `open <first> <last>`, then `ack <index>` per durable batch, `fatal <code>`,
+ * killAt. Lines: `open <first> <last>`, then `ack <index>` per durable batch, `fatal <code>`,
  * `done`. Entry data follow from the index.
  */
 import { sayLine as say } from '@quorate/testing/say';
@@ -10,13 +10,16 @@ import { openWal, type Wal } from '../src/index.ts';
 import { entryData, type WriterTask } from './writer-task.ts';
 
 const task = JSON.parse(process.env.WRITER ?? '{}') as WriterTask;
+let visits = 0;
 
 try {
   const { wal } = await openWal({
     directory: task.directory,
     metadata: Buffer.from('writer'),
     segmentBytes: task.segmentBytes,
-    ...(task.failpointModule === undefined ? {} : { failpointModule: task.failpointModule }),
+    failpoint: (name) => {
+      if (name === task.killAt?.name && ++visits === task.killAt.nth) process.kill(process.pid, 'SIGKILL');
+    },
     onFatal: (error) => {
       const cause = error.cause as { code?: string } | undefined;
       say(`fatal ${cause?.code ?? error.message}`);

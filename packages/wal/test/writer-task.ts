@@ -14,7 +14,8 @@ export interface WriterTask {
   readonly segmentBytes: number;
   /** Entries kept when the log is released every 50 batches; 0: never released. */
   readonly releaseBehind: number;
-  readonly failpointModule?: string;
+  /** The process kills itself at this visit of a failpoint. */
+  readonly killAt?: { readonly name: string; readonly nth: number };
 }
 
 export const TASK: Omit<WriterTask, 'directory'> = {

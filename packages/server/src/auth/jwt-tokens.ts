@@ -9,6 +9,7 @@ import { jwtVerify, SignJWT } from 'jose';
 import { DomainError } from '../errors.ts';
 import type { Member } from '../member/member.ts';
 import { type Caller, NO_PASSWORD_ID } from './access.ts';
+import { Semaphore } from './semaphore.ts';
 import type { Identity, TokenProvider } from './tokens.ts';
 
 export interface JwtOptions {
@@ -24,11 +25,14 @@ export interface JwtOptions {
 const MAX_REMEMBERED = 20_000;
 /** Longer tokens are refused unread; one signed with RSA-4096 has under 1,000 characters. */
 const MAX_TOKEN_LENGTH = 16_384;
+const MAX_PARALLEL_SIGNATURES = 4;
 
 export class JwtTokens implements TokenProvider {
   readonly #member: Pick<Member, 'env' | 'auth'>;
   readonly #options: JwtOptions;
   readonly #verified = new Map<string, Identity & { readonly expiresMs: number }>();
+  /** Signatures are computed in libuv's pool, where a flood of them must not queue ahead of the WAL. */
+  readonly #pool = new Semaphore(MAX_PARALLEL_SIGNATURES);
 
   constructor(member: Pick<Member, 'env' | 'auth'>, options: JwtOptions) {
     this.#member = member;
@@ -39,10 +43,10 @@ export class JwtTokens implements TokenProvider {
     const { algorithm, signingKey, ttlMs } = this.#options;
     if (signingKey === null) throw new DomainError('VERIFY_ONLY_KEY');
     const { env, auth } = this.#member;
-    return new SignJWT({ username: user, revision: auth.revision, password_id: passwordId })
+    const token = new SignJWT({ username: user, revision: auth.revision, password_id: passwordId })
       .setProtectedHeader({ alg: algorithm, typ: 'JWT' })
-      .setExpirationTime(Math.ceil((env.wallMs() + ttlMs) / 1000))
-      .sign(signingKey);
+      .setExpirationTime(Math.ceil((env.wallMs() + ttlMs) / 1000));
+    return this.#pool.run(() => token.sign(signingKey));
   }
 
   lookUp(token: string): Identity | null {
@@ -54,7 +58,7 @@ export class JwtTokens implements TokenProvider {
     if (token.length > MAX_TOKEN_LENGTH) return;
     const { algorithm, verifyingKey } = this.#options;
     const rules = { algorithms: [algorithm], currentDate: new Date(this.#member.env.wallMs()) };
-    const result = await jwtVerify(token, verifyingKey, rules).catch(() => null);
+    const result = await this.#pool.run(() => jwtVerify(token, verifyingKey, rules)).catch(() => null);
     if (result === null) return;
     const { username: user, revision, exp, aud, password_id: passwordId = NO_PASSWORD_ID } = result.payload;
     // A token that names an audience was made for another service (RFC 7519, 4.1.3).

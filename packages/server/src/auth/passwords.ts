@@ -12,6 +12,7 @@ import { createHmac, timingSafeEqual } from 'node:crypto';
 import type { Env } from '../env.ts';
 import { DomainError } from '../errors.ts';
 import type { User } from './auth-store.ts';
+import { Semaphore } from './semaphore.ts';
 
 /** bcrypt off the event loop. The real one is `../node/bcrypt.ts`. */
 export interface PasswordHasher {
@@ -103,26 +104,4 @@ export class Passwords {
 
 function throwIfCancelled(call: Cancellable): void {
   if (call.cancelled) throw new DomainError('REQUEST_CANCELED');
-}
-
-/** Runs so many tasks at once, the others in order of arrival. */
-class Semaphore {
-  /** Tasks that run or wait. */
-  size = 0;
-  readonly #permits: number;
-  readonly #waiting: (() => void)[] = [];
-
-  constructor(permits: number) {
-    this.#permits = permits;
-  }
-
-  async run<T>(task: () => Promise<T>): Promise<T> {
-    if (++this.size > this.#permits) await new Promise<void>((resolve) => this.#waiting.push(resolve));
-    try {
-      return await task();
-    } finally {
-      this.size--;
-      this.#waiting.shift()?.();
-    }
-  }
 }

@@ -319,7 +319,7 @@ export class Driver {
   #append({ entries, messages, snapshot }: Ready, pending: PendingReady, then: (() => void) | null): void {
     const { wal, failpoint, env, turnEnd, proposals, reads } = this.#options;
     // If nothing else waits for this thread (no outgoing message, other proposal or read), the WAL may
-    // write on it directly and save the hand-off to the writer thread.
+    // sync on it directly and save the hand-off to the thread pool.
     const mayBlock =
       snapshot === null && messages.length === 0 && proposals.size <= entries.length && reads.size === 0;
     failpoint('raftBeforeSave');

@@ -11,7 +11,7 @@ import type { Proposals } from './proposals.ts';
 
 /** Bounds the delay of the first proposal under a steady stream of requests. */
 const MAX_POLLS = 5;
-/** Enough to amortise a sync, and less than the WAL's ring buffer takes in one piece. */
+/** Enough to amortise a sync, and little enough to encode in a few milliseconds. */
 const MAX_BATCH_BYTES = 4 * 1024 * 1024;
 
 export class ProposalBatcher {

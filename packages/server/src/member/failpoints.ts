@@ -7,8 +7,6 @@
  *
  *     FP=walAfterSync:kill:100             dies after the 100th sync, before it is reported
  *     FP=beforeApplyStep:throw:3           throws at the third operation inside a txn
- *
- * The WAL's writer thread gets its own instance from `../node/failpoint-module.ts`.
  */
 import { MVCC_FAILPOINTS } from '@quorate/mvcc';
 import { WAL_FAILPOINTS } from '@quorate/wal';

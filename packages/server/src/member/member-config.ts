@@ -165,8 +165,6 @@ export interface World {
   /** Without it, peer URLs are compared as strings. */
   readonly resolveHost?: ResolveHost;
   readonly failpoint: Failpoint;
-  /** URL of the module that gives the WAL's thread its failpoints; null if none is active. */
-  readonly failpointModule: string | null;
   /** A folder's permission bits, or null on a platform without them. */
   readonly modeOf: (path: string) => number | null;
   /** If set, the WAL and the store use no threads of their own, so that a run replays exactly. */

@@ -12,7 +12,7 @@
 
 import { mapSizeFor, openStore } from '@quorate/mvcc';
 import { type RaftConfig, RawNode } from '@quorate/raft';
-import { openWal, openWalInline, type Recovered, type Wal, type WalOptions } from '@quorate/wal';
+import { openWal, type Recovered, type Wal, type WalOptions } from '@quorate/wal';
 import { Applier } from '../apply/applier.ts';
 import { AuthStore } from '../auth/auth-store.ts';
 import { formatId } from '../cluster/ids.ts';
@@ -192,18 +192,12 @@ function openLog(
     metadata: encodeLogMetadata(owner),
     acceptMetadata: isLogMetadata,
     onFatal,
+    failpoint: world.failpoint,
     unsafeNoSync: config.unsafeNoFsync,
     ...(config.walSegmentBytes === undefined ? {} : { segmentBytes: config.walSegmentBytes }),
   };
-  if (world.inThread !== null) {
-    const { schedule } = world.inThread;
-    return Promise.resolve(
-      openWalInline({ ...options, disk: world.disk, schedule, failpoint: world.failpoint }),
-    );
-  }
-  return openWal(
-    world.failpointModule === null ? options : { ...options, failpointModule: world.failpointModule },
-  );
+  const { disk, inThread } = world;
+  return openWal(inThread === null ? options : { ...options, disk, schedule: inThread.schedule });
 }
 
 /** Passed when opening an existing log, whose own metadata then supplies the identity. */

@@ -9,7 +9,7 @@ const bcrypt = (): typeof import('@node-rs/bcrypt') => createRequire(import.meta
 /** @param cost base-2 logarithm of the rounds of new hashes, 4 to 31 */
 export function bcryptHasher(cost: number): PasswordHasher {
   return {
-    // One core stays with the event loop, and half of the pool's four threads with files and DNS.
+    // One core stays with the event loop, and half of the pool's four threads with the WAL and DNS.
     concurrency: availableParallelism() > 2 ? 2 : 1,
     hash: async (password) => Buffer.from(await bcrypt().hash(password, { cost, version: '2a' })),
     verify: (password, hash) => bcrypt().verify(password, hash),

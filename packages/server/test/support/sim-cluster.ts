@@ -138,7 +138,6 @@ export class SimCluster {
         fetchCluster: (urls) => this.#fetch(urls),
         ...(this.resolveHost === undefined ? {} : { resolveHost: this.resolveHost }),
         failpoint: (at) => host.failpoint(at),
-        failpointModule: null,
         modeOf: () => null,
         inThread: { backend: host.backend, schedule: (flush) => host.write(env, flush) },
       },

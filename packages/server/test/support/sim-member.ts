@@ -42,7 +42,6 @@ export class SimWorld {
           disk,
           network: NO_PEERS,
           failpoint: (name) => this.failpoint(name),
-          failpointModule: null,
           modeOf: () => null,
           inThread: { backend, schedule: (flush) => env.afterPoll(flush) },
         },

@@ -349,7 +349,6 @@ export class Machine {
         return found;
       },
       failpoint: (name) => this.#visit(incarnation, name),
-      failpointModule: null,
       modeOf: () => null,
       inThread: {
         backend: mutations.backend(this.backend, (name) => this.#visit(incarnation, name)),

@@ -86,21 +86,26 @@ export function encodeBlocks(content: Buffer, target: Buffer, stamp: number): nu
   return blockCount(content.length) * BLOCK_BYTES;
 }
 
-/** The inverse of `encodeBlocks`: the content of a frame whose blocks are in `source`, in a new buffer. */
-export function decodeBlocks(source: Buffer, contentBytes: number): Buffer {
+/**
+ * The inverse of `encodeBlocks`: the content of a frame whose blocks are in `source`.
+ * @param scratch holds the result if it is large enough; otherwise a new buffer does
+ */
+export function decodeBlocks(source: Buffer, contentBytes: number, scratch?: Buffer): Buffer {
   assert(
     source.length >= blockCount(contentBytes) * BLOCK_BYTES,
     'the source holds all blocks',
     source.length,
   );
-  const content = Buffer.allocUnsafeSlow(contentBytes);
+  const fits = scratch !== undefined && scratch.length >= contentBytes;
+  const content = fits ? scratch.subarray(0, contentBytes) : Buffer.allocUnsafeSlow(contentBytes);
   source.copy(content, 0, CONTENT_AT, CONTENT_AT + contentBytes);
   const contentEnd = wordAfter(contentBytes);
   let free = contentEnd;
   for (let at = BLOCK_BYTES; at < contentEnd; at += BLOCK_BYTES) {
     if (free % BLOCK_BYTES === 0) free += STAMP_BYTES;
-    // The last word may extend past the content; `copy` truncates it.
-    source.copy(content, at - CONTENT_AT, free, free + WORD_BYTES);
+    // The last word may extend past the content.
+    const to = at - CONTENT_AT;
+    for (let i = 0; i < WORD_BYTES && to + i < contentBytes; i++) content[to + i] = source[free + i]!;
     free += WORD_BYTES;
   }
   return content;

@@ -15,7 +15,6 @@
  */
 import type { ConfState, Entry, EntryType, HardState, SnapshotMeta } from '@quorate/raft';
 import { assert } from '../assert.ts';
-import { copyBytes } from '../writer/copy.ts';
 import {
   FLAG_HARD_STATE,
   FLAG_MARKER,
@@ -33,10 +32,16 @@ export const MAX_METADATA_BYTES = 64 * 1024;
 
 export function encodeHardState(state: HardState): Buffer {
   const bytes = Buffer.allocUnsafe(HARD_STATE_BYTES);
-  writeSafeInteger(bytes, 0, state.term);
-  bytes.writeBigUInt64LE(state.vote, 8);
-  writeSafeInteger(bytes, 16, state.commit);
+  writeHardState(bytes, 0, state);
   return bytes;
+}
+
+/** Returns the offset after it. */
+export function writeHardState(target: Buffer, at: number, state: HardState): number {
+  writeSafeInteger(target, at, state.term);
+  target.writeBigUInt64LE(state.vote, at + 8);
+  writeSafeInteger(target, at + 16, state.commit);
+  return at + HARD_STATE_BYTES;
 }
 
 export function decodeHardState(bytes: Buffer): HardState | null {
@@ -107,7 +112,7 @@ export function encodeEntries(target: Buffer, from: number, entries: readonly En
     view.setUint32(at + 4, type, true);
     view.setUint32(at + 8, term % 0x1_0000_0000, true);
     view.setUint32(at + 12, Math.floor(term / 0x1_0000_0000), true);
-    copyBytes(data, target, at + ENTRY_HEADER_BYTES);
+    target.set(data, at + ENTRY_HEADER_BYTES);
     at += ENTRY_HEADER_BYTES + data.length;
   }
   return at;
@@ -120,8 +125,13 @@ export interface LogFrame {
   readonly entries: readonly Entry[];
 }
 
-/** Decodes a log frame's body; null when it contradicts its header. */
-export function decodeLogBody(header: FrameHeader, body: Buffer): LogFrame | null {
+const NO_DATA = new Uint8Array(0);
+
+/**
+ * Decodes a log frame's body; null when it contradicts its header.
+ * @param withData false leaves the entries' data empty, which saves most of the time
+ */
+export function decodeLogBody(header: FrameHeader, body: Buffer, withData = true): LogFrame | null {
   let at = 0;
   let marker: SnapshotMeta | null = null;
   let hardState: HardState | null = null;
@@ -142,6 +152,7 @@ export function decodeLogBody(header: FrameHeader, body: Buffer): LogFrame | nul
   // Check the count against the available bytes.
   if (header.entryCount > (body.length - at) / ENTRY_HEADER_BYTES) return null;
   if (header.entryCount > 0 && header.firstIndex === 0) return null;
+  const { buffer, byteOffset } = body;
   const entries: Entry[] = [];
   for (let i = 0; i < header.entryCount; i++) {
     if (body.length - at < ENTRY_HEADER_BYTES) return null;
@@ -154,7 +165,7 @@ export function decodeLogBody(header: FrameHeader, body: Buffer): LogFrame | nul
       index: header.firstIndex + i,
       term,
       type: type as EntryType,
-      data: body.subarray(at, at + dataBytes),
+      data: withData ? new Uint8Array(buffer, byteOffset + at, dataBytes) : NO_DATA,
     });
     at += dataBytes;
   }

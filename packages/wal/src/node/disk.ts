@@ -22,26 +22,29 @@ import { dirname } from 'node:path';
 import { type Disk, DiskError, type DiskFile } from '../disk.ts';
 import { lockFile } from './lock.ts';
 
-const ZEROS = Buffer.alloc(256 * 1024);
+export const ZEROS = Buffer.alloc(256 * 1024);
 
 function attempt<T>(operation: string, path: string, run: () => T): T {
   try {
     return run();
   } catch (cause) {
-    if (cause instanceof DiskError) throw cause;
-    const code = (cause as NodeJS.ErrnoException).code ?? 'UNKNOWN';
-    throw new DiskError({ code, operation, path, cause });
+    throw diskError(operation, path, cause);
   }
 }
 
-class NodeFile implements DiskFile {
+export function diskError(operation: string, path: string, cause: unknown): DiskError {
+  if (cause instanceof DiskError) return cause;
+  return new DiskError({ code: (cause as NodeJS.ErrnoException).code ?? 'UNKNOWN', operation, path, cause });
+}
+
+export class NodeFile implements DiskFile {
   readonly path: string;
-  readonly #descriptor: number;
+  readonly descriptor: number;
   #open = true;
 
   constructor(path: string, descriptor: number) {
     this.path = path;
-    this.#descriptor = descriptor;
+    this.descriptor = descriptor;
   }
 
   write(data: Uint8Array, offset: number): void {
@@ -52,18 +55,18 @@ class NodeFile implements DiskFile {
   #writeAll(data: Uint8Array, offset: number): void {
     let written = 0;
     while (written < data.length) {
-      const count = writeSync(this.#descriptor, data, written, data.length - written, offset + written);
+      const count = writeSync(this.descriptor, data, written, data.length - written, offset + written);
       if (count === 0) throw new DiskError({ code: 'SHORT_WRITE', operation: 'write', path: this.path });
       written += count;
     }
   }
 
-  read(offset: number, length: number): Uint8Array {
+  read(offset: number, length: number, scratch?: Uint8Array): Uint8Array {
     return attempt('read', this.path, () => {
-      const bytes = Buffer.allocUnsafeSlow(length);
+      const bytes = scratch ?? Buffer.allocUnsafeSlow(length);
       let count = 0;
       while (count < length) {
-        const read = readSync(this.#descriptor, bytes, count, length - count, offset + count);
+        const read = readSync(this.descriptor, bytes, count, length - count, offset + count);
         if (read === 0) break;
         count += read;
       }
@@ -72,11 +75,11 @@ class NodeFile implements DiskFile {
   }
 
   size(): number {
-    return attempt('stat', this.path, () => fstatSync(this.#descriptor).size);
+    return attempt('stat', this.path, () => fstatSync(this.descriptor).size);
   }
 
   truncate(length: number): void {
-    attempt('truncate', this.path, () => ftruncateSync(this.#descriptor, length));
+    attempt('truncate', this.path, () => ftruncateSync(this.descriptor, length));
   }
 
   preallocate(length: number): void {
@@ -88,13 +91,13 @@ class NodeFile implements DiskFile {
   }
 
   sync(): void {
-    attempt('sync', this.path, () => fdatasyncSync(this.#descriptor));
+    attempt('sync', this.path, () => fdatasyncSync(this.descriptor));
   }
 
   close(): void {
     if (!this.#open) return;
     this.#open = false;
-    attempt('close', this.path, () => closeSync(this.#descriptor));
+    attempt('close', this.path, () => closeSync(this.descriptor));
   }
 }
 

@@ -18,7 +18,6 @@ import {
   decodeLogBody,
   decodeMarker,
   decodeSegmentHeader,
-  encodeHardState,
   encodeMarker,
   FORMAT_VERSION,
   type LogFrame,
@@ -31,7 +30,7 @@ import { termRuns } from '../segments/term-index.ts';
 import type { WalRepair } from '../wal.ts';
 import type { WriterState } from '../writer/segment-writer.ts';
 
-/** Called for each segment header and frame as it is read. */
+/** Called for each segment header and frame as it is read. Their bytes are valid only during the call. */
 export interface LogVisitor {
   segment?(file: string, header: SegmentHeader, frame: ScannedFrame): void;
   frame?(file: string, frame: ScannedFrame, content: LogFrame): void;
@@ -137,7 +136,7 @@ class LogReader {
         chain: this.#next!.chain,
         lastIndex: terms.lastIndex,
         lastTerm: terms.lastTerm,
-        hardState: this.#hardState === null ? Buffer.alloc(0) : encodeHardState(this.#hardState),
+        hardState: this.#hardState,
         marker: this.#snapshot === null ? Buffer.alloc(0) : encodeMarker(this.#snapshot),
         metadata: this.#metadata,
       },
@@ -166,7 +165,7 @@ class LogReader {
     const { terms } = this.#index;
     if (number === this.#numbers[0]) {
       terms.reset(header.lastIndex, header.lastTerm);
-      this.#metadata = header.metadata;
+      this.#metadata = Buffer.from(header.metadata);
       this.#hardState = header.hardState.length === 0 ? null : decodeHardState(header.hardState);
       this.#snapshot = header.marker.length === 0 ? null : decodeMarker(header.marker);
     } else if (header.lastIndex !== terms.lastIndex || header.lastTerm !== terms.lastTerm) {
@@ -179,7 +178,7 @@ class LogReader {
   }
 
   #takeLogFrame(path: string, number: number, frame: ScannedFrame): void {
-    const content = decodeLogBody(frame.header, frame.body);
+    const content = decodeLogBody(frame.header, frame.body, this.#visitor.frame !== undefined);
     const impossible = (detail: string): WalCorruptionError =>
       this.#corrupt('impossible-content', path, frame.offset, detail);
     if (content === null) throw impossible('the frame cannot be decoded');

@@ -58,10 +58,10 @@ export class LogIndex {
     if (effect.entryCount === 0) return;
     const first = effect.runs[0]!.firstIndex;
     this.terms.append(effect.runs, effect.entryCount);
-    let kept = this.#firstIndexes.length;
-    while (kept > 0 && this.#firstIndexes[kept - 1]! >= first) kept--;
-    this.#firstIndexes.length = kept;
-    this.#locations.length = kept;
+    while ((this.#firstIndexes.at(-1) ?? 0) >= first) {
+      this.#firstIndexes.pop();
+      this.#locations.pop();
+    }
     this.#firstIndexes.push(first);
     this.#locations.push(location);
     segment.maxIndex = Math.max(segment.maxIndex, first + effect.entryCount - 1);

@@ -6,6 +6,7 @@
  * (`../format/blocks.ts`), or a new file that is zero-filled in small steps between writes.
  */
 import { type Disk, DiskError, type DiskFile } from '../disk.ts';
+import type { DiskTask } from '../disk-task.ts';
 import { isSpareName, joinPath, spareName } from './segment-name.ts';
 
 /** One step of filling: under a millisecond of writing. */
@@ -82,23 +83,23 @@ export class SegmentPool {
    * Fills the next spare by one step, or up to `wantedBytes`. Returns false if it did nothing. A full disk is
    * not an error yet, since the current segment still has room.
    */
-  step(number: number, wantedBytes = 0): boolean {
+  *step(number: number, wantedBytes = 0): DiskTask<boolean> {
     if (!this.needsSpare) return false;
     try {
-      this.#fill(number, Math.max(wantedBytes, (this.#filling?.bytes ?? 0) + STEP_BYTES));
+      yield* this.#fill(number, Math.max(wantedBytes, (this.#filling?.bytes ?? 0) + STEP_BYTES));
     } catch (error) {
       if (!(error instanceof DiskError) || error.code !== 'ENOSPC') throw error;
       this.#full = true;
-      this.#abandonFilling();
+      yield* this.#abandonFilling();
       return false;
     }
     return true;
   }
 
   /** A file of at least segment size, under a spare name. @throws DiskError with code ENOSPC */
-  take(number: number): string {
+  *take(number: number): DiskTask<string> {
     this.#full = false;
-    while (this.#ready.length === 0) this.#fill(number, this.#segmentBytes);
+    while (this.#ready.length === 0) yield* this.#fill(number, this.#segmentBytes);
     return this.#ready.shift()!;
   }
 
@@ -107,16 +108,17 @@ export class SegmentPool {
     this.#filling = null;
   }
 
-  #fill(number: number, wanted: number): void {
-    this.#filling ??= {
-      file: this.#disk.open(this.freePath(number), 'create'),
-      bytes: 0,
-    };
+  *#fill(number: number, wanted: number): DiskTask {
+    if (this.#filling === null) {
+      const path = this.freePath(number);
+      yield { kind: 'create', path };
+      this.#filling = { file: this.#disk.open(path, 'write'), bytes: 0 };
+    }
     const { file } = this.#filling;
     const bytes = Math.min(wanted, this.#segmentBytes);
-    file.preallocate(bytes);
+    yield { kind: 'preallocate', file, length: bytes };
     // Synced step by step, so that the sync of a log write never waits for megabytes of zeros.
-    if (!this.#noSync) file.sync();
+    if (!this.#noSync) yield { kind: 'sync', file };
     this.#filling.bytes = bytes;
     if (bytes < this.#segmentBytes) return;
     this.#ready.push(file.path);
@@ -124,11 +126,11 @@ export class SegmentPool {
     this.#filling = null;
   }
 
-  #abandonFilling(): void {
+  *#abandonFilling(): DiskTask {
     if (this.#filling === null) return;
     const { file } = this.#filling;
     this.#filling = null;
     file.close();
-    this.#disk.remove(file.path);
+    yield { kind: 'remove', path: file.path };
   }
 }

@@ -35,6 +35,7 @@ import {
 
 export interface ScannedFrame {
   readonly header: FrameHeader;
+  /** Valid until the next frame is read. */
   readonly body: Buffer;
   readonly offset: number;
   readonly bytes: number;
@@ -51,17 +52,22 @@ export type SegmentEnd =
     };
 
 /** Reads ahead in windows, so that small frames cost no system call each. */
-const WINDOW_BYTES = 1024 * 1024;
+const WINDOW_BYTES = 256 * 1024;
 
 export class WindowReader {
   readonly #file: DiskFile;
   readonly #size: number;
+  readonly #memory: Buffer;
+  /** Room to decode a frame that fits in a window. */
+  readonly scratch: Buffer;
   #window: Buffer = Buffer.alloc(0);
   #at = 0;
 
   constructor(file: DiskFile) {
     this.#file = file;
     this.#size = file.size();
+    this.#memory = Buffer.allocUnsafeSlow(Math.min(WINDOW_BYTES, this.#size));
+    this.scratch = Buffer.allocUnsafeSlow(this.#memory.length);
   }
 
   /** Bytes `[offset, offset + length)`, fewer at the end of the file; valid until the next call. */
@@ -69,7 +75,7 @@ export class WindowReader {
     if (offset < this.#at || offset + length > this.#at + this.#window.length) {
       // Cap at the file size, so that a corrupt length cannot cause a huge allocation.
       const wanted = Math.min(Math.max(length, WINDOW_BYTES), Math.max(this.#size - offset, 0));
-      const bytes = this.#file.read(offset, wanted);
+      const bytes = this.#file.read(offset, wanted, wanted <= this.#memory.length ? this.#memory : undefined);
       this.#window = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
       this.#at = offset;
     }
@@ -161,7 +167,7 @@ function readBody(
   if (blocks.length < bytes) {
     return { kind: 'torn', offset, detail: `frame ${header.sequence} reaches beyond the end of the file` };
   }
-  const content = decodeBlocks(blocks, contentBytes);
+  const content = decodeBlocks(blocks, contentBytes, reader.scratch);
   const stamp = stampOf(segment, header.sequence);
   const marksEnd = hasEndStamp(contentBytes) ? endsWithStamp(blocks, stamp) : null;
   if (bodyMatches(content, header)) {
@@ -201,16 +207,18 @@ export function inspectTail(file: DiskFile, segment: number, from: number, seque
   const reader = new WindowReader(file);
   const stamp = stampOf(segment, sequence);
   let residueEnd = from;
+  let window: Buffer = Buffer.alloc(0);
   for (let at = from; ; at += BLOCK_BYTES) {
-    const block = reader.read(at, BLOCK_BYTES);
-    if (block.length < BLOCK_BYTES) return { laterFrameAt: null, residueEnd };
-    const found = block.readUInt32LE(0);
+    const inWindow = (at - from) % WINDOW_BYTES;
+    if (inWindow === 0) window = reader.read(at, WINDOW_BYTES);
+    if (window.length - inWindow < BLOCK_BYTES) return { laterFrameAt: null, residueEnd };
+    const found = window.readUInt32LE(inWindow);
     if (found === 0) continue;
     if (found === stamp) {
       residueEnd = at + BLOCK_BYTES;
       continue;
     }
-    const header = parseFrameHeader(block, STAMP_BYTES);
+    const header = parseFrameHeader(window, inWindow + STAMP_BYTES);
     // Check the stamp too: a client can store bytes that look like a header, but cannot control a stamp.
     if (header !== null && header.sequence > sequence && found === stampOf(segment, header.sequence)) {
       return { laterFrameAt: at, residueEnd };

@@ -27,8 +27,9 @@ export function checkBatch({ entries, hardState, snapshotMarker: marker }: WalBa
   }
   const first = entries[0]?.index ?? 1;
   if (first < 1) throw new RangeError(`entry ${first} does not exist: entries begin at 1`);
-  for (const [at, entry] of entries.entries()) {
-    if (entry.index !== first + at) throw new RangeError(`entry ${entry.index} is out of order`);
+  let next = first;
+  for (const entry of entries) {
+    if (entry.index !== next++) throw new RangeError(`entry ${entry.index} is out of order`);
     checkCounter('index of an entry', entry.index);
     checkCounter('term of an entry', entry.term);
     if (entry.type !== 0 && entry.type !== 1)

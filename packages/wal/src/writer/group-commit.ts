@@ -9,10 +9,28 @@
  * A group survives a crash as a whole or not at all, and is acknowledged as a whole.
  */
 
+import type { Entry, HardState } from '@quorate/raft';
 import { FLAG_HARD_STATE, FLAG_MARKER, FLAG_RESTART, FRAME_HEADER_BYTES } from '../format/frame.ts';
-import { HARD_STATE_BYTES } from '../format/frame-body.ts';
-import type { BatchView } from './batch.ts';
-import { copyBytes } from './copy.ts';
+import { ENTRY_HEADER_BYTES, encodeEntries, HARD_STATE_BYTES, writeHardState } from '../format/frame-body.ts';
+
+/** A validated append. */
+export interface Batch {
+  readonly entries: readonly Entry[];
+  readonly hardState: HardState | null;
+  readonly marker: Buffer | null;
+  /** The marker restarts the log. */
+  readonly restart: boolean;
+  /** The log's end after this batch. */
+  readonly lastIndex: number;
+  readonly lastTerm: number;
+}
+
+/** The encoded size of a batch's marker and entries. */
+export function batchBytes({ marker, entries }: Batch): number {
+  let bytes = marker === null ? 0 : 4 + marker.length;
+  for (const entry of entries) bytes += ENTRY_HEADER_BYTES + entry.data.length;
+  return bytes;
+}
 
 /** Large enough to amortise a sync, small enough to stay in the CPU cache. */
 export const MAX_GROUP_BYTES = 4 * 1024 * 1024;
@@ -25,28 +43,29 @@ export interface Group {
   readonly entryCount: number;
   readonly lastIndex: number;
   readonly lastTerm: number;
-  readonly hardState: Buffer | null;
+  readonly hardState: HardState | null;
   readonly marker: Buffer | null;
   readonly contentBytes: number;
 }
 
 /** The longest joinable run of `batches` from `start`. */
-export function planGroup(batches: readonly BatchView[], start: number): Group {
+export function planGroup(batches: readonly Batch[], start: number): Group {
   let firstIndex = 0;
   let entryCount = 0;
-  let hardState: Buffer | null = null;
+  let hardState: HardState | null = null;
   let bytes = FRAME_HEADER_BYTES + HARD_STATE_BYTES;
   let end = start;
   for (; end < batches.length; end++) {
     const batch = batches[end]!;
-    const follows =
-      entryCount === 0 || batch.entryCount === 0 || batch.firstIndex === firstIndex + entryCount;
-    const fits = bytes + batch.entries.length <= MAX_GROUP_BYTES;
+    const first = batch.entries[0]?.index ?? 0;
+    const size = batchBytes(batch);
+    const follows = entryCount === 0 || first === 0 || first === firstIndex + entryCount;
+    const fits = bytes + size <= MAX_GROUP_BYTES;
     if (end > start && (batch.marker !== null || !follows || !fits)) break;
-    if (entryCount === 0) firstIndex = batch.firstIndex;
-    entryCount += batch.entryCount;
+    if (entryCount === 0) firstIndex = first;
+    entryCount += batch.entries.length;
     hardState = batch.hardState ?? hardState;
-    bytes += batch.entries.length + (batch.marker === null ? 0 : 4 + batch.marker.length);
+    bytes += size;
   }
   const last = batches[end - 1]!;
   const { marker, restart } = batches[start]!;
@@ -67,18 +86,14 @@ export function planGroup(batches: readonly BatchView[], start: number): Group {
 }
 
 /**
- * Copies the group's body into `target` after the frame header, in the order of `../format/frame-body.ts`.
+ * Encodes the group's body into `target` after the frame header, in the order of `../format/frame-body.ts`.
  */
-export function fillGroup(target: Buffer, group: Group, batches: readonly BatchView[], start: number): void {
+export function fillGroup(target: Buffer, group: Group, batches: readonly Batch[], start: number): void {
   let at = FRAME_HEADER_BYTES;
   if (group.marker !== null) {
     at = target.writeUInt32LE(group.marker.length, at);
     at += group.marker.copy(target, at);
   }
-  if (group.hardState !== null) at += group.hardState.copy(target, at);
-  for (let i = start; i < start + group.batchCount; i++) {
-    const { entries } = batches[i]!;
-    copyBytes(entries, target, at);
-    at += entries.length;
-  }
+  if (group.hardState !== null) at = writeHardState(target, at, group.hardState);
+  for (let i = start; i < start + group.batchCount; i++) at = encodeEntries(target, at, batches[i]!.entries);
 }

@@ -2,16 +2,18 @@
  * Runs the writer deterministically on the caller's thread. Appends between two flushes form a group, as in
  * production, and the simulator controls when flushes happen through `schedule`.
  */
-import { type BatchContent, encodeBatch } from './batch.ts';
-import type { WrittenFrame } from './frame-writer.ts';
-import { SegmentWriter, type WriterOptions, type WriterState } from './segment-writer.ts';
+import type { Disk } from '../disk.ts';
+import { runBlocking } from '../disk-task.ts';
+import type { Batch } from './group-commit.ts';
+import { SegmentWriter, type WriterOptions, type WriterState, type WrittenFrame } from './segment-writer.ts';
 import type { WriteQueue, WriteQueueEvents } from './write-queue.ts';
 
 export class InlineQueue implements WriteQueue {
+  readonly #disk: Disk;
   readonly #writer: SegmentWriter;
   readonly #events: WriteQueueEvents;
   readonly #schedule: (flush: () => void) => void;
-  #waiting: Buffer[] = [];
+  #waiting: Batch[] = [];
   #releaseBelow = 0;
   #scheduled = false;
   #running = false;
@@ -23,15 +25,14 @@ export class InlineQueue implements WriteQueue {
     events: WriteQueueEvents,
     schedule: (flush: () => void) => void,
   ) {
+    this.#disk = options.disk;
     this.#writer = new SegmentWriter(options, state);
     this.#events = events;
     this.#schedule = schedule;
   }
 
-  submit(content: BatchContent, bytes: number): void {
-    const encoded = Buffer.allocUnsafeSlow(bytes);
-    encodeBatch(encoded, content);
-    this.#waiting.push(encoded);
+  submit(batch: Batch): void {
+    this.#waiting.push(batch);
     this.#wake();
   }
 
@@ -69,9 +70,8 @@ export class InlineQueue implements WriteQueue {
     const frames: WrittenFrame[] = [];
     let failure: { readonly cause: unknown } | null = null;
     try {
-      this.#writer.write(group, (frame) => frames.push(frame));
-      if (below > 0) this.#writer.release(below);
-      this.#writer.prepareStep(false);
+      const task = this.#writer.flush(group, below, (frame) => frames.push(frame));
+      runBlocking(this.#disk, task);
     } catch (cause) {
       failure = { cause };
       this.#ended = true;

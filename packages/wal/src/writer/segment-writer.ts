@@ -1,25 +1,31 @@
 /**
- * Writes groups of batches to segment files, synchronously. It runs in `writer-worker.ts`, or in
- * `inline-queue.ts` for simulation. Invariants:
+ * Writes groups of batches to segment files. The methods that wait for the disk are tasks (`../disk-task.ts`),
+ * of which `pool-queue.ts` or `inline-queue.ts` runs one at a time. Invariants:
  *
  * - Each frame is synced before the next is written, so a complete frame proves that all before it were
  *   durable.
  * - A segment gets its `.wal` name only after its header is durable, and log frames only after its name is.
  * - After any exception, nothing more is written.
  */
+import type { HardState } from '@quorate/raft';
 import { assert } from '../assert.ts';
 import type { Disk, DiskFile } from '../disk.ts';
+import type { DiskTask } from '../disk-task.ts';
 import type { Failpoint, WalFailpointName } from '../failpoints.ts';
-import { FRAME_HEADER_BYTES, FrameKind } from '../format/frame.ts';
-import { encodeSegmentHeader } from '../format/frame-body.ts';
+import { BLOCK_BYTES, blockCount, CONTENT_AT, stampBlocks, stampOf } from '../format/blocks.ts';
+import { FRAME_HEADER_BYTES, type FrameHeader, FrameKind, sealFrame } from '../format/frame.ts';
+import { encodeHardState, encodeSegmentHeader } from '../format/frame-body.ts';
+import type { FrameLocation } from '../segments/log-index.ts';
 import { joinPath, segmentName } from '../segments/segment-name.ts';
 import { SegmentPool } from '../segments/segment-pool.ts';
-import { viewBatch } from './batch.ts';
-import { contentOf, FrameWriter, frameBytes, type WrittenFrame } from './frame-writer.ts';
-import { planGroup } from './group-commit.ts';
-import { LogTail } from './tail.ts';
+import { type Batch, fillGroup, planGroup } from './group-commit.ts';
 
-/** The state from which the writer continues. Plain data, so that it can be sent to its thread. */
+/** A frame that became durable. */
+export interface WrittenFrame extends FrameLocation {
+  readonly batchCount: number;
+}
+
+/** The state from which the writer continues. */
 export interface WriterState {
   /** Segments that exist, oldest first; the last is written to. Empty before creation. */
   readonly segments: readonly number[];
@@ -31,8 +37,8 @@ export interface WriterState {
   readonly chain: number;
   readonly lastIndex: number;
   readonly lastTerm: number;
+  readonly hardState: HardState | null;
   /** As in the segment header; empty when there is none. */
-  readonly hardState: Uint8Array;
   readonly marker: Uint8Array;
   readonly metadata: Uint8Array;
 }
@@ -44,138 +50,167 @@ export interface WriterOptions {
   readonly spareSegments: number;
   readonly noSync: boolean;
   readonly failpoint: Failpoint;
-  /** A shared tail, if another thread writes too. */
-  readonly tail?: LogTail;
 }
 
 const ALLOCATION_BYTES = 4096;
+/** The frame buffer grows in these steps, and an idle log keeps no more than one. */
+const BUFFER_STEP_BYTES = 128 * 1024;
+/** A larger buffer is not kept even for the next frame. */
+const MAX_KEPT_BYTES = 8 * 1024 * 1024;
+const NO_BYTES: Buffer = Buffer.alloc(0);
 
 export class SegmentWriter {
   readonly #options: WriterOptions;
   readonly #spares: SegmentPool;
-  readonly #metadata: Buffer;
   readonly #segments: number[];
-  readonly #tail: LogTail;
-  readonly #frames: FrameWriter;
+  readonly #state: { -readonly [Key in keyof WriterState]: WriterState[Key] };
+  /** The newest segment, and its size. */
   #file: DiskFile | null = null;
-  #marker: Buffer;
+  #capacity = 0;
+  #buffer = NO_BYTES;
 
   constructor(options: WriterOptions, state: WriterState) {
     const { disk, directory, segmentBytes, spareSegments, noSync } = options;
     this.#options = options;
-    this.#metadata = Buffer.from(state.metadata);
     this.#segments = [...state.segments];
-    this.#marker = Buffer.from(state.marker);
+    this.#state = { ...state, segments: this.#segments };
     this.#spares = new SegmentPool({ disk, directory, segmentBytes, limit: spareSegments, noSync });
-    const tail = options.tail ?? new LogTail();
-    tail.offset = state.offset;
-    tail.sequence = state.sequence;
-    tail.chain = state.chain;
-    tail.lastIndex = state.lastIndex;
-    tail.lastTerm = state.lastTerm;
-    tail.hardState = state.hardState;
-    this.#tail = tail;
-    this.#frames = new FrameWriter(tail, options);
-    const newest = this.#segments.at(-1);
-    if (newest === undefined) return;
-    this.#openNewest(newest);
+    if (this.#segments.length > 0) this.#openNewest();
   }
 
-  /** The current state, from which another writer could continue. */
   get state(): WriterState {
-    const { offset, sequence, chain, lastIndex, lastTerm, hardState } = this.#tail;
-    return {
-      segments: [...this.#segments],
-      offset,
-      sequence,
-      chain,
-      lastIndex,
-      lastTerm,
-      hardState,
-      marker: this.#marker,
-      metadata: this.#metadata,
-    };
+    return this.#state;
+  }
+
+  /** Number of the newest segment; 0 before the first. */
+  get #segment(): number {
+    return this.#segments.at(-1) ?? 0;
   }
 
   /**
    * Writes the batches in order, in as few frames as possible, and calls `onFrame` as each becomes durable.
-   * @param onWritten called with the number of batches whose memory can be reused
+   * Then releases the segments below `releaseBelow`, and prepares the next one if that is due.
    */
-  write(
-    encoded: readonly Buffer[],
-    onFrame: (frame: WrittenFrame) => void,
-    onWritten?: (count: number) => void,
-  ): void {
-    const batches = encoded.map(viewBatch);
+  *flush(batches: readonly Batch[], releaseBelow: number, onFrame: (frame: WrittenFrame) => void): DiskTask {
     for (let start = 0; start < batches.length; ) {
-      const group = planGroup(batches, start);
-      const extent = frameBytes(group.contentBytes);
-      // Cut first, because the new segment's header must describe the state before this frame.
-      if (this.#tail.offset + extent > this.#tail.capacity) this.#makeRoom(extent);
-      if (group.marker !== null) this.#marker = Buffer.from(group.marker);
-      const file = this.#file;
-      assert(file !== null, 'a log frame is written into a segment');
-      onFrame(this.#frames.write(file, group, batches, start, onWritten));
-      start += group.batchCount;
+      const frame = yield* this.#writeFrame(batches, start);
+      onFrame(frame);
+      start += frame.batchCount;
     }
+    if (releaseBelow > 0) yield* this.#release(releaseBelow);
+    if (this.#spares.needsSpare) yield* this.prepareStep(false);
+  }
+
+  /** This is where an append waits for the disk. */
+  *#writeFrame(batches: readonly Batch[], start: number): DiskTask<WrittenFrame> {
+    const state = this.#state;
+    const group = planGroup(batches, start);
+    const bytes = frameBytes(group.contentBytes);
+    // Cut first, because the new segment's header must describe the state before this frame.
+    if (state.offset + bytes > this.#capacity) yield* this.#makeRoom(bytes);
+    const file = this.#file;
+    assert(file !== null, 'a log frame is written into a segment');
+    const data = this.#encode(FrameKind.log, group, (content) => fillGroup(content, group, batches, start));
+    const { offset } = state;
+    this.#failpoint('walBeforeWrite');
+    yield { kind: 'write', file, data, offset, isFrame: true };
+    this.#failpoint('walBeforeSync');
+    if (!this.#options.noSync) yield { kind: 'sync', file, isFrame: true };
+    this.#failpoint('walAfterSync');
+    state.offset += bytes;
+    state.marker = group.marker ?? state.marker;
+    state.hardState = group.hardState ?? state.hardState;
+    state.lastIndex = group.lastIndex;
+    state.lastTerm = group.lastTerm;
+    return { segment: this.#segment, offset, bytes, batchCount: group.batchCount };
+  }
+
+  /** The sealed and stamped blocks of the next frame, valid until the next call. `fill` writes the body. */
+  #encode(
+    kind: FrameKind,
+    shape: Pick<FrameHeader, 'flags' | 'firstIndex' | 'entryCount'> & { readonly contentBytes: number },
+    fill: (content: Buffer) => void,
+  ): Buffer {
+    const { flags, firstIndex, entryCount, contentBytes } = shape;
+    const state = this.#state;
+    const blocks = this.#allocate(frameBytes(contentBytes));
+    const content = blocks.subarray(CONTENT_AT, CONTENT_AT + contentBytes);
+    fill(content);
+    const sequence = state.sequence++;
+    state.chain = sealFrame(content, {
+      kind,
+      flags,
+      firstIndex,
+      entryCount,
+      sequence,
+      previous: state.chain,
+    });
+    stampBlocks(blocks, contentBytes, stampOf(this.#segment, sequence));
+    return blocks;
+  }
+
+  #allocate(bytes: number): Buffer {
+    if (bytes > MAX_KEPT_BYTES) return Buffer.allocUnsafeSlow(bytes);
+    if (bytes > this.#buffer.length) this.#buffer = Buffer.allocUnsafeSlow(roundUp(bytes, BUFFER_STEP_BYTES));
+    return this.#buffer.subarray(0, bytes);
   }
 
   /** Cuts a segment; a frame larger than a segment gets a longer file. */
-  #makeRoom(extent: number): void {
-    this.cut();
-    const needed = this.#tail.offset + extent;
-    if (needed <= this.#tail.capacity) return;
-    this.#tail.capacity = Math.ceil(needed / ALLOCATION_BYTES) * ALLOCATION_BYTES;
-    this.#file!.preallocate(this.#tail.capacity);
-    this.#frames.sync(this.#file!);
+  *#makeRoom(bytes: number): DiskTask {
+    yield* this.cut();
+    const needed = this.#state.offset + bytes;
+    if (needed <= this.#capacity) return;
+    this.#capacity = roundUp(needed, ALLOCATION_BYTES);
+    yield { kind: 'preallocate', file: this.#file!, length: this.#capacity };
+    if (!this.#options.noSync) yield { kind: 'sync', file: this.#file! };
   }
 
   /** Starts the next segment. Also creates the first. */
-  cut(): void {
-    const { disk, directory } = this.#options;
+  *cut(): DiskTask {
+    const { disk, directory, noSync } = this.#options;
     this.#failpoint('walBeforeSegmentCut');
-    const segment = (this.#segments.at(-1) ?? 0) + 1;
-    const path = joinPath(directory, segmentName(segment));
-    const sparePath = this.#spares.take(segment);
+    const segment = this.#segment + 1;
+    const sparePath = yield* this.#spares.take(segment);
     this.#file?.close();
     this.#segments.push(segment);
-    this.#tail.segment = segment;
-    this.#tail.offset = 0;
 
     const spare = disk.open(sparePath, 'write');
-    const content = encodeSegmentHeader(
+    const header = this.#encodeHeader();
+    yield { kind: 'write', file: spare, data: header, offset: 0 };
+    if (!noSync) yield { kind: 'sync', file: spare };
+    spare.close();
+    this.#failpoint('walBeforeSegmentRename');
+    yield { kind: 'rename', path: sparePath, to: joinPath(directory, segmentName(segment)) };
+    this.#failpoint('walBeforeSegmentDirectorySync');
+    if (!noSync) yield { kind: 'sync directory', path: directory };
+
+    this.#openNewest();
+    this.#state.offset = header.length;
+    this.#failpoint('walAfterSegmentCut');
+  }
+
+  #encodeHeader(): Buffer {
+    const { lastIndex, lastTerm, hardState, marker, metadata } = this.#state;
+    const header = encodeSegmentHeader(
       {
-        segment,
-        lastIndex: this.#tail.lastIndex,
-        lastTerm: this.#tail.lastTerm,
-        hardState: this.#tail.hardState,
-        marker: this.#marker,
-        metadata: this.#metadata,
+        segment: this.#segment,
+        lastIndex,
+        lastTerm,
+        hardState: hardState === null ? NO_BYTES : encodeHardState(hardState),
+        marker: Buffer.from(marker),
+        metadata: Buffer.from(metadata),
       },
       FRAME_HEADER_BYTES,
     );
-    const blocks = this.#frames.blockBuffer(frameBytes(content.length));
-    content.copy(contentOf(blocks, content.length));
-    const kind = FrameKind.segmentHeader;
-    this.#frames.seal(blocks, content.length, { kind, flags: 0, firstIndex: 0, entryCount: 0 });
-    spare.write(blocks, 0);
-    this.#frames.sync(spare);
-    spare.close();
-    this.#failpoint('walBeforeSegmentRename');
-    disk.rename(sparePath, path);
-    this.#failpoint('walBeforeSegmentDirectorySync');
-    if (!this.#options.noSync) disk.syncDirectory(directory);
-
-    this.#openNewest(segment);
-    this.#tail.offset = blocks.length;
-    this.#failpoint('walAfterSegmentCut');
+    const shape = { flags: 0, firstIndex: 0, entryCount: 0, contentBytes: header.length };
+    return this.#encode(FrameKind.segmentHeader, shape, (content) => content.set(header));
   }
 
   /**
    * Removes or recycles segments below `segment`, oldest first and syncing each, so a crash leaves no gap.
    */
-  release(segment: number): void {
-    const { disk, directory, segmentBytes, noSync } = this.#options;
+  *#release(segment: number): DiskTask {
+    const { directory, segmentBytes, noSync } = this.#options;
     if (this.#segments[0]! >= segment) return;
     this.#failpoint('walBeforeRelease');
     while (this.#segments.length > 1 && this.#segments[0]! < segment) {
@@ -183,31 +218,33 @@ export class SegmentWriter {
       const path = joinPath(directory, segmentName(number));
       const reused = this.#spares.hasRoom && this.#sizeOf(path) === segmentBytes;
       const sparePath = this.#spares.freePath(number);
-      if (reused) disk.rename(path, sparePath);
-      else disk.remove(path);
+      yield reused ? { kind: 'rename', path, to: sparePath } : { kind: 'remove', path };
       this.#failpoint('walBeforeReleaseDirectorySync');
-      if (!noSync) disk.syncDirectory(directory);
+      if (!noSync) yield { kind: 'sync directory', path: directory };
       // Only after the sync: if a crash undid the rename, the segment would reappear with new contents.
       if (reused) this.#spares.adopt(sparePath);
     }
     this.#failpoint('walAfterRelease');
   }
 
-  /** Whether some of the next segment is still to be prepared. */
-  get mayPrepare(): boolean {
-    return this.#spares.needsSpare;
+  /** Whether `freeBuffer` or `prepareStep` has anything to do. */
+  get hasIdleWork(): boolean {
+    return this.#spares.needsSpare || this.#buffer.length > BUFFER_STEP_BYTES;
+  }
+
+  freeBuffer(): void {
+    this.#buffer = NO_BYTES;
   }
 
   /** Preallocates part of the next segment if due, or whenever the log is `quiet`. Returns whether it did. */
-  prepareStep(quiet: boolean): boolean {
-    const next = (this.#segments.at(-1) ?? 0) + 1;
-    if (quiet) return this.#spares.step(next);
+  *prepareStep(quiet: boolean): DiskTask<boolean> {
+    const next = this.#segment + 1;
+    if (quiet) return yield* this.#spares.step(next);
     // Under load, spread the work over the second half of this segment, so that no write waits long.
-    const { offset, capacity } = this.#tail;
-    const wantedBytes =
-      Math.floor((offset / capacity) * 2 * this.#options.segmentBytes) - this.#options.segmentBytes;
+    const { segmentBytes } = this.#options;
+    const wantedBytes = Math.floor((this.#state.offset / this.#capacity) * 2 * segmentBytes) - segmentBytes;
     if (wantedBytes <= this.#spares.filledBytes) return false;
-    return this.#spares.step(next, wantedBytes);
+    return yield* this.#spares.step(next, wantedBytes);
   }
 
   close(): void {
@@ -216,11 +253,10 @@ export class SegmentWriter {
     this.#spares.close();
   }
 
-  #openNewest(segment: number): void {
+  #openNewest(): void {
     const { disk, directory } = this.#options;
-    this.#file = disk.open(joinPath(directory, segmentName(segment)), 'write');
-    this.#tail.segment = segment;
-    this.#tail.capacity = this.#file.size();
+    this.#file = disk.open(joinPath(directory, segmentName(this.#segment)), 'write');
+    this.#capacity = this.#file.size();
   }
 
   #sizeOf(path: string): number {
@@ -233,4 +269,13 @@ export class SegmentWriter {
   #failpoint(name: WalFailpointName): void {
     this.#options.failpoint(name);
   }
+}
+
+/** A frame's size on disk. */
+function frameBytes(contentBytes: number): number {
+  return blockCount(contentBytes) * BLOCK_BYTES;
+}
+
+function roundUp(bytes: number, unit: number): number {
+  return Math.ceil(bytes / unit) * unit;
 }

@@ -1,9 +1,9 @@
 /**
- * The queue between the log and its writer, implemented by `thread-queue.ts` and `inline-queue.ts`. It
+ * The queue between the log and its writer, implemented by `pool-queue.ts` and `inline-queue.ts`. It
  * preserves order, never calls back inside `submit`, and reports nothing after `failed`.
  */
-import type { BatchContent } from './batch.ts';
-import type { WrittenFrame } from './frame-writer.ts';
+import type { Batch } from './group-commit.ts';
+import type { WrittenFrame } from './segment-writer.ts';
 
 export interface WriteQueueEvents {
   /** These frames are durable. Each completes the next `batchCount` batches. */
@@ -14,13 +14,13 @@ export interface WriteQueueEvents {
 
 export interface WriteQueue {
   /**
-   * Queues a batch of `bytes` encoded bytes. Its contents are copied before this returns.
+   * Queues a batch.
    * @param mayBlock it may also be made durable at once, on the caller's thread
    */
-  submit(content: BatchContent, bytes: number, mayBlock: boolean): void;
+  submit(batch: Batch, mayBlock: boolean): void;
   /** Releases the segments below this number. */
   release(belowSegment: number): void;
-  /** Runs queued work now, if the writer is on the caller's thread. */
+  /** Starts queued work now. */
   pump(): void;
   /** Finishes queued work, then closes the files. */
   close(): Promise<void>;

@@ -1,4 +1,4 @@
-/** The log's writer thread dies while the process keeps running. */
+/** The log's writer fails while the process keeps running. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -15,17 +15,19 @@ afterEach(() => rmSync(folder, { recursive: true, force: true }));
 const metadata = Buffer.from('thread');
 const segmentBytes = 65_536;
 
-describe.each(['exit', 'throw'])('a thread that ends by %s', (how) => {
+describe('an exception in the writer', () => {
   it.each(['walBeforeWrite', 'walBeforeSync', 'walAfterSync'])(
     'case-09 at %s fails what waits, tells the host once, and leaves everything acknowledged',
     async (at) => {
       const directory = join(folder, 'wal');
       const fatal: WalFailedError[] = [];
-      const failpointModule = new URL(`./end-thread.ts?at=${at}&nth=5&how=${how}`, import.meta.url).href;
+      let visits = 0;
       const { wal } = await openWal({
         directory,
         metadata,
-        failpointModule,
+        failpoint: (name) => {
+          if (name === at && ++visits === 5) throw new Error('a bug in the writer');
+        },
         onFatal: (error) => fatal.push(error),
       });
       let acknowledged = 0;
@@ -48,7 +50,7 @@ describe.each(['exit', 'throw'])('a thread that ends by %s', (how) => {
         else expect(second).toBe(first);
       }
       expect(fatal).toEqual([wal.failure]);
-      expect(wal.failure.message).toContain(how === 'exit' ? 'ended with code 7' : 'a bug in the thread');
+      expect(wal.failure.message).toContain('a bug in the writer');
       expect(acknowledged).toBeGreaterThan(0);
       const late = await new Promise((resolve) =>
         wal.append({ entries: [entry(acknowledged + 2, 1)], hardState: null, mustSync: true }, resolve),
@@ -63,7 +65,7 @@ describe.each(['exit', 'throw'])('a thread that ends by %s', (how) => {
 });
 
 describe('what the system refuses', () => {
-  it('a path that is too long is named as such, and leaves no thread behind', async () => {
+  it('a path that is too long is named as such', async () => {
     const directory = join(folder, 'x'.repeat(300), 'wal');
     await expect(openWal({ directory, metadata, segmentBytes })).rejects.toMatchObject({
       code: 'ENAMETOOLONG',

@@ -1,0 +1,62 @@
+/** Makes the calls of `disk.ts` in libuv's thread pool. */
+import { close, fdatasync, fsync, open, rename, unlink, write, writeFile } from 'node:fs';
+import { assert } from '../assert.ts';
+import { DiskError, type DiskFile } from '../disk.ts';
+import type { DiskCall } from '../disk-task.ts';
+import type { IoPool } from '../writer/pool-queue.ts';
+import { diskError, NodeFile, ZEROS } from './disk.ts';
+
+type Done = (error: Error | null) => void;
+
+export const nodePool: IoPool = {
+  start(call, done) {
+    const path = 'file' in call ? call.file.path : call.path;
+    start(call, (cause) => done(cause ? diskError(call.kind, path, cause) : null));
+  },
+  nowMs: () => performance.now(),
+  setTimer: (delayMs, callback) => void setTimeout(callback, delayMs).unref(),
+};
+
+function start(call: DiskCall, done: Done): void {
+  if (call.kind === 'write') writeAll(call.file, call.data, call.offset, done);
+  else if (call.kind === 'sync') fdatasync(descriptorOf(call.file), done);
+  else if (call.kind === 'preallocate') writeZeros(call.file, call.file.size(), call.length, done);
+  else if (call.kind === 'rename') rename(call.path, call.to, done);
+  else if (call.kind === 'create') writeFile(call.path, '', { flag: 'wx', mode: 0o600 }, done);
+  else if (call.kind === 'remove') unlink(call.path, done);
+  else syncFolder(call.path, done);
+}
+
+function descriptorOf(file: DiskFile): number {
+  assert(file instanceof NodeFile, 'the pool works on real files');
+  return file.descriptor;
+}
+
+/** Retries short writes, since only the next attempt reports the cause, such as ENOSPC. */
+function writeAll(file: DiskFile, data: Uint8Array, offset: number, done: Done): void {
+  write(descriptorOf(file), data, 0, data.length, offset, (error, count) => {
+    if (error !== null || count === data.length) done(error);
+    else if (count === 0) done(new DiskError({ code: 'SHORT_WRITE', operation: 'write', path: file.path }));
+    else writeAll(file, data.subarray(count), offset + count, done);
+  });
+}
+
+function writeZeros(file: DiskFile, from: number, to: number, done: Done): void {
+  const zeros = ZEROS.subarray(0, Math.max(0, to - from));
+  writeAll(file, zeros, from, (error) => {
+    if (error !== null || from + zeros.length >= to) done(error);
+    else writeZeros(file, from + zeros.length, to, done);
+  });
+}
+
+function syncFolder(path: string, done: Done): void {
+  // Windows cannot open a folder for syncing, and orders its metadata by itself.
+  if (process.platform === 'win32') {
+    setImmediate(done, null);
+    return;
+  }
+  open(path, 'r', (openError, descriptor) => {
+    if (openError !== null) done(openError);
+    else fsync(descriptor, (error) => close(descriptor, (closeError) => done(error ?? closeError)));
+  });
+}

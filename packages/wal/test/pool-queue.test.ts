@@ -1,0 +1,132 @@
+/** The queue of a real log, on a simulated disk and with a pool that the test moves one call at a time. */
+import { Random, SimDisk } from '@quorate/testing';
+import fc from 'fast-check';
+import { expect, it } from 'vitest';
+import { callBlocking } from '../src/disk-task.ts';
+import { NO_FAILPOINTS } from '../src/failpoints.ts';
+import { openWalInline } from '../src/index.ts';
+import { readLog } from '../src/recovery/recovery.ts';
+import { type IoPool, PoolQueue } from '../src/writer/pool-queue.ts';
+import type { WriteQueueEvents } from '../src/writer/write-queue.ts';
+import { DIRECTORY, entry, hardState, METADATA, SEGMENT_BYTES } from './images.ts';
+
+/** The number of consecutive fast frames that enables direct calls. */
+const IN_ROW = 32;
+
+async function setUp(segmentBytes = 1 << 20, seed = 0) {
+  const disk = new SimDisk(new Random(seed, 'disk'));
+  const options = { directory: DIRECTORY, metadata: METADATA, segmentBytes, disk };
+  await openWalInline(options).wal.close();
+  const seen = { sizes: [] as number[], acknowledged: 0, failures: [] as unknown[] };
+  const clock = { nowMs: 0, frameMs: 0 };
+  const timers: (() => void)[] = [];
+  const pooled: (() => string)[] = [];
+  const pool: IoPool = {
+    start(call, done) {
+      pooled.push(() => {
+        done(callBlocking(disk, call));
+        return call.kind;
+      });
+    },
+    nowMs: () => (clock.nowMs += clock.frameMs),
+    setTimer: (_delayMs, callback) => timers.push(callback),
+  };
+  const events: WriteQueueEvents = {
+    written(frames) {
+      for (const frame of frames) seen.acknowledged += frame.batchCount;
+    },
+    failed: (cause) => seen.failures.push(cause),
+  };
+  const settings = { ...options, spareSegments: 1, noSync: false, failpoint: NO_FAILPOINTS };
+  const queue = new PoolQueue(settings, readLog(disk, DIRECTORY)!.writer, events, pool);
+  const submit = (bytes: number, mayBlock: boolean): void => {
+    const lastIndex = seen.sizes.push(bytes);
+    const entries = [entry(lastIndex, 1, new Uint8Array(bytes))];
+    const rest = { hardState: hardState(1, lastIndex), marker: null, restart: false, lastTerm: 1 };
+    queue.submit({ entries, lastIndex, ...rest }, mayBlock);
+  };
+  /** Returns the calls that went through the pool. */
+  const drain = (): string[] => {
+    const kinds: string[] = [];
+    while (pooled.length > 0) kinds.push(pooled.shift()!());
+    return kinds;
+  };
+  const append = (bytes: number, mayBlock: boolean): string[] => {
+    submit(bytes, mayBlock);
+    return drain();
+  };
+  const warmUp = (): string[][] => Array.from({ length: IN_ROW }, () => append(10, true));
+  return { disk, options, queue, seen, clock, timers, pooled, submit, drain, append, warmUp };
+}
+
+it('case-22 a power loss after any mixture of direct and pooled calls keeps what was acknowledged', async () => {
+  const step = fc.tuple(fc.constantFrom('blocking', 'append', 'pool', 'pool', 'pool', 'timer'), fc.nat(900));
+  await fc.assert(
+    fc.asyncProperty(fc.array(step, { maxLength: 120, size: 'max' }), fc.nat(), async (steps, seed) => {
+      const { disk, options, seen, timers, pooled, submit, warmUp } = await setUp(SEGMENT_BYTES, seed);
+      warmUp();
+      for (const [what, bytes] of steps) {
+        if (what === 'pool') pooled.shift()?.();
+        else if (what === 'timer') timers.shift()?.();
+        else submit(bytes, what === 'blocking');
+        expect(pooled.length).toBeLessThanOrEqual(1);
+      }
+      await Promise.resolve();
+      expect(seen.failures).toEqual([]);
+      if (pooled.length === 0) expect(seen.acknowledged).toBe(seen.sizes.length);
+      disk.crash();
+      const { wal, recovered } = openWalInline(options);
+      const last = wal.lastIndex();
+      expect(last).toBeGreaterThanOrEqual(seen.acknowledged);
+      expect(recovered.hardState?.commit).toBe(last);
+      expect(wal.entries(1, last + 1, 1e6).map(({ data }) => data.length)).toEqual(seen.sizes.slice(0, last));
+    }),
+  );
+});
+
+it('calls are direct once frames have been fast for a while, until one is slow', async () => {
+  const { append, warmUp, clock } = await setUp();
+  const allPooled = Array(IN_ROW).fill(['write', 'sync']);
+  expect(warmUp()).toEqual(allPooled);
+  expect(append(10, false)).toEqual(['sync']);
+  clock.frameMs = 50;
+  expect(append(10, true)).toEqual([]);
+  clock.frameMs = 1;
+  expect(warmUp()).toEqual(allPooled);
+  expect(append(10, true)).toEqual([]);
+});
+
+it('large frames and work on segments never block the caller', async () => {
+  const { queue, append, warmUp, drain } = await setUp();
+  warmUp();
+  expect(append(127 * 1024, true)).toEqual([]);
+  expect(append(128 * 1024, true)).toEqual(['write', 'sync']);
+  const calls = Array.from({ length: 8 }, () => append(100 * 1024, true));
+  expect(calls).toContainEqual(['create', 'preallocate', 'sync']);
+  expect(calls.at(-1)).toEqual(['write', 'sync', 'rename', 'sync directory', 'sync']);
+  queue.release(2);
+  expect(drain()).toEqual(['rename', 'sync directory']);
+});
+
+it('a quiet log prepares its next segment, gives way to an append, and then needs no timer', async () => {
+  const { append, drain, timers, warmUp } = await setUp();
+  warmUp();
+  timers.shift()!();
+  expect(drain()).toEqual([]);
+  timers.shift()!();
+  expect(append(10, true)).toEqual(['create', 'preallocate', 'sync', 'sync']);
+  timers.shift()!();
+  expect(drain()).toHaveLength(6);
+  expect(timers).toEqual([]);
+});
+
+it.each([true, false])('case-16 nothing is written after a failed sync (direct: %s)', async (mayBlock) => {
+  const { disk, queue, seen, timers, append, warmUp } = await setUp();
+  warmUp();
+  disk.inject({ operation: 'sync', pathEnd: '.wal' });
+  append(10, mayBlock);
+  timers.shift()!();
+  expect(append(10, false)).toEqual([]);
+  await queue.close();
+  expect(seen).toMatchObject({ acknowledged: IN_ROW, failures: [{ code: 'EIO' }] });
+});
