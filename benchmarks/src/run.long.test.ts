@@ -1,4 +1,5 @@
 /** A smoke test of every kind of case against Quorate. It is too small to give meaningful figures. */
+
 import { execFile } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -7,8 +8,19 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { expect, it } from 'vitest';
 import type { Run } from './figures.ts';
+import { buildGoGenerator } from './go-generator.ts';
+
+const GO_CASES = [
+  'clientv3: range of 100 keys',
+  'clientv3: txn, compare and put, 64 clients',
+  'clientv3: 100 watchers of a prefix',
+  'clientv3: memory, 40,000 puts and reads',
+  'scale: 100,000 idle watches, 1,000 connections',
+  'scale: 10,000 TLS connections',
+];
 
 const CASES = [
+  ...((await buildGoGenerator()) === null ? [] : GO_CASES),
   'put, 64 clients',
   'put over TLS, 64 clients',
   'put as one of 10,000 users, 64 clients',
@@ -40,14 +52,15 @@ it('pnpm bench --quick runs every kind of case', { timeout: 400_000 }, async () 
         '--conditions=@quorate/source',
         fileURLToPath(new URL('./run.ts', import.meta.url)),
         '--quick',
-        '--servers=quorate',
+        '--servers=quorate,null',
         `--only=^(${escaped.join('|')})$`,
         `--out=${out}`,
       ],
       { env: { ...process.env, QUORATE_FROM_SOURCE: '1' } },
     );
     const { runs } = JSON.parse(readFileSync(join(out, 'unpinned.json'), 'utf8')) as { runs: Run[] };
-    expect(runs.map(({ name }) => name).sort()).toEqual([...CASES].sort());
+    const ours = runs.filter(({ server }) => server === 'quorate');
+    expect(ours.map(({ name }) => name).sort()).toEqual([...CASES].sort());
     for (const { figures, failure } of runs) {
       expect(failure).toBeUndefined();
       expect(figures.failed ?? 0).toBe(0);

@@ -17,6 +17,7 @@ import { Http2Exchange } from './http/http2-exchange.ts';
 import { ChunkPool } from './http2/chunk-pool.ts';
 import { Connection, type ConnectionHost } from './http2/connection.ts';
 import { TokenBucket } from './http2/flood-guard.ts';
+import { ProbePacer } from './http2/probe-pacer.ts';
 import type { RequestHead } from './http2/request-head.ts';
 import type { Stream, StreamConsumer } from './http2/stream.ts';
 import { defaultLimits, type Limits } from './limits.ts';
@@ -56,6 +57,7 @@ class TransportServer implements GrpcServer, ConnectionHost {
   readonly resets: TokenBucket;
   readonly recurringFields = recurringFields;
   readonly chunks = new ChunkPool();
+  readonly probes: ProbePacer;
   readonly deadlines: DeadlineWheel;
   readonly reassemblyPool: ReassemblyPool;
   readonly observer: GrpcServerOptions['observer'];
@@ -78,6 +80,7 @@ class TransportServer implements GrpcServer, ConnectionHost {
     this.keepalive = { ...defaultKeepalive, ...options.keepalive };
     this.observer = options.observer;
     this.resets = new TokenBucket(this.limits.serverResets, this.#env.monotonicMs());
+    this.probes = new ProbePacer(this.#env);
     this.deadlines = new DeadlineWheel(this.#env);
     this.reassemblyPool = new ReassemblyPool((callback) => this.#env.afterPoll(callback));
     this.#chunkReclaimer = new ChunkReclaimer((callback) => this.#env.afterPoll(callback));

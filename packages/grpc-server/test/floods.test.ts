@@ -5,9 +5,11 @@
  * it caused is bounded by a count, nothing of it is left in the gauges, and a good client on another
  * connection was served meanwhile.
  */
+
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { encodeLiteral } from '../src/hpack/encoder.ts';
 import { ErrorCode, FrameType } from '../src/http2/frame.ts';
+import { BANDWIDTH_PROBE, PROBE_INTERVAL_MS } from '../src/http2/probe-pacer.ts';
 import { createGrpcServer, type GrpcServer, type Limits, type TransportEnv } from '../src/index.ts';
 import { type TestHandlers, testHandlers } from './support/handlers.ts';
 import {
@@ -563,6 +565,29 @@ test('keepalive: pings closer than the minimum are struck, three times', async (
   peer.send(frame(FrameType.PING, 0, 0, Buffer.alloc(8)));
   await peer.untilClosed();
   expect(peer.goaway).toEqual({ code: ErrorCode.ENHANCE_YOUR_CALM, debug: 'too_many_pings' });
+});
+
+test("grpc-go's bandwidth probes are all acknowledged, those in quick succession a little later", async () => {
+  const peer = attacker();
+  const probe = frame(FrameType.PING, 0, 0, BANDWIDTH_PROBE);
+  let calls = 0;
+  const acknowledgedAfter = async (...frames: Buffer[]) => {
+    const streamId = 2 * calls++ + 1;
+    peer.send(Buffer.concat([...frames, call(streamId, '/test.Test/Echo')]));
+    await peer.answered(streamId);
+    return peer.frames.filter(({ payload }) => payload.equals(BANDWIDTH_PROBE)).length;
+  };
+  expect(await acknowledgedAfter(probe)).toBe(1);
+  expect(await acknowledgedAfter(probe)).toBe(1);
+  // Any other PING is answered although time stands still.
+  await peer.ping();
+  // At most one probe waits.
+  expect(await acknowledgedAfter(probe)).toBe(2);
+  advance(PROBE_INTERVAL_MS);
+  expect(await acknowledgedAfter()).toBe(3);
+  advance(PROBE_INTERVAL_MS);
+  expect(await acknowledgedAfter(probe)).toBe(4);
+  peer.end();
 });
 
 test('keepalive: a client without streams needs permission', async () => {

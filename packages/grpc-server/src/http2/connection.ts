@@ -27,6 +27,7 @@ import { CLIENT_PREFACE, DEFAULT_MAX_FRAME_BYTES, ErrorCode } from './frame.ts';
 import { FrameReader } from './frame-reader.ts';
 import { FrameWriter } from './frame-writer.ts';
 import { KeepaliveState } from './keepalive.ts';
+import { BANDWIDTH_PROBE, PROBE_INTERVAL_MS, type ProbePacer } from './probe-pacer.ts';
 import { Receiver, type ReceiverHost } from './receiver.ts';
 import type { RequestHead } from './request-head.ts';
 import { SendQueue } from './send-queue.ts';
@@ -46,6 +47,7 @@ export interface ConnectionHost {
   /** The blocks that a numeric `FieldBlock` refers to. */
   readonly recurringFields: readonly (readonly FieldPair[])[];
   readonly chunks: ChunkPool;
+  readonly probes: ProbePacer;
   monotonicMs(): number;
   /** Calls `connection.flush` at the end of this turn. */
   scheduleFlush(connection: Connection): void;
@@ -97,6 +99,7 @@ export class Connection implements ReceiverHost, StreamHost {
   #flushScheduled = false;
   /** Bytes of control frames that the socket has not accepted yet. */
   #unreadControlBytes = 0;
+  #probeAcknowledgedMs = Number.NEGATIVE_INFINITY;
   #lingerBytes = LINGER_BYTES;
   #end: Omit<ConnectionEnd, 'peer'> | undefined;
 
@@ -523,6 +526,18 @@ export class Connection implements ReceiverHost, StreamHost {
       this.closeForAbuse('too_many_pings', 'keepalive');
       return;
     }
+    if (!BANDWIDTH_PROBE.equals(opaque)) this.#acknowledgePing(opaque);
+    else if (this.nowMs - this.#probeAcknowledgedMs < PROBE_INTERVAL_MS) this.host.probes.delay(this);
+    else this.acknowledgeProbe();
+  }
+
+  acknowledgeProbe(): void {
+    if (this.isClosing) return;
+    this.#probeAcknowledgedMs = this.host.monotonicMs();
+    this.#acknowledgePing(BANDWIDTH_PROBE);
+  }
+
+  #acknowledgePing(opaque: Uint8Array): void {
     this.#writer.ping(opaque, true);
     this.#countControlFrame(17);
   }

@@ -1,7 +1,7 @@
 /**
  * Collects one turn's outgoing frames in chunks, for a single socket write.
  *
- * The first chunk is sized by the previous turn, and later ones grow to 64 KiB. Only DATA payloads span
+ * The first chunk is sized by recent turns, and later ones grow to 64 KiB. Only DATA payloads span
  * chunks. No memory is held after `recycle`, so an idle connection costs nothing.
  */
 import { type ChunkPool, MAX_CHUNK_BYTES, MIN_CHUNK_BYTES } from './chunk-pool.ts';
@@ -26,8 +26,10 @@ export class FrameWriter {
   /** The part of the current chunk that is not in `#full` yet. */
   #start = 0;
   #used = 0;
-  /** Bytes copied in the last turn, used to size the next first chunk. */
-  #lastTurnBytes = MIN_CHUNK_BYTES;
+  /**
+   * A decaying maximum of the bytes copied per turn. It sizes the first chunk, so that one usually suffices.
+   */
+  #recentTurnBytes = MIN_CHUNK_BYTES;
   /** Limit of the peer, SETTINGS_MAX_FRAME_SIZE. */
   maxFrameBytes = DEFAULT_MAX_FRAME_BYTES;
 
@@ -42,7 +44,7 @@ export class FrameWriter {
 
   /** Returns the pending output in order. Call `recycle` after writing it. */
   take(): Buffer[] {
-    this.#lastTurnBytes = this.length - this.#largeBytes;
+    this.#recentTurnBytes = Math.max(this.length - this.#largeBytes, (this.#recentTurnBytes * 7) >>> 3);
     this.#largeBytes = 0;
     const chunks = this.#full;
     this.#closePiece();
@@ -174,7 +176,7 @@ export class FrameWriter {
   #nextChunk(atLeastBytes: number): void {
     this.#closePiece();
     const copiedBytes = this.#fullBytes - this.#largeBytes;
-    const expected = copiedBytes === 0 ? this.#lastTurnBytes : copiedBytes;
+    const expected = copiedBytes === 0 ? this.#recentTurnBytes : copiedBytes;
     this.#chunk = this.#pool.take(
       Math.max(atLeastBytes > MAX_CHUNK_BYTES ? 0 : atLeastBytes, Math.min(expected, MAX_CHUNK_BYTES)),
     );

@@ -12,11 +12,25 @@ const MAX_BLOCK_BYTES = 512;
 export class HeadCache {
   readonly #heads = new Map<string, RequestHead>();
   #version = -1;
+  /** The last lookup. Repeating it needs neither a new string nor its hash. */
+  #lastBlock = '';
+  #lastHead: RequestHead | undefined;
 
   /** @param version the dynamic table's current version */
   find(version: number, bytes: Buffer, start: number, end: number): RequestHead | undefined {
     if (this.#version !== version || end - start > MAX_BLOCK_BYTES) return undefined;
-    return this.#heads.get(bytes.toString('latin1', start, end));
+    if (this.#lastHead === undefined || !this.#isLastBlock(bytes, start, end)) {
+      this.#lastBlock = bytes.toString('latin1', start, end);
+      this.#lastHead = this.#heads.get(this.#lastBlock);
+    }
+    return this.#lastHead;
+  }
+
+  #isLastBlock(bytes: Buffer, start: number, end: number): boolean {
+    const last = this.#lastBlock;
+    if (last.length !== end - start) return false;
+    for (let i = 0; i < last.length; i++) if (last.charCodeAt(i) !== bytes[start + i]) return false;
+    return true;
   }
 
   /** @param version the dynamic table's version, which decoding this block did not change */
@@ -24,6 +38,7 @@ export class HeadCache {
     if (end - start > MAX_BLOCK_BYTES) return;
     if (this.#version !== version || this.#heads.size >= MAX_ENTRIES) {
       this.#heads.clear();
+      this.#lastHead = undefined;
       this.#version = version;
     }
     this.#heads.set(bytes.toString('latin1', start, end), head);

@@ -29,8 +29,10 @@ export function keyText(key: Uint8Array): string {
 
 export function rangeOptions(request: RangeOperation): RangeOptions {
   const limit = needsAllKeys(request) || request.limit <= 0 ? 0 : request.limit + 1;
+  const { key, end } = keyRange(request.key, request.rangeEnd);
   return {
-    ...keyRange(request.key, request.rangeEnd),
+    key,
+    end,
     revision: request.revision,
     limit,
     countOnly: request.countOnly,
@@ -45,8 +47,8 @@ export function isPage(request: RangeOperation): boolean {
 }
 
 export function rangePageOptions(request: RangeOperation): PageOptions {
-  const { key, rangeEnd, revision, limit } = request;
-  return { ...keyRange(key, rangeEnd), revision, limit };
+  const { key, end } = keyRange(request.key, request.rangeEnd);
+  return { key, end, revision: request.revision, limit: request.limit };
 }
 
 /** Filters, sorts and limits what the store returned. */
