@@ -4,10 +4,22 @@ import { Status } from '../handler.ts';
 import type { HeaderField } from '../hpack/header-field.ts';
 import { SendWindow } from '../http2/flow-control.ts';
 import { ErrorCode } from '../http2/frame.ts';
-import { MESSAGE_PREFIX_BYTES } from '../http2/frame-writer.ts';
-import type { ClientConnection } from './connection.ts';
-import type { ClientCall, ClientCallListener } from './contract.ts';
+import { type FrameWriter, MESSAGE_PREFIX_BYTES } from '../http2/frame-writer.ts';
+import type { Counters } from '../stats.ts';
+import type { ClientCall, ClientCallListener, ClientOptions } from './contract.ts';
 import { decodeStatusMessage, statusOfHttp, statusOfReset, statusOfText } from './status.ts';
+
+/** What a call needs from its connection. */
+export interface ClientCallHost {
+  readonly options: ClientOptions;
+  readonly writer: FrameWriter;
+  readonly window: SendWindow;
+  readonly counters: Counters;
+  readonly maxHeldBytes: number;
+  readonly socketBytes: number;
+  flush(): void;
+  forget(streamId: number): void;
+}
 
 interface Waiting {
   readonly message: Uint8Array;
@@ -24,7 +36,7 @@ const CONTENT_TYPE = /^application\/grpc(?:[+;]|$)/;
 export class ClientCallImpl implements ClientCall {
   /** The stream's send window. */
   readonly window: SendWindow;
-  readonly #connection: ClientConnection;
+  readonly #connection: ClientCallHost;
   readonly #streamId: number;
   readonly #listener: ClientCallListener;
   readonly #reader: MessageReader;
@@ -40,7 +52,7 @@ export class ClientCallImpl implements ClientCall {
   #ended = false;
 
   constructor(
-    connection: ClientConnection,
+    connection: ClientCallHost,
     streamId: number,
     listener: ClientCallListener,
     windowBytes: number,

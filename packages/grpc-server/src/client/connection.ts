@@ -18,14 +18,11 @@ import { FrameWriter } from '../http2/frame-writer.ts';
 import { initialPeerSettings, Setting } from '../http2/settings.ts';
 import { SocketWire } from '../node/socket-wire.ts';
 import { newCounters } from '../stats.ts';
-import { ClientCallImpl, NO_STREAM } from './call.ts';
+import { type ClientCallHost, ClientCallImpl, NO_STREAM } from './call.ts';
 import type { ClientCall, ClientCallListener, ClientOptions } from './contract.ts';
-import { ClientReceiver } from './receiver.ts';
+import { CALL_WINDOW_BYTES, CONNECTION_WINDOW_BYTES, MAX_HEADER_BYTES } from './limits.ts';
+import { ClientReceiver, type ClientReceiverHost } from './receiver.ts';
 
-/** Receive windows, per stream and for the connection. */
-export const CALL_WINDOW_BYTES = 1024 * 1024;
-export const CONNECTION_WINDOW_BYTES = 16 * 1024 * 1024;
-export const MAX_HEADER_BYTES = 16 * 1024;
 /** Limit on buffered partial messages across all calls. Raised if `maxMessageBytes` requires it. */
 const MAX_HELD_BYTES = 64 * 1024 * 1024;
 /** Limit on PING and SETTINGS acknowledgements that the server has not read. */
@@ -42,7 +39,7 @@ const NO_TABLE = Buffer.from([0x20]);
 
 const chunks = new ChunkPool();
 
-export class ClientConnection {
+export class ClientConnection implements ClientCallHost, ClientReceiverHost {
   readonly options: ClientOptions;
   readonly writer = new FrameWriter(chunks);
   /** The connection's send window. */

@@ -6,27 +6,38 @@ import { GrpcError } from '../grpc/errors.ts';
 import { Status } from '../handler.ts';
 import { HpackDecoder } from '../hpack/decoder.ts';
 import { ConnectionError } from '../http2/errors.ts';
-import { MAX_WINDOW_BYTES } from '../http2/flow-control.ts';
+import { MAX_WINDOW_BYTES, type SendWindow } from '../http2/flow-control.ts';
 import { ErrorCode, Flag, FrameType } from '../http2/frame.ts';
 import type { FrameSink } from '../http2/frame-reader.ts';
+import type { FrameWriter } from '../http2/frame-writer.ts';
 import { HeaderBlock } from '../http2/header-block.ts';
-import { applySettings } from '../http2/settings.ts';
-import {
-  CALL_WINDOW_BYTES,
-  type ClientConnection,
-  CONNECTION_WINDOW_BYTES,
-  MAX_HEADER_BYTES,
-} from './connection.ts';
+import { applySettings, type PeerSettings } from '../http2/settings.ts';
+import type { ClientCallImpl } from './call.ts';
+import { CALL_WINDOW_BYTES, CONNECTION_WINDOW_BYTES, MAX_HEADER_BYTES } from './limits.ts';
 
 const MAX_CONTINUATIONS = 4;
 
+/** What the receiver needs from its connection. */
+export interface ClientReceiverHost {
+  readonly writer: FrameWriter;
+  readonly window: SendWindow;
+  readonly settings: PeerSettings;
+  readonly calls: ReadonlyMap<number, ClientCallImpl>;
+  readonly nextStreamId: number;
+  readonly closed: boolean;
+  countAck(): void;
+  resumeAll(): void;
+  drain(lastStreamId: number, reason: string): void;
+  destroy(error: Error): void;
+}
+
 export class ClientReceiver implements FrameSink {
-  readonly #connection: ClientConnection;
+  readonly #connection: ClientReceiverHost;
   readonly #decoder = new HpackDecoder({ maxTableBytes: 4_096, maxListBytes: MAX_HEADER_BYTES });
   readonly #block = new HeaderBlock(MAX_HEADER_BYTES, MAX_CONTINUATIONS);
   #uncreditedBytes = 0;
 
-  constructor(connection: ClientConnection) {
+  constructor(connection: ClientReceiverHost) {
     this.#connection = connection;
   }
 
