@@ -92,6 +92,11 @@ export interface StreamCall extends CallContext {
    * @returns false if the handler should wait for `onDrain`. Further writes are still queued, without limit.
    */
   write(message: Uint8Array): boolean;
+  /**
+   * Like `write`, but sends one message's parts without joining them. Not every transport supports it.
+   * @param parts they may be shared but must not change
+   */
+  writeParts?(parts: readonly Uint8Array[]): boolean;
   /** Bytes queued and not yet taken by the socket. */
   readonly queuedBytes: number;
   /** Runs once per `write() === false`, when the queue is empty again. */

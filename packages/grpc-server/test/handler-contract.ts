@@ -248,6 +248,22 @@ export function handlerContract(name: string, carrier: Carrier): void {
       expect(received.map(String)).toEqual(Array.from({ length: 300 }, (_, index) => `>${index}`));
     });
 
+    it('messages in parts arrive whole and in order, whether or not they have to queue', async () => {
+      const sizes = [[0], [3, 0, 4], [20, 8_200, 3], [1, 70_000, 0, 300_000], [3, 0, 4], [2, 3_000]];
+      const messages = sizes.map((each) => each.map((size, index) => Buffer.alloc(size, 97 + index)));
+      streams.set('now', (call) => {
+        for (const parts of messages) {
+          if (call.writeParts === undefined) call.write(Buffer.concat(parts));
+          else call.writeParts(parts);
+        }
+        return { onMessage() {}, onHalfClose: () => call.end() };
+      });
+      const { call, received, status } = openStream();
+      call.end();
+      await status;
+      expect(received.map(String)).toEqual(messages.map((parts) => parts.join('')));
+    });
+
     it('messages of a stream may be kept', async () => {
       const kept: Uint8Array[] = [];
       streams.set('now', (call) => ({

@@ -84,10 +84,20 @@ export class SendQueue implements StreamSender {
     return this.#enqueue(stream, message);
   }
 
-  /** Like `message`, for a message of `length` bytes in parts, which are not joined. */
+  /** Like `message`, for a message of `length` bytes in parts. Only small ones that must queue are joined. */
   parts(stream: Stream, parts: readonly Uint8Array[], length: number): boolean {
+    const frameBytes = MESSAGE_PREFIX_BYTES + length;
+    if (frameBytes <= this.#writer.maxFrameBytes && this.#fits(stream, frameBytes)) {
+      this.#writer.dataHeader(stream.id, frameBytes, false);
+      this.#writer.messagePrefix(0, length);
+      for (const part of parts) this.#writer.payload(part, 0, part.length);
+      this.#consumed(stream, frameBytes);
+      this.#host.wantFlush();
+      return true;
+    }
     const prefix = Buffer.allocUnsafe(MESSAGE_PREFIX_BYTES);
     writePrefix(prefix, 0, length);
+    if (length < SMALL_BYTES) return this.#enqueue(stream, Buffer.concat([prefix, ...parts], frameBytes));
     let takesMore = this.#enqueue(stream, prefix);
     for (const part of parts) if (part.length > 0) takesMore = this.#enqueue(stream, part);
     return takesMore;
