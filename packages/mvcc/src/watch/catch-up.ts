@@ -107,6 +107,7 @@ export class CatchUp {
 
   /** Runs one slice of one replay. */
   runSlice(): void {
+    if (this.idle) return;
     const replay = this.#nextTurn();
     if (replay === null) return;
     const { delivery, runtime, live, sliceMs } = this.#options;

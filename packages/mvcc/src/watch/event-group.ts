@@ -73,6 +73,11 @@ export class EventGroup {
     return new EventGroup(null, null, previous);
   }
 
+  /** Revision of the last event. */
+  get lastRevision(): number {
+    return this.#event?.record.modRevision ?? 0;
+  }
+
   /** Returns the group with `event` appended. */
   with(event: StoreEvent): EventGroup {
     if (this.#firstEvent === event) return this.#firstChild!;

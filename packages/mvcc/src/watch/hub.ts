@@ -41,6 +41,8 @@ export class WatchHub {
   readonly #host: StreamHost;
   /** Watches of closed streams that have yet to be removed from their feeds. */
   #leaving: Iterator<Watch>[] = [];
+  /** Set while the live set holds a round back. */
+  #wakeUp: { readonly dueMs: number; readonly timer: { cancel(): void } } | null = null;
   #scheduled = false;
   #closed = false;
   #eventsDelivered = 0;
@@ -121,6 +123,7 @@ export class WatchHub {
   /** Closes all streams without notifying their consumers. */
   close(): void {
     this.#closed = true;
+    this.#wakeAt(null);
     for (const stream of [...this.#streams]) stream.close();
     this.#leaving = [];
   }
@@ -128,7 +131,7 @@ export class WatchHub {
   #place(watch: Watch): void {
     if (watch.next >= this.#live.cursor) this.#live.add(watch);
     else this.#catchUp.add(watch);
-    this.#schedule();
+    if (!this.#live.current || !this.#catchUp.idle) this.#schedule();
   }
 
   #endCompacted(watch: Watch): void {
@@ -147,11 +150,27 @@ export class WatchHub {
     this.#scheduled = false;
     if (this.#closed) return;
     const deadlineMs = this.#runtime.monotonicMs() + this.#sliceMs;
-    this.#live.run(deadlineMs, (watch) => this.#endCompacted(watch));
+    // A progress notification follows all earlier events, and a client's read may be waiting for it.
+    const mayHold = this.#progressWanted.size === 0;
+    const dueMs = this.#live.run(deadlineMs, mayHold, (watch) => this.#endCompacted(watch));
+    this.#wakeAt(dueMs);
     if (this.#live.current) this.#reportProgress();
     this.#catchUp.runSlice();
     this.#forgetSome();
-    if (!this.#live.current || !this.#catchUp.idle || this.#leaving.length > 0) this.#schedule();
+    const hasLiveWork = dueMs === null && !this.#live.current;
+    if (hasLiveWork || !this.#catchUp.idle || this.#leaving.length > 0) this.#schedule();
+  }
+
+  #wakeAt(dueMs: number | null): void {
+    if (this.#wakeUp?.dueMs === dueMs) return;
+    this.#wakeUp?.timer.cancel();
+    this.#wakeUp = null;
+    if (dueMs === null) return;
+    const timer = this.#runtime.setTimer(Math.max(1, Math.ceil(dueMs - this.#runtime.monotonicMs())), () => {
+      this.#wakeUp = null;
+      this.#schedule();
+    });
+    this.#wakeUp = { dueMs, timer };
   }
 
   #reportProgress(): void {

@@ -1,6 +1,9 @@
 /**
  * The watches that are up to date. They share one cursor and get one response per revision (sem-116).
  *
+ * The exception is a round that matches a crowded range. It stays open for the revisions that are already
+ * queued and, while it concerns nobody else, for those that arrive until it is due (`pacer.ts`).
+ *
  * Published batches queue here until the hub's next turn. If delivery falls behind, the queue stops growing
  * and later revisions are read back from the store, so slow delivery never blocks writes.
  */
@@ -8,6 +11,7 @@
 import { assert } from '../assert.ts';
 import type { EventBatch } from '../types.ts';
 import { Matcher } from './matcher.ts';
+import { Pacer } from './pacer.ts';
 import { type Delivery, Round } from './round.ts';
 import type { WatchRuntime, WatchSource } from './types.ts';
 import type { Watch, WatchFeed } from './watch.ts';
@@ -27,7 +31,11 @@ export class LiveSet implements WatchFeed {
   #waitingBytes = 0;
   /** First revision that is neither delivered nor in the running round. */
   #cursor: number;
-  #round: { readonly round: Round; readonly revision: number } | null = null;
+  /** The matches that are not delivered yet, if any. */
+  #round: Round | null = null;
+  /** The round takes no more revisions and is being delivered. */
+  #sealed = false;
+  readonly #pacer = new Pacer();
 
   constructor(source: WatchSource, runtime: WatchRuntime, delivery: Delivery) {
     this.#source = source;
@@ -63,6 +71,8 @@ export class LiveSet implements WatchFeed {
     this.#matcher.delete(watch);
     watch.feed = null;
     watch.group = null;
+    // An open round without watches must not keep the cursor from skipping ahead.
+    if (this.#matcher.size === 0 && !this.#sealed) this.#round = null;
   }
 
   /** Queues a revision if there is room. Otherwise it is read from the store later. */
@@ -74,23 +84,53 @@ export class LiveSet implements WatchFeed {
     this.#waitingBytes += bytesOf(batch);
   }
 
-  /** Delivers until done or out of time. `onCompacted` gets the watches that need compacted history. */
-  run(deadlineMs: number, onCompacted: (watch: Watch) => void): void {
+  /**
+   * Delivers until done or out of time.
+   * @param mayHold whether a round may wait until it is due
+   * @param onCompacted gets the watches that need compacted history
+   * @returns when the open round is due, if there is nothing else to do until then; otherwise null
+   */
+  run(deadlineMs: number, mayHold: boolean, onCompacted: (watch: Watch) => void): number | null {
+    const delivery = this.#delivery;
     while (true) {
-      if (this.#round !== null) {
-        const { round, revision } = this.#round;
-        if (!round.deliver(this.#delivery, revision, revision + 1, deadlineMs)) return;
+      if (this.#sealed) {
+        if (!this.#round!.deliver(delivery, null, this.#cursor, deadlineMs)) return null;
         this.#round = null;
+        this.#sealed = false;
       }
-      if (this.#matcher.size === 0) return;
-      const batch = this.#take(onCompacted);
-      if (batch === null) return;
-      const round = new Round(this.#source);
-      round.match(batch, this.#matcher);
-      this.#cursor = batch.revision + 1;
-      this.#round = { round, revision: batch.revision };
-      if (this.#delivery.monotonicMs() >= deadlineMs) return;
+      const isDrained = !this.#matchNext(onCompacted);
+      const round = this.#round;
+      if (isDrained && round === null) return null;
+      const nowMs = delivery.monotonicMs();
+      const isLate = nowMs >= deadlineMs;
+      if (round !== null) {
+        if (round.crowded === null || round.isFull) {
+          this.#seal(round, nowMs);
+        } else if (isDrained || isLate) {
+          const dueMs = mayHold && !round.hasUncrowded ? this.#pacer.dueMs(round.crowded) : nowMs;
+          if (dueMs <= nowMs) this.#seal(round, nowMs);
+          // Previous records are read now, because a compaction could remove them during the wait.
+          else if (isDrained) return round.prefetch(delivery, deadlineMs) ? dueMs : null;
+        }
+      }
+      if (isLate) return null;
     }
+  }
+
+  /** Adds the next revision to the round. @returns whether there was one */
+  #matchNext(onCompacted: (watch: Watch) => void): boolean {
+    const batch = this.#matcher.size === 0 ? null : this.#take(onCompacted);
+    if (batch === null) return false;
+    const round = this.#round ?? new Round(this.#source);
+    round.match(batch, this.#matcher);
+    this.#cursor = batch.revision + 1;
+    if (!round.isEmpty) this.#round = round;
+    return true;
+  }
+
+  #seal({ crowded }: Round, nowMs: number): void {
+    this.#sealed = true;
+    if (crowded !== null) this.#pacer.charge(crowded, nowMs);
   }
 
   /** The next revision from the queue or the store, or null if there is none. */

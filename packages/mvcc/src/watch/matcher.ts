@@ -33,13 +33,15 @@ export class Matcher {
     const name = watch.single ? watch.low : rangeName(watch);
     let entry = entries.get(name);
     if (entry === undefined) {
-      entry = { low: watch.low, high: watch.high, watches: [] };
+      // Most ranges have one watch, and pushing onto an empty array would reserve room for 17.
+      entry = { low: watch.low, high: watch.high, watches: [watch] };
       entries.set(name, entry);
       if (!watch.single) this.#tree.add(entry);
+    } else {
+      entry.watches.push(watch);
     }
     watch.entry = entry;
-    watch.slot = entry.watches.length;
-    entry.watches.push(watch);
+    watch.slot = entry.watches.length - 1;
     this.#size += 1;
   }
 

@@ -18,11 +18,14 @@ const READS_PER_CLOCK_CHECK = 64;
 /** Maximum revisions per response, as in etcd (sem-116). */
 const MAX_REVISIONS = 1_000;
 /** A bound on the memory of a round when every watch wants every event. */
-const MAX_MATCHES = 20_000;
-/** For unfragmented responses. With one more revision they stay under gRPC's default 4 MB receive limit. */
+const MAX_MATCHES = 50_000;
+/** For an unfragmented response. With one more revision it stays under gRPC's default 4 MB receive limit. */
 const MAX_WHOLE_BYTES = 1 << 20;
 /** For all responses in a round, including fragmented ones. */
 const MAX_BYTES = 16 << 20;
+
+/** A range is crowded if this many of its watches want an event. */
+const CROWD_WATCHES = 16;
 
 export interface Delivery {
   /** Removes a watch from its feed because its consumer is full. */
@@ -33,6 +36,10 @@ export interface Delivery {
 }
 
 export class Round {
+  /** The crowded ranges that have matched; null if there are none. */
+  crowded: Set<WatchEntry> | null = null;
+  /** Whether any other range has matched. */
+  hasUncrowded = false;
   readonly #touched: Watch[] = [];
   readonly #plain = EventGroup.root(null);
   readonly #previous: PreviousRecords;
@@ -44,8 +51,9 @@ export class Round {
   #position = 0;
   #revisions = 0;
   #matches = 0;
+  /** An upper bound on the largest unfragmented response. */
   #wholeBytes = 0;
-  #fragmentBytes = 0;
+  #totalBytes = 0;
 
   constructor(source: WatchSource) {
     this.#previous = new PreviousRecords(source);
@@ -63,7 +71,7 @@ export class Round {
       this.#revisions >= MAX_REVISIONS ||
       this.#matches >= MAX_MATCHES ||
       this.#wholeBytes >= MAX_WHOLE_BYTES ||
-      this.#wholeBytes + this.#fragmentBytes >= MAX_BYTES
+      this.#totalBytes >= MAX_BYTES
     );
   }
 
@@ -71,48 +79,59 @@ export class Round {
   match(batch: EventBatch, matcher: Matcher): void {
     const matchesBefore = this.#matches;
     for (const event of batch.events) {
-      const hits = this.#hits;
-      hits.length = 0;
-      matcher.match(latin1(event.record.key), hits);
-      const isPut = event.type === 'put';
-      let wanted = false;
-      for (const entry of hits) {
-        const { watches } = entry;
-        for (let slot = 0; slot < watches.length; slot++) {
-          const watch = watches[slot]!;
-          if (batch.revision < watch.next) continue;
-          if (isPut ? watch.withoutPuts : watch.withoutDeletes) continue;
-          let group = watch.group;
-          if (group === null) {
-            this.#touched.push(watch);
-            group = watch.withPrevious ? this.#withPrevious : this.#plain;
-          }
-          watch.group = group.with(event);
-          wanted ||= watch.withPrevious;
-          this.#matches += 1;
-          // Assume the previous record is about the same size.
-          const bytes = event.encoded.length * (watch.withPrevious ? 2 : 1);
-          if (watch.fragment) this.#fragmentBytes += bytes;
-          else this.#wholeBytes += bytes;
-        }
-      }
-      if (wanted) this.#wanted.push(event);
+      this.#hits.length = 0;
+      matcher.match(latin1(event.record.key), this.#hits);
+      if (this.#hits.length > 0) this.#add(event, batch.revision, this.#hits);
     }
     if (this.#matches > matchesBefore) this.#revisions += 1;
   }
 
-  /**
-   * Delivers the matches until `deadlineMs`, always making some progress.
-   * @param headerRevision see `WatchConsumer.onEvents`
-   * @param next first revision after the round
-   * @returns whether everything was delivered
-   */
-  deliver(delivery: Delivery, headerRevision: number, next: number, deadlineMs: number): boolean {
-    const touched = this.#touched;
+  #add(event: StoreEvent, revision: number, ranges: readonly WatchEntry[]): void {
+    const isPut = event.type === 'put';
+    let wanted = false;
+    // Sizes are counted in records, assuming that the previous record is about as large as the new one.
+    let wholeRecords = 0;
+    let totalRecords = 0;
+    for (const range of ranges) {
+      let matches = 0;
+      for (const watch of range.watches) {
+        if (revision < watch.next || (isPut ? watch.withoutPuts : watch.withoutDeletes)) continue;
+        const { withPrevious } = watch;
+        if (watch.group === null) this.#touched.push(watch);
+        watch.group = (watch.group ?? (withPrevious ? this.#withPrevious : this.#plain)).with(event);
+        wanted ||= withPrevious;
+        matches += 1;
+        const records = withPrevious ? 2 : 1;
+        totalRecords += records;
+        if (!watch.fragment) wholeRecords = Math.max(wholeRecords, records);
+      }
+      this.#matches += matches;
+      if (matches >= CROWD_WATCHES) this.crowded = (this.crowded ?? new Set<WatchEntry>()).add(range);
+      else if (matches > 0) this.hasUncrowded = true;
+    }
+    this.#wholeBytes += wholeRecords * event.encoded.length;
+    this.#totalBytes += totalRecords * event.encoded.length;
+    if (wanted) this.#wanted.push(event);
+  }
+
+  /** Reads the wanted previous records until `deadlineMs`. @returns whether all of them have been read */
+  prefetch(delivery: Delivery, deadlineMs: number): boolean {
     while (this.#read < this.#wanted.length) {
       this.#previous.of(this.#wanted[this.#read++]!);
       if (this.#read % READS_PER_CLOCK_CHECK === 0 && delivery.monotonicMs() >= deadlineMs) return false;
     }
+    return true;
+  }
+
+  /**
+   * Delivers the matches until `deadlineMs`, always making some progress.
+   * @param headerRevision see `WatchConsumer.onEvents`; null for that of each watch's last event
+   * @param next first revision after the round
+   * @returns whether everything was delivered
+   */
+  deliver(delivery: Delivery, headerRevision: number | null, next: number, deadlineMs: number): boolean {
+    if (!this.prefetch(delivery, deadlineMs)) return false;
+    const touched = this.#touched;
     while (this.#position < touched.length) {
       const watch = touched[this.#position++]!;
       const group = watch.group;
@@ -127,7 +146,7 @@ export class Round {
           watch.next = next;
           watch.hadEvents = true;
           delivery.delivered(group.size);
-          consumer.onEvents(watch, group, headerRevision);
+          consumer.onEvents(watch, group, headerRevision ?? group.lastRevision);
         }
       }
       if (this.#position % DELIVERIES_PER_CLOCK_CHECK === 0 && delivery.monotonicMs() >= deadlineMs) break;

@@ -28,9 +28,9 @@ export interface WatchConsumer {
    */
   isFull(): boolean;
   /**
-   * Delivers whole revisions in order: one at a time to a live watch, several while it catches up.
+   * Delivers whole revisions in order: usually one, but several under load or while the watch catches up.
    * @param group shared by watches with the same events; only valid during this call
-   * @param headerRevision the events' revision for a live watch, otherwise the store's when they were read
+   * @param headerRevision the last event's for a live watch, otherwise the store's when it was read
    */
   onEvents(watch: Watch, group: EventGroup, headerRevision: number): void;
   /** Everything through `revision` has been delivered to `watch`, or to the whole stream if it is null. */

@@ -24,18 +24,21 @@ export interface WatchFeed {
   remove(watch: Watch): void;
 }
 
+const SINGLE = 1;
+const WITHOUT_PUTS = 2;
+const WITHOUT_DELETES = 4;
+const WITH_PREVIOUS = 8;
+const PROGRESS_NOTIFY = 16;
+const FRAGMENT = 32;
+
 export class Watch {
   readonly id: WatchId;
   readonly stream: WatchStream;
   /** Key or range start as latin1 text; see `interval-tree.ts`. */
   readonly low: string;
   readonly high: string | null;
-  readonly single: boolean;
-  readonly withoutPuts: boolean;
-  readonly withoutDeletes: boolean;
-  readonly withPrevious: boolean;
-  readonly progressNotify: boolean;
-  readonly fragment: boolean;
+  /** The boolean options as bits: a field for each would make a watch a third larger. */
+  readonly #flags: number;
   /** As requested; 0 means the next change. */
   readonly startRevision: number;
 
@@ -56,14 +59,39 @@ export class Watch {
     this.stream = stream;
     this.low = latin1(options.key);
     const end = options.end;
-    this.single = end === null;
     this.high = end === null || (end.length === 1 && end[0] === 0) ? null : latin1(end);
-    this.withoutPuts = options.withoutPuts;
-    this.withoutDeletes = options.withoutDeletes;
-    this.withPrevious = options.withPrevious;
-    this.progressNotify = options.progressNotify;
-    this.fragment = options.fragment;
+    this.#flags =
+      (end === null ? SINGLE : 0) |
+      (options.withoutPuts ? WITHOUT_PUTS : 0) |
+      (options.withoutDeletes ? WITHOUT_DELETES : 0) |
+      (options.withPrevious ? WITH_PREVIOUS : 0) |
+      (options.progressNotify ? PROGRESS_NOTIFY : 0) |
+      (options.fragment ? FRAGMENT : 0);
     this.startRevision = options.startRevision;
     this.next = next;
+  }
+
+  get single(): boolean {
+    return (this.#flags & SINGLE) !== 0;
+  }
+
+  get withoutPuts(): boolean {
+    return (this.#flags & WITHOUT_PUTS) !== 0;
+  }
+
+  get withoutDeletes(): boolean {
+    return (this.#flags & WITHOUT_DELETES) !== 0;
+  }
+
+  get withPrevious(): boolean {
+    return (this.#flags & WITH_PREVIOUS) !== 0;
+  }
+
+  get progressNotify(): boolean {
+    return (this.#flags & PROGRESS_NOTIFY) !== 0;
+  }
+
+  get fragment(): boolean {
+    return (this.#flags & FRAGMENT) !== 0;
   }
 }

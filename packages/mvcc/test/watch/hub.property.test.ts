@@ -85,6 +85,7 @@ const world = fc.record({
   seed: fc.integer(),
   sliceBytes: fc.constantFrom(1, 50, 400, 100_000),
   costPerLookMs: fc.constantFrom(0, 0.1, 1),
+  crowd: fc.constantFrom(0, 0, 0, 0, 0, 0, 0, 17),
   steps: fc.array(step, { minLength: 10, maxLength: 120 }),
 });
 
@@ -92,6 +93,8 @@ interface Script {
   readonly seed: number;
   readonly sliceBytes: number;
   readonly costPerLookMs: number;
+  /** So many more watchers share one range from the start, so that rounds are collected and held back. */
+  readonly crowd: number;
   readonly steps: readonly Step[];
 }
 
@@ -104,7 +107,12 @@ function play(script: Script, open: (env: SimEnv) => WatchedStore): Watcher[] {
     sliceMs: 2,
     progressIntervalMs: 300,
   });
-  const watchers: Watcher[] = [];
+  const everything = { key: 'a', end: 'z', startRevision: 0, withoutPuts: false, withoutDeletes: false };
+  const watchers = Array.from(
+    { length: script.crowd },
+    (_, i) =>
+      new Watcher(hub, { ...everything, withPrevious: i === 0, progressNotify: false }, store.revision),
+  );
   const write = (...changes: Change[]): void => {
     const batch = store.apply(...changes);
     if (batch !== null) hub.publish(batch);
@@ -116,7 +124,10 @@ function play(script: Script, open: (env: SimEnv) => WatchedStore): Watcher[] {
         write(...step.changes);
         break;
       case 'burst':
-        for (let i = 0; i < step.count; i++) write({ put: step.key, value: `burst ${i}` });
+        for (let i = 0; i < step.count; i++) {
+          write({ put: step.key, value: `burst ${i}` });
+          if (script.crowd > 0) env.turn();
+        }
         break;
       case 'compact': {
         const revision = store.revision - step.back;
@@ -134,11 +145,11 @@ function play(script: Script, open: (env: SimEnv) => WatchedStore): Watcher[] {
         env.advance(step.ms);
         break;
       case 'watch': {
-        if (watchers.length >= 8) break;
+        if (watchers.length >= 8 + script.crowd) break;
         const startRevision = step.from === 'now' ? 0 : Math.max(1, store.revision + step.from);
         const [withoutPuts, withoutDeletes] = [step.filter === 'puts', step.filter === 'deletes'];
         const { key, end, withPrevious, progressNotify } = step;
-        watchers.push(
+        watchers.unshift(
           new Watcher(
             hub,
             { key, end, startRevision, withoutPuts, withoutDeletes, withPrevious, progressNotify },

@@ -36,6 +36,8 @@ function saturated(value: bigint): number {
   return Number(value > max ? max : value < -max ? -max : value);
 }
 
+const decodeParts = (parts: Uint8Array[]) => WatchResponse.decode(Buffer.concat(parts));
+
 describe('WatchRequest', () => {
   it('create: equals the generated codec for any field values', () => {
     fc.assert(
@@ -199,7 +201,7 @@ describe('WatchResponse', () => {
         const store = storeWith(changes);
         const group = groupOf(store, withPrevious);
         const id = Number.isSafeInteger(Number(watchId)) ? Number(watchId) : watchId;
-        const decoded = WatchResponse.decode(encodeEventsResponse(header, id, revision, group));
+        const decoded = decodeParts(encodeEventsResponse(header, id, revision, group));
         expect(decoded).toMatchObject({ watchId, created: false, fragment: false });
         expect(decoded.header).toMatchObject({ revision: BigInt(revision), memberId: 7n });
         const events = group.events();
@@ -220,12 +222,12 @@ describe('WatchResponse', () => {
     );
   });
 
-  it('one message is shared by streams that watch with one id, the events by all', () => {
+  it('the encoded events are shared by all watches', () => {
     const group = groupOf(storeWith([{ key: 'a', value: 'x', lease: 0n, gone: false }]), false);
     const message = encodeEventsResponse(header, 0, 2, group);
-    expect(encodeEventsResponse(header, 0, 2, group)).toBe(message);
-    expect(WatchResponse.decode(encodeEventsResponse(header, 5, 2, group)).watchId).toBe(5n);
-    expect(WatchResponse.decode(encodeEventsResponse(header, 0, 3, group)).header?.revision).toBe(3n);
+    expect(encodeEventsResponse(header, 5, 2, group).at(-1)).toBe(message.at(-1));
+    expect(decodeParts(encodeEventsResponse(header, 5, 2, group)).watchId).toBe(5n);
+    expect(decodeParts(encodeEventsResponse(header, 0, 3, group)).header?.revision).toBe(3n);
   });
 
   it('sem-118 fragments: whole events, all but the last say that more follows, and together they are the response', () => {
@@ -237,12 +239,12 @@ describe('WatchResponse', () => {
         (changes, maxBytes, withPrevious) => {
           const group = groupOf(storeWith(changes), withPrevious);
           if (group.size === 0) return;
-          const parts = encodeFragments(header, 9, 2, group, maxBytes);
+          const parts = encodeFragments(header, 9, 2, group, maxBytes).map((each) => Buffer.concat(each));
           const decoded = parts.map((part) => WatchResponse.decode(part));
           expect(decoded.map((part) => part.fragment)).toEqual(
             decoded.map((_, index) => index < parts.length - 1),
           );
-          const whole = WatchResponse.decode(encodeEventsResponse(header, 9, 2, group));
+          const whole = decodeParts(encodeEventsResponse(header, 9, 2, group));
           expect(decoded.flatMap((part) => part.events)).toEqual(whole.events);
           parts.forEach((part, index) => {
             if (decoded[index]!.events.length > 1) expect(part.length).toBeLessThan(maxBytes);

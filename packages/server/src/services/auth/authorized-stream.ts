@@ -110,6 +110,10 @@ export class AuthorizedStream
     return this.inner.write(message);
   }
 
+  writeParts(parts: readonly Uint8Array[]): boolean {
+    return this.inner.writeParts?.(parts) ?? this.inner.write(Buffer.concat(parts));
+  }
+
   onDrain(listener: () => void): void {
     this.inner.onDrain(listener);
   }

@@ -1,8 +1,8 @@
 /**
  * Hand-written encoders of `WatchResponse`.
  *
- * Events are the bulk of a response and are encoded once for all watches that receive the same group. Watches
- * that also have the same id share the whole message.
+ * A response with events has three parts: header, watch id and events. The first and last are encoded once
+ * for all watches that receive the same group, and the transport takes them by reference.
  */
 import type { EventGroup, StoreEvent, WatchId } from '@quorate/mvcc';
 import { sizeBigintField, sizeDelimited, sizeNumberField, WireWriter } from '@quorate/proto';
@@ -43,42 +43,35 @@ export function encodeControl(header: ResponseHeader, response: ControlResponse)
   return writer.buffer;
 }
 
-/** Whole messages are cached for this many ids. Ids count from 0 on each stream, so they often repeat. */
-const SHARED_IDS = 64;
-/** For larger payloads only the latest message is cached. */
-const SHARED_BYTES = 16 * 1024;
+/** Ids count from 0 on each stream, so the encodings of the first ones are kept. */
+const CACHED_IDS = 1_024;
+const idFields = new Array<Uint8Array | undefined>(CACHED_IDS);
 
-/** Encodings shared by the watches of one group, cached by `EventGroup.memo`. */
-class SharedEvents {
-  /** All `events` fields. */
-  readonly payload: Uint8Array;
-  #revision = 0;
-  #messages = new Map<WatchId, Uint8Array>();
-
-  constructor(group: EventGroup) {
-    this.payload = encodeEvents(group, group.events());
-  }
-
-  messageFor(header: ResponseHeader, watchId: WatchId, revision: number): Uint8Array {
-    if (this.#revision !== revision) {
-      this.#messages.clear();
-      this.#revision = revision;
-    }
-    let message = this.#messages.get(watchId);
-    if (message === undefined) {
-      message = encodeMessage(header, watchId, revision, false, this.payload);
-      if (this.#messages.size >= (this.payload.length <= SHARED_BYTES ? SHARED_IDS : 1))
-        this.#messages.clear();
-      this.#messages.set(watchId, message);
-    }
-    return message;
-  }
+function idField(watchId: WatchId): Uint8Array {
+  if (typeof watchId !== 'number' || watchId < 0 || watchId >= CACHED_IDS) return encodeId(watchId);
+  // A copy, so that it does not keep one of Node's shared slabs alive.
+  idFields[watchId] ??= new Uint8Array(encodeId(watchId));
+  return idFields[watchId];
 }
 
-const share = (group: EventGroup): SharedEvents => new SharedEvents(group);
+function encodeId(watchId: WatchId): Uint8Array {
+  return writeId(new WireWriter(sizeId(watchId)), watchId).buffer;
+}
+
+/** Encodings shared by the watches of one group, cached by `EventGroup.memo`. */
+interface SharedFields {
+  readonly events: Uint8Array;
+  /** The header field for `revision`. */
+  header: Uint8Array;
+  revision: number;
+}
+
+function share(group: EventGroup): SharedFields {
+  return { events: encodeEvents(group, group.events()), header: EMPTY, revision: -1 };
+}
 
 /**
- * Encodes all events of a group. The result may be shared between streams and must not be modified.
+ * Encodes all events of a group as the parts of one message. They are shared and must not be modified.
  * @throws ResponseTooLargeError
  */
 export function encodeEventsResponse(
@@ -86,25 +79,35 @@ export function encodeEventsResponse(
   watchId: WatchId,
   revision: number,
   group: EventGroup,
-): Uint8Array {
-  return group.memo(share).messageFor(header, watchId, revision);
+): Uint8Array[] {
+  const shared = group.memo(share);
+  if (shared.revision !== revision) {
+    shared.header = header.begin(revision, 0).buffer;
+    shared.revision = revision;
+  }
+  const id = idField(watchId);
+  checkResponseSize(shared.header.length + id.length + shared.events.length);
+  return [shared.header, id, shared.events];
 }
 
-/** Splits the response into fragments under `maxBytes`, each with at least one event (sem-118). */
+/**
+ * Splits the response into fragments under `maxBytes`, each with at least one event (sem-118).
+ * @returns the parts of each message
+ */
 export function encodeFragments(
   header: ResponseHeader,
   watchId: WatchId,
   revision: number,
   group: EventGroup,
   maxBytes: number,
-): Uint8Array[] {
+): Uint8Array[][] {
   const events = group.events();
   const baseBytes = sizeDelimited(header.size(revision)) + sizeId(watchId);
   const totalBytes = events.reduce((sum, event) => sum + sizeDelimited(eventBytes(group, event)), baseBytes);
   if (totalBytes < maxBytes || events.length < 2) {
     return [encodeEventsResponse(header, watchId, revision, group)];
   }
-  const messages: Uint8Array[] = [];
+  const messages: Uint8Array[][] = [];
   let from = 0;
   while (from < events.length) {
     let to = from;
@@ -114,7 +117,10 @@ export function encodeFragments(
       to += 1;
     } while (to < events.length && bytes + sizeDelimited(eventBytes(group, events[to]!)) < maxBytes);
     const payload = encodeEvents(group, events.slice(from, to));
-    messages.push(encodeMessage(header, watchId, revision, to < events.length, payload));
+    const isLast = to === events.length;
+    const head = begin(header, revision, watchId, isLast ? 0 : 2);
+    if (!isLast) head.numberField(FRAGMENT, 1);
+    messages.push([head.buffer, payload]);
     from = to;
   }
   return messages;
@@ -139,21 +145,11 @@ function encodeEvents(group: EventGroup, events: readonly StoreEvent[]): Uint8Ar
   return writer.buffer;
 }
 
-function encodeMessage(
-  header: ResponseHeader,
-  watchId: WatchId,
-  revision: number,
-  fragment: boolean,
-  payload: Uint8Array,
-): Uint8Array {
-  const writer = begin(header, revision, watchId, (fragment ? 2 : 0) + payload.length);
-  if (fragment) writer.numberField(FRAGMENT, 1);
-  writer.raw(payload);
-  return writer.buffer;
+function begin(header: ResponseHeader, revision: number, watchId: WatchId, restBytes: number): WireWriter {
+  return writeId(header.begin(revision, sizeId(watchId) + restBytes), watchId);
 }
 
-function begin(header: ResponseHeader, revision: number, watchId: WatchId, restBytes: number): WireWriter {
-  const writer = header.begin(revision, sizeId(watchId) + restBytes);
+function writeId(writer: WireWriter, watchId: WatchId): WireWriter {
   if (typeof watchId === 'number') writer.numberField(WATCH_ID, watchId);
   else writer.bigintField(WATCH_ID, watchId);
   return writer;

@@ -116,8 +116,8 @@ export class WatchCall implements WatchConsumer, StreamListener {
     const { header } = this.#options;
     try {
       if (watch.fragment) {
-        const parts = encodeFragments(header, watch.id, headerRevision, group, this.#fragmentBytes);
-        for (const part of parts) this.#write(part);
+        const fragments = encodeFragments(header, watch.id, headerRevision, group, this.#fragmentBytes);
+        for (const parts of fragments) this.#write(parts);
       } else {
         this.#write(encodeEventsResponse(header, watch.id, headerRevision, group));
       }
@@ -200,11 +200,11 @@ export class WatchCall implements WatchConsumer, StreamListener {
   }
 
   #answer(response: ControlResponse): void {
-    this.#write(encodeControl(this.#options.header, response));
+    this.#write([encodeControl(this.#options.header, response)]);
   }
 
-  #write(message: Uint8Array): void {
-    const hasRoom = this.#call.write(message);
+  #write(parts: readonly Uint8Array[]): void {
+    const hasRoom = this.#call.writeParts?.(parts) ?? this.#call.write(Buffer.concat(parts));
     if (this.#blocked) {
       this.#queuedMessages += 1;
     } else if (!hasRoom) {
