@@ -77,14 +77,12 @@ function sendProposals(raft: Raft, entries: readonly Entry[]): void {
 
 /** Appends to a leader's log; sending and persisting follow with the next `Ready`. Returns the last index. */
 export function appendAsLeader(raft: Raft, proposals: readonly Proposal[]): number {
-  const entries: Entry[] = [];
   let index = raft.log.lastIndex;
   for (const { type, data } of proposals) {
     index += 1;
     if (type === EntryType.confChange) raft.pendingConfIndex = index;
-    entries.push({ index, term: raft.term, type, data });
+    raft.log.append({ index, term: raft.term, type, data });
   }
-  raft.log.append(entries);
   raft.replicationDue = true;
   // Counts only what is durable, which these entries are not yet.
   advanceOwnMatch(raft);

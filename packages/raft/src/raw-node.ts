@@ -202,6 +202,21 @@ export class RawNode {
     maybeLeaveJoint(this.#raft);
   }
 
+  /**
+   * Drops the entries up to `index` from memory without waiting for `maxTailBytes`. Those stay that are not
+   * applied, or that a leader's pipeline has yet to send (thesis §10.2.1). Later reads go to `Storage`.
+   */
+  evict(index: number): void {
+    const raft = this.#raft;
+    let upTo = index;
+    if (raft.leading) {
+      for (const { state, next } of raft.tracker.progress.values()) {
+        if (state === 'replicate') upTo = Math.min(upTo, next - 1);
+      }
+    }
+    raft.log.evict(upTo);
+  }
+
   /** A copy of the node's state, including follower progress on a leader (thesis figure 3.1). */
   status(): Status {
     return statusOf(this.#raft);

@@ -13,7 +13,7 @@ export function linkRecord(fields: RecordFields, previous: HeadEntry, records: R
   fields.previousMain = fields.jumpMain = previous.main;
   fields.previousSub = fields.jumpSub = previous.sub;
   if (jumpDepth(fields.depth) === previous.depth || previous.jumpMain === 0) return;
-  const frame = records.find(previous.jumpMain, previous.jumpSub);
+  const frame = records.peek(previous.jumpMain, previous.jumpSub);
   // Compaction may have removed the jump target.
   if (frame === null) return;
   readRecordHeader(frame.bytes, frame.start, header);

@@ -152,9 +152,9 @@ export class RaftLog {
     return { index: low, term: this.term(low) };
   }
 
-  /** Appends a leader's new entries. */
-  append(entries: readonly Entry[]): void {
-    for (const entry of entries) this.#tail.push(entry);
+  /** Appends a leader's new entry. */
+  append(entry: Entry): void {
+    this.#tail.push(entry);
   }
 
   /**
@@ -281,6 +281,12 @@ export class RaftLog {
     const entries = this.storage.entries(low, Math.min(high, this.#tail.firstIndex), maxBytes);
     assert(entries[0]?.index === low, 'storage: entries returns at least the first entry asked for', low);
     return entries;
+  }
+
+  /** Evicts the entries up to `index`, as far as they are applied and durable. */
+  evict(index: number): void {
+    // No size is small enough, so that entries without data go too.
+    this.#tail.dropFront(Math.min(index, this.#applied, this.#persisted), -1);
   }
 
   /** Evicts entries that can be read back from storage. */

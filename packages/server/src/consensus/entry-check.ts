@@ -6,7 +6,7 @@
  */
 
 import { decodeConfChange, type Entry, EntryType, ProtocolError } from '@quorate/raft';
-import type { Operation } from '../apply/operations.ts';
+import type { Operation, TxnStep } from '../apply/operations.ts';
 import type { Caller } from '../auth/access.ts';
 import { decodeChange } from '../cluster/change.ts';
 import { decodeEntry, encodeEntry } from './entry-codec.ts';
@@ -19,9 +19,18 @@ export function encodeChecked(
   caller: Caller | null = null,
 ): Uint8Array {
   const data = encodeEntry(origin, sequence, operation, caller);
-  // The two most frequent operations hold only flags and byte strings, which always decode.
-  if (operation.kind !== 'put' && operation.kind !== 'delete-range') decodeEntry(data);
+  if (!alwaysDecodes(operation)) decodeEntry(data);
   return data;
+}
+
+/** The most frequent operations hold only flags, numbers and byte strings, and nothing nested. */
+function alwaysDecodes(operation: Operation): boolean {
+  if (operation.kind === 'txn') return operation.success.every(isFlat) && operation.failure.every(isFlat);
+  return isFlat(operation);
+}
+
+function isFlat({ kind }: Operation | TxnStep): boolean {
+  return kind === 'put' || kind === 'delete-range' || kind === 'range';
 }
 
 /** @throws ProtocolError if a follower's proposal cannot be decoded */

@@ -72,11 +72,6 @@ const KIND = {
   'v2-expire': 19,
 } as const satisfies Record<Operation['kind'], number>;
 
-/** A put with a value this large bypasses the scratch buffer. */
-const LARGE_VALUE_BYTES = 8 * 1024;
-/** Upper bound on the size of an encoded put, not counting key and value. */
-const PUT_BYTES = 64;
-
 const OLD_CHECKPOINT = 7;
 const STEP_NONE = 0;
 const STEP_RANGE = 11;
@@ -88,12 +83,7 @@ export function encodeEntry(
   operation: Operation,
   caller: Caller | null = null,
 ): Uint8Array {
-  const callerBytes = caller === null ? 0 : 3 * caller.user.length + PUT_BYTES;
-  const isLarge = operation.kind === 'put' && operation.value.length >= LARGE_VALUE_BYTES;
-  // A large value is copied once, into memory of its own.
-  const out = isLarge
-    ? new Writer(operation.key.length + operation.value.length + PUT_BYTES + callerBytes)
-    : scratch;
+  const out = slab;
   out.reset();
   out.byte(caller === null ? ENTRY_VERSION : VERSION_WITH_CALLER);
   out.uint32(origin);
@@ -103,7 +93,7 @@ export function encodeEntry(
     out.number(caller.passwordId);
   }
   writeOperation(out, operation);
-  return isLarge ? out.own() : out.take();
+  return out.take();
 }
 
 /** @throws EntryError */
@@ -453,63 +443,48 @@ const userNames = {
 };
 
 const SLAB_BYTES = 64 * 1024;
-let slab = Buffer.allocUnsafeSlow(SLAB_BYTES);
-let slabUsed = 0;
+/** Room for what usually follows a large value: the rest of a txn. */
+const SLACK_BYTES = 256;
 
 /**
- * Allocates an entry. Raft keeps entries in memory for a long time, so they get their own slabs: in Node's
- * shared buffer pool, each would keep many times its size alive.
+ * Writes entries one after the other into slabs, where they stay. In Node's shared buffer pool, each entry
+ * could keep many times its size alive.
  */
-function entryMemory(bytes: number): Buffer {
-  if (bytes > SLAB_BYTES / 8) return Buffer.allocUnsafeSlow(bytes);
-  if (slabUsed + bytes > SLAB_BYTES) {
-    slab = Buffer.allocUnsafeSlow(SLAB_BYTES);
-    slabUsed = 0;
-  }
-  const memory = slab.subarray(slabUsed, slabUsed + bytes);
-  slabUsed += bytes;
-  return memory;
-}
-
-/** Grows as needed. */
 class Writer {
-  #buffer: Buffer;
-  #length = 0;
+  #buffer = Buffer.alloc(0);
+  /** That of `#buffer`, kept because the getter is a call into the runtime. */
+  #memory = this.#buffer.buffer;
+  /** The entry being written is `[#start, #end)`. */
+  #start = 0;
+  #end = 0;
 
-  constructor(bytes: number) {
-    this.#buffer = Buffer.allocUnsafeSlow(bytes);
-  }
-
+  /** Discards what a failed encoding has left. */
   reset(): void {
-    this.#length = 0;
+    this.#end = this.#start;
   }
 
-  /** A copy of the bytes written so far. */
+  /** Ends the entry. Its bytes never change again. */
   take(): Uint8Array {
-    const result = entryMemory(this.#length);
-    this.#buffer.copy(result, 0, 0, this.#length);
-    return result;
-  }
-
-  /** The bytes written so far, for a writer that is not used again. */
-  own(): Uint8Array {
-    return this.#buffer.subarray(0, this.#length);
+    const entry = new Uint8Array(this.#memory, this.#start, this.#end - this.#start);
+    this.#start = this.#end;
+    return entry;
   }
 
   byte(value: number): void {
     this.#reserve(1);
-    this.#buffer[this.#length++] = value;
+    this.#buffer[this.#end++] = value;
   }
 
   uint32(value: number): void {
     this.#reserve(4);
-    this.#length = this.#buffer.writeUInt32LE(value >>> 0, this.#length);
+    this.#end = this.#buffer.writeUInt32LE(value >>> 0, this.#end);
   }
 
   /** Accepts signed and unsigned values. The reader chooses the interpretation. */
   int64(value: bigint): void {
-    this.#reserve(8);
-    this.#length = this.#buffer.writeBigInt64LE(BigInt.asIntN(64, value), this.#length);
+    word.setBigInt64(0, value, true);
+    this.uint32(word.getUint32(0, true));
+    this.uint32(word.getUint32(4, true));
   }
 
   /** A safe integer. Zigzag done by multiplication: shifts would cut it to 32 bits. */
@@ -521,47 +496,56 @@ class Writer {
     let byte = ((rest % 64) << 1) | (negative ? 1 : 0);
     rest = Math.floor(rest / 64);
     while (rest > 0) {
-      this.#buffer[this.#length++] = byte | 0x80;
+      this.#buffer[this.#end++] = byte | 0x80;
       byte = rest % 128;
       rest = Math.floor(rest / 128);
     }
-    this.#buffer[this.#length++] = byte;
+    this.#buffer[this.#end++] = byte;
   }
 
   bytes(value: Uint8Array): void {
     this.number(value.length);
+    if (value.length === 0) return;
     this.#reserve(value.length);
-    this.#buffer.set(value, this.#length);
-    this.#length += value.length;
+    this.#buffer.set(value, this.#end);
+    this.#end += value.length;
   }
 
   text(value: string): void {
     const length = Buffer.byteLength(value);
     this.number(length);
     this.#reserve(length);
-    this.#length += this.#buffer.write(value, this.#length);
+    this.#end += this.#buffer.write(value, this.#end);
   }
 
   #reserve(count: number): void {
-    const needed = this.#length + count;
-    if (needed <= this.#buffer.length) return;
-    const larger = Buffer.allocUnsafeSlow(Math.max(needed, this.#buffer.length * 2));
-    this.#buffer.copy(larger, 0, 0, this.#length);
-    this.#buffer = larger;
+    if (this.#end + count > this.#buffer.length) this.#moveToNewSlab(count);
+  }
+
+  #moveToNewSlab(count: number): void {
+    const written = this.#end - this.#start;
+    // A large value gets just the room it needs, and an entry of many values grows by doubling.
+    const bytes = 2 * written + count + SLACK_BYTES;
+    const next = Buffer.allocUnsafeSlow(bytes > SLAB_BYTES / 4 ? bytes : SLAB_BYTES);
+    this.#buffer.copy(next, 0, this.#start, this.#end);
+    this.#buffer = next;
+    this.#memory = next.buffer;
+    this.#start = 0;
+    this.#end = written;
   }
 }
 
-/** Reused, so that encoding allocates only its result. */
-const scratch = new Writer(64 * 1024);
+const slab = new Writer();
+const NO_BYTES = new Uint8Array(0);
+/** Converts 64-bit numbers, which is faster than arithmetic on bigints. */
+const word = new DataView(new ArrayBuffer(8));
 
 class Reader {
   readonly #data: Uint8Array;
-  readonly #view: DataView;
   #at = 0;
 
   constructor(data: Uint8Array) {
     this.#data = data;
-    this.#view = new DataView(data.buffer, data.byteOffset, data.byteLength);
   }
 
   peek(): number {
@@ -581,16 +565,16 @@ class Reader {
 
   uint32(): number {
     this.#need(4);
-    const value = this.#view.getUint32(this.#at, true);
+    const data = this.#data;
+    const at = this.#at;
     this.#at += 4;
-    return value;
+    return (data[at]! | (data[at + 1]! << 8) | (data[at + 2]! << 16) | (data[at + 3]! << 24)) >>> 0;
   }
 
   int64(): bigint {
-    this.#need(8);
-    const value = this.#view.getBigInt64(this.#at, true);
-    this.#at += 8;
-    return value;
+    word.setUint32(0, this.uint32(), true);
+    word.setUint32(4, this.uint32(), true);
+    return word.getBigInt64(0, true);
   }
 
   uint64(): bigint {
@@ -616,6 +600,7 @@ class Reader {
   bytes(): Uint8Array {
     const length = this.number();
     if (length < 0) throw new EntryError('negative length');
+    if (length === 0) return NO_BYTES;
     this.#need(length);
     const value = this.#data.subarray(this.#at, this.#at + length);
     this.#at += length;

@@ -10,10 +10,12 @@
 import type { Outcome } from '../apply/results.ts';
 import type { WriteTimeline } from '../diagnostics/timeline.ts';
 import { DomainError } from '../errors.ts';
+import { SequenceMap } from './sequence-map.ts';
 
 export type ProposalDone = (error: Error | null, outcome: Outcome | null) => void;
 
 interface Proposal extends WriteTimeline {
+  readonly sequence: number;
   readonly data: Uint8Array;
   readonly deadlineMs: number;
   readonly done: ProposalDone;
@@ -24,7 +26,7 @@ const SEQUENCE_LIMIT = 2 ** 32;
 export class Proposals {
   /** Unsigned 32 bits, drawn once per run. */
   readonly origin: number;
-  readonly #pending = new Map<number, Proposal>();
+  readonly #pending = new SequenceMap<Proposal>();
   #next = 1;
   #bytes = 0;
   #failedTotal = 0;
@@ -62,6 +64,7 @@ export class Proposals {
   ): WriteTimeline {
     const proposal: Proposal = {
       kind: 'write',
+      sequence,
       data,
       startedMs,
       deadlineMs,
@@ -69,7 +72,7 @@ export class Proposals {
       submittedMs: null,
       committedMs: null,
     };
-    this.#pending.set(sequence, proposal);
+    this.#pending.add(proposal);
     this.#bytes += data.length;
     return proposal;
   }
@@ -95,7 +98,7 @@ export class Proposals {
     const proposal = this.#pending.get(sequence);
     if (proposal === undefined) return null;
     if (proposal.data !== data && Buffer.compare(proposal.data, data) !== 0) return null;
-    this.#remove(sequence, proposal);
+    this.#remove(proposal);
     proposal.committedMs = committedMs;
     return proposal.done;
   }
@@ -106,9 +109,9 @@ export class Proposals {
    * @param timeoutOf the error for a request made at `startedMs`
    */
   expire(nowMs: number, timeoutOf: (startedMs: number) => DomainError): void {
-    for (const [sequence, proposal] of this.#pending) {
-      if (proposal.deadlineMs > nowMs) continue;
-      this.#remove(sequence, proposal);
+    for (const proposal of this.#pending.filter(({ deadlineMs }) => deadlineMs <= nowMs)) {
+      // An earlier callback may have failed them all.
+      if (!this.#remove(proposal)) continue;
       this.#failedTotal++;
       const error =
         proposal.submittedMs !== null ? timeoutOf(proposal.startedMs) : new DomainError('NO_LEADER');
@@ -117,14 +120,14 @@ export class Proposals {
   }
 
   failAll(error: Error): void {
-    const waiting = [...this.#pending.values()];
-    this.#pending.clear();
-    this.#bytes = 0;
+    const waiting = this.#pending.filter(() => true);
+    for (const proposal of waiting) this.#remove(proposal);
     for (const proposal of waiting) proposal.done(error, null);
   }
 
-  #remove(sequence: number, proposal: Proposal): void {
-    this.#pending.delete(sequence);
-    this.#bytes -= proposal.data.length;
+  #remove({ sequence, data }: Proposal): boolean {
+    const wasPending = this.#pending.delete(sequence);
+    if (wasPending) this.#bytes -= data.length;
+    return wasPending;
   }
 }

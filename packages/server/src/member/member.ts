@@ -81,7 +81,7 @@ const MAX_APPLY_BACKLOG = 5000;
 /** Lease expiry gets higher limits, so that locks are still released under overload. The lessor bounds it. */
 const EXPIRY_LIMIT_FACTOR = 2;
 const DEFAULT_SLOW_APPLY_MS = 100;
-/** Recent entries that raft keeps in memory for followers. Older ones are read from the WAL. */
+/** The most that raft keeps in memory for a slow follower or the backup. The rest is read from the WAL. */
 const DEFAULT_TAIL_BYTES = 8 * 1024 * 1024;
 const NO_DEADLINE = Number.POSITIVE_INFINITY;
 
@@ -551,6 +551,7 @@ export class Member {
   #onTick(nowMs: number): void {
     this.#tickAdvance?.tick(nowMs);
     this.#retention.tick(nowMs, this.#driver);
+    this.#evictEntries();
     this.#proposals.expire(nowMs, (startedMs) => timeoutError(this, startedMs, this.#leaderElectedMs));
     this.#reads.expire(nowMs);
     this.#lifecycle.checkDrained();
@@ -581,7 +582,14 @@ export class Member {
     this.#driver.applied(index);
     this.#stateMonitor.applied(index);
     this.#progressListeners.emit();
+    this.#evictEntries();
     this.#maybeServe();
+  }
+
+  /** An entry that is dropped at once dies in the young generation, where collecting it costs nothing. */
+  #evictEntries(): void {
+    const hasBackup = this.config.maxLogBacklogBytes !== undefined;
+    this.#node.evict(hasBackup ? this.#retention.backupIndex - 1 : this.appliedIndex);
   }
 
   #applyConfChange(entry: Entry): ConfState | null {
