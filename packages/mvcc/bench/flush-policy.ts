@@ -4,7 +4,7 @@
  *   node --conditions=@quorate/source --expose-gc packages/mvcc/bench/flush-policy.ts KEYS [PUTS] [k=v ...]
  *
  * Loads KEYS keys in order, does PUTS random puts and prints one line of JSON. `k=v` sets a store limit
- * (`headEntries=50000`). The store is created under TMPDIR.
+ * (`headEntries=50000`). The store is created under TMPDIR. Every million puts, it prints their bytes per put on stderr.
  */
 
 import { spawnSync } from 'node:child_process';
@@ -59,11 +59,15 @@ const cpuBefore = process.cpuUsage();
 const bytesBefore = writtenBytes();
 const wallBegan = performance.now();
 let peakMb = 0;
+let reportedBytes = bytesBefore;
 for (let done = 0; done < putCount; done += 10_000) {
   const part = await putMany(store, Math.min(10_000, putCount - done), randomKey);
   busyTurns += part.busyTurns;
   mainMs += part.mainMs;
   peakMb = Math.max(peakMb, anonymousMb());
+  if ((done + 10_000) % 1e6 !== 0) continue;
+  console.error(`${done + 10_000} puts: ${Math.round((writtenBytes() - reportedBytes) / 1e6)} bytes each`);
+  reportedBytes = writtenBytes();
 }
 const wallMs = performance.now() - wallBegan;
 const putMainUs = (mainMs * 1000) / putCount;
@@ -89,6 +93,14 @@ for (let i = 0; i < counts; i++) {
   if (i % 64 === 63) await turn();
 }
 const limitedRangeUs = ((performance.now() - countBegan) * 1000) / counts;
+
+const scanBegan = performance.now();
+for (let i = 0; i < counts; i++) {
+  const first = nextRandom(keyCount);
+  store.rangeSync({ key: podKey(first), end: podKey(first + 100), revision: 0, limit: 0 });
+  if (i % 64 === 63) await turn();
+}
+const rangeOf100Us = ((performance.now() - scanBegan) * 1000) / counts;
 
 // Worst-case restart: as many unflushed heads as the policy allows.
 const lag = Math.min(store.limits.headLagRecords, store.limits.headEntries) - 1_000;
@@ -119,6 +131,7 @@ console.log(
     p999StallMs: round(delay.percentile(99.9) / 1e6),
     getUs: round(getUs),
     limitedRangeUs: round(limitedRangeUs),
+    rangeOf100Us: round(rangeOf100Us),
     lagAtRestart: lag,
     openMs: round(openMs),
     openCpuMs: round((user + system) / 1000),

@@ -59,3 +59,18 @@ export function grown<T extends { set(from: T): void }>(from: T, capacity: numbe
   to.set(from);
   return to;
 }
+
+/** Below this length a loop is faster than a native copy. */
+const NATIVE_COPY_FROM = 96;
+
+/** Copies `source[start, end)` to `target` at `at`. */
+export function copyInto(
+  target: Uint8Array,
+  at: number,
+  source: Uint8Array,
+  start: number,
+  end: number,
+): void {
+  if (end - start >= NATIVE_COPY_FROM) target.set(source.subarray(start, end), at);
+  else for (let i = start, to = at; i < end; i++, to++) target[to] = source[i]!;
+}

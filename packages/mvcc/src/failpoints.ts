@@ -13,9 +13,11 @@ export const MVCC_FAILPOINTS = [
   /** Writer: inside the transaction, records and state are written, not committed. */
   'mvccBeforeLogCommit',
   'mvccAfterLogCommit',
-  /** Writer: the same for one part of a flush of heads. */
+  /** Writer: the same for a flush of heads, and for a step of a merge. */
   'mvccBeforeHeadCommit',
   'mvccAfterHeadCommit',
+  'mvccBeforeMergeCommit',
+  'mvccAfterMergeCommit',
   /** Writer: physical removal, around each slice; the last slice holds the finished mark. */
   'mvccBeforeRemoveCommit',
   'mvccAfterRemoveCommit',

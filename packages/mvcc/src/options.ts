@@ -36,7 +36,7 @@ export interface StoreOptions {
   readonly limits?: Partial<StoreLimits>;
 }
 
-/** The measurements behind the defaults are in docs/decisions/0004-flush-policy.md. */
+/** The measurements behind the defaults are in docs/decisions/0014-index-as-lsm-trees.md. */
 export interface StoreLimits {
   /** Maximum size of the active memtable while the sealed one is being flushed. */
   readonly memtableBytes: number;
@@ -48,8 +48,14 @@ export interface StoreLimits {
   readonly headEntries: number;
   /** Records since the last head flush that trigger one. Bounds the replay at startup. */
   readonly headLagRecords: number;
-  /** Heads per flush transaction. Bounds the dirty pages that LMDB holds in memory. */
+  /** The same in bytes of keys and values. */
+  readonly headLagBytes: number;
+  /** Heads that a flush encodes in one turn. */
   readonly headPartEntries: number;
+  /** Size of the cache of index blocks. */
+  readonly headCacheBytes: number;
+  /** Keys per transaction when runs of the index are merged. */
+  readonly mergeSliceKeys: number;
   /** Size of the cache of recently flushed records. */
   readonly recordCacheBytes: number;
   /** Size of the range cache (docs/decisions/0007-range-cache.md); 0 disables it. */
@@ -58,11 +64,13 @@ export interface StoreLimits {
   readonly encodedRangeKeys: number;
   /** How long a read may run before it yields. */
   readonly sliceMs: number;
-  /** Records scanned or deleted per slice of physical removal. */
+  /** Records scanned, deleted or moved per slice of physical removal. */
   readonly removeSliceRecords: number;
   /** Records scanned per removal pass (`compaction/removal.ts`), at most 2^20. */
   readonly removePassRecords: number;
-  /** Target keys per block of the count index. A block splits at twice this. */
+  /** Bytes of records that removal rewrites at a time to close holes (`compaction/repacker.ts`). */
+  readonly repackBytes: number;
+  /** Maximum keys per block of the index. */
   readonly blockKeys: number;
 }
 
@@ -78,15 +86,19 @@ export const DEFAULT_LIMITS: StoreLimits = {
   memtableBytes: 8 << 20,
   flushBytes: 4 << 20,
   flushAfterMs: 1_000,
-  headEntries: 200_000,
-  headLagRecords: 200_000,
+  headEntries: 16_000,
+  headLagRecords: 48_000,
+  headLagBytes: 64 << 20,
   headPartEntries: 2_000,
+  headCacheBytes: 4 << 20,
+  mergeSliceKeys: 32_000,
   recordCacheBytes: 4 << 20,
   rangeCacheBytes: 32 << 20,
   encodedRangeKeys: 64,
   sliceMs: 2,
   removeSliceRecords: 2_000,
   removePassRecords: PASS_RECORDS,
+  repackBytes: 512 << 10,
   blockKeys: 512,
 };
 

@@ -38,6 +38,7 @@ import {
   StoreReplacedError,
   type WriteTransaction,
 } from './types.ts';
+import { upgradeFormat } from './upgrade.ts';
 import { StoreTransaction } from './write-transaction.ts';
 import { lazyWriter } from './writer/lazy-writer.ts';
 import { inlineWriter, threadedWriter, type WriterPort } from './writer/port.ts';
@@ -78,6 +79,7 @@ export class MvccStore implements Store {
         ? storage.backend
         : lmdbBackend({ directory: storage.directory, mapSizeBytes: this.#mapSizeBytes });
     const reader = backend.openReader();
+    upgradeFormat(backend, reader, this.limits.blockKeys);
     checkFormat(reader);
     this.#port = this.#startWriter(backend);
     this.#view = new ReadView(reader, this.limits);
@@ -152,12 +154,11 @@ export class MvccStore implements Store {
       throw new StoreBusyError("another member's state is about to take the place of this one");
     this.#flusher.admit();
     this.#transactionOpen = true;
-    const before = this.#view.revision;
     const transaction = new StoreTransaction(this.#view, (committed) => {
       this.#transactionOpen = false;
       if (!committed) return;
       this.#options.onPut?.(transaction.putBytes, transaction.createdKeys);
-      this.#flusher.applied(index, term, this.#view.revision - before);
+      this.#flusher.applied(index, term, transaction.changeCount, transaction.putBytes);
     });
     return transaction;
   }

@@ -6,7 +6,6 @@
 import { assert } from './assert.ts';
 import { copyBytes, isEmptyRange } from './bytes.ts';
 import type { HeadEntry } from './format/head-entry.ts';
-import { isLongKey } from './format/key-codec.ts';
 import { RecordFields } from './format/log-record.ts';
 import { linkRecord } from './memtable/link-record.ts';
 import { RangeRead } from './read/range-read.ts';
@@ -113,7 +112,6 @@ export class StoreTransaction implements WriteTransaction {
     fields.sub = this.#changeCount++;
     if (chained !== null) linkRecord(fields, chained, records);
     records.active.append(fields);
-    if (isLongKey(key)) this.#view.longKeys = true;
     layer.set(entry, fields);
     this.#view.rangeCache.changed(key, this.revision);
     this.#view.revision = this.revision;

@@ -1,7 +1,7 @@
-/** Recovery after crashes have interrupted several consecutive flushes of the head table. */
+/** Recovery after crashes have interrupted flushes and merges of the index. */
 import { expect, test } from 'vitest';
 import { memoryBackend } from '../src/backend/memory.ts';
-import { readProgress } from '../src/format/state.ts';
+import { readManifest } from '../src/format/state.ts';
 import { type MvccStore, openStore } from '../src/store.ts';
 
 const KEYS = 300;
@@ -31,7 +31,13 @@ class World {
       storage: { backend: this.backend },
       monotonicMs: () => 0,
       afterPoll: (callback) => this.turns.push(callback),
-      limits: { headEntries: 1_000, headLagRecords: 5_000, headPartEntries: 10, blockKeys: 8 },
+      limits: {
+        headEntries: 1_000,
+        headLagRecords: 5_000,
+        headPartEntries: 10,
+        blockKeys: 8,
+        mergeSliceKeys: 20,
+      },
     });
   }
 
@@ -56,12 +62,12 @@ class World {
     for (let i = 0; i < count && this.turns.length > 0; i++) this.turns.shift()!();
   }
 
-  /** Flushes the records, but only `parts` parts of the heads. */
-  flushSome(parts: number): void {
+  /** Flushes the records, and gives the heads only so many turns. */
+  flushSome(turns: number): void {
     this.store.flush(() => {});
     this.turn(100);
     this.store.flushHeads(() => {});
-    this.turn(parts);
+    this.turn(turns);
   }
 
   crash(): void {
@@ -88,15 +94,15 @@ class World {
     }
   }
 
-  marks(): number {
+  mergedSegments(): number {
     const reader = this.backend.openReader();
-    const { length } = readProgress(reader);
+    const { merge } = readManifest(reader);
     reader.close();
-    return length;
+    return merge?.output.segments ?? 0;
   }
 }
 
-test('what a start finds does not depend on where flushes of heads were cut off', () => {
+test('what a start finds does not depend on where flushes and merges were cut off', () => {
   const seed = Number(process.env.MVCC_SEED ?? Date.now() % 2 ** 31);
   console.info(`MVCC_SEED=${seed}`);
   let most = 0;
@@ -104,8 +110,7 @@ test('what a start finds does not depend on where flushes of heads were cut off'
     const world = new World(seed + run);
     for (let round = 0; round < 12; round++) {
       world.change(1 + world.random(250));
-      // Fewer parts each time leave several marks; now and then a flush comes to its end.
-      world.flushSome(round % 6 === 5 ? 200 : world.random(16 >> (round % 6)));
+      world.flushSome(round % 6 === 5 ? 200 : world.random(40));
       if (world.random(3) > 0) {
         world.change(world.random(30));
         world.store.flush(() => {});
@@ -114,13 +119,13 @@ test('what a start finds does not depend on where flushes of heads were cut off'
         world.store.flush(() => {});
         while (world.store.durableIndex < world.store.appliedIndex) world.turn(1);
       }
-      most = Math.max(most, world.marks());
+      most = Math.max(most, world.mergedSegments());
       world.crash();
       world.expectSame();
       world.change(world.random(40));
       world.expectSame();
     }
   }
-  // Guard against a vacuous pass: some recovery must have seen several interrupted flushes.
+  // Guard against a vacuous pass: some recovery must have seen a merge that was well under way.
   expect(most).toBeGreaterThan(1);
 });

@@ -17,7 +17,6 @@ function withoutRefresh(backend: Backend): Backend {
         get: (table, key) => reader.get(table, key),
         scan: (table, range, visit) => reader.scan(table, range, visit),
         scanLog: (range, visit) => reader.scanLog(range, visit),
-        count: (table, range) => reader.count(table, range),
         stats: () => reader.stats(),
         close: () => reader.close(),
         refresh: () => {},
@@ -44,6 +43,8 @@ function stateFirst(backend: Backend): Backend {
             scan: (table, range, visit) => real.scan(table, range, visit),
             append: () => {},
             remove: () => true,
+            repack: () => {},
+            clear: () => {},
             put: (table, key, value) => {
               if (table === 'state' && Buffer.from(key).toString() === 'applied') {
                 state.push([key.slice(), value.slice()]);

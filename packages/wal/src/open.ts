@@ -24,7 +24,7 @@ import { SegmentWriter, type WriterOptions } from './writer/segment-writer.ts';
 
 export const WAL_DEFAULTS = {
   /** Small enough to release space promptly, large enough that starting a new segment is rare. */
-  segmentBytes: 16 * 1024 * 1024,
+  segmentBytes: 8 * 1024 * 1024,
   spareSegments: 2,
 } as const;
 

@@ -22,7 +22,7 @@ export function backendContract(
   const fill = (backend: Backend, keys: readonly string[]): void => {
     const writer = backend.openWriter();
     writer.write((tx) => {
-      for (const key of keys) tx.put('head', bytes(key), bytes(`=${key}`));
+      for (const key of keys) tx.put('runs', bytes(key), bytes(`=${key}`));
     });
     writer.close();
   };
@@ -30,7 +30,7 @@ export function backendContract(
     const reader = backend.openReader();
     const seen: string[] = [];
     const range = { low: bytes(low), high: high === null ? null : bytes(high), reverse };
-    reader.scan('head', range, (key, value) => {
+    reader.scan('runs', range, (key, value) => {
       expect(text(value)).toBe(`=${text(key)}`);
       seen.push(text(key)!);
       return true;
@@ -59,12 +59,30 @@ export function backendContract(
         expect(all(backend, 'bb', 'cc', true)).toEqual(['c']);
         expect(all(backend, 'c', 'c')).toEqual([]);
         expect(all(backend, 'd', 'a')).toEqual([]);
-        const reader = backend.openReader();
-        expect(reader.count('head', { low: bytes('b'), high: bytes('d') })).toBe(2);
-        expect(reader.count('head', { low: bytes('d'), high: bytes('b') })).toBe(0);
-        expect(reader.count('head', { low: bytes(''), high: null })).toBe(4);
-        expect(reader.count('log', { low: bytes(''), high: null })).toBe(0);
-        reader.close();
+      }),
+    );
+
+    test(
+      'repacking changes no row; clearing removes all, unless the transaction fails',
+      using((backend) => {
+        fill(backend, ['a', 'b', 'c', 'd']);
+        const writer = backend.openWriter();
+        writer.write((tx) =>
+          tx.repack(
+            'runs',
+            ['b', 'c'].map((key) => ({ key: bytes(key), value: bytes(`=${key}`) })),
+          ),
+        );
+        expect(() =>
+          writer.write((tx) => {
+            tx.clear('runs');
+            throw new Error('failed');
+          }),
+        ).toThrow('failed');
+        expect(all(backend)).toEqual(['a', 'b', 'c', 'd']);
+        writer.write((tx) => tx.clear('runs'));
+        expect(all(backend)).toEqual([]);
+        writer.close();
       }),
     );
 
@@ -76,7 +94,7 @@ export function backendContract(
         const range = { low: bytes(''), high: null };
         for (let round = 1; round < 30; round++) {
           writer.write((tx) => {
-            tx.put('head', bytes(`key ${round}`), bytes('x'));
+            tx.put('runs', bytes(`key ${round}`), bytes('x'));
             tx.put('state', bytes('keys'), Uint8Array.of(round));
           });
           // A reader may move to a newer snapshot between turns.
@@ -84,15 +102,14 @@ export function backendContract(
           const noted = (): number => reader.get('state', bytes('keys'))?.[0] ?? 0;
           const scanned = (): number => {
             let count = 0;
-            reader.scan('head', range, () => ++count > 0);
+            reader.scan('runs', range, () => ++count > 0);
             return count;
           };
-          const counted = (): number => reader.count('head', range);
           // Vary which read comes first.
-          const inOrder = [noted, scanned, counted].map((_, at, all) => all[(at + round) % all.length]!);
+          const inOrder = [noted, scanned].map((_, at, all) => all[(at + round) % all.length]!);
           const found = inOrder.map((read) => read());
           expect(new Set(found).size).toBe(1);
-          expect(reader.get('head', bytes(`key ${found[0]! + 1}`))).toBeUndefined();
+          expect(reader.get('runs', bytes(`key ${found[0]! + 1}`))).toBeUndefined();
         }
         writer.close();
         reader.close();
@@ -147,7 +164,7 @@ export function backendContract(
         fill(backend, ['a', 'b', 'c']);
         const reader = backend.openReader();
         const seen: string[] = [];
-        reader.scan('head', { low: bytes(''), high: null }, (key) => seen.push(text(key)!) < 2);
+        reader.scan('runs', { low: bytes(''), high: null }, (key) => seen.push(text(key)!) < 2);
         expect(seen).toEqual(['a', 'b']);
         reader.close();
       }),
@@ -160,10 +177,10 @@ export function backendContract(
         const writer = backend.openWriter();
         expect(() =>
           writer.write((tx) => {
-            tx.put('head', bytes('x'), bytes('=x'));
-            expect(text(tx.get('head', bytes('x')))).toBe('=x');
-            expect(tx.remove('head', bytes('a'))).toBe(true);
-            expect(tx.remove('head', bytes('a'))).toBe(false);
+            tx.put('runs', bytes('x'), bytes('=x'));
+            expect(text(tx.get('runs', bytes('x')))).toBe('=x');
+            expect(tx.remove('runs', bytes('a'))).toBe(true);
+            expect(tx.remove('runs', bytes('a'))).toBe(false);
             throw new Error('no');
           }),
         ).toThrow('no');
@@ -192,18 +209,18 @@ export function backendContract(
       'a reader sees what was committed before its refresh, and values of any size',
       using((backend) => {
         const reader = backend.openReader();
-        expect(reader.get('head', bytes('a'))).toBeUndefined();
+        expect(reader.get('runs', bytes('a'))).toBeUndefined();
         const large = 'v'.repeat(300_000);
         const writer = backend.openWriter();
         writer.write((tx) => {
-          tx.put('head', bytes('a'), bytes(large));
-          tx.put('head', bytes('empty'), bytes(''));
+          tx.put('runs', bytes('a'), bytes(large));
+          tx.put('runs', bytes('empty'), bytes(''));
         });
         reader.refresh();
-        expect(text(reader.get('head', bytes('a')))).toBe(large);
-        expect(text(reader.get('head', bytes('empty')))).toBe('');
+        expect(text(reader.get('runs', bytes('a')))).toBe(large);
+        expect(text(reader.get('runs', bytes('empty')))).toBe('');
         const sizes: number[] = [];
-        reader.scan('head', { low: bytes(''), high: null }, (_key, value) => sizes.push(value.length) > 0);
+        reader.scan('runs', { low: bytes(''), high: null }, (_key, value) => sizes.push(value.length) > 0);
         expect(sizes).toEqual([300_000, 0]);
         reader.close();
         writer.close();
@@ -214,11 +231,11 @@ export function backendContract(
       'keys of 1,978 bytes fit, the empty key and longer ones do not',
       using((backend) => {
         const writer = backend.openWriter();
-        writer.write((tx) => tx.put('head', new Uint8Array(1978).fill(7), bytes('x')));
-        expect(() => writer.write((tx) => tx.put('head', new Uint8Array(0), bytes('x')))).toThrow();
-        expect(() => writer.write((tx) => tx.put('head', new Uint8Array(1979), bytes('x')))).toThrow();
+        writer.write((tx) => tx.put('runs', new Uint8Array(1978).fill(7), bytes('x')));
+        expect(() => writer.write((tx) => tx.put('runs', new Uint8Array(0), bytes('x')))).toThrow();
+        expect(() => writer.write((tx) => tx.put('runs', new Uint8Array(1979), bytes('x')))).toThrow();
         const reader = backend.openReader();
-        expect(text(reader.get('head', new Uint8Array(1978).fill(7)))).toBe('x');
+        expect(text(reader.get('runs', new Uint8Array(1978).fill(7)))).toBe('x');
         reader.close();
         writer.close();
       }),
@@ -237,20 +254,20 @@ export function backendContract(
       using(async (backend, reopen) => {
         fill(backend, ['a', 'b']);
         const old = backend.openReader();
-        expect(text(old.get('head', bytes('a')))).toBe('=a');
+        expect(text(old.get('runs', bytes('a')))).toBe('=a');
         const copy = await new Promise<BackendCopy>((resolve, reject) =>
           backend.copyCompact((error, made) => (error === null ? resolve(made!) : reject(error))),
         );
         const writer = copy.openWriter();
         writer.write((tx) => {
-          tx.remove('head', bytes('a'));
-          tx.put('head', bytes('c'), bytes('=c'));
+          tx.remove('runs', bytes('a'));
+          tx.put('runs', bytes('c'), bytes('=c'));
         });
         writer.close();
         const places: string[] = [];
         const next = copy.adopt((step) => places.push(step));
         expect(places).toEqual(['beforeRename', 'beforeDirectorySync', 'afterDirectorySync']);
-        expect(text(old.get('head', bytes('a')))).toBe('=a');
+        expect(text(old.get('runs', bytes('a')))).toBe('=a');
         old.close();
         expect(all(next)).toEqual(['b', 'c']);
         expect(all(reopen())).toEqual(['b', 'c']);

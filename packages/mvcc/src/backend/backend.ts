@@ -4,7 +4,9 @@
  * The reader runs on the main thread and sees snapshots of committed data; the writer has its own thread.
  * `lmdb/` is the production backend, `memory.ts` serves tests and the simulator.
  */
+
 import type { ByteRange } from '../bytes.ts';
+import type { Row } from '../sorted-rows.ts';
 import type { Callback, Done, RowVisitor } from '../types.ts';
 
 /** A table is an ordered map. Keys have 1 to 1,978 bytes and compare as unsigned bytes. */
@@ -23,8 +25,6 @@ export interface BackendReader {
    * `keys[keyStart]`; the value is the first `size` of `values`.
    */
   scanLog(range: ByteRange, visit: LogVisitor): void;
-  /** Number of keys in the range. Takes time linear in the result. */
-  count(table: TableName, range: ByteRange): number;
   /** Moves to a snapshot that holds everything committed before this call. */
   refresh(): void;
   stats(): BackendStats;
@@ -47,6 +47,10 @@ export interface BackendTransaction {
   append(table: TableName, key: Uint8Array, value: Uint8Array): void;
   /** @returns whether the key existed */
   remove(table: TableName, key: Uint8Array): boolean;
+  /** Rewrites adjacent rows, given in order with their present values, so that they take fewer pages. */
+  repack(table: TableName, rows: readonly Row[]): void;
+  /** Removes all rows. The table may be one of an older format. */
+  clear(table: TableName): void;
 }
 
 export interface BackendWriter {

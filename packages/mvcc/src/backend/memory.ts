@@ -144,7 +144,6 @@ function memoryReader(contents: Contents, closed: () => void): BackendReader {
     get: (table, key) => getRow(rows(table), key),
     scan: (table, range, visit) => scanOf(rows(table), range, visit),
     scanLog: (range, visit) => scanOf(rows(LOG), range, (key, value) => visit(key, 0, value, value.length)),
-    count: (table, { low, high }) => Math.max(0, endOf(rows(table), high) - lowerBound(rows(table), low)),
     refresh() {
       snapshot = contents.current;
     },
@@ -180,6 +179,10 @@ function memoryTransaction(base: Tables, changed: Map<TableName, Row[]>): Backen
       writable(table).push({ key: copyBytes(key), value: copyBytes(value) });
     },
     remove: (table, key) => removeRow(writable(table), key),
+    repack(table, moved) {
+      for (const { key, value } of moved) putRow(writable(table), key, value);
+    },
+    clear: (table) => void changed.set(table, []),
   };
 }
 

@@ -4,11 +4,13 @@
  * Written as data so that each case can be read and argued with. `5=a` puts a at revision 5, `5-a` deletes
  * it; `6=a,6-a` does both in one revision.
  */
+
 import { describe, expect, test } from 'vitest';
 import { memoryBackend } from '../backend/memory.ts';
 import { EMPTY } from '../bytes.ts';
 import { RecordHeader, readRecordHeader } from '../format/log-record.ts';
 import { readMain, readSub } from '../format/revision.ts';
+import { Heads } from '../read/heads.ts';
 import { type MvccStore, openStore } from '../store.ts';
 
 const CASES: { why: string; history: string; steps: [compact: number, log: string, tombstones: string][] }[] =
@@ -92,7 +94,11 @@ describe('case-03 what compaction removes', () => {
           storage: { backend },
           monotonicMs: () => 0,
           afterPoll: (callback) => turns.queue.push(callback),
-          limits: { removeSliceRecords: sliceRecords, removePassRecords: passRecords },
+          limits: {
+            removeSliceRecords: sliceRecords,
+            removePassRecords: passRecords,
+            repackBytes: 40 * passRecords,
+          },
         });
         for (const revision of history.split(' ')) apply(store, revision);
         for (const [compact, log, tombstones] of steps) {
@@ -103,7 +109,7 @@ describe('case-03 what compaction removes', () => {
           store.whenCompacted(compact, () => {
             finished = true;
           });
-          turns.settle(() => finished);
+          turns.settle(() => finished && turns.queue.length === 0);
           expect([compact, logOf(backend), tombstonesOf(backend)]).toEqual([compact, log, tombstones]);
         }
       });
@@ -126,9 +132,7 @@ function logOf(backend: ReturnType<typeof memoryBackend>): string {
 
 function tombstonesOf(backend: ReturnType<typeof memoryBackend>): string {
   const keys: string[] = [];
-  backend.openReader().scan('graves', { low: EMPTY, high: null }, (key) => {
-    keys.push(Buffer.from(key).toString());
-    return true;
-  });
+  const { items } = new Heads(backend.openReader(), 0).scan(EMPTY, null, true, 100);
+  for (const { key, head } of items) if (head.tombstone) keys.push(Buffer.from(key).toString());
   return keys.join(' ');
 }

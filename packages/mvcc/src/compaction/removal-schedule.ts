@@ -9,6 +9,8 @@ const PAUSE_FACTOR = 2;
 const MAX_PAUSE_MS = 100;
 /** A removal that has been running this long is no longer throttled. */
 const MAX_THROTTLE_MS = 60_000;
+/** Nor is one that has removed fewer than this many records for each revision written meanwhile. */
+const MIN_PACE = 2;
 
 export interface ForegroundLoad {
   appliedIndex(): number;
@@ -25,6 +27,9 @@ export class RemovalSchedule {
   #target = 0;
   /** Start time of the removal in progress, or -1. */
   #fromMs = -1;
+  /** The revision when it started, and the records that it has removed. */
+  #fromRevision = 0;
+  #removed = 0;
   #timer: { cancel(): void } | null = null;
   #stopped = false;
   /** Each is called once everything superseded at or below its revision is gone. */
@@ -47,19 +52,33 @@ export class RemovalSchedule {
     if (target <= this.finished || target > pinned) return;
     this.#running = true;
     this.#target = target;
-    const { removeSliceRecords: maxRecords, removePassRecords: passRecords } = this.#options.limits;
+    const {
+      removeSliceRecords: maxRecords,
+      removePassRecords: passRecords,
+      repackBytes,
+    } = this.#options.limits;
     const fromMs = this.#options.monotonicMs();
-    if (this.#fromMs === -1) this.#fromMs = fromMs;
+    const { view } = this.#options;
+    if (this.#fromMs === -1) {
+      this.#fromMs = fromMs;
+      this.#fromRevision = view.revision;
+      this.#removed = 0;
+    }
     const appliedBefore = load.appliedIndex();
-    this.#options.submit({ kind: 'remove', target, maxRecords, passRecords }, (result) => {
+    this.#options.submit({ kind: 'remove', target, maxRecords, passRecords, repackBytes }, (result) => {
       const nowMs = this.#options.monotonicMs();
       const tookMs = nowMs - fromMs;
+      // An old snapshot would keep the writer from reusing the pages that were just freed.
+      view.reader.refresh();
       if (result.kind === 'removed') {
+        this.#removed += result.records;
         const totalMs = result.finished ? nowMs - this.#fromMs : null;
         this.#options.onCompaction?.({ records: result.records, sliceMs: tookMs, totalMs });
         if (result.finished) this.#end(target);
       }
-      const pauseMs = load.appliedIndex() > appliedBefore && !load.isAwaited() ? tookMs * PAUSE_FACTOR : 0;
+      const keepsPace = this.#removed >= MIN_PACE * (view.revision - this.#fromRevision);
+      const pauseMs =
+        keepsPace && load.appliedIndex() > appliedBefore && !load.isAwaited() ? tookMs * PAUSE_FACTOR : 0;
       this.#afterPause(pauseMs, () => {
         this.#running = false;
         this.#options.advance();
@@ -82,7 +101,6 @@ export class RemovalSchedule {
 
   #end(target: number): void {
     this.#fromMs = -1;
-    this.#options.view.reader.refresh();
     this.finished = target;
     this.#target = 0;
     for (const { done } of takeWhere(this.waiting, ({ revision }) => revision <= target)) done(null);

@@ -16,14 +16,11 @@
  * the pass restarts and finds the remainder, since no record is deleted before its predecessor.
  */
 import type { BackendTransaction } from '../backend/backend.ts';
-import { copyBytes } from '../bytes.ts';
-import { readHeadEntry } from '../format/head-entry.ts';
-import { BucketTransaction } from '../format/key-codec.ts';
-import { KeyValueParts, readKeyValue } from '../format/key-value.ts';
 import { RecordHeader, readRecordHeader } from '../format/log-record.ts';
 import { readMain, readSub, revisionKey } from '../format/revision.ts';
 import type { RemovalState } from '../format/state.ts';
-import { LOG, TOMBSTONES } from '../format/tables.ts';
+import { LOG } from '../format/tables.ts';
+import type { Repacker } from './repacker.ts';
 import { RevisionSorter } from './revision-sorter.ts';
 
 /** Records scanned per pass. The marks take about 13 MB, or twice that if every record is a tombstone. */
@@ -89,24 +86,24 @@ export class RemovalPass {
     );
   }
 
-  /** Deletes up to `max` marked records. Returns the progress to store, with `target` 0 when finished. */
-  remove(transaction: BackendTransaction, max: number): RemovalState {
+  /** Deletes or moves about `max` records. Returns the progress to store, with `target` 0 when finished. */
+  remove(transaction: BackendTransaction, max: number, repacker: Repacker): RemovalState {
     const { target } = this;
     if (!this.#sorted) this.#garbage.sort();
     this.#sorted = true;
-    const end = Math.min(this.#garbage.count, this.#removed + max);
-    const buckets = new BucketTransaction(transaction);
-    for (; this.#removed < end; this.#removed++) {
-      const main = this.#garbage.main(this.#removed);
-      const sub = this.#garbage.sub(this.#removed);
-      const key = revisionKey(main, sub);
+    for (let work = 0; work < max && !this.ended; work++) {
+      const key = revisionKey(this.#garbage.main(this.#removed), this.#garbage.sub(this.#removed));
+      this.#removed++;
       const value = transaction.get(LOG, key);
       if (value === undefined) continue;
       this.deleted++;
-      removeTombstoneHead(buckets, value, main, sub);
+      repacker.noteRemoved(value.length);
       transaction.remove(LOG, key);
+      if (!repacker.isDue) continue;
+      const { removed, moved } = repacker.repack(transaction, key, revisionKey(target, 0), this.#takeMark);
+      this.deleted += removed;
+      work += removed + moved;
     }
-    buckets.flush();
     const state = { finished: this.#finished, target };
     if (this.#removed < this.#garbage.count)
       return { ...state, fromMain: this.#from.main, fromSub: this.#from.sub };
@@ -115,22 +112,21 @@ export class RemovalPass {
     return { ...state, fromMain: next.main, fromSub: next.sub };
   }
 
+  /** Whether the record that a scan has reached is marked. Marks before it are of records that are gone. */
+  readonly #takeMark = (key: Uint8Array): boolean => {
+    const main = readMain(key, 0);
+    const sub = readSub(key, 0);
+    while (!this.ended) {
+      const order = this.#garbage.main(this.#removed) - main || this.#garbage.sub(this.#removed) - sub;
+      if (order > 0) break;
+      this.#removed++;
+      if (order === 0) return true;
+    }
+    return false;
+  };
+
   /** Whether every marked record has been deleted. */
   get ended(): boolean {
     return this.#sorted && this.#removed === this.#garbage.count;
   }
-}
-
-/** If the record is a tombstone and still the newest record of its key, removes the key's head too. */
-function removeTombstoneHead(buckets: BucketTransaction, value: Uint8Array, main: number, sub: number): void {
-  const header = new RecordHeader();
-  readRecordHeader(value, 0, header);
-  if (!header.tombstone) return;
-  const parts = new KeyValueParts();
-  readKeyValue(value, header.keyValueStart, value.length, parts);
-  const key = copyBytes(value.subarray(parts.keyStart, parts.keyEnd));
-  const bytes = TOMBSTONES.get(buckets, key);
-  if (bytes === undefined) return;
-  const entry = readHeadEntry(bytes, true);
-  if (entry.main === main && entry.sub === sub) TOMBSTONES.remove(buckets, key);
 }

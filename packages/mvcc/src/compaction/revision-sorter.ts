@@ -1,5 +1,5 @@
 /**
- * A stable sort of up to two million revisions by main revision, using about 13 bytes each.
+ * Sorts up to two million revisions, using about 13 bytes each.
  *
  * It natively sorts 64-bit numbers with the main revision in the upper 43 bits (two years at 100,000 writes
  * per second) and the insertion index, which locates the sub revision, in the lower 21.
@@ -38,6 +38,17 @@ export class RevisionSorter {
 
   sort(): void {
     this.#numbers.subarray(0, this.#count).sort();
+    for (let first = 0, end = 0; first < this.#count; first = end) {
+      while (end < this.#count && this.main(end) === this.main(first)) end++;
+      if (end - first > 1) this.#sortSubs(first, end);
+    }
+  }
+
+  #sortSubs(first: number, end: number): void {
+    const subs = new Uint32Array(end - first);
+    for (let at = first; at < end; at++) subs[at - first] = this.sub(at);
+    subs.sort();
+    for (let at = first; at < end; at++) this.#subs[this.#place(at)] = subs[at - first]!;
   }
 
   main(at: number): number {
@@ -45,7 +56,11 @@ export class RevisionSorter {
   }
 
   sub(at: number): number {
-    return this.#subs[this.#halves[2 * at + LOW]! & (PLACES - 1)]!;
+    return this.#subs[this.#place(at)]!;
+  }
+
+  #place(at: number): number {
+    return this.#halves[2 * at + LOW]! & (PLACES - 1);
   }
 
   #grow(): void {

@@ -3,7 +3,8 @@ import type { ReadView } from '../read/view.ts';
 import type { WriterJob, WriterResult } from '../writer/jobs.ts';
 
 /** What the flusher shares with the background tasks that it drives. */
-export interface FlushContext extends Pick<StoreOptions, 'monotonicMs' | 'setTimer' | 'onCompaction'> {
+export interface FlushContext
+  extends Pick<StoreOptions, 'monotonicMs' | 'afterPoll' | 'setTimer' | 'onCompaction'> {
   readonly view: ReadView;
   readonly limits: StoreLimits;
   /** Runs a writer job. `done` is not called after a failure, or once a snapshot replaces this state. */

@@ -2,7 +2,7 @@
  * Decides when data is flushed and when it can be dropped from memory.
  *
  *   commit ─┬─> records and meta ──seal──> one log job ──> durable: the WAL may be released
- *           └─> heads ──seal──> (once their records are durable) heads job, heads job, ...
+ *           └─> heads ──seal──> (once their records are durable) one heads job ──> merge job, merge job, ...
  *   compact ──> (once it is durable and heads are flushed) remove job, remove job, ...
  *
  * Records are flushed often and heads rarely. Sealed data is dropped only after the reader has been refreshed
@@ -94,10 +94,10 @@ export class Flusher {
   }
 
   /** An entry was applied and is visible. */
-  applied(index: number, term: number, records: number): void {
+  applied(index: number, term: number, records: number, bytes: number): void {
     this.appliedIndex = index;
     this.appliedTerm = term;
-    this.#heads.addLag(records);
+    this.#heads.addLag(records, bytes);
     if (!this.#dirty) {
       this.#dirty = true;
       this.#oldestMs = this.#options.monotonicMs();
@@ -132,7 +132,7 @@ export class Flusher {
     if (this.#failed !== null || this.#closing || this.#replaced) return;
     const { compactRevision } = this.#durable;
     const removalNeedsHeads = compactRevision > Math.max(this.#removal.finished, this.#heads.watermark);
-    this.#heads.advance(this.#flushAll || removalNeedsHeads);
+    this.#heads.advance(this.#flushAll || removalNeedsHeads, compactRevision);
     this.#advanceLog();
     this.#advanceRemoval(compactRevision);
     if (this.#defragmenting.length > 0 && !this.#defragmentRunning) this.#startDefragment();

@@ -1,36 +1,45 @@
-/** Flushes heads in large sorted batches, split into parts so that other writer jobs can run in between. */
+/** Flushes the layer of heads as new runs of the index, and has the writer merge runs, a step at a time. */
 
 import { EMPTY } from '../bytes.ts';
-import { readHeads, readSequence } from '../format/state.ts';
-import { CountIndex } from '../read/count-index.ts';
+import { type Manifest, readManifest } from '../format/state.ts';
+import { hasMergeWork } from '../lsm/merge-policy.ts';
 import { encodeHeads } from '../writer/batches.ts';
+import type { WriterJob } from '../writer/jobs.ts';
 import type { FlushContext } from './context.ts';
+
+/** Every run slows reads down, so with this many in a tree, flushes wait for the merges. */
+const MAX_RUNS = 48;
 
 interface SealedHeads {
   /** The layer covers records up to this revision. They must be durable before it is flushed. */
   readonly watermark: number;
-  /** The key at which the next part starts. */
-  next: Uint8Array;
-  inFlight: boolean;
+  readonly parts: Uint8Array[];
+  /** The key at which the next part starts; null when all are encoded. */
+  next: Uint8Array | null;
+  busy: boolean;
 }
 
 export class HeadFlush {
   readonly #options: FlushContext;
-  /** The writer's job counter at startup. It makes flush ids unique across restarts. */
-  readonly #firstSequence: number;
+  #manifest: Manifest;
   #sealed: SealedHeads | null = null;
-  /** Main revision up to which heads are on disk. */
-  watermark: number;
-  #flushes = 0;
-  /** Records written since the last seal. */
-  #lagRecords = 0;
+  /** What was written since the last seal, and so what a restart would replay. */
+  #lagRecords: number;
+  #lagBytes = 0;
+  #merging = false;
+  /** The compact revision at which the current manifest was found to need no merge. */
+  #settledAt: number | null = null;
 
   /** @param replayed records that startup found beyond the watermark */
   constructor(options: FlushContext, replayed: number) {
     this.#options = options;
-    this.#firstSequence = readSequence(options.view.reader);
-    this.watermark = readHeads(options.view.reader).watermark;
+    this.#manifest = readManifest(options.view.reader);
     this.#lagRecords = replayed;
+  }
+
+  /** Main revision up to which heads are on disk. */
+  get watermark(): number {
+    return this.#manifest.watermark;
   }
 
   /** Whether all heads are on disk. */
@@ -49,43 +58,76 @@ export class HeadFlush {
     return this.#sealed !== null && this.#sealed.watermark > this.#options.view.records.flushedMain;
   }
 
-  addLag(records: number): void {
+  addLag(records: number, bytes: number): void {
     this.#lagRecords += records;
+    this.#lagBytes += bytes;
   }
 
-  /** @param wanted flush even if the size thresholds have not been reached */
-  advance(wanted: boolean): void {
+  /**
+   * @param wanted flush even if the size thresholds have not been reached
+   * @param compactRevision the durable one
+   */
+  advance(wanted: boolean, compactRevision: number): void {
+    if (!this.#merging && this.#settledAt !== compactRevision) this.#merge(compactRevision);
     const { view, limits } = this.#options;
     if (this.#sealed === null) {
       const due =
         view.heads.active.dirtyCount >= limits.headEntries ||
         this.#lagRecords >= limits.headLagRecords ||
+        this.#lagBytes >= limits.headLagBytes ||
         (this.#lagRecords > 0 && wanted);
       if (!due) return;
-      view.heads.seal(`${this.#firstSequence}.${++this.#flushes}`, view.revision);
-      this.#sealed = { watermark: view.revision, next: EMPTY, inFlight: false };
-      this.#lagRecords = 0;
+      view.heads.seal();
+      this.#sealed = { watermark: view.revision, parts: [], next: EMPTY, busy: false };
+      this.#lagRecords = this.#lagBytes = 0;
     }
-    if (!this.#sealed.inFlight && !this.awaitsRecords) this.#submitPart(this.#sealed);
+    const sealed = this.#sealed;
+    if (sealed.busy) return;
+    if (sealed.next !== null) this.#encodePart(sealed, sealed.next);
+    else if (!this.awaitsRecords && !this.#awaitsMerge) this.#flush(sealed);
   }
 
-  #submitPart(sealed: SealedHeads): void {
-    const { view, limits } = this.#options;
-    const { entries, progress, last } = encodeHeads(view.heads.sealed!, sealed.next, limits.headPartEntries);
-    sealed.next = progress;
-    sealed.inFlight = true;
-    const { watermark } = sealed;
-    const flushId = view.heads.sealedId;
-    this.#options.submit({ kind: 'heads', entries, flushId, progress, watermark, last }, (result) => {
-      sealed.inFlight = false;
-      if (result.kind === 'heads') {
-        view.reader.refresh();
-        view.blocks = CountIndex.unpack(result.blocks);
-        view.longKeys ||= result.longKeys;
-        view.heads.dropSealed();
-        this.watermark = watermark;
-        this.#sealed = null;
-      }
+  get #awaitsMerge(): boolean {
+    return this.#merging && Object.values(this.#manifest.trees).some((runs) => runs.length >= MAX_RUNS);
+  }
+
+  #encodePart(sealed: SealedHeads, from: Uint8Array): void {
+    const { view, limits, afterPoll } = this.#options;
+    sealed.busy = true;
+    afterPoll(() => {
+      const { block, next } = encodeHeads(view.heads.sealed!, from, limits.headPartEntries);
+      sealed.parts.push(block);
+      sealed.next = next;
+      sealed.busy = false;
+      this.#options.advance();
+    });
+  }
+
+  #flush(sealed: SealedHeads): void {
+    sealed.busy = true;
+    this.#submit({ kind: 'heads', parts: sealed.parts, watermark: sealed.watermark }, () => {
+      this.#options.view.heads.dropSealed();
+      this.#sealed = null;
+    });
+  }
+
+  /** One step at a time, because a step deletes the runs that the one before it replaced. */
+  #merge(compactRevision: number): void {
+    this.#merging = hasMergeWork(this.#manifest, compactRevision);
+    if (!this.#merging) this.#settledAt = compactRevision;
+    else
+      this.#submit({ kind: 'merge', maxKeys: this.#options.limits.mergeSliceKeys }, () => {
+        this.#merging = false;
+      });
+  }
+
+  /** The manifest comes with the reply. The one on disk may already include a layer that is still sealed. */
+  #submit(job: WriterJob, done: () => void): void {
+    this.#options.submit(job, (result) => {
+      if (result.kind === 'index') this.#manifest = result.manifest;
+      this.#options.view.heads.adopt(this.#manifest);
+      this.#settledAt = null;
+      done();
       this.#options.advance();
     });
   }

@@ -34,22 +34,21 @@ describe('head entry', () => {
       ...{ main: max, sub: 0xffffffff, createRevision: 1, version: max, lease: 2n ** 63n - 1n },
       ...{ tombstone: false, recreated: true, depth: 0xffffffff, jumpMain: max, jumpSub: 0xffffffff },
     };
-    for (const entry of [first, later, largest, { ...later, lease: 7n, recreated: true }]) {
+    for (const entry of [
+      first,
+      later,
+      { ...first, tombstone: true, createRevision: 0, version: 0 },
+      largest,
+      { ...later, lease: 7n, recreated: true },
+    ]) {
       const bytes = written(entry);
       expect(bytes.length).toBeLessThanOrEqual(MAX_HEAD_ENTRY_BYTES);
-      expect(readHeadEntry(bytes, false)).toEqual(entry);
+      expect(readHeadEntry(bytes, 0)).toEqual(entry);
     }
   });
 
-  test('takes the same room after 16,000 puts as after the first, with and without a lease', () => {
-    for (const lease of [0n, 2n ** 62n]) {
-      expect(written({ ...later, lease }).length).toBe(written({ ...first, lease }).length);
-    }
-  });
-
-  test('without the room, as entries were written once, is read all the same', () => {
-    const bytes = written(first);
-    expect(readHeadEntry(bytes.subarray(0, 6), false)).toEqual(first);
+  test('of a new key has only flags and revision', () => {
+    expect([...written(first)]).toEqual([0, 5]);
   });
 
   test('leaves nothing of what was in the buffer', () => {

@@ -2,12 +2,10 @@
  * A head entry summarises a key's newest record. It answers keys-only reads and compares without reading the
  * record, and holds what is needed to link the next one.
  *
- *   flags    1 byte: 1 has a lease, 2 has a jump, 4 recreated
- *   varints  main, sub, main - create, version, depth, [lease], [jump main, jump sub]
- *   padding  zeros up to 20 bytes, not counting the lease
+ *   flags    1 byte, which says which of the optional fields follow
+ *   varints  main, [sub], [create, version], [depth], [lease], [main - jump main, [jump sub]]
  *
- * An entry grows by six bytes on the key's second put. Without padding, updating keys that were loaded in
- * order would split every leaf page, and each later flush would rewrite twice as many pages.
+ * Merges rewrite every entry a few times, so fields that have their usual value are left out.
  */
 import { readVarint, readVarint64, varintEnd, writeVarint, writeVarint64 } from './varint.ts';
 
@@ -30,10 +28,15 @@ export interface HeadEntry {
 const LEASE = 1;
 const JUMP = 2;
 const RECREATED = 4;
-/** Enough for revisions up to 2^28 and 16,383 records per key. Beyond that, entries grow slightly. */
-const ROOM_BYTES = 20;
+const TOMBSTONE = 8;
+const SUB = 16;
+/** The key is live and this is not its first version. */
+const UPDATED = 32;
+/** The depth is not `version - 1`. */
+const DEPTH = 64;
+const JUMP_SUB = 128;
 /** Flags, and at most 8 + 5 + 8 + 8 + 5 + 10 + 8 + 5 bytes of numbers. */
-export const MAX_HEAD_ENTRY_BYTES = 64;
+export const MAX_HEAD_ENTRY_BYTES = 58;
 
 /** @returns the offset after the entry */
 export function writeHeadEntry(target: Uint8Array, offset: number, entry: HeadEntry): number {
@@ -41,42 +44,37 @@ export function writeHeadEntry(target: Uint8Array, offset: number, entry: HeadEn
   if (entry.lease !== 0n) flags |= LEASE;
   if (entry.jumpMain !== 0) flags |= JUMP;
   if (entry.recreated) flags |= RECREATED;
+  if (entry.tombstone) flags |= TOMBSTONE;
+  if (entry.sub !== 0) flags |= SUB;
+  if (entry.version > 1) flags |= UPDATED;
+  if (entry.depth !== entry.version - 1) flags |= DEPTH;
+  if (entry.jumpSub !== 0) flags |= JUMP_SUB;
   target[offset] = flags;
   let at = writeVarint(target, offset + 1, entry.main);
-  at = writeVarint(target, at, entry.sub);
-  at = writeVarint(target, at, entry.main - entry.createRevision);
-  at = writeVarint(target, at, entry.version);
-  at = writeVarint(target, at, entry.depth);
-  let end = offset + ROOM_BYTES;
-  if (entry.lease !== 0n) {
-    const leaseStart = at;
-    at = writeVarint64(target, at, entry.lease);
-    end += at - leaseStart;
-  }
-  if (entry.jumpMain !== 0) {
-    at = writeVarint(target, at, entry.jumpMain);
-    at = writeVarint(target, at, entry.jumpSub);
-  }
-  // The buffer is reused, so the padding has to be cleared.
-  while (at < end) target[at++] = 0;
+  if (flags & SUB) at = writeVarint(target, at, entry.sub);
+  if (flags & UPDATED) at = writeVarint(target, writeVarint(target, at, entry.createRevision), entry.version);
+  if (flags & DEPTH) at = writeVarint(target, at, entry.depth);
+  if (flags & LEASE) at = writeVarint64(target, at, entry.lease);
+  if (flags & JUMP) at = writeVarint(target, at, entry.main - entry.jumpMain);
+  if (flags & JUMP_SUB) at = writeVarint(target, at, entry.jumpSub);
   return at;
 }
 
-export function readHeadEntry(source: Uint8Array, tombstone: boolean): HeadEntry {
-  const flags = source[0]!;
-  const main = readVarint(source, 1);
-  const sub = readVarint(source, varintEnd);
-  const createRevision = main - readVarint(source, varintEnd);
-  const version = readVarint(source, varintEnd);
-  const depth = readVarint(source, varintEnd);
-  let lease = 0n;
-  let jumpMain = 0;
-  let jumpSub = 0;
-  if (flags & LEASE) lease = readVarint64(source, varintEnd);
-  if (flags & JUMP) {
-    jumpMain = readVarint(source, varintEnd);
-    jumpSub = readVarint(source, varintEnd);
-  }
+export function readHeadEntry(source: Uint8Array, offset: number): HeadEntry {
+  const flags = source[offset]!;
+  const tombstone = (flags & TOMBSTONE) !== 0;
   const recreated = (flags & RECREATED) !== 0;
+  const main = readVarint(source, offset + 1);
+  const sub = flags & SUB ? readVarint(source, varintEnd) : 0;
+  let createRevision = tombstone ? 0 : main;
+  let version = tombstone ? 0 : 1;
+  if (flags & UPDATED) {
+    createRevision = readVarint(source, varintEnd);
+    version = readVarint(source, varintEnd);
+  }
+  const depth = flags & DEPTH ? readVarint(source, varintEnd) : version - 1;
+  const lease = flags & LEASE ? readVarint64(source, varintEnd) : 0n;
+  const jumpMain = flags & JUMP ? main - readVarint(source, varintEnd) : 0;
+  const jumpSub = flags & JUMP_SUB ? readVarint(source, varintEnd) : 0;
   return { main, sub, createRevision, version, lease, tombstone, recreated, depth, jumpMain, jumpSub };
 }

@@ -11,18 +11,18 @@
 
 import type { BackendReader, BackendTransaction, TableName } from '../backend/backend.ts';
 import { type ByteRange, compareBytes, concat, copyBytes, EMPTY, latin1 } from '../bytes.ts';
-import { getRow, putRow, type Row, removeRow } from '../sorted-rows.ts';
+import { putRow, type Row, removeRow } from '../sorted-rows.ts';
 import type { RowVisitor } from '../types.ts';
 import { readVarint, varintBytes, varintEnd, writeVarint } from './varint.ts';
 
-export const MAX_SHORT_KEY_BYTES = 1_900;
+const MAX_SHORT_KEY_BYTES = 1_900;
 
-export function isLongKey(key: Uint8Array): boolean {
+function isLongKey(key: Uint8Array): boolean {
   return key.length > MAX_SHORT_KEY_BYTES;
 }
 
 /** Table key under which `key` is found: itself, or its bucket. */
-export function tableKey(key: Uint8Array): Uint8Array {
+function tableKey(key: Uint8Array): Uint8Array {
   if (key.length <= MAX_SHORT_KEY_BYTES) return key;
   const bucket = new Uint8Array(MAX_SHORT_KEY_BYTES + 1);
   bucket.set(key.subarray(0, MAX_SHORT_KEY_BYTES));
@@ -109,30 +109,27 @@ export class BucketTransaction {
   }
 }
 
-/** A table (or the part of it after `prefix`) whose keys may be of any length. */
+/** The part of a table after `prefix`, whose keys may be of any length. */
 export class KeyTable {
   readonly name: TableName;
   readonly #prefix: Uint8Array;
 
-  constructor(name: TableName, prefix: Uint8Array = EMPTY) {
+  constructor(name: TableName, prefix: Uint8Array) {
     this.name = name;
     this.#prefix = prefix;
   }
 
   /** Where `key`, or the bucket it is in, lies in the table. */
   tableKey(key: Uint8Array): Uint8Array {
-    const own = tableKey(key);
-    return this.#prefix.length === 0 ? own : concat(this.#prefix, own);
+    return concat(this.#prefix, tableKey(key));
   }
 
   /** The bytes are valid until the next call on the reader. */
-  get(reader: Pick<BackendReader, 'get'> | BucketTransaction, key: Uint8Array): Uint8Array | undefined {
+  get(reader: Pick<BackendReader, 'get'>, key: Uint8Array): Uint8Array | undefined {
     const physical = this.tableKey(key);
-    const direct = reader instanceof BucketTransaction ? reader.inner : reader;
-    if (!isLongKey(key)) return direct.get(this.name, physical);
+    if (!isLongKey(key)) return reader.get(this.name, physical);
     const suffix = key.subarray(MAX_SHORT_KEY_BYTES);
-    if (reader instanceof BucketTransaction) return getRow(reader.bucket(this.name, physical).rows, suffix);
-    const bytes = direct.get(this.name, physical);
+    const bytes = reader.get(this.name, physical);
     return bytes === undefined ? undefined : findInBucket(bytes, suffix);
   }
 
@@ -145,7 +142,7 @@ export class KeyTable {
   ): void {
     const prefixBytes = this.#prefix.length;
     reader.scan(this.name, this.physicalRange(low, high), (physical, value) => {
-      const own = prefixBytes === 0 ? physical : physical.subarray(prefixBytes);
+      const own = physical.subarray(prefixBytes);
       if (own.length <= MAX_SHORT_KEY_BYTES) return visit(own, value);
       const head = own.subarray(0, MAX_SHORT_KEY_BYTES);
       for (const item of readBucket(value)) {

@@ -2,16 +2,14 @@
  * The rows of the `state` table. They are JSON, since they are rarely read and useful when debugging.
  *
  *   applied   the state that `log` and `meta` reflect, written in the same transaction
- *   heads     the revision up to which the derived tables are flushed
- *   progress  unfinished head flushes, if any
+ *   manifest  the runs of the index, and the revision up to which they reflect `log`
  *   removal   how far compacted records have been removed
  *   sequence  number of the writer's last job
  */
 import type { BackendReader, BackendTransaction } from '../backend/backend.ts';
-import { compareBytes } from '../bytes.ts';
 import { STATE } from './tables.ts';
 
-export const FORMAT = 1;
+export const FORMAT = 2;
 
 export interface AppliedState {
   readonly format: number;
@@ -21,11 +19,44 @@ export interface AppliedState {
   readonly compactRevision: number;
 }
 
-export interface HeadsState {
+export const TREE_NAMES = ['live', 'deleted', 'leased'] as const;
+export type TreeName = (typeof TREE_NAMES)[number];
+
+export interface RunInfo {
+  /** Never reused. */
+  readonly id: number;
+  readonly level: number;
+  /** Whether its segments have Bloom filters. */
+  readonly filtered: boolean;
+  segments: number;
+  entries: number;
+  /** What the run adds to the number of keys in its tree. */
+  delta: number;
+  /** Size of its blocks. */
+  bytes: number;
+  /** In the tree `deleted`: the main revisions of the oldest and the newest tombstone. */
+  minRevision?: number;
+  maxRevision?: number;
+}
+
+/** A merge in progress. Reads use its inputs until it is complete. */
+export interface Merge {
+  readonly tree: TreeName;
+  readonly inputs: readonly number[];
+  readonly output: RunInfo;
+  /** The key at which it resumes, in hexadecimal. */
+  from: string;
+}
+
+export interface Manifest {
   /** Main revision up to which heads are on disk. */
-  readonly watermark: number;
-  /** Whether `head` ever held a key over 1,900 bytes: native counts see its bucket as one key. */
-  readonly longKeys: boolean;
+  watermark: number;
+  nextRun: number;
+  /** The runs of each tree, newest first. */
+  readonly trees: Record<TreeName, RunInfo[]>;
+  merge: Merge | null;
+  /** Runs that a merge has replaced, and whose rows are still to be deleted. */
+  readonly obsolete: number[];
 }
 
 export interface RemovalState {
@@ -44,7 +75,13 @@ export const INITIAL_APPLIED: AppliedState = {
   revision: 1,
   compactRevision: -1,
 };
-export const INITIAL_HEADS: HeadsState = { watermark: 0, longKeys: false };
+export const emptyManifest = (): Manifest => ({
+  watermark: 0,
+  nextRun: 1,
+  trees: { live: [], deleted: [], leased: [] },
+  merge: null,
+  obsolete: [],
+});
 export const INITIAL_REMOVAL: RemovalState = { finished: -1, target: 0, fromMain: 0, fromSub: 0 };
 
 type Get = Pick<BackendReader, 'get'>;
@@ -59,57 +96,14 @@ function write(transaction: BackendTransaction, name: string, value: unknown): v
 }
 
 export const readApplied = (reader: Get): AppliedState => read(reader, 'applied', INITIAL_APPLIED);
-export const readHeads = (reader: Get): HeadsState => read(reader, 'heads', INITIAL_HEADS);
+export const readManifest = (reader: Get): Manifest => read(reader, 'manifest', emptyManifest());
 export const readRemoval = (reader: Get): RemovalState => read(reader, 'removal', INITIAL_REMOVAL);
 export const writeApplied = (tx: BackendTransaction, state: AppliedState): void =>
   write(tx, 'applied', state);
-export const writeHeads = (tx: BackendTransaction, state: HeadsState): void => write(tx, 'heads', state);
+export const writeManifest = (tx: BackendTransaction, manifest: Manifest): void =>
+  write(tx, 'manifest', manifest);
 export const writeRemoval = (tx: BackendTransaction, state: RemovalState): void =>
   write(tx, 'removal', state);
 export const readSequence = (reader: Get): number => read(reader, 'sequence', 0);
 export const writeSequence = (tx: BackendTransaction, sequence: number): void =>
   write(tx, 'sequence', sequence);
-
-/** Progress of a head flush: keys less than `below` are on disk as of `watermark`. */
-export interface HeadsProgress {
-  readonly flushId: string;
-  readonly watermark: number;
-  readonly below: Uint8Array;
-}
-
-interface StoredProgress {
-  readonly flush: string;
-  readonly watermark: number;
-  readonly below: string;
-}
-
-const storedProgress = (reader: Get): readonly StoredProgress[] => read(reader, 'progress', []);
-const keyOf = ({ below }: StoredProgress): Uint8Array => new Uint8Array(Buffer.from(below, 'hex'));
-
-/** Unfinished head flushes, newest first. An older one is listed only if it got further than newer ones. */
-export function readProgress(reader: Get): HeadsProgress[] {
-  return storedProgress(reader).map((stored) => ({
-    flushId: stored.flush,
-    watermark: stored.watermark,
-    below: keyOf(stored),
-  }));
-}
-
-/** The key that flush `flushId` has reached, or null if it is not in progress. */
-export function progressOf(reader: Get, flushId: string): Uint8Array | null {
-  const [newest] = storedProgress(reader);
-  return newest?.flush === flushId ? keyOf(newest) : null;
-}
-
-export function writeProgress(transaction: BackendTransaction, progress: HeadsProgress): void {
-  const { flushId, watermark, below } = progress;
-  const older = storedProgress(transaction).filter(
-    (stored) => stored.flush !== flushId && compareBytes(keyOf(stored), below) > 0,
-  );
-  const newest: StoredProgress = { flush: flushId, watermark, below: Buffer.from(below).toString('hex') };
-  write(transaction, 'progress', [newest, ...older]);
-}
-
-export function clearProgress(transaction: BackendTransaction): void {
-  transaction.remove(STATE, Buffer.from('progress'));
-}

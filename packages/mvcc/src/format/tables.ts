@@ -4,28 +4,33 @@
  *   log         revision -> record (`log-record.ts`)
  *   meta        table name, 00, key -> value: the caller's other replicated state, such as leases
  *   state       the store's own bookkeeping (`state.ts`)
- *   head        live key -> head (`head-entry.ts`)
- *   graves      deleted key -> head; `TOMBSTONES` in the code. Separate, so that `head` can be counted
- *   blocks      01, first table key of a block -> its number of live keys (`../read/count-index.ts`)
- *   lease_keys  lease (8 bytes), key -> nothing
+ *   runs        the index (`../lsm/`), which derives from `log` and is flushed less often
  *
- * The first three are flushed together. The others derive from `log`, and are flushed less often.
+ * The index has three trees:
+ *
+ *   live        live key -> head (`head-entry.ts`)
+ *   deleted     key -> its last tombstone, unless `live` has the key. Apart, so that current reads skip it
+ *   leased      lease (8 bytes), key -> nothing
  */
+
 import { KeyTable } from './key-codec.ts';
+import { writeUint32 } from './revision.ts';
 
-export const TABLE_NAMES = ['head', 'graves', 'log', 'blocks', 'lease_keys', 'meta', 'state'] as const;
+export const TABLE_NAMES = ['runs', 'log', 'meta', 'state'] as const;
+/** The index of format 1, which the upgrade empties. */
+export const FORMAT_1_TABLES = ['head', 'graves', 'blocks', 'lease_keys'] as const;
 
-export const HEAD = new KeyTable('head');
-export const TOMBSTONES = new KeyTable('graves');
 export const LOG = 'log';
-export const BLOCKS = 'blocks';
+export const RUNS = 'runs';
 export const META = 'meta';
 export const STATE = 'state';
 
-export function leaseKeysTable(lease: bigint): KeyTable {
+/** What the keys of a lease begin with in the tree `leased`. */
+export function leasePrefix(lease: bigint): Uint8Array {
   const prefix = new Uint8Array(8);
-  new DataView(prefix.buffer).setBigInt64(0, lease);
-  return new KeyTable('lease_keys', prefix);
+  writeUint32(prefix, 0, Number(BigInt.asUintN(32, lease >> 32n)));
+  writeUint32(prefix, 4, Number(BigInt.asUintN(32, lease)));
+  return prefix;
 }
 
 export function metaTable(table: string): KeyTable {

@@ -1,5 +1,5 @@
 /**
- * The memtable of heads: a layer of changes over an older layer or the tables on disk.
+ * The memtable of heads: a layer of changes over an older layer or the index on disk.
  *
  * Fields are stored in typed arrays indexed by entry number, so a key costs about 100 bytes and no object.
  * Only dirty entries are flushed. `BASE_LIVE` records whether the key is live in the layer below, which gives
@@ -17,11 +17,11 @@ const DIRTY = 8;
 const RECREATED = 16;
 
 /** Caps preallocation, since the expected count is only an estimate. */
-const MAX_RESERVED = 1 << 18;
+const MAX_RESERVED = 1 << 14;
 
 export class HeadLayer {
   readonly #keys = new KeyArena();
-  readonly #order = new SortedEntries(this.#keys, (entry) => this.#delta(entry));
+  #order = new SortedEntries(this.#keys, (entry) => this.delta(entry));
   readonly #leases = new Map<bigint, Set<number>>();
   #dirtyCount = 0;
   /** True during `load`, when entries are not sorted yet. */
@@ -43,6 +43,18 @@ export class HeadLayer {
 
   get count(): number {
     return this.#keys.count;
+  }
+
+  get capacity(): number {
+    return this.#flags.length;
+  }
+
+  /** Empties the layer and keeps its arrays. */
+  clear(): void {
+    this.#keys.clear();
+    this.#order = new SortedEntries(this.#keys, (entry) => this.delta(entry));
+    this.#leases.clear();
+    this.#dirtyCount = 0;
   }
 
   /** @returns the entry of `key`, or -1 */
@@ -121,7 +133,7 @@ export class HeadLayer {
 
   /** Makes `head` the newest record of the entry's key. */
   set(entry: number, head: HeadEntry): void {
-    const before = this.#delta(entry);
+    const before = this.delta(entry);
     if (!(this.#flags[entry]! & DIRTY)) this.#dirtyCount++;
     this.#store(entry, head);
     this.#flags[entry]! |= DIRTY;
@@ -131,7 +143,7 @@ export class HeadLayer {
 
   /** Restores an entry when a transaction aborts. A null `head` means the key has no record. */
   reset(entry: number, head: HeadEntry | null, dirty: boolean): void {
-    const before = this.#delta(entry);
+    const before = this.delta(entry);
     if (this.#flags[entry]! & DIRTY) this.#dirtyCount--;
     if (dirty) this.#dirtyCount++;
     if (head === null) {
@@ -204,13 +216,14 @@ export class HeadLayer {
     for (const entry of entries) if (this.#lease[entry] === lease && this.live(entry)) visit(entry);
   }
 
-  #delta(entry: number): number {
+  /** What the entry adds to the number of live keys. */
+  delta(entry: number): number {
     const flags = this.#flags[entry]!;
     return ((flags & LIVE) !== 0 ? 1 : 0) - ((flags & BASE_LIVE) !== 0 ? 1 : 0);
   }
 
   #noteDelta(entry: number, before: number): void {
-    const change = this.#delta(entry) - before;
+    const change = this.delta(entry) - before;
     if (change === 0 || this.#loading) return;
     this.#order.changeDelta(entry, this.#keys.key(entry), change);
   }

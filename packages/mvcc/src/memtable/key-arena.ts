@@ -4,7 +4,7 @@
  * To resist hash flooding, a lookup gives up after `MAX_PROBES` and returns `UNKNOWN`. The caller then uses
  * binary search, so the worst case is logarithmic.
  */
-import { grown } from '../bytes.ts';
+import { copyInto, grown } from '../bytes.ts';
 
 const CHUNK_BYTES = 64 << 10;
 const MAX_PROBES = 32;
@@ -27,6 +27,15 @@ export class KeyArena {
 
   get count(): number {
     return this.#count;
+  }
+
+  /** Forgets all keys. The chunks are not reused, because callers may hold views of them. */
+  clear(): void {
+    this.#chunks = [];
+    this.#chunk = new Uint8Array(0);
+    this.#used = this.#count = 0;
+    this.#slots.fill(NONE);
+    this.#overflowed = false;
   }
 
   /** Returns the key's number, -1 if it is absent, or `UNKNOWN`. */
@@ -186,14 +195,6 @@ export function keyWord(bytes: Uint8Array, start: number, end: number, from: num
   let word = 0;
   for (let i = at; i < at + WORD_BYTES; i++) word = word * 257 + (i < end ? bytes[i]! + 1 : 0);
   return word;
-}
-
-/** Below this length a loop is faster than a native copy. */
-const NATIVE_COPY_FROM = 96;
-
-function copyInto(target: Uint8Array, at: number, source: Uint8Array, start: number, end: number): void {
-  if (end - start >= NATIVE_COPY_FROM) target.set(source.subarray(start, end), at);
-  else for (let i = start, to = at; i < end; i++, to++) target[to] = source[i]!;
 }
 
 /** FNV-1a with a final mix; long keys are sampled at both ends. */

@@ -6,7 +6,6 @@
  */
 
 import { compareBytes, EMPTY } from '../bytes.ts';
-import { countNow } from '../read/count.ts';
 import { BATCH_BYTES, RangeScan } from '../read/range-scan.ts';
 import type { ReadView } from '../read/view.ts';
 import type { PageOptions, RangePage } from '../types.ts';
@@ -30,7 +29,7 @@ export class PageRead extends RangeScan<RangePage> {
     if (asked > 0) this.knownCount = this.view.pages.find(this.revision, this.low, this.high);
     if (this.knownCount !== -1) return;
     if (this.revision === this.now || rangeCache.unchangedSince(this.revision, this.low, this.high)) {
-      this.knownCount = countNow(this.view, this.low, this.high);
+      this.knownCount = this.view.heads.count(this.low, this.high);
     }
   }
 
@@ -60,7 +59,7 @@ export class PageRead extends RangeScan<RangePage> {
 
   #split(index: number, at: Uint8Array): number {
     const { rangeCache } = this.view;
-    const { low, high } = this.view.around(at);
+    const { low, high } = this.view.heads.around(at);
     rangeCache.split(index, low ?? EMPTY, high);
     return rangeCache.find(at);
   }

@@ -1,15 +1,18 @@
 /**
- * Looks up heads by key, in these layers and then on disk:
+ * Looks up heads by key, in these layers and then in the index:
  *
  *   active   receives writes
  *   sealed   is being flushed
- *   recent   was flushed last, and is kept as a cache
+ *   recent   was flushed last, and is kept as a cache until the next seal reuses its memory
  */
 import { assert } from '../assert.ts';
 import type { BackendReader } from '../backend/backend.ts';
-import { compareBytes, copyBytes, EMPTY } from '../bytes.ts';
+import { compareBytes, isEmptyRange } from '../bytes.ts';
 import { type HeadEntry, readHeadEntry } from '../format/head-entry.ts';
-import { HEAD, leaseKeysTable, TOMBSTONES } from '../format/tables.ts';
+import { prefixEnd } from '../format/key-codec.ts';
+import { type Manifest, readManifest } from '../format/state.ts';
+import { leasePrefix } from '../format/tables.ts';
+import { LsmTree, scanRuns } from '../lsm/tree.ts';
 import { HeadLayer } from '../memtable/head-layer.ts';
 
 /** A key with its newest record, as a scan gives it. */
@@ -18,26 +21,42 @@ export interface HeadItem {
   readonly head: HeadEntry;
 }
 
+/** Deletion markers that one scan passes before it lets the caller yield. */
+const MAX_SKIPPED = 2_048;
+
 export class Heads {
   reader: BackendReader;
   active = new HeadLayer();
   sealed: HeadLayer | null = null;
-  /** Id of the sealed layer's flush, unique across restarts. */
-  sealedId = '';
-  /** The main revision at which the layer was sealed. */
-  sealedWatermark = 0;
   #recent: HeadLayer | null = null;
+  readonly #live = new LsmTree();
+  readonly #deleted = new LsmTree();
+  readonly #leased = new LsmTree();
+  readonly #cacheBytes: number;
 
-  constructor(reader: BackendReader) {
+  constructor(reader: BackendReader, cacheBytes: number) {
     this.reader = reader;
+    this.#cacheBytes = cacheBytes;
+    this.adopt(readManifest(reader));
   }
 
-  seal(flushId: string, watermark: number): HeadLayer {
+  /** Switches to the runs of a committed manifest. */
+  adopt({ trees }: Manifest): void {
+    this.reader.refresh();
+    this.#live.adopt(this.reader, trees.live);
+    this.#deleted.adopt(this.reader, trees.deleted);
+    this.#leased.adopt(this.reader, trees.leased);
+    this.#live.cache(this.#cacheBytes);
+  }
+
+  seal(): HeadLayer {
     assert(this.sealed === null, 'one layer of heads is sealed at a time');
     this.sealed = this.active;
-    this.sealedId = flushId;
-    this.sealedWatermark = watermark;
-    this.active = new HeadLayer();
+    const spare = this.#recent;
+    this.#recent = null;
+    this.active =
+      spare !== null && spare.capacity <= 4 * Math.max(this.sealed.count, 64) ? spare : new HeadLayer();
+    this.active.clear();
     // Expect the new layer to grow to a similar size.
     this.active.reserve(this.sealed.count);
     return this.sealed;
@@ -62,28 +81,31 @@ export class Heads {
   }
 
   #below(key: Uint8Array): HeadEntry | null {
-    for (const layer of [this.sealed, this.#recent]) {
-      if (layer === null) continue;
-      const entry = layer.find(key);
-      if (entry !== -1) return layer.head(entry);
-    }
-    const live = HEAD.get(this.reader, key);
-    if (live !== undefined) return readHeadEntry(live, false);
-    const deleted = TOMBSTONES.get(this.reader, key);
-    return deleted === undefined ? null : readHeadEntry(deleted, true);
+    const layer = this.sealed ?? this.#recent;
+    const entry = layer?.find(key) ?? -1;
+    if (entry !== -1) return layer!.head(entry);
+    const stored = this.#live.get(this.reader, key) ?? this.#deleted.get(this.reader, key);
+    return stored === null ? null : readHeadEntry(stored.bytes, stored.valueStart);
+  }
+
+  /** Number of live keys in `[low, high)`. Each layer and run knows what it adds to those below it. */
+  count(low: Uint8Array, high: Uint8Array | null): number {
+    if (isEmptyRange(low, high)) return 0;
+    const unflushed = this.active.deltaBetween(low, high) + (this.sealed?.deltaBetween(low, high) ?? 0);
+    return this.#live.count(this.reader, low, high) + unflushed;
   }
 
   /**
    * Returns the first heads in `[low, high)`.
    * @param deleted include deleted keys
-   * @param max maximum keys to read from each layer and table
+   * @param max maximum keys to read from each layer and tree
    */
   scan(low: Uint8Array, high: Uint8Array | null, deleted: boolean, max: number): HeadScan {
     const sources: HeadScan[] = [
       this.#layerSource(this.active, low, high, max),
       ...(this.sealed === null ? [] : [this.#layerSource(this.sealed, low, high, max)]),
-      this.#tableSource(low, high, false, max),
-      ...(deleted ? [this.#tableSource(low, high, true, max)] : []),
+      this.#treeSource(this.#live, low, high, max),
+      ...(deleted ? [this.#treeSource(this.#deleted, low, high, max)] : []),
     ];
     // The merged result is complete only up to the earliest point where a source stopped.
     let next: Uint8Array | null = null;
@@ -92,17 +114,24 @@ export class Heads {
     return { items: merge(sources, next, deleted), next };
   }
 
-  /** Bounds around `key`, taken from the larger unflushed layer. Null means unbounded. */
+  /** Bounds around `key` that span a few hundred keys, found without disk access. Null means unbounded. */
   around(key: Uint8Array): { low: Uint8Array | null; high: Uint8Array | null } {
     const { active, sealed } = this;
-    return (sealed !== null && sealed.count > active.count ? sealed : active).around(key);
+    let { low, high } = (sealed !== null && sealed.count > active.count ? sealed : active).around(key);
+    for (const run of this.#live.runs) {
+      const block = run.around(key);
+      if (block.low !== null && (low === null || compareBytes(low, block.low) < 0)) low = block.low;
+      if (block.high !== null && (high === null || compareBytes(block.high, high) < 0)) high = block.high;
+    }
+    return { low, high };
   }
 
   /** Keys that have `lease`, in order. */
   leaseKeys(lease: bigint): Uint8Array[] {
     const keys: Uint8Array[] = [];
-    leaseKeysTable(lease).scan(this.reader, EMPTY, null, (key) => {
-      keys.push(copyBytes(key));
+    const prefix = leasePrefix(lease);
+    scanRuns(this.reader, this.#leased.runs, prefix, prefixEnd(prefix), (entry) => {
+      if (entry.present) keys.push(entry.key.slice(prefix.length, entry.keyLength));
       return true;
     });
     // The layers override the disk for every key that they contain.
@@ -134,16 +163,18 @@ export class Heads {
     return { items, next: end };
   }
 
-  #tableSource(low: Uint8Array, high: Uint8Array | null, deleted: boolean, max: number): HeadScan {
+  #treeSource(tree: LsmTree, low: Uint8Array, high: Uint8Array | null, max: number): HeadScan {
     const items: HeadItem[] = [];
     let end: Uint8Array | null = null;
-    (deleted ? TOMBSTONES : HEAD).scan(this.reader, low, high, (key, value) => {
-      const own = copyBytes(key);
-      if (items.length >= max) {
-        end = own;
+    let skipped = 0;
+    scanRuns(this.reader, tree.runs, low, high, (entry) => {
+      if (items.length >= max || skipped >= MAX_SKIPPED) {
+        end = entry.copyKey();
         return false;
       }
-      items.push({ key: own, head: readHeadEntry(value, deleted) });
+      if (entry.present)
+        items.push({ key: entry.copyKey(), head: readHeadEntry(entry.bytes, entry.valueStart) });
+      else skipped++;
       return true;
     });
     return { items, next: end };

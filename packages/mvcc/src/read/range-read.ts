@@ -6,7 +6,6 @@
  */
 
 import type { RangeOptions, RangeResult } from '../types.ts';
-import { countNow } from './count.ts';
 import type { PageCounts } from './page-counts.ts';
 import { BATCH_BYTES, RangeScan } from './range-scan.ts';
 import { recordWithoutValue, type StoredRecord } from './stored-record.ts';
@@ -30,7 +29,7 @@ export class RangeRead extends RangeScan<RangeResult> {
   override step(clockMs: () => number, deadlineMs: number): RangeResult | null {
     if (this.#options.end === null) return this.#oneKey();
     if (this.at !== null && this.knownCount === -1) {
-      if (this.revision === this.view.revision) this.knownCount = countNow(this.view, this.low, this.high);
+      if (this.revision === this.view.revision) this.knownCount = this.view.heads.count(this.low, this.high);
       else this.knownCount = this.#pages?.find(this.revision, this.low, this.high) ?? -1;
     }
     return super.step(clockMs, deadlineMs);

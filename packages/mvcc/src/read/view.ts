@@ -6,16 +6,13 @@
  */
 
 import type { BackendReader } from '../backend/backend.ts';
-import { compareBytes } from '../bytes.ts';
 import type { HeadEntry } from '../format/head-entry.ts';
-import { tableKey } from '../format/key-codec.ts';
 import { RecordHeader, readRecordHeader } from '../format/log-record.ts';
-import { readApplied, readHeads } from '../format/state.ts';
+import { readApplied } from '../format/state.ts';
 import { MetaLayers } from '../memtable/meta-layer.ts';
 import type { StoreLimits } from '../options.ts';
 import { RangeCache } from '../range-cache/range-cache.ts';
 import { CompactedError, FutureRevisionError } from '../types.ts';
-import { CountIndex } from './count-index.ts';
 import { Heads } from './heads.ts';
 import { PageCounts } from './page-counts.ts';
 import { Records } from './records.ts';
@@ -29,9 +26,6 @@ export class ReadView {
   readonly records: Records;
   readonly meta: MetaLayers;
   readonly pages = new PageCounts();
-  blocks: CountIndex;
-  /** Some key over 1,900 bytes was put: native counts see its bucket as one key. */
-  longKeys: boolean;
   /** Newest main revision, including the writes of an open transaction. */
   revision: number;
   compactRevision: number;
@@ -40,11 +34,9 @@ export class ReadView {
   constructor(reader: BackendReader, limits: StoreLimits) {
     const { revision, compactRevision } = readApplied(reader);
     this.reader = reader;
-    this.heads = new Heads(reader);
+    this.heads = new Heads(reader, limits.headCacheBytes);
     this.meta = new MetaLayers(reader);
     this.records = new Records(reader, revision);
-    this.blocks = CountIndex.load(reader);
-    this.longKeys = readHeads(reader).longKeys;
     this.revision = revision;
     this.compactRevision = this.records.compactRevision = compactRevision;
     this.rangeCache = new RangeCache(limits.rangeCacheBytes, limits.encodedRangeKeys, revision);
@@ -66,18 +58,6 @@ export class ReadView {
   checkReadable(revision: number): void {
     if (revision > this.revision) throw new FutureRevisionError('the revision is in the future');
     if (revision < this.compactRevision) throw new CompactedError('the revision was compacted');
-  }
-
-  /** Bounds around `key` that span a few hundred keys, found without disk access. Null means unbounded. */
-  around(key: Uint8Array): { low: Uint8Array | null; high: Uint8Array | null } {
-    let { low, high } = this.heads.around(key);
-    const block = this.blocks.blockOf(tableKey(key));
-    const from = this.blocks.from(block);
-    const to = block + 1 < this.blocks.count ? this.blocks.from(block + 1) : null;
-    // A boundary among long keys is that of their bucket, which may lie above `key`.
-    if (compareBytes(from, key) <= 0 && (low === null || compareBytes(low, from) < 0)) low = from;
-    if (to !== null && compareBytes(key, to) < 0 && (high === null || compareBytes(to, high) < 0)) high = to;
-    return { low, high };
   }
 
   /** The record at `revision` of the key with this head, or null if the key did not exist then. */

@@ -7,33 +7,23 @@
  */
 
 import type { StagingDatabase } from '../backend/backend.ts';
-import { copyBytes, EMPTY } from '../bytes.ts';
+import { copyBytes } from '../bytes.ts';
 import type { HeadEntry } from '../format/head-entry.ts';
 import { KeyValueParts } from '../format/key-value.ts';
 import { RecordFields } from '../format/log-record.ts';
-import {
-  FORMAT,
-  INITIAL_REMOVAL,
-  writeApplied,
-  writeHeads,
-  writeRemoval,
-  writeSequence,
-} from '../format/state.ts';
+import { FORMAT, INITIAL_REMOVAL, writeApplied, writeRemoval, writeSequence } from '../format/state.ts';
 import { linkRecord } from '../memtable/link-record.ts';
-import { CountIndex, CountIndexChanges } from '../read/count-index.ts';
-import { Heads } from '../read/heads.ts';
+import type { Heads } from '../read/heads.ts';
 import { Records } from '../read/records.ts';
 import type { Done } from '../types.ts';
-import { appendRecords, applyHeads, applyMeta, encodeHeads } from '../writer/batches.ts';
+import { appendRecords, applyMeta } from '../writer/batches.ts';
+import { IndexLoader, LOADED_HEADS } from '../writer/index-loader.ts';
 import type { MetaChange } from '../writer/jobs.ts';
 import type { SnapshotInfo, SnapshotRecord } from './types.ts';
 import { readUntrustedKeyValue } from './untrusted-record.ts';
 
 /** Record bytes per transaction, and the size of the record cache. */
 const LOG_BYTES = 4 << 20;
-/** Heads per sorted batch, and per transaction. */
-const HEAD_ENTRIES = 200_000;
-const HEAD_PART_ENTRIES = 8_000;
 /** Pointers between records hold 48 bits. */
 const MAX_MAIN = 2 ** 48 - 1;
 const MAX_SUB = 2 ** 32 - 1;
@@ -47,14 +37,12 @@ export class InvalidRecordError extends Error {
 
 export class BulkLoader {
   readonly #database: StagingDatabase;
-  readonly #blockKeys: number;
+  readonly #index: IndexLoader;
   readonly #heads: Heads;
   readonly #records: Records;
-  readonly #blocks = new CountIndex();
   readonly #parts = new KeyValueParts();
   #meta: MetaChange[] = [];
   #metaBytes = 0;
-  #longKeys = false;
   #main = 0;
   #sub = 0;
   /** Highest revision of a record whose predecessor is missing. */
@@ -67,8 +55,8 @@ export class BulkLoader {
 
   constructor(database: StagingDatabase, blockKeys: number) {
     this.#database = database;
-    this.#blockKeys = blockKeys;
-    this.#heads = new Heads(database.reader);
+    this.#index = new IndexLoader(database.reader, database.writer, blockKeys);
+    this.#heads = this.#index.heads;
     this.#records = new Records(database.reader, 0);
   }
 
@@ -112,7 +100,7 @@ export class BulkLoader {
     this.#main = main;
     this.#sub = sub;
     if (this.#records.active.bytes >= LOG_BYTES) this.#flushRecords();
-    if (this.#heads.active.dirtyCount >= HEAD_ENTRIES) this.#flushHeads();
+    if (this.#heads.active.dirtyCount >= LOADED_HEADS) this.#index.flush(main);
   }
 
   #checkTombstone(record: SnapshotRecord, before: HeadEntry | null): void {
@@ -155,31 +143,16 @@ export class BulkLoader {
     this.#records.dropSealed(LOG_BYTES);
   }
 
-  #flushHeads(): void {
-    const layer = this.#heads.seal('', this.#main);
-    for (let from: Uint8Array | null = EMPTY; from !== null; ) {
-      const { entries, progress, last } = encodeHeads(layer, from, HEAD_PART_ENTRIES);
-      const counts = new CountIndexChanges(this.#blocks, this.#blockKeys);
-      this.#database.writer.write((transaction) => {
-        if (applyHeads(transaction, entries, counts)) this.#longKeys = true;
-      });
-      from = last ? null : progress;
-    }
-    this.#database.reader.refresh();
-    this.#heads.dropSealed();
-  }
-
   /** Writes the remaining data and calls `done` when it is durable. */
   finish(info: SnapshotInfo, done: Done): void {
     this.#checkInfo(info);
     this.#flushMeta();
     this.#flushRecords();
-    this.#flushHeads();
+    this.#index.flush(info.revision);
     const { appliedIndex: index, appliedTerm: term, revision, compactRevision } = info;
     this.#database.writer.write((transaction) => {
       writeSequence(transaction, 1);
       writeApplied(transaction, { format: FORMAT, index, term, revision, compactRevision });
-      writeHeads(transaction, { watermark: revision, longKeys: this.#longKeys });
       writeRemoval(transaction, { ...INITIAL_REMOVAL, finished: this.#removedUpTo(compactRevision) });
     });
     this.#database.seal(done);

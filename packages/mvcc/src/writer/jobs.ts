@@ -2,22 +2,17 @@
 
 import { grown } from '../bytes.ts';
 import { readUint32, writeUint32 } from '../format/revision.ts';
-import type { AppliedState } from '../format/state.ts';
+import type { AppliedState, Manifest } from '../format/state.ts';
 
 export type WriterJob =
   /** Records, meta changes and the applied state, all in one transaction. */
   | { kind: 'log'; records: Uint8Array; meta: readonly MetaChange[]; state: AppliedState }
-  /** Heads in key order: one part of a flush. The last part moves the watermark. */
-  | {
-      kind: 'heads';
-      entries: Uint8Array;
-      flushId: string;
-      progress: Uint8Array;
-      watermark: number;
-      last: boolean;
-    }
+  /** The heads up to revision `watermark`, as blocks in key order. */
+  | { kind: 'heads'; parts: readonly Uint8Array[]; watermark: number }
+  /** One step of merging runs of the index. */
+  | { kind: 'merge'; maxKeys: number }
   /** One slice of physical removal up to the compact revision `target`. */
-  | { kind: 'remove'; target: number; maxRecords: number; passRecords: number }
+  | { kind: 'remove'; target: number; maxRecords: number; passRecords: number; repackBytes: number }
   /** Rewrites the file without free pages. */
   | { kind: 'defragment' }
   /** Replaces the store with the sealed staging database `name`. */
@@ -30,8 +25,8 @@ export type MetaChange = readonly [table: string, key: Uint8Array, value: Uint8A
 
 export type WriterResult =
   | { kind: 'done' }
-  /** A head flush is complete. Carries the updated count index. */
-  | { kind: 'heads'; blocks: Uint8Array; longKeys: boolean }
+  /** The index after a `heads` or `merge` job. */
+  | { kind: 'index'; manifest: Manifest }
   | { kind: 'removed'; finished: boolean; records: number }
   /** The writer has switched to a new generation of the file. */
   | { kind: 'moved' };
@@ -82,10 +77,6 @@ export class FrameReader {
 
   get ended(): boolean {
     return this.#at >= this.#bytes.length;
-  }
-
-  byte(): number {
-    return this.#bytes[this.#at++]!;
   }
 
   frame(): Uint8Array {

@@ -171,6 +171,6 @@ export function freeBuffer(buffer: ArrayBuffer): void {
 
 function buffersOf(job: WriterJob): ArrayBuffer[] {
   if (job.kind === 'log') return [job.records.buffer as ArrayBuffer];
-  if (job.kind === 'heads') return [job.entries.buffer as ArrayBuffer];
+  if (job.kind === 'heads') return job.parts.map((part) => part.buffer as ArrayBuffer);
   return [];
 }

@@ -1,13 +1,20 @@
 /** After a failed defragmentation, the writer continues with the old file. */
+
 import { expect, test } from 'vitest';
 import type { Backend } from '../backend/backend.ts';
 import { memoryBackend } from '../backend/memory.ts';
-import { MAX_HEAD_ENTRY_BYTES, writeHeadEntry } from '../format/head-entry.ts';
-import { CountIndex } from '../read/count-index.ts';
-import { FrameWriter, type WriterJob } from './jobs.ts';
+import { EMPTY } from '../bytes.ts';
+import { RecordFields } from '../format/log-record.ts';
+import { INITIAL_APPLIED, readManifest } from '../format/state.ts';
+import { metaTable } from '../format/tables.ts';
+import { HeadLayer } from '../memtable/head-layer.ts';
+import { Heads } from '../read/heads.ts';
+import { encodeHeads } from './batches.ts';
+import type { WriterJob } from './jobs.ts';
 import { StoreWriter } from './store-writer.ts';
 
-test('the count index is that of the old file after a copy that could not be brought up to date', () => {
+/** A backend whose copy is taken at once, but reported only by `endCopy`. */
+function slowCopy() {
   const inner = memoryBackend();
   let endCopy = (): void => {};
   const backend: Backend = {
@@ -20,6 +27,26 @@ test('the count index is that of the old file after a copy that could not be bro
         endCopy = () => done(error, copy);
       }),
   };
+  return { inner, backend, endCopy: () => endCopy() };
+}
+
+test('a copy that missed flushes and merge steps ends up with the runs that readers know', () => {
+  const { inner, backend, endCopy } = slowCopy();
+  const writer = new StoreWriter({ backend, blockKeys: 4, failpoint: () => {} });
+  const run = (job: WriterJob): void => writer.run(job, (error) => expect(error).toBeNull());
+  for (const [at, key] of [...'abcdefghij'].entries()) {
+    run(headOf(key, 2 + at));
+    run({ kind: 'merge', maxKeys: 1 });
+    if (at === 3) run({ kind: 'defragment' });
+  }
+  const known = readManifest(inner.openReader());
+  endCopy();
+  expect(readManifest(inner.openReader())).toEqual(known);
+  expect(new Heads(inner.openReader(), 0).scan(EMPTY, null, false, 100).items).toHaveLength(10);
+});
+
+test('the index is that of the old file after a copy that could not be brought up to date', () => {
+  const { inner, backend, endCopy } = slowCopy();
   let commitsLeft = Number.POSITIVE_INFINITY;
   const writer = new StoreWriter({
     backend,
@@ -33,7 +60,8 @@ test('the count index is that of the old file after a copy that could not be bro
   const run = (job: WriterJob): void =>
     writer.run(job, (error, result) => {
       if (error !== null) errors.push(error.message);
-      if (result?.kind === 'heads') keys = CountIndex.unpack(result.blocks).totalKeys;
+      if (result?.kind === 'index')
+        keys = result.manifest.trees.live.reduce((sum, { delta }) => sum + delta, 0);
     });
 
   run(headOf('a', 2));
@@ -49,39 +77,17 @@ test('the count index is that of the old file after a copy that could not be bro
   commitsLeft = Number.POSITIVE_INFINITY;
   run(headOf('e', 6));
   expect(keys).toBe(5);
-  expect(CountIndex.load(inner.openReader()).totalKeys).toBe(5);
+  expect(new Heads(inner.openReader(), 0).count(EMPTY, null)).toBe(5);
 });
 
 /** A whole flush of heads: one new key. */
-const headOf = (key: string, main: number): WriterJob => headsOf([key], main);
-
-/** The same with several, in order. */
-function headsOf(keys: readonly string[], main = 2): WriterJob {
-  const entries = new FrameWriter(128);
-  const encoded = new Uint8Array(MAX_HEAD_ENTRY_BYTES);
-  const end = writeHeadEntry(encoded, 0, {
-    main,
-    sub: 0,
-    createRevision: main,
-    version: 1,
-    lease: 0n,
-    tombstone: false,
-    recreated: false,
-    depth: 0,
-    jumpMain: 0,
-    jumpSub: 0,
-  });
-  for (const key of keys) {
-    const bytes = Buffer.from(key);
-    entries.byte(0);
-    entries.frame(bytes, 0, bytes.length);
-    entries.frame(encoded, 0, end);
-  }
-  const progress = Buffer.from(`${keys.at(-1)}\0`);
-  return { kind: 'heads', entries: entries.finish(), flushId: '1', progress, watermark: main, last: true };
+function headOf(key: string, main: number): WriterJob {
+  const layer = new HeadLayer();
+  layer.set(layer.add(Buffer.from(key), null), Object.assign(new RecordFields(), { main, version: 1 }));
+  return { kind: 'heads', parts: [encodeHeads(layer, EMPTY, 1).block], watermark: main };
 }
 
-test('the heads of one bucket of long keys are one write of it, however many they are', () => {
+test('the meta rows of one bucket of long keys are one write of it, however many they are', () => {
   const inner = memoryBackend();
   let writes = 0;
   const backend: Backend = {
@@ -96,12 +102,9 @@ test('the heads of one bucket of long keys are one write of it, however many the
         write: (work) =>
           writer.write((tx) =>
             work({
-              get: (table, key) => tx.get(table, key),
-              scan: (table, range, visit) => tx.scan(table, range, visit),
-              append: (table, key, value) => tx.append(table, key, value),
-              remove: (table, key) => tx.remove(table, key),
+              ...tx,
               put: (table, key, value) => {
-                if (table === 'head') writes++;
+                if (table === 'meta') writes++;
                 tx.put(table, key, value);
               },
             }),
@@ -110,12 +113,15 @@ test('the heads of one bucket of long keys are one write of it, however many the
     },
   };
   const writer = new StoreWriter({ backend, blockKeys: 4, failpoint: () => {} });
-  const job = headsOf(Array.from({ length: 300 }, (_, i) => `${'k'.repeat(1_900)}${1_000 + i}`));
+  const meta = Array.from(
+    { length: 300 },
+    (_, i) => ['m', Buffer.from(`${'k'.repeat(1_900)}${i}`), EMPTY] as const,
+  );
+  writer.run({ kind: 'log', records: EMPTY, meta, state: INITIAL_APPLIED }, (error) =>
+    expect(error).toBeNull(),
+  );
   let keys = 0;
-  writer.run(job, (error, result) => {
-    expect(error).toBeNull();
-    if (result?.kind === 'heads') keys = CountIndex.unpack(result.blocks).totalKeys;
-  });
+  metaTable('m').scan(inner.openReader(), EMPTY, null, () => ++keys > 0);
   expect([keys, writes]).toEqual([300, 1]);
 });
 
@@ -145,7 +151,7 @@ test('case-18 a defragmentation that cannot even begin fails alone: the next one
   run({ kind: 'close' });
   expect(outcomes).toEqual([
     'defragment: the disk is full',
-    'heads: heads',
+    'heads: index',
     'defragment: moved',
     'resume: done',
     'close: done',

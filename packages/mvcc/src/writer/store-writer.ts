@@ -5,21 +5,19 @@
 
 import { type Backend, type BackendCopy, BackendError, type BackendWriter } from '../backend/backend.ts';
 import { RemovalPass } from '../compaction/removal.ts';
+import { Repacker } from '../compaction/repacker.ts';
 import type { MvccFailpoint } from '../failpoints.ts';
 import {
-  clearProgress,
-  readHeads,
+  type Manifest,
   readRemoval,
   readSequence,
   writeApplied,
-  writeHeads,
-  writeProgress,
   writeRemoval,
   writeSequence,
 } from '../format/state.ts';
-import { CountIndex, CountIndexChanges } from '../read/count-index.ts';
 import type { Callback } from '../types.ts';
-import { appendRecords, applyHeads, applyMeta } from './batches.ts';
+import { appendRecords, applyMeta } from './batches.ts';
+import { IndexWriter } from './index-writer.ts';
 import type { WriterJob, WriterResult } from './jobs.ts';
 
 export interface StoreWriterOptions {
@@ -32,13 +30,14 @@ export interface StoreWriterOptions {
 export const MOVE_FAILED = 'MOVE_FAILED';
 
 type Job<Kind> = Extract<WriterJob, { kind: Kind }>;
-type WriteJob = Job<'log' | 'heads' | 'remove'>;
+type WriteJob = Job<'log' | 'heads' | 'merge' | 'remove'>;
 
 export class StoreWriter {
   readonly #options: StoreWriterOptions;
   #backend: Backend;
   #writer: BackendWriter;
-  #blocks: CountIndex | null = null;
+  #index: IndexWriter;
+  #repacker: Repacker | null = null;
   /** During defragmentation, the jobs that must be replayed on the copy. Otherwise null. */
   #journal: { sequence: number; job: WriteJob }[] | null = null;
   #journalBytes = 0;
@@ -53,6 +52,7 @@ export class StoreWriter {
 
   constructor(options: StoreWriterOptions) {
     this.#options = options;
+    this.#index = new IndexWriter(options.blockKeys);
     this.#backend = options.backend;
     this.#writer = options.backend.openWriter();
     this.#loadSequence();
@@ -101,14 +101,15 @@ export class StoreWriter {
   }
 
   #canRunDuringCopy(job: WriterJob): boolean {
-    const writes = job.kind === 'log' || job.kind === 'heads' || job.kind === 'remove';
+    const writes =
+      job.kind === 'log' || job.kind === 'heads' || job.kind === 'merge' || job.kind === 'remove';
     return writes && this.#journalBytes < MAX_JOURNAL_BYTES;
   }
 
   #remember(job: WriteJob): void {
     this.#journal!.push({ sequence: this.#sequence, job });
     if (job.kind === 'log') this.#journalBytes += job.records.length;
-    else if (job.kind === 'heads') this.#journalBytes += job.entries.length;
+    else if (job.kind === 'heads') for (const part of job.parts) this.#journalBytes += part.length;
   }
 
   #write(writer: BackendWriter, job: WriteJob, sequence: number): WriterResult {
@@ -121,7 +122,8 @@ export class StoreWriter {
       case 'log':
         return this.#writeLog(numbered, job);
       case 'heads':
-        return this.#writeHeads(numbered, job);
+      case 'merge':
+        return this.#writeIndex(numbered, job);
       case 'remove':
         return this.#removeSlice(writer, numbered, job);
     }
@@ -138,26 +140,17 @@ export class StoreWriter {
     return { kind: 'done' };
   }
 
-  #writeHeads(write: BackendWriter['write'], job: Job<'heads'>): WriterResult {
-    let longKeys = false;
-    let blocks: CountIndex | null = null;
+  #writeIndex(write: BackendWriter['write'], job: Job<'heads' | 'merge'>): WriterResult {
+    const isFlush = job.kind === 'heads';
+    let manifest!: Manifest;
     write((transaction) => {
-      blocks = this.#blocks ??= CountIndex.load(transaction);
-      const before = readHeads(transaction);
-      const counts = new CountIndexChanges(blocks, this.#options.blockKeys);
-      longKeys = applyHeads(transaction, job.entries, counts) || before.longKeys;
-      if (job.last) {
-        clearProgress(transaction);
-        writeHeads(transaction, { watermark: job.watermark, longKeys });
-      } else {
-        const { flushId, watermark, progress: below } = job;
-        writeProgress(transaction, { flushId, watermark, below });
-        if (longKeys !== before.longKeys) writeHeads(transaction, { ...before, longKeys });
-      }
-      this.#options.failpoint('mvccBeforeHeadCommit');
+      manifest = isFlush
+        ? this.#index.flush(transaction, job.parts, job.watermark)
+        : this.#index.merge(transaction, job.maxKeys);
+      this.#options.failpoint(isFlush ? 'mvccBeforeHeadCommit' : 'mvccBeforeMergeCommit');
     });
-    this.#options.failpoint('mvccAfterHeadCommit');
-    return job.last ? { kind: 'heads', blocks: blocks!.pack(), longKeys } : { kind: 'done' };
+    this.#options.failpoint(isFlush ? 'mvccAfterHeadCommit' : 'mvccAfterMergeCommit');
+    return { kind: 'index', manifest };
   }
 
   #removeSlice(writer: BackendWriter, write: BackendWriter['write'], job: Job<'remove'>): WriterResult {
@@ -168,7 +161,8 @@ export class StoreWriter {
     const deletedBefore = removal.deleted;
     let finished = false;
     write((transaction) => {
-      const state = removal.remove(transaction, job.maxRecords);
+      this.#repacker ??= new Repacker(job.repackBytes);
+      const state = removal.remove(transaction, job.maxRecords, this.#repacker);
       writeRemoval(transaction, state);
       finished = state.target === 0;
       this.#options.failpoint(finished ? 'mvccBeforeRemoveFinish' : 'mvccBeforeRemoveCommit');
@@ -200,8 +194,6 @@ export class StoreWriter {
         this.#moved = true;
         done(null, { kind: 'moved' });
       } catch (failure) {
-        // The cached index may belong to the copy or to a failed job.
-        this.#blocks = null;
         this.#journal = null;
         copy?.discard();
         done(failure as Error, null);
@@ -240,7 +232,7 @@ export class StoreWriter {
     this.#writer.close();
     this.#backend = backend;
     this.#writer = backend.openWriter();
-    this.#blocks = null;
+    this.#index = new IndexWriter(this.#options.blockKeys);
   }
 
   /** Replays the journal on the copy, skipping the jobs that it already has, and switches to it. */
@@ -250,7 +242,6 @@ export class StoreWriter {
     writer.write((transaction) => {
       copied = readSequence(transaction);
     });
-    this.#blocks = null;
     for (const { sequence, job } of this.#journal!) if (sequence > copied) this.#write(writer, job, sequence);
     writer.close();
     const backend = copy.adopt((step) => {

@@ -38,15 +38,12 @@ function run({ id, job }: ToWorker): void {
     if (error !== null) {
       const code = error instanceof BackendError ? error.code : 'UNKNOWN';
       port.postMessage({ id, error: { code, message: error.message } } satisfies FromWorker);
-    } else if (result!.kind === 'heads') {
-      port.postMessage({ id, result: result!, spent: null } satisfies FromWorker, [
-        result!.blocks.buffer as ArrayBuffer,
-      ]);
     } else {
       const spent = job.kind === 'log' && !writer.keeps(job) ? (job.records.buffer as ArrayBuffer) : null;
       port.postMessage({ id, result: result!, spent } satisfies FromWorker, spent === null ? [] : [spent]);
     }
-    if (job.kind === 'heads' && !writer.keeps(job)) freeBuffer(job.entries.buffer as ArrayBuffer);
+    if (job.kind === 'heads' && !writer.keeps(job))
+      for (const part of job.parts) freeBuffer(part.buffer as ArrayBuffer);
     if (job.kind === 'close') port.close();
   });
 }

@@ -37,6 +37,7 @@ describe('case-02 case-03 case-04 SIGKILL at every failpoint', () => {
   for (const failpoint of [
     'mvccBeforeHeadCommit',
     'mvccAfterHeadCommit',
+    'mvccAfterMergeCommit',
     'mvccAfterLogCommit',
     'mvccAfterRemoveCommit',
   ] as const) {

@@ -111,5 +111,8 @@ export const TINY_LIMITS: Partial<StoreLimits> = {
   headEntries: 20,
   headLagRecords: 40,
   headPartEntries: 7,
+  headCacheBytes: 100,
+  mergeSliceKeys: 7,
+  repackBytes: 200,
   recordCacheBytes: 300,
 };

@@ -21,7 +21,7 @@ export const RESTORE_MARKER = 'restoring';
  * The newest format that this release reads, and the one that it writes. It covers the whole folder: log
  * frames, entries and store rows. CONTRIBUTING.md says when to raise it.
  */
-export const DATA_FORMAT = 1;
+export const DATA_FORMAT = 2;
 export const FORMAT_FILE = 'format';
 
 export interface DataFolder {
@@ -91,8 +91,9 @@ export function openDataFolder(
   const lock = takeLock(disk, directory);
   try {
     // A folder from before the file was introduced has format 1.
-    if (disk.exists(`${directory}/${FORMAT_FILE}`)) checkFormat(disk, directory);
-    else writeFormat(disk, directory);
+    const format = disk.exists(`${directory}/${FORMAT_FILE}`) ? readFormat(disk, directory) : 1;
+    // The store upgrades itself when it is opened. From here on, older releases must keep out.
+    if (format < DATA_FORMAT) writeFormat(disk, directory);
   } catch (error) {
     lock.release();
     throw error;
@@ -104,7 +105,7 @@ export function openDataFolder(
   };
 }
 
-function checkFormat(disk: Disk, directory: string): void {
+function readFormat(disk: Disk, directory: string): number {
   const file = disk.open(`${directory}/${FORMAT_FILE}`, 'read');
   try {
     const text = Buffer.from(file.read(0, Math.min(file.size(), 16))).toString();
@@ -117,6 +118,7 @@ function checkFormat(disk: Disk, directory: string): void {
           'run the release that wrote it, or restore a snapshot into a new folder',
       );
     }
+    return Number(text);
   } finally {
     file.close();
   }

@@ -29,7 +29,7 @@ backendContract('lmdb', () => {
 function filled(directory: string): void {
   const writer = lmdbBackend({ directory, mapSizeBytes }).openWriter();
   writer.write((tx) => {
-    for (let i = 0; i < 2_000; i++) tx.put('head', Buffer.from(`key ${i}`), new Uint8Array(500));
+    for (let i = 0; i < 2_000; i++) tx.put('runs', Buffer.from(`key ${i}`), new Uint8Array(500));
   });
   writer.close();
 }
@@ -48,20 +48,20 @@ test('case-01 case-23 pages may be missing at the end of a file as long as they 
   const row = (at: number) => Buffer.from(`key ${String(at).padStart(5, '0')}`);
   const writer = lmdbBackend({ directory, mapSizeBytes }).openWriter();
   writer.write((tx) => {
-    for (let at = 0; at < 400; at++) tx.put('head', row(at), Buffer.alloc(300, at));
+    for (let at = 0; at < 400; at++) tx.put('runs', row(at), Buffer.alloc(300, at));
     // Overflow pages, a tree of more than one level, and a table of its own.
     for (let at = 0; at < 20; at++) tx.put('log', row(at), Buffer.alloc(10_000, at));
   });
   // A large value at the end of the file becomes free pages there.
-  for (let round = 0; round < 4; round++) writer.write((tx) => tx.put('head', row(0), Buffer.alloc(300, 0)));
+  for (let round = 0; round < 4; round++) writer.write((tx) => tx.put('runs', row(0), Buffer.alloc(300, 0)));
   writer.write((tx) => tx.put('log', row(99), Buffer.alloc(400_000, 9)));
   writer.write((tx) => tx.remove('log', row(99)));
-  for (let round = 0; round < 4; round++) writer.write((tx) => tx.put('head', row(0), Buffer.alloc(300, 0)));
+  for (let round = 0; round < 4; round++) writer.write((tx) => tx.put('runs', row(0), Buffer.alloc(300, 0)));
   writer.close();
   const contents = (folder: string): string[] => {
     const reader = lmdbBackend({ directory: folder, mapSizeBytes }).openReader();
     const rows: string[] = [];
-    for (const table of ['head', 'log'] as const) {
+    for (const table of ['runs', 'log'] as const) {
       reader.scan(table, { low: new Uint8Array(0), high: null }, (key, value) => {
         rows.push(`${table} ${Buffer.from(key).toString()} ${value.length} ${value[0]} ${value.at(-1)}`);
         return true;
@@ -129,7 +129,7 @@ test('sizes: pages freed by removals are not in use, and the file keeps them', (
   expect(before.usedBytes).toBeGreaterThan(1_000_000);
   const writer = backend.openWriter();
   writer.write((tx) => {
-    for (let i = 0; i < 2_000; i++) tx.remove('head', Buffer.from(`key ${i}`));
+    for (let i = 0; i < 2_000; i++) tx.remove('runs', Buffer.from(`key ${i}`));
   });
   reader.refresh();
   const after = reader.stats();
@@ -147,12 +147,12 @@ test('gets share a snapshot for a while, with one timer for all of them, and the
   const reader = backend.openReader();
   const writer = backend.openWriter();
   const key = Buffer.from('key 1');
-  const read = () => Buffer.from(reader.get('head', key)!).toString('latin1', 0, 5);
+  const read = () => Buffer.from(reader.get('runs', key)!).toString('latin1', 0, 5);
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
   try {
     const timers = vi.spyOn(globalThis, 'setTimeout');
     read();
-    writer.write((tx) => tx.put('head', key, Buffer.from('newer')));
+    writer.write((tx) => tx.put('runs', key, Buffer.from('newer')));
     for (let turn = 0; turn < 20; turn++) {
       expect(read()).not.toBe('newer');
       vi.advanceTimersByTime(2);

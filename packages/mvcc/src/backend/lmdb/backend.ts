@@ -109,23 +109,29 @@ class LmdbBackend implements Backend {
     // `seal` syncs once at the end, so transactions need not.
     const opened = openFile(path, mapSizeBytes, true);
     let closed: Promise<void> | null = null;
+    const reader = new LmdbReader(opened);
+    const close = (): Promise<void> => {
+      // Ends the reader's transaction, whose timer would otherwise fire on a closed file.
+      if (closed === null) reader.refresh();
+      closed ??= opened.root.close();
+      return closed;
+    };
     const seal = async (): Promise<void> => {
       // Handles to one LMDB file share their settings, so close this unsynced one before it is reopened.
-      closed ??= opened.root.close();
-      await closed;
+      await close();
       syncPath(path);
       syncPath(directory);
       rmSync(`${path}-lock`, { force: true });
     };
     return {
-      reader: new LmdbReader(opened),
+      reader,
       writer: lmdbWriter(opened, directory),
       seal: (done) =>
         void seal()
           .then(() => null, backendError)
           .then(done),
       discard: () => {
-        closed ??= opened.root.close();
+        void close();
         removeFiles(path);
       },
     };

@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { type Database, open, type RootDatabase } from 'lmdb';
-import { LOG, TABLE_NAMES } from '../../format/tables.ts';
+import { FORMAT_1_TABLES, LOG, TABLE_NAMES } from '../../format/tables.ts';
 import type { TableName } from '../backend.ts';
 import { type Table, writeBytes } from './access.ts';
 import { checkLmdbFile } from './check-file.ts';
@@ -42,7 +42,7 @@ export function openFile(path: string, mapSizeBytes: number, noSync = false): Lm
       path,
       noSubdir: true,
       mapSize: mapSizeBytes,
-      maxDbs: TABLE_NAMES.length + 1,
+      maxDbs: TABLE_NAMES.length + FORMAT_1_TABLES.length + 1,
       overlappingSync: false,
       noSync,
       keyEncoding: 'binary',

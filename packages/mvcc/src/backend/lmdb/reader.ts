@@ -1,7 +1,6 @@
-import { type ByteRange, isEmptyRange } from '../../bytes.ts';
 import { TABLE_NAMES } from '../../format/tables.ts';
 import type { BackendReader, BackendStats, TableName } from '../backend.ts';
-import { bounds, getFrom, type ReadTransaction, scanOf } from './access.ts';
+import { getFrom, type ReadTransaction, scanOf } from './access.ts';
 import { scanLog } from './log-scan.ts';
 import type { LmdbFile } from './open.ts';
 
@@ -58,12 +57,6 @@ export class LmdbReader implements BackendReader {
 
   scanLog: BackendReader['scanLog'] = (range, visit) =>
     scanLog(this.#opened.log, range, visit, this.#snapshot('binding'));
-
-  count(table: TableName, range: ByteRange): number {
-    if (isEmptyRange(range.low, range.high)) return 0;
-    const options = { ...bounds(range), ...this.#snapshot('binding') };
-    return this.#opened.tables[table]!.getKeysCount(options as object);
-  }
 
   refresh(): void {
     this.#releaseHeld();

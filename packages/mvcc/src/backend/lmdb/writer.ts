@@ -2,6 +2,7 @@ import { BackendError, type BackendTransaction, type BackendWriter } from '../ba
 import { appendTo, getFrom, scanOf } from './access.ts';
 import { backendError, detectFullDisk } from './errors.ts';
 import type { LmdbFile } from './open.ts';
+import { repack } from './repack.ts';
 
 export function lmdbWriter({ root, tables }: LmdbFile, directory: string): BackendWriter {
   const transaction: BackendTransaction = {
@@ -13,6 +14,8 @@ export function lmdbWriter({ root, tables }: LmdbFile, directory: string): Backe
       throw new BackendError('KEYEXIST', `append to ${table}: the key is not above the last one`);
     },
     remove: (table, key) => tables[table]!.removeSync(key),
+    repack: (table, rows) => repack(tables[table]!, rows, (root.getStats() as { pageSize: number }).pageSize),
+    clear: (table) => (tables[table] ?? root.openDB({ name: table })).clearSync(),
   };
   return {
     write(work) {

@@ -1,0 +1,104 @@
+/** The index against a map, at a size that has levels, full blocks and several restarts in each. */
+import { expect, test } from 'vitest';
+import { memoryBackend } from '../backend/memory.ts';
+import { EMPTY, latin1 } from '../bytes.ts';
+import { RecordFields } from '../format/log-record.ts';
+import { readPointerMain } from '../format/revision.ts';
+import { readManifest } from '../format/state.ts';
+import { RUNS } from '../format/tables.ts';
+import { Heads } from '../read/heads.ts';
+import { IndexLoader } from '../writer/index-loader.ts';
+import { buildFilter, filterHash, mayContain } from './bloom-filter.ts';
+import { ROW_BYTES } from './rows.ts';
+
+const bytesOf = (key: string): Uint8Array => Buffer.from(key, 'latin1');
+/** Many of these keys are prefixes of others. */
+const keyOf = (n: number): string => [...n.toString(4)].map((digit) => '\0a\x80\xff'[Number(digit)]).join('');
+const LEASES = [0n, 0n, 1n, 255n, -1n, 1n << 40n];
+
+function world() {
+  const backend = memoryBackend();
+  const loader = new IndexLoader(backend.openReader(), backend.openWriter(), 512);
+  const model = new Map<string, RecordFields>();
+  let main = 1;
+  const change = (key: string, tombstone: boolean, lease = 0n): void => {
+    const head = Object.assign(
+      new RecordFields(),
+      { main: ++main, tombstone },
+      tombstone ? {} : { version: 1, lease },
+    );
+    loader.heads.active.set(loader.heads.touch(bytesOf(key)), head);
+    model.set(key, head);
+  };
+  return { backend, model, change, flush: () => loader.flush(main) };
+}
+
+const seed = Number(process.env.MVCC_SEED ?? 20261225);
+
+test(`gets, scans, counts and leases agree with a map through merges at every level (seed ${seed})`, () => {
+  let state = seed;
+  const random = (bound: number): number => {
+    state = (Math.imul(state, 1_664_525) + 1_013_904_223) >>> 0;
+    return Math.floor((state / 2 ** 32) * bound);
+  };
+  const { backend, model, change, flush } = world();
+  const levels = new Set<number>();
+  for (let round = 0; round < 160; round++) {
+    for (let i = round === 0 ? 6_000 : 30; i > 0; i--)
+      change(keyOf(random(i % 3 === 0 ? 40 : 6_000)), random(4) === 0, LEASES[random(6)]);
+    flush();
+    if (round % 11 !== 0) continue;
+    const reader = backend.openReader();
+    const heads = new Heads(reader, round % 2 === 0 ? 0 : 5_000);
+    const all = [...model.keys()].sort();
+    const live = all.filter((key) => !model.get(key)!.tombstone);
+    for (let i = 0; i < 30; i++) {
+      const [low, high] = [keyOf(random(i % 2 === 0 ? 40 : 7_000)), keyOf(random(7_000))];
+      expect(heads.lookup(bytesOf(low))?.main).toBe(model.get(low)?.main);
+      const inside = live.filter((key) => key >= low && key < high);
+      expect(heads.count(bytesOf(low), bytesOf(high))).toBe(inside.length);
+      const { items } = heads.scan(bytesOf(low), bytesOf(high), false, 5);
+      expect(items.map(({ key }) => latin1(key))).toEqual(inside.slice(0, 5));
+    }
+    const scanned = heads.scan(EMPTY, null, true, 10_000).items.map(({ head }) => head.main);
+    expect(scanned.join()).toBe(all.map((key) => model.get(key)!.main).join());
+    for (const lease of LEASES.slice(2))
+      expect(heads.leaseKeys(lease).map(latin1).join()).toBe(
+        live.filter((key) => model.get(key)!.lease === lease).join(),
+      );
+    const { trees } = readManifest(reader);
+    for (const { level } of trees.live.slice(0, -1)) levels.add(level);
+    const stored = new Set<number>();
+    reader.scan(RUNS, { low: EMPTY, high: null }, (key, value) => {
+      expect(value.length).toBeLessThanOrEqual(ROW_BYTES);
+      stored.add(readPointerMain(key, 0));
+      return true;
+    });
+    expect(stored).toEqual(new Set(Object.values(trees).flatMap((runs) => runs.map(({ id }) => id))));
+  }
+  expect([...levels].sort()).toEqual([0, 1, 2]);
+});
+
+test('a scan yields among many deletion markers, and they vanish once they outweigh the keys', () => {
+  const { backend, change, flush } = world();
+  const changeAll = (from: number, to: number, tombstone: boolean): void => {
+    for (let n = from; n < to; n++) change(`${10_000 + n}`, tombstone);
+    flush();
+  };
+  changeAll(0, 10_000, false);
+  changeAll(0, 3_000, true);
+  const heads = new Heads(backend.openReader(), 0);
+  const { items, next } = heads.scan(EMPTY, null, false, 1);
+  expect(items).toEqual([]);
+  expect(latin1(heads.scan(next!, null, false, 1).items[0]!.key)).toBe('13000');
+  changeAll(3_000, 4_000, true);
+  expect(readManifest(backend.openReader()).trees.live).toMatchObject([{ entries: 6_000 }]);
+});
+
+test('a filter passes all of its keys and few others, and its bits never change', () => {
+  const hashes = Array.from({ length: 20_000 }, (_, n) => filterHash(bytesOf(`key ${10_000 + n}`), 9));
+  const filter = buildFilter(hashes.slice(0, 10_000));
+  expect(hashes.slice(0, 10_000).every((hash) => mayContain(filter, hash))).toBe(true);
+  expect(hashes.slice(10_000).filter((hash) => mayContain(filter, hash)).length).toBeLessThan(150);
+  expect(filterHash(filter, filter.length)).toMatchInlineSnapshot(`360266058`);
+});

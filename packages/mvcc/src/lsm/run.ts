@@ -1,0 +1,121 @@
+/**
+ * A run is an immutable sorted list of entries. It consists of segments, each written in one transaction. A
+ * segment has blocks, a Bloom filter, and fences: a block whose n-th key is a lower bound of block n.
+ *
+ * Fences and filters stay in memory once they are needed, at about 1.5 bytes per key.
+ */
+import { compareBytes, copyBytes, EMPTY } from '../bytes.ts';
+import type { RunInfo } from '../format/state.ts';
+import { BlockCursor, BlockWriter, Entry, findRestart, restartCount, restartKey } from './block.ts';
+import { mayContain } from './bloom-filter.ts';
+import { Part, ROW_BYTES, type RowReader, readPart, readRow } from './rows.ts';
+
+interface Segment {
+  readonly fences: Uint8Array;
+  filter: Uint8Array | null;
+  /** The blocks read so far, if the run is cached. */
+  blocks: (Uint8Array | undefined)[] | null;
+}
+
+/** Point reads never overlap, so they share a cursor. */
+const probe = new BlockCursor();
+
+export class Run {
+  readonly info: RunInfo;
+  /** The current entry of the scan. A run has one scan at a time. */
+  readonly cursor = new BlockCursor();
+  readonly #segments: Segment[] = [];
+  /** A block with the first key of each segment. */
+  readonly #directory: Uint8Array;
+  #scanSegment = 0;
+  #scanBlock = 0;
+  #scanBuffer = EMPTY;
+
+  constructor(reader: RowReader, info: RunInfo) {
+    this.info = info;
+    const directory = new BlockWriter(1);
+    const first = new Entry();
+    for (let segment = 0; segment < info.segments; segment++) {
+      const fences = readPart(reader, info.id, segment, Part.fences);
+      this.#segments.push({ fences, filter: null, blocks: null });
+      first.setKey(restartKey(fences, 0));
+      directory.add(first);
+    }
+    this.#directory = directory.finish();
+  }
+
+  /** Chooses whether blocks stay in memory after a read. */
+  setCached(cached: boolean): void {
+    for (const segment of this.#segments)
+      segment.blocks = cached ? (segment.blocks ?? new Array(restartCount(segment.fences))) : null;
+  }
+
+  /** The state and value of `key`, valid until the next read. @param hash its `filterHash` */
+  find(reader: RowReader, key: Uint8Array, hash: number): Entry | null {
+    const at = findRestart(this.#directory, key);
+    const segment = this.#segments[at]!;
+    if (this.info.filtered) {
+      segment.filter ??= readPart(reader, this.info.id, at, Part.filter);
+      if (!mayContain(segment.filter, hash)) return null;
+    }
+    probe.open(this.#block(reader, at, findRestart(segment.fences, key)));
+    return probe.find(key) ? probe : null;
+  }
+
+  /** What the run adds to the number of keys below `key`. */
+  deltaBelow(reader: RowReader, key: Uint8Array): number {
+    const at = findRestart(this.#directory, key);
+    probe.open(this.#block(reader, at, findRestart(this.#segments[at]!.fences, key)));
+    probe.find(key);
+    return probe.deltaBefore;
+  }
+
+  /** The fences on both sides of `key`. Null means unbounded. */
+  around(key: Uint8Array): { low: Uint8Array | null; high: Uint8Array | null } {
+    const at = findRestart(this.#directory, key);
+    const { fences } = this.#segments[at]!;
+    const block = findRestart(fences, key);
+    const low = restartKey(fences, block);
+    if (compareBytes(key, low) < 0) return { low: null, high: low };
+    if (block + 1 < restartCount(fences)) return { low, high: restartKey(fences, block + 1) };
+    return { low, high: at + 1 < this.#segments.length ? restartKey(this.#directory, at + 1) : null };
+  }
+
+  /** Starts a scan in front of the first key that is at least `key`. */
+  seek(reader: RowReader, key: Uint8Array): void {
+    const at = findRestart(this.#directory, key);
+    this.#scan(reader, at, findRestart(this.#segments[at]!.fences, key));
+    this.cursor.seek(key);
+  }
+
+  /** Moves `cursor` to the next entry. Returns false at the end. */
+  next(reader: RowReader): boolean {
+    if (this.cursor.next()) return true;
+    const at = this.#scanSegment;
+    if (this.#scanBlock + 1 < restartCount(this.#segments[at]!.fences))
+      this.#scan(reader, at, this.#scanBlock + 1);
+    else if (at + 1 < this.#segments.length) this.#scan(reader, at + 1, 0);
+    return this.cursor.next();
+  }
+
+  #scan(reader: RowReader, segment: number, block: number): void {
+    this.#scanSegment = segment;
+    this.#scanBlock = block;
+    let bytes = this.#block(reader, segment, block);
+    // The reader's buffer is overwritten by the scans of other runs.
+    if (this.#segments[segment]!.blocks === null) {
+      if (this.#scanBuffer.length < bytes.length)
+        this.#scanBuffer = new Uint8Array(Math.max(ROW_BYTES, bytes.length));
+      this.#scanBuffer.set(bytes);
+      bytes = this.#scanBuffer.subarray(0, bytes.length);
+    }
+    this.cursor.open(bytes);
+  }
+
+  #block(reader: RowReader, segment: number, block: number): Uint8Array {
+    const { blocks } = this.#segments[segment]!;
+    if (blocks === null) return readRow(reader, this.info.id, segment, Part.block, block);
+    blocks[block] ??= copyBytes(readRow(reader, this.info.id, segment, Part.block, block));
+    return blocks[block];
+  }
+}

@@ -1,0 +1,73 @@
+/** Appends one segment to a run (see `run.ts`). */
+import type { BackendTransaction } from '../backend/backend.ts';
+import type { RunInfo } from '../format/state.ts';
+import { RUNS } from '../format/tables.ts';
+import { BlockWriter, Entry } from './block.ts';
+import { buildFilter, filterHash } from './bloom-filter.ts';
+import { Part, ROW_BYTES, rowKey, writePart } from './rows.ts';
+
+const RESTART_INTERVAL = 16;
+/** Fences stay in memory, so a longer one has to stand for at least `RESTART_INTERVAL` keys. */
+const LONG_FENCE_BYTES = 256;
+
+export function emptyRun(id: number, level: number, filtered: boolean): RunInfo {
+  return { id, level, filtered, segments: 0, entries: 0, delta: 0, bytes: 0 };
+}
+
+export class SegmentWriter {
+  readonly #transaction: BackendTransaction;
+  readonly run: RunInfo;
+  readonly #blockKeys: number;
+  readonly #block = new BlockWriter(RESTART_INTERVAL);
+  readonly #fences = new BlockWriter(1);
+  readonly #fence = new Entry();
+  readonly #hashes: number[] = [];
+
+  /** @param run is updated as entries are added */
+  constructor(transaction: BackendTransaction, run: RunInfo, blockKeys: number) {
+    this.#transaction = transaction;
+    this.run = run;
+    this.#blockKeys = blockKeys;
+    this.#block.delta = run.delta;
+  }
+
+  /** Adds an entry whose key is greater than all others in the run. */
+  add(entry: Entry): void {
+    const block = this.#block;
+    if (block.count === 0) this.#addFence(entry, entry.keyLength);
+    else if (block.count >= this.#blockKeys || block.bytesWith(entry) > ROW_BYTES) {
+      const fenceBytes = entry.sharedWith(block.last) + 1;
+      if (fenceBytes <= LONG_FENCE_BYTES || block.count >= RESTART_INTERVAL) {
+        this.#writeBlock();
+        this.#addFence(entry, fenceBytes);
+      }
+    }
+    block.add(entry);
+    this.run.entries++;
+    if (this.run.filtered) this.#hashes.push(filterHash(entry.key, entry.keyLength));
+  }
+
+  /** Writes the rest. Without entries there is no segment. */
+  finish(): void {
+    if (this.#block.count === 0) return;
+    this.#writeBlock();
+    const run = this.run;
+    writePart(this.#transaction, run.id, run.segments, Part.fences, this.#fences.finish());
+    if (run.filtered)
+      writePart(this.#transaction, run.id, run.segments, Part.filter, buildFilter(this.#hashes));
+    run.delta = this.#block.delta;
+    run.segments++;
+  }
+
+  #addFence(entry: Entry, length: number): void {
+    this.#fence.setKey(entry.key, 0, length);
+    this.#fences.add(this.#fence);
+  }
+
+  #writeBlock(): void {
+    const run = this.run;
+    const bytes = this.#block.finish();
+    run.bytes += bytes.length;
+    this.#transaction.put(RUNS, rowKey(run.id, run.segments, Part.block, this.#fences.count - 1), bytes);
+  }
+}
