@@ -1,7 +1,8 @@
 /**
  * A cluster under load goes from the previous build to this one and back, one member at a time. The checkers
- * of the fault tests judge what its clients saw.
+ * of the fault tests judge what its clients saw. The previous build has an older data format, so on the way back each member is replaced by an empty one.
  */
+
 import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -9,11 +10,13 @@ import { join } from 'node:path';
 import { services } from '@quorate/proto';
 import { type ClusterMember, inWorld, serverCommand, type World } from '@quorate/testing';
 import { expect, onTestFinished, test } from 'vitest';
+import { add, retryUntilAccepted } from '../../packages/testing/src/nemesis/membership.ts';
 import { eventually } from '../clients/support/program.ts';
 
 /** The commit that users upgrade from. Move it forward with each release. */
 const PREVIOUS = 'f72f5c63d6c1f3ddb3208956e72ac8da0fe820d3';
 const ROOT = new URL('../..', import.meta.url).pathname;
+const REFUSAL = /.*the store has format 2, this version reads 1.*/;
 const WRITES_PER_STEP = Math.ceil(150 * Number(process.env.QUORATE_TEST_SCALE ?? 1));
 
 const hasHistory = spawnSync('git', ['cat-file', '-e', PREVIOUS], { cwd: ROOT }).status === 0;
@@ -47,6 +50,25 @@ async function makeLeader({ cluster }: World, member: ClusterMember): Promise<vo
   });
 }
 
+/** The older build must refuse the member's folder. The member then leaves, and joins with an empty one. */
+async function rejoin(world: World, member: ClusterMember): Promise<void> {
+  const { cluster } = world;
+  cluster.restart(member);
+  member.expectEnd();
+  await member.ended;
+  expect(member.output()).toMatch(REFUSAL);
+  const through = await cluster.waitForLeader(undefined, member);
+  const { ID } = (await cluster.memberList(through)).find(({ name }) => name === member.name)!;
+  const remove = () =>
+    cluster.observer(through).call(services['etcdserverpb.Cluster'].MemberRemove, { ID }, 5_000);
+  expect(await retryUntilAccepted(remove)).toBeNull();
+  world.memberRemoved(member);
+  member.wipe();
+  await add(cluster, through, member, false);
+  member.start({ initial: cluster.initialCluster(cluster.members), state: 'existing' });
+  world.memberAdded(member);
+}
+
 test.skipIf(!hasHistory)('a rolling upgrade and the way back lose nothing', async () => {
   const previous = { program: process.execPath, leading: [buildPrevious()] };
   const load = ['register', 'bank', 'set', 'lock', 'lease'] as const;
@@ -67,7 +89,8 @@ test.skipIf(!hasHistory)('a rolling upgrade and the way back lose nothing', asyn
           // A killed member leaves entries in its log for the other build to replay.
           await member.end(index === 1 ? 'SIGKILL' : 'SIGTERM');
           member.command = command;
-          cluster.restart(member);
+          if (command === previous) await rejoin(world, member);
+          else cluster.restart(member);
           await cluster.waitUntilServing([member]);
           // Each build gets to lead followers of the other one.
           await makeLeader(world, member);
@@ -77,7 +100,7 @@ test.skipIf(!hasHistory)('a rolling upgrade and the way back lose nothing', asyn
       }
     }
     for (const member of cluster.members)
-      expect(member.output()).not.toMatch(/"level":"fatal"|differ in|differs from/);
+      expect(member.output().replace(REFUSAL, '')).not.toMatch(/"level":"fatal"|differ in|differs from/);
   });
   expect(violations).toEqual([]);
 });

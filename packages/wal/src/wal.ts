@@ -26,7 +26,7 @@ export interface WalOptions {
   readonly acceptMetadata?: (found: Uint8Array) => boolean;
   /** Fail with `WalMissingError` instead of creating a log where there is none. Default false. */
   readonly mustExist?: boolean;
-  /** Size of a segment file, a multiple of 4096. A larger batch gets a larger file. Default 16 MiB. */
+  /** Size of a segment file, a multiple of 4096. A larger batch gets a larger file. Default 8 MiB. */
   readonly segmentBytes?: number;
   /** Released or prepared segment files kept for reuse. Default 2. */
   readonly spareSegments?: number;
