@@ -35,7 +35,7 @@ export interface Settings {
   onCase(one: Case, figures: Figures, failure: string | undefined): void;
 }
 
-const SERVER_CORE = 0;
+export const SERVER_CORE = 0;
 export const GENERATOR_CORE = 1;
 const MIB = 1024 * 1024;
 const MEMORY_EVERY_MS = 50;
