@@ -74,3 +74,8 @@ export function copyInto(
   if (end - start >= NATIVE_COPY_FROM) target.set(source.subarray(start, end), at);
   else for (let i = start, to = at; i < end; i++, to++) target[to] = source[i]!;
 }
+
+/** The inverse of `latin1`. */
+export function fromLatin1(text: string): Uint8Array {
+  return Buffer.from(text, 'latin1');
+}

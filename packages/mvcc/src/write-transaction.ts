@@ -4,7 +4,7 @@
  */
 
 import { assert } from './assert.ts';
-import { copyBytes, isEmptyRange } from './bytes.ts';
+import { isEmptyRange } from './bytes.ts';
 import type { HeadEntry } from './format/head-entry.ts';
 import { RecordFields } from './format/log-record.ts';
 import { linkRecord } from './memtable/link-record.ts';
@@ -22,7 +22,7 @@ import {
   type RangeResult,
   type WriteTransaction,
 } from './types.ts';
-import type { MetaChange } from './writer/jobs.ts';
+import { type MetaChange, metaChange } from './writer/jobs.ts';
 
 interface Undo {
   readonly entry: number;
@@ -128,12 +128,12 @@ export class StoreTransaction implements WriteTransaction {
 
   putMeta(table: string, key: Uint8Array, value: Uint8Array): void {
     assert(this.#open, 'a transaction ends once');
-    this.#meta.push([table, copyBytes(key), copyBytes(value)]);
+    this.#meta.push(metaChange(table, key, value));
   }
 
   removeMeta(table: string, key: Uint8Array): void {
     assert(this.#open, 'a transaction ends once');
-    this.#meta.push([table, copyBytes(key), null]);
+    this.#meta.push(metaChange(table, key, null));
   }
 
   compact(revision: number): void {

@@ -16,7 +16,7 @@ import type { StoreLimits, StoreOptions } from '../options.ts';
 import type { ReadView } from '../read/view.ts';
 import type { SnapshotPin } from '../snapshot/open-snapshot.ts';
 import { type Callback, type Done, StoreBusyError, StoreClosedError, StoreReplacedError } from '../types.ts';
-import type { WriterJob, WriterResult } from '../writer/jobs.ts';
+import { metaChange, type WriterJob, type WriterResult } from '../writer/jobs.ts';
 import type { WriterPort } from '../writer/port.ts';
 import { MOVE_FAILED } from '../writer/store-writer.ts';
 import { takeWhere } from './context.ts';
@@ -162,7 +162,7 @@ export class Flusher {
     };
     const segment = view.records.seal();
     const row = this.#options.flushRow?.() ?? null;
-    if (row !== null) view.meta.apply([row.table, row.key, row.value]);
+    if (row !== null) view.meta.apply(metaChange(row.table, row.key, row.value));
     const changes = view.meta.seal();
     this.#sealedState = state;
     this.#dirty = false;

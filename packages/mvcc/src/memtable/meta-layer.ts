@@ -1,7 +1,7 @@
 /** The memtable of the meta tables (leases, users, members, ...). It is flushed together with the records. */
 
 import type { BackendReader } from '../backend/backend.ts';
-import { compareBytes, copyBytes, EMPTY, latin1 } from '../bytes.ts';
+import { copyBytes, EMPTY, fromLatin1, latin1 } from '../bytes.ts';
 import { metaTable } from '../format/tables.ts';
 import type { RowVisitor } from '../types.ts';
 import type { MetaChange } from '../writer/jobs.ts';
@@ -9,7 +9,7 @@ import type { MetaChange } from '../writer/jobs.ts';
 type Layer = Map<string, Map<string, MetaChange>>;
 
 /** Estimated memory overhead per change. */
-const CHANGE_BYTES = 120;
+const CHANGE_BYTES = 200;
 
 export class MetaLayers {
   reader: BackendReader;
@@ -26,7 +26,6 @@ export class MetaLayers {
     return this.#bytes;
   }
 
-  /** Takes ownership of the bytes in `change`. */
   apply(change: MetaChange): void {
     const [table, key, value] = change;
     let rows = this.#active.get(table);
@@ -34,14 +33,14 @@ export class MetaLayers {
       rows = new Map();
       this.#active.set(table, rows);
     }
-    rows.set(latin1(key), change);
+    rows.set(key, change);
     this.#bytes += CHANGE_BYTES + key.length + (value?.length ?? 0);
   }
 
   get(table: string, key: Uint8Array): Uint8Array | null {
     const name = latin1(key);
     const change = this.#active.get(table)?.get(name) ?? this.#sealed.get(table)?.get(name);
-    if (change !== undefined) return change[2];
+    if (change !== undefined) return change[2] === null ? null : fromLatin1(change[2]);
     const bytes = metaTable(table).get(this.reader, key);
     return bytes === undefined ? null : copyBytes(bytes);
   }
@@ -51,21 +50,23 @@ export class MetaLayers {
       ...(this.#sealed.get(table) ?? []),
       ...(this.#active.get(table) ?? []),
     ]);
-    const changed = [...rows.values()].sort((a, b) => compareBytes(a[1], b[1]));
+    const changed = [...rows.values()].sort((a, b) => (a[1] < b[1] ? -1 : 1));
     let at = 0;
     let more = true;
-    const visitChanged = (below: Uint8Array | null): void => {
+    const visitChanged = (below: string | null): void => {
       for (; more && at < changed.length; at++) {
         const [, key, value] = changed[at]!;
-        if (below !== null && compareBytes(key, below) >= 0) return;
-        if (value !== null) more = visit(key, value);
+        if (below !== null && key >= below) return;
+        if (value !== null) more = visit(fromLatin1(key), fromLatin1(value));
       }
     };
     metaTable(table).scan(this.reader, EMPTY, null, (key, value) => {
-      visitChanged(key);
-      if (!more) return false;
-      const next = changed[at];
-      if (next !== undefined && compareBytes(next[1], key) === 0) return true;
+      if (at < changed.length) {
+        const name = latin1(key);
+        visitChanged(name);
+        if (!more) return false;
+        if (changed[at]?.[1] === name) return true;
+      }
       more = visit(copyBytes(key), copyBytes(value));
       return more;
     });

@@ -7,7 +7,6 @@
  */
 
 import type { StagingDatabase } from '../backend/backend.ts';
-import { copyBytes } from '../bytes.ts';
 import type { HeadEntry } from '../format/head-entry.ts';
 import { KeyValueParts } from '../format/key-value.ts';
 import { RecordFields } from '../format/log-record.ts';
@@ -18,7 +17,7 @@ import { Records } from '../read/records.ts';
 import type { Done } from '../types.ts';
 import { appendRecords, applyMeta } from '../writer/batches.ts';
 import { IndexLoader, LOADED_HEADS } from '../writer/index-loader.ts';
-import type { MetaChange } from '../writer/jobs.ts';
+import { type MetaChange, metaChange } from '../writer/jobs.ts';
 import type { SnapshotInfo, SnapshotRecord } from './types.ts';
 import { readUntrustedKeyValue } from './untrusted-record.ts';
 
@@ -65,7 +64,7 @@ export class BulkLoader {
     // The name becomes a zero-terminated prefix of a size-limited table key.
     if (!/^[^\0\u0100-\uffff]{1,64}$/.test(table))
       throw new InvalidRecordError('a meta table has an impossible name');
-    this.#meta.push([table, copyBytes(key), copyBytes(value)]);
+    this.#meta.push(metaChange(table, key, value));
     this.#metaBytes += table.length + key.length + value.length + 64;
     if (this.#metaBytes >= LOG_BYTES) this.#flushMeta();
   }

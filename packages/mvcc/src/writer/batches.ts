@@ -1,6 +1,7 @@
 /** Batches of records, meta rows and heads, for both flushes and bulk loads. */
 
 import type { BackendTransaction } from '../backend/backend.ts';
+import { fromLatin1 } from '../bytes.ts';
 import { MAX_HEAD_ENTRY_BYTES, writeHeadEntry } from '../format/head-entry.ts';
 import { BucketTransaction } from '../format/key-codec.ts';
 import { REVISION_KEY_BYTES } from '../format/revision.ts';
@@ -21,8 +22,8 @@ export function appendRecords(transaction: BackendTransaction, packed: Uint8Arra
 export function applyMeta(transaction: BackendTransaction, changes: readonly MetaChange[]): void {
   const buckets = new BucketTransaction(transaction);
   for (const [table, key, value] of changes) {
-    if (value === null) metaTable(table).remove(buckets, key);
-    else metaTable(table).put(buckets, key, value);
+    if (value === null) metaTable(table).remove(buckets, fromLatin1(key));
+    else metaTable(table).put(buckets, fromLatin1(key), fromLatin1(value));
   }
   buckets.flush();
 }

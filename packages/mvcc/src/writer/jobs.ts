@@ -1,6 +1,6 @@
 /** The messages between the main thread and the writer. Jobs run in order; their buffers are transferred. */
 
-import { grown } from '../bytes.ts';
+import { grown, latin1 } from '../bytes.ts';
 import { readUint32, writeUint32 } from '../format/revision.ts';
 import type { AppliedState, Manifest } from '../format/state.ts';
 
@@ -21,7 +21,16 @@ export type WriterJob =
   | { kind: 'resume' }
   | { kind: 'close' };
 
-export type MetaChange = readonly [table: string, key: Uint8Array, value: Uint8Array | null];
+/**
+ * Key and value are latin1 text. A typed array for each would cost about a kilobyte per row once it is cloned
+ * to the writer's thread, and there is a row for every lease.
+ */
+export type MetaChange = readonly [table: string, key: string, value: string | null];
+
+/** Copies the bytes. A null value removes the row. */
+export function metaChange(table: string, key: Uint8Array, value: Uint8Array | null): MetaChange {
+  return [table, latin1(key), value && latin1(value)];
+}
 
 export type WriterResult =
   | { kind: 'done' }

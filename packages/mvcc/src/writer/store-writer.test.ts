@@ -113,10 +113,7 @@ test('the meta rows of one bucket of long keys are one write of it, however many
     },
   };
   const writer = new StoreWriter({ backend, blockKeys: 4, failpoint: () => {} });
-  const meta = Array.from(
-    { length: 300 },
-    (_, i) => ['m', Buffer.from(`${'k'.repeat(1_900)}${i}`), EMPTY] as const,
-  );
+  const meta = Array.from({ length: 300 }, (_, i) => ['m', `${'k'.repeat(1_900)}${i}`, ''] as const);
   writer.run({ kind: 'log', records: EMPTY, meta, state: INITIAL_APPLIED }, (error) =>
     expect(error).toBeNull(),
   );
