@@ -2,7 +2,7 @@
  * The server side of one TLS handshake.
  *
  * `tls.Server` is not used: it discards the intermediate certificates that a client sent before anybody can
- * check them for revocation (nodejs/node#65579), and it ignores `allowPartialTrustChain`. The price is two
+ * check them for revocation (nodejs/node#65579), and it ignores `allowPartialTrustChain`. The price is three
  * long-standing internals of `TLSSocket`, which stay in this file. Should `verifyError` disappear, every
  * certificate is refused.
  */
@@ -11,8 +11,14 @@ import { type DetailedPeerCertificate, type SecureContext, TLSSocket } from 'nod
 import { TlsRefusal } from './policy.ts';
 
 interface Internals {
-  readonly ssl: { verifyError(): NodeJS.ErrnoException | null };
+  readonly ssl: { verifyError(): NodeJS.ErrnoException | null; receive(bytes: Buffer): void };
 }
+
+/**
+ * Node's buffer for incoming records starts at 1 KiB. Once that has been full, it adds 16 KiB for the life of
+ * the connection. A ClientHello with a post-quantum key share would fill it, so it is fed in smaller pieces.
+ */
+const PIECE_BYTES = 1_000;
 
 /**
  * @returns the secured socket, whose peer is NOT verified yet; null when the connection closed first
@@ -42,6 +48,10 @@ export function handshake(
     socket.on('_tlsError', fail);
     socket.once('secure', () => resolve(socket));
     socket.once('close', () => resolve(null));
+    const unread: Buffer = raw.read() ?? Buffer.alloc(0);
+    for (let at = 0; at < unread.length && !socket.destroyed; at += PIECE_BYTES) {
+      (socket as TLSSocket & Internals).ssl.receive(unread.subarray(at, at + PIECE_BYTES));
+    }
   });
 }
 
