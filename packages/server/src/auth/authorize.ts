@@ -8,6 +8,7 @@ import type { Store } from '@quorate/mvcc';
 import { type Access, type Caller, NO_PASSWORD_ID, type Requirement, read } from './access.ts';
 import type { AuthStore, Grants } from './auth-store.ts';
 import type { KeyRanges } from './key-ranges.ts';
+import type { LeaseCoverage } from './lease-coverage.ts';
 import { isRegistryAccess, REGISTRY_CALLER } from './registry-caller.ts';
 
 export type Denial =
@@ -21,6 +22,8 @@ export interface AuthorizationState {
   readonly auth: AuthStore;
   readonly store: Pick<Store, 'leaseKeys'>;
   readonly leases: { list(): readonly bigint[] };
+  /** The applier has none: what all members must agree on does not rest on a cache. */
+  readonly coverage?: LeaseCoverage;
 }
 
 const ALL_KEYS = read(Uint8Array.of(0), Uint8Array.of(0));
@@ -64,6 +67,7 @@ function meets(state: AuthorizationState, grants: Grants, requirement: Requireme
   }
 }
 
-function coversLease({ store }: AuthorizationState, ranges: KeyRanges, id: bigint): boolean {
-  return ranges.covers(ALL_KEYS) || store.leaseKeys(id).every((key) => ranges.covers(read(key)));
+function coversLease({ store, coverage }: AuthorizationState, ranges: KeyRanges, id: bigint): boolean {
+  if (ranges.covers(ALL_KEYS)) return true;
+  return coverage?.covers(ranges, id) ?? store.leaseKeys(id).every((key) => ranges.covers(read(key)));
 }

@@ -294,7 +294,7 @@ export class Lessor {
     for (const lease of this.#leases.values()) {
       lease.expiryMs = Number.POSITIVE_INFINITY;
       lease.pendingCheckpoint = 0;
-      this.#notifyWaiters(lease, new DomainError(reason));
+      if (lease.waiters !== null) this.#notifyWaiters(lease, new DomainError(reason));
     }
   }
 

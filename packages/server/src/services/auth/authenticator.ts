@@ -3,6 +3,7 @@ import type { CallContext } from '@quorate/grpc-server';
 import { metadataKeys } from '@quorate/proto';
 import { type Access, type Caller, NO_PASSWORD_ID } from '../../auth/access.ts';
 import { type AuthorizationState, authorize, type Denial } from '../../auth/authorize.ts';
+import { LeaseCoverage } from '../../auth/lease-coverage.ts';
 import { REGISTRY_CALLER, REGISTRY_CREDENTIALS } from '../../auth/registry-caller.ts';
 import type { Identity, TokenProvider } from '../../auth/tokens.ts';
 import type { Member } from '../../member/member.ts';
@@ -18,7 +19,10 @@ export class Authenticator {
   /** @param trustsCertificates --client-cert-auth: a certificate's common name is a user name (sem-158) */
   constructor(member: Member, tokens: TokenProvider, trustsCertificates: boolean) {
     this.member = member;
-    this.#state = { auth: member.auth, store: member.store, leases: member.lessor };
+    const coverage = new LeaseCoverage(member.store);
+    member.onApplied((batch) => coverage.advance(batch));
+    member.onStoreReplaced(() => coverage.clear());
+    this.#state = { auth: member.auth, store: member.store, leases: member.lessor, coverage };
     this.#tokens = tokens;
     this.#trustsCertificates = trustsCertificates;
   }
