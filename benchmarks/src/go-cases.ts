@@ -49,6 +49,7 @@ export const goGroups: readonly Group[] = [
   alone(go('scale: 100,000 leases kept alive', 'leases', { items: 100 * K, callers: 256 }, 'renewals')),
   alone(go('scale: 10,000 TLS connections', 'connections', { connections: 10 * K }, 'connections'), {
     tls: true,
+    hasFloor: true,
   }),
   alone(go('scale: 5M keys of 1 kB, gets and puts', 'mixed', { keys: 5 * M, valueBytes: K }), {
     fill: { keys: 5 * M, valueBytes: K },

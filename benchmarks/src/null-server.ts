@@ -6,12 +6,16 @@
  * It has no store, consensus, header decoding or flow control, and tells requests apart by their size. So it
  * serves only the Go generator's puts, transactions, gets and ranges.
  *
- *     node null-server.ts FOLDER      prints its port
+ *     node null-server.ts FOLDER [CERT KEY]     prints its port and, given a certificate, its TLS port
  */
-import { fdatasyncSync, openSync, writeSync, writevSync } from 'node:fs';
+import { constants } from 'node:crypto';
+import { once } from 'node:events';
+import { fdatasyncSync, openSync, readFileSync, writeSync, writevSync } from 'node:fs';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { join } from 'node:path';
+import { createSecureContext } from 'node:tls';
 import { RangeResponse } from '@quorate/proto';
+import { handshake } from '../../packages/server/src/tls/handshake.ts';
 import { type FrameListener, FrameReader } from './load/frame-reader.ts';
 import {
   ACK,
@@ -83,7 +87,7 @@ class Connection implements FrameListener {
   readonly #socket: Socket;
   /** Request bytes so far, of the streams whose request has not ended. */
   readonly #partial = new Map<number, number>();
-  #output = Buffer.allocUnsafe(1024 * 1024);
+  #output = Buffer.alloc(0);
   #outputBytes = 0;
   #hasAnswered = false;
   #hasValue = false;
@@ -132,6 +136,8 @@ class Connection implements FrameListener {
   }
 
   #send(frames: Buffer, streamId: number): void {
+    const needed = this.#outputBytes + frames.length;
+    if (needed > this.#output.length) this.#output = Buffer.concat([this.#output], 2 * needed);
     const output = this.#output;
     let at = this.#outputBytes;
     output.set(frames, at);
@@ -144,5 +150,21 @@ class Connection implements FrameListener {
   }
 }
 
-const server = createServer({ noDelay: true }, (socket) => new Connection(socket));
-server.listen(0, '127.0.0.1', () => console.log(String((server.address() as AddressInfo).port)));
+async function listen(accept: (socket: Socket) => void): Promise<number> {
+  const server = createServer({ noDelay: true }, accept).listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  return (server.address() as AddressInfo).port;
+}
+
+const ports = [await listen((socket) => new Connection(socket))];
+const [cert, key] = process.argv.slice(3).map((file) => readFileSync(file));
+if (cert !== undefined) {
+  const context = createSecureContext({ cert, key, secureOptions: constants.SSL_OP_NO_TICKET });
+  // The member's own handshake, because it needs less memory than `tls.Server`.
+  const secure = async (raw: Socket) => {
+    const socket = await handshake(raw, context, false);
+    if (socket !== null) new Connection(socket);
+  };
+  ports.push(await listen((raw) => raw.once('readable', () => secure(raw))));
+}
+console.log(ports.join(' '));

@@ -49,23 +49,28 @@ export interface StartOptions<Name extends ServerName = 'quorate' | 'etcd'> {
 
 /** Resolves when a linearizable get is answered (by every member). */
 export function startServer({ name, ...rest }: StartOptions<ServerName>): Promise<ServerUnderTest> {
-  if (name === 'null') return startNull(rest.folder);
+  if (name === 'null') return startNull(rest.folder, rest.tls ?? false);
   const options = { name, ...rest };
   if (options.tls) return startWithTls(options);
   return options.members === 1 ? startOne(options) : startCluster(options);
 }
 
-async function startNull(folder: string): Promise<ServerUnderTest> {
+async function startNull(folder: string, tls: boolean): Promise<ServerUnderTest> {
+  const ca = tls ? TestCertificate.authority(folder, 'benchmark') : undefined;
+  const own = ca?.issue('server');
+  const files = own === undefined ? [] : [own.certFile, own.keyFile];
   const program = fileURLToPath(new URL('./null-server.ts', import.meta.url));
-  const child = spawnBound(process.execPath, ['--conditions=@quorate/source', program, folder], {
+  const child = spawnBound(process.execPath, ['--conditions=@quorate/source', program, folder, ...files], {
     stdio: ['pipe', 'pipe', 'pipe'],
   });
   child.stderr.pipe(process.stderr);
   const exited = once(child, 'exit');
-  const [port] = await once(child.stdout, 'data', { signal: AbortSignal.timeout(60_000) });
+  const [line] = await once(child.stdout, 'data', { signal: AbortSignal.timeout(60_000) });
+  const [port, tlsPort] = String(line).split(' ');
   return {
     name: 'null',
     endpoints: [`127.0.0.1:${Number(port)}`],
+    ...(ca && { tls: { endpoints: [`127.0.0.1:${Number(tlsPort)}`], ca: ca.cert } }),
     pids: [child.pid as number],
     folder,
     output: () => '',

@@ -156,6 +156,16 @@ test('a corrupt record ends an established connection', async () => {
   await until(() => raw.destroyed);
 });
 
+test('a ClientHello of several kilobytes is served, and as much nonsense is refused', async () => {
+  const { port, admits, logged } = await open();
+  const raw = connect(port, '127.0.0.1').on('error', () => {});
+  raw.resume().write(Buffer.alloc(5_000, 0x16));
+  await until(() => raw.destroyed);
+  expect(logged('refused')).toMatchObject([{ reason: 'handshake' }]);
+  const unknown = Array.from({ length: 20 }, (_, i) => String(i).padEnd(200, 'x'));
+  expect(await admits(own, { ALPNProtocols: [...unknown, 'h2'] })).toBe(true);
+});
+
 describe('chains', () => {
   const intermediate = ca.issue('intermediate', { isCa: true });
   const leaf = intermediate.issue('leaf');
