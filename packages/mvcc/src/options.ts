@@ -84,7 +84,7 @@ export interface CompactionProgress {
 
 export const DEFAULT_LIMITS: StoreLimits = {
   memtableBytes: 8 << 20,
-  flushBytes: 4 << 20,
+  flushBytes: 2 << 20,
   flushAfterMs: 1_000,
   headEntries: 16_000,
   headLagRecords: 48_000,

@@ -2,7 +2,8 @@
  * The memtable of records: consecutive records in a few large chunks, indexed by typed arrays.
  *
  * A segment is first active, then sealed while the writer flushes it, then kept for a while as a cache.
- * Chunks never move, so callers may keep views into them. A view retains at most 256 KiB or its own record.
+ * Its memory is then freed at once: it has lived too long for a minor garbage collection, and major ones are
+ * tens of megabytes apart. So callers keep copies of small records, and views only of large ones.
  */
 import { grown } from '../bytes.ts';
 import { type RecordFields, recordBytes, writeRecord } from '../format/log-record.ts';
@@ -21,6 +22,8 @@ const INDEX_BYTES = 24;
 export class RecordSegment {
   #chunks: Uint8Array[] = [];
   #chunk: Uint8Array = new Uint8Array(0);
+  /** The chunks with large records, which are left to the garbage collector. */
+  readonly #shared = new Set<Uint8Array>();
   #used = 0;
   #count = 0;
   #bytes = 0;
@@ -60,6 +63,7 @@ export class RecordSegment {
       bytes: this.#chunks[this.#chunkOf[index]!]!,
       start: this.#start[index]!,
       end: this.#end[index]!,
+      stable: this.#end[index]! - this.#start[index]! >= LARGE_RECORD_BYTES,
     };
   }
 
@@ -82,6 +86,7 @@ export class RecordSegment {
     const length = recordBytes(fields);
     const size = FRAME_BYTES + length;
     if (this.#chunk.length - this.#used < size) this.#addChunk(size);
+    if (length >= LARGE_RECORD_BYTES) this.#shared.add(this.#chunk);
     if (this.#count === this.#main.length) this.#grow();
     const index = this.#count++;
     this.#main[index] = fields.main;
@@ -104,6 +109,13 @@ export class RecordSegment {
       this.#chunk = this.#chunks[this.#chunks.length - 1]!;
       this.#used = this.#start[index]! - FRAME_BYTES;
     }
+  }
+
+  /** The segment must not be used afterwards. */
+  free(): void {
+    for (const chunk of this.#chunks) if (!this.#shared.has(chunk)) (chunk.buffer as ArrayBuffer).transfer(0);
+    for (const column of [this.#main, this.#sub, this.#chunkOf, this.#start, this.#end])
+      column.buffer.transfer(0);
   }
 
   /** Index of the first record at or above a revision: `count` when there is none. */

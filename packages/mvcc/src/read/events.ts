@@ -1,7 +1,6 @@
 /** Implements `Store.readEvents`. */
-import { copyBytes } from '../bytes.ts';
 import { CompactedError, type EventBatch, type StoreEvent } from '../types.ts';
-import { type RecordFrame, StoredEvent } from './stored-record.ts';
+import { StoredEvent } from './stored-record.ts';
 import type { ReadView } from './view.ts';
 
 export function readEvents(
@@ -16,7 +15,7 @@ export function readEvents(
   let revision = 0;
   let bytes = 0;
   let next = Math.max(from, view.revision + 1);
-  view.records.walk(from, 0, view.revision, (main, sub, frame, stable) => {
+  view.records.walk(from, 0, view.revision, (main, sub, frame) => {
     if (main !== revision) {
       if (revision !== 0 && (bytes >= maxBytes || outOfTime())) {
         next = main;
@@ -27,12 +26,8 @@ export function readEvents(
       batches.push({ revision, events });
     }
     bytes += frame.end - frame.start;
-    events.push(new StoredEvent(stable ? frame : copyFrame(frame), sub));
+    events.push(new StoredEvent(frame, sub));
     return true;
   });
   return { batches, next };
-}
-
-function copyFrame({ bytes, start, end }: RecordFrame): RecordFrame {
-  return { bytes: copyBytes(bytes.subarray(start, end)), start: 0, end: end - start };
 }

@@ -54,3 +54,24 @@ test('hashes of large values take a turn for about each of them', () => {
   expect(turnsOf((store, done) => store.hashKv(0, done))).toBeGreaterThan(KEYS / 2);
   expect(turnsOf((store, done) => store.hash(done))).toBeGreaterThan(KEYS / 2);
 });
+
+test('records and events of any size outlive the memtable that they came from', () => {
+  const turns: (() => void)[] = [];
+  const store = openStore({
+    storage: { backend: memoryBackend() },
+    monotonicMs: () => 0,
+    afterPoll: (callback) => turns.push(callback),
+    limits: { recordCacheBytes: 0 },
+  });
+  const key = Buffer.from('key');
+  for (const bytes of [10, 20_000, 40_000, 300_000]) {
+    const value = Buffer.alloc(bytes, 'x');
+    const transaction = store.begin(store.appliedIndex + 1, 1);
+    transaction.put(key, value, 0n);
+    const batches = [transaction.commit()!, ...store.readEvents(store.revision, 1).batches];
+    const kept = [store.get(key)!.value, ...batches.map(({ events }) => events[0]!.record.value)];
+    store.flush(() => {});
+    while (turns.length > 0) turns.shift()!();
+    expect(kept.map((view) => view.length === bytes && value.equals(view))).toEqual([true, true, true]);
+  }
+});

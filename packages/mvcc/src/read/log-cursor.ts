@@ -31,7 +31,7 @@ export class LogCursor {
     let untilClockCheck = BYTES_PER_CLOCK_CHECK;
     let wantsMore = true;
     let ended = true;
-    this.#records.walk(this.#main, this.#sub, this.#last, (main, sub, frame, stable) => {
+    this.#records.walk(this.#main, this.#sub, this.#last, (main, sub, frame) => {
       if (!wantsMore || (untilClockCheck <= 0 && outOfTime())) {
         this.#main = main;
         this.#sub = sub;
@@ -41,7 +41,7 @@ export class LogCursor {
       if (untilClockCheck <= 0) untilClockCheck = BYTES_PER_CLOCK_CHECK;
       untilClockCheck -= ROW_COST_BYTES + frame.end - frame.start;
       readRecordHeader(frame.bytes, frame.start, this.header);
-      wantsMore = visit(main, sub, frame, stable);
+      wantsMore = visit(main, sub, frame);
       return true;
     });
     if (ended) this.#main = this.#last + 1;

@@ -1,19 +1,21 @@
 /** Looks up records by revision, in the in-memory segments (oldest first) and then in `log`. */
+
 import { assert, InvariantError } from '../assert.ts';
 import type { BackendReader } from '../backend/backend.ts';
-import { copyBytes, EMPTY } from '../bytes.ts';
+import { EMPTY } from '../bytes.ts';
 import { REVISION_KEY_BYTES, readMain, readSub, revisionKey, writeRevisionKey } from '../format/revision.ts';
 import { LOG } from '../format/tables.ts';
 import { RecordSegment } from '../memtable/record-segment.ts';
+import { retain } from './retain.ts';
 import type { RecordFrame } from './stored-record.ts';
 
-/** Returns false to stop. Unless `stable` is set, the frame is only valid during the call. */
-export type RecordVisitor = (main: number, sub: number, frame: RecordFrame, stable: boolean) => boolean;
+/** Returns false to stop. Unless it is `stable`, the frame is only valid during the call. */
+export type RecordVisitor = (main: number, sub: number, frame: RecordFrame) => boolean;
 
 export class Records {
   reader: BackendReader;
   readonly #segments: RecordSegment[] = [new RecordSegment()];
-  readonly #peeked: { bytes: Uint8Array; start: number; end: number } = { bytes: EMPTY, start: 0, end: 0 };
+  readonly #peeked = { bytes: EMPTY as Uint8Array, start: 0, end: 0, stable: false };
   readonly #revisionKey = new Uint8Array(REVISION_KEY_BYTES);
   /** The segment being flushed. */
   sealed: RecordSegment | null = null;
@@ -42,7 +44,9 @@ export class Records {
     this.sealed = null;
     let flushedBytes = this.#segments.reduce((sum, segment) => sum + segment.bytes, 0) - this.active.bytes;
     while (this.#segments.length > 1 && flushedBytes > recordCacheBytes) {
-      flushedBytes -= this.#segments.shift()!.bytes;
+      const evicted = this.#segments.shift()!;
+      flushedBytes -= evicted.bytes;
+      evicted.free();
     }
   }
 
@@ -55,8 +59,7 @@ export class Records {
   /** Returns null if compaction removed the record. Throws if it is missing for any other reason. */
   find(main: number, sub: number): RecordFrame | null {
     const frame = this.peek(main, sub);
-    if (frame === null || frame !== this.#peeked) return frame;
-    return { bytes: copyBytes(frame.bytes), start: 0, end: frame.end };
+    return frame === null ? null : retain(frame);
   }
 
   /** Like `find`, but the result is only valid until the next read. */
@@ -89,11 +92,11 @@ export class Records {
       let more = true;
       const low = revisionKey(main, sub);
       const high = revisionKey(Math.min(last + 1, fromMemory), 0);
-      const frame: { bytes: Uint8Array; start: number; end: number } = { bytes: EMPTY, start: 0, end: 0 };
+      const frame = { bytes: EMPTY as Uint8Array, start: 0, end: 0, stable: false };
       this.reader.scanLog({ low, high }, (keys, keyStart, values, valueBytes) => {
         frame.bytes = values;
         frame.end = valueBytes;
-        more = visit(readMain(keys, keyStart), readSub(keys, keyStart), frame, false);
+        more = visit(readMain(keys, keyStart), readSub(keys, keyStart), frame);
         return more;
       });
       if (!more) return;
@@ -102,7 +105,7 @@ export class Records {
       for (let i = segment.lowerBound(main, sub); i < segment.count; i++) {
         const at = segment.main(i);
         if (at > last) return;
-        if (!visit(at, segment.sub(i), segment.frame(i), true)) return;
+        if (!visit(at, segment.sub(i), segment.frame(i))) return;
       }
     }
   }

@@ -9,12 +9,15 @@ import { KeyValueParts, keyValueBytes, readKeyValue, writeKeyValue } from '../fo
 import { RecordHeader, readRecordHeader } from '../format/log-record.ts';
 import type { KeyRecord, StoreEvent } from '../types.ts';
 import type { Records } from './records.ts';
+import { retain } from './retain.ts';
 
-/** The bytes of one record of `log`: `[start, end)` of `bytes`, which never change. */
+/** The bytes of one record of `log`: `[start, end)` of `bytes`. */
 export interface RecordFrame {
   readonly bytes: Uint8Array;
   readonly start: number;
   readonly end: number;
+  /** Whether the bytes never change. Otherwise they are valid until the next read; see `retain`. */
+  readonly stable: boolean;
 }
 
 const header = new RecordHeader();
@@ -97,7 +100,8 @@ export class StoredEvent implements StoreEvent {
   readonly record: StoredRecord;
   readonly encoded: Uint8Array;
 
-  constructor(frame: RecordFrame, sub: number) {
+  constructor(source: RecordFrame, sub: number) {
+    const frame = retain(source);
     this.record = recordFromFrame(frame, sub);
     this.type = this.record.tombstone ? 'delete' : 'put';
     this.encoded = frame.bytes.subarray(header.eventStart, frame.end);

@@ -172,11 +172,11 @@ export class SnapshotReader implements SlicedWork<OpenSnapshot> {
     // An empty result means the end, so keep going until there is at least one record.
     const outOfTime = (): boolean => records.length > 0 && monotonicMs() >= deadlineMs;
     let bytes = 0;
-    this.#records.scan(outOfTime, (main, sub, frame, stable) => {
+    this.#records.scan(outOfTime, (main, sub, frame) => {
       const { tombstone, keyValueStart } = this.#records.header;
       if (main < pin.info.compactRevision && (tombstone || this.#superseded.get(main, sub))) return true;
       const encoded = frame.bytes.subarray(keyValueStart, frame.end);
-      records.push({ main, sub, tombstone, encoded: stable ? encoded : copyBytes(encoded) });
+      records.push({ main, sub, tombstone, encoded: frame.stable ? encoded : copyBytes(encoded) });
       bytes += encoded.length;
       return bytes < maxBytes;
     });
