@@ -1,6 +1,7 @@
 /**
  * A cluster under load goes from the previous build to this one and back, one member at a time. The checkers
- * of the fault tests judge what its clients saw. The previous build has an older data format, so on the way back each member is replaced by an empty one.
+ * of the fault tests judge what its clients saw. The previous build has an older data format, so on the way
+ * back each member is replaced by an empty one.
  */
 
 import { execFileSync, spawnSync } from 'node:child_process';

@@ -4,7 +4,8 @@
  *   node --conditions=@quorate/source --expose-gc packages/mvcc/bench/flush-policy.ts KEYS [PUTS] [k=v ...]
  *
  * Loads KEYS keys in order, does PUTS random puts and prints one line of JSON. `k=v` sets a store limit
- * (`headEntries=50000`). The store is created under TMPDIR. Every million puts, it prints their bytes per put on stderr.
+ * (`headEntries=50000`). The store is created under TMPDIR. Every million puts, it prints their bytes per put
+ * on stderr.
  */
 
 import { spawnSync } from 'node:child_process';

@@ -52,6 +52,8 @@ export interface StoreLimits {
   readonly headLagBytes: number;
   /** Heads that a flush encodes in one turn. */
   readonly headPartEntries: number;
+  /** A store with up to this many keys keeps all written heads in memory, at about 100 bytes each. */
+  readonly headCacheEntries: number;
   /** Size of the cache of index blocks. */
   readonly headCacheBytes: number;
   /** Keys per transaction when runs of the index are merged. */
@@ -90,6 +92,7 @@ export const DEFAULT_LIMITS: StoreLimits = {
   headLagRecords: 48_000,
   headLagBytes: 64 << 20,
   headPartEntries: 2_000,
+  headCacheEntries: 115_000,
   headCacheBytes: 4 << 20,
   mergeSliceKeys: 32_000,
   recordCacheBytes: 4 << 20,

@@ -114,10 +114,15 @@ test('what a start finds does not depend on where flushes and merges were cut of
       if (world.random(3) > 0) {
         world.change(world.random(30));
         world.store.flush(() => {});
+        world.expectSame();
         world.turn(world.random(3));
         // Flush before the crash, because the model cannot roll back lost entries.
         world.store.flush(() => {});
         while (world.store.durableIndex < world.store.appliedIndex) world.turn(1);
+      }
+      if (round % 3 === 2) {
+        world.turn(200);
+        world.expectSame();
       }
       most = Math.max(most, world.mergedSegments());
       world.crash();

@@ -1,4 +1,6 @@
-/** What a host sees of an open log, the same with the writer on the thread pool and on the caller's thread. */
+/**
+ * What a host sees of an open log, the same with the writer on the thread pool and on the caller's thread.
+ */
 import { mkdtempSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -2,8 +2,8 @@
  * The public interface of the write-ahead log.
  *
  * The host appends batches and is called back when each is durable. Batches appended during one sync share
- * the next write and sync (group commit). Writing normally runs in libuv's thread pool; with the `disk` option it
- * runs deterministically on the caller's thread, for simulation.
+ * the next write and sync (group commit). Writing normally runs in libuv's thread pool; with the `disk`
+ * option it runs deterministically on the caller's thread, for simulation.
  *
  * - Callbacks run in append order, never inside `append`, and only once the batch is durable.
  * - A batch is atomic, and survives a crash only if all earlier ones do.

@@ -3,6 +3,7 @@
 import { EMPTY } from '../bytes.ts';
 import { type Manifest, readManifest } from '../format/state.ts';
 import { hasMergeWork } from '../lsm/merge-policy.ts';
+import type { HeadLayer } from '../memtable/head-layer.ts';
 import { encodeHeads } from '../writer/batches.ts';
 import type { WriterJob } from '../writer/jobs.ts';
 import type { FlushContext } from './context.ts';
@@ -10,8 +11,9 @@ import type { FlushContext } from './context.ts';
 /** Every run slows reads down, so with this many in a tree, flushes wait for the merges. */
 const MAX_RUNS = 48;
 
-interface SealedHeads {
-  /** The layer covers records up to this revision. They must be durable before it is flushed. */
+interface FrozenHeads {
+  readonly layer: HeadLayer;
+  /** Its frozen heads cover records up to this revision. They must be durable first. */
   readonly watermark: number;
   readonly parts: Uint8Array[];
   /** The key at which the next part starts; null when all are encoded. */
@@ -22,8 +24,8 @@ interface SealedHeads {
 export class HeadFlush {
   readonly #options: FlushContext;
   #manifest: Manifest;
-  #sealed: SealedHeads | null = null;
-  /** What was written since the last seal, and so what a restart would replay. */
+  #frozen: FrozenHeads | null = null;
+  /** What was written since the last flush began, and so what a restart would replay. */
   #lagRecords: number;
   #lagBytes = 0;
   #merging = false;
@@ -44,18 +46,18 @@ export class HeadFlush {
 
   /** Whether all heads are on disk. */
   get isComplete(): boolean {
-    return this.#sealed === null && this.#lagRecords === 0;
+    return this.#frozen === null && this.#lagRecords === 0;
   }
 
-  /** Whether the active layer is full while the sealed one is still being flushed. */
+  /** Whether the active layer is full while a flush is still running. */
   get isFull(): boolean {
     const { view, limits } = this.#options;
-    return this.#sealed !== null && view.heads.active.dirtyCount >= 2 * limits.headEntries;
+    return this.#frozen !== null && view.heads.active.dirtyCount >= 2 * limits.headEntries;
   }
 
   /** Whether a flush waits until the records that its heads point to are durable. */
   get awaitsRecords(): boolean {
-    return this.#sealed !== null && this.#sealed.watermark > this.#options.view.records.flushedMain;
+    return this.#frozen !== null && this.#frozen.watermark > this.#options.view.records.flushedMain;
   }
 
   addLag(records: number, bytes: number): void {
@@ -70,44 +72,44 @@ export class HeadFlush {
   advance(wanted: boolean, compactRevision: number): void {
     if (!this.#merging && this.#settledAt !== compactRevision) this.#merge(compactRevision);
     const { view, limits } = this.#options;
-    if (this.#sealed === null) {
+    if (this.#frozen === null) {
       const due =
         view.heads.active.dirtyCount >= limits.headEntries ||
         this.#lagRecords >= limits.headLagRecords ||
         this.#lagBytes >= limits.headLagBytes ||
         (this.#lagRecords > 0 && wanted);
       if (!due) return;
-      view.heads.seal();
-      this.#sealed = { watermark: view.revision, parts: [], next: EMPTY, busy: false };
+      const layer = view.heads.beginFlush(limits.headCacheEntries);
+      this.#frozen = { layer, watermark: view.revision, parts: [], next: EMPTY, busy: false };
       this.#lagRecords = this.#lagBytes = 0;
     }
-    const sealed = this.#sealed;
-    if (sealed.busy) return;
-    if (sealed.next !== null) this.#encodePart(sealed, sealed.next);
-    else if (!this.awaitsRecords && !this.#awaitsMerge) this.#flush(sealed);
+    const frozen = this.#frozen;
+    if (frozen.busy) return;
+    if (frozen.next !== null) this.#encodePart(frozen, frozen.next);
+    else if (!this.awaitsRecords && !this.#awaitsMerge) this.#flush(frozen);
   }
 
   get #awaitsMerge(): boolean {
     return this.#merging && Object.values(this.#manifest.trees).some((runs) => runs.length >= MAX_RUNS);
   }
 
-  #encodePart(sealed: SealedHeads, from: Uint8Array): void {
-    const { view, limits, afterPoll } = this.#options;
-    sealed.busy = true;
+  #encodePart(frozen: FrozenHeads, from: Uint8Array): void {
+    const { limits, afterPoll } = this.#options;
+    frozen.busy = true;
     afterPoll(() => {
-      const { block, next } = encodeHeads(view.heads.sealed!, from, limits.headPartEntries);
-      sealed.parts.push(block);
-      sealed.next = next;
-      sealed.busy = false;
+      const { block, next } = encodeHeads(frozen.layer, from, limits.headPartEntries);
+      frozen.parts.push(block);
+      frozen.next = next;
+      frozen.busy = false;
       this.#options.advance();
     });
   }
 
-  #flush(sealed: SealedHeads): void {
-    sealed.busy = true;
-    this.#submit({ kind: 'heads', parts: sealed.parts, watermark: sealed.watermark }, () => {
-      this.#options.view.heads.dropSealed();
-      this.#sealed = null;
+  #flush(frozen: FrozenHeads): void {
+    frozen.busy = true;
+    this.#submit({ kind: 'heads', parts: frozen.parts, watermark: frozen.watermark }, () => {
+      this.#options.view.heads.endFlush();
+      this.#frozen = null;
     });
   }
 
@@ -121,7 +123,7 @@ export class HeadFlush {
       });
   }
 
-  /** The manifest comes with the reply. The one on disk may already include a layer that is still sealed. */
+  /** The manifest comes with the reply. The one on disk may already include heads that are still frozen. */
   #submit(job: WriterJob, done: () => void): void {
     this.#options.submit(job, (result) => {
       if (result.kind === 'index') this.#manifest = result.manifest;

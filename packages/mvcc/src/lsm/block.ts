@@ -1,5 +1,6 @@
 /**
- * A block holds sorted entries with prefix-compressed keys. Read next: `run.ts`, `tree.ts`, `merge-policy.ts`.
+ * A block holds sorted entries with prefix-compressed keys. Read next: `run.ts`, `tree.ts`,
+ * `merge-policy.ts`.
  *
  *   entry    varint bytes shared with the previous key, varint length of the rest, the rest,
  *            1 byte (value length << 2 | state), value
@@ -22,7 +23,9 @@ const ENTRY_OVERHEAD_BYTES = 11 + RESTART_BYTES;
 const readInt32 = (bytes: Uint8Array, at: number): number =>
   (bytes[at]! << 24) | (bytes[at + 1]! << 16) | (bytes[at + 2]! << 8) | bytes[at + 3]!;
 
-/** A reusable entry: its key is `key[0, keyLength)`, its value `bytes[valueStart, valueEnd)`, up to 63 bytes. */
+/**
+ * A reusable entry: its key is `key[0, keyLength)`, its value `bytes[valueStart, valueEnd)`, up to 63 bytes.
+ */
 export class Entry {
   key: Uint8Array = new Uint8Array(64);
   keyLength = 0;

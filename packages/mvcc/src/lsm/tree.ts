@@ -61,7 +61,9 @@ export function scanRuns(
   visit: (entry: Entry) => boolean,
 ): void {
   if (high !== null) bound.setKey(high);
-  /** Indexes of the unfinished runs by descending key, so that the next one is last. No two have the same key. */
+  /**
+   * Indexes of the unfinished runs by descending key, so that the next one is last. No two have the same key.
+   */
   const queue: number[] = [];
   const advance = (index: number): void => {
     let moving = index;
@@ -79,7 +81,9 @@ export function scanRuns(
   }
 }
 
-/** Puts a run into the queue. If another stands on the same key, returns the older of the two, otherwise -1. */
+/**
+ * Puts a run into the queue. If another stands on the same key, returns the older of the two, otherwise -1.
+ */
 function enqueue(runs: readonly Run[], queue: number[], index: number): number {
   const { cursor } = runs[index]!;
   let low = 0;

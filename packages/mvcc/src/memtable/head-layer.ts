@@ -4,6 +4,11 @@
  * Fields are stored in typed arrays indexed by entry number, so a key costs about 100 bytes and no object.
  * Only dirty entries are flushed. `BASE_LIVE` records whether the key is live in the layer below, which gives
  * each entry's contribution to a range count.
+ *
+ *   clean ──set──> dirty ──freeze──> frozen ──settle──> clean
+ *
+ * A layer can take writes during its flush: a frozen entry that is set again keeps its frozen head aside.
+ * Clean entries equal the layer below, and serve as a cache of it.
  */
 import { grown } from '../bytes.ts';
 import type { HeadEntry } from '../format/head-entry.ts';
@@ -15,13 +20,18 @@ const TOMBSTONE = 2;
 const BASE_LIVE = 4;
 const DIRTY = 8;
 const RECREATED = 16;
+const FROZEN = 32;
+const FROZEN_LIVE = 64;
 
 /** Caps preallocation, since the expected count is only an estimate. */
 const MAX_RESERVED = 1 << 14;
 
 export class HeadLayer {
   readonly #keys = new KeyArena();
-  #order = new SortedEntries(this.#keys, (entry) => this.delta(entry));
+  #order = new SortedEntries(this.#keys, (entry) => this.#delta(entry));
+  /** The frozen heads of the entries that were set after `freeze`. */
+  readonly #overwritten = new Map<number, HeadEntry>();
+  /** Finds the entries that are not clean by lease. It may list them under former leases too. */
   readonly #leases = new Map<bigint, Set<number>>();
   #dirtyCount = 0;
   /** True during `load`, when entries are not sorted yet. */
@@ -36,13 +46,17 @@ export class HeadLayer {
   #jumpMain = new Float64Array(256);
   #jumpSub = new Uint32Array(256);
 
-  /** Keys that differ from the layer below. */
+  /** Keys that were set since the last `freeze`. */
   get dirtyCount(): number {
     return this.#dirtyCount;
   }
 
   get count(): number {
     return this.#keys.count;
+  }
+
+  get keyBytes(): number {
+    return this.#keys.bytes;
   }
 
   get capacity(): number {
@@ -52,7 +66,7 @@ export class HeadLayer {
   /** Empties the layer and keeps its arrays. */
   clear(): void {
     this.#keys.clear();
-    this.#order = new SortedEntries(this.#keys, (entry) => this.delta(entry));
+    this.#order = new SortedEntries(this.#keys, (entry) => this.#delta(entry));
     this.#leases.clear();
     this.#dirtyCount = 0;
   }
@@ -110,7 +124,6 @@ export class HeadLayer {
     this.#clear(entry);
     if (below !== null) this.#store(entry, below);
     if (this.live(entry)) this.#flags[entry]! |= BASE_LIVE;
-    if (this.#lease[entry] !== 0n) this.#noteLease(this.#lease[entry]!, entry);
     this.#order.insert(entry, key);
     return entry;
   }
@@ -133,8 +146,11 @@ export class HeadLayer {
 
   /** Makes `head` the newest record of the entry's key. */
   set(entry: number, head: HeadEntry): void {
-    const before = this.delta(entry);
-    if (!(this.#flags[entry]! & DIRTY)) this.#dirtyCount++;
+    const before = this.#delta(entry);
+    if (!(this.#flags[entry]! & DIRTY)) {
+      this.#dirtyCount++;
+      if (this.#flags[entry]! & FROZEN) this.#overwritten.set(entry, this.head(entry)!);
+    }
     this.#store(entry, head);
     this.#flags[entry]! |= DIRTY;
     this.#noteDelta(entry, before);
@@ -143,7 +159,7 @@ export class HeadLayer {
 
   /** Restores an entry when a transaction aborts. A null `head` means the key has no record. */
   reset(entry: number, head: HeadEntry | null, dirty: boolean): void {
-    const before = this.delta(entry);
+    const before = this.#delta(entry);
     if (this.#flags[entry]! & DIRTY) this.#dirtyCount--;
     if (dirty) this.#dirtyCount++;
     if (head === null) {
@@ -153,6 +169,54 @@ export class HeadLayer {
     } else this.#store(entry, head);
     this.#flags[entry] = (this.#flags[entry]! & ~DIRTY) | (dirty ? DIRTY : 0);
     this.#noteDelta(entry, before);
+  }
+
+  /** Begins a flush of the dirty entries. Returns how many of all entries are live. */
+  freeze(): number {
+    let live = 0;
+    for (let entry = 0; entry < this.count; entry++) {
+      const flags = this.#flags[entry]!;
+      if (flags & LIVE) live++;
+      if (flags & DIRTY) this.#flags[entry] = (flags & ~DIRTY) | FROZEN | (flags & LIVE ? FROZEN_LIVE : 0);
+    }
+    this.#dirtyCount = 0;
+    return live;
+  }
+
+  /** The head that the running flush has to write, or null. */
+  frozenHead(entry: number): HeadEntry | null {
+    if (!(this.#flags[entry]! & FROZEN)) return null;
+    return this.dirty(entry) ? this.#overwritten.get(entry)! : this.head(entry);
+  }
+
+  /** Ends the flush: the frozen heads are now in the layer below. */
+  settle(): void {
+    this.#overwritten.clear();
+    this.#leases.clear();
+    let deltasChanged = false;
+    for (let entry = 0; entry < this.count; entry++) {
+      const flags = this.#flags[entry]!;
+      if (flags & DIRTY && this.#lease[entry] !== 0n) this.#noteLease(this.#lease[entry]!, entry);
+      if (!(flags & FROZEN)) continue;
+      const base = flags & FROZEN_LIVE ? BASE_LIVE : 0;
+      deltasChanged ||= base !== (flags & BASE_LIVE);
+      this.#flags[entry] = (flags & ~(FROZEN | FROZEN_LIVE | BASE_LIVE)) | base;
+    }
+    if (deltasChanged) this.#order.recount();
+  }
+
+  clean(entry: number): boolean {
+    return (this.#flags[entry]! & (DIRTY | FROZEN)) === 0;
+  }
+
+  /** Whether this layer has a newer head of `key` than the layer below. */
+  overrides(key: Uint8Array): boolean {
+    const entry = this.find(key);
+    return entry !== -1 && !this.clean(entry);
+  }
+
+  liveBelow(entry: number): boolean {
+    return (this.#flags[entry]! & BASE_LIVE) !== 0;
   }
 
   live(entry: number): boolean {
@@ -209,21 +273,22 @@ export class HeadLayer {
     return this.#order.deltaBetween(low, high);
   }
 
-  /** Visits entries that have `lease` now. */
+  /** Visits the entries that have `lease` now and are not clean. */
   entriesOfLease(lease: bigint, visit: (entry: number) => void): void {
     const entries = this.#leases.get(lease);
     if (entries === undefined) return;
-    for (const entry of entries) if (this.#lease[entry] === lease && this.live(entry)) visit(entry);
+    for (const entry of entries)
+      if (this.#lease[entry] === lease && this.live(entry) && !this.clean(entry)) visit(entry);
   }
 
   /** What the entry adds to the number of live keys. */
-  delta(entry: number): number {
+  #delta(entry: number): number {
     const flags = this.#flags[entry]!;
     return ((flags & LIVE) !== 0 ? 1 : 0) - ((flags & BASE_LIVE) !== 0 ? 1 : 0);
   }
 
   #noteDelta(entry: number, before: number): void {
-    const change = this.delta(entry) - before;
+    const change = this.#delta(entry) - before;
     if (change === 0 || this.#loading) return;
     this.#order.changeDelta(entry, this.#keys.key(entry), change);
   }
@@ -235,7 +300,7 @@ export class HeadLayer {
   }
 
   #store(entry: number, head: HeadEntry): void {
-    const kept = this.#flags[entry]! & (BASE_LIVE | DIRTY);
+    const kept = this.#flags[entry]! & ~(LIVE | TOMBSTONE | RECREATED);
     this.#flags[entry] = kept | (head.tombstone ? TOMBSTONE : LIVE) | (head.recreated ? RECREATED : 0);
     this.#main[entry] = head.main;
     this.#sub[entry] = head.sub;

@@ -12,6 +12,8 @@ const NONE = 0;
 export const UNKNOWN = -2;
 
 export class KeyArena {
+  /** Total length of the keys. */
+  bytes = 0;
   #chunks: Uint8Array[] = [];
   #chunk: Uint8Array = new Uint8Array(0);
   #used = 0;
@@ -33,7 +35,7 @@ export class KeyArena {
   clear(): void {
     this.#chunks = [];
     this.#chunk = new Uint8Array(0);
-    this.#used = this.#count = 0;
+    this.bytes = this.#used = this.#count = 0;
     this.#slots.fill(NONE);
     this.#overflowed = false;
   }
@@ -80,6 +82,7 @@ export class KeyArena {
     this.#hash[entry] = hash;
     copyInto(this.#chunk, this.#used, source, start, end);
     this.#used += length;
+    this.bytes += length;
     if (this.#count * 2 > this.#slots.length) this.#rehash(this.#slots.length * 2);
     else this.#place(entry);
     return entry;

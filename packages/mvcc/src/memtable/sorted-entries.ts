@@ -75,6 +75,11 @@ export class SortedEntries {
     this.#leaves[leafIndex]!.delta += change;
   }
 
+  /** Sums the deltas anew, after many have changed. */
+  recount(): void {
+    for (const leaf of this.#leaves) leaf.delta = this.#sumOf(leaf, 0, leaf.count);
+  }
+
   /** @returns the entry with key `key`, or -1 */
   find(key: Uint8Array): number {
     const leaf = this.#ordered(this.#separators.leafOf(key));

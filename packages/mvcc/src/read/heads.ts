@@ -1,13 +1,13 @@
 /**
  * Looks up heads by key, in these layers and then in the index:
  *
- *   active   receives writes
- *   sealed   is being flushed
+ *   active   receives writes, and stays in place through flushes while it is a useful cache
+ *   sealed   was retired, and is being flushed
  *   recent   was flushed last, and is kept as a cache until the next seal reuses its memory
  */
 import { assert } from '../assert.ts';
 import type { BackendReader } from '../backend/backend.ts';
-import { compareBytes, isEmptyRange } from '../bytes.ts';
+import { compareBytes, EMPTY, isEmptyRange } from '../bytes.ts';
 import { type HeadEntry, readHeadEntry } from '../format/head-entry.ts';
 import { prefixEnd } from '../format/key-codec.ts';
 import { type Manifest, readManifest } from '../format/state.ts';
@@ -21,7 +21,9 @@ export interface HeadItem {
   readonly head: HeadEntry;
 }
 
-/** Deletion markers that one scan passes before it lets the caller yield. */
+/** Longer keys count as several towards the size of the cache. */
+const CACHED_KEY_BYTES = 100;
+/** Deletion markers or clean entries that one scan passes before it lets the caller yield. */
 const MAX_SKIPPED = 2_048;
 
 export class Heads {
@@ -49,8 +51,24 @@ export class Heads {
     this.#live.cache(this.#cacheBytes);
   }
 
-  seal(): HeadLayer {
-    assert(this.sealed === null, 'one layer of heads is sealed at a time');
+  /**
+   * Freezes the dirty heads and returns their layer.
+   * @param cacheEntries the most entries with which the layer may stay active
+   */
+  beginFlush(cacheEntries: number): HeadLayer {
+    assert(this.sealed === null, 'one layer of heads is flushed at a time');
+    const layer = this.active;
+    const { count, dirtyCount, keyBytes } = layer;
+    const live = layer.freeze();
+    const fits = count <= cacheEntries && keyBytes <= CACHED_KEY_BYTES * cacheEntries;
+    // In a larger store, the layer is worth keeping only while the same keys are written again.
+    const isHot = 3 * dirtyCount >= 2 * count || this.count(EMPTY, null) <= cacheEntries;
+    // Scans have to step over deleted keys.
+    if (!fits || !isHot || 2 * live < count) this.#seal();
+    return layer;
+  }
+
+  #seal(): void {
     this.sealed = this.active;
     const spare = this.#recent;
     this.#recent = null;
@@ -59,12 +77,12 @@ export class Heads {
     this.active.clear();
     // Expect the new layer to grow to a similar size.
     this.active.reserve(this.sealed.count);
-    return this.sealed;
   }
 
-  /** The sealed layer is on disk. */
-  dropSealed(): void {
-    this.#recent = this.sealed;
+  /** The frozen heads are in the adopted runs. */
+  endFlush(): void {
+    (this.sealed ?? this.active).settle();
+    this.#recent = this.sealed ?? this.#recent;
     this.sealed = null;
   }
 
@@ -101,11 +119,13 @@ export class Heads {
    * @param max maximum keys to read from each layer and tree
    */
   scan(low: Uint8Array, high: Uint8Array | null, deleted: boolean, max: number): HeadScan {
+    const live = this.#treeSource(this.#live, low, high, max);
+    const until = live.next ?? high;
     const sources: HeadScan[] = [
-      this.#layerSource(this.active, low, high, max),
-      ...(this.sealed === null ? [] : [this.#layerSource(this.sealed, low, high, max)]),
-      this.#treeSource(this.#live, low, high, max),
-      ...(deleted ? [this.#treeSource(this.#deleted, low, high, max)] : []),
+      this.#layerSource(this.active, low, until, max),
+      ...(this.sealed === null ? [] : [this.#layerSource(this.sealed, low, until, max)]),
+      live,
+      ...(deleted ? [this.#treeSource(this.#deleted, low, until, max)] : []),
     ];
     // The merged result is complete only up to the earliest point where a source stopped.
     let next: Uint8Array | null = null;
@@ -134,13 +154,10 @@ export class Heads {
       if (entry.present) keys.push(entry.key.slice(prefix.length, entry.keyLength));
       return true;
     });
-    // The layers override the disk for every key that they contain.
-    const attached = keys.filter(
-      (key) => this.active.find(key) === -1 && (this.sealed?.find(key) ?? -1) === -1,
-    );
+    const attached = keys.filter((key) => !this.active.overrides(key) && !this.sealed?.overrides(key));
     this.sealed?.entriesOfLease(lease, (entry) => {
       const key = this.sealed!.key(entry);
-      if (this.active.find(key) === -1) attached.push(key);
+      if (!this.active.overrides(key)) attached.push(key);
     });
     this.active.entriesOfLease(lease, (entry) => attached.push(this.active.key(entry)));
     return attached.sort(compareBytes);
@@ -149,15 +166,15 @@ export class Heads {
   #layerSource(layer: HeadLayer, low: Uint8Array, high: Uint8Array | null, max: number): HeadScan {
     const items: HeadItem[] = [];
     let end: Uint8Array | null = null;
+    let skipped = 0;
     layer.scan(low, (entry) => {
       if (high !== null && layer.compare(entry, high) >= 0) return false;
-      const key = layer.key(entry);
-      if (items.length >= max) {
-        end = key;
+      if (items.length >= max || skipped >= MAX_SKIPPED) {
+        end = layer.key(entry);
         return false;
       }
-      const head = layer.head(entry);
-      if (head !== null) items.push({ key, head });
+      if (layer.clean(entry)) skipped++;
+      else items.push({ key: layer.key(entry), head: layer.head(entry)! });
       return true;
     });
     return { items, next: end };
@@ -190,7 +207,7 @@ export interface HeadScan {
 /** One item per key below `end`; an earlier source hides a later one. */
 function merge(sources: readonly HeadScan[], end: Uint8Array | null, deleted: boolean): HeadItem[] {
   const full = sources.filter((source) => source.items.length > 0);
-  if (full.length === 1 && end === null) {
+  if (full.length === 1 && end === full[0]!.next) {
     return full[0]!.items.filter(({ head }) => deleted || !head.tombstone);
   }
   const merged: HeadItem[] = [];

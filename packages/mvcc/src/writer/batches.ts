@@ -28,7 +28,7 @@ export function applyMeta(transaction: BackendTransaction, changes: readonly Met
   buckets.flush();
 }
 
-/** Encodes up to `max` dirty heads as a block, starting at key `from`. `next` is null after the last one. */
+/** Encodes up to `max` frozen heads as a block, starting at key `from`. `next` is null after the last one. */
 export function encodeHeads(
   layer: HeadLayer,
   from: Uint8Array,
@@ -39,7 +39,7 @@ export function encodeHeads(
   encoded.bytes = new Uint8Array(MAX_HEAD_ENTRY_BYTES);
   let next: Uint8Array | null = null;
   layer.scan(from, (entry) => {
-    const head = layer.dirty(entry) ? layer.head(entry) : null;
+    const head = layer.frozenHead(entry);
     if (head === null) return true;
     if (writer.count >= max) {
       next = layer.key(entry);
@@ -47,7 +47,7 @@ export function encodeHeads(
     }
     encoded.setKey(layer.key(entry));
     encoded.present = !head.tombstone;
-    encoded.delta = layer.delta(entry);
+    encoded.delta = Number(encoded.present) - Number(layer.liveBelow(entry));
     encoded.valueEnd = writeHeadEntry(encoded.bytes, 0, head);
     writer.add(encoded);
     return true;

@@ -24,13 +24,13 @@ export class IndexLoader {
   }
 
   flush(watermark: number): void {
-    const { block } = encodeHeads(this.heads.seal(), EMPTY, Number.POSITIVE_INFINITY);
+    const { block } = encodeHeads(this.heads.beginFlush(0), EMPTY, Number.POSITIVE_INFINITY);
     let manifest = this.#write((transaction) => this.#index.flush(transaction, [block], watermark));
     // Compacted tombstones are left to the running store.
     while (hasMergeWork(manifest, -1))
       manifest = this.#write((transaction) => this.#index.merge(transaction, DEFAULT_LIMITS.mergeSliceKeys));
     this.heads.adopt(manifest);
-    this.heads.dropSealed();
+    this.heads.endFlush();
   }
 
   #write(step: (transaction: BackendTransaction) => Manifest): Manifest {

@@ -84,6 +84,7 @@ test('the index is that of the old file after a copy that could not be brought u
 function headOf(key: string, main: number): WriterJob {
   const layer = new HeadLayer();
   layer.set(layer.add(Buffer.from(key), null), Object.assign(new RecordFields(), { main, version: 1 }));
+  layer.freeze();
   return { kind: 'heads', parts: [encodeHeads(layer, EMPTY, 1).block], watermark: main };
 }
 

@@ -26,6 +26,7 @@ export const TINY: Partial<StoreLimits> = {
   headEntries: 5,
   headLagRecords: 12,
   headPartEntries: 2,
+  headCacheEntries: 9,
   headCacheBytes: 100,
   mergeSliceKeys: 2,
   repackBytes: 200,

@@ -35,6 +35,7 @@ const SMALL_STORE = {
   flushAfterMs: 50,
   headEntries: 24,
   headPartEntries: 8,
+  headCacheEntries: 40,
   headCacheBytes: 100,
   mergeSliceKeys: 8,
   repackBytes: 200,

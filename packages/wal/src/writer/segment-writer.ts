@@ -1,6 +1,6 @@
 /**
- * Writes groups of batches to segment files. The methods that wait for the disk are tasks (`../disk-task.ts`),
- * of which `pool-queue.ts` or `inline-queue.ts` runs one at a time. Invariants:
+ * Writes groups of batches to segment files. The methods that wait for the disk are tasks
+ * (`../disk-task.ts`), of which `pool-queue.ts` or `inline-queue.ts` runs one at a time. Invariants:
  *
  * - Each frame is synced before the next is written, so a complete frame proves that all before it were
  *   durable.

@@ -3,8 +3,8 @@
  *
  * LMDB merges a page only when it is less than a quarter full, and its append mode works only at the end of a
  * table. Putting rows back in order is not enough either: every split takes a row along to the new page, and
- * that may be one row of three. So the pages are laid out first. Rows of half a page, put in order, end up one
- * to a page; they stand in for the first row of each page, and the real rows then go in without a split.
+ * that may be one row of three. So the pages are laid out first. Rows of half a page, put in order, end up
+ * one to a page; they stand in for the first row of each page, and the real rows then go in without a split.
  *
  * Only the density depends on how LMDB splits. The table's contents are the same in any case.
  */
