@@ -34,6 +34,7 @@ import { SendQueue } from './send-queue.ts';
 import { type PeerSettings, Setting } from './settings.ts';
 import { type CloseReason, type FieldBlock, Stream, type StreamConsumer, type StreamHost } from './stream.ts';
 import { afterReceivedEnd, afterSentEnd, canReceive, StreamState } from './stream-state.ts';
+import { StreamTable } from './stream-table.ts';
 import type { Wire } from './wire.ts';
 
 /** What connections of one server share. */
@@ -83,7 +84,7 @@ export class Connection implements ReceiverHost, StreamHost {
   readonly #encoder = new HpackEncoder();
   readonly #guard: FloodGuard;
   readonly #keepalive: KeepaliveState;
-  readonly streams = new Map<number, Stream>();
+  readonly streams = new StreamTable<Stream>();
   /** The clock, cached at the start of the current event. */
   nowMs: number;
   /** Streams that still count: open ones, and closed ones whose handlers have not ended. */
@@ -277,7 +278,7 @@ export class Connection implements ReceiverHost, StreamHost {
       return undefined;
     }
     const stream = new Stream(this, streamId, sendWindowBytes, this.limits.streamWindowBytes);
-    this.streams.set(stream.id, stream);
+    this.streams.add(stream.id, stream);
     this.#runningStreams++;
     this.host.counters.streams++;
     this.host.counters.streamsTotal++;

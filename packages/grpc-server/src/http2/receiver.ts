@@ -20,6 +20,7 @@ import { checkTrailers, type RequestHead, readRequestHead } from './request-head
 import { applySettings, initialPeerSettings, type PeerSettings } from './settings.ts';
 import type { Stream } from './stream.ts';
 import { canReceive } from './stream-state.ts';
+import type { StreamTable } from './stream-table.ts';
 
 /** How many locally reset streams to remember. The peer may still have frames in flight for them. */
 const MAX_TOLERATED = 1_000;
@@ -31,7 +32,7 @@ const none = Buffer.alloc(0);
 export interface ReceiverHost {
   readonly limits: Limits;
   readonly isClosing: boolean;
-  readonly streams: ReadonlyMap<number, Stream>;
+  readonly streams: StreamTable<Stream>;
   /** Opens a stream, or refuses it and returns undefined. */
   acceptStream(streamId: number, sendWindowBytes: number): Stream | undefined;
   /** Starts the handler. Returns false if the request was answered without one. */
