@@ -5,7 +5,7 @@
  * leader does no harm, because it names a time and no keys.
  */
 import type { Member } from '../member/member.ts';
-import { dueKeys } from './store/layout.ts';
+import { dueKeys, LATEST_MS } from './store/layout.ts';
 
 const INTERVAL_MS = 500;
 
@@ -15,12 +15,25 @@ export function startV2Expiry(member: Member): void {
   let timer = env.setTimer(INTERVAL_MS, check);
   void member.stopped.then(() => timer.cancel());
 
+  /** At this revision no node had a TTL, so an idle member need not look again. */
+  let emptyRevision = -1;
+
+  function isAnyDue(nowMs: number): boolean {
+    if (store.revision === emptyRevision) return false;
+    if (countDue(LATEST_MS) > 0) return countDue(nowMs) > 0;
+    emptyRevision = store.revision;
+    return false;
+  }
+
+  function countDue(atMs: number): number {
+    return store.rangeSync({ ...dueKeys(atMs), revision: 0, limit: 0, countOnly: true }).count;
+  }
+
   function check(): void {
     if (member.ended) return;
     const nowMs = Math.floor(env.wallMs());
     const isLeader = member.leader === member.memberId;
-    const range = { ...dueKeys(nowMs), revision: 0, limit: 0, countOnly: true };
-    if (!isLeader || store.rangeSync(range).count === 0) {
+    if (!isLeader || !isAnyDue(nowMs)) {
       timer = env.setTimer(INTERVAL_MS, check);
       return;
     }

@@ -24,7 +24,7 @@ export const MAX_VALUE_BYTES = 2 * 1024 * 1024;
 const MAX_ROW_BYTES = MAX_VALUE_BYTES + 256;
 
 /** Timestamps sort as text as long as their years have four digits. */
-const LATEST_MS = Date.UTC(9999, 11, 31);
+export const LATEST_MS = Date.UTC(9999, 11, 31);
 const TIMESTAMP_LENGTH = '1970-01-01T00:00:00.000Z'.length;
 
 /** A file has a `value`, a directory has `dir`. */
