@@ -14,8 +14,7 @@ import { enableCompileCache, flushCompileCache, getCompileCacheDir } from 'node:
 import { homedir } from 'node:os';
 import { dirname, isAbsolute, join } from 'node:path';
 
-/** The cache is flushed soon after start, and again for lazily loaded modules such as HTTP. */
-const FLUSH_DELAYS_MS = [2_000, 60_000];
+const FLUSH_AFTER_MS = 2_000;
 
 /** Call it before anything large is imported. Never throws. */
 export function keepCompiledCode(environment: NodeJS.ProcessEnv): void {
@@ -29,7 +28,7 @@ export function keepCompiledCode(environment: NodeJS.ProcessEnv): void {
     const inUse = getCompileCacheDir();
     if (inUse === undefined) return;
     // Node flushes on a normal exit, but a server usually ends by a signal.
-    for (const delayMs of FLUSH_DELAYS_MS) setTimeout(flushCompileCache, delayMs).unref();
+    setTimeout(flushCompileCache, FLUSH_AFTER_MS).unref();
   } catch {
     // The cache is optional, so a missing home folder or a full disk is not an error.
   }

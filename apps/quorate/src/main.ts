@@ -73,7 +73,7 @@ async function serve(config: ServerConfig): Promise<void> {
     else setTimeout(() => server === null && endBySignal(name), START_GRACE_MS).unref();
   });
   try {
-    server = await startServer(config, nodeWorld(log));
+    server = await startServer(config, { ...nodeWorld(log), isBundled: !import.meta.url.endsWith('.ts') });
   } catch (error) {
     log.log('fatal', 'cannot start', { error });
     process.exit(EXIT_FAILURE);

@@ -31,8 +31,6 @@ export class ServerProcess {
     const child = spawn(
       process.execPath,
       [
-        '--max-semi-space-size=32',
-        '--initial-old-space-size=128',
         program.pathname,
         `--data-dir=${this.#dataDir}`,
         `--listen-client-urls=${url}`,

@@ -60,7 +60,7 @@ export function parseDurationMs(text: string): number {
   if (rest === '0') return 0;
   let totalNs = 0;
   do {
-    const [part, amount, unit = ''] = /^(\d+\.?\d*|\.\d+)([a-zµμ]*)/.exec(rest) ?? [];
+    const [part, amount, unit = ''] = /^(\d+\.?\d*|\.\d+)([a-z\u00b5\u03bc]*)/.exec(rest) ?? [];
     if (part === undefined) throw new ValueError('parse error');
     const unitNs = UNIT_NS.get(unit);
     if (unitNs === undefined) throw new DurationUnitError(unit);

@@ -151,7 +151,7 @@ async function serve(config: ServerConfig, world: World, tls: ServerTls): Promis
     }
     await server.listen(config, tls.client);
     env.log.log('info', 'serving client requests', { addresses: server.addresses });
-    prepareSoon(server.member, front);
+    prepareSoon(server.member, front, world);
     return server;
   } catch (error) {
     for (const close of opened.toReversed()) await closed(close, world);
@@ -163,9 +163,9 @@ async function serve(config: ServerConfig, world: World, tls: ServerTls): Promis
  * What a start leaves out so that it is quick is loaded soon after, not when it is needed: then there may be
  * no file descriptors left, and a member without a thread to flush with would have to end.
  */
-function prepareSoon(member: Member, front: HttpFront): void {
+function prepareSoon(member: Member, front: HttpFront, world: World): void {
   const timer = member.env.setTimer(PREPARE_MS, () => {
-    front.prepare();
+    if (!world.isBundled) front.prepare();
     member.store.prepare();
   });
   void member.stopped.then(() => timer.cancel());

@@ -167,6 +167,8 @@ export interface World {
   readonly failpoint: Failpoint;
   /** A folder's permission bits, or null on a platform without them. */
   readonly modeOf: (path: string) => number | null;
+  /** All code is in memory, so that a dynamic import needs no file descriptor. */
+  readonly isBundled?: boolean;
   /** If set, the WAL and the store use no threads of their own, so that a run replays exactly. */
   readonly inThread: {
     /** The store's tables; null: LMDB in the data folder. */

@@ -6,7 +6,7 @@
  */
 import type { ChildProcess } from 'node:child_process';
 import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { createServer } from 'node:net';
+import { connect, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -73,9 +73,6 @@ export interface ServerCommand {
   readonly leading: string[];
 }
 
-/** As in the first line of `apps/quorate/bin/quorate.mjs`. */
-const HEAP = ['--max-semi-space-size=32', '--initial-old-space-size=128'];
-
 /**
  * What runs a member: the real etcd, or our server from this repository: from source when
  * `QUORATE_FROM_SOURCE=1`, otherwise the built executable that `npm start` runs.
@@ -89,10 +86,12 @@ export function serverCommand(kind: ServerKind): ServerCommand {
   }
   const top = new URL('../../../../', import.meta.url).pathname;
   const node = join(top, 'node_modules/.bin/node');
+  const executable = join(top, 'apps/quorate/bin/quorate.mjs');
+  const nodeFlags = readFileSync(executable, 'utf8').split('\n')[0]!.match(/--\S+/g) ?? [];
   const leading =
     process.env.QUORATE_FROM_SOURCE === '1'
-      ? ['--conditions=@quorate/source', ...HEAP, join(top, 'apps/quorate/src/main.ts')]
-      : [...HEAP, join(top, 'apps/quorate/bin/quorate.mjs')];
+      ? ['--conditions=@quorate/source', ...nodeFlags, join(top, 'apps/quorate/src/main.ts')]
+      : [...nodeFlags, executable];
   return { program: existsSync(node) ? node : process.execPath, leading };
 }
 
@@ -181,18 +180,28 @@ function isRunning(child: ChildProcess): boolean {
   return child.exitCode === null && child.signalCode === null;
 }
 
+function accepts(endpoint: string): Promise<boolean> {
+  const [host, port] = endpoint.split(':');
+  const socket = connect(Number(port), host);
+  return new Promise<boolean>((resolve) => {
+    socket.once('connect', () => resolve(true)).on('error', () => resolve(false));
+  }).finally(() => socket.destroy());
+}
+
 /** Waits until a linearizable read succeeds or is rejected as unauthenticated. */
 async function waitUntilServing(
   server: ServerProcess,
   child: ChildProcess,
   timeoutMs: number,
 ): Promise<void> {
+  const giveUp = performance.now() + timeoutMs;
+  // Plain connections notice the listener sooner than gRPC's back-off, and take less CPU from the server.
+  while (isRunning(child) && performance.now() < giveUp && !(await accepts(server.endpoint))) await sleep(5);
   const client = new Client(server.endpoint, credentials.createInsecure(), {
     'grpc.initial_reconnect_backoff_ms': 20,
     'grpc.max_reconnect_backoff_ms': 50,
   });
   const rangeOfKeyA = Buffer.from([0x0a, 0x01, 0x61]);
-  const giveUp = performance.now() + timeoutMs;
   try {
     while (performance.now() < giveUp) {
       if (!isRunning(child)) throw new Error(`${server.name} ended before it served:\n${server.output()}`);

@@ -1,0 +1,21 @@
+/** The first code of the built executable: prepares the process, then runs the bundle of `main.ts`. */
+import { getCompileCacheDir } from 'node:module';
+import { fileURLToPath } from 'node:url';
+import { CachedScript } from './cached-script.ts';
+import { keepCompiledCode } from './compiled-code.ts';
+
+/** By then a member has usually started and answered its first requests. */
+const SAVE_AFTER_MS = 2_000;
+
+// The log's writes must not wait for a thread behind DNS look-ups and password hashing.
+process.env.UV_THREADPOOL_SIZE ??= '8';
+// The checksum addon's allocator would take a huge page, 2 MiB, for the few bytes that it needs.
+process.env.MIMALLOC_ALLOW_THP ??= '0';
+// lmdb would load a MessagePack addon into each thread, although the store only holds bytes.
+process.env.MSGPACKR_NATIVE_ACCELERATION_DISABLED ??= 'true';
+
+keepCompiledCode(process.env);
+const file = fileURLToPath(new URL('./main.cjs', import.meta.url));
+const program = new CachedScript(file, getCompileCacheDir() ?? null);
+if (!program.isCached) setTimeout(() => program.saveCache(), SAVE_AFTER_MS).unref();
+program.run();
