@@ -35,6 +35,7 @@ import {
   type Store,
   StoreBusyError,
   StoreClosedError,
+  type StoreMemory,
   StoreReplacedError,
   type WriteTransaction,
 } from './types.ts';
@@ -262,6 +263,16 @@ export class MvccStore implements Store {
 
   prepare(): void {
     if (!this.#closed) this.#port.prepare();
+  }
+
+  memoryUsage(): StoreMemory {
+    return { recordBytes: this.#view.records.bytes, rangeCacheBytes: this.#view.rangeCache.bytes };
+  }
+
+  releaseMemory(): void {
+    this.#view.records.dropFlushed();
+    this.#view.rangeCache.clear();
+    this.#port.releaseMemory();
   }
 
   whenCompacted(revision: number, done: Done): void {

@@ -214,6 +214,9 @@ export interface Store {
   sizes(): { totalBytes: number; inUseBytes: number };
   /** Starts the writer thread now instead of lazily, when file descriptors might have run out. */
   prepare(): void;
+  memoryUsage(): StoreMemory;
+  /** Drops caches and spare buffers, for when the store is idle. Reads give the same results afterwards. */
+  releaseMemory(): void;
   /** Runs once physical removal of every compaction up to `revision` is durable. */
   whenCompacted(revision: number, done: Done): void;
   /** Rewrites the file without free pages while reads and writes go on. */
@@ -236,4 +239,11 @@ export interface Store {
   close(): Promise<void>;
   /** Subscribes to unrecoverable failures (a failed commit or sync), after which the member must stop. */
   onFatal(listener: (error: Error) => void): void;
+}
+
+/** What a store holds in memory, apart from the mapped database. */
+export interface StoreMemory {
+  /** Unflushed and recently flushed records. */
+  readonly recordBytes: number;
+  readonly rangeCacheBytes: number;
 }

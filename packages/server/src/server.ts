@@ -8,7 +8,8 @@
  */
 
 import { resolveSrv } from 'node:dns/promises';
-import { createGrpcServer, type GrpcServer, type Limits, nodeEnv } from '@quorate/grpc-server';
+import { createGrpcServer, defaultLimits, type GrpcServer, type Limits, nodeEnv } from '@quorate/grpc-server';
+import { DEFAULT_LIMITS } from '@quorate/mvcc';
 import { SimpleTokens } from './auth/simple-tokens.ts';
 import type { Backup } from './backup/backup.ts';
 import { BootstrapError } from './cluster/bootstrap.ts';
@@ -18,6 +19,7 @@ import type { ServerConfig } from './config/config.ts';
 import type { DiscoveryConfig } from './config/discovery.ts';
 import { type Diagnostics, startDiagnostics } from './diagnostics/diagnostics.ts';
 import { createHttpFront, type HttpFront, type HttpFrontConfig } from './http/front.ts';
+import { memoryMetrics } from './http/metrics/memory.ts';
 import { RefusalMetrics } from './http/metrics/refusals.ts';
 import { serverMetrics } from './http/metrics/server.ts';
 import { startAutoCompaction } from './member/auto-compaction.ts';
@@ -137,6 +139,7 @@ async function serve(config: ServerConfig, world: World, tls: ServerTls): Promis
     });
     front.addMetrics(serverMetrics(transport, services));
     front.addMetrics(peers.peerMetrics);
+    front.addMetrics(memoryMetrics(member, transport, config.memory.limitBytes));
     front.addMetrics(refusals);
     front.addMetrics(diagnostics);
     if (backup !== null) front.addMetrics(backup);
@@ -281,6 +284,8 @@ function memberConfig(config: ServerConfig, world: World): MemberConfig {
     snapshotCatchUpEntries: config.snapshotCatchUpEntries,
     maxLogBacklogBytes: config.backup?.maxBacklogBytes,
     maxRequestBytes: config.maxRequestBytes,
+    maxProposalBytes: config.memory.proposalBytes,
+    storeLimits: { rangeCacheBytes: Math.min(DEFAULT_LIMITS.rangeCacheBytes, config.memory.rangeCacheBytes) },
     maxTxnOps: config.maxTxnOps,
     quotaBytes: config.quotaBytes,
     watchProgressIntervalMs: config.watchProgressIntervalMs,
@@ -320,9 +325,12 @@ function httpConfig(config: ServerConfig): Omit<HttpFrontConfig, 'transport' | '
 }
 
 function transportLimits(config: ServerConfig): Partial<Limits> {
-  const { maxConcurrentStreams } = config;
+  const { maxConcurrentStreams, memory } = config;
   return {
     maxRequestMessageBytes: config.maxRequestBytes + GRPC_OVERHEAD_BYTES,
+    maxHeldRequestBytes: Math.min(defaultLimits.maxHeldRequestBytes, memory.requestBytes),
+    serverQueueBytes: Math.min(defaultLimits.serverQueueBytes, memory.responseBytes),
+    connectionQueueBytes: Math.min(defaultLimits.connectionQueueBytes, Math.floor(memory.responseBytes / 2)),
     ...(maxConcurrentStreams === UNLIMITED_STREAMS ? {} : { maxConcurrentStreams }),
   };
 }

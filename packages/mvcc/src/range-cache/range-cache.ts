@@ -169,6 +169,11 @@ export class RangeCache {
     }
   }
 
+  /** Evicts all entries. The spans stay. */
+  clear(): void {
+    for (const span of this.#lru) this.#drop(span);
+  }
+
   /** Whether there is room for the span, or it deserves to evict the LRU entry. */
   #admits(span: Span): boolean {
     if (this.#maxBytes === 0) return false;
@@ -209,7 +214,7 @@ export class RangeCache {
     }
     // Still too fragmented to be useful, so start over.
     if (spans.length * 2 > MAX_SPANS) {
-      for (const span of [...this.#lru]) this.#drop(span);
+      this.clear();
       const changedAt = spans.reduce((newest, span) => Math.max(newest, span.changedAt), 0);
       from.length = 1;
       spans.splice(0, spans.length, newSpan(changedAt));

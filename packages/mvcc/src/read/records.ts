@@ -32,6 +32,11 @@ export class Records {
     return this.#segments[this.#segments.length - 1]!;
   }
 
+  /** Memory used by all segments. */
+  get bytes(): number {
+    return this.#segments.reduce((sum, segment) => sum + segment.bytes, 0);
+  }
+
   seal(): RecordSegment {
     assert(this.sealed === null, 'one segment is sealed at a time');
     this.sealed = this.active;
@@ -42,12 +47,17 @@ export class Records {
   /** Marks the sealed segment as flushed, and evicts old segments down to `recordCacheBytes`. */
   dropSealed(recordCacheBytes: number): void {
     this.sealed = null;
-    let flushedBytes = this.#segments.reduce((sum, segment) => sum + segment.bytes, 0) - this.active.bytes;
+    let flushedBytes = this.bytes - this.active.bytes;
     while (this.#segments.length > 1 && flushedBytes > recordCacheBytes) {
       const evicted = this.#segments.shift()!;
       flushedBytes -= evicted.bytes;
       evicted.free();
     }
+  }
+
+  /** Evicts the segments that only serve as a cache. */
+  dropFlushed(): void {
+    this.#segments.splice(0, this.#segments.indexOf(this.sealed ?? this.active));
   }
 
   frame(main: number, sub: number): RecordFrame {

@@ -10,6 +10,7 @@ export function lazyWriter(start: () => WriterPort): WriterPort {
   return {
     prepare: () => void started(),
     buffer: (bytes) => started().buffer(bytes),
+    releaseMemory: () => port?.releaseMemory(),
     submit: (job, done) => {
       // Do not start a thread just to close it.
       if (job.kind === 'close' && port === null) queueMicrotask(() => done(null, { kind: 'done' }));

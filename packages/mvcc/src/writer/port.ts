@@ -13,6 +13,8 @@ export interface WriterPort {
   prepare(): void;
   /** Returns a buffer of at least this size for the next job, reusing one if possible. */
   buffer(bytes: number): ArrayBuffer;
+  /** Frees the buffer that is kept for reuse. */
+  releaseMemory(): void;
   submit(job: WriterJob, done: Callback<WriterResult>): void;
   /** Stops the thread without running queued jobs. */
   terminate(): Promise<void>;
@@ -38,6 +40,7 @@ export function inlineWriter(
   return {
     prepare: () => {},
     buffer: (bytes) => new ArrayBuffer(bytes),
+    releaseMemory: () => {},
     submit: (job, done) => {
       // Answer a turn later, as a thread would, so that a commit can be visible before it is reported.
       queue.push(() => writer.run(job, (error, result) => afterPoll(() => done(error, result))));
@@ -123,6 +126,7 @@ export function threadedWriter(
   return {
     prepare: () => {},
     buffer: (bytes) => spare.take(bytes),
+    releaseMemory: () => spare.free(),
     submit: (job, done) => {
       const id = ++lastId;
       if (ended) {
@@ -156,6 +160,11 @@ class SpareBuffer {
     this.#bytes = null;
     if (kept !== null && kept.byteLength >= bytes) return kept;
     return new ArrayBuffer(Math.ceil(bytes / SPARE_STEP_BYTES) * SPARE_STEP_BYTES);
+  }
+
+  free(): void {
+    if (this.#bytes !== null) freeBuffer(this.#bytes);
+    this.#bytes = null;
   }
 
   give(buffer: ArrayBuffer): void {

@@ -14,6 +14,7 @@ import { ConfigError } from './errors.ts';
 import { featureGates, type GateName } from './feature-gates.ts';
 import type { FlagName } from './flags.ts';
 import { type LoggerOptions, logConfig } from './log.ts';
+import { type MemoryBudget, memoryBudget } from './memory.ts';
 import { type RegistryConfig, registryConfig } from './registry.ts';
 import type { Settings } from './settings.ts';
 import { type TlsConfig, type TlsScope, tlsConfigs } from './tls.ts';
@@ -86,6 +87,7 @@ export interface ServerConfig extends ClusterConfig {
   readonly startupDefragmentBytes: number;
   /** The configuration file that this was read from, if any. */
   readonly file: string | null;
+  readonly memory: MemoryBudget;
   readonly autoSpace: AutoSpacePolicy;
   /** Null: off. */
   readonly backup: BackupConfig | null;
@@ -147,6 +149,11 @@ export function resolveConfig(settings: Settings): ServerConfig {
     corruptionChecks: corruptionChecks(settings, gates),
     leaseCheckpoints: leaseCheckpoints(gates, warnings),
     stopServingOnDefragment: gates.has('StopGRPCServiceOnDefrag'),
+    memory: memoryBudget(
+      settings.string('memory-limit'),
+      process.constrainedMemory(),
+      settings.number('max-request-bytes'),
+    ),
     autoSpace: { defragment: settings.bool('auto-defrag'), disarm: settings.bool('auto-disarm') },
     backup: backupConfig(settings),
     autoCompaction: parseCompaction(

@@ -142,6 +142,8 @@ const GROUPS = {
       'What automatic compaction keeps: hours or a duration, or a number of revisions. 0: off.'),
   },
   space: {
+    'memory-limit': used('string', '',
+      'Memory that caches and queues are sized for, such as 512MB. Default: that of the container. 0: none.'),
     'auto-defrag': used('bool', 'true', 'Give free space in the database back to the file system.'),
     'auto-disarm': used('bool', 'true',
       'Clear a NOSPACE alarm when there is room again. With false it stays until disarmed, as in etcd.'),

@@ -50,6 +50,8 @@ export interface MemberConfig {
   readonly snapshotCatchUpEntries: number;
   /** How much log is kept for a backup that has not read it yet. Undefined: there is no backup. */
   readonly maxLogBacklogBytes?: number | undefined;
+  /** Lowers the total size of pending writes at which further ones are refused. */
+  readonly maxProposalBytes?: number;
   /** Largest encoded request. */
   readonly maxRequestBytes: number;
   readonly maxTxnOps: number;

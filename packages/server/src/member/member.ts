@@ -131,6 +131,7 @@ export class Member {
   /** The log's commit index and last index at start-up. */
   readonly #recovered: { readonly commit: number; readonly lastIndex: number };
   readonly #confs: ConfHistory;
+  readonly #maxPendingBytes: number;
   readonly #proposals: Proposals;
   readonly #reads: Reads;
   readonly #quota: Quota;
@@ -160,6 +161,7 @@ export class Member {
     const { identity, wal, hardState, state, network } = resources;
     const { store, members } = state;
     this.config = config;
+    this.#maxPendingBytes = Math.min(MAX_PENDING_BYTES, config.maxProposalBytes ?? MAX_PENDING_BYTES);
     this.limits = limitsOf(config);
     this.clusterId = identity.clusterId;
     this.memberId = identity.memberId;
@@ -398,7 +400,7 @@ export class Member {
     return (
       this.committedIndex - this.appliedIndex > factor * MAX_APPLY_BACKLOG ||
       this.#proposals.size >= factor * MAX_PENDING_PROPOSALS ||
-      this.#proposals.bytes >= factor * MAX_PENDING_BYTES
+      this.#proposals.bytes >= factor * this.#maxPendingBytes
     );
   }
 
@@ -520,6 +522,8 @@ export class Member {
       slowReadRounds: this.#reads.slowRoundsTotal,
       slowApplies: this.#applyLoop.slowRunsTotal,
       lateHeartbeats: this.#driver.lateHeartbeatsTotal,
+      proposalBytes: this.#proposals.bytes,
+      raftLogBytes: this.#node.status().tailBytes,
       logBytes: this.#wal.writtenBytes,
       isInstalling: this.#installer.isInstalling,
       promotions: this.cluster.promotions,

@@ -107,6 +107,11 @@ quorate_node_version | gauge | node_version | 1 for the version of Node.
 quorate_event_loop_busy_seconds_total | counter | - | Time that the main thread was not waiting for events.
 quorate_heap_used_bytes | gauge | - | JavaScript heap in use on the main thread.
 quorate_heap_limit_bytes | gauge | - | Heap size at which the process runs out of memory.
+quorate_heap_space_bytes | gauge | space | Resident pages of each space of the main thread's heap.
+quorate_external_memory_bytes | gauge | - | Buffers and large strings of the main thread, resident or not.
+quorate_anonymous_memory_bytes | gauge | - | Resident memory without mapped files, which the kernel can reclaim.
+quorate_memory_bytes | gauge | consumer | Data held by each queue and cache.
+quorate_memory_limit_bytes | gauge | - | The limit that queues and caches are sized for, or 0.
 quorate_slow_requests_total | counter | step | Calls slower than --warning-unary-request-duration, by longest step.
 quorate_cluster_members | gauge | role | Voters and learners in the cluster.
 quorate_peer_clock_offset_seconds | gauge | To | How far the clock of another member is ahead, at least.

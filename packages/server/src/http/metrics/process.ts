@@ -40,10 +40,16 @@ function collectNetwork(sink: MetricsSink): void {
 }
 
 function collectRuntime(sink: MetricsSink): void {
-  const heap = process.getBuiltinModule('node:v8').getHeapStatistics();
+  const v8 = process.getBuiltinModule('node:v8');
+  const heap = v8.getHeapStatistics();
   sink.value('quorate_node_version', 1, { node_version: process.version });
   sink.value('quorate_heap_used_bytes', heap.used_heap_size);
   sink.value('quorate_heap_limit_bytes', heap.heap_size_limit);
+  for (const { space_name: space, physical_space_size: bytes } of v8.getHeapSpaceStatistics())
+    sink.value('quorate_heap_space_bytes', bytes, { space });
+  sink.value('quorate_external_memory_bytes', heap.external_memory);
+  const anonymous = /^RssAnon:\s+(\d+) kB$/m.exec(readProc('status'))?.[1];
+  if (anonymous !== undefined) sink.value('quorate_anonymous_memory_bytes', Number(anonymous) * 1024);
   sink.value('quorate_event_loop_busy_seconds_total', performance.eventLoopUtilization().active / 1000);
 }
 

@@ -1,0 +1,53 @@
+/** `--memory-limit`, and how it is shared among the things that grow with the load. */
+import { ConfigError } from './errors.ts';
+
+/** Upper bounds in bytes. Each applies only where it is below the component's own default. */
+export interface MemoryBudget {
+  /** Infinity if there is no limit, as are all shares then. */
+  readonly limitBytes: number;
+  /** Requests that are still being received. */
+  readonly requestBytes: number;
+  /** Writes that are not applied yet. */
+  readonly proposalBytes: number;
+  /** Responses that clients have not read. */
+  readonly responseBytes: number;
+  readonly rangeCacheBytes: number;
+  /** Garbage between two full collections. */
+  readonly garbageBytes: number;
+}
+
+const MIN_LIMIT_BYTES = 128_000_000;
+/** What a busy member needs whatever the limit: Node, code, young generations and memtables. */
+const FIXED_BYTES = 64_000_000;
+const SIZE = /^(\d+(?:\.\d+)?)(?:([KMGT])(I)?)?B?$/;
+
+/**
+ * @param text the flag's value: a size, `0` for no limit, or empty for the container's
+ * @param containerBytes as from `process.constrainedMemory`, which reports no limit as 0 or a huge number
+ * @param maxRequestBytes requests of this size must pass under any limit
+ * @throws ConfigError
+ */
+export function memoryBudget(text: string, containerBytes: number, maxRequestBytes: number): MemoryBudget {
+  const given = text === '' ? containerBytes : parseLimit(text);
+  const isLimited = given > 0 && given <= Number.MAX_SAFE_INTEGER;
+  const limitBytes = isLimited ? given : Number.POSITIVE_INFINITY;
+  const share = (fraction: number) =>
+    Math.floor((Math.max(limitBytes, MIN_LIMIT_BYTES) - FIXED_BYTES) * fraction);
+  // The rest is for connections, watches, leases and the database's pages.
+  return {
+    limitBytes,
+    requestBytes: Math.max(share(1 / 8), 4 * maxRequestBytes),
+    proposalBytes: Math.max(share(1 / 8), 4 * maxRequestBytes),
+    responseBytes: Math.max(share(1 / 4), 4 * maxRequestBytes),
+    rangeCacheBytes: share(1 / 16),
+    garbageBytes: share(1 / 8),
+  };
+}
+
+function parseLimit(text: string): number {
+  const [, amount, prefix = ' ', binary] = SIZE.exec(text.toUpperCase()) ?? [];
+  if (amount === undefined) throw new ConfigError('--memory-limit must be a size, such as 512MB or 2GiB');
+  const bytes = Math.ceil(Number(amount) * (binary ? 1024 : 1000) ** ' KMGT'.indexOf(prefix));
+  if (bytes > 0 && bytes < MIN_LIMIT_BYTES) throw new ConfigError('--memory-limit must be at least 128MB');
+  return bytes;
+}

@@ -1,0 +1,30 @@
+/** Who holds how much memory. The totals of the process are in `process.ts`. */
+import type { GrpcServer } from '@quorate/grpc-server';
+import type { Member } from '../../member/member.ts';
+import type { MetricsSource } from './source.ts';
+
+export function memoryMetrics(
+  member: Member,
+  transport: Pick<GrpcServer, 'stats'>,
+  limitBytes: number,
+): MetricsSource {
+  return {
+    collect(sink) {
+      sink.value('quorate_memory_limit_bytes', Number.isFinite(limitBytes) ? limitBytes : 0);
+      if (member.ended) return;
+      const { heldRequestBytes, queuedResponseBytes } = transport.stats();
+      const { proposalBytes, raftLogBytes } = member.counts();
+      const store = member.store.memoryUsage();
+      const consumers = {
+        requests: heldRequestBytes,
+        responses: queuedResponseBytes,
+        proposals: proposalBytes,
+        raft_log: raftLogBytes,
+        records: store.recordBytes,
+        range_cache: store.rangeCacheBytes,
+      };
+      for (const [consumer, bytes] of Object.entries(consumers))
+        sink.value('quorate_memory_bytes', bytes, { consumer });
+    },
+  };
+}
