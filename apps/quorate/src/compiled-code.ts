@@ -9,12 +9,14 @@
  * disables the cache.
  */
 
+import { subscribe } from 'node:diagnostics_channel';
 import { lstatSync, mkdirSync, realpathSync } from 'node:fs';
 import { enableCompileCache, flushCompileCache, getCompileCacheDir } from 'node:module';
 import { homedir } from 'node:os';
 import { dirname, isAbsolute, join } from 'node:path';
 
-const FLUSH_AFTER_MS = 2_000;
+/** The diagnostics channel on which the program announces that its start-up code has run. */
+export const STARTED_CHANNEL = 'quorate:started';
 
 /** Call it before anything large is imported. Never throws. */
 export function keepCompiledCode(environment: NodeJS.ProcessEnv): void {
@@ -28,7 +30,7 @@ export function keepCompiledCode(environment: NodeJS.ProcessEnv): void {
     const inUse = getCompileCacheDir();
     if (inUse === undefined) return;
     // Node flushes on a normal exit, but a server usually ends by a signal.
-    setTimeout(flushCompileCache, FLUSH_AFTER_MS).unref();
+    subscribe(STARTED_CHANNEL, () => flushCompileCache());
   } catch {
     // The cache is optional, so a missing home folder or a full disk is not an error.
   }

@@ -1,11 +1,9 @@
 /** The first code of the built executable: prepares the process, then runs the bundle of `main.ts`. */
+import { subscribe } from 'node:diagnostics_channel';
 import { getCompileCacheDir } from 'node:module';
 import { fileURLToPath } from 'node:url';
 import { CachedScript } from './cached-script.ts';
-import { keepCompiledCode } from './compiled-code.ts';
-
-/** By then a member has usually started and answered its first requests. */
-const SAVE_AFTER_MS = 2_000;
+import { keepCompiledCode, STARTED_CHANNEL } from './compiled-code.ts';
 
 // The log's writes must not wait for a thread behind DNS look-ups and password hashing.
 process.env.UV_THREADPOOL_SIZE ??= '8';
@@ -17,5 +15,5 @@ process.env.MSGPACKR_NATIVE_ACCELERATION_DISABLED ??= 'true';
 keepCompiledCode(process.env);
 const file = fileURLToPath(new URL('./main.cjs', import.meta.url));
 const program = new CachedScript(file, getCompileCacheDir() ?? null);
-if (!program.isCached) setTimeout(() => program.saveCache(), SAVE_AFTER_MS).unref();
+if (!program.isCached) subscribe(STARTED_CHANNEL, () => program.saveCache());
 program.run();

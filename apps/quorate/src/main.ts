@@ -6,6 +6,7 @@
  * only its log.
  */
 
+import { channel } from 'node:diagnostics_channel';
 import {
   ConfigError,
   createLogger,
@@ -21,7 +22,9 @@ import {
   UsageError,
   versionText,
 } from '@quorate/server';
+import { STARTED_CHANNEL } from './compiled-code.ts';
 import { handleLogSignals } from './log-signals.ts';
+import { governProcess } from './memory/govern-process.ts';
 import { notifySystemd } from './systemd.ts';
 import { quorateVersion } from './version.ts';
 
@@ -32,6 +35,8 @@ const EXIT_USAGE = 2;
  * everything acknowledged is on disk.
  */
 const START_GRACE_MS = 3_000;
+/** By then the first requests have been answered and the store's thread has started. */
+const SETTLE_MS = 500;
 
 async function main(): Promise<void> {
   const intent = await loadConfig(process.argv.slice(2), process.env);
@@ -78,6 +83,12 @@ async function serve(config: ServerConfig): Promise<void> {
     log.log('fatal', 'cannot start', { error });
     process.exit(EXIT_FAILURE);
   }
+  const { store } = server.member;
+  setTimeout(() => {
+    // In this order: the governor changes a V8 flag, and a code cache is only valid for the same flags.
+    channel(STARTED_CHANNEL).publish(null);
+    governProcess(config.memory.garbageBytes, () => store.releaseMemory());
+  }, SETTLE_MS).unref();
   const { NOTIFY_SOCKET } = process.env;
   if (NOTIFY_SOCKET) server.whenJoined(() => notifyReady(NOTIFY_SOCKET, log));
   // A stop signal may have arrived during start-up.

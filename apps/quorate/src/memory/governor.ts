@@ -1,0 +1,112 @@
+/**
+ * Trades memory against CPU time as the load changes (docs/decisions/0015-memory.md).
+ *
+ * The *headroom* is how much garbage may pile up between two full collections. It follows the rate at which
+ * garbage is made, so that collecting takes a small, constant share of the time. While the headroom is small,
+ * freed memory goes back to the system every tick. Once the member is idle, caches and garbage go too.
+ */
+import type { Allocator } from './allocator.ts';
+
+const MIB = 1024 * 1024;
+const MIN_HEADROOM_BYTES = 8 * MIB;
+const MAX_HEADROOM_BYTES = 96 * MIB;
+/** A full collection costs about 1 ms per MiB of live heap, so this spacing makes it 2.5 % of a core. */
+const SPACING_MS_PER_MIB = 40;
+/** Above this rate of garbage, faulting returned pages back in would cost more than 1 % of a core. */
+const CHURN_BYTES_PER_MS = 32 * 1024;
+const RETAINED_BYTES = { calm: 1 * MIB, churning: 32 * MIB };
+
+/** Shares of a tick in which the event loop worked. */
+const IDLE_BELOW = 0.03;
+const BUSY_ABOVE = 0.1;
+const IDLE_TICKS = 3;
+/** Growth since the last compaction that is worth another one. */
+const MIN_GAIN_BYTES = 8 * MIB;
+
+export interface Heap {
+  /** Size of the objects on the heap. */
+  usedBytes(): number;
+  /** Size of the heap's pages and of the buffers outside it. */
+  footprintBytes(): number;
+  /** Sets the headroom, in percent of the live heap. It takes effect at the next full collection. */
+  setGrowth(percent: number): void;
+  /** Starts an incremental collection that also shrinks the heap. */
+  compact(): void;
+}
+
+export interface GovernorOptions {
+  readonly heap: Heap;
+  readonly allocator: Allocator | null;
+  readonly maxHeadroomBytes: number;
+  readonly dropCaches: () => void;
+}
+
+export class MemoryGovernor {
+  readonly #options: GovernorOptions;
+  #headroomBytes = MIN_HEADROOM_BYTES;
+  #nextHeadroomBytes = MIN_HEADROOM_BYTES;
+  #collectedMs = Number.NEGATIVE_INFINITY;
+  #churnsUntilMs = 0;
+  #mayHaveFreed = false;
+  #idleTicks = 0;
+  #wasBusy = true;
+  #isCompacting = false;
+  /** The footprint after the last compaction. */
+  #restingBytes = 0;
+
+  constructor(options: GovernorOptions) {
+    this.#options = options;
+    options.allocator?.retain(RETAINED_BYTES.calm);
+    this.#planHeadroom(0);
+  }
+
+  /** Reports a full collection. */
+  collected(nowMs: number): void {
+    const bytesPerMs = this.#headroomBytes / Math.max(1, nowMs - this.#collectedMs);
+    this.#collectedMs = nowMs;
+    this.#mayHaveFreed = true;
+    this.#headroomBytes = this.#nextHeadroomBytes;
+    this.#planHeadroom(bytesPerMs);
+    if (bytesPerMs < CHURN_BYTES_PER_MS) return;
+    this.#churnsUntilMs = nowMs + this.#nextHeadroomBytes / CHURN_BYTES_PER_MS;
+    this.#options.allocator?.retain(RETAINED_BYTES.churning);
+  }
+
+  /** @param utilization the share of the time since the last tick in which the event loop worked */
+  tick(nowMs: number, utilization: number): void {
+    // If the load is back already, the footprint says nothing about the state at rest.
+    if (this.#isCompacting && utilization <= BUSY_ABOVE)
+      this.#restingBytes = this.#options.heap.footprintBytes();
+    this.#isCompacting = false;
+    this.#idleTicks = utilization < IDLE_BELOW ? this.#idleTicks + 1 : 0;
+    if (utilization > BUSY_ABOVE) this.#wasBusy = true;
+    if (this.#wasBusy && this.#idleTicks === IDLE_TICKS) this.#rest();
+    if (this.#idleTicks <= IDLE_TICKS) this.#mayHaveFreed = true;
+    if (!this.#mayHaveFreed || nowMs < this.#churnsUntilMs) return;
+    this.#mayHaveFreed = false;
+    this.#options.allocator?.retain(RETAINED_BYTES.calm);
+    this.#options.allocator?.trim();
+  }
+
+  #planHeadroom(garbageBytesPerMs: number): void {
+    const { heap, maxHeadroomBytes } = this.#options;
+    const liveBytes = heap.usedBytes();
+    const wanted = garbageBytesPerMs * SPACING_MS_PER_MIB * (liveBytes / MIB);
+    this.#nextHeadroomBytes = Math.max(
+      MIN_HEADROOM_BYTES,
+      liveBytes / 4,
+      Math.min(wanted, MAX_HEADROOM_BYTES, maxHeadroomBytes),
+    );
+    heap.setGrowth(Math.round((100 * this.#nextHeadroomBytes) / liveBytes));
+  }
+
+  #rest(): void {
+    const { heap, dropCaches } = this.#options;
+    this.#wasBusy = false;
+    if (heap.footprintBytes() < this.#restingBytes + MIN_GAIN_BYTES) return;
+    dropCaches();
+    this.#planHeadroom(0);
+    heap.compact();
+    this.#isCompacting = true;
+  }
+}

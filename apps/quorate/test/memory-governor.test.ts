@@ -1,0 +1,70 @@
+import { expect, test, vi } from 'vitest';
+import { MemoryGovernor } from '../src/memory/governor.ts';
+
+const MIB = 1024 * 1024;
+const LIVE_MIB = 16;
+
+/** A heap that, like V8's, fixes its next limit at each collection. */
+function simulate(maxHeadroomBytes = Number.POSITIVE_INFINITY) {
+  const state = { nowMs: 0, percent: 0, headroomMib: 8, footprintMib: 40 };
+  const calls = { compact: vi.fn(), dropCaches: vi.fn(), trim: vi.fn(), retain: vi.fn() };
+  const governor = new MemoryGovernor({
+    heap: {
+      usedBytes: () => LIVE_MIB * MIB,
+      footprintBytes: () => state.footprintMib * MIB,
+      setGrowth(percent) {
+        state.percent = percent;
+      },
+      compact: calls.compact,
+    },
+    allocator: calls,
+    maxHeadroomBytes,
+    dropCaches: calls.dropCaches,
+  });
+  function makeGarbage(mibPerSec: number): number {
+    for (let i = 0; i < 4; i++) {
+      state.nowMs += (1000 * state.headroomMib) / mibPerSec;
+      state.headroomMib = (LIVE_MIB * state.percent) / 100;
+      governor.collected(state.nowMs);
+    }
+    return state.headroomMib;
+  }
+  function tick(...utilizations: number[]): void {
+    for (const utilization of utilizations) {
+      state.nowMs += 1000;
+      governor.tick(state.nowMs, utilization);
+    }
+  }
+  return { state, calls, makeGarbage, tick };
+}
+
+test('the headroom follows the rate of garbage up and down, within its bounds', () => {
+  expect([1, 50, 1000, 50, 1].map(simulate().makeGarbage)).toEqual([8, 32, 96, 32, 8]);
+  expect(simulate(24 * MIB).makeGarbage(1000)).toBe(24);
+});
+
+test('freed memory is kept while it is reused quickly, and returned afterwards', () => {
+  const { calls, makeGarbage, tick } = simulate();
+  makeGarbage(1000);
+  tick(1, 1);
+  expect(calls.trim).not.toHaveBeenCalled();
+  expect(calls.retain).toHaveBeenLastCalledWith(32 * MIB);
+  tick(0, 0);
+  expect(calls.trim).toHaveBeenCalled();
+  expect(calls.retain).toHaveBeenLastCalledWith(MIB);
+});
+
+test('a member shrinks when it has become idle, and again only after it has grown', () => {
+  const { state, calls, tick } = simulate();
+  tick(1, 0, 0, 0.05, 0, 0);
+  expect(calls.compact).not.toHaveBeenCalled();
+  tick(0, 0, 1, 0, 0, 0, 0);
+  expect(calls.compact).toHaveBeenCalledTimes(1);
+  state.footprintMib += 20;
+  tick(1, 0, 0, 0, 0);
+  expect(calls.compact).toHaveBeenCalledTimes(2);
+  expect(calls.dropCaches).toHaveBeenCalledTimes(2);
+  calls.trim.mockClear();
+  tick(0, 0, 0);
+  expect(calls.trim).not.toHaveBeenCalled();
+});
