@@ -2,7 +2,8 @@
  * Copies applied log entries to the backup, one segment at a time.
  *
  * The member's own log is the queue: entries stay in it until they are uploaded, so neither an outage of the
- * storage nor a crash loses them. All that happens on the write path is one mark per batch of entries.
+ * storage nor a crash loses them. While the backup keeps up, each batch is copied as soon as it is
+ * applied, before raft drops it from memory.
  */
 import type { Entry } from '@quorate/raft';
 import type { Member } from '../member/member.ts';
@@ -14,8 +15,7 @@ import type { Tasks } from './tasks.ts';
 /** Leaves the other half of a second for the upload. */
 const SEGMENT_MS = 500;
 const SEGMENT_BYTES = 8 * 1024 * 1024;
-/** Short enough that entries are still in raft's memory when they are copied. */
-const COPY_INTERVAL_MS = 50;
+const POLL_MS = 50;
 const COPY_BYTES = 2 * 1024 * 1024;
 const IDLE_MS = 60_000;
 /** During a long outage every other mark is dropped, which only makes restoring to a time coarser. */
@@ -40,6 +40,8 @@ export class LogShipper {
   /** When the oldest entry was applied that is waiting to be uploaded, and that is being uploaded. */
   #waitingSinceMs: number | null = null;
   #uploadingSinceMs: number | null = null;
+  /** The segment being filled; null before `run`. */
+  #filling: FileBuilder | null = null;
   #wake: (() => void) | null = null;
   #isFinishing = false;
 
@@ -48,7 +50,7 @@ export class LogShipper {
     this.#storage = storage;
     this.#tasks = tasks;
     this.#copied = this.#addMark();
-    member.onProgress(() => this.#addMark());
+    member.onProgress(() => this.#onApplied());
     member.onStoreReplaced(() => this.#addMark());
   }
 
@@ -72,8 +74,10 @@ export class LogShipper {
     if (resumeAfter === null) builder.gap();
     else this.#copied = resumeAfter;
     this.#advanceTo(this.#copied.index);
-    while (await this.#waitForEntries()) {
+    for (;;) {
       const firstIndex = this.#copied.index + 1;
+      this.#filling = builder;
+      if (!(await this.#waitForEntry(firstIndex))) break;
       await this.#fill(builder);
       await upload;
       this.#tasks.checkCancelled();
@@ -91,6 +95,15 @@ export class LogShipper {
     await upload;
   }
 
+  #onApplied(): void {
+    const hasBacklog = this.#marks.length > 0;
+    this.#addMark();
+    const builder = this.#filling;
+    // A backlog is read from disk, which `#fill` does in turns of its own.
+    if (hasBacklog || builder === null || builder.recordBytes >= SEGMENT_BYTES) return;
+    if (!this.#isCaughtUp) this.#copy(builder);
+  }
+
   #addMark(): Mark {
     const { appliedIndex: index, store, env, stateHash } = this.#member;
     const mark = { index, revision: store.revision, timeMs: Math.floor(env.wallMs()), stateHash };
@@ -106,8 +119,8 @@ export class LogShipper {
   }
 
   /** Resolves with false when there is nothing left to do after `finish`. */
-  async #waitForEntries(): Promise<boolean> {
-    while (this.#isCaughtUp && !this.#isFinishing) {
+  async #waitForEntry(index: number): Promise<boolean> {
+    while (this.#member.appliedIndex < index && !this.#isFinishing) {
       this.#marks = [];
       this.#waitingSinceMs = null;
       await this.#tasks.sleep(IDLE_MS, (wake) => {
@@ -115,7 +128,7 @@ export class LogShipper {
       });
       this.#wake = null;
     }
-    return !this.#isCaughtUp;
+    return this.#member.appliedIndex >= index;
   }
 
   /** Returns when the segment is full or due, or when the next entry is not available. */
@@ -126,7 +139,7 @@ export class LogShipper {
       const leftMs = dueMs - env.monotonicMs();
       if (builder.recordBytes >= SEGMENT_BYTES || leftMs <= 0) return;
       if (this.#isFinishing && this.#isCaughtUp) return;
-      await this.#tasks.sleep(this.#isCaughtUp ? Math.min(leftMs, COPY_INTERVAL_MS) : 0);
+      await this.#tasks.sleep(this.#isCaughtUp ? Math.min(leftMs, POLL_MS) : 0);
     }
   }
 

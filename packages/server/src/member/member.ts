@@ -81,7 +81,7 @@ const MAX_APPLY_BACKLOG = 5000;
 /** Lease expiry gets higher limits, so that locks are still released under overload. The lessor bounds it. */
 const EXPIRY_LIMIT_FACTOR = 2;
 const DEFAULT_SLOW_APPLY_MS = 100;
-/** The most that raft keeps in memory for a slow follower or the backup. The rest is read from the WAL. */
+/** The most that raft keeps in memory for a slow follower. The rest is read from the WAL. */
 const DEFAULT_TAIL_BYTES = 8 * 1024 * 1024;
 const NO_DEADLINE = Number.POSITIVE_INFINITY;
 
@@ -592,8 +592,7 @@ export class Member {
 
   /** An entry that is dropped at once dies in the young generation, where collecting it costs nothing. */
   #evictEntries(): void {
-    const hasBackup = this.config.maxLogBacklogBytes !== undefined;
-    this.#node.evict(hasBackup ? this.#retention.backupIndex - 1 : this.appliedIndex);
+    this.#node.evict(this.appliedIndex);
   }
 
   #applyConfChange(entry: Entry): ConfState | null {

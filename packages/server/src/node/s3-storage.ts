@@ -1,4 +1,7 @@
 /** Backups in an S3 bucket, configured by the environment variables that AWS's own tools read. */
+import { request as httpRequest, type IncomingMessage } from 'node:http';
+import { request as httpsRequest } from 'node:https';
+import { buffer } from 'node:stream/consumers';
 import { S3mini } from 's3mini';
 import type { BackupStorage, StoredFile } from '../backup/storage.ts';
 import type { Environment } from '../config/environment.ts';
@@ -37,7 +40,7 @@ export class S3Storage implements BackupStorage {
       secretAccessKey,
       region,
       endpoint: new URL(bucket, server).href,
-      fetch: (url, request) => boundedFetch(url, request, signal),
+      fetch: (url, request) => send(String(url), request ?? {}, signal),
     });
   }
 
@@ -61,25 +64,30 @@ export class S3Storage implements BackupStorage {
   }
 }
 
-/** Reads the whole response, so that the timeout covers the body and the connection can be reused. */
-async function boundedFetch(
-  url: string | URL | Request,
-  request: RequestInit | undefined,
-  stop: AbortSignal | undefined,
-): Promise<Response> {
-  stop?.throwIfAborted();
-  const controller = new AbortController();
-  const abort = (): void => controller.abort(new Error('the S3 server did not answer in time'));
-  const timer = setTimeout(abort, REQUEST_TIMEOUT_MS);
-  stop?.addEventListener('abort', abort);
+/**
+ * Stands in for `fetch`, which copies every upload twice. Follows no redirect. Reads the whole response, so
+ * that the timeout covers the body and the connection can be reused.
+ */
+async function send(url: string, init: RequestInit, signal: AbortSignal | undefined): Promise<Response> {
+  const options = { method: init.method, headers: init.headers as Record<string, string>, signal };
+  const request = (url.startsWith('https:') ? httpsRequest : httpRequest)(url, options);
+  const timer = setTimeout(
+    () => request.destroy(new Error('the S3 server did not answer in time')),
+    REQUEST_TIMEOUT_MS,
+  );
   try {
-    const response = await fetch(url, { ...request, redirect: 'error', signal: controller.signal });
-    return new Response(response.body === null ? null : await response.arrayBuffer(), response);
-  } catch (error) {
-    // `fetch` itself only says "fetch failed".
-    throw error instanceof TypeError && error.cause instanceof Error ? error.cause : error;
+    const response = await new Promise<IncomingMessage>((resolve, reject) => {
+      request.on('response', resolve).on('error', reject).end(init.body);
+    });
+    const body = await buffer(response);
+    const headers = Object.entries(response.headers).map(([name, value]): [string, string] => [
+      name,
+      String(value),
+    ]);
+    return new Response(body.length === 0 ? null : body, { status: response.statusCode as number, headers });
   } finally {
     clearTimeout(timer);
-    stop?.removeEventListener('abort', abort);
+    // After an early answer the upload must not go on, since the caller reuses its bytes.
+    if (!request.writableFinished) request.destroy();
   }
 }
