@@ -38,3 +38,4 @@ export {
   type TransportEnv,
 } from './options.ts';
 export { createGrpcServer } from './server.ts';
+export { createSharedGauges } from './shared-gauges.ts';

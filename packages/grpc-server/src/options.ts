@@ -12,6 +12,11 @@ export interface GrpcServerOptions {
   readonly http?: HttpHandOver;
   readonly limits?: Partial<Limits>;
   readonly keepalive?: Partial<Keepalive>;
+  /**
+   * From `createSharedGauges`. Servers that are given the same one, in any thread, count held requests,
+   * queued responses and abandoned calls together, both for their limits and in `stats`.
+   */
+  readonly sharedGauges?: SharedArrayBuffer | undefined;
   /** Clock and timers; `nodeEnv` unless given. */
   readonly env?: TransportEnv;
   /** Observes every call of a known method, for metrics. */
@@ -98,6 +103,8 @@ export interface ListenOptions {
   readonly tls?: TlsOptions;
   /** Takes each new connection in place of the server, and passes those it admits to `handleConnection`. */
   readonly accept?: (socket: Socket) => void;
+  /** Nothing is read from a plain connection until `accept` resumes it. */
+  readonly pauseOnConnect?: boolean;
 }
 
 export interface Listening {

@@ -39,6 +39,7 @@ import {
   type ServerStats,
   type TransportEnv,
 } from './options.ts';
+import { SharedGauges } from './shared-gauges.ts';
 import { type Counters, newCounters } from './stats.ts';
 
 /** Interval between timeout checks. */
@@ -64,6 +65,7 @@ class TransportServer implements GrpcServer, ConnectionHost {
   readonly #options: GrpcServerOptions;
   readonly #env: TransportEnv;
   readonly #chunkReclaimer: ChunkReclaimer;
+  readonly #sharedGauges: SharedGauges | undefined;
   readonly #connections = new Set<Connection>();
   /** Sockets whose protocol is not known yet. */
   readonly #undecided = new Set<Socket>();
@@ -79,6 +81,7 @@ class TransportServer implements GrpcServer, ConnectionHost {
     this.limits = { ...defaultLimits, ...options.limits };
     this.keepalive = { ...defaultKeepalive, ...options.keepalive };
     this.observer = options.observer;
+    this.#sharedGauges = options.sharedGauges && new SharedGauges(options.sharedGauges, this.counters);
     this.resets = new TokenBucket(this.limits.serverResets, this.#env.monotonicMs());
     this.probes = new ProbePacer(this.#env);
     this.deadlines = new DeadlineWheel(this.#env);
@@ -136,6 +139,7 @@ class TransportServer implements GrpcServer, ConnectionHost {
     this.counters.connections++;
     this.counters.connectionsTotal++;
     readDirectly(socket, (chunk) => {
+      this.#sharedGauges?.sync();
       connection.receive(chunk);
       this.#chunkReclaimer.add(chunk);
     });
@@ -149,6 +153,7 @@ class TransportServer implements GrpcServer, ConnectionHost {
   connectionClosed(connection: Connection, end: Omit<ConnectionEnd, 'peer'> | undefined): void {
     this.#connections.delete(connection);
     this.counters.connections--;
+    this.#sharedGauges?.sync();
     if (end !== undefined) this.#options.onConnectionEnd?.({ peer: connection.peer.address, ...end });
     if (this.#connections.size === 0) this.#onAllClosed?.();
   }
@@ -170,15 +175,20 @@ class TransportServer implements GrpcServer, ConnectionHost {
     const dirty = this.#dirty;
     this.#dirty = [];
     for (const connection of dirty) connection.flush();
+    this.#sharedGauges?.sync();
   }
 
   #tick(): void {
     this.#ticking = undefined;
+    this.#sharedGauges?.sync();
     const nowMs = this.#env.monotonicMs();
     for (const connection of this.#connections) connection.tick(nowMs);
     this.reassemblyPool.trim();
     if (this.counters.queuedResponseBytes > this.limits.serverQueueBytes) this.#resetStalledStreams(nowMs);
-    if (this.#connections.size > 0) this.#ticking = this.#env.setTimer(TICK_MS, () => this.#tick());
+    // Abandoned calls outlive their connections, and the other servers have to learn of their end.
+    const hasMoreToShare = this.#sharedGauges !== undefined && this.counters.abandonedCalls > 0;
+    if (this.#connections.size > 0 || hasMoreToShare)
+      this.#ticking = this.#env.setTimer(TICK_MS, () => this.#tick());
   }
 
   /** Under memory pressure, resets the streams that have been stalled the longest. */
@@ -235,7 +245,7 @@ class TransportServer implements GrpcServer, ConnectionHost {
     const { tls, accept = (socket: Socket) => this.handleConnection(socket) } = options;
     const listener: Server =
       tls === undefined
-        ? createServer()
+        ? createServer({ pauseOnConnect: options.pauseOnConnect ?? false })
         : // Not imported above: loading TLS costs a tenth of a start, and few listeners have it.
           process.getBuiltinModule('node:tls').createServer({
             handshakeTimeout: this.limits.handshakeTimeoutMs,

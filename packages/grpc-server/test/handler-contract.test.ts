@@ -1,6 +1,7 @@
 import { createGrpcServer } from '../src/index.ts';
 import { handlerContract } from './handler-contract.ts';
 import { startGrpcJs } from './support/grpc-js-carrier.ts';
+import { startRelay } from './support/relay.ts';
 
 handlerContract('grpc-server', {
   async start(handlers) {
@@ -11,3 +12,5 @@ handlerContract('grpc-server', {
 });
 
 handlerContract('grpc-js', { start: startGrpcJs });
+
+handlerContract('a relay between threads', { start: startRelay });

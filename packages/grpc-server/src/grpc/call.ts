@@ -5,9 +5,9 @@
  * request), or when the client goes away. The last two cancel it: the listeners run once, and any later
  * response from the handler is dropped.
  */
-import { type CallContext, type Metadata, type ResponseFields, Status } from '../handler.ts';
+import { type CallContext, type ResponseFields, Status } from '../handler.ts';
 import type { FieldPair } from '../hpack/encoder.ts';
-import type { CloseReason, Stream } from '../http2/stream.ts';
+import type { CloseReason, Stream, StreamHost } from '../http2/stream.ts';
 import type { Limits } from '../limits.ts';
 import type { PeerInfo } from '../node/peer.ts';
 import type { CallObserver, RefusalReason } from '../options.ts';
@@ -15,7 +15,7 @@ import type { Counters } from '../stats.ts';
 import type { DeadlineEntry, DeadlineWheel } from './deadline.ts';
 import { GrpcError } from './errors.ts';
 import { decompress } from './message.ts';
-import { encodeFields } from './metadata.ts';
+import { encodeFields, type RequestMetadata } from './metadata.ts';
 import type { ReassemblyPool } from './reassembly-pool.ts';
 import type { GrpcRequest } from './request.ts';
 import { Block, headWith, trailers, trailersOnly, trailersOnlyWith, trailersWith } from './trailers.ts';
@@ -51,15 +51,15 @@ export abstract class Call implements CallContext, DeadlineEntry {
   protected ended = false;
   #cancelListeners: ((reason: 'cancelled' | 'deadline') => void)[] | undefined = undefined;
   observerData: unknown = null;
-  readonly #startedMs: number;
+  readonly startedMs: number;
   #cancelReason: 'cancelled' | 'deadline' = 'cancelled';
 
   constructor(stream: Stream, request: GrpcRequest, environment: CallEnvironment) {
     this.stream = stream;
     this.request = request;
     this.environment = environment;
-    this.#startedMs = stream.connection.nowMs;
-    this.deadlineMs = this.#startedMs + request.timeoutMs;
+    this.startedMs = stream.connection.nowMs;
+    this.deadlineMs = this.startedMs + request.timeoutMs;
     if (request.timeoutMs !== Number.POSITIVE_INFINITY) environment.deadlines.add(this);
     environment.observer?.callStarted?.(request.path, request.handler.kind, this);
   }
@@ -68,8 +68,12 @@ export abstract class Call implements CallContext, DeadlineEntry {
     return this.request.path;
   }
 
-  get metadata(): Metadata {
+  get metadata(): RequestMetadata {
     return this.request.metadata;
+  }
+
+  get connection(): StreamHost {
+    return this.stream.connection;
   }
 
   get peer(): string {
@@ -89,11 +93,19 @@ export abstract class Call implements CallContext, DeadlineEntry {
   }
 
   setHeaders(fields: ResponseFields): void {
-    this.#headFields = [...(this.#headFields ?? []), ...encodeFields(fields)];
+    this.addHeadFields(encodeFields(fields));
   }
 
   setTrailers(fields: ResponseFields): void {
-    this.#trailerFields = [...(this.#trailerFields ?? []), ...encodeFields(fields)];
+    this.addTrailerFields(encodeFields(fields));
+  }
+
+  addHeadFields(encoded: readonly FieldPair[]): void {
+    this.#headFields = [...(this.#headFields ?? []), ...encoded];
+  }
+
+  addTrailerFields(encoded: readonly FieldPair[]): void {
+    this.#trailerFields = [...(this.#trailerFields ?? []), ...encoded];
   }
 
   /** The response headers. */
@@ -172,7 +184,7 @@ export abstract class Call implements CallContext, DeadlineEntry {
       observer.callEnded(
         this.request.path,
         status,
-        this.stream.connection.host.monotonicMs() - this.#startedMs,
+        this.stream.connection.host.monotonicMs() - this.startedMs,
         this,
       );
     }

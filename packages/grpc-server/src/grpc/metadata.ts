@@ -47,6 +47,24 @@ export class RequestMetadata implements Metadata {
     return undefined;
   }
 
+  /** The fields that handlers can see, with binary values still encoded. */
+  rawEntries(): [name: string, value: string][] {
+    return this.#fields.filter(({ name }) => !reserved.has(name)).map(({ name, value }) => [name, value]);
+  }
+
+  /** Whether both have the same fields in the same order, apart from the values of hidden ones. */
+  equals(other: RequestMetadata): boolean {
+    if (other === this) return true;
+    const theirs = other.#fields;
+    return (
+      theirs.length === this.#fields.length &&
+      this.#fields.every(
+        ({ name, value }, at) =>
+          name === theirs[at]!.name && (value === theirs[at]!.value || reserved.has(name)),
+      )
+    );
+  }
+
   *entries(): Iterable<readonly [name: string, value: string | Uint8Array]> {
     for (const { name, value } of this.#fields) {
       if (reserved.has(name)) continue;

@@ -1,0 +1,27 @@
+/**
+ * Counts the request bytes that forwarders have sent and no handler has seen yet.
+ *
+ * A single thread stops reading its sockets while it is busy. Forwarders go on reading, so they need a bound.
+ */
+export class Backlog {
+  /** Pass it to the constructor in every other thread. */
+  readonly memory: SharedArrayBuffer;
+  readonly #bytes: Uint32Array;
+
+  constructor(memory = new SharedArrayBuffer(4)) {
+    this.memory = memory;
+    this.#bytes = new Uint32Array(memory);
+  }
+
+  get bytes(): number {
+    return Atomics.load(this.#bytes, 0);
+  }
+
+  add(bytes: number): void {
+    Atomics.add(this.#bytes, 0, bytes);
+  }
+
+  remove(bytes: number): void {
+    Atomics.sub(this.#bytes, 0, bytes);
+  }
+}

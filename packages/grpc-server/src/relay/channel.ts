@@ -1,0 +1,127 @@
+/**
+ * An ordered link between two threads, for binary records and for occasional objects.
+ *
+ * A message to a port costs microseconds and wakes a thread, so the records of one turn travel as one.
+ */
+import type { MessagePort, Transferable } from 'node:worker_threads';
+import type { Kind } from './protocol.ts';
+
+/** Kind, id, value and payload length. */
+const HEADER_BYTES = 13;
+/** A full batch leaves before the turn ends. A larger record gets a batch of its own. */
+const BATCH_BYTES = 256 * 1024;
+
+export interface RecordListener {
+  /** The payload is `batch[start, end)`. Use `keep` to hold on to it. */
+  onRecord(kind: Kind, id: number, value: number, batch: Buffer, start: number, end: number): void;
+  onBatchEnd?(): void;
+  /** The last chance to write in a turn that has written. */
+  onTurnEnd?(): void;
+}
+
+/** The part of a channel that carries records. */
+export type RecordChannel = Pick<Channel, 'batch' | 'listener' | 'reserve' | 'write' | 'writeParts'>;
+
+export class Channel<Sent extends object = never, Received = unknown> {
+  /** The batch being written. `reserve` may replace it. */
+  batch: Buffer<ArrayBuffer>;
+  /** Set both in the turn that creates the channel. */
+  listener: RecordListener | null = null;
+  onObject: ((message: Received) => void) | null = null;
+  readonly #port: Pick<MessagePort, 'postMessage'>;
+  readonly #afterPoll: (callback: () => void) => void;
+  readonly #reused = Buffer.allocUnsafeSlow(BATCH_BYTES);
+  #length = 0;
+  #isScheduled = false;
+
+  /** @param port a `MessagePort` or a `Worker` */
+  constructor(
+    port: Pick<MessagePort, 'postMessage'> & {
+      on(event: 'message', listener: (message: ArrayBuffer | Received) => void): unknown;
+    },
+    afterPoll: (callback: () => void) => void,
+  ) {
+    this.batch = this.#reused;
+    this.#port = port;
+    this.#afterPoll = afterPoll;
+    port.on('message', (message) => {
+      if (message instanceof ArrayBuffer) this.#read(Buffer.from(message));
+      else this.onObject?.(message);
+    });
+  }
+
+  /** Adds a record. @returns the offset in `batch` at which the caller must write the payload at once */
+  reserve(kind: Kind, id: number, value: number, payloadBytes: number): number {
+    const bytes = HEADER_BYTES + payloadBytes;
+    if (this.#length + bytes > this.batch.length) {
+      this.#flush();
+      if (bytes > BATCH_BYTES) this.batch = Buffer.allocUnsafeSlow(bytes);
+    }
+    if (!this.#isScheduled) {
+      this.#isScheduled = true;
+      this.#afterPoll(this.#endTurn);
+    }
+    const { batch } = this;
+    const at = this.#length;
+    batch[at] = kind;
+    batch.writeUInt32LE(id, at + 1);
+    batch.writeUInt32LE(value, at + 5);
+    batch.writeUInt32LE(payloadBytes, at + 9);
+    this.#length += bytes;
+    return at + HEADER_BYTES;
+  }
+
+  /** Adds a record with a copy of `payload`. */
+  write(kind: Kind, id: number, value = 0, payload?: Uint8Array): void {
+    const at = this.reserve(kind, id, value, payload?.length ?? 0);
+    if (payload !== undefined) this.batch.set(payload, at);
+  }
+
+  /** Adds a record whose payload is `parts`, which have `bytes` in all. */
+  writeParts(kind: Kind, id: number, parts: readonly Uint8Array[], bytes: number): void {
+    let at = this.reserve(kind, id, 0, bytes);
+    for (const part of parts) {
+      this.batch.set(part, at);
+      at += part.length;
+    }
+  }
+
+  /** Sends an object now, after the records written so far. @throws what `postMessage` does */
+  post(message: Sent, transfer: readonly Transferable[] = []): void {
+    this.#flush();
+    this.#port.postMessage(message, transfer);
+  }
+
+  readonly #endTurn = (): void => {
+    this.listener?.onTurnEnd?.();
+    this.#isScheduled = false;
+    this.#flush();
+  };
+
+  #flush(): void {
+    if (this.#length === 0) return;
+    const { buffer } = this.batch;
+    const message = this.batch === this.#reused ? buffer.slice(0, this.#length) : buffer;
+    this.batch = this.#reused;
+    this.#length = 0;
+    this.#port.postMessage(message, [message]);
+  }
+
+  #read(batch: Buffer): void {
+    const listener = this.listener!;
+    for (let at = 0; at < batch.length; ) {
+      const start = at + HEADER_BYTES;
+      const end = start + batch.readUInt32LE(at + 9);
+      const id = batch.readUInt32LE(at + 1);
+      listener.onRecord(batch[at] as Kind, id, batch.readUInt32LE(at + 5), batch, start, end);
+      at = end;
+    }
+    listener.onBatchEnd?.();
+  }
+}
+
+/** A payload that may be held for long: a small one is copied, so that it does not pin its whole batch. */
+export function keep(batch: Buffer, start: number, end: number): Buffer {
+  const payload = batch.subarray(start, end);
+  return batch.length <= Math.max(Buffer.poolSize, 16 * payload.length) ? payload : Buffer.from(payload);
+}

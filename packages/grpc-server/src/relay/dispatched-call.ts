@@ -1,0 +1,281 @@
+/** Calls as their handlers see them, while the transport runs in another thread. */
+import { encodeFields } from '../grpc/metadata.ts';
+import {
+  type CallContext,
+  type Metadata,
+  type ResponseFields,
+  Status,
+  type StreamCall,
+  type StreamListener,
+  type UnaryCall,
+} from '../handler.ts';
+import type { Backlog } from './backlog.ts';
+import type { Caller } from './caller-slots.ts';
+import type { RecordChannel } from './channel.ts';
+import { CREDIT_BYTES, cost, Kind, toJson, totalBytes, WINDOW_BYTES } from './protocol.ts';
+
+type CancelReason = 'cancelled' | 'deadline';
+
+/** A larger response is only offered, and copied when its connection has room. */
+const MAX_PUSHED_BYTES = 64 * 1024;
+/** How much of it is copied at a time. */
+const PIECE_BYTES = 1024 * 1024;
+/** A smaller part of a stream's message is cheaper to copy again than to look up. */
+const MIN_SHARED_BYTES = 1024;
+
+export interface DispatchLink {
+  readonly channel: RecordChannel;
+  readonly backlog: Backlog;
+  /** Sends `part` unless this turn has done so already. @returns the value for a SHARED_PART record */
+  share(part: Uint8Array): number;
+  observeEnd(call: DispatchedCall, status: Status): void;
+  /** The call's last record has been written. */
+  release(id: number): void;
+}
+
+// Fields are only declared, because initialisers in a base class make each construction slower.
+export abstract class DispatchedCall implements CallContext {
+  declare readonly path: string;
+  declare readonly metadata: Metadata;
+  declare readonly peer: string;
+  declare readonly peerCommonName: string;
+  declare readonly startedMs: number;
+  declare readonly deadlineMs: number;
+  declare observerData: unknown;
+  declare protected readonly link: DispatchLink;
+  declare protected readonly id: number;
+  /** Answered or cancelled. */
+  declare protected ended: boolean;
+  declare private cancelReason: CancelReason | null;
+  declare private cancelListeners: ((reason: CancelReason) => void)[] | null;
+
+  constructor(
+    link: DispatchLink,
+    id: number,
+    path: string,
+    caller: Caller,
+    startedMs: number,
+    deadlineMs: number,
+  ) {
+    this.path = path;
+    this.metadata = caller.metadata;
+    this.peer = caller.peer;
+    this.peerCommonName = caller.peerCommonName;
+    this.startedMs = startedMs;
+    this.deadlineMs = deadlineMs;
+    this.observerData = null;
+    this.link = link;
+    this.id = id;
+    this.ended = false;
+    this.cancelReason = null;
+    this.cancelListeners = null;
+  }
+
+  get cancelled(): boolean {
+    return this.cancelReason !== null;
+  }
+
+  onCancel(listener: (reason: CancelReason) => void): void {
+    if (this.cancelReason !== null) listener(this.cancelReason);
+    else if (!this.ended) {
+      this.cancelListeners ??= [];
+      this.cancelListeners.push(listener);
+    }
+  }
+
+  setHeaders(fields: ResponseFields): void {
+    if (!this.ended) this.link.channel.write(Kind.HEADERS, this.id, 0, toJson(encodeFields(fields)));
+  }
+
+  setTrailers(fields: ResponseFields): void {
+    if (!this.ended) this.link.channel.write(Kind.TRAILERS, this.id, 0, toJson(encodeFields(fields)));
+  }
+
+  cancel(reason: CancelReason): void {
+    if (this.ended) return;
+    this.cancelReason = reason;
+    this.markEnded(reason === 'deadline' ? Status.DEADLINE_EXCEEDED : Status.CANCELLED);
+    for (const listener of this.cancelListeners ?? []) listener(reason);
+  }
+
+  abstract receive(kind: Kind, value: number, payload: Buffer): void;
+
+  protected markEnded(status: Status): void {
+    this.ended = true;
+    this.link.observeEnd(this, status);
+  }
+
+  protected sendEnd(status: Status, message = ''): void {
+    this.link.channel.write(Kind.END, this.id, status, Buffer.from(message));
+    this.link.release(this.id);
+  }
+}
+
+export class DispatchedUnary extends DispatchedCall implements UnaryCall {
+  #isAnswered = false;
+  /** What is left of an offered response, last part first. */
+  #offered: Uint8Array[] | null = null;
+
+  reply(response: Uint8Array): void {
+    if (response.length > MAX_PUSHED_BYTES) this.replyParts([response]);
+    else if (this.#claimResponse(Status.OK)) {
+      this.link.channel.write(Kind.REPLY, this.id, 0, response);
+      this.link.release(this.id);
+    }
+  }
+
+  replyParts(parts: readonly Uint8Array[]): void {
+    if (!this.#claimResponse(Status.OK)) return;
+    const bytes = totalBytes(parts);
+    if (bytes > MAX_PUSHED_BYTES) {
+      this.#offered = parts.toReversed();
+      this.link.channel.write(Kind.OFFER, this.id);
+    } else {
+      this.link.channel.writeParts(Kind.REPLY, this.id, parts, bytes);
+      this.link.release(this.id);
+    }
+  }
+
+  fail(status: Status, message: string): void {
+    if (this.#claimResponse(status)) this.sendEnd(status, message);
+  }
+
+  /** A cancelled call keeps its id, and its place under the stream limit, until the handler answers. */
+  override cancel(reason: CancelReason): void {
+    if (this.#offered === null) super.cancel(reason);
+    else this.sendEnd(Status.CANCELLED);
+  }
+
+  /** Answers a PULL. */
+  receive(): void {
+    const offered = this.#offered!;
+    const piece: Uint8Array[] = [];
+    let bytes = 0;
+    while (offered.length > 0 && bytes < PIECE_BYTES) {
+      const part = offered.pop()!;
+      const taken = part.subarray(0, PIECE_BYTES - bytes);
+      if (taken.length < part.length) offered.push(part.subarray(taken.length));
+      piece.push(taken);
+      bytes += taken.length;
+    }
+    this.link.channel.writeParts(offered.length === 0 ? Kind.REPLY : Kind.PIECE, this.id, piece, bytes);
+    if (offered.length === 0) this.link.release(this.id);
+  }
+
+  /** Records that the handler has finished. Returns whether its response should be sent. */
+  #claimResponse(status: Status): boolean {
+    if (this.#isAnswered) return false;
+    this.#isAnswered = true;
+    if (this.cancelled) this.sendEnd(Status.CANCELLED);
+    else this.markEnded(status);
+    return !this.cancelled;
+  }
+}
+
+export class DispatchedStream extends DispatchedCall implements StreamCall {
+  listener: StreamListener | null = null;
+  /** Responses without credit yet. Up to `CREDIT_BYTES` of them may in fact have been sent. */
+  queuedBytes = 0;
+  #drainListener: (() => void) | null = null;
+  /** Requests that arrived during a pause. Null stands for the half-close. */
+  readonly #held: (Buffer | null)[] = [];
+  #owedBytes = 0;
+  #isPaused = false;
+  /** Guards against reentrant delivery when a handler calls `resume`. */
+  #isDelivering = false;
+
+  write(message: Uint8Array): boolean {
+    if (this.ended) return true;
+    this.link.channel.write(Kind.MESSAGE, this.id, 0, message);
+    return this.#queued(message.length);
+  }
+
+  /** A large part that goes to many streams, as a watch event does, crosses to the other thread once. */
+  writeParts(parts: readonly Uint8Array[]): boolean {
+    if (this.ended) return true;
+    const { link, id } = this;
+    const bytes = totalBytes(parts);
+    if (bytes < MIN_SHARED_BYTES) link.channel.writeParts(Kind.MESSAGE, id, parts, bytes);
+    else {
+      for (const part of parts) {
+        if (part.length < MIN_SHARED_BYTES) link.channel.write(Kind.PART, id, 0, part);
+        else link.channel.write(Kind.SHARED_PART, id, link.share(part));
+      }
+      link.channel.write(Kind.MESSAGE, id);
+    }
+    return this.#queued(bytes);
+  }
+
+  #queued(messageBytes: number): boolean {
+    this.queuedBytes += cost(messageBytes);
+    return this.queuedBytes < WINDOW_BYTES;
+  }
+
+  onDrain(listener: () => void): void {
+    this.#drainListener = listener;
+  }
+
+  end(status: Status = Status.OK, message = ''): void {
+    if (this.ended) return;
+    this.markEnded(status);
+    this.#finish(status, message);
+  }
+
+  override cancel(reason: CancelReason): void {
+    super.cancel(reason);
+    this.#finish(Status.CANCELLED, '');
+  }
+
+  pause(): void {
+    this.#isPaused = true;
+  }
+
+  resume(): void {
+    this.#isPaused = false;
+    while (!this.#isPaused && !this.#isDelivering && !this.ended && this.#held.length > 0) {
+      this.#deliver(this.#takeHeld());
+    }
+  }
+
+  receive(kind: Kind, value: number, payload: Buffer): void {
+    const message = kind === Kind.MESSAGE ? payload : null;
+    if (kind === Kind.CREDIT) this.#onCredit(value);
+    else if (!this.#isPaused) this.#deliver(message);
+    else {
+      this.link.backlog.add(cost(payload.length));
+      this.#held.push(message);
+    }
+  }
+
+  #deliver(message: Buffer | null): void {
+    this.#isDelivering = true;
+    if (message === null) this.listener!.onHalfClose();
+    else {
+      this.#owedBytes += cost(message.length);
+      this.listener!.onMessage(message);
+    }
+    this.#isDelivering = false;
+    if (this.ended || this.#owedBytes < CREDIT_BYTES) return;
+    this.link.channel.write(Kind.CREDIT, this.id, this.#owedBytes);
+    this.#owedBytes = 0;
+  }
+
+  #takeHeld(): Buffer | null {
+    const message = this.#held.shift() ?? null;
+    this.link.backlog.remove(cost(message?.length ?? 0));
+    return message;
+  }
+
+  #onCredit(bytes: number): void {
+    this.queuedBytes -= bytes;
+    if (this.queuedBytes >= CREDIT_BYTES) return;
+    const listener = this.#drainListener;
+    this.#drainListener = null;
+    listener?.();
+  }
+
+  #finish(status: Status, message: string): void {
+    while (this.#held.length > 0) this.#takeHeld();
+    this.sendEnd(status, message);
+  }
+}

@@ -1,0 +1,113 @@
+/** The handlers' end of a relay: turns a `Forwarder`'s records into calls. */
+import { RequestMetadata } from '../grpc/metadata.ts';
+import type { Handler, HandlerTable, Status } from '../handler.ts';
+import { HeaderField } from '../hpack/header-field.ts';
+import type { CallObserver, TransportEnv } from '../options.ts';
+import type { Backlog } from './backlog.ts';
+import type { Caller } from './caller-slots.ts';
+import { keep, type RecordChannel, type RecordListener } from './channel.ts';
+import {
+  type DispatchedCall,
+  DispatchedStream,
+  DispatchedUnary,
+  type DispatchLink,
+} from './dispatched-call.ts';
+import { type CallerJson, cost, fromJson, isPublic, Kind, TIMES_BYTES } from './protocol.ts';
+
+export interface DispatcherOptions {
+  readonly channel: RecordChannel;
+  /** Names without a leading slash can be called by the forwarder's thread, and not by its clients. */
+  readonly handlers: HandlerTable;
+  readonly backlog: Backlog;
+  readonly env: Pick<TransportEnv, 'monotonicMs'>;
+  /** Sees the end of each client's call, with the `observerData` that its handler set. */
+  readonly observer?: Pick<CallObserver, 'callEnded'>;
+}
+
+export class Dispatcher implements RecordListener, DispatchLink {
+  readonly channel: RecordChannel;
+  readonly backlog: Backlog;
+  readonly #options: DispatcherOptions;
+  readonly #methods: readonly { readonly path: string; readonly handler: Handler }[];
+  readonly #callers = new Map<number, Caller>();
+  readonly #calls: (DispatchedCall | null)[] = [];
+  /** The parts sent in this turn, and their indexes in the forwarder's table. */
+  #shared: Map<Uint8Array, number> | null = null;
+  /** Of the current batch. The backlog is shared, so it is updated once for all its records. */
+  #takenBytes = 0;
+
+  constructor(options: DispatcherOptions) {
+    this.#options = options;
+    this.channel = options.channel;
+    this.backlog = options.backlog;
+    this.#methods = [...options.handlers].map(([path, handler]) => ({ path, handler }));
+    this.channel.listener = this;
+  }
+
+  /** Cancels every call, because the forwarder is gone. */
+  close(): void {
+    for (const call of this.#calls) call?.cancel('cancelled');
+  }
+
+  onRecord(kind: Kind, id: number, value: number, batch: Buffer, start: number, end: number): void {
+    if (kind === Kind.OPEN || kind === Kind.MESSAGE || kind === Kind.CALLER)
+      this.#takenBytes += cost(end - start);
+    if (kind === Kind.OPEN) this.#open(id, value, batch, start, end);
+    else if (kind === Kind.CALLER) this.#callers.set(value, decodeCaller(batch.subarray(start, end)));
+    else if (kind === Kind.CANCEL) this.#calls[id]?.cancel(value === 1 ? 'deadline' : 'cancelled');
+    else this.#calls[id]?.receive(kind, value, keep(batch, start, end));
+  }
+
+  onBatchEnd(): void {
+    this.backlog.remove(this.#takenBytes);
+    this.#takenBytes = 0;
+  }
+
+  #open(id: number, value: number, batch: Buffer, start: number, end: number): void {
+    const { path, handler } = this.#methods[value >>> 16]!;
+    const caller = this.#callers.get(value & 0xffff)!;
+    const startedMs = batch.readDoubleLE(start);
+    const deadlineMs = batch.readDoubleLE(start + 8);
+    if (handler.kind === 'unary') {
+      const call = new DispatchedUnary(this, id, path, caller, startedMs, deadlineMs);
+      this.#calls[id] = call;
+      handler.handle(batch.subarray(start + TIMES_BYTES, end), call);
+    } else {
+      const call = new DispatchedStream(this, id, path, caller, startedMs, deadlineMs);
+      this.#calls[id] = call;
+      call.listener = handler.open(call);
+    }
+  }
+
+  share(part: Uint8Array): number {
+    this.#shared ??= new Map();
+    let index = this.#shared.get(part);
+    if (index === undefined) {
+      index = this.#shared.size;
+      this.#shared.set(part, index);
+      this.channel.write(Kind.SHARE, 0, 0, part);
+    }
+    return index;
+  }
+
+  onTurnEnd(): void {
+    if (this.#shared !== null) this.channel.write(Kind.UNSHARE, 0);
+    this.#shared = null;
+  }
+
+  observeEnd(call: DispatchedCall, status: Status): void {
+    const { observer, env } = this.#options;
+    if (isPublic(call.path))
+      observer?.callEnded?.(call.path, status, env.monotonicMs() - call.startedMs, call);
+  }
+
+  release(id: number): void {
+    this.#calls[id] = null;
+  }
+}
+
+function decodeCaller(bytes: Buffer): Caller {
+  const [peer, peerCommonName, entries] = fromJson<CallerJson>(bytes);
+  const fields = entries.map(([name, value]) => new HeaderField(name, value));
+  return { peer, peerCommonName, metadata: new RequestMetadata(fields) };
+}

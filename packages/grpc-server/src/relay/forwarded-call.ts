@@ -1,0 +1,197 @@
+/** Calls in the transport's thread, while their handlers run in the other one. */
+import type { Call } from '../grpc/call.ts';
+import { Status, type StreamCall, type StreamListener, type UnaryCall } from '../handler.ts';
+import type { StreamHost } from '../http2/stream.ts';
+import type { RecordChannel } from './channel.ts';
+import { CREDIT_BYTES, cost, fromJson, Kind, totalBytes, WINDOW_BYTES } from './protocol.ts';
+
+/** Where the handler's output goes. */
+export type UnarySink = Pick<UnaryCall, 'reply' | 'replyParts' | 'fail'>;
+export type StreamSink = Pick<StreamCall, 'write' | 'writeParts' | 'onDrain' | 'end' | 'pause' | 'resume'>;
+
+export interface ForwardingLink {
+  readonly channel: RecordChannel;
+  /** Why no more requests can be taken now, or null. */
+  refusal(peer: string): string | null;
+  /** Writes a record that counts towards the backlog. */
+  writeCounted(kind: Kind, id: number, value: number, payload: Uint8Array): void;
+}
+
+export abstract class ForwardedCall {
+  declare id: number;
+  /** False once cancelled or ended: nothing more is sent under `id`. */
+  declare isOpen: boolean;
+  /** Null if the thread itself is the caller. */
+  declare readonly call: Call | null;
+  declare protected readonly link: ForwardingLink;
+
+  constructor(link: ForwardingLink, call: Call | null) {
+    this.id = 0;
+    this.isOpen = true;
+    this.call = call;
+    this.link = link;
+  }
+
+  cancel(reason: 'cancelled' | 'deadline' = 'cancelled'): void {
+    this.send(Kind.CANCEL, Number(reason === 'deadline'));
+    this.isOpen = false;
+  }
+
+  receive(kind: Kind, _value: number, payload: Buffer): void {
+    if (kind === Kind.HEADERS) this.call?.addHeadFields(fromJson(payload));
+    else this.call?.addTrailerFields(fromJson(payload));
+  }
+
+  protected send(kind: Kind, value = 0): void {
+    if (this.isOpen) this.link.channel.write(kind, this.id, value);
+  }
+}
+
+/**
+ * The large responses of each connection, oldest first. Only the first is pulled, and only while the
+ * connection has room. Responses often share their bytes, which copying them all at once would multiply.
+ */
+const offers = new WeakMap<StreamHost, Set<ForwardedUnary>>();
+
+export class ForwardedUnary extends ForwardedCall {
+  readonly #sink: UnarySink;
+  /** Null unless the response was offered. */
+  #pieces: Uint8Array[] | null = null;
+
+  constructor(link: ForwardingLink, call: Call | null, sink: UnarySink) {
+    super(link, call);
+    this.#sink = sink;
+  }
+
+  override receive(kind: Kind, value: number, payload: Buffer): void {
+    switch (kind) {
+      case Kind.REPLY:
+        if (this.#pieces === null) this.#sink.reply(payload);
+        else this.#replyInPieces([...this.#pieces, payload]);
+        this.#leaveQueue();
+        break;
+      case Kind.END:
+        this.#sink.fail(value as Status, payload.toString());
+        this.#leaveQueue();
+        break;
+      case Kind.OFFER:
+        this.#joinQueue();
+        break;
+      case Kind.PIECE:
+        this.#pieces!.push(payload);
+        this.send(Kind.PULL);
+        break;
+      default:
+        super.receive(kind, value, payload);
+    }
+  }
+
+  #replyInPieces(pieces: Uint8Array[]): void {
+    if (this.#sink.replyParts === undefined) this.#sink.reply(Buffer.concat(pieces));
+    else this.#sink.replyParts(pieces);
+  }
+
+  #joinQueue(): void {
+    this.#pieces = [];
+    if (this.call === null) {
+      this.send(Kind.PULL);
+      return;
+    }
+    const { connection } = this.call;
+    const queue = offers.get(connection) ?? new Set();
+    offers.set(connection, queue.add(this));
+    if (queue.size === 1) this.#pull(connection);
+  }
+
+  #leaveQueue(): void {
+    if (this.#pieces === null || this.call === null) return;
+    this.#pieces = null;
+    const { connection } = this.call;
+    const queue = offers.get(connection)!;
+    const [first, second] = queue;
+    queue.delete(this);
+    if (first === this && second !== undefined) second.#pull(connection);
+  }
+
+  #pull(connection: StreamHost): void {
+    if (connection.admitsCalls) this.send(Kind.PULL);
+    else connection.defer(() => this.send(Kind.PULL));
+  }
+}
+
+export class ForwardedStream extends ForwardedCall implements StreamListener {
+  readonly #sink: StreamSink;
+  /** Requests that the dispatcher has not given credit for. */
+  #unconsumedBytes = 0;
+  #isPaused = false;
+  /** Responses that the dispatcher has not been given credit for. It is withheld while the sink is full. */
+  #owedBytes = 0;
+  #isSinkFull = false;
+  /** Of the next response, if it comes in parts. */
+  #parts: Buffer[] | null = null;
+
+  constructor(link: ForwardingLink, call: Call | null, sink: StreamSink) {
+    super(link, call);
+    this.#sink = sink;
+  }
+
+  onMessage(message: Uint8Array): void {
+    if (!this.isOpen) return;
+    const refusal = this.link.refusal(this.call?.peer ?? '');
+    if (refusal !== null) {
+      this.cancel();
+      this.#sink.end(Status.RESOURCE_EXHAUSTED, refusal);
+      return;
+    }
+    this.link.writeCounted(Kind.MESSAGE, this.id, 0, message);
+    this.#unconsumedBytes += cost(message.length);
+    if (this.#unconsumedBytes < WINDOW_BYTES) return;
+    this.#isPaused = true;
+    this.#sink.pause();
+  }
+
+  onHalfClose(): void {
+    this.send(Kind.HALF_CLOSE);
+  }
+
+  override receive(kind: Kind, value: number, payload: Buffer): void {
+    if (kind === Kind.MESSAGE) this.#write(payload);
+    else if (kind === Kind.PART) {
+      this.#parts ??= [];
+      this.#parts.push(payload);
+    } else if (kind === Kind.CREDIT) this.#onCredit(value);
+    else if (kind === Kind.END) this.#sink.end(value as Status, payload.toString());
+    else super.receive(kind, value, payload);
+  }
+
+  #onCredit(bytes: number): void {
+    this.#unconsumedBytes -= bytes;
+    if (!this.#isPaused || this.#unconsumedBytes >= CREDIT_BYTES) return;
+    this.#isPaused = false;
+    this.#sink.resume();
+  }
+
+  #write(message: Buffer): void {
+    const sink = this.#sink;
+    const parts = this.#parts;
+    this.#parts = null;
+    if (!this.isOpen) return;
+    this.#owedBytes += cost(parts === null ? message.length : totalBytes(parts));
+    const hasRoom =
+      parts === null ? sink.write(message) : (sink.writeParts?.(parts) ?? sink.write(Buffer.concat(parts)));
+    if (!hasRoom && !this.#isSinkFull) {
+      this.#isSinkFull = true;
+      this.#sink.onDrain(() => {
+        this.#isSinkFull = false;
+        this.#giveCredit();
+      });
+    }
+    this.#giveCredit();
+  }
+
+  #giveCredit(): void {
+    if (this.#isSinkFull || this.#owedBytes < CREDIT_BYTES) return;
+    this.send(Kind.CREDIT, this.#owedBytes);
+    this.#owedBytes = 0;
+  }
+}

@@ -1,0 +1,106 @@
+/** Tunnels HTTP/1.x connections and HTTP/2 exchanges through relayed streams, to `http-dispatch.ts`. */
+import type { Socket } from 'node:net';
+import { Status } from '../handler.ts';
+import type { HttpExchange, HttpExchangeListener, HttpHandOver } from '../http/exchange.ts';
+import { isTls } from '../node/peer.ts';
+import type { Forwarder } from './forwarder.ts';
+import {
+  type ExchangeJson,
+  fromJson,
+  HTTP_CONNECTION,
+  HTTP_EXCHANGE,
+  type ResponseJson,
+  type SocketJson,
+  toJson,
+} from './protocol.ts';
+
+/** Idle time before TCP keep-alive probes start. */
+const KEEP_ALIVE_MS = 30_000;
+/** How long a client may leave the last bytes of an ended tunnel unread. */
+const LINGER_MS = 30_000;
+
+/** The dispatcher's table must include `httpHandlers`. */
+export function forwardHttp(forwarder: Forwarder): HttpHandOver {
+  return {
+    connection: (socket) => forwardConnection(forwarder, socket),
+    exchange: (exchange) => forwardExchange(forwarder, exchange),
+  };
+}
+
+function forwardConnection(forwarder: Forwarder, socket: Socket): void {
+  const tunnel = forwarder.openStream(HTTP_CONNECTION, {
+    write: (bytes) => socket.write(bytes),
+    onDrain: (listener) => socket.once('drain', listener),
+    pause: () => socket.pause(),
+    resume: () => socket.resume(),
+    end(status) {
+      if (status !== Status.OK) socket.destroy();
+      else socket.setTimeout(LINGER_MS, () => socket.destroy()).destroySoon();
+    },
+  });
+  tunnel.onMessage(toJson(describe(socket)));
+  // A response may still be on its way from the other thread when the client half-closes.
+  socket.allowHalfOpen = true;
+  socket.setKeepAlive(true, KEEP_ALIVE_MS);
+  socket.on('data', (bytes: Buffer) => tunnel.onMessage(bytes));
+  socket.on('end', () => tunnel.onHalfClose());
+  socket.on('close', () => tunnel.cancel());
+  socket.resume();
+}
+
+function forwardExchange(forwarder: Forwarder, exchange: HttpExchange): HttpExchangeListener {
+  let hasResponded = false;
+  let isPaused = false;
+  let heldBytes = 0;
+  let drainListener: (() => void) | null = null;
+  const resume = (): void => {
+    isPaused = false;
+    exchange.consumed(heldBytes);
+    heldBytes = 0;
+  };
+  const tunnel = forwarder.openStream(HTTP_EXCHANGE, {
+    write(bytes) {
+      if (hasResponded) return exchange.write(bytes);
+      hasResponded = true;
+      exchange.respond(...fromJson<ResponseJson>(bytes));
+      return true;
+    },
+    onDrain(listener) {
+      drainListener = listener;
+    },
+    pause() {
+      isPaused = true;
+    },
+    resume,
+    // A full backlog ends the tunnel before this function has returned the exchange's listener.
+    end: (status) => (status === Status.OK ? exchange.end() : queueMicrotask(() => exchange.abort())),
+  });
+  const { method, path, scheme, authority, fields, socket } = exchange;
+  const head = toJson<ExchangeJson>({ method, path, scheme, authority, fields, socket: describe(socket) });
+  tunnel.onMessage(head);
+  return {
+    onBody(bytes) {
+      tunnel.onMessage(bytes);
+      heldBytes += bytes.length;
+      if (!isPaused) resume();
+    },
+    onBodyEnd: () => tunnel.onHalfClose(),
+    onDrain: () => drainListener?.(),
+    onAbort: () => tunnel.cancel(),
+  };
+}
+
+/** Reading a certificate costs more than most requests, and that of a connection never changes. */
+const descriptions = new WeakMap<Socket, SocketJson>();
+
+function describe(socket: Socket): SocketJson {
+  let description = descriptions.get(socket);
+  if (description === undefined) {
+    const authorized = isTls(socket) && socket.authorized;
+    const subject = authorized ? socket.getPeerCertificate()?.subject : undefined;
+    const { remoteAddress, remotePort } = socket;
+    description = { remoteAddress, remotePort, tls: isTls(socket) ? { authorized, subject } : null };
+    descriptions.set(socket, description);
+  }
+  return description;
+}

@@ -1,0 +1,62 @@
+/** A relay with both ends in this thread, over a real port. */
+import { MessageChannel } from 'node:worker_threads';
+import {
+  createGrpcServer,
+  type HandlerTable,
+  type HttpHandOver,
+  type Limits,
+  nodeEnv,
+} from '../../src/index.ts';
+import {
+  Backlog,
+  Channel,
+  Dispatcher,
+  Forwarder,
+  forwardHttp,
+  httpHandlers,
+  methodsOf,
+} from '../../src/relay/index.ts';
+
+export interface RelayOptions {
+  readonly http?: HttpHandOver;
+  readonly limits?: Partial<Limits>;
+  readonly maxBacklogBytes?: number;
+}
+
+export async function startRelay(table: HandlerTable, options: RelayOptions = {}) {
+  const { http, limits = {}, maxBacklogBytes = 2 ** 30 } = options;
+  const handlers = new Map([...table, ...(http ? httpHandlers(http) : [])]);
+  const { port1, port2 } = new MessageChannel();
+  const backlog = new Backlog();
+  const dispatcher = new Dispatcher({
+    channel: new Channel(port1, nodeEnv.afterPoll),
+    handlers,
+    backlog,
+    env: nodeEnv,
+  });
+  const channel = new Channel(port2, nodeEnv.afterPoll);
+  const forwarder = new Forwarder({ channel, methods: methodsOf(handlers), backlog, maxBacklogBytes });
+  const server = createGrpcServer({
+    handlers: forwarder.handlers,
+    limits,
+    ...(http && { http: forwardHttp(forwarder) }),
+  });
+  const { port } = await server.listen({ host: '127.0.0.1' });
+  let responseBytes = 0;
+  port2.on('message', (batch: ArrayBuffer) => {
+    responseBytes += batch.byteLength;
+  });
+  return {
+    port,
+    server,
+    backlog,
+    forwarder,
+    /** What has crossed from the handlers to the transport. */
+    responseBytes: () => responseBytes,
+    async stop() {
+      await server.close({ graceMs: 0 });
+      dispatcher.close();
+      port1.close();
+    },
+  };
+}
