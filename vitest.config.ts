@@ -20,6 +20,8 @@ export default defineConfig({
     ],
     exclude: ['**/node_modules/**', '**/dist/**', ...(long ? [] : ['**/*.long.test.ts'])],
     globalSetup: ['tests/reference/global-setup.ts'],
+    // The default of --transport-threads for every server that a test starts, whatever the machine.
+    env: { QUORATE_TEST_THREADS: process.env.QUORATE_TEST_THREADS ?? '0' },
     pool: 'forks',
     execArgv: ['--conditions=@quorate/source', '--expose-gc'],
     // Bounds for a machine that is ten times slower than ours: no test is judged by its time.

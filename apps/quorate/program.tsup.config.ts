@@ -12,6 +12,7 @@ export default {
     main: 'src/main.ts',
     'mvcc/writer-worker': '../../packages/mvcc/src/writer/writer-worker.ts',
     'mvcc/receiver-worker': '../../packages/mvcc/src/snapshot/receiver-worker.ts',
+    'server/connection-worker': '../../packages/server/src/threads/connection-worker.ts',
     'server/snapshot-worker': '../../packages/server/src/offline/etcd-format/snapshot-worker.ts',
   },
   format: 'cjs',

@@ -7,6 +7,7 @@ export default {
     index: 'src/index.ts',
     offline: 'src/offline/index.ts',
     testing: 'src/testing.ts',
+    'connection-worker': 'src/threads/connection-worker.ts',
     'snapshot-worker': 'src/offline/etcd-format/snapshot-worker.ts',
   },
 };

@@ -25,44 +25,50 @@ const cases: readonly Case[] = [
   ...clusterCases,
 ];
 
-describe.skipIf(!installed)('same requests, same answers as etcd', () => {
-  let processes: ServerProcess[] = [];
-  let ours: Endpoint;
-  let theirs: Endpoint;
-  const explained = new Set<string>();
+describe.skipIf(!installed).each([0, 1])(
+  'same requests, same answers as etcd; connection threads: %d',
+  (threads) => {
+    let processes: ServerProcess[] = [];
+    let ours: Endpoint;
+    let theirs: Endpoint;
+    const explained = new Set<string>();
 
-  beforeAll(async () => {
-    processes = await Promise.all([startQuorate(), startEtcd()]);
-    [ours, theirs] = processes.map((server) => new Endpoint(server.name, server.endpoint)) as [
-      Endpoint,
-      Endpoint,
-    ];
-  }, 120_000);
-  afterAll(async () => {
-    ours?.close();
-    theirs?.close();
-    await Promise.all(processes.map((server) => server.stop()));
-  });
+    beforeAll(async () => {
+      processes = await Promise.all([
+        startQuorate({ flags: [`--transport-threads=${threads}`] }),
+        startEtcd(),
+      ]);
+      [ours, theirs] = processes.map((server) => new Endpoint(server.name, server.endpoint)) as [
+        Endpoint,
+        Endpoint,
+      ];
+    }, 120_000);
+    afterAll(async () => {
+      ours?.close();
+      theirs?.close();
+      await Promise.all(processes.map((server) => server.stop()));
+    });
 
-  it.each(cases)('$name', async ({ steps }) => {
-    let revision = await currentRevision(theirs);
-    expect(await currentRevision(ours)).toBe(revision);
-    for (const [index, given] of steps.entries()) {
-      const step = typeof given === 'function' ? given(revision) : given;
-      const answers = await Promise.all([ours.call(step), theirs.call(step)]);
-      const our = normalise(step, answers[0], ours.ownIds);
-      const their = normalise(step, answers[1], theirs.ownIds);
-      const difference = JSON.stringify(our) === JSON.stringify(their) ? null : explain(step, our, their);
-      if (difference === null) expect(our, `step ${index}: ${describeStep(step)}`).toEqual(their);
-      else explained.add(difference.name);
-      revision = await currentRevision(theirs);
-    }
-  });
+    it.each(cases)('$name', async ({ steps }) => {
+      let revision = await currentRevision(theirs);
+      expect(await currentRevision(ours)).toBe(revision);
+      for (const [index, given] of steps.entries()) {
+        const step = typeof given === 'function' ? given(revision) : given;
+        const answers = await Promise.all([ours.call(step), theirs.call(step)]);
+        const our = normalise(step, answers[0], ours.ownIds);
+        const their = normalise(step, answers[1], theirs.ownIds);
+        const difference = JSON.stringify(our) === JSON.stringify(their) ? null : explain(step, our, their);
+        if (difference === null) expect(our, `step ${index}: ${describeStep(step)}`).toEqual(their);
+        else explained.add(difference.name);
+        revision = await currentRevision(theirs);
+      }
+    });
 
-  it('every known difference explains something', () => {
-    expect([...explained].sort()).toEqual(KNOWN_DIFFERENCES.map((known) => known.name).sort());
-  });
-});
+    it('every known difference explains something', () => {
+      expect([...explained].sort()).toEqual(KNOWN_DIFFERENCES.map((known) => known.name).sort());
+    });
+  },
+);
 
 async function currentRevision(endpoint: Endpoint): Promise<bigint> {
   const answer = await endpoint.call({

@@ -56,6 +56,8 @@ export async function startQuorate(options: QuorateOptions): Promise<Quorate> {
     'data-dir': dataDir,
     // An embedded server opens no peer port unless the caller sets this flag.
     'listen-peer-urls': '',
+    // The cores are the embedding program's.
+    'transport-threads': '0',
     'listen-client-urls': listenClientUrls.join(','),
     'advertise-client-urls': (options.advertiseClientUrls ?? listenClientUrls).join(','),
   };

@@ -21,7 +21,7 @@ import { type Diagnostics, startDiagnostics } from './diagnostics/diagnostics.ts
 import { createHttpFront, type HttpFront, type HttpFrontConfig } from './http/front.ts';
 import { memoryMetrics } from './http/metrics/memory.ts';
 import { RefusalMetrics } from './http/metrics/refusals.ts';
-import { serverMetrics } from './http/metrics/server.ts';
+import { serviceMetrics, trafficMetrics } from './http/metrics/server.ts';
 import { startAutoCompaction } from './member/auto-compaction.ts';
 import { AutoSpace } from './member/auto-space.ts';
 import { whenJoined } from './member/joined.ts';
@@ -33,8 +33,10 @@ import { bcryptHasher } from './node/bcrypt.ts';
 import { watchDescriptors } from './node/descriptor-watch.ts';
 import { DiscoveryClient } from './node/discovery-client.ts';
 import { hasRoomForCopy } from './node/disk-space.ts';
+import { planThreads, thisMachine } from './node/thread-plan.ts';
 import { SnapshotFiles } from './offline/etcd-format/snapshot-files.ts';
 import { createServices, type Services } from './services/services.ts';
+import type { ThreadPool } from './threads/thread-pool.ts';
 import type { TlsEndpoint } from './tls/endpoint.ts';
 import { listenOn } from './tls/listen.ts';
 import { openServerTls, type ServerTls } from './tls/server-tls.ts';
@@ -129,22 +131,37 @@ async function serve(config: ServerConfig, world: World, tls: ServerTls): Promis
       v2: await startV2(member, config, services.passwords, peers.peerTraffic),
     });
     opened.push(() => front.close(0));
+    const plan = planThreads(config.transportThreads, env.log, thisMachine(config.memory.limitBytes));
+    const threads =
+      plan &&
+      new (await import('./threads/thread-pool.ts')).ThreadPool({
+        plan,
+        member,
+        config,
+        requests: diagnostics.requests,
+        http: front.handOver,
+        tls: tls.client,
+        limits: transportLimits(config),
+      });
     const transport = createGrpcServer({
       handlers: diagnostics.requests.handlers,
       env: { ...nodeEnv, afterPoll: (callback) => member.turnEnd.afterPoll(callback) },
       keepalive: config.keepalive,
       observer: front.observer,
+      sharedGauges: threads?.sharedGauges,
       ...everywhere,
       ...(front.handOver === undefined ? {} : { http: front.handOver }),
     });
-    front.addMetrics(serverMetrics(transport, services));
+    front.addMetrics(trafficMetrics(transport));
+    front.addMetrics(serviceMetrics(services));
     front.addMetrics(peers.peerMetrics);
     front.addMetrics(memoryMetrics(member, transport, config.memory.limitBytes));
     front.addMetrics(refusals);
     front.addMetrics(diagnostics);
     if (backup !== null) front.addMetrics(backup);
     front.addMetrics(tls);
-    const server = new RunningServer(member, services, transport, front, diagnostics, backup);
+    if (threads !== null) front.addMetrics(threads);
+    const server = new RunningServer(member, services, transport, threads, front, diagnostics, backup);
     // From here on it closes all the others.
     opened.splice(0, opened.length, () => server.stop());
     void server.stopped.then(() => tls.close());
@@ -152,6 +169,7 @@ async function serve(config: ServerConfig, world: World, tls: ServerTls): Promis
       const { startRegistry } = await import('./registry/registry.ts');
       await startRegistry(member, services.handlers, config.registry);
     }
+    await threads?.start();
     await server.listen(config, tls.client);
     env.log.log('info', 'serving client requests', { addresses: server.addresses });
     prepareSoon(server.member, front, world);
@@ -191,6 +209,7 @@ class RunningServer implements Server {
   readonly stopped: Promise<Error | null>;
   readonly #services: Services;
   readonly #transport: GrpcServer;
+  readonly #threads: ThreadPool | null;
   readonly #front: HttpFront;
   readonly #backup: Backup | null;
   #stopping: Promise<void> | null = null;
@@ -199,6 +218,7 @@ class RunningServer implements Server {
     member: Member,
     services: Services,
     transport: GrpcServer,
+    threads: ThreadPool | null,
     front: HttpFront,
     diagnostics: Diagnostics,
     backup: Backup | null,
@@ -206,6 +226,7 @@ class RunningServer implements Server {
     this.member = member;
     this.#services = services;
     this.#transport = transport;
+    this.#threads = threads;
     this.#front = front;
     this.#backup = backup;
     this.stopped = member.stopped.then(async (error) => {
@@ -213,7 +234,8 @@ class RunningServer implements Server {
       // Those who wait are told why; that takes no longer than a turn.
       await front.close(this.#stopping === null ? CUT_GRACE_MS : STOP_GRACE_MS);
       // Stopped on purpose, the transport is closing already and waits for its last calls.
-      await (this.#stopping === null ? transport.close({ graceMs: 0 }) : this.#closeTransport);
+      await (this.#stopping === null ? this.#closeConnections(0) : this.#closeTransport);
+      await threads?.terminate();
       await diagnostics.stopped;
       return error;
     });
@@ -228,7 +250,10 @@ class RunningServer implements Server {
       [this.#transport, config.listenClientUrls, this.addresses],
     ] as const;
     for (const [transport, urls, addresses] of surfaces) {
-      if (transport !== null) addresses.push(...(await listenOn(transport, urls, tls, config.reusePort)));
+      if (transport === null) continue;
+      // HTTP is served by the main thread, so its own listeners have no use for the others.
+      const threads = transport === this.#transport ? this.#threads : null;
+      addresses.push(...(await listenOn(transport, urls, tls, config.reusePort, threads)));
     }
   }
 
@@ -241,8 +266,12 @@ class RunningServer implements Server {
     return this.#stopping;
   }
 
+  async #closeConnections(graceMs: number): Promise<void> {
+    await Promise.all([this.#transport.close({ graceMs }), this.#threads?.close(graceMs)]);
+  }
+
   async #stop(): Promise<void> {
-    this.#closeTransport = this.#transport.close({ graceMs: STOP_GRACE_MS });
+    this.#closeTransport = this.#closeConnections(STOP_GRACE_MS);
     this.#services.close();
     await Promise.all([this.#closeTransport, this.#front.close(STOP_GRACE_MS)]);
     await this.#backup?.stop();

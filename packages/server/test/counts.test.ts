@@ -27,11 +27,11 @@ test('a member that has nothing to complain about counts nothing', async () => {
   world.env.advance(5_000);
   expect(member.counts()).toEqual(QUIET);
   const { logBytes } = member.counts();
-  const commits = member.commitSeconds.cumulative().at(-1)!;
+  const commits = member.commitSeconds.count;
   await world.propose(member, put('k', 'v'.repeat(5_000)));
   world.env.advance(5_000);
   expect(member.counts().logBytes - logBytes).toBeGreaterThan(5_000);
-  expect(member.commitSeconds.cumulative().at(-1)).toBeGreaterThan(commits);
+  expect(member.commitSeconds.count).toBeGreaterThan(commits);
 });
 
 describe('a member alone', () => {

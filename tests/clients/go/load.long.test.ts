@@ -7,7 +7,7 @@
  * `QUORATE_CLIENTS_AGAINST=etcd` asks whether the real etcd passes as well.
  */
 import { describe, expect, test } from 'vitest';
-import { buildClients, runLoad } from './load.ts';
+import { buildClients, kind, runLoad } from './load.ts';
 
 const clients = await buildClients();
 if (clients === null) console.warn('SKIPPED: there is no Go here, so its etcd client was not tried');
@@ -27,4 +27,11 @@ describe.skipIf(clients === null).each([1, 3])('with members: %d', (members) => 
     const load = { members, programs, scale, rounds: 2, trouble: true, noLeader };
     expect(await runLoad(clients!, load)).toEqual([]);
   });
+});
+
+test.skipIf(clients === null || kind === 'etcd')('with connection threads', async () => {
+  const programs = ['watches-50', 'locks', 'bank', 'large', 'impatient'];
+  const flags = ['--transport-threads=2'];
+  const load = { members: 1, programs, scale: 0.2 * scale, rounds: 1, trouble: false, flags };
+  expect(await runLoad(clients!, load)).toEqual([]);
 });

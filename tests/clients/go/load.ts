@@ -33,6 +33,8 @@ export interface Load {
   readonly trouble: boolean;
   /** Leave only one of three members running, until a watch that requires a leader is ended. */
   readonly noLeader?: boolean;
+  /** Further flags for every member. */
+  readonly flags?: readonly string[];
 }
 
 interface Connections {
@@ -73,7 +75,7 @@ export async function runLoad(clients: string, load: Load): Promise<string[]> {
     size: load.members,
     electionMs: ELECTION_MS,
     readyTimeoutMs: READY_MS,
-    flags: ['--quota-backend-bytes=8589934592'],
+    flags: ['--quota-backend-bytes=8589934592', ...(load.flags ?? [])],
   });
   const kills = new Map<string, number>();
   let failures: string[] = [];

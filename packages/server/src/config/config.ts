@@ -81,6 +81,8 @@ export interface ServerConfig extends ClusterConfig {
   readonly tracing: TracingConfig | null;
   /** The gates that are on. */
   readonly featureGates: ReadonlySet<GateName>;
+  /** Threads for client connections. */
+  readonly transportThreads: number | 'auto';
   /** Sets SO_REUSEPORT on TCP listeners. */
   readonly reusePort: boolean;
   /** Unused bytes in the database at which it is defragmented at start-up. 0: never. */
@@ -97,6 +99,7 @@ export interface ServerConfig extends ClusterConfig {
 
 const DEFAULT_SNAPSHOT_COUNT = 10_000;
 const DEFAULT_SLOW_REQUEST_MS = 300;
+const MAX_TRANSPORT_THREADS = 64;
 const MAX_ELECTION_MS = 50_000;
 const MIN_WATCH_PROGRESS_MS = 100;
 /** A request and its overhead must fit in a gRPC message, whatever is configured. */
@@ -164,6 +167,7 @@ export function resolveConfig(settings: Settings): ServerConfig {
     slowRequestMs: settings.number('warning-unary-request-duration') || DEFAULT_SLOW_REQUEST_MS,
     tracing: tracingConfig(settings),
     featureGates: gates,
+    transportThreads: transportThreads(settings),
     reusePort: settings.bool('socket-reuse-port'),
     startupDefragmentBytes: settings.number('bootstrap-defrag-threshold-megabytes') * 1024 ** 2,
     file: settings.file,
@@ -249,4 +253,12 @@ function watchProgress(settings: Settings, warnings: string[]): number {
   if (intervalMs >= MIN_WATCH_PROGRESS_MS) return intervalMs;
   warnings.push(`--watch-progress-notify-interval is raised to ${MIN_WATCH_PROGRESS_MS}ms`);
   return MIN_WATCH_PROGRESS_MS;
+}
+
+function transportThreads(settings: Settings): number | 'auto' {
+  const count = settings.number('transport-threads');
+  if (count < -1 || count > MAX_TRANSPORT_THREADS) {
+    throw new ConfigError(`--transport-threads must be between -1 and ${MAX_TRANSPORT_THREADS}`);
+  }
+  return count === -1 ? 'auto' : count;
 }

@@ -82,6 +82,8 @@ const GROUPS = {
     'grpc-keepalive-min-time': used('duration', '5s', 'Shortest time between pings of a client.'),
     'grpc-keepalive-interval': used('duration', '2h', 'Silence after which a client is pinged. 0: never.'),
     'grpc-keepalive-timeout': used('duration', '20s', 'Time to answer such a ping.'),
+    'transport-threads': used('int', '-1',
+      'Threads for client connections, at most 64. -1: none below four cores, else up to four as needed.'),
     'socket-reuse-port': used('bool', 'false', 'Set SO_REUSEPORT on TCP listeners.',
       'socket-options.reuse-port'),
     'socket-reuse-address': ignored('bool', 'false', 'SO_REUSEADDR is always set.',

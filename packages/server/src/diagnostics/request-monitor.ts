@@ -14,6 +14,8 @@ const BLOCKING_METHODS = ['Lock', 'Campaign'];
 const LOG_INTERVAL_MS = 1000;
 const REQUEST_BUCKETS = exponentialBuckets(0.001, 2, 14);
 
+type MonitoredMember = Pick<Member, 'env' | 'newestTimeline'>;
+
 interface Method {
   readonly name: string;
   readonly seconds: OutcomeHistograms;
@@ -22,7 +24,7 @@ interface Method {
 export class RequestMonitor implements MetricsSource {
   /** The given handlers, wrapped so that each call is linked to the proposal or read that it starts. */
   readonly handlers: HandlerTable;
-  readonly #member: Member;
+  readonly #member: MonitoredMember;
   readonly #slowMs: number;
   readonly #tracing: Tracing | null;
   readonly #log: ThrottledLog;
@@ -33,7 +35,7 @@ export class RequestMonitor implements MetricsSource {
   readonly #hashKvSeconds = new Histogram(exponentialBuckets(0.01, 2, 15));
   readonly #slowByStep = new Map(Object.keys(STEP_HINTS).map((step) => [step, 0]));
 
-  constructor(member: Member, handlers: HandlerTable, slowMs: number, tracing: Tracing | null) {
+  constructor(member: MonitoredMember, handlers: HandlerTable, slowMs: number, tracing: Tracing | null) {
     this.#member = member;
     this.#slowMs = slowMs;
     this.#tracing = tracing;

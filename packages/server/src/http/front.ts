@@ -16,7 +16,6 @@ import {
   type HttpHandOver,
   nodeHttpHandOver,
 } from '@quorate/grpc-server';
-import { services as rpc } from '@quorate/proto';
 import type { RequestMonitor } from '../diagnostics/request-monitor.ts';
 import type { Member } from '../member/member.ts';
 import type { V2Api } from '../v2/api.ts';
@@ -79,7 +78,6 @@ export function createHttpFront(
     member.activity,
     keyMetrics(member),
     observer,
-    rangeAndTxnMetrics(observer),
     healthChecks,
     processMetrics(startedMs),
   ];
@@ -153,16 +151,6 @@ export function createHttpFront(
 /** A transport without gRPC services, which hands over both HTTP/1.x and HTTP/2. */
 function httpOnlyTransport(http: HttpHandOver, { transport }: HttpFrontConfig): GrpcServer {
   return createGrpcServer({ handlers: new Map(), http, ...transport });
-}
-
-function rangeAndTxnMetrics(observer: CallMetrics): MetricsSource {
-  const { Range, Txn } = rpc['etcdserverpb.KV'];
-  return {
-    collect(sink) {
-      sink.value('etcd_mvcc_range_total', observer.started(Range.path));
-      sink.value('etcd_mvcc_txn_total', observer.started(Txn.path));
-    },
-  };
 }
 
 class HealthCheckMetrics implements MetricsSource {

@@ -22,7 +22,7 @@ import { Reloadable } from './reloadable.ts';
 
 export const RELOAD_INTERVAL_MS = 1_000;
 
-type Role = 'accept' | 'dial';
+export type Role = 'accept' | 'dial';
 
 /** The keys are the values of the metrics' `kind` label. */
 type Files = {
@@ -31,6 +31,16 @@ type Files = {
   readonly ca: Reloadable<X509Certificate[]> | null;
   readonly crl: Reloadable<ReadonlySet<string>> | null;
 };
+
+/** The credentials in force, in a form that can be sent to another thread. */
+export interface CredentialsCopy {
+  readonly contexts: Readonly<Record<Role, SecureContextOptions>>;
+  readonly trusted: readonly X509Certificate[];
+  readonly revoked: ReadonlySet<string>;
+}
+
+/** Credentials that follow files, or another thread's. */
+export type CredentialSource = Pick<Credentials, keyof Credentials>;
 
 export class Credentials implements MetricsSource {
   readonly #config: TlsConfig;
@@ -72,6 +82,14 @@ export class Credentials implements MetricsSource {
   context(role: Role): SecureContext {
     this.#contexts[role] ??= createSecureContext(this.#contextOptions(role));
     return this.#contexts[role];
+  }
+
+  copy(): CredentialsCopy {
+    return {
+      contexts: { accept: this.#contextOptions('accept'), dial: this.#contextOptions('dial') },
+      trusted: this.trusted,
+      revoked: this.#files.crl?.value ?? new Set(),
+    };
   }
 
   #contextOptions(role: Role): SecureContextOptions {

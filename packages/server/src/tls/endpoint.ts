@@ -15,10 +15,11 @@ import type { Disk } from '@quorate/wal';
 import type { TlsConfig } from '../config/tls.ts';
 import type { Env } from '../env.ts';
 import type { MetricsSink, MetricsSource } from '../http/metrics/source.ts';
+import { Listeners } from '../member/listeners.ts';
 import { ThrottledLog } from '../transport/throttled-log.ts';
 import { CallerAddressCheck, type Resolver, systemResolver } from './caller-address.ts';
 import { coversHost } from './certificates.ts';
-import { Credentials } from './credentials.ts';
+import { type CredentialSource, Credentials, type CredentialsCopy } from './credentials.ts';
 import { handshake, verifyClient } from './handshake.ts';
 import { CertificatePolicy, TlsRefusal, type TlsRefusalReason } from './policy.ts';
 
@@ -35,10 +36,12 @@ export interface TlsEndpointOptions {
 }
 
 export class TlsEndpoint implements MetricsSource {
+  /** Reports that a certificate, the CA bundle or the revocation list has changed. */
+  readonly reloaded = new Listeners<void>();
   readonly #config: TlsConfig;
   readonly #env: Env;
   readonly #timeoutMs: number;
-  readonly #credentials: Credentials;
+  readonly #credentials: CredentialSource;
   readonly #policy: CertificatePolicy;
   readonly #addressCheck: CallerAddressCheck;
   readonly #log: ThrottledLog;
@@ -55,7 +58,7 @@ export class TlsEndpoint implements MetricsSource {
     return new TlsEndpoint(config, await Credentials.load(config, options.env), options);
   }
 
-  private constructor(config: TlsConfig, credentials: Credentials, options: TlsEndpointOptions) {
+  constructor(config: TlsConfig, credentials: CredentialSource, options: Omit<TlsEndpointOptions, 'disk'>) {
     this.#config = config;
     this.#env = options.env;
     this.#timeoutMs = options.handshakeTimeoutMs ?? defaultLimits.handshakeTimeoutMs;
@@ -65,7 +68,12 @@ export class TlsEndpoint implements MetricsSource {
     this.#log = new ThrottledLog(options.env, LOG_INTERVAL_MS);
     credentials.watch(() => {
       for (const [socket, refusal] of this.#policy.revokedConnections()) this.#refuse(socket, refusal);
+      this.reloaded.emit();
     });
+  }
+
+  copyCredentials(): CredentialsCopy {
+    return this.#credentials.copy();
   }
 
   /**

@@ -1,11 +1,20 @@
 /**
  * Opens the listeners for a list of URLs. Every port of a member is opened here, so none can miss a check.
  */
+import type { Socket } from 'node:net';
 import type { GrpcServer, ListenOptions } from '@quorate/grpc-server';
 import { ConfigError } from '../config/errors.ts';
 import { type EndpointUrl, isSecure } from '../config/urls.ts';
 import { removeStaleSocket } from '../node/socket-file.ts';
 import type { TlsEndpoint } from './endpoint.ts';
+
+/** What a listener accepts. */
+export type Security = 'plain' | 'tls' | 'either';
+
+export interface ConnectionTaker {
+  /** Takes a new, paused TCP connection: either to `serveConnection` in another thread, or to `serveHere`. */
+  take(socket: Socket, security: Security, serveHere: (socket: Socket) => void): void;
+}
 
 /**
  * An address that is listed both with and without TLS gets one listener that serves both.
@@ -17,6 +26,7 @@ export async function listenOn(
   urls: readonly EndpointUrl[],
   tls: TlsEndpoint | null,
   reusePort = false,
+  taker: ConnectionTaker | null = null,
 ): Promise<string[]> {
   const addresses = new Map<EndpointUrl, string>();
   // Each URL with port 0 asks for a free port of its own.
@@ -25,24 +35,35 @@ export async function listenOn(
     (url) => url.socketPath ?? (Number(url.port) === 0 ? url : `${url.host}\0${url.port}`),
   );
   for (const group of groups.values()) {
-    const address = await bind(transport, group[0]!, { reusePort, ...acceptOption(transport, group, tls) });
+    const security = securityOf(group, tls);
+    const serve = (socket: Socket): void => serveConnection(transport, tls, socket, security);
+    // Node can move only TCP sockets to another thread.
+    const options: ListenOptions =
+      taker === null || group[0]!.socketPath !== null
+        ? { accept: serve }
+        : { accept: (socket) => taker.take(socket, security, serve), pauseOnConnect: true };
+    const address = await bind(transport, group[0]!, { reusePort, ...options });
     for (const url of group) addresses.set(url, address);
   }
   return urls.map((url) => addresses.get(url)!);
 }
 
-function acceptOption(
+/** Serves a new connection, after the checks of `tls` unless the listener is plain. */
+export function serveConnection(
   transport: GrpcServer,
-  group: readonly EndpointUrl[],
   tls: TlsEndpoint | null,
-): ListenOptions {
+  raw: Socket,
+  security: Security,
+): void {
+  if (security === 'plain') transport.handleConnection(raw);
+  else void tls!.accept(raw, (socket) => transport.handleConnection(socket), security === 'either');
+}
+
+function securityOf(group: readonly EndpointUrl[], tls: TlsEndpoint | null): Security {
   const secureUrl = group.find(isSecure);
-  if (secureUrl === undefined) return {};
+  if (secureUrl === undefined) return 'plain';
   if (tls === null) throw new ConfigError(`${secureUrl.text} needs a certificate`);
-  const allowsPlainText = !group.every(isSecure);
-  return {
-    accept: (raw) => void tls.accept(raw, (socket) => transport.handleConnection(socket), allowsPlainText),
-  };
+  return group.every(isSecure) ? 'tls' : 'either';
 }
 
 async function bind(transport: GrpcServer, url: EndpointUrl, options: ListenOptions): Promise<string> {

@@ -6,7 +6,7 @@ import { X509Certificate } from 'node:crypto';
 import type { DetailedPeerCertificate, TLSSocket } from 'node:tls';
 import type { TlsConfig } from '../config/tls.ts';
 import { coversHost, isSelfIssued, signedChain } from './certificates.ts';
-import type { Credentials } from './credentials.ts';
+import type { CredentialSource } from './credentials.ts';
 import { serialOf } from './crl.ts';
 
 /** Why a connection is refused: the `reason` label of `quorate_tls_refused_total`. */
@@ -24,11 +24,11 @@ export class TlsRefusal extends Error {
 
 export class CertificatePolicy {
   readonly #config: TlsConfig;
-  readonly #credentials: Credentials;
+  readonly #credentials: CredentialSource;
   /** The serial numbers that each open connection depends on. Empty without a revocation list. */
   readonly #serials = new Map<TLSSocket, readonly string[]>();
 
-  constructor(config: TlsConfig, credentials: Credentials) {
+  constructor(config: TlsConfig, credentials: CredentialSource) {
     this.#config = config;
     this.#credentials = credentials;
   }

@@ -230,6 +230,7 @@ describe('metrics', () => {
         !(labels.includes('To') || labels.includes('From') || labels.includes('Remote')) &&
         !name.startsWith('quorate_tls_') &&
         !name.startsWith('quorate_backup_') &&
+        !name.startsWith('quorate_transport_') &&
         !later.includes(name),
     );
     expect(missing.map(({ name }) => name)).toEqual([]);
@@ -441,9 +442,10 @@ describe('listeners', () => {
   });
 
   test('the system looks after connections that are silent, as those of watches may be', async () => {
+    // The spy sees only this thread's sockets.
     const asked = vi.spyOn(Socket.prototype, 'setKeepAlive');
     try {
-      const port = await start();
+      const port = await start({ 'transport-threads': '0' });
       asked.mockClear();
       await ask(port, '/version');
       expect(asked).toHaveBeenCalledWith(true, 30_000);

@@ -65,7 +65,7 @@ test('messages, calls and snapshots count alike on both sides', async () => {
   one.sendSnapshot(0xabcn, Buffer.alloc(10), content([Buffer.alloc(100_000), Buffer.alloc(100_000)]));
   await until(() => reports.includes('snapshot-ok'));
   const roundTrips = 'etcd_network_peer_round_trip_time_seconds_count{To="abc"}';
-  await until(() => trafficOf(one).roundTrips.cumulative().at(-1)! > 0);
+  await until(() => trafficOf(one).roundTrips.count > 0);
   const [sent, received] = [trafficOf(one), trafficOf(two)];
   expect(sent.sentBytes).toBeGreaterThan(260_000);
   await until(() => received.receivedBytes >= sent.sentBytes);

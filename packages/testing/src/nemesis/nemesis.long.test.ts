@@ -57,15 +57,26 @@ describe(`nemesis, seed ${seed}`, () => {
   const themes = Object.keys(THEMES);
   for (let run = 0; run < RUNS.three; run++) {
     const theme = themes[run];
-    it(`case-72 three members, run ${run}: ${theme ?? 'drawn by the seed'}`, () =>
+    const flags = run % 6 === 5 ? ['--transport-threads=2'] : [];
+    it(`case-72 three members, run ${run}: ${[theme ?? 'drawn by the seed', ...flags].join(' ')}`, () =>
       green({
         kind: 'quorate',
         size: 3,
+        flags,
         seconds: RUN_SEC,
         seed: `${seed}/3/${run}`,
         ...(theme === undefined ? {} : { faults: THEMES[theme]! }),
       }));
   }
+  it('case-72 connection threads answer no stale get while their leader is cut off', () =>
+    green({
+      kind: 'quorate',
+      size: 3,
+      flags: ['--transport-threads=2'],
+      seconds: RUN_SEC / 2,
+      seed: `${seed}/threads`,
+      faults: ['partition-leader', 'pause-leader-3x', 'kill-leader'],
+    }));
   for (let run = 0; run < RUNS.five; run++) {
     it(`case-72 five members, run ${run}`, () =>
       green({ kind: 'quorate', size: 5, seconds: RUN_SEC, seed: `${seed}/5/${run}` }));

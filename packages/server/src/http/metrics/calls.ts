@@ -4,7 +4,7 @@
  * Rows are preallocated and the last lookup is cached, so a call costs only a few increments.
  */
 import type { CallContext, CallObserver, HandlerTable, Metadata, Status } from '@quorate/grpc-server';
-import { metadataKeys, methods } from '@quorate/proto';
+import { metadataKeys, methods, services } from '@quorate/proto';
 import { Histogram } from './histogram.ts';
 import type { Labels, MetricsSink, MetricsSource } from './source.ts';
 
@@ -104,12 +104,10 @@ export class CallMetrics implements CallObserver, MetricsSource {
     row.seconds?.observe(elapsedMs / 1000);
   }
 
-  /** The number of calls started for one method. */
-  started(path: string): number {
-    return this.#rows.get(path)?.started ?? 0;
-  }
-
   collect(sink: MetricsSink): void {
+    const { Range, Txn } = services['etcdserverpb.KV'];
+    sink.value('etcd_mvcc_range_total', this.#rows.get(Range.path)?.started ?? 0);
+    sink.value('etcd_mvcc_txn_total', this.#rows.get(Txn.path)?.started ?? 0);
     for (const { labels, started, received, sent, handled, seconds } of this.#rows.values()) {
       sink.value('grpc_server_started_total', started, labels);
       sink.value('grpc_server_msg_received_total', received, labels);

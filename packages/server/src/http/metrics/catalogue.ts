@@ -79,6 +79,8 @@ quorate_backup_has_snapshot | gauge | - | 1 if the backup holds a snapshot that 
 quorate_backup_failures_total | counter | - | Steps of the backup that failed.
 quorate_backup_size_bytes | gauge | - | Size of this member's stream in the backup.
 quorate_grpc_refused_total | counter | reason | What clients were refused, by the limit that they met (docs/limits.md).
+quorate_transport_thread_connections | gauge | thread | Open client connections of each connection thread.
+quorate_transport_cached_gets_total | counter | - | Gets that connection threads answered from the key cache.
 quorate_tls_expiry_timestamp_seconds | gauge | scope,kind | When the first certificate of a file in force expires, in seconds since 1970.
 etcd_server_feature_enabled | gauge | name,stage | 1 for each feature gate that is on.
 etcd_server_request_duration_seconds | histogram | type,success | Duration of unary requests.

@@ -6,7 +6,15 @@ export function exponentialBuckets(start: number, factor: number, count: number)
   return Array.from({ length: count }, (_, index) => start * factor ** index);
 }
 
-export class Histogram {
+/** What a scrape reads of a histogram. */
+export interface HistogramSnapshot {
+  readonly bounds: readonly number[];
+  /** The number of values in each bucket, the overflow bucket last. */
+  readonly counts: ArrayLike<number>;
+  readonly sum: number;
+}
+
+export class Histogram implements HistogramSnapshot {
   /** Ascending upper bounds; larger values go to an overflow bucket. */
   readonly bounds: readonly number[];
   readonly #counts: Float64Array;
@@ -33,13 +41,8 @@ export class Histogram {
     return this.#sum;
   }
 
-  /** The number of values up to each bound, followed by the total. */
-  cumulative(): readonly number[] {
-    let total = 0;
-    return [...this.#counts].map((count) => {
-      total += count;
-      return total;
-    });
+  get counts(): ArrayLike<number> {
+    return this.#counts;
   }
 }
 

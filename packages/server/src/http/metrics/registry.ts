@@ -1,19 +1,19 @@
 /** Renders `/metrics`. prom-client only formats the text: values are read from the sources at scrape time. */
 import { type Metric, Registry } from 'prom-client';
 import { METRICS, type MetricInfo } from './catalogue.ts';
-import type { Histogram } from './histogram.ts';
+import type { HistogramSnapshot } from './histogram.ts';
 import type { Labels, MetricsSink, MetricsSource } from './source.ts';
 
 interface Sample {
   readonly metricName: string;
   readonly labels: Labels;
-  readonly value: number;
+  value: number;
 }
 
 export class MetricsRegistry implements MetricsSink {
   readonly #registry = new Registry();
   readonly #sources: readonly MetricsSource[];
-  readonly #samples = new Map<string, Sample[]>();
+  readonly #samples = new Map<string, Map<string, Sample>>();
   #inFlight = 0;
   readonly #served = { 200: 0, 500: 0 };
 
@@ -21,7 +21,7 @@ export class MetricsRegistry implements MetricsSink {
   constructor(sources: readonly MetricsSource[]) {
     this.#sources = sources;
     for (const info of METRICS) {
-      this.#registry.registerMetric(asMetric(info, () => this.#samples.get(info.name)!));
+      this.#registry.registerMetric(asMetric(info, () => [...this.#samples.get(info.name)!.values()]));
     }
   }
 
@@ -45,7 +45,7 @@ export class MetricsRegistry implements MetricsSink {
   }
 
   #render(): Promise<string> {
-    for (const { name } of METRICS) this.#samples.set(name, []);
+    for (const { name } of METRICS) this.#samples.set(name, new Map());
     this.value('promhttp_metric_handler_requests_in_flight', this.#inFlight);
     for (const [code, count] of Object.entries(this.#served)) {
       this.value('promhttp_metric_handler_requests_total', count, { code });
@@ -59,12 +59,14 @@ export class MetricsRegistry implements MetricsSink {
     this.#add(name, name, labels, value);
   }
 
-  histogram(name: string, histogram: Histogram, labels: Labels = {}): void {
-    const counts = histogram.cumulative();
-    for (const [index, bound] of histogram.bounds.entries()) {
-      this.#add(name, `${name}_bucket`, { ...labels, le: String(bound) }, counts[index]!);
+  histogram(name: string, histogram: HistogramSnapshot, labels: Labels = {}): void {
+    const { bounds, counts } = histogram;
+    let total = 0;
+    for (const [index, bound] of bounds.entries()) {
+      total += counts[index]!;
+      this.#add(name, `${name}_bucket`, { ...labels, le: String(bound) }, total);
     }
-    const total = counts.at(-1)!;
+    total += counts[bounds.length]!;
     this.#add(name, `${name}_bucket`, { ...labels, le: '+Inf' }, total);
     this.#add(name, `${name}_sum`, labels, histogram.sum);
     this.#add(name, `${name}_count`, labels, total);
@@ -73,7 +75,10 @@ export class MetricsRegistry implements MetricsSink {
   #add(name: string, metricName: string, labels: Labels, value: number): void {
     const samples = this.#samples.get(name);
     if (samples === undefined) throw new Error('a source names a metric that is not in the catalogue');
-    samples.push({ metricName, labels, value });
+    const series = metricName + JSON.stringify(labels);
+    const known = samples.get(series);
+    if (known === undefined) samples.set(series, { metricName, labels, value });
+    else known.value += value;
   }
 }
 

@@ -3,12 +3,19 @@ import type { GrpcServer } from '@quorate/grpc-server';
 import type { Services } from '../../services/services.ts';
 import type { MetricsSource } from './source.ts';
 
-export function serverMetrics(transport: GrpcServer, services: Services): MetricsSource {
+export function trafficMetrics(transport: GrpcServer): MetricsSource {
   return {
     collect(sink) {
       const { receivedBytesTotal, sentBytesTotal } = transport.stats();
       sink.value('etcd_network_client_grpc_received_bytes_total', receivedBytesTotal);
       sink.value('etcd_network_client_grpc_sent_bytes_total', sentBytesTotal);
+    },
+  };
+}
+
+export function serviceMetrics(services: Services): MetricsSource {
+  return {
+    collect(sink) {
       const { streams, watches, slowWatches, eventsDelivered } = services.watchStats();
       sink.value('etcd_debugging_mvcc_watch_stream_total', streams);
       sink.value('etcd_debugging_mvcc_watcher_total', watches);

@@ -1,13 +1,14 @@
 /** Metrics are pulled: a component keeps plain counters and reports them once per scrape. */
-import type { Histogram } from './histogram.ts';
+import type { HistogramSnapshot } from './histogram.ts';
 
 export type Labels = Readonly<Record<string, string>>;
 
+/** A series that is reported more than once, as by several threads, gets the sum. */
 export interface MetricsSink {
   /** @param name a counter or gauge of `catalogue.ts` */
   value(name: string, value: number, labels?: Labels): void;
   /** @param name a histogram of `catalogue.ts`, with the same buckets */
-  histogram(name: string, histogram: Histogram, labels?: Labels): void;
+  histogram(name: string, histogram: HistogramSnapshot, labels?: Labels): void;
 }
 
 export interface MetricsSource {

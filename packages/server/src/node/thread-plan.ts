@@ -1,0 +1,56 @@
+/** Decides how many connection threads a server gets. */
+import { Socket } from 'node:net';
+import { availableParallelism } from 'node:os';
+import type { Logger } from '../env.ts';
+
+export interface ThreadPlan {
+  readonly count: number;
+  /** Threads start as connections arrive, and one connection stays on the main thread. */
+  readonly isOnDemand: boolean;
+}
+
+export interface Machine {
+  /** Usable by this process, within its affinity mask and its cgroup's quota. */
+  readonly cores: number;
+  /** Infinity if there is none. */
+  readonly memoryLimitBytes: number;
+  readonly transfersSockets: boolean;
+}
+
+/** One for the main thread; one for the disk threads and the garbage collector. */
+const RESERVED_CORES = 2;
+/** A single connection thread would only take the main thread's place as the limit. */
+const MIN_AUTOMATIC_THREADS = 2;
+/** Two threads can keep the main thread busy with writes. More serve only reads and TLS, and cost memory. */
+const MAX_AUTOMATIC_THREADS = 4;
+/** A busy thread takes about an eighth of this. */
+const MEMORY_LIMIT_BYTES_PER_THREAD = 256_000_000;
+
+/** @param setting of --transport-threads. @returns null for no threads */
+export function planThreads(setting: number | 'auto', log: Logger, machine: Machine): ThreadPlan | null {
+  // The test suites set this, so that what they test does not depend on the machine.
+  const forced = process.env.QUORATE_TEST_THREADS;
+  const wanted = setting === 'auto' && forced ? Number(forced) : setting;
+  const { cores, memoryLimitBytes, transfersSockets } = machine;
+  if (wanted === 'auto') {
+    const affordable = Math.floor(memoryLimitBytes / MEMORY_LIMIT_BYTES_PER_THREAD);
+    const count = Math.min(cores - RESERVED_CORES, affordable, MAX_AUTOMATIC_THREADS);
+    return transfersSockets && count >= MIN_AUTOMATIC_THREADS ? { count, isOnDemand: true } : null;
+  }
+  if (wanted > 0 && !transfersSockets) {
+    log.log('warn', '--transport-threads is ignored: this Node cannot move sockets between threads');
+  }
+  return wanted > 0 && transfersSockets ? { count: wanted, isOnDemand: false } : null;
+}
+
+export function thisMachine(memoryLimitBytes: number): Machine {
+  // Node has no public test for this, short of opening a connection and trying.
+  const isTransferable = Object.getOwnPropertySymbols(Socket.prototype).some(
+    ({ description }) => description === 'messaging_transfer_symbol',
+  );
+  return {
+    cores: availableParallelism(),
+    memoryLimitBytes,
+    transfersSockets: isTransferable && process.platform !== 'win32',
+  };
+}

@@ -1,0 +1,151 @@
+/** `CachedGets` and `ReadPermits` together, with every hand-over between them under the test's control. */
+import type { UnaryHandler } from '@quorate/grpc-server';
+import { KeyValue, RangeRequest, RangeResponse } from '@quorate/proto';
+import { expect, test } from 'vitest';
+import { TestUnaryCall } from '../../test/support/calls.ts';
+import { DomainError, type Done } from '../errors.ts';
+import type { Member } from '../member/member.ts';
+import { CachedGets } from './cached-gets.ts';
+import { KeyCacheReader, KeyCacheWriter } from './key-cache.ts';
+import { ReadPermits } from './read-permits.ts';
+
+const key = Buffer.from('k');
+
+function create() {
+  const memory = new SharedArrayBuffer(16 * 1024);
+  const toMain: (() => void)[] = [];
+  const toThread: (() => void)[] = [];
+  const confirmations: Done[] = [];
+  let applied = (_batch: unknown): void => {};
+  const store = {
+    revision: 1,
+    value: 'old',
+    loads: 0,
+    get() {
+      store.loads++;
+      return { encoded: KeyValue.encode({ key, value: Buffer.from(store.value) }) };
+    },
+  };
+  const member = {
+    store,
+    term: 2,
+    leader: 1n,
+    ended: false,
+    isLearner: false,
+    auth: { isEnabled: false },
+    confirmRead: (_deadlineMs: number, done: Done) => confirmations.push(done),
+    onApplied: (listener: typeof applied) => (applied = listener),
+  };
+  const { handlers } = new ReadPermits(member as unknown as Member, new KeyCacheWriter(memory));
+  const gets = new CachedGets({
+    clusterId: 1n,
+    memberId: 1n,
+    env: { monotonicMs: () => 0, afterPoll: (callback) => toMain.push(callback) },
+    cache: new KeyCacheReader(memory),
+    fallback: { kind: 'unary', handle: (_, call) => call.fail(2, 'forwarded') },
+    forwarder: {
+      call(name, request, sink) {
+        const call = new TestUnaryCall(name, {});
+        call.reply = (permit) => toThread.push(() => sink.reply(permit));
+        call.fail = sink.fail;
+        (handlers.get(name) as UnaryHandler).handle(request, call);
+      },
+    },
+  });
+  gets.isEnabled = true;
+  const run = (steps: Done[]) => () => {
+    for (const step of steps.splice(0)) step(null);
+  };
+  const [ask, confirm, answer] = [run(toMain), run(confirmations), run(toThread)];
+  /** @returns a function that tells what has become of the get */
+  function begin(serializable = false) {
+    const call = new TestUnaryCall('', {});
+    gets.handle(RangeRequest.encode({ key, serializable }), call);
+    return () => {
+      if (call.response === null) return call.failure?.message ?? 'waiting';
+      const { header, kvs } = RangeResponse.decode(call.response);
+      return `${Buffer.from(kvs[0]!.value)}@${header!.revision}`;
+    };
+  }
+  function get(serializable = false): string {
+    const outcome = begin(serializable);
+    for (const step of [ask, confirm, answer]) step();
+    return outcome();
+  }
+  function put(value: string, changed = key): void {
+    if (changed === key) store.value = value;
+    applied({ revision: ++store.revision, events: [{ record: { key: changed } }] });
+  }
+  return { member, store, confirmations, begin, ask, confirm, answer, get, put };
+}
+
+test('sem-034 the gets of a turn share a confirmation, and a later get waits for its own', () => {
+  const { begin, ask, confirm, answer, confirmations, store } = create();
+  const outcomes = [begin(), begin()];
+  ask();
+  answer();
+  outcomes.push(begin());
+  expect([confirmations.length, outcomes[0]!()]).toEqual([1, 'waiting']);
+  confirm();
+  answer();
+  expect([store.loads, ...outcomes.map((outcome) => outcome())]).toEqual([1, 'old@1', 'old@1', 'waiting']);
+});
+
+test('a record is kept until its key changes', () => {
+  const { get, put, store } = create();
+  get();
+  put('', Buffer.from('other'));
+  expect([get(), store.loads]).toEqual(['old@2', 1]);
+  put('new');
+  expect(get()).toBe('new@3');
+});
+
+test.each([
+  [false, 'forwarded'],
+  [true, 'new@2'],
+])('a key changes after the permit; loaded again: %s', (isLoaded, expected) => {
+  const { begin, ask, confirm, answer, put } = create();
+  const outcome = begin();
+  ask();
+  confirm();
+  put('new');
+  if (isLoaded) begin(true);
+  ask();
+  answer();
+  expect(outcome()).toBe(expected);
+});
+
+test.each([false, true])('an installed snapshot empties the cache; a write follows: %s', (writes) => {
+  const { get, put, store } = create();
+  get();
+  Object.assign(store, { revision: 9, value: 'new' });
+  if (writes) put('', Buffer.from('other'));
+  expect([get(true), get(true)]).toEqual(writes ? ['new@10', 'new@10'] : ['forwarded', 'new@9']);
+});
+
+test.each([{ auth: { isEnabled: true } }, { ended: true }, { leader: 0n }])(
+  'with %o even a cached key is left to the services, also if its get was already waiting',
+  (change) => {
+    const { get, begin, ask, member } = create();
+    get();
+    const waiting = begin();
+    ask();
+    Object.assign(member, change);
+    expect([get(), get(true), waiting()]).toEqual(['forwarded', 'forwarded', 'forwarded']);
+  },
+);
+
+test('sem-168 a learner permits only serializable gets', () => {
+  const { get, member } = create();
+  member.isLearner = true;
+  expect([get(true), get()]).toEqual(['old@1', 'forwarded']);
+});
+
+test('a failed confirmation fails its gets', () => {
+  const { get, begin, ask, confirmations } = create();
+  get();
+  const outcome = begin();
+  ask();
+  confirmations[0]!(new DomainError('LEADER_CHANGED'));
+  expect(outcome()).toBe('etcdserver: leader changed');
+});

@@ -1,0 +1,128 @@
+/** One connection thread, as the main thread sees it. Its program is `connection-worker.ts`. */
+import type { Socket } from 'node:net';
+import { type Transferable, Worker } from 'node:worker_threads';
+import { Channel, Dispatcher, type DispatcherOptions } from '@quorate/grpc-server/relay';
+import type { Member } from '../member/member.ts';
+import type { Security } from '../tls/listen.ts';
+import type { Command, FromThread, Sample, ThreadData, ToThread } from './protocol.ts';
+
+/** How long a thread that does not respond may delay a scrape or a shutdown. */
+const PATIENCE_MS = 2_000;
+
+interface SocketInternals {
+  /** `fd` is negative once it is closed. */
+  readonly _handle: { readonly fd: number; close(): void };
+}
+
+export class ConnectionThread {
+  /** Resolves with null once the thread serves, or with the reason why it never will. */
+  readonly started: Promise<Error | null>;
+  /** As of the last `collect`. */
+  samples: readonly Sample[] = [];
+  readonly #member: Member;
+  readonly #worker: Worker;
+  readonly #channel: Channel<ToThread, FromThread>;
+  readonly #connections = new Int32Array(new SharedArrayBuffer(4));
+  readonly #commands = new Map<number, () => void>();
+  #nextCommandId = 0;
+  #isTerminating = false;
+  #hasExited = false;
+
+  /** If the thread dies after it has started, the member ends. @throws Error if no thread can be created */
+  constructor(
+    member: Member,
+    data: Omit<ThreadData, 'connections'>,
+    dispatch: Omit<DispatcherOptions, 'channel'>,
+  ) {
+    this.#member = member;
+    // In a build, the worker is a separate entry point next to this module's chunk.
+    const file = import.meta.url.endsWith('.ts') ? './connection-worker.ts' : './connection-worker.js';
+    const workerData: ThreadData = { ...data, connections: this.#connections };
+    this.#worker = new Worker(new URL(file, import.meta.url), { name: 'quorate-clients', workerData });
+    this.#channel = new Channel(this.#worker, (callback) => member.turnEnd.afterPoll(callback));
+    this.#channel.onObject = (message) => this.#receive(message);
+    const dispatcher = new Dispatcher({ ...dispatch, channel: this.#channel });
+
+    const { promise, resolve } = Promise.withResolvers<Error | null>();
+    this.started = promise;
+    let hasStarted = false;
+    let cause: unknown = 'it exited';
+    this.#worker.once('message', () => {
+      hasStarted = true;
+      resolve(null);
+    });
+    this.#worker.on('error', (error) => {
+      cause = error;
+    });
+    this.#worker.on('exit', () => {
+      this.#hasExited = true;
+      const error = new Error(`a connection thread failed: ${cause}`, { cause });
+      if (hasStarted && !this.#isTerminating) member.abort(error);
+      resolve(error);
+      dispatcher.close();
+      for (const done of this.#commands.values()) done();
+    });
+    void this.#run({ kind: 'ping' }, PATIENCE_MS);
+  }
+
+  get connections(): number {
+    return Atomics.load(this.#connections, 0);
+  }
+
+  /**
+   * Moves a paused TCP socket, from which nothing has been read, to the thread.
+   * @param decline runs instead if the thread fails to start
+   */
+  async adopt(socket: Socket, security: Security, decline: () => void): Promise<void> {
+    Atomics.add(this.#connections, 0, 1);
+    if ((await this.started) !== null) return decline();
+    const { _handle: handle } = socket as Socket & SocketInternals;
+    this.#channel.post({ kind: 'connection', socket, security }, [socket as unknown as Transferable]);
+    if (handle.fd < 0) return;
+    // The transfer needs a second file descriptor. Without one it does not happen, and the first stays open.
+    handle.close();
+    Atomics.sub(this.#connections, 0, 1);
+  }
+
+  post(message: ToThread): void {
+    this.#channel.post(message);
+  }
+
+  /** Refreshes `samples`. */
+  collect(): Promise<void> {
+    return this.#run({ kind: 'collect' }, PATIENCE_MS);
+  }
+
+  /** As `GrpcServer.close`. */
+  close(graceMs: number): Promise<void> {
+    return this.#run({ kind: 'close', graceMs }, graceMs + PATIENCE_MS);
+  }
+
+  /** Lets the thread write the responses that it has been sent, and ends it. */
+  async terminate(): Promise<void> {
+    this.#isTerminating = true;
+    await this.#run({ kind: 'ping' }, PATIENCE_MS);
+    await this.#worker.terminate();
+  }
+
+  /** Resolves when the command is done, the time is up, or the thread is gone. */
+  async #run(command: Command, timeoutMs: number): Promise<void> {
+    if (this.#hasExited) return;
+    const id = this.#nextCommandId++;
+    const { promise, resolve } = Promise.withResolvers<void>();
+    const timer = this.#member.env.setTimer(timeoutMs, resolve);
+    this.#commands.set(id, resolve);
+    this.post({ ...command, id });
+    await promise;
+    timer.cancel();
+    this.#commands.delete(id);
+  }
+
+  #receive(message: FromThread): void {
+    if (message.kind === 'log') this.#member.env.log.log(...message.line);
+    else {
+      this.samples = message.samples ?? this.samples;
+      this.#commands.get(message.id)?.();
+    }
+  }
+}

@@ -1,0 +1,116 @@
+/**
+ * The program of a connection thread: TLS, HTTP/2 and gRPC for the sockets that it is given.
+ *
+ * It holds no state of the member and opens no file, so it can be terminated at any moment.
+ */
+import type { Socket } from 'node:net';
+import { parentPort, workerData } from 'node:worker_threads';
+import { createGrpcServer, defaultLimits, type Refusal, type UnaryHandler } from '@quorate/grpc-server';
+import { Backlog, Channel, Forwarder, forwardHttp } from '@quorate/grpc-server/relay';
+import { services } from '@quorate/proto';
+import { RequestMonitor } from '../diagnostics/request-monitor.ts';
+import { CallMetrics } from '../http/metrics/calls.ts';
+import { RefusalMetrics } from '../http/metrics/refusals.ts';
+import { trafficMetrics } from '../http/metrics/server.ts';
+import type { MetricsSink } from '../http/metrics/source.ts';
+import { nodeEnv } from '../node/env.ts';
+import { TlsEndpoint } from '../tls/endpoint.ts';
+import { type Security, serveConnection } from '../tls/listen.ts';
+import { CachedGets } from './cached-gets.ts';
+import { KeyCacheReader } from './key-cache.ts';
+import { MirroredCredentials } from './mirrored-credentials.ts';
+import type { FromThread, Sample, ThreadData, ToThread } from './protocol.ts';
+
+const RANGE = services['etcdserverpb.KV'].Range.path;
+
+const data = workerData as ThreadData;
+const env = nodeEnv({
+  log: (level, text, fields) => channel.post({ kind: 'log', line: [level, text, fields] }),
+});
+const channel: Channel<FromThread, ToThread> = new Channel(parentPort!, env.afterPoll);
+
+const refusals = new RefusalMetrics(env);
+const onRefusal = (refusal: Refusal): void => refusals.add(refusal);
+const forwarder = new Forwarder({
+  channel,
+  methods: data.methods,
+  backlog: new Backlog(data.backlog),
+  maxBacklogBytes: data.limits.maxHeldRequestBytes ?? defaultLimits.maxHeldRequestBytes,
+  onRefusal,
+});
+const gets = new CachedGets({
+  clusterId: data.clusterId,
+  memberId: data.memberId,
+  env,
+  cache: new KeyCacheReader(data.keyCache),
+  forwarder,
+  fallback: forwarder.handlers.get(RANGE) as UnaryHandler,
+});
+const handlers = new Map(forwarder.handlers).set(RANGE, gets);
+
+// Every call is counted here. A forwarded one is timed by the main thread, which knows its steps.
+const requests = new RequestMonitor({ env, newestTimeline: null }, handlers, data.slowRequestMs, null);
+const calls = new CallMetrics(handlers, data.extensiveMetrics, {
+  callEnded(path, status, elapsedMs, call) {
+    if (!Forwarder.hasForwarded(call)) requests.callEnded(path, status, elapsedMs, call);
+  },
+});
+const transport = createGrpcServer({
+  handlers,
+  limits: data.limits,
+  keepalive: data.keepalive,
+  sharedGauges: data.sharedGauges,
+  observer: calls,
+  onRefusal,
+  ...(data.servesHttp ? { http: forwardHttp(forwarder) } : {}),
+});
+const credentials = data.tls && new MirroredCredentials(data.tls.credentials);
+const tls = data.tls && new TlsEndpoint(data.tls.config, credentials!, { env });
+
+channel.onObject = (message) => {
+  switch (message.kind) {
+    case 'connection':
+      accept(message.socket, message.security);
+      break;
+    case 'credentials':
+      credentials!.replace(message.credentials);
+      break;
+    case 'cached-gets':
+      gets.isEnabled = message.isEnabled;
+      break;
+    case 'collect':
+      channel.post({ kind: 'done', id: message.id, samples: collect() });
+      break;
+    case 'ping':
+      // After the poll, so that the responses that came before this message are written first.
+      env.afterPoll(() => channel.post({ kind: 'done', id: message.id }));
+      break;
+    case 'close':
+      void transport.close(message).then(() => channel.post({ kind: 'done', id: message.id }));
+  }
+};
+
+function accept(socket: Socket, security: Security): void {
+  socket.on('close', onClose);
+  serveConnection(transport, tls, socket, security);
+}
+
+function onClose(): void {
+  Atomics.sub(data.connections, 0, 1);
+}
+
+/** Counters and histograms only, since the main thread adds them to its own. */
+function collect(): Sample[] {
+  const samples: Sample[] = [];
+  const sink: MetricsSink = {
+    value(name, value, labels) {
+      if (value !== 0) samples.push([name, value, labels]);
+    },
+    histogram(name, { bounds, counts, sum }, labels) {
+      samples.push([name, { bounds, counts, sum }, labels]);
+    },
+  };
+  for (const source of [calls, requests, refusals, trafficMetrics(transport), tls]) source?.collect(sink);
+  sink.value('quorate_transport_cached_gets_total', gets.total);
+  return samples;
+}

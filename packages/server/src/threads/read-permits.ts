@@ -1,0 +1,88 @@
+/**
+ * The main thread's part in the gets that connection threads answer (`cached-gets.ts`): it keeps the key
+ * cache current, and permits one batch at a time.
+ *
+ * A changed key leaves the cache before any permit names the revision of the change. So an entry that a
+ * thread finds after a permit is the key's record at the permit's revision, or at the entry's own if that is
+ * later.
+ *
+ * Nothing is permitted or loaded while authentication is on: those gets go through the interceptor.
+ */
+import type { Handler, HandlerTable, UnaryCall } from '@quorate/grpc-server';
+import { EMPTY_BYTES } from '@quorate/proto';
+import type { ReadTimeline } from '../diagnostics/timeline.ts';
+import type { Member } from '../member/member.ts';
+import { fail } from '../services/unary.ts';
+import type { KeyCacheWriter } from './key-cache.ts';
+import { decodeKeys, encodePermit, PERMIT_LINEARIZABLE, PERMIT_SERIALIZABLE } from './protocol.ts';
+
+export class ReadPermits {
+  readonly handlers: HandlerTable = new Map<string, Handler>([
+    [PERMIT_LINEARIZABLE, { kind: 'unary', handle: (keys, call) => this.#confirm(decodeKeys(keys), call) }],
+    [PERMIT_SERIALIZABLE, { kind: 'unary', handle: (keys, call) => this.#permit(decodeKeys(keys), call, 0) }],
+  ]);
+  readonly #member: Member;
+  readonly #cache: KeyCacheWriter;
+  /** The revision that the cache reflects. */
+  #revision = 0;
+
+  constructor(member: Member, cache: KeyCacheWriter) {
+    this.#member = member;
+    this.#cache = cache;
+    member.onApplied((batch) => {
+      if (cache.isEmpty) return;
+      this.#expect(batch.revision - 1);
+      for (const { record } of batch.events) cache.remove(record.key);
+      this.#revision = batch.revision;
+    });
+  }
+
+  /** Otherwise the answer depends on the caller, so each call has to pass the usual checks. */
+  get #servesEveryone(): boolean {
+    const member = this.#member;
+    return !member.ended && !member.auth.isEnabled && member.leader !== 0n;
+  }
+
+  #confirm(keys: readonly Uint8Array[], call: UnaryCall): void {
+    const member = this.#member;
+    if (!this.#servesEveryone || member.isLearner) {
+      call.reply(EMPTY_BYTES);
+      return;
+    }
+    let timeline: ReadTimeline | null = null;
+    member.confirmRead(call.deadlineMs, (error) => {
+      if (error !== null) fail(call, error);
+      else this.#permit(keys, call, timeline?.confirmedMs ?? 0);
+    });
+    timeline = member.newestTimeline as ReadTimeline | null;
+  }
+
+  #permit(keys: readonly Uint8Array[], call: UnaryCall, confirmedMs: number): void {
+    if (!this.#servesEveryone) {
+      call.reply(EMPTY_BYTES);
+      return;
+    }
+    const { store, term } = this.#member;
+    const { revision } = store;
+    this.#expect(revision);
+    for (const key of keys) if (this.#cache.state(key) === 'missing') this.#load(key);
+    call.reply(encodePermit({ revision, term, confirmedMs }));
+  }
+
+  #load(key: Uint8Array): void {
+    let record: Uint8Array;
+    try {
+      record = this.#member.store.get(key)?.encoded ?? EMPTY_BYTES;
+    } catch {
+      // The get will be forwarded, and the KV service reports the damage to its caller.
+      return;
+    }
+    this.#cache.add(key, record, this.#revision);
+  }
+
+  /** Empties the cache if changes up to `revision` went unseen, as those in an installed snapshot do. */
+  #expect(revision: number): void {
+    if (this.#revision !== revision && !this.#cache.isEmpty) this.#cache.clear();
+    this.#revision = revision;
+  }
+}

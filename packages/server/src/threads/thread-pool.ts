@@ -1,0 +1,165 @@
+/**
+ * Spreads client connections over threads (docs/decisions/0009-threads.md). Loaded only if there are any.
+ *
+ *     listener ─ socket ─▶ connection thread ─ calls ──▶ the handler table, on the main thread
+ *                                 └─ plain gets ─▶ key cache ◀─ read-permits.ts
+ *
+ * Read next: `connection-worker.ts`, `cached-gets.ts`.
+ */
+import type { Socket } from 'node:net';
+import { createSharedGauges, type HandlerTable, type HttpHandOver, type Limits } from '@quorate/grpc-server';
+import { Backlog, httpHandlers, methodsOf } from '@quorate/grpc-server/relay';
+import type { ServerConfig } from '../config/config.ts';
+import type { RequestMonitor } from '../diagnostics/request-monitor.ts';
+import type { MetricsSink, MetricsSource } from '../http/metrics/source.ts';
+import type { Member } from '../member/member.ts';
+import type { ThreadPlan } from '../node/thread-plan.ts';
+import type { TlsEndpoint } from '../tls/endpoint.ts';
+import type { ConnectionTaker, Security } from '../tls/listen.ts';
+import { ConnectionThread } from './connection-thread.ts';
+import { KeyCacheWriter } from './key-cache.ts';
+import type { ToThread } from './protocol.ts';
+import { ReadPermits } from './read-permits.ts';
+
+const MIB = 1024 * 1024;
+/** Only the part that has been used takes memory. */
+const MAX_KEY_CACHE_BYTES = 64 * MIB;
+
+export interface ThreadPoolOptions {
+  readonly plan: ThreadPlan;
+  readonly member: Member;
+  readonly config: ServerConfig;
+  readonly requests: RequestMonitor;
+  readonly http: HttpHandOver | undefined;
+  readonly tls: TlsEndpoint | null;
+  readonly limits: Partial<Limits>;
+}
+
+export class ThreadPool implements ConnectionTaker, MetricsSource {
+  /** For the main thread's own transport. */
+  readonly sharedGauges = createSharedGauges();
+  readonly #options: ThreadPoolOptions;
+  readonly #handlers: HandlerTable;
+  readonly #backlog = new Backlog();
+  readonly #keyCache: SharedArrayBuffer;
+  #threads: ConnectionThread[] = [];
+  #maxThreads: number;
+  /** The connection that an on-demand pool has left to the main thread. */
+  #kept: Socket | null = null;
+
+  constructor(options: ThreadPoolOptions) {
+    const { member, config, requests, http, tls, plan } = options;
+    this.#options = options;
+    this.#maxThreads = plan.count;
+    // Under a memory limit it may be as large as the range cache.
+    const cacheBytes = Math.min(MAX_KEY_CACHE_BYTES, config.memory.rangeCacheBytes);
+    this.#keyCache = new SharedArrayBuffer(cacheBytes - (cacheBytes % MIB));
+    const permits = new ReadPermits(member, new KeyCacheWriter(this.#keyCache));
+    this.#handlers = new Map([
+      ...requests.handlers,
+      ...permits.handlers,
+      ...(http ? httpHandlers(http) : []),
+    ]);
+    member.auth.observers.add({ onChange: () => this.#broadcast(this.#cachedGetsSwitch()) });
+    tls?.reloaded.add(() => this.#broadcast({ kind: 'credentials', credentials: tls.copyCredentials() }));
+  }
+
+  /** Starts the threads, unless they start on demand. @throws Error if one cannot start */
+  async start(): Promise<void> {
+    const { count, isOnDemand } = this.#options.plan;
+    if (isOnDemand) return;
+    for (const { started } of Array.from({ length: count }, () => this.#startThread())) {
+      const error = await started;
+      if (error !== null) throw error;
+    }
+  }
+
+  take(socket: Socket, security: Security, serveHere: (socket: Socket) => void): void {
+    // A lone client would gain nothing from a thread, and pay two wake-ups for every call.
+    if (this.#options.plan.isOnDemand && (this.#kept?.destroyed ?? true)) this.#kept = socket;
+    const thread = socket === this.#kept ? undefined : this.#leastUsed();
+    const decline = (): void => serveHere(socket.resume());
+    if (thread === undefined) decline();
+    else void thread.adopt(socket, security, decline);
+  }
+
+  #leastUsed(): ConnectionThread | undefined {
+    const areAllInUse = this.#threads.every(({ connections }) => connections > 0);
+    if (areAllInUse && this.#threads.length < this.#maxThreads) void this.#grow();
+    return this.#threads.toSorted((a, b) => a.connections - b.connections)[0];
+  }
+
+  /** As `GrpcServer.close`. HTTP/1.x connections stay open until `terminate`. */
+  async close(graceMs: number): Promise<void> {
+    this.#maxThreads = 0;
+    await Promise.all(this.#threads.map((thread) => thread.close(graceMs)));
+  }
+
+  async terminate(): Promise<void> {
+    await Promise.all(this.#threads.map((thread) => thread.terminate()));
+  }
+
+  async prepare(): Promise<void> {
+    await Promise.all(this.#threads.map((thread) => thread.collect()));
+  }
+
+  collect(sink: MetricsSink): void {
+    sink.value('quorate_transport_cached_gets_total', 0);
+    for (const [index, { connections, samples }] of this.#threads.entries()) {
+      sink.value('quorate_transport_thread_connections', connections, { thread: String(index) });
+      for (const [name, value, labels] of samples) {
+        if (typeof value === 'number') sink.value(name, value, labels);
+        else sink.histogram(name, value, labels);
+      }
+    }
+  }
+
+  /** A running member may be out of file descriptors. It then carries on with the threads that it has. */
+  async #grow(): Promise<void> {
+    let thread: ConnectionThread | null = null;
+    try {
+      thread = this.#startThread();
+      const error = await thread.started;
+      if (error !== null) throw error;
+    } catch (error) {
+      this.#threads = this.#threads.filter((other) => other !== thread);
+      this.#maxThreads = 0;
+      this.#options.member.log('warn', 'cannot start another connection thread', { error });
+    }
+  }
+
+  #startThread(): ConnectionThread {
+    const { member, config, requests, http, tls, limits } = this.#options;
+    const thread = new ConnectionThread(
+      member,
+      {
+        clusterId: member.clusterId,
+        memberId: member.memberId,
+        methods: methodsOf(this.#handlers),
+        limits,
+        keepalive: config.keepalive,
+        servesHttp: http !== undefined,
+        extensiveMetrics: config.extensiveMetrics,
+        slowRequestMs: config.slowRequestMs,
+        tls: tls && { config: config.tls.client!, credentials: tls.copyCredentials() },
+        backlog: this.#backlog.memory,
+        sharedGauges: this.sharedGauges,
+        keyCache: this.#keyCache,
+      },
+      { handlers: this.#handlers, backlog: this.#backlog, env: member.env, observer: requests },
+    );
+    thread.post(this.#cachedGetsSwitch());
+    this.#threads.push(thread);
+    return thread;
+  }
+
+  /** Permissions are checked, and traces recorded, on the main thread alone. */
+  #cachedGetsSwitch(): ToThread {
+    const { member, config } = this.#options;
+    return { kind: 'cached-gets', isEnabled: !member.auth.isEnabled && config.tracing === null };
+  }
+
+  #broadcast(message: ToThread): void {
+    for (const thread of this.#threads) thread.post(message);
+  }
+}

@@ -1,0 +1,156 @@
+/** A whole server with connection threads. `QUORATE_TEST_THREADS=2` runs any other suite with them too. */
+import { once } from 'node:events';
+import { connect as connectTcp } from 'node:net';
+import type { Worker } from 'node:worker_threads';
+import { connect } from '@quorate/client';
+import type { TestCertificate } from '@quorate/testing';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { ask, call, portOf } from './support/http-server.ts';
+import {
+  ca,
+  dial,
+  exchange,
+  type Flags,
+  HTTP,
+  HTTPS,
+  isServed,
+  mutualTls,
+  newPath,
+  own,
+  save,
+  serve,
+} from './tls/support.ts';
+
+vi.mock('node:os', async (original) => ({ ...(await original<object>()), availableParallelism: () => 4 }));
+
+async function start(flags: Flags = {}) {
+  const workers: Worker[] = [];
+  const onWorker = (worker: Worker) => void (worker.threadName === 'quorate-clients' && workers.push(worker));
+  process.on('worker', onWorker);
+  onTestFinished(() => void process.off('worker', onWorker));
+  const served = await serve({
+    'listen-client-urls': HTTP,
+    'listen-peer-urls': HTTP,
+    'transport-threads': '1',
+    ...flags,
+  });
+  const metrics = async () => (await ask(portOf(served.server.metricsAddresses[0]!), '/metrics')).body;
+  return { ...served, workers, metrics, port: portOf(served.address) };
+}
+
+function clientOf(address: string, caller?: TestCertificate) {
+  const tls = caller && {
+    ca: Buffer.from(ca.cert),
+    cert: Buffer.from(caller.cert),
+    key: Buffer.from(caller.key),
+  };
+  const client = tls ? connect({ endpoints: `https://${address}`, tls }) : connect(`http://${address}`);
+  onTestFinished(() => client.close());
+  return client;
+}
+
+test('threads answer gets and are counted with the main thread; the port is taken; a stop ends them', async () => {
+  const socketPath = newPath();
+  const { server, address, port, metrics, workers } = await start({
+    'transport-threads': '2',
+    'listen-client-urls': `${HTTP},unix://${socketPath}`,
+  });
+  const { kv } = clientOf(address);
+  expect(await kv.get('k')).toBeFalsy();
+  for (const value of ['1', '2', 'large'.repeat(100_000)]) {
+    await kv.put('k', value);
+    expect((await call(port, 'maintenance/defragment', {})).status).toBe(200);
+    expect((await kv.get('k'))?.text === value).toBe(true);
+  }
+  expect((await ask(0, { socketPath, path: '/v3/kv/range', body: '{"key":"YQ=="}' })).status).toBe(200);
+  expect((await metrics()).split('\n')).toEqual(
+    expect.arrayContaining([
+      'quorate_transport_cached_gets_total 3',
+      'etcd_mvcc_range_total 5',
+      'etcd_server_request_duration_seconds_count{type="Range",success="true"} 5',
+      'etcd_server_request_duration_seconds_count{type="Put",success="true"} 3',
+    ]),
+  );
+  await expect(start({ 'listen-client-urls': `http://${address}` })).rejects.toThrow('EADDRINUSE');
+
+  const propose = server.member.propose.bind(server.member);
+  vi.spyOn(server.member, 'propose').mockImplementationOnce((...request) => {
+    void server.stop();
+    setTimeout(() => propose(...request), 50);
+  });
+  await kv.put('k', 'under way during the stop');
+  expect(await server.stopped).toBeNull();
+  expect(workers.map(({ threadId }) => threadId)).toEqual([-1, -1, -1]);
+});
+
+test('certificates name their users, guard cached keys, and are reloaded and revoked', async () => {
+  const [root, guest] = [ca.issue('root'), ca.issue('guest')];
+  const [crl, certFile, keyFile] = [save(ca.revocationList([])), save(own.cert), save(own.key)];
+  const { server, port, metrics } = await start({
+    ...mutualTls(certFile, keyFile),
+    'listen-client-urls': `${HTTP},${HTTPS}`,
+    'client-cert-auth': 'true',
+    'client-crl-file': crl,
+  });
+  const secure = server.addresses[1]!;
+  const [asRoot, asGuest] = [clientOf(secure, root), clientOf(secure, guest)];
+  await asRoot.kv.put('k', 'secret');
+  expect((await asGuest.kv.get('k'))?.text).toBe('secret');
+  await call(port, 'auth/user/add', { name: 'root', options: { no_password: true } });
+  await call(port, 'auth/user/grant', { user: 'root', role: 'root' });
+  expect((await call(port, 'auth/enable', {})).status).toBe(200);
+  await expect(asGuest.kv.get('k')).rejects.toThrow('permission denied');
+  expect((await asRoot.kv.get('k'))?.text).toBe('secret');
+  expect(await exchange(dial(secure, root), 'POST /v3/kv/range HTTP/1.0\r\n\r\n')).toContain('CommonName');
+
+  expect(await isServed(dial(secure, null))).toBe(false);
+  const doomed = dial(secure, guest);
+  expect(await isServed(doomed)).toBe(true);
+  const renewed = ca.issue('renewed');
+  save(renewed.cert, certFile);
+  save(renewed.key, keyFile);
+  save(ca.revocationList([guest]), crl);
+  await new Promise((resolve) => doomed.on('close', resolve));
+  expect(await isServed(dial(secure, guest))).toBe(false);
+  expect(await metrics()).toContain('quorate_tls_refused_total{scope="client",reason="revoked"}');
+  const showsRenewed = async () => {
+    const socket = dial(secure, root);
+    await once(socket, 'secureConnect');
+    return socket.getPeerCertificate().subject.CN === 'renewed';
+  };
+  await vi.waitUntil(showsRenewed, { timeout: 60_000 });
+});
+
+test('a thread that dies ends the member', async () => {
+  const { server, workers } = await start();
+  await workers[0]!.terminate();
+  expect((await server.stopped)?.message).toContain('a connection thread failed');
+});
+
+test('on four cores the first connection starts no thread, and the others are spread over two', async () => {
+  vi.stubEnv('QUORATE_TEST_THREADS', undefined);
+  const { port, workers, metrics } = await start({ 'transport-threads': '-1' });
+  const counts: number[] = [];
+  for (let index = 0; index < 5; index++) {
+    const socket = connectTcp(port, '127.0.0.1');
+    onTestFinished(() => void socket.destroy());
+    expect(await isServed(socket)).toBe(true);
+    counts.push(workers.length);
+  }
+  expect(counts).toEqual([0, 1, 2, 2, 2]);
+  expect((await metrics()).match(/^quorate_transport_thread_connections.* 2$/gm)).toHaveLength(2);
+});
+
+test('a thread that fails to start on demand leaves the connections to the main thread', async () => {
+  vi.stubEnv('QUORATE_TEST_THREADS', undefined);
+  const { port, lines } = await start({ 'transport-threads': '-1' });
+  const kill = (worker: Worker) => void (worker.threadName === 'quorate-clients' && worker.terminate());
+  process.on('worker', kill);
+  onTestFinished(() => void process.off('worker', kill));
+  for (let index = 0; index < 3; index++) {
+    const socket = connectTcp(port, '127.0.0.1').on('error', () => {});
+    onTestFinished(() => void socket.destroy());
+    expect(await isServed(socket)).toBe(true);
+  }
+  expect(lines.map(({ message }) => message)).toContain('cannot start another connection thread');
+});
