@@ -26,6 +26,20 @@ export const goGroups: readonly Group[] = [
       go('clientv3: txn, compare and put, 64 clients', 'txn'),
     ],
   },
+  // Judged by the main thread's CPU time, which is what limits a machine with more cores.
+  {
+    name: 'threads: 100k keys',
+    ourFlags: ['--transport-threads=2'],
+    fill: { keys: 100 * K },
+    cases: [
+      go('threads: get, linearizable, 64 clients', 'get'),
+      go('threads: get, linearizable, 1,024 clients', 'get', { callers: 1024 }),
+      go('threads: get, linearizable, 1 client', 'get', { connections: 1, callers: 1 }),
+      go('threads: range of 100 keys', 'range'),
+      go('threads: put, 64 clients', 'put'),
+      go('threads: put, 1,024 clients', 'put', { callers: 1024 }),
+    ],
+  },
   alone(go('clientv3: 100 watchers of a prefix', 'fan-out', { items: 100, callers: 8 }, 'events')),
   alone(go('clientv3: 1,000 watchers of a prefix', 'fan-out', { items: K, callers: 8 }, 'events')),
   alone(go('clientv3: memory, 40,000 puts and reads', 'put-and-read', { keys: 40 * K })),
