@@ -266,12 +266,17 @@ export class MvccStore implements Store {
   }
 
   memoryUsage(): StoreMemory {
-    return { recordBytes: this.#view.records.bytes, rangeCacheBytes: this.#view.rangeCache.bytes };
+    return {
+      headBytes: this.#view.heads.bytes,
+      recordBytes: this.#view.records.bytes,
+      rangeCacheBytes: this.#view.rangeCache.bytes,
+    };
   }
 
   releaseMemory(): void {
     this.#view.records.dropFlushed();
     this.#view.rangeCache.clear();
+    this.#flusher.releaseHeads();
     this.#port.releaseMemory();
   }
 

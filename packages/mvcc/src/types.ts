@@ -245,5 +245,7 @@ export interface Store {
 export interface StoreMemory {
   /** Unflushed and recently flushed records. */
   readonly recordBytes: number;
+  /** Unflushed and cached heads, and the filters and fences of the index. */
+  readonly headBytes: number;
   readonly rangeCacheBytes: number;
 }

@@ -112,3 +112,16 @@ test('whoever waits for the store when it is closed, or asks afterwards, is told
   expect(refused).toEqual(expect.arrayContaining(['compacted before StoreClosedError']));
   expect(refused.filter((line) => line.includes('after'))).toHaveLength(3);
 });
+
+test('heads that are still unflushed are released too, and can be read afterwards', () => {
+  const world = new World();
+  const store = world.open();
+  const transaction = store.begin(1, 1);
+  for (let i = 0; i < 5_000; i++) transaction.put(Buffer.from(`key ${i}`), Buffer.from('value'), 0n);
+  transaction.commit();
+  const before = store.memoryUsage().headBytes;
+  store.releaseMemory();
+  world.advance(0);
+  expect(store.memoryUsage().headBytes).toBeLessThan(before / 10);
+  expect(store.get(Buffer.from('key 4999'))?.version).toBe(1);
+});

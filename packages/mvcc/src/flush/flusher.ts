@@ -2,7 +2,7 @@
  * Decides when data is flushed and when it can be dropped from memory.
  *
  *   commit ─┬─> records and meta ──seal──> one log job ──> durable: the WAL may be released
- *           └─> heads ──freeze──> (once their records are durable) one heads job ──> merge job, merge job, ...
+ *           └─> heads ──freeze──> (once their records are durable) heads job ──> merge job, ...
  *   compact ──> (once it is durable and heads are flushed) remove job, remove job, ...
  *
  * Records are flushed often and heads rarely. Sealed data is dropped only after the reader has been refreshed
@@ -191,6 +191,12 @@ export class Flusher {
       // Opening a snapshot waits for removal.
       isAwaited: () => this.#waitingPins.length > 0,
     });
+  }
+
+  /** Flushes the heads and then drops them from memory. */
+  releaseHeads(): void {
+    this.#heads.release();
+    this.advance();
   }
 
   whenCompacted(revision: number, done: Done): void {

@@ -29,6 +29,8 @@ export class HeadFlush {
   #lagRecords: number;
   #lagBytes = 0;
   #merging = false;
+  /** Memory is to be released after the next flush. */
+  #releasing = false;
   /** The compact revision at which the current manifest was found to need no merge. */
   #settledAt: number | null = null;
 
@@ -60,6 +62,11 @@ export class HeadFlush {
     return this.#frozen !== null && this.#frozen.watermark > this.#options.view.records.flushedMain;
   }
 
+  release(): void {
+    if (this.isComplete) this.#options.view.heads.releaseMemory();
+    else this.#releasing = true;
+  }
+
   addLag(records: number, bytes: number): void {
     this.#lagRecords += records;
     this.#lagBytes += bytes;
@@ -77,7 +84,7 @@ export class HeadFlush {
         view.heads.active.dirtyCount >= limits.headEntries ||
         this.#lagRecords >= limits.headLagRecords ||
         this.#lagBytes >= limits.headLagBytes ||
-        (this.#lagRecords > 0 && wanted);
+        (this.#lagRecords > 0 && (wanted || this.#releasing));
       if (!due) return;
       const layer = view.heads.beginFlush(limits.headCacheEntries);
       this.#frozen = { layer, watermark: view.revision, parts: [], next: EMPTY, busy: false };
@@ -110,6 +117,8 @@ export class HeadFlush {
     this.#submit({ kind: 'heads', parts: frozen.parts, watermark: frozen.watermark }, () => {
       this.#options.view.heads.endFlush();
       this.#frozen = null;
+      if (this.#releasing) this.#options.view.heads.releaseMemory();
+      this.#releasing = false;
     });
   }
 

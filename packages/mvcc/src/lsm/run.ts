@@ -44,6 +44,12 @@ export class Run {
     this.#directory = directory.finish();
   }
 
+  /** Memory of the loaded fences, filters and blocks. */
+  get bytes(): number {
+    const parts = this.#segments.flatMap(({ fences, filter, blocks }) => [fences, filter, ...(blocks ?? [])]);
+    return parts.reduce((sum, part) => sum + (part?.length ?? 0), 0);
+  }
+
   /** Chooses whether blocks stay in memory after a read. */
   setCached(cached: boolean): void {
     for (const segment of this.#segments)

@@ -23,6 +23,8 @@ const RECREATED = 16;
 const FROZEN = 32;
 const FROZEN_LIVE = 64;
 
+/** An entry in the columns, the hash index and the order. */
+const ENTRY_BYTES = 84;
 /** Caps preallocation, since the expected count is only an estimate. */
 const MAX_RESERVED = 1 << 14;
 
@@ -53,6 +55,10 @@ export class HeadLayer {
 
   get count(): number {
     return this.#keys.count;
+  }
+
+  get bytes(): number {
+    return ENTRY_BYTES * this.capacity + this.keyBytes;
   }
 
   get keyBytes(): number {

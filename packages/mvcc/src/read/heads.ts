@@ -86,6 +86,27 @@ export class Heads {
     this.sealed = null;
   }
 
+  /** Approximate memory of the layers and of what is loaded of the runs. */
+  get bytes(): number {
+    const parts = [
+      this.active,
+      this.sealed,
+      this.#recent,
+      ...this.#live.runs,
+      ...this.#deleted.runs,
+      ...this.#leased.runs,
+    ];
+    return parts.reduce((sum, part) => sum + (part?.bytes ?? 0), 0);
+  }
+
+  /** Drops the caches. Neither a flush nor a transaction may be running. */
+  releaseMemory(): void {
+    if (this.active.dirtyCount === 0) this.active = new HeadLayer();
+    this.#recent = null;
+    this.#live.cache(0);
+    this.#live.cache(this.#cacheBytes);
+  }
+
   /** Newest record of `key`, tombstones too; null when it has none. */
   lookup(key: Uint8Array): HeadEntry | null {
     const entry = this.active.find(key);

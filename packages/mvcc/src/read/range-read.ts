@@ -1,7 +1,7 @@
 /**
  * A range read at a fixed revision, in time slices. Most reads finish in the first slice.
  *
- * The count ignores the limit. It comes from the count index for the current revision. For a past revision
+ * The count ignores the limit. It comes from the index for the current revision. For a past revision
  * every key has to be visited, unless the previous page left the count in `PageCounts`.
  */
 

@@ -107,6 +107,7 @@ export class Harness {
   }
 
   remember(): void {
+    if (this.model.index % 17 === 0) this.store.releaseMemory();
     this.recreated.set(this.model.index, this.model.clone());
   }
 

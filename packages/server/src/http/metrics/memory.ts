@@ -21,6 +21,7 @@ export function memoryMetrics(
         proposals: proposalBytes,
         raft_log: raftLogBytes,
         records: store.recordBytes,
+        index: store.headBytes,
         range_cache: store.rangeCacheBytes,
       };
       for (const [consumer, bytes] of Object.entries(consumers))
