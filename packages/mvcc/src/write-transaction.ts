@@ -28,6 +28,7 @@ interface Undo {
   readonly entry: number;
   readonly head: HeadEntry | null;
   readonly dirty: boolean;
+  readonly earlier: Undo | null;
 }
 
 const SCAN_KEYS = 256;
@@ -39,7 +40,7 @@ export class StoreTransaction implements WriteTransaction {
   createdKeys = 0;
   readonly #view: ReadView;
   readonly #firstRecord: number;
-  readonly #undo: Undo[] = [];
+  #undo: Undo | null = null;
   readonly #end: (committed: boolean) => void;
   #meta: MetaChange[] = [];
   #compactRevision: number;
@@ -104,7 +105,7 @@ export class StoreTransaction implements WriteTransaction {
   #append(key: Uint8Array, entry: number, before: HeadEntry | null, fields: RecordFields): void {
     const { heads, records, compactRevision } = this.#view;
     const layer = heads.active;
-    this.#undo.push({ entry, head: before, dirty: layer.dirty(entry) });
+    this.#undo = { entry, head: before, dirty: layer.dirty(entry), earlier: this.#undo };
     // A tombstone below the compact revision may already be removed, so start a new chain.
     const chained = before !== null && !(before.tombstone && before.main < compactRevision) ? before : null;
     fields.key = key;
@@ -157,9 +158,9 @@ export class StoreTransaction implements WriteTransaction {
 
   #events(): StoredEvent[] {
     const segment = this.#view.records.active;
-    const events: StoredEvent[] = [];
+    const events = new Array<StoredEvent>(this.#changeCount);
     for (let i = this.#firstRecord; i < segment.count; i++) {
-      events.push(new StoredEvent(segment.frame(i), segment.sub(i)));
+      events[i - this.#firstRecord] = new StoredEvent(segment.frame(i), segment.sub(i));
     }
     return events;
   }
@@ -168,9 +169,8 @@ export class StoreTransaction implements WriteTransaction {
     assert(this.#open, 'a transaction ends once');
     this.#open = false;
     const layer = this.#view.heads.active;
-    for (let i = this.#undo.length - 1; i >= 0; i--) {
-      const { entry, head, dirty } = this.#undo[i]!;
-      layer.reset(entry, head, dirty);
+    for (let undo = this.#undo; undo !== null; undo = undo.earlier) {
+      layer.reset(undo.entry, undo.head, undo.dirty);
     }
     this.#view.records.active.truncate(this.#firstRecord);
     this.#view.revision = this.revision - 1;

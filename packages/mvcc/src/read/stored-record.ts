@@ -94,16 +94,25 @@ export function recordWithoutValue(key: Uint8Array, record: StoredRecord): Store
   return new StoredRecord(main, record.sub, record, false, null, encoded);
 }
 
-/** A watch event. It shares its bytes with its record. */
+/** A watch event. It shares its bytes with its record, which is decoded only if somebody asks for it. */
 export class StoredEvent implements StoreEvent {
   readonly type: 'put' | 'delete';
-  readonly record: StoredRecord;
   readonly encoded: Uint8Array;
+  readonly #frame: RecordFrame;
+  readonly #sub: number;
+  #record: StoredRecord | null = null;
 
   constructor(source: RecordFrame, sub: number) {
     const frame = retain(source);
-    this.record = recordFromFrame(frame, sub);
-    this.type = this.record.tombstone ? 'delete' : 'put';
+    readRecordHeader(frame.bytes, frame.start, header);
+    this.type = header.tombstone ? 'delete' : 'put';
     this.encoded = frame.bytes.subarray(header.eventStart, frame.end);
+    this.#frame = frame;
+    this.#sub = sub;
+  }
+
+  get record(): StoredRecord {
+    this.#record ??= recordFromFrame(this.#frame, this.#sub);
+    return this.#record;
   }
 }

@@ -616,6 +616,8 @@ class Reader {
     const count = this.number();
     if (count < 0 || count > this.#data.length - this.#at)
       throw new EntryError('list is longer than the entry');
+    // Most lists of a txn have one element, and the first `push` would allocate room for seventeen.
+    if (count === 1) return [element()];
     const items: T[] = [];
     for (let i = 0; i < count; i++) items.push(element());
     return items;

@@ -35,6 +35,16 @@ const HISTORY_LENGTH = 8_192;
 const EDGE_BYTES = 96;
 const SAMPLES = 32;
 
+/** Reading words through a view is fast, and copying a short record is cheaper than making a view of it. */
+const scratch = new Uint8Array(2048);
+const scratchView = new DataView(scratch.buffer);
+
+function viewOf(bytes: Uint8Array): DataView {
+  if (bytes.length > scratch.length) return new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+  scratch.set(bytes);
+  return scratchView;
+}
+
 type HashStore = Pick<Store, 'appliedIndex' | 'getMeta'>;
 
 export class StateHash {
@@ -111,24 +121,25 @@ export class StateHash {
 
   #mixBytes(bytes: Uint8Array): void {
     const { length } = bytes;
+    const view = viewOf(bytes);
     this.#mix(length);
     if (length <= 2 * EDGE_BYTES) {
-      this.#mixRun(bytes, 0, length, 4);
+      this.#mixRun(view, 0, length, 4);
       return;
     }
-    this.#mixRun(bytes, 0, EDGE_BYTES, 4);
+    this.#mixRun(view, 0, EDGE_BYTES, 4);
     const middle = length - 2 * EDGE_BYTES;
-    this.#mixRun(bytes, EDGE_BYTES, length - EDGE_BYTES, Math.max(4, Math.ceil(middle / SAMPLES)));
-    this.#mixRun(bytes, length - EDGE_BYTES, length, 4);
+    this.#mixRun(view, EDGE_BYTES, length - EDGE_BYTES, Math.max(4, Math.ceil(middle / SAMPLES)));
+    this.#mixRun(view, length - EDGE_BYTES, length, 4);
   }
 
   /** Hashes four bytes out of every `step`. `#mix` is inlined so that the lanes stay in registers. */
-  #mixRun(bytes: Uint8Array, from: number, to: number, step: number): void {
+  #mixRun(view: DataView, from: number, to: number, step: number): void {
     let high = this.#high;
     let low = this.#low;
     let at = from;
     for (; at + 4 <= to; at += step) {
-      const word = bytes[at]! | (bytes[at + 1]! << 8) | (bytes[at + 2]! << 16) | (bytes[at + 3]! << 24);
+      const word = view.getInt32(at, true);
       let one = Math.imul(high ^ word, 0x85ebca6b);
       one = (one << 13) | (one >>> 19);
       let other = Math.imul((low + word) | 0, 0xc2b2ae35);
@@ -138,6 +149,6 @@ export class StateHash {
     }
     this.#high = high;
     this.#low = low;
-    for (; at < to; at++) this.#mix(bytes[at]!);
+    for (; at < to; at++) this.#mix(view.getUint8(at));
   }
 }

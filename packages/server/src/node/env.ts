@@ -1,5 +1,7 @@
 /** The real `Env`: Node's clocks, timers and randomness. */
 import { randomBytes } from 'node:crypto';
+// The global of this name is a getter, which costs as much as reading the clock.
+import { performance } from 'node:perf_hooks';
 import type { Env, Logger } from '../env.ts';
 
 export function nodeEnv(log: Logger): Env {
