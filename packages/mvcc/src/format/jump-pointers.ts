@@ -31,5 +31,5 @@ export function jumpDepth(depth: number): number {
 
 /** Largest 2^k - 1 that is not above `value` (at least 1). */
 function largestWeight(value: number): number {
-  return 2 ** (31 - Math.clz32(value + 1)) - 1;
+  return 0x7fff_ffff >>> Math.clz32(value + 1);
 }

@@ -6,7 +6,7 @@
 
 export function varintBytes(value: number): number {
   let bytes = 1;
-  for (let rest = value; rest >= 128; rest /= 128) bytes++;
+  for (let limit = 128; value >= limit; limit *= 128) bytes++;
   return bytes;
 }
 
