@@ -8,6 +8,7 @@ export {
   encodeConf,
   encodeEntry,
   encodeMessage,
+  encodeMessageParts,
 } from './codec/codec.ts';
 // Membership
 export { changeConf } from './confchange/changer.ts';

@@ -104,6 +104,15 @@ export function networkContract(open: () => Promise<NetworkWorld>): void {
         expect(came.get(kind), kind).toEqual(expected);
     });
 
+    test('that are sent in parts arrive whole', async () => {
+      const parts = [3, 70_000, 0, 1, 16_384, 9].map((length, i) => Buffer.alloc(length, i + 1));
+      const came: Uint8Array[] = [];
+      two.onMessage((_, message) => came.push(message));
+      for (let i = 0; i < 2; i++) one.send(2n, parts, 'append');
+      await world.until(() => came.length === 2);
+      for (const message of came) expect(Buffer.concat(parts).equals(message)).toBe(true);
+    });
+
     test('arrive as they were sent, of any length, and may be kept', async () => {
       const sent = [1, 2, 100, 70_000, 1_500_000, 3].map((length, i) => Buffer.alloc(length, i + 1));
       const came: Uint8Array[] = [];

@@ -22,9 +22,12 @@ export interface ClientCallHost {
 }
 
 interface Waiting {
-  readonly message: Uint8Array;
-  /** Bytes sent so far, including the prefix. */
-  at: number;
+  /** The prefix, then the message. */
+  readonly parts: readonly Uint8Array[];
+  /** The next byte to send is at `offset` in `parts[index]`. */
+  index: number;
+  offset: number;
+  leftBytes: number;
 }
 
 /** The stream id of a call that was refused before anything was sent. */
@@ -68,15 +71,19 @@ export class ClientCallImpl implements ClientCall {
   // ── Sending ──────────────────────────────────────────────────────────────────────────────────────────────
 
   write(message: Uint8Array): void {
+    this.writeParts([message]);
+  }
+
+  writeParts(parts: readonly Uint8Array[]): void {
     if (this.#ended || this.#writeClosed) return;
-    this.#queue(message);
+    this.#queue(parts);
     this.#connection.flush();
   }
 
   /** Queues the only message of a unary call, without flushing. */
   writeLast(message: Uint8Array): void {
     this.#writeClosed = true;
-    this.#queue(message);
+    this.#queue([message]);
   }
 
   end(): void {
@@ -113,9 +120,12 @@ export class ClientCallImpl implements ClientCall {
     this.#listener.onRoom?.();
   }
 
-  #queue(message: Uint8Array): void {
-    this.#waiting.push({ message, at: 0 });
-    this.#queuedBytes += message.length + MESSAGE_PREFIX_BYTES;
+  #queue(parts: readonly Uint8Array[]): void {
+    let length = 0;
+    for (const part of parts) length += part.length;
+    const leftBytes = MESSAGE_PREFIX_BYTES + length;
+    this.#waiting.push({ parts: [prefixOf(length), ...parts], index: 0, offset: 0, leftBytes });
+    this.#queuedBytes += leftBytes;
     this.#pump();
   }
 
@@ -123,8 +133,7 @@ export class ClientCallImpl implements ClientCall {
   #pump(): void {
     const { writer, window } = this.#connection;
     for (let first = this.#waiting[0]; first !== undefined; first = this.#waiting[0]) {
-      const { message, at } = first;
-      const left = MESSAGE_PREFIX_BYTES + message.length - at;
+      const left = first.leftBytes;
       const length = Math.min(left, writer.maxFrameBytes, window.available, this.window.available);
       if (length <= 0) return;
       window.consume(length);
@@ -133,12 +142,7 @@ export class ClientCallImpl implements ClientCall {
       if (length === left) this.#waiting.shift();
       this.#sentEnd = this.#writeClosed && this.#waiting.length === 0;
       writer.dataHeader(this.#streamId, length, this.#sentEnd);
-      first.at += length;
-      if (at === 0 && length >= MESSAGE_PREFIX_BYTES) writer.messagePrefix(0, message.length);
-      else if (at < MESSAGE_PREFIX_BYTES)
-        writer.payload(prefixOf(message), at, Math.min(first.at, MESSAGE_PREFIX_BYTES));
-      const from = Math.max(0, at - MESSAGE_PREFIX_BYTES);
-      writer.payload(message, from, Math.max(from, first.at - MESSAGE_PREFIX_BYTES));
+      writePayload(writer, first, length);
     }
   }
 
@@ -231,9 +235,22 @@ export class ClientCallImpl implements ClientCall {
   }
 }
 
-/** Only needed when a window is smaller than the five-byte prefix. */
-function prefixOf(message: Uint8Array): Buffer {
-  const prefix = Buffer.alloc(MESSAGE_PREFIX_BYTES);
-  prefix.writeUInt32BE(message.length, 1);
+function prefixOf(length: number): Buffer {
+  const prefix = Buffer.allocUnsafe(MESSAGE_PREFIX_BYTES);
+  prefix[0] = 0;
+  prefix.writeUInt32BE(length, 1);
   return prefix;
+}
+
+/** Writes the next `length` bytes of a message. */
+function writePayload(writer: FrameWriter, message: Waiting, length: number): void {
+  message.leftBytes -= length;
+  for (let left = length; left > 0; ) {
+    const part = message.parts[message.index]!;
+    const end = Math.min(part.length, message.offset + left);
+    writer.payload(part, message.offset, end);
+    left -= end - message.offset;
+    message.offset = end < part.length ? end : 0;
+    if (end === part.length) message.index++;
+  }
 }

@@ -25,6 +25,8 @@ export interface ClientCallListener {
 export interface ClientCall {
   /** Sends a message and takes ownership of its bytes. Ignored after `end` or once the call has ended. */
   write(message: Uint8Array): void;
+  /** Like `write`, for one message in parts. Large ones are not copied, so none may change afterwards. */
+  writeParts(parts: readonly Uint8Array[]): void;
   /** No more messages will be written. */
   end(): void;
   /** Ends the call without notifying its listener. */

@@ -8,8 +8,13 @@ import { CodecError } from '../errors.ts';
 export class ByteWriter {
   #bytes: Uint8Array;
   #length = 0;
+  readonly #sharedBytes: number;
+  /** Blocks that were not copied, and where in `#bytes` they belong. */
+  readonly #shared: { readonly at: number; readonly data: Uint8Array }[] = [];
 
-  constructor(capacityBytes = 256) {
+  /** @param sharedBytes blocks of at least this size are not copied; end with `parts` if it is given */
+  constructor(capacityBytes = 256, sharedBytes = Number.POSITIVE_INFINITY) {
+    this.#sharedBytes = sharedBytes;
     this.#bytes = new Uint8Array(capacityBytes);
   }
 
@@ -47,6 +52,10 @@ export class ByteWriter {
   /** Length, then the bytes. */
   block(data: Uint8Array): void {
     this.varint(data.byteLength);
+    if (data.byteLength >= this.#sharedBytes) {
+      this.#shared.push({ at: this.#length, data });
+      return;
+    }
     this.#reserve(data.byteLength);
     this.#bytes.set(data, this.#length);
     this.#length += data.byteLength;
@@ -55,6 +64,18 @@ export class ByteWriter {
   /** Returns the bytes written. The writer must not be used afterwards. */
   finish(): Uint8Array {
     return this.#bytes.subarray(0, this.#length);
+  }
+
+  /** Like `finish`, in parts of which every second is a shared block. */
+  parts(): Uint8Array[] {
+    const parts: Uint8Array[] = [];
+    let from = 0;
+    for (const { at, data } of this.#shared) {
+      parts.push(this.#bytes.subarray(from, at), data);
+      from = at;
+    }
+    if (from < this.#length) parts.push(this.#bytes.subarray(from, this.#length));
+    return parts;
   }
 
   #reserve(count: number): void {

@@ -8,7 +8,15 @@ import { CodecError } from '../errors.ts';
 import { type Message, MessageType, makeMessage } from '../message.ts';
 import { EntryType } from '../types.ts';
 import { ByteReader, ByteWriter } from './bytes.ts';
-import { decodeConf, decodeEntry, decodeMessage, encodeConf, encodeEntry, encodeMessage } from './codec.ts';
+import {
+  decodeConf,
+  decodeEntry,
+  decodeMessage,
+  encodeConf,
+  encodeEntry,
+  encodeMessage,
+  encodeMessageParts,
+} from './codec.ts';
 
 const number = fc.oneof(fc.nat({ max: 300 }), fc.maxSafeNat());
 const id = fc.oneof(fc.bigInt({ min: 1n, max: 9n }), fc.bigInt({ min: 1n, max: 2n ** 64n - 1n }));
@@ -62,6 +70,20 @@ function strict<Value>(
 }
 
 describe('codec', () => {
+  it('a message in parts has the same bytes, and large entries are copied in neither direction', () => {
+    fc.assert(
+      fc.property(message, (aMessage) => {
+        const parts = encodeMessageParts(aMessage, 5);
+        for (const { data } of aMessage.entries) expect(parts.includes(data)).toBe(data.length >= 5);
+        const joined = Buffer.concat(parts);
+        expect(joined.equals(encodeMessage(aMessage))).toBe(true);
+        const decoded = decodeMessage(joined, { copy: false });
+        expect(decoded).toEqual(aMessage);
+        for (const { data } of decoded.entries) expect(data.buffer).toBe(joined.buffer);
+      }),
+    );
+  });
+
   it('messages, entries, configurations and changes survive the round trip', () => {
     fc.assert(
       fc.property(message, entry, conf, confChange, (aMessage, anEntry, aConf, aChange) => {

@@ -29,9 +29,21 @@ const KNOWN_TYPES: ReadonlySet<number> = new Set(Object.values(MessageType));
 
 /** Encodes a message. Thesis figure 3.1. */
 export function encodeMessage(message: Message): Uint8Array {
+  return writeMessage(message, Number.POSITIVE_INFINITY).finish();
+}
+
+/**
+ * The bytes of `encodeMessage` in parts, for a gathering write. Thesis figure 3.1.
+ * @param sharedBytes an entry's data of at least this size is not copied, but is a part itself
+ */
+export function encodeMessageParts(message: Message, sharedBytes: number): Uint8Array[] {
+  return writeMessage(message, sharedBytes).parts();
+}
+
+function writeMessage(message: Message, sharedBytes: number): ByteWriter {
   let size = 128 + (message.snapshot?.data.byteLength ?? 0);
-  for (const entry of message.entries) size += entry.data.byteLength + 24;
-  const writer = new ByteWriter(size);
+  for (const { data } of message.entries) size += 24 + (data.length < sharedBytes ? data.length : 0);
+  const writer = new ByteWriter(size, sharedBytes);
   writer.byte(VERSION);
   writer.byte(message.type);
   writer.byte((message.reject ? FLAG_REJECT : 0) | (message.snapshot === null ? 0 : FLAG_SNAPSHOT));
@@ -46,18 +58,21 @@ export function encodeMessage(message: Message): Uint8Array {
   writer.varint(message.entries.length);
   for (const entry of message.entries) writeEntry(writer, entry);
   if (message.snapshot !== null) writeSnapshot(writer, message.snapshot);
-  return writer.finish();
+  return writer;
 }
 
 /**
  * Decodes a message.
  * Thesis figure 3.1.
  * @param bytes copied once: entries that are kept neither pin a larger network buffer nor change with it
+ * @param options `copy: false` if the bytes never change, so that entries can be views of them
  * @throws CodecError for anything that is not exactly one encoded message
  */
-export function decodeMessage(bytes: Uint8Array): Message {
+export function decodeMessage(bytes: Uint8Array, { copy = true } = {}): Message {
   // `slice` of a Node Buffer would be a view.
-  const reader = new ByteReader(new Uint8Array(bytes));
+  const reader = new ByteReader(
+    copy ? new Uint8Array(bytes) : new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length),
+  );
   if (reader.byte() !== VERSION) throw new CodecError('unknown version of the message format');
   const type = reader.byte();
   if (!KNOWN_TYPES.has(type)) throw new CodecError('unknown type of message');

@@ -26,7 +26,7 @@ import {
   type ConfState,
   decodeMessage,
   type Entry,
-  encodeMessage,
+  encodeMessageParts,
   type HardState,
   type Message,
   MessageType,
@@ -88,6 +88,8 @@ interface PendingReady {
 
 /** Up to this many entries, responses are flushed without polling the sockets first (see `TurnEnd`). */
 const SMALL_BATCH_ENTRIES = 8;
+/** Entries of this size go to the followers' sockets without a copy. */
+const SHARED_ENTRY_BYTES = 8 * 1024;
 const SLOW_SYNC_MS = 1000;
 
 export class Driver {
@@ -375,14 +377,14 @@ export class Driver {
     failpoint(failpointName);
     for (const message of messages) {
       if (message.type === MessageType.snapshot) snapshots.send(message, network);
-      else network.send(message.to, encodeMessage(message), kindOf(message));
+      else network.send(message.to, encodeMessageParts(message, SHARED_ENTRY_BYTES), kindOf(message));
     }
   }
 
   #receive(from: NodeId, bytes: Uint8Array): void {
     if (this.#ended) return;
     try {
-      const message = decodeMessage(bytes);
+      const message = decodeMessage(bytes, { copy: false });
       if (message.from !== from) throw new ProtocolError('message names another sender');
       // Snapshots arrive only through `Network.onSnapshot`, together with their content.
       if (message.type === MessageType.snapshot) throw new ProtocolError('a snapshot without its content');

@@ -11,6 +11,7 @@
  * The input is untrusted: every length is checked and the number of frames is bounded. Rare bodies are JSON.
  */
 import { PeerError } from './errors.ts';
+import type { OutgoingMessage } from './network.ts';
 
 export const FrameKind = {
   /** An encoded Raft message. In a snapshot stream: the message the snapshot belongs to. */
@@ -66,6 +67,23 @@ export function encodeFrames(frames: readonly Frame[]): Buffer {
     at += FRAME_HEADER_BYTES + bytes.length;
   }
   return out;
+}
+
+export function messageBytes(message: OutgoingMessage): number {
+  return Array.isArray(message) ? message.reduce((sum, part) => sum + part.length, 0) : message.length;
+}
+
+/** `encodeFrames` for raft messages, in parts that share the messages' bytes. */
+export function frameMessages(messages: readonly OutgoingMessage[]): Uint8Array[] {
+  const parts: Uint8Array[] = [];
+  for (const message of messages) {
+    const header = Buffer.allocUnsafe(FRAME_HEADER_BYTES);
+    header[0] = FrameKind.message;
+    header.writeUInt32BE(messageBytes(message), 1);
+    if (Array.isArray(message)) parts.push(header, ...message);
+    else parts.push(header, message);
+  }
+  return parts;
 }
 
 /**

@@ -13,9 +13,9 @@
  */
 import type { Timer } from '../env.ts';
 import { PeerError, REFUSAL_STATUS } from './errors.ts';
-import { encodeFrames, type Frame, FrameKind, numberFrame, readNumber } from './frames.ts';
+import { encodeFrames, type Frame, FrameKind, frameMessages, numberFrame, readNumber } from './frames.ts';
 import type { Channel } from './handshake.ts';
-import type { MessageKind } from './network.ts';
+import type { MessageKind, OutgoingMessage } from './network.ts';
 import type { PeerContext } from './options.ts';
 import { OutgoingStream } from './outgoing-stream.ts';
 import { SendQueue } from './send-queue.ts';
@@ -97,7 +97,7 @@ export class Link {
     this.#stream?.end(new PeerError('PEER_TIMEOUT', 'no sign of life'));
   }
 
-  send(message: Uint8Array, kind: MessageKind): void {
+  send(message: OutgoingMessage, kind: MessageKind): void {
     if (this.#stream === null) {
       this.#dropped(1);
       return;
@@ -121,7 +121,7 @@ export class Link {
   #flush(): void {
     const stream = this.#stream;
     while (stream?.isOpen && stream.hasRoom && !this.#queue.isEmpty) {
-      stream.write(encodeFrames(this.#queue.take(this.#context.limits.batchBytes)));
+      stream.writeParts(frameMessages(this.#queue.take(this.#context.limits.batchBytes)));
     }
   }
 

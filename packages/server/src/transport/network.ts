@@ -39,9 +39,12 @@ export type SnapshotListener = (
   done: Done,
 ) => void;
 
+/** An encoded raft message, whole or in parts. It is sent without a copy, so its bytes must never change. */
+export type OutgoingMessage = Uint8Array | Uint8Array[];
+
 export interface Network {
   /** Queues an encoded raft message. If the queue is full, the message is dropped and that is reported. */
-  send(to: bigint, message: Uint8Array, kind: MessageKind): void;
+  send(to: bigint, message: OutgoingMessage, kind: MessageKind): void;
   /**
    * Sends a snapshot, reports the outcome exactly once, and always closes `content`. The caller must wait for
    * the report before sending another to the same member.

@@ -101,9 +101,14 @@ export class OutgoingStream {
 
   /** Sends one gRPC message and takes ownership of the buffer. Does nothing unless the stream is open. */
   write(message: Buffer): void {
+    this.writeParts([message]);
+  }
+
+  /** Like `write`, for one message in parts. */
+  writeParts(parts: readonly Uint8Array[]): void {
     if (this.#state !== 'open') return;
-    this.#context.traffic.sentBytes += message.length;
-    this.#call!.write(message);
+    for (const part of parts) this.#context.traffic.sentBytes += part.length;
+    this.#call!.writeParts(parts);
   }
 
   /** Makes a unary call on the same connection. Returns a function that cancels it. */

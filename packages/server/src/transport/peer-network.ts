@@ -15,7 +15,7 @@ import { createGrpcServer, type GrpcServer, nodeHttpHandOver } from '@quorate/gr
 import { formatId } from '../cluster/ids.ts';
 import { listenOn } from '../tls/listen.ts';
 import { PeerError } from './errors.ts';
-import { FRAME_HEADER_BYTES } from './frames.ts';
+import { FRAME_HEADER_BYTES, messageBytes } from './frames.ts';
 import { HostResolver } from './host-resolver.ts';
 import { createPeerHttp } from './http.ts';
 import { PeerHandlers } from './incoming.ts';
@@ -24,6 +24,7 @@ import type {
   CallHandler,
   MessageKind,
   Network,
+  OutgoingMessage,
   PeerReport,
   SnapshotContent,
   SnapshotListener,
@@ -133,16 +134,19 @@ export class PeerNetwork implements Network {
     this.addresses.push(...(await listenOn(this.#server, listenUrls, tls, reusePort)));
   }
 
-  send(to: bigint, message: Uint8Array, kind: MessageKind): void {
+  send(to: bigint, message: OutgoingMessage, kind: MessageKind): void {
     const peer = this.#peers.get(to);
-    if (peer !== undefined && message.length + FRAME_HEADER_BYTES <= this.#context.limits.maxMessageBytes) {
+    if (
+      peer !== undefined &&
+      messageBytes(message) + FRAME_HEADER_BYTES <= this.#context.limits.maxMessageBytes
+    ) {
       peer.send(message, kind);
       return;
     }
     if (peer !== undefined) {
       this.#context.logger.log(`long ${to}`, 'error', 'a message is longer than peers accept', {
         'remote-member-id': formatId(to),
-        bytes: message.length,
+        bytes: messageBytes(message),
       });
     }
     this.#drop(to);
@@ -150,7 +154,10 @@ export class PeerNetwork implements Network {
 
   sendSnapshot(to: bigint, message: Uint8Array, content: SnapshotContent): void {
     const peer = this.#peers.get(to);
-    if (peer === undefined || message.length + FRAME_HEADER_BYTES > this.#context.limits.maxMessageBytes) {
+    if (
+      peer === undefined ||
+      messageBytes(message) + FRAME_HEADER_BYTES > this.#context.limits.maxMessageBytes
+    ) {
       content.close();
       this.#options.env.afterPoll(() => this.#report({ to, what: 'snapshot-failed' }));
       return;

@@ -5,7 +5,7 @@ import { errorOf, PeerError } from './errors.ts';
 import { decodeFrames, encodeFrames, FrameKind, frame, readTexts } from './frames.ts';
 import type { Channel } from './handshake.ts';
 import { Link } from './link.ts';
-import type { CallDone, MessageKind, SnapshotContent } from './network.ts';
+import type { CallDone, MessageKind, OutgoingMessage, SnapshotContent } from './network.ts';
 import type { PeerContext } from './options.ts';
 import { SnapshotSender } from './snapshot-sender.ts';
 
@@ -46,7 +46,7 @@ export class Peer {
     this.#logLink.retryNow();
   }
 
-  send(message: Uint8Array, kind: MessageKind): void {
+  send(message: OutgoingMessage, kind: MessageKind): void {
     if (kind === 'append') this.#context.traffic.sentAppends++;
     (kind === 'append' ? this.#logLink : this.#controlLink).send(message, kind);
   }

@@ -5,15 +5,15 @@ import type { MessageKind } from './network.ts';
 import { SendQueue } from './send-queue.ts';
 
 const message = (label: number, length = 5) => Buffer.alloc(length, label);
-const labels = (queue: SendQueue) => queue.take(Number.POSITIVE_INFINITY).map(({ bytes }) => bytes[0]);
+const labels = (queue: SendQueue) => queue.take(Number.POSITIVE_INFINITY).map((bytes) => bytes[0]);
 /** Room for that many messages of five bytes. */
 const roomFor = (count: number) => count * (5 + FRAME_HEADER_BYTES);
 
 test('messages come out in order, in batches of about a size and of at least one', () => {
   const queue = new SendQueue(roomFor(10));
   for (let label = 1; label <= 5; label++) expect(queue.push('append', message(label))).toBe(0);
-  expect(queue.take(roomFor(2)).map(({ bytes }) => bytes[0])).toEqual([1, 2]);
-  expect(queue.take(1).map(({ bytes }) => bytes[0])).toEqual([3]);
+  expect(queue.take(roomFor(2)).map((bytes) => bytes[0])).toEqual([1, 2]);
+  expect(queue.take(1).map((bytes) => bytes[0])).toEqual([3]);
   expect(labels(queue)).toEqual([4, 5]);
   expect(queue.isEmpty).toBe(true);
   expect(queue.bytes).toBe(0);
@@ -48,7 +48,7 @@ test('never holds more than its bound, and keeps the order of each kind', () => 
       const queue = new SendQueue(200);
       const out: number[] = [];
       let dropped = 0;
-      const take = () => out.push(...queue.take(50).map(({ bytes }) => Buffer.from(bytes).readUInt8()));
+      const take = () => out.push(...queue.take(50).map((bytes) => (bytes as Buffer).readUInt8()));
       for (const [number, { kind, length, take: takes }] of steps.entries()) {
         dropped += queue.push(kind, message(number, length));
         expect(queue.bytes).toBeLessThanOrEqual(200);

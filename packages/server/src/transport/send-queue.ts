@@ -4,12 +4,12 @@
  * Messages that do not fit are dropped, which raft tolerates. Votes and heartbeats first evict the oldest
  * heartbeats, since a newer heartbeat supersedes them.
  */
-import { FRAME_HEADER_BYTES, type Frame, FrameKind } from './frames.ts';
-import type { MessageKind } from './network.ts';
+import { FRAME_HEADER_BYTES, messageBytes } from './frames.ts';
+import type { MessageKind, OutgoingMessage } from './network.ts';
 
 interface QueuedMessage {
   readonly kind: MessageKind;
-  readonly message: Uint8Array;
+  readonly message: OutgoingMessage;
 }
 
 export class SendQueue {
@@ -30,7 +30,7 @@ export class SendQueue {
   }
 
   /** @returns how many messages were dropped, this one or older ones */
-  push(kind: MessageKind, message: Uint8Array): number {
+  push(kind: MessageKind, message: OutgoingMessage): number {
     let dropped = 0;
     if (kind !== 'append') {
       for (let at = 0; at < this.#waiting.length && this.#bytes + cost(message) > this.#maxBytes; ) {
@@ -51,7 +51,7 @@ export class SendQueue {
   }
 
   /** The oldest messages, as many as fit into `maxBytes` but at least one. */
-  take(maxBytes: number): Frame[] {
+  take(maxBytes: number): OutgoingMessage[] {
     let count = 0;
     let bytes = 0;
     while (count < this.#waiting.length) {
@@ -63,7 +63,7 @@ export class SendQueue {
     const taken = count === this.#waiting.length ? this.#waiting : this.#waiting.slice(0, count);
     this.#waiting = count === this.#waiting.length ? [] : this.#waiting.slice(count);
     this.#bytes -= bytes;
-    return taken.map(({ message }) => ({ kind: FrameKind.message, bytes: message }));
+    return taken.map(({ message }) => message);
   }
 
   /** @returns how many messages there were */
@@ -75,6 +75,6 @@ export class SendQueue {
   }
 }
 
-function cost(message: Uint8Array): number {
-  return FRAME_HEADER_BYTES + message.length;
+function cost(message: OutgoingMessage): number {
+  return FRAME_HEADER_BYTES + messageBytes(message);
 }

@@ -133,7 +133,8 @@ export class SimNetwork {
     this.#reconnect();
     const clock = options.monotonicMs ?? (() => this.env.monotonicMs());
     return {
-      send: (to, message, kind) => this.#send(port, to, message, kind),
+      send: (to, message, kind) =>
+        this.#send(port, to, Array.isArray(message) ? Buffer.concat(message) : message, kind),
       sendSnapshot: (to, message, content) => {
         if (!port.open) {
           content.close();
