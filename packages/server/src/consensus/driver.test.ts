@@ -346,6 +346,25 @@ describe('a cluster of three', () => {
     expect(new Set(answers).size).toBe(4);
   });
 
+  test('evicted entries reach a follower from the log; those not yet applied stay in memory', () => {
+    const { env, members, leader } = cluster(7);
+    env.advance(5030);
+    const own = leader();
+    const deaf = members.find((member) => member !== own)!;
+    const step = deaf.node.step.bind(deaf.node);
+    deaf.node.step = () => {};
+    own.propose('applied');
+    env.advance(30);
+    own.propose('new');
+    env.settle();
+    expect(own.node.status().tailBytes).toBeGreaterThanOrEqual('appliednew'.length);
+    own.node.evict(Number.MAX_SAFE_INTEGER);
+    expect(own.node.status().tailBytes).toBe('new'.length);
+    deaf.node.step = step;
+    env.advance(500);
+    expect(deaf.applied).toEqual(['applied', 'new']);
+  });
+
   test('what followers pass on during an append is part of the next one, beside what the leader was asked itself', () => {
     const { env, members, leader } = cluster(7);
     env.advance(5030);

@@ -160,7 +160,8 @@ test('case-40 case-42 three members begin, one lags and gets a snapshot, a fourt
   const back = await start('b', three);
   await until(() => back.store.revision === revision);
   await expectEqual();
-  expect(logged).toContain('b: installed a snapshot');
+  // This is logged once the WAL has restarted too, which is after the store has been replaced.
+  await until(() => logged.has('b: installed a snapshot'));
 
   const now = await leader();
   // The strict check needs connections that are five seconds old. Disable it to avoid the wait.
