@@ -19,10 +19,13 @@ export function sizeVarint(value: number): number {
   return size;
 }
 
+/** Splits a `bigint` into two 32-bit halves. Shifting it instead would allocate for every byte. */
+const halves = new DataView(new ArrayBuffer(8));
+
 export function sizeUint64(value: bigint): number {
-  let size = 1;
-  for (let rest = BigInt.asUintN(64, value) >> 7n; rest > 0n; rest >>= 7n) size++;
-  return size;
+  halves.setBigUint64(0, value);
+  const high = halves.getUint32(0);
+  return high === 0 ? sizeVarint(halves.getUint32(4)) : Math.ceil((64 - Math.clz32(high)) / 7);
 }
 
 /** Bytes of a length-delimited field whose tag takes one byte. */
@@ -72,12 +75,15 @@ export class WireWriter {
   }
 
   uint64(value: bigint): void {
-    let rest = BigInt.asUintN(64, value);
-    while (rest >= 0x80n) {
-      this.buffer[this.position++] = Number(rest & 0x7fn) | 0x80;
-      rest >>= 7n;
+    halves.setBigUint64(0, value);
+    let high = halves.getUint32(0);
+    let low = halves.getUint32(4);
+    while (high !== 0 || low >= 0x80) {
+      this.buffer[this.position++] = (low & 0x7f) | 0x80;
+      low = ((low >>> 7) | (high << 25)) >>> 0;
+      high >>>= 7;
     }
-    this.buffer[this.position++] = Number(rest);
+    this.buffer[this.position++] = low;
   }
 
   /** Writes a tag and a safe integer, or nothing for zero, as proto3 prescribes. */
