@@ -1,7 +1,9 @@
 /** The first code of the built executable: prepares the process, then runs the bundle of `main.ts`. */
+
 import { subscribe } from 'node:diagnostics_channel';
 import { getCompileCacheDir } from 'node:module';
 import { fileURLToPath } from 'node:url';
+import { setFlagsFromString } from 'node:v8';
 import { CachedScript } from './cached-script.ts';
 import { keepCompiledCode, STARTED_CHANNEL } from './compiled-code.ts';
 
@@ -11,6 +13,8 @@ process.env.UV_THREADPOOL_SIZE ??= '8';
 process.env.MIMALLOC_ALLOW_THP ??= '0';
 // lmdb would load a MessagePack addon into each thread, although the store only holds bytes.
 process.env.MSGPACKR_NATIVE_ACCELERATION_DISABLED ??= 'true';
+// This thread's heap is set up. Left in place, the flag would override the `resourceLimits` of workers.
+setFlagsFromString('--max-semi-space-size=0');
 
 keepCompiledCode(process.env);
 const file = fileURLToPath(new URL('./main.cjs', import.meta.url));

@@ -6,7 +6,7 @@ const LIVE_MIB = 16;
 
 /** A heap that, like V8's, fixes its next limit at each collection. */
 function simulate(maxHeadroomBytes = Number.POSITIVE_INFINITY) {
-  const state = { nowMs: 0, percent: 0, headroomMib: 8, footprintMib: 40 };
+  const state = { nowMs: 0, percent: 0, headroomMib: 12, footprintMib: 40 };
   const calls = { compact: vi.fn(), dropCaches: vi.fn(), trim: vi.fn(), retain: vi.fn() };
   const governor = new MemoryGovernor({
     heap: {
@@ -39,7 +39,7 @@ function simulate(maxHeadroomBytes = Number.POSITIVE_INFINITY) {
 }
 
 test('the headroom follows the rate of garbage up and down, within its bounds', () => {
-  expect([1, 50, 1000, 50, 1].map(simulate().makeGarbage)).toEqual([8, 32, 96, 32, 8]);
+  expect([1, 50, 1000, 50, 1].map(simulate().makeGarbage)).toEqual([12, 32, 96, 32, 12]);
   expect(simulate(24 * MIB).makeGarbage(1000)).toBe(24);
 });
 

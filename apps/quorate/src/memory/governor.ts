@@ -8,7 +8,7 @@
 import type { Allocator } from './allocator.ts';
 
 const MIB = 1024 * 1024;
-const MIN_HEADROOM_BYTES = 8 * MIB;
+const MIN_HEADROOM_BYTES = 12 * MIB;
 const MAX_HEADROOM_BYTES = 96 * MIB;
 /** A full collection costs about 1 ms per MiB of live heap, so this spacing makes it 2.5 % of a core. */
 const SPACING_MS_PER_MIB = 40;

@@ -122,7 +122,10 @@ export function threadedReceiver(data: Omit<ReceiverData, 'exitLock'>): Receiver
   const file = import.meta.url.endsWith('.ts') ? './receiver-worker.ts' : './receiver-worker.js';
   const exitLock = createExitLock();
   const workerData: ReceiverData = { ...data, exitLock };
-  const worker = new Worker(new URL(file, import.meta.url), { workerData });
+  const worker = new Worker(new URL(file, import.meta.url), {
+    workerData,
+    resourceLimits: { maxYoungGenerationSizeMb: 24 },
+  });
   let waiting: Callback<SnapshotInfo> | null = null;
   let ended = false;
   const answer = (error: Error | null, info: SnapshotInfo | null): void => {

@@ -83,7 +83,7 @@ export function threadedWriter(
   // In the build, the worker's entry point is next to this module.
   const file = import.meta.url.endsWith('.ts') ? './writer-worker.ts' : './writer-worker.js';
   // The writer allocates little on the heap, so a small young generation saves memory at no cost.
-  const resourceLimits = { maxYoungGenerationSizeMb: 6 };
+  const resourceLimits = { maxYoungGenerationSizeMb: 3 };
   const name = 'quorate-mvcc';
   const worker = new Worker(new URL(file, import.meta.url), { name, workerData, resourceLimits });
   const waiting = new Map<number, Callback<WriterResult>>();

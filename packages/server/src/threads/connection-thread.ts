@@ -38,7 +38,11 @@ export class ConnectionThread {
     // In a build, the worker is a separate entry point next to this module's chunk.
     const file = import.meta.url.endsWith('.ts') ? './connection-worker.ts' : './connection-worker.js';
     const workerData: ThreadData = { ...data, connections: this.#connections };
-    this.#worker = new Worker(new URL(file, import.meta.url), { name: 'quorate-clients', workerData });
+    this.#worker = new Worker(new URL(file, import.meta.url), {
+      name: 'quorate-clients',
+      workerData,
+      resourceLimits: { maxYoungGenerationSizeMb: 24 },
+    });
     this.#channel = new Channel(this.#worker, (callback) => member.turnEnd.afterPoll(callback));
     this.#channel.onObject = (message) => this.#receive(message);
     const dispatcher = new Dispatcher({ ...dispatch, channel: this.#channel });

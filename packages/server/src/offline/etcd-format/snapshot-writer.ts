@@ -48,7 +48,10 @@ export class SnapshotFileWriter {
     this.#done = done;
     // In a build, the worker is a separate entry point next to this module's chunk.
     const worker = import.meta.url.endsWith('.ts') ? './snapshot-worker.ts' : './snapshot-worker.js';
-    this.#worker = new Worker(new URL(worker, import.meta.url), { workerData: { path: options.path } });
+    this.#worker = new Worker(new URL(worker, import.meta.url), {
+      workerData: { path: options.path },
+      resourceLimits: { maxYoungGenerationSizeMb: 24 },
+    });
     this.#worker.on('message', (message: FromWorker) => this.#onMessage(message));
     this.#worker.on('error', (error) => this.#end(error as Error, 0));
     this.#worker.on('exit', () => this.#end(new Error('the thread that writes the snapshot has ended'), 0));
