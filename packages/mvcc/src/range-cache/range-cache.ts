@@ -14,9 +14,11 @@
  * - A span is cached after `READS_BEFORE_CACHING` reads without a write, so write-heavy spans never are.
  * - Eviction is LRU, but a new entry is only admitted if it has more reads than the one it would evict.
  */
+
 import { assert } from '../assert.ts';
 import { compareBytes, copyBytes, EMPTY } from '../bytes.ts';
 import type { EncodedRange } from './encoded-range.ts';
+import { type LruLinks, LruList } from './lru-list.ts';
 
 const READS_BEFORE_CACHING = 3;
 const MAX_READS = 1 << 10;
@@ -25,7 +27,7 @@ const MAX_SPANS = 1 << 14;
 /** After this many rejected admissions, the read count of the LRU entry is halved. */
 const AGE_AFTER_REFUSALS = 16;
 
-export interface Span {
+export interface Span extends LruLinks<Span> {
   /** Whether a read chose the bounds of this span. Otherwise it is a gap between such spans. */
   cacheable: boolean;
   changedAt: number;
@@ -35,7 +37,7 @@ export interface Span {
 }
 
 function newSpan(changedAt: number, reads = 0): Span {
-  return { cacheable: false, changedAt, reads, encoded: null };
+  return { cacheable: false, changedAt, reads, encoded: null, older: null, newer: null };
 }
 
 export class RangeCache {
@@ -45,7 +47,7 @@ export class RangeCache {
   #from: Uint8Array[] = [EMPTY];
   #spans: Span[];
   /** Cached spans, least recently used first. */
-  readonly #lru = new Set<Span>();
+  readonly #lru = new LruList<Span>();
   #bytes = 0;
   #refusals = 0;
 
@@ -163,15 +165,12 @@ export class RangeCache {
     span.encoded = encoded;
     this.#bytes += encoded.size;
     this.#lru.add(span);
-    for (const oldest of this.#lru) {
-      if (this.#bytes <= this.#maxBytes) return;
-      this.#drop(oldest);
-    }
+    while (this.#bytes > this.#maxBytes) this.#drop(this.#lru.oldest!);
   }
 
   /** Evicts all entries. The spans stay. */
   clear(): void {
-    for (const span of this.#lru) this.#drop(span);
+    while (this.#lru.oldest !== null) this.#drop(this.#lru.oldest);
   }
 
   /** Whether there is room for the span, or it deserves to evict the LRU entry. */
@@ -179,7 +178,7 @@ export class RangeCache {
     if (this.#maxBytes === 0) return false;
     const usual = this.#lru.size === 0 ? 0 : this.#bytes / this.#lru.size;
     if (this.#bytes + usual <= this.#maxBytes) return true;
-    const oldest = this.#lru.values().next().value!;
+    const oldest = this.#lru.oldest!;
     if (span.reads > oldest.reads) return true;
     if (++this.#refusals % AGE_AFTER_REFUSALS === 0) oldest.reads >>>= 1;
     return false;
