@@ -25,7 +25,7 @@ function simulate(maxHeadroomBytes = Number.POSITIVE_INFINITY) {
     for (let i = 0; i < 4; i++) {
       state.nowMs += (1000 * state.headroomMib) / mibPerSec;
       state.headroomMib = (LIVE_MIB * state.percent) / 100;
-      governor.collected(state.nowMs);
+      governor.collected(state.nowMs, state.nowMs);
     }
     return state.headroomMib;
   }
@@ -35,12 +35,19 @@ function simulate(maxHeadroomBytes = Number.POSITIVE_INFINITY) {
       governor.tick(state.nowMs, utilization);
     }
   }
-  return { state, calls, makeGarbage, tick };
+  return { governor, state, calls, makeGarbage, tick };
 }
 
 test('the headroom follows the rate of garbage up and down, within its bounds', () => {
-  expect([1, 50, 1000, 50, 1].map(simulate().makeGarbage)).toEqual([12, 32, 96, 32, 12]);
+  expect([1, 50, 1000, 50, 1].map(simulate().makeGarbage)).toEqual([12, 40, 96, 40, 12]);
   expect(simulate(24 * MIB).makeGarbage(1000)).toBe(24);
+});
+
+test('collections of an idle process are no sign of garbage', () => {
+  const { governor, state } = simulate();
+  const before = state.percent;
+  for (let i = 1; i < 5; i++) governor.collected(8_000 * i, 50 * i);
+  expect(state.percent).toBe(before);
 });
 
 test('freed memory is kept while it is reused quickly, and returned afterwards', () => {

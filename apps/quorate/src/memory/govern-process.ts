@@ -29,6 +29,11 @@ const v8Heap: Heap = {
   },
 };
 
+function cpuMs(): number {
+  const { user, system } = process.cpuUsage();
+  return (user + system) / 1000;
+}
+
 /** Runs until the process ends, without keeping it alive. */
 export function governProcess(maxHeadroomBytes: number, dropCaches: () => void): void {
   const governor = new MemoryGovernor({
@@ -39,7 +44,7 @@ export function governProcess(maxHeadroomBytes: number, dropCaches: () => void):
   });
   new PerformanceObserver((list) => {
     for (const { detail, startTime } of list.getEntries() as GcEntry[]) {
-      if (detail.kind === constants.NODE_PERFORMANCE_GC_MAJOR) governor.collected(startTime);
+      if (detail.kind === constants.NODE_PERFORMANCE_GC_MAJOR) governor.collected(startTime, cpuMs());
     }
   }).observe({ type: 'gc' });
 

@@ -2,7 +2,7 @@
  * Trades memory against CPU time as the load changes (docs/decisions/0015-memory.md).
  *
  * The *headroom* is how much garbage may pile up between two full collections. It follows the rate at which
- * garbage is made, so that collecting takes a small, constant share of the time. While the headroom is small,
+ * garbage is made, so that collecting takes a small, constant share of CPU time. While the headroom is small,
  * freed memory goes back to the system every tick. Once the member is idle, caches and garbage go too.
  */
 import type { Allocator } from './allocator.ts';
@@ -10,14 +10,14 @@ import type { Allocator } from './allocator.ts';
 const MIB = 1024 * 1024;
 const MIN_HEADROOM_BYTES = 12 * MIB;
 const MAX_HEADROOM_BYTES = 96 * MIB;
-/** A full collection costs about 1 ms per MiB of live heap, so this spacing makes it 2.5 % of a core. */
-const SPACING_MS_PER_MIB = 40;
+/** A full collection costs 1 to 2 ms per MiB of live heap. With this much CPU time between two, it is 3 %. */
+const SPACING_MS_PER_MIB = 50;
 /** Above this rate of garbage, faulting returned pages back in would cost more than 1 % of a core. */
 const CHURN_BYTES_PER_MS = 32 * 1024;
 const RETAINED_BYTES = { calm: 1 * MIB, churning: 32 * MIB };
 
-/** Shares of a tick in which the event loop worked. */
-const IDLE_BELOW = 0.03;
+/** Shares of the time that was spent working. */
+const IDLE_BELOW = 0.05;
 const BUSY_ABOVE = 0.1;
 const IDLE_TICKS = 3;
 /** Growth since the last compaction that is worth another one. */
@@ -46,6 +46,7 @@ export class MemoryGovernor {
   #headroomBytes = MIN_HEADROOM_BYTES;
   #nextHeadroomBytes = MIN_HEADROOM_BYTES;
   #collectedMs = Number.NEGATIVE_INFINITY;
+  #collectedCpuMs = 0;
   #churnsUntilMs = 0;
   #mayHaveFreed = false;
   #idleTicks = 0;
@@ -60,10 +61,15 @@ export class MemoryGovernor {
     this.#planHeadroom(0);
   }
 
-  /** Reports a full collection. */
-  collected(nowMs: number): void {
-    const bytesPerMs = this.#headroomBytes / Math.max(1, nowMs - this.#collectedMs);
+  /** Reports a full collection. @param cpuMs the CPU time of the process so far */
+  collected(nowMs: number, cpuMs: number): void {
+    // V8 also collects because a process is idle, long before the headroom is used up.
+    const workedMs = Math.max(1, cpuMs - this.#collectedCpuMs);
+    const isBusy = workedMs > BUSY_ABOVE * (nowMs - this.#collectedMs) && !this.#isCompacting;
+    const garbageBytes = isBusy ? this.#headroomBytes : 0;
+    const bytesPerMs = garbageBytes / workedMs;
     this.#collectedMs = nowMs;
+    this.#collectedCpuMs = cpuMs;
     this.#mayHaveFreed = true;
     this.#headroomBytes = this.#nextHeadroomBytes;
     this.#planHeadroom(bytesPerMs);
