@@ -300,6 +300,7 @@ class TransportServer implements GrpcServer, ConnectionHost {
     }
     this.#ticking?.cancel();
     this.deadlines.close();
+    this.probes.close();
   }
 
   stats(): ServerStats {

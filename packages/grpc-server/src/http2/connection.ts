@@ -27,7 +27,13 @@ import { CLIENT_PREFACE, DEFAULT_MAX_FRAME_BYTES, ErrorCode } from './frame.ts';
 import { FrameReader } from './frame-reader.ts';
 import { FrameWriter } from './frame-writer.ts';
 import { KeepaliveState } from './keepalive.ts';
-import { BANDWIDTH_PROBE, PROBE_INTERVAL_MS, type ProbePacer } from './probe-pacer.ts';
+import {
+  BANDWIDTH_PROBE,
+  BULK_BYTES,
+  PROBE_INTERVAL_MS,
+  type ProbePacer,
+  TRICKLE_MS,
+} from './probe-pacer.ts';
 import { Receiver, type ReceiverHost } from './receiver.ts';
 import type { RequestHead } from './request-head.ts';
 import { SendQueue } from './send-queue.ts';
@@ -101,6 +107,8 @@ export class Connection implements ReceiverHost, StreamHost {
   /** Bytes of control frames that the socket has not accepted yet. */
   #unreadControlBytes = 0;
   #probeAcknowledgedMs = Number.NEGATIVE_INFINITY;
+  /** Output since then, counted up to `BULK_BYTES`. */
+  #bytesSinceProbe = 0;
   #lingerBytes = LINGER_BYTES;
   #end: Omit<ConnectionEnd, 'peer'> | undefined;
 
@@ -467,6 +475,10 @@ export class Connection implements ReceiverHost, StreamHost {
     if (this.#phase === 'closed') return;
     this.sender.fill();
     if (this.#backlog.length > 0) this.#runBacklog();
+    if (this.#bytesSinceProbe < BULK_BYTES) {
+      this.#bytesSinceProbe += this.#writer.length;
+      if (this.#bytesSinceProbe >= BULK_BYTES) this.host.probes.expedite(this);
+    }
     if (this.#writer.length > 0) {
       const { counters } = this.host;
       counters.sentBytesTotal += this.#writer.length;
@@ -527,14 +539,17 @@ export class Connection implements ReceiverHost, StreamHost {
       this.closeForAbuse('too_many_pings', 'keepalive');
       return;
     }
+    const sinceMs = this.nowMs - this.#probeAcknowledgedMs;
     if (!BANDWIDTH_PROBE.equals(opaque)) this.#acknowledgePing(opaque);
-    else if (this.nowMs - this.#probeAcknowledgedMs < PROBE_INTERVAL_MS) this.host.probes.delay(this);
+    else if (sinceMs < PROBE_INTERVAL_MS) this.host.probes.delay(this);
+    else if (sinceMs < TRICKLE_MS && this.#bytesSinceProbe < BULK_BYTES) this.host.probes.postpone(this);
     else this.acknowledgeProbe();
   }
 
   acknowledgeProbe(): void {
     if (this.isClosing) return;
     this.#probeAcknowledgedMs = this.host.monotonicMs();
+    this.#bytesSinceProbe = 0;
     this.#acknowledgePing(BANDWIDTH_PROBE);
   }
 
