@@ -26,6 +26,13 @@ export function inlineWriter(
 ): WriterPort {
   const writer = new StoreWriter(options);
   const queue: (() => void)[] = [];
+  const replies: (() => void)[] = [];
+  // A thread's replies arrive in order, even if `afterPoll` callbacks do not. Otherwise an old manifest could
+  // replace a newer one.
+  const reply = (deliver: () => void): void => {
+    replies.push(deliver);
+    afterPoll(() => replies.shift()!());
+  };
   let scheduled = false;
   const schedule = (): void => {
     if (scheduled || queue.length === 0) return;
@@ -43,7 +50,7 @@ export function inlineWriter(
     releaseMemory: () => {},
     submit: (job, done) => {
       // Answer a turn later, as a thread would, so that a commit can be visible before it is reported.
-      queue.push(() => writer.run(job, (error, result) => afterPoll(() => done(error, result))));
+      queue.push(() => writer.run(job, (error, result) => reply(() => done(error, result))));
       schedule();
     },
     terminate: () => Promise.resolve(),

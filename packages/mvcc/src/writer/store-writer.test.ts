@@ -11,6 +11,7 @@ import { HeadLayer } from '../memtable/head-layer.ts';
 import { Heads } from '../read/heads.ts';
 import { encodeHeads } from './batches.ts';
 import type { WriterJob } from './jobs.ts';
+import { inlineWriter } from './port.ts';
 import { StoreWriter } from './store-writer.ts';
 
 /** A backend whose copy is taken at once, but reported only by `endCopy`. */
@@ -154,4 +155,14 @@ test('case-18 a defragmentation that cannot even begin fails alone: the next one
     'resume: done',
     'close: done',
   ]);
+});
+
+test('the inline writer replies in order, even if its callbacks run in reverse', () => {
+  const callbacks: (() => void)[] = [];
+  const options = { backend: memoryBackend(), blockKeys: 4, failpoint: () => {} };
+  const port = inlineWriter(options, (callback) => callbacks.push(callback));
+  const replies: number[] = [];
+  for (const job of [1, 2, 3]) port.submit({ kind: 'merge', maxKeys: 1 }, () => replies.push(job));
+  while (callbacks.length > 0) callbacks.pop()!();
+  expect(replies).toEqual([1, 2, 3]);
 });
