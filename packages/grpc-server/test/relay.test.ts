@@ -2,6 +2,8 @@
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { type ClientHttp2Session, connect, constants } from 'node:http2';
+import { connect as connectTcp } from 'node:net';
+import { Duplex, PassThrough } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { RequestMetadata } from '../src/grpc/metadata.ts';
@@ -46,8 +48,8 @@ async function serve(handler: Handler, options?: RelayOptions) {
   onTestFinished(() => relay.stop());
   const other = dial(relay.port);
   /** Round trips through the relay, so that whatever could move has had every chance to. */
-  const settle = async () => {
-    for (let round = 0; round < 20; round++)
+  const settle = async (rounds = 20) => {
+    for (let round = 0; round < rounds; round++)
       await buffer(open(other, { ':path': '/r.R/Ping' }).end(framed(0)));
   };
   return { ...relay, session: dial(relay.port), settle };
@@ -115,6 +117,33 @@ test('large responses are copied only as their client reads, and cancelled ones 
     expect(body.subarray(5).equals(response)).toBe(true);
   }
   await until(() => server.stats().abandonedCalls === 0);
+});
+
+test.each([
+  ['its window', 65_535],
+  ['its socket', 2 ** 30],
+])('a batch is freed, but not while a response in it waits for %s', async (_, initialWindowSize) => {
+  const response = Buffer.alloc(60_000, 'abcdefg');
+  const { port, settle, batches } = await serve({ kind: 'unary', handle: (_, call) => call.reply(response) });
+  const socket = connectTcp(port, '127.0.0.1');
+  const gate = new PassThrough();
+  const session = connect('http://relay', {
+    maxSessionMemory: 1000,
+    settings: { initialWindowSize },
+    createConnection: () => Duplex.from({ readable: gate, writable: socket }),
+  }).on('error', () => {});
+  onTestFinished(() => session.destroy());
+  await once(session, 'connect');
+  session.setLocalWindowSize(initialWindowSize);
+  const bodies: Promise<Buffer>[] = [];
+  // One at a time, so that there is a moment when only the socket has anything left to send.
+  for (let count = 0; count < 100; count++) {
+    bodies.push(buffer(open(session).end(framed(0))));
+    await settle(2);
+  }
+  expect(batches.some(({ detached }) => detached)).toBe(true);
+  socket.pipe(gate);
+  for (const body of await Promise.all(bodies)) expect(body.subarray(5).equals(response)).toBe(true);
 });
 
 test('a stream whose client does not read stops its handler', async () => {

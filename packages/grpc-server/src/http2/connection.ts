@@ -452,6 +452,11 @@ export class Connection implements ReceiverHost, StreamHost {
     );
   }
 
+  get hasSentAll(): boolean {
+    const { destroyed, writableLength } = this.peer.socket;
+    return this.sender.queuedBytes === 0 && this.#writer.length === 0 && writableLength === 0 && !destroyed;
+  }
+
   /** Keeps a complete unary call until `admitsCalls`. Bounded by the number of streams. */
   defer(start: () => void): void {
     this.#backlog.push(start);

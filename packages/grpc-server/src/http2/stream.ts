@@ -45,6 +45,8 @@ export interface StreamHost {
   readonly sender: StreamSender;
   /** Whether a unary call may start now. If not, `defer` starts it later. */
   readonly admitsCalls: boolean;
+  /** Whether the transport and the socket are done with all the bytes that they were given. */
+  readonly hasSentAll: boolean;
   defer(start: () => void): void;
   sendHead(stream: Stream, block: FieldBlock, endStream: boolean): void;
   sendWindowUpdate(streamId: number, increment: number): void;

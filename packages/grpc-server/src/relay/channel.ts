@@ -6,15 +6,22 @@
 import type { MessagePort, Transferable } from 'node:worker_threads';
 import type { Kind } from './protocol.ts';
 
+/** A batch begins with the offset at which its records end. */
+const PREFIX_BYTES = 4;
 /** Kind, id, value and payload length. */
 const HEADER_BYTES = 13;
 /** A full batch leaves before the turn ends. A larger record gets a batch of its own. */
 const BATCH_BYTES = 256 * 1024;
+/** A shorter batch is sent as a copy, so that its buffer can be used again. */
+const MIN_MOVED_BYTES = BATCH_BYTES / 4;
+
+const NO_ROOM = Buffer.alloc(0);
 
 export interface RecordListener {
   /** The payload is `batch[start, end)`. Use `keep` to hold on to it. */
   onRecord(kind: Kind, id: number, value: number, batch: Buffer, start: number, end: number): void;
-  onBatchEnd?(): void;
+  onBatchStart?(): void;
+  onBatchEnd(batch: Buffer): void;
   /** The last chance to write in a turn that has written. */
   onTurnEnd?(): void;
 }
@@ -24,14 +31,13 @@ export type RecordChannel = Pick<Channel, 'batch' | 'listener' | 'reserve' | 'wr
 
 export class Channel<Sent extends object = never, Received = unknown> {
   /** The batch being written. `reserve` may replace it. */
-  batch: Buffer<ArrayBuffer>;
+  batch = NO_ROOM;
   /** Set both in the turn that creates the channel. */
   listener: RecordListener | null = null;
   onObject: ((message: Received) => void) | null = null;
   readonly #port: Pick<MessagePort, 'postMessage'>;
   readonly #afterPoll: (callback: () => void) => void;
-  readonly #reused = Buffer.allocUnsafeSlow(BATCH_BYTES);
-  #length = 0;
+  #length = PREFIX_BYTES;
   #isScheduled = false;
 
   /** @param port a `MessagePort` or a `Worker` */
@@ -41,7 +47,6 @@ export class Channel<Sent extends object = never, Received = unknown> {
     },
     afterPoll: (callback: () => void) => void,
   ) {
-    this.batch = this.#reused;
     this.#port = port;
     this.#afterPoll = afterPoll;
     port.on('message', (message) => {
@@ -55,7 +60,8 @@ export class Channel<Sent extends object = never, Received = unknown> {
     const bytes = HEADER_BYTES + payloadBytes;
     if (this.#length + bytes > this.batch.length) {
       this.#flush();
-      if (bytes > BATCH_BYTES) this.batch = Buffer.allocUnsafeSlow(bytes);
+      const needed = Math.max(PREFIX_BYTES + bytes, BATCH_BYTES);
+      if (needed > this.batch.length) this.batch = Buffer.allocUnsafeSlow(needed);
     }
     if (!this.#isScheduled) {
       this.#isScheduled = true;
@@ -99,24 +105,28 @@ export class Channel<Sent extends object = never, Received = unknown> {
   };
 
   #flush(): void {
-    if (this.#length === 0) return;
+    const length = this.#length;
+    if (length === PREFIX_BYTES) return;
+    this.batch.writeUInt32LE(length, 0);
     const { buffer } = this.batch;
-    const message = this.batch === this.#reused ? buffer.slice(0, this.#length) : buffer;
-    this.batch = this.#reused;
-    this.#length = 0;
+    const message = length < MIN_MOVED_BYTES ? buffer.slice(0, length) : buffer;
+    if (message === buffer) this.batch = NO_ROOM;
+    this.#length = PREFIX_BYTES;
     this.#port.postMessage(message, [message]);
   }
 
   #read(batch: Buffer): void {
     const listener = this.listener!;
-    for (let at = 0; at < batch.length; ) {
+    const length = batch.readUInt32LE(0);
+    listener.onBatchStart?.();
+    for (let at = PREFIX_BYTES; at < length; ) {
       const start = at + HEADER_BYTES;
       const end = start + batch.readUInt32LE(at + 9);
       const id = batch.readUInt32LE(at + 1);
       listener.onRecord(batch[at] as Kind, id, batch.readUInt32LE(at + 5), batch, start, end);
       at = end;
     }
-    listener.onBatchEnd?.();
+    listener.onBatchEnd(batch);
   }
 }
 

@@ -1,7 +1,9 @@
 /** The handlers' end of a relay: turns a `Forwarder`'s records into calls. */
+
 import { RequestMetadata } from '../grpc/metadata.ts';
 import type { Handler, HandlerTable, Status } from '../handler.ts';
 import { HeaderField } from '../hpack/header-field.ts';
+import { ChunkReclaimer } from '../node/chunk-reclaimer.ts';
 import type { CallObserver, TransportEnv } from '../options.ts';
 import type { Backlog } from './backlog.ts';
 import type { Caller } from './caller-slots.ts';
@@ -19,7 +21,7 @@ export interface DispatcherOptions {
   /** Names without a leading slash can be called by the forwarder's thread, and not by its clients. */
   readonly handlers: HandlerTable;
   readonly backlog: Backlog;
-  readonly env: Pick<TransportEnv, 'monotonicMs'>;
+  readonly env: Pick<TransportEnv, 'monotonicMs' | 'afterPoll'>;
   /** Sees the end of each client's call, with the `observerData` that its handler set. */
   readonly observer?: Pick<CallObserver, 'callEnded'>;
 }
@@ -35,12 +37,16 @@ export class Dispatcher implements RecordListener, DispatchLink {
   #shared: Map<Uint8Array, number> | null = null;
   /** Of the current batch. The backlog is shared, so it is updated once for all its records. */
   #takenBytes = 0;
+  /** Whether a handler may keep bytes of the current batch. A unary one may not. */
+  #isBatchKept = false;
+  readonly #reclaimer: ChunkReclaimer;
 
   constructor(options: DispatcherOptions) {
     this.#options = options;
     this.channel = options.channel;
     this.backlog = options.backlog;
     this.#methods = [...options.handlers].map(([path, handler]) => ({ path, handler }));
+    this.#reclaimer = new ChunkReclaimer((callback) => options.env.afterPoll(callback));
     this.channel.listener = this;
   }
 
@@ -52,13 +58,16 @@ export class Dispatcher implements RecordListener, DispatchLink {
   onRecord(kind: Kind, id: number, value: number, batch: Buffer, start: number, end: number): void {
     if (kind === Kind.OPEN || kind === Kind.MESSAGE || kind === Kind.CALLER)
       this.#takenBytes += cost(end - start);
+    if (kind === Kind.MESSAGE) this.#isBatchKept = true;
     if (kind === Kind.OPEN) this.#open(id, value, batch, start, end);
     else if (kind === Kind.CALLER) this.#callers.set(value, decodeCaller(batch.subarray(start, end)));
     else if (kind === Kind.CANCEL) this.#calls[id]?.cancel(value === 1 ? 'deadline' : 'cancelled');
     else this.#calls[id]?.receive(kind, value, keep(batch, start, end));
   }
 
-  onBatchEnd(): void {
+  onBatchEnd(batch: Buffer): void {
+    if (!this.#isBatchKept) this.#reclaimer.add(batch);
+    this.#isBatchKept = false;
     this.backlog.remove(this.#takenBytes);
     this.#takenBytes = 0;
   }

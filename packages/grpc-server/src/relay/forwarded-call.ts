@@ -32,6 +32,11 @@ export abstract class ForwardedCall {
     this.link = link;
   }
 
+  /** Implements `BatchUser`. */
+  get hasSentAll(): boolean {
+    return this.call?.connection.hasSentAll ?? false;
+  }
+
   cancel(reason: 'cancelled' | 'deadline' = 'cancelled'): void {
     this.send(Kind.CANCEL, Number(reason === 'deadline'));
     this.isOpen = false;
@@ -84,6 +89,10 @@ export class ForwardedUnary extends ForwardedCall {
       default:
         super.receive(kind, value, payload);
     }
+  }
+
+  override get hasSentAll(): boolean {
+    return this.#pieces === null && super.hasSentAll;
   }
 
   #replyInPieces(pieces: Uint8Array[]): void {
@@ -162,6 +171,10 @@ export class ForwardedStream extends ForwardedCall implements StreamListener {
     } else if (kind === Kind.CREDIT) this.#onCredit(value);
     else if (kind === Kind.END) this.#sink.end(value as Status, payload.toString());
     else super.receive(kind, value, payload);
+  }
+
+  override get hasSentAll(): boolean {
+    return this.#parts === null && super.hasSentAll;
   }
 
   #onCredit(bytes: number): void {

@@ -1,10 +1,12 @@
 /** The transport's end of a relay: a handler table that passes every call on to a `Dispatcher`. */
+
 import { RequestMetadata } from '../grpc/metadata.ts';
 import type { StreamCallImpl } from '../grpc/stream-call.ts';
 import type { UnaryCallImpl } from '../grpc/unary-call.ts';
 import { type CallContext, type Handler, type HandlerTable, Status } from '../handler.ts';
 import type { Refusal } from '../options.ts';
 import type { Backlog } from './backlog.ts';
+import { BatchReclaimer, type BatchUser } from './batch-reclaimer.ts';
 import { type Caller, CallerSlots } from './caller-slots.ts';
 import { keep, type RecordChannel, type RecordListener } from './channel.ts';
 import {
@@ -28,6 +30,8 @@ export interface ForwarderOptions {
 }
 
 const THIS_THREAD: Caller = { peer: '', peerCommonName: '', metadata: new RequestMetadata([]) };
+/** Stands for the many streams that may hold a shared part. */
+const UNKNOWN_USERS: BatchUser = { hasSentAll: false };
 const NO_BYTES = new Uint8Array(0);
 
 export class Forwarder implements RecordListener, ForwardingLink {
@@ -39,6 +43,7 @@ export class Forwarder implements RecordListener, ForwardingLink {
   readonly #callers = new CallerSlots((slot, caller) => this.writeCounted(Kind.CALLER, 0, slot, caller));
   readonly #calls: (ForwardedCall | null)[] = [];
   readonly #freeIds: number[] = [];
+  readonly #reclaimer = new BatchReclaimer();
   #shared: Buffer[] = [];
 
   constructor(options: ForwarderOptions) {
@@ -123,10 +128,22 @@ export class Forwarder implements RecordListener, ForwardingLink {
   }
 
   onRecord(kind: Kind, id: number, value: number, batch: Buffer, start: number, end: number): void {
-    if (kind === Kind.SHARE) this.#shared.push(keep(batch, start, end));
-    else if (kind === Kind.UNSHARE) this.#shared = [];
+    if (kind === Kind.UNSHARE) this.#shared = [];
     else if (kind === Kind.SHARED_PART) this.#deliver(Kind.PART, id, 0, this.#shared[value]!);
-    else this.#deliver(kind, id, value, keep(batch, start, end));
+    else {
+      const payload = keep(batch, start, end);
+      this.#reclaimer.lend(batch, payload, kind === Kind.SHARE ? UNKNOWN_USERS : this.#calls[id]!);
+      if (kind === Kind.SHARE) this.#shared.push(payload);
+      else this.#deliver(kind, id, value, payload);
+    }
+  }
+
+  onBatchStart(): void {
+    this.#reclaimer.sweep();
+  }
+
+  onBatchEnd(batch: Buffer): void {
+    this.#reclaimer.add(batch);
   }
 
   #deliver(kind: Kind, id: number, value: number, payload: Buffer): void {

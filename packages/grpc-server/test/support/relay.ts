@@ -43,14 +43,17 @@ export async function startRelay(table: HandlerTable, options: RelayOptions = {}
   });
   const { port } = await server.listen({ host: '127.0.0.1' });
   let responseBytes = 0;
+  const batches: ArrayBuffer[] = [];
   port2.on('message', (batch: ArrayBuffer) => {
-    responseBytes += batch.byteLength;
+    batches.push(batch);
+    responseBytes += Buffer.from(batch).readUInt32LE(0);
   });
   return {
     port,
     server,
     backlog,
     forwarder,
+    batches,
     /** What has crossed from the handlers to the transport. */
     responseBytes: () => responseBytes,
     async stop() {
