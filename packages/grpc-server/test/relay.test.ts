@@ -117,6 +117,7 @@ test('large responses are copied only as their client reads, and cancelled ones 
     expect(body.subarray(5).equals(response)).toBe(true);
   }
   await until(() => server.stats().abandonedCalls === 0);
+  expect(server.stats().queuedResponseBytes).toBe(0);
 });
 
 test.each([

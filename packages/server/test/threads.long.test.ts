@@ -1,9 +1,10 @@
 /** A whole server with connection threads. `QUORATE_TEST_THREADS=2` runs any other suite with them too. */
+import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import { connect as connectTcp } from 'node:net';
 import type { Worker } from 'node:worker_threads';
 import { connect } from '@quorate/client';
-import type { TestCertificate } from '@quorate/testing';
+import { findProgram, startQuorate, type TestCertificate } from '@quorate/testing';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { ask, call, portOf } from './support/http-server.ts';
 import {
@@ -154,3 +155,23 @@ test('a thread that fails to start on demand leaves the connections to the main 
   }
   expect(lines.map(({ message }) => message)).toContain('cannot start another connection thread');
 });
+
+test.skipIf(findProgram('prlimit') === null)(
+  'case-69 without file descriptors, a connection is served or closed, never left hanging',
+  async () => {
+    const server = await startQuorate({ flags: ['--transport-threads=1'] });
+    onTestFinished(() => server.stop());
+    const port = portOf(server.endpoint);
+    // This loads everything that needs descriptors of its own.
+    await call(port, 'maintenance/defragment', {});
+    execFileSync('prlimit', ['--pid', String(server.pid), '--nofile=100:100']);
+    const outcomes = new Set<boolean>();
+    for (let index = 0; index < 100; index++) {
+      const socket = connectTcp(port, '127.0.0.1').on('error', () => {});
+      onTestFinished(() => void socket.destroy());
+      outcomes.add(await isServed(socket));
+    }
+    expect([...outcomes]).toEqual([true, false]);
+    await vi.waitUntil(() => server.output().includes('no file descriptors left'), { timeout: 60_000 });
+  },
+);

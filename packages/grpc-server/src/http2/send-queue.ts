@@ -6,7 +6,7 @@
  * pauses while the socket is blocked or `TURN_BYTES` of output are pending.
  *
  * Invariants: a stream is in the ready list exactly when `isReady` is set, and the server's
- * `queuedResponseBytes` is the sum over all streams.
+ * `queuedResponseBytes` includes the bytes of all streams.
  */
 import type { Counters } from '../stats.ts';
 import { SendWindow } from './flow-control.ts';

@@ -129,7 +129,7 @@ export class DispatchedUnary extends DispatchedCall implements UnaryCall {
     const bytes = totalBytes(parts);
     if (bytes > MAX_PUSHED_BYTES) {
       this.#offered = parts.toReversed();
-      this.link.channel.write(Kind.OFFER, this.id);
+      this.link.channel.write(Kind.OFFER, this.id, bytes);
     } else {
       this.link.channel.writeParts(Kind.REPLY, this.id, parts, bytes);
       this.link.release(this.id);

@@ -62,6 +62,8 @@ export class ForwardedUnary extends ForwardedCall {
   readonly #sink: UnarySink;
   /** Null unless the response was offered. */
   #pieces: Uint8Array[] | null = null;
+  #offeredBytes = 0;
+  #isPulled = false;
 
   constructor(link: ForwardingLink, call: Call | null, sink: UnarySink) {
     super(link, call);
@@ -80,6 +82,7 @@ export class ForwardedUnary extends ForwardedCall {
         this.#leaveQueue();
         break;
       case Kind.OFFER:
+        this.#offeredBytes = value;
         this.#joinQueue();
         break;
       case Kind.PIECE:
@@ -119,12 +122,20 @@ export class ForwardedUnary extends ForwardedCall {
     const queue = offers.get(connection)!;
     const [first, second] = queue;
     queue.delete(this);
+    if (this.#isPulled) connection.host.counters.queuedResponseBytes -= this.#offeredBytes;
     if (first === this && second !== undefined) second.#pull(connection);
   }
 
   #pull(connection: StreamHost): void {
-    if (connection.admitsCalls) this.send(Kind.PULL);
-    else connection.defer(() => this.send(Kind.PULL));
+    if (!this.isOpen) return;
+    if (!connection.admitsCalls) {
+      connection.defer(() => this.#pull(connection));
+      return;
+    }
+    // Counted from now, so that many connections cannot all take the same room.
+    connection.host.counters.queuedResponseBytes += this.#offeredBytes;
+    this.#isPulled = true;
+    this.send(Kind.PULL);
   }
 }
 

@@ -28,7 +28,7 @@ export const Kind = {
   /** Payload of these two: encoded fields, as JSON. */
   HEADERS: 7,
   TRAILERS: 8,
-  /** A large unary response is ready to be pulled. */
+  /** A large unary response is ready to be pulled. Value: its length. */
   OFFER: 9,
   PIECE: 10,
   /** A unary response, or its last piece. */

@@ -1,5 +1,5 @@
 /** One connection thread, as the main thread sees it. Its program is `connection-worker.ts`. */
-import type { Socket } from 'node:net';
+import { Socket, type SocketConstructorOpts } from 'node:net';
 import { type Transferable, Worker } from 'node:worker_threads';
 import { Channel, Dispatcher, type DispatcherOptions } from '@quorate/grpc-server/relay';
 import type { Member } from '../member/member.ts';
@@ -11,7 +11,7 @@ const PATIENCE_MS = 2_000;
 
 interface SocketInternals {
   /** `fd` is negative once it is closed. */
-  readonly _handle: { readonly fd: number; close(): void };
+  readonly _handle: { readonly fd: number };
 }
 
 export class ConnectionThread {
@@ -75,17 +75,17 @@ export class ConnectionThread {
 
   /**
    * Moves a paused TCP socket, from which nothing has been read, to the thread.
-   * @param decline runs instead if the thread fails to start
+   * @param decline gets the connection instead if it cannot be moved
    */
-  async adopt(socket: Socket, security: Security, decline: () => void): Promise<void> {
+  async adopt(socket: Socket, security: Security, decline: (socket: Socket) => void): Promise<void> {
     Atomics.add(this.#connections, 0, 1);
-    if ((await this.started) !== null) return decline();
+    if ((await this.started) !== null) return decline(socket);
     const { _handle: handle } = socket as Socket & SocketInternals;
     this.#channel.post({ kind: 'connection', socket, security }, [socket as unknown as Transferable]);
     if (handle.fd < 0) return;
-    // The transfer needs a second file descriptor. Without one it does not happen, and the first stays open.
-    handle.close();
+    // The transfer needs a second file descriptor. Without one, `socket` is spent and its handle open.
     Atomics.sub(this.#connections, 0, 1);
+    decline(new Socket({ handle } as SocketConstructorOpts));
   }
 
   post(message: ToThread): void {

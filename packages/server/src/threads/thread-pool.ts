@@ -78,8 +78,8 @@ export class ThreadPool implements ConnectionTaker, MetricsSource {
     // A lone client would gain nothing from a thread, and pay two wake-ups for every call.
     if (this.#options.plan.isOnDemand && (this.#kept?.destroyed ?? true)) this.#kept = socket;
     const thread = socket === this.#kept ? undefined : this.#leastUsed();
-    const decline = (): void => serveHere(socket.resume());
-    if (thread === undefined) decline();
+    const decline = (paused: Socket): void => serveHere(paused.resume());
+    if (thread === undefined) decline(socket);
     else void thread.adopt(socket, security, decline);
   }
 
