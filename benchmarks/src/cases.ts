@@ -132,6 +132,18 @@ const filledRevision = (keys: number) => 1 + Math.ceil(keys / PUTS_PER_TXN);
 
 export const groups: readonly Group[] = [
   ...goGroups,
+  // The Go client is too slow to make large batches of gets.
+  {
+    name: 'threads: 20k keys',
+    ourFlags: ['--transport-threads=2'],
+    fill: { keys: 20 * K },
+    cases: [C64, C256, C1000].map((clients) => ({
+      name: `threads: cached get, ${clients.connections * clients.perConnection} clients`,
+      kind: 'closed',
+      clients,
+      mix: [get(20 * K)],
+    })),
+  },
   putGroup(1, ONE),
   putGroup(64, C64),
   { ...groupOf64('put over TLS, 64 clients', put(M)), tls: true },

@@ -46,7 +46,7 @@ try {
 
 async function measure(server: ServerProcess, threads: number): Promise<void> {
   // At full speed, to fill the store and the key cache and to have the code optimised.
-  for (const operation of [PUT, GET]) await run(server, operation, { operations: 5 * KEYS });
+  for (const operation of [PUT, GET, PUT, GET]) await run(server, operation, { operations: 8 * KEYS });
   const limited = limitThreads(server.pid);
   if (limited !== threads + 1) throw new Error(`found ${limited} threads instead of ${threads + 1}`);
   for (const operation of [GET, PUT]) {
