@@ -1,7 +1,7 @@
 /**
  * Ranges as bytes against ranges as records, with thousands of keys: spans cut by leaves of the active layer
- * and by the blocks of the index, encoded ranges that come and go, lists at old revisions while other things change.
- * The model test has the same comparison with a dozen keys and crashes.
+ * and by the blocks of the index, encoded ranges that come and go, lists at old revisions while other things
+ * change. The model test has the same comparison with a dozen keys and crashes.
  */
 import { expect, test } from 'vitest';
 import { memoryBackend } from '../src/backend/memory.ts';

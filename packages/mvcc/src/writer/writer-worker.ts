@@ -31,7 +31,9 @@ function visit(name: MvccFailpoint): void {
 const backend = reopenLmdbBackend({ directory, mapSizeBytes });
 const writer = withExitLock(() => new StoreWriter({ backend, blockKeys, failpoint: visit }));
 
-port.on('message', (message: ToWorker) => withExitLock(() => run(message)));
+// A port delivers messages for as long as new ones arrive, which would starve the slices of a
+// defragmentation.
+port.on('message', (message: ToWorker) => setImmediate(() => withExitLock(() => run(message))));
 
 function run({ id, job }: ToWorker): void {
   writer.run(job, (error, result) => {

@@ -17,8 +17,10 @@ export function smallMember(dataDirectory: string): MemberConfig {
       headEntries: 24,
       headPartEntries: 8,
       recordCacheBytes: 32 * 1024,
-      removeSliceRecords: 4,
-      removePassRecords: 12,
+      mergeSliceKeys: 32,
+      repackBytes: 2048,
+      removeSliceRecords: 16,
+      removePassRecords: 48,
       blockKeys: 4,
     },
   };
