@@ -85,7 +85,7 @@ export class ConnectionThread {
     if (handle.fd < 0) return;
     // The transfer needs a second file descriptor. Without one, `socket` is spent and its handle open.
     Atomics.sub(this.#connections, 0, 1);
-    decline(new Socket({ handle } as SocketConstructorOpts));
+    decline(new Socket({ handle } as unknown as SocketConstructorOpts));
   }
 
   post(message: ToThread): void {
