@@ -11,6 +11,7 @@ import {
   createGrpcServer,
   createSharedGauges,
   type Handler,
+  nodeEnv,
   nodeHttpHandOver,
   type StreamCall,
   type UnaryCall,
@@ -147,6 +148,30 @@ test.each([
   for (const body of await Promise.all(bodies)) expect(body.subarray(5).equals(response)).toBe(true);
 });
 
+test('responses that wait behind an unread one count as queued, and are reset with it', async () => {
+  const response = Buffer.alloc(MiB);
+  const calls: UnaryCall[] = [];
+  let skippedMs = 0;
+  const { session, server, settle, responseBytes } = await serve(
+    { kind: 'unary', handle: (_, call) => void calls.push(call) },
+    {
+      limits: { connectionQueueBytes: MiB / 2, serverQueueBytes: 4 * MiB },
+      env: { ...nodeEnv, monotonicMs: () => 1 + skippedMs },
+    },
+  );
+  for (let index = 0; index < 20; index++) open(session).end(framed(0));
+  await until(() => calls.length === 20);
+  for (const call of calls) call.reply(response);
+  await until(() => responseBytes() > MiB);
+  await settle();
+  expect(server.stats().queuedResponseBytes).toBeGreaterThan(19 * MiB);
+  skippedMs = 6_000;
+  await until(() => server.stats().queuedResponseBytes < 5 * MiB);
+  await until(() => server.stats().streams === 4);
+  session.destroy();
+  await until(() => server.stats().queuedResponseBytes === 0);
+});
+
 test('a stream whose client does not read stops its handler', async () => {
   let written = 0;
   const pump = (call: StreamCall): void => {
@@ -213,6 +238,26 @@ test('a paused stream holds one window, and all of them together no more than th
     const [refusal] = await once(open(dial(port), { ':path': path }).end(framed(0)), 'response');
     expect(refusal['grpc-status']).toBe('8');
   }
+});
+
+test('a paused stream that fills the backlog is ended, and other calls are served', async () => {
+  let call: StreamCall | undefined;
+  const { session, settle, backlog, port } = await serve(
+    {
+      kind: 'stream',
+      open(opened) {
+        call = opened;
+        call.pause();
+        return IGNORE;
+      },
+    },
+    { maxBacklogBytes: 10_000 },
+  );
+  open(session).write(framed(10_000));
+  await until(() => call?.cancelled || backlog.bytes >= 10_000);
+  await settle();
+  expect(await buffer(open(dial(port), { ':path': '/r.R/Ping' }).end(framed(0)))).toEqual(framed(0));
+  expect([call?.cancelled, backlog.bytes]).toEqual([true, 0]);
 });
 
 test('HTTP/1.1 and HTTP/2 bodies pass both ways, with the address of the client', async () => {

@@ -76,6 +76,11 @@ export abstract class Call implements CallContext, DeadlineEntry {
     return this.stream.connection;
   }
 
+  /** See `Stream.reserve`. */
+  reserve(responseBytes: number): void {
+    this.stream.reserve(responseBytes);
+  }
+
   get peer(): string {
     return this.stream.connection.peer.address;
   }

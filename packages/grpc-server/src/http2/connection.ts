@@ -434,10 +434,20 @@ export class Connection implements ReceiverHost, StreamHost {
 
   /** Collects the streams that have been stalled since before `beforeMs`. */
   collectStalled(beforeMs: number, into: Stream[]): void {
+    let unreadSinceMs = 0;
     for (const stream of this.streams.values()) {
       if (stream.queuedBytes === 0) continue;
       stream.stalledSinceMs ||= this.#blockedSinceMs;
-      if (stream.stalledSinceMs > 0 && stream.stalledSinceMs < beforeMs) into.push(stream);
+      if (stream.stalledSinceMs === 0 || stream.stalledSinceMs >= beforeMs) continue;
+      into.push(stream);
+      if (stream.sendEnd !== 'none') unreadSinceMs = stream.stalledSinceMs;
+    }
+    if (unreadSinceMs === 0) return;
+    // Reserved responses wait behind the unread one, and would otherwise stall one at a time.
+    for (const stream of this.streams.values()) {
+      if (stream.reservedBytes === 0) continue;
+      stream.stalledSinceMs = unreadSinceMs;
+      into.push(stream);
     }
   }
 

@@ -77,6 +77,8 @@ export class Stream {
   lingers = false;
   /** When a lingering stream's response was complete. */
   answeredMs = 0;
+  /** See `reserve`. */
+  reservedBytes = 0;
 
   // Send state, managed by `send-queue.ts`.
   queue: Uint8Array[] = [];
@@ -99,6 +101,12 @@ export class Stream {
 
   get closed(): boolean {
     return this.state === StreamState.CLOSED;
+  }
+
+  /** Counts a response that waits outside the transport towards `serverQueueBytes`. Undo it with 0. */
+  reserve(bytes: number): void {
+    this.connection.host.counters.queuedResponseBytes += bytes - this.reservedBytes;
+    this.reservedBytes = bytes;
   }
 
   /** Sends the response's first field section. */

@@ -8,13 +8,28 @@ export class Backlog {
   readonly memory: SharedArrayBuffer;
   readonly #bytes: Uint32Array;
 
-  constructor(memory = new SharedArrayBuffer(4)) {
+  constructor(memory = new SharedArrayBuffer(8)) {
     this.memory = memory;
     this.#bytes = new Uint32Array(memory);
   }
 
   get bytes(): number {
     return Atomics.load(this.#bytes, 0);
+  }
+
+  /** The part of `bytes` that paused streams hold. */
+  get heldBytes(): number {
+    return Atomics.load(this.#bytes, 1);
+  }
+
+  hold(bytes: number): void {
+    this.add(bytes);
+    Atomics.add(this.#bytes, 1, bytes);
+  }
+
+  release(bytes: number): void {
+    Atomics.sub(this.#bytes, 1, bytes);
+    this.remove(bytes);
   }
 
   add(bytes: number): void {

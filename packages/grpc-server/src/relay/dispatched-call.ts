@@ -242,8 +242,9 @@ export class DispatchedStream extends DispatchedCall implements StreamCall {
     if (kind === Kind.CREDIT) this.#onCredit(value);
     else if (!this.#isPaused) this.#deliver(message);
     else {
-      this.link.backlog.add(cost(payload.length));
+      this.link.backlog.hold(cost(payload.length));
       this.#held.push(message);
+      this.link.channel.write(Kind.HELD, this.id);
     }
   }
 
@@ -262,7 +263,7 @@ export class DispatchedStream extends DispatchedCall implements StreamCall {
 
   #takeHeld(): Buffer | null {
     const message = this.#held.shift() ?? null;
-    this.link.backlog.remove(cost(message?.length ?? 0));
+    this.link.backlog.release(cost(message?.length ?? 0));
     return message;
   }
 

@@ -11,8 +11,8 @@ export type StreamSink = Pick<StreamCall, 'write' | 'writeParts' | 'onDrain' | '
 
 export interface ForwardingLink {
   readonly channel: RecordChannel;
-  /** Why no more requests can be taken now, or null. */
-  refusal(peer: string): string | null;
+  /** Why no more requests can be taken now, or null. @param isHeld they are for a paused stream */
+  refusal(peer: string, isHeld: boolean): string | null;
   /** Writes a record that counts towards the backlog. */
   writeCounted(kind: Kind, id: number, value: number, payload: Uint8Array): void;
 }
@@ -62,8 +62,6 @@ export class ForwardedUnary extends ForwardedCall {
   readonly #sink: UnarySink;
   /** Null unless the response was offered. */
   #pieces: Uint8Array[] | null = null;
-  #offeredBytes = 0;
-  #isPulled = false;
 
   constructor(link: ForwardingLink, call: Call | null, sink: UnarySink) {
     super(link, call);
@@ -82,7 +80,7 @@ export class ForwardedUnary extends ForwardedCall {
         this.#leaveQueue();
         break;
       case Kind.OFFER:
-        this.#offeredBytes = value;
+        if (this.isOpen) this.call?.reserve(value);
         this.#joinQueue();
         break;
       case Kind.PIECE:
@@ -96,6 +94,11 @@ export class ForwardedUnary extends ForwardedCall {
 
   override get hasSentAll(): boolean {
     return this.#pieces === null && super.hasSentAll;
+  }
+
+  override cancel(reason?: 'cancelled' | 'deadline'): void {
+    this.call?.reserve(0);
+    super.cancel(reason);
   }
 
   #replyInPieces(pieces: Uint8Array[]): void {
@@ -122,20 +125,14 @@ export class ForwardedUnary extends ForwardedCall {
     const queue = offers.get(connection)!;
     const [first, second] = queue;
     queue.delete(this);
-    if (this.#isPulled) connection.host.counters.queuedResponseBytes -= this.#offeredBytes;
+    this.call.reserve(0);
     if (first === this && second !== undefined) second.#pull(connection);
   }
 
   #pull(connection: StreamHost): void {
     if (!this.isOpen) return;
-    if (!connection.admitsCalls) {
-      connection.defer(() => this.#pull(connection));
-      return;
-    }
-    // Counted from now, so that many connections cannot all take the same room.
-    connection.host.counters.queuedResponseBytes += this.#offeredBytes;
-    this.#isPulled = true;
-    this.send(Kind.PULL);
+    if (connection.admitsCalls) this.send(Kind.PULL);
+    else connection.defer(() => this.#pull(connection));
   }
 }
 
@@ -156,13 +153,8 @@ export class ForwardedStream extends ForwardedCall implements StreamListener {
   }
 
   onMessage(message: Uint8Array): void {
+    this.#endIfRefused(false);
     if (!this.isOpen) return;
-    const refusal = this.link.refusal(this.call?.peer ?? '');
-    if (refusal !== null) {
-      this.cancel();
-      this.#sink.end(Status.RESOURCE_EXHAUSTED, refusal);
-      return;
-    }
     this.link.writeCounted(Kind.MESSAGE, this.id, 0, message);
     this.#unconsumedBytes += cost(message.length);
     if (this.#unconsumedBytes < WINDOW_BYTES) return;
@@ -180,12 +172,20 @@ export class ForwardedStream extends ForwardedCall implements StreamListener {
       this.#parts ??= [];
       this.#parts.push(payload);
     } else if (kind === Kind.CREDIT) this.#onCredit(value);
+    else if (kind === Kind.HELD) this.#endIfRefused(true);
     else if (kind === Kind.END) this.#sink.end(value as Status, payload.toString());
     else super.receive(kind, value, payload);
   }
 
   override get hasSentAll(): boolean {
     return this.#parts === null && super.hasSentAll;
+  }
+
+  #endIfRefused(isHeld: boolean): void {
+    const refusal = this.isOpen ? this.link.refusal(this.call?.peer ?? '', isHeld) : null;
+    if (refusal === null) return;
+    this.cancel();
+    this.#sink.end(Status.RESOURCE_EXHAUSTED, refusal);
   }
 
   #onCredit(bytes: number): void {

@@ -115,9 +115,11 @@ export class Forwarder implements RecordListener, ForwardingLink {
     return forwarded;
   }
 
-  refusal(peer: string): string | null {
+  refusal(peer: string, isHeld = false): string | null {
     const { backlog, maxBacklogBytes, onRefusal } = this.#options;
-    if (backlog.bytes < maxBacklogBytes) return null;
+    // A client can keep its streams paused, so what they hold must not shut out other calls. They get half
+    // of the backlog.
+    if ((isHeld ? 2 * backlog.heldBytes : backlog.bytes) < maxBacklogBytes) return null;
     onRefusal?.({ peer, reason: 'maxHeldRequestBytes' });
     return 'grpc: too many request bytes are waiting for the server';
   }

@@ -45,6 +45,8 @@ export const Kind = {
    */
   PART: 15,
   SHARED_PART: 16,
+  /** The stream is paused, and one more of its requests is being held. */
+  HELD: 17,
 } as const;
 export type Kind = (typeof Kind)[keyof typeof Kind];
 

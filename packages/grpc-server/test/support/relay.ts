@@ -6,6 +6,7 @@ import {
   type HttpHandOver,
   type Limits,
   nodeEnv,
+  type TransportEnv,
 } from '../../src/index.ts';
 import {
   Backlog,
@@ -18,13 +19,15 @@ import {
 } from '../../src/relay/index.ts';
 
 export interface RelayOptions {
+  /** The transport's. */
+  readonly env?: TransportEnv;
   readonly http?: HttpHandOver;
   readonly limits?: Partial<Limits>;
   readonly maxBacklogBytes?: number;
 }
 
 export async function startRelay(table: HandlerTable, options: RelayOptions = {}) {
-  const { http, limits = {}, maxBacklogBytes = 2 ** 30 } = options;
+  const { env = nodeEnv, http, limits = {}, maxBacklogBytes = 2 ** 30 } = options;
   const handlers = new Map([...table, ...(http ? httpHandlers(http) : [])]);
   const { port1, port2 } = new MessageChannel();
   const backlog = new Backlog();
@@ -38,6 +41,7 @@ export async function startRelay(table: HandlerTable, options: RelayOptions = {}
   const forwarder = new Forwarder({ channel, methods: methodsOf(handlers), backlog, maxBacklogBytes });
   const server = createGrpcServer({
     handlers: forwarder.handlers,
+    env,
     limits,
     ...(http && { http: forwardHttp(forwarder) }),
   });
