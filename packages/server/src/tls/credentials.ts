@@ -116,7 +116,10 @@ export class Credentials implements MetricsSource {
       onChange();
     };
     this.#timer = this.#env.setTimer(RELOAD_INTERVAL_MS, async () => {
-      await Promise.all(Object.values(this.#files).map((file) => file?.reload(this.#env.log, changed)));
+      const { crl, ca, certificate, client_certificate } = this.#files;
+      // One at a time, so that a hung mount cannot take the whole thread pool from the WAL.
+      for (const file of [crl, ca, certificate, client_certificate])
+        await file?.reload(this.#env.log, changed);
       this.watch(onChange);
     });
   }

@@ -71,6 +71,9 @@ export class Reloadable<T> {
   }
 }
 
-function readAll(paths: readonly string[]): Promise<Buffer[]> {
-  return Promise.all(paths.map((path) => readFile(path)));
+/** One at a time: on a hung mount each read holds a thread of the pool that the WAL needs too. */
+async function readAll(paths: readonly string[]): Promise<Buffer[]> {
+  const contents: Buffer[] = [];
+  for (const path of paths) contents.push(await readFile(path));
+  return contents;
 }
