@@ -27,6 +27,8 @@ export const FORMAT_FILE = 'format';
 export interface DataFolder {
   readonly walDirectory: string;
   readonly storeDirectory: string;
+  /** The format that the folder had when it was opened. */
+  readonly foundFormat: number;
   /** Releases the lock. */
   release(): void;
 }
@@ -53,6 +55,8 @@ export interface DataFolderOptions {
   readonly directory: string;
   /** Null: inside the folder. */
   readonly walDirectory: string | null;
+  /** Leaves an older format as it is. The caller must then open neither the log nor the store. */
+  readonly keepFormat?: boolean;
 }
 
 /**
@@ -89,11 +93,12 @@ export function openDataFolder(
     });
   }
   const lock = takeLock(disk, directory);
+  let foundFormat: number;
   try {
     // A folder from before the file was introduced has format 1.
-    const format = disk.exists(`${directory}/${FORMAT_FILE}`) ? readFormat(disk, directory) : 1;
+    foundFormat = disk.exists(`${directory}/${FORMAT_FILE}`) ? readFormat(disk, directory) : 1;
     // The store upgrades itself when it is opened. From here on, older releases must keep out.
-    if (format < DATA_FORMAT) writeFormat(disk, directory);
+    if (foundFormat < DATA_FORMAT && !options.keepFormat) writeFormat(disk, directory, DATA_FORMAT);
   } catch (error) {
     lock.release();
     throw error;
@@ -101,6 +106,7 @@ export function openDataFolder(
   return {
     walDirectory: options.walDirectory ?? `${directory}/wal`,
     storeDirectory: `${directory}/store`,
+    foundFormat,
     release: () => lock.release(),
   };
 }
@@ -125,12 +131,12 @@ function readFormat(disk: Disk, directory: string): number {
 }
 
 /** Writes through a temporary file, so that a crash cannot leave an empty one under the final name. */
-function writeFormat(disk: Disk, directory: string): void {
+export function writeFormat(disk: Disk, directory: string, format: number): void {
   const temporary = `${directory}/${FORMAT_FILE}.tmp`;
   if (disk.exists(temporary)) disk.remove(temporary);
   const file = disk.open(temporary, 'create');
   try {
-    file.write(Buffer.from(`${DATA_FORMAT}\n`), 0);
+    file.write(Buffer.from(`${format}\n`), 0);
     file.sync();
   } finally {
     file.close();

@@ -2,19 +2,21 @@
 import { copyFile, open, readdir } from 'node:fs/promises';
 import { nodeDisk, readWalMetadata } from '@quorate/wal';
 import { decodeLogMetadata, isLogMetadata } from '../cluster/log-metadata.ts';
+import { writeFormat } from '../member/data-folder.ts';
 import { OfflineError } from './errors.ts';
 import { lockFolder } from './files.ts';
 import { fillFolder, type NewFolder } from './new-folder.ts';
 
 /** @throws OfflineError: `in-use` while a server has the source, `bad-target` if the target is not empty */
 export async function copyFolder(source: NewFolder, target: NewFolder): Promise<void> {
-  const locked = lockFolder(source.dataDirectory);
+  const locked = lockFolder(source.dataDirectory, { keepFormat: true });
   try {
     // A wrong folder for the log must fail now, and not when the copy is needed.
     clusterIdOf(source);
     await fillFolder(target, async ({ storeDirectory, walDirectory }) => {
       await copyDurably(locked.storeDirectory, storeDirectory);
       await copyDurably(source.walDirectory ?? locked.walDirectory, walDirectory);
+      writeFormat(nodeDisk, target.dataDirectory, locked.foundFormat);
     });
   } finally {
     locked.release();

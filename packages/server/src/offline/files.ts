@@ -79,11 +79,16 @@ export async function createStore(
 }
 
 /** @throws OfflineError if it is not a data folder, or a server is using it */
-export function lockFolder(directory: string): DataFolder {
+export function lockFolder(directory: string, { keepFormat = false } = {}): DataFolder {
   if (statOrNull(`${directory}/store`) === null)
     throw new OfflineError('not-found', `${directory} is not the data folder of a member`);
   try {
-    return openDataFolder({ directory, walDirectory: null }, nodeDisk, () => null, OFFLINE_ENV.log);
+    return openDataFolder(
+      { directory, walDirectory: null, keepFormat },
+      nodeDisk,
+      () => null,
+      OFFLINE_ENV.log,
+    );
   } catch (error) {
     if (!(error instanceof DataFolderError)) throw error;
     const code = error.code === 'locked' ? 'in-use' : 'bad-source';
