@@ -104,13 +104,13 @@ export class LiveSet implements WatchFeed {
       const nowMs = delivery.monotonicMs();
       const isLate = nowMs >= deadlineMs;
       if (round !== null) {
-        if (round.crowded === null || round.isFull) {
+        // Previous records are read now: they may fill the round, or be compacted while it stays open.
+        if (round.crowded === null || !round.prefetch(delivery, deadlineMs) || round.isFull) {
           this.#seal(round, nowMs);
         } else if (isDrained || isLate) {
           const dueMs = mayHold && !round.hasUncrowded ? this.#pacer.dueMs(round.crowded) : nowMs;
           if (dueMs <= nowMs) this.#seal(round, nowMs);
-          // Previous records are read now, because a compaction could remove them during the wait.
-          else if (isDrained) return round.prefetch(delivery, deadlineMs) ? dueMs : null;
+          else if (isDrained) return dueMs;
         }
       }
       if (isLate) return null;

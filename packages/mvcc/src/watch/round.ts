@@ -117,7 +117,10 @@ export class Round {
   /** Reads the wanted previous records until `deadlineMs`. @returns whether all of them have been read */
   prefetch(delivery: Delivery, deadlineMs: number): boolean {
     while (this.#read < this.#wanted.length) {
-      this.#previous.of(this.#wanted[this.#read++]!);
+      const event = this.#wanted[this.#read++]!;
+      const previousBytes = this.#previous.of(event)?.encoded.length ?? 0;
+      // Corrects the estimate of `#add`, which is far too low for a deletion.
+      this.#wholeBytes += Math.max(0, previousBytes - event.encoded.length);
       if (this.#read % READS_PER_CLOCK_CHECK === 0 && delivery.monotonicMs() >= deadlineMs) return false;
     }
     return true;

@@ -90,6 +90,14 @@ it('large events are not collected beyond the size limit of a response', () => {
   expect(responsesOf(WATCHES).map(([, events]) => events)).toEqual([2, 2]);
 });
 
+it('large previous records count towards that limit, however small the events are', () => {
+  for (let i = 0; i < 4; i++) putAndSettle(`large${i}`, 'x'.repeat(600_000));
+  openCrowd(prefix('large', { withPrevious: true }), 16);
+  for (let i = 0; i < 4; i++) put(`large${i}`);
+  env.settle();
+  expect(responsesOf(WATCHES).map(([, events]) => events)).toEqual([2, 2]);
+});
+
 it('a crowd catches up in responses of many revisions', () => {
   for (let i = 0; i < 100; i++) put('old', 'x'.repeat(500));
   openCrowd(watching('old', { startRevision: 2 }));
