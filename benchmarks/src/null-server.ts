@@ -34,6 +34,8 @@ const PREFACE_BYTES = 24;
 /** Sizes of requests with one key and with two. Anything longer carries a value. */
 const MAX_GET_BYTES = 30;
 const MAX_RANGE_BYTES = 60;
+/** Go's client sends another PING as soon as one is acknowledged. */
+const PING_DELAY_MS = 20;
 const LOG_BYTES = 16 * 1024 * 1024;
 const PAGE_BYTES = 4096;
 
@@ -112,7 +114,10 @@ class Connection implements FrameListener {
 
   onFrame(type: number, flags: number, _: number, payload: Buffer): void {
     if (flags & ACK) return;
-    if (type === FrameType.PING) this.#send(frame(type, ACK, 0, payload), 0);
+    if (type === FrameType.PING) {
+      const acknowledgement = frame(type, ACK, 0, payload);
+      setTimeout(() => this.#send(acknowledgement, 0), PING_DELAY_MS);
+    }
     if (type === FrameType.SETTINGS) this.#send(frame(type, ACK, 0, Buffer.of()), 0);
   }
 
