@@ -153,14 +153,15 @@ export function decodeLogBody(header: FrameHeader, body: Buffer, withData = true
   if (header.entryCount > (body.length - at) / ENTRY_HEADER_BYTES) return null;
   if (header.entryCount > 0 && header.firstIndex === 0) return null;
   const { buffer, byteOffset } = body;
+  const view = new DataView(buffer, byteOffset, body.length);
   const entries: Entry[] = [];
   for (let i = 0; i < header.entryCount; i++) {
     if (body.length - at < ENTRY_HEADER_BYTES) return null;
-    const dataBytes = body.readUInt32LE(at);
-    const type = body.readUInt32LE(at + 4);
-    const term = readSafeInteger(body, at + 8);
+    const dataBytes = view.getUint32(at, true);
+    const type = view.getUint32(at + 4, true);
+    const term = view.getUint32(at + 8, true) + view.getUint32(at + 12, true) * 0x1_0000_0000;
     at += ENTRY_HEADER_BYTES;
-    if (dataBytes > body.length - at || type > 1 || term === null) return null;
+    if (dataBytes > body.length - at || type > 1 || term > Number.MAX_SAFE_INTEGER) return null;
     entries.push({
       index: header.firstIndex + i,
       term,

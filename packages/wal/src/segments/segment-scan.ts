@@ -208,11 +208,15 @@ export function inspectTail(file: DiskFile, segment: number, from: number, seque
   const stamp = stampOf(segment, sequence);
   let residueEnd = from;
   let window: Buffer = Buffer.alloc(0);
+  let words = new DataView(window.buffer);
   for (let at = from; ; at += BLOCK_BYTES) {
     const inWindow = (at - from) % WINDOW_BYTES;
-    if (inWindow === 0) window = reader.read(at, WINDOW_BYTES);
+    if (inWindow === 0) {
+      window = reader.read(at, WINDOW_BYTES);
+      words = new DataView(window.buffer, window.byteOffset, window.length);
+    }
     if (window.length - inWindow < BLOCK_BYTES) return { laterFrameAt: null, residueEnd };
-    const found = window.readUInt32LE(inWindow);
+    const found = words.getUint32(inWindow, true);
     if (found === 0) continue;
     if (found === stamp) {
       residueEnd = at + BLOCK_BYTES;
