@@ -2,7 +2,7 @@
  * Processor time of one request between the transport and its answer: handlers of a real member, called
  * in-process.
  *
- *     node --conditions=@quorate/source --max-semi-space-size=32 packages/server/bench/handlers.ts
+ *     node --conditions=@quorate/source --max-semi-space-size=4 packages/server/bench/handlers.ts
  *
  * 64 requests are always under way, as 64 clients would have them. "main" is the thread that everything here
  * runs on, "all" adds the threads of log and store. The first round warms up and is not shown.
