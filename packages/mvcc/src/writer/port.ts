@@ -15,6 +15,7 @@ export interface WriterPort {
   buffer(bytes: number): ArrayBuffer;
   /** Frees the buffer that is kept for reuse. */
   releaseMemory(): void;
+  /** Jobs that write are run and answered in the order of submission. */
   submit(job: WriterJob, done: Callback<WriterResult>): void;
   /** Stops the thread without running queued jobs. */
   terminate(): Promise<void>;
