@@ -42,6 +42,8 @@ export interface StoreLimits {
   readonly memtableBytes: number;
   /** The active memtable is flushed when it reaches this size. */
   readonly flushBytes: number;
+  /** It is also flushed after this many log entries, which a restart would have to apply again. */
+  readonly flushEntries: number;
   /** It is also flushed when its oldest record reaches this age. */
   readonly flushAfterMs: number;
   /** Dirty heads that trigger a head flush. At twice this number, writes are rejected. */
@@ -87,6 +89,7 @@ export interface CompactionProgress {
 export const DEFAULT_LIMITS: StoreLimits = {
   memtableBytes: 8 << 20,
   flushBytes: 2 << 20,
+  flushEntries: 2_000,
   flushAfterMs: 1_000,
   headEntries: 16_000,
   headLagRecords: 48_000,

@@ -145,6 +145,7 @@ export class Flusher {
     const due =
       this.#waitingFlush.length > 0 ||
       view.records.active.bytes + view.meta.bytes >= limits.flushBytes ||
+      this.appliedIndex - this.durableIndex >= limits.flushEntries ||
       this.#heads.awaitsRecords ||
       this.#durable.compactRevision < view.compactRevision ||
       this.#options.monotonicMs() - this.#oldestMs >= limits.flushAfterMs;
