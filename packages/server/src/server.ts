@@ -182,7 +182,8 @@ async function serve(config: ServerConfig, world: World, tls: ServerTls): Promis
 
 /**
  * What a start leaves out so that it is quick is loaded soon after, not when it is needed: then there may be
- * no file descriptors left, and a member without a thread to flush with would have to end.
+ * no file descriptors left, and a member without a thread to flush with would have to end. A bundle
+ * needs no descriptor to load HTTP, so it saves that memory until the first request.
  */
 function prepareSoon(member: Member, front: HttpFront, world: World): void {
   const timer = member.env.setTimer(PREPARE_MS, () => {
