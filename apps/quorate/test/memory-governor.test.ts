@@ -61,8 +61,10 @@ test('freed memory is kept while it is reused quickly, and returned afterwards',
   expect(calls.retain).toHaveBeenLastCalledWith(MIB);
 });
 
-test('a member shrinks when it has become idle, and again only after it has grown', () => {
+test('a member shrinks after its start, when it has become idle, and again only after it has grown', () => {
   const { state, calls, tick } = simulate();
+  expect(calls.compact).toHaveBeenCalledTimes(1);
+  calls.compact.mockClear();
   tick(1, 0, 0, 0.05, 0, 0);
   expect(calls.compact).not.toHaveBeenCalled();
   tick(0, 0, 1, 0, 0, 0, 0);

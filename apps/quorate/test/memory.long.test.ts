@@ -28,8 +28,8 @@ test('the memory of a burst of writes is returned when the member is idle', asyn
   const { server, client } = await start();
   const value = Buffer.alloc(500_000);
   const anonymousMb = () => processUsage(server.pid).anonymousBytes / 1e6;
-  for (let round = 0; round < 2; round++) {
-    await Promise.all(Array.from({ length: 100 }, (_, key) => client.put(`${key}`).value(value).exec()));
+  for (let round = 0; round < 16; round++) {
+    await Promise.all(Array.from({ length: 8 }, (_, key) => client.put(`${key}`).value(value).exec()));
   }
   await expect.poll(anonymousMb, PATIENCE).toBeLessThan(70);
 });

@@ -12,8 +12,8 @@ const MIN_HEADROOM_BYTES = 12 * MIB;
 const MAX_HEADROOM_BYTES = 96 * MIB;
 /** A full collection costs 1 to 2 ms per MiB of live heap. With this much CPU time between two, it is 3 %. */
 const SPACING_MS_PER_MIB = 50;
-/** Above this rate of garbage, faulting returned pages back in would cost more than 1 % of a core. */
-const CHURN_BYTES_PER_MS = 32 * 1024;
+/** Above this rate of garbage, faulting returned pages back in would cost several percent of a core. */
+const CHURN_BYTES_PER_MS = 64 * 1024;
 const RETAINED_BYTES = { calm: 1 * MIB, churning: 32 * MIB };
 
 /** Shares of the time that was spent working. */
@@ -58,14 +58,15 @@ export class MemoryGovernor {
   constructor(options: GovernorOptions) {
     this.#options = options;
     options.allocator?.retain(RETAINED_BYTES.calm);
-    this.#planHeadroom(0);
+    // V8 keeps its generous initial limit until the first full collection.
+    this.#compact();
   }
 
   /** Reports a full collection. @param cpuMs the CPU time of the process so far */
   collected(nowMs: number, cpuMs: number): void {
     // V8 also collects because a process is idle, long before the headroom is used up.
     const workedMs = Math.max(1, cpuMs - this.#collectedCpuMs);
-    const isBusy = workedMs > BUSY_ABOVE * (nowMs - this.#collectedMs) && !this.#isCompacting;
+    const isBusy = workedMs > BUSY_ABOVE * (nowMs - this.#collectedMs) && this.#idleTicks !== IDLE_TICKS;
     const garbageBytes = isBusy ? this.#headroomBytes : 0;
     const bytesPerMs = garbageBytes / workedMs;
     this.#collectedMs = nowMs;
@@ -74,7 +75,7 @@ export class MemoryGovernor {
     this.#headroomBytes = this.#nextHeadroomBytes;
     this.#planHeadroom(bytesPerMs);
     if (bytesPerMs < CHURN_BYTES_PER_MS) return;
-    this.#churnsUntilMs = nowMs + this.#nextHeadroomBytes / CHURN_BYTES_PER_MS;
+    this.#churnsUntilMs = nowMs + (2 * this.#nextHeadroomBytes) / CHURN_BYTES_PER_MS;
     this.#options.allocator?.retain(RETAINED_BYTES.churning);
   }
 
@@ -111,8 +112,12 @@ export class MemoryGovernor {
     this.#wasBusy = false;
     if (heap.footprintBytes() < this.#restingBytes + MIN_GAIN_BYTES) return;
     dropCaches();
+    this.#compact();
+  }
+
+  #compact(): void {
     this.#planHeadroom(0);
-    heap.compact();
+    this.#options.heap.compact();
     this.#isCompacting = true;
   }
 }
