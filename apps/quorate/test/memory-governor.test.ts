@@ -65,6 +65,7 @@ test('a member shrinks after its start, when it has become idle, and again only 
   const { state, calls, tick } = simulate();
   expect(calls.compact).toHaveBeenCalledTimes(1);
   calls.compact.mockClear();
+  state.footprintMib += 20;
   tick(1, 0, 0, 0.05, 0, 0);
   expect(calls.compact).not.toHaveBeenCalled();
   tick(0, 0, 1, 0, 0, 0, 0);
@@ -76,4 +77,10 @@ test('a member shrinks after its start, when it has become idle, and again only 
   calls.trim.mockClear();
   tick(0, 0, 0);
   expect(calls.trim).not.toHaveBeenCalled();
+});
+
+test('a compaction that keeps a slow machine busy does not cause the next one', () => {
+  const { calls, tick } = simulate();
+  tick(0.5, 0, 0, 0, 0.5, 0, 0, 0);
+  expect(calls.compact).toHaveBeenCalledTimes(1);
 });

@@ -51,8 +51,7 @@ export class MemoryGovernor {
   #mayHaveFreed = false;
   #idleTicks = 0;
   #wasBusy = true;
-  #isCompacting = false;
-  /** The footprint after the last compaction. */
+  /** The smallest footprint since the last compaction. */
   #restingBytes = 0;
 
   constructor(options: GovernorOptions) {
@@ -71,6 +70,7 @@ export class MemoryGovernor {
     const bytesPerMs = garbageBytes / workedMs;
     this.#collectedMs = nowMs;
     this.#collectedCpuMs = cpuMs;
+    this.#noteFootprint();
     this.#mayHaveFreed = true;
     this.#headroomBytes = this.#nextHeadroomBytes;
     this.#planHeadroom(bytesPerMs);
@@ -81,10 +81,7 @@ export class MemoryGovernor {
 
   /** @param utilization the share of the time since the last tick in which the event loop worked */
   tick(nowMs: number, utilization: number): void {
-    // If the load is back already, the footprint says nothing about the state at rest.
-    if (this.#isCompacting && utilization <= BUSY_ABOVE)
-      this.#restingBytes = this.#options.heap.footprintBytes();
-    this.#isCompacting = false;
+    if (this.#mayHaveFreed) this.#noteFootprint();
     this.#idleTicks = utilization < IDLE_BELOW ? this.#idleTicks + 1 : 0;
     if (utilization > BUSY_ABOVE) this.#wasBusy = true;
     if (this.#wasBusy && this.#idleTicks === IDLE_TICKS) this.#rest();
@@ -117,7 +114,11 @@ export class MemoryGovernor {
 
   #compact(): void {
     this.#planHeadroom(0);
+    this.#restingBytes = this.#options.heap.footprintBytes();
     this.#options.heap.compact();
-    this.#isCompacting = true;
+  }
+
+  #noteFootprint(): void {
+    this.#restingBytes = Math.min(this.#restingBytes, this.#options.heap.footprintBytes());
   }
 }
