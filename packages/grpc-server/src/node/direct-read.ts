@@ -2,7 +2,7 @@
  * Delivers a plain socket's chunks without going through Node's readable stream.
  *
  * The stream adds an event and a `nextTick` to every chunk, which is about a tenth of the CPU time of a
- * single get (docs/performance.md). A socket passes what it reads to its own `push` method, so overriding
+ * single get. A socket passes what it reads to its own `push` method, so overriding
  * that intercepts the chunks. The end of the stream, TLS and other duplex streams still use ordinary events.
  */
 import { Socket } from 'node:net';

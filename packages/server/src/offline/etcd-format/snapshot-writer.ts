@@ -18,7 +18,7 @@ import type { FromWorker, ToWorker } from './snapshot-worker.ts';
 const SLICE_BYTES = 256 * 1024;
 /** Slices that may wait for the thread. */
 const MAX_QUEUED_SLICES = 4;
-/** Twice the duration of a slice. See "Snapshots beside puts" in docs/performance.md for the trade-off. */
+/** Twice the duration of a slice. See "Snapshots beside puts" in docs/performance/reads.md. */
 const PAUSE_MS = 4;
 
 export type SchedulerEnv = Pick<Env, 'afterPoll' | 'setTimer'>;
