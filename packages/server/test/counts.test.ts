@@ -16,6 +16,8 @@ const QUIET = {
   slowApplies: 0,
   lateHeartbeats: 0,
   logBytes: expect.any(Number),
+  proposalBytes: 0,
+  raftLogBytes: 0,
   isInstalling: false,
   promotions: { successes: 0, failures: new Map() },
 };

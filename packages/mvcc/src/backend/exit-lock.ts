@@ -78,3 +78,8 @@ export function withExitLock<T>(work: () => T): T {
     Atomics.notify(own, 0);
   }
 }
+
+/** Runs `work` under this thread's lock in a later turn, in the order of the calls. */
+export function deferWithExitLock(work: () => void): void {
+  setImmediate(withExitLock, work);
+}

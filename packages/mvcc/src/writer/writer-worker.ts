@@ -1,7 +1,7 @@
 /** The writer thread's entry: LMDB's only writer, fed by `port.ts`. */
 import { parentPort, workerData } from 'node:worker_threads';
 import { BackendError } from '../backend/backend.ts';
-import { useExitLock, withExitLock } from '../backend/exit-lock.ts';
+import { deferWithExitLock, useExitLock, withExitLock } from '../backend/exit-lock.ts';
 import { reopenLmdbBackend } from '../backend/lmdb/backend.ts';
 import type { MvccFailpoint } from '../failpoints.ts';
 import {
@@ -33,7 +33,7 @@ const writer = withExitLock(() => new StoreWriter({ backend, blockKeys, failpoin
 
 // A port delivers messages for as long as new ones arrive, which would starve the slices of a
 // defragmentation.
-port.on('message', (message: ToWorker) => setImmediate(() => withExitLock(() => run(message))));
+port.on('message', (message: ToWorker) => deferWithExitLock(() => run(message)));
 
 function run({ id, job }: ToWorker): void {
   writer.run(job, (error, result) => {

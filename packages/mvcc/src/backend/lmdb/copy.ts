@@ -1,7 +1,7 @@
 import { copyBytes } from '../../bytes.ts';
 import { TABLE_NAMES } from '../../format/tables.ts';
 import { BackendError } from '../backend.ts';
-import { withExitLock } from '../exit-lock.ts';
+import { deferWithExitLock } from '../exit-lock.ts';
 import { appendTo } from './access.ts';
 import type { LmdbFile } from './open.ts';
 
@@ -56,10 +56,9 @@ export function copyFile(from: LmdbFile, to: LmdbFile, done: (error: unknown) =>
       return;
     }
     if (table === TABLE_NAMES.length) end(null);
-    else setImmediate(next);
+    else deferWithExitLock(slice);
   };
-  const next = (): void => withExitLock(slice);
-  setImmediate(next);
+  deferWithExitLock(slice);
   return () => {
     cancelled = true;
   };
