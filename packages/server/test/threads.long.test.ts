@@ -142,6 +142,29 @@ test('on four cores the first connection starts no thread, and the others are sp
   expect((await metrics()).match(/^quorate_transport_thread_connections.* 2$/gm)).toHaveLength(2);
 });
 
+test('a thread that starts on demand knows what was revoked before', async () => {
+  vi.stubEnv('QUORATE_TEST_THREADS', undefined);
+  const [good, revoked] = [ca.issue('good'), ca.issue('revoked')];
+  const crl = save(ca.revocationList([]));
+  const { address, workers } = await start({
+    ...mutualTls(save(own.cert), save(own.key)),
+    'listen-client-urls': HTTPS,
+    'client-crl-file': crl,
+    'transport-threads': '-1',
+  });
+  const doomed = dial(address, revoked);
+  expect(await isServed(doomed)).toBe(true);
+  save(ca.revocationList([revoked]), crl);
+  await new Promise((resolve) => doomed.on('close', resolve));
+  expect(workers).toHaveLength(0);
+  for (let round = 0; round < 3; round++) {
+    expect(await isServed(dial(address, good))).toBe(true);
+    expect(await isServed(dial(address, revoked))).toBe(false);
+    expect(await isServed(dial(address, null))).toBe(false);
+  }
+  expect(workers).toHaveLength(2);
+});
+
 test('a thread that fails to start on demand leaves the connections to the main thread', async () => {
   vi.stubEnv('QUORATE_TEST_THREADS', undefined);
   const { port, lines } = await start({ 'transport-threads': '-1' });
