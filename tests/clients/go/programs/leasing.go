@@ -22,6 +22,8 @@ type caches struct {
 	sides [2]clientv3.KV
 	close [2]func()
 	reads int
+	// The client keeps track of who owns a key only while its calls succeed, so a failed call retires the key.
+	generations [keysOfLeasing]int
 }
 
 func newCaches(_ context.Context, t *trial.Trial) (trial.Program, error) {
@@ -41,28 +43,11 @@ func (c *caches) Round(ctx context.Context, round int) error {
 	steps := c.trial.Size(10, 100)
 	reads := make([]int, keysOfLeasing)
 	trial.Each(keysOfLeasing, func(number int) {
-		key := fmt.Sprintf("leasing/%d", number)
 		for step := range steps {
-			value := round*steps + step + 1
-			writer := c.sides[step%2]
-			written := c.trial.Call(ctx, "leased put", func(ctx context.Context) error {
-				_, err := writer.Put(ctx, key, strconv.Itoa(value))
-				return err
-			})
-			// A failed put may leave a hand-over of the key unfinished. A get in that moment can cache the key again,
-			// and the client does not notice when its ownership is then deleted.
-			if !written {
-				continue
-			}
-			for _, side := range c.sides {
-				c.trial.Call(ctx, "leased get", func(ctx context.Context) error {
-					got, err := side.Get(ctx, key)
-					if err == nil && (len(got.Kvs) == 0 || string(got.Kvs[0].Value) != strconv.Itoa(value)) {
-						c.trial.Wrong("%s is %v after %d was put", key, got.Kvs, value)
-					}
-					return err
-				})
-				reads[number]++
+			if c.putAndRead(ctx, c.sides[step%2], c.key(number), strconv.Itoa(round*steps+step+1)) {
+				reads[number] += len(c.sides)
+			} else {
+				c.generations[number]++
 			}
 		}
 	})
@@ -72,9 +57,31 @@ func (c *caches) Round(ctx context.Context, round int) error {
 	return nil
 }
 
+func (c *caches) key(number int) string {
+	return fmt.Sprintf("leasing/%d/%d", number, c.generations[number])
+}
+
+// putAndRead stops at the first call that fails, and returns whether none did.
+func (c *caches) putAndRead(ctx context.Context, writer clientv3.KV, key, value string) bool {
+	ok := c.trial.Call(ctx, "leased put", func(ctx context.Context) error {
+		_, err := writer.Put(ctx, key, value)
+		return err
+	})
+	for _, side := range c.sides {
+		ok = ok && c.trial.Call(ctx, "leased get", func(ctx context.Context) error {
+			got, err := side.Get(ctx, key)
+			if err == nil && (len(got.Kvs) == 0 || string(got.Kvs[0].Value) != value) {
+				c.trial.Wrong("%s is %v after %s was put", key, got.Kvs, value)
+			}
+			return err
+		})
+	}
+	return ok
+}
+
 func (c *caches) Check(ctx context.Context) error {
 	for number := range keysOfLeasing {
-		key := fmt.Sprintf("leasing/%d", number)
+		key := c.key(number)
 		plain, err := c.plain.Get(ctx, key)
 		if err != nil {
 			return err
