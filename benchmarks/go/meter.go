@@ -55,6 +55,10 @@ func (m *meter) observe(j job) {
 	sleep(j.WarmupSec)
 	m.begin()
 	sleep(j.Seconds)
+	// On a busy machine, a short measurement may need up to 20 s more to see anything.
+	for waits := 0; m.completed.Load() == 0 && waits < 200; waits++ {
+		sleep(0.1)
+	}
 	m.end()
 }
 

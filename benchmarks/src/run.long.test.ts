@@ -61,10 +61,10 @@ it('pnpm bench --quick runs every kind of case', { timeout: 400_000 }, async () 
     const { runs } = JSON.parse(readFileSync(join(out, 'unpinned.json'), 'utf8')) as { runs: Run[] };
     const ours = runs.filter(({ server }) => server === 'quorate');
     expect(ours.map(({ name }) => name).sort()).toEqual([...CASES].sort());
-    for (const { figures, failure } of runs) {
+    for (const { server, name, figures, failure } of runs) {
       expect(failure).toBeUndefined();
       expect(figures.failed ?? 0).toBe(0);
-      if (figures.perSec !== undefined) expect(figures.perSec).toBeGreaterThan(0);
+      if (figures.perSec !== undefined) expect(figures.perSec, `${server}, ${name}`).toBeGreaterThan(0);
     }
     const table = readFileSync(join(out, 'unpinned.md'), 'utf8');
     for (const name of CASES) expect(table).toContain(name);
