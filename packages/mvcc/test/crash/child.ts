@@ -93,7 +93,16 @@ async function install(): Promise<void> {
   lastInstalled = store.appliedIndex;
   installing = false;
 }
+
+let lastRest = firstIndex;
+/** On a slow disk, the next snapshot or defragmentation would overtake every removal before it finishes. */
+function restUntilCompacted(): void {
+  lastRest = store.appliedIndex;
+  store.whenCompacted(store.compactRevision, () => setImmediate(turn));
+}
+
 function turn(): void {
+  const compactedBefore = store.compactRevision;
   // Stay close to the durable index, so that every background job gets to run.
   for (let i = 0; i < 5 && store.appliedIndex - store.durableIndex < 100; i++) {
     try {
@@ -112,6 +121,8 @@ function turn(): void {
   }
   if (store.appliedIndex > firstIndex + Number(entries ?? 4_000)) stop = true;
   if (stop && !installing) store.close().then(() => say('closed'));
-  else setImmediate(turn);
+  else if (!installing && store.compactRevision > compactedBefore && store.appliedIndex >= lastRest + 500) {
+    restUntilCompacted();
+  } else setImmediate(turn);
 }
 turn();
