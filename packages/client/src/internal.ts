@@ -6,12 +6,12 @@ export { between, type KeySelector, prefix, toRange } from './range.ts';
 export { throwIfAborted } from './recipes/client.ts';
 export {
   type HealthRecord,
+  parseRegistration,
   parseServiceKey,
-  RegistrationSchema,
   SERVICES_PREFIX,
   serviceKey,
   toInstance,
 } from './recipes/service-records.ts';
-export { integer, parseRecord, TtlSec, validate } from './recipes/validation.ts';
+export { parseRecord, validate } from './recipes/validation.ts';
 export type { KeyValue } from './response.ts';
 export { compare, op } from './txn.ts';

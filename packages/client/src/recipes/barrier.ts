@@ -1,6 +1,7 @@
 import { type RecipeClient, type SessionOptions, Wait, type WaitOptions } from './client.ts';
 import { createKey } from './keys.ts';
-import { Name, validate } from './validation.ts';
+import { Name } from './schemas.ts';
+import { validate } from './validation.ts';
 
 /** Blocks any number of waiters while it is held. It is held while its key exists. */
 export class Barrier {

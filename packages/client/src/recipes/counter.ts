@@ -2,7 +2,8 @@ import { localError } from '../errors.ts';
 import type { KeyValue } from '../response.ts';
 import { compare, op } from '../txn.ts';
 import { type AbortOptions, keysRead, type RecipeClient, throwIfAborted } from './client.ts';
-import { Name, validate } from './validation.ts';
+import { Name } from './schemas.ts';
+import { validate } from './validation.ts';
 
 /** A linearizable integer that starts at 0, stored as decimal text. */
 export class Counter {

@@ -1,4 +1,4 @@
-/** The public types of the service registry. `service-records.ts` validates them. */
+/** The public types of the service registry. `schemas.ts` validates them. */
 
 export interface Registration {
   /** A DNS label in lower case. */

@@ -23,7 +23,8 @@ import {
   Wait,
   type WaitOptions,
 } from './client.ts';
-import { Name, TtlSec, validate } from './validation.ts';
+import { Name, TtlSec } from './schemas.ts';
+import { validate } from './validation.ts';
 
 export interface Delivery {
   readonly id: string;

@@ -5,66 +5,31 @@
  *     health/ID      the result of its check, written by the leader
  *     endpoints/ID   the address of a passing instance for etcd's `naming` package, written by the leader
  */
-import { isIP } from 'node:net';
 import * as v from 'valibot';
 import type { KeyValue } from '../response.ts';
-import type { Instance } from './instance.ts';
-import { integer, parseRecord, TtlSec } from './validation.ts';
+import type { Instance, Registration } from './instance.ts';
+import { Label, RegistrationSchema, text } from './schemas.ts';
+import { parseRecord, validate } from './validation.ts';
 
 export const SERVICES_PREFIX = '/quorate/services/';
 
-/** Names and ids become DNS labels. */
-export const Label = v.pipe(
-  v.string(),
-  v.regex(
-    /^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$/,
-    'expected up to 63 lower-case letters, digits and inner hyphens',
-  ),
-);
-
-const Port = integer(1, 65_535);
-const text = (maxBytes: number) => v.pipe(v.string(), v.maxBytes(maxBytes));
-
-const commonCheckFields = {
-  port: v.optional(Port),
-  intervalMs: v.optional(integer(100, 3_600_000), 5_000),
-  timeoutMs: v.optional(integer(100, 10_000), 2_000),
-  failures: v.optional(integer(1, 100), 2),
-};
-
-const Check = v.variant('type', [
-  v.strictObject({ type: v.literal('tcp'), ...commonCheckFields }),
-  v.strictObject({
-    type: v.literal('http'),
-    path: v.optional(v.pipe(text(1024), v.regex(/^\/[!-~]*$/, 'expected a URL path')), '/'),
-    ...commonCheckFields,
-  }),
-  v.strictObject({ type: v.literal('grpc'), service: v.optional(text(256), ''), ...commonCheckFields }),
-]);
-
-export const RegistrationSchema = v.strictObject({
-  name: Label,
-  id: v.optional(Label),
-  address: v.pipe(
-    v.string(),
-    v.check((address) => isIP(address) !== 0 && !address.includes('%'), 'expected an IP address'),
-  ),
-  port: Port,
-  tags: v.optional(
-    v.pipe(v.array(v.pipe(text(128), v.regex(/^[!-~]+$/, 'expected ASCII without spaces'))), v.maxLength(16)),
-    [],
-  ),
-  ttlSec: v.optional(TtlSec),
-  check: v.optional(Check),
-});
-
-const Health = v.object({
+export interface HealthRecord {
   /** The revision of the registration that was checked. */
+  readonly revision: number;
+  readonly status: 'passing' | 'failing';
+  readonly reason: string;
+}
+
+const Health: v.GenericSchema<HealthRecord> = v.object({
   revision: v.number(),
   status: v.picklist(['passing', 'failing']),
   reason: text(256),
 });
-export type HealthRecord = v.InferOutput<typeof Health>;
+
+/** @throws ClientError INVALID_ARGUMENT */
+export function parseRegistration(input: unknown): Registration {
+  return validate(RegistrationSchema, input);
+}
 
 export type RecordKind = 'instances' | 'health' | 'endpoints';
 

@@ -1,4 +1,5 @@
 /** Registers and finds service instances. The keys are described in `service-records.ts`. */
+
 import { createHash } from 'node:crypto';
 import { localError } from '../errors.ts';
 import { between, type KeyRange, prefix } from '../range.ts';
@@ -12,14 +13,8 @@ import {
   type WaitOptions,
 } from './client.ts';
 import type { Instance, Registration } from './instance.ts';
-import {
-  Label,
-  parseServiceKey,
-  RegistrationSchema,
-  SERVICES_PREFIX,
-  serviceKey,
-  toInstance,
-} from './service-records.ts';
+import { Label, RegistrationSchema } from './schemas.ts';
+import { parseServiceKey, SERVICES_PREFIX, serviceKey, toInstance } from './service-records.ts';
 import { validate } from './validation.ts';
 
 export interface InstanceFilter {

@@ -1,11 +1,17 @@
-/** Schemas for arguments and stored records. Kept apart so that the public types do not mention valibot. */
+/** Validates arguments and stored records. */
 import * as v from 'valibot';
 import { localError } from '../errors.ts';
 import type { KeyValue } from '../response.ts';
 
+/** A valibot schema, described by its shape so that the declarations do not depend on valibot. */
+interface Schema<Output> {
+  readonly async: false;
+  readonly '~types'?: { readonly output: Output } | undefined;
+}
+
 /** @throws ClientError INVALID_ARGUMENT, which names the first invalid field */
-export function validate<Output>(schema: v.GenericSchema<unknown, Output>, input: unknown): Output {
-  const result = v.safeParse(schema, input, { abortEarly: true });
+export function validate<Output>(schema: Schema<Output>, input: unknown): Output {
+  const result = v.safeParse(schema as v.GenericSchema<unknown, Output>, input, { abortEarly: true });
   if (result.success) return result.output;
   const [issue] = result.issues;
   const path = v.getDotPath(issue);
@@ -15,10 +21,7 @@ export function validate<Output>(schema: v.GenericSchema<unknown, Output>, input
 const MAX_RECORD_BYTES = 64 * 1024;
 
 /** Anybody with write access can store anything, so a record that is not valid reads as null. */
-export function parseRecord<Output>(
-  schema: v.GenericSchema<unknown, Output>,
-  kv: KeyValue | undefined,
-): Output | null {
+export function parseRecord<Output>(schema: Schema<Output>, kv: KeyValue | undefined): Output | null {
   if (kv === undefined || kv.value.length > MAX_RECORD_BYTES) return null;
   try {
     return validate(schema, kv.json());
@@ -26,14 +29,3 @@ export function parseRecord<Output>(
     return null;
   }
 }
-
-export const integer = (min: number, max: number) =>
-  v.pipe(v.number(), v.integer(), v.minValue(min), v.maxValue(max));
-
-export const TtlSec = integer(1, 365 * 24 * 3600);
-
-/** Has no slash, so that the keys of one name never lie inside the range of another. */
-export const Name = v.pipe(
-  v.string(),
-  v.regex(/^\w[\w.-]{0,127}$/, 'a name has 1 to 128 letters, digits or "_", with "." and "-" allowed inside'),
-);

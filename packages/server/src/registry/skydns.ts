@@ -1,5 +1,4 @@
 /** SkyDNS's layout: the name `a.web.example.org` is the key `/skydns/org/example/web/a`. */
-import { integer } from '@quorate/client/internal';
 import type { Instance } from '@quorate/client/recipes';
 import * as v from 'valibot';
 import type { Zone } from '../config/registry.ts';
@@ -9,7 +8,8 @@ export const SKYDNS_PREFIX = '/skydns/';
 /** How long resolvers may cache an answer, or the lack of one. */
 export const DNS_TTL_SEC = 5;
 
-const Uint16 = integer(0, 65_535);
+const unsigned = (bits: number) => v.pipe(v.number(), v.integer(), v.minValue(0), v.maxValue(2 ** bits - 1));
+const Uint16 = unsigned(16);
 
 export const SkyDnsRecord = v.object({
   host: v.optional(v.string(), ''),
@@ -17,7 +17,7 @@ export const SkyDnsRecord = v.object({
   priority: v.optional(Uint16, 10),
   weight: v.optional(Uint16, 100),
   text: v.optional(v.pipe(v.string(), v.maxLength(4096)), ''),
-  ttl: v.optional(integer(0, 2 ** 31 - 1), DNS_TTL_SEC),
+  ttl: v.optional(unsigned(31), DNS_TTL_SEC),
 });
 
 /** Marks a record that the registry wrote. It never changes or deletes any other. */

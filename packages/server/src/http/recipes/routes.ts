@@ -1,5 +1,5 @@
 /** The HTTP form of each recipe. The semantics are all in `@quorate/client/recipes`. */
-import { fromStatus, integer, RegistrationSchema, TtlSec, toText, validate } from '@quorate/client/internal';
+import { fromStatus, parseRegistration, toText, validate } from '@quorate/client/internal';
 import {
   Barrier,
   Counter,
@@ -36,7 +36,10 @@ const Session = v.pipe(
   v.transform((hex) => ({ leaseId: BigInt(`0x${hex}`) })),
 );
 const session = v.optional(Session);
-const WaitSec = v.message(integer(0, 600), 'wait is a number of seconds from 0 to 600');
+const seconds = (min: number, max: number) =>
+  v.pipe(v.number(), v.integer(), v.minValue(min), v.maxValue(max));
+const TtlSec = seconds(1, 365 * 24 * 3600);
+const WaitSec = v.message(seconds(0, 600), 'wait is a number of seconds from 0 to 600');
 const Key = v.message(v.pipe(v.string(), v.nonEmpty()), 'a key or prefix is required');
 
 function fields<Entries extends v.ObjectEntries>(body: unknown, entries: Entries) {
@@ -67,8 +70,8 @@ function onDelivery(action: 'ack' | 'release' | 'extend'): Route {
 export const ROUTES: Readonly<Record<string, Route>> = {
   'GET /services': async ({ client }) => ({ services: await new ServiceRegistry(client).names() }),
   'POST /services': ({ client, body }) => {
-    const { session: owner, ...registration } = fields(body, { ...RegistrationSchema.entries, session });
-    return new ServiceRegistry(client).register(registration, { session: owner });
+    const { session: owner, ...registration } = validate(v.looseObject({ session }), body);
+    return new ServiceRegistry(client).register(parseRegistration(registration), { session: owner });
   },
   'GET /services/*': async (request, name) => {
     const { client, query, signal } = request;
