@@ -35,6 +35,7 @@ interface Manifest {
   readonly name: string;
   readonly version: string;
   readonly private?: boolean;
+  readonly repository?: unknown;
   readonly dependencies?: Readonly<Record<string, string>>;
   readonly exports: Readonly<Record<string, unknown>>;
   readonly bin?: Readonly<Record<string, string>>;
@@ -87,6 +88,7 @@ beforeAll(() => {
     mkdirSync(destination, { recursive: true });
     execFileSync(join(BIN, 'pnpm'), ['pack', '--pack-destination', destination], {
       cwd: join(ROOT, folder),
+      env: { ...process.env, QUORATE_REPOSITORY: 'https://name:token@example.org/team/quorate.git' },
       stdio: 'pipe',
     });
     mkdirSync(installed(name), { recursive: true });
@@ -133,6 +135,11 @@ describe.each(published)('%s, packed', (folder) => {
     const files = readdirSync(installed(source.name));
     expect(files).toEqual(expect.arrayContaining(['README.md', 'LICENSE', 'package.json', 'dist']));
     expect(files).not.toContain('src');
+  });
+
+  test('names its repository and folder, without credentials', () => {
+    const url = 'git+https://example.org/team/quorate.git';
+    expect(packed().repository).toEqual({ type: 'git', url, directory: folder });
   });
 
   test('has a changelog that names its version', () => {
@@ -242,9 +249,7 @@ test.each([
 ])(
   '%s compiles with module %s and resolution %s, without third-party types',
   (file, module, moduleResolution) => {
-    const entries = published
-      .flatMap((folder) => entriesOf(manifestOf(join(ROOT, folder))))
-      .filter((entry) => !entry.endsWith('/internal'));
+    const entries = published.flatMap((folder) => entriesOf(manifestOf(join(ROOT, folder))));
     writeFileSync(
       join(project, file),
       entries.map((entry, i) => `import * as all${i} from '${entry}';\nexport { all${i} };\n`).join(''),
