@@ -96,6 +96,13 @@ it('calls are direct once frames have been fast for a while, until one is slow',
   expect(append(10, true)).toEqual([]);
 });
 
+it('a frame of some milliseconds sends only the syncs to the pool', async () => {
+  const { append, warmUp, clock } = await setUp();
+  clock.frameMs = 5;
+  warmUp();
+  expect(append(10, true)).toEqual(['sync']);
+});
+
 it('large frames and work on segments never block the caller', async () => {
   const { queue, append, warmUp, drain } = await setUp();
   warmUp();

@@ -110,7 +110,7 @@ export function encodeEntries(target: Buffer, from: number, entries: readonly En
     assert(Number.isSafeInteger(term) && term >= 0, 'a term is a safe non-negative integer', term);
     view.setUint32(at, data.length, true);
     view.setUint32(at + 4, type, true);
-    view.setUint32(at + 8, term % 0x1_0000_0000, true);
+    view.setUint32(at + 8, term >>> 0, true);
     view.setUint32(at + 12, Math.floor(term / 0x1_0000_0000), true);
     target.set(data, at + ENTRY_HEADER_BYTES);
     at += ENTRY_HEADER_BYTES + data.length;

@@ -25,6 +25,11 @@ export interface IoPool {
 const MAX_DIRECT_BYTES = 129 * 1024;
 /** Ten times a typical write and sync, but still too short for clients to notice. */
 const FAST_FRAME_MS = 3;
+/**
+ * Enough for direct writes. A pooled frame's time includes the wait for a busy caller, and a pooled write
+ * makes that worse: its sync cannot start until the caller is free.
+ */
+const STEADY_FRAME_MS = 30;
 const MIN_FAST_FRAMES = 32;
 /** Time without an append before buffers are freed and the next segment is prepared ahead of schedule. */
 const QUIET_MS = 100;
@@ -39,7 +44,9 @@ export class PoolQueue implements WriteQueue {
   /** A task is running. Stays set after a failure or `close`, so that no other one starts. */
   #isBusy = false;
   #frameStartedMs = 0;
+  /** Consecutive frames within each of the two limits. */
   #fastFrames = 0;
+  #steadyFrames = 0;
   #submitCount = 0;
   #hasTimer = false;
   #isClosing = false;
@@ -82,8 +89,9 @@ export class PoolQueue implements WriteQueue {
 
   #flush(): DiskTask {
     const task = this.#writer.flush(this.#waiting, this.#releaseBelow, (frame) => {
-      const isFast = this.#pool.nowMs() - this.#frameStartedMs <= FAST_FRAME_MS;
-      this.#fastFrames = isFast ? this.#fastFrames + 1 : 0;
+      const tookMs = this.#pool.nowMs() - this.#frameStartedMs;
+      this.#fastFrames = tookMs <= FAST_FRAME_MS ? this.#fastFrames + 1 : 0;
+      this.#steadyFrames = tookMs <= STEADY_FRAME_MS ? this.#steadyFrames + 1 : 0;
       // Outside the task, so that an exception from a callback is not mistaken for a failed write.
       queueMicrotask(() => this.#events.written([frame]));
     });
@@ -115,8 +123,9 @@ export class PoolQueue implements WriteQueue {
   }
 
   #isDirect(call: DiskCall, mayBlock: boolean): boolean {
-    if (this.#fastFrames < MIN_FAST_FRAMES || !('isFrame' in call)) return false;
-    return call.kind === 'write' ? call.data.length <= MAX_DIRECT_BYTES : mayBlock;
+    if (this.#steadyFrames < MIN_FAST_FRAMES || !('isFrame' in call)) return false;
+    if (call.kind === 'write') return call.data.length <= MAX_DIRECT_BYTES;
+    return mayBlock && this.#fastFrames >= MIN_FAST_FRAMES;
   }
 
   #awaitQuiet(): void {
