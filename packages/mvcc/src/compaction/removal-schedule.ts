@@ -1,5 +1,6 @@
 /** Schedules the removal of compacted records in slices, and throttles it while clients are writing. */
 
+import { EMPTY } from '../bytes.ts';
 import { type FlushContext, takeWhere } from '../flush/context.ts';
 import { readRemoval } from '../format/state.ts';
 import type { Done } from '../types.ts';
@@ -11,6 +12,11 @@ const MAX_PAUSE_MS = 100;
 const MAX_THROTTLE_MS = 60_000;
 /** Nor is one that has removed fewer than this many records for each revision written meanwhile. */
 const MIN_PACE = 2;
+/**
+ * It may fall behind, though, while there are fewer revisions of history than this share of the keys. Garbage
+ * that is so sparse takes little room, and removing it rewrites a page for each record.
+ */
+const SPARSE_SHARE = 1 / 4;
 
 export interface ForegroundLoad {
   appliedIndex(): number;
@@ -76,14 +82,21 @@ export class RemovalSchedule {
         this.#options.onCompaction?.({ records: result.records, sliceMs: tookMs, totalMs });
         if (result.finished) this.#end(target);
       }
-      const keepsPace = this.#removed >= MIN_PACE * (view.revision - this.#fromRevision);
-      const pauseMs =
-        keepsPace && load.appliedIndex() > appliedBefore && !load.isAwaited() ? tookMs * PAUSE_FACTOR : 0;
+      const givesWay = load.appliedIndex() > appliedBefore && !load.isAwaited() && !this.#isBehind;
+      const pauseMs = givesWay ? tookMs * PAUSE_FACTOR : 0;
       this.#afterPause(pauseMs, () => {
         this.#running = false;
         this.#options.advance();
       });
     });
+  }
+
+  get #isBehind(): boolean {
+    const { revision, heads } = this.#options.view;
+    return (
+      this.#removed < MIN_PACE * (revision - this.#fromRevision) &&
+      revision - this.finished > SPARSE_SHARE * heads.count(EMPTY, null)
+    );
   }
 
   /** Throttling ends eventually, or garbage could pile up faster than it is removed. */
