@@ -1,8 +1,10 @@
 import { expect, test } from 'vitest';
-import { jumpDepth } from './jump-pointers.ts';
+import { ANCHOR_SPACING, jumpDepth } from './jump-pointers.ts';
 
-test('jumps of the first nine records are those of the drawing', () => {
-  expect([0, 1, 2, 3, 4, 5, 6, 7, 8].map(jumpDepth)).toEqual([-1, 0, 1, 0, 3, 4, 3, 0, 7]);
+const anchorJump = (anchor: number) => jumpDepth(anchor * ANCHOR_SPACING) / ANCHOR_SPACING;
+
+test('jumps of the first anchors are those of the drawing', () => {
+  expect([1, 2, 3, 4, 5, 6, 7, 8].map(anchorJump)).toEqual([0, 1, 0, 3, 4, 3, 0, 7]);
 });
 
 test('the arithmetic agrees with the rule of the paper, which needs the pointers', () => {
@@ -13,7 +15,7 @@ test('the arithmetic agrees with the rule of the paper, which needs the pointers
     const j = jumps[p]!;
     const jj = jumps[j]!;
     jumps[depth] = p - j === j - jj ? jj : p;
-    expect(jumpDepth(depth)).toBe(jumps[depth]);
+    expect(anchorJump(depth)).toBe(jumps[depth]);
   }
 });
 
