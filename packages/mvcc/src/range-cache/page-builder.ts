@@ -55,7 +55,7 @@ export class PageBuilder {
 
   #nextChunk(size: number): void {
     this.#close();
-    const usual = this.#closedBytes === 0 ? FIRST_CHUNK_BYTES : CHUNK_BYTES;
+    const usual = Math.min(Math.max(FIRST_CHUNK_BYTES, 3 * this.#chunk.length), CHUNK_BYTES);
     this.#chunk = Buffer.allocUnsafeSlow(Math.max(usual, size));
     this.#start = this.#used = 0;
   }

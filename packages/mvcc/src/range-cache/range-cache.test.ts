@@ -147,3 +147,13 @@ test('the number of spans is bounded, and encoded ranges outlive that spans with
   const found = boundaries(rangeCache);
   expect(found).toEqual(found.toSorted());
 });
+
+test('spans that only writes still visit are merged, and keep their latest change', () => {
+  const cache = new RangeCache(1_000, 8, 1);
+  const key = (byte: number) => Uint8Array.of(byte);
+  cache.split(0, key(1), key(2));
+  expect(cache.spanCount).toBe(3);
+  for (let write = 0; write < 1 << 14; write++) cache.changed(key(1), 5);
+  expect(cache.spanCount).toBe(1);
+  expect(cache.unchangedSince(4, key(1), key(2))).toBe(false);
+});

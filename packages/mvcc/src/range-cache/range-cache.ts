@@ -24,6 +24,8 @@ const READS_BEFORE_CACHING = 3;
 const MAX_READS = 1 << 10;
 /** Each span costs about 200 bytes, and every put searches the list. */
 const MAX_SPANS = 1 << 14;
+/** After this many writes without a range read, uncached spans are merged to make that search short. */
+const MERGE_AFTER_WRITES = 1 << 14;
 /** After this many rejected admissions, the read count of the LRU entry is halved. */
 const AGE_AFTER_REFUSALS = 16;
 
@@ -50,6 +52,7 @@ export class RangeCache {
   readonly #lru = new LruList<Span>();
   #bytes = 0;
   #refusals = 0;
+  #writesSinceRead = 0;
 
   /** @param revision the store's current revision; earlier changes are unknown */
   constructor(maxBytes: number, maxKeys: number, revision: number) {
@@ -122,10 +125,12 @@ export class RangeCache {
     span.changedAt = revision;
     span.reads = 0;
     if (span.encoded !== null) this.#drop(span);
+    if (++this.#writesSinceRead % MERGE_AFTER_WRITES === 0) this.#mergeUncached();
   }
 
   /** Counts a read. Returns whether the span should be cached now. */
   recordRead(span: Span): boolean {
+    this.#writesSinceRead = 0;
     if (span.reads < MAX_READS) span.reads++;
     if (span.encoded !== null) {
       this.#lru.delete(span);
@@ -195,7 +200,7 @@ export class RangeCache {
     this.#spans.splice(index, 0, span);
   }
 
-  /** Merges adjacent uncached spans when there are too many. */
+  /** Merges adjacent uncached spans. */
   #mergeUncached(): void {
     const from: Uint8Array[] = [];
     const spans: Span[] = [];
