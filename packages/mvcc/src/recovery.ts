@@ -26,15 +26,14 @@ export function replayLogTail(view: ReadView): number {
   const parts = new KeyValueParts();
   const head = new RecordFields();
   let walked = 0;
-  layer.load(view.revision - watermark, () => {
-    view.records.walk(watermark + 1, 0, view.revision, (main, sub, frame) => {
-      walked++;
-      readHead(main, sub, frame, parts, head);
-      // If the key's first unflushed record is a delete or an update, the key is live on disk.
-      const liveBelow = head.tombstone || head.version > 1;
-      layer.set(layer.loadEntry(frame.bytes, parts.keyStart, parts.keyEnd, liveBelow), head);
-      return true;
-    });
+  if (view.revision > watermark) layer.beginLoad(view.revision - watermark);
+  view.records.walk(watermark + 1, 0, view.revision, (main, sub, frame) => {
+    walked++;
+    readHead(main, sub, frame, parts, head);
+    // If the key's first unflushed record is a delete or an update, the key is live on disk.
+    const liveBelow = head.tombstone || head.version > 1;
+    layer.set(layer.loadEntry(frame.bytes, parts.keyStart, parts.keyEnd, liveBelow), head);
+    return true;
   });
   return walked;
 }

@@ -22,7 +22,8 @@ import {
   type RangeResult,
   type WriteTransaction,
 } from './types.ts';
-import { type MetaChange, metaChange } from './writer/jobs.ts';
+
+type MetaChange = readonly [table: string, key: Uint8Array, value: Uint8Array | null];
 
 interface Undo {
   readonly entry: number;
@@ -129,12 +130,12 @@ export class StoreTransaction implements WriteTransaction {
 
   putMeta(table: string, key: Uint8Array, value: Uint8Array): void {
     assert(this.#open, 'a transaction ends once');
-    this.#meta.push(metaChange(table, key, value));
+    this.#meta.push([table, Buffer.from(key), Buffer.from(value)]);
   }
 
   removeMeta(table: string, key: Uint8Array): void {
     assert(this.#open, 'a transaction ends once');
-    this.#meta.push(metaChange(table, key, null));
+    this.#meta.push([table, Buffer.from(key), null]);
   }
 
   compact(revision: number): void {
@@ -150,7 +151,7 @@ export class StoreTransaction implements WriteTransaction {
     const batch = this.#changeCount === 0 ? null : { revision: this.revision, events: this.#events() };
     fold?.(batch);
     const view = this.#view;
-    for (const change of this.#meta) view.meta.apply(change);
+    for (const [table, key, value] of this.#meta) view.meta.apply(table, key, value);
     view.compactRevision = view.records.compactRevision = this.#compactRevision;
     this.#end(true);
     return batch;

@@ -16,7 +16,7 @@ import type { StoreLimits, StoreOptions } from '../options.ts';
 import type { ReadView } from '../read/view.ts';
 import type { SnapshotPin } from '../snapshot/open-snapshot.ts';
 import { type Callback, type Done, StoreBusyError, StoreClosedError, StoreReplacedError } from '../types.ts';
-import { metaChange, type WriterJob, type WriterResult } from '../writer/jobs.ts';
+import type { WriterJob, WriterResult } from '../writer/jobs.ts';
 import type { WriterPort } from '../writer/port.ts';
 import { MOVE_FAILED } from '../writer/store-writer.ts';
 import { takeWhere } from './context.ts';
@@ -104,7 +104,8 @@ export class Flusher {
       this.#watchAge();
     }
     this.#options.failpoint?.('mvccAfterCommit');
-    this.advance();
+    // Without a timer, only the next entry can notice that the memtable is old.
+    if (this.#isLogDue || this.#heads.isDue || this.#flushAll || this.#ageTimer === null) this.advance();
   }
 
   #watchAge(): void {
@@ -134,22 +135,27 @@ export class Flusher {
     const removalNeedsHeads = compactRevision > Math.max(this.#removal.finished, this.#heads.watermark);
     this.#heads.advance(this.#flushAll || removalNeedsHeads, compactRevision);
     this.#advanceLog();
-    this.#advanceRemoval(compactRevision);
+    if (compactRevision > this.#removal.finished) this.#advanceRemoval(compactRevision);
     if (this.#defragmenting.length > 0 && !this.#defragmentRunning) this.#startDefragment();
     if (this.#waitingPins.length > 0) this.#answerPins();
   }
 
   #advanceLog(): void {
     if (this.#sealedState !== null || !this.#dirty || this.#copyingPins.size > 0) return;
+    const { monotonicMs, limits } = this.#options;
+    if (this.#isLogDue || monotonicMs() - this.#oldestMs >= limits.flushAfterMs) this.#sealLog();
+  }
+
+  /** Whether the active memtable should be flushed, whatever its age. */
+  get #isLogDue(): boolean {
     const { view, limits } = this.#options;
-    const due =
+    return (
       this.#waitingFlush.length > 0 ||
       view.records.active.bytes + view.meta.bytes >= limits.flushBytes ||
       this.appliedIndex - this.durableIndex >= limits.flushEntries ||
       this.#heads.awaitsRecords ||
-      this.#durable.compactRevision < view.compactRevision ||
-      this.#options.monotonicMs() - this.#oldestMs >= limits.flushAfterMs;
-    if (due) this.#sealLog();
+      this.#durable.compactRevision < view.compactRevision
+    );
   }
 
   #sealLog(): void {
@@ -163,7 +169,7 @@ export class Flusher {
     };
     const segment = view.records.seal();
     const row = this.#options.flushRow?.() ?? null;
-    if (row !== null) view.meta.apply(metaChange(row.table, row.key, row.value));
+    if (row !== null) view.meta.apply(row.table, row.key, row.value);
     const changes = view.meta.seal();
     this.#sealedState = state;
     this.#dirty = false;

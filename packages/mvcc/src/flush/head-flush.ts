@@ -57,6 +57,17 @@ export class HeadFlush {
     return this.#frozen !== null && view.heads.active.dirtyCount >= 2 * limits.headEntries;
   }
 
+  /** Whether enough has been written for the next flush. */
+  get isDue(): boolean {
+    const { view, limits } = this.#options;
+    return (
+      view.heads.active.dirtyCount >= limits.headEntries ||
+      this.#lagRecords >= limits.headLagRecords ||
+      this.#lagBytes >= limits.headLagBytes ||
+      (this.#lagRecords > 0 && this.#releasing)
+    );
+  }
+
   /** Whether a flush waits until the records that its heads point to are durable. */
   get awaitsRecords(): boolean {
     return this.#frozen !== null && this.#frozen.watermark > this.#options.view.records.flushedMain;
@@ -80,12 +91,7 @@ export class HeadFlush {
     if (!this.#merging && this.#settledAt !== compactRevision) this.#merge(compactRevision);
     const { view, limits } = this.#options;
     if (this.#frozen === null) {
-      const due =
-        view.heads.active.dirtyCount >= limits.headEntries ||
-        this.#lagRecords >= limits.headLagRecords ||
-        this.#lagBytes >= limits.headLagBytes ||
-        (this.#lagRecords > 0 && (wanted || this.#releasing));
-      if (!due) return;
+      if (!this.isDue && !(wanted && this.#lagRecords > 0)) return;
       const layer = view.heads.beginFlush(limits.headCacheEntries);
       this.#frozen = { layer, watermark: view.revision, parts: [], next: EMPTY, busy: false };
       this.#lagRecords = this.#lagBytes = 0;

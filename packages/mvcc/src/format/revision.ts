@@ -10,7 +10,7 @@ const TWO_32 = 2 ** 32;
 /** Writes a safe integer in 8 bytes. */
 export function writeUint64(target: Uint8Array, offset: number, value: number): void {
   writeUint32(target, offset, Math.floor(value / TWO_32));
-  writeUint32(target, offset + 4, value % TWO_32);
+  writeUint32(target, offset + 4, value >>> 0);
 }
 
 export function writeRevisionKey(target: Uint8Array, offset: number, main: number, sub: number): void {
@@ -24,8 +24,13 @@ export function revisionKey(main: number, sub: number): Uint8Array {
   return key;
 }
 
+/** Multiplying would turn even a small revision into a double, which V8 stores in a box of its own. */
+function joinWords(high: number, low: number): number {
+  return high === 0 ? low : high * TWO_32 + low;
+}
+
 export function readMain(source: Uint8Array, offset: number): number {
-  return readUint32(source, offset) * TWO_32 + readUint32(source, offset + 4);
+  return joinWords(readUint32(source, offset), readUint32(source, offset + 4));
 }
 
 export function readSub(source: Uint8Array, offset: number): number {
@@ -36,12 +41,12 @@ export function writePointer(target: Uint8Array, offset: number, main: number, s
   const high = Math.floor(main / TWO_32);
   target[offset] = high >>> 8;
   target[offset + 1] = high;
-  writeUint32(target, offset + 2, main % TWO_32);
+  writeUint32(target, offset + 2, main >>> 0);
   writeUint32(target, offset + 6, sub);
 }
 
 export function readPointerMain(source: Uint8Array, offset: number): number {
-  return (source[offset]! * 256 + source[offset + 1]!) * TWO_32 + readUint32(source, offset + 2);
+  return joinWords(source[offset]! * 256 + source[offset + 1]!, readUint32(source, offset + 2));
 }
 
 export function readPointerSub(source: Uint8Array, offset: number): number {

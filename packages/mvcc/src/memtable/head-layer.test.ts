@@ -44,13 +44,12 @@ function oneByOne(layer: HeadLayer, changes: readonly Change[], from: number): v
 
 /** Keys lie somewhere in a larger buffer, as in a record. */
 function inBulk(layer: HeadLayer, changes: readonly Change[], expected: number): void {
-  layer.load(expected, () => {
-    for (const [at, change] of changes.entries()) {
-      const source = new Uint8Array(change.key.length + 5).fill(0x2f);
-      source.set(change.key, 2);
-      layer.set(layer.loadEntry(source, 2, 2 + change.key.length, change.liveBelow), headOf(change, at));
-    }
-  });
+  layer.beginLoad(expected);
+  for (const [at, change] of changes.entries()) {
+    const source = new Uint8Array(change.key.length + 5).fill(0x2f);
+    source.set(change.key, 2);
+    layer.set(layer.loadEntry(source, 2, 2 + change.key.length, change.liveBelow), headOf(change, at));
+  }
 }
 
 function expectSame(loaded: HeadLayer, built: HeadLayer, keys: readonly Uint8Array[]): void {

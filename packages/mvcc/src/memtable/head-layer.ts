@@ -10,9 +10,11 @@
  * A layer can take writes during its flush: a frozen entry that is set again keeps its frozen head aside.
  * Clean entries equal the layer below, and serve as a cache of it.
  */
+
 import { grown } from '../bytes.ts';
 import type { HeadEntry } from '../format/head-entry.ts';
-import { KeyArena, UNKNOWN } from './key-arena.ts';
+import { HeadRows } from './head-rows.ts';
+import { KeyArena, type KeyTarget, UNKNOWN } from './key-arena.ts';
 import { SortedEntries } from './sorted-entries.ts';
 
 const LIVE = 1;
@@ -23,7 +25,7 @@ const RECREATED = 16;
 const FROZEN = 32;
 const FROZEN_LIVE = 64;
 
-/** An entry in the columns, the hash index and the order. */
+/** An entry in the rows, the hash index and the order. */
 const ENTRY_BYTES = 84;
 /** Caps preallocation, since the expected count is only an estimate. */
 const MAX_RESERVED = 1 << 14;
@@ -36,17 +38,10 @@ export class HeadLayer {
   /** Finds the entries that are not clean by lease. It may list them under former leases too. */
   readonly #leases = new Map<bigint, Set<number>>();
   #dirtyCount = 0;
-  /** True during `load`, when entries are not sorted yet. */
-  #loading = false;
+  /** True from `beginLoad` until something needs the order. */
+  #isUnsorted = false;
   #flags = new Uint8Array(256);
-  #main = new Float64Array(256);
-  #sub = new Uint32Array(256);
-  #create = new Float64Array(256);
-  #version = new Float64Array(256);
-  #lease = new BigInt64Array(256);
-  #depth = new Uint32Array(256);
-  #jumpMain = new Float64Array(256);
-  #jumpSub = new Uint32Array(256);
+  readonly #rows = new HeadRows(256);
 
   /** Keys that were set since the last `freeze`. */
   get dirtyCount(): number {
@@ -72,6 +67,7 @@ export class HeadLayer {
   /** Empties the layer and keeps its arrays. */
   clear(): void {
     this.#keys.clear();
+    this.#isUnsorted = false;
     this.#order = new SortedEntries(this.#keys, (entry) => this.#delta(entry));
     this.#leases.clear();
     this.#dirtyCount = 0;
@@ -81,7 +77,7 @@ export class HeadLayer {
   find(key: Uint8Array): number {
     const entry = this.#keys.find(key);
     if (entry !== UNKNOWN) return entry;
-    return this.#order.find(key);
+    return this.#sorted().find(key);
   }
 
   /** Preallocates `count` entries, to avoid the pauses of repeated growth. */
@@ -91,28 +87,26 @@ export class HeadLayer {
   }
 
   /**
-   * Bulk loads an empty layer: `fill` adds about `expected` entries with `loadEntry`, then all are sorted.
+   * Prepares an empty layer for about `expected` calls of `loadEntry`. The entries are sorted later, all at
+   * once, because a start and its first gets and puts need only the hash index.
    */
-  load(expected: number, fill: () => void): void {
+  beginLoad(expected: number): void {
     this.reserve(Math.min(expected, MAX_RESERVED));
-    this.#loading = true;
-    fill();
-    this.#endLoad();
+    this.#isUnsorted = true;
   }
 
-  #endLoad(): void {
-    if (!this.#loading) return;
-    this.#loading = false;
-    this.#order.build(this.#keys.count);
+  #sorted(): SortedEntries {
+    if (this.#isUnsorted) this.#order.build(this.#keys.count);
+    this.#isUnsorted = false;
+    return this.#order;
   }
 
-  /** During `load`, finds or adds the key in `source[start, end)`. The caller must `set` the entry. */
+  /** After `beginLoad`, finds or adds the key in `source[start, end)`. The caller must `set` the entry. */
   loadEntry(source: Uint8Array, start: number, end: number, liveBelow: boolean): number {
     const { count } = this.#keys;
-    const entry = this.#loading ? this.#keys.findOrAdd(source, start, end) : UNKNOWN;
+    const entry = this.#isUnsorted ? this.#keys.findOrAdd(source, start, end) : UNKNOWN;
     if (entry === UNKNOWN) {
-      // Too many hash collisions: sort now and fall back to binary search.
-      this.#endLoad();
+      // Too many hash collisions: fall back to binary search.
       const key = source.slice(start, end);
       const known = this.find(key);
       return known === -1 ? this.addOver(key, liveBelow) : known;
@@ -130,15 +124,13 @@ export class HeadLayer {
     this.#clear(entry);
     if (below !== null) this.#store(entry, below);
     if (this.live(entry)) this.#flags[entry]! |= BASE_LIVE;
-    this.#order.insert(entry, key);
+    if (!this.#isUnsorted) this.#order.insert(entry, key);
     return entry;
   }
 
   #clear(entry: number): void {
     if (entry === this.#flags.length) this.#grow(this.#flags.length * 2);
     this.#flags[entry] = 0;
-    this.#main[entry] = 0;
-    this.#lease[entry] = 0n;
   }
 
   /** Adds an entry knowing only whether the key is live below. The caller must `set` it. */
@@ -168,11 +160,8 @@ export class HeadLayer {
     const before = this.#delta(entry);
     if (this.#flags[entry]! & DIRTY) this.#dirtyCount--;
     if (dirty) this.#dirtyCount++;
-    if (head === null) {
-      this.#flags[entry] = this.#flags[entry]! & BASE_LIVE;
-      this.#main[entry] = 0;
-      this.#lease[entry] = 0n;
-    } else this.#store(entry, head);
+    if (head === null) this.#flags[entry]! &= BASE_LIVE;
+    else this.#store(entry, head);
     this.#flags[entry] = (this.#flags[entry]! & ~DIRTY) | (dirty ? DIRTY : 0);
     this.#noteDelta(entry, before);
   }
@@ -202,13 +191,13 @@ export class HeadLayer {
     let deltasChanged = false;
     for (let entry = 0; entry < this.count; entry++) {
       const flags = this.#flags[entry]!;
-      if (flags & DIRTY && this.#lease[entry] !== 0n) this.#noteLease(this.#lease[entry]!, entry);
+      if (flags & DIRTY && this.lease(entry) !== 0n) this.#noteLease(this.lease(entry), entry);
       if (!(flags & FROZEN)) continue;
       const base = flags & FROZEN_LIVE ? BASE_LIVE : 0;
       deltasChanged ||= base !== (flags & BASE_LIVE);
       this.#flags[entry] = (flags & ~(FROZEN | FROZEN_LIVE | BASE_LIVE)) | base;
     }
-    if (deltasChanged) this.#order.recount();
+    if (deltasChanged) this.#sorted().recount();
   }
 
   clean(entry: number): boolean {
@@ -234,39 +223,33 @@ export class HeadLayer {
   }
 
   lease(entry: number): bigint {
-    return this.#lease[entry]!;
+    return this.live(entry) ? this.#rows.lease(entry) : 0n;
   }
 
   key(entry: number): Uint8Array {
     return this.#keys.key(entry);
   }
 
+  /** Like `key`, without making a view. */
+  copyKeyTo(entry: number, target: KeyTarget): void {
+    this.#keys.copyTo(entry, target);
+  }
+
   /** @returns null when the key has no record at all */
   head(entry: number): HeadEntry | null {
     const flags = this.#flags[entry]!;
     if (!(flags & (LIVE | TOMBSTONE))) return null;
-    return {
-      main: this.#main[entry]!,
-      sub: this.#sub[entry]!,
-      createRevision: this.#create[entry]!,
-      version: this.#version[entry]!,
-      lease: this.#lease[entry]!,
-      tombstone: (flags & TOMBSTONE) !== 0,
-      recreated: (flags & RECREATED) !== 0,
-      depth: this.#depth[entry]!,
-      jumpMain: this.#jumpMain[entry]!,
-      jumpSub: this.#jumpSub[entry]!,
-    };
+    return this.#rows.read(entry, (flags & TOMBSTONE) !== 0, (flags & RECREATED) !== 0);
   }
 
   /** Visits entries with keys from `low` on, in order, until `visit` returns false. */
   scan(low: Uint8Array, visit: (entry: number) => boolean): void {
-    this.#order.scan(low, visit);
+    this.#sorted().scan(low, visit);
   }
 
   /** Bounds around `key` that span about 100 keys of this layer. Null means unbounded. */
   around(key: Uint8Array): { low: Uint8Array | null; high: Uint8Array | null } {
-    const { low, high } = this.#order.around(key);
+    const { low, high } = this.#sorted().around(key);
     return { low: low === null ? null : this.key(low), high: high === null ? null : this.key(high) };
   }
 
@@ -276,15 +259,14 @@ export class HeadLayer {
 
   /** What this layer adds to the number of live keys in `[low, high)`. */
   deltaBetween(low: Uint8Array, high: Uint8Array | null): number {
-    return this.#order.deltaBetween(low, high);
+    return this.#sorted().deltaBetween(low, high);
   }
 
   /** Visits the entries that have `lease` now and are not clean. */
   entriesOfLease(lease: bigint, visit: (entry: number) => void): void {
     const entries = this.#leases.get(lease);
     if (entries === undefined) return;
-    for (const entry of entries)
-      if (this.#lease[entry] === lease && this.live(entry) && !this.clean(entry)) visit(entry);
+    for (const entry of entries) if (this.lease(entry) === lease && !this.clean(entry)) visit(entry);
   }
 
   /** What the entry adds to the number of live keys. */
@@ -295,8 +277,8 @@ export class HeadLayer {
 
   #noteDelta(entry: number, before: number): void {
     const change = this.#delta(entry) - before;
-    if (change === 0 || this.#loading) return;
-    this.#order.changeDelta(entry, this.#keys.key(entry), change);
+    if (change === 0 || this.#isUnsorted) return;
+    this.#order.changeDelta(entry, change);
   }
 
   #noteLease(lease: bigint, entry: number): void {
@@ -308,25 +290,11 @@ export class HeadLayer {
   #store(entry: number, head: HeadEntry): void {
     const kept = this.#flags[entry]! & ~(LIVE | TOMBSTONE | RECREATED);
     this.#flags[entry] = kept | (head.tombstone ? TOMBSTONE : LIVE) | (head.recreated ? RECREATED : 0);
-    this.#main[entry] = head.main;
-    this.#sub[entry] = head.sub;
-    this.#create[entry] = head.createRevision;
-    this.#version[entry] = head.version;
-    this.#lease[entry] = head.lease;
-    this.#depth[entry] = head.depth;
-    this.#jumpMain[entry] = head.jumpMain;
-    this.#jumpSub[entry] = head.jumpSub;
+    this.#rows.write(entry, head);
   }
 
   #grow(capacity: number): void {
     this.#flags = grown(this.#flags, capacity);
-    this.#main = grown(this.#main, capacity);
-    this.#sub = grown(this.#sub, capacity);
-    this.#create = grown(this.#create, capacity);
-    this.#version = grown(this.#version, capacity);
-    this.#lease = grown(this.#lease, capacity);
-    this.#depth = grown(this.#depth, capacity);
-    this.#jumpMain = grown(this.#jumpMain, capacity);
-    this.#jumpSub = grown(this.#jumpSub, capacity);
+    this.#rows.grow(capacity);
   }
 }

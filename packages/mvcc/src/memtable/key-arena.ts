@@ -11,6 +11,16 @@ const MAX_PROBES = 32;
 const NONE = 0;
 export const UNKNOWN = -2;
 
+const CHUNK = 0;
+const START = 1;
+const LENGTH = 2;
+const HASH = 3;
+const ROW = 4;
+
+export interface KeyTarget {
+  setKey(source: Uint8Array, start: number, end: number): void;
+}
+
 export class KeyArena {
   /** Total length of the keys. */
   bytes = 0;
@@ -18,10 +28,8 @@ export class KeyArena {
   #chunk: Uint8Array = new Uint8Array(0);
   #used = 0;
   #count = 0;
-  #chunkOf = new Uint32Array(256);
-  #start = new Uint32Array(256);
-  #length = new Uint32Array(256);
-  #hash = new Uint32Array(256);
+  /** One row for each key. A lookup needs all of its words, so they share a cache line. */
+  #rows = new Int32Array(256 * ROW);
   /** Entry + 1 per slot; always at most half full. */
   #slots = new Int32Array(1024);
   /** Some key found no slot within the probe limit. */
@@ -62,7 +70,7 @@ export class KeyArena {
     for (let probe = 0, slot = hash & mask; probe < MAX_PROBES; slot = (slot + ++probe) & mask) {
       const entry = this.#slots[slot]! - 1;
       if (entry < 0) return -1;
-      if (this.#hash[entry] === hash && this.#equals(entry, source, start, end)) return entry;
+      if (this.#rows[entry * ROW + HASH] === hash && this.#equals(entry, source, start, end)) return entry;
     }
     return this.#overflowed ? UNKNOWN : -1;
   }
@@ -74,12 +82,12 @@ export class KeyArena {
       this.#chunks.push(this.#chunk);
       this.#used = 0;
     }
-    if (this.#count === this.#start.length) this.#growEntries(this.#start.length * 2);
+    if (this.#count * ROW === this.#rows.length) this.#growEntries(this.#count * 2);
     const entry = this.#count++;
-    this.#chunkOf[entry] = this.#chunks.length - 1;
-    this.#start[entry] = this.#used;
-    this.#length[entry] = length;
-    this.#hash[entry] = hash;
+    this.#rows[entry * ROW + CHUNK] = this.#chunks.length - 1;
+    this.#rows[entry * ROW + START] = this.#used;
+    this.#rows[entry * ROW + LENGTH] = length;
+    this.#rows[entry * ROW + HASH] = hash;
     copyInto(this.#chunk, this.#used, source, start, end);
     this.#used += length;
     this.bytes += length;
@@ -90,17 +98,29 @@ export class KeyArena {
 
   #equals(entry: number, source: Uint8Array, start: number, end: number): boolean {
     const length = end - start;
-    if (this.#length[entry] !== length) return false;
-    const chunk = this.#chunks[this.#chunkOf[entry]!]!;
-    const from = this.#start[entry]!;
+    if (this.#rows[entry * ROW + LENGTH] !== length) return false;
+    const chunk = this.#chunks[this.#rows[entry * ROW + CHUNK]!]!;
+    const from = this.#rows[entry * ROW + START]!;
     for (let i = 0; i < length; i++) if (chunk[from + i] !== source[start + i]) return false;
     return true;
   }
 
   /** A view of the key: it never changes. */
   key(entry: number): Uint8Array {
-    const start = this.#start[entry]!;
-    return this.#chunks[this.#chunkOf[entry]!]!.subarray(start, start + this.#length[entry]!);
+    const start = this.#rows[entry * ROW + START]!;
+    return this.#chunks[this.#rows[entry * ROW + CHUNK]!]!.subarray(
+      start,
+      start + this.#rows[entry * ROW + LENGTH]!,
+    );
+  }
+
+  copyTo(entry: number, target: KeyTarget): void {
+    const start = this.#rows[entry * ROW + START]!;
+    target.setKey(
+      this.#chunks[this.#rows[entry * ROW + CHUNK]!]!,
+      start,
+      start + this.#rows[entry * ROW + LENGTH]!,
+    );
   }
 
   /** Length of the common prefix found by the last comparison. */
@@ -113,9 +133,9 @@ export class KeyArena {
 
   /** Like `compare`, for keys known to share their first `from` bytes. */
   compareFrom(entry: number, key: Uint8Array, from: number): number {
-    const chunk = this.#chunks[this.#chunkOf[entry]!]!;
-    const start = this.#start[entry]!;
-    const length = this.#length[entry]!;
+    const chunk = this.#chunks[this.#rows[entry * ROW + CHUNK]!]!;
+    const start = this.#rows[entry * ROW + START]!;
+    const length = this.#rows[entry * ROW + LENGTH]!;
     const shorter = Math.min(length, key.length);
     let i = from;
     while (i < shorter && chunk[start + i] === key[i]) i++;
@@ -125,9 +145,9 @@ export class KeyArena {
 
   /** Length of the common prefix with `key`, known to be at least `from` and capped at `max`. */
   commonPrefix(entry: number, key: Uint8Array, from: number, max: number): number {
-    const chunk = this.#chunks[this.#chunkOf[entry]!]!;
-    const start = this.#start[entry]!;
-    const shorter = Math.min(this.#length[entry]!, max);
+    const chunk = this.#chunks[this.#rows[entry * ROW + CHUNK]!]!;
+    const start = this.#rows[entry * ROW + START]!;
+    const shorter = Math.min(this.#rows[entry * ROW + LENGTH]!, max);
     let i = from;
     while (i < shorter && chunk[start + i] === key[i]) i++;
     return i;
@@ -135,15 +155,20 @@ export class KeyArena {
 
   /** `keyWord` of the entry's key. */
   word(entry: number, from: number): number {
-    const start = this.#start[entry]!;
-    return keyWord(this.#chunks[this.#chunkOf[entry]!]!, start, start + this.#length[entry]!, from);
+    const start = this.#rows[entry * ROW + START]!;
+    return keyWord(
+      this.#chunks[this.#rows[entry * ROW + CHUNK]!]!,
+      start,
+      start + this.#rows[entry * ROW + LENGTH]!,
+      from,
+    );
   }
 
   /** Three bytes starting at `from`, as 9-bit digits: the byte plus one, or 0 past the end of the key. */
   digits(entry: number, from: number): number {
-    const chunk = this.#chunks[this.#chunkOf[entry]!]!;
-    const start = this.#start[entry]!;
-    const end = start + this.#length[entry]!;
+    const chunk = this.#chunks[this.#rows[entry * ROW + CHUNK]!]!;
+    const start = this.#rows[entry * ROW + START]!;
+    const end = start + this.#rows[entry * ROW + LENGTH]!;
     const at = start + from;
     if (end - at >= 3) return ((chunk[at]! + 1) << 18) | ((chunk[at + 1]! + 1) << 9) | (chunk[at + 2]! + 1);
     if (at >= end) return 0;
@@ -152,13 +177,13 @@ export class KeyArena {
 
   /** Preallocates `count` keys. Untouched pages use no physical memory. */
   reserve(count: number): void {
-    if (count > this.#start.length) this.#growEntries(2 ** Math.ceil(Math.log2(count)));
+    if (count * ROW > this.#rows.length) this.#growEntries(2 ** Math.ceil(Math.log2(count)));
     if (count * 2 > this.#slots.length) this.#rehash(2 ** Math.ceil(Math.log2(count * 2)));
   }
 
   #place(entry: number): void {
     const mask = this.#slots.length - 1;
-    let slot = this.#hash[entry]! & mask;
+    let slot = this.#rows[entry * ROW + HASH]! & mask;
     for (let probe = 0; probe < MAX_PROBES; slot = (slot + ++probe) & mask) {
       if (this.#slots[slot] === NONE) {
         this.#slots[slot] = entry + 1;
@@ -175,10 +200,7 @@ export class KeyArena {
   }
 
   #growEntries(capacity: number): void {
-    this.#chunkOf = grown(this.#chunkOf, capacity);
-    this.#start = grown(this.#start, capacity);
-    this.#length = grown(this.#length, capacity);
-    this.#hash = grown(this.#hash, capacity);
+    this.#rows = grown(this.#rows, capacity * ROW);
   }
 }
 
@@ -210,5 +232,5 @@ export function hashKey(source: Uint8Array, start: number, end: number): number 
   hash ^= hash >>> 15;
   hash = Math.imul(hash, 0x85ebca6b);
   hash ^= hash >>> 13;
-  return hash >>> 0;
+  return hash;
 }

@@ -4,17 +4,16 @@ import type { BackendReader } from '../backend/backend.ts';
 import { copyBytes, EMPTY, fromLatin1, latin1 } from '../bytes.ts';
 import { metaTable } from '../format/tables.ts';
 import type { RowVisitor } from '../types.ts';
-import type { MetaChange } from '../writer/jobs.ts';
-
-type Layer = Map<string, Map<string, MetaChange>>;
+import type { PackedMeta } from '../writer/jobs.ts';
+import { MetaLogs } from './meta-log.ts';
 
 /** Estimated memory overhead per change. */
 const CHANGE_BYTES = 200;
 
 export class MetaLayers {
   reader: BackendReader;
-  #active: Layer = new Map();
-  #sealed: Layer = new Map();
+  #active = new MetaLogs();
+  #sealed = new MetaLogs();
   #bytes = 0;
 
   constructor(reader: BackendReader) {
@@ -26,36 +25,33 @@ export class MetaLayers {
     return this.#bytes;
   }
 
-  apply(change: MetaChange): void {
-    const [table, key, value] = change;
-    let rows = this.#active.get(table);
-    if (rows === undefined) {
-      rows = new Map();
-      this.#active.set(table, rows);
-    }
-    rows.set(key, change);
+  /** Copies the bytes. A null value removes the row. */
+  apply(table: string, key: Uint8Array, value: Uint8Array | null): void {
+    this.#active.append(table, key, value);
     this.#bytes += CHANGE_BYTES + key.length + (value?.length ?? 0);
   }
 
   get(table: string, key: Uint8Array): Uint8Array | null {
     const name = latin1(key);
-    const change = this.#active.get(table)?.get(name) ?? this.#sealed.get(table)?.get(name);
-    if (change !== undefined) return change[2] === null ? null : fromLatin1(change[2]);
+    for (const { tables } of [this.#active, this.#sealed]) {
+      const value = tables.get(table)?.rows.get(name);
+      if (value !== undefined) return value === null ? null : fromLatin1(value);
+    }
     const bytes = metaTable(table).get(this.reader, key);
     return bytes === undefined ? null : copyBytes(bytes);
   }
 
   scan(table: string, visit: RowVisitor): void {
-    const rows = new Map<string, MetaChange>([
-      ...(this.#sealed.get(table) ?? []),
-      ...(this.#active.get(table) ?? []),
+    const rows = new Map([
+      ...(this.#sealed.tables.get(table)?.rows ?? []),
+      ...(this.#active.tables.get(table)?.rows ?? []),
     ]);
-    const changed = [...rows.values()].sort((a, b) => (a[1] < b[1] ? -1 : 1));
+    const changed = [...rows].sort((a, b) => (a[0] < b[0] ? -1 : 1));
     let at = 0;
     let more = true;
     const visitChanged = (below: string | null): void => {
       for (; more && at < changed.length; at++) {
-        const [, key, value] = changed[at]!;
+        const [key, value] = changed[at]!;
         if (below !== null && key >= below) return;
         if (value !== null) more = visit(fromLatin1(key), fromLatin1(value));
       }
@@ -65,7 +61,7 @@ export class MetaLayers {
         const name = latin1(key);
         visitChanged(name);
         if (!more) return false;
-        if (changed[at]?.[1] === name) return true;
+        if (changed[at]?.[0] === name) return true;
       }
       more = visit(copyBytes(key), copyBytes(value));
       return more;
@@ -74,14 +70,14 @@ export class MetaLayers {
   }
 
   /** @returns the changes to flush */
-  seal(): MetaChange[] {
+  seal(): PackedMeta {
     this.#sealed = this.#active;
-    this.#active = new Map();
+    this.#active = new MetaLogs();
     this.#bytes = 0;
-    return [...this.#sealed.values()].flatMap((rows) => [...rows.values()]);
+    return this.#sealed.pack();
   }
 
   dropSealed(): void {
-    this.#sealed = new Map();
+    this.#sealed = new MetaLogs();
   }
 }

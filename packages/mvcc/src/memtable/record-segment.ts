@@ -51,7 +51,7 @@ export class RecordSegment {
   }
 
   main(index: number): number {
-    return this.#main[index]!;
+    return Math.trunc(this.#main[index]!);
   }
 
   sub(index: number): number {

@@ -24,7 +24,7 @@ function check(keys: readonly Uint8Array[], wanted: readonly Uint8Array[]): void
     sorted.insert(entry, key);
     const change = (at % 3) - 1;
     deltas[entry] = change;
-    sorted.changeDelta(entry, key, change);
+    sorted.changeDelta(entry, change);
     if (at % 61 === 0) expect(sorted.find(keys[at >> 1]!)).toBe(at >> 1);
   }
   const model = keys.map((key, entry) => ({ key, entry })).sort((a, b) => compareBytes(a.key, b.key));

@@ -70,8 +70,9 @@ export class SortedEntries {
   }
 
   /** Records that the delta of `entry` changed by `change`. */
-  changeDelta(entry: number, key: Uint8Array, change: number): void {
-    const leafIndex = entry === this.#lastEntry ? this.#lastLeaf : this.#separators.leafOf(key);
+  changeDelta(entry: number, change: number): void {
+    const leafIndex =
+      entry === this.#lastEntry ? this.#lastLeaf : this.#separators.leafOf(this.#keys.key(entry));
     this.#leaves[leafIndex]!.delta += change;
   }
 

@@ -12,12 +12,12 @@ import { KeyValueParts } from '../format/key-value.ts';
 import { RecordFields } from '../format/log-record.ts';
 import { FORMAT, INITIAL_REMOVAL, writeApplied, writeRemoval, writeSequence } from '../format/state.ts';
 import { linkRecord } from '../memtable/link-record.ts';
+import { MetaLogs } from '../memtable/meta-log.ts';
 import type { Heads } from '../read/heads.ts';
 import { Records } from '../read/records.ts';
 import type { Done } from '../types.ts';
 import { appendRecords, applyMeta } from '../writer/batches.ts';
 import { IndexLoader, LOADED_HEADS } from '../writer/index-loader.ts';
-import { type MetaChange, metaChange } from '../writer/jobs.ts';
 import type { SnapshotInfo, SnapshotRecord } from './types.ts';
 import { readUntrustedKeyValue } from './untrusted-record.ts';
 
@@ -40,7 +40,7 @@ export class BulkLoader {
   readonly #heads: Heads;
   readonly #records: Records;
   readonly #parts = new KeyValueParts();
-  #meta: MetaChange[] = [];
+  #meta = new MetaLogs();
   #metaBytes = 0;
   #main = 0;
   #sub = 0;
@@ -64,7 +64,7 @@ export class BulkLoader {
     // The name becomes a zero-terminated prefix of a size-limited table key.
     if (!/^[^\0\u0100-\uffff]{1,64}$/.test(table))
       throw new InvalidRecordError('a meta table has an impossible name');
-    this.#meta.push(metaChange(table, key, value));
+    this.#meta.append(table, key, value);
     this.#metaBytes += table.length + key.length + value.length + 64;
     if (this.#metaBytes >= LOG_BYTES) this.#flushMeta();
   }
@@ -126,9 +126,9 @@ export class BulkLoader {
   }
 
   #flushMeta(): void {
-    const rows = this.#meta;
+    const rows = this.#meta.pack();
     if (rows.length === 0) return;
-    this.#meta = [];
+    this.#meta = new MetaLogs();
     this.#metaBytes = 0;
     this.#database.writer.write((transaction) => applyMeta(transaction, rows));
   }

@@ -1,14 +1,14 @@
 /** Batches of records, meta rows and heads, for both flushes and bulk loads. */
 
 import type { BackendTransaction } from '../backend/backend.ts';
-import { fromLatin1 } from '../bytes.ts';
 import { MAX_HEAD_ENTRY_BYTES, writeHeadEntry } from '../format/head-entry.ts';
 import { BucketTransaction } from '../format/key-codec.ts';
 import { REVISION_KEY_BYTES } from '../format/revision.ts';
 import { LOG, metaTable } from '../format/tables.ts';
 import { BlockWriter, Entry } from '../lsm/block.ts';
 import type { HeadLayer } from '../memtable/head-layer.ts';
-import { FrameReader, type MetaChange } from './jobs.ts';
+import { readMetaLog } from '../memtable/meta-log.ts';
+import { FrameReader, type PackedMeta } from './jobs.ts';
 
 /** A batch of heads is only read from its start, so it hardly needs restarts. */
 const RESTART_INTERVAL = 1 << 20;
@@ -19,11 +19,14 @@ export function appendRecords(transaction: BackendTransaction, packed: Uint8Arra
   while (!records.ended) transaction.append(LOG, records.take(REVISION_KEY_BYTES), records.frame());
 }
 
-export function applyMeta(transaction: BackendTransaction, changes: readonly MetaChange[]): void {
+export function applyMeta(transaction: BackendTransaction, meta: PackedMeta): void {
   const buckets = new BucketTransaction(transaction);
-  for (const [table, key, value] of changes) {
-    if (value === null) metaTable(table).remove(buckets, fromLatin1(key));
-    else metaTable(table).put(buckets, fromLatin1(key), fromLatin1(value));
+  for (const [name, changes] of meta) {
+    const table = metaTable(name);
+    readMetaLog(changes, (key, value) => {
+      if (value === null) table.remove(buckets, key);
+      else table.put(buckets, key, value);
+    });
   }
   buckets.flush();
 }
@@ -45,7 +48,7 @@ export function encodeHeads(
       next = layer.key(entry);
       return false;
     }
-    encoded.setKey(layer.key(entry));
+    layer.copyKeyTo(entry, encoded);
     encoded.present = !head.tombstone;
     encoded.delta = Number(encoded.present) - Number(layer.liveBelow(entry));
     encoded.valueEnd = writeHeadEntry(encoded.bytes, 0, head);

@@ -1,12 +1,12 @@
 /** The messages between the main thread and the writer. Jobs run in order; their buffers are transferred. */
 
-import { grown, latin1 } from '../bytes.ts';
+import { grown } from '../bytes.ts';
 import { readUint32, writeUint32 } from '../format/revision.ts';
 import type { AppliedState, Manifest } from '../format/state.ts';
 
 export type WriterJob =
   /** Records, meta changes and the applied state, all in one transaction. */
-  | { kind: 'log'; records: Uint8Array; meta: readonly MetaChange[]; state: AppliedState }
+  | { kind: 'log'; records: Uint8Array; meta: PackedMeta; state: AppliedState }
   /** The heads up to revision `watermark`, as blocks in key order. */
   | { kind: 'heads'; parts: readonly Uint8Array[]; watermark: number }
   /** One step of merging runs of the index. */
@@ -21,16 +21,8 @@ export type WriterJob =
   | { kind: 'resume' }
   | { kind: 'close' };
 
-/**
- * Key and value are latin1 text. A typed array for each would cost about a kilobyte per row once it is cloned
- * to the writer's thread, and there is a row for every lease.
- */
-export type MetaChange = readonly [table: string, key: string, value: string | null];
-
-/** Copies the bytes. A null value removes the row. */
-export function metaChange(table: string, key: Uint8Array, value: Uint8Array | null): MetaChange {
-  return [table, latin1(key), value && latin1(value)];
-}
+/** Changes of the meta tables, in the format of `../memtable/meta-log.ts`. */
+export type PackedMeta = readonly (readonly [table: string, changes: Uint8Array])[];
 
 export type WriterResult =
   | { kind: 'done' }
@@ -86,6 +78,10 @@ export class FrameReader {
 
   get ended(): boolean {
     return this.#at >= this.#bytes.length;
+  }
+
+  byte(): number {
+    return this.#bytes[this.#at++]!;
   }
 
   frame(): Uint8Array {

@@ -8,6 +8,7 @@ import { RecordFields } from '../format/log-record.ts';
 import { INITIAL_APPLIED, readManifest } from '../format/state.ts';
 import { metaTable } from '../format/tables.ts';
 import { HeadLayer } from '../memtable/head-layer.ts';
+import { MetaLogs } from '../memtable/meta-log.ts';
 import { Heads } from '../read/heads.ts';
 import { encodeHeads } from './batches.ts';
 import type { WriterJob } from './jobs.ts';
@@ -115,7 +116,9 @@ test('the meta rows of one bucket of long keys are one write of it, however many
     },
   };
   const writer = new StoreWriter({ backend, blockKeys: 4, failpoint: () => {} });
-  const meta = Array.from({ length: 300 }, (_, i) => ['m', `${'k'.repeat(1_900)}${i}`, ''] as const);
+  const logs = new MetaLogs();
+  for (let i = 0; i < 300; i++) logs.append('m', Buffer.from(`${'k'.repeat(1_900)}${i}`), EMPTY);
+  const meta = logs.pack();
   writer.run({ kind: 'log', records: EMPTY, meta, state: INITIAL_APPLIED }, (error) =>
     expect(error).toBeNull(),
   );

@@ -44,6 +44,8 @@ function run({ id, job }: ToWorker): void {
       const spent = job.kind === 'log' && !writer.keeps(job) ? (job.records.buffer as ArrayBuffer) : null;
       port.postMessage({ id, result: result!, spent } satisfies FromWorker, spent === null ? [] : [spent]);
     }
+    if (job.kind === 'log' && !writer.keeps(job))
+      for (const [, changes] of job.meta) freeBuffer(changes.buffer as ArrayBuffer);
     if (job.kind === 'heads' && !writer.keeps(job))
       for (const part of job.parts) freeBuffer(part.buffer as ArrayBuffer);
     if (job.kind === 'close') port.close();
