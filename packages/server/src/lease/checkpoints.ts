@@ -10,7 +10,7 @@
  */
 import type { Env, Timer } from '../env.ts';
 import type { Done } from '../errors.ts';
-import type { Lease } from './lease.ts';
+import type { Lease, LeaseTable } from './lease-table.ts';
 
 export interface Checkpoint {
   readonly lease: Lease;
@@ -38,7 +38,7 @@ const MAX_PER_PROPOSAL = 1_000;
 export class Checkpoints {
   readonly #env: Env;
   readonly #limits: CheckpointLimits;
-  readonly #leases: ReadonlyMap<bigint, Lease>;
+  readonly #leases: LeaseTable;
   readonly #propose: (checkpoints: readonly Checkpoint[], done: Done) => void;
   #timer: Timer | null = null;
   /** Incremented on each start and stop, which cancels a running sweep. */
@@ -48,7 +48,7 @@ export class Checkpoints {
   constructor(
     env: Env,
     limits: CheckpointLimits,
-    leases: ReadonlyMap<bigint, Lease>,
+    leases: LeaseTable,
     propose: (checkpoints: readonly Checkpoint[], done: Done) => void,
   ) {
     this.#env = env;
@@ -94,7 +94,7 @@ export class Checkpoints {
       // A failed proposal may still be committed later, so it stays marked as pending.
       if (error === null && epoch === this.#epoch) {
         for (const { lease } of checkpoints)
-          if (lease.pendingCheckpoint === number) lease.pendingCheckpoint = 0;
+          if (lease.exists && lease.pendingCheckpoint === number) lease.pendingCheckpoint = 0;
       }
       this.#sweep(rest, epoch);
     });

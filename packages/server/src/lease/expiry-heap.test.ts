@@ -1,50 +1,27 @@
 import fc from 'fast-check';
-import { describe, expect, it } from 'vitest';
+import { expect, it } from 'vitest';
 import { ExpiryHeap } from './expiry-heap.ts';
-import { Lease } from './lease.ts';
 
-describe('expiry heap', () => {
-  it('gives the earliest first, through additions, changes and removals, as a sorted list would', () => {
-    const plan = fc.array(
-      fc.record({
-        action: fc.constantFrom('add', 'move', 'delete', 'pop'),
-        which: fc.nat(40),
-        dueMs: fc.nat(50),
-      }),
-      { maxLength: 200 },
-    );
-    fc.assert(
-      fc.property(plan, fc.array(fc.nat(50), { maxLength: 30 }), (steps, initial) => {
-        const heap = new ExpiryHeap();
-        const present: Lease[] = initial.map((dueMs, index) => {
-          const lease = new Lease(BigInt(index), 1);
-          lease.dueMs = dueMs;
-          return lease;
-        });
-        heap.fill(present);
-        for (const { action, which, dueMs } of steps) {
-          const lease = present[which % Math.max(1, present.length)];
-          if (action === 'add') {
-            const added = new Lease(1n, 1);
-            added.dueMs = dueMs;
-            heap.add(added);
-            present.push(added);
-          } else if (lease !== undefined && action === 'move') {
-            lease.dueMs = dueMs;
-            heap.moved(lease);
-          } else if (lease !== undefined) {
-            const gone = action === 'pop' ? heap.first! : lease;
-            heap.delete(gone);
-            expect(gone.heapIndex).toBe(-1);
-            present.splice(present.indexOf(gone), 1);
-          }
-          expect(heap.size).toBe(present.length);
-          expect(heap.first?.dueMs).toBe(
-            present.length === 0 ? undefined : Math.min(...present.map((each) => each.dueMs)),
-          );
+it('gives the earliest first, through additions, changes and removals, as a sorted list would', () => {
+  const step = fc.tuple(fc.constantFrom('set', 'set', 'set', 'delete', 'pop'), fc.nat(40), fc.nat(50));
+  fc.assert(
+    fc.property(fc.array(step, { maxLength: 200, size: 'max' }), (steps) => {
+      const heap = new ExpiryHeap();
+      const model = new Map<number, number>();
+      for (const [action, slot, dueMs] of steps) {
+        if (action === 'set') {
+          heap.set(slot, dueMs);
+          model.set(slot, dueMs);
+        } else if (action === 'delete') {
+          heap.delete(slot);
+          model.delete(slot);
+        } else if (model.size > 0) {
+          const first = heap.pop();
+          expect(model.get(first)).toBe(Math.min(...model.values()));
+          model.delete(first);
         }
-      }),
-      { numRuns: 300 },
-    );
-  });
+        expect([heap.size, heap.firstDueMs]).toEqual([model.size, Math.min(...model.values())]);
+      }
+    }),
+  );
 });

@@ -1,90 +1,78 @@
 /**
- * A binary min-heap of leases by due time. Each lease stores its index, so that renewing or revoking it takes
- * O(log n).
+ * A binary min-heap of lease slots by due time. It knows the place of each slot, so that renewing or revoking
+ * a lease takes O(log n). Places count from 1.
  *
- *   invariant: for every i > 0, leases[(i - 1) >> 1].dueMs <= leases[i].dueMs, and leases[i].heapIndex === i
+ *   invariant: dueMs[p >> 1] <= dueMs[p] for every p > 1, and placeOf[slots[p]] === p
  */
-import { assert } from './assert.ts';
-import type { Lease } from './lease.ts';
+import { grown } from './grown.ts';
+
+const ABSENT = 0;
 
 export class ExpiryHeap {
-  #leases: Lease[] = [];
+  #slots = new Int32Array(0);
+  #dueMs = new Float64Array(0);
+  #placeOf = new Int32Array(0);
+  #size = 0;
 
   get size(): number {
-    return this.#leases.length;
+    return this.#size;
   }
 
-  get first(): Lease | undefined {
-    return this.#leases[0];
+  /** Infinity if the heap is empty. */
+  get firstDueMs(): number {
+    return this.#size === 0 ? Number.POSITIVE_INFINITY : this.#dueMs[1]!;
   }
 
-  add(lease: Lease): void {
-    assert(lease.heapIndex === -1, 'a lease is in the heap once', lease.id);
-    this.#leases.push(lease);
-    this.#siftUp(lease, this.#leases.length - 1);
+  /** Removes and returns the slot that is due first. The heap must not be empty. */
+  pop(): number {
+    const slot = this.#slots[1]!;
+    this.delete(slot);
+    return slot;
   }
 
-  delete(lease: Lease): void {
-    const index = lease.heapIndex;
-    assert(this.#leases[index] === lease, 'a lease knows its place in the heap', lease.id);
-    const last = this.#leases.pop()!;
-    lease.heapIndex = -1;
-    if (last === lease) return;
-    this.#place(last, index);
-    this.moved(last);
+  /** Adds the slot, or changes its time. */
+  set(slot: number, dueMs: number): void {
+    if (slot + 1 >= this.#placeOf.length) this.#grow(2 * (slot + 1));
+    const place = this.#placeOf[slot]!;
+    this.#sift(slot, dueMs, place === ABSENT ? ++this.#size : place);
   }
 
-  /** Restores the order after the lease's due time has changed. */
-  moved(lease: Lease): void {
-    const parent = this.#leases[(lease.heapIndex - 1) >> 1];
-    if (lease.heapIndex > 0 && lease.dueMs < parent!.dueMs) this.#siftUp(lease, lease.heapIndex);
-    else this.#siftDown(lease, lease.heapIndex);
+  /** Does nothing if the slot is absent. */
+  delete(slot: number): void {
+    const place = this.#placeOf[slot] ?? ABSENT;
+    if (place === ABSENT) return;
+    this.#placeOf[slot] = ABSENT;
+    const last = this.#size--;
+    if (place !== last) this.#sift(this.#slots[last]!, this.#dueMs[last]!, place);
   }
 
-  /** Replaces the contents in O(n). */
-  fill(leases: readonly Lease[]): void {
-    this.clear();
-    this.#leases = [...leases];
-    for (const [index, lease] of leases.entries()) lease.heapIndex = index;
-    for (let index = (leases.length >> 1) - 1; index >= 0; index--)
-      this.#siftDown(this.#leases[index]!, index);
-  }
-
-  clear(): void {
-    for (const lease of this.#leases) lease.heapIndex = -1;
-    this.#leases = [];
-  }
-
-  #siftUp(lease: Lease, from: number): void {
-    let index = from;
-    while (index > 0) {
-      const parentIndex = (index - 1) >> 1;
-      const parent = this.#leases[parentIndex]!;
-      if (parent.dueMs <= lease.dueMs) break;
-      this.#place(parent, index);
-      index = parentIndex;
+  /** Moves the hole at `from` up or down until the slot fits into it. */
+  #sift(slot: number, dueMs: number, from: number): void {
+    const times = this.#dueMs;
+    let place = from;
+    for (; place > 1 && times[place >> 1]! > dueMs; place >>= 1) this.#move(place >> 1, place);
+    for (let child = 2 * place; child <= this.#size; child = 2 * place) {
+      if (child < this.#size && times[child + 1]! < times[child]!) child++;
+      if (dueMs <= times[child]!) break;
+      this.#move(child, place);
+      place = child;
     }
-    this.#place(lease, index);
+    this.#put(slot, dueMs, place);
   }
 
-  #siftDown(lease: Lease, from: number): void {
-    const leases = this.#leases;
-    let index = from;
-    for (;;) {
-      let childIndex = 2 * index + 1;
-      if (childIndex >= leases.length) break;
-      if (childIndex + 1 < leases.length && leases[childIndex + 1]!.dueMs < leases[childIndex]!.dueMs)
-        childIndex += 1;
-      const child = leases[childIndex]!;
-      if (lease.dueMs <= child.dueMs) break;
-      this.#place(child, index);
-      index = childIndex;
-    }
-    this.#place(lease, index);
+  #move(from: number, to: number): void {
+    this.#put(this.#slots[from]!, this.#dueMs[from]!, to);
   }
 
-  #place(lease: Lease, index: number): void {
-    this.#leases[index] = lease;
-    lease.heapIndex = index;
+  #put(slot: number, dueMs: number, place: number): void {
+    this.#slots[place] = slot;
+    this.#dueMs[place] = dueMs;
+    this.#placeOf[slot] = place;
+  }
+
+  #grow(capacity: number): void {
+    this.#slots = new Int32Array(grown(this.#slots.buffer, 4 * capacity));
+    this.#dueMs = new Float64Array(grown(this.#dueMs.buffer, 8 * capacity));
+    this.#placeOf = new Int32Array(grown(this.#placeOf.buffer, 4 * capacity));
   }
 }

@@ -8,9 +8,8 @@
  * Losing leadership discards all of this state, since the new leader restarts the TTLs (case 53).
  */
 import type { Env, Timer } from '../env.ts';
-import type { Done } from '../errors.ts';
 import { ExpiryHeap } from './expiry-heap.ts';
-import type { Lease } from './lease.ts';
+import type { Lease, LeaseTable } from './lease-table.ts';
 
 export interface ExpiryLimits {
   readonly maxRevokesInFlight: number;
@@ -34,8 +33,10 @@ const MAX_TIMER_MS = 86_400_000;
 export class Expiry {
   readonly #env: Env;
   readonly #limits: ExpiryLimits;
-  readonly #revoke: (lease: Lease, done: Done) => void;
-  readonly #heap = new ExpiryHeap();
+  readonly #revoke: (lease: Lease, done: () => void) => void;
+  readonly #leases: LeaseTable;
+  /** Holds each lease under its expiry, or under the retry time after a failed revocation. */
+  #heap = new ExpiryHeap();
   #timer: { readonly timer: Timer; readonly dueMs: number } | null = null;
   #inFlight = 0;
   /** One token allows one revocation. */
@@ -47,9 +48,15 @@ export class Expiry {
   #revoking = false;
 
   /** @param revoke proposes a revocation; it may call `done` synchronously */
-  constructor(env: Env, limits: ExpiryLimits, revoke: (lease: Lease, done: Done) => void) {
+  constructor(
+    env: Env,
+    limits: ExpiryLimits,
+    leases: LeaseTable,
+    revoke: (lease: Lease, done: () => void) => void,
+  ) {
     this.#env = env;
     this.#limits = limits;
+    this.#leases = leases;
     this.#revoke = revoke;
   }
 
@@ -61,8 +68,7 @@ export class Expiry {
   start(leases: readonly Lease[]): void {
     this.stop();
     this.#running = true;
-    for (const lease of leases) lease.dueMs = lease.expiryMs;
-    this.#heap.fill(leases);
+    for (const lease of leases) this.#heap.set(lease.slot, lease.expiryMs);
     this.#tokens = 0;
     this.#refilledMs = this.#env.monotonicMs();
     this.#arm();
@@ -72,7 +78,7 @@ export class Expiry {
     this.#running = false;
     this.#epoch += 1;
     this.#inFlight = 0;
-    this.#heap.clear();
+    this.#heap = new ExpiryHeap();
     this.#timer?.timer.cancel();
     this.#timer = null;
   }
@@ -80,14 +86,12 @@ export class Expiry {
   /** Sets the expiry of a granted or renewed lease. */
   set(lease: Lease, expiryMs: number): void {
     lease.expiryMs = expiryMs;
-    lease.dueMs = expiryMs;
-    if (lease.heapIndex === -1) this.#heap.add(lease);
-    else this.#heap.moved(lease);
+    this.#heap.set(lease.slot, expiryMs);
     this.#arm();
   }
 
   forget(lease: Lease): void {
-    if (lease.heapIndex !== -1) this.#heap.delete(lease);
+    this.#heap.delete(lease.slot);
   }
 
   /** Revokes as many expired leases as the limits allow, and sets the timer for the rest. */
@@ -97,15 +101,10 @@ export class Expiry {
     this.#revoking = true;
     const nowMs = this.#env.monotonicMs();
     this.#refill(nowMs);
-    for (
-      let lease = this.#heap.first;
-      lease !== undefined && lease.dueMs <= nowMs;
-      lease = this.#heap.first
-    ) {
+    while (this.#heap.firstDueMs <= nowMs) {
       if (this.#inFlight >= this.#limits.maxRevokesInFlight || this.#tokens < 1) break;
       this.#tokens -= 1;
-      this.#heap.delete(lease);
-      this.#propose(lease);
+      this.#propose(this.#leases.at(this.#heap.pop()));
     }
     this.#revoking = false;
     this.#arm();
@@ -114,13 +113,10 @@ export class Expiry {
   #propose(lease: Lease): void {
     const epoch = this.#epoch;
     this.#inFlight += 1;
-    this.#revoke(lease, (error) => {
+    this.#revoke(lease, () => {
       if (epoch !== this.#epoch) return;
       this.#inFlight -= 1;
-      if (error !== null) {
-        lease.dueMs = this.#env.monotonicMs() + this.#limits.retryMs;
-        this.#heap.add(lease);
-      }
+      if (lease.exists) this.#heap.set(lease.slot, this.#env.monotonicMs() + this.#limits.retryMs);
       this.#revokeDue();
     });
   }
@@ -134,12 +130,12 @@ export class Expiry {
   }
 
   #arm(): void {
-    const first = this.#heap.first;
+    const { size, firstDueMs } = this.#heap;
     // At the concurrency limit no timer is needed, because the next completion continues the work.
-    if (!this.#running || first === undefined || this.#inFlight >= this.#limits.maxRevokesInFlight) return;
+    if (!this.#running || size === 0 || this.#inFlight >= this.#limits.maxRevokesInFlight) return;
     const nowMs = this.#env.monotonicMs();
     // When out of tokens, wait for half a bucket instead of waking up for each lease.
-    const dueMs = first.dueMs > nowMs || this.#tokens >= 1 ? first.dueMs : nowMs + BURST_MS / 2;
+    const dueMs = firstDueMs > nowMs || this.#tokens >= 1 ? firstDueMs : nowMs + BURST_MS / 2;
     if (this.#timer !== null) {
       if (this.#timer.dueMs <= dueMs) return;
       this.#timer.timer.cancel();

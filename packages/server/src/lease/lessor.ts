@@ -15,7 +15,8 @@ import type { Member } from '../member/member.ts';
 import { assert } from './assert.ts';
 import { CHECKPOINT_LIMITS, type Checkpoint, type CheckpointLimits, Checkpoints } from './checkpoints.ts';
 import { EXPIRY_LIMITS, Expiry, type ExpiryLimits } from './expiry.ts';
-import { LEASES_TABLE, Lease, leaseKey, leaseRow, readLease } from './lease.ts';
+import { LEASES_TABLE, leaseKey, leaseRow, readLease } from './lease.ts';
+import { HASH_KEY_BYTES, type Lease, LeaseTable } from './lease-table.ts';
 import { spreadExpiries } from './spread.ts';
 
 export interface LeaseView {
@@ -30,6 +31,8 @@ export type LeaseState = Pick<
   Lessor,
   'exists' | 'list' | `apply${'Grant' | 'Revoke' | 'Expire' | 'Checkpoint'}`
 >;
+
+type Renewed = (error: Error | null, ttlSec: number) => void;
 
 type Leader = Pick<Member, 'propose' | 'term'>;
 
@@ -47,6 +50,8 @@ export type LeaseCheckpoints = 'off' | 'memory' | 'stored';
 
 /** After a leader change, expiries are spread to use at most this fraction of the revocation rate. */
 const SPREAD_SHARE = 0.75;
+/** Random steps keep two members whose ids have met from drawing the same ones from then on. */
+const MAX_ID_STEP = 2 ** 30;
 const BARRIER_RETRY_MS = 500;
 /** The request size limit does not apply to the lessor's own proposals. */
 const PROPOSAL_BYTES = 0;
@@ -57,7 +62,10 @@ export class Lessor {
   readonly #env: Env;
   readonly #store: Pick<Store, 'scanMeta' | 'leaseKeys'>;
   readonly #expiryLimits: ExpiryLimits;
-  readonly #leases = new Map<bigint, Lease>();
+  readonly #leases: LeaseTable;
+  /** Keep-alives that came after a lease's expiry and wait for its revocation (sem-094). */
+  readonly #waiters = new Map<bigint, Renewed[]>();
+  #lastId: bigint;
   readonly #expiry: Expiry;
   readonly #checkpoints: Checkpoints | null;
   readonly #storesCheckpoints: boolean;
@@ -81,7 +89,11 @@ export class Lessor {
     this.#env = env;
     this.#store = store;
     this.#expiryLimits = expiryLimits;
-    this.#expiry = new Expiry(env, expiryLimits, (lease, done) => this.#proposeRevoke(lease, done));
+    this.#leases = new LeaseTable(env.randomBytes(HASH_KEY_BYTES));
+    this.#lastId = Buffer.from(env.randomBytes(8)).readBigInt64BE();
+    this.#expiry = new Expiry(env, expiryLimits, this.#leases, (lease, done) =>
+      this.#proposeRevoke(lease, done),
+    );
     this.#checkpoints =
       checkpoints === 'off'
         ? null
@@ -97,14 +109,13 @@ export class Lessor {
   reload(): void {
     assert(!this.primary, 'a leader gets no state from others', this.#leases.size);
     this.#stopExpiry('NOT_PRIMARY_LESSOR');
-    this.#leases.clear();
+    for (const lease of this.#leases.values()) this.#leases.delete(lease);
     this.#read();
   }
 
   #read(): void {
     this.#store.scanMeta(LEASES_TABLE, (key, row) => {
-      const lease = readLease(key, row);
-      this.#leases.set(lease.id, lease);
+      this.#leases.add(readLease(key, row));
       return true;
     });
   }
@@ -121,14 +132,23 @@ export class Lessor {
     return this.#leases.has(id);
   }
 
+  /**
+   * A positive id that no lease has (sem-083). Ids rise from a random start, as etcd's rise, so that a flush
+   * appends to the lease table. Scattered ids would make it rewrite a page for each lease.
+   */
+  nextId(): bigint {
+    do this.#lastId = BigInt.asUintN(63, this.#lastId + BigInt(1 + this.#env.randomInt(MAX_ID_STEP)));
+    while (this.#lastId === 0n || this.exists(this.#lastId));
+    return this.#lastId;
+  }
+
   /** @param index of the log entry @throws DomainError LEASE_EXIST, LEASE_TTL_TOO_LARGE */
   applyGrant(transaction: WriteTransaction, id: bigint, ttlSec: number, index: number): void {
     if (ttlSec > limits.maxLeaseTtlSec) throw new DomainError('LEASE_TTL_TOO_LARGE');
     if (this.#leases.has(id)) throw new DomainError('LEASE_EXIST');
     assert(id !== 0n && ttlSec > 0, 'a grant names an id and a time', ttlSec);
-    const lease = new Lease(id, ttlSec, 0, index);
+    const lease = this.#leases.add({ id, ttlSec, remainingSec: 0, grantIndex: index });
     transaction.putMeta(LEASES_TABLE, leaseKey(id), leaseRow(lease));
-    this.#leases.set(id, lease);
     if (this.primary) this.#expiry.set(lease, this.#env.monotonicMs() + ttlSec * 1000);
   }
 
@@ -156,9 +176,9 @@ export class Lessor {
     const { id } = lease;
     for (const key of this.#store.leaseKeys(id)) transaction.deleteRange({ key, end: null });
     transaction.removeMeta(LEASES_TABLE, leaseKey(id));
-    this.#leases.delete(id);
     this.#expiry.forget(lease);
-    this.#notifyWaiters(lease, null);
+    this.#leases.delete(lease);
+    this.#notifyWaiters(id, null);
   }
 
   applyCheckpoint(
@@ -204,7 +224,7 @@ export class Lessor {
    * Restarts the TTL. For an expired lease, the answer waits until the lease is revoked (sem-094).
    * @param done gets the TTL, 0 for an unknown or expired lease, or NOT_PRIMARY_LESSOR
    */
-  renew(id: bigint, done: (error: Error | null, ttlSec: number) => void): void {
+  renew(id: bigint, done: Renewed): void {
     if (!this.primary) {
       done(new DomainError('NOT_PRIMARY_LESSOR'), 0);
       return;
@@ -214,8 +234,8 @@ export class Lessor {
       done(null, 0);
     } else if (lease.expiryMs <= this.#env.monotonicMs()) {
       // Its revocation may already be in flight, so the renewal must not succeed.
-      lease.waiters ??= [];
-      lease.waiters.push(done);
+      if (!this.#waiters.has(id)) this.#waiters.set(id, []);
+      this.#waiters.get(id)!.push(done);
     } else if (this.#mayHaveRemainder(lease)) {
       this.#clearCheckpoint(lease, done);
     } else {
@@ -294,8 +314,8 @@ export class Lessor {
     for (const lease of this.#leases.values()) {
       lease.expiryMs = Number.POSITIVE_INFINITY;
       lease.pendingCheckpoint = 0;
-      if (lease.waiters !== null) this.#notifyWaiters(lease, new DomainError(reason));
     }
+    for (const id of this.#waiters.keys()) this.#notifyWaiters(id, new DomainError(reason));
   }
 
   /** Whether the lease may have a checkpoint: applied, in flight, or still unapplied in the log. */
@@ -304,31 +324,29 @@ export class Lessor {
   }
 
   /** Clears the checkpoint before acknowledging a renewal, so that a new leader grants the full TTL. */
-  #clearCheckpoint(lease: Lease, done: (error: Error | null, ttlSec: number) => void): void {
-    const pending = lease.pendingCheckpoint;
+  #clearCheckpoint(lease: Lease, done: Renewed): void {
+    const { id, pendingCheckpoint: pending } = lease;
     this.#proposeCheckpoints([{ lease, remainingTtlSec: 0 }], (error) => {
       if (error !== null) {
         done(error, 0);
         return;
       }
       // An earlier checkpoint proposal either precedes this entry in the log or was dropped.
-      if (lease.pendingCheckpoint === pending) lease.pendingCheckpoint = 0;
-      this.renew(lease.id, done);
+      if (lease.exists && lease.pendingCheckpoint === pending) lease.pendingCheckpoint = 0;
+      this.renew(id, done);
     });
   }
 
-  #proposeRevoke(lease: Lease, done: Done): void {
+  #proposeRevoke(lease: Lease, done: () => void): void {
     const { id, grantIndex } = lease;
     this.#propose({ kind: 'lease-expire', id, grantIndex, term: this.#term }, (error) => {
-      // Compare by identity, since the id may have been revoked and granted again.
-      const gone = this.#leases.get(lease.id) !== lease;
-      if (error !== null && !gone) {
+      if (error !== null && lease.exists) {
         this.#env.log.log('debug', 'revocation of an expired lease failed, trying again', {
-          lease: lease.id.toString(16),
+          lease: id.toString(16),
           error,
         });
       }
-      done(gone ? null : (error ?? new Error('the lease is still there')));
+      done();
     });
   }
 
@@ -348,10 +366,10 @@ export class Lessor {
   }
 
   /** Deferred, because the transaction that deletes the lease has not committed yet. */
-  #notifyWaiters(lease: Lease, error: Error | null): void {
-    const { waiters } = lease;
-    if (waiters === null) return;
-    lease.waiters = null;
+  #notifyWaiters(id: bigint, error: Error | null): void {
+    const waiters = this.#waiters.get(id);
+    if (waiters === undefined) return;
+    this.#waiters.delete(id);
     this.#env.afterPoll(() => {
       for (const done of waiters) done(error, 0);
     });

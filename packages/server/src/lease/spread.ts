@@ -7,7 +7,7 @@
  *   maxPerSec 2, expiries  10.0 10.0 10.0 10.2 10.9 12.5  (seconds)
  *                becomes   10.0 10.0 11.0 11.0 12.0 12.5
  */
-import type { Lease } from './lease.ts';
+import type { Lease } from './lease-table.ts';
 
 export function spreadExpiries(leases: readonly Lease[], maxPerSec: number): void {
   if (leases.length <= maxPerSec) return;

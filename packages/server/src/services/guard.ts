@@ -17,10 +17,13 @@ export function checkCall(call: CallContext, member: Pick<Member, 'leader' | 'en
   return null;
 }
 
-const PLAIN_TEXT = /^[ -~]*$/;
+/** Nearly all calls name the same version. */
+let lastValid = '';
 
 /** Transports deliver header bytes as one character per byte. */
 function isUtf8Text(value: string | Uint8Array): boolean {
-  if (typeof value === 'string' && PLAIN_TEXT.test(value)) return true;
-  return isUtf8(typeof value === 'string' ? Buffer.from(value, 'latin1') : value);
+  if (typeof value !== 'string') return isUtf8(value);
+  if (value !== lastValid && !isUtf8(Buffer.from(value, 'latin1'))) return false;
+  lastValid = value;
+  return true;
 }

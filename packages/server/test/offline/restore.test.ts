@@ -19,7 +19,7 @@ import { User } from '@quorate/proto';
 import { Random } from '@quorate/testing';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { initialCluster } from '../../src/cluster/bootstrap.ts';
-import { Lease, leaseRow } from '../../src/lease/lease.ts';
+import { leaseRow } from '../../src/lease/lease.ts';
 import { nodeEnv } from '../../src/node/env.ts';
 import { encodeRevisionKey, encodeUint64 } from '../../src/offline/etcd-format/schema.ts';
 import { SnapshotFiles } from '../../src/offline/etcd-format/snapshot-files.ts';
@@ -114,7 +114,7 @@ beforeAll(async () => {
   });
   entry((t) => t.compact(150));
   entry((t) => {
-    t.putMeta('leases', encodeUint64(9), leaseRow(new Lease(9n, 60, 20)));
+    t.putMeta('leases', encodeUint64(9), leaseRow({ id: 9n, ttlSec: 60, remainingSec: 20, grantIndex: 0 }));
     t.putMeta('alarms', Buffer.concat([encodeUint64(5), Buffer.from([0, 0, 0, 1])]), Buffer.alloc(0));
     t.putMeta('auth', text('authRevision'), encodeUint64(4));
     t.putMeta('authUsers', text('root'), User.encode({ name: text('root') }));

@@ -17,7 +17,7 @@ import { AlarmMember, sizeBigintField, sizeNumberField, WireReader, WireWriter }
 import type { ConfState } from '@quorate/raft';
 import { decodeId } from '../../cluster/ids.ts';
 import { decodeMember, etcdMemberJson } from '../../cluster/members.ts';
-import { Lease, leaseKey, leaseRow, readLease } from '../../lease/lease.ts';
+import { leaseKey, leaseRow, readLease } from '../../lease/lease.ts';
 import { decodeAlarmKey, encodeAlarmKey } from '../../member/alarms.ts';
 
 export const Bucket = {
@@ -164,6 +164,6 @@ export function leaseFromRow(row: Row): Row | null {
   const [id, ttlSec, remainingSec] = numbers as [bigint, bigint, bigint];
   const bound = BigInt(Number.MAX_SAFE_INTEGER);
   if (id === 0n || ttlSec < 0n || ttlSec > bound || remainingSec < 0n || remainingSec > bound) return null;
-  const lease = new Lease(id, Number(ttlSec), Number(remainingSec));
+  const lease = { id, ttlSec: Number(ttlSec), remainingSec: Number(remainingSec), grantIndex: 0 };
   return { key: leaseKey(lease.id), value: leaseRow(lease) };
 }

@@ -14,7 +14,6 @@ import {
   limits as protocolLimits,
   services,
 } from '@quorate/proto';
-import type { Env } from '../../env.ts';
 import type { LeaseView } from '../../lease/lessor.ts';
 import type { Member } from '../../member/member.ts';
 import type { ResponseHeader } from '../header.ts';
@@ -39,7 +38,7 @@ export function createLeaseService(member: LeaseServiceMember, header: ResponseH
     // because alarms take precedence.
     const tooLarge = protocolLimits.maxLeaseTtlSec + 1;
     const ttlSec = Math.min(Math.max(Number(request.TTL), member.limits.minLeaseTtlSec), tooLarge);
-    const id = request.ID === 0n ? freeId(member) : request.ID;
+    const id = request.ID === 0n ? member.lessor.nextId() : request.ID;
     proposeFor(member, call, { kind: 'lease-grant', id, ttlSec }, encodedBytes, (error) => {
       if (error !== null) fail(call, error);
       else call.reply(LeaseGrantResponse.encode({ header: currentHeader(), ID: id, TTL: ttlSec }));
@@ -122,12 +121,4 @@ export function createLeaseService(member: LeaseServiceMember, header: ResponseH
       leaderLoss.close();
     },
   };
-}
-
-/** A positive id that no lease has (sem-083). */
-export function freeId({ env, lessor }: { readonly env: Env; readonly lessor: Member['lessor'] }): bigint {
-  for (;;) {
-    const id = Buffer.from(env.randomBytes(8)).readBigInt64BE() & 0x7fff_ffff_ffff_ffffn;
-    if (id !== 0n && !lessor.exists(id)) return id;
-  }
 }

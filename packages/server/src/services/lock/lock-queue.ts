@@ -19,7 +19,6 @@ import type { Caller } from '../../auth/access.ts';
 import { DomainError } from '../../errors.ts';
 import type { Member } from '../../member/member.ts';
 import { rangeOfKey } from '../kv/requests.ts';
-import { freeId } from '../lease/lease.ts';
 import { DeletionWatcher } from './deletion-watcher.ts';
 import { createdAt, deleteStep, putStep, queueKeyOf, queuePrefix, txnIf } from './operations.ts';
 import { type QueueIndex, QueueIndexes } from './queue-index.ts';
@@ -138,7 +137,7 @@ class Waiter {
       return;
     }
     const { member } = this.#queue;
-    const id = freeId(member);
+    const id = member.lessor.nextId();
     const ttlSec = Math.max(OWN_LEASE_TTL_SEC, member.limits.minLeaseTtlSec);
     this.#propose({ kind: 'lease-grant', id, ttlSec }, () => {
       this.#ownLease = id;

@@ -1,0 +1,46 @@
+import fc from 'fast-check';
+import { expect, it } from 'vitest';
+import { HASH_KEY_BYTES, LeaseTable } from './lease-table.ts';
+
+const record = (id: bigint, grantIndex = 1) => ({ id, ttlSec: 9e9, remainingSec: 7, grantIndex });
+const COLLIDING = new Uint8Array(HASH_KEY_BYTES);
+const SPREADING = COLLIDING.map((_, at) => Math.imul(at, 0x9e3779b1) >>> 24);
+
+it.each([
+  ['spread', SPREADING],
+  ['collide', COLLIDING],
+])('holds what a map holds while it grows and reuses slots, if ids %s', (_, hashKey) => {
+  const anyId = fc.oneof(fc.bigInt(-20n, 20n), fc.bigInt(-(2n ** 63n), 2n ** 63n - 1n));
+  fc.assert(
+    fc.property(fc.array(anyId, { maxLength: 400, size: 'max' }), (ids) => {
+      const table = new LeaseTable(hashKey);
+      const model = new Map<bigint, number>();
+      for (const [index, id] of ids.entries()) {
+        if (model.delete(id)) table.delete(table.get(id)!);
+        else {
+          table.add(record(id, index));
+          model.set(id, index);
+        }
+      }
+      expect(table.size).toBe(model.size);
+      expect(ids.map((id) => table.get(id)?.grantIndex)).toEqual(ids.map((id) => model.get(id)));
+      expect([...table.values()].map(({ id }) => id).sort()).toEqual([...model.keys()].sort());
+    }),
+  );
+});
+
+it('a reference to a deleted lease does not reach the next one with its id and slot', () => {
+  const table = new LeaseTable(SPREADING);
+  const old = table.add(record(1n));
+  old.expiryMs = old.pendingCheckpoint = 5;
+  table.delete(old);
+  const next = table.add(record(1n));
+  expect([next.slot, next.exists, old.exists]).toEqual([old.slot, true, false]);
+  expect([next.ttlSec, next.remainingSec, next.expiryMs, next.pendingCheckpoint]).toEqual([
+    9e9,
+    7,
+    Infinity,
+    0,
+  ]);
+  expect(() => old.ttlSec).toThrow('a deleted lease is not used');
+});
