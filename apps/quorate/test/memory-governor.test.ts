@@ -6,7 +6,7 @@ const LIVE_MIB = 16;
 
 /** A heap that, like V8's, fixes its next limit at each collection. */
 function simulate(maxHeadroomBytes = Number.POSITIVE_INFINITY) {
-  const state = { nowMs: 0, percent: 0, headroomMib: 12, footprintMib: 40 };
+  const state = { nowMs: 0, percent: 0, headroomMib: 12, footprintMib: 40, youngMib: 1, youngGrows: true };
   const calls = { compact: vi.fn(), dropCaches: vi.fn(), trim: vi.fn(), retain: vi.fn() };
   const governor = new MemoryGovernor({
     heap: {
@@ -14,6 +14,10 @@ function simulate(maxHeadroomBytes = Number.POSITIVE_INFINITY) {
       footprintBytes: () => state.footprintMib * MIB,
       setGrowth(percent) {
         state.percent = percent;
+      },
+      youngBytes: () => state.youngMib * MIB,
+      setYoungGrowth(isAllowed) {
+        state.youngGrows = isAllowed;
       },
       compact: calls.compact,
     },
@@ -41,6 +45,19 @@ function simulate(maxHeadroomBytes = Number.POSITIVE_INFINITY) {
 test('the headroom follows the rate of garbage up and down, within its bounds', () => {
   expect([1, 50, 1000, 50, 1].map(simulate().makeGarbage)).toEqual([12, 40, 96, 40, 12]);
   expect(simulate(24 * MIB).makeGarbage(1000)).toBe(24);
+});
+
+test('the young generation doubles once after each tick with costly scavenges, within the budget', () => {
+  const { governor, state, tick } = simulate(16 * MIB);
+  const sizes = [1, 5, 1, 1, 5, 5, 5].map((scavengeMs) => {
+    for (let i = 0; i < 10; i++) {
+      if (state.youngGrows) state.youngMib *= 2;
+      governor.scavenged(scavengeMs);
+    }
+    tick(1);
+    return state.youngMib;
+  });
+  expect(sizes).toEqual([4, 4, 8, 8, 8, 16, 16]);
 });
 
 test('collections of an idle process are no sign of garbage', () => {

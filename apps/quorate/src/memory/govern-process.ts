@@ -1,6 +1,6 @@
 /** Connects the governor to V8 and malloc. Their settings are process-wide, so only the executable does. */
 import { constants, type PerformanceEntry, PerformanceObserver } from 'node:perf_hooks';
-import { getHeapStatistics, setFlagsFromString } from 'node:v8';
+import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from 'node:v8';
 import { glibcAllocator } from './allocator.ts';
 import { type Heap, MemoryGovernor } from './governor.ts';
 
@@ -17,6 +17,9 @@ const v8Heap: Heap = {
     return statistics.total_physical_size + statistics.external_memory;
   },
   setGrowth: (percent) => setFlagsFromString(`--heap-growing-percent=${percent}`),
+  youngBytes: () =>
+    getHeapSpaceStatistics().find(({ space_name }) => space_name === 'new_space')?.space_size ?? 0,
+  setYoungGrowth: (isAllowed) => setFlagsFromString(`--semi-space-growth-factor=${isAllowed ? 2 : 1}`),
   compact() {
     // `gc()` would block for 50 ms or more. A buffer that is never touched costs only address space.
     setFlagsFromString('--optimize-for-size');
@@ -36,6 +39,8 @@ function cpuMs(): number {
 
 /** Runs until the process ends, without keeping it alive. */
 export function governProcess(maxHeadroomBytes: number, dropCaches: () => void): void {
+  // If one scavenge finds most requests in flight, V8 would allocate all later ones in the old generation.
+  setFlagsFromString('--no-allocation-site-pretenuring');
   const governor = new MemoryGovernor({
     heap: v8Heap,
     allocator: glibcAllocator(),
@@ -43,8 +48,9 @@ export function governProcess(maxHeadroomBytes: number, dropCaches: () => void):
     dropCaches,
   });
   new PerformanceObserver((list) => {
-    for (const { detail, startTime } of list.getEntries() as GcEntry[]) {
+    for (const { detail, startTime, duration } of list.getEntries() as GcEntry[]) {
       if (detail.kind === constants.NODE_PERFORMANCE_GC_MAJOR) governor.collected(startTime, cpuMs());
+      else if (detail.kind === constants.NODE_PERFORMANCE_GC_MINOR) governor.scavenged(duration);
     }
   }).observe({ type: 'gc' });
 

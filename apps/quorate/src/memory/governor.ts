@@ -4,6 +4,8 @@
  * The *headroom* is how much garbage may pile up between two full collections. It follows the rate at which
  * garbage is made, so that collecting takes a small, constant share of CPU time. While the headroom is small,
  * freed memory goes back to the system every tick. Once the member is idle, caches and garbage go too.
+ *
+ * The young generation stays small unless collecting it takes too long, as with many or large requests.
  */
 import type { Allocator } from './allocator.ts';
 
@@ -15,6 +17,11 @@ const SPACING_MS_PER_MIB = 50;
 /** Above this rate of garbage, faulting returned pages back in would cost several percent of a core. */
 const CHURN_BYTES_PER_MS = 64 * 1024;
 const RETAINED_BYTES = { calm: 1 * MIB, churning: 32 * MIB };
+
+/** Both semi-spaces together. */
+const MIN_YOUNG_BYTES = 4 * MIB;
+/** The share of a tick in scavenges above which the young generation may double. */
+const MAX_SCAVENGE_SHARE = 0.025;
 
 /** Shares of the time that was spent working. */
 const IDLE_BELOW = 0.05;
@@ -30,6 +37,10 @@ export interface Heap {
   footprintBytes(): number;
   /** Sets the headroom, in percent of the live heap. It takes effect at the next full collection. */
   setGrowth(percent: number): void;
+  /** Size of the young generation. */
+  youngBytes(): number;
+  /** Whether V8 may double it. */
+  setYoungGrowth(isAllowed: boolean): void;
   /** Starts an incremental collection that also shrinks the heap. */
   compact(): void;
 }
@@ -48,6 +59,10 @@ export class MemoryGovernor {
   #collectedMs = Number.NEGATIVE_INFINITY;
   #collectedCpuMs = 0;
   #churnsUntilMs = 0;
+  #youngLimitBytes = MIN_YOUNG_BYTES;
+  #youngMayGrow = true;
+  #scavengeMs = 0;
+  #tickedMs = 0;
   #mayHaveFreed = false;
   #idleTicks = 0;
   #wasBusy = true;
@@ -79,8 +94,18 @@ export class MemoryGovernor {
     this.#options.allocator?.retain(RETAINED_BYTES.churning);
   }
 
+  /** Reports a collection of the young generation. */
+  scavenged(tookMs: number): void {
+    const { heap } = this.#options;
+    this.#scavengeMs += tookMs;
+    const mayGrow = 2 * heap.youngBytes() <= this.#youngLimitBytes;
+    if (mayGrow !== this.#youngMayGrow) heap.setYoungGrowth(mayGrow);
+    this.#youngMayGrow = mayGrow;
+  }
+
   /** @param utilization the share of the time since the last tick in which the event loop worked */
   tick(nowMs: number, utilization: number): void {
+    this.#planYoung(nowMs);
     if (this.#mayHaveFreed) this.#noteFootprint();
     this.#idleTicks = utilization < IDLE_BELOW ? this.#idleTicks + 1 : 0;
     if (utilization > BUSY_ABOVE) this.#wasBusy = true;
@@ -90,6 +115,16 @@ export class MemoryGovernor {
     this.#mayHaveFreed = false;
     this.#options.allocator?.retain(RETAINED_BYTES.calm);
     this.#options.allocator?.trim();
+  }
+
+  #planYoung(nowMs: number): void {
+    const { heap, maxHeadroomBytes } = this.#options;
+    const isCostly = this.#scavengeMs > MAX_SCAVENGE_SHARE * (nowMs - this.#tickedMs);
+    // A lower limit does not shrink it. V8 does that once little is allocated.
+    const wanted = isCostly ? Math.min(2 * heap.youngBytes(), maxHeadroomBytes) : 0;
+    this.#youngLimitBytes = Math.max(MIN_YOUNG_BYTES, wanted);
+    this.#scavengeMs = 0;
+    this.#tickedMs = nowMs;
   }
 
   #planHeadroom(garbageBytesPerMs: number): void {
