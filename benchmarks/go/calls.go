@@ -62,7 +62,7 @@ func closedLoop(do call) func(job, *meter) {
 }
 
 // putAndRead gives every server the same amount of work, so that their memory can be compared: a put and a
-// get for each key, and a range for every tenth.
+// get for each key, and a range for every tenth. If the job has watchers, every 20th key is then put again for them.
 func putAndRead(j job, m *meter) {
 	clients, value := j.connectAll(), j.value()
 	repeat := func(count int, do func(client *clientv3.Client, i int)) {
@@ -72,5 +72,10 @@ func putAndRead(j job, m *meter) {
 	repeat(j.Keys, func(client *clientv3.Client, i int) { must(client.Put(ctx, key(i), value)) })
 	repeat(j.Keys, func(client *clientv3.Client, _ int) { get(client, j.Keys, value) })
 	repeat(j.Keys/10, func(client *clientv3.Client, _ int) { rangeOf100(client, j.Keys, value) })
+	if j.Items > 0 {
+		watchers := j.awaitEvents(clients, j.Keys/20)
+		repeat(j.Keys/20, func(client *clientv3.Client, i int) { must(client.Put(ctx, key(20*i), value)) })
+		watchers.Wait()
+	}
 	m.end()
 }

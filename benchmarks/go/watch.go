@@ -3,6 +3,7 @@ package main
 import (
 	"encoding/binary"
 	"log"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -18,6 +19,25 @@ func watch(client *clientv3.Client, key string, options ...clientv3.OpOption) cl
 		log.Fatalf("a watch was not created: %v", first.Err())
 	}
 	return responses
+}
+
+// awaitEvents creates the job's watchers. Each is done when it has received `count` events.
+func (j job) awaitEvents(clients []*clientv3.Client, count int) *sync.WaitGroup {
+	var watchers sync.WaitGroup
+	j.forEach(j.Items, func(i int) {
+		responses := watch(clients[i%len(clients)], prefix, clientv3.WithPrefix())
+		watchers.Go(func() {
+			left := count
+			for response := range responses {
+				check(response.Err())
+				if left -= len(response.Events); left <= 0 {
+					return
+				}
+			}
+			log.Fatal("a watch ended")
+		})
+	})
+	return &watchers
 }
 
 // fanOut counts the events that watchers of one prefix receive while the callers put as fast as they can.

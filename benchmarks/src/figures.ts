@@ -25,6 +25,8 @@ export interface Figures {
   readonly dirtiedBytesPerCall?: number;
   readonly idleMemoryMib?: number;
   readonly peakMemoryMib?: number;
+  /** When the load ends, before the server can notice that it is idle. */
+  readonly endMemoryMib?: number;
   readonly longestStallMs?: number;
   /** Share of one core. */
   readonly generatorBusy?: number;

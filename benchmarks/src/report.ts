@@ -68,7 +68,7 @@ function loadTable(rows: readonly Row[]): string {
     'server CPU us',
     'main thread us',
     'written B',
-    'memory MiB idle / peak',
+    'memory MiB idle / peak / end',
     'longest stall ms',
     'generator',
     'rate, CPU against etcd',
@@ -87,7 +87,7 @@ function loadTable(rows: readonly Row[]): string {
       one(figures.serverCpuUs),
       server === 'etcd' ? '' : one(figures.mainCpuUs),
       count(figures.writtenBytesPerCall),
-      `${count(figures.idleMemoryMib)} / ${count(figures.peakMemoryMib)}`,
+      `${count(figures.idleMemoryMib)} / ${count(figures.peakMemoryMib)} / ${count(figures.endMemoryMib)}`,
       one(figures.longestStallMs),
       `${Math.round(busy * 100)} %${busy > BUSY_LIMIT ? ' **busy**' : ''}`,
       server !== 'etcd' && etcd !== undefined

@@ -111,6 +111,7 @@ async function load(
     const beside =
       kind === undefined ? undefined : startMeanwhile(kind, server.endpoints[0], settings.warmupSec * 1_000);
     const result = await generate(one, server, settings, token, () => probe.reset());
+    const endBytes = processFigures(server.pids).anonymousBytes;
     const longestStallMs = probe.longestMs();
     const besideSec = settings.warmupSec + settings.seconds;
     const work = await beside?.stop();
@@ -119,7 +120,8 @@ async function load(
         ...loadFigures(result),
         longestStallMs,
         idleMemoryMib: idleBytes / MIB,
-        peakMemoryMib: peakBytes / MIB,
+        peakMemoryMib: Math.max(peakBytes, endBytes) / MIB,
+        endMemoryMib: endBytes / MIB,
         ...(work === undefined
           ? {}
           : { meanwhilePerSec: work.completed / besideSec, meanwhileShare: work.share }),
