@@ -29,6 +29,8 @@ interface PendingRound {
   /** The store's revision at the last read. */
   headerRevision: number;
   slices: number;
+  /** The rest of the last read, if matching it ran out of time. */
+  unmatched: ReturnType<WatchSource['readEvents']> | null;
   /** Reading has ended and delivery has begun. */
   complete: boolean;
 }
@@ -115,7 +117,7 @@ export class CatchUp {
     if (replay.pending === null) this.#begin(replay);
     const { pending } = replay;
     if (pending !== null) {
-      if (!pending.complete) this.#read(replay, pending);
+      if (!pending.complete) this.#read(replay, pending, deadlineMs);
       if (!pending.complete) return;
       const { round, headerRevision } = pending;
       if (!round.deliver(delivery, headerRevision, replay.cursor, deadlineMs)) return;
@@ -130,12 +132,18 @@ export class CatchUp {
     this.#absorbNeighbours(replay);
     if (replay.cursor < source.compactRevision) this.#passCompaction(replay);
     if (replay.members.size === 0 || replay.cursor > source.revision) return;
-    replay.pending = { round: new Round(source), headerRevision: 0, slices: 0, complete: false };
+    replay.pending = {
+      round: new Round(source),
+      headerRevision: 0,
+      slices: 0,
+      unmatched: null,
+      complete: false,
+    };
   }
 
   /** Reads and matches the replay's next events. */
-  #read(replay: Replay, pending: PendingRound): void {
-    const { source, sliceBytes } = this.#options;
+  #read(replay: Replay, pending: PendingRound, deadlineMs: number): void {
+    const { source, delivery, sliceBytes } = this.#options;
     const { round } = pending;
     if (replay.cursor < source.compactRevision) {
       // Compaction overtook the replay. Deliver what was found; the next turn ends the affected watches.
@@ -143,13 +151,17 @@ export class CatchUp {
       return;
     }
     pending.headerRevision = source.revision;
-    const { batches, next } = source.readEvents(replay.cursor, sliceBytes);
+    const { batches, next } = pending.unmatched ?? source.readEvents(replay.cursor, sliceBytes);
     let used = 0;
-    while (used < batches.length && !round.isFull) {
+    // Whether the round is full depends on the previous records, so they are read before each revision.
+    while (used < batches.length && round.prefetch(delivery, deadlineMs) && !round.isFull) {
       round.match(batches[used]!, replay.matcher);
       used += 1;
     }
     replay.advanceTo(used === batches.length ? next : batches[used]!.revision);
+    pending.unmatched =
+      used < batches.length && !round.isFull ? { batches: batches.slice(used), next } : null;
+    if (pending.unmatched !== null) return;
     pending.slices += 1;
     pending.complete =
       round.isEmpty || round.isFull || pending.slices === MAX_ROUND_SLICES || replay.cursor > source.revision;

@@ -98,6 +98,14 @@ it('large previous records count towards that limit, however small the events ar
   expect(responsesOf(WATCHES).map(([, events]) => events)).toEqual([2, 2]);
 });
 
+it('they also count for a watch that catches up', () => {
+  for (let i = 0; i < 4; i++) put(`large${i}`, 'x'.repeat(600_000));
+  for (let i = 0; i < 4; i++) putAndSettle(`large${i}`);
+  open(prefix('large', { withPrevious: true, startRevision: 6 }));
+  env.settle();
+  expect(responsesOf(WATCHES).map(([, events]) => events)).toEqual([2, 2]);
+});
+
 it('a crowd catches up in responses of many revisions', () => {
   for (let i = 0; i < 100; i++) put('old', 'x'.repeat(500));
   openCrowd(watching('old', { startRevision: 2 }));
