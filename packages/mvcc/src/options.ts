@@ -15,6 +15,11 @@ export interface StoreOptions {
   /** Runs the writer on this thread, for deterministic tests. Default false; always true without LMDB. */
   readonly inThread?: boolean;
   /**
+   * Leaves the CPU to the caller's start-up: background work begins with `prepare`, with a request for it, or
+   * when the memtable reaches `flushBytes` or `flushAfterMs`. Default false.
+   */
+  readonly quietStart?: boolean;
+  /**
    * Supplies a meta row that changes with every entry, such as a running hash. It is requested once per flush
    * and written atomically with the flushed state. Return null for no row.
    */

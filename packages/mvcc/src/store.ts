@@ -85,7 +85,7 @@ export class MvccStore implements Store {
     this.#port = this.#startWriter(backend);
     this.#view = new ReadView(reader, this.limits);
     this.#flusher = this.#recover(this.#view);
-    this.#flusher.advance();
+    if (!options.quietStart) this.#flusher.advance();
   }
 
   /** Opens the current generation of the database. */
@@ -262,7 +262,9 @@ export class MvccStore implements Store {
   }
 
   prepare(): void {
-    if (!this.#closed) this.#port.prepare();
+    if (this.#closed) return;
+    this.#port.prepare();
+    this.#flusher.advance();
   }
 
   memoryUsage(): StoreMemory {

@@ -212,7 +212,10 @@ export interface Store {
 
   /** Database sizes. Read the result in the same turn, since it is computed lazily. */
   sizes(): { totalBytes: number; inUseBytes: number };
-  /** Starts the writer thread now instead of lazily, when file descriptors might have run out. */
+  /**
+   * Starts the writer thread now instead of lazily, when file descriptors might have run out. Ends a
+   * `quietStart`.
+   */
   prepare(): void;
   memoryUsage(): StoreMemory;
   /** Drops caches and spare buffers, for when the store is idle. Reads give the same results afterwards. */

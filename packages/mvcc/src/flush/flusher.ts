@@ -56,6 +56,8 @@ export class Flusher {
   readonly #waitHeads: (() => void)[] = [];
   readonly #waitingPins: { compactRevision: number; done: Callback<SnapshotPin> }[] = [];
   #failed: Error | null = null;
+  /** See `StoreOptions.quietStart`. */
+  #hasAdvanced = false;
   #closing = false;
   /** Set while a snapshot replaces this state. No new work starts. */
   #replaced = false;
@@ -104,8 +106,11 @@ export class Flusher {
       this.#watchAge();
     }
     this.#options.failpoint?.('mvccAfterCommit');
+    const isDue = this.#hasAdvanced
+      ? this.#isLogDue || this.#heads.isDue || this.#flushAll
+      : this.unflushedBytes >= this.#options.limits.flushBytes;
     // Without a timer, only the next entry can notice that the memtable is old.
-    if (this.#isLogDue || this.#heads.isDue || this.#flushAll || this.#ageTimer === null) this.advance();
+    if (isDue || this.#ageTimer === null) this.advance();
   }
 
   #watchAge(): void {
@@ -131,6 +136,7 @@ export class Flusher {
   /** Starts whatever is due. */
   advance(): void {
     if (this.#failed !== null || this.#closing || this.#replaced) return;
+    this.#hasAdvanced = true;
     const { compactRevision } = this.#durable;
     const removalNeedsHeads = compactRevision > Math.max(this.#removal.finished, this.#heads.watermark);
     this.#heads.advance(this.#flushAll || removalNeedsHeads, compactRevision);

@@ -91,6 +91,7 @@ export async function startMember(
       afterPoll: (callback) => env.afterPoll(callback),
       setTimer: (delayMs, callback) => env.setTimer(delayMs, callback),
       inThread: world.inThread !== null,
+      quietStart: true,
       flushRow: () => stateHash.row(),
       onPut: (bytes, createdKeys) => activity.put(bytes, createdKeys),
       onCompaction: (progress) => activity.compacted(progress, env.wallMs()),

@@ -14,18 +14,18 @@ import type { Table } from './access.ts';
 const PAGE_HEADER_BYTES = 24;
 /** A node's header and its slot in the page. */
 const NODE_BYTES = 10;
-/** Keeps a placeholder below the size at which it would move to an overflow page. */
+/** Keeps a filler below the size at which it would move to an overflow page. */
 const MARGIN_BYTES = 16;
 
 export function repack(table: Table, rows: readonly Row[], pageBytes: number): void {
   for (const { key } of rows) table.removeSync(key);
   const capacity = pageBytes - PAGE_HEADER_BYTES;
-  const placeholder = new Uint8Array(capacity / 2 - NODE_BYTES - MARGIN_BYTES);
+  const filler = new Uint8Array(capacity / 2 - NODE_BYTES - MARGIN_BYTES);
   let free = 0;
   for (const { key, value } of rows) {
     const bytes = NODE_BYTES + 2 * Math.ceil((key.length + value.length) / 2);
     if (bytes > free) {
-      table.putSync(key, placeholder.subarray(key.length));
+      table.putSync(key, filler.subarray(key.length));
       free = capacity;
     }
     free -= bytes;
