@@ -13,8 +13,8 @@ process.env.UV_THREADPOOL_SIZE ??= '8';
 process.env.MIMALLOC_ALLOW_THP ??= '0';
 // lmdb would load a MessagePack addon into each thread, although the store only holds bytes.
 process.env.MSGPACKR_NATIVE_ACCELERATION_DISABLED ??= 'true';
-// This thread's heap is set up. Left in place, the flag would override the `resourceLimits` of workers.
-setFlagsFromString('--max-semi-space-size=0');
+// This thread's heap is set up. Left in place, the flags would override the `resourceLimits` of workers.
+setFlagsFromString('--min-semi-space-size=0 --max-semi-space-size=0');
 
 keepCompiledCode(process.env);
 const file = fileURLToPath(new URL('./main.cjs', import.meta.url));

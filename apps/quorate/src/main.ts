@@ -7,6 +7,7 @@
  */
 
 import { channel } from 'node:diagnostics_channel';
+import { setFlagsFromString } from 'node:v8';
 import {
   ConfigError,
   createLogger,
@@ -25,6 +26,7 @@ import {
 import { STARTED_CHANNEL } from './compiled-code.ts';
 import { handleLogSignals } from './log-signals.ts';
 import { governProcess } from './memory/govern-process.ts';
+import { YoungGrowth } from './memory/young-growth.ts';
 import { notifySystemd } from './systemd.ts';
 import { quorateVersion } from './version.ts';
 
@@ -71,6 +73,8 @@ async function serve(config: ServerConfig): Promise<void> {
     'data-dir': config.dataDir,
   });
   let server: Server | null = null;
+  const youngGrowth = new YoungGrowth(setFlagsFromString);
+  process.on('worker', (worker) => youngGrowth.noteWorker(worker));
   // After an uncaught error the state is unknown, so the process exits without answering anything else.
   guardProcess(log, () => process.exit(EXIT_FAILURE));
   const signal = onFirstSignal(log, (name) => {
@@ -87,7 +91,7 @@ async function serve(config: ServerConfig): Promise<void> {
   setTimeout(() => {
     // In this order: the governor changes a V8 flag, and a code cache is only valid for the same flags.
     channel(STARTED_CHANNEL).publish(null);
-    governProcess(config.memory.garbageBytes, () => store.releaseMemory());
+    governProcess(config.memory.garbageBytes, youngGrowth, () => store.releaseMemory());
   }, SETTLE_MS).unref();
   const { NOTIFY_SOCKET } = process.env;
   if (NOTIFY_SOCKET) server.whenJoined(() => notifyReady(NOTIFY_SOCKET, log));

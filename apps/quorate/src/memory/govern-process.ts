@@ -1,8 +1,10 @@
 /** Connects the governor to V8 and malloc. Their settings are process-wide, so only the executable does. */
+
 import { constants, type PerformanceEntry, PerformanceObserver } from 'node:perf_hooks';
 import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from 'node:v8';
 import { glibcAllocator } from './allocator.ts';
 import { type Heap, MemoryGovernor } from './governor.ts';
+import type { YoungGrowth } from './young-growth.ts';
 
 const TICK_MS = 1_000;
 /** V8 starts a collection when the memory outside its heap has grown by 64 MiB. */
@@ -10,7 +12,7 @@ const PRESSURE_BYTES = 65 * 1024 * 1024;
 
 type GcEntry = PerformanceEntry & { readonly detail: { readonly kind: number } };
 
-const v8Heap: Heap = {
+const v8Heap: Omit<Heap, 'setYoungGrowth'> = {
   usedBytes: () => getHeapStatistics().used_heap_size,
   footprintBytes() {
     const statistics = getHeapStatistics();
@@ -19,7 +21,6 @@ const v8Heap: Heap = {
   setGrowth: (percent) => setFlagsFromString(`--heap-growing-percent=${percent}`),
   youngBytes: () =>
     getHeapSpaceStatistics().find(({ space_name }) => space_name === 'new_space')?.space_size ?? 0,
-  setYoungGrowth: (isAllowed) => setFlagsFromString(`--semi-space-growth-factor=${isAllowed ? 2 : 1}`),
   compact() {
     // `gc()` would block for 50 ms or more. A buffer that is never touched costs only address space.
     setFlagsFromString('--optimize-for-size');
@@ -38,11 +39,15 @@ function cpuMs(): number {
 }
 
 /** Runs until the process ends, without keeping it alive. */
-export function governProcess(maxHeadroomBytes: number, dropCaches: () => void): void {
+export function governProcess(
+  maxHeadroomBytes: number,
+  youngGrowth: YoungGrowth,
+  dropCaches: () => void,
+): void {
   // If one scavenge finds most requests in flight, V8 would allocate all later ones in the old generation.
   setFlagsFromString('--no-allocation-site-pretenuring');
   const governor = new MemoryGovernor({
-    heap: v8Heap,
+    heap: { ...v8Heap, setYoungGrowth: (isAllowed) => youngGrowth.set(isAllowed) },
     allocator: glibcAllocator(),
     maxHeadroomBytes,
     dropCaches,
