@@ -48,7 +48,7 @@ test('the headroom follows the rate of garbage up and down, within its bounds', 
 });
 
 test('the young generation doubles once after each tick with costly scavenges, within the budget', () => {
-  const { governor, state, tick } = simulate(16 * MIB);
+  const { governor, state, tick } = simulate(32 * MIB);
   const sizes = [1, 5, 1, 1, 5, 5, 5].map((scavengeMs) => {
     for (let i = 0; i < 10; i++) {
       if (state.youngGrows) state.youngMib *= 2;
@@ -57,7 +57,7 @@ test('the young generation doubles once after each tick with costly scavenges, w
     tick(1);
     return state.youngMib;
   });
-  expect(sizes).toEqual([4, 4, 8, 8, 8, 16, 16]);
+  expect(sizes).toEqual([8, 8, 16, 16, 16, 32, 32]);
 });
 
 test('collections of an idle process are no sign of garbage', () => {

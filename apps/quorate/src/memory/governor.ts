@@ -19,7 +19,7 @@ const CHURN_BYTES_PER_MS = 64 * 1024;
 const RETAINED_BYTES = { calm: 1 * MIB, churning: 32 * MIB };
 
 /** Both semi-spaces together. */
-const MIN_YOUNG_BYTES = 4 * MIB;
+const MIN_YOUNG_BYTES = 8 * MIB;
 /** The share of a tick in scavenges above which the young generation may double. */
 const MAX_SCAVENGE_SHARE = 0.025;
 

@@ -17,6 +17,8 @@ const MIN_PACE = 2;
  * that is so sparse takes little room, and removing it rewrites a page for each record.
  */
 const SPARSE_SHARE = 1 / 4;
+/** Few revisions can still be many bytes, so that ends once the file has grown by this factor. */
+const MAX_GROWTH = 1.125;
 
 export interface ForegroundLoad {
   appliedIndex(): number;
@@ -33,8 +35,9 @@ export class RemovalSchedule {
   #target = 0;
   /** Start time of the removal in progress, or -1. */
   #fromMs = -1;
-  /** The revision when it started, and the records that it has removed. */
+  /** The revision and the file's size when it started, and the records that it has removed. */
   #fromRevision = 0;
+  #fromBytes = 0;
   #removed = 0;
   #timer: { cancel(): void } | null = null;
   #stopped = false;
@@ -68,6 +71,7 @@ export class RemovalSchedule {
     if (this.#fromMs === -1) {
       this.#fromMs = fromMs;
       this.#fromRevision = view.revision;
+      this.#fromBytes = view.reader.stats().fileBytes;
       this.#removed = 0;
     }
     const appliedBefore = load.appliedIndex();
@@ -92,11 +96,10 @@ export class RemovalSchedule {
   }
 
   get #isBehind(): boolean {
-    const { revision, heads } = this.#options.view;
-    return (
-      this.#removed < MIN_PACE * (revision - this.#fromRevision) &&
-      revision - this.finished > SPARSE_SHARE * heads.count(EMPTY, null)
-    );
+    const { revision, heads, reader } = this.#options.view;
+    if (this.#removed >= MIN_PACE * (revision - this.#fromRevision)) return false;
+    const isSparse = revision - this.finished <= SPARSE_SHARE * heads.count(EMPTY, null);
+    return !isSparse || reader.stats().fileBytes > MAX_GROWTH * this.#fromBytes;
   }
 
   /** Throttling ends eventually, or garbage could pile up faster than it is removed. */

@@ -1,4 +1,4 @@
-/** The messages between the main thread and the writer. Jobs run in order; their buffers are transferred. */
+/** The messages between the main thread and the writer. Jobs run in order. */
 
 import { grown } from '../bytes.ts';
 import { readUint32, writeUint32 } from '../format/revision.ts';

@@ -186,6 +186,7 @@ export function freeBuffer(buffer: ArrayBuffer): void {
   buffer.transfer(0);
 }
 
+/** Those to transfer. Meta changes are cloned, because reads need them until the job is done. */
 function buffersOf(job: WriterJob): ArrayBuffer[] {
   if (job.kind === 'log') return [job.records.buffer as ArrayBuffer];
   if (job.kind === 'heads') return job.parts.map((part) => part.buffer as ArrayBuffer);

@@ -1,6 +1,7 @@
 /**
  * All leases of a member: a hash table whose rows lie in one buffer. A lease takes 60 bytes here. As an
- * object in a `Map` it would take 180, which every full garbage collection has to visit.
+ * object in a `Map` it would take 180, which every full garbage collection has to visit. Rows are reused, and
+ * the buffer never shrinks.
  */
 import { assert } from './assert.ts';
 import { grown } from './grown.ts';

@@ -4,7 +4,8 @@
  *
  * A trip through the pool costs two wake-ups, which is more than a small write to the page cache. So while
  * the disk is fast, a small frame is written on the caller's thread. It is also synced there if the caller
- * has nothing else to do (`mayBlock`). One slow frame sends everything to the pool again.
+ * has nothing else to do (`mayBlock`). One slow frame sends the syncs to the pool again, a very slow one the
+ * writes too.
  */
 import type { Disk } from '../disk.ts';
 import { callBlocking, type DiskCall, type DiskTask, resume } from '../disk-task.ts';
