@@ -37,8 +37,11 @@ const EXIT_USAGE = 2;
  * everything acknowledged is on disk.
  */
 const START_GRACE_MS = 3_000;
-/** By then the first requests have been answered and the store's thread has started. */
-const SETTLE_MS = 500;
+/**
+ * By then the first requests have been answered and the store's thread has started. Much later, a member that
+ * starts under load would already have a heap that V8 has shaped without the governor.
+ */
+const SETTLE_MS = 200;
 
 async function main(): Promise<void> {
   const intent = await loadConfig(process.argv.slice(2), process.env);

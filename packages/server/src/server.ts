@@ -69,7 +69,7 @@ const UNLIMITED_STREAMS = 2 ** 32 - 1;
 /** What calls under way have to finish. */
 const STOP_GRACE_MS = 3_000;
 /** From serving until what is loaded late is loaded. */
-const PREPARE_MS = 300;
+const PREPARE_MS = 100;
 /** What answers have to leave by when the member has failed. */
 const CUT_GRACE_MS = 200;
 
