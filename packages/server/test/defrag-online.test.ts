@@ -29,23 +29,26 @@ test('sem-081 writes and reads go on while the file is rewritten; the file shrin
   await call(table, KV.Compact, { revision: header!.revision, physical: true });
   const before = await call(table, Status, {});
 
-  let ended = false;
-  const defragmented = call(table, Defragment, {}).then(() => {
-    ended = true;
-  });
   let during = 0;
   let written = 0;
-  // Bounded by what is done, not by time: a defragmentation that never ends fails the test by its timeout.
-  while (!ended) {
-    const text = `${written}`;
-    await put('during', bytes(text));
-    const { kvs } = await call(table, KV.Range, { key: bytes('during') });
-    expect(Buffer.from(kvs[0]!.value).toString()).toBe(text);
-    expect((await call(table, KV.Range, { key: bytes('big/0') })).kvs[0]?.value.length).toBe(value.length);
-    if (!ended) during += 1;
-    written += 1;
+  // So small a file is sometimes rewritten before the first round of calls has ended.
+  for (let attempt = 0; attempt < 20 && during === 0; attempt++) {
+    let ended = false;
+    const defragmented = call(table, Defragment, {}).then(() => {
+      ended = true;
+    });
+    // Bounded by what is done, not by time: a defragmentation that never ends fails the test by its timeout.
+    while (!ended) {
+      const text = `${written}`;
+      await put('during', bytes(text));
+      const { kvs } = await call(table, KV.Range, { key: bytes('during') });
+      expect(Buffer.from(kvs[0]!.value).toString()).toBe(text);
+      expect((await call(table, KV.Range, { key: bytes('big/0') })).kvs[0]?.value.length).toBe(value.length);
+      if (!ended) during += 1;
+      written += 1;
+    }
+    await defragmented;
   }
-  await defragmented;
   expect(during).toBeGreaterThan(0);
   const after = await call(table, Status, {});
   expect(after.dbSize).toBeLessThan(before.dbSize);

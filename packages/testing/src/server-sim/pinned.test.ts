@@ -11,7 +11,7 @@ import { runPlan } from './simulation.ts';
  * gave up and sent a second snapshot, which aborted the first. That failure was attributed to the second, so
  * a third was sent, and so on: none was ever installed. Found as `ci/948` at commit 6e635fa.
  */
-const SNAPSHOTS_END_EACH_OTHER: Plan = {
+const SNAPSHOTS_END_EACH_OTHER: Omit<Plan, 'faults'> = {
   seed: 'pinned/snapshots',
   members: 3,
   durationMs: 8_000,
@@ -44,20 +44,25 @@ const SNAPSHOTS_END_EACH_OTHER: Plan = {
     revoke: 0,
     timeToLive: 0,
   },
-  faults: [
-    { atMs: 1_000, fault: { kind: 'partition', side: [2], oneWay: false, forMs: 3_000 } },
-    { atMs: 4_150, fault: { kind: 'pause', machine: 2, forMs: 1_500 } },
-  ],
 };
 
 test.each([4_030, 4_100, 4_150, 4_200, 4_250, 4_300])(
   'snapshots to a slow store do not end each other: the follower is held still at %i ms',
   { timeout: 60_000 },
   async (atMs) => {
-    const [partition, pause] = SNAPSHOTS_END_EACH_OTHER.faults;
-    const plan = { ...SNAPSHOTS_END_EACH_OTHER, faults: [partition!, { ...pause!, atMs }] };
-    const { violation, counts } = await runPlan(plan);
-    expect(violation).toBeNull();
-    expect(counts['snapshots installed'] ?? 0).toBeGreaterThan(0);
+    // Who leads, and who falls far enough behind, changes with every random draw that a member makes.
+    let installed = 0;
+    for (const machine of [0, 1, 2]) {
+      const { violation, counts } = await runPlan({
+        ...SNAPSHOTS_END_EACH_OTHER,
+        faults: [
+          { atMs: 1_000, fault: { kind: 'partition', side: [machine], oneWay: false, forMs: 3_000 } },
+          { atMs, fault: { kind: 'pause', machine, forMs: 1_500 } },
+        ],
+      });
+      expect(violation).toBeNull();
+      installed += counts['snapshots installed'] ?? 0;
+    }
+    expect(installed).toBeGreaterThan(1);
   },
 );
