@@ -135,8 +135,9 @@ describe('snapshot', () => {
       `"Hash" : ${hash}\n"Revision" : 32\n"Keys" : 9\n"Size" : ${totalSize}\n"Version" : 3.7.0\n`,
     );
     const table = await ours({ args: ['snapshot', 'status', saved, '-w', 'table'] });
-    expect(Buffer.from(table.stdout, 'latin1').toString()).toContain(
-      '│   HASH   │ REVISION │ TOTAL KEYS │ TOTAL SIZE │ VERSION │',
+    expect(Buffer.from(table.stdout, 'latin1').toString()).toMatch(
+      // A hash has no leading zeros, so the width of its column varies.
+      /│ +HASH +│ REVISION │ TOTAL KEYS │ TOTAL SIZE │ VERSION │/,
     );
     expect((await ours({ args: ['snapshot', 'status', saved, '-w', 'protobuf'] })).code).toBe(4);
     expect(await ours({ args: ['snapshot', 'status', join(folder, 'none')] })).toMatchObject({ code: 1 });
