@@ -1,41 +1,44 @@
 /**
  * What continuous backups cost, and how far they are behind: `pnpm bench:backup [--to s3://BUCKET/PREFIX]`.
  *
- * A few percent drown in the noise between two runs. So a member with backups and one without take many short
- * turns on the same core, and the ratios of neighbouring turns are averaged.
+ * A member with backups and one without take turns on one core (`turns.ts`). Each repetition has fresh
+ * members, and one periodic snapshot within its measurement.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
-import { startQuorate } from '@quorate/testing';
+import { type ServerProcess, startQuorate } from '@quorate/testing';
 import { VALUE_BYTES } from './cases.ts';
 import { type Figures, loadFigures } from './figures.ts';
 import { GeneratorProcess } from './load/generator-process.ts';
+import type { Span } from './load/job.ts';
 import { GENERATOR_CORE, pin, SERVER_CORE } from './run-group.ts';
+import { summarize, Turns, wallSec } from './turns.ts';
 
-/** Longer than a segment of the backup, so that a turn sees neither its own start nor the other's end. */
-const WARMUP_SEC = 0.6;
-const TURN_SEC = 1;
-const LAG_SEC = 10;
+const WARMUP_SEC = 5;
+const LAG_SEC = 4;
 const SCRAPE_MS = 30;
+const FLAGS = [`--quota-backend-bytes=${8 * 1024 ** 3}`, '--auto-compaction-retention=2s'];
 
 const { values } = parseArgs({
-  options: { to: { type: 'string' }, rounds: { type: 'string', default: '40' } },
+  options: {
+    to: { type: 'string' },
+    repeats: { type: 'string', default: '5' },
+    seconds: { type: 'string', default: '20' },
+  },
 });
-const folder = mkdtempSync(join(tmpdir(), 'bench-backup-'));
-const flags = [`--quota-backend-bytes=${8 * 1024 ** 3}`];
+const span = { warmupSec: wallSec(WARMUP_SEC), seconds: wallSec(Number(values.seconds)) };
 const env = Object.fromEntries(
   Object.entries(process.env).flatMap(([name, value = '']) =>
     name.startsWith('AWS_') ? [[name, value]] : [],
   ),
 );
-const plain = await startQuorate({ flags });
-const backedUp = await startQuorate({ flags: [...flags, `--backup-to=${values.to ?? folder}`], env });
-const generator = await GeneratorProcess.start();
 
-async function put(server: typeof plain, seconds: number): Promise<Figures> {
+async function put(server: ServerProcess, generator: GeneratorProcess, span: Span): Promise<Figures> {
+  pin(server.pid, SERVER_CORE);
+  pin(generator.pid, GENERATOR_CORE);
   const result = await generator.run({
     kind: 'closed',
     endpoints: [server.endpoint],
@@ -50,53 +53,65 @@ async function put(server: typeof plain, seconds: number): Promise<Figures> {
         weight: 1,
       },
     ],
-    span: { warmupSec: WARMUP_SEC, seconds },
+    span,
   });
   if (result.failed > 0) throw new Error(`${result.failed} puts failed: ${result.firstFailure}`);
   return loadFigures(result);
 }
 
-async function largestLagSec(): Promise<number> {
+async function largestLagSec({ endpoint }: ServerProcess): Promise<number> {
   let largest = 0;
-  for (
-    const untilMs = performance.now() + LAG_SEC * 1_000;
-    performance.now() < untilMs;
-    await sleep(SCRAPE_MS)
-  ) {
-    const metrics = await (await fetch(`http://${backedUp.endpoint}/metrics`)).text();
+  const untilMs = performance.now() + LAG_SEC * 1_000;
+  for (; performance.now() < untilMs; await sleep(SCRAPE_MS)) {
+    const metrics = await (await fetch(`http://${endpoint}/metrics`)).text();
     largest = Math.max(largest, Number(/^quorate_backup_lag_seconds (.*)/m.exec(metrics)?.[1]));
   }
   return largest;
 }
 
-/** The geometric mean and its standard error. */
-function summarize(ratios: readonly number[]): string {
-  const average = (numbers: readonly number[]) => numbers.reduce((sum, one) => sum + one) / numbers.length;
-  const logs = ratios.map(Math.log);
-  const mean = average(logs);
-  const error = Math.sqrt(average(logs.map((log) => (log - mean) ** 2)) / (logs.length - 1));
-  return `${Math.exp(mean).toFixed(3)}x ± ${error.toFixed(3)}`;
+async function measure() {
+  const folder = mkdtempSync(join(tmpdir(), 'bench-backup-'));
+  const [first, second] = await Promise.all([GeneratorProcess.start(), GeneratorProcess.start()]);
+  const backupFlags = [
+    `--backup-to=${values.to ?? folder}`,
+    `--backup-snapshot-interval=${span.warmupSec + span.seconds / 2}s`,
+  ];
+  const plain = await startQuorate({ flags: FLAGS });
+  const backedUp = await startQuorate({ flags: [...FLAGS, ...backupFlags], env });
+  try {
+    const turns = new Turns();
+    const [without, withBackup] = await Promise.all([
+      turns.take([plain.pid], () => put(plain, first, span)),
+      turns.take([backedUp.pid], () => put(backedUp, second, span)),
+    ]);
+    // The first one is of the empty store.
+    const snapshots = (backedUp.output().match(/backed up a snapshot/g)?.length ?? 0) - 1;
+    if (snapshots < 1) throw new Error('no snapshot ended during the measurement: raise --seconds');
+    // Lag is wall time, so it is measured without turns.
+    await sleep(1_000);
+    const [lagSec] = await Promise.all([
+      largestLagSec(backedUp),
+      put(backedUp, second, { warmupSec: 0, seconds: LAG_SEC }),
+    ]);
+    return {
+      rate: withBackup.perSec! / without.perSec!,
+      cpu: withBackup.serverCpuUs! / without.serverCpuUs!,
+      putsPerSnapshot: Math.round((withBackup.perSec! * span.seconds) / snapshots),
+      lagSec,
+    };
+  } finally {
+    first.stop();
+    second.stop();
+    await Promise.all([plain.stop(), backedUp.stop()]);
+    rmSync(folder, { recursive: true, force: true });
+  }
 }
 
-try {
-  pin(generator.pid, GENERATOR_CORE);
-  for (const server of [plain, backedUp]) {
-    pin(server.pid, SERVER_CORE);
-    await put(server, 3 * TURN_SEC);
-  }
-  const rates: number[] = [];
-  const cpus: number[] = [];
-  for (let round = 0; round < Number(values.rounds); round++) {
-    const without = await put(plain, TURN_SEC);
-    const withBackup = await put(backedUp, TURN_SEC);
-    rates.push(withBackup.perSec! / without.perSec!);
-    cpus.push(withBackup.serverCpuUs! / without.serverCpuUs!);
-  }
-  console.log(`with backups: puts a second ${summarize(rates)}, CPU a put ${summarize(cpus)}`);
-  const [lagSec, { perSec }] = await Promise.all([largestLagSec(), put(backedUp, LAG_SEC)]);
-  console.log(`at most ${lagSec.toFixed(2)} s behind, at ${Math.round(perSec!)} puts a second`);
-} finally {
-  generator.stop();
-  await Promise.all([plain.stop(), backedUp.stop()]);
-  rmSync(folder, { recursive: true, force: true });
+const runs = [];
+while (runs.length < Number(values.repeats)) {
+  runs.push(await measure());
+  console.error(JSON.stringify(runs.at(-1)));
 }
+console.log(`puts a second ${summarize(runs.map(({ rate }) => rate))}`);
+console.log(`CPU a put ${summarize(runs.map(({ cpu }) => cpu))}`);
+console.log(`at most ${Math.max(...runs.map(({ lagSec }) => lagSec)).toFixed(2)} s behind`);

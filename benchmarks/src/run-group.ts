@@ -7,6 +7,7 @@ import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { ServerCommand } from '@quorate/testing';
 import { createAccounts } from './accounts.ts';
 import { type Case, type Fill, type Group, PUTS_PER_TXN, VALUE_BYTES } from './cases.ts';
 import { type Figures, loadFigures, type ServerName } from './figures.ts';
@@ -17,6 +18,7 @@ import { startMeanwhile } from './meanwhile.ts';
 import { Probe } from './probe.ts';
 import { processFigures } from './process-figures.ts';
 import { type ServerUnderTest, startServer } from './server-under-test.ts';
+import type { Turns } from './turns.ts';
 
 export interface Settings {
   readonly seconds: number;
@@ -25,6 +27,10 @@ export interface Settings {
   readonly pin: boolean;
   /** Further flags for our server, in every group. */
   readonly ourFlags: readonly string[];
+  /** Runs another build than this checkout's. */
+  readonly command?: ServerCommand | undefined;
+  /** Shared with a second run of the same group, with which each load takes turns. */
+  readonly turns?: Turns;
   /** Data folders are made below it. */
   readonly dataDirectory: string;
   readonly generator: GeneratorProcess;
@@ -56,6 +62,7 @@ export async function runGroup(group: Group, name: ServerName, settings: Setting
         members: group.members ?? 1,
         tls: group.tls ?? false,
         folder,
+        command: settings.command,
         flags: [`--quota-backend-bytes=${QUOTA_BYTES}`, ...ourFlags],
         env: settings.profileDirectory === null ? {} : profiling(settings.profileDirectory),
         readyTimeoutMs: READY_TIMEOUT_MS,
@@ -76,7 +83,8 @@ export async function runGroup(group: Group, name: ServerName, settings: Setting
       } else if (one.kind === 'idle') {
         settings.onCase(one, await rest(server, settings), undefined);
       } else {
-        const { figures, failure } = await load(one, server, settings, token);
+        const run = () => load(one, server!, settings, token);
+        const { figures, failure } = await (settings.turns?.take(server.pids, run) ?? run());
         settings.onCase(one, figures, failure);
       }
     }

@@ -12,6 +12,7 @@ import { connect } from '@quorate/client';
 import {
   ClusterMember,
   freePorts,
+  type ServerCommand,
   spawnBound,
   startEtcd,
   startQuorate,
@@ -42,6 +43,7 @@ export interface StartOptions<Name extends ServerName = 'quorate' | 'etcd'> {
   /** For one member only. */
   readonly tls?: boolean;
   readonly folder: string;
+  readonly command?: ServerCommand | undefined;
   readonly flags: readonly string[];
   readonly env: Readonly<Record<string, string>>;
   readonly readyTimeoutMs: number;
@@ -96,11 +98,11 @@ async function startWithTls(options: StartOptions): Promise<ServerUnderTest> {
 }
 
 async function startOne(
-  { name, folder, flags, env, readyTimeoutMs }: StartOptions,
+  { name, folder, command, flags, env, readyTimeoutMs }: StartOptions,
   port: { clientPort?: number } = {},
 ): Promise<ServerUnderTest> {
   const start = name === 'quorate' ? startQuorate : startEtcd;
-  const process = await start({ dataDirectory: folder, flags, env, readyTimeoutMs, ...port });
+  const process = await start({ dataDirectory: folder, command, flags, env, readyTimeoutMs, ...port });
   return {
     name,
     endpoints: [process.endpoint],
@@ -128,7 +130,9 @@ async function startCluster(options: StartOptions): Promise<ServerUnderTest> {
       ownPeerPort: peerPort,
       folder: join(folder, `m${i + 1}`),
     };
-    return new ClusterMember(name, place, flags, env);
+    const member = new ClusterMember(name, place, flags, env);
+    member.command = options.command;
+    return member;
   });
   const end = async (signal: NodeJS.Signals) => {
     await Promise.all(members.map((member) => member.end(signal)));

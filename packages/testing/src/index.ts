@@ -84,6 +84,7 @@ export {
   type ServerKind,
   type ServerOptions,
   type ServerProcess,
+  type ServerCommand,
   serverCommand,
   startEtcd,
   startOldEtcd,

@@ -31,6 +31,8 @@ export interface ServerProcess {
 }
 
 export interface ServerOptions {
+  /** Default: `serverCommand` of its kind. */
+  readonly command?: ServerCommand | undefined;
   /** Flags in etcd's form, added to the addresses and the data folder. */
   readonly flags?: readonly string[];
   readonly env?: Record<string, string>;
@@ -76,15 +78,18 @@ export interface ServerCommand {
 /**
  * What runs a member: the real etcd, or our server from this repository: from source when
  * `QUORATE_FROM_SOURCE=1`, otherwise the built executable that `npm start` runs.
+ * @param top the folder of another checkout, to run its server instead
  * @throws Error when etcd is not there: ask `findEtcd()` first, or `findProgram('etcd')` for the old one
  */
-export function serverCommand(kind: ServerKind): ServerCommand {
+export function serverCommand(
+  kind: ServerKind,
+  top = new URL('../../../../', import.meta.url).pathname,
+): ServerCommand {
   if (kind !== 'quorate') {
     const program = kind === 'etcd' ? findEtcd() : findProgram('etcd');
     if (program === null) throw new Error(`${kind} is not installed`);
     return { program, leading: [] };
   }
-  const top = new URL('../../../../', import.meta.url).pathname;
   const node = join(top, 'node_modules/.bin/node');
   const executable = join(top, 'apps/quorate/bin/quorate.mjs');
   const nodeFlags = readFileSync(executable, 'utf8').split('\n')[0]!.match(/--\S+/g) ?? [];
@@ -114,7 +119,7 @@ export function startQuorate(options: ServerOptions = {}): Promise<ServerProcess
 }
 
 async function startServer(name: ServerKind, options: ServerOptions): Promise<ServerProcess> {
-  const { program, leading } = serverCommand(name);
+  const { program, leading } = options.command ?? serverCommand(name);
   const [freeClientPort, peerPort] = (await freePorts(2)) as [number, number];
   const clientPort = options.clientPort ?? freeClientPort;
   const ownFolder = options.dataDirectory === undefined;
