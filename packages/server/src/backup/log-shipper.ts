@@ -101,7 +101,7 @@ export class LogShipper {
     const builder = this.#filling;
     // A backlog is read from disk, which `#fill` does in turns of its own.
     if (hasBacklog || builder === null || builder.recordBytes >= SEGMENT_BYTES) return;
-    if (!this.#isCaughtUp) this.#copy(builder);
+    if (!this.#isCaughtUp()) this.#copy(builder);
   }
 
   #addMark(): Mark {
@@ -114,7 +114,7 @@ export class LogShipper {
     return mark;
   }
 
-  get #isCaughtUp(): boolean {
+  #isCaughtUp(): boolean {
     return this.#copied.index >= this.#member.appliedIndex;
   }
 
@@ -135,11 +135,11 @@ export class LogShipper {
   async #fill(builder: FileBuilder): Promise<void> {
     const { env } = this.#member;
     const dueMs = env.monotonicMs() + SEGMENT_MS;
-    while (this.#isCaughtUp || this.#copy(builder)) {
+    while (this.#isCaughtUp() || this.#copy(builder)) {
       const leftMs = dueMs - env.monotonicMs();
       if (builder.recordBytes >= SEGMENT_BYTES || leftMs <= 0) return;
-      if (this.#isFinishing && this.#isCaughtUp) return;
-      await this.#tasks.sleep(this.#isCaughtUp ? Math.min(leftMs, POLL_MS) : 0);
+      if (this.#isFinishing && this.#isCaughtUp()) return;
+      await this.#tasks.sleep(this.#isCaughtUp() ? Math.min(leftMs, POLL_MS) : 0);
     }
   }
 
@@ -160,7 +160,8 @@ export class LogShipper {
       }
     }
     marks.splice(0, next);
-    this.#copied = { ...lastMark, index: this.#copied.index + entries.length };
+    const { revision, timeMs } = lastMark;
+    this.#copied = { index: this.#copied.index + entries.length, revision, timeMs };
     return entries.length > 0;
   }
 

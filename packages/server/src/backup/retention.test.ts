@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { parseStream } from './catalog.ts';
-import { expiredPaths, mergeableRuns, needsSnapshot } from './retention.ts';
+import { expiredPaths, logBytesPerSnapshot, mergeableRuns, needsSnapshot } from './retention.ts';
 
 const FOREVER = { snapshotIntervalMs: Infinity, retentionMs: Infinity, retentionBytes: Infinity };
 /** Every file has 100 bytes, and index, revision and time are the same number. */
@@ -44,6 +44,16 @@ test.each([
   [{ retentionBytes: 799 }, true],
 ])('whether a snapshot is due at time 40 under %j', (policy, isDue) => {
   expect(needsSnapshot(streamOf(FILES), 40, { ...FOREVER, ...policy }, 40)).toBe(isDue);
+});
+
+test.each([
+  [0.1, Infinity, 1],
+  [2, Infinity, 8],
+  [2, 12, 3],
+  [2, 4, 2],
+])('a snapshot of %d GiB, under a limit of %d, is followed by %d of log', (size, limit, expected) => {
+  const GIB = 1024 ** 3;
+  expect(logBytesPerSnapshot({ ...FOREVER, retentionBytes: limit * GIB }, size * GIB)).toBe(expected * GIB);
 });
 
 test('segments are not merged across a gap or a snapshot', () => {

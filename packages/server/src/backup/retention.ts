@@ -9,8 +9,10 @@ export interface BackupPolicy {
   readonly retentionBytes: number;
 }
 
-/** Bounds the time a restore spends on replay. */
-const MAX_REPLAY_BYTES = 1024 ** 3;
+/** The log that a restore has to replay: this much, or more for a large store. */
+const REPLAY_BYTES = 1024 ** 3;
+/** Spreads the cost of a snapshot over enough writes. */
+const LOG_BYTES_PER_SNAPSHOT_BYTE = 4;
 /** History is deleted a snapshot at a time, so a size limit needs several of them. */
 const SNAPSHOTS_PER_SIZE_LIMIT = 4;
 const SMALL_SEGMENT_BYTES = 256 * 1024;
@@ -18,8 +20,9 @@ const MERGED_SEGMENT_BYTES = 4 * 1024 * 1024;
 const MIN_MERGED_SEGMENTS = 8;
 
 /** Bytes of log after which a snapshot is taken ahead of its interval. */
-export function logBytesPerSnapshot({ retentionBytes }: BackupPolicy): number {
-  return Math.min(MAX_REPLAY_BYTES, retentionBytes / SNAPSHOTS_PER_SIZE_LIMIT);
+export function logBytesPerSnapshot({ retentionBytes }: BackupPolicy, snapshotBytes = 0): number {
+  const affordable = Math.max(REPLAY_BYTES, LOG_BYTES_PER_SNAPSHOT_BYTE * snapshotBytes);
+  return Math.max(snapshotBytes, Math.min(affordable, retentionBytes / SNAPSHOTS_PER_SIZE_LIMIT));
 }
 
 /** @param index the entry that the log had been shipped up to when the listing began */
@@ -31,7 +34,7 @@ export function needsSnapshot(stream: Stream, index: number, policy: BackupPolic
   if (segments.length === 0) return false;
   // The absolute value keeps snapshots coming after the clock was set back.
   if (Math.abs(nowMs - newest.timeMs) >= policy.snapshotIntervalMs) return true;
-  return totalBytes(segments) > Math.max(newest.bytes, logBytesPerSnapshot(policy));
+  return totalBytes(segments) > logBytesPerSnapshot(policy, newest.bytes);
 }
 
 /**
