@@ -41,6 +41,7 @@ function stateFirst(backend: Backend): Backend {
           const dry = (real: BackendTransaction): BackendTransaction => ({
             get: (table, key) => real.get(table, key),
             scan: (table, range, visit) => real.scan(table, range, visit),
+            scanLog: (range, visit) => real.scanLog(range, visit),
             append: () => {},
             remove: () => true,
             repack: () => {},

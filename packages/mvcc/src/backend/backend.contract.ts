@@ -63,15 +63,36 @@ export function backendContract(
     );
 
     test(
+      'a scan of the log sees the changes of its own transaction',
+      using((backend) => {
+        const writer = backend.openWriter();
+        const sizes: number[] = [];
+        writer.write((tx) => {
+          tx.append('log', bytes('a'), bytes('1'));
+          tx.append('log', bytes('b'), bytes('22'));
+        });
+        writer.write((tx) => {
+          tx.remove('log', bytes('a'));
+          tx.append('log', bytes('c'), bytes('333'));
+          tx.scanLog({ low: bytes('a'), high: null }, (_keys, _start, _values, size) => sizes.push(size) > 0);
+        });
+        writer.close();
+        expect(sizes).toEqual([2, 3]);
+      }),
+    );
+
+    test(
       'repacking changes no row; clearing removes all, unless the transaction fails',
       using((backend) => {
         fill(backend, ['a', 'b', 'c', 'd']);
         const writer = backend.openWriter();
         writer.write((tx) =>
-          tx.repack(
-            'runs',
-            ['b', 'c'].map((key) => ({ key: bytes(key), value: bytes(`=${key}`) })),
-          ),
+          tx.repack('runs', {
+            count: 2,
+            key: (row) => bytes('bc'[row]!),
+            value: (row) => bytes(`=${'bc'[row]}`),
+            bytes: () => 3,
+          }),
         );
         expect(() =>
           writer.write((tx) => {

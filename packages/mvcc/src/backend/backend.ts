@@ -6,7 +6,6 @@
  */
 
 import type { ByteRange } from '../bytes.ts';
-import type { Row } from '../sorted-rows.ts';
 import type { Callback, Done, RowVisitor } from '../types.ts';
 
 /** A table is an ordered map. Keys have 1 to 1,978 bytes and compare as unsigned bytes. */
@@ -42,15 +41,27 @@ export interface BackendStats {
 export interface BackendTransaction {
   get(table: TableName, key: Uint8Array): Uint8Array | undefined;
   scan: BackendReader['scan'];
+  /** The visitor must not use the transaction. */
+  scanLog: BackendReader['scanLog'];
   put(table: TableName, key: Uint8Array, value: Uint8Array): void;
   /** Put where `key` is known to be greater than every key of the table. */
   append(table: TableName, key: Uint8Array, value: Uint8Array): void;
   /** @returns whether the key existed */
   remove(table: TableName, key: Uint8Array): boolean;
   /** Rewrites adjacent rows, given in order with their present values, so that they take fewer pages. */
-  repack(table: TableName, rows: readonly Row[]): void;
+  repack(table: TableName, rows: RowList): void;
   /** Removes all rows. The table may be one of an older format. */
   clear(table: TableName): void;
+}
+
+/** Rows by position. */
+export interface RowList {
+  readonly count: number;
+  /** Valid until the next call. */
+  key(row: number): Uint8Array;
+  value(row: number): Uint8Array;
+  /** Length of key and value together. */
+  bytes(row: number): number;
 }
 
 export interface BackendWriter {

@@ -16,6 +16,7 @@ import {
   type BackendStats,
   type BackendTransaction,
   type BackendWriter,
+  type LogVisitor,
   type ScanRange,
   type StagingDatabase,
   type TableName,
@@ -143,7 +144,7 @@ function memoryReader(contents: Contents, closed: () => void): BackendReader {
   return {
     get: (table, key) => getRow(rows(table), key),
     scan: (table, range, visit) => scanOf(rows(table), range, visit),
-    scanLog: (range, visit) => scanOf(rows(LOG), range, (key, value) => visit(key, 0, value, value.length)),
+    scanLog: (range, visit) => scanInPlace(rows(LOG), range, visit),
     refresh() {
       snapshot = contents.current;
     },
@@ -166,6 +167,7 @@ function memoryTransaction(base: Tables, changed: Map<TableName, Row[]>): Backen
     get: (table, key) => getRow(rows(table), key),
     // Scans a copy, because the visitor may change the table.
     scan: (table, range, visit) => scanOf(rows(table).slice(), range, visit),
+    scanLog: (range, visit) => scanInPlace(rows(LOG), range, visit),
     put(table, key, value) {
       checkKey(key);
       putRow(writable(table), key, value);
@@ -180,10 +182,14 @@ function memoryTransaction(base: Tables, changed: Map<TableName, Row[]>): Backen
     },
     remove: (table, key) => removeRow(writable(table), key),
     repack(table, moved) {
-      for (const { key, value } of moved) putRow(writable(table), key, value);
+      for (let row = 0; row < moved.count; row++) putRow(writable(table), moved.key(row), moved.value(row));
     },
     clear: (table) => void changed.set(table, []),
   };
+}
+
+function scanInPlace(rows: readonly Row[], range: ScanRange, visit: LogVisitor): void {
+  scanOf(rows, range, (key, value) => visit(key, 0, value, value.length));
 }
 
 function checkKey(key: Uint8Array): void {

@@ -59,24 +59,23 @@ export class RemovalPass {
   }
 
   /** Scans up to `max` records and marks garbage. */
-  mark(transaction: Pick<BackendTransaction, 'scan'>, max: number): void {
+  mark(transaction: Pick<BackendTransaction, 'scanLog'>, max: number): void {
     const { target } = this;
     const from = this.#next!;
     const end = Math.min(this.#passRecords, this.#scanned + max);
     const header = new RecordHeader();
     this.#next = null;
-    transaction.scan(
-      LOG,
+    transaction.scanLog(
       { low: revisionKey(from.main, from.sub), high: revisionKey(target + 1, 0) },
-      (key, value) => {
-        const main = readMain(key, 0);
-        const sub = readSub(key, 0);
+      (keys, keyStart, values) => {
+        const main = readMain(keys, keyStart);
+        const sub = readSub(keys, keyStart);
         if (this.#scanned === end) {
           this.#next = { main, sub };
           return false;
         }
         this.#scanned++;
-        readRecordHeader(value, 0, header);
+        readRecordHeader(values, 0, header);
         if (header.previousMain !== 0 && header.previousMain < target) {
           this.#garbage.add(header.previousMain, header.previousSub);
         }
@@ -113,9 +112,9 @@ export class RemovalPass {
   }
 
   /** Whether the record that a scan has reached is marked. Marks before it are of records that are gone. */
-  readonly #takeMark = (key: Uint8Array): boolean => {
-    const main = readMain(key, 0);
-    const sub = readSub(key, 0);
+  readonly #takeMark = (keys: Uint8Array, keyStart: number): boolean => {
+    const main = readMain(keys, keyStart);
+    const sub = readSub(keys, keyStart);
     while (!this.ended) {
       const order = this.#garbage.main(this.#removed) - main || this.#garbage.sub(this.#removed) - sub;
       if (order > 0) break;

@@ -7,9 +7,8 @@
  * as often as it loses records, at a bounded cost, and without a map of the holes.
  */
 import type { BackendTransaction } from '../backend/backend.ts';
-import { copyBytes, EMPTY } from '../bytes.ts';
 import { LOG } from '../format/tables.ts';
-import type { Row } from '../sorted-rows.ts';
+import { RowBuffer } from './row-buffer.ts';
 
 /** With n moves per removal, pages stay at least n / (n + 1) full on average. */
 const MOVES_PER_REMOVAL = 3;
@@ -21,7 +20,8 @@ const MIN_WINDOW_SHARE = 1 / 16;
 export class Repacker {
   readonly #windowBytes: number;
   #creditBytes = 0;
-  #buffer = EMPTY;
+  readonly #garbage = new RowBuffer();
+  readonly #survivors = new RowBuffer();
 
   constructor(windowBytes: number) {
     this.#windowBytes = windowBytes;
@@ -44,33 +44,30 @@ export class Repacker {
     transaction: BackendTransaction,
     low: Uint8Array,
     high: Uint8Array,
-    isGarbage: (key: Uint8Array) => boolean,
+    isGarbage: (keys: Uint8Array, keyStart: number) => boolean,
   ): { removed: number; moved: number } {
-    if (this.#buffer === EMPTY) this.#buffer = new Uint8Array(this.#windowBytes + MAX_RECORD_BYTES);
-    const garbage: Uint8Array[] = [];
-    const survivors: Row[] = [];
+    const garbage = this.#garbage;
+    const survivors = this.#survivors;
+    garbage.clear();
+    survivors.clear();
     let scannedBytes = 0;
     let keptBytes = 0;
-    transaction.scan(LOG, { low, high }, (key, value) => {
-      if (isGarbage(key)) {
-        garbage.push(copyBytes(key));
-        this.noteRemoved(value.length);
-      } else if (value.length <= MAX_RECORD_BYTES) {
-        this.#buffer.set(value, keptBytes);
-        survivors.push({
-          key: copyBytes(key),
-          value: this.#buffer.subarray(keptBytes, keptBytes + value.length),
-        });
-        keptBytes += value.length;
+    transaction.scanLog({ low, high }, (keys, keyStart, values, valueBytes) => {
+      if (isGarbage(keys, keyStart)) {
+        garbage.add(keys, keyStart, values, 0);
+        this.noteRemoved(valueBytes);
+      } else if (valueBytes <= MAX_RECORD_BYTES) {
+        survivors.add(keys, keyStart, values, valueBytes);
+        keptBytes += valueBytes;
       } else return false;
-      scannedBytes += value.length;
+      scannedBytes += valueBytes;
       return scannedBytes < this.#windowBytes;
     });
-    for (const key of garbage) transaction.remove(LOG, key);
+    for (let row = 0; row < garbage.count; row++) transaction.remove(LOG, garbage.key(row));
     const minBytes = MIN_WINDOW_SHARE * this.#windowBytes;
     this.#creditBytes -= Math.max(keptBytes, minBytes);
-    if (keptBytes < minBytes) return { removed: garbage.length, moved: 0 };
+    if (keptBytes < minBytes) return { removed: garbage.count, moved: 0 };
     transaction.repack(LOG, survivors);
-    return { removed: garbage.length, moved: survivors.length };
+    return { removed: garbage.count, moved: survivors.count };
   }
 }

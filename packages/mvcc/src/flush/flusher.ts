@@ -107,7 +107,7 @@ export class Flusher {
     }
     this.#options.failpoint?.('mvccAfterCommit');
     const isDue = this.#hasAdvanced
-      ? this.#isLogDue || this.#heads.isDue || this.#flushAll
+      ? this.#isLogDue() || this.#heads.isDue || this.#flushAll
       : this.unflushedBytes >= this.#options.limits.flushBytes;
     // Without a timer, only the next entry can notice that the memtable is old.
     if (isDue || this.#ageTimer === null) this.advance();
@@ -149,11 +149,11 @@ export class Flusher {
   #advanceLog(): void {
     if (this.#sealedState !== null || !this.#dirty || this.#copyingPins.size > 0) return;
     const { monotonicMs, limits } = this.#options;
-    if (this.#isLogDue || monotonicMs() - this.#oldestMs >= limits.flushAfterMs) this.#sealLog();
+    if (this.#isLogDue() || monotonicMs() - this.#oldestMs >= limits.flushAfterMs) this.#sealLog();
   }
 
   /** Whether the active memtable should be flushed, whatever its age. */
-  get #isLogDue(): boolean {
+  #isLogDue(): boolean {
     const { view, limits } = this.#options;
     return (
       this.#waitingFlush.length > 0 ||

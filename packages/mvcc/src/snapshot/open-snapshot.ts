@@ -9,6 +9,7 @@
 import { copyBytes, EMPTY, latin1 } from '../bytes.ts';
 import { META, metaTable } from '../format/tables.ts';
 import { LogCursor } from '../read/log-cursor.ts';
+import { retain } from '../read/retain.ts';
 import { RevisionMap } from '../read/revision-map.ts';
 import type { SlicedWork } from '../read/sliced.ts';
 import type { ReadView } from '../read/view.ts';
@@ -51,6 +52,8 @@ export interface OpenSnapshot extends StoreSnapshot {
   readonly info: SnapshotInfo;
   /** The meta rows, ready to be sent. */
   readonly blocks: readonly RowBlock[];
+  /** Like `readRecords`, without copies: a record's `encoded` is valid only during its visit. */
+  visitRecords(maxBytes: number, visit: (record: SnapshotRecord) => void): void;
   /** Throws if the snapshot is closed, or its store was closed or replaced. */
   check(): void;
 }
@@ -93,6 +96,7 @@ export class SnapshotReader implements SlicedWork<OpenSnapshot> {
       blocks: this.#blocks,
       scanMeta: (table, visit) => scanRows(this.#blocks, table, visit),
       readRecords: (maxBytes) => this.#readRecords(maxBytes),
+      visitRecords: (maxBytes, visit) => this.#visitRecords(maxBytes, visit),
       check: () => this.#check(),
       close: () => {
         this.#closed = true;
@@ -165,22 +169,29 @@ export class SnapshotReader implements SlicedWork<OpenSnapshot> {
   }
 
   #readRecords(maxBytes: number): SnapshotRecord[] {
+    const records: SnapshotRecord[] = [];
+    this.#visitRecords(maxBytes, ({ main, sub, tombstone, encoded }) => {
+      const { bytes, start, end } = retain({ bytes: encoded, start: 0, end: encoded.length, stable: false });
+      records.push({ main, sub, tombstone, encoded: bytes.subarray(start, end) });
+    });
+    return records;
+  }
+
+  #visitRecords(maxBytes: number, visit: (record: SnapshotRecord) => void): void {
     this.#check();
     const { pin, monotonicMs, sliceMs } = this.#context;
     const deadlineMs = monotonicMs() + sliceMs;
-    const records: SnapshotRecord[] = [];
-    // An empty result means the end, so keep going until there is at least one record.
-    const outOfTime = (): boolean => records.length > 0 && monotonicMs() >= deadlineMs;
     let bytes = 0;
+    // An empty result means the end, so keep going until there is at least one record.
+    const outOfTime = (): boolean => bytes > 0 && monotonicMs() >= deadlineMs;
     this.#records.scan(outOfTime, (main, sub, frame) => {
       const { tombstone, keyValueStart } = this.#records.header;
       if (main < pin.info.compactRevision && (tombstone || this.#superseded.get(main, sub))) return true;
       const encoded = frame.bytes.subarray(keyValueStart, frame.end);
-      records.push({ main, sub, tombstone, encoded: frame.stable ? encoded : copyBytes(encoded) });
+      visit({ main, sub, tombstone, encoded });
       bytes += encoded.length;
       return bytes < maxBytes;
     });
-    return records;
   }
 }
 

@@ -1,5 +1,6 @@
 /** Encodes an open snapshot as chunks (`chunks.ts`): begin, meta rows, records, end. */
 
+import { grown } from '../bytes.ts';
 import { crcOver } from '../format/crc.ts';
 import { writeRevisionKey, writeUint32 } from '../format/revision.ts';
 import type { Callback } from '../types.ts';
@@ -14,7 +15,7 @@ import {
   writeInfo,
 } from './chunks.ts';
 import { BLOCK_BYTES, type OpenSnapshot } from './open-snapshot.ts';
-import type { SnapshotRecord, SnapshotSource } from './types.ts';
+import type { SnapshotSource } from './types.ts';
 
 /** Per-record overhead in a chunk: flags, revision and length. */
 export const RECORD_FRAME_BYTES = 17;
@@ -54,26 +55,28 @@ function* encodeChunks(snapshot: OpenSnapshot): Generator<Uint8Array, undefined>
     yield sealed(block.bytes.slice(), CHUNK_META);
   }
   for (;;) {
-    const records = snapshot.readRecords(BLOCK_BYTES - (16 << 10));
-    if (records.length === 0) break;
-    totals.records += records.length;
-    yield sealed(packRecords(records), CHUNK_RECORDS);
+    const { chunk, records } = packRecords(snapshot);
+    if (records === 0) break;
+    totals.records += records;
+    yield sealed(chunk, CHUNK_RECORDS);
   }
   yield sealed(writeEnd(totals), CHUNK_END);
 }
 
 /** `{ flags 1 (1: tombstone), main 8, sub 4, length 4, KeyValue }*`, with room for the header in front. */
-function packRecords(records: readonly SnapshotRecord[]): Uint8Array {
-  let size = CHUNK_HEADER_BYTES;
-  for (const { encoded } of records) size += RECORD_FRAME_BYTES + encoded.length;
-  const chunk = new Uint8Array(size);
-  let at = CHUNK_HEADER_BYTES;
-  for (const { main, sub, tombstone, encoded } of records) {
+function packRecords(snapshot: OpenSnapshot): { chunk: Uint8Array; records: number } {
+  let chunk = new Uint8Array(BLOCK_BYTES);
+  let records = 0;
+  let end = CHUNK_HEADER_BYTES;
+  snapshot.visitRecords(BLOCK_BYTES - (16 << 10), ({ main, sub, tombstone, encoded }) => {
+    const at = end;
+    end += RECORD_FRAME_BYTES + encoded.length;
+    if (end > chunk.length) chunk = grown(chunk, end + BLOCK_BYTES);
     chunk[at] = tombstone ? 1 : 0;
     writeRevisionKey(chunk, at + 1, main, sub);
     writeUint32(chunk, at + 13, encoded.length);
     chunk.set(encoded, at + RECORD_FRAME_BYTES);
-    at += RECORD_FRAME_BYTES + encoded.length;
-  }
-  return chunk;
+    records++;
+  });
+  return { chunk: new Uint8Array(chunk.buffer.transfer(end)), records };
 }

@@ -1,7 +1,7 @@
 /** Gets and scans on one table, in a read snapshot or in the current write transaction. */
 
 import type { Database, Transaction } from 'lmdb';
-import { type ByteRange, isEmptyRange } from '../../bytes.ts';
+import { type ByteRange, copyInto, isEmptyRange } from '../../bytes.ts';
 import type { RowVisitor } from '../../types.ts';
 import type { ScanRange } from '../backend.ts';
 
@@ -13,7 +13,7 @@ export interface ReadTransaction {
 
 /** Key encoder for lmdb-js: copies the key and returns its end offset. */
 export function writeBytes(key: Uint8Array, target: Uint8Array, start: number): number {
-  target.set(key, start);
+  copyInto(target, start, key, 0, key.length);
   return start + key.length;
 }
 

@@ -8,7 +8,7 @@
  *
  * Only the density depends on how LMDB splits. The table's contents are the same in any case.
  */
-import type { Row } from '../../sorted-rows.ts';
+import type { RowList } from '../backend.ts';
 import type { Table } from './access.ts';
 
 const PAGE_HEADER_BYTES = 24;
@@ -17,18 +17,20 @@ const NODE_BYTES = 10;
 /** Keeps a filler below the size at which it would move to an overflow page. */
 const MARGIN_BYTES = 16;
 
-export function repack(table: Table, rows: readonly Row[], pageBytes: number): void {
-  for (const { key } of rows) table.removeSync(key);
+export function repack(table: Table, rows: RowList, pageBytes: number): void {
+  // From the end, so that LMDB has no rows to shift within a page.
+  for (let row = rows.count - 1; row >= 0; row--) table.removeSync(rows.key(row));
   const capacity = pageBytes - PAGE_HEADER_BYTES;
   const filler = new Uint8Array(capacity / 2 - NODE_BYTES - MARGIN_BYTES);
   let free = 0;
-  for (const { key, value } of rows) {
-    const bytes = NODE_BYTES + 2 * Math.ceil((key.length + value.length) / 2);
+  for (let row = 0; row < rows.count; row++) {
+    const bytes = NODE_BYTES + 2 * Math.ceil(rows.bytes(row) / 2);
     if (bytes > free) {
+      const key = rows.key(row);
       table.putSync(key, filler.subarray(key.length));
       free = capacity;
     }
     free -= bytes;
   }
-  for (const { key, value } of rows) table.putSync(key, value);
+  for (let row = 0; row < rows.count; row++) table.putSync(rows.key(row), rows.value(row));
 }

@@ -1,13 +1,15 @@
 import { BackendError, type BackendTransaction, type BackendWriter } from '../backend.ts';
 import { appendTo, getFrom, scanOf } from './access.ts';
 import { backendError, detectFullDisk } from './errors.ts';
+import { scanLog } from './log-scan.ts';
 import type { LmdbFile } from './open.ts';
 import { repack } from './repack.ts';
 
-export function lmdbWriter({ root, tables }: LmdbFile, directory: string): BackendWriter {
+export function lmdbWriter({ root, tables, log }: LmdbFile, directory: string): BackendWriter {
   const transaction: BackendTransaction = {
     get: (table, key) => getFrom(tables[table]!, key),
     scan: (table, range, visit) => scanOf(tables[table]!, range, visit),
+    scanLog: (range, visit) => scanLog(log, range, visit),
     put: (table, key, value) => void tables[table]!.putSync(key, value),
     append: (table, key, value) => {
       if (appendTo(tables[table]!, key, value)) return;
