@@ -19,6 +19,8 @@ export default {
   splitting: false,
   // V8 keeps the source in memory. Names are not shortened, for the sake of stack traces and profiles.
   minifyWhitespace: true,
+  // The global of this name is a getter, which V8 cannot inline.
+  banner: { js: `'use strict';const { Buffer } = require('node:buffer');` },
   sourcemap: false,
   // The bundler's own shaking does; a second one over this much takes minutes.
   treeshake: false,

@@ -206,7 +206,7 @@ export class Receiver implements FrameSink {
     // §6.9.1: "A receiver MAY respond with a stream error (Section 5.4.2) or connection error (Section 5.4.1)
     // of type FLOW_CONTROL_ERROR if it is unable to accept a frame."
     stream.receiveWindow -= frameBytes;
-    if (frameBytes > 0 && stream.receiveWindow < this.#lowestWindow) {
+    if (frameBytes > 0 && stream.receiveWindow < this.#lowestWindow()) {
       throw new StreamError(streamId, ErrorCode.FLOW_CONTROL_ERROR, 'DATA exceeds the window of the stream');
     }
     this.#countBody(stream, dataEnd - dataStart, endStream);
@@ -218,7 +218,7 @@ export class Receiver implements FrameSink {
    * §6.9.2: until it acknowledges our SETTINGS the client may use the default window, so ours may go
    * negative.
    */
-  get #lowestWindow(): number {
+  #lowestWindow(): number {
     if (this.#settingsAcked) return 0;
     return Math.min(0, this.#connection.limits.streamWindowBytes - DEFAULT_WINDOW_BYTES);
   }

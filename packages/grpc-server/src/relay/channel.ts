@@ -37,6 +37,8 @@ export class Channel<Sent extends object = never, Received = unknown> {
   onObject: ((message: Received) => void) | null = null;
   readonly #port: Pick<MessagePort, 'postMessage'>;
   readonly #afterPoll: (callback: () => void) => void;
+  /** Of `batch`. Buffer's own methods for numbers are several times slower. */
+  #view = new DataView(NO_ROOM.buffer);
   #length = PREFIX_BYTES;
   #isScheduled = false;
 
@@ -61,18 +63,21 @@ export class Channel<Sent extends object = never, Received = unknown> {
     if (this.#length + bytes > this.batch.length) {
       this.#flush();
       const needed = Math.max(PREFIX_BYTES + bytes, BATCH_BYTES);
-      if (needed > this.batch.length) this.batch = Buffer.allocUnsafeSlow(needed);
+      if (needed > this.batch.length) {
+        this.batch = Buffer.allocUnsafeSlow(needed);
+        this.#view = new DataView(this.batch.buffer);
+      }
     }
     if (!this.#isScheduled) {
       this.#isScheduled = true;
       this.#afterPoll(this.#endTurn);
     }
-    const { batch } = this;
+    const view = this.#view;
     const at = this.#length;
-    batch[at] = kind;
-    batch.writeUInt32LE(id, at + 1);
-    batch.writeUInt32LE(value, at + 5);
-    batch.writeUInt32LE(payloadBytes, at + 9);
+    view.setUint8(at, kind);
+    view.setUint32(at + 1, id, true);
+    view.setUint32(at + 5, value, true);
+    view.setUint32(at + 9, payloadBytes, true);
     this.#length += bytes;
     return at + HEADER_BYTES;
   }

@@ -477,7 +477,13 @@ class Writer {
 
   uint32(value: number): void {
     this.#reserve(4);
-    this.#end = this.#buffer.writeUInt32LE(value >>> 0, this.#end);
+    const buffer = this.#buffer;
+    const at = this.#end;
+    buffer[at] = value;
+    buffer[at + 1] = value >>> 8;
+    buffer[at + 2] = value >>> 16;
+    buffer[at + 3] = value >>> 24;
+    this.#end = at + 4;
   }
 
   /** Accepts signed and unsigned values. The reader chooses the interpretation. */

@@ -45,7 +45,7 @@ export class Lease implements LeaseRecord {
   }
 
   get id(): bigint {
-    return this.#rows.view.getBigInt64(this.#offset + ID);
+    return this.#rows.view.getBigInt64(this.#offset() + ID);
   }
 
   get ttlSec(): number {
@@ -61,16 +61,16 @@ export class Lease implements LeaseRecord {
   }
 
   set remainingSec(value: number) {
-    this.#rows.view.setFloat64(this.#offset + REMAINING, value);
+    this.#rows.view.setFloat64(this.#offset() + REMAINING, value);
   }
 
   /** When it ends, on the monotonic clock; Infinity where this member is not the primary. */
   get expiryMs(): number {
-    return this.#rows.view.getFloat64(this.#offset + EXPIRY);
+    return this.#rows.view.getFloat64(this.#offset() + EXPIRY);
   }
 
   set expiryMs(value: number) {
-    this.#rows.view.setFloat64(this.#offset + EXPIRY, value);
+    this.#rows.view.setFloat64(this.#offset() + EXPIRY, value);
   }
 
   /** Number of the primary's checkpoint proposal that may still be in flight, or 0. */
@@ -79,14 +79,14 @@ export class Lease implements LeaseRecord {
   }
 
   set pendingCheckpoint(value: number) {
-    this.#rows.view.setFloat64(this.#offset + PENDING_CHECKPOINT, value);
+    this.#rows.view.setFloat64(this.#offset() + PENDING_CHECKPOINT, value);
   }
 
   #integer(field: number): number {
-    return Math.trunc(this.#rows.view.getFloat64(this.#offset + field));
+    return Math.trunc(this.#rows.view.getFloat64(this.#offset() + field));
   }
 
-  get #offset(): number {
+  #offset(): number {
     assert(this.exists, 'a deleted lease is not used', this.slot);
     return this.slot * ROW_BYTES;
   }

@@ -178,7 +178,7 @@ export class Member {
     this.#wal = wal;
     this.#failpoint = failpoint;
     this.#recovered = { commit: hardState.commit, lastIndex: wal.lastIndex() };
-    this.#quota = new Quota(this.limits.quotaBytes, env, () => store.sizes().totalBytes);
+    this.#quota = new Quota(this.limits.quotaBytes, () => store.sizes().totalBytes);
     this.#confs = new ConfHistory(store.appliedIndex, members.conf);
     this.#updateIsLearner();
 
@@ -313,11 +313,12 @@ export class Member {
     done: ProposalDone,
     caller: Caller | null = null,
   ): void {
+    const nowMs = this.env.monotonicMs();
     if (this.#lifecycle.isClosing) done(new DomainError('SERVER_STOPPED'), null);
     else if (encodedBytes > this.limits.maxRequestBytes) done(new DomainError('REQUEST_TOO_LARGE'), null);
     else if (this.#isOverloaded(operation)) done(new DomainError('TOO_MANY_REQUESTS'), null);
-    else if (!this.#quota.fits(costBytes(operation))) this.#refuseOverQuota(done);
-    else this.proposeInternal(operation, deadlineMs, done, caller);
+    else if (!this.#quota.fits(costBytes(operation), nowMs)) this.#refuseOverQuota(done);
+    else this.proposeInternal(operation, deadlineMs, done, caller, nowMs);
   }
 
   /** Like `propose`, without its checks: for the member's own operations, such as raising an alarm. */
@@ -326,6 +327,7 @@ export class Member {
     deadlineMs: number,
     done: ProposalDone,
     caller: Caller | null = null,
+    nowMs = this.env.monotonicMs(),
   ): void {
     const sequence = this.#proposals.nextSequence();
     let data: Uint8Array;
@@ -336,7 +338,7 @@ export class Member {
       done(error, null);
       return;
     }
-    this.#register(sequence, data, deadlineMs, done);
+    this.#register(sequence, data, nowMs, deadlineMs, done);
     this.#driver.propose(sequence);
   }
 
@@ -348,7 +350,7 @@ export class Member {
     }
     const sequence = this.#proposals.nextSequence();
     const data = encodeConfChange(encodeChange({ origin: this.#proposals.origin, sequence }, change));
-    this.#register(sequence, data, deadlineMs, (error) => done(error));
+    this.#register(sequence, data, this.env.monotonicMs(), deadlineMs, (error) => done(error));
     this.#driver.proposeConfChange(sequence);
   }
 
@@ -375,8 +377,7 @@ export class Member {
     if (this.#canRaise(memberId, AlarmKind.corrupt)) this.#raise(memberId, AlarmKind.corrupt, () => {});
   }
 
-  #register(sequence: number, data: Uint8Array, deadlineMs: number, done: ProposalDone): void {
-    const nowMs = this.env.monotonicMs();
+  #register(sequence: number, data: Uint8Array, nowMs: number, deadlineMs: number, done: ProposalDone): void {
     const untilMs = Math.min(deadlineMs, nowMs + this.limits.requestTimeoutMs);
     this.newestTimeline = this.#proposals.add(sequence, data, nowMs, untilMs, done);
   }
@@ -386,11 +387,13 @@ export class Member {
     const { refusal, outcome } = applied;
     if (operation.kind === 'member-update' && refusal === null) this.#peers.update();
     if (refusal === null) this.activity.applied(operation, this.isLeader);
-    const done = this.#proposals.take(origin, sequence, data, this.#applyLoop.committedMs);
+    const { committedMs } = this.#applyLoop;
+    const done = this.#proposals.take(origin, sequence, data, committedMs);
     if (done !== null) this.#failpoint('beforeAnswer');
     // Writes through other members fill this disk too, so every entry is checked. As in etcd, the write
     // that crosses the quota is applied and still reported as NOSPACE (sem-177).
-    if (refusal === null && !this.#quota.fits(costBytes(operation))) this.#refuseOverQuota(done);
+    if (refusal === null && !this.#quota.fits(costBytes(operation), committedMs ?? 0))
+      this.#refuseOverQuota(done);
     else done?.(refusal, outcome);
     this.#lifecycle.checkDrained();
   }

@@ -1,7 +1,5 @@
-import { SimEnv } from '@quorate/testing';
 import { describe, expect, test } from 'vitest';
 import type { PutOperation, TxnOperation } from '../apply/operations.ts';
-import type { Env } from '../env.ts';
 import { costBytes, Quota } from './quota.ts';
 
 const put: PutOperation = {
@@ -33,25 +31,22 @@ describe('quota', () => {
   });
 
   test('sem-176 size and cost together must stay below the limit; what costs nothing always fits', () => {
-    const quota = new Quota(1000, new SimEnv(1) as unknown as Env, () => 800);
-    expect([quota.fits(199), quota.fits(200), quota.fits(0)]).toEqual([true, false, true]);
-    expect(new Quota(1000, new SimEnv(1) as unknown as Env, () => 5000).fits(0)).toBe(true);
+    const quota = new Quota(1000, () => 800);
+    expect([quota.fits(199, 0), quota.fits(200, 0), quota.fits(0, 0)]).toEqual([true, false, true]);
+    expect(new Quota(1000, () => 5000).fits(0, 0)).toBe(true);
   });
 
   test('sem-174 no limit when it is zero or less', () => {
-    expect(new Quota(-1, new SimEnv(1) as unknown as Env, () => 1e15).fits(1e9)).toBe(true);
+    expect(new Quota(-1, () => 1e15).fits(1e9, 0)).toBe(true);
   });
 
   test('the size is asked again when it is old', () => {
-    const env = new SimEnv(1);
     let size = 0;
-    const quota = new Quota(1000, env as unknown as Env, () => size);
-    expect(quota.fits(10)).toBe(true);
+    const quota = new Quota(1000, () => size);
+    expect(quota.fits(10, 0)).toBe(true);
     size = 2000;
-    expect(quota.fits(10)).toBe(true);
-    env.advance(100);
-    expect(quota.fits(10)).toBe(true);
-    env.advance(1);
-    expect(quota.fits(10)).toBe(false);
+    expect(quota.fits(10, 0)).toBe(true);
+    expect(quota.fits(10, 100)).toBe(true);
+    expect(quota.fits(10, 101)).toBe(false);
   });
 });

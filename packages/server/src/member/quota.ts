@@ -6,7 +6,6 @@
  */
 
 import type { Operation, TxnStep } from '../apply/operations.ts';
-import type { Env } from '../env.ts';
 import { isDeletion } from '../v2/store/operations.ts';
 
 const PUT_BYTES = 256;
@@ -37,7 +36,6 @@ function sumOf(steps: readonly TxnStep[]): number {
 
 export class Quota {
   readonly #limitBytes: number;
-  readonly #env: Env;
   readonly #sizeBytes: () => number;
   #lastSize = 0;
   #measuredMs = Number.NEGATIVE_INFINITY;
@@ -46,9 +44,8 @@ export class Quota {
    * @param limitBytes 0 or less means no limit
    * @param sizeBytes returns the size of the database, including unflushed writes
    */
-  constructor(limitBytes: number, env: Env, sizeBytes: () => number) {
+  constructor(limitBytes: number, sizeBytes: () => number) {
     this.#limitBytes = limitBytes;
-    this.#env = env;
     this.#sizeBytes = sizeBytes;
   }
 
@@ -57,12 +54,11 @@ export class Quota {
     this.#measuredMs = Number.NEGATIVE_INFINITY;
   }
 
-  /** Whether `cost` more bytes fit. A cost of 0 always does. */
-  fits(cost: number): boolean {
+  /** Whether `cost` more bytes fit. A cost of 0 always does. @param nowMs monotonic; it may lag */
+  fits(cost: number, nowMs: number): boolean {
     if (cost === 0 || this.#limitBytes <= 0) return true;
-    const now = this.#env.monotonicMs();
-    if (now - this.#measuredMs > SIZE_MAX_AGE_MS) {
-      this.#measuredMs = now;
+    if (nowMs - this.#measuredMs > SIZE_MAX_AGE_MS) {
+      this.#measuredMs = nowMs;
       this.#lastSize = this.#sizeBytes();
     }
     return this.#lastSize + cost < this.#limitBytes;

@@ -74,10 +74,10 @@ export class KeepAliveCall implements StreamListener {
   }
 
   #run(): void {
-    while (!this.#isFull && this.#waiting.length > 0) this.#renew(this.#waiting.shift()!);
+    while (!this.#isFull() && this.#waiting.length > 0) this.#renew(this.#waiting.shift()!);
     if (this.#ended) return;
-    if (this.#isFull !== this.#paused) {
-      this.#paused = this.#isFull;
+    if (this.#isFull() !== this.#paused) {
+      this.#paused = this.#isFull();
       if (this.#paused) this.#call.pause();
       else this.#call.resume();
     }
@@ -87,7 +87,7 @@ export class KeepAliveCall implements StreamListener {
     }
   }
 
-  get #isFull(): boolean {
+  #isFull(): boolean {
     return this.#ended || this.#blocked || this.#inFlight.length >= MAX_IN_FLIGHT;
   }
 

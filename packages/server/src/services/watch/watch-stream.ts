@@ -87,7 +87,7 @@ export class WatchCall implements WatchConsumer, StreamListener {
         break;
       case 'cancel':
         if (this.#stream.cancel(request.watchId)) {
-          this.#answer({ watchId: request.watchId, canceled: true, revision: this.#revision });
+          this.#answer({ watchId: request.watchId, canceled: true, revision: this.#revision() });
         }
         break;
       case 'progress':
@@ -145,7 +145,7 @@ export class WatchCall implements WatchConsumer, StreamListener {
     this.#options.onEnd(this);
   }
 
-  get #revision(): number {
+  #revision(): number {
     return this.#options.member.store.revision;
   }
 
@@ -187,7 +187,7 @@ export class WatchCall implements WatchConsumer, StreamListener {
       fragment: request.fragment,
     });
     if (watch instanceof Watch) {
-      this.#answer({ watchId: watch.id, created: true, revision: this.#revision });
+      this.#answer({ watchId: watch.id, created: true, revision: this.#revision() });
     } else {
       this.#refuse(REFUSAL_REASONS[watch]);
     }
@@ -195,7 +195,7 @@ export class WatchCall implements WatchConsumer, StreamListener {
 
   /** A refusal is one response with both `created` and `canceled` set (sem-106). */
   #refuse(cancelReason: string): void {
-    const revision = this.#revision;
+    const revision = this.#revision();
     this.#answer({ watchId: NO_WATCH_ID, created: true, canceled: true, cancelReason, revision });
   }
 
