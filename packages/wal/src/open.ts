@@ -25,6 +25,7 @@ import { SegmentWriter, type WriterOptions } from './writer/segment-writer.ts';
 export const WAL_DEFAULTS = {
   /** Small enough to release space promptly, large enough that starting a new segment is rare. */
   segmentBytes: 8 * 1024 * 1024,
+  largeSegmentBytes: 32 * 1024 * 1024,
   spareSegments: 2,
 } as const;
 
@@ -76,6 +77,13 @@ function settingsOf(options: WalOptions, disk: Disk): WriterOptions {
   if (!Number.isSafeInteger(segmentBytes) || segmentBytes % 4096 !== 0 || segmentBytes < MIN_SEGMENT_BYTES) {
     throw new RangeError(`segmentBytes must be a multiple of 4096, got ${segmentBytes}`);
   }
+  const largeSegmentBytes =
+    options.largeSegmentBytes ?? options.segmentBytes ?? WAL_DEFAULTS.largeSegmentBytes;
+  if (largeSegmentBytes % 4096 !== 0 || largeSegmentBytes < segmentBytes) {
+    throw new RangeError(
+      `largeSegmentBytes must be a multiple of 4096 and at least segmentBytes, got ${largeSegmentBytes}`,
+    );
+  }
   if (!Number.isSafeInteger(spareSegments) || spareSegments < 0) {
     throw new RangeError(`spareSegments must be 0 or more, got ${spareSegments}`);
   }
@@ -86,6 +94,7 @@ function settingsOf(options: WalOptions, disk: Disk): WriterOptions {
     disk,
     directory: options.directory,
     segmentBytes,
+    largeSegmentBytes,
     spareSegments,
     noSync: options.unsafeNoSync ?? false,
     failpoint: options.failpoint ?? NO_FAILPOINTS,

@@ -1,7 +1,7 @@
 /**
  * What a host sees of an open log, the same with the writer on the thread pool and on the caller's thread.
  */
-import { mkdtempSync, rmSync, statSync } from 'node:fs';
+import { mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Random, SimDisk } from '@quorate/testing';
@@ -191,6 +191,22 @@ for (const [mode, extra] of [
         expect(expected.equals(again.wal.entries(i, i + 1, 1)[0]!.data), `entry ${i}`).toBe(true);
       }
       await again.wal.close();
+    });
+
+    it('uses large segments only while batches are large', async () => {
+      const { wal } = await open({ largeSegmentBytes: 262_144 });
+      const sizeAfter = async (batches: number, bytes: number): Promise<number> => {
+        for (let i = 0; i < batches; i++) {
+          await append(wal, { entries: [entry(wal.lastIndex() + 1, 1, Buffer.alloc(bytes))] });
+          wal.release(wal.lastIndex());
+        }
+        const segments = readdirSync(directory).filter((name) => name.endsWith('.wal'));
+        return statSync(join(directory, segments.sort().at(-1)!)).size;
+      };
+      expect(await sizeAfter(40, 6_000)).toBe(65_536);
+      expect(await sizeAfter(40, 20_000)).toBe(262_144);
+      expect(await sizeAfter(250, 6_000)).toBe(65_536);
+      await wal.close();
     });
 
     it('releases whole segments, keeps the newest, and reuses their files', async () => {

@@ -180,6 +180,7 @@ class History {
       directory: '/d/wal',
       metadata,
       segmentBytes: 8192,
+      largeSegmentBytes: 16_384,
       spareSegments: 1,
       unsafeNoSync: this.#noSync,
       disk,

@@ -15,7 +15,13 @@ const IN_ROW = 32;
 
 async function setUp(segmentBytes = 1 << 20, seed = 0) {
   const disk = new SimDisk(new Random(seed, 'disk'));
-  const options = { directory: DIRECTORY, metadata: METADATA, segmentBytes, disk };
+  const options = {
+    directory: DIRECTORY,
+    metadata: METADATA,
+    segmentBytes,
+    largeSegmentBytes: 2 * segmentBytes,
+    disk,
+  };
   await openWalInline(options).wal.close();
   const seen = { sizes: [] as number[], acknowledged: 0, failures: [] as unknown[] };
   const clock = { nowMs: 0, frameMs: 0 };
@@ -109,7 +115,7 @@ it('large frames and work on segments never block the caller', async () => {
   expect(append(127 * 1024, true)).toEqual([]);
   expect(append(128 * 1024, true)).toEqual(['write', 'sync']);
   const calls = Array.from({ length: 8 }, () => append(100 * 1024, true));
-  expect(calls).toContainEqual(['create', 'preallocate', 'sync']);
+  expect(calls).toContainEqual(['create', 'sync directory', 'preallocate', 'sync']);
   expect(calls.at(-1)).toEqual(['write', 'sync', 'rename', 'sync directory', 'sync']);
   queue.release(2);
   expect(drain()).toEqual(['rename', 'sync directory']);
@@ -121,7 +127,7 @@ it('a quiet log prepares its next segment, gives way to an append, and then need
   timers.shift()!();
   expect(drain()).toEqual([]);
   timers.shift()!();
-  expect(append(10, true)).toEqual(['create', 'preallocate', 'sync', 'sync']);
+  expect(append(10, true)).toEqual(['create', 'sync directory', 'preallocate', 'sync', 'sync']);
   timers.shift()!();
   expect(drain()).toHaveLength(6);
   expect(timers).toEqual([]);

@@ -24,6 +24,7 @@ function setUp() {
       disk,
       directory: DIRECTORY,
       segmentBytes: SEGMENT_BYTES,
+      largeSegmentBytes: SEGMENT_BYTES,
       spareSegments: 1,
       noSync: false,
       failpoint: NO_FAILPOINTS,

@@ -1,5 +1,5 @@
 /** Makes the calls of `disk.ts` in libuv's thread pool. */
-import { close, fdatasync, fsync, open, rename, unlink, write, writeFile } from 'node:fs';
+import { close, fdatasync, fsync, openSync, rename, unlink, write, writeFile, writev } from 'node:fs';
 import { assert } from '../assert.ts';
 import { DiskError, type DiskFile } from '../disk.ts';
 import type { DiskCall } from '../disk-task.ts';
@@ -36,17 +36,23 @@ function descriptorOf(file: DiskFile): number {
 function writeAll(file: DiskFile, data: Uint8Array, offset: number, done: Done): void {
   write(descriptorOf(file), data, 0, data.length, offset, (error, count) => {
     if (error !== null || count === data.length) done(error);
-    else if (count === 0) done(new DiskError({ code: 'SHORT_WRITE', operation: 'write', path: file.path }));
+    else if (count === 0) done(shortWrite(file));
     else writeAll(file, data.subarray(count), offset + count, done);
   });
 }
 
 function writeZeros(file: DiskFile, from: number, to: number, done: Done): void {
-  const zeros = ZEROS.subarray(0, Math.max(0, to - from));
-  writeAll(file, zeros, from, (error) => {
-    if (error !== null || from + zeros.length >= to) done(error);
-    else writeZeros(file, from + zeros.length, to, done);
+  const parts = [ZEROS.subarray(0, Math.max(0, to - from))];
+  for (let at = from + ZEROS.length; at < to; at += ZEROS.length) parts.push(ZEROS.subarray(0, to - at));
+  writev(descriptorOf(file), parts, from, (error, count) => {
+    if (error !== null || from + count >= to) done(error);
+    else if (count === 0) done(shortWrite(file));
+    else writeZeros(file, from + count, to, done);
   });
+}
+
+function shortWrite({ path }: DiskFile): DiskError {
+  return new DiskError({ code: 'SHORT_WRITE', operation: 'write', path });
 }
 
 function syncFolder(path: string, done: Done): void {
@@ -55,8 +61,17 @@ function syncFolder(path: string, done: Done): void {
     setImmediate(done, null);
     return;
   }
-  open(path, 'r', (openError, descriptor) => {
-    if (openError !== null) done(openError);
-    else fsync(descriptor, (error) => close(descriptor, (closeError) => done(error ?? closeError)));
+  // Each trip through the pool waits for the busy main thread, so only the sync makes the task wait for one.
+  let descriptor: number;
+  try {
+    descriptor = openSync(path, 'r');
+  } catch (error) {
+    setImmediate(done, error as Error);
+    return;
+  }
+  fsync(descriptor, (error) => {
+    // Nothing was written through it, so a failure to close loses nothing.
+    close(descriptor, () => {});
+    done(error);
   });
 }

@@ -13,13 +13,14 @@ import { isSpareName, joinPath, spareName } from './segment-name.ts';
 const STEP_BYTES = 256 * 1024;
 
 export class SegmentPool {
+  /** Size of the spares that are begun from now on. */
+  segmentBytes: number;
   readonly #disk: Disk;
   readonly #directory: string;
-  readonly #segmentBytes: number;
   readonly #limit: number;
   readonly #noSync: boolean;
   #ready: string[] = [];
-  #filling: { file: DiskFile; bytes: number } | null = null;
+  #filling: { file: DiskFile; bytes: number; fullBytes: number } | null = null;
   #full = false;
 
   constructor(options: {
@@ -31,7 +32,7 @@ export class SegmentPool {
   }) {
     this.#disk = options.disk;
     this.#directory = options.directory;
-    this.#segmentBytes = options.segmentBytes;
+    this.segmentBytes = options.segmentBytes;
     this.#limit = options.limit;
     this.#noSync = options.noSync;
     for (const name of this.#disk.list(this.#directory)) if (isSpareName(name)) this.#adoptFound(name);
@@ -42,11 +43,11 @@ export class SegmentPool {
     const path = joinPath(this.#directory, name);
     const file = this.#disk.open(path, 'write');
     const bytes = file.size();
-    if (bytes === this.#segmentBytes && this.hasRoom) {
+    if (bytes === this.segmentBytes && this.hasRoom) {
       this.#ready.push(path);
       file.close();
-    } else if (bytes < this.#segmentBytes && this.#filling === null) {
-      this.#filling = { file, bytes };
+    } else if (bytes < this.segmentBytes && this.#filling === null) {
+      this.#filling = { file, bytes, fullBytes: this.segmentBytes };
     } else {
       file.close();
       this.#disk.remove(path);
@@ -76,7 +77,7 @@ export class SegmentPool {
 
   /** How much of the next spare is ready. */
   get filledBytes(): number {
-    return this.#ready.length > 0 ? this.#segmentBytes : (this.#filling?.bytes ?? 0);
+    return this.#ready.length > 0 ? this.segmentBytes : (this.#filling?.bytes ?? 0);
   }
 
   /**
@@ -96,10 +97,10 @@ export class SegmentPool {
     return true;
   }
 
-  /** A file of at least segment size, under a spare name. @throws DiskError with code ENOSPC */
+  /** A file for a segment, under a spare name. @throws DiskError with code ENOSPC */
   *take(number: number): DiskTask<string> {
     this.#full = false;
-    while (this.#ready.length === 0) yield* this.#fill(number, this.#segmentBytes);
+    while (this.#ready.length === 0) yield* this.#fill(number, Number.POSITIVE_INFINITY);
     return this.#ready.shift()!;
   }
 
@@ -112,15 +113,17 @@ export class SegmentPool {
     if (this.#filling === null) {
       const path = this.freePath(number);
       yield { kind: 'create', path };
-      this.#filling = { file: this.#disk.open(path, 'write'), bytes: 0 };
+      this.#filling = { file: this.#disk.open(path, 'write'), bytes: 0, fullBytes: this.segmentBytes };
+      // A removed spare may have had this name, and must not come back to be renamed in this one's place.
+      if (!this.#noSync) yield { kind: 'sync directory', path: this.#directory };
     }
-    const { file } = this.#filling;
-    const bytes = Math.min(wanted, this.#segmentBytes);
+    const { file, fullBytes } = this.#filling;
+    const bytes = Math.min(wanted, fullBytes);
     yield { kind: 'preallocate', file, length: bytes };
     // Synced step by step, so that the sync of a log write never waits for megabytes of zeros.
     if (!this.#noSync) yield { kind: 'sync', file };
     this.#filling.bytes = bytes;
-    if (bytes < this.#segmentBytes) return;
+    if (bytes < fullBytes) return;
     this.#ready.push(file.path);
     file.close();
     this.#filling = null;

@@ -47,6 +47,7 @@ export interface WriterOptions {
   readonly disk: Disk;
   readonly directory: string;
   readonly segmentBytes: number;
+  readonly largeSegmentBytes: number;
   readonly spareSegments: number;
   readonly noSync: boolean;
   readonly failpoint: Failpoint;
@@ -57,6 +58,8 @@ const ALLOCATION_BYTES = 4096;
 const BUFFER_STEP_BYTES = 128 * 1024;
 /** A larger buffer is not kept even for the next frame. */
 const MAX_KEPT_BYTES = 8 * 1024 * 1024;
+/** Starting and releasing a segment take as long as three frames, so it should hold many more than that. */
+const MIN_FRAMES = 8;
 const NO_BYTES: Buffer = Buffer.alloc(0);
 
 export class SegmentWriter {
@@ -67,6 +70,8 @@ export class SegmentWriter {
   /** The newest segment, and its size. */
   #file: DiskFile | null = null;
   #capacity = 0;
+  /** What has been appended to it since it was opened. */
+  #appended = { frames: 0, bytes: 0 };
   #buffer = NO_BYTES;
 
   constructor(options: WriterOptions, state: WriterState) {
@@ -118,6 +123,8 @@ export class SegmentWriter {
     if (!this.#options.noSync) yield { kind: 'sync', file, isFrame: true };
     this.#failpoint('walAfterSync');
     state.offset += bytes;
+    this.#appended.frames++;
+    this.#appended.bytes += bytes;
     state.marker = group.marker ?? state.marker;
     state.hardState = group.hardState ?? state.hardState;
     state.lastIndex = group.lastIndex;
@@ -157,7 +164,10 @@ export class SegmentWriter {
 
   /** Cuts a segment; a frame larger than a segment gets a longer file. */
   *#makeRoom(bytes: number): DiskTask {
+    const { segmentBytes, largeSegmentBytes } = this.#options;
+    const hadLargeFrames = MIN_FRAMES * this.#appended.bytes > this.#appended.frames * segmentBytes;
     yield* this.cut();
+    this.#spares.segmentBytes = hadLargeFrames ? largeSegmentBytes : segmentBytes;
     const needed = this.#state.offset + bytes;
     if (needed <= this.#capacity) return;
     this.#capacity = roundUp(needed, ALLOCATION_BYTES);
@@ -210,13 +220,13 @@ export class SegmentWriter {
    * Removes or recycles segments below `segment`, oldest first and syncing each, so a crash leaves no gap.
    */
   *#release(segment: number): DiskTask {
-    const { directory, segmentBytes, noSync } = this.#options;
+    const { directory, noSync } = this.#options;
     if (this.#segments[0]! >= segment) return;
     this.#failpoint('walBeforeRelease');
     while (this.#segments.length > 1 && this.#segments[0]! < segment) {
       const number = this.#segments.shift()!;
       const path = joinPath(directory, segmentName(number));
-      const reused = this.#spares.hasRoom && this.#sizeOf(path) === segmentBytes;
+      const reused = this.#spares.hasRoom && this.#sizeOf(path) === this.#spares.segmentBytes;
       const sparePath = this.#spares.freePath(number);
       yield reused ? { kind: 'rename', path, to: sparePath } : { kind: 'remove', path };
       this.#failpoint('walBeforeReleaseDirectorySync');
@@ -241,7 +251,7 @@ export class SegmentWriter {
     const next = this.#segment + 1;
     if (quiet) return yield* this.#spares.step(next);
     // Under load, spread the work over the second half of this segment, so that no write waits long.
-    const { segmentBytes } = this.#options;
+    const { segmentBytes } = this.#spares;
     const wantedBytes = Math.floor((this.#state.offset / this.#capacity) * 2 * segmentBytes) - segmentBytes;
     if (wantedBytes <= this.#spares.filledBytes) return false;
     return yield* this.#spares.step(next, wantedBytes);
@@ -257,6 +267,7 @@ export class SegmentWriter {
     const { disk, directory } = this.#options;
     this.#file = disk.open(joinPath(directory, segmentName(this.#segment)), 'write');
     this.#capacity = this.#file.size();
+    this.#appended = { frames: 0, bytes: 0 };
   }
 
   #sizeOf(path: string): number {
