@@ -174,12 +174,12 @@ describe('ends that are no crash', () => {
 
 const strace = findProgram('strace');
 
-/** Options that confine strace to the first thousand segments of the WAL. */
-const onlyTheWal = (folder: string) =>
-  Array.from(
-    { length: 1000 },
-    (_, n) => `--trace-path=${folder}/wal/${n.toString(16).padStart(16, '0')}.wal`,
-  );
+/** The files to which a fault can be confined, in a data folder. */
+const FILES = {
+  'any file': [],
+  'the log': Array.from({ length: 1000 }, (_, n) => `wal/${n.toString(16).padStart(16, '0')}.wal`),
+  'the store': Array.from({ length: 1000 }, (_, n) => `store/store-${String(n).padStart(6, '0')}.mdb`),
+};
 
 describe('a disk that fails (strace)', () => {
   /** The nth call of that name, in any thread, and all after it fail. */
@@ -196,18 +196,23 @@ describe('a disk that fails (strace)', () => {
   ];
 
   test.skipIf(strace === null).each([
-    ['case-16 fdatasync fails', 'fdatasync', 'EIO', 60],
-    ['case-17 pwrite64 fails', 'pwrite64', 'EIO', 120],
-    ['case-18 pwrite64 finds the disk full', 'pwrite64', 'ENOSPC', 120],
-    ['case-20 the file system turns read-only', 'pwrite64', 'EROFS', 90],
-  ])('%s: the member ends, acknowledged writes stay', { timeout: 180_000 }, async (_, call, error, from) => {
-    const folder = newFolder();
-    const spoken = new Spoken();
-    // Failed commits of the store are injected by failpoints, above.
-    const under = [...failing(call, error, from), ...(call === 'pwrite64' ? onlyTheWal(folder) : [])];
-    const end = await runHost({ folder, run: 'r1', seconds: 40, under }, spoken);
-    expect([end.code, end.signal]).toEqual([1, null]);
-    expect(spoken.ups).toBe(1);
-    await expectIntact(folder, spoken);
-  });
+    ['case-16 fdatasync fails', 'any file', 'fdatasync', 'EIO', 60],
+    ['case-17 pwrite64 fails', 'the log', 'pwrite64', 'EIO', 120],
+    ['case-18 pwrite64 finds the disk full', 'the log', 'pwrite64', 'ENOSPC', 120],
+    ['case-20 the file system turns read-only', 'the log', 'pwrite64', 'EROFS', 90],
+    ['case-17 a write fails', 'the store', 'pwrite64,writev', 'EIO', 40],
+  ] as const)(
+    '%s (%s): the member ends, acknowledged writes stay',
+    { timeout: 180_000 },
+    async (_, files, call, error, from) => {
+      const folder = newFolder();
+      const spoken = new Spoken();
+      const paths = FILES[files].map((path) => `--trace-path=${folder}/${path}`);
+      const under = [...failing(call, error, from), ...paths];
+      const end = await runHost({ folder, run: 'r1', seconds: 40, under }, spoken);
+      expect([end.code, end.signal]).toEqual([1, null]);
+      expect(spoken.ups).toBe(1);
+      await expectIntact(folder, spoken);
+    },
+  );
 });
