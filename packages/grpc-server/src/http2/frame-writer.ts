@@ -8,7 +8,7 @@ import { type ChunkPool, MAX_CHUNK_BYTES, MIN_CHUNK_BYTES } from './chunk-pool.t
 import { DEFAULT_MAX_FRAME_BYTES, Flag, FRAME_HEADER_BYTES, FrameType } from './frame.ts';
 
 /** From this size on, a separate buffer in the write is cheaper than a copy. */
-const LARGE_PAYLOAD_BYTES = 8 * 1024;
+const LARGE_PAYLOAD_BYTES = 4 * 1024;
 /** gRPC's five bytes in front of a message: compressed flag and length. */
 export const MESSAGE_PREFIX_BYTES = 5;
 

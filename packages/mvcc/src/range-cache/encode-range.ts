@@ -37,7 +37,7 @@ export function encodeRange(
   }
   starts.push(page.bytes);
   // Copy into one exactly sized buffer, since the entry is long-lived.
-  const bytes = Buffer.allocUnsafeSlow(page.bytes);
+  const bytes = new Uint8Array(Buffer.allocUnsafeSlow(page.bytes).buffer);
   let used = 0;
   for (const chunk of page.finish()) {
     bytes.set(chunk, used);

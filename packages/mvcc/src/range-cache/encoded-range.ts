@@ -8,39 +8,38 @@
  * A word is the four key bytes after the common prefix. Searches use the words, which are contiguous in
  * memory, and compare full keys only on ties. Reading a subrange takes two searches and no copy.
  */
+import { latin1 } from '../bytes.ts';
 import { readVarint, varintEnd } from '../format/varint.ts';
 
 /** Estimated memory overhead per instance. */
 const OBJECT_BYTES = 400;
 
 export class EncodedRange {
+  readonly count: number;
   readonly #bytes: Uint8Array;
-  readonly #start: Uint32Array;
-  readonly #words: Uint32Array;
-  /** Length of the keys' common prefix. */
-  readonly #common: number;
+  /** Start and word of each record, then the end. A search is mostly cache misses, so they lie together. */
+  readonly #index: Uint32Array;
+  /** The keys' common prefix, a character for each byte. */
+  readonly #prefix: string;
   /** The second result of `#keyStart`. */
   #keyEnd = 0;
 
   /** @param start the offset of each record, followed by the length of `bytes` */
   constructor(bytes: Uint8Array, start: Uint32Array) {
     this.#bytes = bytes;
-    this.#start = start;
-    this.#words = new Uint32Array(this.count);
-    this.#common = this.count === 0 ? 0 : commonBytes(this.key(0), this.key(this.count - 1));
+    this.count = start.length - 1;
+    this.#index = new Uint32Array(2 * this.count + 1);
+    for (let i = 0; i <= this.count; i++) this.#index[2 * i] = start[i]!;
+    this.#prefix = this.count === 0 ? '' : commonPrefix(this.key(0), this.key(this.count - 1));
     for (let i = 0; i < this.count; i++) {
       const at = this.#keyStart(i);
-      this.#words[i] = wordAt(bytes, at + this.#common, this.#keyEnd);
+      this.#index[2 * i + 1] = wordAt(bytes, at + this.#prefix.length, this.#keyEnd);
     }
-  }
-
-  get count(): number {
-    return this.#start.length - 1;
   }
 
   /** Memory used, in bytes. */
   get size(): number {
-    return this.#bytes.length + this.#start.byteLength + this.#words.byteLength + OBJECT_BYTES;
+    return this.#bytes.length + this.#index.byteLength + this.#prefix.length + OBJECT_BYTES;
   }
 
   /** The first record whose key is not below `key`; `count` when there is none. */
@@ -49,13 +48,13 @@ export class EncodedRange {
     if (count === 0) return 0;
     const order = this.#compareCommon(key);
     if (order !== 0) return order < 0 ? count : 0;
-    const word = wordAt(key, this.#common, key.length);
-    const words = this.#words;
+    const word = wordAt(key, this.#prefix.length, key.length);
+    const index = this.#index;
     let low = 0;
     let high = count;
     while (low < high) {
       const middle = (low + high) >>> 1;
-      const at = words[middle]!;
+      const at = index[2 * middle + 1]!;
       if (at < word || (at === word && this.#compare(middle, key) < 0)) low = middle + 1;
       else high = middle;
     }
@@ -64,7 +63,7 @@ export class EncodedRange {
 
   /** Records `[first, end)` as they go on the wire. */
   slice(first: number, end: number): Uint8Array {
-    return this.#bytes.subarray(this.#start[first]!, this.#start[end]!);
+    return this.#bytes.subarray(this.#index[2 * first]!, this.#index[2 * end]!);
   }
 
   key(index: number): Uint8Array {
@@ -74,7 +73,7 @@ export class EncodedRange {
 
   /** Leaves the end in `#keyEnd`. Every key has at least one byte, so each `KeyValue` begins with its key. */
   #keyStart(index: number): number {
-    readVarint(this.#bytes, this.#start[index]! + 1);
+    readVarint(this.#bytes, this.#index[2 * index]! + 1);
     const keyBytes = readVarint(this.#bytes, varintEnd + 1);
     this.#keyEnd = varintEnd + keyBytes;
     return varintEnd;
@@ -82,9 +81,8 @@ export class EncodedRange {
 
   /** Compares the common prefix with `key`. Returns 0 if `key` starts with it. */
   #compareCommon(key: Uint8Array): number {
-    const start = this.#keyStart(0);
-    for (let i = 0; i < this.#common; i++) {
-      const difference = this.#bytes[start + i]! - (key[i] ?? -1);
+    for (let i = 0; i < this.#prefix.length; i++) {
+      const difference = this.#prefix.charCodeAt(i) - (key[i] ?? -1);
       if (difference !== 0) return difference;
     }
     return 0;
@@ -95,7 +93,7 @@ export class EncodedRange {
     const start = this.#keyStart(index);
     const length = this.#keyEnd - start;
     const shorter = Math.min(length, key.length);
-    for (let i = this.#common; i < shorter; i++) {
+    for (let i = this.#prefix.length; i < shorter; i++) {
       const difference = bytes[start + i]! - key[i]!;
       if (difference !== 0) return difference;
     }
@@ -103,11 +101,11 @@ export class EncodedRange {
   }
 }
 
-function commonBytes(a: Uint8Array, b: Uint8Array): number {
+function commonPrefix(a: Uint8Array, b: Uint8Array): string {
   const shorter = Math.min(a.length, b.length);
   let common = 0;
   while (common < shorter && a[common] === b[common]) common++;
-  return common;
+  return latin1(a.subarray(0, common));
 }
 
 /** Four bytes starting at `at`, big-endian and zero-padded. */

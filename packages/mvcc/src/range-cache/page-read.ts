@@ -16,6 +16,13 @@ import { PageBuilder } from './page-builder.ts';
 export class PageRead extends RangeScan<RangePage> {
   readonly #page = new PageBuilder();
   #batchBytes = 0;
+  /** Where the scan probably goes on. Spans may be split or merged between two slices. */
+  #nextSpan = 0;
+  /**
+   * The last record taken, if it was cached. Reading a key is a cache miss, so only the final one is read.
+   */
+  #lastRange: EncodedRange | null = null;
+  #lastRecord = 0;
 
   constructor(view: ReadView, options: PageOptions) {
     super(view, options);
@@ -36,7 +43,7 @@ export class PageRead extends RangeScan<RangePage> {
   /** Reads from `at` to the end of its span, or one batch of that. */
   protected readBatch(at: Uint8Array): void {
     const { rangeCache } = this.view;
-    let index = rangeCache.find(at);
+    let index = rangeCache.startsAt(this.#nextSpan, at) ? this.#nextSpan : rangeCache.find(at);
     // The cache only applies if the span has not changed since the read's revision.
     if (rangeCache.span(index).changedAt <= this.revision || this.revision === this.view.revision) {
       if (!rangeCache.span(index).cacheable) index = this.#split(index, at);
@@ -46,11 +53,11 @@ export class PageRead extends RangeScan<RangePage> {
         rangeCache.store(index, made.encoded, made.end);
         // The span was split and may now end before `at`.
         if (made.end !== null && compareBytes(made.end, at) <= 0) return;
-        this.#readCached(made.encoded, at, rangeCache.to(index));
+        this.#readCached(made.encoded, at, index);
         return;
       }
       if (span.encoded !== null) {
-        this.#readCached(span.encoded, at, rangeCache.to(index));
+        this.#readCached(span.encoded, at, index);
         return;
       }
     }
@@ -69,15 +76,19 @@ export class PageRead extends RangeScan<RangePage> {
     return this.high === null || compareBytes(to, this.high) < 0 ? to : this.high;
   }
 
-  #readCached(encoded: EncodedRange, at: Uint8Array, to: Uint8Array | null): void {
+  #readCached(encoded: EncodedRange, at: Uint8Array, index: number): void {
+    const { rangeCache } = this.view;
+    const to = rangeCache.to(index);
+    this.#nextSpan = index + 1;
     const goesOn = to !== null && (this.high === null || compareBytes(to, this.high) < 0);
-    const first = encoded.lowerBound(at);
+    const first = rangeCache.startsAt(index, at) ? 0 : encoded.lowerBound(at);
     const end = goesOn || this.high === null ? encoded.count : encoded.lowerBound(this.high);
     const taken = Math.min(end - first, this.limit - this.taken);
     if (taken > 0) {
       this.#page.share(encoded.slice(first, first + taken));
       this.taken += taken;
-      this.lastKey = encoded.key(first + taken - 1);
+      this.#lastRange = encoded;
+      this.#lastRecord = first + taken - 1;
     }
     this.counted += end - first;
     this.at = goesOn ? to : null;
@@ -99,6 +110,7 @@ export class PageRead extends RangeScan<RangePage> {
       if (full) continue;
       this.taken++;
       this.lastKey = key;
+      this.#lastRange = null;
     }
     // Continue with the next span, unless this was the end of the range.
     this.at = next ?? (high === this.high ? null : high);
@@ -111,6 +123,7 @@ export class PageRead extends RangeScan<RangePage> {
   };
 
   protected result(count: number): RangePage {
+    if (this.#lastRange !== null) this.lastKey = this.#lastRange.key(this.#lastRecord);
     const left = count - this.taken;
     if (left > 0 && this.lastKey !== null) {
       this.view.pages.remember(this.revision, this.lastKey, this.high, left);

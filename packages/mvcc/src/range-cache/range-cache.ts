@@ -97,6 +97,11 @@ export class RangeCache {
     return low - 1;
   }
 
+  /** Whether `key` is the very array that `to(index - 1)` returns, which spares a scan the search. */
+  startsAt(index: number, key: Uint8Array): boolean {
+    return this.#from[index] === key;
+  }
+
   from(index: number): Uint8Array {
     return this.#from[index]!;
   }
