@@ -47,9 +47,9 @@ test('the headroom follows the rate of garbage up and down, within its bounds', 
   expect(simulate(24 * MIB).makeGarbage(1000)).toBe(24);
 });
 
-test('the young generation doubles once after each tick with costly scavenges, within the budget', () => {
+test('the young generation doubles only when scavenges stay costly, within the budget', () => {
   const { governor, state, tick } = simulate(32 * MIB);
-  const sizes = [1, 5, 1, 1, 5, 5, 5].map((scavengeMs) => {
+  const sizes = [5, 5, 5, 1, 5, 5, 5, 5, 5, 5, 5].map((scavengeMs) => {
     for (let i = 0; i < 10; i++) {
       if (state.youngGrows) state.youngMib *= 2;
       governor.scavenged(scavengeMs);
@@ -57,7 +57,7 @@ test('the young generation doubles once after each tick with costly scavenges, w
     tick(1);
     return state.youngMib;
   });
-  expect(sizes).toEqual([8, 8, 16, 16, 16, 32, 32]);
+  expect(sizes).toEqual([8, 8, 8, 8, 8, 8, 8, 8, 16, 32, 32]);
 });
 
 test('collections of an idle process are no sign of garbage', () => {

@@ -22,6 +22,8 @@ const RETAINED_BYTES = { calm: 1 * MIB, churning: 32 * MIB };
 const MIN_YOUNG_BYTES = 8 * MIB;
 /** The share of a tick in scavenges above which the young generation may double. */
 const MAX_SCAVENGE_SHARE = 0.025;
+/** That must last for this many ticks in a row. A short burst is not worth the memory. */
+const COSTLY_TICKS = 4;
 
 /** Shares of the time that was spent working. */
 const IDLE_BELOW = 0.05;
@@ -60,7 +62,7 @@ export class MemoryGovernor {
   #collectedCpuMs = 0;
   #churnsUntilMs = 0;
   #youngLimitBytes = MIN_YOUNG_BYTES;
-  #youngMayGrow = true;
+  #costlyTicks = 0;
   #scavengeMs = 0;
   #tickedMs = 0;
   #mayHaveFreed = false;
@@ -98,9 +100,7 @@ export class MemoryGovernor {
   scavenged(tookMs: number): void {
     const { heap } = this.#options;
     this.#scavengeMs += tookMs;
-    const mayGrow = 2 * heap.youngBytes() <= this.#youngLimitBytes;
-    if (mayGrow !== this.#youngMayGrow) heap.setYoungGrowth(mayGrow);
-    this.#youngMayGrow = mayGrow;
+    heap.setYoungGrowth(2 * heap.youngBytes() <= this.#youngLimitBytes);
   }
 
   /** @param utilization the share of the time since the last tick in which the event loop worked */
@@ -120,8 +120,9 @@ export class MemoryGovernor {
   #planYoung(nowMs: number): void {
     const { heap, maxHeadroomBytes } = this.#options;
     const isCostly = this.#scavengeMs > MAX_SCAVENGE_SHARE * (nowMs - this.#tickedMs);
+    this.#costlyTicks = isCostly ? this.#costlyTicks + 1 : 0;
     // A lower limit does not shrink it. V8 does that once little is allocated.
-    const wanted = isCostly ? Math.min(2 * heap.youngBytes(), maxHeadroomBytes) : 0;
+    const wanted = this.#costlyTicks >= COSTLY_TICKS ? Math.min(2 * heap.youngBytes(), maxHeadroomBytes) : 0;
     this.#youngLimitBytes = Math.max(MIN_YOUNG_BYTES, wanted);
     this.#scavengeMs = 0;
     this.#tickedMs = nowMs;
