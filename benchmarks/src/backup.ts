@@ -26,7 +26,7 @@ const { values } = parseArgs({
   options: {
     to: { type: 'string' },
     repeats: { type: 'string', default: '5' },
-    seconds: { type: 'string', default: '20' },
+    seconds: { type: 'string', default: '30' },
   },
 });
 const span = { warmupSec: wallSec(WARMUP_SEC), seconds: wallSec(Number(values.seconds)) };

@@ -23,7 +23,9 @@ export class Turns {
   #loads: Promise<unknown>[] = [];
   #timer: NodeJS.Timeout | undefined;
 
-  /** Call this once for each server. Both loads begin together, and both calls settle when both have ended. */
+  /**
+   * Call this once for each server. Both loads begin together, and both calls settle when both have ended.
+   */
   async take<T>(pids: readonly number[], load: () => Promise<T>): Promise<T> {
     const loads = this.#loads;
     const players = this.#players;

@@ -29,8 +29,8 @@ export interface WalOptions {
   /** Size of a segment file, a multiple of 4096. A larger batch gets a larger file. Default 8 MiB. */
   readonly segmentBytes?: number;
   /**
-   * Size of new segments while large batches would fill ordinary ones within a few writes. A multiple of 4096.
-   * Default: `segmentBytes` if that is given, otherwise 32 MiB.
+   * Size of new segments while large batches would fill ordinary ones within a few writes. A multiple of
+   * 4096. Default: `segmentBytes` if that is given, otherwise 32 MiB.
    */
   readonly largeSegmentBytes?: number;
   /** Released or prepared segment files kept for reuse. Default 2. */

@@ -135,8 +135,8 @@ function checksum(path: string, bytes: Buffer): number {
   return crc32c(bytes, crc32c(path)) >>> 0;
 }
 
-/** Reads a file and returns its encoded records. @throws BackupFileError */
-export async function readRecords(storage: BackupStorage, path: string): Promise<Buffer> {
+/** Reads a whole file and checks it. @throws BackupFileError */
+export async function readChecked(storage: BackupStorage, path: string): Promise<Buffer> {
   const file = await storage.get(path);
   if (file === null) throw new BackupFileError(path, null);
   const end = file.length - CRC_BYTES;
@@ -145,7 +145,12 @@ export async function readRecords(storage: BackupStorage, path: string): Promise
   }
   if (file.readUInt32BE(0) !== MAGIC)
     throw new BackupFileError(path, 'this release does not know its format');
-  return file.subarray(MAGIC_BYTES, end);
+  return file;
+}
+
+/** Reads a file and returns its encoded records. @throws BackupFileError */
+export async function readRecords(storage: BackupStorage, path: string): Promise<Buffer> {
+  return (await readChecked(storage, path)).subarray(MAGIC_BYTES, -CRC_BYTES);
 }
 
 /** Reads the log segment that holds the entries `firstIndex` to `index`. @throws BackupFileError */

@@ -7,7 +7,7 @@
 import { promisify } from 'node:util';
 import type { Member } from '../member/member.ts';
 import { parseStream, partPath, snapshotPath } from './catalog.ts';
-import { BackupFileError, FileBuilder, readRecords } from './format.ts';
+import { BackupFileError, FileBuilder, readChecked } from './format.ts';
 import type { BackupStorage } from './storage.ts';
 import type { Tasks } from './tasks.ts';
 
@@ -56,11 +56,9 @@ export async function drainSpool(
   const files = await spool.list(stream);
   const remaining = new Set(files.map(({ path }) => path));
   const paths = parseStream(stream, files).snapshots.flatMap(({ partPaths, path }) => [...partPaths, path]);
-  const builder = new FileBuilder();
   try {
     for (const path of paths.filter((path) => remaining.has(path))) {
-      builder.records(await readRecords(spool, path));
-      const file = builder.finish(path);
+      const file = await readChecked(spool, path);
       await tasks.retry('upload a snapshot', () => storage.put(path, file));
       await spool.remove(path);
     }
