@@ -22,7 +22,7 @@ if (!installed) console.warn('SKIPPED: there is no etcd here, so nothing was com
 
 /** Sections that need more than a few requests, and the tests that cover them. */
 const SHOWN_ELSEWHERE: Readonly<Record<string, string>> = {
-  'The time of a lease after a restart': '../interop/lease-restart.test.ts',
+  'The time of a lease after a restart': '../interop/lease-restart.long.test.ts',
   'Renewing a lease where the leader has just changed': '../../packages/server/test/services/lease.test.ts',
   'Streams and permissions': '../../packages/server/test/auth/races.test.ts',
   'Passwords and tokens': '../../packages/server/test/auth/tokens.test.ts',
