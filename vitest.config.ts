@@ -27,6 +27,7 @@ export default defineConfig({
     // Bounds for a machine that is ten times slower than ours: no test is judged by its time.
     testTimeout: long ? 900_000 : 120_000,
     hookTimeout: 60_000,
+    expect: { poll: { timeout: 30_000 } },
     maxWorkers: 2,
   },
 });

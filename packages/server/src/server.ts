@@ -30,7 +30,7 @@ import type { MemberConfig, World } from './member/member-config.ts';
 import { startMember } from './member/start-member.ts';
 import { defragmentAtStartup } from './member/startup-defragment.ts';
 import { bcryptHasher } from './node/bcrypt.ts';
-import { watchDescriptors } from './node/descriptor-watch.ts';
+import { DescriptorReserve } from './node/descriptor-reserve.ts';
 import { DiscoveryClient } from './node/discovery-client.ts';
 import { hasRoomForCopy } from './node/disk-space.ts';
 import { planThreads, thisMachine } from './node/thread-plan.ts';
@@ -98,7 +98,7 @@ async function serve(config: ServerConfig, world: World, tls: ServerTls): Promis
     const space = new AutoSpace(member, config.autoSpace, () => hasRoomForCopy(member));
     const compaction = startAutoCompaction(member, config.autoCompaction);
     const { env } = world;
-    const descriptors = watchDescriptors(env);
+    const descriptors = new DescriptorReserve(env);
     void member.stopped.then(() => {
       compaction.stop();
       space.stop();
@@ -170,7 +170,7 @@ async function serve(config: ServerConfig, world: World, tls: ServerTls): Promis
       await startRegistry(member, services.handlers, config.registry);
     }
     await threads?.start();
-    await server.listen(config, tls.client);
+    await server.listen(config, tls.client, descriptors);
     env.log.log('info', 'serving client requests', { addresses: server.addresses });
     prepareSoon(server.member, front, world);
     return server;
@@ -244,17 +244,17 @@ class RunningServer implements Server {
 
   #closeTransport: Promise<void> = Promise.resolve();
 
-  async listen(config: ServerConfig, tls: TlsEndpoint | null): Promise<void> {
+  async listen(config: ServerConfig, tls: TlsEndpoint | null, descriptors: DescriptorReserve): Promise<void> {
+    const { reusePort } = config;
+    const forClients = { reusePort, admits: () => descriptors.admitsClient() };
     const surfaces = [
-      [this.#front.metricsTransport, config.listenMetricsUrls, this.metricsAddresses],
-      [this.#front.httpTransport, config.listenClientHttpUrls, this.httpAddresses],
-      [this.#transport, config.listenClientUrls, this.addresses],
-    ] as const;
-    for (const [transport, urls, addresses] of surfaces) {
-      if (transport === null) continue;
+      [this.#front.metricsTransport, config.listenMetricsUrls, this.metricsAddresses, { reusePort }],
       // HTTP is served by the main thread, so its own listeners have no use for the others.
-      const threads = transport === this.#transport ? this.#threads : null;
-      addresses.push(...(await listenOn(transport, urls, tls, config.reusePort, threads)));
+      [this.#front.httpTransport, config.listenClientHttpUrls, this.httpAddresses, forClients],
+      [this.#transport, config.listenClientUrls, this.addresses, { ...forClients, taker: this.#threads }],
+    ] as const;
+    for (const [transport, urls, addresses, options] of surfaces) {
+      if (transport !== null) addresses.push(...(await listenOn(transport, urls, tls, options)));
     }
   }
 

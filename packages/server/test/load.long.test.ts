@@ -285,11 +285,14 @@ describe('case-69', () => {
     // A busy loop would have used the full two seconds.
     expect(processUsage(server.pid).cpuSec - before).toBeLessThan(1);
     await expect.poll(() => server.output()).toContain('no file descriptors left');
-    // Existing connections are still served.
-    expect((await unary(on, KV.Put.path, put('a', Buffer.from('2')))).status).toBe('0');
+    // Existing connections are still served, although so much data needs new files for the log.
+    for (let round = 0; round < 40; round++) {
+      expect((await unary(on, KV.Put.path, put('a', Buffer.alloc(1 << 20)))).status).toBe('0');
+    }
+    expect((await unary(on, Maintenance.Defragment.path, new Uint8Array(0))).status).toBe('0');
     for (const socket of sockets) socket.destroy();
     await expect
-      .poll(async () => (await ask(port, '/health').catch(() => ({ body: '' }))).body, { timeout: 20_000 })
+      .poll(async () => (await ask(port, '/health').catch(() => ({ body: '' }))).body)
       .toBe('{"health":"true","reason":""}');
     await expect.poll(() => server.output()).toContain('there are file descriptors again');
   };

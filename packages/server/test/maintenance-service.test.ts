@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { etcdApi, services as rpc } from '@quorate/proto';
-import { afterEach, describe, expect, test, vi } from 'vitest';
+import { afterEach, describe, expect, test } from 'vitest';
 import type { Member } from '../src/member/member.ts';
 import { createServices } from '../src/services/services.ts';
 import { call, callBytes } from './support/direct-calls.ts';
@@ -128,7 +128,7 @@ describe('Hash and HashKV', () => {
     const hash = async () => (await call(handlers(), Hash, {})).hash;
     expect((await call(handlers(), Hash, {})).header?.revision).toBe(2n);
     // The member still publishes its name and version, which is data as well.
-    await vi.waitFor(async () => expect(await hash()).toBe(await hash()));
+    await expect.poll(async () => (await hash()) === (await hash())).toBe(true);
     const before = await hash();
     await put('b');
     expect(await hash()).not.toBe(before);
@@ -144,8 +144,8 @@ describe('Hash and HashKV', () => {
           for (const key of ['a', 'b', 'c']) await put(key);
           await call(handlers(), KV.Compact, { revision: 3n, physical: true });
           // The member still publishes its name and version, which is data as well.
-          await vi.waitFor(() => expect(running.member.clusterVersion).not.toBeNull());
-          await vi.waitFor(() => expect(running.member.members()[0]!.name).toBe('m1'));
+          await expect.poll(() => running.member.clusterVersion).not.toBeNull();
+          await expect.poll(() => running.member.members()[0]!.name).toBe('m1');
         }
         hashes.push((await call(handlers(), Hash, {})).hash);
         await running.stop();

@@ -1,46 +1,63 @@
+import { closeSync, openSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { watchDescriptors } from './descriptor-watch.ts';
+import { admitsPeer, DescriptorReserve, type Descriptors, probeDescriptors } from './descriptor-reserve.ts';
 
-/**
- * Runs one check for each of `codes`; null means a descriptor was available.
- * @returns what each check logged
- */
-function looks(codes: readonly (string | null)[]): string[] {
-  let look = (): void => {};
-  let cancelled = 0;
-  let code: string | null = null;
-  let logged = '';
-  const watch = watchDescriptors(
+const PLENTY = { lowestFree: 30, limit: 1024 };
+const FEW = { lowestFree: 1000, limit: 1024 };
+
+function reserveWith(descriptors: Descriptors | null) {
+  const world = { descriptors, logged: [] as string[], tick: (): void => {}, isStopped: false };
+  const reserve = new DescriptorReserve(
     {
-      setTimer: (_, callback) => {
-        look = callback;
-        return { cancel: () => cancelled++ };
+      setTimer(_, callback) {
+        world.tick = callback;
+        return { cancel: () => (world.isStopped = true) };
       },
-      log: { log: (level) => (logged += level) },
+      log: { log: (level) => world.logged.push(level) },
     },
-    () => {
-      if (code !== null) throw Object.assign(new Error(code), { code });
-    },
+    () => world.descriptors,
   );
-  const told = codes.map((next) => {
-    code = next;
-    logged = '';
-    look();
-    return logged;
-  });
-  watch.stop();
-  expect(cancelled).toBe(1);
-  return told;
+  return { reserve, world };
 }
 
 test.each([
-  [
-    'none left, told once; then some again',
-    [null, 'EMFILE', 'EMFILE', null, null],
-    ['', 'warn', '', 'info', ''],
-  ],
-  ['none left in the whole system', ['ENFILE', null], ['warn', 'info']],
-  ['another error says nothing about descriptors', ['EACCES', null], ['', '']],
-])('case-69 %s', (_, codes, told) => {
-  expect(looks(codes)).toEqual(told);
+  { limit: 1024, lowestFree: 895, client: true, peer: true },
+  { limit: 1024, lowestFree: 896, client: false, peer: true },
+  { limit: 1024, lowestFree: 960, client: false, peer: false },
+  { limit: 128, lowestFree: 95, client: true, peer: true },
+  { limit: 128, lowestFree: 96, client: false, peer: true },
+  { limit: Number.POSITIVE_INFINITY, lowestFree: 1e6, client: true, peer: true },
+])('case-69 at $lowestFree of $limit: client $client, peer $peer', ({ client, peer, ...descriptors }) => {
+  expect(reserveWith(descriptors).reserve.admitsClient()).toBe(client);
+  expect(admitsPeer(descriptors)).toBe(peer);
+});
+
+test('case-69 a shortage is logged once, however often room comes and goes between two checks', () => {
+  const { reserve, world } = reserveWith(PLENTY);
+  for (const descriptors of [PLENTY, FEW, PLENTY, FEW]) {
+    world.descriptors = descriptors;
+    expect(reserve.admitsClient()).toBe(descriptors === PLENTY);
+  }
+  world.tick();
+  expect(world.logged).toEqual(['warn']);
+  world.descriptors = PLENTY;
+  world.tick();
+  world.tick();
+  expect(world.logged).toEqual(['warn', 'info']);
+  reserve.stop();
+  expect(world.isStopped).toBe(true);
+});
+
+test('case-69 having no descriptor at all is logged although no connection is seen', () => {
+  const { world } = reserveWith(null);
+  world.tick();
+  expect(world.logged).toEqual(['warn']);
+});
+
+test.runIf(process.platform === 'linux')('the probe finds the next descriptor and a finite limit', () => {
+  const { lowestFree, limit } = probeDescriptors()!;
+  const fd = openSync('/', 'r');
+  closeSync(fd);
+  expect(lowestFree).toBe(fd);
+  expect(Number.isInteger(limit) && limit > fd).toBe(true);
 });

@@ -1,41 +1,87 @@
 /**
- * Logs when the process runs out of file descriptors. libuv then drops new connections silently, so the only
- * way to notice is to try opening a file.
+ * Keeps connections from taking the last file descriptors. The log needs one for each new segment, and a
+ * member that cannot write its log has to end.
+ *
+ * POSIX always hands out the lowest free descriptor. So if connections are refused once that number is near
+ * the limit, the numbers above it stay free for files, and nothing has to be counted.
  */
-import { closeSync, openSync } from 'node:fs';
+import { closeSync, openSync, readFileSync } from 'node:fs';
 import type { Env, Timer } from '../env.ts';
 
+/** With a limit below four times this, the reserve is a quarter of the limit. */
+const RESERVED_DESCRIPTORS = 128;
 /** The per-process and the system-wide limit. */
 const EXHAUSTED_CODES = new Set(['EMFILE', 'ENFILE']);
 const INTERVAL_MS = 1_000;
 
-/** @param open opens and closes a file descriptor, or throws the system's error */
-export function watchDescriptors(
-  { setTimer, log }: Pick<Env, 'setTimer' | 'log'>,
-  open: () => void = () => closeSync(openSync('/', 'r')),
-): { stop(): void } {
-  let wasExhausted = false;
-  let timer: Timer;
-  const probe = (): void => {
-    const code = codeOf(open);
-    const exhausted = code !== null && EXHAUSTED_CODES.has(code);
-    if (exhausted && !wasExhausted) {
-      log.log('warn', 'no file descriptors left: new connections are closed, open ones are served', { code });
-    } else if (!exhausted && wasExhausted) {
-      log.log('info', 'there are file descriptors again: new connections are served');
-    }
-    wasExhausted = exhausted;
-    timer = setTimer(INTERVAL_MS, probe);
-  };
-  timer = setTimer(INTERVAL_MS, probe);
-  return { stop: () => timer.cancel() };
+export interface Descriptors {
+  /** The number that the next file or connection gets. */
+  readonly lowestFree: number;
+  /** Infinity if the system does not tell. */
+  readonly limit: number;
 }
 
-function codeOf(open: () => void): string | null {
+/** @returns null if there is no free descriptor */
+export function probeDescriptors(): Descriptors | null {
+  let fd: number | undefined;
   try {
-    open();
-    return null;
+    // Read each time, because an operator can change the limit of a running process.
+    fd = openSync(process.platform === 'linux' ? '/proc/self/limits' : '/', 'r');
+    const limit = /^Max open files\s+(\d+)/m.exec(readFileSync(fd, 'latin1'))?.[1];
+    return { lowestFree: fd, limit: Number(limit ?? Number.POSITIVE_INFINITY) };
   } catch (error) {
-    return (error as NodeJS.ErrnoException).code ?? '';
+    if (EXHAUSTED_CODES.has((error as NodeJS.ErrnoException).code ?? '')) return null;
+    return { lowestFree: fd ?? 0, limit: Number.POSITIVE_INFINITY };
+  } finally {
+    if (fd !== undefined) closeSync(fd);
+  }
+}
+
+/** Peers and health checks may use half of the reserve, so that clients cannot lock them out. */
+export function admitsPeer(descriptors = probeDescriptors()): boolean {
+  return leavesFree(descriptors, 1 / 2);
+}
+
+function leavesFree(descriptors: Descriptors | null, shareOfReserve: number): boolean {
+  if (descriptors === null) return false;
+  const { lowestFree, limit } = descriptors;
+  return lowestFree < limit - shareOfReserve * Math.min(RESERVED_DESCRIPTORS, limit / 4);
+}
+
+/** Decides on client connections, and logs when refusing them begins and ends. */
+export class DescriptorReserve {
+  readonly #env: Pick<Env, 'setTimer' | 'log'>;
+  readonly #probe: () => Descriptors | null;
+  #isExhausted = false;
+  #timer: Timer;
+
+  constructor(env: Pick<Env, 'setTimer' | 'log'>, probe = probeDescriptors) {
+    this.#env = env;
+    this.#probe = probe;
+    this.#timer = env.setTimer(INTERVAL_MS, () => this.#check());
+  }
+
+  admitsClient(): boolean {
+    const descriptors = this.#probe();
+    if (leavesFree(descriptors, 1)) return true;
+    if (!this.#isExhausted) {
+      const message = 'no file descriptors left: new connections are closed, open ones are served';
+      this.#env.log.log('warn', message, { limit: descriptors?.limit });
+    }
+    this.#isExhausted = true;
+    return false;
+  }
+
+  stop(): void {
+    this.#timer.cancel();
+  }
+
+  /** Also notices when there is no descriptor at all, in which case libuv drops connections silently. */
+  #check(): void {
+    if (this.admitsClient() && this.#isExhausted) {
+      this.#isExhausted = false;
+      this.#env.log.log('info', 'there are file descriptors again: new connections are served');
+    }
+    this.#timer = this.#env.setTimer(INTERVAL_MS, () => this.#check());
   }
 }

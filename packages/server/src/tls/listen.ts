@@ -5,6 +5,7 @@ import type { Socket } from 'node:net';
 import type { GrpcServer, ListenOptions } from '@quorate/grpc-server';
 import { ConfigError } from '../config/errors.ts';
 import { type EndpointUrl, isSecure } from '../config/urls.ts';
+import { admitsPeer } from '../node/descriptor-reserve.ts';
 import { removeStaleSocket } from '../node/socket-file.ts';
 import type { TlsEndpoint } from './endpoint.ts';
 
@@ -16,6 +17,13 @@ export interface ConnectionTaker {
   take(socket: Socket, security: Security, serveHere: (socket: Socket) => void): void;
 }
 
+export interface ListenerOptions {
+  readonly reusePort?: boolean | undefined;
+  readonly taker?: ConnectionTaker | null;
+  /** Whether the process can afford the file descriptor of a new connection. Default: `admitsPeer`. */
+  readonly admits?: () => boolean;
+}
+
 /**
  * An address that is listed both with and without TLS gets one listener that serves both.
  * @returns `host:port`, or the path of the socket, for each URL
@@ -25,8 +33,7 @@ export async function listenOn(
   transport: GrpcServer,
   urls: readonly EndpointUrl[],
   tls: TlsEndpoint | null,
-  reusePort = false,
-  taker: ConnectionTaker | null = null,
+  { reusePort = false, taker = null, admits = admitsPeer }: ListenerOptions,
 ): Promise<string[]> {
   const addresses = new Map<EndpointUrl, string>();
   // Each URL with port 0 asks for a free port of its own.
@@ -38,11 +45,13 @@ export async function listenOn(
     const security = securityOf(group, tls);
     const serve = (socket: Socket): void => serveConnection(transport, tls, socket, security);
     // Node can move only TCP sockets to another thread.
-    const options: ListenOptions =
-      taker === null || group[0]!.socketPath !== null
-        ? { accept: serve }
-        : { accept: (socket) => taker.take(socket, security, serve), pauseOnConnect: true };
-    const address = await bind(transport, group[0]!, { reusePort, ...options });
+    const isTaken = taker !== null && group[0]!.socketPath === null;
+    const accept = (socket: Socket): void => {
+      if (!admits()) socket.destroy();
+      else if (isTaken) taker.take(socket, security, serve);
+      else serve(socket);
+    };
+    const address = await bind(transport, group[0]!, { reusePort, accept, pauseOnConnect: isTaken });
     for (const url of group) addresses.set(url, address);
   }
   return urls.map((url) => addresses.get(url)!);

@@ -131,7 +131,7 @@ export class PeerNetwork implements Network {
 
   async listen(): Promise<void> {
     const { listenUrls, tls = null, reusePort } = this.#options;
-    this.addresses.push(...(await listenOn(this.#server, listenUrls, tls, reusePort)));
+    this.addresses.push(...(await listenOn(this.#server, listenUrls, tls, { reusePort })));
   }
 
   send(to: bigint, message: OutgoingMessage, kind: MessageKind): void {

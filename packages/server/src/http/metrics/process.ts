@@ -1,10 +1,10 @@
 /** Process metrics. Those read from `/proc` exist only on Linux. */
 import { readdirSync, readFileSync } from 'node:fs';
+import { probeDescriptors } from '../../node/descriptor-reserve.ts';
 import type { MetricsSink, MetricsSource } from './source.ts';
 
 /** @param startedMs wall clock when the process began */
 export function processMetrics(startedMs: number): MetricsSource {
-  const limit = fdLimit();
   return {
     collect(sink) {
       const { user, system } = process.cpuUsage();
@@ -22,6 +22,7 @@ export function processMetrics(startedMs: number): MetricsSource {
         sink.value('process_open_fds', used);
         sink.value('os_fd_used', used);
       }
+      const limit = fdLimit();
       if (limit !== null) {
         sink.value('process_max_fds', limit);
         sink.value('os_fd_limit', limit);
@@ -55,8 +56,8 @@ function collectRuntime(sink: MetricsSink): void {
 
 /** The soft limit on open files, or null if unknown. */
 export function fdLimit(): number | null {
-  const soft = /^Max open files\s+(\d+)/m.exec(readProc('limits'))?.[1];
-  return soft === undefined ? null : Number(soft);
+  const limit = probeDescriptors()?.limit;
+  return Number.isFinite(limit) ? limit! : null;
 }
 
 function openFds(): number | null {
