@@ -167,7 +167,7 @@ async function serve(config: ServerConfig, world: World, tls: ServerTls): Promis
     void server.stopped.then(() => tls.close());
     if (config.registry !== null) {
       const { startRegistry } = await import('./registry/registry.ts');
-      await startRegistry(member, services.handlers, config.registry);
+      await startRegistry(member, services.handlers, config.registry, descriptors);
     }
     await threads?.start();
     await server.listen(config, tls.client, descriptors);

@@ -128,7 +128,7 @@ describe('Hash and HashKV', () => {
     const hash = async () => (await call(handlers(), Hash, {})).hash;
     expect((await call(handlers(), Hash, {})).header?.revision).toBe(2n);
     // The member still publishes its name and version, which is data as well.
-    await expect.poll(async () => (await hash()) === (await hash())).toBe(true);
+    await expect.poll(async () => new Set([await hash(), await hash()]).size).toBe(1);
     const before = await hash();
     await put('b');
     expect(await hash()).not.toBe(before);

@@ -1,6 +1,12 @@
 import { closeSync, openSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { admitsPeer, DescriptorReserve, type Descriptors, probeDescriptors } from './descriptor-reserve.ts';
+import {
+  admitsPeer,
+  DescriptorReserve,
+  type Descriptors,
+  probeDescriptors,
+  whenDialAllowed,
+} from './descriptor-reserve.ts';
 
 const PLENTY = { lowestFree: 30, limit: 1024 };
 const FEW = { lowestFree: 1000, limit: 1024 };
@@ -60,4 +66,28 @@ test.runIf(process.platform === 'linux')('the probe finds the next descriptor an
   closeSync(fd);
   expect(lowestFree).toBe(fd);
   expect(Number.isInteger(limit) && limit > fd).toBe(true);
+});
+
+test('case-69 dials that begin together take only the room that there is, until more appears', async () => {
+  const aborter = new AbortController();
+  let room = 2;
+  let refusals = 0;
+  const admits = (): boolean => {
+    if (room === 0) refusals++;
+    return room > 0;
+  };
+  const dialled: number[] = [];
+  const dials = [0, 1, 2, 3].map(async (index) => {
+    await whenDialAllowed(aborter.signal, admits);
+    if (!aborter.signal.aborted) dialled.push(index);
+    // As in `net.connect`.
+    process.nextTick(() => room--);
+  });
+  await expect.poll(() => refusals).toBeGreaterThan(1);
+  expect(dialled).toEqual([0, 1]);
+  room = 1;
+  await dials[2];
+  aborter.abort();
+  await dials[3];
+  expect(dialled).toEqual([0, 1, 2]);
 });

@@ -6,6 +6,7 @@
  * the limit, the numbers above it stay free for files, and nothing has to be counted.
  */
 import { closeSync, openSync, readFileSync } from 'node:fs';
+import { setTimeout as sleep, setImmediate as turn } from 'node:timers/promises';
 import type { Env, Timer } from '../env.ts';
 
 /** With a limit below four times this, the reserve is a quarter of the limit. */
@@ -13,6 +14,7 @@ const RESERVED_DESCRIPTORS = 128;
 /** The per-process and the system-wide limit. */
 const EXHAUSTED_CODES = new Set(['EMFILE', 'ENFILE']);
 const INTERVAL_MS = 1_000;
+const DIAL_RETRY_MS = 50;
 
 export interface Descriptors {
   /** The number that the next file or connection gets. */
@@ -37,9 +39,21 @@ export function probeDescriptors(): Descriptors | null {
   }
 }
 
-/** Peers and health checks may use half of the reserve, so that clients cannot lock them out. */
+/** Peers and monitoring may use half of the reserve, so that clients cannot lock them out. */
 export function admitsPeer(descriptors = probeDescriptors()): boolean {
   return leavesFree(descriptors, 1 / 2);
+}
+
+let lastDial = Promise.resolve();
+
+/** Resolves when an outgoing connection that can wait leaves half of the reserve free, or on `signal`. */
+export function whenDialAllowed(signal: AbortSignal, admits = admitsPeer): Promise<void> {
+  lastDial = lastDial.then(async () => {
+    // One in each turn, because a socket gets its descriptor only after `connect` has returned.
+    await turn();
+    while (!signal.aborted && !admits()) await sleep(DIAL_RETRY_MS);
+  });
+  return lastDial;
 }
 
 function leavesFree(descriptors: Descriptors | null, shareOfReserve: number): boolean {

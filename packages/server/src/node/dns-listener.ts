@@ -10,11 +10,16 @@ const MAX_CONNECTIONS = 256;
 /** For sending a whole query and reading its response, so that trickling bytes cannot hold a connection. */
 const EXCHANGE_TIMEOUT_MS = 10_000;
 
-/** @returns a function that closes the listener. @throws the error of binding */
+/**
+ * @param admits whether the process can afford the file descriptor of a new connection
+ * @returns a function that closes the listener
+ * @throws the error of binding
+ */
 export async function listenForDns(
   { protocol, host, port }: DnsListenUrl,
   responder: DnsResponder,
   log: Logger,
+  admits: () => boolean,
 ): Promise<() => void> {
   const onError = (error: unknown) => log.log('debug', 'a DNS exchange failed', { error });
   if (protocol === 'udp') {
@@ -34,6 +39,10 @@ export async function listenForDns(
   }
   const sockets = new Set<Socket>();
   const server = createServer({ allowHalfOpen: true, noDelay: true }, (socket) => {
+    if (!admits()) {
+      socket.destroy();
+      return;
+    }
     sockets.add(socket);
     socket.on('error', onError).on('close', () => sockets.delete(socket));
     serveConnection(socket, responder).catch(onError);

@@ -5,12 +5,16 @@ import { hostPort } from '@quorate/client/recipes';
 import { GrpcClient, Status } from '@quorate/grpc-server';
 import { grpcStatusName, HealthCheckResponse_ServingStatus, services } from '@quorate/proto';
 import type { Probe } from '../registry/checks.ts';
+import { whenDialAllowed } from './descriptor-reserve.ts';
 
 const { Check } = services['grpc.health.v1.Health'];
 
 type Done = (failure: string | null) => void;
 
 export const probe: Probe = async (address, port, check, signal) => {
+  // Waiting is no verdict: a shortage of descriptors here says nothing about the instance.
+  await whenDialAllowed(signal);
+  if (signal.aborted) return 'timed out';
   const { promise, resolve: done } = Promise.withResolvers<string | null>();
   const socket = connect({ host: address, port });
   const abort = () => done('timed out');

@@ -3,6 +3,7 @@ import type { HandlerTable } from '@quorate/grpc-server';
 import { REGISTRY_CREDENTIALS } from '../auth/registry-caller.ts';
 import type { RegistryConfig } from '../config/registry.ts';
 import type { Member } from '../member/member.ts';
+import type { DescriptorReserve } from '../node/descriptor-reserve.ts';
 import { listenForDns } from '../node/dns-listener.ts';
 import { probe } from '../node/health-probe.ts';
 import { LocalClient } from '../services/local-client.ts';
@@ -16,12 +17,13 @@ export async function startRegistry(
   member: Member,
   handlers: HandlerTable,
   config: RegistryConfig,
+  descriptors: DescriptorReserve,
 ): Promise<void> {
   const { env } = member;
   const client = new LocalClient({ handlers, env, metadata: REGISTRY_CREDENTIALS, peer: 'service registry' });
   const responder = new DnsResponder(client.kv, env, config.zone);
   for (const url of config.dnsListeners) {
-    const close = await listenForDns(url, responder, env.log);
+    const close = await listenForDns(url, responder, env.log, () => descriptors.admitsClient());
     void member.stopped.then(close);
     env.log.log('info', 'serving DNS', { ...url, ...config.zone });
   }
