@@ -1,4 +1,6 @@
 /** Node's clock and timers for the transport. */
+// The global of this name is a getter, which costs as much as reading the clock.
+import { performance } from 'node:perf_hooks';
 import type { TransportEnv } from '../options.ts';
 
 export const nodeEnv: TransportEnv = {

@@ -1,5 +1,6 @@
 /** Makes the calls of `disk.ts` in libuv's thread pool. */
 import { close, fdatasync, fsync, openSync, rename, unlink, write, writeFile, writev } from 'node:fs';
+import { performance } from 'node:perf_hooks';
 import { assert } from '../assert.ts';
 import { DiskError, type DiskFile } from '../disk.ts';
 import type { DiskCall } from '../disk-task.ts';
