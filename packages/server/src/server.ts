@@ -62,10 +62,6 @@ export interface Server {
 }
 
 const GRPC_OVERHEAD_BYTES = 512 * 1024;
-/**
- * The default of --max-concurrent-streams, which stands for "no limit": the transport's own bound holds then.
- */
-const UNLIMITED_STREAMS = 2 ** 32 - 1;
 /** What calls under way have to finish. */
 const STOP_GRACE_MS = 3_000;
 /** From serving until what is loaded late is loaded. */
@@ -361,6 +357,6 @@ function transportLimits(config: ServerConfig): Partial<Limits> {
     maxHeldRequestBytes: Math.min(defaultLimits.maxHeldRequestBytes, memory.requestBytes),
     serverQueueBytes: Math.min(defaultLimits.serverQueueBytes, memory.responseBytes),
     connectionQueueBytes: Math.min(defaultLimits.connectionQueueBytes, Math.floor(memory.responseBytes / 2)),
-    ...(maxConcurrentStreams === UNLIMITED_STREAMS ? {} : { maxConcurrentStreams }),
+    maxConcurrentStreams,
   };
 }

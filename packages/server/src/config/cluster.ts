@@ -5,6 +5,7 @@
 
 import { ValueError } from '@quorate/proto/flags';
 import type { InitialMember } from '../cluster/bootstrap.ts';
+import { advertisedUrls } from './advertise.ts';
 import { type DiscoveryConfig, discoveryConfig } from './discovery.ts';
 import { ConfigError } from './errors.ts';
 import type { Settings } from './settings.ts';
@@ -46,7 +47,7 @@ export function clusterConfig(settings: Settings, name: string): ClusterConfig {
       'multiple discovery or bootstrap flags are set. Choose one of "initial-cluster", "discovery-endpoints" or "discovery-srv"',
     );
   }
-  const advertised = settings.urls('initial-advertise-peer-urls').map(({ text }) => text);
+  const advertised = advertisedUrls(settings, 'initial-advertise-peer-urls');
   const initialCluster = domain === '' && discovery === null ? clusterOf(settings, name, advertised) : [];
   return {
     listenPeerUrls,

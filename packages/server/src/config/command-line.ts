@@ -9,6 +9,7 @@
  */
 
 import { ValueError } from '@quorate/proto/flags';
+import { redactUrls } from '../diagnostics/redact.ts';
 import { type Flag, findFlag, OBSOLETE_FLAGS } from './flags.ts';
 import { withReplacement } from './removed.ts';
 import { type FlagValue, parseValue } from './settings.ts';
@@ -16,6 +17,10 @@ import { type FlagValue, parseValue } from './settings.ts';
 /** The command line cannot be understood: exit status 2. */
 export class UsageError extends Error {
   override readonly name = 'UsageError';
+
+  constructor(message: string) {
+    super(redactUrls(message));
+  }
 }
 
 export interface CommandLine {

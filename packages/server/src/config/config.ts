@@ -1,10 +1,12 @@
 /** Validates the settings and turns them into a `ServerConfig`, which `server.ts` runs. */
 
+import { defaultLimits } from '@quorate/grpc-server';
 import { limits } from '@quorate/proto';
 import { ValueError } from '@quorate/proto/flags';
 import type { CorruptionCheckOptions } from '../integrity/corruption-check.ts';
 import type { LeaseCheckpoints } from '../lease/lessor.ts';
 import type { AutoSpacePolicy } from '../member/auto-space.ts';
+import { advertisedUrls } from './advertise.ts';
 import { adviceOn } from './advice.ts';
 import { type AuthConfig, authConfig } from './auth.ts';
 import { type BackupConfig, backupConfig } from './backup.ts';
@@ -98,6 +100,8 @@ export interface ServerConfig extends ClusterConfig {
 }
 
 const DEFAULT_SNAPSHOT_COUNT = 10_000;
+const DEFAULT_CATCH_UP_ENTRIES = 5_000;
+const DEFAULT_WATCH_PROGRESS_MS = 10 * 60_000;
 const DEFAULT_SLOW_REQUEST_MS = 300;
 const MAX_TRANSPORT_THREADS = 64;
 const MAX_ELECTION_MS = 50_000;
@@ -131,17 +135,17 @@ export function resolveConfig(settings: Settings): ServerConfig {
     corsOrigins: settings.strings('cors'),
     hostWhitelist: settings.strings('host-whitelist'),
     extensiveMetrics: settings.string('metrics') === 'extensive',
-    advertiseClientUrls: settings.urls('advertise-client-urls').map((url) => url.text),
+    advertiseClientUrls: advertisedUrls(settings, 'advertise-client-urls'),
     ...clusterConfig(settings, name),
     auth: authConfig(settings, warnings),
     ...ticks(settings),
     snapshotCount: settings.number('snapshot-count') || DEFAULT_SNAPSHOT_COUNT,
-    snapshotCatchUpEntries: settings.number('snapshot-catchup-entries'),
+    snapshotCatchUpEntries: settings.number('snapshot-catchup-entries') || DEFAULT_CATCH_UP_ENTRIES,
     quotaBytes: settings.number('quota-backend-bytes'),
     maxTxnOps: settings.number('max-txn-ops'),
     unsafeNoFsync: settings.bool('unsafe-no-fsync'),
     maxRequestBytes: Math.min(settings.number('max-request-bytes'), MAX_REQUEST_BYTES),
-    maxConcurrentStreams: settings.number('max-concurrent-streams'),
+    maxConcurrentStreams: maxConcurrentStreams(settings),
     keepalive: {
       minTimeMs: Math.max(0, settings.number('grpc-keepalive-min-time')),
       intervalMs: Math.max(0, settings.number('grpc-keepalive-interval')),
@@ -250,9 +254,16 @@ function ticks(settings: Settings): { heartbeatMs: number; electionMs: number } 
 
 function watchProgress(settings: Settings, warnings: string[]): number {
   const intervalMs = settings.number('watch-progress-notify-interval');
+  if (intervalMs <= 0) return DEFAULT_WATCH_PROGRESS_MS;
   if (intervalMs >= MIN_WATCH_PROGRESS_MS) return intervalMs;
   warnings.push(`--watch-progress-notify-interval is raised to ${MIN_WATCH_PROGRESS_MS}ms`);
   return MIN_WATCH_PROGRESS_MS;
+}
+
+/** Zero and the default both mean "no limit" to etcd. The transport's own bound holds then. */
+function maxConcurrentStreams(settings: Settings): number {
+  const count = settings.number('max-concurrent-streams');
+  return count === 0 || count === 2 ** 32 - 1 ? defaultLimits.maxConcurrentStreams : count;
 }
 
 function transportThreads(settings: Settings): number | 'auto' {

@@ -34,11 +34,13 @@ export function isLogFile(output: string): boolean {
 /** @throws ConfigError */
 export function logConfig(settings: Settings): LoggerOptions {
   const logger = settings.string('logger');
-  const level = settings.string('log-level');
+  const level = settings.string('log-level').toLowerCase() || 'info';
   const format = settings.string('log-format') || 'json';
   const outputs = settings.strings('log-outputs');
   if (logger !== 'zap') throw new ConfigError(`unknown logger option "${logger}"`);
-  if (!Object.hasOwn(LOG_LEVELS, level)) throw new ConfigError(`unrecognized level: "${level}"`);
+  if (!Object.hasOwn(LOG_LEVELS, level)) {
+    throw new ConfigError(`unrecognized level: "${level}": use one of ${Object.keys(LOG_LEVELS).join(', ')}`);
+  }
   if (format !== 'json' && format !== 'console' && format !== 'auto') {
     throw new ConfigError(`unknown log format "${format}"`);
   }

@@ -3,6 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { inspect } from 'node:util';
 import { findEtcd } from '@quorate/testing/child';
 import { afterAll, expect, test } from 'vitest';
 import { FLAGS, findFlag } from './flags.ts';
@@ -113,6 +114,42 @@ test('config print gives the value in force and its source', async () => {
     ]),
   );
   expect((await report(`print --name=a --config-file=${file('name: b')}`)).rows).toContain('name | file | b');
+});
+
+test.each([
+  ['max-concurrent-streams=0', '100000'],
+  ['watch-progress-notify-interval=0', '10m'],
+  ['snapshot-catchup-entries=0', '5000'],
+  ['auth-token-ttl=0', '300'],
+  ['bcrypt-cost=99', '10'],
+  ['log-level=WARN', 'warn'],
+  ['memory-limit=1GB', '1000000000'],
+  ['transport-threads=-1', process.env.QUORATE_TEST_THREADS],
+])('with --%s, %s is in force', async (flag, value) => {
+  const { rows } = await report(`print --${flag}`);
+  expect(rows).toContain(`${flag.split('=')[0]} | flag (derived) | ${value}`);
+});
+
+test.each([
+  ['--auto-defrag=false', { defragment: false, disarm: true }],
+  ['--auto-disarm=false', { defragment: true, disarm: false }],
+])("%s brings back one of etcd's manual steps", async (flag, autoSpace) => {
+  expect(await loadConfig([flag], {})).toMatchObject({ config: { autoSpace } });
+});
+
+test.each([
+  [
+    'a file with bad syntax',
+    () => report(`check ${file('name: a\npassword: hunter2: x')}`),
+    /line 2, column/,
+  ],
+  ['a file with an unknown alias', () => report(`check ${file('password: *hunter2')}`), /alias/],
+  ['a variable', () => report('print', { ETCD_LISTEN_CLIENT_URLS: 'http://u:hunter2@h' }), /host:port/],
+  ['a flag', () => report('print --listen-client-urls=http://u:hunter2@h'), /host:port/],
+])('the error about %s shows no secret', async (_, load, complaint) => {
+  const error = await load().catch((error: Error) => error);
+  expect(String(error)).toMatch(complaint);
+  expect(inspect(error)).not.toContain('hunter2');
 });
 
 test('config print shows no secret', async () => {

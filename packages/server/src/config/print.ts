@@ -2,6 +2,7 @@
 
 import { limits } from '@quorate/proto';
 import { isSecretName, REDACTED, redactUrls } from '../diagnostics/redact.ts';
+import { planThreads, thisMachine } from '../node/thread-plan.ts';
 import type { ServerConfig } from './config.ts';
 import { FEATURE_GATES, type GateName } from './feature-gates.ts';
 import { FLAGS, type Flag, type FlagName } from './flags.ts';
@@ -31,8 +32,10 @@ export function printConfig(
 }
 
 /** Values that follow from other flags or are clamped. */
-function effectiveValues(config: ServerConfig): Partial<Record<FlagName, FlagValue>> {
+function effectiveValues(config: ServerConfig): Partial<Record<FlagName, FlagValue | undefined>> {
+  const { limitBytes } = config.memory;
   return {
+    'advertise-client-urls': config.advertiseClientUrls,
     'data-dir': config.dataDir,
     'initial-cluster': config.initialCluster.flatMap(({ name, peerUrls }) =>
       peerUrls.map((url) => `${name}=${url}`),
@@ -41,6 +44,15 @@ function effectiveValues(config: ServerConfig): Partial<Record<FlagName, FlagVal
     'initial-advertise-peer-urls': config.advertisedPeerUrls ?? config.peerUrls,
     'quota-backend-bytes': config.quotaBytes || limits.defaultQuotaBytes,
     'snapshot-count': config.snapshotCount,
+    'snapshot-catchup-entries': config.snapshotCatchUpEntries,
+    'max-concurrent-streams': config.maxConcurrentStreams,
+    'memory-limit': Number.isFinite(limitBytes) ? limitBytes : 0,
+    'transport-threads':
+      planThreads(config.transportThreads, { log() {} }, thisMachine(limitBytes))?.count ?? 0,
+    'bcrypt-cost': config.auth.bcryptCost,
+    'auth-token-ttl': config.auth.simpleTokenTtlMs / 1000,
+    'log-level': config.log.level,
+    'distributed-tracing-instance-id': config.tracing?.instanceId,
     'max-request-bytes': config.maxRequestBytes,
     'watch-progress-notify-interval': config.watchProgressIntervalMs,
     'warning-unary-request-duration': config.slowRequestMs,

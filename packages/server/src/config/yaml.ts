@@ -2,19 +2,30 @@
  * Parses YAML like the Go library that etcd uses. This is a module of its own because a dynamic import of the
  * CommonJS package would lose its named exports in the bundled program.
  */
-import { parse, type Tags } from 'yaml';
+import { parse, type Tags, YAMLParseError } from 'yaml';
 
-/** @throws Error with line and column */
+/** @throws Error with line and column. It quotes nothing of the text, which may hold a password. */
 export function parseYaml(text: string): unknown {
-  return parse(text, {
-    // In YAML 1.1, `yes` and `off` are booleans and 0100 is octal.
-    version: '1.1',
-    customTags: (tags) => tags.filter((tag) => !isTime(tag)),
-    uniqueKeys: false,
-    intAsBigInt: true,
-    maxAliasCount: 100,
-    logLevel: 'error',
-  });
+  try {
+    return parse(text, {
+      // In YAML 1.1, `yes` and `off` are booleans and 0100 is octal.
+      version: '1.1',
+      customTags: (tags) => tags.filter((tag) => !isTime(tag)),
+      uniqueKeys: false,
+      intAsBigInt: true,
+      maxAliasCount: 100,
+      logLevel: 'error',
+    });
+  } catch (error) {
+    throw new Error(`not valid YAML: ${describe(error)}`);
+  }
+}
+
+function describe(error: unknown): string {
+  if (!(error instanceof YAMLParseError)) return 'an alias or merge is unknown, or is repeated too often';
+  const [position] = error.linePos ?? [];
+  const problem = error.code.toLowerCase().replaceAll('_', ' ');
+  return position === undefined ? problem : `${problem} at line ${position.line}, column ${position.col}`;
 }
 
 /** YAML 1.1 reads 12:30 as a number and 2001-12-14 as a date; Go leaves both as text. */
