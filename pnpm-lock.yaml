@@ -309,6 +309,9 @@ importers:
       '@quorate/client':
         specifier: workspace:*
         version: link:../client
+      '@quorate/grpc-server':
+        specifier: workspace:*
+        version: link:../grpc-server
       '@quorate/mvcc':
         specifier: workspace:*
         version: link:../mvcc
@@ -330,7 +333,6 @@ importers:
       '@node-rs/crc32':
         specifier: ^1.10.8
         version: 1.10.8
-    devDependencies:
       '@quorate/raft':
         specifier: workspace:*
         version: link:../raft

@@ -51,6 +51,7 @@ afterAll(() => rmSync(project, { recursive: true, force: true }));
 
 const installed = (name: string): string => join(project, 'node_modules', name);
 const tarballs = new Map<string, string>();
+const OUR_IMPORT = /(?<=^(?!\s*(?:\/?\*|\/\/)).*\b(?:from |import\(|require\()['"])@quorate\/[\w-]+/gm;
 const QUIET_INSTALL = ['install', '--prefer-offline', '--no-audit', '--no-fund', '--loglevel=error'];
 
 /** The lowest Node that a package allows, installed on first use. */
@@ -135,6 +136,15 @@ describe.each(published)('%s, packed', (folder) => {
     const files = readdirSync(installed(source.name));
     expect(files).toEqual(expect.arrayContaining(['README.md', 'LICENSE', 'package.json', 'dist']));
     expect(files).not.toContain('src');
+  });
+
+  test('imports only those of our packages that it depends on', () => {
+    const dist = join(installed(source.name), 'dist');
+    const imported = readdirSync(dist, { recursive: true, encoding: 'utf8' })
+      .filter((path) => /\.(c?js|d\.ts)$/.test(path))
+      .flatMap((path) => readFileSync(join(dist, path), 'utf8').match(OUR_IMPORT) ?? []);
+    const allowed = [source.name, ...Object.keys(packed().dependencies ?? {})];
+    expect([...new Set(imported)].filter((name) => !allowed.includes(name))).toEqual([]);
   });
 
   test('names its repository and folder, without credentials', () => {
