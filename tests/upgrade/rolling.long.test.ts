@@ -1,7 +1,7 @@
 /**
- * A cluster under load goes from the previous build to this one and back, one member at a time. The checkers
- * of the fault tests judge what its clients saw. The previous build has an older data format, so on the way
- * back each member is replaced by an empty one.
+ * A cluster under load goes from an earlier build to this one and back, one member at a time. The checkers
+ * of the fault tests judge what its clients saw. On the way back to an older data format, each member is
+ * replaced by an empty one.
  */
 
 import { execFileSync, spawnSync } from 'node:child_process';
@@ -15,19 +15,21 @@ import { add, retryUntilAccepted } from '../../packages/testing/src/nemesis/memb
 import { eventually } from '../clients/support/program.ts';
 
 /** The commit that users upgrade from. Move it forward with each release. */
-const PREVIOUS = 'f72f5c63d6c1f3ddb3208956e72ac8da0fe820d3';
+const PREVIOUS = '78973d0166f57ed717c9b9d0e463a1c376228151';
+/** A commit that writes data format 1. */
+const OLDER_FORMAT = 'f72f5c63d6c1f3ddb3208956e72ac8da0fe820d3';
 const ROOT = new URL('../..', import.meta.url).pathname;
 const REFUSAL = /.*the store has format 2, this version reads 1.*/;
 const WRITES_PER_STEP = Math.ceil(150 * Number(process.env.QUORATE_TEST_SCALE ?? 1));
 
-const hasHistory = spawnSync('git', ['cat-file', '-e', PREVIOUS], { cwd: ROOT }).status === 0;
-if (!hasHistory) console.warn(`SKIPPED: rolling upgrade (this clone lacks commit ${PREVIOUS})`);
+const hasHistory = spawnSync('git', ['cat-file', '-e', OLDER_FORMAT], { cwd: ROOT }).status === 0;
+if (!hasHistory) console.warn(`SKIPPED: rolling upgrade (this clone lacks commit ${OLDER_FORMAT})`);
 
 /** Builds only the executable, with the dependencies of that commit. @returns its path */
-function buildPrevious(): string {
+function build(commit: string): string {
   const folder = mkdtempSync(join(tmpdir(), 'quorate-previous-'));
   onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
-  const script = `git -C "$0" archive ${PREVIOUS} | tar -x
+  const script = `git -C "$0" archive ${commit} | tar -x
     pnpm install --frozen-lockfile --ignore-scripts
     (cd packages/proto && node scripts/generate.ts)
     cd apps/quorate && tsup && tsup --config program.tsup.config.ts`;
@@ -70,8 +72,11 @@ async function rejoin(world: World, member: ClusterMember): Promise<void> {
   world.memberAdded(member);
 }
 
-test.skipIf(!hasHistory)('a rolling upgrade and the way back lose nothing', async () => {
-  const previous = { program: process.execPath, leading: [buildPrevious()] };
+test.skipIf(!hasHistory).each([
+  ['the previous build', PREVIOUS],
+  ['an older format', OLDER_FORMAT],
+])('a rolling upgrade from %s and the way back lose nothing', async (_, commit) => {
+  const previous = { program: process.execPath, leading: [build(commit)] };
   const load = ['register', 'bank', 'set', 'lock', 'lease'] as const;
   const options = {
     kind: 'quorate',
@@ -90,7 +95,7 @@ test.skipIf(!hasHistory)('a rolling upgrade and the way back lose nothing', asyn
           // A killed member leaves entries in its log for the other build to replay.
           await member.end(index === 1 ? 'SIGKILL' : 'SIGTERM');
           member.command = command;
-          if (command === previous) await rejoin(world, member);
+          if (command === previous && commit === OLDER_FORMAT) await rejoin(world, member);
           else cluster.restart(member);
           await cluster.waitUntilServing([member]);
           // Each build gets to lead followers of the other one.
