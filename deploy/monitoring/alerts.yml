@@ -137,3 +137,12 @@ groups:
         annotations:
           summary: "The backup of {{ $labels.instance }} is not up to date."
           description: Check the target of --backup-to. The log says what failed.
+
+      - alert: QuorateBackupFailing
+        expr: increase(quorate_backup_failures_total{job=~".*(etcd|quorate).*"}[10m]) > 0
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: "A step of the backup of {{ $labels.instance }} keeps failing."
+          description: Snapshots or retention may be stuck although the log is shipped. The log says what failed.

@@ -73,7 +73,11 @@ describe.runIf(canRun)('a scraped cluster', () => {
   beforeAll(async () => {
     const official = officialFiles(folder);
     dashboards = { "etcd's": official.dashboard, our: readFileSync(OUR_DASHBOARD, 'utf8') };
-    cluster = await Cluster.start({ kind: 'quorate', size: 3, flags: ['--metrics=extensive'] });
+    cluster = await Cluster.start({
+      kind: 'quorate',
+      size: 3,
+      flags: ['--metrics=extensive', `--backup-to=${folder}/backup`],
+    });
     const targets = cluster.members.map((member) => member.directEndpoint);
     const config = write('prometheus.yml', {
       global: { scrape_interval: '2s', evaluation_interval: '2s' },
@@ -111,10 +115,8 @@ describe.runIf(canRun)('a scraped cluster', () => {
       PATIENTLY,
     );
     const selectors = (await rules()).flatMap(({ query }) => query.match(/\w+\{[^}]*\}/g) ?? []);
-    // These need an alarm, TLS or a backup. `etcd_http_*` belongs to the v2 API, and etcd 3.7 lacks it too.
-    await expectData(
-      selectors.filter((selector) => !/^etcd_http_|_alarms\{|^quorate_(tls|backup)_/.test(selector)),
-    );
+    // These need an alarm or TLS. `etcd_http_*` belongs to the v2 API, and etcd 3.7 lacks it too.
+    await expectData(selectors.filter((selector) => !/^etcd_http_|_alarms\{|^quorate_tls_/.test(selector)));
   });
 
   test('the loss of the quorum trips the alerts of both', async () => {
@@ -157,6 +159,7 @@ const SCENARIOS: Record<string, [series: string, healthy: string, unhealthy: str
   CertificateExpiring: [['quorate_tls_expiry_timestamp_seconds{}', '2000000+0', '1000000+0']],
   CertificateReloadFailed: [['quorate_tls_last_reload_successful{}', '1+0', '0+0']],
   BackupBehind: [['quorate_backup_lag_seconds{}', '1+0', '0+60']],
+  BackupFailing: [['quorate_backup_failures_total{}', '3+0', '0+1']],
 };
 
 test.runIf(findProgram('promtool'))('each of our alerts fires for an unhealthy cluster alone', () => {
