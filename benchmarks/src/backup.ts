@@ -1,8 +1,8 @@
 /**
  * What continuous backups cost, and how far they are behind: `pnpm bench:backup [--to s3://BUCKET/PREFIX]`.
  *
- * A member with backups and one without take turns on one core (`turns.ts`). Each repetition has fresh
- * members, and one periodic snapshot within its measurement.
+ * A member with backups and one without take turns (`turns.ts`). Each repetition has fresh members, and one
+ * periodic snapshot within its measurement. With `--pin`, all threads of a member share one core.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -25,6 +25,7 @@ const FLAGS = [`--quota-backend-bytes=${8 * 1024 ** 3}`, '--auto-compaction-rete
 const { values } = parseArgs({
   options: {
     to: { type: 'string' },
+    pin: { type: 'boolean', default: false },
     repeats: { type: 'string', default: '5' },
     seconds: { type: 'string', default: '30' },
   },
@@ -37,8 +38,10 @@ const env = Object.fromEntries(
 );
 
 async function put(server: ServerProcess, generator: GeneratorProcess, span: Span): Promise<Figures> {
-  pin(server.pid, SERVER_CORE);
-  pin(generator.pid, GENERATOR_CORE);
+  if (values.pin) {
+    pin(server.pid, SERVER_CORE);
+    pin(generator.pid, GENERATOR_CORE);
+  }
   const result = await generator.run({
     kind: 'closed',
     endpoints: [server.endpoint],
