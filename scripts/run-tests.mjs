@@ -20,7 +20,13 @@ const { status } = spawnSync(
   {
     cwd: root,
     stdio: ['ignore', 1, 2],
-    env: { ...process.env, PATH: `${bin}:${process.env.PATH}`, NODE_ENV: 'test' },
+    env: {
+      ...process.env,
+      PATH: `${bin}:${process.env.PATH}`,
+      NODE_ENV: 'test',
+      // Tests start hundreds of processes and threads from source. Each would strip the same types again.
+      NODE_COMPILE_CACHE: join(scratch, 'compiled'),
+    },
   },
 );
 
