@@ -1,8 +1,13 @@
 /**
- * What continuous backups cost, and how far they are behind: `pnpm bench:backup [--to s3://BUCKET/PREFIX]`.
+ * What continuous backups cost, and how far they are behind: `pnpm bench:backup`.
  *
- * A member with backups and one without take turns (`turns.ts`). Each repetition has fresh members, and one
- * periodic snapshot within its measurement. With `--pin`, all threads of a member share one core.
+ * A member with backups and one without take turns (`turns.ts`). Each repetition has fresh members.
+ *
+ *     --to FOLDER|s3://BUCKET/PREFIX   default: a folder on the disk of the data
+ *     --log-only                       otherwise each measurement includes one snapshot
+ *     --pin                            all threads of a member share one core
+ *     --turn-ms MS                     a stopped member's timers go on, so with turns shorter than a
+ *                                      segment's half second it uploads twice as often as it would
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -15,7 +20,7 @@ import { type Figures, loadFigures } from './figures.ts';
 import { GeneratorProcess } from './load/generator-process.ts';
 import type { Span } from './load/job.ts';
 import { GENERATOR_CORE, pin, SERVER_CORE } from './run-group.ts';
-import { summarize, Turns, wallSec } from './turns.ts';
+import { summarize, TURN_MS, Turns, wallSec } from './turns.ts';
 
 const WARMUP_SEC = 5;
 const LAG_SEC = 4;
@@ -25,12 +30,15 @@ const FLAGS = [`--quota-backend-bytes=${8 * 1024 ** 3}`, '--auto-compaction-rete
 const { values } = parseArgs({
   options: {
     to: { type: 'string' },
+    'log-only': { type: 'boolean', default: false },
     pin: { type: 'boolean', default: false },
+    'turn-ms': { type: 'string', default: String(TURN_MS) },
     repeats: { type: 'string', default: '5' },
     seconds: { type: 'string', default: '30' },
   },
 });
-const span = { warmupSec: wallSec(WARMUP_SEC), seconds: wallSec(Number(values.seconds)) };
+const turnMs = Number(values['turn-ms']);
+const span = { warmupSec: wallSec(WARMUP_SEC, turnMs), seconds: wallSec(Number(values.seconds), turnMs) };
 const env = Object.fromEntries(
   Object.entries(process.env).flatMap(([name, value = '']) =>
     name.startsWith('AWS_') ? [[name, value]] : [],
@@ -73,23 +81,24 @@ async function largestLagSec({ endpoint }: ServerProcess): Promise<number> {
 }
 
 async function measure() {
-  const folder = mkdtempSync(join(tmpdir(), 'bench-backup-'));
+  const folder = mkdtempSync(join(values.to?.startsWith('/') ? values.to : tmpdir(), 'bench-backup-'));
   const [first, second] = await Promise.all([GeneratorProcess.start(), GeneratorProcess.start()]);
   const backupFlags = [
-    `--backup-to=${values.to ?? folder}`,
-    `--backup-snapshot-interval=${span.warmupSec + span.seconds / 2}s`,
+    `--backup-to=${values.to?.startsWith('s3:') ? values.to : folder}`,
+    ...(values['log-only'] ? [] : [`--backup-snapshot-interval=${span.warmupSec + span.seconds / 2}s`]),
   ];
   const plain = await startQuorate({ flags: FLAGS });
   const backedUp = await startQuorate({ flags: [...FLAGS, ...backupFlags], env });
   try {
-    const turns = new Turns();
+    const turns = new Turns(turnMs);
     const [without, withBackup] = await Promise.all([
       turns.take([plain.pid], () => put(plain, first, span)),
       turns.take([backedUp.pid], () => put(backedUp, second, span)),
     ]);
     // The first one is of the empty store.
     const snapshots = (backedUp.output().match(/backed up a snapshot/g)?.length ?? 0) - 1;
-    if (snapshots < 1) throw new Error('no snapshot ended during the measurement: raise --seconds');
+    if (snapshots < 1 && !values['log-only'])
+      throw new Error('no snapshot ended during the measurement: raise --seconds');
     // Lag is wall time, so it is measured without turns.
     await sleep(1_000);
     const [lagSec] = await Promise.all([

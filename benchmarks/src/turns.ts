@@ -6,7 +6,7 @@
  */
 
 /** Short against changes of speed and election timeouts, long against a call. */
-const TURN_MS = 200;
+export const TURN_MS = 200;
 
 interface Player {
   readonly pids: readonly number[];
@@ -14,14 +14,19 @@ interface Player {
 }
 
 /** The wall time in which each server runs for at least `seconds`. Whole rounds give both the same share. */
-export function wallSec(seconds: number): number {
-  return (2 * TURN_MS * Math.ceil((seconds * 1_000) / TURN_MS)) / 1_000;
+export function wallSec(seconds: number, turnMs = TURN_MS): number {
+  return (2 * turnMs * Math.ceil((seconds * 1_000) / turnMs)) / 1_000;
 }
 
 export class Turns {
+  readonly #turnMs: number;
   #players: Player[] = [];
   #loads: Promise<unknown>[] = [];
   #timer: NodeJS.Timeout | undefined;
+
+  constructor(turnMs = TURN_MS) {
+    this.#turnMs = turnMs;
+  }
 
   /**
    * Call this once for each server. Both loads begin together, and both calls settle when both have ended.
@@ -47,7 +52,7 @@ export class Turns {
   #alternate(players: readonly Player[], fromMs: number, turn: number): void {
     signal(players[(turn + 1) % 2]!.pids, 'SIGSTOP');
     signal(players[turn % 2]!.pids, 'SIGCONT');
-    const leftMs = fromMs + (turn + 1) * TURN_MS - performance.now();
+    const leftMs = fromMs + (turn + 1) * this.#turnMs - performance.now();
     this.#timer = setTimeout(() => this.#alternate(players, fromMs, turn + 1), Math.max(0, leftMs));
   }
 }
