@@ -48,7 +48,7 @@ test.each([
 
 test.each([
   [0.1, Infinity, 1],
-  [2, Infinity, 8],
+  [2, Infinity, 16],
   [2, 12, 3],
   [2, 4, 2],
 ])('a snapshot of %d GiB, under a limit of %d, is followed by %d of log', (size, limit, expected) => {

@@ -12,7 +12,7 @@ export interface BackupPolicy {
 /** The log that a restore has to replay: this much, or more for a large store. */
 const REPLAY_BYTES = 1024 ** 3;
 /** Spreads the cost of a snapshot over enough writes. */
-const LOG_BYTES_PER_SNAPSHOT_BYTE = 4;
+const LOG_BYTES_PER_SNAPSHOT_BYTE = 8;
 /** History is deleted a snapshot at a time, so a size limit needs several of them. */
 const SNAPSHOTS_PER_SIZE_LIMIT = 4;
 const SMALL_SEGMENT_BYTES = 256 * 1024;

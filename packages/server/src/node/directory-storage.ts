@@ -3,9 +3,11 @@ import { mkdir, open, readdir, readFile, rename, rm, stat } from 'node:fs/promis
 import { dirname, join, resolve } from 'node:path';
 import { STREAM_NAME } from '../backup/catalog.ts';
 import { type BackupStorage, type StoredFile, TEMPORARY_SUFFIX } from '../backup/storage.ts';
+import { DirectWriter } from './direct-write.ts';
 
 export class DirectoryStorage implements BackupStorage {
   readonly #root: string;
+  readonly #writer = new DirectWriter();
 
   constructor(root: string) {
     this.#root = resolve(root);
@@ -14,14 +16,7 @@ export class DirectoryStorage implements BackupStorage {
   async put(path: string, bytes: Uint8Array): Promise<void> {
     const target = join(this.#root, path);
     const created = await mkdir(dirname(target), { recursive: true, mode: 0o700 });
-    const file = await open(target + TEMPORARY_SUFFIX, 'w', 0o600);
-    try {
-      // `writeFile` would take a turn of the busy event loop for every 512 KiB.
-      for (let at = 0; at < bytes.length; ) at += (await file.write(bytes, at)).bytesWritten;
-      await file.datasync();
-    } finally {
-      await file.close();
-    }
+    await this.#writer.write(target + TEMPORARY_SUFFIX, bytes);
     await rename(target + TEMPORARY_SUFFIX, target);
     for (let entry = target; entry.startsWith(created ?? target); entry = dirname(entry)) {
       await syncDirectory(dirname(entry));
