@@ -1,6 +1,6 @@
 /**
  * Random schedules preserve every property. `RAFT_FIRST_SEED=n RAFT_SEEDS=m` selects them.
- * `../mutants.test.ts` shows that the checks can fail.
+ * `../mutants.long.test.ts` shows that the checks can fail.
  */
 import { describe, expect, it } from 'vitest';
 import { emptyTally, runSchedule } from './schedule.ts';
