@@ -1,6 +1,7 @@
 /** The next segment is preallocated in small steps between writes, and is ready when needed. */
 import { Random, SimDisk } from '@quorate/testing';
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
+import { DiskError } from '../src/disk.ts';
 import { runBlocking } from '../src/disk-task.ts';
 import { NO_FAILPOINTS } from '../src/failpoints.ts';
 import { openWalInline } from '../src/index.ts';
@@ -81,4 +82,14 @@ it('while nobody writes it is filled to its end in steps', () => {
     expect(writer.hasIdleWork).toBe(steps * STEP_BYTES < SEGMENT_BYTES);
   }
   expect(spareBytes()).toBe(SEGMENT_BYTES);
+});
+
+it('case-69 without a file descriptor for the spare, the log goes on and makes it when it is needed', () => {
+  const { disk, writer, write } = setUp();
+  vi.spyOn(disk, 'open').mockImplementationOnce((path) => {
+    throw new DiskError({ code: 'EMFILE', operation: 'create', path });
+  });
+  expect(runBlocking(disk, writer.prepareStep(true))).toBe(false);
+  for (let round = 0; round < 5; round++) write(SEGMENT_BYTES / 4);
+  expect(writer.state.segments).toEqual([1, 2]);
 });

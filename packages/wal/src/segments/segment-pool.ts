@@ -11,6 +11,8 @@ import { isSpareName, joinPath, spareName } from './segment-name.ts';
 
 /** One step of filling: under a millisecond of writing. */
 const STEP_BYTES = 256 * 1024;
+/** No room on the disk, or no file descriptor. */
+const SHORTAGES = new Set(['ENOSPC', 'EMFILE', 'ENFILE']);
 
 export class SegmentPool {
   /** Size of the spares that are begun from now on. */
@@ -21,7 +23,7 @@ export class SegmentPool {
   readonly #noSync: boolean;
   #ready: string[] = [];
   #filling: { file: DiskFile; bytes: number; fullBytes: number } | null = null;
-  #full = false;
+  #isShort = false;
 
   constructor(options: {
     disk: Disk;
@@ -72,7 +74,7 @@ export class SegmentPool {
 
   /** Whether `step` has work to do. */
   get needsSpare(): boolean {
-    return this.#ready.length === 0 && !this.#full;
+    return this.#ready.length === 0 && !this.#isShort;
   }
 
   /** How much of the next spare is ready. */
@@ -81,7 +83,7 @@ export class SegmentPool {
   }
 
   /**
-   * Fills the next spare by one step, or up to `wantedBytes`. Returns false if it did nothing. A full disk is
+   * Fills the next spare by one step, or up to `wantedBytes`. Returns false if it did nothing. A shortage is
    * not an error yet, since the current segment still has room.
    */
   *step(number: number, wantedBytes = 0): DiskTask<boolean> {
@@ -89,8 +91,8 @@ export class SegmentPool {
     try {
       yield* this.#fill(number, Math.max(wantedBytes, (this.#filling?.bytes ?? 0) + STEP_BYTES));
     } catch (error) {
-      if (!(error instanceof DiskError) || error.code !== 'ENOSPC') throw error;
-      this.#full = true;
+      if (!(error instanceof DiskError) || !SHORTAGES.has(error.code)) throw error;
+      this.#isShort = true;
       yield* this.#abandonFilling();
       return false;
     }
@@ -99,7 +101,7 @@ export class SegmentPool {
 
   /** A file for a segment, under a spare name. @throws DiskError with code ENOSPC */
   *take(number: number): DiskTask<string> {
-    this.#full = false;
+    this.#isShort = false;
     while (this.#ready.length === 0) yield* this.#fill(number, Number.POSITIVE_INFINITY);
     return this.#ready.shift()!;
   }
