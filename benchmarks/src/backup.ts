@@ -6,8 +6,8 @@
  *     --to FOLDER|s3://BUCKET/PREFIX   default: a folder on the disk of the data
  *     --log-only                       otherwise each measurement includes one snapshot
  *     --pin                            all threads of a member share one core
- *     --turn-ms MS                     a stopped member's timers go on, so with turns shorter than a
- *                                      segment's half second it uploads twice as often as it would
+ *     --control                        the measured member has no backup either: shows the method's error
+ *     --turn-ms MS
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -20,8 +20,13 @@ import { type Figures, loadFigures } from './figures.ts';
 import { GeneratorProcess } from './load/generator-process.ts';
 import type { Span } from './load/job.ts';
 import { GENERATOR_CORE, pin, SERVER_CORE } from './run-group.ts';
-import { summarize, TURN_MS, Turns, wallSec } from './turns.ts';
+import { summarize, Turns, wallSec } from './turns.ts';
 
+/**
+ * A stopped member's timers go on. With turns just below a segment's half second it uploads once a turn, at
+ * its start. That is the usual rate, and an S3 server on this machine works in the turn that it is to blame for.
+ */
+const TURN_MS = 450;
 const WARMUP_SEC = 5;
 const LAG_SEC = 4;
 const SCRAPE_MS = 30;
@@ -31,6 +36,7 @@ const { values } = parseArgs({
   options: {
     to: { type: 'string' },
     'log-only': { type: 'boolean', default: false },
+    control: { type: 'boolean', default: false },
     pin: { type: 'boolean', default: false },
     'turn-ms': { type: 'string', default: String(TURN_MS) },
     repeats: { type: 'string', default: '5' },
@@ -88,7 +94,7 @@ async function measure() {
     ...(values['log-only'] ? [] : [`--backup-snapshot-interval=${span.warmupSec + span.seconds / 2}s`]),
   ];
   const plain = await startQuorate({ flags: FLAGS });
-  const backedUp = await startQuorate({ flags: [...FLAGS, ...backupFlags], env });
+  const backedUp = await startQuorate({ flags: values.control ? FLAGS : [...FLAGS, ...backupFlags], env });
   try {
     const turns = new Turns(turnMs);
     const [without, withBackup] = await Promise.all([
@@ -97,7 +103,7 @@ async function measure() {
     ]);
     // The first one is of the empty store.
     const snapshots = (backedUp.output().match(/backed up a snapshot/g)?.length ?? 0) - 1;
-    if (snapshots < 1 && !values['log-only'])
+    if (snapshots < 1 && !values['log-only'] && !values.control)
       throw new Error('no snapshot ended during the measurement: raise --seconds');
     // Lag is wall time, so it is measured without turns.
     await sleep(1_000);

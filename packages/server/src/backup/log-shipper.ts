@@ -15,7 +15,6 @@ import type { Tasks } from './tasks.ts';
 /** Leaves the other half of a second for the upload. */
 const SEGMENT_MS = 500;
 const SEGMENT_BYTES = 8 * 1024 * 1024;
-const POLL_MS = 50;
 const COPY_BYTES = 2 * 1024 * 1024;
 const IDLE_MS = 60_000;
 /** During a long outage every other mark is dropped, which only makes restoring to a time coarser. */
@@ -42,7 +41,9 @@ export class LogShipper {
   #uploadingSinceMs: number | null = null;
   /** The segment being filled; null before `run`. */
   #filling: FileBuilder | null = null;
-  #wake: (() => void) | null = null;
+  /** End the wait for a segment's first entry, and the wait until the segment is due. */
+  #wakeIdle: (() => void) | null = null;
+  #wakeFilling: (() => void) | null = null;
   #isFinishing = false;
 
   constructor(member: Member, storage: BackupStorage, tasks: Tasks) {
@@ -63,7 +64,8 @@ export class LogShipper {
   /** Makes `run` resolve as soon as everything applied has been uploaded. */
   finish(): void {
     this.#isFinishing = true;
-    this.#wake?.();
+    this.#wakeIdle?.();
+    this.#wakeFilling?.();
   }
 
   /** @param resumeAfter the end of what the stream holds, or null for an empty stream */
@@ -100,8 +102,9 @@ export class LogShipper {
     this.#addMark();
     const builder = this.#filling;
     // A backlog is read from disk, which `#fill` does in turns of its own.
-    if (hasBacklog || builder === null || builder.recordBytes >= SEGMENT_BYTES) return;
-    if (!this.#isCaughtUp()) this.#copy(builder);
+    const hasRoom = builder !== null && builder.recordBytes < SEGMENT_BYTES;
+    if (hasRoom && !hasBacklog && !this.#isCaughtUp()) this.#copy(builder);
+    if (!this.#isCaughtUp()) this.#wakeFilling?.();
   }
 
   #addMark(): Mark {
@@ -110,7 +113,7 @@ export class LogShipper {
     if (this.#marks.length >= MAX_MARKS) this.#marks = this.#marks.filter((_, at) => at % 2 === 0);
     this.#marks.push(mark);
     this.#waitingSinceMs ??= mark.timeMs;
-    this.#wake?.();
+    this.#wakeIdle?.();
     return mark;
   }
 
@@ -124,9 +127,9 @@ export class LogShipper {
       this.#marks = [];
       this.#waitingSinceMs = null;
       await this.#tasks.sleep(IDLE_MS, (wake) => {
-        this.#wake = wake;
+        this.#wakeIdle = wake;
       });
-      this.#wake = null;
+      this.#wakeIdle = null;
     }
     return this.#member.appliedIndex >= index;
   }
@@ -139,7 +142,10 @@ export class LogShipper {
       const leftMs = dueMs - env.monotonicMs();
       if (builder.recordBytes >= SEGMENT_BYTES || leftMs <= 0) return;
       if (this.#isFinishing && this.#isCaughtUp()) return;
-      await this.#tasks.sleep(this.#isCaughtUp() ? Math.min(leftMs, POLL_MS) : 0);
+      await this.#tasks.sleep(this.#isCaughtUp() ? leftMs : 0, (wake) => {
+        this.#wakeFilling = wake;
+      });
+      this.#wakeFilling = null;
     }
   }
 

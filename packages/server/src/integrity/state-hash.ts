@@ -52,8 +52,8 @@ export class StateHash {
   #since = 0;
   #high = 0;
   #low = 0;
-  /** High and low word of each remembered index, at `index % HISTORY_LENGTH`. */
-  readonly #history = new Uint32Array(2 * HISTORY_LENGTH);
+  /** The hash of each remembered index, in slot `index % HISTORY_LENGTH`. */
+  readonly #history = new DataView(new ArrayBuffer(8 * HISTORY_LENGTH));
   /** First index that is remembered. */
   #historyStart = 0;
 
@@ -98,15 +98,13 @@ export class StateHash {
   at(index: number): StateHashAt | null {
     if (index > this.#index || index < this.#historyStart || index <= this.#index - HISTORY_LENGTH)
       return null;
-    const slot = 2 * (index % HISTORY_LENGTH);
-    const hash = (BigInt(this.#history[slot]!) << 32n) | BigInt(this.#history[slot + 1]!);
-    return { index, since: this.#since, hash };
+    return { index, since: this.#since, hash: this.#history.getBigUint64(8 * (index % HISTORY_LENGTH)) };
   }
 
   #record(): void {
-    const slot = 2 * (this.#index % HISTORY_LENGTH);
-    this.#history[slot] = this.#high;
-    this.#history[slot + 1] = this.#low;
+    const at = 8 * (this.#index % HISTORY_LENGTH);
+    this.#history.setInt32(at, this.#high);
+    this.#history.setInt32(at + 4, this.#low);
   }
 
   /** Two multiply-rotate lanes with different constants, mixed into each other. */
