@@ -24,7 +24,8 @@ import { summarize, Turns, wallSec } from './turns.ts';
 
 /**
  * A stopped member's timers go on. With turns just below a segment's half second it uploads once a turn, at
- * its start. That is the usual rate, and an S3 server on this machine works in the turn that it is to blame for.
+ * its start. That is the usual rate, and an S3 server on this machine works in the turn that it is to blame
+ * for.
  */
 const TURN_MS = 450;
 const WARMUP_SEC = 5;

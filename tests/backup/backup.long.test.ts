@@ -6,6 +6,7 @@ import { type Client, prefix } from '@quorate/client';
 import { Cluster } from '@quorate/testing';
 import { expect, onTestFinished, test } from 'vitest';
 import { ours } from '../../packages/ctl/test/harness.ts';
+import type { NameRange } from '../../packages/server/src/backup/storage.ts';
 import { S3Storage } from '../../packages/server/src/node/s3-storage.ts';
 import { hasConda } from '../clients/support/conda.ts';
 import {
@@ -229,6 +230,11 @@ test.skipIf(!hasConda())(
         Array.from({ length: 50 }, (_, at) => storage.put(`many/${batch}-${at}`, Buffer.of(1))),
       );
     }
-    expect(await storage.list('many')).toHaveLength(1050);
+    const names = async (range?: NameRange) =>
+      (await storage.list('many', range)).map(({ path }) => path.slice('many/'.length)).sort();
+    const all = await names();
+    expect(all).toHaveLength(1050);
+    expect(await names({ from: all[7]!, to: null })).toEqual(all.slice(7));
+    expect(await names({ from: all[7]!, to: all[1040]! })).toEqual(all.slice(7, 1040));
   },
 );

@@ -9,16 +9,17 @@
  */
 import type { MetricsSink, MetricsSource } from '../http/metrics/source.ts';
 import type { Member } from '../member/member.ts';
-import { listStream, type Segment, type Stream, segmentPath, totalBytes } from './catalog.ts';
+import { listStream, type Segment, type Snapshot, type Stream, segmentPath, totalBytes } from './catalog.ts';
 import { BackupFileError, FileBuilder, readRecords } from './format.ts';
 import { LogShipper } from './log-shipper.ts';
-import { openStream } from './open-stream.ts';
+import { type OpenStream, openStream } from './open-stream.ts';
 import {
   type BackupPolicy,
   expiredPaths,
   logBytesPerSnapshot,
   mergeableRuns,
   needsSnapshot,
+  oldestToKeep,
 } from './retention.ts';
 import { drainSpool, spoolSnapshot } from './snapshot-spool.ts';
 import type { BackupStorage } from './storage.ts';
@@ -53,7 +54,11 @@ export class Backup implements MetricsSource {
   #wakeMaintenance = (): void => {};
   /** Only a snapshot at or after this index leads to the present: before it is a gap or a damaged file. */
   #brokenIndex = 0;
-  #listing: Stream | null = null;
+  /** Segments that cannot be read. They stay out of merges, so each is reported once. */
+  readonly #damagedPaths = new Set<string>();
+  /** These two are as of the last listing. */
+  #newestSnapshot: Snapshot | null = null;
+  #listedBytes = 0;
   #bytesSinceListing = 0;
 
   /** Starts at once. The member must have been started with `maxLogBacklogBytes`. */
@@ -83,24 +88,23 @@ export class Backup implements MetricsSource {
   }
 
   collect(sink: MetricsSink): void {
-    const { snapshots = [], segments = [] } = this.#listing ?? {};
     sink.value('quorate_backup_lag_seconds', this.#shipper.lagMs / 1000);
     sink.value('quorate_backup_has_snapshot', Number(this.#hasSnapshot));
     sink.value('quorate_backup_failures_total', this.#tasks.failures);
-    const bytes = totalBytes(snapshots) + totalBytes(segments) + this.#bytesSinceListing;
-    sink.value('quorate_backup_size_bytes', bytes);
+    sink.value('quorate_backup_size_bytes', this.#listedBytes + this.#bytesSinceListing);
   }
 
   get #hasSnapshot(): boolean {
-    const newest = this.#listing?.snapshots.at(-1);
+    const newest = this.#newestSnapshot;
     return newest?.hasAllParts === true && newest.index >= this.#brokenIndex;
   }
 
   async #run(): Promise<void> {
     const { spool, policy } = this.#options;
-    const { name, end } = await this.#tasks.retry('open the stream', () =>
+    const open = await this.#tasks.retry('open the stream', () =>
       openStream(this.#member, spool, this.#storage, (segment, error) => this.#onDamaged(segment, error)),
     );
+    const { name, end } = open;
     this.#member.log('info', 'backing up continuously', { stream: name, 'after-index': end?.index ?? 0 });
     const shipping = this.#shipper.run(name, end, {
       onGap: () => this.#requireSnapshot(this.#shipper.shippedIndex),
@@ -109,7 +113,7 @@ export class Backup implements MetricsSource {
         if (this.#bytesSinceListing > logBytesPerSnapshot(policy) / 2) this.#requestMaintenance();
       },
     });
-    this.#maintaining = this.#maintainForever(name).catch((error) => this.#onLoopEnded(error));
+    this.#maintaining = this.#maintainForever(open).catch((error) => this.#onLoopEnded(error));
     await shipping;
   }
 
@@ -119,6 +123,7 @@ export class Backup implements MetricsSource {
   }
 
   #onDamaged(segment: Segment, error: BackupFileError): void {
+    this.#damagedPaths.add(segment.path);
     this.#tasks.report('read back the log', error);
     this.#requireSnapshot(segment.index);
   }
@@ -134,7 +139,7 @@ export class Backup implements MetricsSource {
     this.#wakeMaintenance();
   }
 
-  async #maintainForever(name: string): Promise<never> {
+  async #maintainForever(open: OpenStream): Promise<never> {
     const intervalMs = Math.min(MAINTENANCE_INTERVAL_MS, this.#options.policy.snapshotIntervalMs);
     // A member that joins has no state yet, and one that restarts may still be behind its own backup.
     while (this.#member.appliedIndex < Math.max(1, this.#shipper.shippedIndex)) {
@@ -142,7 +147,7 @@ export class Backup implements MetricsSource {
     }
     for (;;) {
       this.#isMaintenanceDue = false;
-      await this.#tasks.retry('maintain snapshots', () => this.#maintain(name), MAINTENANCE_RETRY_MS);
+      await this.#tasks.retry('maintain snapshots', () => this.#maintain(open), MAINTENANCE_RETRY_MS);
       await this.#tasks.sleep(this.#isMaintenanceDue ? 0 : intervalMs, (wake) => {
         this.#wakeMaintenance = wake;
       });
@@ -150,35 +155,50 @@ export class Backup implements MetricsSource {
   }
 
   /** Decides from a fresh listing, so files that somebody deleted lead to a new snapshot. */
-  async #maintain(name: string): Promise<void> {
+  async #maintain(open: OpenStream): Promise<void> {
     const { spool, policy, hasRoomForCopy } = this.#options;
+    const { name, older } = open;
     await drainSpool(spool, this.#storage, name, this.#tasks);
     const { shippedIndex } = this.#shipper;
-    let stream = await this.#list(name);
-    if (!this.#hasSnapshot || needsSnapshot(stream, shippedIndex, policy, this.#member.env.wallMs())) {
+    let stream = await this.#list(open);
+    let isDue = !this.#hasSnapshot || needsSnapshot(stream, shippedIndex, policy, this.#member.env.wallMs());
+    if (isDue) {
       // Make room first, in case the storage is full. One that forbids deleting must still get snapshots.
-      await this.#expire(stream).catch((error) => this.#tasks.report('delete old files', error));
+      await this.#expire(open, stream).catch((error) => this.#tasks.report('delete old files', error));
       this.#tasks.checkCancelled();
-      if (!hasRoomForCopy()) throw new Error('the disk of the data folder has no room for a snapshot');
-      await spoolSnapshot(this.#member, spool, name, this.#tasks);
-      await drainSpool(spool, this.#storage, name, this.#tasks);
-      stream = await this.#list(name);
-      this.#member.log('info', 'backed up a snapshot', { file: stream.snapshots.at(-1)?.path });
+      if (hasRoomForCopy()) {
+        await spoolSnapshot(this.#member, spool, name, this.#tasks);
+        await drainSpool(spool, this.#storage, name, this.#tasks);
+        isDue = false;
+      }
+      stream = await this.#list(open);
+      if (!isDue) this.#member.log('info', 'backed up a snapshot', { file: stream.snapshots.at(-1)?.path });
     }
-    for (const run of mergeableRuns(await this.#expire(stream))) await this.#merge(name, run);
+    stream = await this.#expire(open, stream);
+    const segments = stream.segments.filter(({ path }) => !this.#damagedPaths.has(path));
+    const runs = mergeableRuns({ ...stream, segments });
+    for (const run of runs) await this.#merge(name, run);
+    await older.absorb(runs.length === 0 ? stream : await this.#list(open));
+    if (isDue) throw new Error('the disk of the data folder has no room for a snapshot');
   }
 
-  async #list(name: string): Promise<Stream> {
-    this.#listing = await listStream(this.#storage, name);
+  async #list({ name, older }: OpenStream): Promise<Stream> {
+    const stream = await listStream(this.#storage, name, older.otherNames);
+    this.#newestSnapshot = stream.snapshots.at(-1) ?? null;
+    this.#listedBytes = totalBytes([...stream.snapshots, ...stream.segments, ...older.stretches]);
     this.#bytesSinceListing = 0;
-    return this.#listing;
+    return stream;
   }
 
   /** Resolves with what is left. */
-  async #expire(stream: Stream): Promise<Stream> {
-    const paths = expiredPaths(stream, this.#options.policy, this.#member.env.wallMs());
+  async #expire(open: OpenStream, stream: Stream): Promise<Stream> {
+    const { stretches } = open.older;
+    const kept = oldestToKeep(stream, stretches, this.#options.policy, this.#member.env.wallMs());
+    if (kept === null) return stream;
+    const paths = expiredPaths(stream, kept);
     await this.#remove(paths);
-    return paths.length === 0 ? stream : this.#list(stream.name);
+    await open.older.expire(kept.index, this.#storage, (older) => this.#remove(older));
+    return paths.length === 0 && open.older.stretches === stretches ? stream : this.#list(open);
   }
 
   async #merge(name: string, run: readonly Segment[]): Promise<void> {

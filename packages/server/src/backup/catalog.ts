@@ -9,7 +9,7 @@
  * Segments may overlap, because a merged segment is written before its sources are removed.
  */
 import type { Point } from './format.ts';
-import type { BackupStorage, StoredFile } from './storage.ts';
+import type { BackupStorage, NameRange, StoredFile } from './storage.ts';
 
 export interface Segment extends StoredFile, Point {
   readonly firstIndex: number;
@@ -51,6 +51,11 @@ export function segmentPath(stream: string, firstIndex: number, { index, revisio
   return `${stream}/log-${padded(firstIndex)}-${padded(index)}-${revision}-${timeMs}`;
 }
 
+/** Sorts before the name of every segment that begins at `firstIndex` or later, and after all others. */
+export function segmentsFrom(firstIndex: number): string {
+  return `log-${padded(firstIndex)}`;
+}
+
 export function snapshotPath(stream: string, { index, revision, timeMs }: Point, parts: number): string {
   return `${stream}/snapshot-${padded(index)}-${revision}-${timeMs}-${parts}`;
 }
@@ -59,12 +64,12 @@ export function partPath(stream: string, { index, timeMs }: Point, part: number)
   return `${stream}/part-${padded(index)}-${timeMs}-${part}`;
 }
 
-export function totalBytes(files: readonly StoredFile[]): number {
+export function totalBytes(files: readonly { readonly bytes: number }[]): number {
   return files.reduce((sum, { bytes }) => sum + bytes, 0);
 }
 
-export async function listStream(storage: BackupStorage, name: string): Promise<Stream> {
-  return parseStream(name, await storage.list(name));
+export async function listStream(storage: BackupStorage, name: string, names?: NameRange): Promise<Stream> {
+  return parseStream(name, await storage.list(name, names));
 }
 
 /** Every stream in the storage, ordered by name. */
@@ -110,15 +115,23 @@ export function parseStream(name: string, files: readonly StoredFile[]): Stream 
 }
 
 export function chainFrom(stream: Stream, snapshot: Snapshot): Chain {
-  const segments: Segment[] = [];
+  const all = stream.segments;
   let { index, revision, timeMs } = snapshot;
-  for (const segment of stream.segments) {
-    if (segment.index <= index) continue;
-    if (segment.firstIndex > index + 1) break;
-    segments.push(segment);
+  const first = all.findLastIndex((segment) => segment.index <= index) + 1;
+  let next = first;
+  for (; next < all.length && all[next]!.firstIndex <= index + 1; next++) {
+    const segment = all[next]!;
     index = segment.index;
     revision = Math.max(revision, segment.revision);
     timeMs = Math.max(snapshot.timeMs, segment.timeMs);
   }
-  return { stream, snapshot, segments, end: { index, revision, timeMs } };
+  return {
+    stream,
+    snapshot,
+    end: { index, revision, timeMs },
+    // A restore has a chain for each of hundreds of snapshots, and most share a million segments.
+    get segments() {
+      return all.slice(first, next);
+    },
+  };
 }

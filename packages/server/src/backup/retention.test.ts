@@ -1,6 +1,12 @@
 import { expect, test } from 'vitest';
-import { parseStream } from './catalog.ts';
-import { expiredPaths, logBytesPerSnapshot, mergeableRuns, needsSnapshot } from './retention.ts';
+import { parseStream, type Stream } from './catalog.ts';
+import {
+  expiredPaths,
+  logBytesPerSnapshot,
+  mergeableRuns,
+  needsSnapshot,
+  oldestToKeep,
+} from './retention.ts';
 
 const FOREVER = { snapshotIntervalMs: Infinity, retentionMs: Infinity, retentionBytes: Infinity };
 /** Every file has 100 bytes, and index, revision and time are the same number. */
@@ -12,6 +18,8 @@ const streamOf = (names: string[]) =>
 const snapshot = (at: number) => [`snapshot-${at}-${at}-${at}-1`, `part-0000000000${at}-${at}-0`];
 const log = (first: number, last = first) => `log-${first}-${last}-${last}-${last}`;
 const FILES = [...[10, 20, 30].flatMap(snapshot), log(11, 20), log(21, 35), log(36, 40), 'notes.txt'];
+const expired = (stream: Stream, policy: object) =>
+  expiredPaths(stream, oldestToKeep(stream, [], { ...FOREVER, ...policy }, 40)!);
 
 test.each([
   [{}, []],
@@ -22,18 +30,25 @@ test.each([
   [{ retentionBytes: 599 }, [...snapshot(10), log(11, 20)]],
   [{ retentionBytes: 1 }, [...snapshot(10), ...snapshot(20), log(11, 20)]],
 ])('what expires at time 40 under %j', (policy, names) => {
-  expect(expiredPaths(streamOf(FILES), { ...FOREVER, ...policy }, 40)).toEqual(
-    names.map((name) => `s/${name}`),
-  );
+  expect(expired(streamOf(FILES), policy)).toEqual(names.map((name) => `s/${name}`));
+});
+
+test.each([
+  [600, 20],
+  [599, 30],
+])('the log that is no longer listed counts towards a limit of %d bytes', (retentionBytes, index) => {
+  const stream = streamOf([...[10, 20, 30].flatMap(snapshot), log(26, 40)]);
+  const older = [
+    { index: 20, bytes: 1_000, nextIndex: 21 },
+    { index: 25, bytes: 300, nextIndex: 26 },
+  ];
+  expect(oldestToKeep(stream, older, { ...FOREVER, retentionBytes }, 40)?.index).toBe(index);
 });
 
 test('a snapshot that lacks a part does not replace an older one; leftovers are deleted', () => {
   const orphan = snapshot(30)[1]!;
   const stream = streamOf([...snapshot(10), snapshot(20)[0]!, orphan, log(11, 20), log(11, 12)]);
-  expect(expiredPaths(stream, { ...FOREVER, retentionMs: 1 }, 40)).toEqual([
-    `s/${orphan}`,
-    `s/${log(11, 12)}`,
-  ]);
+  expect(expired(stream, { retentionMs: 1 })).toEqual([`s/${orphan}`, `s/${log(11, 12)}`]);
   expect(needsSnapshot(stream, 20, FOREVER, 40)).toBe(true);
 });
 

@@ -1,5 +1,6 @@
 /** When to take a snapshot, and which files to delete or merge. Pure functions of a stream's listing. */
 import { chainFrom, type Segment, type Snapshot, type Stream, totalBytes } from './catalog.ts';
+import type { Stretch } from './older-log.ts';
 
 export interface BackupPolicy {
   readonly snapshotIntervalMs: number;
@@ -38,21 +39,34 @@ export function needsSnapshot(stream: Stream, index: number, policy: BackupPolic
 }
 
 /**
- * The paths to delete, in an order that leaves a valid stream after each step. The newest snapshot and the
- * log after it are always kept, and so is the last segment, which tells a restarted member where to resume.
+ * The snapshot before which everything may be deleted: the newest, at the latest. Null if none is complete.
+ * @param older the log that is not in `stream`
  */
-export function expiredPaths(stream: Stream, policy: BackupPolicy, nowMs: number): string[] {
-  const { snapshots, segments } = stream;
+export function oldestToKeep(
+  { snapshots, segments }: Stream,
+  older: readonly Stretch[],
+  policy: BackupPolicy,
+  nowMs: number,
+): Snapshot | null {
+  const log = [...older, ...segments];
   const bytesFrom = ({ index }: Snapshot): number =>
     totalBytes(snapshots.filter((snapshot) => snapshot.index >= index)) +
-    totalBytes(segments.filter((segment) => segment.index > index));
+    totalBytes(log.filter((piece) => piece.index > index));
   const usable = snapshots.filter(({ hasAllParts }) => hasAllParts);
-  const oldestKept = usable.find((snapshot, position) => {
+  const oldest = usable.find((snapshot, position) => {
     const next = usable[position + 1];
     if (next === undefined) return true;
     return next.timeMs > nowMs - policy.retentionMs && bytesFrom(snapshot) <= policy.retentionBytes;
   });
-  if (oldestKept === undefined) return [];
+  return oldest ?? null;
+}
+
+/**
+ * The paths to delete, in an order that leaves a valid stream after each step. The last segment always stays,
+ * because it tells a restarted member where to resume.
+ */
+export function expiredPaths(stream: Stream, oldestKept: Snapshot): string[] {
+  const { snapshots, segments } = stream;
   const oldSnapshots = snapshots.slice(0, snapshots.indexOf(oldestKept));
   const oldSegments = segments.slice(0, -1).filter(({ index }) => index <= oldestKept.index);
   return [

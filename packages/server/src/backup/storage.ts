@@ -6,13 +6,25 @@ export interface StoredFile {
   readonly bytes: number;
 }
 
+/** The file names from `from` on and before `to`, in ASCII order. */
+export interface NameRange {
+  readonly from: string;
+  readonly to: string | null;
+}
+
+export const ALL_NAMES: NameRange = { from: '', to: null };
+
+export function isInRange(name: string, { from, to }: NameRange): boolean {
+  return name >= from && (to === null || name < to);
+}
+
 export interface BackupStorage {
   /** Writes a whole file atomically, replacing one of the same path. Resolves once it is durable. */
   put(path: string, bytes: Uint8Array): Promise<void>;
   /** Resolves with null if there is no such file. */
   get(path: string): Promise<Buffer | null>;
-  /** The files of one stream, or of all streams, in no particular order. */
-  list(stream?: string): Promise<StoredFile[]>;
+  /** The files of all streams, or those of one that have these names, in no particular order. */
+  list(stream?: string, names?: NameRange): Promise<StoredFile[]>;
   /** Removing a file that does not exist is not an error. */
   remove(path: string): Promise<void>;
 }

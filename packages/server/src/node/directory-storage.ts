@@ -1,9 +1,18 @@
 /** Backups in a directory. All I/O is asynchronous, because it may be a slow network mount. */
-import { mkdir, open, readdir, readFile, rename, rm, stat } from 'node:fs/promises';
+import { mkdir, open, opendir, readFile, rename, rm, stat } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import { STREAM_NAME } from '../backup/catalog.ts';
-import { type BackupStorage, type StoredFile, TEMPORARY_SUFFIX } from '../backup/storage.ts';
+import {
+  ALL_NAMES,
+  type BackupStorage,
+  isInRange,
+  type NameRange,
+  type StoredFile,
+  TEMPORARY_SUFFIX,
+} from '../backup/storage.ts';
 import { DirectWriter } from './direct-write.ts';
+
+const NAMES_PER_READ = 1024;
 
 export class DirectoryStorage implements BackupStorage {
   readonly #root: string;
@@ -27,8 +36,8 @@ export class DirectoryStorage implements BackupStorage {
     return readFile(join(this.#root, path)).catch(nullIfMissing);
   }
 
-  async list(stream?: string): Promise<StoredFile[]> {
-    const names = (await readdir(join(this.#root, stream ?? '')).catch(nullIfMissing)) ?? [];
+  async list(stream?: string, range = ALL_NAMES): Promise<StoredFile[]> {
+    const names = await readNames(join(this.#root, stream ?? ''), range);
     if (stream === undefined) {
       const streams = names.filter((name) => STREAM_NAME.test(name));
       return (await Promise.all(streams.map((name) => this.list(name)))).flat();
@@ -36,7 +45,7 @@ export class DirectoryStorage implements BackupStorage {
     const files: StoredFile[] = [];
     for (const name of names) {
       const path = `${stream}/${name}`;
-      // A file deleted since `readdir` stays listed: leaving it out could show a hole that never existed.
+      // A file deleted since then stays listed: leaving it out could show a hole that never existed.
       const found = await stat(join(this.#root, path)).catch(nullIfMissing);
       files.push({ path, bytes: found?.size ?? 0 });
     }
@@ -46,6 +55,14 @@ export class DirectoryStorage implements BackupStorage {
   remove(path: string): Promise<void> {
     return rm(join(this.#root, path), { force: true });
   }
+}
+
+/** Unlike `readdir`, this neither blocks for nor holds the names that are not wanted. */
+async function readNames(path: string, range: NameRange): Promise<string[]> {
+  const directory = await opendir(path, { bufferSize: NAMES_PER_READ }).catch(nullIfMissing);
+  const names: string[] = [];
+  for await (const { name } of directory ?? []) if (isInRange(name, range)) names.push(name);
+  return names;
 }
 
 async function syncDirectory(path: string): Promise<void> {

@@ -3,12 +3,14 @@ import { request as httpRequest, type IncomingMessage } from 'node:http';
 import { request as httpsRequest } from 'node:https';
 import { buffer } from 'node:stream/consumers';
 import { S3mini } from 's3mini';
-import type { BackupStorage, StoredFile } from '../backup/storage.ts';
+import { ALL_NAMES, type BackupStorage, type StoredFile } from '../backup/storage.ts';
 import type { Environment } from '../config/environment.ts';
 import { ConfigError } from '../config/errors.ts';
 
 /** A file is at most about 10 MiB. */
 const REQUEST_TIMEOUT_MS = 60_000;
+/** The most that S3 lists at once. */
+const PAGE_OBJECTS = 1_000;
 
 export class S3Storage implements BackupStorage {
   readonly #client: S3mini;
@@ -53,10 +55,23 @@ export class S3Storage implements BackupStorage {
     return bytes === null ? null : Buffer.from(bytes);
   }
 
-  async list(stream?: string): Promise<StoredFile[]> {
-    const objects = await this.#client.listObjects('/', this.#prefix + (stream ? `${stream}/` : ''));
-    if (objects === null) throw new Error(`the bucket ${this.#bucket} does not exist`);
-    return objects.map(({ Key, Size }) => ({ path: Key.slice(this.#prefix.length), bytes: Size }));
+  async list(stream?: string, range = ALL_NAMES): Promise<StoredFile[]> {
+    const folder = this.#prefix + (stream ? `${stream}/` : '');
+    // S3 starts after the name given, so give one that comes just before.
+    const query = range.from === '' ? {} : { 'start-after': folder + range.from.slice(0, -1) };
+    const files: StoredFile[] = [];
+    let token: string | undefined;
+    do {
+      const page = await this.#client.listObjectsPaged('/', folder, PAGE_OBJECTS, token, query);
+      if (!page?.objects) throw new Error(`the bucket ${this.#bucket} does not exist`);
+      for (const { Key, Size } of page.objects) {
+        const name = Key.slice(folder.length);
+        if (range.to !== null && name >= range.to) return files;
+        if (name >= range.from) files.push({ path: Key.slice(this.#prefix.length), bytes: Size });
+      }
+      token = page.nextContinuationToken;
+    } while (token);
+    return files;
   }
 
   async remove(path: string): Promise<void> {

@@ -1,6 +1,6 @@
-import { cpSync, existsSync, renameSync, rmSync } from 'node:fs';
+import { cpSync, existsSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
-import { listStreams } from '../../src/backup/catalog.ts';
+import { listStreams, totalBytes } from '../../src/backup/catalog.ts';
 import { FileBuilder, readRecords } from '../../src/backup/format.ts';
 import { listBackup, verifyBackup } from '../../src/offline/index.ts';
 import { eventually, Rig, stateOf } from './rig.ts';
@@ -14,11 +14,15 @@ async function withSegments(count: number, ...options: Parameters<Rig['start']>)
   const rig = new Rig();
   await rig.start(...options);
   await rig.caughtUp();
+  await addSegments(rig, count);
+  return rig;
+}
+
+async function addSegments(rig: Rig, count: number): Promise<void> {
   for (let number = 0; number < count; number++) {
     await rig.put(`key${number}`);
     await rig.caughtUp();
   }
-  return rig;
 }
 
 describe('restoring', () => {
@@ -101,6 +105,18 @@ describe('damage', () => {
     await rig.start();
     await eventually(async () => expect(await snapshots()).toEqual([1, 3, 4]));
   });
+
+  test('a damaged segment is reported once, and those after it are still merged', async () => {
+    const rig = await withSegments(2);
+    const damaged = (await rig.stream()).segments.at(-1)!.path;
+    rig.flipBit(damaged);
+    await addSegments(rig, 18);
+    await rig.maintained();
+    const paths = (await rig.stream()).segments.map(({ path }) => path);
+    expect(paths).toContain(damaged);
+    expect(paths.length).toBeLessThan(20);
+    expect(rig.metrics().failures_total).toBe(1);
+  });
 });
 
 describe('interruptions', () => {
@@ -166,6 +182,15 @@ describe('interruptions', () => {
     await rig.caughtUp();
   });
 
+  test('segments are merged while a snapshot waits for room', async () => {
+    const rig = await withSegments(1);
+    rig.hasRoom = false;
+    rig.timeMs += 1_000;
+    await addSegments(rig, 9);
+    await eventually(async () => expect((await rig.stream()).segments.length).toBeLessThan(8));
+    expect((await rig.stream()).snapshots).toHaveLength(1);
+  });
+
   test.each(['wiped', 'rolled back'])('a data folder that was %s starts a stream of its own', async (how) => {
     const rig = await withSegments(1);
     await rig.stop();
@@ -195,4 +220,43 @@ test('small segments are merged, and old history expires', async () => {
   await eventually(async () => expect(await rig.storage.list()).toHaveLength(3));
   expect(await problems(rig)).toEqual([]);
   expect((await rig.restore()).state).toEqual(stateOf(rig.member.store));
+});
+
+describe('the log before the newest snapshot', () => {
+  async function withOlderLog() {
+    const rig = await withSegments(2);
+    const older = (await rig.stream()).segments.map(({ path }) => path);
+    await rig.nextSnapshot();
+    await addSegments(rig, 2);
+    await rig.maintained();
+    return { rig, older };
+  }
+
+  async function expectTrueSize(rig: Rig): Promise<void> {
+    await rig.maintained();
+    const { snapshots, segments } = await rig.stream();
+    expect(rig.metrics().size_bytes).toBe(totalBytes([...snapshots, ...segments]));
+  }
+
+  test('is not listed again, even after a restart, yet counts and can be restored', async () => {
+    const { rig, older } = await withOlderLog();
+    rig.storage.listings.length = 0;
+    await rig.start();
+    await rig.caughtUp();
+    await expectTrueSize(rig);
+    expect(rig.storage.listings.flat().filter((path) => older.includes(path))).toEqual([]);
+    expect((await rig.restore(revision(2))).state.keys).toHaveLength(1);
+  });
+
+  test.each(['remembered', 'forgotten'])('expires when it is %s', async (how) => {
+    const { rig, older } = await withOlderLog();
+    await rig.stop();
+    if (how === 'forgotten') writeFileSync(`${rig.dataDirectory}/backup-spool/older-log`, 'damaged');
+    await rig.start({}, { retentionMs: 1 });
+    await rig.caughtUp();
+    await expectTrueSize(rig);
+    expect((await rig.storage.list()).filter(({ path }) => older.includes(path))).toEqual([]);
+    expect(await problems(rig)).toEqual([]);
+    expect((await rig.restore()).state).toEqual(stateOf(rig.member.store));
+  });
 });

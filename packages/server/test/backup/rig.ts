@@ -11,6 +11,7 @@ import type { Operation } from '../../src/apply/operations.ts';
 import { Backup } from '../../src/backup/backup.ts';
 import { listStreams, type Stream } from '../../src/backup/catalog.ts';
 import type { BackupPolicy } from '../../src/backup/retention.ts';
+import type { NameRange, StoredFile } from '../../src/backup/storage.ts';
 import type { Env } from '../../src/env.ts';
 import type { Member } from '../../src/member/member.ts';
 import type { MemberConfig } from '../../src/member/member-config.ts';
@@ -36,6 +37,14 @@ export function stateOf(store: Store) {
 class FaultyStorage extends DirectoryStorage {
   refuses: RegExp | null = null;
   readonly written: string[] = [];
+  /** The paths in each listing that the member made. */
+  readonly listings: string[][] = [];
+
+  override async list(stream?: string, range?: NameRange): Promise<StoredFile[]> {
+    const files = await super.list(stream, range);
+    if (range !== undefined) this.listings.push(files.map(({ path }) => path));
+    return files;
+  }
 
   override async put(path: string, bytes: Uint8Array): Promise<void> {
     if (this.refuses?.test(path)) throw new Error('the storage is down');
@@ -143,6 +152,14 @@ export class Rig {
   async nextSnapshot(): Promise<void> {
     this.timeMs += 1_000;
     await eventually(async () => expect((await this.stream()).snapshots.at(-1)?.timeMs).toBe(this.timeMs));
+  }
+
+  /** Waits until the member has gone through its maintenance at least once from start to end. */
+  async maintained(): Promise<void> {
+    const { listings } = this.storage;
+    // One pass makes up to five listings.
+    const wanted = listings.length + 10;
+    await eventually(() => expect(listings.length).toBeGreaterThan(wanted));
   }
 
   flipBit(path: string): void {

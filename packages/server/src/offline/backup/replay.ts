@@ -76,7 +76,11 @@ export async function replayChain(
 async function* readLog(storage: BackupStorage, chain: Chain, lastIndex: number) {
   let { segments } = chain;
   let reached = chain.snapshot.index;
-  const next = () => segments.find(({ index }) => index > reached);
+  let position = 0;
+  const next = () => {
+    while (position < segments.length && segments[position]!.index <= reached) position++;
+    return segments[position];
+  };
   while (reached < lastIndex) {
     const segment = next()!;
     try {
@@ -87,6 +91,7 @@ async function* readLog(storage: BackupStorage, chain: Chain, lastIndex: number)
       // The member may be running, and have merged the segment into a larger one.
       const current = chainFrom(await listStream(storage, chain.stream.name), chain.snapshot);
       segments = current.segments;
+      position = 0;
       if (current.end.index < lastIndex || next()?.path === segment.path) throw error;
     }
   }

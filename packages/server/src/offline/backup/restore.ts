@@ -72,7 +72,9 @@ async function restoreChain(
   options: BackupRestoreOptions,
 ): Promise<RestoredBackup> {
   const directory = `${options.dataDirectory}/replay`;
-  const sizeBytes = chain.snapshot.bytes + totalBytes(chain.segments);
+  const { segments } = chain;
+  const last = segments.findIndex(({ index, revision }) => index >= limit.index || revision > limit.revision);
+  const sizeBytes = chain.snapshot.bytes + totalBytes(last < 0 ? segments : segments.slice(0, last + 1));
   let timeMs = 0;
   const fill = async (builder: StoreBuilder): Promise<SnapshotInfo> => {
     const { monotonicMs, afterPoll } = OFFLINE_ENV;
