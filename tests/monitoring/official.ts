@@ -1,20 +1,35 @@
 /**
- * etcd's own dashboard and alert rules. By default, those in Debian's `etcd-server` package. To test
- * another release, install `jsonnet` and set QUORATE_ETCD_MIXIN to `contrib/mixin` in a checkout of etcd.
+ * etcd's own dashboard and alert rules, from its Go module. Without Go or `jsonnet`, the much older edition
+ * in Debian's `etcd-server` package stands in.
  */
-import { execFileSync } from 'node:child_process';
+import { execFileSync, spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
+import { findProgram } from '@quorate/testing';
+import { findGo } from '../support/go.ts';
 
+const MODULE = 'go.etcd.io/etcd/v3@v3.7.3';
+const MODULE_SUM = 'h1:kwQCa2WSbhLRB9aR1F/UCCGMErwaDKZFHqZzS9cfLGo=';
 const DEBIAN = '/usr/share/doc/etcd-server/op-guide';
-const MIXIN = process.env.QUORATE_ETCD_MIXIN;
+const MIXIN = findMixin();
 
-export const hasOfficialFiles = MIXIN !== undefined || existsSync(`${DEBIAN}/grafana.json.gz`);
+export const hasOfficialFiles = MIXIN !== null || existsSync(`${DEBIAN}/grafana.json.gz`);
+
+function findMixin(): string | null {
+  const go = findGo();
+  if (go === null || findProgram('jsonnet') === null) return null;
+  const answer = spawnSync(go, ['mod', 'download', '-json', MODULE], { encoding: 'utf8', cwd: '/' });
+  if (answer.status !== 0) return null;
+  const { Dir, Sum } = JSON.parse(answer.stdout) as { Dir: string; Sum: string };
+  if (Sum !== MODULE_SUM) throw new Error(`${MODULE} has the checksum ${Sum}`);
+  return join(Dir, 'contrib/mixin');
+}
 
 /** @param scratch a folder for temporary files */
 export function officialFiles(scratch: string): { rules: string; dashboard: string } {
-  if (MIXIN === undefined) {
+  if (MIXIN === null) {
+    console.warn(`Testing the dashboard and rules of etcd 3.4: those of 3.7 need jsonnet and ${MODULE}.`);
     const read = (name: string) => gunzipSync(readFileSync(`${DEBIAN}/${name}.gz`)).toString();
     return { rules: read('etcd3_alert.rules.yml'), dashboard: read('grafana.json') };
   }
