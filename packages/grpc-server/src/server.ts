@@ -141,8 +141,9 @@ class TransportServer implements GrpcServer, ConnectionHost {
     readDirectly(socket, (chunk) => {
       this.#sharedGauges?.sync();
       connection.receive(chunk);
-      this.#chunkReclaimer.add(chunk);
     });
+    // Only chunks that come as events have memory of their own.
+    socket.on('data', (chunk: Buffer) => this.#chunkReclaimer.add(chunk));
     socket.on('drain', () => connection.drained());
     socket.on('end', () => connection.socketClosed());
     socket.on('close', () => connection.socketClosed());

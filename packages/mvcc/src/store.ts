@@ -12,7 +12,7 @@ import { DEFAULT_LIMITS, mapSizeFor, type StoreLimits, type StoreOptions } from 
 import { PageRead } from './range-cache/page-read.ts';
 import { readEvents } from './read/events.ts';
 import { hashKv } from './read/hash.ts';
-import { RangeRead } from './read/range-read.ts';
+import { RangeRead, readAtOnce } from './read/range-read.ts';
 import { runSliced, type SlicedWork } from './read/sliced.ts';
 import { TableHash } from './read/table-hash.ts';
 import { ReadView } from './read/view.ts';
@@ -165,7 +165,20 @@ export class MvccStore implements Store {
   }
 
   range(options: RangeOptions, done: Callback<RangeResult>): void {
-    this.#sliced(() => new RangeRead(this.#view, options), done);
+    if (options.end === null) this.#oneKey(options, done);
+    else this.#sliced(() => new RangeRead(this.#view, options), done);
+  }
+
+  #oneKey(options: RangeOptions, done: Callback<RangeResult>): void {
+    let result: RangeResult;
+    try {
+      this.#checkOpen();
+      result = this.rangeSync(options);
+    } catch (error) {
+      done(error as Error, null);
+      return;
+    }
+    done(null, result);
   }
 
   rangePage(options: PageOptions, done: Callback<RangePage>): void {
@@ -178,7 +191,7 @@ export class MvccStore implements Store {
   }
 
   rangeSync(options: RangeOptions): RangeResult {
-    return new RangeRead(this.#view, options).step(() => 0, 1)!;
+    return readAtOnce(this.#view, options, this.#view.pages);
   }
 
   #sliced<T>(begin: () => SlicedWork<T>, done: Callback<T>): void {
@@ -191,10 +204,14 @@ export class MvccStore implements Store {
   #validityCheck(): () => void {
     const view = this.#view;
     return () => {
-      if (this.#closed) throw new StoreClosedError('the store is closed');
+      this.#checkOpen();
       if (this.#view !== view)
         throw new StoreReplacedError('the state was replaced by that of another member');
     };
+  }
+
+  #checkOpen(): void {
+    if (this.#closed) throw new StoreClosedError('the store is closed');
   }
 
   get(key: Uint8Array): KeyRecord | null {

@@ -48,6 +48,8 @@ export interface KeyRecord {
 /** One change, shared by every watcher that wants it. */
 export interface StoreEvent {
   readonly type: 'put' | 'delete';
+  /** The same as `record.key`, without decoding the record. */
+  readonly key: Uint8Array;
   readonly record: KeyRecord;
   /** `mvccpb.Event` bytes without prev_kv, encoded once. */
   readonly encoded: Uint8Array;

@@ -8,7 +8,7 @@ import { isEmptyRange } from './bytes.ts';
 import type { HeadEntry } from './format/head-entry.ts';
 import { RecordFields } from './format/log-record.ts';
 import { linkRecord } from './memtable/link-record.ts';
-import { RangeRead } from './read/range-read.ts';
+import { readAtOnce } from './read/range-read.ts';
 import { upperBound } from './read/range-scan.ts';
 import { recordFromHead, StoredEvent } from './read/stored-record.ts';
 import type { ReadView } from './read/view.ts';
@@ -120,8 +120,7 @@ export class StoreTransaction implements WriteTransaction {
   }
 
   range(options: RangeOptions): RangeResult {
-    const read = new RangeRead(this.#view, options, null);
-    return read.step(() => 0, Number.MAX_SAFE_INTEGER)!;
+    return readAtOnce(this.#view, options, null);
   }
 
   get(key: Uint8Array): KeyRecord | null {

@@ -192,7 +192,8 @@ export class SendQueue implements StreamSender {
         stream.queueOffset = 0;
       }
     }
-    if (chunkIndex === queue.length) queue.length = 0;
+    // Setting `length` would be a call into V8's runtime.
+    if (chunkIndex === queue.length) stream.queue = [];
     else if (chunkIndex > 0) queue.splice(0, chunkIndex);
     stream.queuedBytes -= length;
     stream.stalledSinceMs = 0;

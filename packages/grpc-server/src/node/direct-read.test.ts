@@ -29,7 +29,7 @@ test('all bytes come in order and past the stream, and then its end', async () =
   const chunks: Buffer[] = [];
   let events = 0;
   accepted.on('data', () => events++);
-  readDirectly(accepted, (chunk) => chunks.push(chunk));
+  readDirectly(accepted, (chunk) => chunks.push(Buffer.from(chunk)));
   accepted.resume();
   const sent = Buffer.from(Array.from({ length: 1 << 20 }, (_, index) => (index * 7) >> 3));
   client.end(sent);
@@ -47,9 +47,21 @@ test('what the stream holds already comes first', async () => {
   readDirectly(accepted, (chunk) => {
     text += chunk;
   });
-  accepted.push(Buffer.from('b'));
+  client.write('b');
+  await until(() => accepted.readableLength > 1);
   accepted.resume();
   client.end('c');
   await once(accepted, 'end');
   expect(text).toBe('abc');
+});
+
+test('a socket whose internals are unknown is read through events', async () => {
+  const [client, accepted] = await socketPair();
+  (accepted as unknown as { _handle: { useUserBuffer: unknown } })._handle.useUserBuffer = undefined;
+  const chunks: Buffer[] = [];
+  readDirectly(accepted, (chunk) => chunks.push(chunk));
+  accepted.resume();
+  client.end('abc');
+  await once(accepted, 'end');
+  expect(Buffer.concat(chunks).toString()).toBe('abc');
 });

@@ -1,23 +1,48 @@
 /**
- * Delivers a plain socket's chunks without going through Node's readable stream.
+ * Reads plain sockets into one buffer that all of a thread's connections share.
  *
- * The stream adds an event and a `nextTick` to every chunk, which is about a tenth of the CPU time of a
- * single get. A socket passes what it reads to its own `push` method, so overriding
- * that intercepts the chunks. The end of the stream, TLS and other duplex streams still use ordinary events.
+ * Node's readable stream allocates 64 KiB outside the heap for every read, and adds an event and a
+ * `nextTick`. Its `onread` option avoids all that, but only a socket's creator can give it, and `net.Server`
+ * does not. So this sets the same fields afterwards. Where they are missing, and for TLS, ordinary events
+ * deliver the chunks.
  */
 import { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
 
-/** Calls `onChunk` with everything that `socket` reads from now on. Nothing may pause the socket. */
+/** libuv reads up to 32 times in a row while the buffer comes back full, so a larger one lengthens stalls. */
+const READ_BYTES = 64 * 1024;
+
+interface Internals extends Record<symbol, unknown> {
+  readonly _handle?: { useUserBuffer?(buffer: Uint8Array): void } | null;
+}
+
+let memory: ArrayBuffer | undefined;
+
+/**
+ * Calls `onChunk` with everything that `socket` reads from now on. Nothing may pause the socket.
+ * @param onChunk its bytes are valid until the end of the turn
+ */
 export function readDirectly(socket: Socket, onChunk: (chunk: Buffer) => void): void {
   // The listener also starts the flow of data.
   socket.on('data', onChunk);
   if (!(socket instanceof Socket) || socket instanceof TLSSocket) return;
-  const push = socket.push.bind(socket);
-  socket.push = (chunk: Buffer | null): boolean => {
+  const internals = socket as unknown as Internals;
+  const handle = internals._handle;
+  const [bufferField, callbackField] = ['kBuffer', 'kBufferCb'].map((name) => unsetField(internals, name));
+  if (!bufferField || !callbackField || handle?.useUserBuffer === undefined) return;
+  memory ??= new ArrayBuffer(READ_BYTES);
+  const shared = memory;
+  const buffer = new Uint8Array(shared);
+  internals[bufferField] = buffer;
+  internals[callbackField] = (length: number): void => {
+    const chunk = Buffer.from(shared, 0, length);
     // Preserve the order if the stream has buffered data.
-    if (chunk === null || socket.readableLength > 0) return push(chunk);
-    onChunk(chunk);
-    return true;
+    if (socket.readableLength > 0) socket.push(Buffer.from(chunk));
+    else onChunk(chunk);
   };
+  handle.useUserBuffer(buffer);
+}
+
+function unsetField(object: Internals, name: string): symbol | undefined {
+  return Object.getOwnPropertySymbols(object).find((key) => key.description === name && object[key] === null);
 }

@@ -11,6 +11,24 @@ import { BATCH_BYTES, RangeScan } from './range-scan.ts';
 import { recordWithoutValue, type StoredRecord } from './stored-record.ts';
 import type { ReadView } from './view.ts';
 
+/**
+ * Reads a whole range without yielding. A single key, which most requests ask for, needs no scan.
+ * @throws CompactedError, FutureRevisionError
+ */
+export function readAtOnce(view: ReadView, options: RangeOptions, pages: PageCounts | null): RangeResult {
+  if (options.end !== null) return new RangeRead(view, options, pages).step(() => 0, 1)!;
+  const revision = options.revision <= 0 ? view.revision : options.revision;
+  view.checkReadable(revision);
+  const record = view.get(options.key, revision);
+  const records =
+    record === null || options.countOnly === true ? [] : [project(options.key, record, options)];
+  return { records, count: record === null ? 0 : 1, revision: view.revision };
+}
+
+function project(key: Uint8Array, record: StoredRecord, { keysOnly }: RangeOptions): StoredRecord {
+  return keysOnly === true ? recordWithoutValue(key, record) : record;
+}
+
 export class RangeRead extends RangeScan<RangeResult> {
   readonly #options: RangeOptions;
   readonly #pages: PageCounts | null;
@@ -27,18 +45,11 @@ export class RangeRead extends RangeScan<RangeResult> {
   }
 
   override step(clockMs: () => number, deadlineMs: number): RangeResult | null {
-    if (this.#options.end === null) return this.#oneKey();
     if (this.at !== null && this.knownCount === -1) {
       if (this.revision === this.view.revision) this.knownCount = this.view.heads.count(this.low, this.high);
       else this.knownCount = this.#pages?.find(this.revision, this.low, this.high) ?? -1;
     }
     return super.step(clockMs, deadlineMs);
-  }
-
-  #oneKey(): RangeResult {
-    const record = this.view.get(this.low, this.revision);
-    const records = record === null || this.limit === 0 ? [] : [this.#project(this.low, record)];
-    return { records, count: record === null ? 0 : 1, revision: this.now };
   }
 
   protected readBatch(at: Uint8Array): void {
@@ -58,15 +69,11 @@ export class RangeRead extends RangeScan<RangeResult> {
       if (full) continue;
       this.#keyBefore = this.lastKey;
       this.lastKey = key;
-      const projected = this.#project(key, record);
+      const projected = project(key, record, this.#options);
       // This also loads the lazy bytes, which is required because the result may be used in a later turn.
       batchBytes += projected.encoded.length;
       this.taken = this.#records.push(projected);
     }
-  }
-
-  #project(key: Uint8Array, record: StoredRecord): StoredRecord {
-    return this.#options.keysOnly === true ? recordWithoutValue(key, record) : record;
   }
 
   protected result(count: number): RangeResult {

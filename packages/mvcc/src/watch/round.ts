@@ -80,7 +80,7 @@ export class Round {
     const matchesBefore = this.#matches;
     for (const event of batch.events) {
       this.#hits.length = 0;
-      matcher.match(latin1(event.record.key), this.#hits);
+      matcher.match(latin1(event.key), this.#hits);
       if (this.#hits.length > 0) this.#add(event, batch.revision, this.#hits);
     }
     if (this.#matches > matchesBefore) this.#revisions += 1;

@@ -139,5 +139,5 @@ function makeEvent(record: KeyRecord): StoreEvent {
   writeVarint(length, 0, record.encoded.length);
   const prefix = Uint8Array.of(...(record.tombstone ? [0x08, 0x01] : []), 0x12, ...length);
   const encoded = concat(prefix, record.encoded);
-  return { type: record.tombstone ? 'delete' : 'put', record, encoded };
+  return { type: record.tombstone ? 'delete' : 'put', key: record.key, record, encoded };
 }

@@ -32,7 +32,7 @@ export class ReadPermits {
     member.onApplied((batch) => {
       if (cache.isEmpty) return;
       this.#expect(batch.revision - 1);
-      for (const { record } of batch.events) cache.remove(record.key);
+      for (const { key } of batch.events) cache.remove(key);
       this.#revision = batch.revision;
     });
   }

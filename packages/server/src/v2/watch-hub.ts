@@ -40,7 +40,7 @@ export class WatchHub {
     this.#bounds = readBounds(member.store);
     member.onApplied(({ events }) => {
       // Every v2 change writes the index last.
-      if (INDEX_KEY.equals(events.at(-1)!.record.key)) this.#advance();
+      if (INDEX_KEY.equals(events.at(-1)!.key)) this.#advance();
     });
     member.onStoreReplaced(() => this.#advance());
   }

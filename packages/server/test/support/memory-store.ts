@@ -198,6 +198,7 @@ function makeRecord(
 function makeEvent(record: KeyRecord): StoreEvent {
   return {
     type: record.tombstone ? 'delete' : 'put',
+    key: record.key,
     record,
     encoded: Event.encode({ type: record.tombstone ? 1 : 0, kv: record.encoded as never }),
   };

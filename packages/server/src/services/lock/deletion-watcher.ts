@@ -49,7 +49,7 @@ export class DeletionWatcher {
     if (this.#waiting.size === 0) return;
     for (const event of batch.events) {
       if (event.type !== 'delete') continue;
-      const name = keyText(event.record.key);
+      const name = keyText(event.key);
       const set = this.#waiting.get(name);
       if (set === undefined) continue;
       this.#waiting.delete(name);
