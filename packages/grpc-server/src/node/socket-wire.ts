@@ -1,7 +1,7 @@
 /** A `net` or `tls` socket as a connection sees it. Node's stream quirks stay here. */
 import { Socket } from 'node:net';
-import { TLSSocket } from 'node:tls';
 import type { Wire } from '../http2/wire.ts';
+import { isTls } from './peer.ts';
 
 export class SocketWire implements Wire {
   readonly #socket: Socket;
@@ -10,7 +10,7 @@ export class SocketWire implements Wire {
 
   constructor(socket: Socket) {
     this.#socket = socket;
-    this.#isPlain = socket instanceof Socket && !(socket instanceof TLSSocket);
+    this.#isPlain = socket instanceof Socket && !isTls(socket);
   }
 
   write(chunks: Buffer[]): boolean {
