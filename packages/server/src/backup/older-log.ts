@@ -6,7 +6,7 @@
  */
 import { parseStream, type Stream, segmentsFrom, totalBytes } from './catalog.ts';
 import { BackupFileError, FileBuilder, readChunks } from './format.ts';
-import type { BackupStorage, NameRange } from './storage.ts';
+import { type BackupStorage, type NameRange, TEMPORARY_SUFFIX } from './storage.ts';
 
 const FILE = 'older-log';
 
@@ -15,7 +15,7 @@ export interface Stretch {
   /** Their last entry. */
   readonly index: number;
   readonly bytes: number;
-  /** The first entry of the segment after them. */
+  /** The segments after them begin at this entry or later. */
   readonly nextIndex: number;
 }
 
@@ -57,8 +57,10 @@ export class OlderLog {
       let end = start;
       while (end < segments.length - 1 && segments[end]!.index <= snapshot.index) end++;
       if (end === start) continue;
-      const bytes = totalBytes(segments.slice(start, end));
-      stretches.push({ index: segments[end - 1]!.index, bytes, nextIndex: segments[end]!.firstIndex });
+      const { index } = segments[end - 1]!;
+      // A listing can miss a segment that was uploaded meanwhile, and yet show a later one.
+      const nextIndex = Math.min(segments[end]!.firstIndex, index + 1);
+      stretches.push({ index, bytes: totalBytes(segments.slice(start, end)), nextIndex });
       start = end;
     }
     if (start > 0) await this.#save(stretches);
@@ -72,9 +74,11 @@ export class OlderLog {
   ): Promise<void> {
     while (this.stretches[0] !== undefined && this.stretches[0].index <= index) {
       const names = { from: segmentsFrom(0), to: segmentsFrom(this.stretches[0].nextIndex) };
-      const { segments, unused } = parseStream(this.#stream, await storage.list(this.#stream, names));
+      const files = await storage.list(this.#stream, names);
+      const { segments, unused } = parseStream(this.#stream, files);
+      const unfinished = files.filter(({ path }) => path.endsWith(TEMPORARY_SUFFIX));
       const expired = segments.filter((segment) => segment.index <= index);
-      await remove([...expired, ...unused].map(({ path }) => path));
+      await remove([...expired, ...unused, ...unfinished].map(({ path }) => path));
       await this.#save(this.stretches.slice(1));
     }
   }

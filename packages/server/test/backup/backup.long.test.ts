@@ -251,6 +251,8 @@ describe('the log before the newest snapshot', () => {
   test.each(['remembered', 'forgotten'])('expires when it is %s', async (how) => {
     const { rig, older } = await withOlderLog();
     await rig.stop();
+    older.push(`${older[0]}.tmp`);
+    writeFileSync(`${rig.source.location}/${older.at(-1)}`, 'left by a failed write');
     if (how === 'forgotten') writeFileSync(`${rig.dataDirectory}/backup-spool/older-log`, 'damaged');
     await rig.start({}, { retentionMs: 1 });
     await rig.caughtUp();
