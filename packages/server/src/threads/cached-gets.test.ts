@@ -74,7 +74,7 @@ function create() {
   }
   function put(value: string, changed = key): void {
     if (changed === key) store.value = value;
-    applied({ revision: ++store.revision, events: [{ record: { key: changed } }] });
+    applied({ revision: ++store.revision, events: [{ key: changed }] });
   }
   return { member, store, confirmations, begin, ask, confirm, answer, get, put };
 }
