@@ -2,12 +2,12 @@
  * etcd's own dashboard and alert rules, from its Go module. Without Go or `jsonnet`, the much older edition
  * in Debian's `etcd-server` package stands in.
  */
-import { execFileSync, spawnSync } from 'node:child_process';
+import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { findProgram } from '@quorate/testing';
-import { findGo } from '../support/go.ts';
+import { downloadModule, findGo } from '../support/go.ts';
 
 const MODULE = 'go.etcd.io/etcd/v3@v3.7.3';
 const MODULE_SUM = 'h1:kwQCa2WSbhLRB9aR1F/UCCGMErwaDKZFHqZzS9cfLGo=';
@@ -19,11 +19,10 @@ export const hasOfficialFiles = MIXIN !== null || existsSync(`${DEBIAN}/grafana.
 function findMixin(): string | null {
   const go = findGo();
   if (go === null || findProgram('jsonnet') === null) return null;
-  const answer = spawnSync(go, ['mod', 'download', '-json', MODULE], { encoding: 'utf8', cwd: '/' });
-  if (answer.status !== 0) return null;
-  const { Dir, Sum } = JSON.parse(answer.stdout) as { Dir: string; Sum: string };
-  if (Sum !== MODULE_SUM) throw new Error(`${MODULE} has the checksum ${Sum}`);
-  return join(Dir, 'contrib/mixin');
+  const module = downloadModule(go, MODULE);
+  if (module === null) return null;
+  if (module.checksum !== MODULE_SUM) throw new Error(`${MODULE} has the checksum ${module.checksum}`);
+  return join(module.folder, 'contrib/mixin');
 }
 
 /** @param scratch a folder for temporary files */

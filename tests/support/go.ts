@@ -43,14 +43,21 @@ function lookForGo(): string | null {
   if (minor >= OLDEST_MINOR) return 'go';
   const platform = `${process.platform}-${process.arch === 'x64' ? 'amd64' : process.arch}`;
   const module = `golang.org/toolchain@v0.0.1-${TOOLCHAIN}.${platform}`;
-  const answer = spawnSync('go', ['mod', 'download', '-json', module], { encoding: 'utf8', cwd: '/' });
+  const toolchain = downloadModule('go', module);
+  if (toolchain === null) return null;
+  makeExecutable(toolchain.folder);
+  return join(toolchain.folder, 'bin', 'go');
+}
+
+/** Fetches `PATH@VERSION` into Go's module cache. Warns and returns null if that fails. */
+export function downloadModule(go: string, module: string): { folder: string; checksum: string } | null {
+  const answer = spawnSync(go, ['mod', 'download', '-json', module], { encoding: 'utf8', cwd: '/' });
   if (answer.status !== 0) {
-    console.warn(`${TOOLCHAIN} could not be fetched: ${answer.stderr.trim()}`);
+    console.warn(`${module} could not be fetched: ${answer.stderr.trim()}`);
     return null;
   }
-  const folder = (JSON.parse(answer.stdout) as { Dir: string }).Dir;
-  makeExecutable(folder);
-  return join(folder, 'bin', 'go');
+  const { Dir, Sum } = JSON.parse(answer.stdout) as { Dir: string; Sum: string };
+  return { folder: Dir, checksum: Sum };
 }
 
 /** Files in a Go module have no execute permission. */

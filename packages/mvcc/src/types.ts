@@ -48,7 +48,7 @@ export interface KeyRecord {
 /** One change, shared by every watcher that wants it. */
 export interface StoreEvent {
   readonly type: 'put' | 'delete';
-  /** The same as `record.key`, without decoding the record. */
+  /** The same as `record.key`, without building the record. */
   readonly key: Uint8Array;
   readonly record: KeyRecord;
   /** `mvccpb.Event` bytes without prev_kv, encoded once. */

@@ -6,8 +6,8 @@
  * does not. So this sets the same fields afterwards. Where they are missing, and for TLS, ordinary events
  * deliver the chunks.
  */
-import { Socket } from 'node:net';
-import { isTls } from './peer.ts';
+import type { Socket } from 'node:net';
+import { isPlain } from './peer.ts';
 
 /** libuv reads up to 32 times in a row while the buffer comes back full, so a larger one lengthens stalls. */
 const READ_BYTES = 64 * 1024;
@@ -25,7 +25,7 @@ let memory: ArrayBuffer | undefined;
 export function readDirectly(socket: Socket, onChunk: (chunk: Buffer) => void): void {
   // The listener also starts the flow of data.
   socket.on('data', onChunk);
-  if (!(socket instanceof Socket) || isTls(socket)) return;
+  if (!isPlain(socket)) return;
   const internals = socket as unknown as Internals;
   const handle = internals._handle;
   const [bufferField, callbackField] = ['kBuffer', 'kBufferCb'].map((name) => unsetField(internals, name));

@@ -1,5 +1,5 @@
 /** Identifies the remote end of a socket. */
-import type { Socket } from 'node:net';
+import { Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
 
 export interface PeerInfo {
@@ -22,6 +22,11 @@ export function identifyPeer(socket: Socket | TLSSocket): PeerInfo {
 
 export function isTls(socket: Socket | TLSSocket): socket is TLSSocket {
   return 'encrypted' in socket;
+}
+
+/** Whether the socket talks straight to the kernel, unlike TLS and other duplex streams. */
+export function isPlain(socket: Socket): boolean {
+  return socket instanceof Socket && !isTls(socket);
 }
 
 function commonName(socket: TLSSocket): string {

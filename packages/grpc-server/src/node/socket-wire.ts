@@ -1,7 +1,7 @@
 /** A `net` or `tls` socket as a connection sees it. Node's stream quirks stay here. */
-import { Socket } from 'node:net';
+import type { Socket } from 'node:net';
 import type { Wire } from '../http2/wire.ts';
-import { isTls } from './peer.ts';
+import { isPlain } from './peer.ts';
 
 export class SocketWire implements Wire {
   readonly #socket: Socket;
@@ -10,7 +10,7 @@ export class SocketWire implements Wire {
 
   constructor(socket: Socket) {
     this.#socket = socket;
-    this.#isPlain = socket instanceof Socket && !isTls(socket);
+    this.#isPlain = isPlain(socket);
   }
 
   write(chunks: Buffer[]): boolean {

@@ -7,7 +7,6 @@ import { EMPTY } from '../bytes.ts';
 import type { HeadEntry } from '../format/head-entry.ts';
 import { KeyValueParts, keyValueBytes, readKeyValue, writeKeyValue } from '../format/key-value.ts';
 import { RecordHeader, readRecordHeader } from '../format/log-record.ts';
-import { readVarint, varintEnd } from '../format/varint.ts';
 import type { KeyRecord, StoreEvent } from '../types.ts';
 import type { Records } from './records.ts';
 import { retain } from './retain.ts';
@@ -113,11 +112,10 @@ export class StoredEvent implements StoreEvent {
   }
 
   get key(): Uint8Array {
-    const { bytes, start } = this.#frame;
+    const { bytes, start, end } = this.#frame;
     readRecordHeader(bytes, start, header);
-    // No key is empty, so each `KeyValue` begins with the tag and the length of its key.
-    const length = readVarint(bytes, header.keyValueStart + 1);
-    return bytes.subarray(varintEnd, varintEnd + length);
+    readKeyValue(bytes, header.keyValueStart, end, parts);
+    return bytes.subarray(parts.keyStart, parts.keyEnd);
   }
 
   get record(): StoredRecord {

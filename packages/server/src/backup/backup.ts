@@ -157,29 +157,33 @@ export class Backup implements MetricsSource {
   /** Decides from a fresh listing, so files that somebody deleted lead to a new snapshot. */
   async #maintain(open: OpenStream): Promise<void> {
     const { spool, policy, hasRoomForCopy } = this.#options;
-    const { name, older } = open;
-    await drainSpool(spool, this.#storage, name, this.#tasks);
+    await drainSpool(spool, this.#storage, open.name, this.#tasks);
     const { shippedIndex } = this.#shipper;
-    let stream = await this.#list(open);
-    let isDue = !this.#hasSnapshot || needsSnapshot(stream, shippedIndex, policy, this.#member.env.wallMs());
-    if (isDue) {
-      // Make room first, in case the storage is full. One that forbids deleting must still get snapshots.
-      await this.#expire(open, stream).catch((error) => this.#tasks.report('delete old files', error));
-      this.#tasks.checkCancelled();
-      if (hasRoomForCopy()) {
-        await spoolSnapshot(this.#member, spool, name, this.#tasks);
-        await drainSpool(spool, this.#storage, name, this.#tasks);
-        isDue = false;
-      }
-      stream = await this.#list(open);
-      if (!isDue) this.#member.log('info', 'backed up a snapshot', { file: stream.snapshots.at(-1)?.path });
+    const stream = await this.#list(open);
+    if (this.#hasSnapshot && !needsSnapshot(stream, shippedIndex, policy, this.#member.env.wallMs())) {
+      return this.#tidy(open, stream);
     }
-    stream = await this.#expire(open, stream);
+    // Make room first, in case the storage is full. One that forbids deleting must still get snapshots.
+    await this.#expire(open, stream).catch((error) => this.#tasks.report('delete old files', error));
+    this.#tasks.checkCancelled();
+    if (!hasRoomForCopy()) {
+      await this.#tidy(open, await this.#list(open));
+      throw new Error('the disk of the data folder has no room for a snapshot');
+    }
+    await spoolSnapshot(this.#member, spool, open.name, this.#tasks);
+    await drainSpool(spool, this.#storage, open.name, this.#tasks);
+    const withSnapshot = await this.#list(open);
+    this.#member.log('info', 'backed up a snapshot', { file: withSnapshot.snapshots.at(-1)?.path });
+    await this.#tidy(open, withSnapshot);
+  }
+
+  /** Deletes what has expired, merges small segments, and stops listing those before the newest snapshot. */
+  async #tidy(open: OpenStream, listing: Stream): Promise<void> {
+    const stream = await this.#expire(open, listing);
     const segments = stream.segments.filter(({ path }) => !this.#damagedPaths.has(path));
     const runs = mergeableRuns({ ...stream, segments });
-    for (const run of runs) await this.#merge(name, run);
-    await older.absorb(runs.length === 0 ? stream : await this.#list(open));
-    if (isDue) throw new Error('the disk of the data folder has no room for a snapshot');
+    for (const run of runs) await this.#merge(open.name, run);
+    await open.older.absorb(runs.length === 0 ? stream : await this.#list(open));
   }
 
   async #list({ name, older }: OpenStream): Promise<Stream> {

@@ -51,7 +51,10 @@ export function segmentPath(stream: string, firstIndex: number, { index, revisio
   return `${stream}/log-${padded(firstIndex)}-${padded(index)}-${revision}-${timeMs}`;
 }
 
-/** Sorts before the name of every segment that begins at `firstIndex` or later, and after all others. */
+/**
+ * Sorts before the name of every segment that begins at `firstIndex` or later, and after all others. That
+ * holds for indexes of up to twelve digits.
+ */
 export function segmentsFrom(firstIndex: number): string {
   return `log-${padded(firstIndex)}`;
 }
