@@ -4,10 +4,10 @@
  * A member with backups and one without take turns (`turns.ts`). Each repetition has fresh members.
  *
  *     --to FOLDER|s3://BUCKET/PREFIX   default: a folder on the disk of the data
- *     --log-only                       otherwise each measurement includes one snapshot
+ *     --log-only                       force no snapshot; otherwise each measurement includes one
  *     --pin                            all threads of a member share one core
  *     --control                        the measured member has no backup either: shows the method's error
- *     --turn-ms MS
+ *     --turn-ms MS                     how long each member runs at a time
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -103,7 +103,7 @@ async function measure() {
       turns.take([backedUp.pid], () => put(backedUp, second, span)),
     ]);
     // The first one is of the empty store.
-    const snapshots = (backedUp.output().match(/backed up a snapshot/g)?.length ?? 0) - 1;
+    const snapshots = (backedUp.output().match(/backed up a snapshot/g)?.length ?? 1) - 1;
     if (snapshots < 1 && !values['log-only'] && !values.control)
       throw new Error('no snapshot ended during the measurement: raise --seconds');
     // Lag is wall time, so it is measured without turns.
@@ -133,4 +133,5 @@ while (runs.length < Number(values.repeats)) {
 }
 console.log(`puts a second ${summarize(runs.map(({ rate }) => rate))}`);
 console.log(`CPU a put ${summarize(runs.map(({ cpu }) => cpu))}`);
-console.log(`at most ${Math.max(...runs.map(({ lagSec }) => lagSec)).toFixed(2)} s behind`);
+if (!values.control)
+  console.log(`at most ${Math.max(...runs.map(({ lagSec }) => lagSec)).toFixed(2)} s behind`);
