@@ -157,7 +157,7 @@ export class Backup implements MetricsSource {
   /** Decides from a fresh listing, so files that somebody deleted lead to a new snapshot. */
   async #maintain(open: OpenStream): Promise<void> {
     const { spool, policy, hasRoomForCopy } = this.#options;
-    await drainSpool(spool, this.#storage, open.name, this.#tasks);
+    await this.#uploadSnapshot(open);
     const { shippedIndex } = this.#shipper;
     const stream = await this.#list(open);
     if (this.#hasSnapshot && !needsSnapshot(stream, shippedIndex, policy, this.#member.env.wallMs())) {
@@ -171,10 +171,26 @@ export class Backup implements MetricsSource {
       throw new Error('the disk of the data folder has no room for a snapshot');
     }
     await spoolSnapshot(this.#member, spool, open.name, this.#tasks);
-    await drainSpool(spool, this.#storage, open.name, this.#tasks);
+    await this.#uploadSnapshot(open);
     const withSnapshot = await this.#list(open);
     this.#member.log('info', 'backed up a snapshot', { file: withSnapshot.snapshots.at(-1)?.path });
     await this.#tidy(open, withSnapshot);
+  }
+
+  /** While an upload fails, history goes on expiring, because the storage may be full. */
+  #uploadSnapshot(open: OpenStream): Promise<void> {
+    const put = async (path: string, file: Uint8Array): Promise<void> => {
+      try {
+        await this.#storage.put(path, file);
+      } catch (error) {
+        // The parts that have arrived look unused until the snapshot is complete.
+        await this.#list(open)
+          .then((stream) => this.#expire(open, { ...stream, unused: [] }))
+          .catch(() => {});
+        throw error;
+      }
+    };
+    return drainSpool(this.#options.spool, put, open.name, this.#tasks);
   }
 
   /** Deletes what has expired, merges small segments, and stops listing those before the newest snapshot. */

@@ -17,6 +17,9 @@ const SEGMENT_MS = 500;
 const SEGMENT_BYTES = 8 * 1024 * 1024;
 const COPY_BYTES = 2 * 1024 * 1024;
 const IDLE_MS = 60_000;
+/** A log that stays unreadable for this many attempts counts as lost. */
+const READ_ATTEMPTS = 60;
+const READ_RETRY_MS = 500;
 /** During a long outage every other mark is dropped, which only makes restoring to a time coarser. */
 const MAX_MARKS = 100_000;
 
@@ -45,6 +48,7 @@ export class LogShipper {
   #wakeIdle: (() => void) | null = null;
   #wakeFilling: (() => void) | null = null;
   #isFinishing = false;
+  #hasReadFailed = false;
 
   constructor(member: Member, storage: BackupStorage, tasks: Tasks) {
     this.#member = member;
@@ -80,7 +84,7 @@ export class LogShipper {
       const firstIndex = this.#copied.index + 1;
       this.#filling = builder;
       if (!(await this.#waitForEntry(firstIndex))) break;
-      await this.#fill(builder);
+      await this.#fillFrom(firstIndex, builder);
       await upload;
       this.#tasks.checkCancelled();
       if (this.#copied.index < firstIndex) {
@@ -134,6 +138,15 @@ export class LogShipper {
     return this.#member.appliedIndex >= index;
   }
 
+  /** Like `#fill`, but waits out a passing failure, such as a lack of descriptors: a gap is forever. */
+  async #fillFrom(firstIndex: number, builder: FileBuilder): Promise<void> {
+    for (let attempt = 1; ; attempt++) {
+      await this.#fill(builder);
+      if (this.#copied.index >= firstIndex || !this.#hasReadFailed || attempt === READ_ATTEMPTS) return;
+      await this.#tasks.sleep(READ_RETRY_MS);
+    }
+  }
+
   /** Returns when the segment is full or due, or when the next entry is not available. */
   async #fill(builder: FileBuilder): Promise<void> {
     const { env } = this.#member;
@@ -172,9 +185,11 @@ export class LogShipper {
   }
 
   #readEntries(): readonly Entry[] {
+    this.#hasReadFailed = false;
     try {
       return this.#member.logEntries(this.#copied.index + 1, this.#member.appliedIndex + 1, COPY_BYTES);
     } catch (error) {
+      this.#hasReadFailed = true;
       this.#tasks.report('read the log', error);
       return [];
     }

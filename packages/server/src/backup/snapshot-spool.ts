@@ -49,7 +49,7 @@ export async function spoolSnapshot(
 /** Uploads what remains of a spooled snapshot. One that is incomplete or damaged is discarded. */
 export async function drainSpool(
   spool: BackupStorage,
-  storage: BackupStorage,
+  put: BackupStorage['put'],
   stream: string,
   tasks: Tasks,
 ): Promise<void> {
@@ -59,7 +59,7 @@ export async function drainSpool(
   try {
     for (const path of paths.filter((path) => remaining.has(path))) {
       const file = await readChecked(spool, path);
-      await tasks.retry('upload a snapshot', () => storage.put(path, file));
+      await tasks.retry('upload a snapshot', () => put(path, file));
       await spool.remove(path);
     }
   } catch (error) {

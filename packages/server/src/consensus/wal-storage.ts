@@ -47,6 +47,17 @@ export class WalStorage implements Storage {
     return this.#exhausted;
   }
 
+  /** Runs reads that do not count towards the budget, for a caller that takes turns of its own. */
+  unmetered<T>(read: () => T): T {
+    const bytesLeft = this.#bytesLeft;
+    this.#bytesLeft = Number.POSITIVE_INFINITY;
+    try {
+      return read();
+    } finally {
+      this.#bytesLeft = bytesLeft;
+    }
+  }
+
   initialState(): { hardState: HardState; conf: ConfState } {
     return this.#initial;
   }

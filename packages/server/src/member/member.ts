@@ -126,6 +126,7 @@ export class Member {
 
   readonly #state: MemberResources['state'];
   readonly #wal: Wal;
+  readonly #storage: WalStorage;
   readonly #node: RawNode;
   readonly #failpoint: Failpoint;
   /** The log's commit index and last index at start-up. */
@@ -196,6 +197,7 @@ export class Member {
       preVote: config.preVote,
       maxTailBytes: config.raftTailBytes ?? DEFAULT_TAIL_BYTES,
     });
+    this.#storage = storage;
     this.#node = node;
     const onFatal = (error: Error): void => this.abort(error);
     this.#proposals = new Proposals(env.randomInt(2 ** 32));
@@ -505,7 +507,7 @@ export class Member {
 
   /** About `maxBytes` of the log entries in `[low, high)`; none if the log does not hold entry `low`. */
   logEntries(low: number, high: number, maxBytes: number): readonly Entry[] {
-    return this.ended ? [] : this.#node.entries(low, high, maxBytes);
+    return this.ended ? [] : this.#storage.unmetered(() => this.#node.entries(low, high, maxBytes));
   }
 
   /** Keeps the entries from `index` on in the log, up to `config.maxLogBacklogBytes` of them. */

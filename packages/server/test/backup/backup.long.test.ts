@@ -1,5 +1,5 @@
 import { cpSync, existsSync, renameSync, rmSync, writeFileSync } from 'node:fs';
-import { describe, expect, test } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 import { listStreams, totalBytes } from '../../src/backup/catalog.ts';
 import { FileBuilder, readRecords } from '../../src/backup/format.ts';
 import { listBackup, verifyBackup } from '../../src/offline/index.ts';
@@ -142,6 +142,31 @@ describe('interruptions', () => {
     await eventually(() => expect(rig.member.logEntries(10, 11, 0)).toEqual([]));
   });
 
+  test('a quiet member ships a backlog of many segments', async () => {
+    const rig = await withSegments(1, { heartbeatMs: 200 });
+    rig.storage.refuses = /./;
+    for (let number = 0; number < 40; number++) await rig.put('big', 'x'.repeat(1_000_000));
+    await rig.releaseLog();
+    rig.storage.refuses = null;
+    await rig.caughtUp();
+    expect(await listBackup(rig.source)).toMatchObject([{ to: { revision: 42 }, snapshots: 1 }]);
+  });
+
+  test.each([
+    { failures: 3, spans: 1 },
+    { failures: Infinity, spans: 2 },
+  ])('$failures failed reads of the log leave $spans restorable spans', async ({ failures, spans }) => {
+    const rig = await withSegments(1);
+    const read = vi.spyOn(rig.member, 'logEntries').mockImplementation(() => {
+      if (read.mock.calls.length === failures) read.mockRestore();
+      throw new Error('too many open files');
+    });
+    await rig.put('unread');
+    await rig.caughtUp();
+    expect(await listBackup(rig.source)).toHaveLength(spans);
+    expect((await rig.restore()).state).toEqual(stateOf(rig.member.store));
+  });
+
   test('a backlog beyond its limit becomes a gap that no restore falls into', async () => {
     const rig = await withSegments(1, { maxLogBacklogBytes: 100_000 });
     const beforeMs = rig.timeMs;
@@ -170,6 +195,22 @@ describe('interruptions', () => {
     ]);
     expect((await rig.restore()).state).toEqual(stateOf(rig.member.store));
     expect(rig.warnings).toEqual([]);
+  });
+
+  test('history expires while a snapshot is stuck in a full storage, and its parts stay', async () => {
+    const rig = await withSegments(1, {}, { retentionMs: 5_000 });
+    await rig.nextSnapshot();
+    for (let number = 0; number < 6; number++) await rig.put('big', 'x'.repeat(1_000_000));
+    rig.storage.refuses = /part-.*-1$/;
+    rig.timeMs += 1_000;
+    await eventually(() => expect(rig.metrics().failures_total).toBeGreaterThan(0));
+    expect((await rig.stream()).snapshots).toHaveLength(2);
+    rig.timeMs += 5_000;
+    await eventually(async () => expect((await rig.stream()).snapshots).toHaveLength(1));
+    rig.storage.refuses = null;
+    await eventually(async () => expect((await rig.stream()).snapshots.at(-1)?.revision).toBe(8));
+    expect(rig.storage.written.filter((path) => /part-.*-0$/.test(path))).toHaveLength(3);
+    expect(await problems(rig)).toEqual([]);
   });
 
   test('no snapshot is spooled to a disk that is nearly full', async () => {
