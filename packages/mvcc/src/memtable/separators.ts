@@ -59,14 +59,8 @@ export class Separators {
     let high = count;
     while (low < high) {
       const middle = (low + high) >>> 1;
-      if (words[middle]! < word) low = middle + 1;
-      else high = middle;
-    }
-    if (low === count || words[low]! > word) return low;
-    for (high = low + 1; high < count && words[high] === word; ) high++;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if (keys.compareFrom(this.#entries[middle]!, key, common) <= 0) low = middle + 1;
+      const order = words[middle]! - word || keys.compareFrom(this.#entries[middle]!, key, common);
+      if (order <= 0) low = middle + 1;
       else high = middle;
     }
     return low;

@@ -5,7 +5,7 @@
  * or one that changed after the read's revision, is read key by key.
  */
 
-import { compareBytes, EMPTY } from '../bytes.ts';
+import { compareBytes, EMPTY, equalBytes } from '../bytes.ts';
 import { BATCH_BYTES, RangeScan } from '../read/range-scan.ts';
 import type { ReadView } from '../read/view.ts';
 import type { PageOptions, RangePage } from '../types.ts';
@@ -33,20 +33,21 @@ export class PageRead extends RangeScan<RangePage> {
   /** @param asked the revision of the request */
   #findCount(asked: number): void {
     const { rangeCache } = this.view;
-    if (asked > 0) this.knownCount = this.view.pages.find(this.revision, this.low, this.high);
-    if (this.knownCount !== -1) return;
-    if (this.revision === this.now || rangeCache.unchangedSince(this.revision, this.low, this.high)) {
+    const earlier = asked > 0 ? this.view.pages.find(this.revision, this.low, this.high) : null;
+    if (earlier !== null && equalBytes(earlier.low, this.low)) this.knownCount = earlier.left;
+    else if (this.revision === this.now || rangeCache.unchangedSince(this.revision, this.low, this.high)) {
       this.knownCount = this.view.heads.count(this.low, this.high);
-    }
+    } else this.earlier = earlier;
   }
 
   /** Reads from `at` to the end of its span, or one batch of that. */
   protected readBatch(at: Uint8Array): void {
     const { rangeCache } = this.view;
     let index = rangeCache.startsAt(this.#nextSpan, at) ? this.#nextSpan : rangeCache.find(at);
+    // Split even if the span has changed, so that writes elsewhere in it do not keep the next list out too.
+    if (!rangeCache.span(index).cacheable) index = this.#split(index, at);
     // The cache only applies if the span has not changed since the read's revision.
     if (rangeCache.span(index).changedAt <= this.revision || this.revision === this.view.revision) {
-      if (!rangeCache.span(index).cacheable) index = this.#split(index, at);
       const span = rangeCache.span(index);
       if (rangeCache.recordRead(span)) {
         const made = encodeRange(this.view, rangeCache.from(index), rangeCache.to(index), rangeCache.maxKeys);
@@ -103,11 +104,13 @@ export class PageRead extends RangeScan<RangePage> {
         this.at = key;
         return;
       }
-      const full = this.taken >= this.limit;
-      if (full && this.knownCount !== -1) return;
-      if (!this.view.peekVersion(head, this.revision, full ? this.#ignore : this.#take)) continue;
+      if (this.taken >= this.limit) {
+        if (this.knownCount !== -1) return;
+        if (this.view.existsAt(head, this.revision)) this.counted++;
+        continue;
+      }
+      if (!this.view.peekVersion(head, this.revision, this.#take)) continue;
       this.counted++;
-      if (full) continue;
       this.taken++;
       this.lastKey = key;
       this.#lastRange = null;
@@ -115,8 +118,6 @@ export class PageRead extends RangeScan<RangePage> {
     // Continue with the next span, unless this was the end of the range.
     this.at = next ?? (high === this.high ? null : high);
   }
-
-  readonly #ignore = (): void => {};
 
   readonly #take = (bytes: Uint8Array, start: number, end: number): void => {
     this.#batchBytes += this.#page.record(bytes, start, end);

@@ -4,7 +4,7 @@
 import { expect, test } from 'vitest';
 import { memoryBackend } from '../backend/memory.ts';
 import { type MvccStore, openStore } from '../store.ts';
-import type { RangeResult } from '../types.ts';
+import type { Callback, RangeResult } from '../types.ts';
 import { PageCounts } from './page-counts.ts';
 
 const bytes = (text: string): Uint8Array => Buffer.from(text);
@@ -30,6 +30,14 @@ function put(store: MvccStore, ...keys: readonly string[]): void {
   const transaction = store.begin(store.appliedIndex + 1, 1);
   for (const key of keys) transaction.put(bytes(key), bytes('v'), 0n);
   transaction.commit();
+}
+
+function inTurns<T>(turns: (() => void)[], read: (done: Callback<T>) => void) {
+  const results: T[] = [];
+  let turnCount = 0;
+  read((_error, result) => results.push(result!));
+  for (; results.length === 0; turnCount++) turns.shift()!();
+  return { result: results[0]!, turnCount };
 }
 
 function rest(store: MvccStore, from: string, revision: number): { count: number; keys: string } {
@@ -68,18 +76,10 @@ test('the next page of a list in the past need not count, also when the page bef
   put(store, 'y');
 
   /** A page of 10, read as a server does that must know whether there are more. */
-  function page(from: string): { result: RangeResult; turnCount: number } {
-    let result: RangeResult | null = null;
-    let turnCount = 0;
-    store.range({ key: bytes(from), end: bytes('l'), revision, limit: 11 }, (_error, value) => {
-      result = value;
-    });
-    while (result === null) {
-      turns.shift()!();
-      turnCount++;
-    }
-    return { result, turnCount };
-  }
+  const page = (from: string) =>
+    inTurns<RangeResult>(turns, (done) =>
+      store.range({ key: bytes(from), end: bytes('l'), revision, limit: 11 }, done),
+    );
 
   const first = page('k');
   expect([first.result.count, first.turnCount > 10]).toEqual([2_000, true]);
@@ -89,18 +89,50 @@ test('the next page of a list in the past need not count, also when the page bef
   }
 });
 
+test.each(['range', 'rangePage'] as const)(
+  '%s counts only the pages of a list that other members have served in between',
+  (method) => {
+    const keys = Array.from({ length: 4_000 }, (_, index) => `k${String(index).padStart(6, '0')}`);
+    const { store, turns } = storeOfKeys(...keys);
+    const { revision } = store;
+    put(store, ...keys.filter((_, index) => index % 7 === 0).flatMap((key) => [key, `${key}new`]));
+    const transaction = store.begin(store.appliedIndex + 1, 1);
+    transaction.deleteRange({ key: bytes(keys[950]!), end: bytes(keys[1_250]!) });
+    transaction.commit();
+    for (let shown = 0; shown < 4_000; shown += 300) {
+      const { result, turnCount } = inTurns<{ count: number }>(turns, (done) =>
+        store[method]({ key: bytes(keys[shown]!), end: bytes('l'), revision, limit: 100 }, done),
+      );
+      expect([result.count, turnCount < 10]).toEqual([4_000 - shown, shown > 0]);
+    }
+  },
+);
+
+test('a read of one key passes deleted keys in growing batches', () => {
+  const keys = Array.from({ length: 2_000 }, (_, index) => `k${String(index).padStart(6, '0')}`);
+  const { store, turns } = storeOfKeys(...keys);
+  const transaction = store.begin(store.appliedIndex + 1, 1);
+  transaction.deleteRange({ key: bytes('k'), end: bytes(keys.at(-1)!) });
+  transaction.commit();
+  const { result, turnCount } = inTurns<RangeResult>(turns, (done) =>
+    store.range({ key: bytes('k'), end: bytes('l'), revision: 0, limit: 1 }, done),
+  );
+  expect(result.records.map(({ key }) => Buffer.from(key).toString())).toEqual([keys.at(-1)]);
+  expect(turnCount).toBeLessThan(30);
+});
+
 test('bounds of any length are not kept, and the bounds that are kept are copies', () => {
   const counts = new PageCounts();
   const long = bytes('k'.repeat(5_000));
   counts.remember(7, long, null, 3);
   counts.remember(7, bytes('k'), long, 3);
-  expect(counts.find(7, Buffer.concat([long, Buffer.of(0)]), null)).toBe(-1);
-  expect(counts.find(7, bytes('k\0'), long)).toBe(-1);
+  expect(counts.find(7, Buffer.concat([long, Buffer.of(0)]), null)).toBeNull();
+  expect(counts.find(7, bytes('k\0'), long)).toBeNull();
 
   // Like a service, pass views of a request buffer that is later reused.
   const [last, high] = [bytes('k'), bytes('z')];
   counts.remember(7, last, high, 4);
   last.fill(0);
   high.fill(0);
-  expect(counts.find(7, bytes('k\0'), bytes('z'))).toBe(4);
+  expect(counts.find(7, bytes('k\0'), bytes('z'))?.left).toBe(4);
 });

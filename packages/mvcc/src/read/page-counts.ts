@@ -2,31 +2,41 @@
  * Remembers how many keys remain after a page, so that a paginated list at a fixed revision counts only once.
  * Entries are never invalidated, so they may only be made for committed revisions.
  */
-import { copyBytes, equalBytes, successor } from '../bytes.ts';
+import { compareBytes, copyBytes, equalBytes, successor } from '../bytes.ts';
 
 const MAX_PAGES = 512;
 /** Bounds come from clients, so limit the memory that they can occupy. */
 const MAX_BOUND_BYTES = 4 << 10;
 
-interface Page {
-  readonly revision: number;
+/** `left` keys lie between `low` and the end of a list. */
+export interface Remainder {
   readonly low: Uint8Array;
-  readonly high: Uint8Array | null;
   readonly left: number;
+}
+
+interface Page extends Remainder {
+  readonly revision: number;
+  readonly high: Uint8Array | null;
 }
 
 export class PageCounts {
   readonly #pages: Page[] = [];
 
-  /** @returns keys in `[low, high)` at `revision`, -1 when not known */
-  find(revision: number, low: Uint8Array, high: Uint8Array | null): number {
+  /**
+   * The remainder that begins at `low`, or else nearest before it: clients send their pages to the members
+   * in turn.
+   */
+  find(revision: number, low: Uint8Array, high: Uint8Array | null): Remainder | null {
+    let nearest: Page | null = null;
     for (let i = this.#pages.length - 1; i >= 0; i--) {
       const page = this.#pages[i]!;
-      if (page.revision !== revision || !equalBytes(page.low, low)) continue;
-      if (high === null ? page.high === null : page.high !== null && equalBytes(page.high, high))
-        return page.left;
+      if (page.revision !== revision) continue;
+      if (high === null ? page.high !== null : page.high === null || !equalBytes(page.high, high)) continue;
+      const order = compareBytes(page.low, low);
+      if (order === 0) return page;
+      if (order < 0 && (nearest === null || compareBytes(nearest.low, page.low) < 0)) nearest = page;
     }
-    return -1;
+    return nearest;
   }
 
   remember(revision: number, lastKey: Uint8Array, high: Uint8Array | null, left: number): void {

@@ -2,7 +2,7 @@
  * A range read at a fixed revision, in time slices. Most reads finish in the first slice.
  *
  * The count ignores the limit. It comes from the index for the current revision. For a past revision
- * every key has to be visited, unless the previous page left the count in `PageCounts`.
+ * every key has to be visited, unless an earlier page left the count in `PageCounts`.
  */
 
 import type { RangeOptions, RangeResult } from '../types.ts';
@@ -42,14 +42,9 @@ export class RangeRead extends RangeScan<RangeResult> {
     this.#options = options;
     this.#pages = pages;
     if (options.countOnly === true) this.limit = 0;
-  }
-
-  override step(clockMs: () => number, deadlineMs: number): RangeResult | null {
-    if (this.at !== null && this.knownCount === -1) {
-      if (this.revision === this.view.revision) this.knownCount = this.view.heads.count(this.low, this.high);
-      else this.knownCount = this.#pages?.find(this.revision, this.low, this.high) ?? -1;
-    }
-    return super.step(clockMs, deadlineMs);
+    if (this.at === null) return;
+    if (this.revision === this.now) this.knownCount = view.heads.count(this.low, this.high);
+    else this.earlier = pages?.find(this.revision, this.low, this.high) ?? null;
   }
 
   protected readBatch(at: Uint8Array): void {

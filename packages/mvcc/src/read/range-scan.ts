@@ -4,11 +4,14 @@
 import { isEmptyRange, successor } from '../bytes.ts';
 import { CompactedError, type KeyRange, type PageOptions } from '../types.ts';
 import type { HeadScan } from './heads.ts';
+import type { Remainder } from './page-counts.ts';
 import type { ReadView } from './view.ts';
 
 /** Keys and value bytes read between clock checks. */
 const BATCH_KEYS = 128;
 export const BATCH_BYTES = 1 << 20;
+
+const NO_HEADS: HeadScan = { items: [], next: null };
 
 /** The exclusive upper bound of a request's range, or null if it has none. */
 export function upperBound({ key, end }: KeyRange): Uint8Array | null {
@@ -32,6 +35,9 @@ export abstract class RangeScan<T> {
   protected lastKey: Uint8Array | null = null;
   /** Where the scan resumes; null at the end. */
   protected at: Uint8Array | null;
+  /** What an earlier page has counted. Its start is moved up to `low`, which gives `knownCount`. */
+  protected earlier: Remainder | null = null;
+  #leastBatchKeys = 1;
 
   /** @throws CompactedError, FutureRevisionError */
   constructor(view: ReadView, options: PageOptions) {
@@ -50,6 +56,10 @@ export abstract class RangeScan<T> {
    */
   step(clockMs: () => number, deadlineMs: number): T | null {
     if (this.revision < this.view.compactRevision) throw new CompactedError('a compaction passed the read');
+    while (this.earlier !== null) {
+      this.#countTowardsLow(this.earlier);
+      if (this.earlier !== null && clockMs() >= deadlineMs) return null;
+    }
     while (this.at !== null) {
       if (this.knownCount !== -1 && this.taken >= Math.min(this.limit, this.knownCount)) break;
       this.readBatch(this.at);
@@ -58,10 +68,24 @@ export abstract class RangeScan<T> {
     return this.result(this.knownCount === -1 ? this.counted : this.knownCount);
   }
 
-  /** The next batch of heads. A read of the past needs deleted keys too. */
+  #countTowardsLow({ low, left }: Remainder): void {
+    const { items, next } = isEmptyRange(low, this.low) ? NO_HEADS : this.#scan(low, this.low, BATCH_KEYS);
+    const passed = items.filter(({ head }) => this.view.existsAt(head, this.revision)).length;
+    this.earlier = next === null ? null : { low: next, left: left - passed };
+    if (next === null) this.knownCount = left - passed;
+  }
+
+  /** The next batch of heads. Deleted keys use up a batch too, so batches grow until the page is full. */
   protected scanHeads(at: Uint8Array, high: Uint8Array | null): HeadScan {
-    const wanted = this.knownCount === -1 ? BATCH_KEYS : Math.max(1, this.limit - this.taken);
-    return this.view.heads.scan(at, high, this.revision !== this.view.revision, Math.min(BATCH_KEYS, wanted));
+    const missing = this.knownCount === -1 ? BATCH_KEYS : this.limit - this.taken;
+    const max = Math.min(BATCH_KEYS, Math.max(missing, this.#leastBatchKeys));
+    this.#leastBatchKeys = Math.min(BATCH_KEYS, 2 * this.#leastBatchKeys);
+    return this.#scan(at, high, max);
+  }
+
+  /** A read of the past needs deleted keys too. */
+  #scan(low: Uint8Array, high: Uint8Array | null, max: number): HeadScan {
+    return this.view.heads.scan(low, high, this.revision !== this.view.revision, max);
   }
 
   protected abstract readBatch(at: Uint8Array): void;

@@ -70,6 +70,11 @@ export class ReadView {
     return record.tombstone ? null : record;
   }
 
+  /** Like `versionAt`, but reads no record unless the key has changed since. */
+  existsAt(head: HeadEntry, revision: number): boolean {
+    return head.main <= revision ? !head.tombstone : this.peekVersion(head, revision, () => {});
+  }
+
   /** Like `versionAt`, but lends the `KeyValue` bytes to `visit`. Returns whether the key existed. */
   peekVersion(
     head: HeadEntry,
