@@ -15,15 +15,28 @@ test('a process that ends waits until its threads are out of their transactions,
   });
 });
 
-test('a thread is ended between its transactions', async () => {
+function startThread(file: string, transactionMs: number) {
   const place = new Int32Array(new SharedArrayBuffer(4));
   const exitLock = createExitLock();
-  const worker = new Worker(new URL('./exit-lock/thread.ts', import.meta.url), {
-    workerData: { exitLock, place } satisfies ThreadData,
+  const worker = new Worker(new URL(`./exit-lock/${file}`, import.meta.url), {
+    workerData: { exitLock, place, transactionMs } satisfies ThreadData,
     execArgv: ['--conditions=@quorate/source'],
   });
+  worker.on('exit', () => removeExitLock(exitLock));
+  return { worker, exitLock, place };
+}
+
+test('a thread is ended between its transactions, even if one takes longer than an exit would wait', async () => {
+  const { worker, exitLock, place } = startThread('thread.ts', 2_300);
   await Atomics.waitAsync(place, 0, 0, 10_000).value;
   await terminateWhenIdle(worker, exitLock);
-  removeExitLock(exitLock);
   expect(Atomics.load(place, 0)).toBe(2);
+});
+
+test('a thread is not ended while it loads its modules, and failing to load them frees the lock', async () => {
+  const { worker, exitLock } = startThread('missing.ts', 0);
+  const errors: unknown[] = [];
+  worker.on('error', (error) => errors.push(error));
+  await terminateWhenIdle(worker, exitLock);
+  expect(errors).toHaveLength(1);
 });

@@ -9,7 +9,7 @@ const FREE = 0;
 const HELD = 1;
 const CLOSED = 2;
 
-/** Normal work takes milliseconds; a hung disk must not keep the process alive. */
+/** How long an exit waits. Normal work takes milliseconds; a hung disk must not keep the process alive. */
 const MAX_WAIT_MS = 2_000;
 
 /** Shared between a worker and the thread that started it. */
@@ -18,17 +18,27 @@ export type ExitLock = Int32Array<SharedArrayBuffer>;
 /** The locks of all workers started by this thread. */
 const exitLocks = new Set<ExitLock>();
 
-/** Creates the lock for a new worker. Call `removeExitLock` when the worker has exited. */
+/**
+ * Creates the lock for a new worker, which holds it until `useExitLock`: loading LMDB is native code too.
+ * Call `removeExitLock` when the worker has exited.
+ */
 export function createExitLock(): ExitLock {
-  const exitLock = new Int32Array(new SharedArrayBuffer(4));
+  const exitLock = new Int32Array(new SharedArrayBuffer(4)).fill(HELD);
   if (exitLocks.size === 0) process.on('exit', closeAll);
   exitLocks.add(exitLock);
   return exitLock;
 }
 
 export function removeExitLock(exitLock: ExitLock): void {
+  // The worker may have died holding it.
+  release(exitLock);
   exitLocks.delete(exitLock);
   if (exitLocks.size === 0) process.off('exit', closeAll);
+}
+
+function release(exitLock: ExitLock): void {
+  Atomics.store(exitLock, 0, FREE);
+  Atomics.notify(exitLock, 0);
 }
 
 function closeAll(): void {
@@ -42,16 +52,13 @@ function closeAll(): void {
   }
 }
 
-/** Terminates a worker as soon as it is outside LMDB. */
+/** Terminates a worker as soon as it is outside LMDB, however long that takes: the process lives on. */
 export async function terminateWhenIdle(
   worker: { terminate(): Promise<number> },
   exitLock: ExitLock,
 ): Promise<void> {
-  const deadlineMs = performance.now() + MAX_WAIT_MS;
   while (Atomics.compareExchange(exitLock, 0, FREE, CLOSED) === HELD) {
-    const leftMs = deadlineMs - performance.now();
-    if (leftMs <= 0) break;
-    await Atomics.waitAsync(exitLock, 0, HELD, leftMs).value;
+    await Atomics.waitAsync(exitLock, 0, HELD).value;
   }
   await worker.terminate();
 }
@@ -63,6 +70,7 @@ let depth = 0;
 /** Called once by a worker, with the lock it was started with. */
 export function useExitLock(exitLock: ExitLock): void {
   own = exitLock;
+  release(exitLock);
 }
 
 /** Runs `work` under this thread's lock (reentrant). Blocks forever if the process is exiting. */
@@ -74,8 +82,7 @@ export function withExitLock<T>(work: () => T): T {
     return work();
   } finally {
     depth--;
-    Atomics.store(own, 0, FREE);
-    Atomics.notify(own, 0);
+    release(own);
   }
 }
 

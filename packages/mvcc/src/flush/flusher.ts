@@ -323,14 +323,14 @@ export class Flusher {
       this.advance();
     };
     this.#options.port.submit({ kind: 'defragment' }, (error) => {
-      if (this.#failed !== null) return;
       // Unless the writer has switched files, a failure leaves the old file intact and in use.
       const code = (error as { code?: string } | null)?.code;
-      if (code === 'CANCELLED') {
+      if (code === MOVE_FAILED) this.fail(error!);
+      if (this.#failed !== null) end(this.#failed);
+      else if (code === 'CANCELLED') {
         // An installed snapshot is newly built and needs no defragmentation.
         end(this.#replaced ? null : closed());
-      } else if (error !== null && code !== MOVE_FAILED) end(error);
-      else if (error !== null) this.fail(error);
+      } else if (error !== null) end(error);
       else {
         this.#options.view.useReader(this.#options.reopen());
         this.#removal.reload();

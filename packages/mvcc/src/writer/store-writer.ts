@@ -26,7 +26,7 @@ export interface StoreWriterOptions {
   readonly failpoint: (name: MvccFailpoint) => void;
 }
 
-/** Error code of a defragmentation that left the writer without a usable file. */
+/** Error code of a defragmentation that failed after the copy had taken the old file's place. */
 export const MOVE_FAILED = 'MOVE_FAILED';
 
 type Job<Kind> = Extract<WriterJob, { kind: Kind }>;
@@ -189,6 +189,7 @@ export class StoreWriter {
       try {
         if (error !== null) throw error;
         this.#options.failpoint('mvccAfterCopy');
+        this.#replayJournal(copy!);
         this.#moveTo(copy!);
         this.#journal = null;
         this.#moved = true;
@@ -235,24 +236,37 @@ export class StoreWriter {
     this.#index = new IndexWriter(this.#options.blockKeys);
   }
 
-  /** Replays the journal on the copy, skipping the jobs that it already has, and switches to it. */
-  #moveTo(copy: BackendCopy): void {
+  /** Writes the jobs that the copy lacks. */
+  #replayJournal(copy: BackendCopy): void {
     const writer = copy.openWriter();
-    let copied = 0;
-    writer.write((transaction) => {
-      copied = readSequence(transaction);
-    });
-    for (const { sequence, job } of this.#journal!) if (sequence > copied) this.#write(writer, job, sequence);
-    writer.close();
-    const backend = copy.adopt((step) => {
-      if (step === 'beforeRename') this.#options.failpoint('mvccBeforeRename');
-      else if (step === 'beforeDirectorySync') this.#options.failpoint('mvccBeforeDirectorySync');
-      else this.#options.failpoint('mvccAfterDirectorySync');
-    });
     try {
+      let copied = 0;
+      writer.write((transaction) => {
+        copied = readSequence(transaction);
+      });
+      for (const { sequence, job } of this.#journal!)
+        if (sequence > copied) this.#write(writer, job, sequence);
+    } finally {
+      // An open file keeps its space even when it is removed.
+      writer.close();
+    }
+  }
+
+  #moveTo(copy: BackendCopy): void {
+    let isRenamed = false;
+    try {
+      const backend = copy.adopt((step) => {
+        isRenamed = step !== 'beforeRename';
+        if (step === 'beforeRename') this.#options.failpoint('mvccBeforeRename');
+        else if (step === 'beforeDirectorySync') this.#options.failpoint('mvccBeforeDirectorySync');
+        else this.#options.failpoint('mvccAfterDirectorySync');
+      });
       this.#switchTo(backend);
     } catch (error) {
-      throw new BackendError(MOVE_FAILED, 'the defragmented file cannot be opened', { cause: error });
+      if (!isRenamed) throw error;
+      // The next start takes the copy, so whatever went to the old file from now on would be lost.
+      const message = `cannot switch to the defragmented file: ${(error as Error).message}`;
+      throw new BackendError(MOVE_FAILED, message, { cause: error });
     }
   }
 }

@@ -9,7 +9,9 @@ import type { ThreadData } from './thread.ts';
 
 const place = new Int32Array(new SharedArrayBuffer(4));
 const exitLock = createExitLock();
-new Worker(new URL('./thread.ts', import.meta.url), { workerData: { exitLock, place } satisfies ThreadData });
+new Worker(new URL('./thread.ts', import.meta.url), {
+  workerData: { exitLock, place, transactionMs: 300 } satisfies ThreadData,
+});
 // Runs after the exit lock's own listener, because listeners are called in the order they were added.
 process.on('exit', () => void writeSync(1, `${Atomics.load(place, 0)}\n`));
 await Atomics.waitAsync(place, 0, 0, 10_000).value;

@@ -6,9 +6,10 @@ export interface ThreadData {
   readonly exitLock: ExitLock;
   /** 0 before, 1 inside, 2 through, 3 in the next one, which must not happen. */
   readonly place: Int32Array<SharedArrayBuffer>;
+  readonly transactionMs: number;
 }
 
-const { exitLock, place } = workerData as ThreadData;
+const { exitLock, place, transactionMs } = workerData as ThreadData;
 const reach = (where: number): void => {
   Atomics.store(place, 0, where);
   Atomics.notify(place, 0);
@@ -17,7 +18,7 @@ const reach = (where: number): void => {
 useExitLock(exitLock);
 withExitLock(() => {
   reach(1);
-  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 300);
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, transactionMs);
   reach(2);
 });
 // Lets a waiting thread take the exit lock.

@@ -30,7 +30,7 @@ import {
   storeFiles,
   syncPath,
 } from './folder.ts';
-import { openFile } from './open.ts';
+import { type LmdbFile, openFile } from './open.ts';
 import { LmdbReader } from './reader.ts';
 import { lmdbWriter } from './writer.ts';
 
@@ -44,6 +44,8 @@ export function lmdbBackend(options: LmdbOptions): Backend {
   makeDirectory(options.directory);
   const names = storeFiles(options.directory);
   const newest = newestOf(names);
+  // The last run may have ended between renaming that file and syncing the folder.
+  if (names.some((name) => !name.startsWith(fileName(newest)))) syncPath(options.directory);
   for (const name of names) {
     if (!name.startsWith(`${fileName(newest)}.mdb`)) rmSync(join(options.directory, name));
   }
@@ -86,14 +88,21 @@ class LmdbBackend implements Backend {
     const path = join(this.#options.directory, `${fileName(next)}.tmp`);
     removeFiles(path);
     const { mapSizeBytes } = this.#options;
-    // Open the target first: it fails on a full disk, and the source would then leak.
     const to = openFile(path, mapSizeBytes, true);
+    let from: LmdbFile;
+    try {
+      from = openFile(this.#path, mapSizeBytes);
+    } catch (error) {
+      void to.root.close();
+      removeFiles(path);
+      throw error;
+    }
     const copy: BackendCopy = {
       openWriter: () => this.openWriter(path),
       adopt: (visit) => this.#adopt(path, visit),
       discard: () => removeFiles(path),
     };
-    return copyFile(openFile(this.#path, mapSizeBytes), to, (error) => {
+    return copyFile(from, to, (error) => {
       if (error === null) done(null, copy);
       else {
         removeFiles(path);

@@ -1,7 +1,7 @@
 import { copyBytes } from '../../bytes.ts';
 import { TABLE_NAMES } from '../../format/tables.ts';
 import { BackendError } from '../backend.ts';
-import { deferWithExitLock } from '../exit-lock.ts';
+import { deferWithExitLock, withExitLock } from '../exit-lock.ts';
 import { appendTo } from './access.ts';
 import type { LmdbFile } from './open.ts';
 
@@ -22,8 +22,8 @@ export function copyFile(from: LmdbFile, to: LmdbFile, done: (error: unknown) =>
   const end = (error: unknown): void => {
     transaction.done();
     Promise.all([from.root.close(), to.root.close()]).then(
-      () => done(error),
-      (failure: unknown) => done(error ?? failure),
+      () => withExitLock(() => done(error)),
+      (failure: unknown) => withExitLock(() => done(error ?? failure)),
     );
   };
   /** Copies the next rows of the current table. Returns whether the table is complete. */

@@ -34,11 +34,12 @@ export interface LmdbFile {
 }
 
 export function openFile(path: string, mapSizeBytes: number, noSync = false): LmdbFile {
+  let root: LmdbFile['root'] | undefined;
   try {
     const exists = existsSync(path);
     if (exists) checkLmdbFile(path);
     reserveLockFile(`${path}-lock`);
-    const root = open<Uint8Array, Uint8Array>({
+    root = open<Uint8Array, Uint8Array>({
       path,
       noSubdir: true,
       mapSize: mapSizeBytes,
@@ -56,6 +57,7 @@ export function openFile(path: string, mapSizeBytes: number, noSync = false): Lm
     if (!exists) syncPath(dirname(path));
     return { root, tables, log: log as unknown as Database<null, number> };
   } catch (error) {
+    void root?.close();
     throw backendError(error);
   }
 }
