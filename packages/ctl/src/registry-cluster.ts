@@ -40,12 +40,16 @@ export const memberChanges: readonly Command[] = [
       'learner, and prints what to start it with; waits until it has caught up, and promotes it. The dead member goes\n' +
       'first: it counts in the quorum and cannot help to reach it, so every step after that is decided by members that\n' +
       'answer, and the number of failures that the cluster survives never drops. If the new one does not come up, it\n' +
-      'stays a learner, and the cluster works on without it.',
+      'stays a learner, and the cluster works on without it. A learner is replaced by a learner.',
     flags: {
       ...peerUrls,
       name: { type: 'string', default: '', help: "name of the new member (default: the old one's)" },
       wait: { type: 'duration', default: '10m', help: 'how long to wait for the new member to catch up' },
-      force: { type: 'bool', default: 'false', help: 'also when the old member still answers' },
+      force: {
+        type: 'bool',
+        default: 'false',
+        help: 'also when the old member still answers; the cluster is then a voter short for a while',
+      },
     },
     load: async () => (await import('./commands/member-replace.ts')).replace,
   },

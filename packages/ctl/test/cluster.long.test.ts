@@ -85,6 +85,33 @@ describe.each(kinds)('a cluster of three: %s', (kind) => {
     expect((await waiting).revision).toBeGreaterThan(held.revision);
   }, 60_000);
 
+  test('member replace: nothing is removed if the new member cannot be added, and a learner stays one', async () => {
+    const [target, other] = cluster.members;
+    const refusal = async (...flags: string[]) =>
+      (await ctl('member', 'replace', target!.name, '--force', ...flags)).stderr;
+    // Not a URL that was added before: within one second etcd would give it the same, removed, id.
+    const free = '--peer-urls=http://127.0.0.1:11';
+    expect(await refusal('--peer-urls=127.0.0.1:1')).toContain('is not a URL');
+    expect(await refusal(`--peer-urls=${other!.peerUrl}`)).toContain('has that peer URL');
+    expect(await refusal(free, `--name=${other!.name}`)).toContain('has that name');
+    const addLearner = () => ctl('member', 'add', 'spare', '--learner', '--peer-urls=http://127.0.0.1:12');
+    await vi.waitFor(async () => expect((await addLearner()).code).toBe(0), {
+      timeout: 20_000,
+      interval: 500,
+    });
+    expect(await refusal(free)).toContain('is a learner');
+    const learners = async () => (await list()).filter((row) => row[5] === 'true').map(([id]) => id!);
+    const [old] = await learners();
+    expect(await ctl('member', 'replace', old!, free, '--name=spare', '--wait=1s')).toMatchObject({
+      code: 0,
+      stderr: '',
+    });
+    const [successor] = await learners();
+    expect(successor).not.toBe(old);
+    expect((await ctl('member', 'remove', successor!)).code).toBe(0);
+    expect(await list()).toHaveLength(3);
+  }, 60_000);
+
   test('member replace: a dead member, and not one that lives', async () => {
     const leader = await cluster.waitForLeader();
     const [dead] = cluster.members.filter((member) => member !== leader);

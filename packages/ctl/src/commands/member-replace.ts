@@ -1,12 +1,12 @@
 /**
  * member replace: replaces a permanently failed member.
  *
- * 1. Check that the member does not answer (unless --force) and that the other voters form a quorum without
- *    it.
+ * 1. Check that the member does not answer (unless --force), that the other voters form a quorum without it,
+ *    and that nothing foreseeable would make step 3 fail.
  * 2. Remove it.
  * 3. Add the new member as a learner.
  * 4. Wait until the operator has started it and it has caught up.
- * 5. Promote it.
+ * 5. Promote it, unless it replaces a learner.
  *
  * Removal comes first because a dead voter raises the quorum without helping to reach it. With one of three
  * dead, both survivors are needed before and after the removal, so nothing is lost. Adding a fourth voter
@@ -26,6 +26,7 @@ import { listMembers, peerUrls, startEnvironment } from './member-change.ts';
 const { MemberAdd, MemberRemove, MemberPromote } = services['etcdserverpb.Cluster'];
 const { Status } = services['etcdserverpb.Maintenance'];
 
+const PEER_URL = /^(https?:\/\/[^/]+:\d+|unixs?:\/\/.+)$/;
 const PROBE_MS = 5_000;
 const PROMOTE_PAUSE_MS = 1_000;
 const SETTLE_MS = 20_000;
@@ -41,6 +42,11 @@ export const replace: Run = async (context, { args, flags }) => {
   const target = find(members, word);
   const name = flags.string('name') || target.name;
   if (name === '') throw badArgs('the member has no name yet: give one with --name');
+  refuseIfNotAddable(
+    name,
+    peerURLs,
+    members.filter((member) => member !== target),
+  );
   const others = await refuseIfUnsafe(context, members, target, flags.bool('force'));
   const client = await context.client(others);
 
@@ -58,6 +64,7 @@ export const replace: Run = async (context, { args, flags }) => {
   say(`Added member ${hex(id)} as learner. Start it now, with an empty data folder and:`);
   say('');
   say(startEnvironment(name, id, peerURLs, added.members));
+  if (target.isLearner) return;
   await promoteWhenReady(context, client, id, flags.durationMs('wait'));
   say(`Promoted member ${hex(id)}: the replacement is done`);
 };
@@ -85,6 +92,24 @@ function find(members: readonly wire.Member[], word: string): wire.Member {
   if (only === undefined) throw badArgs(`no member has the name or ID ${JSON.stringify(word)}`);
   if (found.length > 1) throw badArgs(`several members are called ${JSON.stringify(word)}: give the ID`);
   return only;
+}
+
+function refuseIfNotAddable(
+  name: string,
+  peerURLs: readonly string[],
+  staying: readonly wire.Member[],
+): void {
+  const malformed = peerURLs.find((url) => !PEER_URL.test(url) || !URL.canParse(url));
+  if (malformed !== undefined)
+    throw badArgs(`${JSON.stringify(malformed)} is not a URL like http://HOST:PORT`);
+  for (const member of staying) {
+    const refuse = (why: string) =>
+      new CommandError(ExitCode.ERROR, `member ${hex(member.ID)} ${why}: nothing was changed`);
+    if (member.name === name) throw refuse('has that name');
+    if (member.peerURLs.some((url) => peerURLs.includes(url))) throw refuse('has that peer URL');
+    // The cluster does not tell its --max-learners, which is 1 by default.
+    if (member.isLearner) throw refuse('is a learner, and must be promoted or removed first');
+  }
 }
 
 /** @returns client URLs of the members that answer */
@@ -142,6 +167,8 @@ async function promoteWhenReady(
         await client.call(MemberPromote, { ID: id }, 'write');
         return;
       } catch (error) {
+        // An earlier attempt may have succeeded without an answer.
+        if (error instanceof ClientError && error.code === 'MEMBER_NOT_LEARNER') return;
         const waits = error instanceof ClientError && !PERMANENT_ERRORS.has(error.code);
         if (!waits) throw error;
         if (interrupt.signal.aborted || performance.now() + PROMOTE_PAUSE_MS > untilMs) {
@@ -161,12 +188,7 @@ async function promoteWhenReady(
 }
 
 /** Errors that retrying cannot fix. */
-const PERMANENT_ERRORS: ReadonlySet<string> = new Set([
-  'MEMBER_NOT_FOUND',
-  'MEMBER_NOT_LEARNER',
-  'PERMISSION_DENIED',
-  'CLOSED',
-]);
+const PERMANENT_ERRORS: ReadonlySet<string> = new Set(['MEMBER_NOT_FOUND', 'PERMISSION_DENIED', 'CLOSED']);
 
 function pause(ms: number, signal: AbortSignal): Promise<void> {
   return new Promise((resolve) => {
