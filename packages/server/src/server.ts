@@ -91,13 +91,11 @@ async function serve(config: ServerConfig, world: World, tls: ServerTls): Promis
   const opened: (() => unknown)[] = [() => member.stop()];
   try {
     const backup = config.backup && (await import('./node/backup.ts')).startBackup(member, config.backup);
-    const space = new AutoSpace(member, config.autoSpace, () => hasRoomForCopy(member));
     const compaction = startAutoCompaction(member, config.autoCompaction);
     const { env } = world;
     const descriptors = new DescriptorReserve(env);
     void member.stopped.then(() => {
       compaction.stop();
-      space.stop();
       descriptors.stop();
     });
     const snapshotFiles = new SnapshotFiles(`${config.dataDir}/snapshot`, env);
@@ -115,6 +113,9 @@ async function serve(config: ServerConfig, world: World, tls: ServerTls): Promis
     });
     opened.push(() => services.close());
     await defragmentAtStartup(member, config.startupDefragmentBytes);
+    const hasRoom = () => hasRoomForCopy(member);
+    const space = new AutoSpace(member, config.autoSpace, hasRoom, services.maintenanceMetrics);
+    void member.stopped.then(() => space.stop());
     const diagnostics = await startDiagnostics(member, services.handlers, config);
     const refusals = new RefusalMetrics(env);
     const everywhere: HttpFrontConfig['transport'] = {

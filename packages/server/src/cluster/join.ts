@@ -26,7 +26,8 @@ type Flags = Pick<MemberConfig, 'name' | 'initialCluster' | 'initialClusterToken
 
 /**
  * Plans a new cluster from the flags.
- * @throws BootstrapError also if this member has already run in that cluster and has lost its data
+ * @throws BootstrapError also if this member has already run in that cluster and has lost its data, or was
+ *   removed
  */
 export async function bootstrapCluster(
   flags: Flags,
@@ -35,8 +36,16 @@ export async function bootstrapCluster(
   const cluster = initialCluster(flags.name, flags.initialCluster, flags.initialClusterToken);
   if (cluster.members.length === 1 || fetchCluster === undefined) return cluster;
   const running = await fetchCluster(urlsOfOthers(flags), BOOTSTRAP_PROBE_MS).catch(() => null);
-  if (running?.clusterId === cluster.clusterId && hasStarted(running, cluster.memberId)) {
-    throw new BootstrapError(`member ${formatId(cluster.memberId)} has already been bootstrapped`);
+  if (running?.clusterId !== cluster.clusterId) return cluster;
+  const member = `member ${formatId(cluster.memberId)}`;
+  if (hasStarted(running, cluster.memberId))
+    throw new BootstrapError(`${member} has already been bootstrapped`);
+  // The list is complete once any member has started.
+  const ids = running.members.map(({ id }) => id);
+  if (!ids.includes(cluster.memberId) && ids.some((id) => hasStarted(running, id))) {
+    throw new BootstrapError(
+      `${member} was removed from this cluster: start its successor with --initial-cluster-state=existing`,
+    );
   }
   return cluster;
 }

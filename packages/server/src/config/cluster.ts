@@ -89,8 +89,9 @@ export function parseInitialCluster(text: string): InitialMember[] {
   for (const item of text.split(',')) {
     if (item === '') continue;
     const equals = item.indexOf('=');
-    const name = (equals < 0 ? '' : item.slice(0, equals)).trim();
-    if (name === '') throw new ConfigError(`--initial-cluster: "${item}" is not NAME=URL`);
+    if (equals < 0) throw new ConfigError(`--initial-cluster: "${item}" is not NAME=URL`);
+    // `member add` prints no name for another member that has not started yet.
+    const name = item.slice(0, equals).trim();
     try {
       const urls = parseUrls(item.slice(equals + 1)).map((url) => url.text);
       if (urls.length === 0) throw new ValueError(`no URL for member "${name}"`);

@@ -154,7 +154,8 @@ test.each([
 
 test('config print shows no secret', async () => {
   const flags =
-    '--discovery-token=hunter2 --discovery-endpoints=http://u:hunter2@h:1 --discovery-user=u:hunter2';
+    '--discovery-token=hunter2 --discovery-endpoints=http://u:hunter2@h:1 --discovery-user=u:hunter2 ' +
+    '--distributed-tracing-address=u:hunter2@h:2';
   const printed = await report(`print ${flags}`, { ETCD_DISCOVERY_PASSWORD: 'hunter2' });
   expect(JSON.stringify(printed)).not.toContain('hunter2');
   expect(printed.rows).toContain('discovery-user | flag | u:[redacted]');

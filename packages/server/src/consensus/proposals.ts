@@ -21,8 +21,6 @@ interface Proposal extends WriteTimeline {
   readonly done: ProposalDone;
 }
 
-const SEQUENCE_LIMIT = 2 ** 32;
-
 export class Proposals {
   /** Unsigned 32 bits, drawn once per run. */
   readonly origin: number;
@@ -51,7 +49,7 @@ export class Proposals {
 
   nextSequence(): number {
     const sequence = this.#next;
-    this.#next = (sequence + 1) % SEQUENCE_LIMIT;
+    this.#next = (sequence + 1) >>> 0;
     return sequence;
   }
 

@@ -1,5 +1,6 @@
 import { SimEnv } from '@quorate/testing';
 import { expect, test, vi } from 'vitest';
+import { MaintenanceMetrics } from '../services/maintenance/maintenance-metrics.ts';
 import { type Alarm, AlarmKind } from './alarms.ts';
 import { AutoSpace } from './auto-space.ts';
 import type { Member } from './member.ts';
@@ -11,7 +12,7 @@ const noSpace = (memberId: bigint): Alarm => ({ memberId, alarm: AlarmKind.noSpa
 function setUp(
   totalMib: number,
   inUseMib: number,
-  { on = true, hasRoom = true, alarms = [] as Alarm[] } = {},
+  { on = true, hasRoom = true, alarms = [] as Alarm[], ids = [1n, 2n] } = {},
 ) {
   const env = new SimEnv();
   const sizes = { totalBytes: totalMib * MIB, inUseBytes: inUseMib * MIB };
@@ -25,29 +26,36 @@ function setUp(
     store: { sizes: () => sizes, defragment },
     log() {},
     alarms: () => alarms,
+    members: () => ids.map((id) => ({ id })),
     isRemoved: (id: bigint) => id === 3n,
     proposeInternal({ memberId, alarm }: Alarm, _deadlineMs: number, done: (error: null) => void) {
       alarms = alarms.filter((one) => one.memberId !== memberId || one.alarm !== alarm);
       done(null);
     },
   };
-  new AutoSpace(member as unknown as Member, { defragment: on, disarm: on }, () => hasRoom);
-  return { env, sizes, member, defragment };
+  const metrics = new MaintenanceMetrics(env);
+  new AutoSpace(member as unknown as Member, { defragment: on, disarm: on }, () => hasRoom, metrics);
+  return { env, sizes, member, defragment, metrics };
 }
 
 test.each([
   ['much is free, but not for long yet', 300, 100, 29, {}, 0],
   ['much has been free for a while', 300, 100, 100, {}, 1],
+  ['the member before it has its turn', 300, 100, 59, { ids: [0n, 1n] }, 0],
+  ['that turn is over', 300, 100, 62, { ids: [0n, 1n] }, 1],
   ['it is switched off', 300, 100, 100, { on: false }, 0],
   ['the disk is nearly full', 300, 100, 100, { hasRoom: false }, 0],
   ['the file is small', 15, 1, 100, {}, 0],
   ['most is in use', 300, 250, 100, {}, 0],
   ['free pages keep it near the quota', 950, 850, 1, {}, 1],
+  ['little would be gained', 930, 890, 100, {}, 0],
+  ['that little ends an alarm', 930, 890, 1, { alarms: [noSpace(1n)] }, 1],
   ['it is really full', 1000, 920, 100, {}, 0],
 ])('defragmenting when %s', (_name, totalMib, inUseMib, seconds, options, times) => {
-  const { env, defragment } = setUp(totalMib, inUseMib, options);
+  const { env, defragment, metrics } = setUp(totalMib, inUseMib, options);
   env.advance(seconds * 1000);
   expect(defragment).toHaveBeenCalledTimes(times);
+  expect(metrics.defragmenting).toBe(times);
 });
 
 test('a failed defragmentation is retried after a minute', () => {

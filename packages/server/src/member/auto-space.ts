@@ -5,6 +5,7 @@
  * while, or when free pages are what keeps it near the quota. Reads and writes continue meanwhile.
  */
 import type { Timer } from '../env.ts';
+import type { MaintenanceMetrics } from '../services/maintenance/maintenance-metrics.ts';
 import { AlarmAction, AlarmKind } from './alarms.ts';
 import type { Member } from './member.ts';
 
@@ -13,14 +14,19 @@ export interface AutoSpacePolicy {
   readonly disarm: boolean;
 }
 
+type DefragmentMetrics = Pick<MaintenanceMetrics, 'defragment'>;
+
 const CHECK_INTERVAL_MS = 1_000;
 const MIN_FREE_BYTES = 16 * 1024 * 1024;
 const MIN_FREE_SHARE = 1 / 3;
-/** Pages that new writes take up within this time were not worth giving back. */
+/**
+ * Pages that new writes take up within this time were not worth giving back. A compaction frees them on all
+ * members at once, so each waits this much longer than the one before it in the member list.
+ */
 const FREE_FOR_MS = 30_000;
 /** There is room again below this share of the quota. The margin keeps the alarm from flapping. */
 const ROOM_SHARE = 0.9;
-/** Near the quota, a rewrite must gain this share of it. */
+/** Near the quota, a rewrite must gain this share of it, unless it ends an alarm. */
 const MIN_GAIN_SHARE = 0.05;
 /** After a rewrite, wait this many times its duration: at most a tenth of the time is spent rewriting. */
 const COOLDOWN_FACTOR = 9;
@@ -30,17 +36,24 @@ export class AutoSpace {
   readonly #member: Member;
   readonly #policy: AutoSpacePolicy;
   readonly #hasRoomForCopy: () => boolean;
+  readonly #metrics: DefragmentMetrics;
   readonly #startedWithAlarm: boolean;
   #timer: Timer | null = null;
   #freeSinceMs: number | null = null;
   #nextDefragmentMs = 0;
   #isDisarming = false;
 
-  constructor(member: Member, policy: AutoSpacePolicy, hasRoomForCopy: () => boolean) {
+  constructor(
+    member: Member,
+    policy: AutoSpacePolicy,
+    hasRoomForCopy: () => boolean,
+    metrics: DefragmentMetrics,
+  ) {
+    this.#metrics = metrics;
     this.#member = member;
     this.#policy = policy;
     this.#hasRoomForCopy = hasRoomForCopy;
-    this.#startedWithAlarm = member.alarms().some(({ memberId }) => memberId === member.memberId);
+    this.#startedWithAlarm = this.#hasAlarm();
     if (policy.defragment || policy.disarm) this.#schedule();
   }
 
@@ -63,16 +76,21 @@ export class AutoSpace {
   }
 
   #shouldDefragment(): boolean {
-    const { env, store, limits } = this.#member;
+    const { env, store, limits, memberId } = this.#member;
     const nowMs = env.monotonicMs();
     const { totalBytes, inUseBytes } = store.sizes();
     const freeBytes = totalBytes - inUseBytes;
     const isMostlyUsed = freeBytes < Math.max(MIN_FREE_BYTES, MIN_FREE_SHARE * totalBytes);
     this.#freeSinceMs = isMostlyUsed ? null : (this.#freeSinceMs ?? nowMs);
     if (nowMs < this.#nextDefragmentMs) return false;
-    if (this.#freeSinceMs !== null && nowMs - this.#freeSinceMs >= FREE_FOR_MS) return true;
+    const rank = this.#member.members().filter(({ id }) => id < memberId).length;
+    if (this.#freeSinceMs !== null && nowMs - this.#freeSinceMs >= (1 + rank) * FREE_FOR_MS) return true;
     const wouldMakeRoom = !this.#hasRoom(totalBytes) && this.#hasRoom(inUseBytes);
-    return wouldMakeRoom && freeBytes >= MIN_GAIN_SHARE * limits.quotaBytes;
+    return wouldMakeRoom && (freeBytes >= MIN_GAIN_SHARE * limits.quotaBytes || this.#hasAlarm());
+  }
+
+  #hasAlarm(): boolean {
+    return this.#member.alarms().some(({ memberId }) => memberId === this.#member.memberId);
   }
 
   #defragment(): void {
@@ -80,7 +98,9 @@ export class AutoSpace {
     const { env, store } = member;
     const startMs = env.monotonicMs();
     const fromBytes = store.sizes().totalBytes;
+    const endTiming = this.#metrics.defragment();
     const done = (error: Error | null): void => {
+      endTiming(error === null);
       if (member.ended) return;
       const nowMs = env.monotonicMs();
       const toBytes = store.sizes().totalBytes;

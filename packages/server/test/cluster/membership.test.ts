@@ -426,6 +426,19 @@ describe('beginning and joining', () => {
     expect(await message(rejoin)).toContain('has already been bootstrapped');
   });
 
+  test('an empty folder is not given the id of a removed member', async () => {
+    const cluster = await ofThree(31);
+    const leader = await cluster.leader();
+    const lost = cluster.others(leader)[0]!;
+    const name = cluster.nameOf(lost);
+    cluster.crash(name);
+    await cluster.remove(leader, lost.memberId);
+    await cluster.settled();
+    cluster.hosts.delete(name);
+    cluster.addHost(name);
+    expect(await message(cluster.start(name, ['a', 'b', 'c']))).toContain('--initial-cluster-state=existing');
+  });
+
   test('a start of a joining member that was cut short is repeated', async () => {
     const cluster = await ofThree(32);
     const id = await cluster.add(await cluster.leader(), 'd');

@@ -119,7 +119,7 @@ export class Supervisor implements MachineHost {
     if (machine.restoreData !== null) {
       machine.restoreData();
       machine.restoreData = null;
-      if (!/already been bootstrapped|do not belong together/.test(error.message)) {
+      if (!/already been bootstrapped|was removed from|do not belong together/.test(error.message)) {
         this.#simulation.invariants.broken(
           'amnesia is refused',
           `${machine.name} for another reason: ${error.message}`,
