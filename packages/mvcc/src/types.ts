@@ -101,8 +101,6 @@ export interface RangePage {
   readonly records: number;
   /** Keys in the range at that revision, whatever the limit. */
   readonly count: number;
-  /** Key of the last record, null when there is none. */
-  readonly lastKey: Uint8Array | null;
   /** Store revision when the read began: what goes in the reply header. */
   readonly revision: number;
 }

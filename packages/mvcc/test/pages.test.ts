@@ -128,6 +128,7 @@ test('a list in pages goes on at its revision while every span changes', () => {
     store.rangePageSync({ key: keyOf(0), end: Buffer.from([0]), revision: 0, limit: 0 });
   const { revision } = store;
   const whole = store.rangePageSync({ key: keyOf(0), end: Buffer.from([0]), revision, limit: 0 });
+  const { records } = store.rangeSync({ key: keyOf(0), end: Buffer.from([0]), revision, limit: 0 });
   const pages: Uint8Array[] = [];
   let key: Uint8Array = keyOf(0);
   for (let left = whole.count; left > 0; ) {
@@ -135,7 +136,7 @@ test('a list in pages goes on at its revision while every span changes', () => {
     expect(page.count).toBe(left);
     pages.push(...page.chunks);
     left -= page.records;
-    key = Buffer.concat([page.lastKey!, Buffer.from([0])]);
+    key = Buffer.concat([records[whole.count - left - 1]!.key, Buffer.from([0])]);
     world.change(next, 30);
     world.turn(3);
   }

@@ -124,10 +124,10 @@ export class PageRead extends RangeScan<RangePage> {
   };
 
   protected result(count: number): RangePage {
-    if (this.#lastRange !== null) this.lastKey = this.#lastRange.key(this.#lastRecord);
     const left = count - this.taken;
-    if (left > 0 && this.lastKey !== null) {
-      this.view.pages.remember(this.revision, this.lastKey, this.high, left);
+    if (left > 0 && this.taken > 0) {
+      const lastKey = this.#lastRange?.key(this.#lastRecord) ?? this.lastKey!;
+      this.view.pages.remember(this.revision, lastKey, this.high, left);
     }
     const { bytes } = this.#page;
     return {
@@ -135,7 +135,6 @@ export class PageRead extends RangeScan<RangePage> {
       bytes,
       records: this.taken,
       count,
-      lastKey: this.lastKey,
       revision: this.now,
     };
   }

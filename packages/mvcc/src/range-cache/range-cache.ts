@@ -16,9 +16,10 @@
  */
 
 import { assert } from '../assert.ts';
-import { compareBytes, copyBytes, EMPTY } from '../bytes.ts';
+import { compareBytes } from '../bytes.ts';
 import type { EncodedRange } from './encoded-range.ts';
 import { type LruLinks, LruList } from './lru-list.ts';
+import { SpanBounds } from './span-bounds.ts';
 
 const READS_BEFORE_CACHING = 3;
 const MAX_READS = 1 << 10;
@@ -46,7 +47,7 @@ export class RangeCache {
   /** Maximum keys per entry. */
   readonly maxKeys: number;
   readonly #maxBytes: number;
-  #from: Uint8Array[] = [EMPTY];
+  #bounds = new SpanBounds();
   #spans: Span[];
   /** Cached spans, least recently used first. */
   readonly #lru = new LruList<Span>();
@@ -74,41 +75,23 @@ export class RangeCache {
     return this.#spans.length;
   }
 
-  /** Index of the span that holds `key`. Every put calls this, so the search skips known common prefixes. */
+  /** Index of the span that holds `key`. */
   find(key: Uint8Array): number {
-    let low = 1;
-    let high = this.#from.length;
-    let below = 0;
-    let above = 0;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      const from = this.#from[middle]!;
-      const shorter = Math.min(from.length, key.length);
-      let common = Math.min(below, above);
-      while (common < shorter && from[common] === key[common]) common++;
-      if (common < shorter ? from[common]! < key[common]! : from.length <= key.length) {
-        low = middle + 1;
-        below = common;
-      } else {
-        high = middle;
-        above = common;
-      }
-    }
-    return low - 1;
+    return this.#bounds.find(key);
   }
 
   /** Whether `key` is the very array that `to(index - 1)` returns, which spares a scan the search. */
   startsAt(index: number, key: Uint8Array): boolean {
-    return this.#from[index] === key;
+    return this.#bounds.from[index] === key;
   }
 
   from(index: number): Uint8Array {
-    return this.#from[index]!;
+    return this.#bounds.from[index]!;
   }
 
   /** The span's exclusive end, or null if it is unbounded. */
   to(index: number): Uint8Array | null {
-    return this.#from[index + 1] ?? null;
+    return this.#bounds.from[index + 1] ?? null;
   }
 
   span(index: number): Span {
@@ -118,7 +101,7 @@ export class RangeCache {
   /** Whether `[low, high)` is unchanged since `revision`. */
   unchangedSince(revision: number, low: Uint8Array, high: Uint8Array | null): boolean {
     for (let i = this.find(low); i < this.#spans.length; i++) {
-      if (high !== null && compareBytes(this.#from[i]!, high) >= 0) break;
+      if (high !== null && compareBytes(this.from(i), high) >= 0) break;
       if (this.#spans[i]!.changedAt > revision) return false;
     }
     return true;
@@ -126,7 +109,7 @@ export class RangeCache {
 
   /** Invalidates the span of `key`. Harmless if the transaction later aborts. */
   changed(key: Uint8Array, revision: number): void {
-    const span = this.#spans[this.#spans.length === 1 ? 0 : this.find(key)]!;
+    const span = this.#spans[this.find(key)]!;
     span.changedAt = revision;
     span.reads = 0;
     if (span.encoded !== null) this.#drop(span);
@@ -158,7 +141,7 @@ export class RangeCache {
     const to = this.to(index);
     const end = high !== null && (to === null || compareBytes(high, to) < 0) ? high : to;
     let at = index;
-    if (compareBytes(this.#from[index]!, low) < 0) this.#insert(++at, low, newSpan(span.changedAt));
+    if (compareBytes(this.from(index), low) < 0) this.#insert(++at, low, newSpan(span.changedAt));
     const middle = this.#spans[at]!;
     if (end !== null && end !== to) this.#insert(at + 1, end, newSpan(span.changedAt));
     middle.cacheable = true;
@@ -201,19 +184,19 @@ export class RangeCache {
   }
 
   #insert(index: number, from: Uint8Array, span: Span): void {
-    this.#from.splice(index, 0, copyBytes(from));
+    this.#bounds.insert(index, from);
     this.#spans.splice(index, 0, span);
   }
 
   /** Merges adjacent uncached spans. */
   #mergeUncached(): void {
-    const from: Uint8Array[] = [];
+    let bounds = new SpanBounds();
     const spans: Span[] = [];
     for (let i = 0; i < this.#spans.length; i++) {
       const span = this.#spans[i]!;
       const last = spans[spans.length - 1];
       if (last === undefined || last.encoded !== null || span.encoded !== null) {
-        from.push(this.#from[i]!);
+        if (i > 0) bounds.insert(spans.length, this.from(i));
         spans.push(span);
         continue;
       }
@@ -225,10 +208,10 @@ export class RangeCache {
     if (spans.length * 2 > MAX_SPANS) {
       this.clear();
       const changedAt = spans.reduce((newest, span) => Math.max(newest, span.changedAt), 0);
-      from.length = 1;
+      bounds = new SpanBounds();
       spans.splice(0, spans.length, newSpan(changedAt));
     }
-    this.#from = from;
+    this.#bounds = bounds;
     this.#spans = spans;
   }
 }

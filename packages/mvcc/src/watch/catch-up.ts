@@ -63,7 +63,7 @@ class Replay implements WatchFeed {
     this.matcher.delete(watch);
     this.members.delete(watch);
     watch.feed = null;
-    watch.group = null;
+    watch.takeEvents();
   }
 }
 

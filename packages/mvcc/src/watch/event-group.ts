@@ -1,8 +1,8 @@
 /**
  * The events of one response, shared by all watches that matched exactly those events.
  *
- * Groups form a trie. Each match moves a watch to the child for that event, so watches with equal results end
- * at the same node without any lists being compared:
+ * Groups form a trie. Each match moves a cohort of watches to the child for that event, so watches with equal
+ * results end at the same node without any lists being compared:
  *
  *     root ── a ── b ── c   <- watch 1
  *             └── c         <- watches 2 and 3: one group, encoded once

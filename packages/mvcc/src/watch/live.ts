@@ -70,7 +70,7 @@ export class LiveSet implements WatchFeed {
   remove(watch: Watch): void {
     this.#matcher.delete(watch);
     watch.feed = null;
-    watch.group = null;
+    watch.takeEvents();
     // An open round without watches must not keep the cursor from skipping ahead.
     if (this.#matcher.size === 0 && !this.#sealed) this.#round = null;
   }

@@ -9,7 +9,7 @@ import type { EventBatch, StoreEvent } from '../types.ts';
 import { EventGroup, PreviousRecords } from './event-group.ts';
 import type { Matcher, WatchEntry } from './matcher.ts';
 import type { WatchSource } from './types.ts';
-import type { Watch } from './watch.ts';
+import type { Cohort, Watch } from './watch.ts';
 
 /** Reading the clock costs about as much as a delivery, so it is done periodically. */
 const DELIVERIES_PER_CLOCK_CHECK = 16;
@@ -17,7 +17,7 @@ const READS_PER_CLOCK_CHECK = 64;
 
 /** Maximum revisions per response, as in etcd (sem-116). */
 const MAX_REVISIONS = 1_000;
-/** A bound on the memory of a round when every watch wants every event. */
+/** A bound on the work of a round when every watch wants every event. */
 const MAX_MATCHES = 50_000;
 /** For an unfragmented response. With one more revision it stays under gRPC's default 4 MB receive limit. */
 const MAX_WHOLE_BYTES = 1 << 20;
@@ -44,7 +44,7 @@ export class Round {
   readonly #plain = EventGroup.root(null);
   readonly #previous: PreviousRecords;
   readonly #withPrevious: EventGroup;
-  readonly #hits: WatchEntry[] = [];
+  readonly #cohorts = new Map<WatchEntry, Cohort[]>();
   /** Events whose previous records are needed. There may be many, so they are prefetched in slices. */
   readonly #wanted: StoreEvent[] = [];
   #read = 0;
@@ -79,31 +79,29 @@ export class Round {
   match(batch: EventBatch, matcher: Matcher): void {
     const matchesBefore = this.#matches;
     for (const event of batch.events) {
-      this.#hits.length = 0;
-      matcher.match(latin1(event.key), this.#hits);
-      if (this.#hits.length > 0) this.#add(event, batch.revision, this.#hits);
+      const hits: WatchEntry[] = [];
+      matcher.match(latin1(event.key), hits);
+      if (hits.length > 0) this.#add(event, batch.revision, hits);
     }
     if (this.#matches > matchesBefore) this.#revisions += 1;
   }
 
   #add(event: StoreEvent, revision: number, ranges: readonly WatchEntry[]): void {
-    const isPut = event.type === 'put';
     let wanted = false;
     // Sizes are counted in records, assuming that the previous record is about as large as the new one.
     let wholeRecords = 0;
     let totalRecords = 0;
     for (const range of ranges) {
       let matches = 0;
-      for (const watch of range.watches) {
-        if (revision < watch.next || (isPut ? watch.withoutPuts : watch.withoutDeletes)) continue;
-        const { withPrevious } = watch;
-        if (watch.group === null) this.#touched.push(watch);
-        watch.group = (watch.group ?? (withPrevious ? this.#withPrevious : this.#plain)).with(event);
-        wanted ||= withPrevious;
-        matches += 1;
-        const records = withPrevious ? 2 : 1;
-        totalRecords += records;
-        if (!watch.fragment) wholeRecords = Math.max(wholeRecords, records);
+      for (const cohort of this.#enrol(range, event, revision)) {
+        const { first, size } = cohort;
+        if (size === 0 || !first.wants(event)) continue;
+        cohort.group = cohort.group.with(event);
+        wanted ||= first.withPrevious;
+        matches += size;
+        const records = first.withPrevious ? 2 : 1;
+        totalRecords += size * records;
+        if (!first.fragment) wholeRecords = Math.max(wholeRecords, records);
       }
       this.#matches += matches;
       if (matches >= CROWD_WATCHES) this.crowded = (this.crowded ?? new Set<WatchEntry>()).add(range);
@@ -112,6 +110,24 @@ export class Round {
     this.#wholeBytes += wholeRecords * event.encoded.length;
     this.#totalBytes += totalRecords * event.encoded.length;
     if (wanted) this.#wanted.push(event);
+  }
+
+  /** Returns the range's cohorts, with new ones for the watches whose first event this is. */
+  #enrol(range: WatchEntry, event: StoreEvent, revision: number): readonly Cohort[] {
+    const cohorts = this.#cohorts.get(range) ?? [];
+    const known = cohorts.length;
+    if (cohorts.reduce((sum, { size }) => sum + size, 0) === range.watches.length) return cohorts;
+    for (const watch of range.watches) {
+      if (watch.cohort !== null || revision < watch.next || !watch.wants(event)) continue;
+      let at = known;
+      while (at < cohorts.length && !cohorts[at]!.first.hasOptionsOf(watch)) at++;
+      cohorts[at] ??= { first: watch, size: 0, group: watch.withPrevious ? this.#withPrevious : this.#plain };
+      watch.cohort = cohorts[at]!;
+      watch.cohort.size++;
+      this.#touched.push(watch);
+    }
+    if (known === 0 && cohorts.length > 0) this.#cohorts.set(range, cohorts);
+    return cohorts;
   }
 
   /** Reads the wanted previous records until `deadlineMs`. @returns whether all of them have been read */
@@ -137,8 +153,7 @@ export class Round {
     const touched = this.#touched;
     while (this.#position < touched.length) {
       const watch = touched[this.#position++]!;
-      const group = watch.group;
-      watch.group = null;
+      const group = watch.takeEvents();
       // The watch, or its whole stream, may have ended since it was matched.
       if (group !== null && !watch.stream.closed) {
         const { consumer } = watch.stream;

@@ -10,6 +10,7 @@
  * cursor), and `next` is updated on leaving. That way a watch that matches nothing costs nothing.
  */
 import { latin1 } from '../bytes.ts';
+import type { StoreEvent } from '../types.ts';
 import type { EventGroup } from './event-group.ts';
 import type { WatchEntry } from './matcher.ts';
 import type { WatchStream } from './stream.ts';
@@ -22,6 +23,18 @@ export interface WatchFeed {
   /** All events before this revision have been delivered or are in the current round. */
   readonly cursor: number;
   remove(watch: Watch): void;
+}
+
+/**
+ * Watches of one range that have the same options, and that joined a round at the same event. They get the
+ * same events, so a further event costs one step however many they are.
+ */
+export interface Cohort {
+  /** One of them, for the options. */
+  readonly first: Watch;
+  size: number;
+  /** The events matched so far. */
+  group: EventGroup;
 }
 
 const SINGLE = 1;
@@ -49,8 +62,8 @@ export class Watch {
   /** Location in the feed's matcher. */
   entry: WatchEntry | null = null;
   slot = 0;
-  /** The events matched so far in the current round. */
-  group: EventGroup | null = null;
+  /** Set from its first match in a round until the delivery. */
+  cohort: Cohort | null = null;
   /** Had events since the last progress tick. */
   hadEvents = false;
 
@@ -71,16 +84,25 @@ export class Watch {
     this.next = next;
   }
 
+  /** Leaves the round. Returns the events that it has matched there, if any. */
+  takeEvents(): EventGroup | null {
+    const { cohort } = this;
+    if (cohort === null) return null;
+    this.cohort = null;
+    cohort.size--;
+    return cohort.group;
+  }
+
+  wants({ type }: StoreEvent): boolean {
+    return (this.#flags & (type === 'put' ? WITHOUT_PUTS : WITHOUT_DELETES)) === 0;
+  }
+
+  hasOptionsOf(other: Watch): boolean {
+    return this.#flags === other.#flags;
+  }
+
   get single(): boolean {
     return (this.#flags & SINGLE) !== 0;
-  }
-
-  get withoutPuts(): boolean {
-    return (this.#flags & WITHOUT_PUTS) !== 0;
-  }
-
-  get withoutDeletes(): boolean {
-    return (this.#flags & WITHOUT_DELETES) !== 0;
   }
 
   get withPrevious(): boolean {

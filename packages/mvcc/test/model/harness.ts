@@ -162,8 +162,6 @@ export class Harness {
       shown.length,
       wanted.length,
     ]);
-    const last = shown[shown.length - 1];
-    expect(actual.lastKey === null ? undefined : textOf(actual.lastKey)).toBe(last?.key);
   }
 
   /** Compares the current keys, their count, the revision and the compact revision with the model. */
