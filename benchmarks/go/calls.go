@@ -1,9 +1,11 @@
 package main
 
 import (
+	"context"
 	cryptorand "crypto/rand"
 	"log"
 	"math/rand/v2"
+	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
@@ -17,6 +19,13 @@ func put(client *clientv3.Client, keys int, value string) {
 
 func get(client *clientv3.Client, keys int, _ string) {
 	expectKeys(must(client.Get(ctx, key(rand.IntN(keys)))), 1)
+}
+
+// timedGet has a deadline, as most calls in production do. No two of them then have the same header block.
+func timedGet(client *clientv3.Client, keys int, _ string) {
+	timed, cancel := context.WithTimeout(ctx, time.Minute)
+	defer cancel()
+	expectKeys(must(client.Get(timed, key(rand.IntN(keys)))), 1)
 }
 
 func rangeOf100(client *clientv3.Client, keys int, _ string) {

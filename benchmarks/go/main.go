@@ -37,6 +37,7 @@ type job struct {
 var workloads = map[string]func(job, *meter){
 	"put":          closedLoop(put),
 	"get":          closedLoop(get),
+	"timed-get":    closedLoop(timedGet),
 	"txn":          closedLoop(compareAndPut),
 	"range":        closedLoop(rangeOf100),
 	"mixed":        closedLoop(mixed),

@@ -22,6 +22,7 @@ export const goGroups: readonly Group[] = [
     fill: { keys: 100 * K },
     cases: [
       go('clientv3: get, linearizable, 64 clients', 'get'),
+      go('clientv3: get with a deadline, 64 clients', 'timed-get'),
       go('clientv3: range of 100 keys', 'range'),
       go('clientv3: txn, compare and put, 64 clients', 'txn'),
     ],

@@ -12,6 +12,7 @@ export interface GoLoad {
   readonly workload:
     | 'put'
     | 'get'
+    | 'timed-get'
     | 'txn'
     | 'range'
     | 'mixed'

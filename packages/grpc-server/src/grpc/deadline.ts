@@ -7,21 +7,24 @@
  */
 import type { TransportEnv } from '../options.ts';
 
-const unitMs: Readonly<Record<string, number>> = {
-  H: 3_600_000,
-  M: 60_000,
-  S: 1_000,
-  m: 1,
-  u: 1e-3,
-  n: 1e-6,
-};
+const UNITS = 'HMSmun';
+const UNIT_MS = [3_600_000, 60_000, 1_000, 1, 1e-3, 1e-6];
+const MAX_DIGITS = 8;
 
 /**
  * Parses up to eight digits and a unit (PROTOCOL-HTTP2.md). Returns milliseconds, or undefined if invalid.
  */
 export function parseTimeout(text: string): number | undefined {
-  const match = /^(\d{1,8})([HMSmun])$/.exec(text);
-  return match === null ? undefined : Number(match[1]) * unitMs[match[2]!]!;
+  const digits = text.length - 1;
+  if (digits < 1 || digits > MAX_DIGITS) return undefined;
+  let value = 0;
+  for (let at = 0; at < digits; at++) {
+    const digit = text.charCodeAt(at) - 0x30;
+    if (digit < 0 || digit > 9) return undefined;
+    value = 10 * value + digit;
+  }
+  const unit = UNITS.indexOf(text[digits]!);
+  return unit === -1 ? undefined : value * UNIT_MS[unit]!;
 }
 
 /** Something with a deadline; the links belong to the wheel. */

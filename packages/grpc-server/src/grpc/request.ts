@@ -41,7 +41,7 @@ export function readGrpcRequest(head: RequestHead, handlers: HandlerTable): Grpc
   if (handler === undefined) return trailersOnly(Status.UNIMPLEMENTED, unknownPath(head.path, handlers));
   let timeoutMs = Number.POSITIVE_INFINITY;
   let encoding = 'identity';
-  let acceptsGzip = false;
+  let accepted = '';
   for (const { name, value } of head.fields) {
     if (isBinaryName(name)) {
       const isValid = value.split(',').every((part) => decodeBinary(part.trim()) !== undefined);
@@ -51,8 +51,7 @@ export function readGrpcRequest(head: RequestHead, handlers: HandlerTable): Grpc
       if (parsed === undefined) return trailersOnly(Status.INTERNAL, 'malformed grpc-timeout');
       timeoutMs = parsed;
     } else if (name === 'grpc-encoding') encoding = value;
-    else if (name === 'grpc-accept-encoding')
-      acceptsGzip ||= value.split(',').some((item) => item.trim() === 'gzip');
+    else if (name === 'grpc-accept-encoding') accepted += `,${value}`;
   }
   if (encoding !== 'identity' && encoding !== 'gzip') {
     // "If a server receives a message compressed with an unsupported algorithm it MUST fail with
@@ -66,7 +65,7 @@ export function readGrpcRequest(head: RequestHead, handlers: HandlerTable): Grpc
     metadata: new RequestMetadata(head.fields),
     timeoutMs,
     encoding,
-    replyGzip: acceptsGzip && encoding === 'gzip',
+    replyGzip: encoding === 'gzip' && accepted.split(',').some((item) => item.trim() === 'gzip'),
   };
 }
 

@@ -54,6 +54,7 @@ export class CallMetrics implements CallObserver, MetricsSource {
   #lastPath = '';
   #lastRow: Row | undefined;
   #lastMetadata: Metadata | null = null;
+  #lastText: string | Uint8Array | undefined;
   #lastVersion: VersionRow | null = null;
 
   /**
@@ -131,16 +132,19 @@ export class CallMetrics implements CallObserver, MetricsSource {
     return this.#lastRow;
   }
 
-  /** Cached by identity: calls with the same header block share one metadata object. */
+  /** Calls with the same header block share one metadata object, and nearly all name the same version. */
   #version(metadata: Metadata): VersionRow {
     if (metadata === this.#lastMetadata) return this.#lastVersion!;
-    const version = this.#label(metadata.get(metadataKeys.clientApiVersion));
+    this.#lastMetadata = metadata;
+    const text = metadata.get(metadataKeys.clientApiVersion);
+    if (this.#lastVersion !== null && text === this.#lastText) return this.#lastVersion;
+    const version = this.#label(text);
     let row = this.#versions.get(version);
     if (row === undefined) {
       row = { version, unary: 0, stream: 0 };
       this.#versions.set(version, row);
     }
-    this.#lastMetadata = metadata;
+    this.#lastText = text;
     this.#lastVersion = row;
     return row;
   }

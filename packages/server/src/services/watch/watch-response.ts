@@ -60,14 +60,16 @@ function encodeId(watchId: WatchId): Uint8Array {
 
 /** Encodings shared by the watches of one group, cached by `EventGroup.memo`. */
 interface SharedFields {
-  readonly events: Uint8Array;
+  readonly bytes: number;
+  /** Null until a response has all the events. */
+  events: Uint8Array | null;
   /** The header field for `revision`. */
   header: Uint8Array;
   revision: number;
 }
 
 function share(group: EventGroup): SharedFields {
-  return { events: encodeEvents(group, group.events()), header: EMPTY, revision: -1 };
+  return { bytes: sizeEvents(group, group.events()), events: null, header: EMPTY, revision: -1 };
 }
 
 /**
@@ -86,7 +88,8 @@ export function encodeEventsResponse(
     shared.revision = revision;
   }
   const id = idField(watchId);
-  checkResponseSize(shared.header.length + id.length + shared.events.length);
+  checkResponseSize(shared.header.length + id.length + shared.bytes);
+  shared.events ??= encodeEvents(group, group.events());
   return [shared.header, id, shared.events];
 }
 
@@ -101,12 +104,12 @@ export function encodeFragments(
   group: EventGroup,
   maxBytes: number,
 ): Uint8Array[][] {
-  const events = group.events();
   const baseBytes = sizeDelimited(header.size(revision)) + sizeId(watchId);
-  const totalBytes = events.reduce((sum, event) => sum + sizeDelimited(eventBytes(group, event)), baseBytes);
-  if (totalBytes < maxBytes || events.length < 2) {
+  const shared = group.memo(share);
+  if (group.size < 2 || baseBytes + shared.bytes < maxBytes) {
     return [encodeEventsResponse(header, watchId, revision, group)];
   }
+  const events = group.events();
   const messages: Uint8Array[][] = [];
   let from = 0;
   while (from < events.length) {
@@ -132,10 +135,12 @@ function eventBytes(group: EventGroup, event: StoreEvent): number {
   return event.encoded.length + (previous === null ? 0 : sizeDelimited(previous.encoded.length));
 }
 
+function sizeEvents(group: EventGroup, events: readonly StoreEvent[]): number {
+  return events.reduce((sum, event) => sum + sizeDelimited(eventBytes(group, event)), 0);
+}
+
 function encodeEvents(group: EventGroup, events: readonly StoreEvent[]): Uint8Array {
-  let size = 0;
-  for (const event of events) size += sizeDelimited(eventBytes(group, event));
-  const writer = new WireWriter(checkResponseSize(size));
+  const writer = new WireWriter(checkResponseSize(sizeEvents(group, events)));
   for (const event of events) {
     writer.beginDelimited(EVENTS, eventBytes(group, event));
     writer.raw(event.encoded);
