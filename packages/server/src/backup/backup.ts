@@ -154,7 +154,10 @@ export class Backup implements MetricsSource {
     }
   }
 
-  /** Decides from a fresh listing, so files that somebody deleted lead to a new snapshot. */
+  /**
+   * Decides from a fresh listing, so files that somebody deleted lead to a new snapshot. That comes before
+   * tidying, which can take an hour after a long outage.
+   */
   async #maintain(open: OpenStream): Promise<void> {
     const { spool, policy, hasRoomForCopy } = this.#options;
     await this.#uploadSnapshot(open);
@@ -163,11 +166,8 @@ export class Backup implements MetricsSource {
     if (this.#hasSnapshot && !needsSnapshot(stream, shippedIndex, policy, this.#member.env.wallMs())) {
       return this.#tidy(open, stream);
     }
-    // Make room first, in case the storage is full. One that forbids deleting must still get snapshots.
-    await this.#expire(open, stream).catch((error) => this.#tasks.report('delete old files', error));
-    this.#tasks.checkCancelled();
     if (!hasRoomForCopy()) {
-      await this.#tidy(open, await this.#list(open));
+      await this.#tidy(open, stream);
       throw new Error('the disk of the data folder has no room for a snapshot');
     }
     await spoolSnapshot(this.#member, spool, open.name, this.#tasks);

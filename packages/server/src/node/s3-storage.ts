@@ -2,6 +2,7 @@
 import { request as httpRequest, type IncomingMessage } from 'node:http';
 import { request as httpsRequest } from 'node:https';
 import { buffer } from 'node:stream/consumers';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { S3mini } from 's3mini';
 import { ALL_NAMES, type BackupStorage, type StoredFile } from '../backup/storage.ts';
 import type { Environment } from '../config/environment.ts';
@@ -9,6 +10,8 @@ import { ConfigError } from '../config/errors.ts';
 
 /** A file is at most about 10 MiB. */
 const REQUEST_TIMEOUT_MS = 60_000;
+/** A restore reads thousands of files, and S3 fails a request now and then. */
+const READ_RETRIES_MS = [0, 200, 1_000, 3_000];
 /** The most that S3 lists at once. */
 const PAGE_OBJECTS = 1_000;
 
@@ -42,7 +45,7 @@ export class S3Storage implements BackupStorage {
       secretAccessKey,
       region,
       endpoint: new URL(bucket, server).href,
-      fetch: (url, request) => send(String(url), request ?? {}, signal),
+      fetch: (url, request) => sendAndRetry(String(url), request ?? {}, signal),
     });
   }
 
@@ -77,6 +80,20 @@ export class S3Storage implements BackupStorage {
   async remove(path: string): Promise<void> {
     await this.#client.deleteObject(this.#prefix + path);
   }
+}
+
+/** Repeats a read that failed on the way or in the server. Writes are repeated by the backup itself. */
+async function sendAndRetry(
+  url: string,
+  init: RequestInit,
+  signal: AbortSignal | undefined,
+): Promise<Response> {
+  for (const pauseMs of init.method === 'GET' ? READ_RETRIES_MS : []) {
+    const response = await send(url, init, signal).catch(() => null);
+    if (response !== null && response.status < 500) return response;
+    await sleep(pauseMs, null, { signal });
+  }
+  return send(url, init, signal);
 }
 
 /**

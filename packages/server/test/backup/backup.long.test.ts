@@ -84,6 +84,35 @@ describe('damage', () => {
     expect(rig.warnings).toEqual([expect.stringContaining('files are missing')]);
   });
 
+  test('another stream that ends before the damage is offered, not taken', async () => {
+    const rig = await withSegments(2);
+    await rig.stop();
+    const { name, segments } = await rig.stream();
+    const other = name.replace(/-.*-/, '-f-');
+    for (const { path } of await rig.storage.list(name)) {
+      if (path === segments.at(-1)!.path) continue;
+      const builder = new FileBuilder();
+      builder.records(await readRecords(rig.storage, path));
+      await rig.storage.put(path.replace(name, other), builder.finish(path.replace(name, other)));
+    }
+    rig.flipBit(segments.at(-1)!.path);
+    await expect(rig.restore()).rejects.toThrow(`choose with --stream: ${other}`);
+    expect((await rig.restore({ kind: 'latest' }, { stream: other })).revision).toBe(2);
+  });
+
+  test('a restore to a time that the clock showed twice says so', async () => {
+    const rig = await withSegments(3);
+    const targetMs = rig.timeMs - 4;
+    await rig.restore(time(targetMs));
+    expect(rig.warnings).toEqual([]);
+    await rig.put('later');
+    await rig.caughtUp();
+    rig.timeMs -= 60_000;
+    await rig.nextSnapshot();
+    await rig.restore(time(targetMs));
+    expect(rig.warnings).toEqual([expect.stringContaining('was set back')]);
+  });
+
   test('a restore falls back from a damaged snapshot to the one before', async () => {
     const rig = await withSegments(1);
     await rig.nextSnapshot();

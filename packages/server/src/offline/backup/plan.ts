@@ -101,6 +101,12 @@ async function indexAt(
   for (const chain of newestFirst) {
     if (chain.snapshot.timeMs > timeMs || seen.has(chain.stream)) continue;
     seen.add(chain.stream);
+    const { stream, snapshot } = chain;
+    if (stream.segments.some((segment) => segment.index < snapshot.index && segment.timeMs > timeMs)) {
+      warn(
+        `the clock of ${stream.name} was set back across that time: check the result, or use --to-revision`,
+      );
+    }
     try {
       index = Math.max(index, await indexInChain(storage, chain, timeMs));
     } catch (error) {

@@ -5,12 +5,13 @@
 import { rmSync } from 'node:fs';
 import { promisify } from 'node:util';
 import { mapSizeFor, type SnapshotInfo, type Store, type StoreBuilder } from '@quorate/mvcc';
-import { type Chain, totalBytes } from '../../backup/catalog.ts';
+import { type Chain, type Stream, totalBytes } from '../../backup/catalog.ts';
 import { BackupFileError } from '../../backup/format.ts';
 import type { BackupStorage } from '../../backup/storage.ts';
 import type { InitialCluster } from '../../cluster/bootstrap.ts';
 import { Alarms } from '../../member/alarms.ts';
 import { planCluster } from '../cluster-plan.ts';
+import { OfflineError } from '../errors.ts';
 import { OFFLINE_ENV } from '../files.ts';
 import { makeFolder } from '../new-folder.ts';
 import { bumped, checkBump, type RestoreOptions } from '../restore.ts';
@@ -58,10 +59,18 @@ export async function restoreBackup(options: BackupRestoreOptions): Promise<Rest
     } catch (error) {
       if (!(error instanceof BackupFileError)) throw error;
       chains = chains.slice(1).filter(({ segments }) => segments.every(({ path }) => path !== error.path));
-      if (chains[0] === undefined) throw error;
+      if (chains[0] === undefined) throw withOtherStreams(error, streams);
       options.warn(`${error.message}; starting again from ${chains[0].snapshot.path}`);
     }
   }
+}
+
+/** They end before the target. Only the operator can say whether that much may be lost. */
+function withOtherStreams(error: BackupFileError, streams: readonly Stream[]): Error {
+  const others = streams.map(({ name }) => name).filter((name) => !error.path.startsWith(`${name}/`));
+  if (others.length === 0) return error;
+  const hint = `see how far the others reach with "backup list", and choose with --stream: ${others.join(', ')}`;
+  return new OfflineError('bad-source', `${error.message}; ${hint}`, { cause: error });
 }
 
 async function restoreChain(

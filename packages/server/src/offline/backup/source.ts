@@ -1,5 +1,5 @@
 /** Opens a backup for the commands that read it. They never write to it. */
-import { listStreams, type Stream } from '../../backup/catalog.ts';
+import { listStream, listStreams, STREAM_NAME, type Stream } from '../../backup/catalog.ts';
 import { parseLocation } from '../../backup/location.ts';
 import type { BackupStorage } from '../../backup/storage.ts';
 import { openStorage } from '../../node/backup.ts';
@@ -21,6 +21,9 @@ export async function openSource(
   const location = parseLocation(source.location);
   if (location === null) throw new OfflineError('bad-flags', 'a backup is a directory or s3://BUCKET/PREFIX');
   const storage = openStorage(location, source.environment);
+  // A busy stream has a million files, so one that is named in full is listed alone.
+  const named = STREAM_NAME.test(source.stream) ? await listStream(storage, source.stream) : null;
+  if (named !== null && named.snapshots.length > 0) return { storage, streams: [named] };
   const streams = (await listStreams(storage)).filter(({ name }) => name.startsWith(source.stream));
   if (streams.length > 0) return { storage, streams };
   const what = source.stream === '' ? 'backup' : `stream ${source.stream}`;
