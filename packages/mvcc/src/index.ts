@@ -3,7 +3,7 @@ export { type MemoryBackend, memoryBackend } from './backend/memory.ts';
 export { MVCC_FAILPOINTS, type MvccFailpoint } from './failpoints.ts';
 export type { CompactionProgress } from './options.ts';
 export { DEFAULT_LIMITS, mapSizeFor, type StoreLimits, type StoreOptions } from './options.ts';
-export { runSliced, type SlicedWork } from './read/sliced.ts';
+export { type SlicedWork, Slicer, type SlicerOptions } from './read/sliced.ts';
 export { InvalidRecordError } from './snapshot/bulk-loader.ts';
 export { CorruptSnapshotError } from './snapshot/chunks.ts';
 export { type BuildOptions, buildStore } from './snapshot/store-builder.ts';

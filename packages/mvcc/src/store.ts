@@ -13,7 +13,7 @@ import { PageRead } from './range-cache/page-read.ts';
 import { readEvents } from './read/events.ts';
 import { hashKv } from './read/hash.ts';
 import { RangeRead, readAtOnce } from './read/range-read.ts';
-import { runSliced, type SlicedWork } from './read/sliced.ts';
+import { type SlicedWork, Slicer } from './read/sliced.ts';
 import { TableHash } from './read/table-hash.ts';
 import { ReadView } from './read/view.ts';
 import { checkFormat, replayLogTail } from './recovery.ts';
@@ -58,6 +58,7 @@ export class MvccStore implements Store {
   readonly limits: StoreLimits;
   readonly #mapSizeBytes: number;
   readonly #port: WriterPort;
+  readonly #slicer: Slicer;
   /** These two are recreated when a snapshot is installed. */
   #view: ReadView;
   #flusher: Flusher;
@@ -74,7 +75,8 @@ export class MvccStore implements Store {
     this.#options = options;
     this.limits = { ...DEFAULT_LIMITS, ...options.limits };
     this.#mapSizeBytes = options.mapSizeBytes ?? mapSizeFor(0);
-    const { storage } = options;
+    const { storage, monotonicMs, afterPoll } = options;
+    this.#slicer = new Slicer({ monotonicMs, afterPoll, sliceMs: this.limits.sliceMs });
     const backend =
       'backend' in storage
         ? storage.backend
@@ -195,9 +197,7 @@ export class MvccStore implements Store {
   }
 
   #sliced<T>(begin: () => SlicedWork<T>, done: Callback<T>): void {
-    const { monotonicMs, afterPoll } = this.#options;
-    const check = this.#validityCheck();
-    runSliced(begin, { monotonicMs, afterPoll, sliceMs: this.limits.sliceMs, check }, done);
+    this.#slicer.run(begin, this.#validityCheck(), done);
   }
 
   /** Returns a function that throws once the store is closed or its current state is replaced. */
@@ -335,7 +335,7 @@ export class MvccStore implements Store {
       // Start in this turn, while the tables on disk still match the pin.
       const opening = new SnapshotReader({ view, pin, monotonicMs, sliceMs, check });
       const begin = (): SnapshotReader => opening;
-      runSliced(begin, { monotonicMs, afterPoll, sliceMs, check }, (failure, snapshot) => {
+      this.#slicer.run(begin, check, (failure, snapshot) => {
         if (failure !== null) pin.release();
         afterPoll(() => done(failure, snapshot));
       });

@@ -108,7 +108,8 @@ function refuseIfNotAddable(
     if (member.name === name) throw refuse('has that name');
     if (member.peerURLs.some((url) => peerURLs.includes(url))) throw refuse('has that peer URL');
     // The cluster does not tell its --max-learners, which is 1 by default.
-    if (member.isLearner) throw refuse('is a learner, and must be promoted or removed first');
+    if (member.isLearner)
+      throw refuse('is a learner (promote or remove it, or use member remove and member add)');
   }
 }
 

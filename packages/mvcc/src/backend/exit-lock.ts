@@ -5,6 +5,11 @@
  * instead of returning its exit code. So workers hold a lock while they use LMDB, and the `exit` handler
  * takes every such lock for good.
  */
+
+/** The words of a lock. A busy worker takes it again at once, so one who waits asks to be handed it. */
+const STATE = 0;
+const IS_WANTED = 1;
+
 const FREE = 0;
 const HELD = 1;
 const CLOSED = 2;
@@ -23,7 +28,8 @@ const exitLocks = new Set<ExitLock>();
  * Call `removeExitLock` when the worker has exited.
  */
 export function createExitLock(): ExitLock {
-  const exitLock = new Int32Array(new SharedArrayBuffer(4)).fill(HELD);
+  const exitLock = new Int32Array(new SharedArrayBuffer(8));
+  exitLock[STATE] = HELD;
   if (exitLocks.size === 0) process.on('exit', closeAll);
   exitLocks.add(exitLock);
   return exitLock;
@@ -37,17 +43,22 @@ export function removeExitLock(exitLock: ExitLock): void {
 }
 
 function release(exitLock: ExitLock): void {
-  Atomics.store(exitLock, 0, FREE);
-  Atomics.notify(exitLock, 0);
+  Atomics.store(exitLock, STATE, Atomics.load(exitLock, IS_WANTED) ? CLOSED : FREE);
+  Atomics.notify(exitLock, STATE);
+}
+
+function tryClose(exitLock: ExitLock): boolean {
+  Atomics.store(exitLock, IS_WANTED, 1);
+  return Atomics.compareExchange(exitLock, STATE, FREE, CLOSED) !== HELD;
 }
 
 function closeAll(): void {
   const deadlineMs = performance.now() + MAX_WAIT_MS;
   for (const exitLock of exitLocks) {
-    while (Atomics.compareExchange(exitLock, 0, FREE, CLOSED) === HELD) {
+    while (!tryClose(exitLock)) {
       const leftMs = deadlineMs - performance.now();
       if (leftMs <= 0) return;
-      Atomics.wait(exitLock, 0, HELD, leftMs);
+      Atomics.wait(exitLock, STATE, HELD, leftMs);
     }
   }
 }
@@ -57,8 +68,8 @@ export async function terminateWhenIdle(
   worker: { terminate(): Promise<number> },
   exitLock: ExitLock,
 ): Promise<void> {
-  while (Atomics.compareExchange(exitLock, 0, FREE, CLOSED) === HELD) {
-    await Atomics.waitAsync(exitLock, 0, HELD).value;
+  while (!tryClose(exitLock)) {
+    await Atomics.waitAsync(exitLock, STATE, HELD).value;
   }
   await worker.terminate();
 }
@@ -76,7 +87,7 @@ export function useExitLock(exitLock: ExitLock): void {
 /** Runs `work` under this thread's lock (reentrant). Blocks forever if the process is exiting. */
 export function withExitLock<T>(work: () => T): T {
   if (own === null || depth > 0) return work();
-  while (Atomics.compareExchange(own, 0, FREE, HELD) !== FREE) Atomics.wait(own, 0, CLOSED);
+  while (Atomics.compareExchange(own, STATE, FREE, HELD) !== FREE) Atomics.wait(own, STATE, CLOSED);
   depth++;
   try {
     return work();

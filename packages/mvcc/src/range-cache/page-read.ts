@@ -37,7 +37,7 @@ export class PageRead extends RangeScan<RangePage> {
     if (earlier !== null && equalBytes(earlier.low, this.low)) this.knownCount = earlier.left;
     else if (this.revision === this.now || rangeCache.unchangedSince(this.revision, this.low, this.high)) {
       this.knownCount = this.view.heads.count(this.low, this.high);
-    } else this.earlier = earlier;
+    } else this.countFrom(earlier);
   }
 
   /** Reads from `at` to the end of its span, or one batch of that. */

@@ -9,6 +9,9 @@ import { PageCounts } from './page-counts.ts';
 
 const bytes = (text: string): Uint8Array => Buffer.from(text);
 
+const numberedKeys = (length: number): string[] =>
+  Array.from({ length }, (_, index) => `k${String(index).padStart(6, '0')}`);
+
 /** A store whose clock is always past the deadline, so a read takes one turn per batch of keys. */
 function storeOfKeys(...keys: readonly string[]): { store: MvccStore; turns: (() => void)[] } {
   const turns: (() => void)[] = [];
@@ -70,7 +73,7 @@ test('a page read inside an aborted transaction is forgotten', () => {
 });
 
 test('the next page of a list in the past need not count, also when the page before was read with one key too many', () => {
-  const keys = Array.from({ length: 2_000 }, (_, index) => `k${String(index).padStart(6, '0')}`);
+  const keys = numberedKeys(2_000);
   const { store, turns } = storeOfKeys(...keys);
   const { revision } = store;
   put(store, 'y');
@@ -92,7 +95,7 @@ test('the next page of a list in the past need not count, also when the page bef
 test.each(['range', 'rangePage'] as const)(
   '%s counts only the pages of a list that other members have served in between',
   (method) => {
-    const keys = Array.from({ length: 4_000 }, (_, index) => `k${String(index).padStart(6, '0')}`);
+    const keys = numberedKeys(4_000);
     const { store, turns } = storeOfKeys(...keys);
     const { revision } = store;
     put(store, ...keys.filter((_, index) => index % 7 === 0).flatMap((key) => [key, `${key}new`]));
@@ -108,8 +111,20 @@ test.each(['range', 'rangePage'] as const)(
   },
 );
 
+test('the last keys of a list are counted themselves, however early a page was read before', () => {
+  const keys = numberedKeys(4_000);
+  const { store, turns } = storeOfKeys(...keys);
+  const { revision } = store;
+  store.rangeSync({ key: bytes('k'), end: bytes('l'), revision, limit: 1 });
+  put(store, 'y');
+  const { result, turnCount } = inTurns<RangeResult>(turns, (done) =>
+    store.range({ key: bytes(keys[3_990]!), end: bytes('l'), revision, limit: 1 }, done),
+  );
+  expect([result.count, turnCount]).toEqual([10, 0]);
+});
+
 test('a read of one key passes deleted keys in growing batches', () => {
-  const keys = Array.from({ length: 2_000 }, (_, index) => `k${String(index).padStart(6, '0')}`);
+  const keys = numberedKeys(2_000);
   const { store, turns } = storeOfKeys(...keys);
   const transaction = store.begin(store.appliedIndex + 1, 1);
   transaction.deleteRange({ key: bytes('k'), end: bytes(keys.at(-1)!) });

@@ -44,7 +44,7 @@ export class RangeRead extends RangeScan<RangeResult> {
     if (options.countOnly === true) this.limit = 0;
     if (this.at === null) return;
     if (this.revision === this.now) this.knownCount = view.heads.count(this.low, this.high);
-    else this.earlier = pages?.find(this.revision, this.low, this.high) ?? null;
+    else this.countFrom(pages?.find(this.revision, this.low, this.high) ?? null);
   }
 
   protected readBatch(at: Uint8Array): void {

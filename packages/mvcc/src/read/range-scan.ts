@@ -36,7 +36,7 @@ export abstract class RangeScan<T> {
   /** Where the scan resumes; null at the end. */
   protected at: Uint8Array | null;
   /** What an earlier page has counted. Its start is moved up to `low`, which gives `knownCount`. */
-  protected earlier: Remainder | null = null;
+  #earlier: Remainder | null = null;
   #leastBatchKeys = 1;
 
   /** @throws CompactedError, FutureRevisionError */
@@ -56,9 +56,9 @@ export abstract class RangeScan<T> {
    */
   step(clockMs: () => number, deadlineMs: number): T | null {
     if (this.revision < this.view.compactRevision) throw new CompactedError('a compaction passed the read');
-    while (this.earlier !== null) {
-      this.#countTowardsLow(this.earlier);
-      if (this.earlier !== null && clockMs() >= deadlineMs) return null;
+    while (this.#earlier !== null) {
+      this.#countTowardsLow(this.#earlier);
+      if (this.#earlier !== null && clockMs() >= deadlineMs) return null;
     }
     while (this.at !== null) {
       if (this.knownCount !== -1 && this.taken >= Math.min(this.limit, this.knownCount)) break;
@@ -68,10 +68,18 @@ export abstract class RangeScan<T> {
     return this.result(this.knownCount === -1 ? this.counted : this.knownCount);
   }
 
+  /** Derives the count from an earlier page's, unless more keys lie in between than in the range itself. */
+  protected countFrom(earlier: Remainder | null): void {
+    if (earlier === null) return;
+    const { heads } = this.view;
+    const between = heads.count(earlier.low, this.low);
+    if (between === 0 || between < heads.count(this.low, this.high)) this.#earlier = earlier;
+  }
+
   #countTowardsLow({ low, left }: Remainder): void {
     const { items, next } = isEmptyRange(low, this.low) ? NO_HEADS : this.#scan(low, this.low, BATCH_KEYS);
     const passed = items.filter(({ head }) => this.view.existsAt(head, this.revision)).length;
-    this.earlier = next === null ? null : { low: next, left: left - passed };
+    this.#earlier = next === null ? null : { low: next, left: left - passed };
     if (next === null) this.knownCount = left - passed;
   }
 

@@ -8,34 +8,65 @@ export interface SlicedWork<T> {
   step(clockMs: () => number, deadlineMs: number): T | null;
 }
 
-export interface SliceOptions {
+export interface SlicerOptions {
   readonly monotonicMs: () => number;
   readonly afterPoll: (callback: () => void) => void;
   readonly sliceMs: number;
-  /** Called before each slice. Throws to cancel the work, for example because the store was closed. */
-  readonly check: () => void;
 }
 
-/** Calls `done` exactly once, synchronously if one slice is enough. */
-export function runSliced<T>(
-  begin: () => SlicedWork<T>,
-  options: SliceOptions,
-  done: (error: Error | null, result: T | null) => void,
-): void {
-  const { monotonicMs, afterPoll, sliceMs, check } = options;
-  let work: SlicedWork<T> | null = null;
-  const slice = (): void => {
-    let result: T | null;
-    try {
-      check();
-      work ??= begin();
-      result = work.step(monotonicMs, monotonicMs() + sliceMs);
-    } catch (error) {
-      done(error as Error, null);
-      return;
-    }
-    if (result === null) afterPoll(slice);
-    else done(null, result);
-  };
-  slice();
+/** However many jobs there are, heartbeats and small requests get their turn after this many slices. */
+const SLICES_PER_TURN = 4;
+/** While jobs have to wait, a new one starts with this share of a slice: enough for a small read. */
+const CROWDED_SHARE = 0.05;
+
+/** Runs jobs round-robin. */
+export class Slicer {
+  readonly #options: SlicerOptions;
+  readonly #waiting: (() => void)[] = [];
+  #isScheduled = false;
+
+  constructor(options: SlicerOptions) {
+    this.#options = options;
+  }
+
+  /**
+   * @param check called before each slice; throws to cancel the work, as when the store was closed
+   * @param done called exactly once, synchronously if one slice is enough
+   */
+  run<T>(
+    begin: () => SlicedWork<T>,
+    check: () => void,
+    done: (error: Error | null, result: T | null) => void,
+  ): void {
+    const { monotonicMs, sliceMs } = this.#options;
+    let work: SlicedWork<T> | null = null;
+    const slice = (lengthMs = sliceMs): void => {
+      let result: T | null;
+      try {
+        check();
+        work ??= begin();
+        result = work.step(monotonicMs, monotonicMs() + lengthMs);
+      } catch (error) {
+        done(error as Error, null);
+        return;
+      }
+      if (result !== null) done(null, result);
+      else {
+        this.#waiting.push(slice);
+        this.#schedule();
+      }
+    };
+    slice(this.#waiting.length < SLICES_PER_TURN ? sliceMs : CROWDED_SHARE * sliceMs);
+  }
+
+  #schedule(): void {
+    if (this.#isScheduled || this.#waiting.length === 0) return;
+    this.#isScheduled = true;
+    this.#options.afterPoll(() => {
+      this.#isScheduled = false;
+      const due = this.#waiting.splice(0, SLICES_PER_TURN);
+      this.#schedule();
+      for (const slice of due) slice();
+    });
+  }
 }

@@ -2,7 +2,7 @@
  * Serves watches that are behind by replaying history.
  *
  * A replay is a cursor that moves towards the current revision and feeds all its watches from one read. A
- * watch joins a replay at or just before its position, or starts one; nearby replays merge. Replays take
+ * watch joins a replay at or not far before its position, or starts one; nearby replays merge. Replays take
  * turns, the most advanced first, so a client that missed a second does not wait for one that missed a day. A
  * turn can span several slices, so that the number of responses does not depend on read speed.
  *
@@ -97,7 +97,7 @@ export class CatchUp {
   add(watch: Watch): void {
     let best: Replay | null = null;
     for (const replay of this.#replays) {
-      if (replay.cursor > watch.next || watch.next - replay.cursor > NEARBY_REVISIONS) continue;
+      if (!this.#serves(replay, watch.next)) continue;
       if (best === null || replay.cursor > best.cursor) best = replay;
     }
     if (best === null) {
@@ -105,6 +105,17 @@ export class CatchUp {
       this.#replays.push(best);
     }
     best.add(watch);
+  }
+
+  /**
+   * Whether a watch at `position` should wait for `replay`. It does if both are behind by the same power of
+   * two, so that watches from all over a long history read it about twice, and not once each.
+   */
+  #serves({ cursor }: Replay, position: number): boolean {
+    if (cursor > position) return false;
+    const { revision } = this.#options.source;
+    const magnitude = (from: number): number => Math.floor(Math.log2(Math.max(1, revision - from)));
+    return position - cursor <= NEARBY_REVISIONS || magnitude(position) === magnitude(cursor);
   }
 
   /** Runs one slice of one replay. */
@@ -129,7 +140,6 @@ export class CatchUp {
   /** Starts a round, unless the replay is empty or up to date. */
   #begin(replay: Replay): void {
     const { source } = this.#options;
-    this.#absorbNeighbours(replay);
     if (replay.cursor < source.compactRevision) this.#passCompaction(replay);
     if (replay.members.size === 0 || replay.cursor > source.revision) return;
     replay.pending = {
@@ -176,11 +186,10 @@ export class CatchUp {
     replay.advanceTo(compactRevision);
   }
 
-  /** Merges small replays that are just ahead into this one. */
+  /** Merges small replays that are not far ahead into this one. */
   #absorbNeighbours(replay: Replay): void {
     for (const other of this.#replays) {
-      const ahead = other.cursor - replay.cursor;
-      if (other === replay || ahead < 0 || ahead > NEARBY_REVISIONS) continue;
+      if (other === replay || !this.#serves(replay, other.cursor)) continue;
       if (other.pending !== null || other.members.size > MOVES_PER_SLICE) continue;
       for (const watch of [...other.members]) {
         watch.next = Math.max(watch.next, other.cursor);
@@ -212,6 +221,7 @@ export class CatchUp {
         if (this.#replays.length === 0) return null;
         // Sorted for `pop`, so the most advanced replay goes first.
         this.#turns = [...this.#replays].sort((one, other) => one.cursor - other.cursor);
+        for (const each of this.#turns) if (each.members.size > 0) this.#absorbNeighbours(each);
       } else if (replay.members.size > 0) {
         this.#last = replay;
         return replay;

@@ -21,6 +21,4 @@ withExitLock(() => {
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, transactionMs);
   reach(2);
 });
-// Lets a waiting thread take the exit lock.
-Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 50);
 withExitLock(() => reach(3));

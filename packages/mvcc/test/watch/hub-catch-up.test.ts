@@ -53,6 +53,19 @@ describe('catching up', () => {
     for (let i = 0; i < 100; i++) expect(client.eventsOf(i)).toHaveLength(200 - i);
   });
 
+  it('watches from all over a long history read it a few times, not once each', () => {
+    const REVISIONS = 60_000;
+    start({ sliceBytes: 10_000 });
+    for (let i = 0; i < REVISIONS; i++) put(`k${i % 1_500}`);
+    open(watching('k0', { id: 100, startRevision: 2 }));
+    env.settle();
+    const readsOfOne = store.readCount;
+    for (let id = 1; id < 40; id++) open(watching('k0', { id, startRevision: 2 + REVISIONS - 1_500 * id }));
+    env.settle();
+    for (let id = 1; id < 40; id++) expect(client.eventsOf(id)).toHaveLength(id);
+    expect(store.readCount - readsOfOne).toBeLessThan(4 * readsOfOne);
+  });
+
   it('a watch far behind does not hold up one that is near', () => {
     start({ sliceBytes: 1 });
     for (let i = 0; i < 5_000; i++) put(`k${i}`);

@@ -50,7 +50,7 @@ export class ApplyLoop {
   #ended = false;
   #slowRunsTotal = 0;
 
-  /** @param slowMs a run of `ENTRIES_PER_CLOCK_READ` entries that takes longer is reported as slow */
+  /** @param slowMs a run of up to `ENTRIES_PER_CLOCK_READ` entries that takes longer is reported as slow */
   constructor(
     applier: Applier,
     env: Env,
@@ -133,7 +133,8 @@ export class ApplyLoop {
     while (this.#queue.length > 0 && !this.#ended) {
       const batch = this.#queue[0]!.entries;
       try {
-        this.#applyOne(batch[this.#at]!);
+        // Anything but a put may visit many keys.
+        if (this.#applyOne(batch[this.#at]!) !== 'put') untilClockRead = 1;
       } catch (error) {
         if (!(error instanceof StoreBusyError)) throw error;
         this.#retry = this.#env.setTimer(BUSY_RETRY_MS, () => {
@@ -163,18 +164,18 @@ export class ApplyLoop {
     this.#host.onSlow(this.#appliedIndex, elapsedMs);
   }
 
-  #applyOne(entry: Entry): void {
+  #applyOne(entry: Entry): Operation['kind'] | null {
     if (entry.type === EntryType.confChange) {
       const decoded = decodeChange(decodeConfChange(entry.data));
       const applied = this.#applier.applyConfChange(entry, decoded, () => this.#host.onConfChange(entry));
       this.#appliedIndex = entry.index;
       this.#host.onConfChangeApplied(entry, decoded, applied);
-      return;
+      return null;
     }
     if (entry.data.length === 0) {
       this.#applier.applyEmpty(entry.index, entry.term);
       this.#appliedIndex = entry.index;
-      return;
+      return null;
     }
     const { origin, sequence, operation, caller } = decodeEntry(entry.data);
     const { onTimed } = this.#host;
@@ -184,5 +185,6 @@ export class ApplyLoop {
     this.#appliedIndex = entry.index;
     if (applied.events !== null) this.#host.onEvents(applied.events);
     this.#host.onOutcome(origin, sequence, entry.data, operation, applied);
+    return operation.kind;
   }
 }

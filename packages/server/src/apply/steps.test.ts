@@ -1,5 +1,5 @@
 import type { KeyRecord, RangeResult } from '@quorate/mvcc';
-import { runSliced } from '@quorate/mvcc';
+import { Slicer } from '@quorate/mvcc';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { Env } from '../env.ts';
@@ -42,10 +42,10 @@ function run<T>(
   check: () => void,
   done: (error: Error | null, result: T | null) => void,
 ): void {
-  runSliced(() => asSlicedWork(steps), { ...env, sliceMs: 2, check }, done);
+  new Slicer({ ...env, sliceMs: 2 }).run(() => asSlicedWork(steps), check, done);
 }
 
-describe('runSliced', () => {
+describe('steps in slices', () => {
   test('work that fits one slice ends in the same turn', () => {
     const world = env();
     let result: number | null = null;

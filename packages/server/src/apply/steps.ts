@@ -1,6 +1,6 @@
 /**
  * Long computations as generators that yield every thousand items. The applier runs them to the end; the
- * read path hands them to `runSliced`, so that one large response does not block the event loop.
+ * read path hands them to a `Slicer`, so that one large response does not block the event loop.
  */
 import type { SlicedWork } from '@quorate/mvcc';
 

@@ -74,7 +74,7 @@ function parseMembers(registrations: readonly DiscoveryKey[]): InitialMember[] {
   const members = registrations.map(({ key, value }) => {
     try {
       const [member, another] = parseInitialCluster(value);
-      if (member !== undefined && another === undefined) return member;
+      if (member?.name && another === undefined) return member;
     } catch {
       // Reported below, without the value.
     }

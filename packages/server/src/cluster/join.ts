@@ -33,6 +33,8 @@ export async function bootstrapCluster(
   flags: Flags,
   fetchCluster: FetchCluster | undefined,
 ): Promise<InitialCluster> {
+  if (flags.initialCluster.some(({ name }) => name === ''))
+    throw new BootstrapError('every member of a new cluster needs a name in --initial-cluster');
   const cluster = initialCluster(flags.name, flags.initialCluster, flags.initialClusterToken);
   if (cluster.members.length === 1 || fetchCluster === undefined) return cluster;
   const running = await fetchCluster(urlsOfOthers(flags), BOOTSTRAP_PROBE_MS).catch(() => null);

@@ -3,7 +3,7 @@
  * and a lease of several hours might never expire (sem-101).
  *
  * Every few seconds the primary proposes checkpoints for the leases that have used up another fiftieth of
- * their TTL. So a lease costs at most fifty small writes, plus one per renewal.
+ * their TTL. So a lease costs up to fifty small writes per TTL, plus one per renewal.
  *
  * A checkpoint never goes below the time a client needs to reconnect and renew. Shorter leases, which most
  * sessions use, are never checkpointed, and renewing them writes nothing to the log.

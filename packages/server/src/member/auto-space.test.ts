@@ -65,9 +65,10 @@ test('a failed defragmentation is retried after a minute', () => {
   expect(defragment).toHaveBeenCalledTimes(2);
 });
 
-test('NOSPACE is cleared for a removed member, and for this one once it has room', () => {
+test('NOSPACE is cleared for a removed member, for one of a restored cluster, and for this one once it has room', () => {
   const staying = [{ memberId: 1n, alarm: AlarmKind.corrupt }, noSpace(2n)];
-  const { env, sizes, member } = setUp(901, 901, { alarms: [...staying, noSpace(1n), noSpace(3n)] });
+  const { env, sizes, member } = setUp(901, 901, { alarms: [...staying, noSpace(1n), noSpace(9n)] });
+  member.alarms().push(noSpace(3n));
   env.advance(10_000);
   expect(member.alarms()).toEqual([...staying, noSpace(1n)]);
   sizes.totalBytes = 899 * MIB;

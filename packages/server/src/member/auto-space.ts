@@ -37,7 +37,8 @@ export class AutoSpace {
   readonly #policy: AutoSpacePolicy;
   readonly #hasRoomForCopy: () => boolean;
   readonly #metrics: DefragmentMetrics;
-  readonly #startedWithAlarm: boolean;
+  /** The members that alarms named at start-up. After a restore they belong to the former cluster. */
+  readonly #alarmedAtStart: readonly bigint[];
   #timer: Timer | null = null;
   #freeSinceMs: number | null = null;
   #nextDefragmentMs = 0;
@@ -53,7 +54,7 @@ export class AutoSpace {
     this.#member = member;
     this.#policy = policy;
     this.#hasRoomForCopy = hasRoomForCopy;
-    this.#startedWithAlarm = this.#hasAlarm();
+    this.#alarmedAtStart = member.alarms().map(({ memberId }) => memberId);
     if (policy.defragment || policy.disarm) this.#schedule();
   }
 
@@ -90,7 +91,10 @@ export class AutoSpace {
   }
 
   #hasAlarm(): boolean {
-    return this.#member.alarms().some(({ memberId }) => memberId === this.#member.memberId);
+    const member = this.#member;
+    return member
+      .alarms()
+      .some(({ memberId, alarm }) => memberId === member.memberId && alarm === AlarmKind.noSpace);
   }
 
   #defragment(): void {
@@ -116,14 +120,20 @@ export class AutoSpace {
     else store.defragment(done);
   }
 
-  /** Only a member knows its own size, so each clears its own alarm. The leader acts for removed members. */
+  /** Only a member knows its own size, so each clears its own alarm. The leader acts for former members. */
   #maybeDisarm(): void {
     const member = this.#member;
     const stale = member.alarms().find(({ memberId, alarm }) => {
       if (alarm !== AlarmKind.noSpace) return false;
-      if (memberId !== member.memberId) return member.isLeader && member.isRemoved(memberId);
+      const isOld = this.#alarmedAtStart.includes(memberId);
+      if (memberId !== member.memberId) {
+        const isGone = isOld
+          ? member.members().every(({ id }) => id !== memberId)
+          : member.isRemoved(memberId);
+        return member.isLeader && isGone;
+      }
       // If the member was never full, an operator set the alarm on purpose.
-      const wasFull = member.hasExceededQuota || this.#startedWithAlarm;
+      const wasFull = member.hasExceededQuota || isOld;
       return wasFull && this.#hasRoom(member.store.sizes().totalBytes);
     });
     if (stale === undefined) return;

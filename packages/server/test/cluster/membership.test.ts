@@ -426,6 +426,12 @@ describe('beginning and joining', () => {
     expect(await message(rejoin)).toContain('has already been bootstrapped');
   });
 
+  test('a new cluster has no member without a name', async () => {
+    const cluster = await ofThree(31);
+    for (const name of ['d', '']) cluster.addHost(name);
+    expect(await message(cluster.start('d', ['d', '']))).toContain('needs a name');
+  });
+
   test('an empty folder is not given the id of a removed member', async () => {
     const cluster = await ofThree(31);
     const leader = await cluster.leader();

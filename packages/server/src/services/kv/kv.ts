@@ -7,7 +7,7 @@
  */
 
 import type { UnaryCall } from '@quorate/grpc-server';
-import { type RangeResult, runSliced, StoreReplacedError } from '@quorate/mvcc';
+import { type RangeResult, Slicer, StoreReplacedError } from '@quorate/mvcc';
 import { services } from '@quorate/proto';
 import type {
   CompactOperation,
@@ -49,8 +49,20 @@ const SLICE_MS = 2;
 
 const KV = services['etcdserverpb.KV'];
 
+interface Reader {
+  readonly member: Member;
+  readonly header: ResponseHeader;
+  readonly slicer: Slicer;
+}
+
 export function kvHandlers(member: Member, header: ResponseHeader): Route[] {
-  const { limits } = member;
+  const { limits, env } = member;
+  const slicer = new Slicer({
+    monotonicMs: () => env.monotonicMs(),
+    afterPoll: (callback) => env.afterPoll(callback),
+    sliceMs: SLICE_MS,
+  });
+  const reader: Reader = { member, header, slicer };
 
   function propose<Kind extends Outcome['kind']>(
     operation: Operation,
@@ -69,11 +81,11 @@ export function kvHandlers(member: Member, header: ResponseHeader): Route[] {
   function range(operation: RangeOperation, call: UnaryCall): void {
     const refusal = checkRange(operation);
     if (refusal !== null) refuse(call, refusal);
-    else if (operation.serializable) readRange(member, header, operation, call);
+    else if (operation.serializable) readRange(reader, operation, call);
     else {
       member.confirmRead(call.deadlineMs, (error) => {
         if (error !== null) fail(call, error);
-        else readRange(member, header, operation, call);
+        else readRange(reader, operation, call);
       });
     }
   }
@@ -191,11 +203,12 @@ function answer(call: UnaryCall, encode: () => Uint8Array | Uint8Array[]): void 
 /**
  * Answers from the local store. If a snapshot replaces the store meanwhile, reads the newer state instead.
  */
-function readRange(member: Member, header: ResponseHeader, operation: RangeOperation, call: UnaryCall): void {
+function readRange(reader: Reader, operation: RangeOperation, call: UnaryCall): void {
+  const { member, header, slicer } = reader;
   if (endIfAbandoned(call)) return;
   if (isPage(operation)) {
     member.store.rangePage(rangePageOptions(operation), (error, page) => {
-      if (error instanceof StoreReplacedError) readRange(member, header, operation, call);
+      if (error instanceof StoreReplacedError) readRange(reader, operation, call);
       else if (error !== null) fail(call, error);
       else
         answer(call, () => rangeParts(header, page!, operation.limit > 0 && page!.count > operation.limit));
@@ -203,10 +216,10 @@ function readRange(member: Member, header: ResponseHeader, operation: RangeOpera
     return;
   }
   member.store.range(rangeOptions(operation), (error, result) => {
-    if (error instanceof StoreReplacedError) readRange(member, header, operation, call);
+    if (error instanceof StoreReplacedError) readRange(reader, operation, call);
     else if (error !== null) fail(call, error);
     else if (!fitsOneBatch(result!.records))
-      answerInSlices(member, call, largeRange(header, operation, result!));
+      answerInSlices(slicer, call, largeRange(header, operation, result!));
     else call.reply(encodeRangeResponse(header, shapeRange(operation, result!)));
   });
 }
@@ -215,18 +228,13 @@ function* largeRange(header: ResponseHeader, operation: RangeOperation, result: 
   return yield* encodeRangeParts(header, yield* shapeRangeInSteps(operation, result));
 }
 
-function answerInSlices({ env }: Member, call: UnaryCall, steps: Generator<void, Uint8Array[]>): void {
-  const options = {
-    monotonicMs: () => env.monotonicMs(),
-    afterPoll: (callback: () => void) => env.afterPoll(callback),
-    sliceMs: SLICE_MS,
-    check() {
-      if (call.cancelled) throw new DomainError('REQUEST_CANCELED');
-    },
+function answerInSlices(slicer: Slicer, call: UnaryCall, steps: Generator<void, Uint8Array[]>): void {
+  const check = (): void => {
+    if (call.cancelled) throw new DomainError('REQUEST_CANCELED');
   };
-  runSliced(
+  slicer.run(
     () => asSlicedWork(steps),
-    options,
+    check,
     (error, parts) => (error === null ? answer(call, () => parts!) : fail(call, error)),
   );
 }
