@@ -27,10 +27,14 @@ test('500 long reads do not make a turn long, nor keep a short one waiting', () 
   expect(nowUs).toBeLessThan(70_000);
   read(50);
   expect(finished).toBe(1);
-  while (afterPoll.length > 0) {
+  for (let count = 0; count < 2_000; count++) read(200);
+  let turns = 0;
+  for (; afterPoll.length > 0; turns++) {
     const fromUs = nowUs;
     for (const callback of afterPoll.splice(0)) callback();
-    expect(nowUs - fromUs).toBeLessThan(9_000);
+    expect(nowUs - fromUs).toBeLessThan(11_000);
   }
-  expect(finished).toBe(501);
+  expect(finished).toBe(2_501);
+  // Five seconds of work in turns of 8 ms: those that need little share a turn.
+  expect(turns).toBeLessThan(700);
 });

@@ -14,7 +14,7 @@ export interface SlicerOptions {
   readonly sliceMs: number;
 }
 
-/** However many jobs there are, heartbeats and small requests get their turn after this many slices. */
+/** However many jobs there are, heartbeats and small requests get their turn after this many full slices. */
 const SLICES_PER_TURN = 4;
 /** While jobs have to wait, a new one starts with this share of a slice: enough for a small read. */
 const CROWDED_SHARE = 0.05;
@@ -64,9 +64,18 @@ export class Slicer {
     this.#isScheduled = true;
     this.#options.afterPoll(() => {
       this.#isScheduled = false;
-      const due = this.#waiting.splice(0, SLICES_PER_TURN);
-      this.#schedule();
-      for (const slice of due) slice();
+      this.#runTurn();
     });
+  }
+
+  #runTurn(): void {
+    const { monotonicMs, sliceMs } = this.#options;
+    const endMs = monotonicMs() + SLICES_PER_TURN * sliceMs;
+    // A job that needs a further slice goes to the back, and waits for the next turn.
+    for (let left = this.#waiting.length; left > 0; left--) {
+      this.#waiting.shift()!();
+      if (monotonicMs() >= endMs) break;
+    }
+    this.#schedule();
   }
 }

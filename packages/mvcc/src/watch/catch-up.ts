@@ -17,7 +17,7 @@ import { type Delivery, Round } from './round.ts';
 import type { WatchRuntime, WatchSource } from './types.ts';
 import type { Watch, WatchFeed } from './watch.ts';
 
-/** A watch joins a replay that is at most this far behind it: about one slice of reading. */
+/** A watch always waits for a replay that is at most this far behind it: about one slice of reading. */
 const NEARBY_REVISIONS = 1_000;
 /** Maximum read slices in one turn, since other replays are waiting. */
 const MAX_ROUND_SLICES = 16;
@@ -41,6 +41,7 @@ class Replay implements WatchFeed {
   cursor: number;
   /** Events that are matched but not fully delivered. */
   pending: PendingRound | null = null;
+  hasBegun = false;
 
   constructor(cursor: number, randomInt: (bound: number) => number) {
     this.cursor = cursor;
@@ -140,6 +141,7 @@ export class CatchUp {
   /** Starts a round, unless the replay is empty or up to date. */
   #begin(replay: Replay): void {
     const { source } = this.#options;
+    replay.hasBegun = true;
     if (replay.cursor < source.compactRevision) this.#passCompaction(replay);
     if (replay.members.size === 0 || replay.cursor > source.revision) return;
     replay.pending = {
@@ -190,6 +192,8 @@ export class CatchUp {
   #absorbNeighbours(replay: Replay): void {
     for (const other of this.#replays) {
       if (other === replay || !this.#serves(replay, other.cursor)) continue;
+      // Otherwise a stream of newcomers could set a replay back for ever.
+      if (other.hasBegun && other.cursor - replay.cursor > NEARBY_REVISIONS) continue;
       if (other.pending !== null || other.members.size > MOVES_PER_SLICE) continue;
       for (const watch of [...other.members]) {
         watch.next = Math.max(watch.next, other.cursor);

@@ -170,27 +170,33 @@ export class Backup implements MetricsSource {
       await this.#tidy(open, stream);
       throw new Error('the disk of the data folder has no room for a snapshot');
     }
-    await spoolSnapshot(this.#member, spool, open.name, this.#tasks);
+    await this.#expireOnFailure(open, spoolSnapshot(this.#member, spool, open.name, this.#tasks), []);
     await this.#uploadSnapshot(open);
     const withSnapshot = await this.#list(open);
     this.#member.log('info', 'backed up a snapshot', { file: withSnapshot.snapshots.at(-1)?.path });
     await this.#tidy(open, withSnapshot);
   }
 
-  /** While an upload fails, history goes on expiring, because the storage may be full. */
   #uploadSnapshot(open: OpenStream): Promise<void> {
-    const put = async (path: string, file: Uint8Array): Promise<void> => {
-      try {
-        await this.#storage.put(path, file);
-      } catch (error) {
-        // The parts that have arrived look unused until the snapshot is complete.
-        await this.#list(open)
-          .then((stream) => this.#expire(open, { ...stream, unused: [] }))
-          .catch(() => {});
-        throw error;
-      }
-    };
+    const put = (path: string, file: Uint8Array, paths: readonly string[]): Promise<void> =>
+      this.#expireOnFailure(open, this.#storage.put(path, file), paths);
     return drainSpool(this.#options.spool, put, open.name, this.#tasks);
+  }
+
+  /**
+   * History must go on expiring while a snapshot keeps failing: the storage may be full.
+   * @param spared the snapshot's files, which look unused until it is complete
+   */
+  async #expireOnFailure(open: OpenStream, step: Promise<void>, spared: readonly string[]): Promise<void> {
+    try {
+      await step;
+    } catch (error) {
+      const stream = await this.#list(open).catch(() => null);
+      if (stream === null) throw error;
+      const unused = stream.unused.filter(({ path }) => !spared.includes(path));
+      await this.#expire(open, { ...stream, unused }).catch(() => {});
+      throw error;
+    }
   }
 
   /** Deletes what has expired, merges small segments, and stops listing those before the newest snapshot. */

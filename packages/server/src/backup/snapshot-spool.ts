@@ -46,10 +46,13 @@ export async function spoolSnapshot(
   }
 }
 
-/** Uploads what remains of a spooled snapshot. One that is incomplete or damaged is discarded. */
+/**
+ * Uploads what remains of a spooled snapshot. One that is incomplete or damaged is discarded.
+ * @param put also gets the paths of all the snapshot's files
+ */
 export async function drainSpool(
   spool: BackupStorage,
-  put: BackupStorage['put'],
+  put: (path: string, file: Uint8Array, paths: readonly string[]) => Promise<void>,
   stream: string,
   tasks: Tasks,
 ): Promise<void> {
@@ -59,7 +62,7 @@ export async function drainSpool(
   try {
     for (const path of paths.filter((path) => remaining.has(path))) {
       const file = await readChecked(spool, path);
-      await tasks.retry('upload a snapshot', () => put(path, file));
+      await tasks.retry('upload a snapshot', () => put(path, file, paths));
       await spool.remove(path);
     }
   } catch (error) {

@@ -37,8 +37,8 @@ export class AutoSpace {
   readonly #policy: AutoSpacePolicy;
   readonly #hasRoomForCopy: () => boolean;
   readonly #metrics: DefragmentMetrics;
-  /** The members that alarms named at start-up. After a restore they belong to the former cluster. */
-  readonly #alarmedAtStart: readonly bigint[];
+  /** Whose NOSPACE has lasted since start-up. After a restore these are members of the former cluster. */
+  #alarmedAtStart: readonly bigint[];
   #timer: Timer | null = null;
   #freeSinceMs: number | null = null;
   #nextDefragmentMs = 0;
@@ -54,7 +54,7 @@ export class AutoSpace {
     this.#member = member;
     this.#policy = policy;
     this.#hasRoomForCopy = hasRoomForCopy;
-    this.#alarmedAtStart = member.alarms().map(({ memberId }) => memberId);
+    this.#alarmedAtStart = this.#alarmed();
     if (policy.defragment || policy.disarm) this.#schedule();
   }
 
@@ -87,14 +87,16 @@ export class AutoSpace {
     const rank = this.#member.members().filter(({ id }) => id < memberId).length;
     if (this.#freeSinceMs !== null && nowMs - this.#freeSinceMs >= (1 + rank) * FREE_FOR_MS) return true;
     const wouldMakeRoom = !this.#hasRoom(totalBytes) && this.#hasRoom(inUseBytes);
-    return wouldMakeRoom && (freeBytes >= MIN_GAIN_SHARE * limits.quotaBytes || this.#hasAlarm());
+    return (
+      wouldMakeRoom && (freeBytes >= MIN_GAIN_SHARE * limits.quotaBytes || this.#alarmed().includes(memberId))
+    );
   }
 
-  #hasAlarm(): boolean {
-    const member = this.#member;
-    return member
+  /** The members that have a NOSPACE alarm. */
+  #alarmed(): bigint[] {
+    return this.#member
       .alarms()
-      .some(({ memberId, alarm }) => memberId === member.memberId && alarm === AlarmKind.noSpace);
+      .flatMap(({ memberId, alarm }) => (alarm === AlarmKind.noSpace ? [memberId] : []));
   }
 
   #defragment(): void {
@@ -123,8 +125,9 @@ export class AutoSpace {
   /** Only a member knows its own size, so each clears its own alarm. The leader acts for former members. */
   #maybeDisarm(): void {
     const member = this.#member;
-    const stale = member.alarms().find(({ memberId, alarm }) => {
-      if (alarm !== AlarmKind.noSpace) return false;
+    const alarmed = this.#alarmed();
+    this.#alarmedAtStart = this.#alarmedAtStart.filter((memberId) => alarmed.includes(memberId));
+    const stale = alarmed.find((memberId) => {
       const isOld = this.#alarmedAtStart.includes(memberId);
       if (memberId !== member.memberId) {
         const isGone = isOld
@@ -138,7 +141,12 @@ export class AutoSpace {
     });
     if (stale === undefined) return;
     this.#isDisarming = true;
-    const operation = { kind: 'alarm', action: AlarmAction.deactivate, ...stale } as const;
+    const operation = {
+      kind: 'alarm',
+      action: AlarmAction.deactivate,
+      memberId: stale,
+      alarm: AlarmKind.noSpace,
+    } as const;
     member.proposeInternal(operation, Number.POSITIVE_INFINITY, (error) => {
       this.#isDisarming = false;
       if (error === null) member.log('info', 'cleared a NOSPACE alarm whose cause is gone');

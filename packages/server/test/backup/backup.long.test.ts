@@ -110,7 +110,7 @@ describe('damage', () => {
     rig.timeMs -= 60_000;
     await rig.nextSnapshot();
     await rig.restore(time(targetMs));
-    expect(rig.warnings).toEqual([expect.stringContaining('was set back')]);
+    expect(rig.warnings).toEqual([expect.stringContaining('out of order')]);
   });
 
   test('a restore falls back from a damaged snapshot to the one before', async () => {
@@ -233,7 +233,11 @@ describe('interruptions', () => {
     rig.storage.refuses = /part-.*-1$/;
     rig.timeMs += 1_000;
     await eventually(() => expect(rig.metrics().failures_total).toBeGreaterThan(0));
-    expect((await rig.stream()).snapshots).toHaveLength(2);
+    const { name, snapshots } = await rig.stream();
+    expect(snapshots).toHaveLength(2);
+    const orphan = `${name}/part-000000000001-1-7`;
+    await rig.storage.put(orphan, Buffer.of(1));
+    await eventually(async () => expect(await rig.storage.get(orphan)).toBeNull());
     rig.timeMs += 5_000;
     await eventually(async () => expect((await rig.stream()).snapshots).toHaveLength(1));
     rig.storage.refuses = null;

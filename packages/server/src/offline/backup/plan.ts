@@ -104,7 +104,8 @@ async function indexAt(
     const { stream, snapshot } = chain;
     if (stream.segments.some((segment) => segment.index < snapshot.index && segment.timeMs > timeMs)) {
       warn(
-        `the clock of ${stream.name} was set back across that time: check the result, or use --to-revision`,
+        `${stream.name} has times out of order around the target, from a clock that was set back or a ` +
+          'restart with a backlog: check the result, or use --to-revision',
       );
     }
     try {

@@ -65,7 +65,7 @@ export async function restoreBackup(options: BackupRestoreOptions): Promise<Rest
   }
 }
 
-/** They end before the target. Only the operator can say whether that much may be lost. */
+/** They may end before the target, and only the operator can say whether that much may be lost. */
 function withOtherStreams(error: BackupFileError, streams: readonly Stream[]): Error {
   const others = streams.map(({ name }) => name).filter((name) => !error.path.startsWith(`${name}/`));
   if (others.length === 0) return error;

@@ -89,7 +89,7 @@ export function encodeEventsResponse(
   }
   const id = idField(watchId);
   checkResponseSize(shared.header.length + id.length + shared.bytes);
-  shared.events ??= encodeEvents(group, group.events());
+  shared.events ??= encodeEvents(group, group.events(), shared.bytes);
   return [shared.header, id, shared.events];
 }
 
@@ -139,8 +139,12 @@ function sizeEvents(group: EventGroup, events: readonly StoreEvent[]): number {
   return events.reduce((sum, event) => sum + sizeDelimited(eventBytes(group, event)), 0);
 }
 
-function encodeEvents(group: EventGroup, events: readonly StoreEvent[]): Uint8Array {
-  const writer = new WireWriter(checkResponseSize(sizeEvents(group, events)));
+function encodeEvents(
+  group: EventGroup,
+  events: readonly StoreEvent[],
+  bytes = sizeEvents(group, events),
+): Uint8Array {
+  const writer = new WireWriter(checkResponseSize(bytes));
   for (const event of events) {
     writer.beginDelimited(EVENTS, eventBytes(group, event));
     writer.raw(event.encoded);
