@@ -121,10 +121,10 @@ export function handleAppendResponse(raft: Raft, message: Message, progress: Pro
 
 export function handleHeartbeatResponse(raft: Raft, message: Message, progress: Progress): void {
   progress.recentlyActive = true;
-  progress.probeSent = false;
   const round = Number(message.context);
   if (round <= raft.reads.round) progress.ackedRound = Math.max(progress.ackedRound, round);
-  // Alive but behind: perhaps the last append was lost. An append without entries finds out.
+  // Alive but behind: perhaps the last append was lost. An append without entries finds out. Sending the
+  // entries again would flood a slow link, since every round of reads is a heartbeat.
   if (progress.match < raft.log.lastIndex || progress.state === 'probe') {
     progress.appendWanted = true;
     raft.replicationDue = true;

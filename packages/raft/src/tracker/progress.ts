@@ -8,7 +8,7 @@
  *        ^                                                             |
  *        '----------------- delivered, failed, caught up --------------'
  *
- * - `probe`: one append at a time, until the place where the logs agree is found.
+ * - `probe`: one append with entries at a time, until the place where the logs agree is found.
  * - `replicate`: logs agree; appends are pipelined within the inflight window and `next` runs ahead of
  *   `match`.
  * - `snapshot`: the entries needed are compacted; nothing is sent until the snapshot is settled.
