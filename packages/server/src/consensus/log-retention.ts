@@ -52,14 +52,15 @@ export class LogRetention {
     const { durableIndex } = store;
     const alone = conf.voters.length + conf.learners.length <= 1;
     const progress = isLeader && !alone ? driver.status().progress : [];
-    this.#snapshots.tick(nowMs, progress);
+    const keptIndex = durableIndex - config.snapshotCatchUpEntries;
+    this.#snapshots.tick(nowMs, progress, keptIndex);
     this.#confs.forgetBefore(durableIndex);
     this.#maybeWriteMarker(durableIndex, conf);
     // A leader knows what each follower needs. A follower assumes the worst, as it may be the next leader.
     let neededAfter = alone || progress.length > 0 ? Number.POSITIVE_INFINITY : 0;
     for (const { id, match } of progress) if (id !== memberId) neededAfter = Math.min(neededAfter, match);
     // A dead follower must not hold on to the log forever.
-    neededAfter = Math.max(neededAfter, durableIndex - config.snapshotCatchUpEntries);
+    neededAfter = Math.max(neededAfter, keptIndex);
     const upTo = Math.min(durableIndex, neededAfter, this.#snapshots.heldIndex, this.#releasableForBackup());
     if (upTo <= this.#releasedIndex) return;
     this.#failpoint('beforeLogRelease');

@@ -3,10 +3,10 @@ import { READ_RETRY_MS, Reads } from './reads.ts';
 
 const FOREVER = Number.POSITIVE_INFINITY;
 
-function world() {
+function world(electionMs = 1_000) {
   const asked: bigint[] = [];
   const ended: string[] = [];
-  const reads = new Reads({ monotonicMs: () => 0 });
+  const reads = new Reads({ monotonicMs: () => 0 }, electionMs);
   return {
     reads,
     asked,
@@ -67,6 +67,15 @@ describe('rounds of reads', () => {
     reads.confirmed(2n, 5);
     reads.applied(9);
     expect(ended).toEqual(['a: ok']);
+  });
+
+  test('with a long election timeout, a round may take half of it', () => {
+    const { add, ask, asked } = world(5_000);
+    add('a');
+    for (const nowMs of [0, 2_499]) ask(nowMs);
+    expect(asked).toEqual([1n]);
+    ask(2_500);
+    expect(asked).toEqual([1n, 2n]);
   });
 
   test('what raft drops or does not take is asked again', () => {

@@ -20,6 +20,7 @@ export const READ_RETRY_MS = 500;
 
 export class Reads {
   readonly #clock: Pick<Env, 'monotonicMs'>;
+  readonly #retryMs: number;
   #waiting: Read[] = [];
   #inFlight: { context: bigint; sentMs: number; reads: Read[] } | null = null;
   /** Confirmed rounds that wait for the apply loop, in index order. */
@@ -28,7 +29,9 @@ export class Reads {
   #failedTotal = 0;
   #slowRoundsTotal = 0;
 
-  constructor(clock: Pick<Env, 'monotonicMs'>) {
+  /** @param electionMs a long one means slow links, on which a round must have time to finish */
+  constructor(clock: Pick<Env, 'monotonicMs'>, electionMs = 0) {
+    this.#retryMs = Math.max(READ_RETRY_MS, electionMs / 2);
     this.#clock = clock;
   }
 
@@ -43,7 +46,7 @@ export class Reads {
     return this.#failedTotal;
   }
 
-  /** Rounds that stayed unanswered for `READ_RETRY_MS`. */
+  /** Rounds that stayed unanswered and were retried. */
   get slowRoundsTotal(): number {
     return this.#slowRoundsTotal;
   }
@@ -56,7 +59,7 @@ export class Reads {
 
   /** Starts or retries a round if one is due. `readIndex` returns whether raft accepted the request. */
   startRound(nowMs: number, readIndex: (context: bigint) => boolean): void {
-    if (this.#inFlight !== null && nowMs - this.#inFlight.sentMs >= READ_RETRY_MS) {
+    if (this.#inFlight !== null && nowMs - this.#inFlight.sentMs >= this.#retryMs) {
       this.dropped(this.#inFlight.context);
       this.#slowRoundsTotal++;
     }

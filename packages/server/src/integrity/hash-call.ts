@@ -71,7 +71,8 @@ export function hashAt(store: Store, revision: number, done: (answer: HashAnswer
     else if (error instanceof FutureRevisionError) done('future');
     else if (result === null) done('unanswered');
     else {
-      done({ hash: result.hash, revision: store.revision, compactRevision: result.compactRevision });
+      // Not the store's revision, which has moved on while a large store was hashed.
+      done({ hash: result.hash, revision: result.hashRevision, compactRevision: result.compactRevision });
     }
   });
 }

@@ -174,7 +174,7 @@ export class Member {
     this.network = network;
     this.commitSeconds = resources.commitSeconds;
     this.activity = resources.activity;
-    this.#reads = new Reads(env);
+    this.#reads = new Reads(env, this.limits.electionTimeoutMs);
     this.#state = state;
     this.#wal = wal;
     this.#failpoint = failpoint;

@@ -6,8 +6,8 @@
  *
  *     opening ──▶ ready ──take──▶ taken ──send──▶ in transfer ──▶ closed
  *
- * Only `MAX_OPEN` are open at a time, because an open snapshot blocks compaction. Until a snapshot is
- * installed, the log after its index is retained for the follower.
+ * Only `MAX_OPEN` are open at a time, because an open snapshot blocks compaction. The log after its index
+ * is retained until the follower has caught up with the writes of the meantime, or stops gaining on them.
  *
  * Each follower gets one transfer at a time. Raft may request another when the follower is silent, but
  * overlapping transfers could abort each other forever. So the second is dropped, and the first one's outcome
@@ -29,8 +29,8 @@ import type { Network } from '../transport/network.ts';
 const MAX_OPEN = 2;
 /** A ready snapshot that raft has not taken by then is closed. */
 const UNUSED_MS = 5_000;
-/** How long the log is retained for a follower that has received a snapshot but not acknowledged it. */
-const INSTALL_TIMEOUT_MS = 30_000;
+/** How long the log is retained for a follower that has received a snapshot and makes no progress. */
+const PROGRESS_TIMEOUT_MS = 30_000;
 /** Delay after a failure to open a snapshot. */
 const RETRY_MS = 1_000;
 
@@ -40,11 +40,14 @@ interface OpenSnapshot {
   readonly sinceMs: number;
 }
 
-/** A snapshot that a follower is receiving or installing. */
+/** A follower that receives a snapshot, installs it, or catches up after it. */
 interface Delivery {
-  readonly index: number;
-  /** When its transfer ended; null while it lasts. */
-  arrivedMs: number | null;
+  /** It needs the entries after this one. */
+  index: number;
+  /** The fewest entries that it has been short of the usual log since it installed the snapshot. */
+  leastLag: number;
+  /** When the transfer ended, or `leastLag` fell; null while the transfer lasts. */
+  progressMs: number | null;
 }
 
 export class OutgoingSnapshots {
@@ -103,7 +106,11 @@ export class OutgoingSnapshots {
     this.#taken.delete(idOf(snapshot));
     this.#env.log.log('info', 'sending a snapshot', { to: to.toString(16), index: snapshot.meta.index });
     this.#sending.add(to);
-    this.#deliveries.set(to, { index: snapshot.meta.index, arrivedMs: null });
+    this.#deliveries.set(to, {
+      index: snapshot.meta.index,
+      leastLag: Number.POSITIVE_INFINITY,
+      progressMs: null,
+    });
     let open = true;
     network.sendSnapshot(to, encodeMessage(message), {
       next: (done) => opened.source.next(done),
@@ -130,20 +137,28 @@ export class OutgoingSnapshots {
     const delivery = this.#deliveries.get(to);
     if (delivery === undefined) return;
     if (outcome === 'failed') this.#deliveries.delete(to);
-    else delivery.arrivedMs = this.#env.monotonicMs();
+    else delivery.progressMs = this.#env.monotonicMs();
   }
 
-  /** @param progress the followers' progress; empty unless this member is the leader */
-  tick(nowMs: number, progress: readonly ProgressStatus[]): void {
+  /**
+   * @param progress the followers' progress; empty unless this member is the leader
+   * @param keptIndex the entries after it are kept for any follower
+   */
+  tick(nowMs: number, progress: readonly ProgressStatus[], keptIndex: number): void {
     if (this.#ready !== null && nowMs - this.#ready.sinceMs > UNUSED_MS) {
       this.#release(this.#ready);
       this.#ready = null;
     }
-    for (const [to, { index, arrivedMs }] of this.#deliveries) {
+    for (const [to, delivery] of this.#deliveries) {
       const follower = progress.find(({ id }) => id === to);
-      const installed = follower === undefined || follower.match >= index;
-      const late = arrivedMs !== null && nowMs - arrivedMs > INSTALL_TIMEOUT_MS;
-      if (installed || late) this.#deliveries.delete(to);
+      if (follower !== undefined && follower.match >= delivery.index) {
+        const lag = keptIndex - follower.match;
+        delivery.index = follower.match;
+        if (lag < delivery.leastLag) delivery.progressMs = nowMs;
+        delivery.leastLag = Math.min(delivery.leastLag, lag);
+      }
+      const isStuck = nowMs - (delivery.progressMs ?? nowMs) > PROGRESS_TIMEOUT_MS;
+      if (follower === undefined || delivery.leastLag <= 0 || isStuck) this.#deliveries.delete(to);
     }
   }
 

@@ -210,7 +210,8 @@ export class Link {
           stream.end(new PeerError('PEER_TIMEOUT', 'no sign of life'));
           return;
         }
-        if (stream.hasRoom) stream.write(encodeFrames([numberFrame(FrameKind.ping, nowMs)]));
+        // Even without room: a link that stays full would otherwise never hear a pong.
+        stream.write(encodeFrames([numberFrame(FrameKind.ping, nowMs)]));
         this.#armPing();
       });
     });
