@@ -67,7 +67,10 @@ groups:
           description: Follow the hint in the "slow request" lines of its log.
 
       - alert: QuorateMainThreadBusy
-        expr: rate(quorate_event_loop_busy_seconds_total{job=~".*(etcd|quorate).*"}[5m]) > 0.9
+        # The thread also counts as busy while it waits for a lone writer's sync.
+        expr: |
+          rate(quorate_event_loop_busy_seconds_total{job=~".*(etcd|quorate).*"}[5m]) > 0.9
+          and rate(process_cpu_seconds_total{job=~".*(etcd|quorate).*"}[5m]) > 0.7
         for: 15m
         labels:
           severity: warning
@@ -139,7 +142,7 @@ groups:
           description: Check the target of --backup-to. The log says what failed.
 
       - alert: QuorateBackupFailing
-        expr: increase(quorate_backup_failures_total{job=~".*(etcd|quorate).*"}[10m]) > 0
+        expr: increase(quorate_backup_failures_total{job=~".*(etcd|quorate).*"}[10m]) > 4
         for: 15m
         labels:
           severity: warning

@@ -145,7 +145,10 @@ const SCENARIOS: Record<string, [series: string, healthy: string, unhealthy: str
     ['etcd_disk_wal_fsync_duration_seconds_bucket{le="+Inf",}', '0+100', '0+100'],
   ],
   SlowRequests: [['quorate_slow_requests_total{}', '0+5', '0+100']],
-  MainThreadBusy: [['quorate_event_loop_busy_seconds_total{}', '0+40', '0+58']],
+  MainThreadBusy: [
+    ['quorate_event_loop_busy_seconds_total{}', '0+56', '0+58'],
+    ['process_cpu_seconds_total{}', '0+15', '0+58'],
+  ],
   HeapNearlyFull: [
     ['quorate_heap_used_bytes{}', '5+0', '9+0'],
     ['quorate_heap_limit_bytes{}', '10+0', '10+0'],
@@ -159,7 +162,7 @@ const SCENARIOS: Record<string, [series: string, healthy: string, unhealthy: str
   CertificateExpiring: [['quorate_tls_expiry_timestamp_seconds{}', '2000000+0', '1000000+0']],
   CertificateReloadFailed: [['quorate_tls_last_reload_successful{}', '1+0', '0+0']],
   BackupBehind: [['quorate_backup_lag_seconds{}', '1+0', '0+60']],
-  BackupFailing: [['quorate_backup_failures_total{}', '3+0', '0+1']],
+  BackupFailing: [['quorate_backup_failures_total{}', '3+0.2', '0+1']],
 };
 
 test.runIf(findProgram('promtool'))('each of our alerts fires for an unhealthy cluster alone', () => {

@@ -67,7 +67,11 @@ export class RequestMonitor implements MetricsSource {
     if (!isSlow && !isTraced) return;
 
     const endMs = this.#member.env.monotonicMs();
-    const steps = stepsOf(timeline, endMs - elapsedMs, endMs);
+    // Other methods, such as a login, only begin with a read.
+    const readsKeys = method?.name === 'Range' || method?.name === 'Txn';
+    const steps = stepsOf(timeline, endMs - elapsedMs, endMs).map((step) =>
+      step.name === 'read' && !readsKeys ? { ...step, name: 'handle' as const } : step,
+    );
     if (isTraced) this.#tracing?.record(call, status, steps);
     if (!isSlow) return;
     const longest = steps.reduce((a, b) => (b.endMs - b.startMs > a.endMs - a.startMs ? b : a)).name;
