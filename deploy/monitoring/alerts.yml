@@ -70,7 +70,7 @@ groups:
         # The thread also counts as busy while it waits for a lone writer's sync.
         expr: |
           rate(quorate_event_loop_busy_seconds_total{job=~".*(etcd|quorate).*"}[5m]) > 0.9
-          and rate(process_cpu_seconds_total{job=~".*(etcd|quorate).*"}[5m]) > 0.7
+          and rate(process_cpu_seconds_total{job=~".*(etcd|quorate).*"}[5m]) > 0.4
         for: 15m
         labels:
           severity: warning
@@ -142,8 +142,9 @@ groups:
           description: Check the target of --backup-to. The log says what failed.
 
       - alert: QuorateBackupFailing
-        expr: increase(quorate_backup_failures_total{job=~".*(etcd|quorate).*"}[10m]) > 4
-        for: 15m
+        expr: increase(quorate_backup_failures_total{job=~".*(etcd|quorate).*"}[10m]) > 0
+        # Long enough that a few requests which succeed when repeated do not fire it.
+        for: 30m
         labels:
           severity: warning
         annotations:

@@ -2,7 +2,7 @@
  * The `hash-kv` call, which fetches a peer's HashKV at a revision. Sizes are in bytes.
  *
  *   request    revision (8), whether to catch up with the cluster first (1)
- *   response   status (1); if it is ANSWERED: current revision (8), compact revision (8), hash (4)
+ *   response   status (1); if it is ANSWERED: hashed revision (8), compact revision (8), hash (4)
  */
 import { CompactedError, FutureRevisionError, type Store } from '@quorate/mvcc';
 import type { Done } from '../errors.ts';
@@ -17,7 +17,7 @@ const FUTURE = 2;
 
 export interface KeysHash {
   readonly hash: number;
-  /** The member's current revision. */
+  /** The revision that was hashed. */
   readonly revision: number;
   readonly compactRevision: number;
 }

@@ -13,7 +13,7 @@ describe('every deliberately broken core is caught', () => {
   });
 
   it.each(MUTANTS)('$name: $breaks', { timeout: 300_000 }, ({ name, rules }) => {
-    // Fixed seeds make detection reproducible. The hardest mutant needs 1,169 of them.
+    // Fixed seeds make detection reproducible. The hardest mutant needs about 1,800 of them.
     const { failures, runs } = runCampaign({ seeds, rules });
     expect(failures.length, `${name} survived ${runs} schedules`).toBe(1);
     const seed = failures[0]?.seed ?? '';
