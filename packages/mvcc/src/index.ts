@@ -3,6 +3,7 @@ export { type MemoryBackend, memoryBackend } from './backend/memory.ts';
 export { MVCC_FAILPOINTS, type MvccFailpoint } from './failpoints.ts';
 export type { CompactionProgress } from './options.ts';
 export { DEFAULT_LIMITS, mapSizeFor, type StoreLimits, type StoreOptions } from './options.ts';
+export { RoundRobin, type TurnClock } from './read/round-robin.ts';
 export { type SlicedWork, Slicer, type SlicerOptions } from './read/sliced.ts';
 export { InvalidRecordError } from './snapshot/bulk-loader.ts';
 export { CorruptSnapshotError } from './snapshot/chunks.ts';

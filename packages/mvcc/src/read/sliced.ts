@@ -2,6 +2,7 @@
  * Runs long work in slices of about `sliceMs`, yielding to the event loop in between. No read transaction is
  * kept across slices: each one reads the newest data, at the revision that the work started with.
  */
+import { RoundRobin } from './round-robin.ts';
 
 export interface SlicedWork<T> {
   /** Works until the clock passes `deadlineMs`. Returns null if there is more to do. */
@@ -22,11 +23,11 @@ const CROWDED_SHARE = 0.05;
 /** Runs jobs round-robin. */
 export class Slicer {
   readonly #options: SlicerOptions;
-  readonly #waiting: (() => void)[] = [];
-  #isScheduled = false;
+  readonly #waiting: RoundRobin;
 
   constructor(options: SlicerOptions) {
     this.#options = options;
+    this.#waiting = new RoundRobin(options, SLICES_PER_TURN * options.sliceMs);
   }
 
   /**
@@ -52,30 +53,13 @@ export class Slicer {
       }
       if (result !== null) done(null, result);
       else {
-        this.#waiting.push(slice);
-        this.#schedule();
+        // As a new task, so that a lone job gets one slice in a turn.
+        this.#waiting.add(() => {
+          slice();
+          return false;
+        });
       }
     };
-    slice(this.#waiting.length < SLICES_PER_TURN ? sliceMs : CROWDED_SHARE * sliceMs);
-  }
-
-  #schedule(): void {
-    if (this.#isScheduled || this.#waiting.length === 0) return;
-    this.#isScheduled = true;
-    this.#options.afterPoll(() => {
-      this.#isScheduled = false;
-      this.#runTurn();
-    });
-  }
-
-  #runTurn(): void {
-    const { monotonicMs, sliceMs } = this.#options;
-    const endMs = monotonicMs() + SLICES_PER_TURN * sliceMs;
-    // A job that needs a further slice goes to the back, and waits for the next turn.
-    for (let left = this.#waiting.length; left > 0; left--) {
-      this.#waiting.shift()!();
-      if (monotonicMs() >= endMs) break;
-    }
-    this.#schedule();
+    slice(this.#waiting.size < SLICES_PER_TURN ? sliceMs : CROWDED_SHARE * sliceMs);
   }
 }
