@@ -7,6 +7,13 @@ import { put, SimWorld } from './support/sim-member.ts';
 
 const code = (error: unknown) => (error as { code: string }).code;
 
+test('sem-197 a new cluster has its version without waiting for a tick', async () => {
+  const world = new SimWorld(1);
+  const member = await world.start();
+  await world.propose(member, put('a', '1'));
+  expect(member.clusterVersion).toBe('3.7.0');
+});
+
 describe('case-22 power loss', () => {
   test('200 losses at random moments: acknowledged writes stay, at their revisions, and nothing is applied twice', async () => {
     let lostUnsynced = 0;

@@ -667,6 +667,8 @@ export class Member {
     if (this.isPublished || this.#state.members.get(memberId) === null) return;
     const { name, clientUrls } = this.config;
     this.#isPublishing = true;
+    // A new cluster would otherwise answer without a version until the next tick.
+    this.#versionMonitor.tick(this.env.monotonicMs());
     this.proposeInternal({ kind: 'member-attributes', memberId, name, clientUrls }, NO_DEADLINE, () => {
       this.#isPublishing = false;
     });
