@@ -5,8 +5,9 @@
  * ends exactly the process that was started here and removes the folder (unless it was given).
  */
 import type { ChildProcess } from 'node:child_process';
+import { once } from 'node:events';
 import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { connect, createServer } from 'node:net';
+import { type AddressInfo, connect, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -44,26 +45,22 @@ export interface ServerOptions {
   readonly readyTimeoutMs?: number;
 }
 
-/** Ports nobody listens on at this moment. */
-export async function freePorts(count: number): Promise<number[]> {
-  const servers = await Promise.all(
-    Array.from(
-      { length: count },
-      () =>
-        new Promise<ReturnType<typeof createServer>>((resolve, reject) => {
-          const server = createServer();
-          server.once('error', reject);
-          server.listen(0, '127.0.0.1', () => resolve(server));
-        }),
-    ),
-  );
-  const ports = servers.map((server) => {
-    const address = server.address();
-    if (address === null || typeof address === 'string') throw new Error('no port');
-    return address.port;
-  });
-  await Promise.all(servers.map((server) => new Promise((resolve) => server.close(resolve))));
-  return ports;
+/** Loopback ports that nobody listens on, and that the kernel gives to nobody else for the next minute. */
+export function freePorts(count: number): Promise<number[]> {
+  return Promise.all(Array.from({ length: count }, reservePort));
+}
+
+/**
+ * The side that closes a connection first keeps its port in TIME_WAIT. The kernel does not choose such a
+ * port, but a server may ask for it with SO_REUSEADDR, as those of Node and Go do.
+ */
+async function reservePort(): Promise<number> {
+  const server = createServer((socket) => socket.end()).listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  const { port } = server.address() as AddressInfo;
+  await once(connect(port, '127.0.0.1').resume(), 'close');
+  await once(server.close(), 'close');
+  return port;
 }
 
 /** `etcd-3.4` is the one that Debian packages: it has the v2 API and writes data of old versions. */
