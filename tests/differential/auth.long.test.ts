@@ -17,6 +17,7 @@ import { PASSWORDS, randomAuthStep, USERS } from './auth-generator.ts';
 import { Endpoint, type Step } from './exchange.ts';
 import { exchange } from './http-exchange.ts';
 import { normalise } from './normalise.ts';
+import { whenVersioned } from './versioned.ts';
 
 const HISTORIES = 4;
 const REQUESTS = Math.ceil((20_000 / HISTORIES) * Number(process.env.QUORATE_TEST_SCALE ?? 1));
@@ -30,7 +31,9 @@ async function start(
   dataDirectory?: string,
 ): Promise<Endpoint> {
   const all = ['--unsafe-no-fsync', '--bcrypt-cost=4', ...flags];
-  const server = await program({ flags: all, ...(dataDirectory === undefined ? {} : { dataDirectory }) });
+  const server = await whenVersioned(
+    program({ flags: all, ...(dataDirectory === undefined ? {} : { dataDirectory }) }),
+  );
   const endpoint = new Endpoint(server.name, server.endpoint);
   onTestFinished(async () => {
     endpoint.close();

@@ -9,6 +9,7 @@
 import { findEtcd, type ServerProcess, startEtcd, startQuorate } from '@quorate/testing';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { etcdctl, type Input, normaliser, type Outcome, ours } from '../../packages/ctl/test/harness.ts';
+import { whenVersioned } from './versioned.ts';
 
 const installed = findEtcd() !== null && findEtcd('etcdctl') !== null;
 if (!installed)
@@ -103,7 +104,7 @@ describe.skipIf(!installed).each([
   let servers: readonly ServerProcess[] = [];
   let texts: readonly ((text: string) => string)[] = [];
   beforeAll(async () => {
-    servers = await Promise.all([startQuorate(), startEtcd()]);
+    servers = await Promise.all([startQuorate(), startEtcd()].map(whenVersioned));
     texts = await Promise.all(servers.map(normaliser));
   }, 60_000);
   afterAll(() => Promise.all(servers.map((server) => server.stop())));
@@ -138,13 +139,13 @@ describe.skipIf(!installed).each([
   );
 });
 
-/** Terms count elections, and answers in protobuf hold the ids of a cluster. */
+/** Terms count elections, so they differ. */
 function normal(text: string, protobuf: boolean): string {
   const plain = text
     .replace(/"raft_term":\d+/g, '"raft_term":TERM')
     .replace(/"RaftTerm" : \d+/g, '"RaftTerm" : TERM')
     .replace(/took \d\S*/g, 'took DURATION')
     .replace(/[0-9a-f]{15,16}(?= is not a member| granted)/g, 'ID');
-  // The header comes first: its tag, its length, and then ids that are a cluster's own.
-  return protobuf && plain.startsWith('\n') ? plain.slice(2 + plain.charCodeAt(1)) : plain;
+  // In a header, the tag of the term is a space. It follows the ids and the revision.
+  return protobuf ? plain.replace(/(PROTOBUF-IDS.{2,3}? )./gs, '$1TERM') : plain;
 }

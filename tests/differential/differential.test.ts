@@ -12,6 +12,7 @@ import { txnCases } from './cases/txn.ts';
 import { explain, KNOWN_DIFFERENCES } from './differences.ts';
 import { Endpoint } from './exchange.ts';
 import { normalise } from './normalise.ts';
+import { whenVersioned } from './versioned.ts';
 
 const installed = findEtcd() !== null;
 if (!installed) console.warn('SKIPPED: the real etcd could not be built, so nothing was compared with it');
@@ -34,10 +35,9 @@ describe.skipIf(!installed).each([0, 1])(
     const explained = new Set<string>();
 
     beforeAll(async () => {
-      processes = await Promise.all([
-        startQuorate({ flags: [`--transport-threads=${threads}`] }),
-        startEtcd(),
-      ]);
+      processes = await Promise.all(
+        [startQuorate({ flags: [`--transport-threads=${threads}`] }), startEtcd()].map(whenVersioned),
+      );
       [ours, theirs] = processes.map((server) => new Endpoint(server.name, server.endpoint)) as [
         Endpoint,
         Endpoint,

@@ -31,6 +31,19 @@ export const HTTP_DIFFERENCES: readonly HttpDifference[] = [
       refusal(ours) === '400 3 proto: syntax error: invalid UTF-8' && refusal(theirs).startsWith('400 3 '),
   },
   {
+    name: 'half a surrogate pair, and errors after leading line breaks, are reported in other words',
+    reason: 'a body is checked as JSON before its fields are read, and its lines count from its first byte',
+    explains: (step, theirs, ours) =>
+      /\\ud|^\n/.test(String(step.body)) &&
+      [theirs, ours].every((outcome) => /^400 3 (proto:|invalid character)/.test(refusal(outcome))),
+  },
+  {
+    name: 'a quoted number with punctuation in it is refused',
+    reason: 'etcd reads up to the punctuation, so that "3,600" is 3',
+    explains: (_, theirs, ours) =>
+      theirs.status === 200 && /^400 3 .* invalid value for u?int64 field \w+: "\d+,/.test(refusal(ours)),
+  },
+  {
     name: 'JSON is at most 1,000 levels deep',
     reason: 'the deepest request there is has 400; etcd follows 10,000',
     explains: (_, __, ours) => refusal(ours).endsWith('exceeded max depth'),

@@ -10,6 +10,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { HTTP_DIFFERENCES, same } from './http-differences.ts';
 import { comparable, exchange, type HttpStep } from './http-exchange.ts';
 import { randomRequest } from './http-random.ts';
+import { whenVersioned } from './versioned.ts';
 
 const installed = findEtcd() !== null;
 if (!installed)
@@ -104,6 +105,7 @@ const CASES: Readonly<Record<string, readonly HttpStep[]>> = {
     post('lease/timetolive', { ID: '9223372036854775806', keys: true }),
     post('lease/timetolive', { ID: '9007199254740993', keys: true }),
     post('lease/timetolive', { ID: '-9223372036854775808' }),
+    post('lease/timetolive', { ID: '3,600' }),
     post('lease/leases', {}),
     post('lease/revoke', { ID: '9007199254740993' }),
     post('lease/revoke', { ID: '9223372036854775807' }),
@@ -194,6 +196,7 @@ const CASES: Readonly<Record<string, readonly HttpStep[]>> = {
       (text) => post('cluster/member/add', `{"peerURLs":[${text}]}`),
     ),
     post('kv/range', '{"unknown":"\\ud800"}'),
+    post('cluster/member/add', '{"peerURLs":["\\ud800","x"]}'),
     post('kv/range', `{"a":${'['.repeat(2_000)}${']'.repeat(2_000)}}`),
   ],
   'nobody has the id 0': ['update', 'promote', 'remove'].map((what) =>
@@ -308,7 +311,7 @@ describe.skipIf(!installed)('HTTP: same requests, same answers as etcd', () => {
   const used = new Set<string>();
 
   beforeAll(async () => {
-    processes = await Promise.all([startQuorate(), startEtcd()]);
+    processes = await Promise.all([startQuorate(), startEtcd()].map(whenVersioned));
   }, 60_000);
   afterAll(() => Promise.all(processes.map((server) => server.stop())));
 
@@ -349,7 +352,10 @@ describe.skipIf(!installed)('HTTP: same requests, same answers as etcd', () => {
       fc.asyncProperty(fc.array(randomRequest, { maxLength: 25 }), async (requests) => {
         for (const request of requests) await compare(request);
       }),
-      { numRuns: 40 * Number(process.env.QUORATE_TEST_SCALE ?? 1) },
+      {
+        numRuns: 40 * Number(process.env.QUORATE_TEST_SCALE ?? 1),
+        seed: Number(process.env.DIFFERENTIAL_SEED ?? 1),
+      },
     );
   }, 120_000);
 });

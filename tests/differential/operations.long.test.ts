@@ -105,10 +105,11 @@ describe.skipIf(findEtcd() === null)('beside etcd', () => {
   });
 
   test('the same work gives the same counts', () => {
+    // Not ranges: the start-up probe may have sent more than one.
     const compared = [
       /^etcd_debugging_(lease_|auth_|server_lease_|mvcc_(keys|total_put|db_compaction_keys|current|compact)_)/,
       /^etcd_mvcc_(put_total|delete_total|hash_rev_duration_seconds_count)/,
-      /^etcd_server_(request|apply)_duration_seconds_count.*"(Put|DeleteRange|Compaction|LeaseGrant|Range|AuthRoleAdd)"/,
+      /^etcd_server_(request|apply)_duration_seconds_count.*"(Put|DeleteRange|Compaction|LeaseGrant|AuthRoleAdd)"/,
     ];
     const counts = (text: string) =>
       Object.fromEntries([...samples(text)].filter(([key]) => compared.some((pattern) => pattern.test(key))));

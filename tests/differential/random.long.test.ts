@@ -9,6 +9,7 @@ import { explain } from './differences.ts';
 import { Endpoint, type Step } from './exchange.ts';
 import { Generator } from './generator.ts';
 import { normalise, type Plain } from './normalise.ts';
+import { whenVersioned } from './versioned.ts';
 
 const installed = findEtcd() !== null;
 if (!installed) console.warn('SKIPPED: the real etcd could not be built, so nothing was compared with it');
@@ -37,10 +38,9 @@ type Kinds = { accepted: number; refused: number; writes: number; explained: num
 
 /** Runs a history on fresh servers. */
 async function compare(history: number, generator: Generator, kinds: Kinds): Promise<void> {
-  const processes: ServerProcess[] = await Promise.all([
-    startQuorate({ flags: ['--unsafe-no-fsync'] }),
-    startEtcd({ flags: ['--unsafe-no-fsync'] }),
-  ]);
+  const processes: ServerProcess[] = await Promise.all(
+    [startQuorate, startEtcd].map((start) => whenVersioned(start({ flags: ['--unsafe-no-fsync'] }))),
+  );
   const [ours, theirs] = processes.map((server) => new Endpoint(server.name, server.endpoint)) as [
     Endpoint,
     Endpoint,

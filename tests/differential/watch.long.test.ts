@@ -78,6 +78,8 @@ class Observer {
       return;
     }
     const seen = this.#byId.get(watchId);
+    // etcd holds back a watch's events until it has answered the creation, except for this id.
+    if (seen === undefined && watchId === -1n) return;
     if (seen === undefined) throw new Error(`response for unknown watch ${watchId}`);
     seen.events.push(...response.events.map((event) => plain(event)));
     if (canceled) seen.ends.push(end);
@@ -189,6 +191,9 @@ describe.skipIf(!installed)(`same watches, same events as etcd (DIFFERENTIAL_SEE
     const marker = `marker/${round}`;
     let revision = await both(put(marker, 'start'));
     const start = revision;
+    // Whatever the seed draws, one watch sees every event.
+    for (const observer of streams[0]!) observer.create({ key: b('\0'), rangeEnd: b('\0') });
+    await expectEqual(streams[0]!, `seed ${seed}, round ${round}, the watch of all keys`);
     for (let i = 0; i < WRITES; i++) {
       const step = writeStep(generator, revision);
       revision = await both(step);
@@ -211,7 +216,7 @@ describe.skipIf(!installed)(`same watches, same events as etcd (DIFFERENTIAL_SEE
       for (const seen of observers[0].seen) events += seen.events.length;
       for (const observer of observers) observer.close();
     }
-    expect(events).toBeGreaterThan(WRITES / 2);
+    expect(events).toBeGreaterThan(Number(revision - start));
   });
 
   it.each(Array.from({ length: ROUNDS }, (_, round) => round))(
