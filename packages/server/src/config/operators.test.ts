@@ -131,6 +131,24 @@ test.each([
 });
 
 test.each([
+  ['--name=a', { endpoints: [{ text: 'http://h:1' }], verifyServer: true }],
+  ['--discovery-insecure-transport=false', { endpoints: [{ text: 'https://h:1' }], verifyServer: true }],
+  ['--discovery-insecure-skip-tls-verify', { endpoints: [{ text: 'https://h:1' }], verifyServer: false }],
+  ['--discovery-dial-timeout=7s', { dialTimeoutMs: 7_000 }],
+  ['--discovery-request-timeout=8s', { requestTimeoutMs: 8_000 }],
+])('%s decides how the discovery service is called', async (flag, discovery) => {
+  expect(await loadConfig([...DISCOVERY.split(' '), flag], {})).toMatchObject({ config: { discovery } });
+});
+
+test('traces carry the service name that was given', async () => {
+  const intent = await loadConfig(
+    ['--enable-distributed-tracing', '--distributed-tracing-service-name=s'],
+    {},
+  );
+  expect(intent).toMatchObject({ config: { tracing: { serviceName: 's' } } });
+});
+
+test.each([
   ['--auto-defrag=false', { defragment: false, disarm: true }],
   ['--auto-disarm=false', { defragment: true, disarm: false }],
 ])("%s brings back one of etcd's manual steps", async (flag, autoSpace) => {

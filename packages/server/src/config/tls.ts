@@ -57,8 +57,6 @@ const FLAG_NAMES = {
     listeners: ['listen-client-urls', 'listen-client-http-urls', 'listen-metrics-urls'],
     cert: 'cert-file',
     key: 'key-file',
-    dialCert: 'client-cert-file',
-    dialKey: 'client-key-file',
     auto: 'auto-tls',
     certAuth: 'client-cert-auth',
     ca: 'trusted-ca-file',
@@ -70,8 +68,6 @@ const FLAG_NAMES = {
     listeners: ['listen-peer-urls'],
     cert: 'peer-cert-file',
     key: 'peer-key-file',
-    dialCert: 'peer-client-cert-file',
-    dialKey: 'peer-client-key-file',
     auto: 'peer-auto-tls',
     certAuth: 'peer-client-cert-auth',
     ca: 'peer-trusted-ca-file',
@@ -111,7 +107,9 @@ function scopeConfig(
   const urls = flags.listeners.flatMap((flag) => settings.urls(flag));
   const secureUrl = urls.find(isSecure);
   const given = keyPairOf(settings, flags.cert, flags.key);
-  const dialKeyPair = keyPairOf(settings, flags.dialCert, flags.dialKey);
+  // The gateway calls the services directly, so the client scope never dials.
+  const dialKeyPair =
+    scope === 'peer' ? keyPairOf(settings, 'peer-client-cert-file', 'peer-client-key-file') : null;
   const isAuto = settings.bool(flags.auto) && given === null;
   const folder = join(dataDir, 'fixtures', scope);
   const keyPair = isAuto ? { certFile: join(folder, 'cert.pem'), keyFile: join(folder, 'key.pem') } : given;
@@ -140,8 +138,7 @@ function scopeConfig(
     scope,
     protocol,
     keyPair,
-    // The gateway calls the services directly, so the client scope never dials.
-    dialKeyPair: scope === 'peer' ? dialKeyPair : null,
+    dialKeyPair,
     selfSigned: isAuto ? selfSignedOptions(settings, urls) : null,
     trustedCaFile,
     crlFile: settings.string(flags.crl) || null,
