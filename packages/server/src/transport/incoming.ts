@@ -32,7 +32,7 @@ import {
 import { IncomingSnapshot } from './incoming-snapshot.ts';
 import type { CallHandler, SnapshotListener } from './network.ts';
 import type { ClusterView, TransportContext } from './options.ts';
-import type { PeerTraffic } from './traffic.ts';
+import { type PeerTraffic, SnapshotSaves } from './traffic.ts';
 
 /** What the handlers need to know about, and report to, the owner of the peer list. */
 export interface PeerDirectory {
@@ -61,6 +61,7 @@ export class PeerHandlers {
   onMessage: (from: bigint, message: Uint8Array) => void = () => {};
   onSnapshot: SnapshotListener | null = null;
   readonly callHandlers = new Map<string, CallHandler>();
+  readonly snapshotSaves = new SnapshotSaves();
   readonly #context: TransportContext;
   readonly #peers: PeerDirectory;
   /** By peer and channel. */
@@ -165,7 +166,9 @@ export class PeerHandlers {
       older.call.end(Status.ABORTED, 'replaced by a newer snapshot');
       older.content.fail(new PeerError('PEER_UNREACHABLE', 'the snapshot was interrupted'));
     }
-    const recordOutcome = traffic.snapshotsReceived.begin(env.monotonicMs());
+    const startMs = env.monotonicMs();
+    let arrivedMs: number | null = null;
+    const recordOutcome = traffic.snapshotsReceived.begin(startMs);
     let succeeded = false;
     const content = new IncomingSnapshot(call, limits.snapshotWindowBytes, () => {
       if (!succeeded) traffic.receivedFailures++;
@@ -184,6 +187,7 @@ export class PeerHandlers {
       if (this.#snapshots.get(from) !== open) return;
       forget();
       succeeded = error === null;
+      if (succeeded && arrivedMs !== null) this.snapshotSaves.observe(startMs, arrivedMs, env.monotonicMs());
       const outcome =
         error === null ? frame(FrameKind.success) : jsonFrame(FrameKind.failure, failureOf(error));
       call.write(encodeFrames([outcome]));
@@ -223,7 +227,10 @@ export class PeerHandlers {
             hasMessage = true;
             listener(from, part.bytes, content, finish);
           } else if (part.kind === FrameKind.chunk) content.add(part.bytes);
-          else content.complete();
+          else {
+            arrivedMs = env.monotonicMs();
+            content.complete();
+          }
         }
       },
       onHalfClose: () => {

@@ -10,6 +10,8 @@ export function peerMetrics(network: () => PeerNetwork | null): MetricsSource {
     collect(sink) {
       const peers = network();
       if (peers === null) return;
+      sink.histogram('etcd_snap_db_save_total_duration_seconds', peers.snapshotSaves.total);
+      sink.histogram('etcd_snap_db_fsync_duration_seconds', peers.snapshotSaves.sync);
       const Local = formatId(peers.memberId);
       sink.value('etcd_network_known_peers', 1, { Local, Remote: Local });
       for (const [id, traffic] of peers.traffic()) {

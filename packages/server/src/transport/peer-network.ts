@@ -32,7 +32,7 @@ import type {
 import { type ClusterView, type PeerNetworkOptions, peerLimits, type TransportContext } from './options.ts';
 import { Peer } from './peer.ts';
 import { ThrottledLog } from './throttled-log.ts';
-import { PeerTraffic } from './traffic.ts';
+import { PeerTraffic, type SnapshotSaves } from './traffic.ts';
 
 /** The listener's HTTP/2 keepalive interval and timeout, as a multiple of `silenceMs`. */
 const KEEPALIVE_FACTOR = 2;
@@ -272,6 +272,10 @@ export class PeerNetwork implements Network {
 
   traffic(): Iterable<readonly [bigint, PeerTraffic]> {
     return this.#traffic;
+  }
+
+  get snapshotSaves(): SnapshotSaves {
+    return this.#incoming.snapshotSaves;
   }
 
   connectedSince(id: bigint): number | null {

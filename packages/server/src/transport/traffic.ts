@@ -50,6 +50,18 @@ export class Transfers {
   }
 }
 
+/** Snapshots from any peer that were saved, in seconds. */
+export class SnapshotSaves {
+  readonly total = new Histogram(exponentialBuckets(0.1, 2, 10));
+  /** From the arrival of the last byte until the store is durable. */
+  readonly sync = new Histogram(exponentialBuckets(0.001, 2, 14));
+
+  observe(startMs: number, arrivedMs: number, endMs: number): void {
+    this.total.observe((endMs - startMs) / 1_000);
+    this.sync.observe((endMs - arrivedMs) / 1_000);
+  }
+}
+
 class RunningStatistics {
   #count = 0;
   #sum = 0;

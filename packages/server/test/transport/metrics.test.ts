@@ -82,6 +82,9 @@ test('messages, calls and snapshots count alike on both sides', async () => {
   const there = await scrape(two);
   expect(there.get('etcd_network_snapshot_receive_success{From="1"}')).toBe(1);
   expect(there.get('etcd_network_snapshot_receive_total_duration_seconds_count{From="1"}')).toBe(1);
+  expect(there.get('etcd_snap_db_save_total_duration_seconds_count')).toBe(1);
+  expect(there.get('etcd_snap_db_fsync_duration_seconds_count')).toBe(1);
+  expect(told.get('etcd_snap_db_fsync_duration_seconds_count')).toBe(0);
   expect(there.get('etcd_network_peer_received_bytes_total{From="1"}')).toBe(received.receivedBytes);
 });
 
@@ -106,6 +109,6 @@ test('a peer that goes is lost once, what is sent to it fails, and one that is r
   expect(told.get('etcd_network_snapshot_send_failures{To="abc"}')).toBe(1);
   expect(told.get('etcd_network_peer_sent_failures_total{To="abc"}')).toBeGreaterThan(1);
   one.setPeers(new Map());
-  const left = [...(await scrape(one)).keys()].filter((name) => name.startsWith('etcd_'));
+  const left = [...(await scrape(one)).keys()].filter((name) => name.startsWith('etcd_network_'));
   expect(left).toEqual(['etcd_network_known_peers{Local="1",Remote="1"}']);
 });

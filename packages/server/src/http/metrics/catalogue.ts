@@ -74,6 +74,8 @@ etcd_network_snapshot_receive_success | counter | From | Snapshots received.
 etcd_network_snapshot_receive_failures | counter | From | Snapshots that could not be received.
 etcd_network_snapshot_receive_inflights_total | gauge | From | Snapshots being received.
 etcd_network_snapshot_receive_total_duration_seconds | histogram | From | Receiving a snapshot.
+etcd_snap_db_save_total_duration_seconds | histogram | - | Receiving and saving the leader's database.
+etcd_snap_db_fsync_duration_seconds | histogram | - | Making that database durable, once all of it has arrived.
 quorate_backup_lag_seconds | gauge | - | Age of the oldest applied entry that is not in the backup yet.
 quorate_backup_has_snapshot | gauge | - | 1 if the backup holds a snapshot that its current log continues.
 quorate_backup_failures_total | counter | - | Steps of the backup that failed.
