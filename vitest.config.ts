@@ -1,4 +1,5 @@
 import { defineConfig } from 'vitest/config';
+import { BaseSequencer, type TestSpecification } from 'vitest/node';
 
 // Tests run from source: the `@quorate/source` export condition maps every workspace package to its
 // src/index.ts, so no build stands between an edit and its test.
@@ -8,6 +9,16 @@ const conditions = ['@quorate/source', 'node', 'import', 'module', 'default'];
 // ones.
 const long = process.env.QUORATE_LONG === '1';
 const suffix = long ? '.long.test.ts' : '.test.ts';
+
+/** Files that take minutes. Started last, one of them would keep the other worker idle. */
+const SLOW = /\/(nemesis|raft-sim|server-sim|tests\/clients|tests\/upgrade)\//;
+
+class SlowFirst extends BaseSequencer {
+  override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
+    const isSlow = ({ moduleId }: TestSpecification) => Number(SLOW.test(moduleId));
+    return (await super.sort(files)).sort((a, b) => isSlow(b) - isSlow(a));
+  }
+}
 
 export default defineConfig({
   resolve: { conditions },
@@ -29,5 +40,6 @@ export default defineConfig({
     hookTimeout: 60_000,
     expect: { poll: { timeout: 30_000 } },
     maxWorkers: 2,
+    sequence: { sequencer: SlowFirst },
   },
 });

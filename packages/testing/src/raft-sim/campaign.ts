@@ -41,6 +41,14 @@ export function runCampaign(options: {
   return { runs, events, virtualMs, counts, failures };
 }
 
+/** Fixed seeds make detection reproducible. Two mutants are caught by few, so those come first. */
+const MUTANT_SEEDS = [1785, 1182, ...Array(2_000).keys()].map((number) => `mutants/${number}`);
+
+/** The seed of a schedule in which these broken rules violate an invariant, or null if they survive. */
+export function catchMutant(rules: Partial<Rules>): string | null {
+  return MUTANT_SEEDS.find((seed) => runSchedule(drawSchedule(seed), { rules }).violation !== null) ?? null;
+}
+
 /** The violation, the smallest schedule found that still shows it, and the end of that run's trace. */
 export function reportFailure(schedule: Schedule, result: RunResult, rules?: Partial<Rules>): string {
   const options = rules === undefined ? {} : { rules };

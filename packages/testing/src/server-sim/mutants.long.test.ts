@@ -1,6 +1,6 @@
 /** Tests that every server mutant is detected, and that the correct server passes the same run. */
 import { afterAll, describe, expect, test } from 'vitest';
-import { runCampaign as runRaftCampaign } from '../raft-sim/campaign.ts';
+import { catchMutant } from '../raft-sim/campaign.ts';
 import { SERVER_MUTANTS } from './mutants.ts';
 import { drawPlan } from './plan.ts';
 import { runPlan } from './simulation.ts';
@@ -8,7 +8,6 @@ import { runPlan } from './simulation.ts';
 const base = process.env.SIM_SEED ?? 'mutants';
 /** The hardest server mutant needs about 20 runs, compared with about 1,800 for Raft. */
 const LIFETIMES = 120;
-const SCHEDULES = 2_000;
 
 const killed: string[] = [];
 
@@ -18,12 +17,9 @@ describe(`mutants of the server (SIM_SEED=${base})`, () => {
     { timeout: 300_000 },
     async ({ name, caughtBy, adjustPlan }) => {
       if ('raft' in caughtBy) {
-        const seeds = (function* () {
-          for (let number = 0; number < SCHEDULES; number++) yield `mutants/${number}`;
-        })();
-        const { failures, runs } = runRaftCampaign({ seeds, rules: caughtBy.raft });
-        expect(failures).toHaveLength(1);
-        killed.push(`${name}: by the Raft simulator, schedule ${runs}`);
+        const seed = catchMutant(caughtBy.raft);
+        expect(seed).not.toBeNull();
+        killed.push(`${name}: by the Raft simulator, seed ${seed}`);
         return;
       }
       for (let number = 0; number < LIFETIMES; number++) {
