@@ -1,4 +1,5 @@
 /** Runs the `sh` blocks of each guide as one script. A new page is picked up by itself. */
+import { execFileSync } from 'node:child_process';
 import { globSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { findEtcd, findProgram } from '@quorate/testing';
@@ -51,6 +52,15 @@ describe.skipIf(!canIsolate)('the commands work', () => {
     });
     expect(output).toMatch(OUTPUT['security.md']!);
   });
+});
+
+// In full they take half an hour, so each server meets one fault once.
+test.skipIf(etcd.etcd === undefined)('the measurement of failovers prints its table', () => {
+  expect(read('docs/operations/failures.md')).toContain('pnpm nemesis failover --scenarios leader');
+  const args = ['nemesis', 'failover', '--scenarios', 'leader killed', '--scale', '0'];
+  expect(execFileSync('pnpm', args, { cwd: ROOT, encoding: 'utf8' })).toMatch(
+    /^\| leader killed \| 1 \| \d/m,
+  );
 });
 
 test('no guide has commands in a kind of block that is not run', () => {

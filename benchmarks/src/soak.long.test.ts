@@ -6,8 +6,6 @@ import { expect, test } from 'vitest';
 const SCALE = Math.max(1, Number(process.env.QUORATE_TEST_SCALE ?? 1));
 const KEYS = 10_000;
 const PUTS = Math.ceil(6 * KEYS * SCALE);
-/** The write-ahead log and its spare segments, which at this scale outweigh the data. */
-const LOG_BYTES = 64 * 1024 * 1024;
 
 test('overwriting the same keys does not grow the data folder', { timeout: 600_000 * SCALE }, async () => {
   const soak = fileURLToPath(new URL('./soak.ts', import.meta.url));
@@ -23,9 +21,8 @@ test('overwriting the same keys does not grow the data folder', { timeout: 600_0
     soak,
     ...flags,
   ]);
-  const { puts, liveBytes, folderBytes } = JSON.parse(stdout);
+  const { puts, peakRatio } = JSON.parse(stdout);
   expect(puts).toBe(PUTS);
-  // Without reuse it would be 7 times the live data. The margin is for a fast machine, which writes more
-  // between two compactions.
-  expect(folderBytes - LOG_BYTES, stdout).toBeLessThan(3 * liveBytes);
+  // Without reuse it would be 7 times the live data.
+  expect(peakRatio, stdout).toBeLessThan(3);
 });

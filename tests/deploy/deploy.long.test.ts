@@ -109,6 +109,21 @@ describe.skipIf(!canBuild)('the image', () => {
     expect(await outputOf(runInImage(image, ['node', '-p', 'process.getuid()']))).toBe('65532\n');
   });
 
+  test('its build also makes the archive, which runs wherever it is unpacked', () => {
+    const { scripts } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8'));
+    // The steps before `tar` are those of the Dockerfile.
+    const script = `${/tar .*/.exec(scripts.bundle)}; mkdir "$0"; tar -xzf out/quorate.tar.gz -C "$0"`;
+    const target = join(folder, 'somewhere else');
+    execFileSync('sh', ['-ec', script, target], { cwd: join(folder, 'build/src') });
+    // A Node of the host must not be what runs.
+    writeFileSync(join(target, 'node'), '#!/bin/sh\nexit 1\n', { mode: 0o755 });
+    const options = { env: { PATH: `${target}:/usr/bin:/bin` }, encoding: 'utf8' } as const;
+    expect(execFileSync(join(target, 'quorate/bin/quorate'), ['--version'], options)).toMatch(/version: \d/i);
+    expect(execFileSync(join(target, 'quorate/bin/quoratectl'), ['version'], options)).toMatch(
+      /version: \d/i,
+    );
+  });
+
   test('has what passwords, snapshots and restores load on first use', async () => {
     const env = {
       ETCD_LISTEN_CLIENT_URLS: 'http://0.0.0.0:2379',
