@@ -1,5 +1,6 @@
 import { relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { withCommonJs } from './scripts/commonjs.mjs';
 import { repositoryUrl } from './scripts/repository.mjs';
 
 const root = fileURLToPath(new URL('.', import.meta.url));
@@ -7,7 +8,7 @@ const root = fileURLToPath(new URL('.', import.meta.url));
 export const hooks = {
   beforePacking(manifest, folder) {
     const url = repositoryUrl();
-    if (url === null) return manifest;
-    return { ...manifest, repository: { type: 'git', url, directory: relative(root, folder) } };
+    const repository = { type: 'git', url, directory: relative(root, folder) };
+    return { ...withCommonJs(manifest), ...(url === null ? {} : { repository }) };
   },
 };

@@ -4,7 +4,7 @@ settings:
   autoInstallPeers: true
   excludeLinksFromLockfile: false
 
-pnpmfileChecksum: sha256-7iT1epjCxSW+q0i2hhQ8CQAE8RKU7/lBclIL+iwEsps=
+pnpmfileChecksum: sha256-3RGopy8zuAQn1d0cppOJOYQQO/0c7nAVG2bdudreqAI=
 
 importers:
 

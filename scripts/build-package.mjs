@@ -4,8 +4,18 @@
 //
 // Arguments: the bundler's configurations, `tsup.config.ts` when there is none.
 import { spawnSync } from 'node:child_process';
-import { existsSync, mkdirSync, readdirSync, renameSync, rmSync, statSync, utimesSync } from 'node:fs';
+import {
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  statSync,
+  utimesSync,
+} from 'node:fs';
 import { dirname, join } from 'node:path';
+import { writeCommonJs } from './commonjs.mjs';
 
 /** Parts that other files name by their contents. */
 const CHUNK = /-[A-Z0-9]{8}\.js$/;
@@ -28,6 +38,7 @@ const configurations = process.argv.slice(2);
 for (const path of configurations.length > 0 ? configurations : ['tsup.config.ts'])
   run('tsup', '--config', path);
 run('tsc', '-p', 'tsconfig.build.json', '--outDir', next);
+writeCommonJs(JSON.parse(readFileSync('package.json', 'utf8')), next);
 
 const before = new Map(filesOf('dist').map((path) => [path, statSync(join('dist', path)).mtimeMs]));
 const built = filesOf(next);

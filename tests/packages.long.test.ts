@@ -54,10 +54,13 @@ const tarballs = new Map<string, string>();
 const OUR_IMPORT = /(?<=^(?!\s*(?:\/?\*|\/\/)).*\b(?:from |import\(|require\()['"])@quorate\/[\w-]+/gm;
 const QUIET_INSTALL = ['install', '--prefer-offline', '--no-audit', '--no-fund', '--loglevel=error'];
 
-/** The lowest Node that a package allows, installed on first use. */
+/** The lowest Node that a package allows. */
 function lowestNode(name: string): string {
-  if (process.env.QUORATE_CHECK_NODE !== undefined) return process.env.QUORATE_CHECK_NODE;
-  const version = `${/\d+\.\d+/.exec(manifestOf(installed(name)).engines.node)![0]}.0`;
+  const { node } = manifestOf(installed(name)).engines;
+  return process.env.QUORATE_CHECK_NODE ?? installNode(`${/\d+\.\d+/.exec(node)![0]}.0`);
+}
+
+function installNode(version: string): string {
   const prefix = join(ROOT, 'node_modules/.quorate', `node-${version}`);
   const node = join(prefix, 'node');
   if (!existsSync(node)) {
@@ -125,13 +128,11 @@ describe.each(published)('%s, packed', (folder) => {
       if (name.startsWith('@quorate/')) expect(existsSync(installed(name))).toBe(true);
     }
     const pointed = [...Object.values(bin)];
-    const collect = (value: unknown, condition: string): void => {
-      // The source condition is used only inside this workspace.
-      if (condition === '@quorate/source') return;
+    const collect = (value: unknown): void => {
       if (typeof value === 'string') pointed.push(value);
-      else for (const [key, inner] of Object.entries(value as object)) collect(inner, key);
+      else Object.values(value as object).forEach(collect);
     };
-    for (const [path, value] of Object.entries(exports)) collect(value, path);
+    collect(exports);
     expect(pointed.filter((path) => !existsSync(join(installed(source.name), path)))).toEqual([]);
     const files = readdirSync(installed(source.name));
     expect(files).toEqual(expect.arrayContaining(['README.md', 'LICENSE', 'package.json', 'dist']));
@@ -162,21 +163,18 @@ describe.each(published)('%s, packed', (folder) => {
     expect.soft((await publint({ pack: { tarball: bytes.buffer }, strict: true })).messages).toEqual([]);
     const analysis = await checkPackage(createPackageFromTarballData(bytes));
     if (analysis.types === false) throw new Error('the package has no types');
-    // attw's `esm-only` profile. The two other modes describe releases of Node that cannot require ESM.
-    const problems = analysis.problems.filter(
-      (problem) => !('resolutionKind' in problem && /^node(10|16-cjs)$/.test(problem.resolutionKind)),
-    );
-    expect(problems).toEqual([]);
+    expect(analysis.problems).toEqual([]);
   });
 
-  test.each(entriesOf(source))('%s is required and imported', (entry) => {
+  test.each(entriesOf(source))('%s is required and imported as one module', (entry) => {
     const script = `const required = require('${entry}');
-      import('${entry}').then((imported) => console.log(Object.keys(imported).filter((name) => name in required).length))`;
-    expect(Number(run(source.name, '--input-type=commonjs', '-e', script))).toBeGreaterThan(0);
+      import('${entry}').then((imported) => console.log(Object.keys(imported).map((name) => required[name] === imported[name]).join()))`;
+    expect(run(source.name, '--input-type=commonjs', '-e', script)).toMatch(/^true(,true)*\n$/);
   });
 
-  test.skipIf(!canIsolate)("runs its README's first example", async () => {
+  test.skipIf(!canIsolate)('runs the ten lines that its README begins with', async () => {
     const { language, code } = codeBlocks(join(installed(source.name), 'README.md'))[0]!;
+    expect(code.trimEnd().split('\n').length).toBeLessThanOrEqual(10);
     const file = join(project, 'example.js');
     if (language === 'ts') writeFileSync(file, stripTypeScriptTypes(code));
     const needsServer = ['@quorate/client', '@quorate/ctl'].includes(source.name);
@@ -190,6 +188,16 @@ describe.each(published)('%s, packed', (folder) => {
     const asked = source.name === 'quorate' ? ['--version'] : ['version'];
     expect(run(source.name, join(installed(source.name), path), ...asked)).toMatch(/version: \d+\.\d+\.\d+/i);
   });
+});
+
+test('`npm start` works on the lowest Node that the README allows', () => {
+  expect(manifestOf(ROOT).engines.node).toBe('>=18');
+  const env = { ...process.env, PATH: `${dirname(installNode('18.0.0'))}:${process.env.PATH}` };
+  const printed = execFileSync('sh', [join(ROOT, 'scripts/start.sh'), '--version'], {
+    env,
+    encoding: 'utf8',
+  });
+  expect(printed).toMatch(/version: \d+\.\d+\.\d+/i);
 });
 
 test('the client watches, locks and renews leases on its lowest Node', async () => {
@@ -255,7 +263,7 @@ test('installed by npm, the server serves the command line: threads and all', as
 test.each([
   ['check.ts', 'node16', 'node16'],
   ['check.ts', 'esnext', 'bundler'],
-  ['check.cts', 'nodenext', 'nodenext'],
+  ['check.cts', 'node16', 'node16'],
 ])(
   '%s compiles with module %s and resolution %s, without third-party types',
   (file, module, moduleResolution) => {
