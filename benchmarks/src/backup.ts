@@ -4,6 +4,7 @@
  * A member with backups and one without take turns (`turns.ts`). Each repetition has fresh members.
  *
  *     --to FOLDER|s3://BUCKET/PREFIX   default: a folder on the disk of the data
+ *     --sink                           answers for S3 without storing, as if the server were elsewhere
  *     --log-only                       force no snapshot; otherwise each measurement includes one
  *     --pin                            all threads of a member share one core
  *     --control                        the measured member has no backup either: shows the method's error
@@ -20,6 +21,7 @@ import { type Figures, loadFigures } from './figures.ts';
 import { GeneratorProcess } from './load/generator-process.ts';
 import type { Span } from './load/job.ts';
 import { GENERATOR_CORE, pin, SERVER_CORE } from './run-group.ts';
+import { startS3Sink } from './s3-sink.ts';
 import { summarize, Turns, wallSec } from './turns.ts';
 
 /**
@@ -36,6 +38,7 @@ const FLAGS = [`--quota-backend-bytes=${8 * 1024 ** 3}`, '--auto-compaction-rete
 const { values } = parseArgs({
   options: {
     to: { type: 'string' },
+    sink: { type: 'boolean', default: false },
     'log-only': { type: 'boolean', default: false },
     control: { type: 'boolean', default: false },
     pin: { type: 'boolean', default: false },
@@ -46,11 +49,8 @@ const { values } = parseArgs({
 });
 const turnMs = Number(values['turn-ms']);
 const span = { warmupSec: wallSec(WARMUP_SEC, turnMs), seconds: wallSec(Number(values.seconds), turnMs) };
-const env = Object.fromEntries(
-  Object.entries(process.env).flatMap(([name, value = '']) =>
-    name.startsWith('AWS_') ? [[name, value]] : [],
-  ),
-);
+const to = values.sink ? 's3://bucket/backup' : values.to;
+const env = values.sink ? await startS3Sink() : {};
 
 async function put(server: ServerProcess, generator: GeneratorProcess, span: Span): Promise<Figures> {
   if (values.pin) {
@@ -88,10 +88,10 @@ async function largestLagSec({ endpoint }: ServerProcess): Promise<number> {
 }
 
 async function measure() {
-  const folder = mkdtempSync(join(values.to?.startsWith('/') ? values.to : tmpdir(), 'bench-backup-'));
+  const folder = mkdtempSync(join(to?.startsWith('/') ? to : tmpdir(), 'bench-backup-'));
   const [first, second] = await Promise.all([GeneratorProcess.start(), GeneratorProcess.start()]);
   const backupFlags = [
-    `--backup-to=${values.to?.startsWith('s3:') ? values.to : folder}`,
+    `--backup-to=${to?.startsWith('s3:') ? to : folder}`,
     ...(values['log-only'] ? [] : [`--backup-snapshot-interval=${span.warmupSec + span.seconds / 2}s`]),
   ];
   const plain = await startQuorate({ flags: FLAGS });
@@ -102,6 +102,8 @@ async function measure() {
       turns.take([plain.pid], () => put(plain, first, span)),
       turns.take([backedUp.pid], () => put(backedUp, second, span)),
     ]);
+    const failure = /.*a step of the backup failed.*/.exec(backedUp.output());
+    if (failure !== null) throw new Error(failure[0]);
     // The first one is of the empty store.
     const snapshots = (backedUp.output().match(/backed up a snapshot/g)?.length ?? 1) - 1;
     if (snapshots < 1 && !values['log-only'] && !values.control)
