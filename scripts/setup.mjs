@@ -71,12 +71,13 @@ unlessDone(
   () => run('npx', ['-y', manifest.packageManager, 'install', '--frozen-lockfile']),
 );
 
+const { globalDependencies } = JSON.parse(contents('turbo.json'));
 const built = projects.filter((path) => existsSync(join(root, path, 'tsup.config.ts')));
 unlessDone(
   'built',
   () =>
     digest(
-      [...built.flatMap((path) => [...filesBelow(path)]), 'tsup.base.ts', 'pnpm-lock.yaml'],
+      [...built.flatMap((path) => [...filesBelow(path)]), ...globalDependencies, 'pnpm-lock.yaml'],
       sizeAndTime,
     ),
   () => built.every((path) => existsSync(join(root, path, 'dist'))),

@@ -6,7 +6,7 @@ import { drawPlan } from './plan.ts';
 import { runPlan } from './simulation.ts';
 
 const base = process.env.SIM_SEED ?? 'mutants';
-/** The hardest server mutant needs about 20 runs, compared with about 1,800 for Raft. */
+/** The hardest server mutant needs about 20 runs. */
 const LIFETIMES = 120;
 
 const killed: string[] = [];
