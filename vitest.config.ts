@@ -30,6 +30,7 @@ export default defineConfig({
       `tests/**/*${suffix}`,
     ],
     exclude: ['**/node_modules/**', '**/dist/**', ...(long ? [] : ['**/*.long.test.ts'])],
+    setupFiles: ['tests/support/setup.ts'],
     globalSetup: ['tests/reference/global-setup.ts'],
     // The default of --transport-threads for every server that a test starts, whatever the machine.
     env: { QUORATE_TEST_THREADS: process.env.QUORATE_TEST_THREADS ?? '0' },

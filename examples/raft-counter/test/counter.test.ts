@@ -4,10 +4,11 @@
  */
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { connect, createServer } from 'node:net';
+import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
+import { freePorts } from '@quorate/testing';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
 const RAFT = new URL('../../../packages/raft', import.meta.url).pathname;
@@ -39,14 +40,6 @@ function installPacked(): void {
   const quiet = ['--offline', '--no-audit', '--no-fund', '--silent'];
   execFileSync('npm', ['install', ...quiet, join(directory, tarball)], { cwd: app, stdio: 'pipe' });
   cpSync(SOURCE, join(directory, 'app/counter.ts'));
-}
-
-async function freePorts(count: number): Promise<number[]> {
-  const servers = Array.from({ length: count }, () => createServer().listen(0, '127.0.0.1'));
-  await Promise.all(servers.map((server) => new Promise((resolve) => server.once('listening', resolve))));
-  const ports = servers.map((server) => (server.address() as { port: number }).port);
-  await Promise.all(servers.map((server) => new Promise((resolve) => server.close(resolve))));
-  return ports;
 }
 
 async function start(id: number, peerPort: number, clientPort: number, members: string[]): Promise<void> {

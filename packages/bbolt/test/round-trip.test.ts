@@ -26,7 +26,8 @@ const value = fc.oneof(
 );
 const { bucket } = fc.letrec<{ bucket: Tree }>((tie) => ({
   bucket: fc.dictionary(key, fc.oneof({ depthSize: 'small', withCrossShrink: true }, value, tie('bucket')), {
-    maxKeys: 60,
+    // Buckets nest, so a larger size would grow without bound.
+    size: 'small',
     noNullPrototype: true,
   }),
 }));

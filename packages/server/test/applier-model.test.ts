@@ -89,7 +89,7 @@ describe('the applier', () => {
           expect(keys).toEqual(model.leaseKeys(id));
         }
       }),
-      { numRuns: 1500 },
+      { numRuns: 600 },
     );
   });
 

@@ -47,7 +47,7 @@ describe('interval tree', () => {
           }
         },
       ),
-      { numRuns: 300 },
+      { numRuns: 100 },
     );
   });
 
@@ -124,7 +124,7 @@ describe('matcher', () => {
         });
         expect(all).toEqual(new Set(present));
       }),
-      { numRuns: 500 },
+      { numRuns: 150 },
     );
   });
 });

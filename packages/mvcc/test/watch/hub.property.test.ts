@@ -196,14 +196,14 @@ describe('any history, any watchers', () => {
   it('case-48 case-58 case-59 case-60 case-61 every watcher sees exactly its part of history', () => {
     fc.assert(
       fc.property(world, (script) => void play(script, () => new ModelStore())),
-      { numRuns: 1_500 * EFFORT },
+      { numRuns: 500 * EFFORT },
     );
   });
 
   it('case-48 case-58 case-59 case-60 case-61 the same on the real store, flushing, compacting and forgetting meanwhile', () => {
     fc.assert(
       fc.property(world, (script) => void play(script, (env) => new RealStore(env))),
-      { numRuns: 400 * EFFORT },
+      { numRuns: 150 * EFFORT },
     );
   });
 

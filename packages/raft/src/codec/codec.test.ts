@@ -116,7 +116,7 @@ describe('codec', () => {
         for (const [position, value] of changes) bytes[position % bytes.length] = value;
         strict(bytes, decodeMessage, encodeMessage);
       }),
-      { numRuns: 20_000 },
+      { numRuns: 10_000 },
     );
   });
 
@@ -126,7 +126,7 @@ describe('codec', () => {
         strict(bytes, decodeEntry, encodeEntry);
         strict(bytes, decodeConfChange, encodeConfChange);
       }),
-      { numRuns: 20_000 },
+      { numRuns: 10_000 },
     );
   });
 

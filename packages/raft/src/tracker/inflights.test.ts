@@ -42,7 +42,7 @@ describe('inflights', () => {
 
   it('agrees with a list after any sequence of appends, answers and resets', () => {
     const command = fc.oneof(
-      { weight: 6, arbitrary: fc.record({ kind: fc.constant('add'), by: fc.integer({ min: 1, max: 3 }) }) },
+      { weight: 100, arbitrary: fc.record({ kind: fc.constant('add'), by: fc.integer({ min: 1, max: 3 }) }) },
       {
         weight: 3,
         arbitrary: fc.record({ kind: fc.constant('free'), by: fc.integer({ min: -2, max: 60 }) }),

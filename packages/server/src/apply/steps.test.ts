@@ -114,7 +114,8 @@ describe('sortInSteps', () => {
 });
 
 describe('the shortcut for single records changes no result', () => {
-  const small = fc.integer({ min: -1, max: 9 });
+  // Any filter turns the shortcut off, so most are unset.
+  const small = fc.oneof({ weight: 9, arbitrary: fc.constant(0) }, fc.integer({ min: -1, max: 9 }));
   const operation = fc.record({
     kind: fc.constant('range' as const),
     key: fc.constant(Uint8Array.of(1)),

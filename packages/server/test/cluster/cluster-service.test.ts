@@ -154,8 +154,11 @@ describe('Maintenance', () => {
   });
 
   test('err-ErrGRPCClusterVersionUnavailable err-ErrGRPCDowngradeInProcess a downgrade needs a version, and is begun once', async () => {
-    const cluster = new SimCluster(12, ['a', 'b', 'c']);
-    await cluster.bootstrap();
+    const names = ['a', 'b', 'c'];
+    const cluster = new SimCluster(12, names);
+    for (const name of names) await cluster.start(name, names);
+    // There is no version until the members have told theirs.
+    for (const { network } of cluster.running) network.onCall('version', () => {});
     const leader = await cluster.leader();
     const handlers = handlersOf(leader);
     const enable = () =>
@@ -166,6 +169,8 @@ describe('Maintenance', () => {
       );
     expect(leader.clusterVersion).toBeNull();
     expect(await enable()).toEqual([9, 'etcdserver: cluster version not found during downgrade']);
+    for (const { network } of cluster.running)
+      network.onCall('version', (_from, _request, done) => done(null, Buffer.from('3.7.0')));
     await cluster.eventually(() => leader.clusterVersion === '3.7.0');
     expect(await enable()).toBe('no refusal');
     // A further downgrade is refused while this one is in progress.

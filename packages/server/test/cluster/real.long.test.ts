@@ -3,10 +3,10 @@
  * real.
  */
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
-import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { LeaseKeepAliveRequest, LeaseKeepAliveResponse, services } from '@quorate/proto';
+import { freePorts } from '@quorate/testing';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { parseUrl } from '../../src/config/urls.ts';
 import type { Member } from '../../src/member/member.ts';
@@ -31,7 +31,7 @@ beforeEach(async () => {
   folder = mkdtempSync(join(tmpdir(), 'quorate-cluster-'));
   urls.clear();
   logged.clear();
-  for (const name of ['a', 'b', 'c', 'd']) urls.set(name, `http://127.0.0.1:${await freePort()}`);
+  for (const name of ['a', 'b', 'c', 'd']) urls.set(name, `http://127.0.0.1:${await freePorts(1)}`);
 });
 afterEach(async () => {
   await Promise.all([...running.values()].map((member) => member.stop()));
@@ -123,15 +123,6 @@ async function expectEqual(): Promise<void> {
   await until(() => new Set(members.map(({ appliedIndex }) => appliedIndex)).size === 1);
   const hashes = await Promise.all(members.map(hash));
   expect(new Set(hashes).size).toBe(1);
-}
-
-function freePort(): Promise<number> {
-  return new Promise((resolve) => {
-    const server = createServer().listen(0, '127.0.0.1', () => {
-      const { port } = server.address() as { port: number };
-      server.close(() => resolve(port));
-    });
-  });
 }
 
 test('case-40 case-42 three members begin, one lags and gets a snapshot, a fourth joins, one is removed', {
@@ -241,7 +232,7 @@ test('case-42 who was away while a member was added, moved and became leader fol
   const joined = await start('d', ['a', 'b', 'c', 'd'], { initialClusterState: 'existing', ...lenient });
   const id = joined.memberId;
   await write(asked, 0, 10);
-  const moved = `http://127.0.0.1:${await freePort()}`;
+  const moved = `http://127.0.0.1:${await freePorts(1)}`;
   await new Promise<void>((resolve, reject) =>
     asked.cluster.update(id, [moved], Number.POSITIVE_INFINITY, done(resolve, reject)),
   );

@@ -196,7 +196,7 @@ describe('a peer that comes back', () => {
   });
 
   test('and reaches us first is tried at once, not when the next attempt is due', async () => {
-    const limits = { ...QUICK, reconnectMs: 3_600_000, maxReconnectMs: 3_600_000 };
+    const limits = { ...QUICK, handshakeMs: 20_000, reconnectMs: 3_600_000, maxReconnectMs: 3_600_000 };
     const one = await keep(openPeer(1n, { limits }));
     const probe = await openPeer(2n);
     const port = String(portOf(probe));

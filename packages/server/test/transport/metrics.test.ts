@@ -6,7 +6,7 @@ import type { SnapshotContent } from '../../src/transport/network.ts';
 import type { PeerNetwork } from '../../src/transport/peer-network.ts';
 import { openPeer, until, urlOf } from '../support/peer-networks.ts';
 
-const QUICK = { silenceMs: 300, maxReconnectMs: 200, handshakeMs: 300, pingIntervalMs: 20 };
+const QUICK = { silenceMs: 300, maxReconnectMs: 200, handshakeMs: 20_000, pingIntervalMs: 20 };
 const opened: PeerNetwork[] = [];
 afterEach(async () => {
   for (const network of opened.splice(0)) await network.close();

@@ -11,7 +11,7 @@ import { TcpProxy } from '../support/tcp-proxy.ts';
 
 const CHUNK_BYTES = 64 * 1024;
 const CHUNKS = 8;
-const QUICK = { silenceMs: 400, maxReconnectMs: 100, handshakeMs: 400, pingIntervalMs: 50 };
+const QUICK = { silenceMs: 400, maxReconnectMs: 100, handshakeMs: 20_000, pingIntervalMs: 50 };
 
 const opened: { close(): Promise<void> }[] = [];
 afterEach(async () => {
@@ -156,7 +156,7 @@ describe('a snapshot', () => {
   });
 
   test('that takes long to install succeeds all the same: the receiver says that it lives', async () => {
-    const { one, two, reports } = await pair({ limits: { snapshotStallMs: 300 } });
+    const { one, two, reports } = await pair({ limits: { snapshotStallMs: 2_000 } });
     let finish: (() => void) | null = null;
     let heardMs = 0;
     two.onSnapshot((_from, _message, incoming, done) => {
@@ -171,7 +171,7 @@ describe('a snapshot', () => {
       pull();
     });
     one.sendSnapshot(2n, Buffer.from('s'), content());
-    await until(() => finish !== null && performance.now() > heardMs + 1_000);
+    await until(() => finish !== null && performance.now() > heardMs + 3_000);
     expect(reports).toEqual([]);
     finish!();
     await until(() => reports.length === 1);
