@@ -3,7 +3,7 @@ import { vi } from 'vitest';
 
 /**
  * Resolves once a starting server reports its final versions. etcd serves before that: now and then it names
- * the storage version 3.5 for its first four seconds.
+ * the storage version 3.5 right after its start.
  */
 export async function whenVersioned(starting: Promise<ServerProcess>): Promise<ServerProcess> {
   const server = await starting;
