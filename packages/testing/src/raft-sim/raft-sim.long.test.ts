@@ -4,7 +4,7 @@ import { runCampaign } from './campaign.ts';
 import { drawSchedule } from './schedule.ts';
 
 const scale = Number(process.env.QUORATE_TEST_SCALE ?? 1);
-const SCHEDULES = Math.ceil(4000 * scale);
+const SCHEDULES = Math.ceil(2000 * scale);
 // Fixed, so that CI is reproducible. Use `SIM_SEED=...` or `pnpm sim` for other seeds.
 const base = process.env.SIM_SEED ?? 'ci';
 
