@@ -49,7 +49,7 @@ test('the headroom follows the rate of garbage up and down, within its bounds', 
 
 test('the young generation doubles only when scavenges stay costly, within the budget', () => {
   const { governor, state, tick } = simulate(32 * MIB);
-  const sizes = [5, 5, 5, 1, 5, 5, 5, 5, 5, 5, 5].map((scavengeMs) => {
+  const sizes = [6, 6, 6, 4, 6, 6, 6, 6, 6, 6, 6].map((scavengeMs) => {
     for (let i = 0; i < 10; i++) {
       if (state.youngGrows) state.youngMib *= 2;
       governor.scavenged(scavengeMs);

@@ -20,8 +20,8 @@ const RETAINED_BYTES = { calm: 1 * MIB, churning: 32 * MIB };
 
 /** Both semi-spaces together. */
 const MIN_YOUNG_BYTES = 8 * MIB;
-/** The share of a tick in scavenges above which the young generation may double. */
-const MAX_SCAVENGE_SHARE = 0.025;
+/** The share of a tick in scavenges above which the young generation may double, which saves half of it. */
+const MAX_SCAVENGE_SHARE = 0.05;
 /** That must last for this many ticks in a row. A short burst is not worth the memory. */
 const COSTLY_TICKS = 4;
 
