@@ -60,6 +60,21 @@ export function grown<T extends { set(from: T): void }>(from: T, capacity: numbe
   return to;
 }
 
+/** Frees the memory now instead of at the next garbage collection. */
+export function freeBuffer(buffer: ArrayBufferLike): void {
+  (buffer as ArrayBuffer).transfer(0);
+}
+
+/** Like `grown`, and frees `from`. For long-lived arrays, which only a full collection would free. */
+export function regrown<T extends { buffer: ArrayBufferLike; set(from: T): void }>(
+  from: T,
+  capacity: number,
+): T {
+  const to = grown(from, capacity);
+  freeBuffer(from.buffer);
+  return to;
+}
+
 /** Below this length a loop is faster than a native copy. */
 const NATIVE_COPY_FROM = 96;
 

@@ -16,7 +16,7 @@ export interface StoreOptions {
   readonly inThread?: boolean;
   /**
    * Leaves the CPU to the caller's start-up: background work begins with `prepare`, with a request for it, or
-   * when the memtable reaches `flushBytes` or `flushAfterMs`. Default false.
+   * when the memtable reaches `memtableBytes` or `flushAfterMs`. Default false.
    */
   readonly quietStart?: boolean;
   /**

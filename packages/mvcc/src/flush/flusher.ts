@@ -108,7 +108,7 @@ export class Flusher {
     this.#options.failpoint?.('mvccAfterCommit');
     const isDue = this.#hasAdvanced
       ? this.#isLogDue() || this.#heads.isDue || this.#flushAll
-      : this.unflushedBytes >= this.#options.limits.flushBytes;
+      : this.unflushedBytes >= this.#options.limits.memtableBytes;
     // Without a timer, only the next entry can notice that the memtable is old.
     if (isDue || this.#ageTimer === null) this.advance();
   }

@@ -8,7 +8,7 @@ test.each(['prepare', 'request', 'bytes', 'age'])('a quiet start flushes nothing
   const store = openStore({
     storage: { backend: memoryBackend() },
     quietStart: true,
-    limits: { flushEntries: 1, headEntries: 1, flushBytes: 1_000 },
+    limits: { flushEntries: 1, headEntries: 1, flushBytes: 1, memtableBytes: 1_000 },
     monotonicMs: () => 0,
     afterPoll: (callback) => turns.push(callback),
     setTimer(_delayMs, callback) {

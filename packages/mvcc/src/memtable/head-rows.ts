@@ -1,5 +1,5 @@
 /** Heads by entry number, as rows of one buffer, so that reading a head takes one or two cache misses. */
-import { grown } from '../bytes.ts';
+import { regrown } from '../bytes.ts';
 import type { HeadEntry } from '../format/head-entry.ts';
 
 const MAIN = 0;
@@ -20,7 +20,7 @@ export class HeadRows {
   }
 
   grow(capacity: number): void {
-    this.#view = new DataView(grown(new Uint8Array(this.#view.buffer), capacity * ROW_BYTES).buffer);
+    this.#view = new DataView(regrown(new Uint8Array(this.#view.buffer), capacity * ROW_BYTES).buffer);
   }
 
   /** The two flags are not part of a row. */

@@ -4,7 +4,7 @@
  * To resist hash flooding, a lookup gives up after `MAX_PROBES` and returns `UNKNOWN`. The caller then uses
  * binary search, so the worst case is logarithmic.
  */
-import { copyInto, grown } from '../bytes.ts';
+import { copyInto, freeBuffer, regrown } from '../bytes.ts';
 
 const CHUNK_BYTES = 64 << 10;
 const MAX_PROBES = 32;
@@ -194,13 +194,14 @@ export class KeyArena {
   }
 
   #rehash(slots: number): void {
+    freeBuffer(this.#slots.buffer);
     this.#slots = new Int32Array(slots);
     this.#overflowed = false;
     for (let entry = 0; entry < this.#count; entry++) this.#place(entry);
   }
 
   #growEntries(capacity: number): void {
-    this.#rows = grown(this.#rows, capacity * ROW);
+    this.#rows = regrown(this.#rows, capacity * ROW);
   }
 }
 

@@ -5,7 +5,7 @@
  * Its memory is then freed at once: it has lived too long for a minor garbage collection, and major ones are
  * tens of megabytes apart. So callers keep copies of small records, and views only of large ones.
  */
-import { grown } from '../bytes.ts';
+import { freeBuffer, grown } from '../bytes.ts';
 import { type RecordFields, recordBytes, writeRecord } from '../format/log-record.ts';
 import { REVISION_KEY_BYTES, writeRevisionKey, writeUint32 } from '../format/revision.ts';
 import type { RecordFrame } from '../read/stored-record.ts';
@@ -113,9 +113,9 @@ export class RecordSegment {
 
   /** The segment must not be used afterwards. */
   free(): void {
-    for (const chunk of this.#chunks) if (!this.#shared.has(chunk)) (chunk.buffer as ArrayBuffer).transfer(0);
+    for (const chunk of this.#chunks) if (!this.#shared.has(chunk)) freeBuffer(chunk.buffer);
     for (const column of [this.#main, this.#sub, this.#chunkOf, this.#start, this.#end])
-      column.buffer.transfer(0);
+      freeBuffer(column.buffer);
   }
 
   /** Index of the first record at or above a revision: `count` when there is none. */

@@ -63,7 +63,10 @@ export class SortedEntries {
   insert(entry: number, key: Uint8Array): void {
     const leafIndex = this.#separators.leafOf(key);
     const leaf = this.#leaves[leafIndex]!;
-    leaf.entries[leaf.count++] = entry;
+    const { entries, count, sorted } = leaf;
+    // Keys that come in order, as those of a deleted range do, need no sorting.
+    if (sorted === count && (count === 0 || this.#keys.compare(entries[count - 1]!, key) < 0)) leaf.sorted++;
+    entries[leaf.count++] = entry;
     this.#lastEntry = entry;
     this.#lastLeaf = leafIndex;
     if (leaf.count === LEAF_ENTRIES) this.#split(leafIndex);

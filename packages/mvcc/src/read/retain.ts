@@ -1,5 +1,5 @@
 /** Copies records out of the memtable and LMDB's buffer, whose memory is freed or reused. */
-import { copyBytes, EMPTY } from '../bytes.ts';
+import { copyBytes, copyInto, EMPTY } from '../bytes.ts';
 import type { RecordFrame } from './stored-record.ts';
 
 /** Small copies share a slab, because an `ArrayBuffer` each would cost more than the read. */
@@ -20,7 +20,8 @@ export function retain(frame: RecordFrame): RecordFrame {
     slab = new Uint8Array(SLAB_BYTES);
     used = 0;
   }
-  slab.set(length === bytes.length ? bytes : bytes.subarray(start, end), used);
+  if (length === bytes.length) slab.set(bytes, used);
+  else copyInto(slab, used, bytes, start, end);
   used += length;
   return { bytes: slab, start: used - length, end: used, stable: true };
 }

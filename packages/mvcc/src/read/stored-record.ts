@@ -6,7 +6,7 @@
 import { EMPTY } from '../bytes.ts';
 import type { HeadEntry } from '../format/head-entry.ts';
 import { KeyValueParts, keyValueBytes, readKeyValue, writeKeyValue } from '../format/key-value.ts';
-import { RecordHeader, readRecordHeader } from '../format/log-record.ts';
+import { RecordHeader, readRecordHeader, TOMBSTONE } from '../format/log-record.ts';
 import type { KeyRecord, StoreEvent } from '../types.ts';
 import type { Records } from './records.ts';
 import { retain } from './retain.ts';
@@ -94,32 +94,41 @@ export function recordWithoutValue(key: Uint8Array, record: StoredRecord): Store
   return new StoredRecord(main, record.sub, record, false, null, encoded);
 }
 
-/** A watch event. It shares its bytes with its record, which is decoded only if somebody asks for it. */
+/**
+ * A watch event. It shares its bytes with its record, which is decoded only if somebody asks for it. A large
+ * delete makes many at once, so an event is a single object.
+ */
 export class StoredEvent implements StoreEvent {
   readonly type: 'put' | 'delete';
-  readonly encoded: Uint8Array;
-  readonly #frame: RecordFrame;
+  readonly #bytes: Uint8Array;
+  readonly #start: number;
+  readonly #end: number;
   readonly #sub: number;
   #record: StoredRecord | null = null;
 
   constructor(source: RecordFrame, sub: number) {
-    const frame = retain(source);
-    readRecordHeader(frame.bytes, frame.start, header);
-    this.type = header.tombstone ? 'delete' : 'put';
-    this.encoded = frame.bytes.subarray(header.eventStart, frame.end);
-    this.#frame = frame;
+    const { bytes, start, end } = retain(source);
+    this.type = bytes[start]! & TOMBSTONE ? 'delete' : 'put';
+    this.#bytes = bytes;
+    this.#start = start;
+    this.#end = end;
     this.#sub = sub;
   }
 
+  get encoded(): Uint8Array {
+    readRecordHeader(this.#bytes, this.#start, header);
+    return this.#bytes.subarray(header.eventStart, this.#end);
+  }
+
   get key(): Uint8Array {
-    const { bytes, start, end } = this.#frame;
-    readRecordHeader(bytes, start, header);
-    readKeyValue(bytes, header.keyValueStart, end, parts);
-    return bytes.subarray(parts.keyStart, parts.keyEnd);
+    readRecordHeader(this.#bytes, this.#start, header);
+    readKeyValue(this.#bytes, header.keyValueStart, this.#end, parts);
+    return this.#bytes.subarray(parts.keyStart, parts.keyEnd);
   }
 
   get record(): StoredRecord {
-    this.#record ??= recordFromFrame(this.#frame, this.#sub);
+    const frame = { bytes: this.#bytes, start: this.#start, end: this.#end, stable: true };
+    this.#record ??= recordFromFrame(frame, this.#sub);
     return this.#record;
   }
 }

@@ -3,6 +3,7 @@
 import { Worker } from 'node:worker_threads';
 import { BackendError } from '../backend/backend.ts';
 import { createExitLock, type ExitLock, removeExitLock, terminateWhenIdle } from '../backend/exit-lock.ts';
+import { freeBuffer } from '../bytes.ts';
 import type { MvccFailpoint } from '../failpoints.ts';
 import type { Callback } from '../types.ts';
 import type { WriterJob, WriterResult } from './jobs.ts';
@@ -179,11 +180,6 @@ class SpareBuffer {
     if (buffer.byteLength <= MAX_SPARE_BYTES) this.#bytes = buffer;
     else freeBuffer(buffer);
   }
-}
-
-/** Frees the memory now instead of at the next garbage collection. */
-export function freeBuffer(buffer: ArrayBuffer): void {
-  buffer.transfer(0);
 }
 
 /** Those to transfer. Meta changes are cloned, because reads need them until the job is done. */

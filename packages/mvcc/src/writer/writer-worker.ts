@@ -3,15 +3,9 @@ import { parentPort, workerData } from 'node:worker_threads';
 import { BackendError } from '../backend/backend.ts';
 import { deferWithExitLock, useExitLock, withExitLock } from '../backend/exit-lock.ts';
 import { reopenLmdbBackend } from '../backend/lmdb/backend.ts';
+import { freeBuffer } from '../bytes.ts';
 import type { MvccFailpoint } from '../failpoints.ts';
-import {
-  ANSWER_NONE,
-  ANSWER_THROW,
-  type FromWorker,
-  freeBuffer,
-  type ToWorker,
-  type WriterData,
-} from './port.ts';
+import { ANSWER_NONE, ANSWER_THROW, type FromWorker, type ToWorker, type WriterData } from './port.ts';
 import { StoreWriter } from './store-writer.ts';
 
 const { directory, mapSizeBytes, blockKeys, exitLock, failpoints } = workerData as WriterData;
@@ -45,9 +39,8 @@ function run({ id, job }: ToWorker): void {
       port.postMessage({ id, result: result!, spent } satisfies FromWorker, spent === null ? [] : [spent]);
     }
     if (job.kind === 'log' && !writer.keeps(job))
-      for (const [, changes] of job.meta) freeBuffer(changes.buffer as ArrayBuffer);
-    if (job.kind === 'heads' && !writer.keeps(job))
-      for (const part of job.parts) freeBuffer(part.buffer as ArrayBuffer);
+      for (const [, changes] of job.meta) freeBuffer(changes.buffer);
+    if (job.kind === 'heads' && !writer.keeps(job)) for (const part of job.parts) freeBuffer(part.buffer);
     if (job.kind === 'close') port.close();
   });
 }
