@@ -11,7 +11,8 @@ const long = process.env.QUORATE_LONG === '1';
 const suffix = long ? '.long.test.ts' : '.test.ts';
 
 /** Files that take minutes. Started last, one of them would keep the other worker idle. */
-const SLOW = /\/(nemesis|raft-sim|server-sim|tests\/clients|tests\/upgrade)\//;
+const SLOW =
+  /\/(nemesis|raft-sim|server-sim|tests\/clients|tests\/upgrade)\/|\/(guides|lives|random|soak)\.long/;
 
 class SlowFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {

@@ -102,14 +102,14 @@ class Side {
 }
 
 describe.skipIf(findEtcd() === null)(`authentication beside etcd (DIFFERENTIAL_SEED=${seed})`, () => {
-  it.each(Array.from({ length: HISTORIES }, (_, number) => number))('random history %i', async (number) => {
+  async function history(number: number): Promise<void> {
     const random = new Random(`${seed}/${number}`);
     const sides = [new Side(await start(startQuorate)), new Side(await start(startEtcd))];
     for (const { endpoint, tokens } of sides) tokens.set('root', await enable(endpoint));
     const askBoth = async (step: Step, user: string) => {
       const viaGateway = random.chance(0.3);
       const [ours, theirs] = await Promise.all(sides.map((side) => side.ask(step, user, viaGateway)));
-      expect(ours, `${user}: ${step.call} ${toJson(step.request)}`).toEqual(theirs);
+      expect(ours, `history ${number}, ${user}: ${step.call} ${toJson(step.request)}`).toEqual(theirs);
       return String(theirs!.message ?? '');
     };
     const seen = { allowed: 0, denied: 0 };
@@ -125,6 +125,11 @@ describe.skipIf(findEtcd() === null)(`authentication beside etcd (DIFFERENTIAL_S
         await askBoth({ call: 'Auth/Authenticate', request: { name: user, password } }, user);
     }
     expect(Math.min(seen.allowed, seen.denied)).toBeGreaterThan(REQUESTS * 0.03);
+  }
+
+  // Side by side, because each one mostly waits for a single request.
+  it('random histories', async () => {
+    await Promise.all(Array.from({ length: HISTORIES }, (_, number) => history(number)));
   });
 
   const rsa = () => generateKeyPairSync('rsa', { modulusLength: 2048 });

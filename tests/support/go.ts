@@ -26,7 +26,8 @@ const top = new URL('../..', import.meta.url).pathname;
 const TOOLCHAIN = 'go1.26.8';
 const OLDEST_MINOR = 26;
 
-const COMPILER_FLAGS = ['-trimpath', '-ldflags=-s -w'];
+/** Debug information would only take time. */
+const COMPILER_FLAGS = ['-trimpath', '-gcflags=all=-dwarf=false', '-ldflags=-s -w'];
 
 let found: string | null | undefined;
 
@@ -108,7 +109,8 @@ export async function buildGo(what: GoProgram): Promise<string | null> {
     // Asynchronous, because a build can take minutes and the test process must keep answering its runner.
     await promisify(execFile)(go, [...command, '-o', join(scratch, name), path], {
       cwd: module,
-      env: goEnvironment(go),
+      // Lets the compiler use more memory instead of collecting garbage.
+      env: { ...goEnvironment(go), GOGC: '400' },
       maxBuffer: 64 * 1024 * 1024,
     });
   }
