@@ -6,7 +6,8 @@
 import { EMPTY } from '../bytes.ts';
 import type { HeadEntry } from '../format/head-entry.ts';
 import { KeyValueParts, keyValueBytes, readKeyValue, writeKeyValue } from '../format/key-value.ts';
-import { RecordHeader, readRecordHeader, TOMBSTONE } from '../format/log-record.ts';
+import { RecordHeader, readRecordHeader } from '../format/log-record.ts';
+import { readVarint, varintEnd } from '../format/varint.ts';
 import type { KeyRecord, StoreEvent } from '../types.ts';
 import type { Records } from './records.ts';
 import { retain } from './retain.ts';
@@ -76,9 +77,12 @@ export class StoredRecord implements KeyRecord {
 
 export function recordFromFrame(frame: RecordFrame, sub: number): StoredRecord {
   readRecordHeader(frame.bytes, frame.start, header);
-  const encoded = frame.bytes.subarray(header.keyValueStart, frame.end);
+  return decodeRecord(frame.bytes.subarray(header.keyValueStart, frame.end), sub, header.tombstone);
+}
+
+function decodeRecord(encoded: Uint8Array, sub: number, tombstone: boolean): StoredRecord {
   readKeyValue(encoded, 0, encoded.length, parts);
-  return new StoredRecord(parts.modRevision, sub, parts, header.tombstone, null, encoded);
+  return new StoredRecord(parts.modRevision, sub, parts, tombstone, null, encoded);
 }
 
 /** A record built from its head, whose bytes load lazily. */
@@ -94,41 +98,36 @@ export function recordWithoutValue(key: Uint8Array, record: StoredRecord): Store
   return new StoredRecord(main, record.sub, record, false, null, encoded);
 }
 
-/**
- * A watch event. It shares its bytes with its record, which is decoded only if somebody asks for it. A large
- * delete makes many at once, so an event is a single object.
- */
+/** A watch event. It shares its bytes with its record, which is decoded only if somebody asks for it. */
 export class StoredEvent implements StoreEvent {
   readonly type: 'put' | 'delete';
-  readonly #bytes: Uint8Array;
-  readonly #start: number;
-  readonly #end: number;
+  readonly encoded: Uint8Array;
+  /** Where the `KeyValue` begins in `encoded`. */
+  readonly #keyValueStart: number;
   readonly #sub: number;
   #record: StoredRecord | null = null;
 
   constructor(source: RecordFrame, sub: number) {
     const { bytes, start, end } = retain(source);
-    this.type = bytes[start]! & TOMBSTONE ? 'delete' : 'put';
-    this.#bytes = bytes;
-    this.#start = start;
-    this.#end = end;
+    readRecordHeader(bytes, start, header);
+    this.type = header.tombstone ? 'delete' : 'put';
+    this.encoded = bytes.subarray(header.eventStart, end);
+    this.#keyValueStart = header.keyValueStart - header.eventStart;
     this.#sub = sub;
   }
 
-  get encoded(): Uint8Array {
-    readRecordHeader(this.#bytes, this.#start, header);
-    return this.#bytes.subarray(header.eventStart, this.#end);
-  }
-
   get key(): Uint8Array {
-    readRecordHeader(this.#bytes, this.#start, header);
-    readKeyValue(this.#bytes, header.keyValueStart, this.#end, parts);
-    return this.#bytes.subarray(parts.keyStart, parts.keyEnd);
+    // No key is empty, so it is the first field.
+    const length = readVarint(this.encoded, this.#keyValueStart + 1);
+    return this.encoded.subarray(varintEnd, varintEnd + length);
   }
 
   get record(): StoredRecord {
-    const frame = { bytes: this.#bytes, start: this.#start, end: this.#end, stable: true };
-    this.#record ??= recordFromFrame(frame, this.#sub);
+    this.#record ??= decodeRecord(
+      this.encoded.subarray(this.#keyValueStart),
+      this.#sub,
+      this.type === 'delete',
+    );
     return this.#record;
   }
 }
