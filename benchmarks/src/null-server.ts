@@ -70,7 +70,8 @@ const answers = new Map([0, 1, 100].map((keys) => [keys, answerFrames(keys, LATE
 
 // Overwriting a prepared file spares the sync any change of metadata.
 const log = openSync(join(process.argv[2] as string, 'log'), 'w');
-for (let at = 0; at < LOG_BYTES; at += PAGE_BYTES) writeSync(log, Buffer.alloc(PAGE_BYTES));
+const page = Buffer.alloc(PAGE_BYTES);
+for (let at = 0; at < LOG_BYTES; at += PAGE_BYTES) writeSync(log, page);
 fdatasyncSync(log);
 let logOffset = 0;
 const unlogged: Buffer[] = [];

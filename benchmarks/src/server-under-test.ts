@@ -57,12 +57,29 @@ export function startServer({ name, ...rest }: StartOptions<ServerName>): Promis
   return options.members === 1 ? startOne(options) : startCluster(options);
 }
 
+/** Run from source, Node's type stripper would count as the floor's memory. @returns the script */
+async function bundleNull(folder: string): Promise<string> {
+  const { build } = await import('tsup');
+  await build({
+    config: false,
+    silent: true,
+    entry: [fileURLToPath(new URL('./null-server.ts', import.meta.url))],
+    outDir: folder,
+    outExtension: () => ({ js: '.mjs' }),
+    format: 'esm',
+    noExternal: [/./],
+    esbuildOptions: (options) => {
+      options.conditions = ['@quorate/source'];
+    },
+  });
+  return join(folder, 'null-server.mjs');
+}
+
 async function startNull(folder: string, tls: boolean): Promise<ServerUnderTest> {
   const ca = tls ? TestCertificate.authority(folder, 'benchmark') : undefined;
   const own = ca?.issue('server');
   const files = own === undefined ? [] : [own.certFile, own.keyFile];
-  const program = fileURLToPath(new URL('./null-server.ts', import.meta.url));
-  const child = spawnBound(process.execPath, ['--conditions=@quorate/source', program, folder, ...files], {
+  const child = spawnBound(process.execPath, [await bundleNull(folder), folder, ...files], {
     stdio: ['pipe', 'pipe', 'pipe'],
   });
   child.stderr.pipe(process.stderr);
