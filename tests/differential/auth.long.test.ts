@@ -128,8 +128,11 @@ describe.skipIf(findEtcd() === null)(`authentication beside etcd (DIFFERENTIAL_S
   }
 
   // Side by side, because each one mostly waits for a single request.
-  it('random histories', async () => {
-    await Promise.all(Array.from({ length: HISTORIES }, (_, number) => history(number)));
+  it('random histories', { timeout: HISTORIES * 900_000 }, async () => {
+    const histories = Array.from({ length: HISTORIES }, (_, number) => history(number));
+    // None may outlive the test, which stops their servers.
+    await Promise.allSettled(histories);
+    await Promise.all(histories);
   });
 
   const rsa = () => generateKeyPairSync('rsa', { modulusLength: 2048 });
