@@ -19,6 +19,11 @@ interface Internals {
  * the connection. A ClientHello with a post-quantum key share would fill it, so it is fed in smaller pieces.
  */
 const PIECE_BYTES = 1_000;
+/**
+ * For ALPN, in wire format. Node copies a list or a `Buffer` into its shared pool, where each connection would
+ * keep a whole slab alive. A `DataView` is copied into memory of its own.
+ */
+const PROTOCOLS = new DataView(new TextEncoder().encode('\x02h2\x08http/1.1').buffer);
 
 /**
  * @returns the secured socket, whose peer is NOT verified yet; null when the connection closed first
@@ -33,7 +38,7 @@ export function handshake(
     const socket = new TLSSocket(raw, {
       isServer: true,
       secureContext,
-      ALPNProtocols: ['h2', 'http/1.1'],
+      ALPNProtocols: PROTOCOLS,
       requestCert,
       // This only makes OpenSSL send an alert to a client that has no certificate at all.
       rejectUnauthorized: requestCert,
