@@ -116,6 +116,8 @@ export function comparable(outcome: HttpOutcome): HttpOutcome {
 
 function withoutOwn(value: unknown, inside: string): unknown {
   if (Array.isArray(value)) return value.map((item) => withoutOwn(item, inside));
+  // Go's protobuf library chooses this space by a hash of the executable, so it differs between builds.
+  if (typeof value === 'string') return value.replace('proto:\u00a0', 'proto: ');
   if (typeof value !== 'object' || value === null) return value;
   const kept: Record<string, unknown> = {};
   for (const [name, field] of Object.entries(value)) {

@@ -20,8 +20,8 @@ interface Internals {
  */
 const PIECE_BYTES = 1_000;
 /**
- * For ALPN, in wire format. Node copies a list or a `Buffer` into its shared pool, where each connection would
- * keep a whole slab alive. A `DataView` is copied into memory of its own.
+ * For ALPN, in wire format. Node copies a list or a `Buffer` into its shared pool, where each connection
+ * would keep a whole slab alive. A `DataView` is copied into memory of its own.
  */
 const PROTOCOLS = new DataView(new TextEncoder().encode('\x02h2\x08http/1.1').buffer);
 
