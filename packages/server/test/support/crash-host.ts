@@ -26,6 +26,11 @@ import { smallMember } from './small-member.ts';
 const [folder = '', run = '', seconds = ''] = process.argv.slice(2);
 const CLIENTS = 8;
 const KEYS_PER_CLIENT = 5;
+/**
+ * Revisions that may await removal. With its tiny slices this member removes more slowly than it writes, so
+ * without a limit each removal would take several times as long as the one before.
+ */
+const MAX_BACKLOG = 300;
 
 function say(...words: (string | number)[]): void {
   sayLine(words.join(' '));
@@ -78,11 +83,15 @@ async function client(member: Member, id: number): Promise<void> {
 
 /** Compactions that trail the writes, and a defragmentation now and then, until the member stops. */
 async function keeper(member: Member): Promise<void> {
+  let removed = member.store.compactRevision;
   for (let round = 1; ; round++) {
     await new Promise((resolve) => setTimeout(resolve, 40));
-    const revision = member.store.revision - 100;
+    const revision = Math.min(member.store.revision - 100, removed + MAX_BACKLOG);
     if (revision > member.store.compactRevision) {
       await propose(member, { kind: 'compact', revision, physical: false });
+      member.store.whenCompacted(revision, () => {
+        removed = revision;
+      });
       say('compacted', revision);
     }
     if (round % 5 !== 0) continue;
