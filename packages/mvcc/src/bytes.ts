@@ -65,7 +65,10 @@ export function freeBuffer(buffer: ArrayBufferLike): void {
   (buffer as ArrayBuffer).transfer(0);
 }
 
-/** Like `grown`, and frees `from`. For long-lived arrays, which only a full collection would free. */
+/**
+ * Moves a typed array into a new one of `capacity` elements, and detaches the old buffer. For long-lived
+ * arrays, which only a full collection would free. Unlike `transfer`, it leaves the new pages untouched.
+ */
 export function regrown<T extends { buffer: ArrayBufferLike; set(from: T): void }>(
   from: T,
   capacity: number,

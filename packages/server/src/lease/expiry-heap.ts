@@ -4,7 +4,7 @@
  *
  *   invariant: dueMs[p >> 1] <= dueMs[p] for every p > 1, and placeOf[slots[p]] === p
  */
-import { grown } from './grown.ts';
+import { regrown } from '@quorate/mvcc';
 
 const ABSENT = 0;
 
@@ -71,8 +71,8 @@ export class ExpiryHeap {
   }
 
   #grow(capacity: number): void {
-    this.#slots = new Int32Array(grown(this.#slots.buffer, 4 * capacity));
-    this.#dueMs = new Float64Array(grown(this.#dueMs.buffer, 8 * capacity));
-    this.#placeOf = new Int32Array(grown(this.#placeOf.buffer, 4 * capacity));
+    this.#slots = regrown(this.#slots, capacity);
+    this.#dueMs = regrown(this.#dueMs, capacity);
+    this.#placeOf = regrown(this.#placeOf, capacity);
   }
 }

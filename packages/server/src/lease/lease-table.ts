@@ -3,8 +3,9 @@
  * object in a `Map` it would take 180, which every full garbage collection has to visit. Rows are reused, and
  * the buffer never shrinks.
  */
+
+import { regrown } from '@quorate/mvcc';
 import { assert } from './assert.ts';
-import { grown } from './grown.ts';
 import type { LeaseRecord } from './lease.ts';
 
 const ID = 0;
@@ -197,7 +198,8 @@ export class LeaseTable {
 
   #grow(): void {
     const capacity = 2 * this.#end;
-    this.#rows.view = new DataView(grown(this.#rows.view.buffer, capacity * ROW_BYTES));
+    const rows = regrown(new Uint8Array(this.#rows.view.buffer), capacity * ROW_BYTES);
+    this.#rows.view = new DataView(rows.buffer);
     this.#buckets = new Int32Array(capacity).fill(NONE);
     for (let slot = 0; slot < this.#end; slot++) this.#link(slot);
   }
