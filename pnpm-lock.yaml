@@ -135,6 +135,9 @@ importers:
       '@quorate/testing':
         specifier: workspace:*
         version: link:../packages/testing
+      tsup:
+        specifier: ^9.0.0
+        version: 9.0.0(postcss@8.5.33)(typescript@7.0.2)(yaml@2.9.1)
 
   examples/kubernetes-registry:
     dependencies:
