@@ -1,3 +1,5 @@
+import { globSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { defineConfig } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 
@@ -8,16 +10,43 @@ const conditions = ['@quorate/source', 'node', 'import', 'module', 'default'];
 // QUORATE_LONG=1 runs the long tests (simulation, fault runs, crash images at full size) instead of the quick
 // ones.
 const long = process.env.QUORATE_LONG === '1';
-const suffix = long ? '.long.test.ts' : '.test.ts';
 
-/** Files that take minutes. Started last, one of them would keep the other worker idle. */
-const SLOW =
-  /\/(nemesis|raft-sim|server-sim|tests\/clients|tests\/upgrade)\/|\/(guides|lives|random|soak)\.long/;
+const top = import.meta.dirname;
+const files = globSync(
+  ['{packages,apps,examples}/*/{src,test}', 'benchmarks/src', 'tests'].map((root) => `${root}/**/*.test.ts`),
+  { cwd: top, exclude: ['**/node_modules'] },
+).filter((file) => file.endsWith('.long.test.ts') === long);
 
-class SlowFirst extends BaseSequencer {
-  override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
-    const isSlow = ({ moduleId }: TestSpecification) => Number(SLOW.test(moduleId));
-    return (await super.sort(files)).sort((a, b) => isSlow(b) - isSlow(a));
+/**
+ * Loading modules takes longer than most quick tests, so files share a process. Not those that mock, measure
+ * memory, or use the TLS support, which makes its CA when it is loaded and removes it after the file.
+ */
+const NEEDS_OWN_PROCESS = /vi\.(mock|stub|useFakeTimers)|memoryUsage|\bgc\b|test\/tls\/|tls\/support/;
+const isAlone = (file: string) => NEEDS_OWN_PROCESS.test(file + readFileSync(join(top, file), 'utf8'));
+const isSimulated = (file: string) => /^packages\/(raft|testing\/src\/\w+-sim)\//.test(file);
+
+const PROJECTS = long
+  ? [
+      { name: 'real', include: files.filter((file) => !isSimulated(file)), testTimeout: 900_000 },
+      {
+        name: 'simulated',
+        include: files.filter(isSimulated),
+        setupFiles: ['tests/support/low-priority.ts'],
+        testTimeout: 3_600_000,
+      },
+    ]
+  : [
+      { name: 'shared', include: files.filter((file) => !isAlone(file)), isolate: false },
+      { name: 'alone', include: files.filter(isAlone) },
+    ];
+
+/** These come last, in this order, so that `tests/clients/build.ts` has the time to compile for them. */
+const LATE = [/tests\/clients\/\w+\.long/, /clients\/programs\//, /clients\/kubernetes\//];
+
+class CompiledLast extends BaseSequencer {
+  override async sort(specifications: TestSpecification[]): Promise<TestSpecification[]> {
+    const rank = ({ moduleId }: TestSpecification) => LATE.findIndex((late) => late.test(moduleId));
+    return (await super.sort(specifications)).sort((a, b) => rank(a) - rank(b));
   }
 }
 
@@ -25,12 +54,7 @@ export default defineConfig({
   resolve: { conditions },
   ssr: { resolve: { conditions, externalConditions: conditions } },
   test: {
-    include: [
-      `{packages,apps,examples}/*/{src,test}/**/*${suffix}`,
-      `benchmarks/src/**/*${suffix}`,
-      `tests/**/*${suffix}`,
-    ],
-    exclude: ['**/node_modules/**', '**/dist/**', ...(long ? [] : ['**/*.long.test.ts'])],
+    projects: PROJECTS.map((test) => ({ extends: true, test })),
     setupFiles: ['tests/support/setup.ts'],
     globalSetup: ['tests/reference/global-setup.ts'],
     // The default of --transport-threads for every server that a test starts, whatever the machine.
@@ -38,10 +62,10 @@ export default defineConfig({
     pool: 'forks',
     execArgv: ['--conditions=@quorate/source', '--expose-gc'],
     // Bounds for a machine that is ten times slower than ours: no test is judged by its time.
-    testTimeout: long ? 900_000 : 120_000,
+    testTimeout: 120_000,
     hookTimeout: 60_000,
     expect: { poll: { timeout: 30_000 } },
     maxWorkers: 2,
-    sequence: { sequencer: SlowFirst },
+    sequence: { sequencer: CompiledLast },
   },
 });

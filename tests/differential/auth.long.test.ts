@@ -7,6 +7,7 @@
 import { execFile } from 'node:child_process';
 import { generateKeyPairSync } from 'node:crypto';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { globalAgent } from 'node:http';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
@@ -93,7 +94,8 @@ class Side {
 
   async #post(path: string, { call, request }: Step, token: string | undefined): Promise<object> {
     const headers = token === undefined ? {} : { authorization: token };
-    const { status, body } = await exchange(this.endpoint.address, { path, headers, body: toJson(request) });
+    const post = { path, headers, body: toJson(request) };
+    const { status, body } = await exchange(this.endpoint.address, post, globalAgent);
     // What the other services answer differs by ids, sizes and times, and is compared over gRPC.
     if (status === 200 && !/^(Auth|KV)/.test(call)) return { status };
     const withoutIds = (name: string, value: unknown) => (/_id$|^raft_term$/.test(name) ? undefined : value);

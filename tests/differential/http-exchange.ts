@@ -1,5 +1,5 @@
 /** One HTTP request, one answer, on any server: status, the headers that matter, and the body as data. */
-import { type IncomingHttpHeaders, request } from 'node:http';
+import { type Agent, type IncomingHttpHeaders, request } from 'node:http';
 import { isMostOf } from './normalise.ts';
 
 export interface HttpStep {
@@ -30,7 +30,12 @@ const HEADERS = [
   'location',
 ] as const;
 
-export function exchange(endpoint: string, step: HttpStep): Promise<HttpOutcome> {
+/** @param agent keeps connections; without one, the request has a connection of its own */
+export function exchange(
+  endpoint: string,
+  step: HttpStep,
+  agent: Agent | false = false,
+): Promise<HttpOutcome> {
   const [host, port] = endpoint.split(':');
   const body =
     typeof step.body === 'object' && !(step.body instanceof Uint8Array)
@@ -47,7 +52,7 @@ export function exchange(endpoint: string, step: HttpStep): Promise<HttpOutcome>
           ...(body === undefined ? {} : { 'content-length': Buffer.byteLength(body) }),
           ...step.headers,
         },
-        agent: false,
+        agent,
         timeout: 20_000,
       },
       (response) => {

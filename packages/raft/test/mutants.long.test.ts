@@ -50,7 +50,7 @@ describe('mutants', () => {
     });
 
     if (!QUICK.has(mutant.name)) continue;
-    it(`fails a random schedule: ${mutant.name}`, { timeout: 60_000 }, () => {
+    it(`fails a random schedule: ${mutant.name}`, () => {
       let caught = '';
       for (let seed = 1; seed <= QUICK_SEEDS && caught === ''; seed += 1) {
         try {

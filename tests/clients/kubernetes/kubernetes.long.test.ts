@@ -9,20 +9,14 @@ import { createInterface } from 'node:readline';
 import { connect, prefix } from '@quorate/client';
 import { Cluster, findEtcd, type ServerKind, spawnBound } from '@quorate/testing';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { buildGo } from '../../support/go.ts';
+import { buildStorageTests, buildWatchCache, STORAGE_PACKAGES } from '../build.ts';
 import { listTests, runTests } from './own-tests.ts';
 
 const scale = Number(process.env.QUORATE_TEST_SCALE ?? 1);
 const kind = (process.env.QUORATE_CLIENTS_AGAINST ?? 'quorate') as ServerKind;
-const module = 'tests/clients/kubernetes';
 
-const PACKAGES = ['etcd3', 'cacher'] as const;
-const tests = await buildGo({
-  module,
-  programs: Object.fromEntries(PACKAGES.map((name) => [name, `k8s.io/apiserver/pkg/storage/${name}`])),
-  asTest: true,
-});
-const programs = await buildGo({ module, programs: { watchcache: './watchcache' } });
+const tests = await buildStorageTests();
+const programs = await buildWatchCache();
 if (programs === null) console.warn('SKIPPED: there is no Go here, so Kubernetes was not run');
 
 /** Left out, each with its reason. */
@@ -35,7 +29,7 @@ describe.skipIf(tests === null)("Kubernetes' own tests of its storage", () => {
   /** Some tests allow a write only a few milliseconds, which a busy machine can miss. */
   const REPEATS = 3;
 
-  it.concurrent.each(PACKAGES)('%s: what passes on the real etcd passes on ours', async (name) => {
+  it.concurrent.each(STORAGE_PACKAGES)('%s: what passes on the real etcd passes on ours', async (name) => {
     const program = join(tests!, name);
     const all = (await listTests(program)).filter((test) => !(test in NOT_RUN));
     expect(all.length).toBeGreaterThan(50);

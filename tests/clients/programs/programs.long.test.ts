@@ -12,7 +12,8 @@ import { join } from 'node:path';
 import { type Client, connect } from '@quorate/client';
 import { Cluster, freePorts, type ServerKind } from '@quorate/testing';
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { buildGo, findGo } from '../../support/go.ts';
+import { findGo } from '../../support/go.ts';
+import { buildConfd, buildFlannel } from '../build.ts';
 import { hasConda, installFromConda } from '../support/conda.ts';
 import { eventually, Program } from '../support/program.ts';
 import { hasTools, pythonIn } from '../support/toolchains.ts';
@@ -46,12 +47,6 @@ async function loseLeader(): Promise<void> {
   await cluster.waitForLeader(undefined, leader);
   cluster.restart(leader);
   await cluster.waitUntilServing(cluster.members);
-}
-
-/** Builds the Go program of a folder. */
-async function build(name: string, path = '.'): Promise<string> {
-  const module = `tests/clients/programs/${name}`;
-  return join((await buildGo({ module, programs: { [name]: path } })) as string, name);
 }
 
 describe(`programs that live on ${KIND}`, () => {
@@ -160,7 +155,7 @@ describe(`programs that live on ${KIND}`, () => {
 
   describe.skipIf(findGo() === null)('built with Go', () => {
     it('confd, whose client is of 2018, keeps a file as the keys are', async () => {
-      const program = await build('confd', 'github.com/kelseyhightower/confd');
+      const program = join((await buildConfd())!, 'confd');
       const file = join(folder, 'upstreams.conf');
       for (const part of ['conf.d', 'templates']) mkdirSync(join(folder, part));
       writeFileSync(
@@ -183,7 +178,7 @@ describe(`programs that live on ${KIND}`, () => {
     });
 
     it('flannel gives every host a subnet of its own and tells the others', async () => {
-      const program = await build('flannel');
+      const program = join((await buildFlannel())!, 'flannel');
       await put({
         '/coreos.com/network/config': '{"Network":"10.5.0.0/16","Backend":{"Type":"vxlan"}}',
       });

@@ -10,7 +10,7 @@ describe('every deliberately broken core is caught', () => {
     expect(MUTANTS.length).toBeGreaterThanOrEqual(12);
   });
 
-  it.each(MUTANTS)('$name: $breaks', { timeout: 300_000 }, ({ name, rules }) => {
+  it.each(MUTANTS)('$name: $breaks', ({ name, rules }) => {
     const seed = catchMutant(rules);
     if (seed === null) expect.fail(`${name} survived every schedule`);
     // The same schedule passes with sound rules, so it is the mutation that was caught.

@@ -61,9 +61,7 @@ const MINIMA: Readonly<Record<string, number>> = {
   'cores healed without the others': 180,
 };
 
-it(`${SCHEDULES} schedules, of 3 to 7 nodes for the most part (SIM_SEED=${base})`, {
-  timeout: 1_200_000,
-}, () => {
+it(`${SCHEDULES} schedules, of 3 to 7 nodes for the most part (SIM_SEED=${base})`, () => {
   const seeds = Array.from({ length: SCHEDULES }, (_, number) => `${base}/${number}`);
   const sizes = seeds.map((seed) => drawSchedule(seed).nodes);
   expect(sizes.filter((nodes) => nodes >= 3 && nodes <= 7).length).toBeGreaterThanOrEqual(SCHEDULES / 2);

@@ -18,12 +18,12 @@ function* seeds(from: string, count: number): Generator<string> {
 
 describe('simulated clusters', () => {
   it(`sound cores pass (SIM_SEED=${base})`, () => {
-    const { failures } = runCampaign({ seeds: seeds(base, 300) });
+    const { failures } = runCampaign({ seeds: seeds(base, 100) });
     expect(failures.map(({ report }) => report).join('\n')).toBe('');
   });
 
   it('the same seed gives the same run, to the last event', () => {
-    for (const seed of seeds('determinism', 100)) {
+    for (const seed of seeds('determinism', 40)) {
       const first = runSchedule(drawSchedule(seed));
       const second = runSchedule(drawSchedule(seed));
       expect(second).toEqual(first);

@@ -75,7 +75,6 @@ const POINTS = [
 
 test.each(CHANGES)(
   'case-08 members killed while $kind is applied hold the same afterwards: members, alarms, hash',
-  { timeout: 120_000 },
   async (change) => {
     const struck = new Set<string>();
     let changed = 0;

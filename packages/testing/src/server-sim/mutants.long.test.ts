@@ -12,28 +12,24 @@ const LIFETIMES = 120;
 const killed: string[] = [];
 
 describe(`mutants of the server (SIM_SEED=${base})`, () => {
-  test.each(SERVER_MUTANTS)(
-    '$name: $breaks',
-    { timeout: 300_000 },
-    async ({ name, caughtBy, adjustPlan }) => {
-      if ('raft' in caughtBy) {
-        const seed = catchMutant(caughtBy.raft);
-        expect(seed).not.toBeNull();
-        killed.push(`${name}: by the Raft simulator, seed ${seed}`);
-        return;
-      }
-      for (let number = 0; number < LIFETIMES; number++) {
-        const drawn = drawPlan(`${base}/${number}`);
-        const plan = adjustPlan?.(drawn) ?? drawn;
-        const { violation } = await runPlan(plan, { mutations: caughtBy.server });
-        if (violation === null) continue;
-        expect((await runPlan(plan)).violation).toBeNull();
-        killed.push(`${name}: by "${violation.invariant}", lifetime ${number}`);
-        return;
-      }
-      expect.fail(`lives through ${LIFETIMES} lifetimes`);
-    },
-  );
+  test.each(SERVER_MUTANTS)('$name: $breaks', async ({ name, caughtBy, adjustPlan }) => {
+    if ('raft' in caughtBy) {
+      const seed = catchMutant(caughtBy.raft);
+      expect(seed).not.toBeNull();
+      killed.push(`${name}: by the Raft simulator, seed ${seed}`);
+      return;
+    }
+    for (let number = 0; number < LIFETIMES; number++) {
+      const drawn = drawPlan(`${base}/${number}`);
+      const plan = adjustPlan?.(drawn) ?? drawn;
+      const { violation } = await runPlan(plan, { mutations: caughtBy.server });
+      if (violation === null) continue;
+      expect((await runPlan(plan)).violation).toBeNull();
+      killed.push(`${name}: by "${violation.invariant}", lifetime ${number}`);
+      return;
+    }
+    expect.fail(`lives through ${LIFETIMES} lifetimes`);
+  });
 
   afterAll(() => {
     console.log(`${killed.join('\n')}\n${killed.length}/${SERVER_MUTANTS.length} mutants caught`);

@@ -30,9 +30,7 @@ const MINIMA: Readonly<Record<string, number>> = {
   ...Object.fromEntries(FAULT_KINDS.map((kind) => [`fault ${kind}`, 20])),
 };
 
-test(`${LIFETIMES} lifetimes of clusters of 1, 3 and 5 members (SIM_SEED=${base})`, {
-  timeout: 1_200_000,
-}, async () => {
+test(`${LIFETIMES} lifetimes of clusters of 1, 3 and 5 members (SIM_SEED=${base})`, async () => {
   const seeds = (function* () {
     for (let number = 0; number < LIFETIMES; number++) yield `${base}/${number}`;
   })();
