@@ -113,15 +113,19 @@ describe('damage', () => {
     expect(rig.warnings).toEqual([expect.stringContaining('out of order')]);
   });
 
-  test('a restore falls back from a damaged snapshot to the one before', async () => {
-    const rig = await withSegments(1);
-    await rig.nextSnapshot();
-    const part = (await rig.stream()).snapshots[1]!.partPaths[0]!;
-    rig.flipBit(part);
-    expect(await problems(rig)).toEqual([expect.stringContaining(part)]);
-    expect((await rig.restore()).state).toEqual(stateOf(rig.member.store));
-    expect(rig.warnings).toEqual([expect.stringContaining(part)]);
-  });
+  test.for(['flipBit', 'makeUnreadable'] as const)(
+    'a restore falls back from a damaged snapshot to the one before: %s',
+    async (damage, { skip }) => {
+      skip(damage === 'makeUnreadable' && process.platform !== 'linux');
+      const rig = await withSegments(1);
+      await rig.nextSnapshot();
+      const part = (await rig.stream()).snapshots[1]!.partPaths[0]!;
+      rig[damage](part);
+      expect(await problems(rig)).toEqual([expect.stringContaining(part)]);
+      expect((await rig.restore()).state).toEqual(stateOf(rig.member.store));
+      expect(rig.warnings).toEqual([expect.stringContaining(part)]);
+    },
+  );
 
   test('a member takes a new snapshot when it finds a segment deleted or damaged', async () => {
     const rig = await withSegments(2);

@@ -1,7 +1,7 @@
 /**
  * A real member that backs up to a directory, with a wall clock and storage faults under the test's control.
  */
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
@@ -166,6 +166,12 @@ export class Rig {
     const bytes = readFileSync(join(this.source.location, path));
     bytes[bytes.length >> 1]! ^= 1;
     writeFileSync(join(this.source.location, path), bytes);
+  }
+
+  /** Reading a process's memory at address 0 fails with EIO, as a bad sector does. */
+  makeUnreadable(path: string): void {
+    rmSync(join(this.source.location, path));
+    symlinkSync('/proc/self/mem', join(this.source.location, path));
   }
 
   async restore(target: RestoreTarget = { kind: 'latest' }, options: Partial<BackupRestoreOptions> = {}) {
