@@ -44,7 +44,7 @@ function readable(bytes: Uint8Array): string {
 }
 
 export function normalise(step: Step, answer: Answer, ownIds?: ReadonlyMap<bigint, string>): Plain {
-  if (!answer.ok) return { code: answer.code, message: answer.message };
+  if (!answer.ok) return { code: answer.code, message: normaliseError(answer.message) };
   const response = plain(answer.response, ownIds) as { [name: string]: Plain };
   if (step.call === 'Lease/LeaseTimeToLive') {
     if (Array.isArray(response.keys)) response.keys = [...response.keys].sort(); // sem-098: unordered
@@ -67,6 +67,11 @@ export function normalise(step: Step, answer: Answer, ownIds?: ReadonlyMap<bigin
   }
   if (step.call === 'Maintenance/Hash') delete response.hash;
   return response;
+}
+
+/** A new member's id is a hash of its URLs and the second, so the clock picks the error for a repeated add. */
+function normaliseError(message: string): string {
+  return message.replace('member ID already exist', 'Peer URLs already exists');
 }
 
 /** Members are sorted by server-specific ids, and the initial member's ports differ too. */
