@@ -8,6 +8,7 @@ import type { Backend } from './backend/backend.ts';
 import { lmdbBackend, reopenLmdbBackend } from './backend/lmdb/backend.ts';
 import { Flusher } from './flush/flusher.ts';
 import { metaTable } from './format/tables.ts';
+import { UndoLog } from './memtable/undo-log.ts';
 import { DEFAULT_LIMITS, mapSizeFor, type StoreLimits, type StoreOptions } from './options.ts';
 import { PageRead } from './range-cache/page-read.ts';
 import { readEvents } from './read/events.ts';
@@ -64,6 +65,7 @@ export class MvccStore implements Store {
   #flusher: Flusher;
   readonly #fatalListeners: ((error: Error) => void)[] = [];
   #fatalError: Error | null = null;
+  readonly #undo = new UndoLog();
   #transactionOpen = false;
   #closed = false;
   #sink: StoreSink | null = null;
@@ -157,7 +159,7 @@ export class MvccStore implements Store {
       throw new StoreBusyError("another member's state is about to take the place of this one");
     this.#flusher.admit();
     this.#transactionOpen = true;
-    const transaction = new StoreTransaction(this.#view, (committed) => {
+    const transaction = new StoreTransaction(this.#view, this.#undo, (committed) => {
       this.#transactionOpen = false;
       if (!committed) return;
       this.#options.onPut?.(transaction.putBytes, transaction.createdKeys);

@@ -141,8 +141,12 @@ export interface WriteTransaction {
   readonly changeCount: number;
   /** @returns the record before this put (own earlier writes included), or null */
   put(key: Uint8Array, value: Uint8Array, lease: bigint): KeyRecord | null;
-  /** Deletes in key order. @returns the records that were deleted */
-  deleteRange(range: KeyRange): readonly KeyRecord[];
+  /**
+   * Deletes in key order.
+   * @param deleted receives the records that were deleted
+   * @returns how many keys were deleted
+   */
+  deleteRange(range: KeyRange, deleted?: KeyRecord[]): number;
   /** Sees the transaction's own writes. Throws `CompactedError` or `FutureRevisionError`. */
   range(options: RangeOptions): RangeResult;
   get(key: Uint8Array): KeyRecord | null;

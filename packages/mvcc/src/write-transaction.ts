@@ -8,6 +8,7 @@ import { isEmptyRange } from './bytes.ts';
 import type { HeadEntry } from './format/head-entry.ts';
 import { RecordFields } from './format/log-record.ts';
 import { linkRecord } from './memtable/link-record.ts';
+import type { UndoLog } from './memtable/undo-log.ts';
 import { readAtOnce } from './read/range-read.ts';
 import { upperBound } from './read/range-scan.ts';
 import { recordFromHead, StoredEvent } from './read/stored-record.ts';
@@ -25,13 +26,6 @@ import {
 
 type MetaChange = readonly [table: string, key: Uint8Array, value: Uint8Array | null];
 
-interface Undo {
-  readonly entry: number;
-  readonly head: HeadEntry | null;
-  readonly dirty: boolean;
-  readonly earlier: Undo | null;
-}
-
 const SCAN_KEYS = 256;
 
 export class StoreTransaction implements WriteTransaction {
@@ -41,15 +35,16 @@ export class StoreTransaction implements WriteTransaction {
   createdKeys = 0;
   readonly #view: ReadView;
   readonly #firstRecord: number;
-  #undo: Undo | null = null;
+  readonly #undo: UndoLog;
   readonly #end: (committed: boolean) => void;
   #meta: MetaChange[] = [];
   #compactRevision: number;
   #changeCount = 0;
   #open = true;
 
-  constructor(view: ReadView, end: (committed: boolean) => void) {
+  constructor(view: ReadView, undo: UndoLog, end: (committed: boolean) => void) {
     this.#view = view;
+    this.#undo = undo;
     this.#end = end;
     this.#compactRevision = view.compactRevision;
     this.revision = view.revision + 1;
@@ -78,35 +73,38 @@ export class StoreTransaction implements WriteTransaction {
     return alive ? recordFromHead(before, records) : null;
   }
 
-  deleteRange(range: KeyRange): readonly KeyRecord[] {
+  deleteRange(range: KeyRange, deleted?: KeyRecord[]): number {
     assert(this.#open, 'a transaction ends once');
     const { heads } = this.#view;
     if (range.end === null) {
       const head = heads.lookup(range.key);
-      return head === null || head.tombstone ? [] : [this.#delete(range.key, head)];
+      if (head === null || head.tombstone) return 0;
+      this.#delete(range.key, head, deleted);
+      return 1;
     }
     const high = upperBound(range);
-    const deleted: KeyRecord[] = [];
-    if (isEmptyRange(range.key, high)) return deleted;
+    if (isEmptyRange(range.key, high)) return 0;
+    let count = 0;
     for (let at: Uint8Array | null = range.key; at !== null; ) {
       const { items, next } = heads.scan(at, high, false, SCAN_KEYS);
-      for (const { key, head } of items) deleted.push(this.#delete(key, head));
+      for (const { key, head } of items) this.#delete(key, head, deleted);
+      count += items.length;
       at = next;
     }
-    return deleted;
+    return count;
   }
 
-  #delete(key: Uint8Array, before: HeadEntry): KeyRecord {
+  #delete(key: Uint8Array, before: HeadEntry, deleted: KeyRecord[] | undefined): void {
     const fields = new RecordFields();
     fields.tombstone = true;
     this.#append(key, this.#view.heads.touch(key, before), before, fields);
-    return recordFromHead(before, this.#view.records);
+    deleted?.push(recordFromHead(before, this.#view.records));
   }
 
   #append(key: Uint8Array, entry: number, before: HeadEntry | null, fields: RecordFields): void {
     const { heads, records, compactRevision } = this.#view;
     const layer = heads.active;
-    this.#undo = { entry, head: before, dirty: layer.dirty(entry), earlier: this.#undo };
+    this.#undo.note(layer, entry, before);
     // A tombstone below the compact revision may already be removed, so start a new chain.
     const chained = before !== null && !(before.tombstone && before.main < compactRevision) ? before : null;
     fields.key = key;
@@ -147,6 +145,7 @@ export class StoreTransaction implements WriteTransaction {
   commit(fold?: (batch: EventBatch | null) => void): EventBatch | null {
     assert(this.#open, 'a transaction ends once');
     this.#open = false;
+    this.#undo.clear();
     const batch = this.#changeCount === 0 ? null : { revision: this.revision, events: this.#events() };
     fold?.(batch);
     const view = this.#view;
@@ -168,10 +167,7 @@ export class StoreTransaction implements WriteTransaction {
   abort(): void {
     assert(this.#open, 'a transaction ends once');
     this.#open = false;
-    const layer = this.#view.heads.active;
-    for (let undo = this.#undo; undo !== null; undo = undo.earlier) {
-      layer.reset(undo.entry, undo.head, undo.dirty);
-    }
+    this.#undo.rollBack(this.#view.heads.active);
     this.#view.records.active.truncate(this.#firstRecord);
     this.#view.revision = this.revision - 1;
     this.#end(false);

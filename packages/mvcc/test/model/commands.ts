@@ -58,8 +58,9 @@ export class Entry extends Step {
           const result = transaction.range({ ...range, revision: 0, limit: 2 });
           harness.expectRange(result, found, 2);
         } else {
-          const deleted = transaction.deleteRange(range);
-          harness.expectRange({ records: deleted, count: deleted.length, revision: 0 }, found, 0);
+          const records: KeyRecord[] = [];
+          const count = transaction.deleteRange(range, records);
+          harness.expectRange({ records, count, revision: 0 }, found, 0);
           for (const record of found) model.remove(main, sub++, record.key);
         }
       }

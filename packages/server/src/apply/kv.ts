@@ -1,5 +1,5 @@
 /** Puts and deletes, alone or within a txn. */
-import type { WriteTransaction } from '@quorate/mvcc';
+import type { KeyRecord, WriteTransaction } from '@quorate/mvcc';
 import { DomainError } from '../errors.ts';
 import type { DeleteRangeOperation, PutOperation } from './operations.ts';
 import { keyRange } from './range.ts';
@@ -8,8 +8,6 @@ import type { DeleteRangeOutcome, PutOutcome } from './results.ts';
 export interface Leases {
   exists(id: bigint): boolean;
 }
-
-const NO_RECORDS: DeleteRangeOutcome['previous'] = [];
 
 /**
  * Applies a put whose lease the caller has checked (sem-040, sem-043).
@@ -33,11 +31,8 @@ export function applyDeleteRange(
   transaction: WriteTransaction,
   operation: DeleteRangeOperation,
 ): DeleteRangeOutcome {
-  const deleted = transaction.deleteRange(keyRange(operation.key, operation.rangeEnd));
-  return {
-    kind: 'delete-range',
-    revision: transaction.revision,
-    deleted: deleted.length,
-    previous: operation.prevKv ? deleted : NO_RECORDS,
-  };
+  const previous: KeyRecord[] = [];
+  const range = keyRange(operation.key, operation.rangeEnd);
+  const deleted = transaction.deleteRange(range, operation.prevKv ? previous : undefined);
+  return { kind: 'delete-range', revision: transaction.revision, deleted, previous };
 }

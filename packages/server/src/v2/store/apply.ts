@@ -3,7 +3,7 @@
  *
  * A refusal is an outcome and does not abort the transaction, so every check comes before the first change.
  */
-import type { WriteTransaction } from '@quorate/mvcc';
+import type { KeyRecord, WriteTransaction } from '@quorate/mvcc';
 import { type Access, write } from '../../auth/access.ts';
 import { appendEvents, type HistoryStore, readBounds } from './history.ts';
 import {
@@ -186,7 +186,9 @@ function putNode(
 }
 
 function removeSubtree(transaction: WriteTransaction, path: string): void {
-  for (const record of transaction.deleteRange(subtree(path))) {
+  const records: KeyRecord[] = [];
+  transaction.deleteRange(subtree(path), records);
+  for (const record of records) {
     const removed = pathOfKey(record.key);
     if (removed !== null) cancelExpiry(transaction, removed, decodeNode(record.value)?.expiration);
   }
