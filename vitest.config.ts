@@ -17,13 +17,17 @@ const files = globSync(
   { cwd: top, exclude: ['**/node_modules'] },
 ).filter((file) => file.endsWith('.long.test.ts') === long);
 
-/**
- * Loading modules takes longer than most quick tests, so files share a process. Not those that mock, measure
- * memory, or use the TLS support, which makes its CA when it is loaded and removes it after the file.
- */
-const NEEDS_OWN_PROCESS = /vi\.(mock|stub|useFakeTimers)|memoryUsage|\bgc\b|test\/tls\/|tls\/support/;
-const isAlone = (file: string) => NEEDS_OWN_PROCESS.test(file + readFileSync(join(top, file), 'utf8'));
 const isSimulated = (file: string) => /^packages\/(raft|testing\/src\/\w+-sim)\//.test(file);
+
+const NEEDS_OWN_PROCESS = /vi\.(mock|stub|useFakeTimers)|memoryUsage|probeDescriptors|\bgc\b/;
+/**
+ * Most unit tests take less time than loading their modules, so they share a process unless they mock it or
+ * measure it. Larger tests run slower in a process that has run others.
+ */
+function canShare(file: string): boolean {
+  if (!file.includes('/src/') || file.includes('-sim/')) return false;
+  return !NEEDS_OWN_PROCESS.test(readFileSync(join(top, file), 'utf8'));
+}
 
 const PROJECTS = long
   ? [
@@ -36,8 +40,8 @@ const PROJECTS = long
       },
     ]
   : [
-      { name: 'shared', include: files.filter((file) => !isAlone(file)), isolate: false },
-      { name: 'alone', include: files.filter(isAlone) },
+      { name: 'shared', include: files.filter(canShare), isolate: false },
+      { name: 'alone', include: files.filter((file) => !canShare(file)) },
     ];
 
 /** These come last, in this order, so that `tests/clients/build.ts` has the time to compile for them. */

@@ -46,18 +46,14 @@ it('pnpm bench --quick runs every kind of case', { timeout: 400_000 }, async () 
   const out = mkdtempSync(join(tmpdir(), 'bench-test-'));
   try {
     const escaped = CASES.map((name) => name.replace(/[.*+?^${}()|[\]\\]/g, '\\$&'));
-    await promisify(execFile)(
-      process.execPath,
-      [
-        '--conditions=@quorate/source',
-        fileURLToPath(new URL('./run.ts', import.meta.url)),
-        '--quick',
-        '--servers=quorate,null',
-        `--only=^(${escaped.join('|')})$`,
-        `--out=${out}`,
-      ],
-      { env: { ...process.env, QUORATE_FROM_SOURCE: '1' } },
-    );
+    await promisify(execFile)(process.execPath, [
+      '--conditions=@quorate/source',
+      fileURLToPath(new URL('./run.ts', import.meta.url)),
+      '--quick',
+      '--servers=quorate,null',
+      `--only=^(${escaped.join('|')})$`,
+      `--out=${out}`,
+    ]);
     const { runs } = JSON.parse(readFileSync(join(out, 'unpinned.json'), 'utf8')) as { runs: Run[] };
     const ours = runs.filter(({ server }) => server === 'quorate');
     expect(ours.map(({ name }) => name).sort()).toEqual([...CASES].sort());

@@ -32,6 +32,8 @@ export const buildFlannel = () =>
 
 if (import.meta.main) {
   // In the order in which the tests need them.
-  for (const language of [rust, java, dotnet].filter(hasTools)) await language.prepare();
-  for (const build of [buildConfd, buildFlannel, buildStorageTests, buildWatchCache]) await build();
+  const languages = [rust, java, dotnet].filter(hasTools).map(({ prepare }) => prepare);
+  for (const build of [...languages, buildConfd, buildFlannel, buildStorageTests, buildWatchCache]) {
+    await build().catch(console.error);
+  }
 }

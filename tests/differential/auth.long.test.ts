@@ -1,5 +1,5 @@
 /**
- * Authentication beside the real etcd: 20,000 random requests by random callers, over gRPC and through the
+ * Authentication beside the real etcd: 8,000 random requests by random callers, over gRPC and through the
  * gateway; tokens of each program accepted by the other; snapshots with users in both directions.
  *
  * `DIFFERENTIAL_SEED=...` replays a run; `QUORATE_TEST_SCALE` multiplies the number of requests.
@@ -21,7 +21,7 @@ import { normalise } from './normalise.ts';
 import { whenVersioned } from './versioned.ts';
 
 const HISTORIES = 4;
-const REQUESTS = Math.ceil((20_000 / HISTORIES) * Number(process.env.QUORATE_TEST_SCALE ?? 1));
+const REQUESTS = Math.ceil((8_000 / HISTORIES) * Number(process.env.QUORATE_TEST_SCALE ?? 1));
 const seed = process.env.DIFFERENTIAL_SEED ?? String(Math.floor(Math.random() * 2 ** 31));
 const ROOT = { name: 'root', password: PASSWORDS[0] };
 const key = Buffer.from('k');

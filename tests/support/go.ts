@@ -26,8 +26,15 @@ const top = new URL('../..', import.meta.url).pathname;
 const TOOLCHAIN = 'go1.26.8';
 const OLDEST_MINOR = 26;
 
+/** Huge, and little of them runs. Without inlining they compile in three quarters of the time. */
+const BULKY = ['k8s.io/api', 'k8s.io/apiserver', 'k8s.io/client-go', 'github.com/aws'];
 /** Debug information would only take time. */
-const COMPILER_FLAGS = ['-trimpath', '-gcflags=all=-dwarf=false', '-ldflags=-s -w'];
+const COMPILER_FLAGS = [
+  '-trimpath',
+  '-ldflags=-s -w',
+  '-gcflags=all=-dwarf=false',
+  ...BULKY.map((path) => `-gcflags=${path}/...=-dwarf=false -l`),
+];
 
 let found: string | null | undefined;
 

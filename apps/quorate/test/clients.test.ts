@@ -6,8 +6,6 @@ import { findEtcd, findProgram, type ServerProcess, startQuorate } from '@quorat
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { node, run } from './support/run.ts';
 
-process.env.QUORATE_FROM_SOURCE ??= '1';
-
 let server: ServerProcess;
 beforeAll(async () => {
   server = await startQuorate({ flags: ['--quota-backend-bytes=33554432'] });

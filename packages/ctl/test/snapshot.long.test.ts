@@ -31,7 +31,6 @@ let saved: string;
 const endpoint = () => `--endpoints=${server.endpoint}`;
 
 beforeAll(async () => {
-  process.env.QUORATE_FROM_SOURCE = '1';
   folder = mkdtempSync(join(tmpdir(), 'quorate-ctl-'));
   saved = join(folder, 'saved.db');
   server = await startQuorate({ readyTimeoutMs });

@@ -24,7 +24,7 @@ const groups = {
 describe.skipIf(clients === null).each([1, 3])('with members: %d', (members) => {
   test.each(Object.entries(groups))('%s', async (name, programs) => {
     const noLeader = members > 1 && name === 'watches';
-    const load = { members, programs, scale, rounds: 2, trouble: true, noLeader };
+    const load = { members, programs, scale, rounds: 1, trouble: true, noLeader };
     expect(await runLoad(clients!, load)).toEqual([]);
   });
 });

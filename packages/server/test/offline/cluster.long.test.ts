@@ -16,7 +16,6 @@ import { parseInitialCluster, restoreSnapshot } from '../../src/offline/index.ts
 const CLUSTER_TOKEN = 'restored';
 
 test('case-51 members restored from one snapshot form one cluster', async () => {
-  process.env.QUORATE_FROM_SOURCE = '1';
   const folder = mkdtempSync(join(tmpdir(), 'quorate-restored-'));
   const cluster = await Cluster.start({ kind: 'quorate', size: 3 });
   try {

@@ -55,7 +55,6 @@ const readyTimeoutMs = 60_000;
 let folder: string;
 let made = 0;
 beforeAll(() => {
-  process.env.QUORATE_FROM_SOURCE = '1';
   folder = mkdtempSync(join(tmpdir(), 'quorate-etcd-'));
 });
 afterAll(() => rmSync(folder, { recursive: true, force: true }));

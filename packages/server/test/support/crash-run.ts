@@ -106,9 +106,10 @@ export async function runHost(options: HostOptions, spoken: Spoken): Promise<Hos
 
 const SILENT: Logger = { log() {} };
 
-/** Opens the folder again, without failpoints, in this process. */
+/** Opens the folder again, without failpoints, in this thread: starting another takes longer than the rest. */
 export function reopen(folder: string): Promise<Member> {
-  return startMember(smallMember(folder), { ...nodeWorld(SILENT), failpoint: NO_FAILPOINTS });
+  const inThread = { backend: null, schedule: (flush: () => void) => void setImmediate(flush) };
+  return startMember(smallMember(folder), { ...nodeWorld(SILENT), failpoint: NO_FAILPOINTS, inThread });
 }
 
 /** Every event the store still has, by revision. */
