@@ -69,7 +69,9 @@ export function normalise(step: Step, answer: Answer, ownIds?: ReadonlyMap<bigin
   return response;
 }
 
-/** A new member's id is a hash of its URLs and the second, so the clock picks the error for a repeated add. */
+/**
+ * A new member's id is a hash of its URLs and the second, so the clock picks the error for a repeated add.
+ */
 function normaliseError(message: string): string {
   return message.replace('member ID already exist', 'Peer URLs already exists');
 }

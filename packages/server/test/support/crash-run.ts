@@ -106,7 +106,9 @@ export async function runHost(options: HostOptions, spoken: Spoken): Promise<Hos
 
 const SILENT: Logger = { log() {} };
 
-/** Opens the folder again, without failpoints, in this thread: starting another takes longer than the rest. */
+/**
+ * Opens the folder again, without failpoints, in this thread: starting another takes longer than the rest.
+ */
 export function reopen(folder: string): Promise<Member> {
   const inThread = { backend: null, schedule: (flush: () => void) => void setImmediate(flush) };
   return startMember(smallMember(folder), { ...nodeWorld(SILENT), failpoint: NO_FAILPOINTS, inThread });

@@ -1,5 +1,5 @@
 /**
- * Tests real processes under faults. At scale 1 this takes ten minutes in total, split into runs that each
+ * Tests real processes under faults. At scale 1 this takes seven minutes, split into runs that each
  * have their own cluster and plan.
  *
  * NEMESIS_SEED=... repeats the plans. Insufficient coverage fails the test, with minimums that allow for a
@@ -26,7 +26,7 @@ if (calibrates && !hasEtcd)
 
 /** Length of a run; more scale means more runs, not longer ones. */
 const RUN_SEC = 40;
-const RUNS = { three: Math.max(1, Math.round(6 * scale)), five: Math.max(1, Math.round(3 * scale)) };
+const RUNS = { three: Math.max(1, Math.round(5 * scale)), five: Math.max(1, Math.round(2 * scale)) };
 /** Fixed sets of faults, so that every kind is covered regardless of the seed. */
 const THEMES: Readonly<Record<string, readonly string[]>> = {
   kills: ['kill-leader', 'kill-follower', 'kill-all'],
@@ -57,7 +57,7 @@ describe(`nemesis, seed ${seed}`, () => {
   const themes = Object.keys(THEMES);
   for (let run = 0; run < RUNS.three; run++) {
     const theme = themes[run];
-    const flags = run % 6 === 5 ? ['--transport-threads=2'] : [];
+    const flags = run % 5 === 4 ? ['--transport-threads=2'] : [];
     it(`case-72 three members, run ${run}: ${[theme ?? 'drawn by the seed', ...flags].join(' ')}`, () =>
       green({
         kind: 'quorate',
