@@ -39,7 +39,7 @@ export interface KeyRecord {
   /**
    * The immutable `mvccpb.KeyValue` bytes, ready to send and safe to keep.
    *
-   * Records from `get`, `getAt`, `put` and `deleteRange` load `encoded`, `key` and `value` lazily. The first
+   * Records from `get`, `getAt` and `deleteRange` load `encoded`, `key` and `value` lazily. The first
    * access must happen in the event loop turn that returned the record.
    */
   readonly encoded: Uint8Array;
@@ -139,8 +139,8 @@ export interface WriteTransaction {
   readonly revision: number;
   /** Number of key changes so far (puts, tombstones). */
   readonly changeCount: number;
-  /** @returns the record before this put (own earlier writes included), or null */
-  put(key: Uint8Array, value: Uint8Array, lease: bigint): KeyRecord | null;
+  /** @param lease 0 for none */
+  put(key: Uint8Array, value: Uint8Array, lease: bigint): void;
   /**
    * Deletes in key order.
    * @param deleted receives the records that were deleted

@@ -55,10 +55,10 @@ export class StoreTransaction implements WriteTransaction {
     return this.#changeCount;
   }
 
-  put(key: Uint8Array, value: Uint8Array, lease: bigint): KeyRecord | null {
+  put(key: Uint8Array, value: Uint8Array, lease: bigint): void {
     assert(this.#open, 'a transaction ends once');
     assert(key.length > 0, 'a key has at least one byte');
-    const { heads, records } = this.#view;
+    const { heads } = this.#view;
     const entry = heads.touch(key);
     const before = heads.active.head(entry);
     const alive = before !== null && !before.tombstone;
@@ -70,7 +70,6 @@ export class StoreTransaction implements WriteTransaction {
     this.#append(key, entry, before, fields);
     this.putBytes += key.length + value.length;
     if (!alive) this.createdKeys++;
-    return alive ? recordFromHead(before, records) : null;
   }
 
   deleteRange(range: KeyRange, deleted?: KeyRecord[]): number {

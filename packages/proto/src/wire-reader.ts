@@ -24,6 +24,8 @@ const FIXED32 = 5;
 
 export class WireReader {
   private readonly buffer: Uint8Array;
+  /** That of `buffer`, kept because the getter is a call into the runtime. */
+  private memory: ArrayBufferLike | null = null;
   position = 0;
   /** End of the message being read: nothing is read at or after it. */
   limit: number;
@@ -97,7 +99,8 @@ export class WireReader {
     if (length === 0) return EMPTY;
     const start = this.position;
     this.position = start + length;
-    return this.buffer.subarray(start, this.position);
+    this.memory ??= this.buffer.buffer;
+    return new Uint8Array(this.memory, this.buffer.byteOffset + start, length);
   }
 
   /** Enters a nested message and returns the limit to pass to `leave`. */

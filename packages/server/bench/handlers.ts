@@ -43,6 +43,8 @@ const cases = [
 
 interface Cost {
   readonly mainUs: number;
+  /** The part of `mainUs` that is spent in the kernel, mostly on the log's writes and syncs. */
+  readonly kernelUs: number;
   readonly allUs: number;
 }
 
@@ -86,7 +88,11 @@ function measure(
       if (answered < count) return;
       const main = process.threadCpuUsage(thread);
       const total = process.cpuUsage(all);
-      resolve({ mainUs: (main.user + main.system) / count, allUs: (total.user + total.system) / count });
+      resolve({
+        mainUs: (main.user + main.system) / count,
+        kernelUs: main.system / count,
+        allUs: (total.user + total.system) / count,
+      });
     };
     turn();
   });
@@ -96,8 +102,11 @@ const member = await runMember();
 for (const round of [0, 1, 2]) {
   for (const [name, path, count, make] of cases) {
     const requests = Array.from({ length: 1000 }, (_, index) => make(index * 7));
-    const { mainUs, allUs } = await measure(member, path, count, requests);
-    if (round > 0) console.log(`${name}: ${mainUs.toFixed(1)} us main, ${allUs.toFixed(1)} us all`);
+    const { mainUs, kernelUs, allUs } = await measure(member, path, count, requests);
+    if (round > 0)
+      console.log(
+        `${name}: ${mainUs.toFixed(1)} us main (${kernelUs.toFixed(1)} in the kernel), ${allUs.toFixed(1)} us all`,
+      );
   }
 }
 await member.stop();

@@ -48,7 +48,9 @@ export class Entry extends Step {
     for (const operation of this.operations) {
       if (operation.kind === 'put') {
         const { key, value, lease } = operation;
-        harness.expectRecord(transaction.put(bytesOf(key), bytesOf(value), lease), model.at(key, main));
+        const previous = transaction.get(bytesOf(key));
+        transaction.put(bytesOf(key), bytesOf(value), lease);
+        harness.expectRecord(previous, model.at(key, main));
         model.put(main, sub++, key, value, lease);
       } else {
         const { key, end } = operation;

@@ -195,26 +195,26 @@ function readOperation(input: Reader): Operation {
   const kind = input.byte();
   switch (kind) {
     case KIND.put: {
-      const [prevKv, ignoreValue, ignoreLease, hasLease] = input.flags();
-      const lease = hasLease ? input.int64() : 0n;
+      const bits = input.byte();
+      const lease = flag(bits, 3) ? input.int64() : 0n;
       return {
         kind: 'put',
-        prevKv,
-        ignoreValue,
-        ignoreLease,
-        lease,
         key: input.bytes(),
         value: input.bytes(),
+        lease,
+        prevKv: flag(bits, 0),
+        ignoreValue: flag(bits, 1),
+        ignoreLease: flag(bits, 2),
       };
     }
     case KIND['delete-range']: {
-      const [prevKv] = input.flags();
-      return { kind: 'delete-range', prevKv, key: input.bytes(), rangeEnd: input.bytes() };
+      const prevKv = flag(input.byte(), 0);
+      return { kind: 'delete-range', key: input.bytes(), rangeEnd: input.bytes(), prevKv };
     }
     case KIND.txn:
       return readTxn(input, 0);
     case KIND.compact: {
-      const [physical] = input.flags();
+      const physical = flag(input.byte(), 0);
       return { kind: 'compact', physical, revision: input.number() };
     }
     case KIND['lease-grant']:
@@ -300,7 +300,8 @@ function readV2(input: Reader): V2WriteOperation {
   const action = WRITE_ACTIONS[input.byte()];
   const path = input.text();
   if (action === undefined || !isValidPath(path)) throw new EntryError('v2 action or path is not valid');
-  const [dir, recursive, refresh] = input.flags();
+  const bits = input.byte();
+  const [dir, recursive, refresh] = [flag(bits, 0), flag(bits, 1), flag(bits, 2)];
   return {
     kind: 'v2-write',
     action,
@@ -326,10 +327,13 @@ function writeTxn(out: Writer, txn: TxnOperation): void {
     out.int64(compare.number);
     out.bytes(compare.value);
   }
-  for (const branch of [txn.success, txn.failure]) {
-    out.number(branch.length);
-    for (const step of branch) writeStep(out, step);
-  }
+  writeBranch(out, txn.success);
+  writeBranch(out, txn.failure);
+}
+
+function writeBranch(out: Writer, steps: readonly TxnStep[]): void {
+  out.number(steps.length);
+  for (const step of steps) writeStep(out, step);
 }
 
 /** The depth limit must be at least that of requests, or a committed entry could be undecodable. */
@@ -382,18 +386,18 @@ function readStep(input: Reader, depth: number): TxnStep {
   }
   if (kind === STEP_RANGE) {
     input.byte();
-    const [serializable, keysOnly, countOnly] = input.flags();
+    const bits = input.byte();
     return {
       kind: 'range',
-      serializable,
-      keysOnly,
-      countOnly,
       key: input.bytes(),
       rangeEnd: input.bytes(),
       limit: input.number(),
       revision: input.number(),
       sortOrder: input.number(),
       sortTarget: input.number(),
+      serializable: flag(bits, 0),
+      keysOnly: flag(bits, 1),
+      countOnly: flag(bits, 2),
       minModRevision: input.number(),
       maxModRevision: input.number(),
       minCreateRevision: input.number(),
@@ -411,6 +415,11 @@ function readStep(input: Reader, depth: number): TxnStep {
 
 function flags(a: boolean, b = false, c = false, d = false): number {
   return (a ? 1 : 0) | (b ? 2 : 0) | (c ? 4 : 0) | (d ? 8 : 0);
+}
+
+/** The argument of `flags` at `position`. */
+function flag(bits: number, position: number): boolean {
+  return ((bits >> position) & 1) === 1;
 }
 
 // A leading byte order mark is part of a name: dropping it would make one user another.
@@ -495,6 +504,11 @@ class Writer {
 
   /** A safe integer. Zigzag done by multiplication: shifts would cut it to 32 bits. */
   number(value: number): void {
+    if ((value & 63) === value) this.byte(value << 1);
+    else this.#longNumber(value);
+  }
+
+  #longNumber(value: number): void {
     if (!Number.isSafeInteger(value)) throw new EntryError('number is not a safe integer');
     this.#reserve(9);
     const negative = value < 0;
@@ -564,11 +578,6 @@ class Reader {
     return this.#data[this.#at++]!;
   }
 
-  flags(): [boolean, boolean, boolean, boolean] {
-    const bits = this.byte();
-    return [(bits & 1) !== 0, (bits & 2) !== 0, (bits & 4) !== 0, (bits & 8) !== 0];
-  }
-
   uint32(): number {
     this.#need(4);
     const data = this.#data;
@@ -589,6 +598,10 @@ class Reader {
 
   number(): number {
     const first = this.byte();
+    return (first & 0x81) === 0 ? first >> 1 : this.#longNumber(first);
+  }
+
+  #longNumber(first: number): number {
     const negative = (first & 1) !== 0;
     let value = (first & 0x7f) >> 1;
     let scale = 64;

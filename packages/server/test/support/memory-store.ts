@@ -8,7 +8,6 @@ import {
   CompactedError,
   type EventBatch,
   FutureRevisionError,
-  type KeyRange,
   type KeyRecord,
   type Store,
   type StoreEvent,
@@ -115,10 +114,8 @@ export class MemoryStore implements Needed {
     const revision = this.revision + 1;
     const records: KeyRecord[] = [];
     const meta: [table: string, key: string, value: Uint8Array | null][] = [];
-    const write = (key: Uint8Array, value: Uint8Array | null, lease: bigint): KeyRecord | null => {
-      const before = this.get(key);
-      records.push(makeRecord(key, value, lease, revision, records.length, before));
-      return before;
+    const write = (key: Uint8Array, value: Uint8Array | null, lease: bigint): void => {
+      records.push(makeRecord(key, value, lease, revision, records.length, this.get(key)));
     };
     return {
       revision,
@@ -126,12 +123,13 @@ export class MemoryStore implements Needed {
         return records.length;
       },
       put: write,
-      deleteRange: ({ key, end }: KeyRange) => {
+      deleteRange: ({ key, end }, deleted) => {
         if (end !== null) throw new Error('this store deletes single keys');
         const before = this.get(key);
-        if (before === null) return [];
+        if (before === null) return 0;
         write(key, null, 0n);
-        return [before];
+        deleted?.push(before);
+        return 1;
       },
       range: () => {
         throw new Error('this store has no ranges');

@@ -344,8 +344,9 @@ function halfTransactions<S extends Store>(store: S): S {
     begin: (index, term) => {
       const transaction = begin(index, term);
       return replacing(transaction, {
-        put: (key, value, lease) =>
-          transaction.changeCount >= 1 ? transaction.get(key) : transaction.put(key, value, lease),
+        put: (key, value, lease) => {
+          if (transaction.changeCount === 0) transaction.put(key, value, lease);
+        },
       });
     },
   });

@@ -69,12 +69,12 @@ export function kvHandlers(member: Member, header: ResponseHeader): Route[] {
     encodedBytes: number,
     call: UnaryCall,
     kind: Kind,
-    encode: (outcome: Extract<Outcome, { kind: Kind }>) => Uint8Array,
+    encode: (header: ResponseHeader, outcome: Extract<Outcome, { kind: Kind }>) => Uint8Array,
   ): void {
     proposeFor(member, call, operation, encodedBytes, (error, outcome) => {
       if (error !== null) fail(call, error);
       else if (outcome?.kind !== kind) throw new Error('an operation gave an outcome of another kind');
-      else answer(call, () => encode(outcome as Extract<Outcome, { kind: Kind }>));
+      else answer(call, () => encode(header, outcome as Extract<Outcome, { kind: Kind }>));
     });
   }
 
@@ -97,10 +97,11 @@ export function kvHandlers(member: Member, header: ResponseHeader): Route[] {
       return;
     }
     const operation = readsNegativeRevision(given) ? atCurrentRevision(given) : given;
-    if (!isReadOnly(operation)) {
-      propose(operation, encodedBytes, call, 'txn', (outcome) => encodeTxnResponse(header, outcome));
-      return;
-    }
+    if (isReadOnly(operation)) readOnlyTxn(operation, call);
+    else propose(operation, encodedBytes, call, 'txn', encodeTxnResponse);
+  }
+
+  function readOnlyTxn(operation: TxnOperation, call: UnaryCall): void {
     const read = (): void =>
       readTxn(member.store, operation, (error, outcome) => {
         if (error !== null) fail(call, error);
@@ -141,7 +142,7 @@ export function kvHandlers(member: Member, header: ResponseHeader): Route[] {
       unaryMethod(member, decodePutRequest, (operation, call, encodedBytes) => {
         const refusal = checkPut(operation);
         if (refusal !== null) refuse(call, refusal);
-        else propose(operation, encodedBytes, call, 'put', (outcome) => encodePutResponse(header, outcome));
+        else propose(operation, encodedBytes, call, 'put', encodePutResponse);
       }),
     ],
     [
@@ -149,11 +150,7 @@ export function kvHandlers(member: Member, header: ResponseHeader): Route[] {
       unaryMethod(member, decodeDeleteRangeRequest, (operation, call, encodedBytes) => {
         const refusal = checkDeleteRange(operation);
         if (refusal !== null) refuse(call, refusal);
-        else {
-          propose(operation, encodedBytes, call, 'delete-range', (outcome) =>
-            encodeDeleteRangeResponse(header, outcome),
-          );
-        }
+        else propose(operation, encodedBytes, call, 'delete-range', encodeDeleteRangeResponse);
       }),
     ],
     [KV.Txn.path, unaryMethod(member, (bytes) => decodeTxn(bytes, limits.maxTxnOps), txn)],
@@ -171,10 +168,9 @@ function decodeTxn(bytes: Uint8Array, maxTxnOps: number): TxnOperation {
   return isReadOnly(operation) ? decodeTxnRequest(copy(bytes), maxTxnOps) : operation;
 }
 
-function readsNegativeRevision({ success, failure }: TxnOperation): boolean {
-  const reads = (step: TxnStep): boolean =>
-    step.kind === 'range' ? step.revision < 0 : step.kind === 'txn' && readsNegativeRevision(step);
-  return success.some(reads) || failure.some(reads);
+function readsNegativeRevision(step: TxnStep): boolean {
+  if (step.kind !== 'txn') return step.kind === 'range' && step.revision < 0;
+  return step.success.some(readsNegativeRevision) || step.failure.some(readsNegativeRevision);
 }
 
 /** Rewrites negative revisions to 0 ("current"), since the applier would treat them as compacted. */

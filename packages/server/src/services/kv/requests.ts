@@ -121,9 +121,9 @@ function readDeleteRange(reader: WireReader): DeleteRangeOperation {
 }
 
 function readTxn(reader: WireReader, depthLeft: number): TxnOperation {
-  const compare: Compare[] = [];
-  const success: TxnStep[] = [];
-  const failure: TxnStep[] = [];
+  let compare: Compare[] | null = null;
+  let success: TxnStep[] | null = null;
+  let failure: TxnStep[] | null = null;
   while (reader.more) {
     const tag = reader.tag('TxnRequest');
     if (tag !== 0x0a && tag !== 0x12 && tag !== 0x1a) {
@@ -131,11 +131,19 @@ function readTxn(reader: WireReader, depthLeft: number): TxnOperation {
       continue;
     }
     const outer = reader.enter();
-    if (tag === 0x0a) compare.push(readCompare(reader));
-    else (tag === 0x12 ? success : failure).push(readRequestOp(reader, depthLeft));
+    if (tag === 0x0a) compare = appended(compare, readCompare(reader));
+    else if (tag === 0x12) success = appended(success, readRequestOp(reader, depthLeft));
+    else failure = appended(failure, readRequestOp(reader, depthLeft));
     reader.leave(outer);
   }
-  return { kind: 'txn', compare, success, failure };
+  return { kind: 'txn', compare: compare ?? [], success: success ?? [], failure: failure ?? [] };
+}
+
+/** Most lists of a txn have one element, and a `push` to an empty array allocates room for seventeen. */
+function appended<T>(list: T[] | null, item: T): T[] {
+  if (list === null) return [item];
+  list.push(item);
+  return list;
 }
 
 /** The last member of the oneof wins; repeats are not merged. */

@@ -54,11 +54,13 @@ function checkTxnShape(operation: TxnOperation, opsLeft: number): ErrorCode | nu
   for (const { key } of compare) {
     if (key.length === 0) return 'EMPTY_KEY';
   }
-  for (const branch of [success, failure]) {
-    for (const step of branch) {
-      const refusal = checkStep(step, opsLeft - longest);
-      if (refusal !== null) return refusal;
-    }
+  return checkBranch(success, opsLeft - longest) ?? checkBranch(failure, opsLeft - longest);
+}
+
+function checkBranch(steps: readonly TxnStep[], opsLeft: number): ErrorCode | null {
+  for (const step of steps) {
+    const refusal = checkStep(step, opsLeft);
+    if (refusal !== null) return refusal;
   }
   return null;
 }
