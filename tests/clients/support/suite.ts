@@ -13,7 +13,7 @@ import { type Command, hasTools, type Language } from './toolchains.ts';
 import { Wire } from './wire.ts';
 
 const SCALE = Number(process.env.QUORATE_TEST_SCALE ?? 1);
-const EVENTS = 4_000 * SCALE;
+const EVENTS = 10_000 * SCALE;
 /**
  * Time to live of every lease. On a busy machine, where a member takes its time to come back, a client may
  * need longer to renew.

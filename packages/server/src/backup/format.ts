@@ -137,10 +137,7 @@ function checksum(path: string, bytes: Buffer): number {
 
 /** Reads a whole file and checks it. @throws BackupFileError */
 export async function readChecked(storage: BackupStorage, path: string): Promise<Buffer> {
-  const file = await storage.get(path).catch((error: NodeJS.ErrnoException) => {
-    // A bad sector concerns this file alone, unlike an outage or a lack of permission.
-    throw error.code === 'EIO' ? new BackupFileError(path, 'the disk cannot read it') : error;
-  });
+  const file = await storage.get(path);
   if (file === null) throw new BackupFileError(path, null);
   const end = file.length - CRC_BYTES;
   if (end < MAGIC_BYTES || file.readUInt32BE(end) !== checksum(path, file.subarray(0, end))) {
