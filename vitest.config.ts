@@ -44,12 +44,15 @@ const PROJECTS = long
       { name: 'alone', include: files.filter((file) => !canShare(file)) },
     ];
 
+/** Started last, one of these would keep the other worker idle for minutes. */
+const EARLY = /server-sim\.long|\/nemesis\/.*\.long/;
 /** These come last, in this order, so that `tests/clients/build.ts` has the time to compile for them. */
 const LATE = [/tests\/clients\/\w+\.long/, /clients\/programs\//, /clients\/kubernetes\//];
 
-class CompiledLast extends BaseSequencer {
+class Scheduled extends BaseSequencer {
   override async sort(specifications: TestSpecification[]): Promise<TestSpecification[]> {
-    const rank = ({ moduleId }: TestSpecification) => LATE.findIndex((late) => late.test(moduleId));
+    const rank = ({ moduleId }: TestSpecification) =>
+      EARLY.test(moduleId) ? -2 : LATE.findIndex((late) => late.test(moduleId));
     return (await super.sort(specifications)).sort((a, b) => rank(a) - rank(b));
   }
 }
@@ -70,6 +73,6 @@ export default defineConfig({
     hookTimeout: 60_000,
     expect: { poll: { timeout: 30_000 } },
     maxWorkers: 2,
-    sequence: { sequencer: CompiledLast },
+    sequence: { sequencer: Scheduled },
   },
 });
