@@ -36,7 +36,8 @@ const PROJECTS = long
         name: 'simulated',
         include: files.filter(isSimulated),
         setupFiles: ['tests/support/low-priority.ts'],
-        testTimeout: 3_600_000,
+        // They get only the time that is left over, so one may last as long as all other tests together.
+        testTimeout: 4 * 3_600_000,
       },
     ]
   : [

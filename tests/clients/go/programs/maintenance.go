@@ -3,7 +3,9 @@ package programs
 import (
 	"context"
 	"fmt"
+	"slices"
 
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"quorate.invalid/tests/clients/go/trial"
@@ -31,10 +33,17 @@ func (m *maintenance) Round(ctx context.Context, round int) error {
 	for _, endpoint := range m.trial.Endpoints {
 		m.trial.Call(ctx, "status", func(ctx context.Context) error {
 			status, err := m.client.Status(ctx, endpoint)
-			if err == nil && (status.Version == "" || status.DbSize == 0 || len(status.Errors) > 0) {
+			if err != nil {
+				return err
+			}
+			// A member that has just come back says so, as etcd does. That is judged like a call's error.
+			if slices.Equal(status.Errors, []string{rpctypes.ErrNoLeader.Error()}) {
+				return rpctypes.ErrNoLeader
+			}
+			if status.Version == "" || status.DbSize == 0 || len(status.Errors) > 0 {
 				m.trial.Wrong("status of %s: %v", endpoint, status)
 			}
-			return err
+			return nil
 		})
 		m.trial.Call(ctx, "defragment", func(ctx context.Context) error {
 			_, err := m.client.Defragment(ctx, endpoint)
