@@ -28,8 +28,7 @@ export function receiveProposals(raft: Raft, message: Message): void {
 
 function dropReason(raft: Raft, proposal: Proposal): ProposeDropReason | null {
   // This leader has been removed; see `maybeStepDown`.
-  const { own } = raft.tracker;
-  if (own === undefined || own.learner) return 'not-a-member';
+  if (!raft.tracker.isVoter(raft.id)) return 'not-a-member';
   if (raft.transferee !== NONE) return 'transferring';
   if (proposal.type === EntryType.confChange) {
     const reason = confChangeDropReason(raft, proposal.data);

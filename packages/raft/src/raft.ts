@@ -96,7 +96,7 @@ export class Raft {
     });
     assert(this.term >= this.log.lastTerm, 'storage: no entry is newer than the term of its node', this.term);
     this.confScannedTo = this.log.applied;
-    this.tracker = new Tracker(this.id, start, {
+    this.tracker = new Tracker(start, {
       maxCount: this.config.maxInflightMessages,
       maxBytes: this.config.maxInflightBytes,
     });

@@ -66,7 +66,7 @@ export function startEarlyReads(raft: Raft): void {
 export function startRound(raft: Raft): void {
   const round = raft.rules.nextReadRound(raft.reads.round);
   raft.reads.started(round);
-  const { own } = raft.tracker;
+  const own = raft.tracker.progress.get(raft.id);
   if (own !== undefined) own.ackedRound = round;
   broadcastHeartbeat(raft, round);
   confirmRounds(raft);

@@ -1,5 +1,5 @@
 /**
- * The implementation of `KeyRecord`. Its bytes can load lazily, so that a put does not read the old value
+ * The implementation of `KeyRecord`. Its bytes can load lazily, so that a delete does not read the old value
  * unless asked. They must be loaded in the turn the record was returned, before compaction can remove them.
  */
 

@@ -145,7 +145,7 @@ export function maybeCommit(raft: Raft): boolean {
 
 /** Advances the leader's own match index to what is durable, and commits if possible. */
 export function advanceOwnMatch(raft: Raft): void {
-  const { own } = raft.tracker;
+  const own = raft.tracker.progress.get(raft.id);
   if (own === undefined) return;
   if (own.maybeAdvance(raft.rules.ownMatch(raft.log.persisted, raft.log.lastIndex))) maybeCommit(raft);
 }

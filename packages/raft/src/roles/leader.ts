@@ -22,7 +22,7 @@ export function becomeLeader(raft: Raft): void {
   raft.role = 'leader';
   raft.leader = raft.id;
   raft.forwarding = [];
-  const { own } = raft.tracker;
+  const own = raft.tracker.progress.get(raft.id);
   if (own !== undefined) {
     own.becomeReplicate();
     own.recentlyActive = true;
@@ -97,7 +97,7 @@ export function tickLeader(raft: Raft): void {
 
 /** Whether a quorum was heard from since the last check, which starts the next period (thesis §6.2). */
 function quorumActive(raft: Raft): boolean {
-  const { own } = raft.tracker;
+  const own = raft.tracker.progress.get(raft.id);
   if (own !== undefined) own.recentlyActive = true;
   const active = raft.rules.elected(raft.conf, raft.tracker.active) === 'won';
   for (const [id, progress] of raft.tracker.progress) {

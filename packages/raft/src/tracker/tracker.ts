@@ -8,15 +8,12 @@ import { Inflights } from './inflights.ts';
 import { Progress } from './progress.ts';
 
 export class Tracker {
-  readonly #ownId: NodeId;
   readonly #limits: { maxCount: number; maxBytes: number };
   #conf: ConfState;
   #progress = new Map<NodeId, Progress>();
-  #own: Progress | undefined;
   #votes = new Map<NodeId, boolean>();
 
-  constructor(ownId: NodeId, conf: ConfState, limits: { maxCount: number; maxBytes: number }) {
-    this.#ownId = ownId;
+  constructor(conf: ConfState, limits: { maxCount: number; maxBytes: number }) {
     this.#limits = limits;
     this.#conf = conf;
     this.reconfigure(conf, 1);
@@ -33,11 +30,6 @@ export class Tracker {
   /** Progress of each member, in order of id. */
   get progress(): ReadonlyMap<NodeId, Progress> {
     return this.#progress;
-  }
-
-  /** This node's progress, unless it is no member. Kept at hand, because every proposal needs it. */
-  get own(): Progress | undefined {
-    return this.#own;
   }
 
   isMember(id: NodeId): boolean {
@@ -69,7 +61,6 @@ export class Tracker {
         this.#progress.set(id, fresh);
       }
     }
-    this.#own = this.#progress.get(this.#ownId);
   }
 
   /** Resets all progress for a new term. */
@@ -77,7 +68,6 @@ export class Tracker {
     for (const [id, progress] of this.#progress) {
       this.#progress.set(id, this.#fresh(next, progress.learner));
     }
-    this.#own = this.#progress.get(this.#ownId);
   }
 
   resetVotes(): void {
