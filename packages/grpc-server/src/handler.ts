@@ -118,7 +118,7 @@ export interface StreamListener {
 
 export interface UnaryHandler {
   readonly kind: 'unary';
-  /** @param request the message bytes: valid only during this turn, copy what outlives it */
+  /** @param request the message bytes: valid only until `handle` returns; copy what outlives it */
   handle(request: Uint8Array, call: UnaryCall): void;
 }
 

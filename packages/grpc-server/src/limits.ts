@@ -38,7 +38,10 @@ export interface Limits {
   readonly connectionQueueBytes: number;
   /** Response bytes queued in the whole server past which stalled streams are reset, oldest stall first. */
   readonly serverQueueBytes: number;
-  /** Bytes of control frames that a peer may leave unread before it is disconnected. */
+  /**
+   * Bytes of control frames that a peer may leave unread before it is disconnected. With as many bytes of
+   * unread header blocks, its new streams are refused.
+   */
   readonly maxUnreadControlBytes: number;
   /** Server-wide cancelled unary calls whose handlers still run. Beyond it, new calls are refused. */
   readonly maxAbandonedCalls: number;

@@ -465,6 +465,67 @@ test('answers for a peer that has stopped are given up when the server is short 
   peer.end();
 });
 
+test('a stream whose window SETTINGS shrinks below zero waits until it is open again', async () => {
+  const peer = attacker();
+  peer.send(Buffer.concat([settings(setting(4, 1 << 20)), call(1, '/test.Test/Big', '100000')]));
+  await peer.until(() => peer.find(FrameType.DATA, 1));
+  peer.send(Buffer.concat([settings(setting(4, 0)), frame(FrameType.WINDOW_UPDATE, 0, 0, uint32(1 << 20))]));
+  await peer.ping();
+  expect(server.stats().queuedResponseBytes).toBe(100_005 - 65_535);
+  peer.send(frame(FrameType.WINDOW_UPDATE, 0, 1, uint32(1 << 20)));
+  expect((await peer.answered(1)).body).toHaveLength(100_005);
+  peer.end();
+});
+
+test("streams behind the connection's shut window are given up too when memory is short", async () => {
+  start({ serverQueueBytes: 500_000 });
+  const peer = attacker();
+  peer.send(Buffer.concat([settings(setting(4, 0x7fffffff)), call(1, '/test.Test/Big', '1000000')]));
+  await peer.until(() => peer.find(FrameType.DATA, 1));
+  advance(8_000);
+  expect(server.stats().queuedResponseBytes).toBe(0);
+  peer.end();
+});
+
+test('requests that wait behind unread answers count as held, and go when they are cancelled', async () => {
+  start({ connectionQueueBytes: 1_000, maxHeldRequestBytes: 25_000 });
+  const peer = attacker();
+  peer.send(Buffer.concat([settings(setting(4, 0)), call(1, '/test.Test/Big', '2000')]));
+  for (const id of [3, 5, 7]) peer.send(call(id, '/test.Test/Echo', new Uint8Array(10_000)));
+  expect((await peer.answered(7)).fields.get('grpc-status')).toBe('8');
+  peer.send(frame(FrameType.RST_STREAM, 0, 3, uint32(ErrorCode.CANCEL)));
+  await peer.ping();
+  expect(server.stats().heldRequestBytes).toBe(10_005);
+  peer.send(settings(setting(4, 65_535)));
+  expect((await peer.answered(5)).body).toHaveLength(10_005);
+  expect(server.stats().heldRequestBytes).toBe(0);
+  peer.end();
+});
+
+test('errors for a peer that does not read are bounded, although flow control does not cover them', async () => {
+  const peer = attacker();
+  await peer.ping();
+  peer.socket.pause();
+  await flood(peer, 10_000, (index) => call(odd(index), '/test.Test/Fail', 'x'.repeat(200)));
+  expect(ends).toEqual(['the peer does not read our answers']);
+  expect(server.stats().streamsTotal).toBeLessThan(2_000);
+});
+
+test.each([
+  ['frame', data(1, message('hello')), (bytes: Buffer) => bytes],
+  ['message', message('hello'), (bytes: Buffer) => data(1, bytes)],
+])('a stream that goes on has no timeout, even if each read ends within a %s', async (_name, unit, wrap) => {
+  const peer = attacker();
+  peer.send(Buffer.concat([headers(1, grpcFields('/test.Test/Chat')), wrap(unit.subarray(0, 7))]));
+  for (let count = 0; count < 10; count++) {
+    peer.send(wrap(Buffer.concat([unit.subarray(7), unit.subarray(0, 7)])));
+    await goodIsServed();
+    advance(10_000);
+  }
+  expect([...refusals]).toEqual([]);
+  peer.end();
+});
+
 test.each([
   ['no byte at all', Buffer.alloc(0), 10_000],
   ['half a preface', preface.subarray(0, 20), 10_000],

@@ -81,6 +81,11 @@ export abstract class Call implements CallContext, DeadlineEntry {
     this.stream.reserve(responseBytes);
   }
 
+  /** See `StreamHost.defer`. */
+  defer(start: () => void): void {
+    this.stream.connection.defer(this.stream, start);
+  }
+
   get peer(): string {
     return this.stream.connection.peer.address;
   }

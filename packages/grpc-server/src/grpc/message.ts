@@ -76,7 +76,7 @@ export class MessageReader {
   }
 
   /**
-   * The next whole message, or undefined. It is valid during this turn; for longer if `owned`.
+   * The next whole message, or undefined. It is valid as long as the fed bytes; for longer if `owned`.
    * @throws GrpcError when the prefix is wrong or the message too long
    */
   next(): Buffer | undefined {
@@ -132,7 +132,8 @@ export class MessageReader {
     const total = held + end - start;
     if (!this.#isOwned || this.#end + end - start > this.#bytes.length) {
       const claimed = held >= MESSAGE_PREFIX_BYTES ? MESSAGE_PREFIX_BYTES + this.#length() : total;
-      const wanted = Math.max(total, Math.min(claimed, GROWTH * total));
+      // Messages pile up while the handler is paused. Without room to spare, each frame would copy them all.
+      const wanted = claimed < total ? total + (total >>> 1) : Math.min(claimed, GROWTH * total);
       const freed = this.#isOwned ? this.#bytes.length : 0;
       if (this.#counters.heldRequestBytes + wanted - freed > this.#maxHeldBytes) {
         throw new GrpcError(

@@ -59,6 +59,7 @@ export class StreamCallImpl extends Call implements StreamCall, StreamConsumer {
       while (!this.#paused && !this.ended) {
         const message = this.#reader.next();
         if (message === undefined) break;
+        this.waitingSinceMs = Number.POSITIVE_INFINITY;
         const { compressed, owned } = this.#reader;
         let plain = this.plain(message, compressed);
         // The handler may keep the bytes, so copy them unless they fill most of a reassembly buffer.

@@ -33,11 +33,9 @@ export class UnaryCallImpl extends Call implements UnaryCall, StreamConsumer {
 
   onData(bytes: Buffer, start: number, end: number, endStream: boolean): void {
     if (this.#phase !== 'receiving') return;
-    if (endStream && this.#reader === undefined && this.#isWhole(bytes, start, end)) {
-      this.#admit(bytes.subarray(start + MESSAGE_PREFIX_BYTES, end), false, null);
-      return;
-    }
-    this.guarded(() => this.#reassemble(bytes, start, end, endStream));
+    const isWhole = endStream && this.#reader === undefined && this.#isWhole(bytes, start, end);
+    if (isWhole && this.connection.admitsCalls) this.#run(bytes.subarray(start + MESSAGE_PREFIX_BYTES, end));
+    else this.guarded(() => this.#reassemble(bytes, start, end, endStream));
   }
 
   /** Whether the bytes are exactly one uncompressed message within the size limit. */
@@ -72,35 +70,30 @@ export class UnaryCallImpl extends Call implements UnaryCall, StreamConsumer {
       return;
     }
     if (reader.held === 0) throw new GrpcError(Status.UNIMPLEMENTED, 'a unary call has no request message');
+    if (this.connection.admitsCalls) {
+      this.#runFrom(reader);
+      return;
+    }
+    // The client has too many unread responses. In the reader, its request counts as held.
+    reader.check();
+    reader.keep();
+    this.waitingSinceMs = Number.POSITIVE_INFINITY;
+    this.defer(() => this.guarded(() => this.#runFrom(reader)));
+  }
+
+  #runFrom(reader: MessageReader): void {
     const { memory } = reader;
     const message = reader.next();
     if (message === undefined) throw new GrpcError(Status.INTERNAL, 'unexpected EOF');
-    const isOwned = reader.owned || reader.compressed;
-    this.#admit(this.plain(message, reader.compressed), isOwned, memory);
+    this.#run(this.plain(message, reader.compressed));
+    if (memory !== null) this.environment.reassemblyPool.release(memory);
   }
 
-  /**
-   * Starts the handler, or defers it while the client has too many unread responses.
-   * @param memory the reassembly buffer to return afterwards
-   */
-  #admit(message: Buffer, isOwned: boolean, memory: Buffer | null): void {
+  #run(message: Buffer): void {
     this.waitingSinceMs = Number.POSITIVE_INFINITY;
     this.environment.observer?.messageReceived?.(this.request.path, message.length);
-    const { connection } = this.stream;
-    if (connection.admitsCalls) {
-      this.#run(message, memory);
-      return;
-    }
-    const kept = isOwned ? message : Buffer.from(message);
-    connection.defer(() => {
-      if (!this.ended) this.#run(kept, memory);
-    });
-  }
-
-  #run(message: Buffer, memory: Buffer | null): void {
     this.#phase = 'running';
     this.#handler.handle(message, this);
-    if (memory !== null) this.environment.reassemblyPool.release(memory);
   }
 
   // ── The response ─────────────────────────────────────────────────────────────────────────────────────────

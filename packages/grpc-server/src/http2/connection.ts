@@ -96,7 +96,7 @@ export class Connection implements ReceiverHost, StreamHost {
   /** Streams that still count: open ones, and closed ones whose handlers have not ended. */
   #runningStreams = 0;
   /** Unary calls that wait until less is queued for this peer. */
-  #backlog: (() => void)[] = [];
+  readonly #backlog = new Map<Stream, () => void>();
 
   readonly #wire: Wire;
   readonly #reader: FrameReader;
@@ -106,6 +106,8 @@ export class Connection implements ReceiverHost, StreamHost {
   #flushScheduled = false;
   /** Bytes of control frames that the socket has not accepted yet. */
   #unreadControlBytes = 0;
+  /** The same of header blocks, which flow control does not hold back either. */
+  #unreadHeadBytes = 0;
   #probeAcknowledgedMs = Number.NEGATIVE_INFINITY;
   /** Output since then, counted up to `BULK_BYTES`. */
   #bytesSinceProbe = 0;
@@ -195,6 +197,7 @@ export class Connection implements ReceiverHost, StreamHost {
       return;
     }
     this.#keepalive.received(this.nowMs);
+    const framesBefore = this.#reader.frames;
     try {
       this.#reader.push(chunk);
     } catch (error) {
@@ -202,8 +205,11 @@ export class Connection implements ReceiverHost, StreamHost {
       this.fail(error);
       return;
     }
-    const incomplete = this.#reader.awaitsPreface || this.#reader.awaitsFrame || this.#receiver.awaitsBlock;
-    if (!incomplete) this.#incompleteSinceMs = 0;
+    const { awaitsPreface, awaitsFrame, frames } = this.#reader;
+    const { awaitsBlock } = this.#receiver;
+    if (!(awaitsPreface || awaitsFrame || awaitsBlock)) this.#incompleteSinceMs = 0;
+    // On a busy link every read may end within a frame, but not within the same one.
+    else if (frames > framesBefore && !awaitsBlock) this.#incompleteSinceMs = this.nowMs;
     else this.#incompleteSinceMs ||= this.nowMs;
   }
 
@@ -213,7 +219,13 @@ export class Connection implements ReceiverHost, StreamHost {
     this.nowMs = this.host.monotonicMs();
     this.sender.blocked = false;
     this.#blockedSinceMs = 0;
+    this.#socketTookAll();
     this.flush();
+  }
+
+  #socketTookAll(): void {
+    this.#unreadControlBytes = 0;
+    this.#unreadHeadBytes = 0;
   }
 
   /** The socket has ended, from the other side or by an error. */
@@ -339,6 +351,7 @@ export class Connection implements ReceiverHost, StreamHost {
 
   #streamClosed(stream: Stream): void {
     this.streams.delete(stream.id);
+    if (this.#backlog.size > 0) this.#backlog.delete(stream);
     if (stream.released) this.#streamDone();
     if (this.#phase === 'draining') this.#maybeEndDrain();
   }
@@ -427,6 +440,7 @@ export class Connection implements ReceiverHost, StreamHost {
       if (!this.#mayReset()) return 'resets';
       this.#guard.refusesStreams = false;
     }
+    if (this.#unreadHeadBytes > this.limits.maxUnreadControlBytes) return 'maxUnreadControlBytes';
     if (this.#runningStreams >= this.limits.maxConcurrentStreams) return 'maxConcurrentStreams';
     const { abandonedCalls } = this.host.counters;
     return abandonedCalls < this.limits.maxAbandonedCalls ? undefined : 'maxAbandonedCalls';
@@ -437,7 +451,7 @@ export class Connection implements ReceiverHost, StreamHost {
     let unreadSinceMs = 0;
     for (const stream of this.streams.values()) {
       if (stream.queuedBytes === 0) continue;
-      stream.stalledSinceMs ||= this.#blockedSinceMs;
+      stream.stalledSinceMs ||= this.sender.window.available > 0 ? this.#blockedSinceMs : this.nowMs;
       if (stream.stalledSinceMs === 0 || stream.stalledSinceMs >= beforeMs) continue;
       into.push(stream);
       if (stream.sendEnd !== 'none') unreadSinceMs = stream.stalledSinceMs;
@@ -467,13 +481,16 @@ export class Connection implements ReceiverHost, StreamHost {
     return this.sender.queuedBytes === 0 && this.#writer.length === 0 && writableLength === 0 && !destroyed;
   }
 
-  /** Keeps a complete unary call until `admitsCalls`. Bounded by the number of streams. */
-  defer(start: () => void): void {
-    this.#backlog.push(start);
+  defer(stream: Stream, start: () => void): void {
+    this.#backlog.set(stream, start);
   }
 
   #runBacklog(): void {
-    while (this.#backlog.length > 0 && this.admitsCalls) this.#backlog.shift()!();
+    for (const [stream, start] of this.#backlog) {
+      if (!this.admitsCalls) return;
+      this.#backlog.delete(stream);
+      start();
+    }
   }
 
   // ── Output ───────────────────────────────────────────────────────────────────────────────────────────────
@@ -489,7 +506,7 @@ export class Connection implements ReceiverHost, StreamHost {
     this.#flushScheduled = false;
     if (this.#phase === 'closed') return;
     this.sender.fill();
-    if (this.#backlog.length > 0) this.#runBacklog();
+    if (this.#backlog.size > 0) this.#runBacklog();
     if (this.#bytesSinceProbe < BULK_BYTES) {
       this.#bytesSinceProbe += this.#writer.length;
       if (this.#bytesSinceProbe >= BULK_BYTES) this.host.probes.expedite(this);
@@ -499,7 +516,7 @@ export class Connection implements ReceiverHost, StreamHost {
       counters.sentBytesTotal += this.#writer.length;
       counters.writesTotal++;
       if (this.#wire.write(this.#writer.take())) {
-        this.#unreadControlBytes = 0;
+        this.#socketTookAll();
       } else {
         this.sender.blocked = true;
         this.#blockedSinceMs ||= this.nowMs;
@@ -522,6 +539,7 @@ export class Connection implements ReceiverHost, StreamHost {
     // RFC 7541 §4.2: a change of the table's size is announced at the beginning of the next block.
     if (this.#encoder.updatePending) bytes = Buffer.concat([this.#encoder.takeUpdate(), bytes]);
     this.#writer.headers(stream.id, bytes, endStream);
+    this.#unreadHeadBytes += bytes.length;
     this.sender.sentFrames++;
   }
 
@@ -582,7 +600,6 @@ export class Connection implements ReceiverHost, StreamHost {
   #countControlFrame(frameBytes: number): void {
     this.#unreadControlBytes += frameBytes;
     this.#wantFlush();
-    // The count resets on every flush that the socket accepts.
     if (this.sender.blocked && this.#unreadControlBytes > this.limits.maxUnreadControlBytes) {
       this.#closeForTimeout('the peer does not read our answers', 'maxUnreadControlBytes');
     }
@@ -670,7 +687,6 @@ export class Connection implements ReceiverHost, StreamHost {
   }
 
   #endStreams(): void {
-    this.#backlog = [];
     for (const stream of [...this.streams.values()]) this.#abandon(stream, 'connection');
   }
 }

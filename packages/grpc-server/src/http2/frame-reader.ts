@@ -21,6 +21,8 @@ const none = Buffer.alloc(0);
 const LARGE_HELD_BYTES = 2 * 1024;
 
 export class FrameReader {
+  /** Whole frames so far. */
+  frames = 0;
   readonly #sink: FrameSink;
   readonly #maxFrameBytes: number;
   readonly #pool: ReassemblyPool | null;
@@ -106,6 +108,7 @@ export class FrameReader {
     // §4.1: the reserved bit "MUST be ignored when receiving".
     const streamId =
       ((bytes[at + 5]! & 0x7f) << 24) | (bytes[at + 6]! << 16) | (bytes[at + 7]! << 8) | bytes[at + 8]!;
+    this.frames++;
     this.#sink.onFrame(bytes[at + 3]!, bytes[at + 4]!, streamId, bytes, at + FRAME_HEADER_BYTES, end);
   }
 

@@ -136,11 +136,10 @@ export class SendQueue implements StreamSender {
       if (stream === undefined) break;
       // The stream was closed while in the ready list.
       if (stream.queuedBytes === 0) continue;
-      this.#sendFrame(stream);
-      if (stream.queuedBytes > 0) {
-        if (stream.sendWindow.available > 0) this.#makeReady(stream);
-        else stream.stalledSinceMs ||= this.#host.currentMs();
-      } else if (stream.sendEnd !== 'none') {
+      // SETTINGS may have shut its window meanwhile (RFC 9113 §6.9.2).
+      if (stream.sendWindow.available > 0) this.#sendFrame(stream);
+      if (stream.queuedBytes > 0) this.#schedule(stream);
+      else if (stream.sendEnd !== 'none') {
         // END_STREAM may already have gone out with the last frame.
         if (canSend(stream.state)) this.#writeEnd(stream);
       } else if (stream.wantsDrain) {
@@ -160,8 +159,7 @@ export class SendQueue implements StreamSender {
     stream.queuedBytes += bytes.length;
     this.queuedBytes += bytes.length;
     this.#counters.queuedResponseBytes += bytes.length;
-    if (stream.sendWindow.available > 0) this.#makeReady(stream);
-    else stream.stalledSinceMs ||= this.#host.currentMs();
+    this.#schedule(stream);
     this.#host.wantFlush();
     if (stream.queuedBytes < this.#highWaterBytes) return true;
     stream.wantsDrain = true;
@@ -223,6 +221,12 @@ export class SendQueue implements StreamSender {
   #uncount(bytes: number): void {
     this.queuedBytes -= bytes;
     this.#counters.queuedResponseBytes -= bytes;
+  }
+
+  /** A stream with queued bytes is either ready or stalled. */
+  #schedule(stream: Stream): void {
+    if (stream.sendWindow.available > 0) this.#makeReady(stream);
+    else stream.stalledSinceMs ||= this.#host.currentMs();
   }
 
   #makeReady(stream: Stream): void {

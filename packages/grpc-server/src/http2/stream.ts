@@ -47,7 +47,8 @@ export interface StreamHost {
   readonly admitsCalls: boolean;
   /** Whether the transport and the socket are done with all the bytes that they were given. */
   readonly hasSentAll: boolean;
-  defer(start: () => void): void;
+  /** Calls `start` once `admitsCalls` holds, unless the stream has closed by then. */
+  defer(stream: Stream, start: () => void): void;
   sendHead(stream: Stream, block: FieldBlock, endStream: boolean): void;
   sendWindowUpdate(streamId: number, increment: number): void;
   resetStream(stream: Stream, code: ErrorCode): void;

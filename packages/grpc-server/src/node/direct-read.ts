@@ -20,7 +20,7 @@ let memory: ArrayBuffer | undefined;
 
 /**
  * Calls `onChunk` with everything that `socket` reads from now on. Nothing may pause the socket.
- * @param onChunk its bytes are valid until the end of the turn
+ * @param onChunk its bytes are valid until it returns
  */
 export function readDirectly(socket: Socket, onChunk: (chunk: Buffer) => void): void {
   // The listener also starts the flow of data.

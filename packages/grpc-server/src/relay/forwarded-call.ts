@@ -132,7 +132,7 @@ export class ForwardedUnary extends ForwardedCall {
   #pull(connection: StreamHost): void {
     if (!this.isOpen) return;
     if (connection.admitsCalls) this.send(Kind.PULL);
-    else connection.defer(() => this.#pull(connection));
+    else this.call?.defer(() => this.#pull(connection));
   }
 }
 
