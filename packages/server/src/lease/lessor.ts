@@ -236,13 +236,20 @@ export class Lessor {
       // Its revocation may already be in flight, so the renewal must not succeed.
       if (!this.#waiters.has(id)) this.#waiters.set(id, []);
       this.#waiters.get(id)!.push(done);
-    } else if (this.#mayHaveRemainder(lease)) {
-      this.#clearCheckpoint(lease, done);
     } else {
-      this.#expiry.set(lease, this.#env.monotonicMs() + lease.ttlSec * 1000);
-      this.renewedTotal++;
-      done(null, lease.ttlSec);
+      this.#restartTtl(lease, done);
     }
+  }
+
+  /** Moves the expiry at once, so that the lease cannot run out while its checkpoint is being cleared. */
+  #restartTtl(lease: Lease, done: Renewed): void {
+    this.#expiry.set(lease, this.#env.monotonicMs() + lease.ttlSec * 1000);
+    if (this.#mayHaveRemainder(lease)) {
+      this.#clearCheckpoint(lease, done);
+      return;
+    }
+    this.renewedTotal++;
+    done(null, lease.ttlSec);
   }
 
   /**

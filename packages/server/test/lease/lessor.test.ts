@@ -397,6 +397,16 @@ describe('checkpoints', () => {
     expect(world.lessor.view(1n)!.remainingMs).toBe(1_000_000);
   });
 
+  it('a renewal that came in time keeps the lease while its remainder is being cleared', () => {
+    world.grant(1n, 200);
+    world.env.advance(199_990);
+    world.commitMs = 50;
+    const renewal = world.renew(1n);
+    world.env.advance(200);
+    expect(renewal.answer).toBe(200);
+    expect(world.lessor.exists(1n)).toBe(true);
+  });
+
   it('renewals of a short lease cost the log nothing', () => {
     world.grant(1n, 60);
     for (let round = 0; round < 10; round++) {
