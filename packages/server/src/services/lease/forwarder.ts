@@ -33,8 +33,6 @@ interface PendingRequest {
 
 interface Renewal extends PendingRequest {
   readonly id: bigint;
-  /** Whether the lease existed locally when the request arrived. */
-  readonly known: boolean;
   readonly done: (error: Error | null, ttlSec: number) => void;
 }
 
@@ -57,10 +55,9 @@ export class LeaseForwarder {
 
   /** Unless abandoned, calls `done` once with the granted TTL, or 0 for an unknown or expired lease. */
   renew(id: bigint, abandoned: () => boolean, done: (error: Error | null, ttlSec: number) => void): void {
-    const { lessor, env, limits } = this.#member;
+    const { env, limits } = this.#member;
     const renewal: Renewal = {
       id,
-      known: lessor.exists(id),
       expiresMs: env.monotonicMs() + limits.requestTimeoutMs,
       abandoned,
       attempt: () => {
@@ -168,22 +165,22 @@ export class LeaseForwarder {
   }
 
   #forwardRenewals(renewals: readonly Renewal[]): void {
+    const { lessor } = this.#member;
+    const existed = renewals.map(({ id }) => lessor.exists(id));
     const request = Buffer.allocUnsafe(renewals.length * ID_BYTES);
     for (const [at, { id }] of renewals.entries()) request.writeBigInt64BE(id, at * ID_BYTES);
     this.#callLeader(RENEW, request, renewals, (response) => {
       if (response.length !== request.length) return false;
       for (const [at, renewal] of renewals.entries()) {
         const ttlSec = Number(response.readBigInt64BE(at * ID_BYTES));
-        if (ttlSec === RETRY_LATER) this.#retry(renewal);
-        else if (!renewal.abandoned()) renewal.done(null, this.#wasRevoked(renewal) ? 0 : ttlSec);
+        // A success must not follow a revocation applied here (case-54). Nor is 0 sure to be right: the id
+        // may have been granted again, which only the leader knows.
+        const isOvertaken = ttlSec > 0 && existed[at] && !lessor.exists(renewal.id);
+        if (ttlSec === RETRY_LATER || isOvertaken) this.#retry(renewal);
+        else if (!renewal.abandoned()) renewal.done(null, ttlSec);
       }
       return true;
     });
-  }
-
-  /** A renewal must not report success after the revocation has been applied here (case-54). */
-  #wasRevoked({ known, id }: Renewal): boolean {
-    return known && !this.#member.lessor.exists(id);
   }
 
   #forwardTimeToLive(

@@ -1,0 +1,44 @@
+import { SimEnv } from '@quorate/testing';
+import { expect, test } from 'vitest';
+import { type ForwarderMember, LeaseForwarder } from './forwarder.ts';
+
+/** A follower that applies a lease's revocation while the leader's answer to a renewal is on its way. */
+function renewAcrossRevocation(leaderAnswers: bigint[]): number[] {
+  const env = new SimEnv(1, 0);
+  let exists = true;
+  const call: ForwarderMember['network']['call'] = (_to, _method, _request, _timeoutMs, done) => {
+    const response = Buffer.alloc(8);
+    response.writeBigInt64BE(leaderAnswers.shift()!);
+    exists = false;
+    done(null, response);
+  };
+  const follower = {
+    env,
+    memberId: 1n,
+    leader: 2n,
+    ended: false,
+    limits: { requestTimeoutMs: 7_000 },
+    lessor: { primary: false, exists: () => exists },
+    network: { onCall() {}, call },
+    onLeaderChange() {},
+  } as unknown as ForwarderMember;
+  const answers: number[] = [];
+  new LeaseForwarder(follower).renew(
+    7n,
+    () => false,
+    (error, ttlSec) => {
+      expect(error).toBeNull();
+      answers.push(ttlSec);
+    },
+  );
+  env.advance(1_000);
+  return answers;
+}
+
+test('case-54 a renewal that a revocation has overtaken answers 0', () => {
+  expect(renewAcrossRevocation([60n, 0n])).toEqual([0]);
+});
+
+test('a lease that was granted again is renewed, though the follower has applied only the revocation', () => {
+  expect(renewAcrossRevocation([60n, 60n])).toEqual([60]);
+});
