@@ -9,6 +9,8 @@
  * by key and create revision. A waiter is told that it holds the lock only after a linearizable read shows
  * its key still attached to its lease (case-57). The lease can still expire afterwards, so holders should
  * guard their writes with the create revision.
+ *
+ * While a call that has given up cleans up, other calls with its key neither join nor are given the lock.
  */
 
 import type { CallContext } from '@quorate/grpc-server';
@@ -22,11 +24,13 @@ import { rangeOfKey } from '../kv/requests.ts';
 import { DeletionWatcher } from './deletion-watcher.ts';
 import { createdAt, deleteStep, putStep, queueKeyOf, queuePrefix, txnIf } from './operations.ts';
 import { type QueueIndex, QueueIndexes } from './queue-index.ts';
+import { type SharedKey, SharedKeys } from './shared-keys.ts';
 
 /** TTL of the lease granted to a caller that brings none. It is never renewed (sem-200). */
 const OWN_LEASE_TTL_SEC = 60;
-/** Delay before retrying a read after a transient error. */
+/** Delay before retrying after a transient error. For a deletion it grows with each retry. */
 const RETRY_MS = 100;
+const MAX_DELETE_RETRIES = 10;
 
 const TRANSIENT: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   'NO_LEADER',
@@ -34,7 +38,12 @@ const TRANSIENT: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   'REQUEST_TIMED_OUT',
   'TIMEOUT_DUE_TO_LEADER_FAIL',
   'TIMEOUT_DUE_TO_CONNECTION_LOST',
+  'TOO_MANY_REQUESTS',
 ]);
+
+function isTransient(error: Error): boolean {
+  return !(error instanceof DomainError) || TRANSIENT.has(error.code);
+}
 
 export interface AcquireRequest {
   readonly name: Uint8Array;
@@ -68,6 +77,7 @@ export class LockQueue {
   readonly member: Member;
   readonly deletions: DeletionWatcher;
   readonly indexes: QueueIndexes;
+  readonly keys = new SharedKeys();
   readonly #open = new Set<Waiter>();
   #closed = false;
 
@@ -88,7 +98,7 @@ export class LockQueue {
       done(error, head);
     });
     this.#open.add(waiter);
-    call.onCancel(() => waiter.cancel());
+    call.onCancel(() => waiter.leave(new DomainError('REQUEST_CANCELED')));
     waiter.begin();
   }
 
@@ -106,14 +116,17 @@ class Waiter {
   readonly #request: AcquireRequest;
   readonly #prefix: Uint8Array;
   readonly #index: QueueIndex;
+  /** The caller's lease, or the id of the one to be granted. */
+  readonly #lease: bigint;
+  readonly #key: Uint8Array;
+  readonly #shared: SharedKey;
   readonly #done: Done;
   #ended = false;
-  #cancelled = false;
-  /** Cleanup has started. */
-  #leaving = false;
+  /** Why the call gave up, if it has. */
+  #gaveUp: Error | null = null;
   /** A proposal is in flight, so cleanup must wait for its result. */
   #proposing = false;
-  #ownLease: bigint | null = null;
+  #ownsLease = false;
   #queueKey: QueueKey | null = null;
   /** The key already existed and has no known predecessor, so an earlier call may hold the lock. */
   #mayBeHeld = false;
@@ -127,42 +140,62 @@ class Waiter {
     this.#request = request;
     this.#prefix = queuePrefix(request.name);
     this.#index = queue.indexes.use(this.#prefix);
+    this.#lease = request.lease !== 0n ? request.lease : queue.member.lessor.nextId();
+    this.#key = queueKeyOf(this.#prefix, this.#lease);
+    this.#shared = queue.keys.use(this.#key);
     this.#done = done;
   }
 
   begin(): void {
-    const { lease } = this.#request;
-    if (lease !== 0n) {
-      this.#join(lease);
+    if (this.#request.lease !== 0n) {
+      this.#join();
       return;
     }
-    const { member } = this.#queue;
-    const id = member.lessor.nextId();
-    const ttlSec = Math.max(OWN_LEASE_TTL_SEC, member.limits.minLeaseTtlSec);
-    this.#propose({ kind: 'lease-grant', id, ttlSec }, () => {
-      this.#ownLease = id;
-      return () => this.#join(id);
+    const ttlSec = Math.max(OWN_LEASE_TTL_SEC, this.#queue.member.limits.minLeaseTtlSec);
+    this.#propose({ kind: 'lease-grant', id: this.#lease, ttlSec }, () => {
+      this.#ownsLease = true;
+      return () => this.#join();
     });
   }
 
-  /** Removes the key of a cancelled caller, which would otherwise block the queue. */
-  cancel(): void {
-    if (this.#ended || this.#cancelled) return;
-    this.#cancelled = true;
-    if (!this.#proposing) this.#leave(new DomainError('REQUEST_CANCELED'));
+  /** Removes the key of a caller that gives up, which would otherwise block the queue, then fails. */
+  leave(reason: Error): void {
+    if (!this.#active) return;
+    this.#gaveUp = reason;
+    this.#shared.beginCleanup();
+    this.#stopWaiting?.();
+    this.#stopWaiting = null;
+    if (!this.#proposing) this.#cleanUp();
   }
 
   end(error: Error | null, head: Acquired | null = null): void {
     if (this.#ended) return;
     this.#ended = true;
     this.#stopWaiting?.();
+    if (this.#gaveUp !== null) this.#shared.endCleanup();
+    this.#queue.keys.release(this.#key, this.#shared);
     this.#queue.indexes.release(this.#prefix, this.#index);
     this.#done(error, head);
   }
 
+  get #active(): boolean {
+    return !this.#ended && this.#gaveUp === null;
+  }
+
+  /** Deferred, because the cleanup may have ended for a shutdown that ends this call too. */
+  #afterCleanup(resume: () => void): void {
+    this.#shared.afterCleanup(() => this.#queue.member.env.afterPoll(resume));
+  }
+
   /** Creates the key, or reuses the one that this lease already has (sem-201). */
-  #join(lease: bigint): void {
-    const key = queueKeyOf(this.#prefix, lease);
+  #join(): void {
+    if (!this.#active) return;
+    if (this.#shared.inCleanup) {
+      this.#afterCleanup(() => this.#join());
+      return;
+    }
+    const key = this.#key;
+    const lease = this.#lease;
     const step = putStep(key, this.#request.value, lease);
     const txn = txnIf(createdAt(key, 0n), step, [rangeOfKey(key)]);
     this.#propose(txn, (outcome) => {
@@ -197,10 +230,10 @@ class Waiter {
 
   /** @param fresh our own entry was applied in this turn, so a local read is already linearizable */
   #advance(fresh: boolean): void {
-    if (this.#ended || this.#leaving) return;
+    if (!this.#active) return;
     let sameTurn = fresh;
     this.#index.whenReady((error) => {
-      if (this.#ended || this.#leaving) return;
+      if (!this.#active) return;
       if (error !== null) {
         this.#retry(error);
         return;
@@ -244,7 +277,7 @@ class Waiter {
 
   #confirm(): void {
     this.#queue.member.confirmRead(Number.POSITIVE_INFINITY, (error) => {
-      if (this.#ended || this.#leaving) return;
+      if (!this.#active) return;
       if (error !== null) this.#retry(error);
       else this.#answer();
     });
@@ -252,9 +285,8 @@ class Waiter {
 
   /** Retries transient errors, so that a raft election does not cost the caller its position. */
   #retry(error: Error): void {
-    const isTransient = !(error instanceof DomainError) || TRANSIENT.has(error.code);
-    if (!isTransient || this.#queue.member.ended) {
-      this.#leave(error);
+    if (!isTransient(error) || this.#queue.member.ended) {
+      this.leave(error);
       return;
     }
     const timer = this.#queue.member.env.setTimer(RETRY_MS, () => this.#advance(false));
@@ -263,6 +295,10 @@ class Waiter {
 
   /** Reports success if the key is still the one that was enqueued. */
   #answer(): void {
+    if (this.#shared.inCleanup) {
+      this.#afterCleanup(() => this.#advance(false));
+      return;
+    }
     const queueKey = this.#queueKey!;
     const { store } = this.#queue.member;
     const record = store.get(queueKey.key);
@@ -270,25 +306,16 @@ class Waiter {
       this.end(new DomainError(this.#request.lostCode));
       return;
     }
+    this.#shared.heldRevision = queueKey.createRevision;
     this.end(null, { ...queueKey, enqueuedRevision: this.#enqueuedRevision, revision: store.revision });
   }
 
-  /** Deletes the key, unless an earlier call holds the lock with it, then fails with `reason`. */
-  #leave(reason: Error): void {
-    if (this.#ended || this.#leaving) return;
-    this.#leaving = true;
-    this.#stopWaiting?.();
-    this.#stopWaiting = null;
+  /** Deletes the key, unless another call holds the lock with it, then ends the call. */
+  #cleanUp(): void {
     const queueKey = this.#queueKey;
-    const finish = (): void => this.end(reason);
-    if (this.#ownLease !== null) {
-      this.#submit(
-        { kind: 'lease-revoke', id: this.#ownLease },
-        0,
-
-        finish,
-      );
-    } else if (queueKey === null) finish();
+    const finish = (): void => this.end(this.#gaveUp);
+    if (this.#ownsLease) this.#submit({ kind: 'lease-revoke', id: this.#lease }, 0, finish);
+    else if (queueKey === null || queueKey.createRevision === this.#shared.heldRevision) finish();
     else if (!this.#mayBeHeld) this.#deleteKey(queueKey, finish);
     else {
       this.#queue.indexes.head(this.#prefix, (error, head) => {
@@ -299,9 +326,44 @@ class Waiter {
     }
   }
 
-  #deleteKey({ key, createRevision }: QueueKey, done: () => void): void {
-    const txn: TxnOperation = txnIf(createdAt(key, BigInt(createRevision)), deleteStep(key));
-    this.#submit(txn, 0, done);
+  #deleteKey(queueKey: QueueKey, done: () => void): void {
+    this.#submit(deletionOf(queueKey), 0, (error) => {
+      if (error !== null && isTransient(error)) this.#retryDelete(queueKey, 1, done);
+      else done();
+    });
+  }
+
+  #retryDelete(queueKey: QueueKey, retry: number, done: () => void): void {
+    if (this.#ended || retry > MAX_DELETE_RETRIES) {
+      done();
+      return;
+    }
+    const timer = this.#queue.member.env.setTimer(retry * RETRY_MS, () =>
+      this.#deleteIfWaiting(queueKey, (isSettled) => {
+        if (isSettled) done();
+        else this.#retryDelete(queueKey, retry + 1, done);
+      }),
+    );
+    this.#stopWaiting = () => timer.cancel();
+  }
+
+  /**
+   * Deletes the key only if its predecessor still exists. By the time of a retry the caller may have called
+   * another member, so a key at the head may be held.
+   */
+  #deleteIfWaiting(queueKey: QueueKey, done: (isSettled: boolean) => void): void {
+    this.#index.whenReady(() => {
+      const ahead = this.#index.ahead(queueKey.key, queueKey.createRevision);
+      if (ahead === null) {
+        done(true);
+        return;
+      }
+      const txn = deletionOf(queueKey);
+      const compare = [...txn.compare, createdAt(ahead.key, BigInt(ahead.createRevision))];
+      this.#submit({ ...txn, compare }, 0, (error, outcome) =>
+        done(error === null ? (outcome as TxnOutcome).succeeded : !isTransient(error)),
+      );
+    });
   }
 
   /**
@@ -310,26 +372,24 @@ class Waiter {
    */
   #propose(operation: Operation, applied: (outcome: Outcome) => () => void): void {
     this.#proposing = true;
-    this.#submit(
-      operation,
-      this.#request.encodedBytes,
-
-      (error, outcome) => {
-        this.#proposing = false;
-        if (this.#ended) return;
-        if (error !== null) {
-          if (this.#ownLease === null) this.end(error);
-          else this.#leave(error);
-          return;
-        }
-        const next = applied(outcome!);
-        if (this.#cancelled) this.#leave(new DomainError('REQUEST_CANCELED'));
-        else next();
-      },
-    );
+    this.#submit(operation, this.#request.encodedBytes, (error, outcome) => {
+      this.#proposing = false;
+      if (this.#ended) return;
+      if (error !== null && !this.#ownsLease) {
+        this.end(error);
+        return;
+      }
+      const next = error === null ? applied(outcome!) : () => this.leave(error);
+      if (this.#gaveUp !== null) this.#cleanUp();
+      else next();
+    });
   }
 
   #submit(operation: Operation, encodedBytes: number, done: Parameters<Member['propose']>[3]): void {
     this.#queue.member.propose(operation, encodedBytes, Number.POSITIVE_INFINITY, done, this.#request.caller);
   }
+}
+
+function deletionOf({ key, createRevision }: QueueKey): TxnOperation {
+  return txnIf(createdAt(key, BigInt(createRevision)), deleteStep(key));
 }
