@@ -24,6 +24,7 @@ import { chunkSource } from './snapshot/source.ts';
 import type { SnapshotSink, SnapshotSource } from './snapshot/types.ts';
 import {
   type Callback,
+  CompactedError,
   type Done,
   type EventBatch,
   type HashResult,
@@ -44,6 +45,9 @@ import { upgradeFormat } from './upgrade.ts';
 import { StoreTransaction } from './write-transaction.ts';
 import { lazyWriter } from './writer/lazy-writer.ts';
 import { inlineWriter, threadedWriter, type WriterPort } from './writer/port.ts';
+
+/** Under constant compactions a long read fails in the end, which is better than no answer. */
+const MAX_READ_ATTEMPTS = 3;
 
 /**
  * Opens a store synchronously. The caller then applies the log entries after `appliedIndex`.
@@ -170,7 +174,7 @@ export class MvccStore implements Store {
 
   range(options: RangeOptions, done: Callback<RangeResult>): void {
     if (options.end === null) this.#oneKey(options, done);
-    else this.#sliced(() => new RangeRead(this.#view, options), done);
+    else this.#scan(options, () => new RangeRead(this.#view, options), done);
   }
 
   #oneKey(options: RangeOptions, done: Callback<RangeResult>): void {
@@ -186,7 +190,16 @@ export class MvccStore implements Store {
   }
 
   rangePage(options: PageOptions, done: Callback<RangePage>): void {
-    this.#sliced(() => new PageRead(this.#view, options), done);
+    this.#scan(options, () => new PageRead(this.#view, options), done);
+  }
+
+  /** A read that names no revision starts again if a compaction passes the one it began at. */
+  #scan<T>(options: PageOptions, begin: () => SlicedWork<T>, done: Callback<T>, attempt = 1): void {
+    this.#sliced(begin, (error, result) => {
+      const mayRestart = options.revision <= 0 && attempt < MAX_READ_ATTEMPTS;
+      if (mayRestart && error instanceof CompactedError) this.#scan(options, begin, done, attempt + 1);
+      else done(error, result);
+    });
   }
 
   /** `rangePage` without yielding, for tests. */

@@ -183,6 +183,7 @@ export interface Store {
   /**
    * Reads a range at a fixed revision. Small ranges complete synchronously; large ones yield every 2 ms.
    * Fails with `FutureRevisionError` or `CompactedError`, the latter also if compaction overtakes the read.
+   * A read of the current revision is first started again, twice at most.
    */
   range(options: RangeOptions, done: Callback<RangeResult>): void;
   /** Like `range`, but returns response bytes. Much cheaper if the records need no inspection. */
@@ -226,7 +227,10 @@ export interface Store {
   releaseMemory(): void;
   /** Runs once physical removal of every compaction up to `revision` is durable. */
   whenCompacted(revision: number, done: Done): void;
-  /** Rewrites the file without free pages while reads and writes go on. */
+  /**
+   * Rewrites the file without free pages while reads and writes go on. It first waits for the removal of
+   * compacted records, unless an open snapshot holds that up.
+   */
   defragment(done: Done): void;
   /** Flushes, then opens a snapshot of the current state. Calls `done` asynchronously. */
   openSnapshot(done: Callback<StoreSnapshot>): void;

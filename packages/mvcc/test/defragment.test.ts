@@ -1,10 +1,12 @@
-/** A defragmentation whose system calls fail. Crashes at the same steps are in `crash/`. */
+/** A defragmentation beside other jobs, and one whose system calls fail. Crashes are in `crash/`. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import type { MvccFailpoint } from '../src/failpoints.ts';
-import { open, put, settled } from './snapshot/stores.ts';
+import type { StoreSnapshot } from '../src/snapshot/types.ts';
+import { Harness, TINY } from './model/harness.ts';
+import { compact, open, put, remove, settled } from './snapshot/stores.ts';
 
 /** Fails a defragmentation at `step`, writes on if the store allows it, and opens the folder again. */
 async function failAt(step: MvccFailpoint) {
@@ -38,3 +40,43 @@ test.each(['mvccBeforeDirectorySync', 'mvccAfterDirectorySync'] as const)(
   'a failure at %s is fatal, because the next start takes the renamed copy',
   async (step) => expect(await failAt(step)).toEqual({ isFatal: true, lostEntries: 0 }),
 );
+
+/** One live key, and 20 deleted ones that have just been compacted. */
+function compacted(): Harness {
+  const harness = new Harness({ ...TINY, recordCacheBytes: 0, removePassRecords: 100 });
+  const { store } = harness;
+  for (let key = 0; key < 20; key++) {
+    put(store, { [key]: 'deleted' });
+    remove(store, String(key));
+    harness.settle();
+  }
+  put(store, { live: 'x' });
+  compact(store, store.revision);
+  return harness;
+}
+
+test('a snapshot that is open across a defragmentation has no deleted key, however far removal was', () => {
+  for (let turns = 0; turns < 40; turns++) {
+    const harness = compacted();
+    harness.turn(turns);
+    let isDefragmented = false;
+    harness.store.defragment(() => {
+      isDefragmented = true;
+    });
+    let snapshot!: StoreSnapshot;
+    harness.store.openSnapshot((_error, opened) => {
+      snapshot = opened!;
+    });
+    harness.settle(() => isDefragmented && snapshot !== undefined);
+    expect(snapshot.readRecords(1 << 20), `after ${turns} turns`).toHaveLength(1);
+  }
+});
+
+test('a defragmentation right after a compaction copies none of what that removes', () => {
+  const harness = compacted();
+  const order: string[] = [];
+  harness.store.defragment(() => order.push('defragmented'));
+  harness.store.whenCompacted(harness.store.compactRevision, () => order.push('removed'));
+  harness.settle();
+  expect(order).toEqual(['removed', 'defragmented']);
+});

@@ -36,8 +36,9 @@ export interface MemoryBackend extends Backend {
   reopen(): MemoryBackend;
 }
 
-export function memoryBackend(): MemoryBackend {
-  return new MemoryDatabase({ contents: { current: new Map() }, staging: new Map() });
+/** @param delayCopy calls `end` when a defragmentation's copy is to be done; by default at once */
+export function memoryBackend(delayCopy: Disk['delayCopy'] = (end) => end()): MemoryBackend {
+  return new MemoryDatabase({ contents: { current: new Map() }, staging: new Map(), delayCopy });
 }
 
 /** One generation's contents. */
@@ -49,6 +50,7 @@ interface Contents {
 interface Disk {
   contents: Contents;
   readonly staging: Map<string, Contents>;
+  readonly delayCopy: (end: () => void) => void;
 }
 
 class MemoryDatabase implements MemoryBackend {
@@ -99,13 +101,19 @@ class MemoryDatabase implements MemoryBackend {
 
   copyCompact(done: Callback<BackendCopy>): () => void {
     const copied: Contents = { current: this.#disk.contents.current };
-    const copy = new MemoryDatabase({ contents: copied, staging: new Map() });
-    done(null, {
-      openWriter: () => copy.openWriter(),
+    const copy: BackendCopy = {
+      openWriter: () => new MemoryDatabase({ ...this.#disk, contents: copied }).openWriter(),
       adopt: (visit) => this.#adopt(copied, visit),
       discard: () => {},
+    };
+    let isCancelled = false;
+    this.#disk.delayCopy(() => {
+      if (isCancelled) done(new BackendError('CANCELLED', 'the copy was given up'), null);
+      else done(null, copy);
     });
-    return () => {};
+    return () => {
+      isCancelled = true;
+    };
   }
 
   createStaging(name: string): StagingDatabase {

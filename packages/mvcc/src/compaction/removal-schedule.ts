@@ -22,17 +22,17 @@ const MAX_GROWTH = 1.125;
 
 export interface ForegroundLoad {
   appliedIndex(): number;
-  /** Whether a snapshot is waiting for the removal to finish. */
+  /** Whether a snapshot or a defragmentation is waiting for the removal to finish. */
   isAwaited(): boolean;
 }
 
 export class RemovalSchedule {
   readonly #options: FlushContext;
   /** Everything superseded at or below this compact revision is gone; -1 before the first compaction. */
-  finished = -1;
+  finished: number;
   #running = false;
   /** Target revision of the removal in progress, or 0. */
-  #target = 0;
+  #target: number;
   /** Start time of the removal in progress, or -1. */
   #fromMs = -1;
   /** The revision and the file's size when it started, and the records that it has removed. */
@@ -46,7 +46,9 @@ export class RemovalSchedule {
 
   constructor(options: FlushContext) {
     this.#options = options;
-    this.reload();
+    const { finished, target } = readRemoval(options.view.reader);
+    this.finished = finished;
+    this.#target = target;
   }
 
   /**
@@ -120,13 +122,6 @@ export class RemovalSchedule {
     this.finished = target;
     this.#target = 0;
     for (const { done } of takeWhere(this.waiting, ({ revision }) => revision <= target)) done(null);
-  }
-
-  /** Reloads progress after defragmentation: the new file may be behind the old one. */
-  reload(): void {
-    const { finished, target } = readRemoval(this.#options.view.reader);
-    this.finished = finished;
-    this.#target = target;
   }
 
   /** Cancels the current pause and disables throttling. */

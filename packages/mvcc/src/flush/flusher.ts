@@ -50,7 +50,7 @@ export class Flusher {
   /** Those still copying the meta tables, which must not be flushed to meanwhile. */
   readonly #copyingPins = new Set<SnapshotPin>();
   #flushAll = false;
-  #defragmenting: Done[] = [];
+  readonly #waitingDefragments: { compactRevision: number; done: Done }[] = [];
   #defragmentRunning = false;
   readonly #waitingFlush: { index: number; done: Done }[] = [];
   readonly #waitHeads: (() => void)[] = [];
@@ -141,9 +141,18 @@ export class Flusher {
     const removalNeedsHeads = compactRevision > Math.max(this.#removal.finished, this.#heads.watermark);
     this.#heads.advance(this.#flushAll || removalNeedsHeads, compactRevision);
     this.#advanceLog();
-    if (compactRevision > this.#removal.finished) this.#advanceRemoval(compactRevision);
-    if (this.#defragmenting.length > 0 && !this.#defragmentRunning) this.#startDefragment();
+    if (this.#waitingDefragments.length > 0 && !this.#defragmentRunning) this.#startDefragment();
+    // The copy would not know of that removal, and open snapshots and hashes rely on what has been removed.
+    if (compactRevision > this.#removal.finished && !this.#defragmentRunning) {
+      this.#advanceRemoval(compactRevision);
+    }
     if (this.#waitingPins.length > 0) this.#answerPins();
+  }
+
+  /** Takes the waiters whose compaction has been removed, or all of them while removal is held up. */
+  #takeReady<T extends { compactRevision: number }>(waiting: T[]): T[] {
+    const isHeldUp = this.#pins.size > 0 || this.#defragmentRunning;
+    return takeWhere(waiting, ({ compactRevision }) => isHeldUp || compactRevision <= this.#removal.finished);
   }
 
   #advanceLog(): void {
@@ -201,8 +210,7 @@ export class Flusher {
     for (const { info } of this.#pins) pinned = Math.min(pinned, info.compactRevision);
     this.#removal.advance(Math.min(compactRevision, covered), pinned, {
       appliedIndex: () => this.appliedIndex,
-      // Opening a snapshot waits for removal.
-      isAwaited: () => this.#waitingPins.length > 0,
+      isAwaited: () => this.#waitingPins.length > 0 || this.#waitingDefragments.length > 0,
     });
   }
 
@@ -234,7 +242,7 @@ export class Flusher {
 
   /**
    * Flushes, then pins the durable state for a snapshot. Pending removal finishes first, so that the snapshot
-   * has little to filter out, unless another snapshot is blocking it.
+   * has little to filter out, unless removal is held up.
    */
   openPin(done: Callback<SnapshotPin>): void {
     this.flush((error) => {
@@ -248,9 +256,8 @@ export class Flusher {
   }
 
   #answerPins(): void {
-    const readyUpTo = this.#pins.size > 0 ? Number.MAX_SAFE_INTEGER : this.#removal.finished;
-    const ready = takeWhere(this.#waitingPins, ({ compactRevision }) => compactRevision <= readyUpTo);
-    for (const { done } of ready) this.flush((error) => this.#takePin(error, done));
+    for (const { done } of this.#takeReady(this.#waitingPins))
+      this.flush((error) => this.#takePin(error, done));
   }
 
   /** The reason that snapshots can no longer be opened, if any. */
@@ -300,26 +307,28 @@ export class Flusher {
   handOver(next: Flusher): void {
     for (const { done } of this.#waitingFlush.splice(0)) done(null);
     for (const { revision, done } of this.#removal.waiting.splice(0)) next.whenCompacted(revision, done);
-    for (const done of this.#defragmenting.splice(0)) next.defragment(done);
+    for (const { done } of this.#waitingDefragments.splice(0)) next.defragment(done);
     for (const { done } of this.#waitingPins.splice(0)) done(replaced(), null);
     for (const again of this.#waitHeads.splice(0)) again();
   }
 
+  /** Pending removal finishes first, so that the space of a compaction just before is given back. */
   defragment(done: Done): void {
     if (this.#failed !== null) done(this.#failed);
     else if (this.#closing) done(closed());
     else {
-      this.#defragmenting.push(done);
+      this.#waitingDefragments.push({ compactRevision: this.#options.view.compactRevision, done });
       this.advance();
     }
   }
 
   #startDefragment(): void {
+    const waiting = this.#takeReady(this.#waitingDefragments);
+    if (waiting.length === 0) return;
     this.#defragmentRunning = true;
-    const waiting = this.#defragmenting.splice(0);
     const end = (error: Error | null): void => {
       this.#defragmentRunning = false;
-      for (const done of waiting) done(error);
+      for (const { done } of waiting) done(error);
       this.advance();
     };
     this.#options.port.submit({ kind: 'defragment' }, (error) => {
@@ -333,7 +342,6 @@ export class Flusher {
       } else if (error !== null) end(error);
       else {
         this.#options.view.useReader(this.#options.reopen());
-        this.#removal.reload();
         this.#options.port.submit({ kind: 'resume' }, () => {});
         end(null);
       }
@@ -394,7 +402,7 @@ export class Flusher {
 
   #rejectWaiters(error: Error): void {
     for (const { done } of this.#removal.waiting.splice(0)) done(error);
-    for (const done of this.#defragmenting.splice(0)) done(error);
+    for (const { done } of this.#waitingDefragments.splice(0)) done(error);
     for (const { done } of this.#waitingPins.splice(0)) done(error, null);
     for (const again of this.#waitHeads.splice(0)) again();
   }

@@ -17,23 +17,15 @@ import { StoreWriter } from './store-writer.ts';
 
 /** A backend whose copy is taken at once, but reported only by `endCopy`. */
 function slowCopy() {
-  const inner = memoryBackend();
   let endCopy = (): void => {};
-  const backend: Backend = {
-    openReader: () => inner.openReader(),
-    openWriter: () => inner.openWriter(),
-    createStaging: (name) => inner.createStaging(name),
-    adoptStaging: (name, visit) => inner.adoptStaging(name, visit),
-    copyCompact: (done) =>
-      inner.copyCompact((error, copy) => {
-        endCopy = () => done(error, copy);
-      }),
-  };
-  return { inner, backend, endCopy: () => endCopy() };
+  const backend = memoryBackend((end) => {
+    endCopy = end;
+  });
+  return { backend, endCopy: () => endCopy() };
 }
 
 test('a copy that missed flushes and merge steps ends up with the runs that readers know', () => {
-  const { inner, backend, endCopy } = slowCopy();
+  const { backend, endCopy } = slowCopy();
   const writer = new StoreWriter({ backend, blockKeys: 4, failpoint: () => {} });
   const run = (job: WriterJob): void => writer.run(job, (error) => expect(error).toBeNull());
   for (const [at, key] of [...'abcdefghij'].entries()) {
@@ -41,14 +33,14 @@ test('a copy that missed flushes and merge steps ends up with the runs that read
     run({ kind: 'merge', maxKeys: 1 });
     if (at === 3) run({ kind: 'defragment' });
   }
-  const known = readManifest(inner.openReader());
+  const known = readManifest(backend.openReader());
   endCopy();
-  expect(readManifest(inner.openReader())).toEqual(known);
-  expect(new Heads(inner.openReader(), 0).scan(EMPTY, null, false, 100).items).toHaveLength(10);
+  expect(readManifest(backend.openReader())).toEqual(known);
+  expect(new Heads(backend.openReader(), 0).scan(EMPTY, null, false, 100).items).toHaveLength(10);
 });
 
 test('the index is that of the old file after a copy that could not be brought up to date', () => {
-  const { inner, backend, endCopy } = slowCopy();
+  const { backend, endCopy } = slowCopy();
   let commitsLeft = Number.POSITIVE_INFINITY;
   const writer = new StoreWriter({
     backend,
@@ -79,7 +71,7 @@ test('the index is that of the old file after a copy that could not be brought u
   commitsLeft = Number.POSITIVE_INFINITY;
   run(headOf('e', 6));
   expect(keys).toBe(5);
-  expect(new Heads(inner.openReader(), 0).count(EMPTY, null)).toBe(5);
+  expect(new Heads(backend.openReader(), 0).count(EMPTY, null)).toBe(5);
 });
 
 /** A whole flush of heads: one new key. */

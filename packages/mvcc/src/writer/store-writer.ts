@@ -42,8 +42,7 @@ export class StoreWriter {
   #journal: { sequence: number; job: WriteJob }[] | null = null;
   #journalBytes = 0;
   #cancelCopy = (): void => {};
-  /** The current removal pass, and the writer of the file that it scanned. */
-  #pass: { readonly writer: BackendWriter; readonly removal: RemovalPass } | null = null;
+  #pass: RemovalPass | null = null;
   /** Number of the last job done, kept in the database. */
   #sequence = 0;
   /** Set from a file switch until `resume`: the main thread needs LMDB's write lock to open the new file. */
@@ -101,9 +100,9 @@ export class StoreWriter {
   }
 
   #canRunDuringCopy(job: WriterJob): boolean {
-    const writes =
-      job.kind === 'log' || job.kind === 'heads' || job.kind === 'merge' || job.kind === 'remove';
-    return writes && this.#journalBytes < MAX_JOURNAL_BYTES;
+    // A removal cannot be replayed: its marks are not part of the job.
+    const isReplayable = job.kind === 'log' || job.kind === 'heads' || job.kind === 'merge';
+    return isReplayable && this.#journalBytes < MAX_JOURNAL_BYTES;
   }
 
   #remember(job: WriteJob): void {
@@ -172,13 +171,13 @@ export class StoreWriter {
     return { kind: 'removed', finished, records: removal.deleted - deletedBefore };
   }
 
-  /** Reuses the current pass only if it belongs to the same file and target. */
+  /** The current pass if it has that target, or else a new one. */
   #passOf(writer: BackendWriter, { target, passRecords }: Job<'remove'>): RemovalPass {
-    if (this.#pass?.writer === writer && this.#pass.removal.target === target) return this.#pass.removal;
+    if (this.#pass?.target === target) return this.#pass;
     writer.write((transaction) => {
-      this.#pass = { writer, removal: new RemovalPass(readRemoval(transaction), target, passRecords) };
+      this.#pass = new RemovalPass(readRemoval(transaction), target, passRecords);
     });
-    return this.#pass!.removal;
+    return this.#pass!;
   }
 
   #defragment(done: Callback<WriterResult>): void {
@@ -234,6 +233,7 @@ export class StoreWriter {
     this.#backend = backend;
     this.#writer = backend.openWriter();
     this.#index = new IndexWriter(this.#options.blockKeys);
+    this.#pass = null;
   }
 
   /** Writes the jobs that the copy lacks. */

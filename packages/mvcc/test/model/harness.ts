@@ -39,6 +39,9 @@ export const TINY: Partial<StoreLimits> = {
   encodedRangeKeys: 3,
 };
 
+/** Long enough for other jobs to start and finish during a defragmentation. */
+const COPY_TURNS = 30;
+
 export class Harness {
   backend: MemoryBackend;
   store: MvccStore;
@@ -61,7 +64,7 @@ export class Harness {
   constructor(limits: Partial<StoreLimits> = TINY, mutate: (backend: Backend) => Backend = (b) => b) {
     this.limits = limits;
     this.#mutate = mutate;
-    this.backend = memoryBackend();
+    this.backend = memoryBackend((end) => this.#afterTurns(COPY_TURNS, end));
     this.store = this.open();
   }
 
@@ -77,6 +80,10 @@ export class Harness {
       this.fatal = error;
     });
     return store;
+  }
+
+  #afterTurns(count: number, then: () => void): void {
+    this.turns.push(count === 1 ? then : () => this.#afterTurns(count - 1, then));
   }
 
   /** Begins an entry; while the store is busy the loop turns, as a server waits for its disk. */

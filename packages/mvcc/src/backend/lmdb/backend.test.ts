@@ -169,3 +169,23 @@ test('gets share a snapshot for a while, with one timer for all of them, and the
   reader.close();
   destroy();
 });
+
+test('a get never sees an older state than a scan before it', async () => {
+  const { directory, destroy } = withDirectory();
+  const backend = lmdbBackend({ directory, mapSizeBytes });
+  const [reader, writer] = [backend.openReader(), backend.openWriter()];
+  const key = Buffer.from('key');
+  const nextTurn = () => new Promise((resolve) => setTimeout(resolve, 2));
+  expect(reader.get('runs', key)).toBeUndefined();
+  writer.write((tx) => tx.put('runs', key, key));
+  let isScanned = false;
+  while (!isScanned) {
+    await nextTurn();
+    reader.scan('runs', { low: key, high: null }, () => (isScanned = true));
+  }
+  await nextTurn();
+  expect(reader.get('runs', key)).toBeDefined();
+  reader.close();
+  writer.close();
+  destroy();
+});

@@ -33,6 +33,8 @@ export class LmdbReader implements BackendReader {
   #snapshot(wanted: 'held' | 'binding'): ReadTransaction | undefined {
     if (this.#source === null) {
       this.#source = wanted;
+      // The binding's may be the newer one, and a later turn must not go back in time.
+      if (wanted === 'binding') this.#releaseHeld();
       queueMicrotask(this.#endTurn);
     }
     return this.#source === 'held' ? (this.#held ?? this.#hold()) : undefined;

@@ -1,0 +1,38 @@
+import { describe, expect, test } from 'vitest';
+import { Harness, TINY } from '../../test/model/harness.ts';
+import { compact, put } from '../../test/snapshot/stores.ts';
+import { CompactedError } from '../types.ts';
+
+const KEYS = 1_000;
+
+describe.each(['range', 'rangePage'] as const)('sem-032 %s', (method) => {
+  /** Reads all keys. Before each of the first `compactions` turns, it adds a key and compacts. */
+  function overtaken(revision: number, compactions: number): Error | number | undefined {
+    const harness = new Harness({ ...TINY, sliceMs: 0, headEntries: 2 * KEYS, headPartEntries: KEYS });
+    const { store } = harness;
+    put(store, Object.fromEntries(Array.from({ length: KEYS }, (_, key) => [key, 'x'])));
+    let answer: Error | number | undefined;
+    store[method]({ key: Buffer.of(0), end: Buffer.of(0), limit: 0, revision }, (error, result) => {
+      answer = error ?? result!.count;
+    });
+    for (let added = 0; added < compactions; added++) {
+      put(store, { [`new ${added}`]: 'x' });
+      compact(store, store.revision);
+      harness.turn(harness.turns.length);
+    }
+    harness.settle();
+    return answer;
+  }
+
+  test('a read of the current revision starts again when a compaction passes it', () => {
+    expect(overtaken(0, 1)).toBe(KEYS + 1);
+  });
+
+  test('but not for ever', () => {
+    expect(overtaken(0, 10)).toBeInstanceOf(CompactedError);
+  });
+
+  test('a read that names its revision fails', () => {
+    expect(overtaken(2, 1)).toBeInstanceOf(CompactedError);
+  });
+});
