@@ -39,7 +39,10 @@ export class LogRetention {
     this.#markerIndex = member.store.durableIndex;
   }
 
-  /** Notes that the log restarted after an installed snapshot at `index`. */
+  /**
+   * Notes that the store holds a snapshot at `index`, after which the log is about to restart. Until then the
+   * log may hold that index with an older term, which no marker must name.
+   */
   restartAt(index: number): void {
     this.#markerIndex = index;
     this.#releasedIndex = Math.max(this.#releasedIndex, index);

@@ -194,6 +194,18 @@ describe('removing', () => {
     await cluster.put(leader, 'k', 'v');
   });
 
+  test('one of two goes on alone after a power cut right after it has removed the other', async () => {
+    const cluster = new SimCluster(16, ['a', 'b'], { strictReconfigCheck: false });
+    await cluster.bootstrap();
+    await cluster.pass(6000);
+    const leader = await cluster.leader();
+    const name = cluster.nameOf(leader);
+    await cluster.remove(leader, cluster.others(leader)[0]!.memberId);
+    cluster.crash(name);
+    expect((await cluster.start(name)).members()).toHaveLength(1);
+    await cluster.put(await cluster.leader(), 'k', 'v');
+  });
+
   test('case-43 the leader removes itself: it hands over, stops, and the others go on', async () => {
     const cluster = await ofThree(11);
     const leader = await cluster.leader();

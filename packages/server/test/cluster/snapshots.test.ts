@@ -73,6 +73,30 @@ describe('a follower that is too far behind', () => {
     expect([...seen, back.counts().isInstalling]).toEqual([false, true, true, true, true, false]);
   });
 
+  test('restarts its log at the term of the snapshot, although it has that index from an older term', async () => {
+    const cluster = new SimCluster(4, ['a', 'b', 'c'], SHORT_LOG);
+    await cluster.bootstrap();
+    const deposed = await cluster.leader();
+    const name = cluster.nameOf(deposed);
+    const others = cluster.others(deposed).map((member) => cluster.nameOf(member));
+    for (const other of others) cluster.crash(other);
+    for (let count = 0; count < 400; count++) deposed.propose(put('lost', ''), 0, Infinity, () => {});
+    await cluster.pass(100);
+    cluster.crash(name);
+    for (const other of others) await cluster.start(other);
+    await write(cluster, await cluster.leader(), 0, 250);
+    await cluster.pass(2000);
+    // So that ticks come between the new store and the new log.
+    cluster.host(name).diskDelayMs = 300;
+    await cluster.start(name);
+    await expectEqual(cluster);
+    await cluster.pass(1000);
+    cluster.crash(name);
+    await cluster.start(name);
+    await expectEqual(cluster);
+    expect(cluster.network.tally.snapshots).toBe(1);
+  });
+
   test('writes go on while a snapshot is on its way', async () => {
     const { cluster, leader, name } = await lagging(2);
     cluster.network.quality = { delayMs: 20, jitterMs: 5, loss: 0, repeat: 0, ordered: true };
