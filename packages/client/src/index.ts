@@ -15,7 +15,7 @@ export {
   type LocalCode,
   WatchCanceledError,
 } from './errors.ts';
-export type { KeepAlive, Renewal } from './keep-alive.ts';
+export type { KeepAlive, KeepAliveOptions, Renewal } from './keep-alive.ts';
 export type { Kv } from './kv.ts';
 export type { LeaseGrant, LeaseInfo, Leases } from './lease.ts';
 export type { Alarm, AlarmKind, HashKv, Maintenance, SnapshotPart, Status } from './maintenance.ts';

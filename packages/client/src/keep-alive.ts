@@ -1,8 +1,10 @@
 /**
- * Lease renewal. All leases of a client share one stream, which is reopened when it fails.
+ * Lease renewal. All leases of a client share one stream, which is reopened when it fails, and moved to
+ * another endpoint when it falls silent.
  *
  * A lease is renewed when a third of its time has passed. It is lost when the server says so (time to live 0)
- * or when its time passed without an answer; whichever comes first ends its `KeepAlive` with an error.
+ * or when its time passed without an answer; whichever comes first ends its `KeepAlive` with an error. The
+ * time counts from the request, since the server may have restarted it long before its answer arrives.
  */
 import {
   errorFacts,
@@ -12,6 +14,7 @@ import {
 } from '@quorate/proto';
 import { toCount } from './bytes.ts';
 import { deferred } from './deferred.ts';
+import type { Endpoint } from './endpoint.ts';
 import { asClientError, ClientError, fromServiceError, localError } from './errors.ts';
 import { defaults } from './options.ts';
 import { type Header, toHeader } from './response.ts';
@@ -19,9 +22,22 @@ import type { BidiCall, RpcClient } from './rpc-client.ts';
 
 const METHOD = services['etcdserverpb.Lease'].LeaseKeepAlive;
 
+type Stream = BidiCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse>;
+
 export interface Renewal {
   readonly header: Header;
   readonly ttlSec: number;
+}
+
+export interface KeepAliveOptions {
+  readonly signal?: AbortSignal | undefined;
+  /** Leave a member that knows no leader. */
+  readonly requireLeader?: boolean | undefined;
+  /**
+   * When the lease counts as lost unless a first renewal has succeeded, on the clock of `performance.now()`.
+   * Default: `callTimeoutMs` from now.
+   */
+  readonly deadlineMs?: number;
 }
 
 export class KeepAlive implements AsyncIterable<Renewal>, Disposable {
@@ -40,10 +56,10 @@ export class KeepAlive implements AsyncIterable<Renewal>, Disposable {
   private end: { error: ClientError | null } | null = null;
   private wake: (() => void) | null = null;
 
-  constructor(id: bigint, hub: KeepAliveHub, signal: AbortSignal | undefined) {
+  constructor(id: bigint, hub: KeepAliveHub, deadlineMs: number, signal: AbortSignal | undefined) {
     this.id = id;
     this.hub = hub;
-    this.deadlineMs = performance.now() + hub.firstResponseTimeoutMs;
+    this.deadlineMs = deadlineMs;
     const { promise, resolve, reject } = deferred<void>();
     promise.catch(() => {});
     this.lost = promise;
@@ -82,16 +98,15 @@ export class KeepAlive implements AsyncIterable<Renewal>, Disposable {
     }
   }
 
-  onResponse(response: LeaseKeepAliveResponse): void {
+  onResponse(response: LeaseKeepAliveResponse, sentMs: number): void {
     const ttlSec = toCount(response.TTL);
     if (ttlSec <= 0) {
       const { message } = errorFacts.LEASE_NOT_FOUND;
       this.finish(new ClientError('LEASE_NOT_FOUND', message, { status: 'NOT_FOUND' }));
       return;
     }
-    const now = performance.now();
-    this.nextSendMs = now + (ttlSec * 1000) / 3;
-    this.deadlineMs = now + ttlSec * 1000;
+    this.nextSendMs = sentMs + (ttlSec * 1000) / 3;
+    this.deadlineMs = sentMs + ttlSec * 1000;
     this.newest = { header: toHeader(response.header), ttlSec };
     this.notify();
   }
@@ -118,23 +133,23 @@ export class KeepAlive implements AsyncIterable<Renewal>, Disposable {
 }
 
 export class KeepAliveHub {
-  /** How long the first answer may take. */
-  readonly firstResponseTimeoutMs: number;
   private readonly rpc: RpcClient;
+  private readonly requireLeader: boolean;
   private readonly leases = new Set<KeepAlive>();
-  private stream: BidiCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> | null = null;
+  private stream: Stream | null = null;
   private opening = false;
-  /** Leases with an unanswered request on the current stream. */
-  private readonly inFlight = new Set<bigint>();
+  /** Leases with an unanswered request on the current stream, and when it was sent; oldest first. */
+  private readonly inFlight = new Map<KeepAlive, number>();
+  private lastResponseMs = Number.NEGATIVE_INFINITY;
   /** Leases of which one caused PERMISSION_DENIED. While there are any, requests are sent one at a time. */
-  private readonly suspects = new Set<bigint>();
+  private readonly suspects = new Set<KeepAlive>();
   /** Tokens rejected since the last response. */
   private rejectedTokens = 0;
   private timer: NodeJS.Timeout | undefined;
 
-  constructor(rpc: RpcClient) {
+  constructor(rpc: RpcClient, requireLeader: boolean) {
     this.rpc = rpc;
-    this.firstResponseTimeoutMs = rpc.settings.callTimeoutMs;
+    this.requireLeader = requireLeader;
     rpc.closed.addEventListener('abort', () => this.failAll(localError('CLOSED', 'the client is closed')), {
       once: true,
     });
@@ -152,7 +167,7 @@ export class KeepAliveHub {
 
   remove(lease: KeepAlive): void {
     this.leases.delete(lease);
-    this.suspects.delete(lease.id);
+    this.suspects.delete(lease);
     if (this.leases.size > 0) return;
     clearTimeout(this.timer);
     if (this.stream) this.drop(this.stream);
@@ -168,48 +183,64 @@ export class KeepAliveHub {
         lease.finish(localError('DEADLINE_EXCEEDED', 'the lease was not renewed in time'));
         continue;
       }
-      const stream = this.suspects.size > 0 && this.inFlight.size > 0 ? null : this.stream;
-      if (stream && lease.nextSendMs <= now) {
-        // If no response comes, retry after a third of the remaining time.
-        lease.nextSendMs = now + Math.max(defaults.keepAliveRetryMs, (lease.deadlineMs - now) / 3);
-        this.inFlight.add(lease.id);
-        stream.call.write({ ID: lease.id });
-      }
+      const waitsItsTurn = this.suspects.size > 0 && this.inFlight.size > 0 && !this.inFlight.has(lease);
+      const stream = waitsItsTurn ? null : this.stream;
+      if (stream && lease.nextSendMs <= now) this.renew(stream, lease, now);
       wakeMs = Math.min(wakeMs, lease.deadlineMs, stream ? lease.nextSendMs : lease.deadlineMs);
     }
     if (this.leases.size > 0) this.timer = setTimeout(() => this.run(), Math.min(wakeMs - now + 1, 60_000));
   }
 
-  private async open(): Promise<void> {
+  /** A stream answers in order, so a request is repeated only on a new one. */
+  private renew(stream: Stream, lease: KeepAlive, now: number): void {
+    // If no response comes, half of the remaining time is left for other endpoints.
+    lease.nextSendMs = now + Math.max(defaults.keepAliveRetryMs, (lease.deadlineMs - now) / 2);
+    if (this.inFlight.has(lease)) {
+      this.leaveIfSilent(stream, now);
+      return;
+    }
+    this.inFlight.set(lease, now);
+    stream.call.write({ ID: lease.id });
+  }
+
+  /** Without another endpoint, a late response is the best hope. */
+  private leaveIfSilent(stream: Stream, now: number): void {
+    if (now - this.lastResponseMs < defaults.keepAliveRetryMs) return;
+    const other = this.rpc.endpointAfter(stream.endpoint);
+    if (other === undefined) return;
+    this.drop(stream);
+    void this.open(other);
+  }
+
+  /** @param preferred the endpoint to try first */
+  private async open(preferred?: Endpoint): Promise<void> {
     // Another caller may have opened the stream during the backoff.
     if (this.opening || this.stream !== null) return;
     this.opening = true;
+    let endpoint = preferred;
     while (this.leases.size > 0 && !this.rpc.closed.aborted) {
       try {
-        const stream = await this.rpc.openBidi(METHOD, {});
+        const stream = await this.rpc.openBidi(METHOD, { requireLeader: this.requireLeader }, endpoint);
         if (this.leases.size === 0) stream.call.cancel();
         else this.attach(stream);
         break;
       } catch (thrown) {
         const error = asClientError(thrown);
         if (isPermanent(error)) this.failAll(error);
+        endpoint = undefined;
         await this.pause();
       }
     }
     this.opening = false;
   }
 
-  private attach(stream: BidiCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse>): void {
+  private attach(stream: Stream): void {
     this.stream = stream;
     this.inFlight.clear();
     stream.call.on('data', (bytes: Buffer) => {
       if (this.stream !== stream) return;
       try {
-        const response = stream.decode(bytes);
-        this.inFlight.delete(response.ID);
-        this.suspects.delete(response.ID);
-        this.rejectedTokens = 0;
-        for (const lease of [...this.leases]) if (lease.id === response.ID) lease.onResponse(response);
+        this.onResponse(stream.decode(bytes));
         this.run();
       } catch (error) {
         this.onStreamError(stream, asClientError(error));
@@ -223,10 +254,20 @@ export class KeepAliveHub {
     this.run();
   }
 
-  private onStreamError(
-    stream: BidiCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse>,
-    error: ClientError,
-  ): void {
+  /** Several keep-alives may renew one lease; a response belongs to the oldest request for it. */
+  private onResponse(response: LeaseKeepAliveResponse): void {
+    for (const [lease, sentMs] of this.inFlight) {
+      if (lease.id !== response.ID) continue;
+      this.inFlight.delete(lease);
+      this.suspects.delete(lease);
+      this.rejectedTokens = 0;
+      this.lastResponseMs = performance.now();
+      if (!lease.ended) lease.onResponse(response, sentMs);
+      return;
+    }
+  }
+
+  private onStreamError(stream: Stream, error: ClientError): void {
     if (this.stream !== stream) return;
     this.drop(stream);
     // The server is healthy in the first two cases, and a pause could let a short lease expire.
@@ -250,13 +291,13 @@ export class KeepAliveHub {
    */
   private onPermissionDenied(error: ClientError): void {
     for (const lease of [...this.leases]) {
-      if (!this.inFlight.has(lease.id)) continue;
+      if (!this.inFlight.has(lease)) continue;
       if (this.inFlight.size === 1) lease.finish(error);
-      else this.suspects.add(lease.id);
+      else this.suspects.add(lease);
     }
   }
 
-  private drop(stream: BidiCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse>): void {
+  private drop(stream: Stream): void {
     if (this.stream === stream) this.stream = null;
     stream.call.removeAllListeners();
     stream.call.on('error', () => {});

@@ -2,7 +2,7 @@
 import { services } from '@quorate/proto';
 import { toCount } from './bytes.ts';
 import { localError } from './errors.ts';
-import { KeepAlive, KeepAliveHub } from './keep-alive.ts';
+import { KeepAlive, KeepAliveHub, type KeepAliveOptions } from './keep-alive.ts';
 import type { CallOptions } from './options.ts';
 import { type Header, toHeader } from './response.ts';
 import type { RpcClient } from './rpc-client.ts';
@@ -28,7 +28,7 @@ export interface LeaseInfo {
 
 export class Leases {
   private readonly rpc: RpcClient;
-  private hub: KeepAliveHub | undefined;
+  private readonly hubs = new Map<boolean, KeepAliveHub>();
 
   constructor(rpc: RpcClient) {
     this.rpc = rpc;
@@ -66,28 +66,35 @@ export class Leases {
   }
 
   /** Keeps a lease alive until `stop`, the signal, or its loss. Renewed every third of its time. */
-  keepAlive(id: bigint, options: { signal?: AbortSignal; requireLeader?: boolean } = {}): KeepAlive {
-    this.hub ??= new KeepAliveHub(this.rpc);
-    const keepAlive = new KeepAlive(id, this.hub, options.signal);
-    this.hub.add(keepAlive);
+  keepAlive(id: bigint, options: KeepAliveOptions = {}): KeepAlive {
+    const { settings } = this.rpc;
+    const hub = this.hubFor(options.requireLeader ?? settings.requireLeader);
+    const deadlineMs = options.deadlineMs ?? performance.now() + settings.callTimeoutMs;
+    const keepAlive = new KeepAlive(id, hub, deadlineMs, options.signal);
+    hub.add(keepAlive);
     return keepAlive;
   }
 
   /** Renews a lease once. @throws ClientError LEASE_NOT_FOUND when it is gone */
   async keepAliveOnce(id: bigint, options: CallOptions = {}): Promise<LeaseGrant> {
-    const timeoutMs = options.timeoutMs ?? this.rpc.settings.callTimeoutMs;
-    const timeout = AbortSignal.timeout(Math.min(timeoutMs, 2 ** 31 - 1));
-    const signal = options.signal ? AbortSignal.any([options.signal, timeout]) : timeout;
-    const keepAlive = this.keepAlive(id, { signal });
+    const { signal, requireLeader, timeoutMs = this.rpc.settings.callTimeoutMs } = options;
+    const keepAlive = this.keepAlive(id, {
+      signal,
+      requireLeader,
+      deadlineMs: performance.now() + timeoutMs,
+    });
     try {
       for await (const renewal of keepAlive) return { id, ...renewal };
       throw localError('CANCELLED', 'the renewal was stopped');
-    } catch (error) {
-      if (timeout.aborted && !options.signal?.aborted)
-        throw localError('DEADLINE_EXCEEDED', 'the lease was not renewed in time', error);
-      throw error;
     } finally {
       keepAlive.stop();
     }
+  }
+
+  /** `requireLeader` holds for a whole stream, so each value has its own. */
+  private hubFor(requireLeader: boolean): KeepAliveHub {
+    const hub = this.hubs.get(requireLeader) ?? new KeepAliveHub(this.rpc, requireLeader);
+    this.hubs.set(requireLeader, hub);
+    return hub;
   }
 }

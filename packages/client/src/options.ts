@@ -66,7 +66,7 @@ export const defaults = {
   /** Events buffered for a slow consumer. Beyond this the watch is paused until the buffer is drained. */
   watchBufferEvents: 10_000,
   watchBufferBytes: 16 * 1024 * 1024,
-  /** Pause before the keep-alive stream is opened again. */
+  /** Pause before the keep-alive stream is opened again, and the shortest silence for which it is left. */
   keepAliveRetryMs: 500,
 } as const;
 

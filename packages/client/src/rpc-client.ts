@@ -11,6 +11,7 @@
  * - A call that a learner rejects is retried if there are other endpoints.
  * - Everything ends at the call's deadline.
  */
+import { setMaxListeners } from 'node:events';
 import { type ClientDuplexStream, type ClientReadableStream, Metadata } from '@grpc/grpc-js';
 import {
   type BidiStreamingMethod,
@@ -32,7 +33,7 @@ export type CallKind = 'read' | 'write';
 
 const NO_TOKEN: Token = { value: undefined };
 /** Node fires longer timers immediately. */
-const MAX_TIMER_MS = 2 ** 31 - 1;
+export const MAX_TIMER_MS = 2 ** 31 - 1;
 
 export class RpcClient {
   readonly settings: Settings;
@@ -45,6 +46,8 @@ export class RpcClient {
     this.settings = settings;
     this.endpoints = settings.endpoints.map((name) => new Endpoint(name, settings));
     this.tokens = new TokenCache(settings.auth, (name, password) => this.authenticate(name, password, {}));
+    // Every open call listens, so many listeners are no sign of a leak.
+    setMaxListeners(0, this.closed);
   }
 
   /** Aborted when the client is closed: ends everything that runs in the background. */
@@ -84,12 +87,16 @@ export class RpcClient {
   }
 
   /**
-   * Opens a stream on a connected endpoint.
+   * Opens a stream on the `chosen` endpoint, or else on any that is connected.
    * @throws ClientError when none can be reached within the deadline
    */
-  async openBidi<Q, R>(method: BidiStreamingMethod<Q, R>, options: CallOptions): Promise<BidiCall<Q, R>> {
+  async openBidi<Q, R>(
+    method: BidiStreamingMethod<Q, R>,
+    options: CallOptions,
+    chosen?: Endpoint,
+  ): Promise<BidiCall<Q, R>> {
     const deadline = this.deadline(options);
-    const endpoint = await this.pickEndpoint(deadline, options.signal);
+    const endpoint = chosen ?? (await this.pickEndpoint(deadline, options.signal));
     const token = await this.token(deadline, options.signal);
     const metadata = this.metadata(options, token);
     this.throwIfAborted(options.signal);
@@ -145,6 +152,17 @@ export class RpcClient {
     return this.tokens.invalidate(error, token);
   }
 
+  /** The next connected endpoint after the one named, if there is another. */
+  endpointAfter(name: string): Endpoint | undefined {
+    const at = this.endpoints.findIndex((endpoint) => endpoint.name === name);
+    const others = this.endpointsFrom(at).slice(1);
+    return others.find((endpoint) => endpoint.isReady());
+  }
+
+  private endpointsFrom(turn: number): Endpoint[] {
+    return this.endpoints.map((_, i) => this.endpoints[(turn + i) % this.endpoints.length]!);
+  }
+
   private async callWithRetries<Q, R>(
     method: UnaryMethod<Q, R>,
     request: Init<Q>,
@@ -181,8 +199,7 @@ export class RpcClient {
   private async pickEndpoint(deadline: number, signal: AbortSignal | undefined): Promise<Endpoint> {
     for (;;) {
       this.throwIfAborted(signal);
-      const turn = this.next++;
-      const order = this.endpoints.map((_, i) => this.endpoints[(turn + i) % this.endpoints.length]!);
+      const order = this.endpointsFrom(this.next++);
       const ready = order.find((endpoint) => endpoint.isReady());
       if (ready) return ready;
       const attemptEnd = Math.min(deadline, Date.now() + this.settings.connectTimeoutMs);

@@ -29,7 +29,7 @@ import {
 import { defaults } from './options.ts';
 import type { KeySelector } from './range.ts';
 import { toHeader } from './response.ts';
-import type { BidiCall, RpcClient } from './rpc-client.ts';
+import { type BidiCall, MAX_TIMER_MS, type RpcClient } from './rpc-client.ts';
 import { Watch, type WatchOptions, type WatchOwner } from './watch.ts';
 
 const METHOD = services['etcdserverpb.Watch'].Watch;
@@ -151,9 +151,10 @@ export class WatchHub implements WatchOwner {
   private resetCreationTimer(stream: OpenStream): void {
     clearTimeout(stream.creationTimer);
     if (stream.pending.length === 0) return;
+    const timeoutMs = Math.min(this.rpc.settings.callTimeoutMs, MAX_TIMER_MS);
     stream.creationTimer = setTimeout(() => {
       this.onStreamError(stream, localError('CONNECTION_LOST', 'the server does not answer watch requests'));
-    }, this.rpc.settings.callTimeoutMs);
+    }, timeoutMs);
   }
 
   private onMessage(stream: OpenStream, response: WatchResponse): void {

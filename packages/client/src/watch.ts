@@ -17,6 +17,7 @@ import { type ClientError, localError } from './errors.ts';
 import { defaults } from './options.ts';
 import { type KeyRange, type KeySelector, toRange } from './range.ts';
 import { type Header, KeyValue, toHeader, toKeyValue } from './response.ts';
+import { MAX_TIMER_MS } from './rpc-client.ts';
 
 export interface WatchOptions {
   /** First revision to see; by default only what changes from now on. */
@@ -96,7 +97,7 @@ export class Watch implements AsyncIterable<WatchBatch>, AsyncDisposable {
     if (Number.isFinite(establishTimeoutMs))
       this.establishTimer = setTimeout(
         () => this.fail(localError('DEADLINE_EXCEEDED', 'the watch could not be created in time')),
-        establishTimeoutMs,
+        Math.min(establishTimeoutMs, MAX_TIMER_MS),
       );
     options.signal?.addEventListener('abort', this.onAbort, { once: true });
     if (options.signal?.aborted) queueMicrotask(this.onAbort);
@@ -139,8 +140,8 @@ export class Watch implements AsyncIterable<WatchBatch>, AsyncDisposable {
       return this.push({ header: toHeader(response.header), events: [] }, 0);
     }
     // Drop events that were already delivered before a reconnection.
-    const fresh = response.events.filter((event) => (event.kv?.modRevision ?? 0n) >= this.next);
-    this.fragments.push(...fresh);
+    for (const event of response.events)
+      if ((event.kv?.modRevision ?? 0n) >= this.next) this.fragments.push(event);
     if (response.fragment) return true;
     const events = this.fragments;
     this.fragments = [];

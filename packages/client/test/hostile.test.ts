@@ -2,6 +2,7 @@
  * case-71: a server that sends garbage, hangs, says GOAWAY or closes in the middle. Every call ends in
  * bounded time with a typed error, and nothing is left to an unhandled rejection.
  */
+import { EventEmitter, on } from 'node:events';
 import {
   createServer as createHttp2Server,
   type Http2Server,
@@ -12,13 +13,14 @@ import { type AddressInfo, createServer, type Server, type Socket } from 'node:n
 import { setImmediate as turn } from 'node:timers/promises';
 import {
   AuthenticateResponse,
+  LeaseGrantResponse,
   LeaseKeepAliveResponse,
   RangeResponse,
   WatchRequest,
   WatchResponse,
 } from '@quorate/proto';
-import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { ClientError, connect, type Watch } from '../src/index.ts';
+import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
+import { ClientError, connect, openLeaseSession, type Watch } from '../src/index.ts';
 
 const unhandled: unknown[] = [];
 const note = (reason: unknown): void => {
@@ -439,5 +441,148 @@ describe('case-71 hostile servers', () => {
     })();
     await expect(reading).rejects.toMatchObject({ code: 'CLOSED' });
     expect(parts).toHaveLength(1);
+  });
+});
+
+describe('large and unlimited', () => {
+  test('a revision with more events than a call takes arguments', async () => {
+    const events = Array.from({ length: 150_000 }, () => ({ kv: { modRevision: 1n } }));
+    let streams = 0;
+    const endpoint = await grpcServer((stream) => {
+      stream.respond(HEADERS);
+      stream.write(frame(WatchResponse.encode({ created: true, canceled: ++streams > 1 })));
+      stream.write(frame(WatchResponse.encode({ events })));
+    });
+    await using client = connect(endpoint);
+    const { value } = await client.watch('k')[Symbol.asyncIterator]().next();
+    expect(value.events.length).toBe(events.length);
+  });
+
+  test.each([
+    ['no time limit', Number.POSITIVE_INFINITY],
+    ['a time limit that no timer holds', 2 ** 32],
+  ])('many calls and a watch with %s cause no warning', async (_name, callTimeoutMs) => {
+    const endpoint = await grpcServer((stream, path) => {
+      if (!path.endsWith('/Watch')) return;
+      stream.respond(HEADERS);
+      stream.write(frame(WatchResponse.encode({ created: true })));
+    });
+    using warn = vi.spyOn(process, 'emitWarning');
+    await using client = connect({ endpoints: endpoint, callTimeoutMs });
+    for (let i = 0; i < 20; i++) client.kv.get('k', { timeoutMs: 30_000 }).catch(() => {});
+    await client.watch('k').created;
+    expect(warn.mock.calls).toEqual([]);
+  });
+});
+
+describe('leases on slow and silent servers', () => {
+  const LEASE = { ID: 5n, TTL: 3n };
+
+  interface Request {
+    readonly method: string;
+    readonly headers: IncomingHttpHeaders;
+    readonly stream: ServerHttp2Stream;
+  }
+
+  /** A client of servers that grant leases and answer reads. Other requests are left to the test. */
+  async function start(servers = 1) {
+    const requests = new EventEmitter();
+    const queue = on(requests, 'request');
+    const reached = new Set<unknown>();
+    const serve = (stream: ServerHttp2Stream, path: string, headers: IncomingHttpHeaders): void => {
+      const method = path.split('/').at(-1);
+      reached.add(headers[':authority']);
+      stream.respond(HEADERS, { waitForTrailers: true });
+      stream.on('wantTrailers', () => stream.sendTrailers({ 'grpc-status': '0' }));
+      if (method === 'LeaseGrant') stream.end(frame(LeaseGrantResponse.encode(LEASE)));
+      else if (method === 'Range') stream.end(frame(RangeResponse.encode({})));
+      else stream.on('data', () => requests.emit('request', { method, headers, stream }));
+    };
+    const endpoints = await Promise.all(Array.from({ length: servers }, () => grpcServer(serve)));
+    const client = connect({ endpoints });
+    cleanups.push(() => client.close(), vi.useRealTimers);
+    while (reached.size < servers) await client.kv.get('k');
+    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance', 'Date'] });
+    return { client, nextRequest: async (): Promise<Request> => (await queue.next()).value![0] };
+  }
+
+  const renew = ({ stream }: Request): boolean => stream.write(frame(LeaseKeepAliveResponse.encode(LEASE)));
+
+  test('sem-212 the time to live counts from the request, not from a late answer', async () => {
+    const { client, nextRequest } = await start();
+    const keepAlive = client.lease.keepAlive(LEASE.ID);
+    const request = await nextRequest();
+    await vi.advanceTimersByTimeAsync(2000);
+    renew(request);
+    await keepAlive[Symbol.asyncIterator]().next();
+    await vi.advanceTimersByTimeAsync(990);
+    expect(keepAlive.ended).toBe(false);
+    await vi.advanceTimersByTimeAsync(20);
+    expect(keepAlive.ended).toBe(true);
+  });
+
+  test('a session that is never renewed ends with its grant', async () => {
+    const { client } = await start();
+    const session = await openLeaseSession(client, { ttlSec: 3 });
+    await vi.advanceTimersByTimeAsync(3010);
+    expect(session.loss?.code).toBe('DEADLINE_EXCEEDED');
+  });
+
+  test('a session on a given lease opens once it knows when the lease ends', async () => {
+    const { client, nextRequest } = await start();
+    const opened = vi.fn();
+    const opening = openLeaseSession(client, { leaseId: LEASE.ID }).finally(opened);
+    const request = await nextRequest();
+    expect(opened).not.toHaveBeenCalled();
+    renew(request);
+    const session = await opening;
+    await vi.advanceTimersByTimeAsync(3010);
+    expect(session.loss?.code).toBe('DEADLINE_EXCEEDED');
+  });
+
+  test('an unanswered renewal is repeated on another endpoint', async () => {
+    const { client, nextRequest } = await start(2);
+    await openLeaseSession(client, { ttlSec: 3 });
+    const unanswered = await nextRequest();
+    // After this call it is the silent endpoint's turn again.
+    await client.kv.get('k');
+    await vi.advanceTimersByTimeAsync(2000);
+    const repeated = await nextRequest();
+    expect(repeated.headers[':authority']).not.toBe(unanswered.headers[':authority']);
+  });
+
+  test('a stream that is behind but still answers is kept', async () => {
+    const { client, nextRequest } = await start(2);
+    const first = client.lease.keepAlive(LEASE.ID, { deadlineMs: performance.now() + 3000 });
+    const request = await nextRequest();
+    const second = client.lease.keepAlive(LEASE.ID, { deadlineMs: performance.now() + 1200 });
+    await nextRequest();
+    for (const keepAlive of [first, second]) {
+      await vi.advanceTimersByTimeAsync(400);
+      renew(request);
+      await keepAlive[Symbol.asyncIterator]().next();
+    }
+    expect(request.stream.closed).toBe(false);
+  });
+
+  test('a keep-alive can require a leader', async () => {
+    const { client, nextRequest } = await start();
+    client.lease.keepAlive(LEASE.ID);
+    expect((await nextRequest()).headers.hasleader).toBeUndefined();
+    client.lease.keepAlive(LEASE.ID, { requireLeader: true });
+    expect((await nextRequest()).headers.hasleader).toBe('true');
+  });
+
+  test('closing a session whose renewals were stopped revokes its lease, but does not wait long', async () => {
+    const { client, nextRequest } = await start();
+    const aborter = new AbortController();
+    const session = await openLeaseSession(client, { ttlSec: 3, signal: aborter.signal });
+    await nextRequest();
+    aborter.abort();
+    await turn();
+    const closing = session.close();
+    expect(await Promise.race([nextRequest(), closing])).toMatchObject({ method: 'LeaseRevoke' });
+    await vi.advanceTimersByTimeAsync(1010);
+    await closing;
   });
 });

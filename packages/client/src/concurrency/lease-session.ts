@@ -4,12 +4,12 @@
  */
 import type { Client } from '../connect.ts';
 import { asClientError, type ClientError } from '../errors.ts';
-import type { KeepAlive } from '../keep-alive.ts';
+import type { KeepAlive, KeepAliveOptions } from '../keep-alive.ts';
 
 export interface LeaseSessionOptions {
   /** How long the lease outlives this program. Locks of a program that died are free after this time. */
   readonly ttlSec?: number;
-  /** Use this lease instead of a new one. */
+  /** Use this lease instead of a new one. Opening fails with LEASE_NOT_FOUND if it is gone. */
   readonly leaseId?: bigint;
   /** Stops the renewals without revoking the lease. */
   readonly signal?: AbortSignal;
@@ -17,6 +17,8 @@ export interface LeaseSessionOptions {
 
 /** The default of etcd's Go client. */
 const DEFAULT_TTL_SEC = 60;
+/** After a loss the server is often unreachable, and the lease expires by itself anyway. */
+const REVOKE_AFTER_LOSS_MS = 1_000;
 
 export class LeaseSession implements AsyncDisposable {
   readonly client: Client;
@@ -27,11 +29,11 @@ export class LeaseSession implements AsyncDisposable {
   private readonly aborter = new AbortController();
   private lossError: ClientError | null = null;
 
-  constructor(client: Client, leaseId: bigint, signal: AbortSignal | undefined) {
+  constructor(client: Client, leaseId: bigint, options: KeepAliveOptions) {
     this.client = client;
     this.leaseId = leaseId;
     this.signal = this.aborter.signal;
-    this.keepAlive = client.lease.keepAlive(leaseId, signal === undefined ? {} : { signal });
+    this.keepAlive = client.lease.keepAlive(leaseId, options);
     this.keepAlive.lost.then(
       () => this.aborter.abort(new Error('the session was closed')),
       (error: unknown) => {
@@ -46,10 +48,15 @@ export class LeaseSession implements AsyncDisposable {
     return this.lossError;
   }
 
-  /** Revokes the lease, which immediately releases everything attached to it. */
+  /**
+   * Revokes the lease, which immediately releases everything attached to it. A lease that was given up as
+   * lost may still be alive, so it gets one short attempt, whose failure is ignored.
+   */
   async close(): Promise<void> {
     this.keepAlive.stop();
     if (this.loss === null) await this.client.lease.revoke(this.leaseId);
+    else if (this.loss.code !== 'LEASE_NOT_FOUND')
+      await this.client.lease.revoke(this.leaseId, { timeoutMs: REVOKE_AFTER_LOSS_MS }).catch(() => {});
   }
 
   /** Stops keeping it alive; the lease runs out by itself. */
@@ -63,12 +70,17 @@ export class LeaseSession implements AsyncDisposable {
   }
 }
 
-/** Grants a lease (or takes the one given) and keeps it alive. */
+/** Grants a lease (or renews the one given) and keeps it alive. */
 export async function openLeaseSession(
   client: Client,
   options: LeaseSessionOptions = {},
 ): Promise<LeaseSession> {
   const { ttlSec = DEFAULT_TTL_SEC, leaseId, signal } = options;
-  const id = leaseId ?? (await client.lease.grant(ttlSec, signal === undefined ? {} : { signal })).id;
-  return new LeaseSession(client, id, signal);
+  const call = signal === undefined ? {} : { signal };
+  const sentMs = performance.now();
+  const lease =
+    leaseId === undefined
+      ? await client.lease.grant(ttlSec, call)
+      : await client.lease.keepAliveOnce(leaseId, call);
+  return new LeaseSession(client, lease.id, { signal, deadlineMs: sentMs + lease.ttlSec * 1000 });
 }

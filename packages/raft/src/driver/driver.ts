@@ -224,7 +224,7 @@ export class RaftDriver<Result> {
     for (const message of ready.messages) this.#send(message);
     this.#writes = this.#writes.then(() => this.#persist(ready)).catch((error: unknown) => this.#fail(error));
     for (const entry of ready.committedEntries) this.#apply(entry);
-    this.#confirmed.push(...ready.readStates);
+    for (const read of ready.readStates) this.#confirmed.push(read);
     for (const context of ready.droppedReads) {
       this.#reads.reject(context, new DriverError('UNAVAILABLE', 'leadership moved; read again'));
     }

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { EMPTY_CONF } from '../confchange/conf.ts';
 import { STORAGE_CONTRACT, type StorageUnderTest } from '../storage-contract.ts';
+import { EntryType } from '../types.ts';
 import { MemoryStorage } from './memory-storage.ts';
 
 function subject(): StorageUnderTest {
@@ -36,4 +37,11 @@ describe('MemoryStorage keeps the contract', () => {
     });
     expect(failed.length).toBeGreaterThan(4);
   });
+});
+
+it('MemoryStorage appends more entries than a call takes arguments', () => {
+  const { storage, append } = subject();
+  const entry = { term: 1, type: EntryType.normal, data: new Uint8Array(0) };
+  append(Array.from({ length: 150_000 }, (_, at) => ({ index: at + 1, ...entry })));
+  expect(storage.lastIndex()).toBe(150_000);
 });

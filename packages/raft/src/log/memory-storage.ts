@@ -75,7 +75,7 @@ export class MemoryStorage implements Storage {
       this.lastIndex(),
     );
     this.#log.length = first.index - this.#log[0]!.index;
-    this.#log.push(...entries);
+    for (const entry of entries) this.#log.push(entry);
   }
 
   /** Replaces the whole log by a snapshot received from a leader. */

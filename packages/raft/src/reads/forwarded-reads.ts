@@ -63,7 +63,7 @@ export class ForwardedReads {
 
   /** Adds a read lost elsewhere to those reported to the host. */
   noteDropped(contexts: readonly bigint[]): void {
-    this.#dropped.push(...contexts);
+    for (const context of contexts) this.#dropped.push(context);
   }
 
   get hasDropped(): boolean {

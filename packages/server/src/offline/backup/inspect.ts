@@ -58,7 +58,7 @@ export async function verifyBackup(source: BackupSource): Promise<BackupVerifica
       found = await verifyStream(storage, await listStream(storage, stream.name), intact);
       if (found.join() === previous) break;
     }
-    problems.push(...found);
+    for (const problem of found) problems.push(problem);
   }
   return { files: intact.size, problems };
 }
