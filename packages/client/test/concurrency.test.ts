@@ -1,6 +1,8 @@
 /** Locks, elections and mirrors of the SDK, against etcd when it is installed, and against our own server. */
+import { errorFacts, GrpcStatus } from '@quorate/proto';
 import { findEtcd, type ServerProcess, startEtcd, startQuorate } from '@quorate/testing';
-import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
+import { afterAll, afterEach, beforeAll, describe, expect, test, vi } from 'vitest';
+import { fromStatus, localError } from '../src/errors.ts';
 import {
   type Client,
   campaign,
@@ -14,6 +16,7 @@ import {
   prefix,
   tryLock,
 } from '../src/index.ts';
+import { Txn } from '../src/txn.ts';
 
 const kinds = ['quorate', ...(findEtcd() === null ? [] : ['etcd'])];
 if (kinds.length === 1) console.warn('SKIPPED: etcd is not installed: locks are tested on our server alone');
@@ -29,9 +32,36 @@ describe.each(kinds)('on %s', (kind) => {
     client?.close();
     await server?.stop();
   });
+  afterEach(() => vi.restoreAllMocks());
   const session = () => openLeaseSession(client, { ttlSec: 30 });
   const waiters = (name: string, count: number) =>
     vi.waitFor(async () => expect(await client.kv.count(prefix(`${name}/`))).toBe(count), 10_000);
+
+  /** The next transactions, in order, succeed or lose their connection at the given point. */
+  function planTransactions(...fates: ('succeeds' | 'request lost' | 'response lost')[]): void {
+    const { commit } = Txn.prototype;
+    vi.spyOn(Txn.prototype, 'commit').mockImplementation(async function (this: Txn, options) {
+      const fate = fates.shift() ?? 'succeeds';
+      if (fate === 'succeeds') return commit.call(this, options);
+      if (fate === 'response lost') await commit.call(this, options);
+      throw localError('CONNECTION_LOST', fate);
+    });
+  }
+
+  /** Runs `action` between the next read and its answer. */
+  function duringNextRead(action: () => Promise<unknown>): void {
+    const range = client.kv.range.bind(client.kv);
+    vi.spyOn(client.kv, 'range').mockImplementationOnce(async (...args) => {
+      const result = await range(...args);
+      await action();
+      return result;
+    });
+  }
+
+  async function compactHistory(): Promise<void> {
+    await client.kv.put('meanwhile', 'first');
+    await client.kv.compact((await client.kv.put('meanwhile', 'last')).header.revision);
+  }
 
   test('one holder at a time, in the order of coming', async () => {
     const order: number[] = [];
@@ -116,6 +146,100 @@ describe.each(kinds)('on %s', (kind) => {
     await client.lease.revoke(short.leaseId);
     await expect(losing).rejects.toMatchObject({ code: 'SESSION_EXPIRED' });
     await vi.waitFor(() => expect(short.signal.aborted).toBe(true), 5000);
+  });
+
+  test('a second call that gives up leaves the lock with the first', async () => {
+    await using mine = await session();
+    const held = await lock(mine, 'kept');
+    const aborter = new AbortController();
+    duringNextRead(async () => aborter.abort());
+    const second = lock(mine, 'kept', { signal: aborter.signal });
+    await expect(second).rejects.toMatchObject({ code: 'CANCELLED' });
+    expect(await held.unlock()).toBe(true);
+  });
+
+  test('a refused tryLock leaves a waiting call of its session in the queue', async () => {
+    await using holder = await session();
+    await using mine = await session();
+    const held = await lock(holder, 'try');
+    const waiting = lock(mine, 'try');
+    await waiters('try', 2);
+    expect(await tryLock(mine, 'try')).toBeNull();
+    await held.unlock();
+    expect(await (await waiting).unlock()).toBe(true);
+  });
+
+  test('a new call does not adopt a key that is being deleted', async () => {
+    await using mine = await session();
+    const old = await lock(mine, 'anew');
+    planTransactions('request lost');
+    await expect(old.unlock()).rejects.toMatchObject({ code: 'CONNECTION_LOST' });
+    const held = await lock(mine, 'anew');
+    expect(held.revision).toBeGreaterThan(old.revision);
+    expect(await old.unlock()).toBe(false);
+    expect(await held.unlock()).toBe(true);
+  });
+
+  test('a call whose first write gets no response leaves no key', async () => {
+    await using mine = await session();
+    planTransactions('response lost');
+    await expect(lock(mine, 'orphan')).rejects.toMatchObject({ code: 'CONNECTION_LOST' });
+    expect(await client.kv.count(prefix('orphan/'))).toBe(0);
+  });
+
+  test('a tryLock whose read fails leaves no key', async () => {
+    await using mine = await session();
+    duringNextRead(() => Promise.reject(localError('DEADLINE_EXCEEDED', 'too late')));
+    await expect(tryLock(mine, 'unread')).rejects.toMatchObject({ code: 'DEADLINE_EXCEEDED' });
+    expect(await client.kv.count(prefix('unread/'))).toBe(0);
+  });
+
+  test('the key of a failed call is deleted even if the first attempts are lost', async () => {
+    await using mine = await session();
+    planTransactions('response lost', 'request lost', 'request lost');
+    await expect(campaign(mine, 'stubborn', 'a')).rejects.toMatchObject({ code: 'CONNECTION_LOST' });
+    await waiters('stubborn', 0);
+  });
+
+  test('a waiter whose watch is compacted reads again', async () => {
+    await using holder = await session();
+    await using mine = await session();
+    const held = await lock(holder, 'compacted');
+    duringNextRead(() => held.unlock().then(compactHistory));
+    expect((await lock(mine, 'compacted')).revision).toBeGreaterThan(held.revision);
+  });
+
+  test('an observer whose watch is compacted reads again, and repeats nothing', async () => {
+    await using mine = await session();
+    const leadership = await campaign(mine, 'observed', 'a');
+    const leaders = observe(client, 'observed');
+    expect((await leaders.next()).value?.text).toBe('a');
+    await compactHistory();
+    duringNextRead(() => leadership.proclaim('b'));
+    expect((await leaders.next()).value?.text).toBe('b');
+    await leaders.return();
+  });
+
+  test('waiters and observers watch only on a member that has a leader', async () => {
+    await using holder = await session();
+    await using mine = await session();
+    const first = await campaign(holder, 'led', 'a');
+    const watch = vi.spyOn(client, 'watch');
+    const leaders = observe(client, 'led');
+    await leaders.next();
+    duringNextRead(() => first.resign());
+    await campaign(mine, 'led', 'b');
+    expect((await leaders.next()).value?.text).toBe('b');
+    await leaders.return();
+    expect(watch.mock.calls.map(([, options]) => options?.requireLeader)).toEqual([true, true]);
+  });
+
+  test('a waiter reads only from a member that has a leader, and waits for one', async () => {
+    await using mine = await session();
+    const noLeader = fromStatus(GrpcStatus.UNAVAILABLE, errorFacts.NO_LEADER.message);
+    const range = vi.spyOn(client.kv, 'range').mockRejectedValueOnce(noLeader);
+    await lock(mine, 'leaderless');
+    expect(range.mock.calls.map(([, options]) => options?.requireLeader)).toEqual([true, true, true]);
   });
 
   test('leaders follow each other, and observers hear all of it', async () => {

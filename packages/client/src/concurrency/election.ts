@@ -6,11 +6,19 @@ import { errorFacts } from '@quorate/proto';
 import type { Bytes } from '../bytes.ts';
 import type { Client } from '../connect.ts';
 import { ClientError } from '../errors.ts';
+import type { CallOptions } from '../options.ts';
 import { prefix } from '../range.ts';
 import type { KeyValue } from '../response.ts';
 import { op } from '../txn.ts';
 import type { LeaseSession } from './lease-session.ts';
-import { enqueue, QueueEntry, queuePrefix, waitForHead } from './wait-queue.ts';
+import {
+  eventsAfter,
+  joinQueue,
+  QueueEntry,
+  queuePrefix,
+  readWithLeader,
+  waitForHead,
+} from './wait-queue.ts';
 
 export class Leadership extends QueueEntry implements AsyncDisposable {
   /** Updates the leader's value. @throws ClientError ELECTION_NOT_LEADER if leadership has been lost */
@@ -34,17 +42,18 @@ export class Leadership extends QueueEntry implements AsyncDisposable {
 }
 
 /** Waits until this session leads. */
-export async function campaign(
+export function campaign(
   session: LeaseSession,
   name: Bytes,
   value: Bytes,
   options: { readonly signal?: AbortSignal } = {},
 ): Promise<Leadership> {
-  const { entry, found } = await enqueue(session, name, value, options.signal);
-  const leadership = new Leadership(session, entry.key, entry.revision);
-  if (found !== null) await leadership.proclaim(value);
-  await waitForHead(name, entry, options.signal);
-  return leadership;
+  return joinQueue(session, name, value, options.signal, async ({ entry, found }) => {
+    const leadership = new Leadership(session, entry.key, entry.revision);
+    if (found !== null) await leadership.proclaim(value);
+    await waitForHead(name, entry, options.signal);
+    return leadership;
+  });
 }
 
 /** The current leader's key and value, or null if there is no leader. */
@@ -53,19 +62,19 @@ export async function leader(
   name: Bytes,
   options: { readonly signal?: AbortSignal } = {},
 ): Promise<KeyValue | null> {
-  return (await first(client, name, options.signal)).kv;
+  return (await first(client, name, options)).kv;
 }
 
 async function first(
   client: Client,
   name: Bytes,
-  signal: AbortSignal | undefined,
+  options: CallOptions,
 ): Promise<{ kv: KeyValue | null; revision: number }> {
   const { kvs, header } = await client.kv.range(prefix(queuePrefix(name)), {
     limit: 1,
     sortBy: 'create',
     order: 'ascend',
-    ...(signal && { signal }),
+    ...options,
   });
   return { kv: kvs[0] ?? null, revision: header.revision };
 }
@@ -78,24 +87,22 @@ export async function* observe(
 ): AsyncGenerator<KeyValue, void, void> {
   const { signal } = options;
   const watching = signal === undefined ? {} : { signal };
+  let last: KeyValue | null = null;
   for (;;) {
-    const { kv, revision } = await first(client, name, signal);
+    const { kv, revision } = await readWithLeader((call) => first(client, name, call), signal);
     if (kv === null) {
-      await using vacancy = client.watch(prefix(queuePrefix(name)), {
-        startRevision: revision + 1,
-        without: 'deletes',
-        ...watching,
-      });
-      for await (const batch of vacancy) if (batch.events.length > 0) break;
+      const candidates = prefix(queuePrefix(name));
+      for await (const _ of eventsAfter(client, candidates, revision, { without: 'deletes', ...watching }))
+        break;
       continue;
     }
-    yield kv;
-    await using watch = client.watch(kv.key, { startRevision: revision + 1, ...watching });
-    follow: for await (const batch of watch) {
-      for (const event of batch.events) {
-        if (event.type === 'delete') break follow;
-        yield event.kv;
-      }
+    // After a compaction, the read may find what has been yielded already.
+    if (kv.name !== last?.name || kv.modRevision !== last.modRevision) yield kv;
+    last = kv;
+    for await (const event of eventsAfter(client, kv.key, revision, watching)) {
+      if (event.type === 'delete') break;
+      yield event.kv;
+      last = event.kv;
     }
     if (signal?.aborted) return;
   }

@@ -15,7 +15,7 @@
  */
 import type { Bytes } from '../bytes.ts';
 import type { LeaseSession } from './lease-session.ts';
-import { enqueue, findPredecessor, QueueEntry, sessionExpired, waitForHead } from './wait-queue.ts';
+import { findPredecessor, joinQueue, QueueEntry, sessionExpired, waitForHead } from './wait-queue.ts';
 
 export class HeldLock extends QueueEntry implements AsyncDisposable {
   /** @returns whether it was still held */
@@ -29,24 +29,23 @@ export class HeldLock extends QueueEntry implements AsyncDisposable {
 }
 
 /** Waits for the lock; a second lock of the same name and session is the same lock. */
-export async function lock(
+export function lock(
   session: LeaseSession,
   name: Bytes,
   options: { readonly signal?: AbortSignal } = {},
 ): Promise<HeldLock> {
-  const { entry } = await enqueue(session, name, '', options.signal);
-  await waitForHead(name, entry, options.signal);
-  return new HeldLock(session, entry.key, entry.revision);
+  return joinQueue(session, name, '', options.signal, async ({ entry }) => {
+    await waitForHead(name, entry, options.signal);
+    return new HeldLock(session, entry.key, entry.revision);
+  });
 }
 
 /** Takes the lock if it is free now; null if somebody else has it. */
-export async function tryLock(session: LeaseSession, name: Bytes): Promise<HeldLock | null> {
-  const { entry } = await enqueue(session, name, '');
-  if ((await findPredecessor(session.client, name, entry)).kv === null) {
+export function tryLock(session: LeaseSession, name: Bytes): Promise<HeldLock | null> {
+  return joinQueue(session, name, '', undefined, async ({ entry }) => {
+    if ((await findPredecessor(session.client, name, entry)).kv !== null) return null;
     const own = await session.client.kv.get(entry.key);
-    if (own?.createRevision === entry.revision) return new HeldLock(session, entry.key, entry.revision);
-    throw sessionExpired();
-  }
-  await entry.leave();
-  return null;
+    if (own?.createRevision !== entry.revision) throw sessionExpired();
+    return new HeldLock(session, entry.key, entry.revision);
+  });
 }

@@ -8,10 +8,14 @@ import { errorFacts } from '@quorate/proto';
 import { type Bytes, toBytes } from '../bytes.ts';
 import type { Client } from '../connect.ts';
 import { ClientError, localError } from '../errors.ts';
-import { prefix } from '../range.ts';
+import type { CallOptions } from '../options.ts';
+import { type KeySelector, prefix } from '../range.ts';
+import { throwIfAborted } from '../recipes/client.ts';
 import type { KeyValue } from '../response.ts';
 import { type Comparison, compare, op } from '../txn.ts';
+import type { WatchEvent, WatchOptions } from '../watch.ts';
 import type { LeaseSession } from './lease-session.ts';
+import { slotOf } from './queue-slot.ts';
 
 /** A key in the queue. The revision distinguishes it from a later key of the same name. */
 export class QueueEntry {
@@ -32,14 +36,13 @@ export class QueueEntry {
   }
 
   /** Deletes the key unless it has been re-created since. @returns whether this entry still existed */
-  async leave(): Promise<boolean> {
-    const { kv } = this.session.client;
-    return (await kv.txn().if(this.guard).do(op.delete(this.key)).commit()).succeeded;
+  leave(): Promise<boolean> {
+    return slotOf(this.session, this.key).release(this.revision);
   }
 }
 
 /** `name/` and the lease in hexadecimal without padding. */
-export function queueKey(name: Bytes, leaseId: bigint): Uint8Array {
+function queueKey(name: Bytes, leaseId: bigint): Uint8Array {
   return Uint8Array.from(Buffer.concat([queuePrefix(name), toBytes(leaseId.toString(16))]));
 }
 
@@ -49,18 +52,29 @@ export function queuePrefix(name: Bytes): Uint8Array {
 }
 
 /**
- * Joins the queue, or finds the session's existing entry. The signal does not abort the write, which could
- * leave an orphaned key; `waitForHead` handles the abort and deletes the key.
- * @returns the entry, and its record if it already existed
+ * Joins the queue and runs `takeTurn`, which returns what the caller then holds. If it fails or returns null,
+ * the key is deleted, unless another call of the session waits with it or holds it.
  */
-export async function enqueue(
+export async function joinQueue<T extends QueueEntry | null>(
   session: LeaseSession,
   name: Bytes,
   value: Bytes,
-  signal?: AbortSignal,
-): Promise<{ entry: QueueEntry; found: KeyValue | null }> {
-  if (signal?.aborted) throw localError('CANCELLED', 'the call was cancelled', signal.reason);
+  signal: AbortSignal | undefined,
+  takeTurn: (joined: Joined) => Promise<T>,
+): Promise<T> {
+  throwIfAborted(signal);
   const key = queueKey(name, session.leaseId);
+  return slotOf(session, key).acquire(async () => takeTurn(await enqueue(session, key, value)), signal);
+}
+
+interface Joined {
+  readonly entry: QueueEntry;
+  /** The entry's record, if it already existed. */
+  readonly found: KeyValue | null;
+}
+
+/** Creates the key or finds it. It takes no signal: an aborted write could land after the clean-up. */
+async function enqueue(session: LeaseSession, key: Uint8Array, value: Bytes): Promise<Joined> {
   const { succeeded, header, responses } = await session.client.kv
     .txn()
     .if(compare.createRevision(key, '=', 0))
@@ -79,36 +93,36 @@ export async function findPredecessor(
   client: Client,
   name: Bytes,
   entry: QueueEntry,
-  signal?: AbortSignal,
+  options: CallOptions = {},
 ): Promise<{ readonly kv: KeyValue | null; readonly revision: number }> {
   const { header, kvs } = await client.kv.range(prefix(queuePrefix(name)), {
     limit: 1,
     sortBy: 'create',
     order: 'descend',
     maxCreateRevision: entry.revision - 1,
-    ...(signal && { signal }),
+    ...options,
   });
   return { kv: kvs[0] ?? null, revision: header.revision };
 }
 
 /**
- * Waits until `entry` is first in the queue. Removes the entry if the wait fails.
+ * Waits until `entry` is first in the queue.
  * @throws ClientError SESSION_EXPIRED if its key was deleted meanwhile; CANCELLED if the signal aborts
  */
 export async function waitForHead(name: Bytes, entry: QueueEntry, signal?: AbortSignal): Promise<void> {
   const { session } = entry;
+  const { client } = session;
   const both = signal === undefined ? session.signal : AbortSignal.any([session.signal, signal]);
   try {
     for (;;) {
-      const before = await findPredecessor(session.client, name, entry, both);
+      const before = await readWithLeader((options) => findPredecessor(client, name, entry, options), both);
       if (before.kv === null) break;
-      await waitForDeletion(session.client, before.kv.key, before.revision, both);
+      await waitForDeletion(client, before.kv.key, before.revision, both);
     }
     // The lease may have expired during the wait, so check that the key still exists.
-    const own = await session.client.kv.get(entry.key, { signal: both });
+    const own = await readWithLeader((options) => client.kv.get(entry.key, options), both);
     if (own?.createRevision !== entry.revision) throw sessionExpired();
   } catch (error) {
-    await entry.leave().catch(() => {});
     if (session.loss !== null) throw sessionExpired(session.loss);
     throw error;
   }
@@ -126,6 +140,41 @@ async function waitForDeletion(
   revision: number,
   signal: AbortSignal,
 ): Promise<void> {
-  await using watch = client.watch(key, { startRevision: revision + 1, without: 'puts', signal });
-  for await (const batch of watch) if (batch.events.length > 0) return;
+  for await (const _ of eventsAfter(client, key, revision, { without: 'puts', signal })) return;
+}
+
+/** Reads from a member that has a leader, and waits for one. A partitioned member would time out. */
+export async function readWithLeader<T>(
+  read: (options: CallOptions) => Promise<T>,
+  signal: AbortSignal | undefined,
+): Promise<T> {
+  for (;;) {
+    try {
+      return await read({ requireLeader: true, ...(signal && { signal }) });
+    } catch (error) {
+      // No pause is needed: a read makes many attempts, with pauses, before it fails.
+      if (!(error instanceof ClientError && error.code === 'NO_LEADER')) throw error;
+    }
+  }
+}
+
+/** The events after `revision`. They end if the history has been compacted: the caller then reads again. */
+export async function* eventsAfter(
+  client: Client,
+  selector: KeySelector,
+  revision: number,
+  options: Pick<WatchOptions, 'without' | 'signal'>,
+): AsyncGenerator<WatchEvent, void, void> {
+  const watch = client.watch(selector, {
+    ...options,
+    startRevision: revision + 1,
+    // A partitioned member would stay silent, so move to one with a leader, however long that takes.
+    requireLeader: true,
+    establishTimeoutMs: Number.POSITIVE_INFINITY,
+  });
+  try {
+    yield* watch.events();
+  } catch (error) {
+    if (!(error instanceof ClientError && error.code === 'COMPACTED')) throw error;
+  }
 }

@@ -1,0 +1,113 @@
+/**
+ * A session has one key in a queue, which all its calls for that name share. The slot decides when the key is
+ * deleted: when a holder releases it, or when the last call has ended and nobody holds it.
+ *
+ * A deletion without an answer may still take effect. So it is repeated until it is answered, and new calls
+ * wait for that: otherwise they could adopt a key that is about to vanish.
+ */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { deferred } from '../deferred.ts';
+import { asClientError } from '../errors.ts';
+import { throwIfAborted } from '../recipes/client.ts';
+import { compare, op } from '../txn.ts';
+import type { LeaseSession } from './lease-session.ts';
+
+const RETRY_PAUSE_MS = 100;
+
+/** The slots in use, by their key in hexadecimal. */
+const slotsBySession = new WeakMap<LeaseSession, Map<string, QueueSlot>>();
+
+export function slotOf(session: LeaseSession, key: Uint8Array): QueueSlot {
+  const slots = slotsBySession.get(session) ?? new Map<string, QueueSlot>();
+  slotsBySession.set(session, slots);
+  const id = Buffer.from(key).toString('hex');
+  const slot = slots.get(id) ?? new QueueSlot(session, key, () => slots.delete(id));
+  slots.set(id, slot);
+  return slot;
+}
+
+class QueueSlot {
+  private readonly session: LeaseSession;
+  private readonly key: Uint8Array;
+  private readonly forget: () => void;
+  private readonly deletions = new Set<Promise<void>>();
+  private calls = 0;
+  /** Create revision of the key that a caller holds, or 0. */
+  private heldRevision = 0;
+
+  constructor(session: LeaseSession, key: Uint8Array, forget: () => void) {
+    this.session = session;
+    this.key = key;
+    this.forget = forget;
+  }
+
+  /** Runs `attempt`, which creates or adopts the key and returns its entry if the caller now holds it. */
+  async acquire<T extends { readonly revision: number } | null>(
+    attempt: () => Promise<T>,
+    signal?: AbortSignal,
+  ): Promise<T> {
+    this.calls++;
+    let entry: T | null = null;
+    try {
+      await this.waitForDeletions(signal);
+      entry = await attempt();
+      this.heldRevision = Math.max(this.heldRevision, entry?.revision ?? 0);
+      return entry;
+    } finally {
+      this.calls--;
+      if (entry === null && this.calls === 0) await this.persist(() => this.deleteUnheld()).catch(() => {});
+    }
+  }
+
+  /** Deletes the key that was created at `revision`. @returns whether it still existed */
+  release(revision: number): Promise<boolean> {
+    if (this.heldRevision === revision) this.heldRevision = 0;
+    return this.persist(() => this.delete(revision));
+  }
+
+  private async waitForDeletions(signal: AbortSignal | undefined): Promise<void> {
+    const aborted = deferred<void>();
+    const onAbort = (): void => aborted.resolve();
+    signal?.addEventListener('abort', onAbort);
+    await Promise.race([Promise.all(this.deletions), aborted.promise]);
+    signal?.removeEventListener('abort', onAbort);
+    throwIfAborted(signal);
+  }
+
+  /** Reads the key first, because a call whose write got no response does not know the revision. */
+  private async deleteUnheld(): Promise<void> {
+    const own = await this.session.client.kv.get(this.key);
+    if (own !== null && own.createRevision !== this.heldRevision) await this.delete(own.createRevision);
+  }
+
+  private async delete(revision: number): Promise<boolean> {
+    const guard = compare.createRevision(this.key, '=', revision);
+    return (await this.session.client.kv.txn().if(guard).do(op.delete(this.key)).commit()).succeeded;
+  }
+
+  /** Returns the outcome of the first attempt. The caller does not wait for the retries. */
+  private persist<T>(deletion: () => Promise<T>): Promise<T> {
+    const first = deletion();
+    const finished = this.retry(first, deletion).then(() => {
+      this.deletions.delete(finished);
+      if (this.calls === 0 && this.heldRevision === 0 && this.deletions.size === 0) this.forget();
+    });
+    this.deletions.add(finished);
+    return first;
+  }
+
+  /** Stops with the session, whose lease then takes the key with it. */
+  private async retry(first: Promise<unknown>, deletion: () => Promise<unknown>): Promise<void> {
+    for (let attempt = first; await needsRetry(attempt); attempt = deletion()) {
+      await sleep(RETRY_PAUSE_MS);
+      if (this.session.signal.aborted) return;
+    }
+  }
+}
+
+function needsRetry(attempt: Promise<unknown>): Promise<boolean> {
+  return attempt.then(
+    () => false,
+    (error: unknown) => asClientError(error).retry !== 'no',
+  );
+}
