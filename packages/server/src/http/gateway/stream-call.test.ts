@@ -14,7 +14,13 @@ function streams(budget: ByteBudget) {
   const env = new SimEnv(1, 0);
   const method = services['etcdserverpb.Watch'].Watch;
   return () => {
-    const seen = { status: null as Status | null, text: '', messages: 0 };
+    const seen = {
+      status: null as Status | null,
+      text: '',
+      messages: 0,
+      isReading: true,
+      isHalfClosed: false,
+    };
     const sink: LineSink = {
       begin(status) {
         seen.status = status;
@@ -26,8 +32,12 @@ function streams(budget: ByteBudget) {
       onDrain() {},
       end() {},
       abort() {},
-      pause() {},
-      resume() {},
+      pause() {
+        seen.isReading = false;
+      },
+      resume() {
+        seen.isReading = true;
+      },
     };
     const call = new GatewayStreamCall(
       {
@@ -49,7 +59,9 @@ function streams(budget: ByteBudget) {
         onMessage() {
           seen.messages++;
         },
-        onHalfClose() {},
+        onHalfClose() {
+          seen.isHalfClosed = true;
+        },
       }),
     });
     const settle = () => env.advance(10);
@@ -100,4 +112,14 @@ test('case-66 what is on its way to a stream counts until it is there', () => {
   second.call.setUpstreamBytes(1);
   second.settle();
   expect(second.seen.status).toBe(Status.RESOURCE_EXHAUSTED);
+});
+
+test('a flood of objects is delivered over many turns, and nothing more is read meanwhile', () => {
+  const { call, seen, settle } = streams(new ByteBudget())();
+  call.feed(Buffer.from('{}'.repeat(1_000)));
+  call.feedEnd();
+  expect(seen.messages).toBeLessThan(1_000);
+  expect(seen).toMatchObject({ isReading: false, isHalfClosed: false });
+  settle();
+  expect(seen).toMatchObject({ messages: 1_000, isReading: true, isHalfClosed: true, status: null });
 });

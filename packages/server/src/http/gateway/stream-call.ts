@@ -30,12 +30,15 @@ export const ENCODE_FAILED = 'an answer could not be written as JSON';
 const SMALL_BYTES = 16 * 1024;
 /** `write` signals backpressure at this many queued bytes. */
 const HIGH_WATER_BYTES = 256 * 1024;
+/** After this many requests, the stream lets other work have a turn. */
+const REQUESTS_PER_TURN = 64;
 
 export class GatewayStreamCall extends GatewayCall implements StreamCall {
   readonly #method: MethodDescriptor;
   readonly #request: MessageSchema;
   readonly #response: MessageSchema;
   readonly #sink: LineSink;
+  readonly #scheduler: WorkScheduler;
   readonly #queue: ChunkQueue;
   readonly #splitter: ObjectSplitter;
   readonly #maxMessageBytes: number;
@@ -45,6 +48,8 @@ export class GatewayStreamCall extends GatewayCall implements StreamCall {
   #upstreamBytes = 0;
   #listener: StreamListener | null = null;
   #paused = false;
+  /** Zero while the stream waits for its next turn. */
+  #requestsLeft = REQUESTS_PER_TURN;
   #delivering = false;
   #bodyEnded = false;
   #halfCloseDelivered = false;
@@ -62,6 +67,7 @@ export class GatewayStreamCall extends GatewayCall implements StreamCall {
     this.#request = schemaOf(method.request.typeName);
     this.#response = schemaOf(method.response.typeName);
     this.#sink = sink;
+    this.#scheduler = scheduler;
     this.#queue = new ChunkQueue(scheduler, sink, () => this.#onEncodeError());
     this.#splitter = new ObjectSplitter(bounds.maxBodyBytes);
     this.#maxMessageBytes = bounds.maxMessageBytes;
@@ -117,6 +123,24 @@ export class GatewayStreamCall extends GatewayCall implements StreamCall {
   resume(): void {
     if (!this.#paused) return;
     this.#paused = false;
+    this.#readOn();
+  }
+
+  get #isWaiting(): boolean {
+    return this.#paused || this.#requestsLeft === 0;
+  }
+
+  #awaitTurn(): void {
+    this.#sink.pause();
+    this.#scheduler.add(() => {
+      this.#requestsLeft = REQUESTS_PER_TURN;
+      this.#readOn();
+      return false;
+    });
+  }
+
+  #readOn(): void {
+    if (this.#isWaiting) return;
     this.#sink.resume();
     if (this.#delivering) return;
     this.#deliver();
@@ -126,15 +150,16 @@ export class GatewayStreamCall extends GatewayCall implements StreamCall {
   #deliver(): void {
     this.#delivering = true;
     try {
-      while (!this.#paused && !this.isEnded) {
+      while (!this.#isWaiting && !this.isEnded) {
         const text = this.#splitter.next();
         if (text === null) break;
+        if (--this.#requestsLeft === 0) this.#awaitTurn();
         const message = this.#method.request.encode(decodeJson(text, this.#request) as never);
         if (message.length > this.#maxMessageBytes) throw new JsonError('request is too large');
         this.observer?.messageReceived?.(this.path, message.length);
         this.#listener?.onMessage(message);
       }
-      if (!this.#bodyEnded || this.#paused || this.isEnded || this.#halfCloseDelivered) return;
+      if (!this.#bodyEnded || this.#isWaiting || this.isEnded || this.#halfCloseDelivered) return;
       if (this.#splitter.isIncomplete) throw new JsonError('unexpected EOF');
       this.#halfCloseDelivered = true;
       this.#listener?.onHalfClose();
