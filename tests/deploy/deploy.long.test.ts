@@ -97,11 +97,8 @@ describe.skipIf(!canBuild)('the image', () => {
       ETCDCTL_DIAL_TIMEOUT: '60s',
     };
     const run = (script: string) => outputOf(runInImage(image, ['sh', '-ec', script], env));
-    // A member can be ready before it has published its client URLs.
-    await eventually(async () => {
-      const statuses = await run('etcdctl endpoint status --cluster');
-      for (const [name] of hosts) expect(statuses).toContain(`http://${name}:2379`);
-    });
+    const statuses = await run('etcdctl endpoint status --cluster');
+    for (const [name] of hosts) expect(statuses).toContain(`http://${name}:2379`);
     return { members, run };
   }
 

@@ -2,13 +2,15 @@
  * The checks behind `/health`, `/livez` and `/readyz`. They run inside the member and bypass authentication.
  *
  * Live means that local data is readable, so a restart would not help. Ready also needs a leader and a
- * quorum.
+ * quorum, and that the member has published its name and client URLs: etcd serves nothing before that.
  */
 import { AlarmType, enumName } from '@quorate/proto';
+import { DomainError } from '../errors.ts';
 import type { Member } from '../member/member.ts';
 import { statusOfError } from '../services/error-map.ts';
 
 const FIRST_KEY = Uint8Array.of(0);
+const PUBLISH_POLL_MS = 50;
 
 /** Calls back with the reason for failure, or null if healthy. */
 export type HealthCheck = (done: (reason: string | null) => void) => void;
@@ -88,9 +90,19 @@ export class Health {
 
   #readLinearizable(done: (reason: string | null) => void): void {
     const { env, limits } = this.#member;
-    this.#member.confirmRead(env.monotonicMs() + limits.requestTimeoutMs, (error) => {
+    this.#confirmPublished(env.monotonicMs() + limits.requestTimeoutMs, (error) => {
       if (error === null) this.#readLocal(done);
       else done(statusOfError(error).message);
+    });
+  }
+
+  /** Confirms reads until one finds the member published. */
+  #confirmPublished(deadlineMs: number, done: (error: Error | null) => void): void {
+    const member = this.#member;
+    member.confirmRead(deadlineMs, (error) => {
+      if (error !== null || member.isPublished) done(error);
+      else if (member.env.monotonicMs() >= deadlineMs) done(new DomainError('REQUEST_TIMED_OUT'));
+      else member.env.setTimer(PUBLISH_POLL_MS, () => this.#confirmPublished(deadlineMs, done));
     });
   }
 }
