@@ -15,13 +15,14 @@ import { Access, type AccessRules, hostRefusal } from './access.ts';
 import { cleanPath, normalizeUrl, redirectPage } from './clean-path.ts';
 import { onClientError } from './client-error.ts';
 import { Gateway, type GatewayOptions, send } from './gateway/gateway.ts';
+import { ResponseMemoryLimiter } from './gateway/memory-limiter.ts';
 import { PREFIX } from './gateway/routes.ts';
 import { WebSocketStreams } from './gateway/web-socket.ts';
 import { Health, type HealthCheck } from './health.ts';
 import { fdLimit } from './metrics/process.ts';
 import { MetricsRegistry } from './metrics/registry.ts';
 import type { MetricsSource } from './metrics/source.ts';
-import { limitPipelining } from './pipelining.ts';
+import { currentResponse, limitPipelining } from './pipelining.ts';
 import type { RecipeApi } from './recipes/api.ts';
 import { yieldToEventLoop } from './work-scheduler.ts';
 
@@ -92,9 +93,11 @@ export async function createHttpApp(options: HttpAppOptions): Promise<HttpApp> {
   limitPipelining(server, env);
   // A stream may be idle for days, so only TCP keep-alive detects a dead client.
   server.on('connection', (socket) => socket.setKeepAlive(true, KEEP_ALIVE_MS));
-  server.on('upgrade', (request: IncomingMessage, socket: Duplex, head: Buffer) =>
-    routes.upgrade(request, socket, head),
-  );
+  server.on('upgrade', (request: IncomingMessage, socket: Duplex, head: Buffer) => {
+    // Node gives up the socket even if an earlier, pipelined request is still being answered on it.
+    if (currentResponse(request.socket) === null) routes.upgrade(request, socket, head);
+    else socket.destroy();
+  });
   server.on('checkContinue', (request: IncomingMessage, response: ServerResponse) => {
     // Do not invite a body that would be refused.
     if (Number(request.headers['content-length'] ?? 0) <= routes.maxBodyBytes(request))
@@ -136,6 +139,7 @@ class HttpRoutes {
   readonly #health: Health;
   readonly #gateway: Gateway | null;
   readonly #webSockets: WebSocketStreams | null;
+  readonly #recipeLimiter: ResponseMemoryLimiter;
   /** Paths that accept only GET. */
   readonly #getPaths = new Set<string>();
 
@@ -146,6 +150,7 @@ class HttpRoutes {
     this.#health = new Health(options.member);
     this.#gateway = options.gateway && new Gateway(options.gateway);
     this.#webSockets = this.#gateway && new WebSocketStreams(this.#gateway);
+    this.#recipeLimiter = new ResponseMemoryLimiter(options.member.env);
   }
 
   maxBodyBytes({ url = '' }: IncomingMessage): number {
@@ -155,6 +160,7 @@ class HttpRoutes {
   close(): void {
     this.#webSockets?.close();
     this.#gateway?.close();
+    this.#recipeLimiter.close();
   }
 
   addRoutes(): void {
@@ -176,7 +182,7 @@ class HttpRoutes {
       });
     }
     this.#addHealth();
-    const registry = new MetricsRegistry(this.#options.metrics);
+    const registry = new MetricsRegistry(this.#options.metrics, this.#options.member.env);
     // Any method is accepted, as by Prometheus's Go handler.
     this.#app.all('/metrics', (_request, reply) => {
       reply.hijack();
@@ -243,7 +249,7 @@ class HttpRoutes {
       if (!RECIPE_PATH.test(request.url ?? '')) return next();
       const response = reply.hijack().raw;
       if (this.#access.isForgeable(request.headers)) return refuseForgeable(response);
-      api ??= import('./recipes/api.ts').then(({ RecipeApi }) => new RecipeApi(gateway));
+      api ??= import('./recipes/api.ts').then(({ RecipeApi }) => new RecipeApi(gateway, this.#recipeLimiter));
       api
         .then((loaded) => loaded.handle(request, response))
         .catch((error: unknown) => {

@@ -10,6 +10,11 @@ export interface TextSink {
   end(): void;
 }
 
+/** Cuts `text` into chunks, never inside a surrogate pair. */
+export function* chunksOf(text: string): Generator<string, void> {
+  for (const [chunk] of text.matchAll(/.{1,16384}/gsu)) yield chunk;
+}
+
 export class ChunkQueue {
   readonly #scheduler: WorkScheduler;
   readonly #sink: TextSink;

@@ -1,6 +1,6 @@
 /** Answers unparsable HTTP in plain text, as Go's servers do, and closes the connection. */
-import type { ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
+import { currentResponse } from './pipelining.ts';
 
 const REFUSALS: Readonly<Record<string, string>> = {
   HPE_HEADER_OVERFLOW: '431 Request Header Fields Too Large',
@@ -10,9 +10,8 @@ const REFUSALS: Readonly<Record<string, string>> = {
 /** Handler for Node's `clientError` event. */
 export function onClientError(error: Error & { code?: string }, socket: Socket): void {
   if (socket.destroyed) return;
-  // Node keeps the current response here. Once it has started, a second status line would corrupt its body.
-  const { _httpMessage: answer } = socket as Socket & { _httpMessage?: ServerResponse | null };
-  if (socket.writable && answer?.headersSent !== true) {
+  // Once a response has started, a second status line would corrupt its body.
+  if (socket.writable && currentResponse(socket)?.headersSent !== true) {
     const refusal = REFUSALS[error.code ?? ''] ?? '400 Bad Request';
     socket.write(
       `HTTP/1.1 ${refusal}\r\nContent-Type: text/plain; charset=utf-8\r\nConnection: close\r\n\r\n${refusal}`,

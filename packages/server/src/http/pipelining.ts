@@ -5,6 +5,11 @@ import type { Env } from '../env.ts';
 
 const MAX_PIPELINED_REQUESTS = 2_048;
 
+/** The response that is being written to `socket`, if any. Node has no public way to ask. */
+export function currentResponse(socket: Socket): ServerResponse | null {
+  return (socket as Socket & { _httpMessage?: ServerResponse | null })._httpMessage ?? null;
+}
+
 export function limitPipelining(server: Server, env: Env): void {
   const bySocket = new WeakMap<Socket, Set<ServerResponse>>();
 

@@ -169,8 +169,7 @@ function asKeyError(error: Error): KeyError {
 
 function sendError(exchange: Exchange, error: Error): void {
   if (exchange.response.headersSent) exchange.response.destroy();
-  else if (error instanceof KeyError)
-    exchange.sendJson(error.status, error.body, { 'X-Etcd-Index': `${error.body.index}` });
+  else if (error instanceof KeyError) exchange.sendJson(error.status, error.body, error.headers);
   else {
     const { status, message } = asHttpError(error);
     exchange.send(status, JSON_TYPE, toJson({ message }));

@@ -33,6 +33,10 @@ export class KeyError extends Error {
     this.status = status;
     this.body = { errorCode, message, cause: cause || undefined, index };
   }
+
+  get headers(): Record<string, string> {
+    return { 'X-Etcd-Index': `${this.body.index}` };
+  }
 }
 
 /** An error of any other endpoint: a status and `{"message":...}`. */

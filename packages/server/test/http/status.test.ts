@@ -273,7 +273,7 @@ describe('metrics', () => {
   test('parts may add sources; a name that is not in the catalogue is a mistake of ours', async () => {
     http = { stop: async () => {} } as HttpServer;
     const sources: MetricsSource[] = [];
-    const registry = new MetricsRegistry(sources);
+    const registry = new MetricsRegistry(sources, { afterPoll: setImmediate });
     const seconds = new Histogram([0.1, 1]);
     for (const value of [0.05, 0.1, 0.5, 7]) seconds.observe(value);
     sources.push({
@@ -452,6 +452,26 @@ describe('listeners', () => {
     } finally {
       asked.mockRestore();
     }
+  });
+
+  test.each([
+    ['h2c', 'GET /health HTTP/1.1'],
+    ['websocket', 'GET /health HTTP/1.1'],
+    // Node answers this one itself.
+    ['h2c', 'GET /health HTTP/1.1\r\nExpect: nothing'],
+  ])('an upgrade to %s behind an unanswered %j closes the connection', async (protocol, first) => {
+    const port = await start();
+    const upgrade = [
+      'GET /v3/watch HTTP/1.1',
+      'Connection: upgrade',
+      `Upgrade: ${protocol}`,
+      'Sec-WebSocket-Version: 13',
+      'Sec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==',
+    ].join('\r\n');
+    const raw = new RawSocket(port).send(`${first}\r\nHost: x\r\n\r\n${upgrade}\r\nHost: x\r\n\r\n`);
+    await raw.until(({ closed }) => closed);
+    expect(raw.received).not.toContain('Switching Protocols');
+    expect((await ask(port, '/health')).status).toBe(200);
   });
 
   test('stopping cuts idle connections and open streams, and does so twice', async () => {

@@ -46,7 +46,7 @@ export interface GatewayOptions {
 }
 
 /** Responses up to this size are converted in one step and get a Content-Length. */
-const SMALL_BYTES = 32 * 1024;
+export const SMALL_BYTES = 32 * 1024;
 /** Allowance for field names and whitespace, on top of the base64 expansion. */
 const BODY_SLACK_BYTES = 64 * 1024;
 
@@ -218,15 +218,7 @@ export class Gateway {
       return;
     }
     response.writeHead(200, headers);
-    const disconnect = () => response.destroy();
-    const held = limiter.hold(bytes, disconnect);
-    const queue = new ChunkQueue(this.#options.scheduler, new ResponseSink(response, held), disconnect);
-    response.on('close', () => {
-      queue.close();
-      held.release();
-    });
-    queue.push(jsonChunks(parts, schema), bytes);
-    queue.end();
+    sendChunks(response, jsonChunks(parts, schema), bytes, limiter, this.#options.scheduler);
   }
 
   #callOptions(method: MethodDescriptor, request: IncomingMessage, kind: 'unary' | 'stream'): CallOptions {
@@ -245,7 +237,7 @@ function needsQuorum(path: string, request: Fields): boolean {
 }
 
 /** Writes lines or chunks to an HTTP response body. */
-export class ResponseSink implements LineSink {
+class ResponseSink implements LineSink {
   readonly #response: ServerResponse;
   readonly #held: BufferedResponse | null;
 
@@ -305,6 +297,25 @@ export function send(
   closeUnlessRead(response);
   response.writeHead(code, { ...fields, 'Content-Length': Buffer.byteLength(body) });
   response.end(body);
+}
+
+/** Sends a large body no faster than the client reads it. Its `bytes` count in `limiter` until then. */
+export function sendChunks(
+  response: ServerResponse,
+  chunks: Iterator<string, void>,
+  bytes: number,
+  limiter: ResponseMemoryLimiter,
+  scheduler: WorkScheduler,
+): void {
+  const disconnect = () => response.destroy();
+  const held = limiter.hold(bytes, disconnect);
+  const queue = new ChunkQueue(scheduler, new ResponseSink(response, held), disconnect);
+  response.on('close', () => {
+    queue.close();
+    held.release();
+  });
+  queue.push(chunks, bytes);
+  queue.end();
 }
 
 function sendError(

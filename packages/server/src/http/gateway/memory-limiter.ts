@@ -1,5 +1,5 @@
 /**
- * Bounds the memory held by gateway responses.
+ * Bounds the memory held by HTTP responses.
  *
  * Any connection can request a range of many megabytes. So only a few ranges run at once, and none starts
  * while too many response bytes are buffered. Stalled clients are disconnected, sooner if others are waiting.
@@ -27,6 +27,7 @@ export interface BufferedResponse {
 
 export class ResponseMemoryLimiter {
   readonly #env: Env;
+  readonly #maxRunning: number;
   #running = 0;
   #heldBytes = 0;
   /** Estimated size of one response. */
@@ -37,8 +38,9 @@ export class ResponseMemoryLimiter {
   #isAdmitting = false;
   #timer: Timer | null = null;
 
-  constructor(env: Env) {
+  constructor(env: Env, maxRunning = MAX_RUNNING) {
     this.#env = env;
+    this.#maxRunning = maxRunning;
   }
 
   /** Whether `enter` would queue. */
@@ -57,6 +59,16 @@ export class ResponseMemoryLimiter {
   leave(): void {
     this.#running--;
     this.#admit();
+  }
+
+  /** Runs `task` when there is room, and leaves when it is settled. */
+  async run(task: () => Promise<void>): Promise<void> {
+    await new Promise<void>((resolve) => this.enter(resolve));
+    try {
+      await task();
+    } finally {
+      this.leave();
+    }
   }
 
   /** Updates the size estimate with a finished response. */
@@ -91,7 +103,7 @@ export class ResponseMemoryLimiter {
   }
 
   #hasRoom(): boolean {
-    if (this.#running >= MAX_RUNNING) return false;
+    if (this.#running >= this.#maxRunning) return false;
     const expectedBytes = this.#heldBytes + (this.#running + 1) * this.#expectedBytes;
     return expectedBytes < MAX_HELD_BYTES || (this.#running === 0 && this.#heldBytes === 0);
   }

@@ -1,5 +1,7 @@
 /** Renders `/metrics`. prom-client only formats the text: values are read from the sources at scrape time. */
 import { type Metric, Registry } from 'prom-client';
+import type { Env } from '../../env.ts';
+import { yieldToEventLoop } from '../work-scheduler.ts';
 import { METRICS, type MetricInfo } from './catalogue.ts';
 import type { HistogramSnapshot } from './histogram.ts';
 import type { Labels, MetricsSink, MetricsSource } from './source.ts';
@@ -13,13 +15,19 @@ interface Sample {
 export class MetricsRegistry implements MetricsSink {
   readonly #registry = new Registry();
   readonly #sources: readonly MetricsSource[];
+  readonly #env: Pick<Env, 'afterPoll'>;
   readonly #samples = new Map<string, Map<string, Sample>>();
   #inFlight = 0;
   readonly #served = { 200: 0, 500: 0 };
+  /** The rendering that began last. */
+  #current: Promise<string> | null = null;
+  /** Shared by the scrapes that wait. It has not begun, so it will see all that happened before them. */
+  #next: Promise<string> | null = null;
 
   /** @param sources read at each scrape: more may be added later */
-  constructor(sources: readonly MetricsSource[]) {
+  constructor(sources: readonly MetricsSource[], env: Pick<Env, 'afterPoll'>) {
     this.#sources = sources;
+    this.#env = env;
     for (const info of METRICS) {
       this.#registry.registerMetric(asMetric(info, () => [...this.#samples.get(info.name)!.values()]));
     }
@@ -32,8 +40,8 @@ export class MetricsRegistry implements MetricsSink {
   async text(): Promise<string> {
     this.#inFlight++;
     try {
-      await Promise.all(this.#sources.map((source) => source.prepare?.()));
-      const text = await this.#render();
+      this.#next ??= this.#renderNext();
+      const text = await this.#next;
       this.#served[200]++;
       return text;
     } catch (error) {
@@ -44,14 +52,23 @@ export class MetricsRegistry implements MetricsSink {
     }
   }
 
-  #render(): Promise<string> {
+  /** A rendering takes many milliseconds, so other work gets a turn between two of them. */
+  async #renderNext(): Promise<string> {
+    await Promise.allSettled([this.#current]);
+    await yieldToEventLoop(this.#env);
+    this.#next = null;
+    this.#current = this.#render();
+    return this.#current;
+  }
+
+  async #render(): Promise<string> {
+    await Promise.all(this.#sources.map((source) => source.prepare?.()));
     for (const { name } of METRICS) this.#samples.set(name, new Map());
     this.value('promhttp_metric_handler_requests_in_flight', this.#inFlight);
     for (const [code, count] of Object.entries(this.#served)) {
       this.value('promhttp_metric_handler_requests_total', count, { code });
     }
     for (const source of this.#sources) source.collect(this);
-    // prom-client takes all samples synchronously, so concurrent scrapes do not mix.
     return this.#registry.metrics();
   }
 

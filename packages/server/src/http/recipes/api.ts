@@ -5,10 +5,14 @@ import { ClientError, fromStatus } from '@quorate/client/internal';
 import { type HandlerTable, Status } from '@quorate/grpc-server';
 import type { Env } from '../../env.ts';
 import { LocalClient } from '../../services/local-client.ts';
+import { chunksOf } from '../chunk-queue.ts';
 import { ByteBudget, readBody } from '../gateway/body.ts';
-import { send } from '../gateway/gateway.ts';
+import { type GatewayOptions, SMALL_BYTES, send, sendChunks } from '../gateway/gateway.ts';
+import type { ResponseMemoryLimiter } from '../gateway/memory-limiter.ts';
 import { HeaderError, metadataOf } from '../gateway/metadata.ts';
 import { errorBody, errorLine, httpCodeOf } from '../gateway/status.ts';
+import type { WorkScheduler } from '../work-scheduler.ts';
+import { limitRanges } from './limit-ranges.ts';
 import { ROUTES } from './routes.ts';
 
 const MAX_BODY_BYTES = 64 * 1024;
@@ -23,13 +27,20 @@ const PATTERNS = Object.entries(ROUTES).map(([line, route]) => ({
 
 export class RecipeApi {
   readonly #handlers: HandlerTable;
+  /** For GET only, so that clients that do not read cannot hold up heartbeats. */
+  readonly #limitedHandlers: HandlerTable;
   readonly #env: Env;
+  readonly #scheduler: WorkScheduler;
+  readonly #limiter: ResponseMemoryLimiter;
   readonly #budget = new ByteBudget();
   #open = 0;
 
-  constructor({ handlers, env }: { readonly handlers: HandlerTable; readonly env: Env }) {
+  constructor({ handlers, env, scheduler }: GatewayOptions, limiter: ResponseMemoryLimiter) {
     this.#handlers = handlers;
+    this.#limitedHandlers = limitRanges(handlers, limiter);
     this.#env = env;
+    this.#scheduler = scheduler;
+    this.#limiter = limiter;
   }
 
   async handle(request: IncomingMessage, response: ServerResponse): Promise<void> {
@@ -47,7 +58,7 @@ export class RecipeApi {
       const result = await run();
       if (result === null) response.writeHead(204, NO_STORE).end();
       else if (Symbol.asyncIterator in result) await stream(result, response, aborter.signal);
-      else send(response, 200, JSON_HEADERS, `${JSON.stringify(result)}\n`);
+      else if (!aborter.signal.aborted) this.#send(response, `${JSON.stringify(result)}\n`);
     } catch (error) {
       if (aborter.signal.aborted) return;
       const [status, message] = this.#describe(error);
@@ -55,6 +66,14 @@ export class RecipeApi {
       else send(response, httpCodeOf(status), JSON_HEADERS, `${errorBody(status, message)}\n`);
     } finally {
       if (isCounted) this.#open--;
+    }
+  }
+
+  #send(response: ServerResponse, text: string): void {
+    if (text.length <= SMALL_BYTES) send(response, 200, JSON_HEADERS, text);
+    else {
+      response.writeHead(200, JSON_HEADERS);
+      sendChunks(response, chunksOf(text), text.length, this.#limiter, this.#scheduler);
     }
   }
 
@@ -70,7 +89,7 @@ export class RecipeApi {
       if (match === null) continue;
       const body = await this.#readJson(request);
       const client = new LocalClient({
-        handlers: this.#handlers,
+        handlers: method === 'GET' ? this.#limitedHandlers : this.#handlers,
         env: this.#env,
         metadata: metadataOf(headers),
         peer: socket.remoteAddress ?? '',

@@ -89,9 +89,13 @@ export class Exchange implements Visitor {
   }
 }
 
-/** Escapes what Go escapes, for scripts that compare text. */
 export function toJson(value: unknown): string {
-  return JSON.stringify(value)
+  return escapeLikeGo(JSON.stringify(value));
+}
+
+/** Escapes what Go escapes, for scripts that compare text. */
+export function escapeLikeGo(json: string): string {
+  return json
     .replaceAll('<', '\\u003c')
     .replaceAll('>', '\\u003e')
     .replaceAll('&', '\\u0026')

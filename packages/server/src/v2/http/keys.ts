@@ -1,7 +1,7 @@
 /** `/v2/keys`: reads and waits are served from this member's store, writes go through the log. */
 import { DomainError } from '../../errors.ts';
-import { ChunkQueue } from '../../http/chunk-queue.ts';
-import { ResponseSink } from '../../http/gateway/gateway.ts';
+import { chunksOf } from '../../http/chunk-queue.ts';
+import { SMALL_BYTES, sendChunks } from '../../http/gateway/gateway.ts';
 import { ResponseMemoryLimiter } from '../../http/gateway/memory-limiter.ts';
 import { WorkScheduler } from '../../http/work-scheduler.ts';
 import type { Member } from '../../member/member.ts';
@@ -18,13 +18,13 @@ import {
   type WriteAction,
 } from '../store/operations.ts';
 import type { Watcher, WatchHub } from '../watch-hub.ts';
-import { type Exchange, type Headers, JSON_TYPE, toJson } from './exchange.ts';
+import { type Exchange, escapeLikeGo, type Headers, JSON_TYPE, toJson } from './exchange.ts';
 import { type KeyRequest, parseKeyRequest } from './key-request.ts';
 import { listingText, readDirectory, sizeOf } from './listing.ts';
 import type { Stats } from './stats.ts';
 
-/** Answers up to this size become text at once, and have a Content-Length. */
-const SMALL_BYTES = 32 * 1024;
+/** More than for reads: concurrent writes share a sync, and an answer holds at most two values. */
+const MAX_RUNNING_WRITES = 64;
 
 interface Call {
   readonly exchange: Exchange;
@@ -38,7 +38,9 @@ export class KeysEndpoint {
   readonly #guard: Guard;
   readonly #hub: WatchHub;
   readonly #stats: Stats;
-  readonly #limiter: ResponseMemoryLimiter;
+  readonly #reads: ResponseMemoryLimiter;
+  /** Apart from the reads, so that writes stuck waiting for a quorum cannot block those. */
+  readonly #writes: ResponseMemoryLimiter;
   readonly #scheduler: WorkScheduler;
   /** All watchers of an event share its bytes. */
   readonly #lines = new WeakMap<V2Event, Buffer>();
@@ -48,9 +50,13 @@ export class KeysEndpoint {
     this.#guard = guard;
     this.#hub = hub;
     this.#stats = stats;
-    this.#limiter = new ResponseMemoryLimiter(member.env);
+    this.#reads = new ResponseMemoryLimiter(member.env);
+    this.#writes = new ResponseMemoryLimiter(member.env, MAX_RUNNING_WRITES);
     this.#scheduler = new WorkScheduler(member.env);
-    void member.stopped.then(() => this.#limiter.close());
+    void member.stopped.then(() => {
+      this.#reads.close();
+      this.#writes.close();
+    });
   }
 
   async serve(exchange: Exchange, urlPath: string, query: string): Promise<void> {
@@ -64,10 +70,11 @@ export class KeysEndpoint {
     const call = { exchange, request, need, identity: await this.#guard.admit(exchange, need) };
     if (action === 'wait') this.#wait(call);
     else if (action === 'get') await this.#get(call);
-    else await this.#write(call, action);
+    else await this.#writes.run(() => this.#write(call, action));
   }
 
   async #write({ exchange, request, identity }: Call, action: WriteAction): Promise<void> {
+    if (exchange.cancelled) return;
     const { path, dir, recursive, refresh, prevIndex, ttlSec } = request;
     const storedBytes = Buffer.byteLength(JSON.stringify(request.value));
     if (storedBytes > MAX_VALUE_BYTES) throw new DomainError('REQUEST_TOO_LARGE');
@@ -92,22 +99,28 @@ export class KeysEndpoint {
       callerOf(identity),
     )) as V2Outcome;
     this.#stats.count(action, !('error' in result));
-    if ('error' in result) throw new KeyError(result.error, result.cause, index);
-    const body = request.noValueOnSuccess && !isDeletion(action) ? { action: result.action } : result;
-    exchange.sendJson(result.prevNode === undefined ? 201 : 200, body, this.#headers(index));
+    if ('error' in result) {
+      const { status, headers, body } = new KeyError(result.error, result.cause, index);
+      this.#answerWrite(exchange, status, { ...JSON_TYPE, ...headers }, body);
+    } else {
+      const body = request.noValueOnSuccess && !isDeletion(action) ? { action: result.action } : result;
+      this.#answerWrite(exchange, result.prevNode === undefined ? 201 : 200, this.#headers(index), body);
+    }
+  }
+
+  /** The answer may quote the previous value, so it can be large however small the request was. */
+  #answerWrite(exchange: Exchange, status: number, headers: Headers, body: object): void {
+    const json = `${JSON.stringify(body)}\n`;
+    this.#send(exchange, status, headers, escapedChunks(json), json.length, this.#writes);
   }
 
   async #get(call: Call): Promise<void> {
     if (call.request.quorum) await confirmRead(this.#member);
-    await new Promise<void>((resolve) => this.#limiter.enter(resolve));
-    try {
-      if (!call.exchange.cancelled) await this.#read(call);
-    } finally {
-      this.#limiter.leave();
-    }
+    await this.#reads.run(() => this.#read(call));
   }
 
   async #read({ exchange, request: { path, recursive }, identity, need }: Call): Promise<void> {
+    if (exchange.cancelled) return;
     // Nothing is awaited until the read has begun: permissions, index and nodes are those of one moment.
     this.#guard.check(identity, need);
     const store = storeOf(this.#member);
@@ -118,21 +131,22 @@ export class KeysEndpoint {
     const records = node.dir ? await readDirectory(store, path, recursive) : [];
     const bytes = node.value?.length ?? sizeOf(records);
     const text = listingText({ path, node, records, recursive, nowMs: this.#member.env.wallMs() });
-    this.#limiter.recordSize(bytes);
-    if (bytes <= SMALL_BYTES) exchange.send(200, this.#headers(index), [...text].join(''));
+    this.#send(exchange, 200, this.#headers(index), text, bytes, this.#reads);
+  }
+
+  #send(
+    exchange: Exchange,
+    status: number,
+    headers: Headers,
+    text: Generator<string, void>,
+    bytes: number,
+    limiter: ResponseMemoryLimiter,
+  ): void {
+    limiter.recordSize(bytes);
+    if (bytes <= SMALL_BYTES) exchange.send(status, headers, [...text].join(''));
     else if (!exchange.cancelled) {
-      const { response } = exchange;
-      response.writeHead(200, this.#headers(index));
-      const held = this.#limiter.hold(bytes, () => response.destroy());
-      const queue = new ChunkQueue(this.#scheduler, new ResponseSink(response, held), () =>
-        response.destroy(),
-      );
-      response.once('close', () => {
-        queue.close();
-        held.release();
-      });
-      queue.push(text, bytes);
-      queue.end();
+      exchange.response.writeHead(status, headers);
+      sendChunks(exchange.response, text, bytes, limiter, this.#scheduler);
     }
   }
 
@@ -198,4 +212,9 @@ export class KeysEndpoint {
 
 function lineOf(event: V2Event): Buffer {
   return Buffer.from(`${toJson(event)}\n`);
+}
+
+/** Escaping can make a text six times as long, so it is left until a chunk is sent. */
+function* escapedChunks(json: string): Generator<string, void> {
+  for (const chunk of chunksOf(json)) yield escapeLikeGo(chunk);
 }
