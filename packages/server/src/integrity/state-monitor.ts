@@ -77,6 +77,7 @@ export class StateMonitor {
     if (!this.#member.isLeader || this.#member.ended) return;
     const { memberId } = this.#member;
     const { index } = this.#hash.now;
+    this.#forgetFormerMembers();
     if (index === this.#lastQueriedIndex && this.#differing.size === 0) return;
     this.#lastQueriedIndex = index;
     this.#agreed.set(memberId, index);
@@ -89,6 +90,12 @@ export class StateMonitor {
       if (waiting.index > index) continue;
       this.#waiting.delete(from);
       waiting.answer();
+    }
+  }
+
+  #forgetFormerMembers(): void {
+    for (const id of this.#differing.keys()) {
+      if (!this.#member.members().some((member) => member.id === id)) this.#differing.delete(id);
     }
   }
 
@@ -113,21 +120,25 @@ export class StateMonitor {
     });
   }
 
-  /** The newest entry at which a quorum agrees with this leader. */
+  /** The hash at the confirmed index; null if that has left the history, or there is no single quorum. */
   #confirmed(): StateHashAt | null {
     const voters = this.#voters();
-    if (voters === null || voters.length === 0) return null;
+    return voters === null || voters.length === 0 ? null : this.#hash.at(this.#confirmedIndex(voters));
+  }
+
+  /** The newest entry at which a quorum agrees with this leader. */
+  #confirmedIndex(voters: readonly bigint[]): number {
     const agreed = voters.map((id) => this.#agreed.get(id) ?? 0).sort((a, b) => b - a);
-    return this.#hash.at(agreed[Math.floor(voters.length / 2)]!);
+    return agreed[Math.floor(voters.length / 2)]!;
   }
 
   #evaluate(): void {
     const voters = this.#voters();
     if (voters === null) return;
-    const confirmed = this.#confirmed();
+    const confirmedIndex = this.#confirmedIndex(voters);
     let undecided: StateHashAt | null = null;
     for (const [id, theirs] of this.#differing) {
-      if (confirmed !== null && confirmed.index >= theirs.index) {
+      if (confirmedIndex >= theirs.index) {
         const ours = this.#hash.at(theirs.index);
         if (ours !== null) this.#notifyDiverged(id, ours);
         continue;
