@@ -93,14 +93,14 @@ describe('the applier', () => {
     );
   });
 
-  test('sem-186 the same entries give the same HashKV and state, decoded again and flushed at other moments', () => {
+  test('sem-186 the same entries give the same HashKV and state, decoded again, unanswered and flushed at other moments', () => {
     fc.assert(
       fc.property(fc.array(operation, { minLength: 1, maxLength: 40 }), (given) => {
         const one = appliedState();
         const other = appliedState({ flushBytes: 150 });
         for (const step of given) {
           const first = one.apply(step);
-          const second = other.apply(decodeEntry(encodeEntry(1, 2, step)).operation);
+          const second = other.apply(decodeEntry(encodeEntry(1, 2, step)).operation, false);
           expect(second.refusal?.code).toBe(first.refusal?.code);
           other.env.settle();
         }

@@ -1,6 +1,6 @@
 /**
- * Applies log entries to the state machine. The result depends only on the state and the entry, never on a
- * clock, randomness or anything local, so all members reach the same state.
+ * Applies log entries to the state machine. Changes and refusals depend only on the state and the entry,
+ * never on a clock, randomness or anything local, so all members reach the same state.
  *
  * Each entry is one store transaction, even if it changes nothing, so the applied index moves atomically with
  * the data. A `DomainError` is a normal outcome that leaves the state untouched. Any other error stops the
@@ -66,8 +66,17 @@ export class Applier {
     this.#failpoint = failpoint;
   }
 
-  /** @throws StoreBusyError with nothing changed: try again later. Anything else is fatal. */
-  apply(index: number, term: number, operation: Operation, caller: Caller | null = null): Applied {
+  /**
+   * @param isAwaited whether a request waits for the outcome; if not, it lacks ranges and deleted records
+   * @throws StoreBusyError with nothing changed: try again later. Anything else is fatal.
+   */
+  apply(
+    index: number,
+    term: number,
+    operation: Operation,
+    caller: Caller | null = null,
+    isAwaited = false,
+  ): Applied {
     const { store, auth } = this.#state;
     this.#failpoint('beforeApplyEntry');
     let transaction = store.begin(index, term);
@@ -75,7 +84,7 @@ export class Applier {
     let refusal: DomainError | null = null;
     try {
       if (auth.isEnabled) this.#authorize(accessOfOperation(operation), caller);
-      outcome = this.#run(transaction, operation, caller, index, term);
+      outcome = this.#run(transaction, operation, caller, index, term, isAwaited);
     } catch (error) {
       transaction.abort();
       refusal = asRefusal(error);
@@ -135,6 +144,7 @@ export class Applier {
     caller: Caller | null,
     index: number,
     term: number,
+    isAwaited: boolean,
   ): Outcome {
     const { store, leases, auth, alarms, members } = this.#state;
     this.#checkAlarms(operation);
@@ -145,11 +155,11 @@ export class Applier {
         return applyPut(transaction, operation);
       case 'delete-range': {
         const before = store.revision;
-        const outcome = applyDeleteRange(transaction, operation);
+        const outcome = applyDeleteRange(transaction, operation, isAwaited);
         return { ...outcome, revision: outcome.deleted > 0 ? transaction.revision : before };
       }
       case 'txn':
-        return applyTxn(transaction, leases, store, operation, this.#failpoint);
+        return applyTxn(transaction, leases, store, operation, isAwaited, this.#failpoint);
       case 'compact':
         if (operation.revision <= store.compactRevision) throw new DomainError('COMPACTED');
         if (operation.revision > store.revision) throw new DomainError('FUTURE_REVISION');

@@ -16,6 +16,8 @@ import type { Operation } from './operations.ts';
 export interface ApplyListener {
   /** Changes that became visible, in order of revision. */
   onEvents(events: EventBatch): void;
+  /** Whether a request on this member waits for the outcome of that entry. */
+  isAwaited(origin: number, sequence: number): boolean;
   /** One entry's outcome; `data` is the entry as it was applied. */
   onOutcome(origin: number, sequence: number, data: Uint8Array, operation: Operation, applied: Applied): void;
   /** Applies a committed configuration change to raft. Returns null if raft refuses it. */
@@ -178,9 +180,11 @@ export class ApplyLoop {
       return null;
     }
     const { origin, sequence, operation, caller } = decodeEntry(entry.data);
+    // A put has no reads to save, and is too frequent to pay for the question.
+    const isAwaited = operation.kind === 'put' || this.#host.isAwaited(origin, sequence);
     const { onTimed } = this.#host;
     const startedMs = onTimed === null ? 0 : this.#env.monotonicMs();
-    const applied = this.#applier.apply(entry.index, entry.term, operation, caller);
+    const applied = this.#applier.apply(entry.index, entry.term, operation, caller, isAwaited);
     onTimed?.(operation, applied.refusal === null, this.#env.monotonicMs() - startedMs);
     this.#appliedIndex = entry.index;
     if (applied.events !== null) this.#host.onEvents(applied.events);

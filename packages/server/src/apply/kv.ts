@@ -30,9 +30,10 @@ export function applyPut(transaction: WriteTransaction, put: PutOperation): PutO
 export function applyDeleteRange(
   transaction: WriteTransaction,
   operation: DeleteRangeOperation,
+  isAwaited: boolean,
 ): DeleteRangeOutcome {
   const previous: KeyRecord[] = [];
   const range = keyRange(operation.key, operation.rangeEnd);
-  const deleted = transaction.deleteRange(range, operation.prevKv ? previous : undefined);
+  const deleted = transaction.deleteRange(range, operation.prevKv && isAwaited ? previous : undefined);
   return { kind: 'delete-range', revision: transaction.revision, deleted, previous };
 }

@@ -21,7 +21,7 @@ export interface DeleteRangeOutcome {
   readonly kind: 'delete-range';
   readonly revision: number;
   readonly deleted: number;
-  /** Empty unless `prevKv` was set. */
+  /** Empty unless `prevKv` was set and the answer is awaited. */
   readonly previous: readonly KeyRecord[];
 }
 
@@ -32,6 +32,13 @@ export interface TxnOutcome {
   readonly revision: number;
   readonly succeeded: boolean;
   readonly responses: readonly KvOutcome[];
+}
+
+/** A txn was applied, but its ranges would have loaded too much for it to be answered. */
+export interface TooLargeOutcome {
+  readonly kind: 'too-large';
+  readonly bytes: number;
+  readonly maxBytes: number;
 }
 
 export interface CompactOutcome {
@@ -65,6 +72,7 @@ export type Outcome =
   | PutOutcome
   | DeleteRangeOutcome
   | TxnOutcome
+  | TooLargeOutcome
   | CompactOutcome
   | LeaseGrantOutcome
   | AlarmOutcome

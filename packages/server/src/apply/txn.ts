@@ -6,6 +6,9 @@
  * 3. Run them. Ranges see earlier writes (sem-067), and all writes share one revision (sem-052).
  *
  * Each nested response carries the revision as of its operation; a nested txn carries 0 (sem-002).
+ *
+ * Ranges serve only the answer. Pass 3 skips them if nobody waits for it or their budget is used up, so
+ * whatever can refuse a range belongs in pass 2, which is the same on every member.
  */
 import type { WriteTransaction } from '@quorate/mvcc';
 import { DomainError } from '../errors.ts';
@@ -14,7 +17,8 @@ import { evaluateCompare } from './compare.ts';
 import { applyDeleteRange, applyPut, type Leases } from './kv.ts';
 import type { TxnOperation, TxnStep } from './operations.ts';
 import { rangeOptions, shapeRange } from './range.ts';
-import type { KvOutcome, TxnOutcome } from './results.ts';
+import { RangeBudget } from './range-budget.ts';
+import type { KvOutcome, TooLargeOutcome, TxnOutcome } from './results.ts';
 
 /** The branch a txn takes, and those of the nested txns on it in order of appearance. */
 interface TxnPath {
@@ -35,17 +39,15 @@ export function applyTxn(
   leases: Leases,
   before: StoreRevisions,
   operation: TxnOperation,
+  isAwaited: boolean,
   failpoint: Failpoint,
-): TxnOutcome {
+): TxnOutcome | TooLargeOutcome {
   const path = choosePath(transaction, operation);
   check(transaction, leases, before, path);
-  const responses = run(transaction, before, path, failpoint);
-  return {
-    kind: 'txn',
-    revision: currentRevision(transaction, before),
-    succeeded: path.succeeded,
-    responses,
-  };
+  const budget = isAwaited ? new RangeBudget() : null;
+  const responses = run(transaction, before, path, budget, failpoint);
+  const revision = currentRevision(transaction, before);
+  return budget?.tooLarge ?? { kind: 'txn', revision, succeeded: path.succeeded, responses };
 }
 
 function choosePath(transaction: WriteTransaction, txn: TxnOperation): TxnPath {
@@ -86,10 +88,12 @@ export function checkRevision(before: StoreRevisions, revision: number): void {
   if (revision < before.compactRevision) throw new DomainError('COMPACTED');
 }
 
+/** @param budget null if nobody waits for the answer */
 function run(
   transaction: WriteTransaction,
   before: StoreRevisions,
   path: TxnPath,
+  budget: RangeBudget | null,
   failpoint: Failpoint,
 ): KvOutcome[] {
   const responses: KvOutcome[] = [];
@@ -98,15 +102,17 @@ function run(
     failpoint('beforeApplyStep');
     switch (step.kind) {
       case 'range': {
-        const outcome = shapeRange(step, transaction.range(rangeOptions(step)));
-        responses.push({ ...outcome, revision: currentRevision(transaction, before) });
+        if (!budget?.admit()) break;
+        const result = transaction.range(rangeOptions(step));
+        budget.charge(result.records);
+        responses.push({ ...shapeRange(step, result), revision: currentRevision(transaction, before) });
         break;
       }
       case 'put':
         responses.push(applyPut(transaction, step));
         break;
       case 'delete-range': {
-        const outcome = applyDeleteRange(transaction, step);
+        const outcome = applyDeleteRange(transaction, step, budget !== null);
         responses.push({ ...outcome, revision: currentRevision(transaction, before) });
         break;
       }
@@ -116,7 +122,7 @@ function run(
           kind: 'txn',
           revision: 0,
           succeeded: nested.succeeded,
-          responses: run(transaction, before, nested, failpoint),
+          responses: run(transaction, before, nested, budget, failpoint),
         });
         break;
       }

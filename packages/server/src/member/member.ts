@@ -206,6 +206,8 @@ export class Member {
       env,
       {
         onEvents: (events) => this.#appliedListeners.emit(events),
+        isAwaited: (origin, sequence) =>
+          origin === this.#proposals.origin && this.#proposals.dataOf(sequence) !== null,
         onOutcome: this.#respond.bind(this),
         onConfChange: (entry) => this.#applyConfChange(entry),
         onConfChangeApplied: this.#onConfChangeApplied.bind(this),
@@ -635,10 +637,10 @@ export class Member {
     this.#updateIsLearner();
     this.#quota.invalidate();
     this.#applyLoop.restartAt(index);
+    this.#retention.restartAt(index);
   }
 
   #onSnapshotInstalled({ index }: SnapshotMeta): void {
-    this.#retention.restartAt(index);
     this.log('info', 'installed a snapshot', { index, revision: this.store.revision });
     this.#peers.update();
     this.#storeReplacedListeners.emit();

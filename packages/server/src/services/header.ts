@@ -1,11 +1,11 @@
 /** The response header, which says who answered at which revision and term (sem-001), and the size limit. */
 import { limits, sizeBigintField, sizeDelimited, sizeNumberField, WireWriter } from '@quorate/proto';
 
-/** A response does not fit in a gRPC message; the client must ask for less. */
+/** A response does not fit in a gRPC message or its budget; the client must ask for less. */
 export class ResponseTooLargeError extends Error {
   override readonly name = 'ResponseTooLargeError';
-  constructor(bytes: number) {
-    super(`grpc: trying to send message larger than max (${bytes} vs. ${limits.maxMessageBytes})`);
+  constructor(bytes: number, maxBytes: number = limits.maxMessageBytes) {
+    super(`grpc: trying to send message larger than max (${bytes} vs. ${maxBytes})`);
   }
 }
 

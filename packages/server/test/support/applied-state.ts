@@ -17,7 +17,7 @@ export interface AppliedState {
   readonly backend: MemoryBackend;
   readonly alarms: Alarms;
   /** Applies the next entry. */
-  apply(operation: Operation): Applied;
+  apply(operation: Operation, isAwaited?: boolean): Applied;
   hashKv(revision?: number): { hash: number; hashRevision: number; compactRevision: number };
 }
 
@@ -47,7 +47,8 @@ export function appliedState(
     store,
     backend,
     alarms,
-    apply: (operation) => applier.apply(store.appliedIndex + 1, 1, operation),
+    apply: (operation, isAwaited = true) =>
+      applier.apply(store.appliedIndex + 1, 1, operation, null, isAwaited),
     hashKv(revision = 0) {
       let answer: ReturnType<AppliedState['hashKv']> | null = null;
       store.hashKv(revision, (error, result) => {

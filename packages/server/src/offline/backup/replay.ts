@@ -125,6 +125,7 @@ function entryApplier(
     OFFLINE_ENV,
     {
       onEvents() {},
+      isAwaited: () => false,
       onOutcome() {},
       onConfChangeApplied() {},
       onSlow() {},

@@ -21,7 +21,7 @@ import type { Outcome } from '../../apply/results.ts';
 import { asSlicedWork } from '../../apply/steps.ts';
 import { DomainError } from '../../errors.ts';
 import type { Member } from '../../member/member.ts';
-import type { ResponseHeader } from '../header.ts';
+import { type ResponseHeader, ResponseTooLargeError } from '../header.ts';
 import { endIfAbandoned, fail, proposeFor, type Route, refuse, unaryMethod } from '../unary.ts';
 import { rangeStreamMethod } from './range-stream.ts';
 import { isReadOnly, isSerializable, readTxn } from './read-txn.ts';
@@ -73,6 +73,8 @@ export function kvHandlers(member: Member, header: ResponseHeader): Route[] {
   ): void {
     proposeFor(member, call, operation, encodedBytes, (error, outcome) => {
       if (error !== null) fail(call, error);
+      else if (outcome?.kind === 'too-large')
+        fail(call, new ResponseTooLargeError(outcome.bytes, outcome.maxBytes));
       else if (outcome?.kind !== kind) throw new Error('an operation gave an outcome of another kind');
       else answer(call, () => encode(header, outcome as Extract<Outcome, { kind: Kind }>));
     });

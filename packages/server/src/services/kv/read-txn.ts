@@ -6,8 +6,10 @@ import { CompactedError, type Store } from '@quorate/mvcc';
 import { evaluateCompare } from '../../apply/compare.ts';
 import type { RangeOperation, TxnOperation, TxnStep } from '../../apply/operations.ts';
 import { rangeOptions, shapeRange } from '../../apply/range.ts';
+import { RangeBudget } from '../../apply/range-budget.ts';
 import type { RangeOutcome, TxnOutcome } from '../../apply/results.ts';
 import { checkRevision } from '../../apply/txn.ts';
+import { ResponseTooLargeError } from '../header.ts';
 
 /** Whether both branches hold only ranges. Any nested txn, even an empty one, counts as a write. */
 export function isReadOnly(operation: TxnOperation): boolean {
@@ -50,15 +52,22 @@ export function readTxn(
     return;
   }
   const responses: RangeOutcome[] = [];
+  const budget = new RangeBudget();
   const next = (): void => {
     const step = steps[responses.length];
     if (step === undefined) {
       done(null, { kind: 'txn', revision, succeeded, responses });
       return;
     }
+    if (!budget.admit()) {
+      const { bytes, maxBytes } = budget.tooLarge!;
+      done(new ResponseTooLargeError(bytes, maxBytes), null);
+      return;
+    }
     const options = { ...rangeOptions(step), revision: step.revision > 0 ? step.revision : revision };
     store.range(options, (error, result) => {
       if (error === null) {
+        budget.charge(result!.records);
         responses.push({ ...shapeRange(step, result!), revision });
         next();
       } else if (

@@ -1,0 +1,31 @@
+/**
+ * Bounds what the ranges of one txn load, since a small txn can ask for the whole store thousands of times.
+ * The range that crosses the bound is still read whole, so a txn can read whatever a range alone can.
+ */
+import type { KeyRecord } from '@quorate/mvcc';
+import type { TooLargeOutcome } from './results.ts';
+
+const MAX_LOADED_BYTES = 512 * 1024 * 1024;
+/** Charged for the objects around a record, which outweigh the bytes of a small one. */
+const RECORD_OVERHEAD_BYTES = 512;
+
+export class RangeBudget {
+  #loadedBytes = 0;
+  #hasRefused = false;
+
+  /** Whether another range may be read. */
+  admit(): boolean {
+    this.#hasRefused = this.#loadedBytes > MAX_LOADED_BYTES;
+    return !this.#hasRefused;
+  }
+
+  charge(records: readonly KeyRecord[]): void {
+    for (const record of records) this.#loadedBytes += record.encoded.length + RECORD_OVERHEAD_BYTES;
+  }
+
+  /** Null unless a range was refused. */
+  get tooLarge(): TooLargeOutcome | null {
+    if (!this.#hasRefused) return null;
+    return { kind: 'too-large', bytes: this.#loadedBytes, maxBytes: MAX_LOADED_BYTES };
+  }
+}

@@ -1,0 +1,72 @@
+/** What the ranges of a txn may load: nothing where nobody waits, and a bounded amount elsewhere. */
+import { services } from '@quorate/proto';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import type { TxnOperation } from '../src/apply/operations.ts';
+import type { Member } from '../src/member/member.ts';
+import { rangeOfKey } from '../src/services/kv/requests.ts';
+import { call } from './support/direct-calls.ts';
+import { type RunningMember, runMember } from './support/running-member.ts';
+import { SimCluster } from './support/sim-cluster.ts';
+import { put } from './support/sim-member.ts';
+
+const KV = services['etcdserverpb.KV'];
+
+/** Counts the ranges that the member reads from now on while it applies entries. */
+function countRanges({ store }: Member): { ranges: number } {
+  const counter = { ranges: 0 };
+  const begin = store.begin.bind(store);
+  store.begin = (index, term) => {
+    const transaction = begin(index, term);
+    const range = transaction.range.bind(transaction);
+    transaction.range = (options) => {
+      counter.ranges++;
+      return range(options);
+    };
+    return transaction;
+  };
+  return counter;
+}
+
+test('only the member that answers a txn runs its ranges', async () => {
+  const cluster = new SimCluster(1, ['a', 'b', 'c']);
+  await cluster.bootstrap();
+  const leader = await cluster.leader();
+  const members = [...cluster.others(leader), leader];
+  const counters = members.map(countRanges);
+  const success = [put('k', 'v'), rangeOfKey(Buffer.from('k'))];
+  const txn: TxnOperation = { kind: 'txn', compare: [], success, failure: [] };
+  expect(await cluster.propose(members[0]!, txn)).toMatchObject({ responses: [{}, { count: 1 }] });
+  await cluster.settled();
+  expect(counters.map(({ ranges }) => ranges)).toEqual([1, 0, 0]);
+  expect(new Set(members.map(({ stateHash }) => stateHash)).size).toBe(1);
+});
+
+describe('ranges that would load 640 MiB', () => {
+  const ranges = Array(128).fill({ requestRange: { key: Buffer.from('a'), rangeEnd: Buffer.from('f') } });
+  const TOO_LARGE = /trying to send message larger than max/;
+  let running: RunningMember;
+  const txn = async (success: object[]): Promise<void> => {
+    await call(running.services.handlers, KV.Txn, { success });
+  };
+
+  beforeAll(async () => {
+    running = await runMember();
+    for (const key of 'abcde') {
+      await call(running.services.handlers, KV.Put, { key: Buffer.from(key), value: Buffer.alloc(1 << 20) });
+    }
+  });
+  afterAll(() => running.stop());
+
+  test('are cut short in a txn that writes, whose writes still count', async () => {
+    const key = Buffer.from('written');
+    const counter = countRanges(running.member);
+    const nested = [ranges.slice(0, 64), ranges.slice(64)].map((success) => ({ requestTxn: { success } }));
+    await expect(txn([...nested, { requestPut: { key } }])).rejects.toThrow(TOO_LARGE);
+    expect(counter.ranges).toBeLessThan(ranges.length);
+    expect(running.member.store.get(key)).not.toBeNull();
+  });
+
+  test('are cut short in a read-only txn', async () => {
+    await expect(txn(ranges)).rejects.toThrow(TOO_LARGE);
+  });
+});
