@@ -3,6 +3,7 @@ import { copyFile, open, readdir } from 'node:fs/promises';
 import { nodeDisk, readWalMetadata } from '@quorate/wal';
 import { decodeLogMetadata, isLogMetadata } from '../cluster/log-metadata.ts';
 import { writeFormat } from '../member/data-folder.ts';
+import { readIntent, writeIntent } from '../snapshots/install-intent.ts';
 import { OfflineError } from './errors.ts';
 import { lockFolder } from './files.ts';
 import { fillFolder, type NewFolder } from './new-folder.ts';
@@ -16,6 +17,9 @@ export async function copyFolder(source: NewFolder, target: NewFolder): Promise<
     await fillFolder(target, async ({ storeDirectory, walDirectory }) => {
       await copyDurably(locked.storeDirectory, storeDirectory);
       await copyDurably(source.walDirectory ?? locked.walDirectory, walDirectory);
+      // Without it, a store that a snapshot has put ahead of the log would be refused.
+      const intent = readIntent(nodeDisk, source.dataDirectory);
+      if (intent !== null) writeIntent(nodeDisk, target.dataDirectory, intent);
       writeFormat(nodeDisk, target.dataDirectory, locked.foundFormat);
     });
   } finally {
