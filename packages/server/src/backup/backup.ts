@@ -9,6 +9,7 @@
  */
 import type { MetricsSink, MetricsSource } from '../http/metrics/source.ts';
 import type { Member } from '../member/member.ts';
+import { loadBrokenIndex, saveBrokenIndex } from './broken-index.ts';
 import { listStream, type Segment, type Snapshot, type Stream, segmentPath, totalBytes } from './catalog.ts';
 import { BackupFileError, FileBuilder, readRecords } from './format.ts';
 import { LogShipper } from './log-shipper.ts';
@@ -140,7 +141,9 @@ export class Backup implements MetricsSource {
   }
 
   async #maintainForever(open: OpenStream): Promise<never> {
-    const intervalMs = Math.min(MAINTENANCE_INTERVAL_MS, this.#options.policy.snapshotIntervalMs);
+    const { spool, policy } = this.#options;
+    const intervalMs = Math.min(MAINTENANCE_INTERVAL_MS, policy.snapshotIntervalMs);
+    this.#requireSnapshot(await this.#tasks.retry('read the spool', () => loadBrokenIndex(spool, open.name)));
     // A member that joins has no state yet, and one that restarts may still be behind its own backup.
     while (this.#member.appliedIndex < Math.max(1, this.#shipper.shippedIndex)) {
       await this.#tasks.sleep(JOIN_POLL_MS);
@@ -160,6 +163,7 @@ export class Backup implements MetricsSource {
    */
   async #maintain(open: OpenStream): Promise<void> {
     const { spool, policy, hasRoomForCopy } = this.#options;
+    if (!this.#hasSnapshot) await this.#saveBrokenIndex(open);
     await this.#uploadSnapshot(open);
     const { shippedIndex } = this.#shipper;
     const stream = await this.#list(open);
@@ -175,6 +179,13 @@ export class Backup implements MetricsSource {
     const withSnapshot = await this.#list(open);
     this.#member.log('info', 'backed up a snapshot', { file: withSnapshot.snapshots.at(-1)?.path });
     await this.#tidy(open, withSnapshot);
+  }
+
+  /** A failure must not hold up maintenance, which may be what makes room on the disk. */
+  #saveBrokenIndex({ name }: OpenStream): Promise<void> {
+    return saveBrokenIndex(this.#options.spool, name, this.#brokenIndex).catch((error) =>
+      this.#tasks.report('write the spool', error),
+    );
   }
 
   #uploadSnapshot(open: OpenStream): Promise<void> {

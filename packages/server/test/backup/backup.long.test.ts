@@ -139,6 +139,23 @@ describe('damage', () => {
     await eventually(async () => expect(await snapshots()).toEqual([1, 3, 4]));
   });
 
+  test('a damaged segment is remembered through restarts until a snapshot replaces it', async () => {
+    const rig = await withSegments(1);
+    rig.hasRoom = false;
+    rig.flipBit((await rig.stream()).segments.at(-1)!.path);
+    await rig.start();
+    await rig.put('later');
+    await eventually(async () => expect((await rig.stream()).segments.at(-1)?.revision).toBe(3));
+    // One failure is the damage, and the next is the lack of room.
+    await eventually(() => expect(rig.metrics().failures_total).toBeGreaterThan(1));
+    await rig.start();
+    await eventually(() => expect(rig.metrics().size_bytes).toBeGreaterThan(0));
+    expect(rig.metrics().has_snapshot).toBe(0);
+    rig.hasRoom = true;
+    await rig.caughtUp();
+    expect((await rig.restore()).state).toEqual(stateOf(rig.member.store));
+  });
+
   test('a damaged segment is reported once, and those after it are still merged', async () => {
     const rig = await withSegments(2);
     const damaged = (await rig.stream()).segments.at(-1)!.path;
