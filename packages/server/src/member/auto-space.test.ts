@@ -12,7 +12,7 @@ const noSpace = (memberId: bigint): Alarm => ({ memberId, alarm: AlarmKind.noSpa
 function setUp(
   totalMib: number,
   inUseMib: number,
-  { on = true, hasRoom = true, alarms = [] as Alarm[], ids = [1n, 2n] } = {},
+  { on = true, hasRoom = true, alarms = [] as Alarm[], ids = [1n, 2n], leader = 1n } = {},
 ) {
   const env = new SimEnv();
   const sizes = { totalBytes: totalMib * MIB, inUseBytes: inUseMib * MIB };
@@ -20,7 +20,10 @@ function setUp(
   const member = {
     env,
     memberId: 1n,
+    leader,
     isLeader: true,
+    onLeaderChange: vi.fn<Member['onLeaderChange']>(),
+    confirmRead: vi.fn<Member['confirmRead']>((_deadlineMs, done) => done(null)),
     hasExceededQuota: false,
     limits: { quotaBytes: 1000 * MIB },
     store: { sizes: () => sizes, defragment },
@@ -90,3 +93,23 @@ test.each([
     expect(member.alarms()).toHaveLength(left);
   },
 );
+
+test('an alarm from before a restart is cleared even if it is applied later', () => {
+  const { env, member } = setUp(1, 1, { leader: 0n });
+  env.advance(10_000);
+  member.leader = 2n;
+  member.confirmRead.mockImplementationOnce((_deadlineMs, done) => done(new Error('timed out')));
+  member.onLeaderChange.mock.lastCall?.[0](2n);
+  member.alarms().push(noSpace(1n));
+  env.advance(10_000);
+  expect(member.alarms()).toEqual([]);
+});
+
+test('an alarm that is set by hand right after the first election stays', () => {
+  const { env, member } = setUp(1, 1, { leader: 0n });
+  member.leader = 2n;
+  member.onLeaderChange.mock.lastCall?.[0](2n);
+  member.alarms().push(noSpace(1n));
+  env.advance(10_000);
+  expect(member.alarms()).toEqual([noSpace(1n)]);
+});

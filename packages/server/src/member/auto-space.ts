@@ -4,6 +4,7 @@
  * The store reuses free pages by itself, so its file is rewritten only when much of it has stayed free for a
  * while, or when free pages are what keeps it near the quota. Reads and writes continue meanwhile.
  */
+import { NONE } from '@quorate/raft';
 import type { Timer } from '../env.ts';
 import type { MaintenanceMetrics } from '../services/maintenance/maintenance-metrics.ts';
 import { AlarmAction, AlarmKind } from './alarms.ts';
@@ -37,8 +38,11 @@ export class AutoSpace {
   readonly #policy: AutoSpacePolicy;
   readonly #hasRoomForCopy: () => boolean;
   readonly #metrics: DefragmentMetrics;
-  /** Whose NOSPACE has lasted since start-up. After a restore these are members of the former cluster. */
-  #alarmedAtStart: readonly bigint[];
+  /**
+   * Whose NOSPACE has lasted since start-up; null until the member has caught up. After a restore these are
+   * members of the former cluster.
+   */
+  #alarmedAtStart: readonly bigint[] | null = null;
   #timer: Timer | null = null;
   #freeSinceMs: number | null = null;
   #nextDefragmentMs = 0;
@@ -54,7 +58,8 @@ export class AutoSpace {
     this.#member = member;
     this.#policy = policy;
     this.#hasRoomForCopy = hasRoomForCopy;
-    this.#alarmedAtStart = this.#alarmed();
+    member.onLeaderChange(() => this.#findAlarmsAtStart());
+    this.#findAlarmsAtStart();
     if (policy.defragment || policy.disarm) this.#schedule();
   }
 
@@ -66,6 +71,7 @@ export class AutoSpace {
     this.#timer = this.#member.env.setTimer(CHECK_INTERVAL_MS, () => {
       if (this.#member.ended) return;
       if (this.#policy.defragment && this.#shouldDefragment()) this.#defragment();
+      this.#findAlarmsAtStart();
       if (this.#policy.disarm && !this.#isDisarming) this.#maybeDisarm();
       this.#schedule();
     });
@@ -99,6 +105,14 @@ export class AutoSpace {
       .flatMap(({ memberId, alarm }) => (alarm === AlarmKind.noSpace ? [memberId] : []));
   }
 
+  /** An alarm that the member raised just before it died may not be applied yet, so it catches up first. */
+  #findAlarmsAtStart(): void {
+    if (!this.#policy.disarm || this.#alarmedAtStart !== null || this.#member.leader === NONE) return;
+    this.#member.confirmRead(Number.POSITIVE_INFINITY, (error) => {
+      if (error === null) this.#alarmedAtStart ??= this.#alarmed();
+    });
+  }
+
   #defragment(): void {
     const member = this.#member;
     const { env, store } = member;
@@ -124,11 +138,13 @@ export class AutoSpace {
 
   /** Only a member knows its own size, so each clears its own alarm. The leader acts for former members. */
   #maybeDisarm(): void {
+    if (this.#alarmedAtStart === null) return;
     const member = this.#member;
     const alarmed = this.#alarmed();
-    this.#alarmedAtStart = this.#alarmedAtStart.filter((memberId) => alarmed.includes(memberId));
+    const old = this.#alarmedAtStart.filter((memberId) => alarmed.includes(memberId));
+    this.#alarmedAtStart = old;
     const stale = alarmed.find((memberId) => {
-      const isOld = this.#alarmedAtStart.includes(memberId);
+      const isOld = old.includes(memberId);
       if (memberId !== member.memberId) {
         const isGone = isOld
           ? member.members().every(({ id }) => id !== memberId)
