@@ -2,8 +2,9 @@
  * Disaster recovery: turns one member's log into that of a single-member cluster (`--force-new-cluster`).
  *
  * The whole log is treated as committed, because any part of its tail may have been acknowledged. Entries
- * that remove all other members are appended, so a later start without the flag gives the same result. The
- * removed members are not told, and must never be restarted with their data.
+ * that remove all other members are appended, so a later start without the flag gives the same result. A
+ * removed member that reaches this one is refused in the handshake, and exits. Those that reach only each
+ * other may carry on as the old cluster, so they must never be restarted with their data.
  *
  * The one exception is an uncommitted removal of this member itself, which is replaced by an empty entry.
  */
