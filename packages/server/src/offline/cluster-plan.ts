@@ -1,5 +1,6 @@
 /** The new cluster that restored members will form, and this member's place in it. */
 
+import { createHash } from 'node:crypto';
 import { ValueError } from '@quorate/proto/flags';
 import {
   BootstrapError,
@@ -7,6 +8,7 @@ import {
   type InitialMember,
   initialCluster,
 } from '../cluster/bootstrap.ts';
+import { decodeId } from '../cluster/ids.ts';
 import { checkAdvertised } from '../cluster/peer-urls.ts';
 import { parseUrls } from '../config/urls.ts';
 import { firstAddress } from '../node/first-address.ts';
@@ -36,8 +38,16 @@ export function parseInitialCluster(text: string): InitialMember[] {
   return [...members].map(([name, peerUrls]) => ({ name, peerUrls }));
 }
 
-/** @throws OfflineError */
-export async function planCluster(plan: ClusterPlan): Promise<InitialCluster> {
+/**
+ * Raft assumes that all members start from the same state. So the cluster id covers `origin` as well as the
+ * flags, and a member that starts from other data, or from none, is refused as one of another cluster.
+ * @param origin whatever determines the data that the member starts with
+ * @throws OfflineError
+ */
+export async function planCluster(
+  plan: ClusterPlan,
+  origin: readonly (string | number)[],
+): Promise<InitialCluster> {
   const advertised = plan.peerUrls.map((url) => checkedUrl('initial-advertise-peer-urls', url));
   const own = plan.initialCluster.find(({ name }) => name === plan.name);
   if (own === undefined)
@@ -47,7 +57,11 @@ export async function planCluster(plan: ClusterPlan): Promise<InitialCluster> {
     );
   try {
     await checkAdvertised(plan.name, own.peerUrls, advertised, firstAddress);
-    return initialCluster(plan.name, plan.initialCluster, plan.initialClusterToken);
+    const cluster = initialCluster(plan.name, plan.initialCluster, plan.initialClusterToken);
+    const digest = createHash('sha256')
+      .update([cluster.clusterId, ...origin].join('/'))
+      .digest();
+    return { ...cluster, clusterId: decodeId(digest) };
   } catch (error) {
     if (error instanceof BootstrapError) throw new OfflineError('bad-flags', error.message, { cause: error });
     throw error;

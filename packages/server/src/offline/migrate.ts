@@ -50,7 +50,6 @@ const REMEDY = 'stop etcd cleanly and try again, or use "snapshot save" and "sna
 /** @throws OfflineError, after removing whatever was written */
 export async function migrateFromEtcd(options: MigrateOptions): Promise<Migrated> {
   const { etcdDirectory } = options;
-  const cluster = await planCluster(options);
   const path = `${etcdDirectory}/member/snap/db`;
   if (statOrNull(path) === null)
     throw new OfflineError(
@@ -65,6 +64,10 @@ export async function migrateFromEtcd(options: MigrateOptions): Promise<Migrated
         database.appliedIndex,
       );
       const steps = planReplay(database, log);
+      // Where the replay begins matters too: only a replayed lease knows the index of its grant.
+      const first = { index: database.appliedIndex, term: database.appliedTerm };
+      const last = steps.at(-1) ?? first;
+      const cluster = await planCluster(options, [first.index, first.term, last.index, last.term]);
       let revision = 0;
       let compactRevision = -1;
       await makeFolder(options, cluster, {
@@ -74,8 +77,8 @@ export async function migrateFromEtcd(options: MigrateOptions): Promise<Migrated
           ({ compactRevision } = database);
           return {
             // The new cluster's bootstrap entries count as applied too.
-            appliedIndex: Math.max(database.appliedIndex, cluster.members.length),
-            appliedTerm: Math.max(database.appliedTerm, BOOTSTRAP_TERM),
+            appliedIndex: Math.max(first.index, cluster.members.length),
+            appliedTerm: Math.max(first.term, BOOTSTRAP_TERM),
             revision,
             compactRevision,
           };

@@ -1,7 +1,7 @@
 /**
  * Creates a data folder from a snapshot file saved from Quorate or etcd (3.4 or later).
  *
- * The cluster gets new ids; keys, revisions, leases, alarms and users come from the snapshot. Clients that
+ * The cluster gets a new id; keys, revisions, leases, alarms and users come from the snapshot. Clients that
  * have seen later revisions would silently miss changes. `bumpRevision` with `markCompacted` prevents that by
  * making every old watch fail as compacted.
  */
@@ -10,7 +10,7 @@ import type { SnapshotInfo } from '@quorate/mvcc';
 import { BOOTSTRAP_TERM } from '../cluster/bootstrap.ts';
 import { type ClusterPlan, planCluster } from './cluster-plan.ts';
 import { OfflineError } from './errors.ts';
-import { checkTrailer, withEtcdDatabase } from './etcd-format/etcd-database.ts';
+import { checkTrailer, digestOf, withEtcdDatabase } from './etcd-format/etcd-database.ts';
 import { makeFolder, type NewFolder } from './new-folder.ts';
 
 export interface RestoreOptions extends NewFolder, ClusterPlan {
@@ -39,8 +39,9 @@ const MAX_REVISION = 2 ** 48 - 1;
 export async function restoreSnapshot(options: RestoreOptions): Promise<Restored> {
   const { snapshotPath, skipHashCheck } = options;
   checkBump(options);
-  const cluster = await planCluster(options);
-  if (!skipHashCheck) checkTrailer(snapshotPath);
+  const digest = digestOf(snapshotPath);
+  const cluster = await planCluster(options, [digest.toString('hex'), options.bumpRevision]);
+  if (!skipHashCheck) checkTrailer(snapshotPath, digest);
   return withEtcdDatabase(snapshotPath, async (database) => {
     const info = await makeFolder(options, cluster, {
       sizeBytes: statSync(snapshotPath).size,

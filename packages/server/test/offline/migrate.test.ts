@@ -142,6 +142,16 @@ describe('what is replayed', () => {
   });
 });
 
+test('folders that end at different entries give different clusters', async () => {
+  const clusterIdAt = async (commit: number) => {
+    const log = (log: LogWriter) => void log.record(2, entry(4, 2, put('b'))).record(3, state(commit));
+    return (await migrateFromEtcd(etcd({ voters: 3, log }))).clusterId;
+  };
+  const clusterId = await clusterIdAt(4);
+  expect(await clusterIdAt(4)).toBe(clusterId);
+  expect(await clusterIdAt(3)).not.toBe(clusterId);
+});
+
 describe('what stops a migration', () => {
   const cases: [string, Parameters<typeof etcd>[0], RegExp][] = [
     [

@@ -137,9 +137,8 @@ describe('restore', () => {
   test('every key, revision, lease, alarm and user comes back; members are new', async () => {
     const given = options();
     const restored = await restoreSnapshot(given);
-    // As etcd names a cluster with these flags.
+    // As etcd names a member with these flags.
     expect(restored.memberId.toString(16)).toBe('8e9e05c52164694d');
-    expect(restored.clusterId.toString(16)).toBe('cdf818194e3a8c32');
     expect(restored).toMatchObject({ revision: store.revision, compactRevision: 150, authEnabled: false });
     await withRestored(given, async (found) => {
       for (let revision = 150; revision <= store.revision; revision++)
@@ -179,6 +178,19 @@ describe('restore', () => {
     expect(new Set(members.map(({ clusterId }) => clusterId)).size).toBe(1);
     expect(new Set(members.map(({ hash }) => hash)).size).toBe(1);
     expect(new Set(members.map(({ memberId }) => memberId)).size).toBe(3);
+  });
+
+  test('members that start empty, from another snapshot or at another revision are other clusters', async () => {
+    const other = join(folder, 'empty.db');
+    writeBolt(other, { key: [] });
+    const given = options();
+    const members = [
+      initialCluster(given.name, given.initialCluster, given.initialClusterToken),
+      await restoreSnapshot(given),
+      await restoreSnapshot(options({ snapshotPath: other, skipHashCheck: true })),
+      await restoreSnapshot(options({ bumpRevision: 1, markCompacted: true })),
+    ];
+    expect(new Set(members.map(({ clusterId }) => clusterId)).size).toBe(members.length);
   });
 
   test('case-51 a raised and compacted revision ends every old watch with "compacted"', async () => {
@@ -270,7 +282,7 @@ describe('files that are refused', () => {
     expect(await refused(flipped)).toMatch(/^expected sha256 \[\d+( \d+){31}\], got \[\d+( \d+){31}\]$/);
     const given = options({ snapshotPath: join(folder, 'bare.db'), skipHashCheck: true });
     writeFileSync(given.snapshotPath, bare);
-    expect((await restoreSnapshot(given)).revision).toBe(store.revision);
+    expect(await restoreSnapshot(given)).toEqual(await restoreSnapshot(options()));
     await expect(restoreSnapshot(options({ snapshotPath: join(folder, 'none') }))).rejects.toThrow(
       'there is no file',
     );

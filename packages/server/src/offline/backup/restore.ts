@@ -49,10 +49,13 @@ export async function restoreBackup(options: BackupRestoreOptions): Promise<Rest
   const { storage, streams } = await openSource(options);
   const plan = await planRestore(storage, streams, options.target, options.warn);
   const { limit } = plan;
-  // Members restored to different points get different cluster ids, so they cannot form one cluster.
-  const point = [streams[0]!.name.split('-')[0], limit.index, limit.revision, options.bumpRevision];
-  const initialClusterToken = [options.initialClusterToken, ...point].join('/');
-  const cluster = await planCluster({ ...options, initialClusterToken });
+  const oldClusterId = streams[0]!.name.split('-')[0]!;
+  const cluster = await planCluster(options, [
+    oldClusterId,
+    limit.index,
+    limit.revision,
+    options.bumpRevision,
+  ]);
   for (let { chains } = plan; ; ) {
     try {
       return await restoreChain(storage, chains[0]!, limit, cluster, options);

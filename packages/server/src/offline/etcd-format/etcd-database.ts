@@ -37,8 +37,7 @@ export class EtcdDatabase {
 
   /** @throws OfflineError */
   static open(path: string): EtcdDatabase {
-    const size = sizeOf(path);
-    const source = openFile(path, size - (hasTrailer(size) ? TRAILER_BYTES : 0));
+    const source = openWithoutTrailer(path);
     try {
       return new EtcdDatabase(path, source);
     } catch (error) {
@@ -143,18 +142,27 @@ export class EtcdDatabase {
   }
 }
 
-/** @throws OfflineError when the trailer is missing or wrong (texts as etcdutl's) */
-export function checkTrailer(path: string): void {
-  sizeOf(path);
+/** The SHA-256 of the database, which is what its trailer should hold. @throws OfflineError */
+export function digestOf(path: string): Buffer {
+  const source = openWithoutTrailer(path);
+  try {
+    const { size } = source;
+    const hash = createHash('sha256');
+    for (let at = 0; at < size; at += READ_BYTES)
+      hash.update(source.read(at, Math.min(READ_BYTES, size - at)));
+    return hash.digest();
+  } finally {
+    source.close();
+  }
+}
+
+/** @throws OfflineError when the trailer is missing or is not `found` (texts as etcdutl's) */
+export function checkTrailer(path: string, found: Buffer): void {
   const source = openFile(path);
   try {
     const { size } = source;
     if (!hasTrailer(size)) throw badSource('snapshot missing hash but --skip-hash-check=false');
-    const hash = createHash('sha256');
-    const end = size - TRAILER_BYTES;
-    for (let at = 0; at < end; at += READ_BYTES) hash.update(source.read(at, Math.min(READ_BYTES, end - at)));
-    const found = hash.digest();
-    const expected = source.read(end, TRAILER_BYTES);
+    const expected = source.read(size - TRAILER_BYTES, TRAILER_BYTES);
     if (!found.equals(expected)) {
       throw badSource(`expected sha256 [${expected.join(' ')}], got [${[...found].join(' ')}]`);
     }
@@ -186,6 +194,11 @@ function toOfflineError(path: string, error: unknown): unknown {
       cause: error,
     });
   return error;
+}
+
+function openWithoutTrailer(path: string): BoltFileHandle {
+  const size = sizeOf(path);
+  return openFile(path, size - (hasTrailer(size) ? TRAILER_BYTES : 0));
 }
 
 function hasTrailer(size: number): boolean {
