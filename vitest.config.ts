@@ -46,9 +46,9 @@ const PROJECTS = long
     ];
 
 /** Started last, one of these would keep the other worker idle for minutes. */
-const EARLY = /server-sim\.long|\/nemesis\/.*\.long/;
+const EARLY = /server-sim\.long|\/nemesis\/.*\.long|\/kubernetes\.long/;
 /** These come last, in this order, so that `tests/clients/build.ts` has the time to compile for them. */
-const LATE = [/tests\/clients\/\w+\.long/, /clients\/programs\//, /clients\/kubernetes\//];
+const LATE = [/tests\/clients\/\w+\.long/, /clients\/programs\//];
 
 class Scheduled extends BaseSequencer {
   override async sort(specifications: TestSpecification[]): Promise<TestSpecification[]> {

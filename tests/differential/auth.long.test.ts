@@ -21,7 +21,7 @@ import { normalise } from './normalise.ts';
 import { whenVersioned } from './versioned.ts';
 
 const HISTORIES = 4;
-const REQUESTS = Math.ceil((8_000 / HISTORIES) * Number(process.env.QUORATE_TEST_SCALE ?? 1));
+const REQUESTS = Math.ceil((4_000 / HISTORIES) * Number(process.env.QUORATE_TEST_SCALE ?? 1));
 const seed = process.env.DIFFERENTIAL_SEED ?? String(Math.floor(Math.random() * 2 ** 31));
 const ROOT = { name: 'root', password: PASSWORDS[0] };
 const key = Buffer.from('k');

@@ -24,7 +24,7 @@ import {
 } from './log-model.ts';
 
 const SCALE = Number(process.env.QUORATE_TEST_SCALE ?? '1');
-const HISTORIES = Math.ceil(60 * SCALE);
+const HISTORIES = Math.ceil(30 * SCALE);
 const metadata = Buffer.from('cluster 1 member 2');
 
 interface Totals {

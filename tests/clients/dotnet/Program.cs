@@ -5,7 +5,7 @@
  */
 using System.Diagnostics;
 
-const int Batch = 10;
+const int Batch = 20;
 var (prefix, events, ttl, seconds) = (args[1], int.Parse(args[2]), long.Parse(args[3]), double.Parse(args[4]));
 var etcd = new Etcd(args[0].Split(','));
 var written = false;

@@ -29,7 +29,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 public class Main {
-    static final int BATCH = 10;
+    static final int BATCH = 20;
     static Client client;
     static String prefix;
     static int events;

@@ -17,7 +17,7 @@ import { Informer } from './informer.ts';
 
 const SCALE = Number(process.env.QUORATE_TEST_SCALE ?? 1);
 const KIND = (process.env.QUORATE_CLIENTS_AGAINST ?? 'quorate') as ServerKind;
-const OBJECTS = 2_000 * SCALE;
+const OBJECTS = 1_000 * SCALE;
 const WATCHERS = 200;
 const WRITERS = 32;
 

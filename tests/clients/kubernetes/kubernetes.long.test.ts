@@ -9,14 +9,24 @@ import { createInterface } from 'node:readline';
 import { connect, prefix } from '@quorate/client';
 import { Cluster, findEtcd, type ServerKind, spawnBound } from '@quorate/testing';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { buildStorageTests, buildWatchCache, STORAGE_PACKAGES } from '../build.ts';
+import { buildGo } from '../../support/go.ts';
 import { listTests, runTests } from './own-tests.ts';
 
 const scale = Number(process.env.QUORATE_TEST_SCALE ?? 1);
 const kind = (process.env.QUORATE_CLIENTS_AGAINST ?? 'quorate') as ServerKind;
 
-const tests = await buildStorageTests();
-const programs = await buildWatchCache();
+const MODULE = 'tests/clients/kubernetes';
+/** The packages below `k8s.io/apiserver/pkg/storage` whose tests are run. */
+const STORAGE_PACKAGES = ['etcd3', 'cacher'] as const;
+
+const tests = await buildGo({
+  module: MODULE,
+  programs: Object.fromEntries(
+    STORAGE_PACKAGES.map((name) => [name, `k8s.io/apiserver/pkg/storage/${name}`]),
+  ),
+  asTest: true,
+});
+const programs = await buildGo({ module: MODULE, programs: { watchcache: './watchcache' } });
 if (programs === null) console.warn('SKIPPED: there is no Go here, so Kubernetes was not run');
 
 /** Left out, each with its reason. */

@@ -10,7 +10,7 @@ import { Etcd3 } from 'etcd3';
 const [addresses, prefix, eventCount, ttl, seconds] = process.argv.slice(2);
 const EVENTS = Number(eventCount);
 const TTL = Number(ttl);
-const BATCH = 10;
+const BATCH = 20;
 let written = false;
 
 const client = new Etcd3({

@@ -12,7 +12,7 @@ from pyetcd.exceptions import Etcd3Exception
 
 ADDRESSES, PREFIX = sys.argv[1].split(','), sys.argv[2]
 EVENTS, TTL, SECONDS = int(sys.argv[3]), int(sys.argv[4]), float(sys.argv[5])
-BATCH = 10
+BATCH = 20
 written = threading.Event()
 
 

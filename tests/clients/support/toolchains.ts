@@ -122,7 +122,8 @@ export const java: Language = {
       await run('javac', ['-d', 'classes', '-cp', 'packages/*', 'Main.java'], { cwd });
     });
     const classPath = `${join(folder, 'classes')}:${join(folder, 'packages')}/*`;
-    return { program: 'java', args: ['-Xmx256m', '-cp', classPath, 'Main'] };
+    // The optimising compiler would cost a run this short more than it gains.
+    return { program: 'java', args: ['-Xmx256m', '-XX:TieredStopAtLevel=1', '-cp', classPath, 'Main'] };
   },
 };
 

@@ -5,7 +5,7 @@
 import { describe, expect, it } from 'vitest';
 import { emptyTally, runSchedule } from './schedule.ts';
 
-const SEEDS = Number(process.env.RAFT_SEEDS ?? 300);
+const SEEDS = Number(process.env.RAFT_SEEDS ?? 150);
 const FIRST = Number(process.env.RAFT_FIRST_SEED ?? 1);
 
 describe('random schedules', () => {

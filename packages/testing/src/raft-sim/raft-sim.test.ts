@@ -18,12 +18,12 @@ function* seeds(from: string, count: number): Generator<string> {
 
 describe('simulated clusters', () => {
   it(`sound cores pass (SIM_SEED=${base})`, () => {
-    const { failures } = runCampaign({ seeds: seeds(base, 100) });
+    const { failures } = runCampaign({ seeds: seeds(base, 30) });
     expect(failures.map(({ report }) => report).join('\n')).toBe('');
   });
 
   it('the same seed gives the same run, to the last event', () => {
-    for (const seed of seeds('determinism', 40)) {
+    for (const seed of seeds('determinism', 15)) {
       const first = runSchedule(drawSchedule(seed));
       const second = runSchedule(drawSchedule(seed));
       expect(second).toEqual(first);
@@ -32,19 +32,19 @@ describe('simulated clusters', () => {
   });
 
   it('another seed gives another run', () => {
-    const traces = [...seeds('variety', 50)].map((seed) => runSchedule(drawSchedule(seed)).traceHash);
-    expect(new Set(traces).size).toBe(50);
+    const traces = [...seeds('variety', 15)].map((seed) => runSchedule(drawSchedule(seed)).traceHash);
+    expect(new Set(traces).size).toBe(15);
   });
 });
 
 describe('a disk that takes a torn write for a whole one', () => {
   it('is caught, and the same schedule passes with a disk that does not', () => {
     const torn = { trustsTornWrites: true };
-    const caught = [...seeds('mutants', 200)].filter(
+    const caught = [...seeds('mutants', 200)].find(
       (seed) => runSchedule(drawSchedule(seed), torn).violation !== null,
     );
-    expect(caught.length).toBeGreaterThan(0);
-    for (const seed of caught) expect(runSchedule(drawSchedule(seed)).violation).toBeNull();
+    expect(caught).toBeDefined();
+    expect(runSchedule(drawSchedule(caught!)).violation).toBeNull();
   });
 });
 

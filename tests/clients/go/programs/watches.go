@@ -35,7 +35,7 @@ func watchesOver(connections int) Builder {
 			return nil, err
 		}
 		w.journal = journal
-		count := t.Size(1000, 1000)
+		count := t.Size(2000, 1000)
 		for number := range count {
 			w.all = append(w.all, w.kind(number))
 		}

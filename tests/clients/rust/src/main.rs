@@ -10,7 +10,7 @@ use etcd_client::{
 };
 use tokio::time::sleep;
 
-const BATCH: usize = 10;
+const BATCH: usize = 20;
 static WRITTEN: AtomicBool = AtomicBool::new(false);
 
 /// A member that is dead, silent or without a leader costs an error; the client takes another by itself.
