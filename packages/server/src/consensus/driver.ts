@@ -16,8 +16,8 @@
  *   - An entry on a quorum before it is committed, and so before it is applied and answered. A leader counts
  *     its own copy only after step 3: between 2b and 3 is where a write waits for the disk.
  *   - A snapshot in the store before the WAL restarts after it (`../snapshots/installer.ts`).
- *   - The commit index of a membership change before anybody hears of it. A removed member exits, and could
- *     be the only one to learn it from again. Any other commit index is saved with the next append.
+ *   - The commit index before nothing: it can be learned again, so it is saved with the next append. That of
+ *     a membership change is saved at once, since the only member to learn it from may be about to exit.
  *
  * Proposals that arrive during an append wait and form the next one (group commit).
  * Read next: `proposal-batcher.ts`, `../apply/apply-loop.ts`.
@@ -115,7 +115,7 @@ export class Driver {
   #scheduled = false;
   #turning = false;
   #mayCampaign = true;
-  /** Set while a snapshot is being installed, or the commit index of a membership change is being saved. */
+  /** Set while a snapshot is being installed. */
   #paused = false;
   #ended = false;
 
@@ -251,7 +251,7 @@ export class Driver {
       do {
         while (!this.#ended && !this.#paused && node.hasReady()) this.#handleReady(node.ready());
       } while (this.#maybeCampaign());
-      if (!this.#paused) snapshots.reclaimUnsent();
+      snapshots.reclaimUnsent();
       if (storage.exhausted) this.scheduleTurn();
     } catch (error) {
       this.#fail(error as Error);
@@ -281,17 +281,13 @@ export class Driver {
   #handleReady(ready: Ready): void {
     const { reads, failpoint } = this.#options;
     if (ready.hardState !== null) {
-      this.#unsavedHardState = ready.hardState;
       this.#term = ready.hardState.term;
       this.#committedIndex = Math.max(this.#committedIndex, ready.hardState.commit);
     }
     if (ready.softState !== null) this.#setSoftState(ready.softState);
-    if (ready.committedEntries.some(isConfChange)) this.#persistThenAnnounce(ready);
-    else {
-      this.#send(ready.messages, 'raftBeforeLeaderSend');
-      this.#persist(ready);
-      if (ready.committedEntries.length > 0) this.#options.onCommitted(ready.committedEntries);
-    }
+    this.#send(ready.messages, 'raftBeforeLeaderSend');
+    this.#persist(ready);
+    if (ready.committedEntries.length > 0) this.#options.onCommitted(ready.committedEntries);
     for (const context of ready.droppedReads) reads.dropped(context);
     for (const { context, index } of ready.readStates) reads.confirmed(context, index);
     if (ready.readStates.length > 0) reads.applied(this.#appliedIndex);
@@ -306,8 +302,11 @@ export class Driver {
   }
 
   #persist(ready: Ready): void {
-    const { mustSync, snapshot } = ready;
-    const pending = this.#holdBack(ready, !mustSync);
+    const { sequence, messagesAfterPersist, snapshot } = ready;
+    const mustSync = ready.mustSync || ready.committedEntries.some(isConfChange);
+    const pending = { sequence, messages: messagesAfterPersist, durable: !mustSync };
+    this.#pending.push(pending);
+    if (ready.hardState !== null) this.#unsavedHardState = ready.hardState;
     if (!mustSync) this.#releaseDurable();
     else if (snapshot === null) this.#append(ready, pending, null);
     else {
@@ -320,21 +319,6 @@ export class Driver {
         }),
       );
     }
-  }
-
-  #persistThenAnnounce(ready: Ready): void {
-    this.#paused = true;
-    this.#append(ready, this.#holdBack(ready, false), () => {
-      this.#paused = false;
-      this.#send(ready.messages, 'raftBeforeLeaderSend');
-      this.#options.onCommitted(ready.committedEntries);
-    });
-  }
-
-  #holdBack({ sequence, messagesAfterPersist }: Ready, durable: boolean): PendingReady {
-    const pending = { sequence, messages: messagesAfterPersist, durable };
-    this.#pending.push(pending);
-    return pending;
   }
 
   #append({ entries, messages, snapshot }: Ready, pending: PendingReady, then: (() => void) | null): void {

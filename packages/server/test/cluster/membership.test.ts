@@ -194,7 +194,7 @@ describe('removing', () => {
     await cluster.put(leader, 'k', 'v');
   });
 
-  test('one of two goes on alone after a power cut right after it has removed the other', async () => {
+  test('one of two goes on alone after a power cut just after it has removed the other', async () => {
     const cluster = new SimCluster(16, ['a', 'b'], { strictReconfigCheck: false });
     await cluster.bootstrap();
     await cluster.pass(6000);
