@@ -130,6 +130,9 @@ function readFrame(
     return damaged(offset, 'damaged-header', `frame ${expected.sequence} has a header that fails its check`);
   }
   if (expected !== null && header.previous !== expected.chain) {
+    // A reused file holds old values, in which a client may have stored what looks like a header.
+    if (offset > 0 && first.readUInt32LE(0) !== stampOf(segment, expected.sequence))
+      return { kind: 'end', offset };
     return damaged(offset, 'broken-chain', `frame ${header.sequence} does not follow the frame before it`);
   }
   const wantedKind = offset === 0 ? FrameKind.segmentHeader : FrameKind.log;

@@ -1,0 +1,33 @@
+import { Random, SimDisk } from '@quorate/testing';
+import { expect, test } from 'vitest';
+import { BLOCK_BYTES } from '../src/format/blocks.ts';
+import { FRAME_HEADER_BYTES, FrameKind, sealFrame } from '../src/format/frame.ts';
+import { openWalInline } from '../src/index.ts';
+
+/** What precedes an entry's data in the first block of its frame. */
+const DATA_OFFSET = 56;
+
+/** A value that has a frame header at the start of every block. */
+function valueWithHeaders(sequence: number): Buffer {
+  const header = Buffer.alloc(FRAME_HEADER_BYTES);
+  sealFrame(header, { kind: FrameKind.log, flags: 0, firstIndex: 0, entryCount: 0, sequence, previous: 0 });
+  const value = Buffer.alloc(15_000);
+  for (let at = BLOCK_BYTES - DATA_OFFSET; at < value.length; at += BLOCK_BYTES) header.copy(value, at);
+  return value;
+}
+
+test('an old value that looks like the next frame is the end of the log, not damage', async () => {
+  for (let sequence = 10; sequence < 20; sequence++) {
+    const disk = new SimDisk(new Random(1));
+    const options = { directory: '/wal', metadata: Buffer.of(1), segmentBytes: 16_384, disk };
+    const { wal } = openWalInline(options);
+    const values = [...Array<Buffer>(6).fill(valueWithHeaders(sequence)), Buffer.alloc(2_000)];
+    for (const [last, data] of values.entries()) {
+      const entries = [{ index: last + 1, term: 1, type: 0 as const, data }];
+      await new Promise((done) => wal.append({ entries, hardState: null, mustSync: true }, done));
+      wal.release(last);
+    }
+    await wal.close();
+    expect(openWalInline(options).wal.lastIndex()).toBe(values.length);
+  }
+});
