@@ -3,6 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
+import { memoryBackend } from '../src/backend/memory.ts';
 import type { MvccFailpoint } from '../src/failpoints.ts';
 import type { StoreSnapshot } from '../src/snapshot/types.ts';
 import { Harness, TINY } from './model/harness.ts';
@@ -79,4 +80,21 @@ test('a defragmentation right after a compaction copies none of what that remove
   harness.store.whenCompacted(harness.store.compactRevision, () => order.push('removed'));
   harness.settle();
   expect(order).toEqual(['removed', 'defragmented']);
+});
+
+test('closing gives up a defragmentation, even if flushes have begun to wait for it', async () => {
+  let endCopy = (): void => {};
+  const backend = memoryBackend((end) => {
+    endCopy = end;
+  });
+  const store = open({ backend });
+  const defragmenting = settled((done) => store.defragment(done));
+  put(store, { 'fills the journal': 'x'.repeat(64 << 20) });
+  await settled((done) => store.flush(done));
+  put(store, { waits: 'x' });
+  const closing = store.close();
+  for (let turn = 0; turn < 10; turn++) await new Promise((resolve) => setImmediate(resolve));
+  endCopy();
+  await expect(defragmenting).rejects.toThrow('the store is closed');
+  await closing;
 });

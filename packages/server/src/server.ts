@@ -32,7 +32,7 @@ import { defragmentAtStartup } from './member/startup-defragment.ts';
 import { bcryptHasher } from './node/bcrypt.ts';
 import { DescriptorReserve } from './node/descriptor-reserve.ts';
 import { DiscoveryClient } from './node/discovery-client.ts';
-import { hasRoomForCopy } from './node/disk-space.ts';
+import { hasRoomForCopy, wouldCopyFillDisk } from './node/disk-space.ts';
 import { planThreads, thisMachine } from './node/thread-plan.ts';
 import { SnapshotFiles } from './offline/etcd-format/snapshot-files.ts';
 import { createServices, type Services } from './services/services.ts';
@@ -110,6 +110,7 @@ async function serve(config: ServerConfig, world: World, tls: ServerTls): Promis
       clientCertAuth: config.clientCertAuth,
       snapshotFiles,
       stopServingOnDefragment: config.stopServingOnDefragment,
+      wouldCopyFillDisk: () => wouldCopyFillDisk(member),
     });
     opened.push(() => services.close());
     await defragmentAtStartup(member, config.startupDefragmentBytes);

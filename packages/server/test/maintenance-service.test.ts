@@ -263,6 +263,15 @@ describe('Defragment', () => {
     expect((await call(handlers(), Status, {})).dbSize).toBeLessThan(before);
     expect((await call(handlers(), KV.Range, { key: text('same') })).count).toBe(1n);
   });
+
+  test('case-18 is refused if its copy would fill the disk', async () => {
+    running = await runMember();
+    const services = createServices(running.member, { wouldCopyFillDisk: () => true });
+    expect(await callBytes(services.handlers, Defragment.path, new Uint8Array(0))).toMatchObject({
+      message: 'the disk has no room for a copy of the database',
+    });
+    services.close();
+  });
 });
 
 describe('MemberList', () => {

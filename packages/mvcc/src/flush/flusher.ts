@@ -350,6 +350,9 @@ export class Flusher {
 
   /** Flushes and closes the writer after its queued jobs. Remaining waiters get `StoreClosedError`. */
   close(done: Done): void {
+    // First, because the flush may have to wait for a defragmentation.
+    for (const waiter of this.#waitingDefragments.splice(0)) waiter.done(closed());
+    if (this.#defragmentRunning) this.#options.port.submit({ kind: 'cancel-copy' }, () => {});
     this.flush((error) => {
       this.#closing = true;
       this.#stopTimers();

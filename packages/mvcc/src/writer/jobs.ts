@@ -15,6 +15,8 @@ export type WriterJob =
   | { kind: 'remove'; target: number; maxRecords: number; passRecords: number; repackBytes: number }
   /** Rewrites the file without free pages. */
   | { kind: 'defragment' }
+  /** Gives up a running defragmentation, ahead of the jobs that wait for it. */
+  | { kind: 'cancel-copy' }
   /** Replaces the store with the sealed staging database `name`. */
   | { kind: 'install'; name: string }
   /** The main thread has opened the new file, so the paused writer may continue. */

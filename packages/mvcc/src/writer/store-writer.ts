@@ -71,10 +71,15 @@ export class StoreWriter {
       this.#runWaiting();
       return;
     }
+    if (job.kind === 'cancel-copy') {
+      this.#cancelCopy();
+      done(null, { kind: 'done' });
+      return;
+    }
     if (this.#moved || this.#waiting.length > 0 || (this.#journal !== null && !this.#canRunDuringCopy(job))) {
       this.#waiting.push({ job, done });
-      // Closing or replacing the file makes defragmentation pointless.
-      if (job.kind === 'close' || job.kind === 'install') this.#cancelCopy();
+      // Replacing the file makes defragmentation pointless.
+      if (job.kind === 'install') this.#cancelCopy();
       return;
     }
     try {

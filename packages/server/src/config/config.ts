@@ -1,7 +1,6 @@
 /** Validates the settings and turns them into a `ServerConfig`, which `server.ts` runs. */
 
 import { defaultLimits } from '@quorate/grpc-server';
-import { limits } from '@quorate/proto';
 import { ValueError } from '@quorate/proto/flags';
 import type { CorruptionCheckOptions } from '../integrity/corruption-check.ts';
 import type { LeaseCheckpoints } from '../lease/lessor.ts';
@@ -106,8 +105,8 @@ const DEFAULT_SLOW_REQUEST_MS = 300;
 const MAX_TRANSPORT_THREADS = 64;
 const MAX_ELECTION_MS = 50_000;
 const MIN_WATCH_PROGRESS_MS = 100;
-/** A request and its overhead must fit in a gRPC message, whatever is configured. */
-const MAX_REQUEST_BYTES = limits.maxMessageBytes - limits.grpcOverheadBytes;
+/** Whatever is configured, a request must fit in a frame of the WAL, with the others of its batch. */
+const MAX_REQUEST_BYTES = 128 * 1024 * 1024;
 
 /** @throws ConfigError */
 export function resolveConfig(settings: Settings): ServerConfig {

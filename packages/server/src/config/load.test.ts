@@ -1,6 +1,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { MAX_ENTRY_BYTES } from '@quorate/wal';
 import fc from 'fast-check';
 import { afterAll, describe, expect, test, vi } from 'vitest';
 import type { ServerConfig } from './config.ts';
@@ -428,7 +429,7 @@ describe('what comes of it', () => {
     expect((await config(['--watch-progress-notify-interval=1ms'])).watchProgressIntervalMs).toBe(100);
     expect((await config(['--quota-backend-bytes=-9223372036854775808'])).quotaBytes).toBeLessThan(0);
     expect((await config(['--max-request-bytes=18446744073709551615'])).maxRequestBytes).toBeLessThan(
-      2 ** 31,
+      MAX_ENTRY_BYTES,
     );
   });
 

@@ -45,6 +45,8 @@ export interface ServiceOptions {
   readonly snapshotFiles?: SnapshotFiles;
   /** Health says NOT_SERVING while this member is being defragmented. Default false. */
   readonly stopServingOnDefragment?: boolean;
+  /** If it says so, a defragmentation is refused. Default: never. */
+  readonly wouldCopyFillDisk?: () => boolean;
   /** Default: simple tokens. */
   readonly tokens?: TokenProvider;
   /** Default: bcrypt. */
@@ -54,7 +56,7 @@ export interface ServiceOptions {
 }
 
 export function createServices(member: Member, options: ServiceOptions = {}): Services {
-  const { snapshotFiles, stopServingOnDefragment = false } = options;
+  const { snapshotFiles, stopServingOnDefragment = false, wouldCopyFillDisk = () => false } = options;
   const tokens = options.tokens ?? new SimpleTokens(member, DEFAULT_AUTH.simpleTokenTtlMs);
   const passwords = new Passwords(options.hasher ?? bcryptHasher(DEFAULT_AUTH.bcryptCost), member.env);
   const authenticator = new Authenticator(member, tokens, options.clientCertAuth ?? false);
@@ -75,7 +77,7 @@ export function createServices(member: Member, options: ServiceOptions = {}): Se
       ...watch.handlers,
       ...lease.handlers,
       ...clusterHandlers(member, header),
-      ...maintenanceHandlers(member, header, () => {
+      ...maintenanceHandlers(member, header, wouldCopyFillDisk, () => {
         const end = maintenanceMetrics.defragment();
         if (stopServingOnDefragment) health.setDefragmenting(true);
         return (succeeded) => {

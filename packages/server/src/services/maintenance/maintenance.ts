@@ -32,10 +32,14 @@ import { fail, type Route, refuse, unaryRoute } from '../unary.ts';
 
 type Alarms = ReturnType<Member['alarms']>;
 
-/** @param onDefragment called when a defragmentation starts; returns the callback for its end */
+/**
+ * @param wouldCopyFillDisk asked before a defragmentation, since a write that finds the disk full is fatal
+ * @param onDefragment called when a defragmentation starts; returns the callback for its end
+ */
 export function maintenanceHandlers(
   member: Member,
   header: ResponseHeader,
+  wouldCopyFillDisk: () => boolean,
   onDefragment: () => (succeeded: boolean) => void,
 ): Route[] {
   const { store } = member;
@@ -97,6 +101,10 @@ export function maintenanceHandlers(
   }
 
   function defragment(_request: unknown, call: UnaryCall): void {
+    if (wouldCopyFillDisk()) {
+      fail(call, new Error('the disk has no room for a copy of the database'));
+      return;
+    }
     const ended = onDefragment();
     store.defragment((error) => {
       ended(error === null);
