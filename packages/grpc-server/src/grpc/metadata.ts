@@ -21,12 +21,15 @@ export function isBinaryName(name: string): boolean {
   return name.endsWith('-bin');
 }
 
-/** Returns undefined unless `text` is standard base64 with complete padding or none. */
-export function decodeBinary(text: string): Uint8Array | undefined {
+/** Whether `text` is standard base64 with complete padding or none. */
+export function isBase64(text: string): boolean {
   const unpadded = text.endsWith('==') ? text.slice(0, -2) : text.endsWith('=') ? text.slice(0, -1) : text;
-  if (unpadded !== text && text.length % 4 !== 0) return undefined;
-  if (unpadded.length % 4 === 1 || !/^[A-Za-z0-9+/]*$/.test(unpadded)) return undefined;
-  return new Uint8Array(Buffer.from(unpadded, 'base64'));
+  if (unpadded !== text && text.length % 4 !== 0) return false;
+  return unpadded.length % 4 !== 1 && /^[A-Za-z0-9+/]*$/.test(unpadded);
+}
+
+export function decodeBinary(text: string): Uint8Array | undefined {
+  return isBase64(text) ? new Uint8Array(Buffer.from(text, 'base64')) : undefined;
 }
 
 export class RequestMetadata implements Metadata {

@@ -3,9 +3,10 @@
  * messages match grpc-go's where clients might depend on them.
  */
 import { type Handler, type HandlerTable, Status } from '../handler.ts';
+import type { HeaderField } from '../hpack/header-field.ts';
 import type { RequestHead } from '../http2/request-head.ts';
 import { parseTimeout } from './deadline.ts';
-import { decodeBinary, isBinaryName, RequestMetadata } from './metadata.ts';
+import { isBase64, isBinaryName, RequestMetadata } from './metadata.ts';
 import { trailersOnly } from './trailers.ts';
 
 export interface GrpcRequest {
@@ -41,17 +42,18 @@ export function readGrpcRequest(head: RequestHead, handlers: HandlerTable): Grpc
   if (handler === undefined) return trailersOnly(Status.UNIMPLEMENTED, unknownPath(head.path, handlers));
   let timeoutMs = Number.POSITIVE_INFINITY;
   let encoding = 'identity';
-  let accepted = '';
-  for (const { name, value } of head.fields) {
+  let acceptsGzip = false;
+  for (const field of head.fields) {
+    const { name } = field;
     if (isBinaryName(name)) {
-      const isValid = value.split(',').every((part) => decodeBinary(part.trim()) !== undefined);
-      if (!isValid) return trailersOnly(Status.INTERNAL, `malformed binary metadata in header "${name}"`);
+      if (!listsBase64(field))
+        return trailersOnly(Status.INTERNAL, `malformed binary metadata in header "${name}"`);
     } else if (name === 'grpc-timeout') {
-      const parsed = parseTimeout(value);
+      const parsed = parseTimeout(field.value);
       if (parsed === undefined) return trailersOnly(Status.INTERNAL, 'malformed grpc-timeout');
       timeoutMs = parsed;
-    } else if (name === 'grpc-encoding') encoding = value;
-    else if (name === 'grpc-accept-encoding') accepted += `,${value}`;
+    } else if (name === 'grpc-encoding') encoding = field.value;
+    else if (name === 'grpc-accept-encoding') acceptsGzip ||= listsGzip(field);
   }
   if (encoding !== 'identity' && encoding !== 'gzip') {
     // "If a server receives a message compressed with an unsupported algorithm it MUST fail with
@@ -65,8 +67,20 @@ export function readGrpcRequest(head: RequestHead, handlers: HandlerTable): Grpc
     metadata: new RequestMetadata(head.fields),
     timeoutMs,
     encoding,
-    replyGzip: encoding === 'gzip' && accepted.split(',').some((item) => item.trim() === 'gzip'),
+    replyGzip: encoding === 'gzip' && acceptsGzip,
   };
+}
+
+// One byte of a header block can repeat a long field from the HPACK table, so these parse each field once.
+
+function listsBase64(field: HeaderField): boolean {
+  field.verdict ??= field.value.split(',').every((item) => isBase64(item.trim()));
+  return field.verdict;
+}
+
+function listsGzip(field: HeaderField): boolean {
+  field.verdict ??= field.value.split(',').some((item) => item.trim() === 'gzip');
+  return field.verdict;
 }
 
 /** A path without its slash never reaches a handler (CVE-2026-33186). */

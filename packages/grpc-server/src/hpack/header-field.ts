@@ -9,6 +9,8 @@ export class HeaderField {
   readonly sizeBytes: number;
   /** The classification by `request-head.ts`; 0 until then. */
   tag = 0;
+  /** What `grpc/request.ts` found in a value that is a list; undefined until then. */
+  verdict: boolean | undefined = undefined;
 
   constructor(name: string, value: string) {
     this.name = name;
