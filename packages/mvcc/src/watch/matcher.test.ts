@@ -1,9 +1,9 @@
 /** The matcher against a linear scan of all watches. */
 import fc from 'fast-check';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { WatchHub } from './hub.ts';
 import { type Interval, IntervalTree } from './interval-tree.ts';
-import { Matcher } from './matcher.ts';
+import { Matcher, type WatchEntry } from './matcher.ts';
 import { Watch } from './watch.ts';
 
 const text = fc.string({ unit: fc.constantFrom('a', 'b', '\0', '\xff'), maxLength: 4 });
@@ -92,6 +92,24 @@ describe('matcher', () => {
       2,
     );
   }
+
+  it.each([null, 'z'])('keys that V8 would hash by length alone are told apart (end %j)', (end) => {
+    const keys = ['1', '2', '2'].map((last) => 'a'.repeat(16_383) + last);
+    const watches = keys.map((key) => watchOf(key, end));
+    const matcher = new Matcher(() => 0);
+    const set = vi.spyOn(Map.prototype, 'set');
+    for (const watch of watches) matcher.add(watch);
+    const lengths = set.mock.calls.map(([name]) => String(name).length);
+    set.mockRestore();
+    expect(lengths.map((length) => length <= 16_383)).toEqual([true, true]);
+
+    const hits: WatchEntry[] = [];
+    matcher.match(keys[0]!, hits);
+    expect(hits.map((entry) => entry.watches.length)).toEqual([1]);
+    for (const watch of watches) matcher.delete(watch);
+    matcher.match(keys[1]!, hits);
+    expect(hits).toHaveLength(1);
+  });
 
   it('single keys and ranges, many of the same, in and out', () => {
     const plan = fc.array(fc.record({ key: text, end: high, drop: fc.nat(9) }), {

@@ -2,9 +2,13 @@
  * Finds the watches for a key, using a hash map for single keys and an interval tree for ranges. Watches on
  * the same range share an entry, so a lookup does not depend on the number of watches.
  */
+import { createHash } from 'node:crypto';
 import { assert } from '../assert.ts';
 import { type Interval, IntervalTree } from './interval-tree.ts';
 import type { Watch } from './watch.ts';
+
+/** V8 hashes a longer string by its length alone, so all of one length would collide in a map. */
+const MAX_HASHED_LENGTH = 16_383;
 
 /** All watches of one range in one matcher. */
 export interface WatchEntry extends Interval {
@@ -30,7 +34,7 @@ export class Matcher {
   add(watch: Watch): void {
     assert(watch.entry === null, 'a watch is in one matcher at a time');
     const entries = watch.single ? this.#singles : this.#ranges;
-    const name = watch.single ? watch.low : rangeName(watch);
+    const name = watch.single ? mapKey(watch.low) : rangeName(watch);
     let entry = entries.get(name);
     if (entry === undefined) {
       // Most ranges have one watch, and pushing onto an empty array would reserve room for 17.
@@ -57,7 +61,7 @@ export class Matcher {
     this.#size -= 1;
     if (entry.watches.length > 0) return;
     if (watch.single) {
-      this.#singles.delete(entry.low);
+      this.#singles.delete(mapKey(entry.low));
     } else {
       this.#ranges.delete(rangeName(entry));
       this.#tree.delete(entry);
@@ -66,7 +70,7 @@ export class Matcher {
 
   /** Appends the entries whose range holds `key` (latin1 text) to `hits`. */
   match(key: string, hits: WatchEntry[]): void {
-    const single = this.#singles.get(key);
+    const single = this.#singles.get(mapKey(key));
     if (single !== undefined) hits.push(single);
     this.#tree.stab(key, hits);
   }
@@ -80,5 +84,11 @@ export class Matcher {
 
 /** A unique map key. The length prefix keeps the two bounds apart. */
 function rangeName(range: Interval): string {
-  return range.high === null ? `*${range.low}` : `${range.low.length}:${range.low}${range.high}`;
+  return mapKey(range.high === null ? `*${range.low}` : `${range.low.length}:${range.low}${range.high}`);
+}
+
+/** The text itself, or its digest if it is long. The prefix is not latin1, so no key can pose as a digest. */
+function mapKey(text: string): string {
+  if (text.length <= MAX_HASHED_LENGTH) return text;
+  return `\u0100${createHash('sha256').update(text, 'latin1').digest('base64')}`;
 }
