@@ -50,10 +50,12 @@ export interface Limits {
   readonly resets: Rate;
   /** Server-wide resets. Beyond it, each connection is allowed only a few. */
   readonly serverResets: Rate;
-  /** SETTINGS frames of one connection. */
+  /** SETTINGS frames of one connection. Each counts once more for every 2,000 open streams. */
   readonly settingsFrames: Rate;
   /** Frames that do no useful work: PING, PRIORITY, empty or unknown ones, late ones, tiny window updates. */
   readonly idleFrames: Rate;
+  /** Bytes that the compressed requests of one connection yield beyond 32 times their size. */
+  readonly inflatedBytes: Rate;
 
   /** From the accepted connection to its complete preface (or its first HTTP/1.1 bytes). */
   readonly prefaceTimeoutMs: number;
@@ -95,6 +97,8 @@ export const defaultLimits: Limits = {
   settingsFrames: { burst: 1_000, perSecond: 100 },
   // Go clients answer a frame of ours with a window update of some bytes and a PING.
   idleFrames: { burst: 100_000, perSecond: 10_000, perSentFrame: 20 },
+  // Inflating and decoding a byte costs up to ten nanoseconds.
+  inflatedBytes: { burst: 32_000_000, perSecond: 8_000_000 },
   // A silent peer costs as little before the preface as after it, so this only cleans up dead sockets.
   prefaceTimeoutMs: 120_000,
   // Short, because a caller without a valid certificate gets this far.

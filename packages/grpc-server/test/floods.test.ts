@@ -6,7 +6,8 @@
  * connection was served meanwhile.
  */
 
-import { afterEach, beforeEach, expect, test } from 'vitest';
+import { gzipSync } from 'node:zlib';
+import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { encodeLiteral } from '../src/hpack/encoder.ts';
 import { ErrorCode, FrameType } from '../src/http2/frame.ts';
 import { BANDWIDTH_PROBE, BULK_BYTES, PROBE_INTERVAL_MS, TRICKLE_MS } from '../src/http2/probe-pacer.ts';
@@ -392,6 +393,70 @@ test('case-67 answers to a peer that does not read are bounded (CVE-2019-9512)',
   expect(ends).toEqual(['the peer does not read our answers']);
   await goodIsServed();
   expect(server.stats().connections).toBe(1);
+});
+
+test('a stream whose reset is one unread frame too many is closed once', async () => {
+  start({ maxUnreadControlBytes: 100 });
+  const peer = attacker();
+  for (let index = 0; index < 20; index++) peer.send(frame(FrameType.HEADERS, 4, odd(index), chatBlock));
+  await peer.ping();
+  peer.socket.pause();
+  for (const stream of handlers.streams) stream.write(new Uint8Array(60_000));
+  await goodIsServed();
+  peer.send(Buffer.concat(handlers.streams.map((_, index) => headers(odd(index), [['a', 'b']]))));
+  await goodIsServed();
+  expect(ends).toEqual(['the peer does not read our answers']);
+  expect(server.stats().streams).toBe(0);
+});
+
+test('SETTINGS cost more on a connection with many streams', async () => {
+  const peer = attacker();
+  await flood(peer, 2_000, (index) => frame(FrameType.HEADERS, 4, odd(index), chatBlock));
+  const resize = (index: number) => settings(setting(4, 65_536 + index));
+  await flood(peer, 45, resize);
+  await peer.ping();
+  await flood(peer, 10, resize);
+  expect(ends).toEqual(['too many SETTINGS']);
+});
+
+describe('gzip bombs', () => {
+  const bomb = gzipSync(Buffer.alloc(100_000));
+  const fields = grpcFields('/test.Test/Fail', [['grpc-encoding', 'gzip']]);
+  const [HANDLED, EXHAUSTED, BROKEN] = ['5', '8', '13'];
+  let peer: RawPeer;
+  let calls: number;
+
+  beforeEach(() => {
+    start({ inflatedBytes: { burst: 150_000, perSecond: 100_000 }, maxRequestMessageBytes: 100_000 });
+    peer = attacker();
+    calls = 0;
+  });
+
+  async function statuses(...messages: Buffer[]): Promise<(string | undefined)[]> {
+    const ids = messages.map(() => odd(calls++));
+    for (const [index, id] of ids.entries()) {
+      peer.send(Buffer.concat([headers(id, fields), data(id, message(messages[index]!, 1), true)]));
+    }
+    return await Promise.all(ids.map(async (id) => (await peer.answered(id)).fields.get('grpc-status')));
+  }
+
+  test('past the budget they fail, and ordinary compressed messages still pass', async () => {
+    const ordinary = gzipSync('hello'.repeat(100));
+    expect(await statuses(bomb, bomb, bomb, ordinary)).toEqual([HANDLED, HANDLED, EXHAUSTED, HANDLED]);
+    expect([...refusals]).toEqual(['inflatedBytes']);
+  });
+
+  test('at a moderate rate they all pass', async () => {
+    for (let second = 0; second < 10; second++) {
+      expect(await statuses(bomb)).toEqual([HANDLED]);
+      advance(1_000);
+    }
+  });
+
+  test('those that turn out broken at their end are charged too', async () => {
+    const broken = bomb.subarray(0, -1);
+    expect(await statuses(broken, broken, broken)).toEqual([BROKEN, BROKEN, EXHAUSTED]);
+  });
 });
 
 test('case-67 a window held open and a socket not read (CVE-2019-9517): bytes bounded, then cut off', async () => {

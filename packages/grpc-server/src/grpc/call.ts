@@ -20,6 +20,9 @@ import type { ReassemblyPool } from './reassembly-pool.ts';
 import type { GrpcRequest } from './request.ts';
 import { Block, headWith, trailers, trailersOnly, trailersOnlyWith, trailersWith } from './trailers.ts';
 
+/** A message may inflate to this multiple of its size free of charge. Text and JSON stay well below it. */
+const FREE_INFLATION = 32;
+
 /** What the calls of one server share. */
 export interface CallEnvironment {
   readonly limits: Limits;
@@ -181,7 +184,35 @@ export abstract class Call implements CallContext, DeadlineEntry {
     if (this.request.encoding === 'identity') {
       throw new GrpcError(Status.INTERNAL, 'grpc: compressed flag set with identity or empty encoding');
     }
-    return decompress(message, this.environment.limits.maxRequestMessageBytes);
+    return this.#inflate(message);
+  }
+
+  /** Charges the connection for what exceeds `FREE_INFLATION`. Without budget, it stops there. */
+  #inflate(message: Buffer): Buffer {
+    const { inflation, nowMs } = this.stream.connection;
+    const maxBytes = this.environment.limits.maxRequestMessageBytes;
+    const freeBytes = Math.min(maxBytes, FREE_INFLATION * message.length);
+    const allowedBytes = inflation.hasToken(nowMs) ? maxBytes : freeBytes;
+    let plain: Buffer | undefined;
+    try {
+      plain = decompress(message, allowedBytes);
+    } finally {
+      // A failure does not tell how far it got.
+      inflation.spend(Math.max(0, (plain?.length ?? allowedBytes) - freeBytes));
+    }
+    if (plain !== undefined) return plain;
+    if (allowedBytes < maxBytes) {
+      throw new GrpcError(
+        Status.RESOURCE_EXHAUSTED,
+        'grpc: too many highly compressed messages',
+        'inflatedBytes',
+      );
+    }
+    throw new GrpcError(
+      Status.RESOURCE_EXHAUSTED,
+      `grpc: received message after decompression larger than max ${maxBytes}`,
+      'maxRequestMessageBytes',
+    );
   }
 
   /** Marks the call as ended, removes its deadline and notifies the observer. */

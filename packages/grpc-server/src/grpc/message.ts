@@ -167,18 +167,15 @@ export function compress(message: Uint8Array): Buffer | undefined {
   return compressed.length < message.length ? compressed : undefined;
 }
 
-/** Throws `GrpcError` if the input is not gzip. Stops and throws as soon as the output exceeds `maxBytes`. */
-export function decompress(message: Uint8Array, maxBytes: number): Buffer {
+/**
+ * Stops and returns undefined as soon as the output exceeds `maxBytes`.
+ * @throws GrpcError if the input is not gzip
+ */
+export function decompress(message: Uint8Array, maxBytes: number): Buffer | undefined {
   try {
     return gunzipSync(message, { maxOutputLength: maxBytes });
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ERR_BUFFER_TOO_LARGE') {
-      throw new GrpcError(
-        Status.RESOURCE_EXHAUSTED,
-        `grpc: received message after decompression larger than max ${maxBytes}`,
-        'maxRequestMessageBytes',
-      );
-    }
+    if ((error as NodeJS.ErrnoException).code === 'ERR_BUFFER_TOO_LARGE') return undefined;
     throw new GrpcError(Status.INTERNAL, 'grpc: failed to decompress the received message');
   }
 }

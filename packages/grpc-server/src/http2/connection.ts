@@ -77,6 +77,8 @@ const LINGER_BYTES = 1024 * 1024;
 const DRAIN_ROUND_TRIP_MS = 1_000;
 /** The server-wide budget only applies to a connection after this many resets. */
 const EXEMPT_RESETS = 20;
+/** A SETTINGS frame may visit every stream, so it counts once more for this many of them. */
+const STREAMS_PER_SETTINGS_TOKEN = 2_000;
 /** Payload of our keepalive PING, and of the one that follows a first GOAWAY. */
 const KEEPALIVE_PING = Buffer.from('quorate?', 'latin1');
 const DRAIN_PING = Buffer.from('going...', 'latin1');
@@ -378,6 +380,8 @@ export class Connection implements ReceiverHost, StreamHost {
 
   /** Closes a stream that has been reset by either side. Sends nothing. */
   #abandon(stream: Stream, reason: CloseReason): void {
+    // Sending its reset may have closed the connection, and all streams with it.
+    if (stream.closed) return;
     stream.state = StreamState.CLOSED;
     this.sender.drop(stream);
     this.#streamClosed(stream);
@@ -423,7 +427,13 @@ export class Connection implements ReceiverHost, StreamHost {
   }
 
   chargeSettings(): void {
-    if (!this.#guard.settings.take(this.nowMs)) this.closeForAbuse('too many SETTINGS', 'settingsFrames');
+    const { settings } = this.#guard;
+    if (settings.hasToken(this.nowMs)) settings.spend(1 + this.streams.size / STREAMS_PER_SETTINGS_TOKEN);
+    else this.closeForAbuse('too many SETTINGS', 'settingsFrames');
+  }
+
+  get inflation(): TokenBucket {
+    return this.#guard.inflation;
   }
 
   #mayReset(): boolean {

@@ -8,6 +8,7 @@
  * - `settings`: each costs an acknowledgement and a pass over the streams (CVE-2019-9515).
  * - `idle`: frames that do no useful work (CVE-2019-9512, -9513, -9518). Clients send some in reaction to our
  *   frames, so each frame that we send earns a few.
+ * - `inflation`: bytes that compressed requests yield beyond the usual ratio. Only the call fails.
  */
 import type { Limits, Rate } from '../limits.ts';
 
@@ -26,6 +27,12 @@ export class TokenBucket {
 
   /** Returns false if no token is left. `sentFrames` is the total of DATA and HEADERS frames sent. */
   take(nowMs: number, sentFrames = 0): boolean {
+    if (!this.hasToken(nowMs, sentFrames)) return false;
+    this.spend(1);
+    return true;
+  }
+
+  hasToken(nowMs: number, sentFrames = 0): boolean {
     if (this.#tokens < 1) {
       const { burst, perSecond, perSentFrame = 0 } = this.#rate;
       const earned =
@@ -33,10 +40,13 @@ export class TokenBucket {
       this.#tokens = Math.min(burst, this.#tokens + earned);
       this.#filledMs = nowMs;
       this.#filledFrames = sentFrames;
-      if (this.#tokens < 1) return false;
     }
-    this.#tokens--;
-    return true;
+    return this.#tokens >= 1;
+  }
+
+  /** May leave a debt, which is paid off before there are tokens again. */
+  spend(tokens: number): void {
+    this.#tokens -= tokens;
   }
 }
 
@@ -44,6 +54,7 @@ export class FloodGuard {
   readonly resets: TokenBucket;
   readonly settings: TokenBucket;
   readonly idle: TokenBucket;
+  readonly inflation: TokenBucket;
   /** Streams reset on this connection. */
   resetCount = 0;
   /** Set while the reset budget is exhausted. */
@@ -53,5 +64,6 @@ export class FloodGuard {
     this.resets = new TokenBucket(limits.resets, nowMs);
     this.settings = new TokenBucket(limits.settingsFrames, nowMs);
     this.idle = new TokenBucket(limits.idleFrames, nowMs);
+    this.inflation = new TokenBucket(limits.inflatedBytes, nowMs);
   }
 }

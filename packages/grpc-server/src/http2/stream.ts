@@ -9,6 +9,7 @@
 import type { Limits } from '../limits.ts';
 import type { PeerInfo } from '../node/peer.ts';
 import type { Counters } from '../stats.ts';
+import type { TokenBucket } from './flood-guard.ts';
 import { SendWindow, windowIncrement } from './flow-control.ts';
 import { ErrorCode } from './frame.ts';
 import { canReceive, StreamState } from './stream-state.ts';
@@ -43,6 +44,8 @@ export interface StreamHost {
   readonly peer: PeerInfo;
   readonly nowMs: number;
   readonly sender: StreamSender;
+  /** The budget of `Limits.inflatedBytes`. */
+  readonly inflation: TokenBucket;
   /** Whether a unary call may start now. If not, `defer` starts it later. */
   readonly admitsCalls: boolean;
   /** Whether the transport and the socket are done with all the bytes that they were given. */
