@@ -12,15 +12,17 @@ export interface FileEntry {
 }
 
 const byName = new Map(files.map((file) => [file.name, file]));
+const bytesByName = new Map(
+  files.map((file) => [file.name, new Uint8Array(Buffer.from(file.bytes, 'base64'))]),
+);
 const bySymbol = new Map(files.flatMap((file) => file.symbols.map((symbol) => [symbol, file.name])));
 
 /** Every service, in the order of the files. */
 export const serviceNames: readonly string[] = files.flatMap((file) => file.services);
 
-/** The `FileDescriptorProto` of one file; null when there is no such file. */
+/** The `FileDescriptorProto` of one file, shared and not to be changed; null when there is no such file. */
 export function fileDescriptor(name: string): Uint8Array | null {
-  const file = byName.get(name);
-  return file === undefined ? null : Uint8Array.from(Buffer.from(file.bytes, 'base64'));
+  return bytesByName.get(name) ?? null;
 }
 
 /** The file that defines a message, enum, service or method; null when none does. */

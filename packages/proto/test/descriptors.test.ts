@@ -65,3 +65,7 @@ test('every call is found by its name, with files that need no others', () => {
   expect(fileContaining('nothing')).toBeNull();
   expect(fileDescriptor('nothing')).toBeNull();
 });
+
+test('a descriptor is decoded once', () => {
+  expect(fileWithDependencies('rpc.proto')[0]).toBe(fileDescriptor('rpc.proto'));
+});

@@ -88,7 +88,7 @@ export function createServices(member: Member, options: ServiceOptions = {}): Se
       ...lockHandlers(queue, header),
       ...election.handlers,
       ...health.handlers,
-      ...reflectionHandlers(),
+      ...reflectionHandlers(member.env),
       ...(snapshot?.handlers ?? []),
     ]),
     passwords,

@@ -24,6 +24,7 @@ describe('health', () => {
   let running: RunningMember;
   beforeAll(async () => {
     running = await runMember({ unsafeNoFsync: true });
+    await vi.waitUntil(() => running.member.isPublished, 5000);
   });
   afterAll(() => running.stop());
   const handlers = (): HandlerTable => running.services.handlers;
@@ -79,11 +80,26 @@ describe('health', () => {
     }
   });
 
+  test('a member is not ready until it has published', async () => {
+    const isPublished = vi.spyOn(running.member, 'isPublished', 'get').mockReturnValue(false);
+    const statuses = [await check(''), await check('readyz')];
+    isPublished.mockRestore();
+    expect(statuses).toEqual([Serving.SERVING, Serving.NOT_SERVING]);
+  });
+
+  test('a new watcher costs one look at the status, however many there are', () => {
+    const alarms = vi.spyOn(running.member, 'alarms');
+    const watchers = Array.from({ length: 10 }, () => watch('readyz'));
+    expect(alarms).toHaveBeenCalledTimes(10);
+    alarms.mockRestore();
+    for (const { stream } of watchers) stream.cancel();
+  });
+
   test('no leader: not ready; stopping: not serving, and the last answer says so', () => {
     let leader = 1n;
     let onLeader = (_leader: bigint): void => {};
     const member = {
-      ...{ env: running.member.env, ended: false, alarms: () => [] },
+      ...{ env: running.member.env, ended: false, isPublished: true, alarms: () => [] },
       get leader() {
         return leader;
       },
@@ -113,7 +129,7 @@ describe('health', () => {
 });
 
 describe('reflection', () => {
-  const table: HandlerTable = new Map(reflectionHandlers());
+  const table: HandlerTable = new Map(reflectionHandlers({ monotonicMs: () => 0 }));
   const { request: codec } = rpc['grpc.reflection.v1.ServerReflection'].ServerReflectionInfo;
   const ask = async (request: Init<ServerReflectionRequest>, version = 'v1') => {
     const path = `/grpc.reflection.${version}.ServerReflection/ServerReflectionInfo`;
@@ -139,6 +155,21 @@ describe('reflection', () => {
     }
     const { fileDescriptorResponse: byName } = await ask({ fileByFilename: 'kv.proto' });
     expect(byName?.fileDescriptorProto).toHaveLength(1);
+  });
+
+  test('all streams together get 1,000 answers a second, and stalled ones lock nobody out', () => {
+    let nowMs = 0;
+    const [path, handler] = reflectionHandlers({ monotonicMs: () => nowMs })[0]!;
+    const askStalled = (): TestStreamCall => {
+      const stream = new TestStreamCall(path, {}).open(handler);
+      stream.stall();
+      stream.send(codec.encode({ fileByFilename: 'kv.proto' }));
+      return stream;
+    };
+    expect(Array.from({ length: 1_000 }, askStalled).every(({ queuedBytes }) => queuedBytes > 0)).toBe(true);
+    expect(askStalled()).toMatchObject({ queuedBytes: 0, ended: { status: Status.RESOURCE_EXHAUSTED } });
+    nowMs += 1_000;
+    expect(askStalled().ended).toBeNull();
   });
 
   test('what does not exist is said', async () => {

@@ -2,7 +2,8 @@
  * The standard gRPC health service (grpc.health.v1): Check, List, Watch.
  *
  * The service "" is SERVING while the member accepts requests, as in etcd, except during a defragmentation
- * with StopGRPCServiceOnDefrag (sem-082). Our own "readyz" also requires a leader and no alarms.
+ * with StopGRPCServiceOnDefrag (sem-082). Our own "readyz" also requires a leader, no alarms, and that the
+ * member has published its name and client URLs.
  *
  * They differ because clients drop a member whose "" is not serving, yet local reads, deletes and alarm
  * changes must still get through without a leader or disk space.
@@ -23,14 +24,17 @@ import { type Service, unaryRoute } from '../unary.ts';
 
 export const READINESS = 'readyz';
 
-export type HealthMember = Pick<Member, 'env' | 'leader' | 'ended' | 'alarms' | 'onLeaderChange'>;
+export type HealthMember = Pick<
+  Member,
+  'env' | 'leader' | 'ended' | 'isPublished' | 'alarms' | 'onLeaderChange'
+>;
 
 export interface HealthService extends Service {
   /** Reports NOT_SERVING while at least one defragmentation is active. */
   setDefragmenting(active: boolean): void;
 }
 
-/** Alarm changes emit no event, so they are polled while there are watchers. */
+/** Alarms and publication emit no event, so they are polled while there are watchers. */
 const POLL_MS = 1_000;
 
 interface Watcher {
@@ -52,7 +56,7 @@ export function createHealthService(member: HealthMember): HealthService {
   function statusOf(name: string): number | null {
     if (name !== '' && name !== READINESS) return null;
     const serves = !closed && !member.ended && defragmentations === 0;
-    const ready = name === '' || (member.leader !== 0n && member.alarms().length === 0);
+    const ready = name === '' || (member.leader !== 0n && member.isPublished && member.alarms().length === 0);
     return serves && ready ? Serving.SERVING : Serving.NOT_SERVING;
   }
 
@@ -70,6 +74,10 @@ export function createHealthService(member: HealthMember): HealthService {
 
   function poll(): void {
     for (const watcher of watchers) notify(watcher);
+    schedulePoll();
+  }
+
+  function schedulePoll(): void {
     if (timer === null && watchers.size > 0 && !closed && !member.ended) {
       timer = member.env.setTimer(POLL_MS, () => {
         timer = null;
@@ -96,7 +104,8 @@ export function createHealthService(member: HealthMember): HealthService {
       }
       watchers.add(watcher);
       call.onCancel(() => remove(watcher));
-      poll();
+      notify(watcher);
+      schedulePoll();
     };
     return singleRequest(call, Watch.request.decode, start, () => call.end());
   }

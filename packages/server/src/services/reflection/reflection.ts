@@ -13,6 +13,7 @@ import {
   serviceNames,
   services,
 } from '@quorate/proto';
+import type { Env } from '../../env.ts';
 import { failStream } from '../streams.ts';
 import type { Route } from '../unary.ts';
 
@@ -22,6 +23,31 @@ const PATHS = [
   services['grpc.reflection.v1.ServerReflection'].ServerReflectionInfo.path,
   '/grpc.reflection.v1alpha.ServerReflection/ServerReflectionInfo',
 ] as const;
+
+/**
+ * Anybody may ask, and an answer is up to 700 times its request. A cap on open streams would not bound that:
+ * a stream that has ended keeps its unread answers.
+ */
+const MAX_ANSWERS_PER_SECOND = 1_000;
+
+/** Counts the answers of all streams in the current second. */
+class AnswerBudget {
+  readonly #clock: Pick<Env, 'monotonicMs'>;
+  #second = 0;
+  #answers = 0;
+
+  constructor(clock: Pick<Env, 'monotonicMs'>) {
+    this.#clock = clock;
+  }
+
+  /** Returns false if this second's answers are used up. */
+  take(): boolean {
+    const second = Math.floor(this.#clock.monotonicMs() / 1_000);
+    this.#answers = second === this.#second ? this.#answers + 1 : 1;
+    this.#second = second;
+    return this.#answers <= MAX_ANSWERS_PER_SECOND;
+  }
+}
 
 const notFound = (what: string): Answer => ({
   errorResponse: { errorCode: Status.NOT_FOUND, errorMessage: what },
@@ -54,10 +80,14 @@ function answer(request: ServerReflectionRequest): Answer {
   return { errorResponse: { errorCode: Status.INVALID_ARGUMENT, errorMessage: 'the request asks nothing' } };
 }
 
-function open(call: StreamCall): StreamListener {
+function open(call: StreamCall, budget: AnswerBudget): StreamListener {
   const { request: codec } = services['grpc.reflection.v1.ServerReflection'].ServerReflectionInfo;
   return {
     onMessage(message) {
+      if (!budget.take()) {
+        call.end(Status.RESOURCE_EXHAUSTED, 'too many reflection requests');
+        return;
+      }
       let request: ServerReflectionRequest;
       try {
         request = codec.decode(message);
@@ -81,6 +111,7 @@ function open(call: StreamCall): StreamListener {
   };
 }
 
-export function reflectionHandlers(): Route[] {
-  return PATHS.map((path) => [path, { kind: 'stream', open }]);
+export function reflectionHandlers(clock: Pick<Env, 'monotonicMs'>): Route[] {
+  const budget = new AnswerBudget(clock);
+  return PATHS.map((path) => [path, { kind: 'stream', open: (call) => open(call, budget) }]);
 }
