@@ -122,10 +122,17 @@ export function threadedReceiver(data: Omit<ReceiverData, 'exitLock'>): Receiver
   const file = import.meta.url.endsWith('.ts') ? './receiver-worker.ts' : './receiver-worker.js';
   const exitLock = createExitLock();
   const workerData: ReceiverData = { ...data, exitLock };
-  const worker = new Worker(new URL(file, import.meta.url), {
-    workerData,
-    resourceLimits: { maxYoungGenerationSizeMb: 24 },
-  });
+  let worker: Worker;
+  try {
+    worker = new Worker(new URL(file, import.meta.url), {
+      workerData,
+      resourceLimits: { maxYoungGenerationSizeMb: 24 },
+    });
+  } catch (error) {
+    // The process may be at its limit of threads. That fails this transfer only.
+    removeExitLock(exitLock);
+    return { send: (_chunk, done) => done(error as Error, null), abort() {} };
+  }
   let waiting: Callback<SnapshotInfo> | null = null;
   let ended = false;
   const answer = (error: Error | null, info: SnapshotInfo | null): void => {
