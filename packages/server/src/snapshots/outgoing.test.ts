@@ -1,4 +1,4 @@
-import { EMPTY_CONF, type Message, MessageType, type ProgressStatus } from '@quorate/raft';
+import { EMPTY_CONF, MessageType, makeMessage, type ProgressStatus } from '@quorate/raft';
 import { SimEnv } from '@quorate/testing';
 import { expect, test } from 'vitest';
 import { ConfHistory } from '../cluster/conf-history.ts';
@@ -8,8 +8,8 @@ import { OutgoingSnapshots } from './outgoing.ts';
 const FOLLOWER = 2n;
 const NOTHING = Number.POSITIVE_INFINITY;
 
-/** Delivers a snapshot at index 100. Returns a tick, which gives the index after which the log is held. */
-function delivered(): (nowSec: number, match: number, keptIndex: number) => number {
+/** A leader whose store is at index 100. */
+function leader() {
   const source = { info: { appliedIndex: 100, appliedTerm: 1 }, close() {} };
   const env = new SimEnv();
   const snapshots = new OutgoingSnapshots(
@@ -17,21 +17,34 @@ function delivered(): (nowSec: number, match: number, keptIndex: number) => numb
     env,
     new ConfHistory(0, EMPTY_CONF),
   );
-  expect(() => snapshots.take(0)).toThrow('being opened');
-  const numbers = { term: 1, index: 0, logTerm: 0, commit: 0, rejectHint: 0, context: 0n };
-  const message = {
-    ...numbers,
-    type: MessageType.snapshot,
-    from: 1n,
-    to: FOLLOWER,
-    entries: [],
-    reject: false,
+  const network: Pick<Network, 'sendSnapshot'> = {
+    sendSnapshot: (_to, _message, content) => content.close(),
   };
-  snapshots.send(
-    { ...message, snapshot: snapshots.take(0) } as Message,
-    { sendSnapshot() {} } as unknown as Network,
-  );
-  snapshots.reported(FOLLOWER, 'delivered');
+  /** Asks every second, as raft would, and sends the snapshot. @returns how many seconds it had to wait */
+  const transfer = (outcome: 'delivered' | 'failed'): number => {
+    let isReady = false;
+    snapshots.onReady(() => {
+      isReady = true;
+    });
+    let waitedSec = 0;
+    for (; ; waitedSec++) {
+      expect(() => snapshots.take(0)).toThrow('being opened');
+      if (isReady) break;
+      env.advance(1_000);
+    }
+    const snapshot = snapshots.take(0);
+    const message = makeMessage({ type: MessageType.snapshot, from: 1n, to: FOLLOWER, term: 1, snapshot });
+    snapshots.send(message, network as Network);
+    snapshots.reported(FOLLOWER, outcome);
+    return waitedSec;
+  };
+  return { env, snapshots, transfer };
+}
+
+/** Delivers a snapshot at index 100. Returns a tick, which gives the index after which the log is held. */
+function delivered(): (nowSec: number, match: number, keptIndex: number) => number {
+  const { env, snapshots, transfer } = leader();
+  transfer('delivered');
   return (nowSec, match, keptIndex) => {
     snapshots.tick(
       env.monotonicMs() + nowSec * 1_000,
@@ -57,4 +70,11 @@ test('it is not held for a follower that installs nothing, or that is slower tha
   expect(tick(2, 100, 300_000)).toBe(100);
   expect(tick(25, 50_000, 400_000)).toBe(50_000);
   expect(tick(33, 60_000, 450_000)).toBe(NOTHING);
+});
+
+test('transfers that keep failing are tried less and less often, until one succeeds', () => {
+  const { transfer } = leader();
+  expect(Array.from({ length: 9 }, () => transfer('failed'))).toEqual([0, 0, 0, 0, 1, 2, 4, 8, 15]);
+  expect(transfer('delivered')).toBe(15);
+  expect([transfer('failed'), transfer('failed')]).toEqual([0, 0]);
 });

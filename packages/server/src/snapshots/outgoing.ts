@@ -33,6 +33,13 @@ const UNUSED_MS = 5_000;
 const PROGRESS_TIMEOUT_MS = 30_000;
 /** Delay after a failure to open a snapshot. */
 const RETRY_MS = 1_000;
+/**
+ * So many failed transfers in a row are retried at once. Then the delay doubles from `RETRY_MS`, or a
+ * follower without room would fill its disk again and again.
+ */
+const PROMPT_RETRIES = 3;
+/** Short, because raft does not say whom a snapshot is for, so the delay holds for all followers. */
+const MAX_RETRY_MS = 15_000;
 
 interface OpenSnapshot {
   readonly source: SnapshotSource;
@@ -64,6 +71,8 @@ export class OutgoingSnapshots {
   /** Followers with a transfer in progress. */
   readonly #sending = new Set<NodeId>();
   #lastId = 0;
+  /** Failed transfers since the last one that succeeded. */
+  #failures = 0;
   #notBeforeMs = Number.NEGATIVE_INFINITY;
   #closed = false;
 
@@ -134,6 +143,8 @@ export class OutgoingSnapshots {
   /** Records the outcome of the transfer to `to`. */
   reported(to: NodeId, outcome: 'delivered' | 'failed'): void {
     this.#sending.delete(to);
+    this.#failures = outcome === 'failed' ? this.#failures + 1 : 0;
+    this.#notBeforeMs = this.#env.monotonicMs() + retryDelayMs(this.#failures);
     const delivery = this.#deliveries.get(to);
     if (delivery === undefined) return;
     if (outcome === 'failed') this.#deliveries.delete(to);
@@ -205,6 +216,11 @@ export class OutgoingSnapshots {
     this.#openCount--;
     opened.source.close();
   }
+}
+
+function retryDelayMs(failures: number): number {
+  if (failures <= PROMPT_RETRIES) return 0;
+  return Math.min(MAX_RETRY_MS, RETRY_MS * 2 ** (failures - PROMPT_RETRIES - 1));
 }
 
 /** Raft's `data` holds only this local id. The content is streamed separately. */
