@@ -106,7 +106,7 @@ const MAX_TRANSPORT_THREADS = 64;
 const MAX_ELECTION_MS = 50_000;
 const MIN_WATCH_PROGRESS_MS = 100;
 /** Whatever is configured, a request must fit in a frame of the WAL, with the others of its batch. */
-const MAX_REQUEST_BYTES = 128 * 1024 * 1024;
+export const MAX_REQUEST_BYTES = 128 * 1024 * 1024;
 
 /** @throws ConfigError */
 export function resolveConfig(settings: Settings): ServerConfig {

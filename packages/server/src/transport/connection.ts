@@ -2,7 +2,8 @@
  * One gRPC connection to a peer. It never reconnects or retries; `link.ts` does that. `destroy` closes the
  * socket at once, without waiting for calls in flight.
  */
-import { connect, isIP, type Socket } from 'node:net';
+import type { LookupAddress } from 'node:dns';
+import { connect, isIP, type LookupFunction, type Socket } from 'node:net';
 import type { ConnectionOptions as TlsConnectionOptions } from 'node:tls';
 import { type ClientCall, type ClientCallListener, GrpcClient, Status } from '@quorate/grpc-server';
 import { isSecure, parseUrl } from '../config/urls.ts';
@@ -13,6 +14,8 @@ export interface ConnectionOptions {
   readonly maxMessageBytes: number;
   /** For `https` URLs. Without it no certificate is presented, and Node's default CAs are trusted. */
   readonly tls?: TlsEndpoint | null;
+  /** The addresses of the URL's host, at least one. Without them the socket looks it up. */
+  readonly addresses?: LookupAddress[] | undefined;
 }
 
 export type CallMetadata = ReadonlyMap<string, string>;
@@ -26,7 +29,8 @@ export class Connection {
     const { host, port, socketPath } = parsed;
     const isFile = socketPath !== null;
     const authority = host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
-    const target = isFile ? { path: socketPath } : { host, port: Number(port), noDelay: true };
+    const lookup = options.addresses && answerWith(options.addresses);
+    const target = isFile ? { path: socketPath } : { host, port: Number(port), noDelay: true, lookup };
     const socket = isSecure(parsed)
       ? connectSecurely(target, isFile ? 'localhost' : host, options.tls ?? null)
       : connect(target);
@@ -71,6 +75,12 @@ export class Connection {
   destroy(): void {
     this.#client.destroy(new Error('this side has closed'));
   }
+}
+
+/** Answers asynchronously, as sockets expect. */
+function answerWith(addresses: LookupAddress[]): LookupFunction {
+  const { address, family } = addresses[0]!;
+  return (_host, { all }, done) => queueMicrotask(() => done(null, all ? addresses : address, family));
 }
 
 function connectSecurely(target: TlsConnectionOptions, host: string, tls: TlsEndpoint | null): Socket {

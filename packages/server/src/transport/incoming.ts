@@ -18,7 +18,15 @@ import { formatId } from '../cluster/ids.ts';
 import type { Timer } from '../env.ts';
 import { encodeCluster } from './cluster-view.ts';
 import { failureOf, PeerError, REFUSAL_STATUS } from './errors.ts';
-import { decodeFrames, encodeFrames, type Frame, FrameKind, frame, jsonFrame } from './frames.ts';
+import {
+  decodeFrames,
+  encodeFrames,
+  type Frame,
+  FrameKind,
+  frame,
+  jsonFrame,
+  numberFrame,
+} from './frames.ts';
 import {
   type Caller,
   checkHandshake,
@@ -65,12 +73,14 @@ export class PeerHandlers {
   readonly #context: TransportContext;
   readonly #peers: PeerDirectory;
   /** By peer and channel. */
-  readonly #streams = new Map<string, OpenStream>();
+  readonly #streams = new Map<string, OpenStream & Pick<Caller, 'channel'>>();
   readonly #snapshots = new Map<bigint, OpenStream & { readonly content: IncomingSnapshot }>();
+  #keepAliveTimer: Timer;
 
   constructor(context: TransportContext, peers: PeerDirectory) {
     this.#peers = peers;
     this.#context = context;
+    this.#keepAliveTimer = this.#armKeepAlive();
   }
 
   get handlers(): HandlerTable {
@@ -97,6 +107,7 @@ export class PeerHandlers {
   }
 
   close(): void {
+    this.#keepAliveTimer.cancel();
     for (const { call } of this.#streams.values()) call.end(Status.UNAVAILABLE, 'this member is stopping');
     for (const { call } of this.#snapshots.values()) call.end(Status.UNAVAILABLE, 'this member is stopping');
     this.#streams.clear();
@@ -105,13 +116,28 @@ export class PeerHandlers {
     this.#snapshots.clear();
   }
 
+  /**
+   * Shows life unasked where the caller may have to wait long: a snapshot is being installed, or its ping is
+   * behind a large entry on a slow link. If nothing arrives at all, the listener ends the connection.
+   */
+  #armKeepAlive(): Timer {
+    const { env, limits } = this.#context;
+    return env.setTimer(limits.pingIntervalMs, () => {
+      this.#keepAliveTimer = this.#armKeepAlive();
+      for (const { call } of this.#snapshots.values()) showLife(call, frame(FrameKind.alive));
+      for (const { call, channel } of this.#streams.values()) {
+        if (channel === 'log') showLife(call, numberFrame(FrameKind.pong, 0));
+      }
+    });
+  }
+
   #openMessages(call: StreamCall): StreamListener {
     const caller = this.#accept(call, true);
     if (caller === null) return IGNORE_STREAM;
-    const { from } = caller;
-    const key = `${from}/${caller.channel}`;
+    const { from, channel } = caller;
+    const key = `${from}/${channel}`;
     this.#streams.get(key)?.call.end(Status.ABORTED, 'replaced by a newer stream');
-    const open: OpenStream = { from, call };
+    const open = { from, call, channel };
     this.#streams.set(key, open);
     const forget = (): void => {
       if (this.#streams.get(key) !== open) return;
@@ -122,7 +148,7 @@ export class PeerHandlers {
     this.#peers.onStreamOpened(from);
     const traffic = this.#peers.traffic(from);
     const deliver = (message: Uint8Array): void => {
-      if (caller.channel === 'log') traffic.receivedAppends++;
+      if (channel === 'log') traffic.receivedAppends++;
       this.onMessage(from, message);
     };
     return {
@@ -138,8 +164,7 @@ export class PeerHandlers {
         for (const frame of frames) {
           if (this.#streams.get(key) !== open) return;
           if (frame.kind === FrameKind.message) deliver(frame.bytes);
-          else if (call.queuedBytes < MAX_UNREAD_PONG_BYTES)
-            call.write(encodeFrames([{ ...frame, kind: FrameKind.pong }]));
+          else showLife(call, { ...frame, kind: FrameKind.pong });
         }
       },
       onHalfClose: () => {
@@ -176,9 +201,7 @@ export class PeerHandlers {
     });
     const open = { from, call, content };
     let hasMessage = false;
-    let alive: Timer | null = null;
     const forget = (): void => {
-      alive?.cancel();
       if (this.#snapshots.get(from) !== open) return;
       this.#snapshots.delete(from);
       this.#reportIfLastStream(from);
@@ -196,12 +219,6 @@ export class PeerHandlers {
       content.fail(new PeerError('PEER_CLOSED', 'the snapshot is done'));
     };
     this.#snapshots.set(from, open);
-    const keepAlive = (): void => {
-      if (this.#snapshots.get(from) !== open) return;
-      if (call.queuedBytes < MAX_UNREAD_PONG_BYTES) call.write(encodeFrames([frame(FrameKind.alive)]));
-      alive = env.setTimer(limits.pingIntervalMs, keepAlive);
-    };
-    alive = env.setTimer(limits.pingIntervalMs, keepAlive);
     call.onCancel(() => {
       forget();
       content.fail(new PeerError('PEER_UNREACHABLE', 'the snapshot was interrupted'));
@@ -356,4 +373,8 @@ export class PeerHandlers {
     call.end(Status.INVALID_ARGUMENT, reason);
     return null;
   }
+}
+
+function showLife(call: StreamCall, sign: Frame): void {
+  if (call.queuedBytes < MAX_UNREAD_PONG_BYTES) call.write(encodeFrames([sign]));
 }

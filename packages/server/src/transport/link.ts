@@ -28,7 +28,7 @@ export interface LinkListener {
   onDown(error: PeerError, url: string, wasOpen: boolean): void;
 }
 
-/** On the log channel a ping may be queued behind many entries, so it gets longer to be answered. */
+/** On the log channel a ping may be queued behind many entries, and older members send no pongs unasked. */
 const LOG_TIMEOUT_FACTOR = 5;
 
 export class Link {

@@ -1,5 +1,6 @@
 /** Options and limits of the peer transport. */
 import type { MemberInfo } from '../cluster/members.ts';
+import { MAX_REQUEST_BYTES } from '../config/config.ts';
 import type { EndpointUrl } from '../config/urls.ts';
 import type { Env } from '../env.ts';
 import type { TlsEndpoint } from '../tls/endpoint.ts';
@@ -30,7 +31,7 @@ export interface PeerNetworkOptions {
   /** Sets SO_REUSEPORT on the listeners. */
   readonly reusePort?: boolean;
   readonly electionMs: number;
-  /** The limit on client requests, which also bounds the size of a log entry. */
+  /** The limit on client requests, which also bounds the size of a new log entry. */
   readonly maxRequestBytes?: number;
   readonly isRemoved: (id: bigint) => boolean;
   /** Supplies the answer for joining members and for `/members`. */
@@ -69,7 +70,7 @@ export interface PeerLimits {
   readonly maxMessageBytes: number;
   /** Size of the per-peer queue for votes and heartbeats. */
   readonly controlQueueBytes: number;
-  /** Size of the per-peer queue for entries. */
+  /** Size of the per-peer queue for entries. A single message is allowed regardless. */
   readonly logQueueBytes: number;
   /** Target size of one gRPC message. */
   readonly batchBytes: number;
@@ -83,7 +84,7 @@ export interface PeerLimits {
   readonly maxCallBytes: number;
   /** Snapshot content that may be sent but not yet acknowledged. */
   readonly snapshotWindowBytes: number;
-  /** Timeout from dialling until the welcome frame. */
+  /** Timeout from dialling, after the DNS lookup, until the welcome frame. */
   readonly handshakeMs: number;
   readonly pingIntervalMs: number;
   /** A connection without a pong for this long is considered dead. */
@@ -98,24 +99,29 @@ export interface PeerLimits {
 const KiB = 1024;
 const MiB = 1024 * KiB;
 
+/** A raft message or a snapshot chunk holds up to 1 MiB, or a single entry or value of any permitted size. */
+function largestMessageBytes(maxRequestBytes: number): number {
+  return Math.max(16 * MiB, maxRequestBytes + 4 * MiB);
+}
+
 export function peerLimits(
   electionMs: number,
   given: Partial<PeerLimits> = {},
   maxRequestBytes = 0,
 ): PeerLimits {
-  // A raft message holds up to 1 MiB of entries, or a single entry of any permitted size.
-  const maxMessageBytes = given.maxMessageBytes ?? Math.max(16 * MiB, maxRequestBytes + 4 * MiB);
   const silenceMs = given.silenceMs ?? Math.max(1_000, 2 * electionMs);
   return {
+    // What is stored may have been written under a higher limit than today's.
+    maxMessageBytes: largestMessageBytes(MAX_REQUEST_BYTES),
     controlQueueBytes: 1 * MiB,
     // Raft keeps at most 16 MiB under way to a follower that has not answered; retries may repeat some.
-    logQueueBytes: 2 * maxMessageBytes,
+    logQueueBytes: 2 * largestMessageBytes(maxRequestBytes),
     batchBytes: 1 * MiB,
     inFlightBytes: 4 * MiB,
     // More than could plausibly be added while this member is down.
     maxRemotes: 16,
     maxCalls: 1_024,
-    maxCallBytes: 2 * maxMessageBytes,
+    maxCallBytes: 2 * largestMessageBytes(maxRequestBytes),
     snapshotWindowBytes: 4 * MiB,
     // etcd's dial timeout (sem-011).
     handshakeMs: 1_000 + electionMs,
@@ -125,7 +131,6 @@ export function peerLimits(
     maxReconnectMs: Math.min(2_000, Math.max(100, electionMs)),
     snapshotStallMs: 30_000,
     ...given,
-    maxMessageBytes,
     silenceMs,
   };
 }

@@ -6,15 +6,16 @@
  *
  * Back-pressure: `hasRoom` is false while too many bytes are unsent, and `onRoom` fires when they drain.
  */
+import type { LookupAddress } from 'node:dns';
 import type { ClientCall } from '@quorate/grpc-server';
 import { formatId } from '../cluster/ids.ts';
 import { parseUrl } from '../config/urls.ts';
 import type { Timer } from '../env.ts';
-import type { Done } from '../errors.ts';
 import { Connection } from './connection.ts';
 import { PeerError } from './errors.ts';
 import { decodeFrames, type Frame, FrameKind, readTexts } from './frames.ts';
 import { type Channel, handshakeMetadata, Path, parseId } from './handshake.ts';
+import type { LookupDone } from './host-resolver.ts';
 import type { CallDone } from './network.ts';
 import type { PeerContext } from './options.ts';
 
@@ -48,19 +49,13 @@ export class OutgoingStream {
     this.#context = context;
     this.#listener = listener;
     this.#maxUnsentBytes = purpose === 'snapshot' ? limits.snapshotWindowBytes : limits.inFlightBytes;
-    this.#timer = env.setTimer(limits.handshakeMs, () => {
-      // Poll first, since the welcome may be waiting in the socket.
-      env.afterPoll(() => {
-        if (this.#state === 'opening') this.end(new PeerError('PEER_TIMEOUT', 'no answer to the handshake'));
-      });
-    });
     const fail = (error: Error): void => {
       env.afterPoll(() => this.end(new PeerError('PEER_UNREACHABLE', error.message, { cause: error })));
     };
-    const dial: Done = (lookupError) => {
+    const dial: LookupDone = (lookupError, addresses) => {
       if (this.#state === 'ended') return;
       try {
-        if (lookupError === null) this.#dial(url, purpose);
+        if (lookupError === null) this.#dial(url, purpose, addresses);
         else fail(lookupError);
       } catch (error) {
         fail(error as Error);
@@ -75,11 +70,11 @@ export class OutgoingStream {
     }
   }
 
-  #dial(url: string, purpose: Channel | 'snapshot'): void {
-    const { own, to, limits, tls } = this.#context;
+  #dial(url: string, purpose: Channel | 'snapshot', addresses: LookupAddress[] | undefined): void {
+    const { env, own, to, limits, tls } = this.#context;
     const path = purpose === 'snapshot' ? Path.snapshot : Path.messages;
     const metadata = handshakeMetadata(own, to, purpose === 'snapshot' ? undefined : purpose);
-    this.#connection = new Connection(url, { maxMessageBytes: limits.maxMessageBytes, tls });
+    this.#connection = new Connection(url, { maxMessageBytes: limits.maxMessageBytes, tls, addresses });
     this.#call = this.#connection.stream(path, metadata, {
       onMessage: (message) => this.#receive(message),
       onEnd: (_status, message) => {
@@ -88,6 +83,13 @@ export class OutgoingStream {
       onRoom: () => {
         if (this.#state === 'open' && this.hasRoom) this.#listener.onRoom();
       },
+    });
+    // The lookup does not count: it may be slow and still succeed, and it has the system's timeout.
+    this.#timer = env.setTimer(limits.handshakeMs, () => {
+      // Poll first, since the welcome may be waiting in the socket.
+      env.afterPoll(() => {
+        if (this.#state === 'opening') this.end(new PeerError('PEER_TIMEOUT', 'no answer to the handshake'));
+      });
     });
   }
 

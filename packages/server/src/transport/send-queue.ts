@@ -2,7 +2,8 @@
  * A FIFO queue of messages for one connection, bounded in bytes.
  *
  * Messages that do not fit are dropped, which raft tolerates. Votes and heartbeats first evict the oldest
- * heartbeats, since a newer heartbeat supersedes them.
+ * heartbeats, since a newer heartbeat supersedes them. An empty queue takes a message of any size, which
+ * could otherwise never be sent.
  */
 import { FRAME_HEADER_BYTES, messageBytes } from './frames.ts';
 import type { MessageKind, OutgoingMessage } from './network.ts';
@@ -44,7 +45,7 @@ export class SendQueue {
         dropped++;
       }
     }
-    if (this.#bytes + cost(message) > this.#maxBytes) return dropped + 1;
+    if (!this.isEmpty && this.#bytes + cost(message) > this.#maxBytes) return dropped + 1;
     this.#waiting.push({ kind, message });
     this.#bytes += cost(message);
     return dropped;

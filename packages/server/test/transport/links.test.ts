@@ -1,4 +1,5 @@
 /** Connections between members that fail in the ways networks have. */
+import { SimEnv } from '@quorate/testing';
 import { afterEach, describe, expect, test } from 'vitest';
 import type { PeerReport } from '../../src/transport/network.ts';
 import type { PeerNetwork } from '../../src/transport/peer-network.ts';
@@ -138,6 +139,34 @@ describe('a connection that fails', () => {
     expect(came.map((message) => message.length)).toEqual([vote.length, log.length]);
   });
 
+  test('case-32 a slow link: a message may take longer to cross than a ping may wait', async () => {
+    // The sender's clock runs only when the test says so, and the receiver's by itself.
+    const env = new SimEnv();
+    const silenceMs = 2_000;
+    const one = await keep(openPeer(1n, { env, limits: { silenceMs } }));
+    const two = await keep(openPeer(2n, { limits: { silenceMs: 20_000, pingIntervalMs: 1 } }));
+    const proxy = await keep(TcpProxy.open(portOf(two)));
+    let came = 0;
+    two.onMessage(() => came++);
+    two.onCall('echo', (_from, request, done) => done(null, request));
+    two.setPeers(new Map([[1n, ['http://127.0.0.1:1']]]));
+    one.setPeers(new Map([[2n, [proxy.url]]]));
+    one.send(2n, Buffer.alloc(10_000), 'append');
+    await until(() => came === 1 && one.connectedSince(2n) !== null);
+    const log = [...proxy.dialled].find(({ bytesRead }) => bytesRead > 10_000)!;
+    log.pause();
+    one.send(2n, Buffer.from('held up'), 'append');
+    for (let seconds = 0; seconds < 15; seconds++) {
+      env.advance(1_000);
+      await new Promise((resolve) => setTimeout(resolve, 3));
+      // The pong on the control link comes before this answer.
+      await new Promise((resolve) => one.call(2n, 'echo', Buffer.from('q'), silenceMs, resolve));
+    }
+    log.resume();
+    await until(() => came === 2);
+    expect(proxy.dialledCount).toBe(2);
+  });
+
   test('a peer that hangs holds up nobody, and what waits for it is bounded and reported', async () => {
     const { one, two, proxy, reports } = await pair({
       silenceMs: 60_000,
@@ -169,6 +198,13 @@ describe('a connection that fails', () => {
     for (const socket of proxy.dialled) socket.resume();
     await until(() => got > 0);
   });
+});
+
+test('an entry that was written under a higher limit on requests is delivered', async () => {
+  const { one, came, reports } = await pair({ silenceMs: 20_000, handshakeMs: 20_000, logQueueBytes: 1_000 });
+  one.send(2n, Buffer.alloc(17 * 2 ** 20), 'append');
+  await until(() => came.length + reports.length > 0);
+  expect(came).toHaveLength(1);
 });
 
 describe('a peer that comes back', () => {

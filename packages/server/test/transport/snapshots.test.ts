@@ -244,6 +244,15 @@ describe('a snapshot', () => {
     }
   });
 
+  test('may hold a value that was written under a higher limit on requests', async () => {
+    const { one, two, reports } = await pair({ limits: { silenceMs: 20_000 } });
+    receive(two);
+    const chunks = [Buffer.alloc(17 * 2 ** 20)];
+    one.sendSnapshot(2n, Buffer.from('s'), { next: (done) => done(null, chunks.pop() ?? null), close() {} });
+    await until(() => reports.length === 1);
+    expect(reports).toEqual(['snapshot-ok']);
+  });
+
   test('keeps to the rate', async () => {
     const { one, two, reports } = await pair({ snapshotBytesPerSec: 2_000_000 });
     receive(two);
