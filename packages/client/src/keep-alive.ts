@@ -1,6 +1,6 @@
 /**
- * Lease renewal. All leases of a client share one stream, which is reopened when it fails, and moved to
- * another endpoint when it falls silent.
+ * Lease renewal. The leases of a client share one stream for each value of `requireLeader`. It is reopened
+ * when it fails, and moved to another endpoint when it falls silent.
  *
  * A lease is renewed when a third of its time has passed. It is lost when the server says so (time to live 0)
  * or when its time passed without an answer; whichever comes first ends its `KeepAlive` with an error. The
@@ -140,7 +140,8 @@ export class KeepAliveHub {
   private opening = false;
   /** Leases with an unanswered request on the current stream, and when it was sent; oldest first. */
   private readonly inFlight = new Map<KeepAlive, number>();
-  private lastResponseMs = Number.NEGATIVE_INFINITY;
+  /** When the stream counts as silent, unless another response comes. */
+  private silentFromMs = 0;
   /** Leases of which one caused PERMISSION_DENIED. While there are any, requests are sent one at a time. */
   private readonly suspects = new Set<KeepAlive>();
   /** Tokens rejected since the last response. */
@@ -205,7 +206,7 @@ export class KeepAliveHub {
 
   /** Without another endpoint, a late response is the best hope. */
   private leaveIfSilent(stream: Stream, now: number): void {
-    if (now - this.lastResponseMs < defaults.keepAliveRetryMs) return;
+    if (now < this.silentFromMs) return;
     const other = this.rpc.endpointAfter(stream.endpoint);
     if (other === undefined) return;
     this.drop(stream);
@@ -261,7 +262,9 @@ export class KeepAliveHub {
       this.inFlight.delete(lease);
       this.suspects.delete(lease);
       this.rejectedTokens = 0;
-      this.lastResponseMs = performance.now();
+      // Leaving discards the responses on their way, so a slow server gets twice its last round trip.
+      const now = performance.now();
+      this.silentFromMs = now + Math.max(defaults.keepAliveRetryMs, 2 * (now - sentMs));
       if (!lease.ended) lease.onResponse(response, sentMs);
       return;
     }

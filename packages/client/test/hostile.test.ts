@@ -2,7 +2,7 @@
  * case-71: a server that sends garbage, hangs, says GOAWAY or closes in the middle. Every call ends in
  * bounded time with a typed error, and nothing is left to an unhandled rejection.
  */
-import { EventEmitter, on } from 'node:events';
+import { EventEmitter, on, once } from 'node:events';
 import {
   createServer as createHttp2Server,
   type Http2Server,
@@ -540,6 +540,18 @@ describe('leases on slow and silent servers', () => {
     expect(session.loss?.code).toBe('DEADLINE_EXCEEDED');
   });
 
+  test('a session whose grant took longer than its time to live is renewed before it opens', async () => {
+    const { client, nextRequest } = await start();
+    const opening = openLeaseSession(client, { ttlSec: 3 });
+    vi.advanceTimersByTime(4000);
+    void nextRequest().then(renew);
+    const session = await opening;
+    await vi.advanceTimersByTimeAsync(2990);
+    expect(session.loss).toBeNull();
+    await vi.advanceTimersByTimeAsync(20);
+    expect(session.loss?.code).toBe('DEADLINE_EXCEEDED');
+  });
+
   test('an unanswered renewal is repeated on another endpoint', async () => {
     const { client, nextRequest } = await start(2);
     await openLeaseSession(client, { ttlSec: 3 });
@@ -563,6 +575,18 @@ describe('leases on slow and silent servers', () => {
       await keepAlive[Symbol.asyncIterator]().next();
     }
     expect(request.stream.closed).toBe(false);
+  });
+
+  test('a stream that always answers late is kept', async () => {
+    const { client, nextRequest } = await start(2);
+    const renewals = client.lease.keepAlive(LEASE.ID)[Symbol.asyncIterator]();
+    for (let i = 0; i < 3; i++) {
+      const request = await nextRequest();
+      await vi.advanceTimersByTimeAsync(1200);
+      renew(request);
+      await Promise.race([renewals.next(), once(request.stream, 'close')]);
+      expect(request.stream.closed).toBe(false);
+    }
   });
 
   test('a keep-alive can require a leader', async () => {

@@ -11,7 +11,7 @@ export interface LeaseSessionOptions {
   readonly ttlSec?: number;
   /** Use this lease instead of a new one. Opening fails with LEASE_NOT_FOUND if it is gone. */
   readonly leaseId?: bigint;
-  /** Stops the renewals without revoking the lease. */
+  /** Stops the renewals. The lease then runs out, unless `close` revokes it. */
   readonly signal?: AbortSignal;
 }
 
@@ -77,10 +77,15 @@ export async function openLeaseSession(
 ): Promise<LeaseSession> {
   const { ttlSec = DEFAULT_TTL_SEC, leaseId, signal } = options;
   const call = signal === undefined ? {} : { signal };
-  const sentMs = performance.now();
-  const lease =
+  let sentMs = performance.now();
+  let lease =
     leaseId === undefined
       ? await client.lease.grant(ttlSec, call)
       : await client.lease.keepAliveOnce(leaseId, call);
+  // Connecting, logging in or an election may have used up the time that the lease is known to last.
+  if (performance.now() - sentMs > (lease.ttlSec * 1000) / 3) {
+    sentMs = performance.now();
+    lease = await client.lease.keepAliveOnce(lease.id, call);
+  }
   return new LeaseSession(client, lease.id, { signal, deadlineMs: sentMs + lease.ttlSec * 1000 });
 }
