@@ -8,7 +8,7 @@ import { Leases } from './lease.ts';
 import { Maintenance } from './maintenance.ts';
 import { type CallOptions, type ConnectOptions, resolveOptions } from './options.ts';
 import type { KeySelector } from './range.ts';
-import { type CallKind, RpcClient } from './rpc-client.ts';
+import { type CallKind, MAX_TIMER_MS, RpcClient } from './rpc-client.ts';
 import { readStream } from './server-stream.ts';
 import type { Watch, WatchOptions } from './watch.ts';
 import { WatchHub } from './watch-hub.ts';
@@ -19,7 +19,8 @@ export class Client implements AsyncDisposable {
   readonly cluster: Cluster;
   readonly maintenance: Maintenance;
   readonly auth: Auth;
-  private readonly rpc: RpcClient;
+  /** @internal */
+  readonly rpc: RpcClient;
   /** Keyed by `requireLeader`, which applies to a whole stream. */
   private readonly hubs = new Map<boolean, WatchHub>();
 
@@ -56,7 +57,7 @@ export class Client implements AsyncDisposable {
     signal?: AbortSignal,
   ): Promise<void> {
     const watch = this.watch(selector, { startRevision: revision + 1, ...(signal && { signal }) });
-    const timer = setTimeout(() => watch.cancel(), Math.min(waitMs, 2 ** 31 - 1));
+    const timer = setTimeout(() => watch.cancel(), Math.min(waitMs, MAX_TIMER_MS));
     try {
       for await (const batch of watch) if (batch.events.length > 0) return;
     } catch (error) {

@@ -267,14 +267,23 @@ export class RpcClient {
   private async token(deadline: number, signal: AbortSignal | undefined): Promise<Token> {
     this.throwIfAborted(signal);
     const token = this.tokens.get();
-    if (!(token instanceof Promise)) return token;
+    return token instanceof Promise ? this.waitFor(token, 'the login', signal, deadline) : token;
+  }
+
+  /** Waits for `work` within the limits of a call. The work itself goes on. */
+  async waitFor<T>(
+    work: Promise<T>,
+    name: string,
+    signal: AbortSignal | undefined,
+    deadline: number = this.deadline({}),
+  ): Promise<T> {
     const timeout = deferred<never>();
     const timer = setTimeout(
-      () => timeout.reject(localError('DEADLINE_EXCEEDED', 'the login did not finish in time')),
+      () => timeout.reject(localError('DEADLINE_EXCEEDED', `${name} did not finish in time`)),
       Math.max(0, Math.min(deadline - Date.now(), MAX_TIMER_MS)),
     );
     try {
-      return await this.unlessAborted(Promise.race([token, timeout.promise]), signal);
+      return await this.unlessAborted(Promise.race([work, timeout.promise]), signal);
     } finally {
       clearTimeout(timer);
     }

@@ -6,9 +6,7 @@
  * wait for that: otherwise they could adopt a key that is about to vanish.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { deferred } from '../deferred.ts';
 import { asClientError } from '../errors.ts';
-import { throwIfAborted } from '../recipes/client.ts';
 import { compare, op } from '../txn.ts';
 import type { LeaseSession } from './lease-session.ts';
 
@@ -32,6 +30,8 @@ class QueueSlot {
   private readonly forget: () => void;
   private readonly deletions = new Set<Promise<void>>();
   private calls = 0;
+  /** Whether a call may have written the key since the slot last had no calls. */
+  private attempted = false;
   /** Create revision of the key that a caller holds, or 0. */
   private heldRevision = 0;
 
@@ -47,15 +47,18 @@ class QueueSlot {
     signal?: AbortSignal,
   ): Promise<T> {
     this.calls++;
-    let entry: T | null = null;
     try {
-      await this.waitForDeletions(signal);
-      entry = await attempt();
+      await this.session.client.rpc.waitFor(Promise.all(this.deletions), 'an earlier deletion', signal);
+      this.attempted = true;
+      const entry = await attempt();
       this.heldRevision = Math.max(this.heldRevision, entry?.revision ?? 0);
+      await this.endCall(entry !== null);
       return entry;
-    } finally {
-      this.calls--;
-      if (entry === null && this.calls === 0) await this.persist(() => this.deleteUnheld()).catch(() => {});
+    } catch (error) {
+      const cleanUp = this.endCall(false);
+      // A server that has just failed to answer would keep the caller for a second timeout.
+      if (!isTransient(error)) await cleanUp;
+      throw error;
     }
   }
 
@@ -65,13 +68,17 @@ class QueueSlot {
     return this.persist(() => this.delete(revision));
   }
 
-  private async waitForDeletions(signal: AbortSignal | undefined): Promise<void> {
-    const aborted = deferred<void>();
-    const onAbort = (): void => aborted.resolve();
-    signal?.addEventListener('abort', onAbort);
-    await Promise.race([Promise.all(this.deletions), aborted.promise]);
-    signal?.removeEventListener('abort', onAbort);
-    throwIfAborted(signal);
+  /** The last call cleans up for all that overlapped with it. Never rejects. */
+  private async endCall(holdsKey: boolean): Promise<void> {
+    if (--this.calls > 0) return;
+    const needsCleanUp = this.attempted && !holdsKey;
+    this.attempted = false;
+    if (needsCleanUp) await this.persist(() => this.deleteUnheld()).catch(() => {});
+    else this.forgetIfUnused();
+  }
+
+  private forgetIfUnused(): void {
+    if (this.calls === 0 && this.heldRevision === 0 && this.deletions.size === 0) this.forget();
   }
 
   /** Reads the key first, because a call whose write got no response does not know the revision. */
@@ -90,7 +97,7 @@ class QueueSlot {
     const first = deletion();
     const finished = this.retry(first, deletion).then(() => {
       this.deletions.delete(finished);
-      if (this.calls === 0 && this.heldRevision === 0 && this.deletions.size === 0) this.forget();
+      this.forgetIfUnused();
     });
     this.deletions.add(finished);
     return first;
@@ -98,16 +105,13 @@ class QueueSlot {
 
   /** Stops with the session, whose lease then takes the key with it. */
   private async retry(first: Promise<unknown>, deletion: () => Promise<unknown>): Promise<void> {
-    for (let attempt = first; await needsRetry(attempt); attempt = deletion()) {
+    for (let attempt = first; await attempt.then(() => false, isTransient); attempt = deletion()) {
       await sleep(RETRY_PAUSE_MS);
       if (this.session.signal.aborted) return;
     }
   }
 }
 
-function needsRetry(attempt: Promise<unknown>): Promise<boolean> {
-  return attempt.then(
-    () => false,
-    (error: unknown) => asClientError(error).retry !== 'no',
-  );
+function isTransient(error: unknown): boolean {
+  return asClientError(error).retry !== 'no';
 }
