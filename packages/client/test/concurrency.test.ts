@@ -16,6 +16,7 @@ import {
   prefix,
   tryLock,
 } from '../src/index.ts';
+import { defaults } from '../src/options.ts';
 import { Txn } from '../src/txn.ts';
 
 const kinds = ['quorate', ...(findEtcd() === null ? [] : ['etcd'])];
@@ -46,6 +47,10 @@ describe.each(kinds)('on %s', (kind) => {
       if (fate === 'response lost') await commit.call(this, options);
       throw localError('CONNECTION_LOST', fate);
     });
+  }
+
+  function stallNextTransaction(): void {
+    vi.spyOn(Txn.prototype, 'commit').mockReturnValueOnce(new Promise(() => {}));
   }
 
   /** Runs `action` between the next read and its answer. */
@@ -180,18 +185,69 @@ describe.each(kinds)('on %s', (kind) => {
     expect(await held.unlock()).toBe(true);
   });
 
+  test('a call waits for an earlier deletion only until its time limit', async () => {
+    await using mine = await session();
+    const held = await lock(mine, 'stuck');
+    stallNextTransaction();
+    void held.unlock();
+    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+    const failed = vi.fn();
+    tryLock(mine, 'stuck').catch(failed);
+    await vi.advanceTimersByTimeAsync(defaults.callTimeoutMs);
+    vi.useRealTimers();
+    expect(failed.mock.calls).toMatchObject([[{ code: 'DEADLINE_EXCEEDED' }]]);
+  });
+
+  test('a call that is aborted before it writes cleans nothing up', async () => {
+    await using mine = await session();
+    const held = await lock(mine, 'unwritten');
+    stallNextTransaction();
+    void held.unlock();
+    const get = vi.spyOn(client.kv, 'get');
+    const aborter = new AbortController();
+    const waiting = lock(mine, 'unwritten', { signal: aborter.signal });
+    aborter.abort();
+    await expect(waiting).rejects.toMatchObject({ code: 'CANCELLED' });
+    expect(get).not.toHaveBeenCalled();
+  });
+
+  test('a call that never writes still does the clean-up that another call left to it', async () => {
+    await using mine = await session();
+    const old = await lock(mine, 'inherited');
+    await old.unlock();
+    const aborter = new AbortController();
+    let second: Promise<unknown> | undefined;
+    duringNextRead(() => {
+      stallNextTransaction();
+      void old.unlock();
+      second = lock(mine, 'inherited', { signal: aborter.signal });
+      return Promise.reject(localError('DEADLINE_EXCEEDED', 'too late'));
+    });
+    await expect(tryLock(mine, 'inherited')).rejects.toMatchObject({ code: 'DEADLINE_EXCEEDED' });
+    aborter.abort();
+    await expect(second).rejects.toMatchObject({ code: 'CANCELLED' });
+    await waiters('inherited', 0);
+  });
+
+  test('a call that gets no response does not wait for its clean-up', async () => {
+    await using mine = await session();
+    planTransactions('request lost');
+    vi.spyOn(client.kv, 'get').mockReturnValueOnce(new Promise(() => {}));
+    await expect(lock(mine, 'prompt')).rejects.toMatchObject({ code: 'CONNECTION_LOST' });
+  });
+
   test('a call whose first write gets no response leaves no key', async () => {
     await using mine = await session();
     planTransactions('response lost');
     await expect(lock(mine, 'orphan')).rejects.toMatchObject({ code: 'CONNECTION_LOST' });
-    expect(await client.kv.count(prefix('orphan/'))).toBe(0);
+    await waiters('orphan', 0);
   });
 
   test('a tryLock whose read fails leaves no key', async () => {
     await using mine = await session();
     duringNextRead(() => Promise.reject(localError('DEADLINE_EXCEEDED', 'too late')));
     await expect(tryLock(mine, 'unread')).rejects.toMatchObject({ code: 'DEADLINE_EXCEEDED' });
-    expect(await client.kv.count(prefix('unread/'))).toBe(0);
+    await waiters('unread', 0);
   });
 
   test('the key of a failed call is deleted even if the first attempts are lost', async () => {
