@@ -77,7 +77,7 @@ function securityOf(group: readonly EndpointUrl[], tls: TlsEndpoint | null): Sec
 
 async function bind(transport: GrpcServer, url: EndpointUrl, options: ListenOptions): Promise<string> {
   if (url.socketPath !== null) {
-    removeStaleSocket(url.socketPath);
+    await removeStaleSocket(url.socketPath);
     await transport.listen({ ...options, path: url.socketPath });
     return url.socketPath;
   }
