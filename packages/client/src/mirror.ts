@@ -71,7 +71,8 @@ export async function* mirror(
     yield await flush(batch, header.revision, write);
     next = header.revision + 1;
   }
-  await using watch = source.watch(selector, { startRevision: next, ...call });
+  // A partitioned member would stay silent. This way the watch resumes on one that has a leader.
+  await using watch = source.watch(selector, { startRevision: next, requireLeader: true, ...call });
   for await (const { events } of watch) {
     let revision = 0;
     const batch = new Batch(maxTxnOps);

@@ -351,6 +351,15 @@ describe.each(kinds)('on %s', (kind) => {
     expect(await copied()).toEqual(['2', '2', '2', '2', '2']);
   });
 
+  test('a mirror watches only on a member that has a leader', async () => {
+    const { revision } = (await client.kv.put('led-from/a', '1')).header;
+    const watch = vi.spyOn(client, 'watch');
+    const steps = mirror(client, client, { prefix: 'led-from/', destinationPrefix: 'led-to/', revision });
+    await steps.next();
+    await steps.return();
+    expect(watch.mock.calls.map(([, options]) => options?.requireLeader)).toEqual([true]);
+  });
+
   test('a mirror counts keys, as the destination has them, to what a request may hold', async () => {
     const [long, longer] = ['k'.repeat(300_000), `far/${'p'.repeat(300_000)}/`];
     const changes = ['a', 'b', 'c'].map((letter) => op.put(`far-from/${letter}${long}`, letter));
