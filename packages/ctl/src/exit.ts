@@ -14,6 +14,8 @@ export const ExitCode = {
   INTERRUPTED: 5,
   IO: 6,
   BAD_ARGS: 128,
+  /** What shells report for a program that SIGPIPE ended. */
+  BROKEN_PIPE: 141,
 } as const;
 export type ExitCode = (typeof ExitCode)[keyof typeof ExitCode];
 

@@ -1,13 +1,15 @@
 /** The executable: connects `run` to this process's arguments, streams and exit code. */
+import { ExitCode } from './exit.ts';
 import { rawArguments } from './raw-text.ts';
 import { run } from './run.ts';
 
 // Deprecation warnings about our dependencies are of no use to users.
 process.noDeprecation = true;
 
-// Exit quietly on a closed pipe (`quoratectl get ... | head -1`), like other Unix tools.
+// Exit quietly on a closed pipe (`quoratectl get ... | head -1`), like other Unix tools. The command may
+// have work left, so this is not a success.
 process.stdout.on('error', (error: NodeJS.ErrnoException) => {
-  process.exit(error.code === 'EPIPE' ? 0 : 1);
+  process.exit(error.code === 'EPIPE' ? ExitCode.BROKEN_PIPE : ExitCode.ERROR);
 });
 
 process.stderr.on('error', () => {

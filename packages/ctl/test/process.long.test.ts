@@ -234,7 +234,7 @@ describe.skipIf(!installed)('quoratectl as a process', () => {
     const script = `"$@" get large | head -c 1; echo " \${PIPESTATUS[0]}"`;
     const piped = new Running(['bash', '--norc', '-c', script, 'bash', ...ourCommand], env);
     expect(await piped.closed).toBe(0);
-    expect(piped.stdout).toBe('l 0\n');
+    expect(piped.stdout).toBe('l 141\n');
     expect(piped.stderr).toBe('');
   });
 

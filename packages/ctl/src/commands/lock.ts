@@ -10,6 +10,7 @@ import {
   type Client,
   ClientError,
   campaign,
+  type HeldLock,
   type LeaseSession,
   observe,
   openLeaseSession,
@@ -34,21 +35,26 @@ export const lock: Run = async (context, { args, flags }) => {
   try {
     await using session = await openSession(client, Number(flags.int('ttl')));
     const held = await takeLock(session, encodeRaw(name), { signal: interrupt.signal }).catch(failed);
+    const stopped = until(session.signal, interrupt.signal);
     if (command.length > 0) {
-      const { key, revision } = held;
-      const result = await runCommand(context, command, Buffer.from(key).toString(), revision);
-      await held.unlock().catch(failed);
+      const result = await runCommand(context, command, held, stopped);
+      await release(held);
       if (result.code !== 0) throw new CommandError(result.code, result.text);
       return;
     }
     if (!(await show(context, client, held.key))) throw new CommandError(ExitCode.ERROR, 'lock lost on init');
-    await until(session.signal, interrupt.signal);
-    if (session.loss !== null) throw new CommandError(ExitCode.ERROR, 'session expired');
-    await held.unlock().catch(failed);
+    await stopped;
+    await release(held);
   } finally {
     interrupt.stop();
   }
 };
+
+/** Fails if the lock was not held to the end. A loss since the last renewal shows only when unlocking. */
+async function release(held: HeldLock): Promise<void> {
+  const wasHeld = held.session.loss === null && (await held.unlock().catch(failed));
+  if (!wasHeld) throw new CommandError(ExitCode.ERROR, 'session expired');
+}
 
 export const elect: Run = async (context, { args, flags }) => {
   const [name, proposal] = args;
@@ -127,22 +133,23 @@ function until(...signals: readonly AbortSignal[]): Promise<void> {
 }
 
 /**
- * Runs the command with the lock's key and revision in its environment.
+ * Runs the command with the lock's key and revision in its environment, and sends it SIGTERM once `stopped`.
  * @returns its exit code and Go's description of it
  */
 function runCommand(
   context: Context,
   [program = '', ...args]: readonly string[],
-  key: string,
-  revision: number,
+  { key, revision }: HeldLock,
+  stopped: Promise<void>,
 ): Promise<{ code: number; text: string }> {
-  const env = { ...context.io.env, ETCD_LOCK_KEY: key, ETCD_LOCK_REV: `${revision}` };
+  const env = { ...context.io.env, ETCD_LOCK_KEY: Buffer.from(key).toString(), ETCD_LOCK_REV: `${revision}` };
   const { inheritStdio = false } = context.io;
   return new Promise((resolve) => {
     const child = spawn(program, args, {
       env,
       stdio: inheritStdio ? ['ignore', 'inherit', 'inherit'] : ['ignore', 'pipe', 'pipe'],
     });
+    child.once('spawn', () => void stopped.then(() => child.kill('SIGTERM')));
     child.stdout?.on('data', (bytes: Buffer) => context.io.stdout(bytes));
     child.stderr?.on('data', (bytes: Buffer) => context.io.stderr(bytes.toString()));
     child.once('error', (error) =>

@@ -1,11 +1,12 @@
 /**
  * snapshot save, restore and status. Only `save` talks to a server.
  *
- * A snapshot is downloaded to a temporary file and renamed once it is complete, verified and synced.
+ * A snapshot is downloaded to a temporary file and renamed once it is complete, verified and synced. Each
+ * run has its own, so that overlapping runs cannot mix their bytes.
  */
-import { createHash } from 'node:crypto';
-import { type FileHandle, open, rename, rm, stat } from 'node:fs/promises';
-import { dirname } from 'node:path';
+import { createHash, randomBytes } from 'node:crypto';
+import { type FileHandle, open, readdir, rename, rm, stat } from 'node:fs/promises';
+import { basename, dirname, join } from 'node:path';
 import type { CommandLine, Run } from '../command.ts';
 import type { Context } from '../context.ts';
 import { badArgs, CommandError, callErrorText, ExitCode } from '../exit.ts';
@@ -13,6 +14,10 @@ import { formatBytes } from '../go-values.ts';
 import * as fields from '../output/fields.ts';
 import { checkFormat } from '../output/report.ts';
 import { clusterPlan, offline, unsigned } from './offline.ts';
+
+const PART_SUFFIX = /\.[0-9a-f]{8}\.part$/;
+/** A temporary file that was not written to for this long is taken to be a killed run's. */
+const ABANDONED_AFTER_MS = 10 * 60_000;
 
 export const save: Run = async (context, line) => {
   const [path] = line.args;
@@ -27,10 +32,12 @@ export const save: Run = async (context, line) => {
   }
   await requireRegularFile(path);
   const client = await context.client();
-  const part = `${path}.part`;
+  // A failed clean-up must not prevent a backup.
+  await removeAbandonedParts(path).catch(() => {});
+  const part = `${path}.${randomBytes(4).toString('hex')}.part`;
   let version = '';
   try {
-    const file = await open(part, 'w', 0o600).catch((error: unknown) => {
+    const file = await open(part, 'wx', 0o600).catch((error: unknown) => {
       throw new Error(`could not open ${part} (${callErrorText(error)})`, { cause: error });
     });
     try {
@@ -59,6 +66,16 @@ async function requireRegularFile(path: string): Promise<void> {
   if (there === null || there.isFile()) return;
   const what = there.isDirectory() ? 'is a directory' : 'is no regular file';
   throw new CommandError(ExitCode.INTERRUPTED, `could not save to ${path} (${what})`);
+}
+
+/** If a run is still alive after all, its rename fails and it publishes nothing. */
+async function removeAbandonedParts(path: string): Promise<void> {
+  const folder = dirname(path);
+  for (const name of await readdir(folder)) {
+    if (!PART_SUFFIX.test(name) || name.replace(PART_SUFFIX, '') !== basename(path)) continue;
+    const part = join(folder, name);
+    if (Date.now() - (await stat(part)).mtimeMs > ABANDONED_AFTER_MS) await rm(part);
+  }
 }
 
 /** A rename survives a power loss only after its folder is synced. */

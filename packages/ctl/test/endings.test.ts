@@ -1,0 +1,98 @@
+/** Commands that are cut short do not report success, and leave no damage. */
+import { once } from 'node:events';
+import { mkdtempSync, readdirSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { Readable } from 'node:stream';
+import { fileURLToPath } from 'node:url';
+import { connect } from '@quorate/client';
+import { type ServerProcess, startQuorate } from '@quorate/testing';
+import { spawnBound } from '@quorate/testing/child';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { run } from '../src/index.ts';
+import { ours } from './harness.ts';
+
+let server: ServerProcess;
+beforeAll(async () => {
+  server = await startQuorate();
+}, 60_000);
+afterAll(() => server?.stop());
+
+test('a closed pipe ends a command with the status of SIGPIPE', async () => {
+  const main = fileURLToPath(new URL('../src/main.ts', import.meta.url));
+  const words = ['--endpoints', server.endpoint, 'put', 'key'];
+  const child = spawnBound(process.execPath, ['--conditions=@quorate/source', main, ...words]);
+  child.stdout.destroy();
+  child.stdin.end('value');
+  expect(await once(child, 'exit')).toEqual([141, null]);
+});
+
+describe('a command under a lock', () => {
+  /** Resolves once the lock is held and a long command runs. */
+  async function runLocked(ttlSec: number) {
+    const interrupt = new AbortController();
+    const printed = Promise.withResolvers<string>();
+    let stderr = '';
+    const command = ['sh', '-c', `echo $$ \${ETCD_LOCK_KEY#*/}; exec sleep 60`];
+    const ended = run(['--endpoints', server.endpoint, 'lock', `--ttl=${ttlSec}`, 'job', '--', ...command], {
+      stdin: Readable.from([]),
+      env: { PATH: process.env.PATH },
+      stdout: (bytes) => printed.resolve(Buffer.from(bytes).toString()),
+      stderr: (text) => {
+        stderr += text;
+      },
+      interrupt: interrupt.signal,
+    }).then((code) => ({ code, stderr }));
+    const [pid, lease] = (await printed.promise).trim().split(' ');
+    return { ended, interrupt, pid: Number(pid), leaseId: BigInt(`0x${lease}`) };
+  }
+
+  const expired = { code: 1, stderr: 'Error: session expired\n' };
+
+  test('is terminated by an interruption', async () => {
+    const { ended, interrupt } = await runLocked(600);
+    interrupt.abort();
+    expect(await ended).toEqual({ code: 143, stderr: 'Error: signal: terminated\n' });
+  });
+
+  test('is terminated when the session is lost', async () => {
+    await using client = connect(server.endpoint);
+    const { ended, leaseId } = await runLocked(3);
+    await client.lease.revoke(leaseId);
+    expect(await ended).toEqual(expired);
+  });
+
+  test('fails if the lock was lost since the last renewal', async () => {
+    await using client = connect(server.endpoint);
+    const { ended, pid, leaseId } = await runLocked(600);
+    await client.lease.revoke(leaseId);
+    process.kill(pid);
+    expect(await ended).toEqual(expired);
+  });
+});
+
+describe('snapshot save', () => {
+  function newFolder(): string {
+    const folder = mkdtempSync(join(tmpdir(), 'quorate-save-'));
+    onTestFinished(() => rmSync(folder, { recursive: true }));
+    return folder;
+  }
+  const save = (folder: string) =>
+    ours({ args: ['--endpoints', server.endpoint, 'snapshot', 'save', join(folder, 'a.db')] });
+
+  test('overlapping runs do not share a file', async () => {
+    const folder = newFolder();
+    expect(await Promise.all([save(folder), save(folder)])).toMatchObject([{ code: 0 }, { code: 0 }]);
+    expect(readdirSync(folder)).toEqual(['a.db']);
+  });
+
+  test('removes what killed runs left, and nothing else', async () => {
+    const folder = newFolder();
+    const [abandoned, active] = ['a.db.0123abcd.part', 'a.db.4567abcd.part'];
+    const others = ['a.db.mine.part', 'b.db.0123abcd.part'];
+    for (const name of [abandoned, active, ...others]) writeFileSync(join(folder, name), '');
+    for (const name of [abandoned, ...others]) utimesSync(join(folder, name), 0, 0);
+    await save(folder);
+    expect(readdirSync(folder).sort()).toEqual(['a.db', active, ...others]);
+  });
+});
