@@ -26,8 +26,7 @@ type Flags = Pick<MemberConfig, 'name' | 'initialCluster' | 'initialClusterToken
 
 /**
  * Plans a new cluster from the flags.
- * @throws BootstrapError also if this member has already run in that cluster and has lost its data, or was
- *   removed
+ * @throws BootstrapError also if this member belongs to a running cluster whose data it lacks, or was removed
  */
 export async function bootstrapCluster(
   flags: Flags,
@@ -38,12 +37,19 @@ export async function bootstrapCluster(
   const cluster = initialCluster(flags.name, flags.initialCluster, flags.initialClusterToken);
   if (cluster.members.length === 1 || fetchCluster === undefined) return cluster;
   const running = await fetchCluster(urlsOfOthers(flags), BOOTSTRAP_PROBE_MS).catch(() => null);
-  if (running?.clusterId !== cluster.clusterId) return cluster;
+  if (running === null) return cluster;
   const member = `member ${formatId(cluster.memberId)}`;
+  const ids = running.members.map(({ id }) => id);
+  if (running.clusterId !== cluster.clusterId) {
+    if (!ids.includes(cluster.memberId)) return cluster;
+    // The id of a restored or migrated cluster does not follow from the flags, but those of its members do.
+    throw new BootstrapError(
+      `${member} has no data, but belongs to a running cluster that began with other data or members`,
+    );
+  }
   if (hasStarted(running, cluster.memberId))
     throw new BootstrapError(`${member} has already been bootstrapped`);
   // The list is complete once any member has started.
-  const ids = running.members.map(({ id }) => id);
   if (!ids.includes(cluster.memberId) && ids.some((id) => hasStarted(running, id))) {
     throw new BootstrapError(
       `${member} was removed from this cluster: start its successor with --initial-cluster-state=existing`,
