@@ -28,3 +28,20 @@ test('no more than eight run, those that wait in order', () => {
   limiter.leave();
   expect(started).toEqual([0, 1, 2, 3, 4, 5, 6, 7, 8, 9]);
 });
+
+test('an excess is shed by disconnecting those that have stalled longest, and no more of them', () => {
+  const env = new SimEnv(1);
+  const limiter = new ResponseMemoryLimiter(env);
+  const disconnected: string[] = [];
+  const hold = (name: string) => limiter.hold(10 * 1024 * 1024, () => disconnected.push(name));
+  hold('reading');
+  const [slow, stalled] = [hold('slow'), hold('stalled')];
+  stalled.blocked();
+  env.advance(1);
+  slow.blocked();
+  limiter.shedExcess();
+  expect(disconnected).toEqual([]);
+  hold('new');
+  limiter.shedExcess();
+  expect(disconnected).toEqual(['stalled']);
+});

@@ -27,7 +27,6 @@ export interface BufferedResponse {
 
 export class ResponseMemoryLimiter {
   readonly #env: Env;
-  readonly #maxRunning: number;
   #running = 0;
   #heldBytes = 0;
   /** Estimated size of one response. */
@@ -38,9 +37,8 @@ export class ResponseMemoryLimiter {
   #isAdmitting = false;
   #timer: Timer | null = null;
 
-  constructor(env: Env, maxRunning = MAX_RUNNING) {
+  constructor(env: Env) {
     this.#env = env;
-    this.#maxRunning = maxRunning;
   }
 
   /** Whether `enter` would queue. */
@@ -98,12 +96,23 @@ export class ResponseMemoryLimiter {
     return held;
   }
 
+  /** For requests that never wait: disconnects clients, longest stalled first, until the rest fit. */
+  shedExcess(): void {
+    while (this.#heldBytes > MAX_HELD_BYTES) {
+      const [held, { disconnect }] = [...this.#held].reduce((longest, other) =>
+        other[1].sinceMs < longest[1].sinceMs ? other : longest,
+      );
+      disconnect();
+      held.release();
+    }
+  }
+
   close(): void {
     this.#timer?.cancel();
   }
 
   #hasRoom(): boolean {
-    if (this.#running >= this.#maxRunning) return false;
+    if (this.#running >= MAX_RUNNING) return false;
     const expectedBytes = this.#heldBytes + (this.#running + 1) * this.#expectedBytes;
     return expectedBytes < MAX_HELD_BYTES || (this.#running === 0 && this.#heldBytes === 0);
   }

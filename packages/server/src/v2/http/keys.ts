@@ -23,9 +23,6 @@ import { type KeyRequest, parseKeyRequest } from './key-request.ts';
 import { listingText, readDirectory, sizeOf } from './listing.ts';
 import type { Stats } from './stats.ts';
 
-/** More than for reads: concurrent writes share a sync, and an answer holds at most two values. */
-const MAX_RUNNING_WRITES = 64;
-
 interface Call {
   readonly exchange: Exchange;
   readonly request: KeyRequest;
@@ -39,7 +36,7 @@ export class KeysEndpoint {
   readonly #hub: WatchHub;
   readonly #stats: Stats;
   readonly #reads: ResponseMemoryLimiter;
-  /** Apart from the reads, so that writes stuck waiting for a quorum cannot block those. */
+  /** Only holds answers. A write never waits for room, since it may be the refresh of a leader's TTL. */
   readonly #writes: ResponseMemoryLimiter;
   readonly #scheduler: WorkScheduler;
   /** All watchers of an event share its bytes. */
@@ -51,7 +48,7 @@ export class KeysEndpoint {
     this.#hub = hub;
     this.#stats = stats;
     this.#reads = new ResponseMemoryLimiter(member.env);
-    this.#writes = new ResponseMemoryLimiter(member.env, MAX_RUNNING_WRITES);
+    this.#writes = new ResponseMemoryLimiter(member.env);
     this.#scheduler = new WorkScheduler(member.env);
     void member.stopped.then(() => {
       this.#reads.close();
@@ -70,7 +67,7 @@ export class KeysEndpoint {
     const call = { exchange, request, need, identity: await this.#guard.admit(exchange, need) };
     if (action === 'wait') this.#wait(call);
     else if (action === 'get') await this.#get(call);
-    else await this.#writes.run(() => this.#write(call, action));
+    else await this.#write(call, action);
   }
 
   async #write({ exchange, request, identity }: Call, action: WriteAction): Promise<void> {
@@ -112,6 +109,7 @@ export class KeysEndpoint {
   #answerWrite(exchange: Exchange, status: number, headers: Headers, body: object): void {
     const json = `${JSON.stringify(body)}\n`;
     this.#send(exchange, status, headers, escapedChunks(json), json.length, this.#writes);
+    this.#writes.shedExcess();
   }
 
   async #get(call: Call): Promise<void> {
@@ -131,6 +129,7 @@ export class KeysEndpoint {
     const records = node.dir ? await readDirectory(store, path, recursive) : [];
     const bytes = node.value?.length ?? sizeOf(records);
     const text = listingText({ path, node, records, recursive, nowMs: this.#member.env.wallMs() });
+    this.#reads.recordSize(bytes);
     this.#send(exchange, 200, this.#headers(index), text, bytes, this.#reads);
   }
 
@@ -142,7 +141,6 @@ export class KeysEndpoint {
     bytes: number,
     limiter: ResponseMemoryLimiter,
   ): void {
-    limiter.recordSize(bytes);
     if (bytes <= SMALL_BYTES) exchange.send(status, headers, [...text].join(''));
     else if (!exchange.cancelled) {
       exchange.response.writeHead(status, headers);

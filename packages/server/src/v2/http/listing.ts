@@ -26,9 +26,9 @@ export async function readDirectory(
 ): Promise<readonly KeyRecord[]> {
   const records = recursive ? null : skipScan(store, path);
   if (records !== null) return records;
-  return (
-    await promised<RangeResult>((done) => store.range({ ...subtree(path), revision: 0, limit: 0 }, done))
-  ).records;
+  // Without a revision, a read that a compaction overtakes would start again at a newer one.
+  const range = { ...subtree(path), revision: store.revision, limit: 0 };
+  return (await promised<RangeResult>((done) => store.range(range, done))).records;
 }
 
 /** Jumps over what is below the children. @returns null when there are too many for one turn */

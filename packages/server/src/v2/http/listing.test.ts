@@ -1,0 +1,25 @@
+import { CompactedError, memoryBackend, openStore } from '@quorate/mvcc';
+import { expect, test } from 'vitest';
+import { nodeKey } from '../store/layout.ts';
+import { readDirectory } from './listing.ts';
+
+test('a listing that a compaction overtakes fails, rather than being newer than its index', async () => {
+  const store = openStore({
+    storage: { backend: memoryBackend() },
+    monotonicMs: () => 0,
+    afterPoll: setImmediate,
+    limits: { sliceMs: 0 },
+  });
+  const writeAndCompact = () => {
+    const writing = store.begin(store.appliedIndex + 1, 1);
+    for (let key = 0; key < 1_000; key++) writing.put(nodeKey(`/dir/${key}`), Buffer.of(), 0n);
+    writing.commit();
+    const compacting = store.begin(store.appliedIndex + 1, 1);
+    compacting.compact(store.revision);
+    compacting.commit();
+  };
+  writeAndCompact();
+  const listing = readDirectory(store, '/dir', true);
+  writeAndCompact();
+  await expect(listing.then(({ length }) => length)).rejects.toThrow(CompactedError);
+});
