@@ -14,6 +14,14 @@ export class DomainError extends Error {
   }
 }
 
+/** Refuses a defragmentation. etcd has no such error, so it has no code. */
+export class NoRoomForCopyError extends Error {
+  override readonly name = 'NoRoomForCopyError';
+  constructor() {
+    super('the disk has no room for a copy of the database');
+  }
+}
+
 /** Completion callback of an operation that has no result. `error` is null on success. */
 export type Done = (error: Error | null) => void;
 

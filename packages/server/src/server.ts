@@ -113,7 +113,7 @@ async function serve(config: ServerConfig, world: World, tls: ServerTls): Promis
       wouldCopyFillDisk: () => wouldCopyFillDisk(member),
     });
     opened.push(() => services.close());
-    await defragmentAtStartup(member, config.startupDefragmentBytes);
+    await defragmentAtStartup(member, config.startupDefragmentBytes, () => wouldCopyFillDisk(member));
     const hasRoom = () => hasRoomForCopy(member);
     const space = new AutoSpace(member, config.autoSpace, hasRoom, services.maintenanceMetrics);
     void member.stopped.then(() => space.stop());

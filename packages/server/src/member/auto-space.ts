@@ -6,6 +6,7 @@
  */
 import { NONE } from '@quorate/raft';
 import type { Timer } from '../env.ts';
+import { NoRoomForCopyError } from '../errors.ts';
 import type { MaintenanceMetrics } from '../services/maintenance/maintenance-metrics.ts';
 import { AlarmAction, AlarmKind } from './alarms.ts';
 import type { Member } from './member.ts';
@@ -132,7 +133,7 @@ export class AutoSpace {
       else member.log('info', 'defragmented automatically', { 'from-bytes': fromBytes, 'to-bytes': toBytes });
     };
     this.#nextDefragmentMs = Number.POSITIVE_INFINITY;
-    if (!this.#hasRoomForCopy()) done(new Error('the disk has no room for a copy of the database'));
+    if (!this.#hasRoomForCopy()) done(new NoRoomForCopyError());
     else store.defragment(done);
   }
 

@@ -1,8 +1,13 @@
 /** `--bootstrap-defrag-threshold-megabytes`: gives unused space back before clients are served. */
+import { NoRoomForCopyError } from '../errors.ts';
 import type { Member } from './member.ts';
 
 /** A failure, such as no room for the copy, is logged and leaves the database as it was. */
-export async function defragmentAtStartup(member: Member, thresholdBytes: number): Promise<void> {
+export async function defragmentAtStartup(
+  member: Member,
+  thresholdBytes: number,
+  wouldCopyFillDisk: () => boolean,
+): Promise<void> {
   if (thresholdBytes === 0) return;
   const { totalBytes, inUseBytes } = member.store.sizes();
   if (totalBytes - inUseBytes < thresholdBytes) return;
@@ -10,6 +15,8 @@ export async function defragmentAtStartup(member: Member, thresholdBytes: number
     'size-bytes': totalBytes,
     'in-use-bytes': inUseBytes,
   });
-  const error = await new Promise<Error | null>((resolve) => member.store.defragment(resolve));
+  const error = wouldCopyFillDisk()
+    ? new NoRoomForCopyError()
+    : await new Promise<Error | null>((resolve) => member.store.defragment(resolve));
   if (error !== null) member.log('warn', 'defragmenting before serving failed', { error });
 }

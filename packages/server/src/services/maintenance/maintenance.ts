@@ -26,6 +26,7 @@ import {
   StatusResponse,
   services,
 } from '@quorate/proto';
+import { NoRoomForCopyError } from '../../errors.ts';
 import type { Member } from '../../member/member.ts';
 import type { ResponseHeader } from '../header.ts';
 import { fail, type Route, refuse, unaryRoute } from '../unary.ts';
@@ -102,7 +103,7 @@ export function maintenanceHandlers(
 
   function defragment(_request: unknown, call: UnaryCall): void {
     if (wouldCopyFillDisk()) {
-      fail(call, new Error('the disk has no room for a copy of the database'));
+      fail(call, new NoRoomForCopyError());
       return;
     }
     const ended = onDefragment();

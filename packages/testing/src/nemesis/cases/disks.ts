@@ -123,7 +123,6 @@ export const DISKS: readonly Case[] = [
       const compacted = await cluster.observer(first).call(KV.Compact, { revision, physical: true }, 20_000);
       must(compacted.ok, 'compaction is refused');
       open.ok({ kind: 'compact' }, { member: '', revision: 0, term: 0 });
-      // Defragmentation frees space only after the member has removed the compacted records.
       await until('puts again', 30_000, async () => {
         for (const member of cluster.members)
           await cluster.observer(member).call(MAINTENANCE.Defragment, {}, 30_000);
