@@ -5,12 +5,11 @@
  * quorum, and that the member has published its name and client URLs: etcd serves nothing before that.
  */
 import { AlarmType, enumName } from '@quorate/proto';
-import { DomainError } from '../errors.ts';
+import { confirmPublished } from '../member/joined.ts';
 import type { Member } from '../member/member.ts';
 import { statusOfError } from '../services/error-map.ts';
 
 const FIRST_KEY = Uint8Array.of(0);
-const PUBLISH_POLL_MS = 50;
 
 /** Calls back with the reason for failure, or null if healthy. */
 export type HealthCheck = (done: (reason: string | null) => void) => void;
@@ -90,19 +89,9 @@ export class Health {
 
   #readLinearizable(done: (reason: string | null) => void): void {
     const { env, limits } = this.#member;
-    this.#confirmPublished(env.monotonicMs() + limits.requestTimeoutMs, (error) => {
+    confirmPublished(this.#member, env.monotonicMs() + limits.requestTimeoutMs, (error) => {
       if (error === null) this.#readLocal(done);
       else done(statusOfError(error).message);
-    });
-  }
-
-  /** Confirms reads until one finds the member published. */
-  #confirmPublished(deadlineMs: number, done: (error: Error | null) => void): void {
-    const member = this.#member;
-    member.confirmRead(deadlineMs, (error) => {
-      if (error !== null || member.isPublished) done(error);
-      else if (member.env.monotonicMs() >= deadlineMs) done(new DomainError('REQUEST_TIMED_OUT'));
-      else member.env.setTimer(PUBLISH_POLL_MS, () => this.#confirmPublished(deadlineMs, done));
     });
   }
 }

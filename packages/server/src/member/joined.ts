@@ -1,4 +1,5 @@
-/** Readiness as reported to a service manager such as systemd. */
+/** Readiness as reported to health checks and to a service manager such as systemd. */
+import { DomainError, type Done } from '../errors.ts';
 import type { Member } from './member.ts';
 
 const POLL_MS = 50;
@@ -8,9 +9,18 @@ const POLL_MS = 50;
  * It is never called if the member ends first.
  */
 export function whenJoined(member: Member, done: () => void): void {
-  member.confirmRead(Number.POSITIVE_INFINITY, (error) => {
+  confirmPublished(member, Number.POSITIVE_INFINITY, (error) => {
     if (member.ended) return;
-    if (error === null && member.isPublished) done();
+    if (error === null) done();
     else member.env.setTimer(POLL_MS, () => whenJoined(member, done));
+  });
+}
+
+/** Confirms reads until one fails or finds the member published. */
+export function confirmPublished(member: Member, deadlineMs: number, done: Done): void {
+  member.confirmRead(deadlineMs, (error) => {
+    if (error !== null || member.isPublished) done(error);
+    else if (member.env.monotonicMs() >= deadlineMs) done(new DomainError('REQUEST_TIMED_OUT'));
+    else member.env.setTimer(POLL_MS, () => confirmPublished(member, deadlineMs, done));
   });
 }
