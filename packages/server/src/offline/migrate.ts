@@ -1,9 +1,10 @@
 /**
  * Creates a data folder from that of a stopped etcd server (3.4 or later).
  *
- * etcd's database can be 100 ms behind its WAL, so our applier replays the missing entries. If one cannot be
- * replayed (a change to users or roles, or any write while authentication is on), the migration is refused
- * rather than losing it. A clean stop of etcd leaves nothing to replay. The membership comes from the flags.
+ * etcd's database can be 100 ms behind its WAL, so our applier replays the entries after its applied index.
+ * Even a clean stop of 3.4 leaves some: it saves that index only when keys, users or roles change. If an
+ * entry cannot be replayed (a change to users or roles, or to keys while authentication is on), the migration
+ * is refused rather than losing it. The membership comes from the flags.
  */
 
 import { statSync } from 'node:fs';
@@ -34,7 +35,7 @@ export interface MigrateOptions extends NewFolder, ClusterPlan {
 }
 
 export interface Migrated extends Restored {
-  /** Entries that the database did not have and the log did. */
+  /** Entries after the database's applied index. That of etcd 3.4 may have reflected them already. */
   readonly replayedEntries: number;
 }
 
@@ -45,7 +46,12 @@ interface Step {
   readonly operation: Operation | null;
 }
 
-const REMEDY = 'stop etcd cleanly and try again, or use "snapshot save" and "snapshot restore"';
+const REMEDY =
+  'start etcd, put one key as root just before stopping it cleanly, and try again; ' +
+  'or use "snapshot save" and "snapshot restore"';
+
+/** An `AuthStore` that reads these has authentication off. */
+const NO_AUTH_TABLES: Pick<Store, 'getMeta' | 'scanMeta'> = { getMeta: () => null, scanMeta: () => {} };
 
 /** @throws OfflineError, after removing whatever was written */
 export async function migrateFromEtcd(options: MigrateOptions): Promise<Migrated> {
@@ -85,7 +91,7 @@ export async function migrateFromEtcd(options: MigrateOptions): Promise<Migrated
         },
         continue: (directory) =>
           withStore(directory, async (store) => {
-            await replay(store, steps);
+            await replay(store, steps, database.authEnabled);
             ({ revision, compactRevision } = store);
             return { index: store.appliedIndex, term: store.appliedTerm };
           }),
@@ -125,20 +131,22 @@ function planReplay(database: EtcdDatabase, log: EtcdLog): Step[] {
       const what = meaning.kind === 'unknown' ? meaning.what : 'which switches authentication on';
       throw badSource(`entry ${index} of the log, ${what}, cannot be replayed: ${REMEDY}`);
     }
-    if (database.authEnabled) {
-      throw badSource(
-        `entry ${index} of the log was written with authentication on and cannot be replayed: ${REMEDY}`,
-      );
-    }
     return { index, term, operation: meaning.operation };
   });
 }
 
-async function replay(store: Store, steps: readonly Step[]): Promise<void> {
+/**
+ * Checks no permissions. Of these operations, etcd's applier denies only those that touch keys, so one that
+ * changes no key leaves the same state whoever sent it.
+ * @throws OfflineError if a key changes with authentication on; the store must then be discarded
+ */
+async function replay(store: Store, steps: readonly Step[], authEnabled: boolean): Promise<void> {
+  const { revision } = store;
+  const auth = new AuthStore(NO_AUTH_TABLES);
   const alarms = new Alarms(store);
   const members = new Members(store);
   const leases = new Lessor({ env: OFFLINE_ENV, store });
-  const applier = new Applier({ store, leases, auth: new AuthStore(store), alarms, members }, NO_FAILPOINTS);
+  const applier = new Applier({ store, leases, auth, alarms, members }, NO_FAILPOINTS);
   for (const { index, term, operation } of steps) {
     // The lowest indexes are taken by the new cluster's bootstrap entries.
     const place = { index: Math.max(index, store.appliedIndex + 1), term: Math.max(term, store.appliedTerm) };
@@ -152,6 +160,8 @@ async function replay(store: Store, steps: readonly Step[]): Promise<void> {
         await completion((done) => store.flush(done));
       }
     }
+    if (authEnabled && store.revision !== revision)
+      throw badSource(`entry ${index} of the log changes keys, and etcd may have denied it: ${REMEDY}`);
   }
   leases.close();
   await completion((done) => store.flush(done));

@@ -5,12 +5,19 @@
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { PutRequest } from '@quorate/proto';
+import {
+  CompactionRequest,
+  DeleteRangeRequest,
+  LeaseGrantRequest,
+  LeaseRevokeRequest,
+  PutRequest,
+} from '@quorate/proto';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { LEASES_TABLE, readLease } from '../../src/lease/lease.ts';
 import { encodeRevisionKey, encodeUint64 } from '../../src/offline/etcd-format/schema.ts';
 import { withStore } from '../../src/offline/files.ts';
 import { type MigrateOptions, migrateFromEtcd } from '../../src/offline/index.ts';
-import { entry, LogWriter, type Rows, state, union, writeBolt } from './etcd-files.ts';
+import { entry, field, LogWriter, type Rows, state, union, writeBolt } from './etcd-files.ts';
 
 let folder: string;
 let made = 0;
@@ -21,9 +28,20 @@ afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
 const text = (value: string) => Buffer.from(value);
 const put = (key: string) => union(4, PutRequest.encode({ key: text(key), value: text('v') }));
+const remove = (key: string) => union(5, DeleteRangeRequest.encode({ key: text(key) }));
+const compact = (revision: bigint) => union(7, CompactionRequest.encode({ revision }));
+const grant = (ID: bigint) => union(8, LeaseGrantRequest.encode({ ID, TTL: 60n }));
+const revoke = (ID: bigint) => union(9, LeaseRevokeRequest.encode({ ID }));
 const AUTH_ENABLE = 1000;
 
-/** An etcd that has applied entry 3 of a log: the put of `a`. */
+/** Continues the log after entry 3. */
+const requests =
+  (...list: Uint8Array[]) =>
+  (log: LogWriter) => {
+    for (const [i, request] of list.entries()) log.record(2, entry(4 + i, 2, request));
+  };
+
+/** An etcd that has applied entry 3 of a log: the put of `a`, with lease 1. */
 function etcd(source: {
   voters: number;
   auth?: boolean;
@@ -34,7 +52,7 @@ function etcd(source: {
   mkdirSync(join(etcdDirectory, 'member/snap'), { recursive: true });
   mkdirSync(join(etcdDirectory, 'member/wal'));
   const keyValue = (revision: number, version: number) =>
-    Buffer.from([0x0a, 1, 0x61, 0x10, 2, 0x18, revision, 0x20, version, 0x2a, 1, 0x76]);
+    Buffer.from([0x0a, 1, 0x61, 0x10, 2, 0x18, revision, 0x20, version, 0x2a, 1, 0x76, 0x30, 1]);
   const members: Rows = Array.from({ length: source.voters }, (_, i) => [
     text(`${i + 1}`),
     text(`{"id":${i + 1},"peerURLs":["http://h:${i}"]}`),
@@ -49,6 +67,7 @@ function etcd(source: {
       [encodeRevisionKey(2, 0, false), keyValue(2, 1)],
       [encodeRevisionKey(3, 0, false), keyValue(3, 2)],
     ],
+    lease: [[encodeUint64(1), Buffer.from([...field(0x08, 1), ...field(0x10, 60)])]],
     members,
     meta: [[text('consistent_index'), encodeUint64(3)], ...scheduled],
   });
@@ -76,6 +95,17 @@ async function keysOf(options: MigrateOptions): Promise<string[]> {
       .rangeSync({ key: text('\0'), end: text('\0'), revision: 0, limit: 0 })
       .records.map(({ key, modRevision }) => `${Buffer.from(key)}@${modRevision}`),
   );
+}
+
+async function leasesOf(options: MigrateOptions): Promise<bigint[]> {
+  return withStore(join(options.dataDirectory, 'store'), async (store) => {
+    const ids: bigint[] = [];
+    store.scanMeta(LEASES_TABLE, (key, row) => {
+      ids.push(readLease(key, row).id);
+      return true;
+    });
+    return ids;
+  });
 }
 
 describe('what is replayed', () => {
@@ -131,6 +161,25 @@ describe('what is replayed', () => {
     expect(await migrateFromEtcd(options)).toMatchObject({ replayedEntries: 0, authEnabled: true });
   });
 
+  test('with authentication on, entries that change no key and that the database reflects', async () => {
+    // What etcd 3.4 leaves after a clean stop.
+    const log = requests(grant(1n), grant(2n), revoke(2n), compact(3n), remove('missing'));
+    const options = etcd({ voters: 1, auth: true, scheduledCompact: 3, log });
+    expect(await migrateFromEtcd(options)).toMatchObject({
+      revision: 3,
+      compactRevision: 3,
+      authEnabled: true,
+    });
+    expect(await keysOf(options)).toEqual(['a@3']);
+    expect(await leasesOf(options)).toEqual([1n]);
+  });
+
+  test('with authentication on, entries that change no key and are in the log alone', async () => {
+    const options = etcd({ voters: 1, auth: true, log: requests(grant(2n), compact(3n)) });
+    expect(await migrateFromEtcd(options)).toMatchObject({ revision: 3, compactRevision: 3 });
+    expect(await leasesOf(options)).toEqual([1n, 2n]);
+  });
+
   test('a compaction that was only planned is done', async () => {
     const options = etcd({ voters: 1, scheduledCompact: 3, log: () => {} });
     expect(await migrateFromEtcd(options)).toMatchObject({ revision: 3, compactRevision: 3 });
@@ -157,17 +206,27 @@ describe('what stops a migration', () => {
     [
       'a change of users that is in the log alone',
       { voters: 1, log: (log) => void log.record(2, entry(4, 2, union(AUTH_ENABLE, Buffer.alloc(0)))) },
-      /entry 4 of the log, which switches authentication on, cannot be replayed: stop etcd cleanly and try again, or use "snapshot save"/,
+      /entry 4 of the log, which switches authentication on, cannot be replayed: start etcd, put one key .* or use "snapshot save"/,
     ],
     [
       'a write with authentication on',
       { voters: 1, auth: true, log: (log) => void log.record(2, entry(4, 2, put('b'))) },
-      /entry 4 of the log was written with authentication on and cannot be replayed/,
+      /entry 4 of the log changes keys, and etcd may have denied it: start etcd, put one key as root/,
+    ],
+    [
+      'a deletion with authentication on',
+      { voters: 1, auth: true, log: requests(grant(2n), remove('a')) },
+      /entry 5 of the log changes keys/,
+    ],
+    [
+      'the revocation of a lease that has keys, with authentication on',
+      { voters: 1, auth: true, log: requests(revoke(1n)) },
+      /entry 4 of the log changes keys/,
     ],
     [
       'a commit that the log does not reach',
       { voters: 3, log: (log) => void log.record(2, entry(4, 2, [])).record(3, state(6)) },
-      /entry 6 is committed, and the log ends at 4: stop etcd cleanly and try again/,
+      /entry 6 is committed, and the log ends at 4: start etcd, put one key/,
     ],
     [
       'a gap in the log',
