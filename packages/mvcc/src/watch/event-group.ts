@@ -1,11 +1,12 @@
 /**
  * The events of one response, shared by all watches that matched exactly those events.
  *
- * Groups form a trie. Each match moves a cohort of watches to the child for that event, so watches with equal
- * results end at the same node without any lists being compared:
+ * A round lists the events that it has matched, and a group consists of runs of that list. Groups form a trie
+ * with one run in each node, so watches with equal results end at the same node without any lists being
+ * compared:
  *
- *     root ── a ── b ── c   <- watch 1
- *             └── c         <- watches 2 and 3: one group, encoded once
+ *     root ── 0..2 ── 5..9   <- watch 1
+ *              └───── 7..8   <- watches 2 and 3: one group, encoded once
  */
 import { CompactedError, type KeyRecord, type StoreEvent } from '../types.ts';
 import type { WatchSource } from './types.ts';
@@ -47,60 +48,73 @@ export class PreviousRecords {
 }
 
 export class EventGroup {
-  readonly #parent: EventGroup | null;
-  readonly #event: StoreEvent | null;
+  readonly #list: readonly StoreEvent[];
   readonly #previous: PreviousRecords | null;
+  readonly #parent: EventGroup | null;
+  /** The run `[from, to)` of the list, which follows the parent's events. */
+  readonly #from: number;
+  readonly #to: number;
   /** Most groups have one child: the first is kept without a map. */
-  #firstEvent: StoreEvent | null = null;
   #firstChild: EventGroup | null = null;
-  #children: Map<StoreEvent, EventGroup> | null = null;
+  #children: Map<number, EventGroup> | null = null;
   #memo: object | null = null;
   /** Number of events. */
   readonly size: number;
   /** Revision of the first event. */
   readonly firstRevision: number;
 
-  private constructor(parent: EventGroup | null, event: StoreEvent | null, previous: PreviousRecords | null) {
-    this.#parent = parent;
-    this.#event = event;
+  private constructor(
+    list: readonly StoreEvent[],
+    previous: PreviousRecords | null,
+    parent: EventGroup | null,
+    from: number,
+    to: number,
+  ) {
+    this.#list = list;
     this.#previous = previous;
-    this.size = parent === null ? 0 : parent.size + 1;
-    this.firstRevision = this.size === 1 ? event!.record.modRevision : (parent?.firstRevision ?? 0);
+    this.#parent = parent;
+    this.#from = from;
+    this.#to = to;
+    this.size = (parent?.size ?? 0) + to - from;
+    this.firstRevision = parent === null ? 0 : parent.firstRevision || list[from]!.record.modRevision;
   }
 
-  /** @param previous where previous records come from; null when the watches of this tree do not want them */
-  static root(previous: PreviousRecords | null): EventGroup {
-    return new EventGroup(null, null, previous);
+  /**
+   * @param list the events that runs refer to; it may grow
+   * @param previous where previous records come from; null when the watches of this tree do not want them
+   */
+  static root(list: readonly StoreEvent[], previous: PreviousRecords | null): EventGroup {
+    return new EventGroup(list, previous, null, 0, 0);
   }
 
   /** Revision of the last event. */
   get lastRevision(): number {
-    return this.#event?.record.modRevision ?? 0;
+    return this.#list[this.#to - 1]?.record.modRevision ?? 0;
   }
 
-  /** Returns the group with `event` appended. */
-  with(event: StoreEvent): EventGroup {
-    if (this.#firstEvent === event) return this.#firstChild!;
-    let child = this.#children?.get(event);
-    if (child !== undefined) return child;
-    child = new EventGroup(this, event, this.#previous);
-    if (this.#firstEvent === null) {
-      this.#firstEvent = event;
-      this.#firstChild = child;
-    } else {
-      this.#children ??= new Map();
-      this.#children.set(event, child);
-    }
+  /** Returns the group with the run `[from, to)` appended. */
+  with(from: number, to: number): EventGroup {
+    if (from === to) return this;
+    this.#firstChild ??= this.#child(from, to);
+    if (this.#firstChild.#from === from && this.#firstChild.#to === to) return this.#firstChild;
+    // The triangular number gives every pair with `from < to` a key of its own.
+    const key = (to * (to - 1)) / 2 + from;
+    this.#children ??= new Map();
+    const child = this.#children.get(key) ?? this.#child(from, to);
+    this.#children.set(key, child);
     return child;
+  }
+
+  #child(from: number, to: number): EventGroup {
+    return new EventGroup(this.#list, this.#previous, this, from, to);
   }
 
   /** The events, in order of revision and sub revision. */
   events(): StoreEvent[] {
     const events = new Array<StoreEvent>(this.size);
-    let group: EventGroup = this;
-    for (let index = this.size - 1; index >= 0; index--) {
-      events[index] = group.#event!;
-      group = group.#parent!;
+    let at = this.size;
+    for (let group: EventGroup = this; at > 0; group = group.#parent!) {
+      for (let index = group.#to - 1; index >= group.#from; index--) events[--at] = this.#list[index]!;
     }
     return events;
   }

@@ -6,14 +6,17 @@
  */
 import { latin1 } from '../bytes.ts';
 import type { EventBatch, StoreEvent } from '../types.ts';
+import { Cohort } from './cohort.ts';
 import { EventGroup, PreviousRecords } from './event-group.ts';
 import type { Matcher, WatchEntry } from './matcher.ts';
 import type { WatchSource } from './types.ts';
-import type { Cohort, Watch } from './watch.ts';
+import type { Watch } from './watch.ts';
 
 /** Reading the clock costs about as much as a delivery, so it is done periodically. */
 const DELIVERIES_PER_CLOCK_CHECK = 16;
 const READS_PER_CLOCK_CHECK = 64;
+/** From this size on one response may take long, so the clock is read after each. */
+const LARGE_BYTES = 64 << 10;
 
 /** Maximum revisions per response, as in etcd (sem-116). */
 const MAX_REVISIONS = 1_000;
@@ -35,29 +38,38 @@ export interface Delivery {
   delivered(eventCount: number): void;
 }
 
+/** A range's part in a round. `put` and `delete` are the revisions of its last scan for such an event. */
+interface Enrolment extends Record<StoreEvent['type'], number> {
+  readonly cohorts: Cohort[];
+}
+
 export class Round {
   /** The crowded ranges that have matched; null if there are none. */
   crowded: Set<WatchEntry> | null = null;
   /** Whether any other range has matched. */
   hasUncrowded = false;
   readonly #touched: Watch[] = [];
-  readonly #plain = EventGroup.root(null);
+  /** The events that some watch wants. */
+  readonly #events: StoreEvent[] = [];
+  readonly #plain = EventGroup.root(this.#events, null);
   readonly #previous: PreviousRecords;
   readonly #withPrevious: EventGroup;
-  readonly #cohorts = new Map<WatchEntry, Cohort[]>();
+  readonly #enrolments = new Map<WatchEntry, Enrolment>();
   /** Events whose previous records are needed. There may be many, so they are prefetched in slices. */
   readonly #wanted: StoreEvent[] = [];
   #read = 0;
   #position = 0;
   #revisions = 0;
   #matches = 0;
+  /** Of the events and their previous records: an upper bound on the largest response. */
+  #eventBytes = 0;
   /** An upper bound on the largest unfragmented response. */
   #wholeBytes = 0;
   #totalBytes = 0;
 
   constructor(source: WatchSource) {
     this.#previous = new PreviousRecords(source);
-    this.#withPrevious = EventGroup.root(this.#previous);
+    this.#withPrevious = EventGroup.root(this.#events, this.#previous);
   }
 
   /** Whether nothing has matched. */
@@ -96,7 +108,7 @@ export class Round {
       for (const cohort of this.#enrol(range, event, revision)) {
         const { first, size } = cohort;
         if (size === 0 || !first.wants(event)) continue;
-        cohort.group = cohort.group.with(event);
+        cohort.add(this.#events.length);
         wanted ||= first.withPrevious;
         matches += size;
         const records = first.withPrevious ? 2 : 1;
@@ -107,6 +119,9 @@ export class Round {
       if (matches >= CROWD_WATCHES) this.crowded = (this.crowded ?? new Set<WatchEntry>()).add(range);
       else if (matches > 0) this.hasUncrowded = true;
     }
+    if (totalRecords === 0) return;
+    this.#events.push(event);
+    this.#eventBytes += event.encoded.length;
     this.#wholeBytes += wholeRecords * event.encoded.length;
     this.#totalBytes += totalRecords * event.encoded.length;
     if (wanted) this.#wanted.push(event);
@@ -114,20 +129,32 @@ export class Round {
 
   /** Returns the range's cohorts, with new ones for the watches whose first event this is. */
   #enrol(range: WatchEntry, event: StoreEvent, revision: number): readonly Cohort[] {
-    const cohorts = this.#cohorts.get(range) ?? [];
-    const known = cohorts.length;
+    const enrolment = this.#enrolmentOf(range);
+    const { cohorts } = enrolment;
+    // Who joins depends only on the event's type and revision, and no watch is added during a revision.
+    if (enrolment[event.type] === revision) return cohorts;
+    enrolment[event.type] = revision;
     if (cohorts.reduce((sum, { size }) => sum + size, 0) === range.watches.length) return cohorts;
+    const known = cohorts.length;
     for (const watch of range.watches) {
       if (watch.cohort !== null || revision < watch.next || !watch.wants(event)) continue;
       let at = known;
       while (at < cohorts.length && !cohorts[at]!.first.hasOptionsOf(watch)) at++;
-      cohorts[at] ??= { first: watch, size: 0, group: watch.withPrevious ? this.#withPrevious : this.#plain };
+      cohorts[at] ??= new Cohort(watch, watch.withPrevious ? this.#withPrevious : this.#plain);
       watch.cohort = cohorts[at]!;
       watch.cohort.size++;
       this.#touched.push(watch);
     }
-    if (known === 0 && cohorts.length > 0) this.#cohorts.set(range, cohorts);
     return cohorts;
+  }
+
+  #enrolmentOf(range: WatchEntry): Enrolment {
+    let enrolment = this.#enrolments.get(range);
+    if (enrolment === undefined) {
+      enrolment = { cohorts: [], put: 0, delete: 0 };
+      this.#enrolments.set(range, enrolment);
+    }
+    return enrolment;
   }
 
   /** Reads the wanted previous records until `deadlineMs`. @returns whether all of them have been read */
@@ -135,6 +162,7 @@ export class Round {
     while (this.#read < this.#wanted.length) {
       const event = this.#wanted[this.#read++]!;
       const previousBytes = this.#previous.of(event)?.encoded.length ?? 0;
+      this.#eventBytes += previousBytes;
       // Corrects the estimate of `#add`, which is far too low for a deletion.
       this.#wholeBytes += Math.max(0, previousBytes - event.encoded.length);
       if (this.#read % READS_PER_CLOCK_CHECK === 0 && delivery.monotonicMs() >= deadlineMs) return false;
@@ -151,6 +179,7 @@ export class Round {
   deliver(delivery: Delivery, headerRevision: number | null, next: number, deadlineMs: number): boolean {
     if (!this.prefetch(delivery, deadlineMs)) return false;
     const touched = this.#touched;
+    const isLarge = this.#eventBytes >= LARGE_BYTES;
     while (this.#position < touched.length) {
       const watch = touched[this.#position++]!;
       const group = watch.takeEvents();
@@ -167,7 +196,8 @@ export class Round {
           consumer.onEvents(watch, group, headerRevision ?? group.lastRevision);
         }
       }
-      if (this.#position % DELIVERIES_PER_CLOCK_CHECK === 0 && delivery.monotonicMs() >= deadlineMs) break;
+      const checksClock = isLarge || this.#position % DELIVERIES_PER_CLOCK_CHECK === 0;
+      if (checksClock && delivery.monotonicMs() >= deadlineMs) break;
     }
     return this.#position >= touched.length;
   }

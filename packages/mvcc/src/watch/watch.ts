@@ -11,6 +11,7 @@
  */
 import { latin1 } from '../bytes.ts';
 import type { StoreEvent } from '../types.ts';
+import type { Cohort } from './cohort.ts';
 import type { EventGroup } from './event-group.ts';
 import type { WatchEntry } from './matcher.ts';
 import type { WatchStream } from './stream.ts';
@@ -23,18 +24,6 @@ export interface WatchFeed {
   /** All events before this revision have been delivered or are in the current round. */
   readonly cursor: number;
   remove(watch: Watch): void;
-}
-
-/**
- * Watches of one range that have the same options, and that joined a round at the same event. They get the
- * same events, so a further event costs one step however many they are.
- */
-export interface Cohort {
-  /** One of them, for the options. */
-  readonly first: Watch;
-  size: number;
-  /** The events matched so far. */
-  group: EventGroup;
 }
 
 const SINGLE = 1;
@@ -90,7 +79,7 @@ export class Watch {
     if (cohort === null) return null;
     this.cohort = null;
     cohort.size--;
-    return cohort.group;
+    return cohort.group();
   }
 
   wants({ type }: StoreEvent): boolean {

@@ -169,9 +169,8 @@ describe('WatchResponse', () => {
             store.getAt(event.record.key, event.record.modRevision - 1),
         }
       : null;
-    let group = Group.root(previous as never);
-    for (const batch of store.history) for (const event of batch.events) group = group.with(event);
-    return group;
+    const events = store.history.flatMap((batch) => batch.events);
+    return Group.root(events, previous as never).with(0, events.length);
   }
 
   function storeWith(
@@ -228,6 +227,27 @@ describe('WatchResponse', () => {
     expect(encodeEventsResponse(header, 5, 2, group).at(-1)).toBe(message.at(-1));
     expect(decodeParts(encodeEventsResponse(header, 5, 2, group)).watchId).toBe(5n);
     expect(decodeParts(encodeEventsResponse(header, 0, 3, group)).header?.revision).toBe(3n);
+  });
+
+  describe('two events that just fit in a fragment of watch 1', () => {
+    const group = groupOf(
+      storeWith(['a', 'b', 'c'].map((key) => ({ key, value: 'x'.repeat(100), lease: 0n, gone: false }))),
+      false,
+    );
+    const fragments = (id: number, maxBytes: number) => encodeFragments(header, id, 4, group, maxBytes);
+    const wholeBytes = Buffer.concat(encodeEventsResponse(header, 1, 4, group)).length;
+    const maxBytes = Buffer.concat(fragments(1, wholeBytes)[0]!).length + 1;
+
+    it('are encoded once for all watches with an id of that size', () => {
+      const payloads = [1, 2, 3].flatMap((id) => fragments(id, maxBytes).map((parts) => parts.at(-1)));
+      expect(new Set(payloads).size).toBe(2);
+    });
+
+    it('sem-118 are split for a watch with a longer id', () => {
+      const counts = (id: number) => fragments(id, maxBytes).map((parts) => decodeParts(parts).events.length);
+      expect(counts(1)).toEqual([2, 1]);
+      expect(counts(128)).toEqual([1, 1, 1]);
+    });
   });
 
   it('sem-118 fragments: whole events, all but the last say that more follows, and together they are the response', () => {

@@ -18,6 +18,9 @@ const FRAGMENT = 0x38;
 const EVENTS = 0x5a;
 const EVENT_PREV_KV = 0x1a;
 
+/** Tag and value of a boolean field that is set. */
+const FLAG_BYTES = 2;
+
 const EMPTY = new Uint8Array(0);
 
 /** A response without events: created, canceled, progress. */
@@ -33,7 +36,7 @@ export interface ControlResponse {
 export function encodeControl(header: ResponseHeader, response: ControlResponse): Uint8Array {
   const { watchId, revision, created = false, canceled = false, compactRevision = 0 } = response;
   const reason = response.cancelReason === undefined ? EMPTY : Buffer.from(response.cancelReason);
-  const flagBytes = (created ? 2 : 0) + (canceled ? 2 : 0);
+  const flagBytes = (created ? FLAG_BYTES : 0) + (canceled ? FLAG_BYTES : 0);
   const reasonBytes = reason.length === 0 ? 0 : sizeDelimited(reason.length);
   const writer = begin(header, revision, watchId, flagBytes + sizeNumberField(compactRevision) + reasonBytes);
   if (created) writer.numberField(CREATED, 1);
@@ -63,13 +66,16 @@ interface SharedFields {
   readonly bytes: number;
   /** Null until a response has all the events. */
   events: Uint8Array | null;
+  /** The events of each fragment, by the room that header and watch id leave for them. */
+  fragments: Map<number, Uint8Array[]> | null;
   /** The header field for `revision`. */
   header: Uint8Array;
   revision: number;
 }
 
 function share(group: EventGroup): SharedFields {
-  return { bytes: sizeEvents(group, group.events()), events: null, header: EMPTY, revision: -1 };
+  const bytes = sizeEvents(group, group.events());
+  return { bytes, events: null, fragments: null, header: EMPTY, revision: -1 };
 }
 
 /**
@@ -95,7 +101,7 @@ export function encodeEventsResponse(
 
 /**
  * Splits the response into fragments under `maxBytes`, each with at least one event (sem-118).
- * @returns the parts of each message
+ * @returns the parts of each message. They are shared and must not be modified.
  */
 export function encodeFragments(
   header: ResponseHeader,
@@ -104,29 +110,36 @@ export function encodeFragments(
   group: EventGroup,
   maxBytes: number,
 ): Uint8Array[][] {
-  const baseBytes = sizeDelimited(header.size(revision)) + sizeId(watchId);
+  const room = maxBytes - sizeDelimited(header.size(revision)) - sizeId(watchId);
   const shared = group.memo(share);
-  if (group.size < 2 || baseBytes + shared.bytes < maxBytes) {
-    return [encodeEventsResponse(header, watchId, revision, group)];
-  }
+  if (group.size < 2 || shared.bytes < room) return [encodeEventsResponse(header, watchId, revision, group)];
+  shared.fragments ??= new Map();
+  const payloads = shared.fragments.get(room) ?? splitEvents(group, room - FLAG_BYTES);
+  shared.fragments.set(room, payloads);
+  return payloads.map((payload, index) => {
+    const isLast = index === payloads.length - 1;
+    const head = begin(header, revision, watchId, isLast ? 0 : FLAG_BYTES);
+    if (!isLast) head.numberField(FRAGMENT, 1);
+    return [head.buffer, payload];
+  });
+}
+
+/** Encodes the events in pieces that are under `maxBytes` or have only one event. */
+function splitEvents(group: EventGroup, maxBytes: number): Uint8Array[] {
   const events = group.events();
-  const messages: Uint8Array[][] = [];
+  const payloads: Uint8Array[] = [];
   let from = 0;
   while (from < events.length) {
     let to = from;
-    let bytes = baseBytes + 2;
+    let bytes = 0;
     do {
       bytes += sizeDelimited(eventBytes(group, events[to]!));
       to += 1;
     } while (to < events.length && bytes + sizeDelimited(eventBytes(group, events[to]!)) < maxBytes);
-    const payload = encodeEvents(group, events.slice(from, to));
-    const isLast = to === events.length;
-    const head = begin(header, revision, watchId, isLast ? 0 : 2);
-    if (!isLast) head.numberField(FRAGMENT, 1);
-    messages.push([head.buffer, payload]);
+    payloads.push(encodeEvents(group, events.slice(from, to), bytes));
     from = to;
   }
-  return messages;
+  return payloads;
 }
 
 /** Bytes of an event with its previous record, without tag and length. */
@@ -139,11 +152,7 @@ function sizeEvents(group: EventGroup, events: readonly StoreEvent[]): number {
   return events.reduce((sum, event) => sum + sizeDelimited(eventBytes(group, event)), 0);
 }
 
-function encodeEvents(
-  group: EventGroup,
-  events: readonly StoreEvent[],
-  bytes = sizeEvents(group, events),
-): Uint8Array {
+function encodeEvents(group: EventGroup, events: readonly StoreEvent[], bytes: number): Uint8Array {
   const writer = new WireWriter(checkResponseSize(bytes));
   for (const event of events) {
     writer.beginDelimited(EVENTS, eventBytes(group, event));

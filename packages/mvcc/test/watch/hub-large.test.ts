@@ -1,0 +1,57 @@
+/** The work that one large revision causes. */
+import { EventGroup } from '@quorate/mvcc';
+import { afterEach, beforeEach, expect, it, vi } from 'vitest';
+import { apply, client, env, open, put, start } from './hub-stage.ts';
+import { prefix, watching } from './recorder.ts';
+
+const KEYS = Array.from({ length: 100 }, (_, index) => `k${100 + index}`);
+const puts = KEYS.map((key) => ({ put: key }));
+
+beforeEach(() => start({ sliceMs: 1 }));
+afterEach(() => vi.restoreAllMocks());
+
+it.each([
+  ['filters them out', { withoutPuts: true }],
+  ['starts later', { startRevision: 99 }],
+])('the watches of a range are not scanned for every event because one %s', (_, options) => {
+  open(prefix('k'));
+  open(prefix('k', options));
+  const { watches } = open(prefix('k')).entry!;
+  const scans = vi.fn(() => watches.values());
+  watches[Symbol.iterator] = scans;
+  apply(...puts);
+  env.settle();
+  expect([0, 1, 2].map((id) => client.eventsOf(id).length)).toEqual([100, 0, 100]);
+  expect(scans).toHaveBeenCalledTimes(1);
+});
+
+it('a watch that filters out the first events of a revision gets the later ones', () => {
+  open(prefix('k'));
+  open(prefix('k', { withoutPuts: true }));
+  apply(...puts, { delete: 'k100' });
+  env.settle();
+  expect(client.eventsOf(1)).toEqual(['delete k100@2']);
+});
+
+it('overlapping ranges need one group each, not one for every event', () => {
+  for (const key of KEYS.slice(0, 3)) open(watching(key, { end: 'l' }));
+  const steps = vi.spyOn(EventGroup.prototype, 'with');
+  apply(...puts);
+  env.settle();
+  expect([0, 1, 2].map((id) => client.eventsOf(id).length)).toEqual([100, 99, 98]);
+  expect(steps.mock.calls.length).toBeLessThan(10);
+});
+
+it.each([
+  ['event', 'x'.repeat(100_000), ''],
+  ['previous record', '', 'x'.repeat(100_000)],
+])('a turn can end after any response with a large %s', (_, value, previous) => {
+  put('k', previous);
+  for (let i = 0; i < 10; i++) open(watching('k', { withPrevious: true, fragment: true }));
+  vi.spyOn(env, 'monotonicMs').mockImplementation(() => client.received.length);
+  put('k', value);
+  env.turn();
+  expect(client.received).toHaveLength(1);
+  env.settle();
+  expect(client.received).toHaveLength(10);
+});
