@@ -69,7 +69,8 @@ export interface WriterData {
   readonly failpoints: { readonly answer: Int32Array } | null;
 }
 
-export type ToWorker = { readonly id: number; readonly job: WriterJob };
+/** `recordBytes` repeats the length of a log job's records: `postMessage` cuts that of a view to 32 bits. */
+export type ToWorker = { readonly id: number; readonly job: WriterJob; readonly recordBytes: number };
 export type FromWorker =
   /** `spent` returns the job's buffer for reuse. */
   | { readonly id: number; readonly result: WriterResult; readonly spent: ArrayBuffer | null }
@@ -147,7 +148,8 @@ export function threadedWriter(
         if (job.kind === 'close') ended = true;
         done(error, result);
       });
-      worker.postMessage({ id, job } satisfies ToWorker, buffersOf(job));
+      const recordBytes = job.kind === 'log' ? job.records.length : 0;
+      worker.postMessage({ id, job, recordBytes } satisfies ToWorker, buffersOf(job));
     },
     terminate: async () => {
       ended = true;

@@ -29,7 +29,8 @@ const writer = withExitLock(() => new StoreWriter({ backend, blockKeys, failpoin
 // defragmentation.
 port.on('message', (message: ToWorker) => deferWithExitLock(() => run(message)));
 
-function run({ id, job }: ToWorker): void {
+function run({ id, job, recordBytes }: ToWorker): void {
+  if (job.kind === 'log') job.records = new Uint8Array(job.records.buffer, 0, recordBytes);
   writer.run(job, (error, result) => {
     if (error !== null) {
       const code = error instanceof BackendError ? error.code : 'UNKNOWN';

@@ -12,16 +12,20 @@ import { keyRange } from './range.ts';
 /** A write transaction, or the store itself for a read-only txn. */
 export type ReadView = Pick<WriteTransaction, 'get' | 'range'>;
 
+/** Every member evaluates a compare, so one over millions of keys must not load them all at once. */
+const PAGE_KEYS = 1_000;
+
 export function evaluateCompare(transaction: ReadView, compare: Compare): boolean {
   if (compare.rangeEnd.length === 0) return compareRecord(compare, transaction.get(compare.key));
-  const { records } = transaction.range({
-    ...keyRange(compare.key, compare.rangeEnd),
-    revision: 0,
-    limit: 0,
-    keysOnly: compare.target !== Target.VALUE,
-  });
-  if (records.length === 0) return compareRecord(compare, null);
-  return records.every((record) => compareRecord(compare, record));
+  const range = keyRange(compare.key, compare.rangeEnd);
+  const keysOnly = compare.target !== Target.VALUE;
+  for (let { key } = range; ; ) {
+    const { records, count } = transaction.range({ ...range, key, revision: 0, limit: PAGE_KEYS, keysOnly });
+    if (count === 0) return compareRecord(compare, null);
+    if (!records.every((record) => compareRecord(compare, record))) return false;
+    if (count <= PAGE_KEYS) return true;
+    key = Buffer.concat([records.at(-1)!.key, Uint8Array.of(0)]);
+  }
 }
 
 function compareRecord(compare: Compare, record: KeyRecord | null): boolean {

@@ -1,0 +1,40 @@
+import { memoryBackend, openStore } from '@quorate/mvcc';
+import { Compare_CompareResult as Result, Compare_CompareTarget as Target } from '@quorate/proto';
+import { expect, test } from 'vitest';
+import { evaluateCompare, type ReadView } from './compare.ts';
+
+const KEYS = 2_001;
+const text = (value: string) => Buffer.from(value);
+
+test.each([null, 0, 999, 1_000, 2_000])(
+  'sem-063 a long range is compared in pages; key %s differs',
+  (odd) => {
+    const store = openStore({
+      storage: { backend: memoryBackend() },
+      monotonicMs: () => 0,
+      afterPoll: () => {},
+    });
+    const transaction = store.begin(1, 1);
+    for (let key = 0; key < KEYS; key++) {
+      transaction.put(text(`k${String(key).padStart(4, '0')}`), text(key === odd ? 'odd' : 'usual'), 0n);
+    }
+    transaction.commit();
+    const view: ReadView = {
+      get: (key) => store.get(key),
+      range(options) {
+        const result = store.rangeSync(options);
+        expect(result.records.length).toBeLessThan(KEYS);
+        return result;
+      },
+    };
+    const compare = {
+      key: text('k'),
+      rangeEnd: text('l'),
+      target: Target.VALUE,
+      result: Result.EQUAL,
+      number: 0n,
+      value: text('usual'),
+    };
+    expect(evaluateCompare(view, compare)).toBe(odd === null);
+  },
+);
