@@ -567,6 +567,18 @@ test('requests that wait behind unread answers count as held, and go when they a
   peer.end();
 });
 
+test('they are not held for ever', async () => {
+  start({ connectionQueueBytes: 1_000 });
+  const peer = attacker();
+  peer.send(Buffer.concat([settings(setting(4, 0)), call(1, '/test.Test/Big', '2000')]));
+  peer.send(call(3, '/test.Test/Echo'));
+  await peer.ping();
+  advance(62_000);
+  expect(server.stats().heldRequestBytes).toBe(0);
+  expect((await peer.answered(3)).fields.get('grpc-status')).toBe('4');
+  peer.end();
+});
+
 test('errors for a peer that does not read are bounded, although flow control does not cover them', async () => {
   const peer = attacker();
   await peer.ping();

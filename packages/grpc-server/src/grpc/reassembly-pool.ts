@@ -1,9 +1,9 @@
 /**
  * A pool of buffers for reassembling large unary requests and split frames.
  *
- * Allocating them is cheap, but off-heap churn makes V8 run full collections. A handler may use its request
- * until the end of the turn, so a returned buffer is not reused before then. Buffers unused for a second are
- * dropped, and sizes outside the pool's range are simply allocated.
+ * Allocating them is cheap, but off-heap churn makes V8 run full collections. A returned buffer is not reused
+ * before the end of the turn. Buffers unused for a second are dropped, and sizes outside the pool's range are
+ * simply allocated.
  */
 
 import { DEFAULT_MAX_FRAME_BYTES, FRAME_HEADER_BYTES } from '../http2/frame.ts';

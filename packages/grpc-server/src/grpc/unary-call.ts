@@ -74,10 +74,9 @@ export class UnaryCallImpl extends Call implements UnaryCall, StreamConsumer {
       this.#runFrom(reader);
       return;
     }
-    // The client has too many unread responses. In the reader, its request counts as held.
+    // The client has too many unread responses. Its request counts as held, and can still time out.
     reader.check();
     reader.keep();
-    this.waitingSinceMs = Number.POSITIVE_INFINITY;
     this.defer(() => this.guarded(() => this.#runFrom(reader)));
   }
 

@@ -30,7 +30,7 @@ export function isPlain(socket: Socket): boolean {
 }
 
 function commonName(socket: TLSSocket): string {
-  const name: unknown = socket.getPeerCertificate().subject?.CN;
+  const name: unknown = socket.getPeerCertificate()?.subject?.CN;
   // A subject with several common names is ambiguous, so none is used.
   return typeof name === 'string' ? name : '';
 }

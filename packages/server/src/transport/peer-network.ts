@@ -106,6 +106,8 @@ export class PeerNetwork implements Network {
       env,
       limits: {
         maxRequestMessageBytes: limits.maxMessageBytes,
+        // Members do not compress, and the largest message must not be had for a few kilobytes.
+        inflatedBytes: { burst: 0, perSecond: 0 },
         // A connection carries one message stream plus the calls.
         maxConcurrentStreams: limits.maxCalls + 16,
         maxHeaderListBytes: 16 * 1024,
