@@ -89,6 +89,7 @@ export class RpcClient {
   /**
    * Opens a stream on the `chosen` endpoint, or else on any that is connected.
    * @throws ClientError when none can be reached within the deadline
+   * @internal
    */
   async openBidi<Q, R>(
     method: BidiStreamingMethod<Q, R>,
@@ -152,7 +153,7 @@ export class RpcClient {
     return this.tokens.invalidate(error, token);
   }
 
-  /** The next connected endpoint after the one named, if there is another. */
+  /** @internal The next connected endpoint after the one named, if there is another. */
   endpointAfter(name: string): Endpoint | undefined {
     const at = this.endpoints.findIndex((endpoint) => endpoint.name === name);
     const others = this.endpointsFrom(at).slice(1);

@@ -85,13 +85,9 @@ describe('snapshot', () => {
       expect(await save(taken)).toEqual(refused(`could not save to ${taken} (is a directory)`));
       expect(await save(socket)).toEqual(refused(`could not save to ${socket} (is no regular file)`));
       const below = join(saved, 'x');
-      expect(await save(below)).toEqual({
-        code: 5,
-        stdout: '',
-        stderr: expect.stringMatching(
-          /^Error: could not open (.*\/x\.\w+\.part) \(open \1: not a directory\)\n$/,
-        ),
-      });
+      expect(await save(below)).toEqual(
+        refused(`could not open ${below}.part (open ${below}.part: not a directory)`),
+      );
       expect(readdirSync(folder).sort()).toEqual(['saved.db', 'socket', 'taken']);
     } finally {
       listener.close();

@@ -38,7 +38,12 @@ export const save: Run = async (context, line) => {
   let version = '';
   try {
     const file = await open(part, 'wx', 0o600).catch((error: unknown) => {
-      throw new Error(`could not open ${part} (${callErrorText(error)})`, { cause: error });
+      // In etcdctl's words, which have no random part.
+      const message = `could not open ${part} (${callErrorText(error)})`.replaceAll(
+        part,
+        () => `${path}.part`,
+      );
+      throw new Error(message, { cause: error });
     });
     try {
       const timeout = context.globals.has('command-timeout') ? { timeoutMs: context.timeoutMs } : {};
