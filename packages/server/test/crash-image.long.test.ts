@@ -17,6 +17,7 @@ const base = mkdtempSync(join(tmpdir(), 'quorate-image-'));
 afterAll(() => rmSync(base, { recursive: true, force: true }));
 
 const IMAGES = 200;
+const MIN_LINES = 1_500;
 const recorder = buildRecorder();
 
 describe('case-22 crash images', () => {
@@ -30,6 +31,8 @@ describe('case-22 crash images', () => {
       const logFile = join(base, 'recording');
       const said: { line: string; bytes: number }[] = [];
       const whole = new Spoken();
+      // The recording goes on until it holds a defragmentation and some writes after it.
+      let lines = Number.POSITIVE_INFINITY;
       const end = await runHost(
         {
           folder: root,
@@ -39,7 +42,8 @@ describe('case-22 crash images', () => {
           onLine: (line, pid) => {
             // The recording may be ahead of the line already; that only makes the demand weaker.
             said.push({ line, bytes: statSync(logFile).size });
-            if (said.length === 1500) process.kill(pid, 'SIGKILL');
+            if (line === 'defragmented') lines = Math.min(lines, Math.max(MIN_LINES, said.length + 100));
+            if (said.length === lines) process.kill(pid, 'SIGKILL');
           },
         },
         whole,
@@ -75,7 +79,7 @@ describe('case-22 crash images', () => {
       expect(problems).toEqual([]);
       // Guard against a vacuous pass, in which the crashes lose nothing.
       expect(recording.syncCount).toBeGreaterThan(100);
-      expect(droppedWrites).toBeGreaterThan(100);
+      expect(droppedWrites).toBeGreaterThan(IMAGES / 10);
       expect(tornWrites).toBeGreaterThan(10);
     },
   );

@@ -11,6 +11,7 @@
  *
  *     up REVISION                          put KEY VALUE REVISION            txn KEY KEY VALUE REVISION
  *     deleted CLIENT REVISION              compacted REVISION                fatal MESSAGE
+ *     defragmented
  *
  * Ends with exit code 0 after SECONDS, on SIGTERM, and with 1 when the member ended by itself.
  */
@@ -96,6 +97,7 @@ async function keeper(member: Member): Promise<void> {
     }
     if (round % 5 !== 0) continue;
     await new Promise((resolve) => member.store.defragment(resolve));
+    say('defragmented');
   }
 }
 

@@ -50,6 +50,8 @@ export class Spoken {
       case 'compacted':
         this.compacted = Math.max(this.compacted, revision);
         return;
+      case 'defragmented':
+        return;
       case 'fatal':
         this.fatal = line;
         return;
