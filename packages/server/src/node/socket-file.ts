@@ -2,8 +2,8 @@ import { lstatSync, rmSync } from 'node:fs';
 import { connect } from 'node:net';
 
 /**
- * Removes a Unix socket file left by an earlier run. A socket in use and any other kind of file are left
- * alone, so that listening there fails with EADDRINUSE.
+ * Removes a Unix socket file left by an earlier run. A socket that is in use or that we may not try, and
+ * any other kind of file, are left alone, so that listening there fails with EADDRINUSE.
  */
 export async function removeStaleSocket(path: string): Promise<void> {
   const isSocket = lstatSync(path, { throwIfNoEntry: false })?.isSocket() === true;
