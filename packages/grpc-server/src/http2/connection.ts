@@ -27,13 +27,7 @@ import { CLIENT_PREFACE, DEFAULT_MAX_FRAME_BYTES, ErrorCode } from './frame.ts';
 import { FrameReader } from './frame-reader.ts';
 import { FrameWriter } from './frame-writer.ts';
 import { KeepaliveState } from './keepalive.ts';
-import {
-  BANDWIDTH_PROBE,
-  BULK_BYTES,
-  PROBE_INTERVAL_MS,
-  type ProbePacer,
-  TRICKLE_MS,
-} from './probe-pacer.ts';
+import { BANDWIDTH_PROBE, ConnectionProbes, type ProbePacer } from './probe-pacer.ts';
 import { Receiver, type ReceiverHost } from './receiver.ts';
 import type { RequestHead } from './request-head.ts';
 import { SendQueue } from './send-queue.ts';
@@ -75,10 +69,6 @@ const LINGER_MS = 1_000;
 const LINGER_BYTES = 1024 * 1024;
 /** Maximum wait for the PING acknowledgement between the two GOAWAY frames. */
 const DRAIN_ROUND_TRIP_MS = 1_000;
-/** The server-wide budget only applies to a connection after this many resets. */
-const EXEMPT_RESETS = 20;
-/** A SETTINGS frame may visit every stream, so it counts once more for this many of them. */
-const STREAMS_PER_SETTINGS_TOKEN = 2_000;
 /** Payload of our keepalive PING, and of the one that follows a first GOAWAY. */
 const KEEPALIVE_PING = Buffer.from('quorate?', 'latin1');
 const DRAIN_PING = Buffer.from('going...', 'latin1');
@@ -92,6 +82,7 @@ export class Connection implements ReceiverHost, StreamHost {
   readonly #encoder = new HpackEncoder();
   readonly #guard: FloodGuard;
   readonly #keepalive: KeepaliveState;
+  readonly #probes: ConnectionProbes;
   readonly streams = new StreamTable<Stream>();
   /** The clock, cached at the start of the current event. */
   nowMs: number;
@@ -110,9 +101,6 @@ export class Connection implements ReceiverHost, StreamHost {
   #unreadControlBytes = 0;
   /** The same of header blocks, which flow control does not hold back either. */
   #unreadHeadBytes = 0;
-  #probeAcknowledgedMs = Number.NEGATIVE_INFINITY;
-  /** Output since then, counted up to `BULK_BYTES`. */
-  #bytesSinceProbe = 0;
   #lingerBytes = LINGER_BYTES;
   #end: Omit<ConnectionEnd, 'peer'> | undefined;
 
@@ -138,8 +126,11 @@ export class Connection implements ReceiverHost, StreamHost {
     this.#idleSinceMs = this.nowMs;
     this.#incompleteSinceMs = this.nowMs;
     this.#maxAgeMs = host.keepalive.maxAgeMs * ageFactor;
-    this.#guard = new FloodGuard(host.limits, this.nowMs);
+    this.#guard = new FloodGuard(host.limits, host.resets, this.nowMs);
     this.#keepalive = new KeepaliveState(host.keepalive, this.nowMs);
+    this.#probes = new ConnectionProbes(host, () => {
+      if (!this.isClosing) this.#acknowledgePing(BANDWIDTH_PROBE);
+    });
     this.sender = new SendQueue(
       {
         currentMs: () => this.nowMs,
@@ -410,46 +401,29 @@ export class Connection implements ReceiverHost, StreamHost {
     this.#countControlFrame(13);
   }
 
-  /** Charges a reset caused by the peer. While it is over budget, its new streams are refused. */
   #chargeReset(): void {
-    this.#guard.resetCount++;
-    if (this.#mayReset()) return;
-    this.#guard.refusesStreams = true;
-    this.chargeIdle();
+    if (!this.#guard.takeReset(this.nowMs, this.sender.sentFrames)) this.chargeIdle();
   }
 
   /** Charges a frame that does no useful work. */
   chargeIdle(): void {
-    const guard = this.#guard;
-    if (guard.idle.take(this.nowMs, this.sender.sentFrames)) return;
-    if (guard.refusesStreams) this.closeForAbuse('too many streams are reset', 'resets');
+    if (this.#guard.idle.take(this.nowMs, this.sender.sentFrames)) return;
+    if (this.#guard.refusesStreams) this.closeForAbuse('too many streams are reset', 'resets');
     else this.closeForAbuse('too many frames that do nothing', 'idleFrames');
   }
 
   chargeSettings(): void {
-    const { settings } = this.#guard;
-    if (settings.hasToken(this.nowMs)) settings.spend(1 + this.streams.size / STREAMS_PER_SETTINGS_TOKEN);
-    else this.closeForAbuse('too many SETTINGS', 'settingsFrames');
+    if (!this.#guard.takeSettings(this.nowMs, this.streams.size))
+      this.closeForAbuse('too many SETTINGS', 'settingsFrames');
   }
 
   get inflation(): TokenBucket {
     return this.#guard.inflation;
   }
 
-  #mayReset(): boolean {
-    const guard = this.#guard;
-    const { nowMs } = this;
-    const serverHasRoom = this.host.resets.take(nowMs);
-    if (!guard.resets.take(nowMs, this.sender.sentFrames)) return false;
-    return serverHasRoom || guard.resetCount <= EXEMPT_RESETS;
-  }
-
   /** The reason to refuse a new stream, if any. */
   #streamRefusal(): RefusalReason | undefined {
-    if (this.#guard.refusesStreams) {
-      if (!this.#mayReset()) return 'resets';
-      this.#guard.refusesStreams = false;
-    }
+    if (!this.#guard.admitsStream(this.nowMs, this.sender.sentFrames)) return 'resets';
     if (this.#unreadHeadBytes > this.limits.maxUnreadControlBytes) return 'maxUnreadControlBytes';
     if (this.#runningStreams >= this.limits.maxConcurrentStreams) return 'maxConcurrentStreams';
     const { abandonedCalls } = this.host.counters;
@@ -517,10 +491,7 @@ export class Connection implements ReceiverHost, StreamHost {
     if (this.#phase === 'closed') return;
     this.sender.fill();
     if (this.#backlog.size > 0) this.#runBacklog();
-    if (this.#bytesSinceProbe < BULK_BYTES) {
-      this.#bytesSinceProbe += this.#writer.length;
-      if (this.#bytesSinceProbe >= BULK_BYTES) this.host.probes.expedite(this);
-    }
+    this.#probes.sent(this.#writer.length);
     if (this.#writer.length > 0) {
       const { counters } = this.host;
       counters.sentBytesTotal += this.#writer.length;
@@ -582,18 +553,8 @@ export class Connection implements ReceiverHost, StreamHost {
       this.closeForAbuse('too_many_pings', 'keepalive');
       return;
     }
-    const sinceMs = this.nowMs - this.#probeAcknowledgedMs;
-    if (!BANDWIDTH_PROBE.equals(opaque)) this.#acknowledgePing(opaque);
-    else if (sinceMs < PROBE_INTERVAL_MS) this.host.probes.delay(this);
-    else if (sinceMs < TRICKLE_MS && this.#bytesSinceProbe < BULK_BYTES) this.host.probes.postpone(this);
-    else this.acknowledgeProbe();
-  }
-
-  acknowledgeProbe(): void {
-    if (this.isClosing) return;
-    this.#probeAcknowledgedMs = this.host.monotonicMs();
-    this.#bytesSinceProbe = 0;
-    this.#acknowledgePing(BANDWIDTH_PROBE);
+    if (BANDWIDTH_PROBE.equals(opaque)) this.#probes.received(this.nowMs);
+    else this.#acknowledgePing(opaque);
   }
 
   #acknowledgePing(opaque: Uint8Array): void {

@@ -12,6 +12,11 @@
  */
 import type { Limits, Rate } from '../limits.ts';
 
+/** The server-wide budget only applies to a connection after this many resets. */
+const EXEMPT_RESETS = 20;
+/** A SETTINGS frame may visit every stream, so it counts once more for this many of them. */
+const STREAMS_PER_SETTINGS_TOKEN = 2_000;
+
 /** Refills only when empty, so the common case is a decrement. Up to twice the burst can therefore pass. */
 export class TokenBucket {
   readonly #rate: Rate;
@@ -51,19 +56,48 @@ export class TokenBucket {
 }
 
 export class FloodGuard {
-  readonly resets: TokenBucket;
-  readonly settings: TokenBucket;
   readonly idle: TokenBucket;
   readonly inflation: TokenBucket;
-  /** Streams reset on this connection. */
-  resetCount = 0;
   /** Set while the reset budget is exhausted. */
   refusesStreams = false;
+  readonly #resets: TokenBucket;
+  readonly #serverResets: TokenBucket;
+  readonly #settings: TokenBucket;
+  /** Streams reset on this connection. */
+  #resetCount = 0;
 
-  constructor(limits: Limits, nowMs: number) {
-    this.resets = new TokenBucket(limits.resets, nowMs);
-    this.settings = new TokenBucket(limits.settingsFrames, nowMs);
+  constructor(limits: Limits, serverResets: TokenBucket, nowMs: number) {
     this.idle = new TokenBucket(limits.idleFrames, nowMs);
     this.inflation = new TokenBucket(limits.inflatedBytes, nowMs);
+    this.#resets = new TokenBucket(limits.resets, nowMs);
+    this.#serverResets = serverResets;
+    this.#settings = new TokenBucket(limits.settingsFrames, nowMs);
+  }
+
+  /** Charges a reset caused by the peer. Returns false if it is over budget; new streams are then refused. */
+  takeReset(nowMs: number, sentFrames: number): boolean {
+    this.#resetCount++;
+    if (this.#mayReset(nowMs, sentFrames)) return true;
+    this.refusesStreams = true;
+    return false;
+  }
+
+  /** False from a reset over budget until another one has been earned. */
+  admitsStream(nowMs: number, sentFrames: number): boolean {
+    this.refusesStreams &&= !this.#mayReset(nowMs, sentFrames);
+    return !this.refusesStreams;
+  }
+
+  /** Charges a SETTINGS frame on a connection with that many streams. Returns false if it is over budget. */
+  takeSettings(nowMs: number, streams: number): boolean {
+    if (!this.#settings.hasToken(nowMs)) return false;
+    this.#settings.spend(1 + streams / STREAMS_PER_SETTINGS_TOKEN);
+    return true;
+  }
+
+  #mayReset(nowMs: number, sentFrames: number): boolean {
+    const serverHasRoom = this.#serverResets.take(nowMs);
+    if (!this.#resets.take(nowMs, sentFrames)) return false;
+    return serverHasRoom || this.#resetCount <= EXEMPT_RESETS;
   }
 }

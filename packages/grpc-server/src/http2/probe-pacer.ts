@@ -24,6 +24,44 @@ interface ProbedConnection {
   acknowledgeProbe(): void;
 }
 
+interface ProbeHost {
+  readonly probes: ProbePacer;
+  monotonicMs(): number;
+}
+
+/** Decides how long each probe of one connection waits. */
+export class ConnectionProbes implements ProbedConnection {
+  readonly #host: ProbeHost;
+  readonly #sendAcknowledgement: () => void;
+  #acknowledgedMs = Number.NEGATIVE_INFINITY;
+  /** Output since then, counted up to `BULK_BYTES`. */
+  #sentBytes = 0;
+
+  constructor(host: ProbeHost, sendAcknowledgement: () => void) {
+    this.#host = host;
+    this.#sendAcknowledgement = sendAcknowledgement;
+  }
+
+  received(nowMs: number): void {
+    const sinceMs = nowMs - this.#acknowledgedMs;
+    if (sinceMs < PROBE_INTERVAL_MS) this.#host.probes.delay(this);
+    else if (sinceMs < TRICKLE_MS && this.#sentBytes < BULK_BYTES) this.#host.probes.postpone(this);
+    else this.acknowledgeProbe();
+  }
+
+  sent(bytes: number): void {
+    if (this.#sentBytes >= BULK_BYTES) return;
+    this.#sentBytes += bytes;
+    if (this.#sentBytes >= BULK_BYTES) this.#host.probes.expedite(this);
+  }
+
+  acknowledgeProbe(): void {
+    this.#acknowledgedMs = this.#host.monotonicMs();
+    this.#sentBytes = 0;
+    this.#sendAcknowledgement();
+  }
+}
+
 /** Shared by all connections of a server, so that they need no timers of their own. */
 export class ProbePacer {
   readonly #env: Pick<TransportEnv, 'setTimer' | 'monotonicMs'>;
