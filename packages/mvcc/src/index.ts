@@ -1,6 +1,6 @@
 export * from './backend/backend.ts';
 export { type MemoryBackend, memoryBackend } from './backend/memory.ts';
-export { regrown } from './bytes.ts';
+export { regrown, successor } from './bytes.ts';
 export { MVCC_FAILPOINTS, type MvccFailpoint } from './failpoints.ts';
 export type { CompactionProgress } from './options.ts';
 export { DEFAULT_LIMITS, mapSizeFor, type StoreLimits, type StoreOptions } from './options.ts';

@@ -4,7 +4,7 @@
  * A compare on a range must hold for every key; an empty range acts like a missing key (sem-063). A missing
  * key has zero in every number, and any compare of its value is false (sem-062).
  */
-import type { KeyRecord, WriteTransaction } from '@quorate/mvcc';
+import { type KeyRecord, successor, type WriteTransaction } from '@quorate/mvcc';
 import { Compare_CompareResult as Result, Compare_CompareTarget as Target } from '@quorate/proto';
 import type { Compare } from './operations.ts';
 import { keyRange } from './range.ts';
@@ -24,7 +24,7 @@ export function evaluateCompare(transaction: ReadView, compare: Compare): boolea
     if (count === 0) return compareRecord(compare, null);
     if (!records.every((record) => compareRecord(compare, record))) return false;
     if (count <= PAGE_KEYS) return true;
-    key = Buffer.concat([records.at(-1)!.key, Uint8Array.of(0)]);
+    key = successor(records.at(-1)!.key);
   }
 }
 

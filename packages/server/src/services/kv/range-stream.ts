@@ -6,7 +6,7 @@
  * chunks gives the response of a plain Range.
  */
 import type { StreamCall, StreamHandler } from '@quorate/grpc-server';
-import type { RangeResult } from '@quorate/mvcc';
+import { type RangeResult, successor } from '@quorate/mvcc';
 import type { RangeOperation } from '../../apply/operations.ts';
 import { rangeOptions, shapeRange } from '../../apply/range.ts';
 import type { Member } from '../../member/member.ts';
@@ -78,11 +78,4 @@ function streamRange(member: Member, header: ResponseHeader, range: RangeOperati
   if (refusal !== null) failStream(call, refusal);
   else if (range.serializable) start(null);
   else member.confirmRead(call.deadlineMs, start);
-}
-
-/** The smallest key after `key`. */
-function successor(key: Uint8Array): Uint8Array {
-  const next = new Uint8Array(key.length + 1);
-  next.set(key);
-  return next;
 }
