@@ -174,7 +174,7 @@ export class MvccStore implements Store {
 
   range(options: RangeOptions, done: Callback<RangeResult>): void {
     if (options.end === null) this.#oneKey(options, done);
-    else this.#scan(options, () => new RangeRead(this.#view, options), done);
+    else this.#scan(options.revision, () => new RangeRead(this.#view, options), done);
   }
 
   #oneKey(options: RangeOptions, done: Callback<RangeResult>): void {
@@ -190,14 +190,14 @@ export class MvccStore implements Store {
   }
 
   rangePage(options: PageOptions, done: Callback<RangePage>): void {
-    this.#scan(options, () => new PageRead(this.#view, options), done);
+    this.#scan(options.revision, () => new PageRead(this.#view, options), done);
   }
 
   /** A read that names no revision starts again if a compaction passes the one it began at. */
-  #scan<T>(options: PageOptions, begin: () => SlicedWork<T>, done: Callback<T>, attempt = 1): void {
+  #scan<T>(revision: number, begin: () => SlicedWork<T>, done: Callback<T>, attempt = 1): void {
     this.#sliced(begin, (error, result) => {
-      const mayRestart = options.revision <= 0 && attempt < MAX_READ_ATTEMPTS;
-      if (mayRestart && error instanceof CompactedError) this.#scan(options, begin, done, attempt + 1);
+      const mayRestart = revision <= 0 && attempt < MAX_READ_ATTEMPTS;
+      if (mayRestart && error instanceof CompactedError) this.#scan(revision, begin, done, attempt + 1);
       else done(error, result);
     });
   }
@@ -260,7 +260,7 @@ export class MvccStore implements Store {
   }
 
   hashKv(revision: number, done: Callback<HashResult>): void {
-    this.#sliced(() => hashKv(this.#view, revision, () => this.#flusher.removalFinished), done);
+    this.#scan(revision, () => hashKv(this.#view, revision, () => this.#flusher.removalFinished), done);
   }
 
   hash(done: (error: Error | null, hash: number) => void): void {

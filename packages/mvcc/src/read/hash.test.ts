@@ -1,6 +1,7 @@
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { memoryBackend } from '../backend/memory.ts';
 import { openStore } from '../store.ts';
+import type { WriteTransaction } from '../types.ts';
 
 test('sem-185 the hash at a negative revision is that of no record, also when the records are on disk', () => {
   const turns: (() => void)[] = [];
@@ -30,4 +31,29 @@ test('sem-185 the hash at a negative revision is that of no record, also when th
   const none = hashAt(1);
   expect(hashAt(2)).not.toBe(none);
   for (const revision of [-1, -2, -5, Number.MIN_SAFE_INTEGER]) expect(hashAt(revision)).toBe(none);
+});
+
+test('a hash that names no revision starts again when a compaction passes the one it began at', () => {
+  const turns: (() => void)[] = [];
+  let nowMs = 0;
+  const store = openStore({
+    storage: { backend: memoryBackend() },
+    monotonicMs: () => nowMs++,
+    afterPoll: (callback) => turns.push(callback),
+  });
+  const apply = (write: (transaction: WriteTransaction) => void): void => {
+    const transaction = store.begin(store.appliedIndex + 1, 1);
+    write(transaction);
+    transaction.commit();
+  };
+  const put = (key: string) =>
+    apply((transaction) => transaction.put(Buffer.from(key), Buffer.from('v'), 0n));
+  for (let n = 0; n < 1_000; n++) put(`k${n}`);
+
+  const done = vi.fn();
+  store.hashKv(0, done);
+  put('later');
+  apply((transaction) => transaction.compact(store.revision));
+  while (done.mock.calls.length === 0) turns.shift()!();
+  expect(done).toHaveBeenCalledWith(null, expect.objectContaining({ hashRevision: store.revision }));
 });

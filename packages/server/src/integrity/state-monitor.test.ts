@@ -6,11 +6,17 @@ import type { CallDone } from '../transport/network.ts';
 import { StateHash } from './state-hash.ts';
 import { StateMonitor } from './state-monitor.ts';
 
-/** Member 1 leads, and has just found that member 3 differs. */
-function afterDivergence() {
+interface Call {
+  to: bigint;
+  request: Uint8Array;
+  done: CallDone;
+}
+
+/** Member 1 leads, and has applied ten entries. */
+function leading() {
   const hash = new StateHash();
   const conf = { voters: [1n, 2n, 3n], votersOutgoing: [] };
-  const calls: { to: bigint; request: Uint8Array; done: CallDone }[] = [];
+  const calls: Call[] = [];
   const member = {
     isLeader: true,
     memberId: 1n,
@@ -21,8 +27,9 @@ function afterDivergence() {
         calls.push({ to, request, done });
       },
     },
-    env: { log: { log() {} } },
+    env: { log: { log: vi.fn() } },
     log() {},
+    abort: vi.fn(),
     raiseCorruptAlarm: vi.fn(),
   };
   const confs = { current: conf } as unknown as ConfHistory;
@@ -30,19 +37,29 @@ function afterDivergence() {
   const apply = (entries: number): void => {
     for (let n = 0; n < entries; n++) hash.fold(hash.now.index + 1, 1, null, null);
   };
+  apply(10);
+  return { monitor, member, conf, calls, apply };
+}
+
+function differ({ request, done }: Call): void {
+  done(null, Buffer.from(request).fill(0, 16));
+}
+
+/** The leader has just found that member 3 differs. */
+function afterDivergence() {
+  const leader = leading();
   /** Member 2 agrees with the leader's claim. Member 3 answers with another hash, or has stopped. */
   const answer = (third: 'differs' | 'stopped'): void => {
-    for (const { to, request, done } of calls.splice(0)) {
-      if (to === 2n) done(null, request);
-      else if (third === 'differs') done(null, Buffer.from(request).fill(0, 16));
-      else done(new Error('unreachable'), null);
+    for (const call of leader.calls.splice(0)) {
+      if (call.to === 2n) call.done(null, call.request);
+      else if (third === 'differs') differ(call);
+      else call.done(new Error('unreachable'), null);
     }
   };
-  apply(10);
-  monitor.tick();
+  leader.monitor.tick();
   answer('differs');
   answer('stopped');
-  return { monitor, member, conf, calls, apply, answer };
+  return { ...leader, answer };
 }
 
 test('no alarm is raised when the confirmed entry has left the history of hashes', () => {
@@ -58,4 +75,23 @@ test('a member that differed is forgotten once it is removed', () => {
   conf.voters = [1n, 2n];
   monitor.tick();
   expect(calls).toEqual([]);
+});
+
+test('a member that differed and has stopped is logged once', () => {
+  const { monitor, member, answer } = afterDivergence();
+  monitor.tick();
+  answer('stopped');
+  expect(member.env.log.log).toHaveBeenCalledOnce();
+});
+
+test('a leader that differs stops under constant writes, although one follower takes longer than a tick', () => {
+  const { monitor, member, calls, apply } = leading();
+  monitor.tick();
+  const [fast, slow] = calls.splice(0) as [Call, Call];
+  differ(fast);
+  apply(10);
+  monitor.tick();
+  calls.splice(0).forEach(differ);
+  differ(slow);
+  expect(member.abort).toHaveBeenCalledWith(expect.objectContaining({ code: 'STATE_DIVERGED' }));
 });

@@ -52,6 +52,8 @@ export class StateMonitor {
   readonly #agreed = new Map<bigint, number>();
   /** By member: its latest hash that differed from this leader's. */
   readonly #differing = new Map<bigint, StateHashAt>();
+  /** The members whose difference is in the log. */
+  readonly #reported = new Set<bigint>();
   readonly #inFlight = new Set<bigint>();
   #lastQueriedIndex = 0;
   /** At most one per querying member. */
@@ -79,6 +81,8 @@ export class StateMonitor {
     const { index } = this.#hash.now;
     this.#forgetFormerMembers();
     if (index === this.#lastQueriedIndex && this.#differing.size === 0) return;
+    // Answers can be compared only if they are about the same entry, so the fast members wait for the slow.
+    if (this.#inFlight.size > 0 && this.#hasUndecided()) return;
     this.#lastQueriedIndex = index;
     this.#agreed.set(memberId, index);
     for (const { id } of this.#member.members()) if (id !== memberId) this.#query(id, this.#hash.now);
@@ -97,6 +101,15 @@ export class StateMonitor {
     for (const id of this.#differing.keys()) {
       if (!this.#member.members().some((member) => member.id === id)) this.#differing.delete(id);
     }
+  }
+
+  /** Whether a member differs at an entry that no quorum has confirmed. */
+  #hasUndecided(): boolean {
+    const voters = this.#voters();
+    return (
+      voters !== null &&
+      [...this.#differing.values()].some(({ index }) => index > this.#confirmedIndex(voters))
+    );
   }
 
   #query(id: bigint, claim: StateHashAt): void {
@@ -170,10 +183,13 @@ export class StateMonitor {
 
   /** Sends the confirmed hash, which makes the member stop. If this is lost, the next query repeats it. */
   #notifyDiverged(id: bigint, ours: StateHashAt): void {
-    this.#member.env.log.log('error', 'the state of a member differs from that of the cluster', {
-      member: id.toString(16),
-      index: ours.index,
-    });
+    if (!this.#reported.has(id)) {
+      this.#reported.add(id);
+      this.#member.env.log.log('error', 'the state of a member differs from that of the cluster', {
+        member: id.toString(16),
+        index: ours.index,
+      });
+    }
     this.#member.network.call(id, METHOD, encodeClaims(ours, ours), CALL_TIMEOUT_MS, () => {});
   }
 
