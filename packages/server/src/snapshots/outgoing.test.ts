@@ -78,3 +78,10 @@ test('transfers that keep failing are tried less and less often, until one succe
   expect(transfer('delivered')).toBe(15);
   expect([transfer('failed'), transfer('failed')]).toEqual([0, 0]);
 });
+
+test('failures of long ago do not delay a retry', () => {
+  const { env, transfer } = leader();
+  for (let count = 0; count < 9; count++) transfer('failed');
+  env.advance(3_600_000);
+  expect([transfer('failed'), transfer('failed')]).toEqual([0, 0]);
+});

@@ -40,6 +40,8 @@ const RETRY_MS = 1_000;
 const PROMPT_RETRIES = 3;
 /** Short, because raft does not say whom a snapshot is for, so the delay holds for all followers. */
 const MAX_RETRY_MS = 15_000;
+/** Failures are forgotten if no retry follows for this long: their follower has probably gone. */
+const FORGET_FAILURES_MS = 60_000;
 
 interface OpenSnapshot {
   readonly source: SnapshotSource;
@@ -71,7 +73,7 @@ export class OutgoingSnapshots {
   /** Followers with a transfer in progress. */
   readonly #sending = new Set<NodeId>();
   #lastId = 0;
-  /** Failed transfers since the last one that succeeded. */
+  /** Failed transfers since the last one that succeeded, or the last long pause. */
   #failures = 0;
   #notBeforeMs = Number.NEGATIVE_INFINITY;
   #closed = false;
@@ -114,6 +116,7 @@ export class OutgoingSnapshots {
     if (!opened) throw new Error('raft sends a snapshot that was not opened here');
     this.#taken.delete(idOf(snapshot));
     this.#env.log.log('info', 'sending a snapshot', { to: to.toString(16), index: snapshot.meta.index });
+    if (this.#env.monotonicMs() - this.#notBeforeMs > FORGET_FAILURES_MS) this.#failures = 0;
     this.#sending.add(to);
     this.#deliveries.set(to, {
       index: snapshot.meta.index,
