@@ -84,7 +84,7 @@ export interface PeerLimits {
   readonly maxCallBytes: number;
   /** Snapshot content that may be sent but not yet acknowledged. */
   readonly snapshotWindowBytes: number;
-  /** Timeout from dialling, after the DNS lookup, until the welcome frame. */
+  /** Timeout for the DNS lookup, and again from dialling until the welcome frame. */
   readonly handshakeMs: number;
   readonly pingIntervalMs: number;
   /** A connection without a pong for this long is considered dead. */

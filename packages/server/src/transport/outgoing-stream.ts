@@ -62,9 +62,7 @@ export class OutgoingStream {
       }
     };
     try {
-      const { socketPath, host } = parseUrl(url);
-      if (socketPath === null) resolver.find(host, dial);
-      else dial(null);
+      resolver.find(parseUrl(url).host, limits.handshakeMs, dial);
     } catch (error) {
       fail(error as Error);
     }
@@ -84,7 +82,7 @@ export class OutgoingStream {
         if (this.#state === 'open' && this.hasRoom) this.#listener.onRoom();
       },
     });
-    // The lookup does not count: it may be slow and still succeed, and it has the system's timeout.
+    // The lookup does not count: it may be slow and still succeed, and it has a timeout of its own.
     this.#timer = env.setTimer(limits.handshakeMs, () => {
       // Poll first, since the welcome may be waiting in the socket.
       env.afterPoll(() => {

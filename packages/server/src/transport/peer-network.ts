@@ -87,7 +87,7 @@ export class PeerNetwork implements Network {
     const limits = peerLimits(options.electionMs, options.limits, options.maxRequestBytes);
     const logger = new ThrottledLog(env, LOG_INTERVAL_MS);
     const { snapshotBytesPerSec = Number.POSITIVE_INFINITY } = options;
-    this.#context = { env, own, limits, logger, resolver: new HostResolver(), tls, snapshotBytesPerSec };
+    this.#context = { env, own, limits, logger, resolver: new HostResolver(env), tls, snapshotBytesPerSec };
     this.#incoming = new PeerHandlers(this.#context, {
       isKnown: (id) => this.#isKnown(id),
       isRemoved: options.isRemoved,

@@ -6,6 +6,7 @@ import type { NetworkOwner, World } from '../member/member-config.ts';
 import { firstAddress } from '../node/first-address.ts';
 import type { TlsEndpoint } from '../tls/endpoint.ts';
 import { fetchCluster } from './fetch-cluster.ts';
+import { HostResolver } from './host-resolver.ts';
 import { peerMetrics } from './metrics.ts';
 import { NO_PEERS } from './network.ts';
 import { createPeerNetwork, type PeerNetwork } from './peer-network.ts';
@@ -21,6 +22,7 @@ export function peerWorld(config: ServerConfig, world: World, tls: TlsEndpoint |
   const metrics = peerMetrics(() => network);
   const peerTraffic = () => network?.traffic() ?? [];
   if (world.network !== NO_PEERS) return { ...world, peerMetrics: metrics, peerTraffic };
+  const resolver = new HostResolver(world.env);
   return {
     ...world,
     peerMetrics: metrics,
@@ -30,7 +32,7 @@ export function peerWorld(config: ServerConfig, world: World, tls: TlsEndpoint |
       network = await openNetwork(config, owner, tls);
       return network;
     },
-    fetchCluster: (urls, timeoutMs) => fetchCluster(urls, { env: world.env, timeoutMs, tls }),
+    fetchCluster: (urls, timeoutMs) => fetchCluster(urls, { env: world.env, resolver, timeoutMs, tls }),
   };
 }
 

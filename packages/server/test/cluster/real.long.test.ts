@@ -15,6 +15,7 @@ import { startMember } from '../../src/member/start-member.ts';
 import { nodeWorld } from '../../src/node/world.ts';
 import { createServices } from '../../src/services/services.ts';
 import { fetchCluster } from '../../src/transport/fetch-cluster.ts';
+import { HostResolver } from '../../src/transport/host-resolver.ts';
 import { createPeerNetwork } from '../../src/transport/peer-network.ts';
 import { TestStreamCall } from '../support/calls.ts';
 import { put } from '../support/sim-member.ts';
@@ -58,7 +59,8 @@ async function start(
     },
     {
       ...world,
-      fetchCluster: (peers, timeoutMs) => fetchCluster(peers, { env: world.env, timeoutMs }),
+      fetchCluster: (peers, timeoutMs) =>
+        fetchCluster(peers, { env: world.env, resolver: new HostResolver(world.env), timeoutMs }),
       network: (host) =>
         createPeerNetwork({
           env: world.env,

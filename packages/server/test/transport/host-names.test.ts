@@ -1,44 +1,67 @@
 /** Peers that are dialled by name. */
 import { SimEnv } from '@quorate/testing';
 import { expect, onTestFinished, test } from 'vitest';
-import { PeerError } from '../../src/transport/errors.ts';
+import { fetchCluster } from '../../src/transport/fetch-cluster.ts';
 import { HostResolver } from '../../src/transport/host-resolver.ts';
+import { Link } from '../../src/transport/link.ts';
 import { peerLimits } from '../../src/transport/options.ts';
-import { OutgoingStream } from '../../src/transport/outgoing-stream.ts';
 import { ThrottledLog } from '../../src/transport/throttled-log.ts';
 import { PeerTraffic } from '../../src/transport/traffic.ts';
 import { CLUSTER_ID, openPeer, until, urlOf } from '../support/peer-networks.ts';
 
-test('a slow look-up does not use up the time for the handshake, and is not repeated', async () => {
-  const two = await openPeer(2n);
-  onTestFinished(() => two.close());
-  two.setPeers(new Map([[1n, ['http://127.0.0.1:1']]]));
+const limits = peerLimits(1_000);
+
+/** A peer with a name that only the returned resolver knows, after `lookupMs`. */
+async function namedPeer(lookupMs: number) {
+  const peer = await openPeer(2n);
+  onTestFinished(() => peer.close());
+  peer.setPeers(new Map([[1n, ['http://127.0.0.1:1']]]));
   const env = new SimEnv();
-  const limits = peerLimits(1_000);
-  const lookupMs = 2 * limits.handshakeMs;
+  const resolver = new HostResolver(env, (_host, done) => {
+    env.setTimer(lookupMs, () => done(null, [{ address: '127.0.0.1', family: 4 }]));
+  });
+  return { env, resolver, byAddress: urlOf(peer), byName: urlOf(peer).replace('127.0.0.1', 'two.invalid') };
+}
+
+/** @returns the URLs at which the link has opened */
+function dial(env: SimEnv, resolver: HostResolver, urls: readonly string[]): string[] {
   const context = {
     env,
     own: { clusterId: CLUSTER_ID, memberId: 1n, serverVersion: '3.7.0', peerUrls: () => [] },
     to: 2n,
     limits,
     logger: new ThrottledLog(env, 0),
-    resolver: new HostResolver((_host, done) => {
-      env.setTimer(lookupMs, () => done(null, [{ address: '127.0.0.1', family: 4 }]));
-    }),
+    resolver,
     tls: null,
     snapshotBytesPerSec: Number.POSITIVE_INFINITY,
     traffic: new PeerTraffic(),
   };
-  const events: string[] = [];
-  // Only the resolver above knows this name.
-  const stream = new OutgoingStream(context, urlOf(two).replace('127.0.0.1', 'two.invalid'), 'log', {
-    onOpen: () => events.push('open'),
-    onFrame() {},
-    onRoom() {},
-    onEnd: (error) => events.push(error.message),
-  });
-  onTestFinished(() => stream.end(new PeerError('PEER_CLOSED', 'the test is over')));
-  env.advance(lookupMs);
-  await until(() => events.length > 0);
-  expect(events).toEqual(['open']);
+  const opened: string[] = [];
+  const link = new Link(context, 'log', { onOpen: (url) => opened.push(url), onDrop() {}, onDown() {} });
+  onTestFinished(() => link.close());
+  link.setUrls(urls);
+  return opened;
+}
+
+test('a slow look-up does not use up the time for the handshake, and is not repeated', async () => {
+  const { env, resolver, byName } = await namedPeer(1.9 * limits.handshakeMs);
+  const opened = dial(env, resolver, [byName]);
+  env.advance(2.5 * limits.handshakeMs);
+  await until(() => opened.length > 0);
+  expect(opened).toEqual([byName]);
+});
+
+test('a look-up that hangs does not keep a link from the next URL', async () => {
+  const { env, resolver, byName, byAddress } = await namedPeer(3_600_000);
+  const opened = dial(env, resolver, [byName, byAddress]);
+  env.advance(limits.handshakeMs + limits.reconnectMs);
+  await until(() => opened.length > 0);
+  expect(opened).toEqual([byAddress]);
+});
+
+test('a slow look-up does not use up the time for fetching the cluster', async () => {
+  const { env, resolver, byName } = await namedPeer(4_000);
+  const view = fetchCluster([byName], { env, resolver, timeoutMs: 5_000 });
+  env.advance(8_000);
+  expect((await view).clusterId).toBe(CLUSTER_ID);
 });

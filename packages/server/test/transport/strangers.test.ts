@@ -6,6 +6,7 @@ import { type CallMetadata, Connection } from '../../src/transport/connection.ts
 import { fetchCluster } from '../../src/transport/fetch-cluster.ts';
 import { decodeFrames, encodeFrames, FrameKind, frame, readTexts } from '../../src/transport/frames.ts';
 import { handshakeMetadata, Path } from '../../src/transport/handshake.ts';
+import { HostResolver } from '../../src/transport/host-resolver.ts';
 import type { PeerNetwork } from '../../src/transport/peer-network.ts';
 import { CLUSTER_ID, type LogLine, loggingEnv, openPeer, until, urlOf } from '../support/peer-networks.ts';
 
@@ -412,9 +413,10 @@ describe('other protocols', () => {
 
 describe('joining by URL', () => {
   const { env } = loggingEnv();
+  const options = { env, resolver: new HostResolver(env), timeoutMs: 5_000 };
 
   test('the first that answers tells cluster, version and members; ids of 64 bits survive', async () => {
-    const view = await fetchCluster(['http://127.0.0.1:1', 'no url', urlOf(two)], { env, timeoutMs: 5_000 });
+    const view = await fetchCluster(['http://127.0.0.1:1', 'no url', urlOf(two)], options);
     expect(view.clusterId).toBe(CLUSTER_ID);
     expect(view.memberId).toBe(2n);
     expect([view.serverVersion, view.clusterVersion]).toEqual(['3.7.0', '3.7.0']);
@@ -423,7 +425,7 @@ describe('joining by URL', () => {
   });
 
   test('when none answers, the error says why of each', async () => {
-    const asked = fetchCluster(['http://127.0.0.1:1', 'no url'], { env, timeoutMs: 5_000 });
+    const asked = fetchCluster(['http://127.0.0.1:1', 'no url'], options);
     await expect(asked).rejects.toThrow(/127\.0\.0\.1:1: .*ECONNREFUSED.*; no url: /);
   });
 });
