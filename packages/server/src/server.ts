@@ -15,6 +15,7 @@ import type { Backup } from './backup/backup.ts';
 import { BootstrapError } from './cluster/bootstrap.ts';
 import { discoverCluster } from './cluster/discovery.ts';
 import { discoverBySrv } from './cluster/srv-discovery.ts';
+import { awaitsPort, withBoundPort } from './config/advertise.ts';
 import type { ServerConfig } from './config/config.ts';
 import type { DiscoveryConfig } from './config/discovery.ts';
 import { type Diagnostics, startDiagnostics } from './diagnostics/diagnostics.ts';
@@ -24,7 +25,7 @@ import { RefusalMetrics } from './http/metrics/refusals.ts';
 import { serviceMetrics, trafficMetrics } from './http/metrics/server.ts';
 import { startAutoCompaction } from './member/auto-compaction.ts';
 import { AutoSpace } from './member/auto-space.ts';
-import { whenJoined } from './member/joined.ts';
+import { confirmPublished, whenJoined } from './member/joined.ts';
 import type { Member } from './member/member.ts';
 import type { MemberConfig, World } from './member/member-config.ts';
 import { startMember } from './member/start-member.ts';
@@ -169,6 +170,7 @@ async function serve(config: ServerConfig, world: World, tls: ServerTls): Promis
     }
     await threads?.start();
     await server.listen(config, tls.client, descriptors);
+    if (member.config.clientUrls === null) await advertiseBoundPorts(server, config);
     env.log.log('info', 'serving client requests', { addresses: server.addresses });
     prepareSoon(server.member, front, world);
     return server;
@@ -176,6 +178,17 @@ async function serve(config: ServerConfig, world: World, tls: ServerTls): Promis
     for (const close of opened.toReversed()) await closed(close, world);
     throw error;
   }
+}
+
+/**
+ * A leader also waits until they are published, so that its first client is not sent to the ports of an
+ * earlier run. Any other member may be waiting for peers that are started after it.
+ */
+async function advertiseBoundPorts({ member, addresses }: Server, config: ServerConfig): Promise<void> {
+  const { advertiseClientUrls, listenClientUrls } = config;
+  member.advertise(advertiseClientUrls.map((url) => withBoundPort(url, listenClientUrls, addresses)));
+  const deadlineMs = member.env.monotonicMs() + member.limits.requestTimeoutMs;
+  if (member.isLeader) await new Promise((resolve) => confirmPublished(member, deadlineMs, resolve));
 }
 
 /**
@@ -279,7 +292,7 @@ class RunningServer implements Server {
 }
 
 function memberConfig(config: ServerConfig, world: World): MemberConfig {
-  const { discoverySrv, name, peerUrls } = config;
+  const { discoverySrv, name, peerUrls, advertiseClientUrls, listenClientUrls } = config;
   return {
     name,
     dataDirectory: config.dataDir,
@@ -301,7 +314,9 @@ function memberConfig(config: ServerConfig, world: World): MemberConfig {
     initialClusterToken: config.clusterToken,
     initialClusterState: config.initialClusterState,
     forceNewCluster: config.forceNewCluster,
-    clientUrls: config.advertiseClientUrls,
+    clientUrls: advertiseClientUrls.some((url) => awaitsPort(url, listenClientUrls))
+      ? null
+      : advertiseClientUrls,
     heartbeatMs: config.heartbeatMs,
     electionMs: config.electionMs,
     preVote: config.preVote,

@@ -223,3 +223,18 @@ describe('members found by DNS', () => {
     },
   );
 });
+
+test('a listener with port 0 is advertised with the port that it got, also after a restart', async () => {
+  const flags = { 'advertise-client-urls': 'http://127.0.0.1:0,http://proxy:1' };
+  const expectAdvertised = () =>
+    expect(server.member.members()[0]!.clientUrls).toEqual([
+      `http://${server.addresses[0]}`,
+      'http://proxy:1',
+    ]);
+  await start(flags);
+  expectAdvertised();
+  client.close();
+  await server.stop();
+  await start(flags);
+  expectAdvertised();
+});

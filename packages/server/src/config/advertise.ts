@@ -2,6 +2,7 @@
 import { defaultHost } from '../node/default-host.ts';
 import { findFlag } from './flags.ts';
 import type { Settings } from './settings.ts';
+import type { EndpointUrl } from './urls.ts';
 
 const LISTENERS = {
   'advertise-client-urls': 'listen-client-urls',
@@ -22,4 +23,20 @@ export function advertisedUrls(
   if (listener?.host !== '0.0.0.0' || urls.join() !== findFlag(flag)!.defaultText) return urls;
   const host = findHost();
   return host === null ? urls : [`http://${host}:${listener.port}`];
+}
+
+/** Whether `url` names one of `listeners` whose port the system chooses. */
+export function awaitsPort(url: string, listeners: readonly EndpointUrl[]): boolean {
+  return listeners.some(({ text, port }) => text === url && port === '0');
+}
+
+/** Replaces port 0 by the port that the listener got. @param addresses `host:port` for each of `listeners` */
+export function withBoundPort(
+  url: string,
+  listeners: readonly EndpointUrl[],
+  addresses: readonly string[],
+): string {
+  if (!awaitsPort(url, listeners)) return url;
+  const address = addresses[listeners.findIndex(({ text }) => text === url)]!;
+  return url.replace(/:0$/, address.slice(address.lastIndexOf(':')));
 }

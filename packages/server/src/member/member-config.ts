@@ -33,8 +33,8 @@ export interface MemberConfig {
   readonly initialClusterState: 'new' | 'existing';
   /** Removes all other members at start-up. Only for recovery from the loss of a majority. */
   readonly forceNewCluster: boolean;
-  /** Where clients reach this member; published to the cluster. */
-  readonly clientUrls: readonly string[];
+  /** Where clients reach this member; published to the cluster. Null if only `Member.advertise` can tell. */
+  readonly clientUrls: readonly string[] | null;
   readonly heartbeatMs: number;
   readonly electionMs: number;
   /** Ask before an election whether it could be won (Raft thesis §9.6). */

@@ -153,6 +153,7 @@ export class Member {
   /** Over-quota requests that wait for the NOSPACE alarm to be applied. */
   readonly #overQuota: (ProposalDone | null)[] = [];
   #leaderElectedMs = Number.NEGATIVE_INFINITY;
+  #clientUrls: readonly string[] | null;
   #isLearner = true;
   #isPublishing = false;
   #hasExceededQuota = false;
@@ -162,6 +163,7 @@ export class Member {
     const { identity, wal, hardState, state, network } = resources;
     const { store, members } = state;
     this.config = config;
+    this.#clientUrls = config.clientUrls;
     this.#maxPendingBytes = Math.min(MAX_PENDING_BYTES, config.maxProposalBytes ?? MAX_PENDING_BYTES);
     this.limits = limitsOf(config);
     this.clusterId = identity.clusterId;
@@ -292,6 +294,12 @@ export class Member {
     if (this.ended) return;
     this.log('error', 'another member says that this one was removed from the cluster', { by: formatId(by) });
     this.#lifecycle.leave();
+  }
+
+  /** Publishes client URLs that were not known at start-up. */
+  advertise(clientUrls: readonly string[]): void {
+    this.#clientUrls = clientUrls;
+    this.#maybePublish();
   }
 
   /** Logs a line that carries this member's id. */
@@ -482,10 +490,10 @@ export class Member {
     return this.#state.members.downgradeTarget;
   }
 
-  /** Whether the member list holds this member's configured name and client URLs. */
+  /** Whether the member list holds this member's current name and client URLs. */
   get isPublished(): boolean {
     const own = this.#state.members.get(this.memberId);
-    return own?.name === this.config.name && own.clientUrls.join() === this.config.clientUrls.join();
+    return own?.name === this.config.name && own.clientUrls.join() === this.#clientUrls?.join();
   }
 
   /** The member list as applied here, ordered by id. */
@@ -614,10 +622,18 @@ export class Member {
     if (refusal === null && change !== null) {
       this.log('info', 'membership changed', { change: change.kind, member: formatId(change.id) });
       this.#peers.update();
-      if (change.kind === 'remove' && change.id === this.memberId) this.#lifecycle.leave();
+      if (change.kind === 'remove' && change.id === this.memberId) this.#onOwnRemoval();
     }
     if (request === null) return;
     this.#proposals.take(request.origin, request.sequence, entry.data)?.(refusal, outcome);
+  }
+
+  /**
+   * A last voter cannot be elected without this member until it knows that the removal is committed. So this
+   * member stays until that voter reports the removal (`../cluster/peers.ts`).
+   */
+  #onOwnRemoval(): void {
+    if (this.#confs.current?.voters.length !== 1) this.#lifecycle.leave();
   }
 
   /** Cached because every request checks it. */
@@ -666,8 +682,9 @@ export class Member {
   #maybePublish(): void {
     if (this.#isPublishing || this.#lifecycle.phase !== 'serving' || this.leader === NONE) return;
     const { memberId } = this;
-    if (this.isPublished || this.#state.members.get(memberId) === null) return;
-    const { name, clientUrls } = this.config;
+    const clientUrls = this.#clientUrls;
+    if (clientUrls === null || this.isPublished || this.#state.members.get(memberId) === null) return;
+    const { name } = this.config;
     this.#isPublishing = true;
     // A new cluster would otherwise answer without a version until the next tick.
     this.#versionMonitor.tick(this.env.monotonicMs());

@@ -206,6 +206,23 @@ describe('removing', () => {
     await cluster.put(await cluster.leader(), 'k', 'v');
   });
 
+  test('the removed leader of two stays until the other, which was down, knows of the removal', async () => {
+    const cluster = new SimCluster(17, ['a', 'b']);
+    await cluster.bootstrap();
+    await cluster.pass(6000);
+    const leader = await cluster.leader();
+    const name = cluster.nameOf(cluster.others(leader)[0]!);
+    // The leader's disk is the last to have the entry, so the other is down before it is committed.
+    cluster.host(cluster.nameOf(leader)).diskDelayMs = 200;
+    cluster.env.setTimer(100, () => cluster.crash(name));
+    await cluster.remove(leader, leader.memberId);
+    await cluster.pass(20_000);
+    const survivor = await cluster.start(name);
+    expect(code(await cluster.until(leader.stopped))).toBe('MEMBER_REMOVED');
+    await cluster.put(await cluster.leader(), 'k', 'v');
+    expect(survivor.members()).toHaveLength(1);
+  });
+
   test('case-43 the leader removes itself: it hands over, stops, and the others go on', async () => {
     const cluster = await ofThree(11);
     const leader = await cluster.leader();
