@@ -17,6 +17,7 @@ const paths = () =>
   readdirSync(folder)
     .sort()
     .map((name) => join(folder, name));
+const modes = () => paths().map((path) => statSync(path).mode & 0o777);
 const contents = () =>
   paths().map((path) => String(path.endsWith('.gz') ? gunzipSync(readFileSync(path)) : readFileSync(path)));
 
@@ -38,7 +39,7 @@ test('the newest backups are kept, compressed and private', async () => {
   await write('abcdefg', { maxBackups: 2, compress: true });
   expect(contents()).toEqual(['c\nd\n', 'e\nf\n', 'g\n']);
   expect(paths().map((path) => path.endsWith('.gz'))).toEqual([true, true, false]);
-  for (const path of paths()) expect(statSync(path).mode & 0o777).toBe(0o600);
+  expect(modes()).toEqual([0o600, 0o600, 0o600]);
 });
 
 test('old backups are deleted, but not the files of others', async () => {
@@ -53,4 +54,26 @@ test('a file that was deleted comes back with the next rotation', async () => {
   rmSync(paths()[0]!);
   file.write('c\n');
   expect(contents()).toEqual(['c\n']);
+});
+
+test('rotation creates a missing folder', async () => {
+  const path = join(folder, 'a/b/m.log');
+  const file = new LogFile(path, KEEP_ALL);
+  file.write('a\n');
+  await file.cleanedUp;
+  expect(readFileSync(path, 'utf8')).toBe('a\n');
+});
+
+test('rotation and compression keep the mode of the file', async () => {
+  writeFileSync(join(folder, 'm.log'), '', { mode: 0o640 });
+  const [mode] = modes();
+  await write('abcde', { compress: true });
+  expect(modes()).toEqual([mode, mode, mode]);
+});
+
+test('without rotation, others may read a new file if the umask allows it', () => {
+  writeFileSync(join(folder, 'readable'), '', { mode: 0o644 });
+  const [mode] = modes();
+  new LogFile(join(folder, 'm.log'), null).write('a\n');
+  expect(modes()).toEqual([mode, mode]);
 });

@@ -10,14 +10,20 @@ import {
   createReadStream,
   createWriteStream,
   fstatSync,
+  mkdirSync,
   openSync,
   renameSync,
+  type Stats,
+  statSync,
   writeSync,
 } from 'node:fs';
-import { format, join, parse, resolve } from 'node:path';
+import { dirname, format, join, parse, resolve } from 'node:path';
 import type { LogRotation } from '../config/log.ts';
 
-const OWNER_ONLY = 0o600;
+/** The modes of a new file and folder are etcd's. */
+const PLAIN_MODE = 0o644;
+const ROTATED_MODE = 0o600;
+const FOLDER_MODE = 0o755;
 const STAMP = /-(\d{4}-\d\d-\d\dT\d\d)-(\d\d)-(\d\d\.\d{3})/;
 
 export class LogFile {
@@ -32,7 +38,8 @@ export class LogFile {
   /** @throws system errors if the file cannot be opened */
   constructor(path: string, rotation: LogRotation | null) {
     this.#path = resolve(path);
-    this.#descriptor = openSync(path, 'a', OWNER_ONLY);
+    if (rotation !== null) mkdirSync(dirname(this.#path), { recursive: true, mode: FOLDER_MODE });
+    this.#descriptor = openSync(path, 'a', rotation === null ? PLAIN_MODE : ROTATED_MODE);
     const stats = fstatSync(this.#descriptor);
     this.#sizeBytes = stats.size;
     // Never rename a device such as /dev/null.
@@ -49,7 +56,7 @@ export class LogFile {
   /** @throws system errors, in which case the old file stays in use */
   reopen(): void {
     const previous = this.#descriptor;
-    this.#descriptor = openSync(this.#path, 'a', OWNER_ONLY);
+    this.#descriptor = openSync(this.#path, 'a', permissionsOf(fstatSync(previous)));
     this.#sizeBytes = fstatSync(this.#descriptor).size;
     closeSync(previous);
   }
@@ -101,12 +108,13 @@ export class LogFile {
   }
 }
 
+function permissionsOf({ mode }: Stats): number {
+  return mode & 0o777;
+}
+
 function gzip(path: string): Promise<void> {
   const { pipeline } = process.getBuiltinModule('node:stream/promises');
   const { createGzip } = process.getBuiltinModule('node:zlib');
-  return pipeline(
-    createReadStream(path),
-    createGzip(),
-    createWriteStream(`${path}.gz`, { mode: OWNER_ONLY }),
-  );
+  const mode = permissionsOf(statSync(path));
+  return pipeline(createReadStream(path), createGzip(), createWriteStream(`${path}.gz`, { mode }));
 }

@@ -1,4 +1,4 @@
-import { mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
@@ -59,11 +59,5 @@ describe('logger', () => {
     );
     expect(text).not.toContain('hunter2');
     expect(JSON.parse(text)).toMatchObject({ msg: 'at http://[redacted]@h:1', bytes: '[7 bytes]' });
-  });
-
-  test('a log file is for its owner alone', () => {
-    const path = join(folder, 'mode.log');
-    createLogger({ level: 'info', format: 'json', outputs: [path] });
-    expect(statSync(path).mode & 0o777).toBe(0o600);
   });
 });
