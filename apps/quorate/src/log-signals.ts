@@ -4,6 +4,7 @@
  *     SIGUSR2   switches between `debug` and the configured level
  *     SIGHUP    reopens log files, and reads `log-level` from the configuration file again
  */
+import { isatty } from 'node:tty';
 import { isLogFile, type LogLevel, loadConfig, type ProcessLogger, type ServerConfig } from '@quorate/server';
 
 export function handleLogSignals(log: ProcessLogger, config: ServerConfig): void {
@@ -30,9 +31,15 @@ export function handleLogSignals(log: ProcessLogger, config: ServerConfig): void
     if (log.level !== 'debug') setLevel('debug');
     else setLevel(configured === 'debug' ? 'info' : configured);
   });
-  // With nothing to reload, SIGHUP keeps its usual meaning: the member ends with its terminal.
-  if (config.file === null && !config.log.outputs.some(isLogFile)) return;
+  // With nothing to reload, SIGHUP keeps its usual meaning: the member ends with its terminal. One without a
+  // terminal needs the handler to survive under `nohup`, because Node resets a signal that was ignored.
+  if (config.file === null && !config.log.outputs.some(isLogFile) && hasTerminal()) return;
   process.on('SIGHUP', () => {
     reload().catch((error: unknown) => log.log('error', 'reloading the log settings failed', { error }));
   });
+}
+
+/** Whether standard input, output or error is a terminal. */
+function hasTerminal(): boolean {
+  return [0, 1, 2].some((descriptor) => isatty(descriptor));
 }
