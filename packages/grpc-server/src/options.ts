@@ -92,6 +92,7 @@ export interface ConnectionEnd {
 }
 
 export interface ListenOptions {
+  /** Default: every address, of IPv6 too if the machine has it. */
   readonly host?: string;
   /** 0 picks a free one. */
   readonly port?: number;

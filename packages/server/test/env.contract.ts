@@ -1,5 +1,5 @@
 /** What every `Env` must do; run against each of them. */
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import type { Env } from '../src/env.ts';
 
 export interface EnvUnderTest {
@@ -26,6 +26,15 @@ export function envContract(make: () => EnvUnderTest): void {
     expect(fired).toHaveLength(1);
     // Node rounds to whole milliseconds.
     expect(fired[0]).toBeGreaterThanOrEqual(due - 1);
+  });
+
+  test('a timer of 30 days does not fire at once', async () => {
+    const { env, pass } = make();
+    const fire = vi.fn();
+    const timer = env.setTimer(30 * 86_400_000, fire);
+    await pass(5);
+    timer.cancel();
+    expect(fire).not.toHaveBeenCalled();
   });
 
   test('afterPoll runs later, in order, before a timer set at the same time for later', async () => {

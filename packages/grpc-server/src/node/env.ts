@@ -2,15 +2,12 @@
 // The global of this name is a getter, which costs as much as reading the clock.
 import { performance } from 'node:perf_hooks';
 import type { TransportEnv } from '../options.ts';
+import { setLongTimer } from './timer.ts';
 
 export const nodeEnv: TransportEnv = {
   monotonicMs: () => performance.now(),
-  setTimer(delayMs, callback) {
-    const timer = setTimeout(callback, Math.ceil(delayMs));
-    // Housekeeping timers must not keep the process alive.
-    timer.unref();
-    return { cancel: () => clearTimeout(timer) };
-  },
+  // Housekeeping timers must not keep the process alive.
+  setTimer: (delayMs, callback) => setLongTimer(Math.ceil(delayMs), callback, false),
   afterPoll: (callback) => {
     setImmediate(callback);
   },

@@ -11,13 +11,18 @@ export interface PeerInfo {
 }
 
 export function identifyPeer(socket: Socket | TLSSocket): PeerInfo {
-  const { remoteAddress = '', remotePort = 0 } = socket;
+  const remoteAddress = remoteAddressOf(socket) ?? '';
   const host = remoteAddress.includes(':') ? `[${remoteAddress}]` : remoteAddress;
   return {
-    address: remoteAddress === '' ? 'local' : `${host}:${remotePort}`,
+    address: remoteAddress === '' ? 'local' : `${host}:${socket.remotePort ?? 0}`,
     commonName: isTls(socket) && socket.authorized ? commonName(socket) : '',
     socket,
   };
+}
+
+/** The caller's IP address, without the prefix that a dual-stack listener gives to those of IPv4. */
+export function remoteAddressOf(socket: Socket): string | undefined {
+  return socket.remoteAddress?.replace(/^::ffff:(?=\d+\.)/, '');
 }
 
 export function isTls(socket: Socket | TLSSocket): socket is TLSSocket {

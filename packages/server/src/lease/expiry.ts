@@ -27,8 +27,6 @@ export const EXPIRY_LIMITS: ExpiryLimits = {
 
 /** Capacity of the token bucket, as time at the full rate. */
 const BURST_MS = 20;
-/** Node fires timers beyond 2^31 - 1 ms at once; a lease may last 285 years. */
-const MAX_TIMER_MS = 86_400_000;
 
 export class Expiry {
   readonly #env: Env;
@@ -140,7 +138,7 @@ export class Expiry {
       if (this.#timer.dueMs <= dueMs) return;
       this.#timer.timer.cancel();
     }
-    const delayMs = Math.min(Math.max(0, dueMs - nowMs), MAX_TIMER_MS);
+    const delayMs = Math.max(0, dueMs - nowMs);
     const timer = this.#env.setTimer(delayMs, () => {
       this.#timer = null;
       this.#revokeDue();

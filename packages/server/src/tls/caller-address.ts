@@ -30,9 +30,7 @@ export class CallerAddressCheck {
   /**
    * Resolves with the first match, without waiting for the other lookups. A failed lookup matches nothing.
    */
-  async matches(certificate: X509Certificate, remoteAddress: string): Promise<boolean> {
-    // A dual-stack listener reports IPv4 callers in the mapped form.
-    const address = remoteAddress.replace(/^::ffff:(?=\d+\.)/, '');
+  async matches(certificate: X509Certificate, address: string): Promise<boolean> {
     if (coversHost(certificate, address)) return true;
     const names = alternativeNames(certificate, 'DNS');
     if (names.length === 0) return alternativeNames(certificate, 'IP Address').length === 0;

@@ -10,7 +10,7 @@ import { X509Certificate } from 'node:crypto';
 import { isIP, type Socket } from 'node:net';
 import { dirname } from 'node:path';
 import { type ConnectionOptions, connect, type DetailedPeerCertificate, type TLSSocket } from 'node:tls';
-import { defaultLimits } from '@quorate/grpc-server';
+import { defaultLimits, remoteAddressOf } from '@quorate/grpc-server';
 import type { Disk } from '@quorate/wal';
 import type { TlsConfig } from '../config/tls.ts';
 import type { Env } from '../env.ts';
@@ -83,7 +83,7 @@ export class TlsEndpoint implements MetricsSource {
    */
   async accept(raw: Socket, serve: (socket: Socket) => void, allowsPlainText: boolean): Promise<void> {
     // Read now: a closed socket has no address.
-    const address = raw.remoteAddress;
+    const address = remoteAddressOf(raw);
     const deadline = this.#env.setTimer(this.#timeoutMs, () =>
       this.#refuse(raw, new TlsRefusal('timeout', 'the handshake did not end in time'), address),
     );
@@ -164,7 +164,7 @@ export class TlsEndpoint implements MetricsSource {
     throw new TlsRefusal('address', `the caller's address matches none of ${peer.subjectaltname}`);
   }
 
-  #refuse(socket: Socket, { reason, message }: TlsRefusal, address = socket.remoteAddress): void {
+  #refuse(socket: Socket, { reason, message }: TlsRefusal, address = remoteAddressOf(socket)): void {
     this.#refusals.set(reason, (this.#refusals.get(reason) ?? 0) + 1);
     this.#log.log(reason, 'warn', 'refused a TLS connection', {
       scope: this.#config.scope,

@@ -6,6 +6,7 @@ import type { GrpcServer, ListenOptions } from '@quorate/grpc-server';
 import { ConfigError } from '../config/errors.ts';
 import { type EndpointUrl, isSecure } from '../config/urls.ts';
 import { admitsPeer } from '../node/descriptor-reserve.ts';
+import { firstAddress } from '../node/first-address.ts';
 import { removeStaleSocket } from '../node/socket-file.ts';
 import type { TlsEndpoint } from './endpoint.ts';
 
@@ -81,6 +82,9 @@ async function bind(transport: GrpcServer, url: EndpointUrl, options: ListenOpti
     await transport.listen({ ...options, path: url.socketPath });
     return url.socketPath;
   }
-  const { host, port } = await transport.listen({ ...options, host: url.host, port: Number(url.port) });
+  const host = await firstAddress(url.host);
+  // In Go, 0.0.0.0 includes IPv6 if the machine has it. Node does that when it is given no host.
+  const where = host === '0.0.0.0' ? {} : { host };
+  const { port } = await transport.listen({ ...options, ...where, port: Number(url.port) });
   return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
 }

@@ -238,7 +238,6 @@ describe("a member's address", () => {
 
   test.each([
     ['', '10.0.0.9', true],
-    ['IP:10.0.0.1', '::ffff:10.0.0.1', true],
     ['IP:fe80::1', 'fe80::1%eth0', true],
     ['IP:10.0.0.1', '10.0.0.2', false],
     ['IP:10.0.0.9,DNS:slow.test,DNS:b.test,DNS:a.test', '10.0.0.1', true],

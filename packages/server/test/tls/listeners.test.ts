@@ -106,6 +106,16 @@ test('an address that is listed as http and as https serves both, and the log wa
   );
 });
 
+test('an IPv4 caller of 0.0.0.0 is checked and logged by its plain address', async () => {
+  const { peerAddresses, lines } = await serve({ ...mutualTls(), 'listen-peer-urls': 'https://0.0.0.0:0' });
+  const address = `127.0.0.1:${portOf(peerAddresses[0]!)}`;
+  expect(await isServed(dial(address, ca.issue('here', { names: 'IP:127.0.0.1' })))).toBe(true);
+  expect(await isServed(dial(address, ca.issue('elsewhere', { names: 'IP:10.0.0.1' })))).toBe(false);
+  expect(lines.map(({ fields }) => fields)).toContainEqual(
+    expect.objectContaining({ 'remote-address': '127.0.0.1', reason: 'address' }),
+  );
+});
+
 test('case-67 plain text is not served on a TLS port, and a stop does not wait for handshakes', async () => {
   const { server, address, peerAddresses } = await serve(mutualTls());
   const silent = [address, ...peerAddresses].map((each) => exchange(plain(each), ''));

@@ -65,7 +65,7 @@ export class MemberEnv implements Env {
   }
 
   setTimer(delayMs: number, callback: () => void): Timer {
-    return this.#world.setTimer(Math.min(delayMs / this.#clock.rate, 2 ** 31 - 1), () => this.run(callback));
+    return this.#world.setTimer(delayMs / this.#clock.rate, () => this.run(callback));
   }
 
   afterPoll(callback: () => void): void {

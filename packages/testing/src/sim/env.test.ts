@@ -41,7 +41,7 @@ describe('the simulated world', () => {
 
   it('refuses timers that Node would fire at once', () => {
     const env = new SimEnv();
-    expect(() => env.setTimer(2 ** 31, () => {})).toThrow(RangeError);
+    expect(() => env.setTimer(-1, () => {})).toThrow(RangeError);
     expect(() => env.setTimer(Number.NaN, () => {})).toThrow(RangeError);
   });
 

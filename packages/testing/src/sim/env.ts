@@ -58,9 +58,7 @@ export class SimEnv {
   }
 
   setTimer(delayMs: number, callback: () => void): { cancel(): void } {
-    if (!(delayMs >= 0 && delayMs < 2 ** 31)) {
-      throw new RangeError(`a timer of ${delayMs} ms is one that Node would fire at once`);
-    }
+    if (!(delayMs >= 0)) throw new RangeError(`a timer of ${delayMs} ms is one that Node would fire at once`);
     const timer: SimTimer = {
       dueMs: this.#nowMs + delayMs,
       sequence: this.#sequence++,

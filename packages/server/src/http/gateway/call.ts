@@ -50,10 +50,7 @@ export abstract class GatewayCall implements CallContext {
     this.#env = options.env;
     this.#startedMs = options.env.monotonicMs();
     this.deadlineMs = this.#startedMs + timeoutMs;
-    // Timers are limited to about 24 days; longer timeouts are treated as none.
-    if (timeoutMs < 2 ** 31) {
-      this.#timer = options.env.setTimer(timeoutMs, () => this.expire());
-    }
+    if (Number.isFinite(timeoutMs)) this.#timer = options.env.setTimer(timeoutMs, () => this.expire());
     this.observer?.callStarted?.(this.path, options.kind, this);
   }
 

@@ -10,6 +10,7 @@ import {
   type CallObserver,
   type Handler,
   type HandlerTable,
+  remoteAddressOf,
   Status,
   type UnaryHandler,
 } from '@quorate/grpc-server';
@@ -222,9 +223,9 @@ export class Gateway {
   }
 
   #callOptions(method: MethodDescriptor, request: IncomingMessage, kind: 'unary' | 'stream'): CallOptions {
-    const { remoteAddress = '', remotePort = 0 } = request.socket;
+    const { socket } = request;
     const { env, observer } = this.#options;
-    const peer = `${remoteAddress}:${remotePort}`;
+    const peer = `${remoteAddressOf(socket) ?? ''}:${socket.remotePort ?? 0}`;
     return { path: method.path, kind, headers: request.headers, peer, env, observer };
   }
 }

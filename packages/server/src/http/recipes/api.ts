@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { ClientError, fromStatus } from '@quorate/client/internal';
-import { type HandlerTable, Status } from '@quorate/grpc-server';
+import { type HandlerTable, remoteAddressOf, Status } from '@quorate/grpc-server';
 import type { Env } from '../../env.ts';
 import { LocalClient } from '../../services/local-client.ts';
 import { chunksOf } from '../chunk-queue.ts';
@@ -92,7 +92,7 @@ export class RecipeApi {
         handlers: method === 'GET' ? this.#limitedHandlers : this.#handlers,
         env: this.#env,
         metadata: metadataOf(headers),
-        peer: socket.remoteAddress ?? '',
+        peer: remoteAddressOf(socket) ?? '',
       });
       const query = new URLSearchParams(url.slice(path.length));
       return async () => route({ client, body, query, signal }, match[1] ?? '', match[2] ?? '');
