@@ -1,18 +1,18 @@
 /**
  * Sorts up to two million revisions, using about 13 bytes each.
  *
- * It natively sorts 64-bit numbers with the main revision in the upper 43 bits (two years at 100,000 writes
- * per second) and the insertion index, which locates the sub revision, in the lower 21.
+ * It natively sorts 64-bit numbers with the main revision in the upper 43 bits and the insertion index, which
+ * locates the sub revision, in the lower 21.
  */
 
 import { assert } from '../assert.ts';
 import { grown } from '../bytes.ts';
+import { MAX_REVISION } from '../format/revision.ts';
 
 const PLACE_BITS = 21;
 const PLACES = 2 ** PLACE_BITS;
 /** The low 32-bit half holds the main revision modulo this. */
 const LOW_MAINS = 2 ** (32 - PLACE_BITS);
-const MAX_MAIN = LOW_MAINS * 2 ** 32;
 /** Index of the low half of a 64-bit number on this platform. */
 const LOW = new Uint8Array(new Uint16Array([1]).buffer)[0] === 1 ? 0 : 1;
 
@@ -28,7 +28,7 @@ export class RevisionSorter {
 
   add(main: number, sub: number): void {
     assert(this.#count < PLACES, 'a sort holds two million revisions');
-    assert(main < MAX_MAIN, 'a main revision has up to 43 bits');
+    assert(main <= MAX_REVISION, 'a main revision has up to 43 bits');
     if (this.#count === this.#subs.length) this.#grow();
     const at = this.#count++;
     this.#subs[at] = sub;

@@ -5,6 +5,8 @@
 
 export const REVISION_KEY_BYTES = 12;
 export const POINTER_BYTES = 10;
+/** Compaction sorts main revisions in 43 bits. They last 28 years at 10,000 writes a second. */
+export const MAX_REVISION = 2 ** 43 - 1;
 const TWO_32 = 2 ** 32;
 
 /** Writes a safe integer in 8 bytes. */

@@ -10,6 +10,7 @@ import type { StagingDatabase } from '../backend/backend.ts';
 import type { HeadEntry } from '../format/head-entry.ts';
 import { KeyValueParts } from '../format/key-value.ts';
 import { RecordFields } from '../format/log-record.ts';
+import { MAX_REVISION } from '../format/revision.ts';
 import { FORMAT, INITIAL_REMOVAL, writeApplied, writeRemoval, writeSequence } from '../format/state.ts';
 import { linkRecord } from '../memtable/link-record.ts';
 import { MetaLogs } from '../memtable/meta-log.ts';
@@ -23,8 +24,6 @@ import { readUntrustedKeyValue } from './untrusted-record.ts';
 
 /** Record bytes per transaction, and the size of the record cache. */
 const LOG_BYTES = 4 << 20;
-/** Pointers between records hold 48 bits. */
-const MAX_MAIN = 2 ** 48 - 1;
 const MAX_SUB = 2 ** 32 - 1;
 const NEVER = Number.MAX_SAFE_INTEGER;
 
@@ -73,7 +72,7 @@ export class BulkLoader {
   add(record: SnapshotRecord): void {
     const { main, sub, tombstone } = record;
     const parts = this.#parts;
-    check(main > 0 && main <= MAX_MAIN && Number.isInteger(main), record, 'its revision is out of range');
+    check(main > 0 && main <= MAX_REVISION && Number.isInteger(main), record, 'its revision is out of range');
     check(sub >= 0 && sub <= MAX_SUB && Number.isInteger(sub), record, 'its sub revision is out of range');
     const ordered = main > this.#main || (main === this.#main && sub > this.#sub);
     check(ordered || this.#main === 0, record, `it comes after ${this.#main}.${this.#sub}`);
@@ -163,7 +162,7 @@ export class BulkLoader {
         throw new InvalidRecordError('a number of the snapshot is out of range');
     }
     const { revision, compactRevision } = info;
-    if (revision < 1 || revision > MAX_MAIN)
+    if (revision < 1 || revision > MAX_REVISION)
       throw new InvalidRecordError(`revision ${revision} is out of range`);
     if (this.#main > revision) {
       throw new InvalidRecordError(`record ${this.#main}.${this.#sub} lies beyond revision ${revision}`);

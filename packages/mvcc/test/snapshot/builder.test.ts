@@ -68,6 +68,7 @@ describe('case-23 records that no store could have had are refused', () => {
     { why: 'the same revision twice', records: ['5.0=a 5 1', '5.0=b 5 1'], says: /it comes after 5\.0/ },
     { why: 'sub revisions out of order', records: ['5.1=a 5 1', '5.0=b 5 1'], says: /it comes after 5\.1/ },
     { why: 'revision 0', records: ['0.0=a 0 1'], says: /out of range/ },
+    { why: 'a revision too large to compact', records: [`${2 ** 43}.0=a 5 1`], says: /out of range/ },
     { why: 'a version left out', records: ['5.0=a 5 1', '6.0=a 5 3'], says: /does not follow version 1/ },
     { why: 'another create revision', records: ['5.0=a 5 1', '6.0=a 4 2'], says: /does not follow/ },
     { why: 'a second birth', records: ['5.0=a 5 1', '6.0=a 6 1'], says: /does not follow/ },

@@ -6,7 +6,7 @@
  * making every old watch fail as compacted.
  */
 import { statSync } from 'node:fs';
-import type { SnapshotInfo } from '@quorate/mvcc';
+import { MAX_REVISION, type SnapshotInfo } from '@quorate/mvcc';
 import { BOOTSTRAP_TERM } from '../cluster/bootstrap.ts';
 import { type ClusterPlan, planCluster } from './cluster-plan.ts';
 import { OfflineError } from './errors.ts';
@@ -31,9 +31,6 @@ export interface Restored {
   /** Whether authentication is enabled in the restored data. */
   readonly authEnabled: boolean;
 }
-
-/** Largest revision a store can hold. */
-const MAX_REVISION = 2 ** 48 - 1;
 
 /** @throws OfflineError, after removing whatever was written */
 export async function restoreSnapshot(options: RestoreOptions): Promise<Restored> {
@@ -72,7 +69,9 @@ export function checkBump({ bumpRevision, markCompacted }: Bump): void {
 
 /** The revisions that the restored store starts with. @throws OfflineError */
 export function bumped(source: Revisions, { bumpRevision, markCompacted }: Bump): Revisions {
+  // The other half is for the writes that follow.
+  const maxBump = Math.floor(Math.max(MAX_REVISION - source.revision, 0) / 2);
+  if (bumpRevision > maxBump) throw new OfflineError('bad-flags', `--bump-revision is at most ${maxBump}`);
   const revision = source.revision + bumpRevision;
-  if (revision > MAX_REVISION) throw new OfflineError('bad-flags', `revision ${revision} is out of range`);
   return { revision, compactRevision: markCompacted ? revision : source.compactRevision };
 }

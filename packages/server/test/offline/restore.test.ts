@@ -230,6 +230,11 @@ describe('restore', () => {
     expect(readdirSync(dataDirectory).sort()).toEqual(['format', 'lock', 'store', 'wal']);
   });
 
+  test('a bump that leaves too few revisions for the years to come is refused', async () => {
+    const given = options({ bumpRevision: 8e12, markCompacted: true });
+    await expect(restoreSnapshot(given)).rejects.toThrow(/--bump-revision is at most 4398046/);
+  });
+
   test('one of the two alone is refused, as by etcdutl', async () => {
     const message = '--mark-compacted required if --revision-bump > 0';
     await expect(restoreSnapshot(options({ bumpRevision: 5 }))).rejects.toThrow(message);
