@@ -202,12 +202,20 @@ describe('Snapshot', () => {
     });
   });
 
-  test('what a crash left in the folder is removed at start', () => {
+  test('what a crash left in the folder is removed at start, and nothing else', () => {
     const images = join(folder, 'left');
     mkdirSync(images);
-    writeFileSync(join(images, '1.db'), 'half an image');
+    writeFileSync(join(images, 'outgoing-1.tmp'), 'half an image');
+    writeFileSync(join(images, '1.db'), 'a backup');
     new SnapshotFiles(images, running.member.env);
-    expect(existsSync(images)).toBe(false);
+    expect(readdirSync(images)).toEqual(['1.db']);
+  });
+
+  test("a file in the folder's place neither prevents the start nor is removed", () => {
+    const backup = join(folder, 'backup');
+    writeFileSync(backup, 'a backup');
+    new SnapshotFiles(backup, running.member.env);
+    expect(existsSync(backup)).toBe(true);
   });
 
   test('after the end of service streams are refused, and those under way end', async () => {

@@ -6,7 +6,7 @@
  *       format        the folder's format version, as a decimal number
  *       wal/          the log (unless --wal-dir is given); its metadata holds the cluster and member ids
  *       store/        the key-value store
- *       snapshot/     temporary snapshot files; emptied at start-up
+ *       snapshot/     temporary snapshot files, `outgoing-N.tmp`; deleted at start-up
  *       restoring     present while a restore is incomplete
  *
  * A second process gets a `DataFolderError` at once (case 26). An etcd data folder is refused as well.

@@ -1,12 +1,14 @@
 /**
- * Creates temporary snapshot files in the data folder, one per reader. The folder is emptied at start-up,
- * because a crash can leave files behind.
+ * Creates temporary snapshot files in the data folder, one per reader. Those that a crash left behind are
+ * deleted at start-up. Nothing else is, because an operator may keep backups in the same folder.
  */
-import { mkdirSync, rmSync } from 'node:fs';
+import { mkdirSync, readdirSync, rmSync } from 'node:fs';
 import { type FileHandle, open, rm, unlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Store } from '@quorate/mvcc';
 import { type SchedulerEnv, SnapshotFileWriter } from './snapshot-writer.ts';
+
+const FILE_NAME = /^outgoing-\d+\.tmp$/;
 
 export interface SnapshotFile {
   readonly sizeBytes: number;
@@ -24,11 +26,10 @@ export class SnapshotFiles {
   readonly #env: SchedulerEnv;
   #fileCount = 0;
 
-  /** Deletes everything in `path`. */
   constructor(path: string, env: SchedulerEnv) {
     this.#path = path;
     this.#env = env;
-    rmSync(path, { recursive: true, force: true });
+    for (const name of leftoversIn(path)) rmSync(join(path, name), { force: true });
   }
 
   /**
@@ -36,7 +37,7 @@ export class SnapshotFiles {
    * @param done called when the file is complete and open for reading; never after `close`
    */
   create(store: Store, done: (error: Error | null, file: SnapshotFile | null) => void): SnapshotJob {
-    const path = join(this.#path, `${++this.#fileCount}.db`);
+    const path = join(this.#path, `outgoing-${++this.#fileCount}.tmp`);
     let closed = false;
     let release = (): void => {};
     const finish: typeof done = (error, file) => {
@@ -82,6 +83,15 @@ export class SnapshotFiles {
         release();
       },
     };
+  }
+}
+
+function leftoversIn(path: string): string[] {
+  try {
+    return readdirSync(path).filter((name) => FILE_NAME.test(name));
+  } catch {
+    // The folder is made on first use, which also reports what is wrong with it.
+    return [];
   }
 }
 
