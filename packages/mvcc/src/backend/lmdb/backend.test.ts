@@ -119,6 +119,23 @@ test('case-04 what a crash leaves beside the newest generation is removed at the
   destroy();
 });
 
+test("an operator's copy of an older generation is not removed", () => {
+  const { directory, destroy } = withDirectory();
+  for (const name of ['store-000001.mdb', 'store-000001.mdb.bak', 'store-000002.mdb'])
+    writeFileSync(join(directory, name), '');
+  lmdbBackend({ directory, mapSizeBytes });
+  expect(readdirSync(directory).sort()).toEqual(['store-000001.mdb.bak', 'store-000002.mdb']);
+  destroy();
+});
+
+test('a lack of address space is reported with its remedy', () => {
+  const { directory, destroy } = withDirectory();
+  expect(() => lmdbBackend({ directory, mapSizeBytes: 2 ** 50 }).openReader()).toThrow(
+    /cannot reserve 1048576 GiB of address space.*ulimit -v/,
+  );
+  destroy();
+});
+
 test('sizes: pages freed by removals are not in use, and the file keeps them', () => {
   const { directory, destroy } = withDirectory();
   filled(directory);

@@ -1,4 +1,5 @@
 import { statfsSync } from 'node:fs';
+import { constants } from 'node:os';
 import { BackendError } from '../backend.ts';
 
 /** LMDB reports a short write as EIO. This turns it into ENOSPC if the disk is in fact full. */
@@ -10,6 +11,15 @@ export function detectFullDisk(error: BackendError, directory: string): BackendE
 }
 
 const NEARLY_FULL_BYTES = 1 << 20;
+
+/** When LMDB opens a file, ENOMEM means that the map did not fit, however much memory is free. */
+export function openError(error: unknown, path: string, mapSizeBytes: number): BackendError {
+  if ((error as { code?: unknown }).code !== constants.errno.ENOMEM) return backendError(error);
+  const message =
+    `cannot reserve ${Math.ceil(mapSizeBytes / 2 ** 30)} GiB of address space for ${path}: ` +
+    'raise "ulimit -v", or LimitAS under systemd';
+  return new BackendError('ENOMEM', message, { cause: error });
+}
 
 /** Maps LMDB's error numbers and messages to a `BackendError` code. */
 export function backendError(error: unknown): BackendError {

@@ -2,6 +2,9 @@
 import { closeSync, existsSync, fsyncSync, mkdirSync, openSync, readdirSync, rmSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 
+/** Matches whole names, so that an operator's `store-000001.mdb.bak` is never taken for a leftover. */
+const STORE_FILE = /^(store-\d{6}\.(mdb|tmp)|fresh-\w+\.tmp)(-lock)?$/;
+
 /** Whether the folder holds a store. */
 export function hasStore(directory: string): boolean {
   return existsSync(directory) && storeFiles(directory).some((name) => name.endsWith('.mdb'));
@@ -22,7 +25,7 @@ export const fileName = (generation: number): string => `store-${String(generati
 export const stagingPath = (directory: string, name: string): string => join(directory, `fresh-${name}.tmp`);
 
 export function storeFiles(directory: string): string[] {
-  return readdirSync(directory).filter((name) => /^(store-\d{6}\.|fresh-\w+\.tmp)/.test(name));
+  return readdirSync(directory).filter((name) => STORE_FILE.test(name));
 }
 
 /** The generation to open. */

@@ -6,7 +6,7 @@ import { FORMAT_1_TABLES, LOG, TABLE_NAMES } from '../../format/tables.ts';
 import type { TableName } from '../backend.ts';
 import { type Table, writeBytes } from './access.ts';
 import { checkLmdbFile } from './check-file.ts';
-import { backendError } from './errors.ts';
+import { openError } from './errors.ts';
 import { syncPath } from './folder.ts';
 import { reserveLockFile } from './lock-file.ts';
 import { KEY_IN_PLACE, VALUE_IN_PLACE } from './log-scan.ts';
@@ -58,6 +58,6 @@ export function openFile(path: string, mapSizeBytes: number, noSync = false): Lm
     return { root, tables, log: log as unknown as Database<null, number> };
   } catch (error) {
     void root?.close();
-    throw backendError(error);
+    throw openError(error, path, mapSizeBytes);
   }
 }
