@@ -61,6 +61,8 @@ export class Backup implements MetricsSource {
   #newestSnapshot: Snapshot | null = null;
   #listedBytes = 0;
   #bytesSinceListing = 0;
+  /** When the newest snapshot was first listed, by the monotonic clock. */
+  #newestSinceMs = 0;
 
   /** Starts at once. The member must have been started with `maxLogBacklogBytes`. */
   constructor(member: Member, options: BackupOptions) {
@@ -221,7 +223,9 @@ export class Backup implements MetricsSource {
 
   async #list({ name, older }: OpenStream): Promise<Stream> {
     const stream = await listStream(this.#storage, name, older.otherNames);
-    this.#newestSnapshot = stream.snapshots.at(-1) ?? null;
+    const newest = stream.snapshots.at(-1) ?? null;
+    if (newest?.path !== this.#newestSnapshot?.path) this.#newestSinceMs = this.#member.env.monotonicMs();
+    this.#newestSnapshot = newest;
     this.#listedBytes = totalBytes([...stream.snapshots, ...stream.segments, ...older.stretches]);
     this.#bytesSinceListing = 0;
     return stream;
@@ -230,7 +234,8 @@ export class Backup implements MetricsSource {
   /** Resolves with what is left. */
   async #expire(open: OpenStream, stream: Stream): Promise<Stream> {
     const { stretches } = open.older;
-    const kept = oldestToKeep(stream, stretches, this.#options.policy, this.#member.env.wallMs());
+    const newestAgeMs = this.#member.env.monotonicMs() - this.#newestSinceMs;
+    const kept = oldestToKeep(stream, stretches, this.#options.policy, newestAgeMs);
     if (kept === null) return stream;
     const paths = expiredPaths(stream, kept);
     await this.#remove(paths);

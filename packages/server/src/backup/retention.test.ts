@@ -19,7 +19,7 @@ const snapshot = (at: number) => [`snapshot-${at}-${at}-${at}-1`, `part-00000000
 const log = (first: number, last = first) => `log-${first}-${last}-${last}-${last}`;
 const FILES = [...[10, 20, 30].flatMap(snapshot), log(11, 20), log(21, 35), log(36, 40), 'notes.txt'];
 const expired = (stream: Stream, policy: object) =>
-  expiredPaths(stream, oldestToKeep(stream, [], { ...FOREVER, ...policy }, 40)!);
+  expiredPaths(stream, oldestToKeep(stream, [], { ...FOREVER, ...policy }, 10)!);
 
 test.each([
   [{}, []],
@@ -42,7 +42,19 @@ test.each([
     { index: 20, bytes: 1_000, nextIndex: 21 },
     { index: 25, bytes: 300, nextIndex: 26 },
   ];
-  expect(oldestToKeep(stream, older, { ...FOREVER, retentionBytes }, 40)?.index).toBe(index);
+  expect(oldestToKeep(stream, older, { ...FOREVER, retentionBytes }, 10)?.index).toBe(index);
+});
+
+test.each([
+  ['is right', [100, 110, 120, 130, 140, 150], 3],
+  ['jumps ahead', [100, 110, 120, 130, 140, 9_000], 3],
+  ['was ahead lately', [100, 110, 120, 9_000, 140, 150], 2],
+  ['was ahead long ago', [100, 9_000, 120, 130, 140, 150], 3],
+  ['was behind lately', [100, 110, 120, 0, 140, 150], 3],
+])('history is kept for its time if the wall clock %s', (_, times, position) => {
+  const stream = streamOf(times.map((timeMs, index) => `snapshot-${index}-${index}-${timeMs}-0`));
+  const policy = { ...FOREVER, snapshotIntervalMs: 10, retentionMs: 20 };
+  expect(oldestToKeep(stream, [], policy, 0)).toBe(stream.snapshots[position]);
 });
 
 test('a snapshot that lacks a part does not replace an older one; leftovers are deleted', () => {

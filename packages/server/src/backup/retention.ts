@@ -41,12 +41,13 @@ export function needsSnapshot(stream: Stream, index: number, policy: BackupPolic
 /**
  * The snapshot before which everything may be deleted: the newest, at the latest. Null if none is complete.
  * @param older the log that is not in `stream`
+ * @param newestAgeMs the age of the newest snapshot, by a monotonic clock
  */
 export function oldestToKeep(
   { snapshots, segments }: Stream,
   older: readonly Stretch[],
   policy: BackupPolicy,
-  nowMs: number,
+  newestAgeMs: number,
 ): Snapshot | null {
   const log = [...older, ...segments];
   const bytesFrom = ({ index }: Snapshot): number =>
@@ -54,11 +55,21 @@ export function oldestToKeep(
     totalBytes(log.filter((piece) => piece.index > index));
   const usable = snapshots.filter(({ hasAllParts }) => hasAllParts);
   const oldest = usable.find((snapshot, position) => {
-    const next = usable[position + 1];
-    if (next === undefined) return true;
-    return next.timeMs > nowMs - policy.retentionMs && bytesFrom(snapshot) <= policy.retentionBytes;
+    const later = usable.slice(position + 1);
+    if (later.length === 0) return true;
+    const nextAgeMs = spanMs(later, policy) + newestAgeMs;
+    return nextAgeMs < policy.retentionMs && bytesFrom(snapshot) <= policy.retentionBytes;
   });
   return oldest ?? null;
+}
+
+/**
+ * The time from the first snapshot to the last. The wall clock that stamped them may have jumped either way,
+ * so each step counts as no less than nothing and no more than one interval.
+ */
+function spanMs(snapshots: readonly Snapshot[], { snapshotIntervalMs }: BackupPolicy): number {
+  const steps = snapshots.slice(1).map(({ timeMs }, previous) => timeMs - snapshots[previous]!.timeMs);
+  return steps.reduce((sum, stepMs) => sum + Math.min(Math.max(stepMs, 0), snapshotIntervalMs), 0);
 }
 
 /**

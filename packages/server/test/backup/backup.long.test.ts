@@ -5,6 +5,8 @@ import { FileBuilder, readRecords } from '../../src/backup/format.ts';
 import { listBackup, verifyBackup } from '../../src/offline/index.ts';
 import { eventually, Rig, stateOf } from './rig.ts';
 
+const DAY_MS = 24 * 60 * 60_000;
+
 const revision = (revision: number) => ({ kind: 'revision', revision }) as const;
 const time = (timeMs: number) => ({ kind: 'time', timeMs }) as const;
 const problems = async (rig: Rig) => (await verifyBackup(rig.source)).problems;
@@ -248,7 +250,7 @@ describe('interruptions', () => {
   });
 
   test('history expires while a snapshot is stuck in a full storage, and its parts stay', async () => {
-    const rig = await withSegments(1, {}, { retentionMs: 5_000 });
+    const rig = await withSegments(1, {}, { retentionMs: DAY_MS });
     await rig.nextSnapshot();
     for (let number = 0; number < 6; number++) await rig.put('big', 'x'.repeat(1_000_000));
     rig.storage.refuses = /part-.*-1$/;
@@ -259,7 +261,7 @@ describe('interruptions', () => {
     const orphan = `${name}/part-000000000001-1-7`;
     await rig.storage.put(orphan, Buffer.of(1));
     await eventually(async () => expect(await rig.storage.get(orphan)).toBeNull());
-    rig.timeMs += 5_000;
+    rig.skippedMs += DAY_MS;
     await eventually(async () => expect((await rig.stream()).snapshots).toHaveLength(1));
     rig.storage.refuses = null;
     await eventually(async () => expect((await rig.stream()).snapshots.at(-1)?.revision).toBe(8));
@@ -307,14 +309,23 @@ describe('interruptions', () => {
 });
 
 test('small segments are merged, and old history expires', async () => {
-  const rig = await withSegments(9, {}, { retentionMs: 5_000 });
+  const rig = await withSegments(9, {}, { retentionMs: DAY_MS });
   await eventually(async () => expect((await rig.stream()).segments.length).toBeLessThan(4));
   expect((await rig.restore(revision(5))).state.keys).toHaveLength(4);
   await rig.nextSnapshot();
-  rig.timeMs += 5_000;
+  await rig.maintained();
+  rig.skippedMs += DAY_MS;
   await eventually(async () => expect(await rig.storage.list()).toHaveLength(3));
   expect(await problems(rig)).toEqual([]);
   expect((await rig.restore()).state).toEqual(stateOf(rig.member.store));
+});
+
+test('a jump of the wall clock erases no history', async () => {
+  const rig = await withSegments(2, {}, { retentionMs: DAY_MS });
+  await rig.nextSnapshot();
+  rig.timeMs += 365 * DAY_MS;
+  await rig.maintained();
+  expect((await rig.restore(revision(2))).state.keys).toHaveLength(1);
 });
 
 describe('the log before the newest snapshot', () => {

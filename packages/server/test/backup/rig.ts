@@ -60,6 +60,8 @@ export class Rig {
   readonly storage = new FaultyStorage(this.source.location);
   readonly warnings: string[] = [];
   timeMs = 1_000_000;
+  /** Added to the monotonic clock. */
+  skippedMs = 0;
   hasRoom = true;
   member!: Member;
   stop = async (): Promise<void> => {};
@@ -89,7 +91,7 @@ export class Rig {
     const env: Env = {
       ...member.env,
       wallMs: () => this.timeMs,
-      monotonicMs: () => member.env.monotonicMs() * SPEED,
+      monotonicMs: () => member.env.monotonicMs() * SPEED + this.skippedMs,
       setTimer: (delayMs, callback) => member.env.setTimer(delayMs / speed, callback),
     };
     const hurried = new Proxy(member, {
