@@ -25,7 +25,7 @@ import { RefusalMetrics } from './http/metrics/refusals.ts';
 import { serviceMetrics, trafficMetrics } from './http/metrics/server.ts';
 import { startAutoCompaction } from './member/auto-compaction.ts';
 import { AutoSpace } from './member/auto-space.ts';
-import { confirmPublished, whenJoined } from './member/joined.ts';
+import { whenJoined } from './member/joined.ts';
 import type { Member } from './member/member.ts';
 import type { MemberConfig, World } from './member/member-config.ts';
 import { startMember } from './member/start-member.ts';
@@ -180,15 +180,11 @@ async function serve(config: ServerConfig, world: World, tls: ServerTls): Promis
   }
 }
 
-/**
- * A leader also waits until they are published, so that its first client is not sent to the ports of an
- * earlier run. Any other member may be waiting for peers that are started after it.
- */
-async function advertiseBoundPorts({ member, addresses }: Server, config: ServerConfig): Promise<void> {
-  const { advertiseClientUrls, listenClientUrls } = config;
-  member.advertise(advertiseClientUrls.map((url) => withBoundPort(url, listenClientUrls, addresses)));
-  const deadlineMs = member.env.monotonicMs() + member.limits.requestTimeoutMs;
-  if (member.isLeader) await new Promise((resolve) => confirmPublished(member, deadlineMs, resolve));
+function advertiseBoundPorts({ member, addresses }: Server, config: ServerConfig): Promise<void> {
+  const urls = config.advertiseClientUrls.map((url) =>
+    withBoundPort(url, config.listenClientUrls, addresses),
+  );
+  return new Promise((resolve) => member.advertise(urls, resolve));
 }
 
 /**

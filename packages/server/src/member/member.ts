@@ -296,10 +296,15 @@ export class Member {
     this.#lifecycle.leave();
   }
 
-  /** Publishes client URLs that were not known at start-up. */
-  advertise(clientUrls: readonly string[]): void {
+  /**
+   * Publishes client URLs that were not known at start-up.
+   * @param done called when a leader has tried, so that its first client is not sent to the ports of an earlier
+   *   run. Any other member calls it at once, because it may be waiting for peers that are started after it.
+   */
+  advertise(clientUrls: readonly string[], done: () => void): void {
     this.#clientUrls = clientUrls;
-    this.#maybePublish();
+    if (this.isLeader) this.#publish(clientUrls, done);
+    else done();
   }
 
   /** Logs a line that carries this member's id. */
@@ -681,15 +686,19 @@ export class Member {
   /** Publishes this member's name and client URLs to the cluster. A failure is retried on the next tick. */
   #maybePublish(): void {
     if (this.#isPublishing || this.#lifecycle.phase !== 'serving' || this.leader === NONE) return;
+    if (this.#clientUrls === null || this.isPublished) return;
+    if (this.#state.members.get(this.memberId) !== null) this.#publish(this.#clientUrls);
+  }
+
+  #publish(clientUrls: readonly string[], done?: () => void): void {
     const { memberId } = this;
-    const clientUrls = this.#clientUrls;
-    if (clientUrls === null || this.isPublished || this.#state.members.get(memberId) === null) return;
     const { name } = this.config;
     this.#isPublishing = true;
     // A new cluster would otherwise answer without a version until the next tick.
     this.#versionMonitor.tick(this.env.monotonicMs());
     this.proposeInternal({ kind: 'member-attributes', memberId, name, clientUrls }, NO_DEADLINE, () => {
       this.#isPublishing = false;
+      done?.();
     });
   }
 
