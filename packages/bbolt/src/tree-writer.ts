@@ -31,6 +31,8 @@ interface Level {
 }
 
 const NOTHING = new Uint8Array(0);
+/** Of every branch, however long its keys: bbolt merges a page that has shrunk with a sibling. */
+const MIN_CHILDREN = 2;
 
 export class TreeWriter {
   readonly #output: PageOutput;
@@ -55,34 +57,32 @@ export class TreeWriter {
 
   /** Writes what is left. @returns the root's page id */
   finish(): number {
-    for (let height = 0; ; height++) {
-      const level = this.#levels[height]!;
-      const isTop = height === this.#levels.length - 1;
-      // A single child needs no branch above it.
-      if (isTop && height > 0 && level.elements.length === 1) return level.elements[0]!.tag;
-      // Copy the key: it may be a view of a large buffer, and branches are long-lived.
-      const key = new Uint8Array(level.elements[0]?.key ?? NOTHING);
-      const id = this.#write(height);
-      if (isTop) return id;
-      this.#add(height + 1, { key, value: NOTHING, tag: id });
-    }
+    let height = 0;
+    while (height < this.#levels.length - 1) this.#promote(height++);
+    return this.#write(height);
   }
 
   #add(height: number, element: Element): void {
     if (height === this.#levels.length) this.#levels.push({ elements: [], bytes: 0 });
     const level = this.#levels[height]!;
-    const bytes = ELEMENT_BYTES + element.key.length + element.value.length;
     const { length } = level.elements;
-    // A branch needs at least two children, however long their keys, or the tree would never reach a root.
-    const least = height === 0 ? 1 : 2;
-    const full = PAGE_HEADER_BYTES + level.bytes + bytes > this.#output.pageBytes;
-    if (length >= least && (full || length === MAX_COUNT)) {
-      const key = new Uint8Array(level.elements[0]!.key);
-      const id = this.#write(height);
-      this.#add(height + 1, { key, value: NOTHING, tag: id });
+    const bytes = PAGE_HEADER_BYTES + level.bytes + sizeOf(element);
+    const full = bytes > this.#output.pageBytes || length === MAX_COUNT;
+    if (full && height === 0 && length > 0) this.#promote(height);
+    if (full && height > 0 && length > MIN_CHILDREN) {
+      // The next branch may get no element after this one, so it starts with the last child of the full one.
+      const last = pop(level);
+      this.#promote(height);
+      push(level, last);
     }
-    level.elements.push(element);
-    level.bytes += bytes;
+    push(level, element);
+  }
+
+  /** Writes the page of one level and adds it to the level above. */
+  #promote(height: number): void {
+    // Copy the key: it may be a view of a large buffer, and branches are long-lived.
+    const key = new Uint8Array(this.#levels[height]!.elements[0]!.key);
+    this.#add(height + 1, { key, value: NOTHING, tag: this.#write(height) });
   }
 
   /** Writes the page of one level and empties it. @returns its id */
@@ -96,6 +96,21 @@ export class TreeWriter {
     level.bytes = 0;
     return nextId;
   }
+}
+
+function sizeOf({ key, value }: Element): number {
+  return ELEMENT_BYTES + key.length + value.length;
+}
+
+function push(level: Level, element: Element): void {
+  level.elements.push(element);
+  level.bytes += sizeOf(element);
+}
+
+function pop(level: Level): Element {
+  const element = level.elements.pop()!;
+  level.bytes -= sizeOf(element);
+  return element;
 }
 
 function encodePage(id: number, level: Level, flags: number, bytes: number, pages: number): Uint8Array {

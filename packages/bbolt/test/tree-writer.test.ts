@@ -1,8 +1,30 @@
-/** Which rows the tree writer retains while it writes a large bucket. */
+/** The shape of the trees that the writer makes, and which rows it retains meanwhile. */
 import { expect, test } from 'vitest';
 import { BoltFile, bytesSource } from '../src/index.ts';
 import { encodeMetaPage } from '../src/meta.ts';
 import { TreeWriter } from '../src/tree-writer.ts';
+import { writeTree } from './support.ts';
+
+/** Checks what bbolt relies on when it changes a tree. @returns the first key and the height of the page */
+function checkShape(file: BoltFile, id: number): { firstKey: Uint8Array; height: number } {
+  const page = file.pages.page(id);
+  expect(page.count).toBeGreaterThanOrEqual(page.isLeaf ? 1 : 2);
+  if (page.isLeaf) return { firstKey: page.key(0), height: 0 };
+  const children = Array.from({ length: page.count }, (_, at) => checkShape(file, page.child(at)!));
+  const { height } = children[0]!;
+  expect(children).toEqual(children.map((_, at) => ({ firstKey: page.key(at), height })));
+  return { firstKey: page.key(0), height: height + 1 };
+}
+
+test.each([100, 200, 600])('every branch has two children or more, with keys of %i bytes', (keyBytes) => {
+  const rows: Record<string, string> = {};
+  for (let count = 1; count <= 40; count++) {
+    // A row fills a leaf.
+    rows[String(count).padStart(keyBytes, '0')] = 'v'.repeat(300);
+    const file = new BoltFile(bytesSource(writeTree({ rows }, 512)));
+    checkShape(file, file.bucket('rows')!.rootPageId);
+  }
+});
 
 test("once its page is written a row is its owner's again: branches keep copies of keys, not views of rows", () => {
   const pageBytes = 512;
