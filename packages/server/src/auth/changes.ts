@@ -117,7 +117,7 @@ export function applyAuthChange(auth: AuthStore, transaction: WriteTransaction, 
       break;
     case 'RoleGrantPermission': {
       const granted = request.perm ?? refuse('PERMISSION_NOT_GIVEN');
-      if (granted.key.length === 0 || !holdsKeys(granted)) refuse('INVALID_AUTH_MANAGEMENT');
+      if (!holdsKeys(granted)) refuse('INVALID_AUTH_MANAGEMENT');
       const held = permissionsOf(request.name);
       const permissions = held.map((old) => (isSameRange(old, granted) ? granted : old));
       if (!permissions.includes(granted)) permissions.push(granted);

@@ -1,4 +1,5 @@
 /** A set of keys, kept as sorted disjoint intervals so that a question about it is one binary search. */
+import { successor } from '@quorate/mvcc';
 
 /** As on the wire: an empty `rangeEnd` means the one key, a single zero byte means "from `key` on". */
 export interface WireRange {
@@ -19,7 +20,7 @@ export class KeyRanges {
   constructor(ranges: readonly WireRange[]) {
     const sorted = ranges.filter(holdsKeys).sort((a, b) => compareKeys(a.key, b.key));
     for (const { key, rangeEnd } of sorted) {
-      const end = rangeEnd.length === 0 ? Buffer.concat([key, Uint8Array.of(0)]) : endOf(rangeEnd);
+      const end = rangeEnd.length === 0 ? successor(key) : endOf(rangeEnd);
       const last = this.#intervals.at(-1);
       if (last === undefined || !reaches(last.end, key)) this.#intervals.push({ start: key, end });
       else if (!reaches(last.end, end)) last.end = end;
@@ -42,8 +43,12 @@ export class KeyRanges {
   }
 }
 
-/** False for a range that ends where it begins, or before. */
+/**
+ * False for a range that ends where it begins, or before. Also for an empty key, which old releases of etcd
+ * stored in permissions: etcd sorts it after every other.
+ */
 export function holdsKeys({ key, rangeEnd }: WireRange): boolean {
+  if (key.length === 0) return false;
   return rangeEnd.length === 0 || endOf(rangeEnd) === null || compareKeys(key, rangeEnd) < 0;
 }
 

@@ -43,6 +43,10 @@ it('sem-141 a union of ranges covers what a look at every key says (GHSA-xg4h)',
   fc.assert(property, { numRuns: 5_000 });
 });
 
+it('a permission with an empty key, which old releases of etcd stored, grants nothing', () => {
+  for (const granted of ['..', '..b']) expect(new KeyRanges([keys(granted)]).covers(keys('a'))).toBe(false);
+});
+
 function randomRange(random: Random): string {
   const at = random.int(BOUNDS.length);
   return random.chance(0.4) ? random.pick(KEYS) : `${BOUNDS[at]}..${BOUNDS[at + random.between(1, 7)] ?? ''}`;
