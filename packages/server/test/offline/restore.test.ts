@@ -213,6 +213,16 @@ describe('restore', () => {
     });
   });
 
+  test('a snapshot taken before the next write has the raised revision, and the same keys', async () => {
+    const given = options({ bumpRevision: 1_000, markCompacted: true });
+    const { revision } = await restoreSnapshot(given);
+    const path = join(folder, 'raised.db');
+    writeFileSync(path, await withRestored(given, imageOf));
+    const { totalKey } = await snapshotStatus(snapshot);
+    expect(await snapshotStatus(path)).toMatchObject({ revision, totalKey });
+    expect(await hashFile(path, 0)).toMatchObject(await withRestored(given, (found) => hashOf(found, 0)));
+  });
+
   test('until it is whole the folder says so, and then no more', async () => {
     const { dataDirectory } = options();
     const { initialCluster: initialMembers } = options();

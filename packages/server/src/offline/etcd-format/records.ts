@@ -18,7 +18,16 @@ export function rowOfRecord(record: SnapshotRecord): Row {
 }
 
 /**
- * @returns a null `record` for the empty row that `etcdutl snapshot restore --bump-revision` writes
+ * Stands for a revision that has no record, because etcd's tools take a file's revision from its last row.
+ * `etcdutl snapshot restore --bump-revision` writes an empty put, which etcd counts as a key and hashes. A
+ * tombstone is neither counted nor, at the compact revision, hashed.
+ */
+export function emptyRow(main: number): Row {
+  return { key: encodeRevisionKey(main, 0, true), value: new Uint8Array(0) };
+}
+
+/**
+ * @returns a null `record` for an empty row, ours or etcdutl's
  * @throws RangeError if the row's key is not a revision, or a tombstone has no key
  */
 export function recordOfRow(row: Row): { readonly main: number; readonly record: SnapshotRecord | null } {

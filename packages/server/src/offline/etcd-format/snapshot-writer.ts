@@ -10,7 +10,7 @@ import { Worker } from 'node:worker_threads';
 import type { StoreSnapshot } from '@quorate/mvcc';
 import type { Env } from '../../env.ts';
 import { packRows } from './packed-rows.ts';
-import { rowOfRecord } from './records.ts';
+import { emptyRow, rowOfRecord } from './records.ts';
 import { Bucket, type Row } from './schema.ts';
 import { smallBuckets } from './small-buckets.ts';
 import type { FromWorker, ToWorker } from './snapshot-worker.ts';
@@ -84,6 +84,8 @@ export class SnapshotFileWriter {
   #writeRecords(end: () => void): void {
     const { snapshot, appliedIndex, env } = this.#options;
     let seenIndex = appliedIndex();
+    // A new store is at revision 1 without any record.
+    let writtenRevision = 1;
     const next = (): void => {
       const index = appliedIndex();
       if (index === seenIndex) env.afterPoll(slice);
@@ -95,10 +97,12 @@ export class SnapshotFileWriter {
       try {
         const records = snapshot.readRecords(SLICE_BYTES);
         if (records.length === 0) {
+          if (writtenRevision < snapshot.revision) this.#writeRows([emptyRow(snapshot.revision)]);
           end();
           return;
         }
         this.#writeRows(records.map(rowOfRecord));
+        writtenRevision = records.at(-1)!.main;
       } catch (error) {
         this.#end(error as Error, 0);
         return;
