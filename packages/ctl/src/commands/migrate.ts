@@ -21,7 +21,10 @@ export const fromEtcd: Run = async (context, line) => {
       etcdWalDirectory: etcdWalDirectory === '' ? null : etcdWalDirectory,
     }),
   );
-  const { replayedEntries } = migrated;
-  const replayed = replayedEntries === 0 ? '' : ` (${replayedEntries} entries replayed from its log)`;
+  const { replayedEntries, unconfirmedEntries } = migrated;
+  const unconfirmed =
+    unconfirmedEntries === 0 ? '' : `, ${unconfirmedEntries} of them not marked as committed`;
+  const replayed =
+    replayedEntries === 0 ? '' : ` (${replayedEntries} entries replayed from its log${unconfirmed})`;
   logNewMember(context, `migrated ${etcdDirectory} to ${target.dataDirectory}${replayed}`, migrated);
 };

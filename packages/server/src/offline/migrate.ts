@@ -5,6 +5,9 @@
  * Even a clean stop of 3.4 leaves some: it saves that index only when keys, users or roles change. If an
  * entry cannot be replayed (a change to users or roles, or to keys while authentication is on), the migration
  * is refused rather than losing it. The membership comes from the flags.
+ *
+ * The log is replayed to its end, as a new leader would commit it. The saved commit index is no limit: etcd
+ * acknowledges a write without syncing that index.
  */
 
 import { statSync } from 'node:fs';
@@ -37,6 +40,8 @@ export interface MigrateOptions extends NewFolder, ClusterPlan {
 export interface Migrated extends Restored {
   /** Entries after the database's applied index. That of etcd 3.4 may have reflected them already. */
   readonly replayedEntries: number;
+  /** Those of them after the saved commit index. etcd may or may not have acknowledged them. */
+  readonly unconfirmedEntries: number;
 }
 
 interface Step {
@@ -98,8 +103,16 @@ export async function migrateFromEtcd(options: MigrateOptions): Promise<Migrated
       });
       const { clusterId, memberId } = cluster;
       const { authEnabled } = database;
-      const replayedEntries = steps.filter(({ operation }) => operation !== null).length;
-      return { clusterId, memberId, revision, compactRevision, authEnabled, replayedEntries };
+      const replayed = steps.filter(({ operation }) => operation !== null);
+      return {
+        clusterId,
+        memberId,
+        revision,
+        compactRevision,
+        authEnabled,
+        replayedEntries: replayed.length,
+        unconfirmedEntries: replayed.filter(({ index }) => index > log.commit).length,
+      };
     });
   } finally {
     lock.release();
@@ -119,10 +132,7 @@ function planReplay(database: EtcdDatabase, log: EtcdLog): Step[] {
       `entry ${log.commit} is committed, and the log ends at ${appliedIndex + log.entries.length}: ${REMEDY}`,
     );
   }
-  // A sole voter's whole log is committed. Otherwise only the saved commit index can be trusted.
-  const alone = database.voterCount === 1 && log.entries.every(({ type }) => type === 0);
-  const committed = alone ? log.entries : log.entries.filter(({ index }) => index <= log.commit);
-  return committed.map(({ index, term, type, data }): Step => {
+  return log.entries.map(({ index, term, type, data }): Step => {
     if (type !== 0) return { index, term, operation: null };
     const meaning = translateEntry(data);
     if (meaning.kind === 'nothing' || (meaning.kind === 'auth-enable' && database.authEnabled))

@@ -43,7 +43,6 @@ const requests =
 
 /** An etcd that has applied entry 3 of a log: the put of `a`, with lease 1. */
 function etcd(source: {
-  voters: number;
   auth?: boolean;
   scheduledCompact?: number;
   log: (log: LogWriter) => void;
@@ -53,10 +52,6 @@ function etcd(source: {
   mkdirSync(join(etcdDirectory, 'member/wal'));
   const keyValue = (revision: number, version: number) =>
     Buffer.from([0x0a, 1, 0x61, 0x10, 2, 0x18, revision, 0x20, version, 0x2a, 1, 0x76, 0x30, 1]);
-  const members: Rows = Array.from({ length: source.voters }, (_, i) => [
-    text(`${i + 1}`),
-    text(`{"id":${i + 1},"peerURLs":["http://h:${i}"]}`),
-  ]);
   const scheduled: Rows =
     source.scheduledCompact === undefined
       ? []
@@ -68,7 +63,6 @@ function etcd(source: {
       [encodeRevisionKey(3, 0, false), keyValue(3, 2)],
     ],
     lease: [[encodeUint64(1), Buffer.from([...field(0x08, 1), ...field(0x10, 60)])]],
-    members,
     meta: [[text('consistent_index'), encodeUint64(3)], ...scheduled],
   });
   const log = new LogWriter(join(etcdDirectory, 'member/wal'));
@@ -109,9 +103,8 @@ async function leasesOf(options: MigrateOptions): Promise<bigint[]> {
 }
 
 describe('what is replayed', () => {
-  test('alone, a member has committed all that its log has', async () => {
+  test('what the log has after the applied index', async () => {
     const options = etcd({
-      voters: 1,
       log: (log) =>
         void log
           .record(2, entry(4, 2, []))
@@ -126,27 +119,30 @@ describe('what is replayed', () => {
     expect(await keysOf(options)).toEqual(['a@3', 'b@4']);
   });
 
-  test('among others, only what it was told is committed', async () => {
+  test('also what follows the saved commit index, which etcd may have acknowledged', async () => {
     const options = etcd({
-      voters: 3,
       log: (log) =>
         void log
           .record(2, entry(4, 2, put('b')))
           .record(2, entry(5, 2, put('c')))
           .record(3, state(4)),
     });
-    expect(await migrateFromEtcd(options)).toMatchObject({ revision: 4, replayedEntries: 1 });
-    expect(await keysOf(options)).toEqual(['a@3', 'b@4']);
+    expect(await migrateFromEtcd(options)).toMatchObject({
+      revision: 5,
+      replayedEntries: 2,
+      unconfirmedEntries: 1,
+    });
+    expect(await keysOf(options)).toEqual(['a@3', 'b@4', 'c@5']);
   });
 
   test('a log that was just cut lacks nothing', async () => {
-    const options = etcd({ voters: 1, log: (log) => void log.record(3, state(3)).cut(4) });
+    const options = etcd({ log: (log) => void log.record(3, state(3)).cut(4) });
     expect(await migrateFromEtcd(options)).toMatchObject({ revision: 3, replayedEntries: 0 });
     expect(await keysOf(options)).toEqual(['a@3']);
   });
 
   test('with nothing to replay authentication is no obstacle', async () => {
-    const options = etcd({ voters: 1, auth: true, log: (log) => void log.record(2, entry(4, 2, [])) });
+    const options = etcd({ auth: true, log: (log) => void log.record(2, entry(4, 2, [])) });
     expect(await migrateFromEtcd(options)).toMatchObject({
       revision: 3,
       replayedEntries: 0,
@@ -157,14 +153,14 @@ describe('what is replayed', () => {
   test('authentication that the database has on already is not to be switched on again', async () => {
     // etcd 3.4 does not note that entry as applied, however cleanly it stops.
     const enabled = union(AUTH_ENABLE, Buffer.alloc(0));
-    const options = etcd({ voters: 1, auth: true, log: (log) => void log.record(2, entry(4, 2, enabled)) });
+    const options = etcd({ auth: true, log: (log) => void log.record(2, entry(4, 2, enabled)) });
     expect(await migrateFromEtcd(options)).toMatchObject({ replayedEntries: 0, authEnabled: true });
   });
 
   test('with authentication on, entries that change no key and that the database reflects', async () => {
     // What etcd 3.4 leaves after a clean stop.
     const log = requests(grant(1n), grant(2n), revoke(2n), compact(3n), remove('missing'));
-    const options = etcd({ voters: 1, auth: true, scheduledCompact: 3, log });
+    const options = etcd({ auth: true, scheduledCompact: 3, log });
     expect(await migrateFromEtcd(options)).toMatchObject({
       revision: 3,
       compactRevision: 3,
@@ -175,13 +171,13 @@ describe('what is replayed', () => {
   });
 
   test('with authentication on, entries that change no key and are in the log alone', async () => {
-    const options = etcd({ voters: 1, auth: true, log: requests(grant(2n), compact(3n)) });
+    const options = etcd({ auth: true, log: requests(grant(2n), compact(3n)) });
     expect(await migrateFromEtcd(options)).toMatchObject({ revision: 3, compactRevision: 3 });
     expect(await leasesOf(options)).toEqual([1n, 2n]);
   });
 
   test('a compaction that was only planned is done', async () => {
-    const options = etcd({ voters: 1, scheduledCompact: 3, log: () => {} });
+    const options = etcd({ scheduledCompact: 3, log: () => {} });
     expect(await migrateFromEtcd(options)).toMatchObject({ revision: 3, compactRevision: 3 });
     await withStore(join(options.dataDirectory, 'store'), async (store) => {
       await new Promise<void>((resolve) => store.whenCompacted(3, () => resolve()));
@@ -192,47 +188,41 @@ describe('what is replayed', () => {
 });
 
 test('folders that end at different entries give different clusters', async () => {
-  const clusterIdAt = async (commit: number) => {
-    const log = (log: LogWriter) => void log.record(2, entry(4, 2, put('b'))).record(3, state(commit));
-    return (await migrateFromEtcd(etcd({ voters: 3, log }))).clusterId;
-  };
-  const clusterId = await clusterIdAt(4);
-  expect(await clusterIdAt(4)).toBe(clusterId);
-  expect(await clusterIdAt(3)).not.toBe(clusterId);
+  const clusterIdAfter = async (...list: Uint8Array[]) =>
+    (await migrateFromEtcd(etcd({ log: requests(...list) }))).clusterId;
+  const clusterId = await clusterIdAfter(put('b'));
+  expect(await clusterIdAfter(put('b'))).toBe(clusterId);
+  expect(await clusterIdAfter()).not.toBe(clusterId);
 });
 
 describe('what stops a migration', () => {
   const cases: [string, Parameters<typeof etcd>[0], RegExp][] = [
     [
       'a change of users that is in the log alone',
-      { voters: 1, log: (log) => void log.record(2, entry(4, 2, union(AUTH_ENABLE, Buffer.alloc(0)))) },
+      { log: (log) => void log.record(2, entry(4, 2, union(AUTH_ENABLE, Buffer.alloc(0)))) },
       /entry 4 of the log, which switches authentication on, cannot be replayed: start etcd, put one key .* or use "snapshot save"/,
     ],
     [
       'a write with authentication on',
-      { voters: 1, auth: true, log: (log) => void log.record(2, entry(4, 2, put('b'))) },
+      { auth: true, log: (log) => void log.record(2, entry(4, 2, put('b'))) },
       /entry 4 of the log changes keys, and etcd may have denied it: start etcd, put one key as root/,
     ],
     [
       'a deletion with authentication on',
-      { voters: 1, auth: true, log: requests(grant(2n), remove('a')) },
+      { auth: true, log: requests(grant(2n), remove('a')) },
       /entry 5 of the log changes keys/,
     ],
     [
       'the revocation of a lease that has keys, with authentication on',
-      { voters: 1, auth: true, log: requests(revoke(1n)) },
+      { auth: true, log: requests(revoke(1n)) },
       /entry 4 of the log changes keys/,
     ],
     [
       'a commit that the log does not reach',
-      { voters: 3, log: (log) => void log.record(2, entry(4, 2, [])).record(3, state(6)) },
+      { log: (log) => void log.record(2, entry(4, 2, [])).record(3, state(6)) },
       /entry 6 is committed, and the log ends at 4: start etcd, put one key/,
     ],
-    [
-      'a gap in the log',
-      { voters: 1, log: (log) => void log.record(2, entry(5, 2, [])) },
-      /the log lacks entry 4/,
-    ],
+    ['a gap in the log', { log: (log) => void log.record(2, entry(5, 2, [])) }, /the log lacks entry 4/],
   ];
   test.each(cases)('%s', async (_, source, message) => {
     const options = etcd(source);
@@ -241,7 +231,7 @@ describe('what stops a migration', () => {
   });
 
   test('case-25 a database that is ahead of its log', async () => {
-    const options = etcd({ voters: 1, log: (log) => void log.record(2, entry(2, 2, [])) });
+    const options = etcd({ log: (log) => void log.record(2, entry(2, 2, [])) });
     await expect(migrateFromEtcd(options)).rejects.toThrow(
       'the database has applied entry 3, the log ends at 2: they do not belong together',
     );

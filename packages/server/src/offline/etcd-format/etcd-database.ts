@@ -97,13 +97,6 @@ export class EtcdDatabase {
     return this.file.bucket(Bucket.auth)?.get(Buffer.from('authEnabled'))?.[0] === 1;
   }
 
-  get voterCount(): number {
-    let count = 0;
-    for (const { value } of this.file.bucket(Bucket.members)?.entries() ?? [])
-      if (!Buffer.from(value).includes('"isLearner":true')) count++;
-    return count;
-  }
-
   /**
    * Copies everything except the membership into `builder`.
    * @returns the latest revision
