@@ -298,8 +298,9 @@ export class Member {
 
   /**
    * Publishes client URLs that were not known at start-up.
-   * @param done called when a leader has tried, so that its first client is not sent to the ports of an earlier
-   *   run. Any other member calls it at once, because it may be waiting for peers that are started after it.
+   * @param done called when a leader has tried, so that its first client is not sent to the ports of an
+   *   earlier run. Any other member calls it at once, because it may be waiting for peers that are started
+   *   after it.
    */
   advertise(clientUrls: readonly string[], done: () => void): void {
     this.#clientUrls = clientUrls;
