@@ -49,27 +49,23 @@ export function oldestToKeep(
   policy: BackupPolicy,
   newestAgeMs: number,
 ): Snapshot | null {
-  const log = [...older, ...segments];
-  const bytesFrom = ({ index }: Snapshot): number =>
-    totalBytes(snapshots.filter((snapshot) => snapshot.index >= index)) +
-    totalBytes(log.filter((piece) => piece.index > index));
-  const usable = snapshots.filter(({ hasAllParts }) => hasAllParts);
-  const oldest = usable.find((snapshot, position) => {
-    const later = usable.slice(position + 1);
-    if (later.length === 0) return true;
-    const nextAgeMs = spanMs(later, policy) + newestAgeMs;
-    return nextAgeMs < policy.retentionMs && bytesFrom(snapshot) <= policy.retentionBytes;
-  });
-  return oldest ?? null;
-}
-
-/**
- * The time from the first snapshot to the last. The wall clock that stamped them may have jumped either way,
- * so each step counts as no less than nothing and no more than one interval.
- */
-function spanMs(snapshots: readonly Snapshot[], { snapshotIntervalMs }: BackupPolicy): number {
-  const steps = snapshots.slice(1).map(({ timeMs }, previous) => timeMs - snapshots[previous]!.timeMs);
-  return steps.reduce((sum, stepMs) => sum + Math.min(Math.max(stepMs, 0), snapshotIntervalMs), 0);
+  // The sort is stable, so the log that ends at a snapshot counts as older than it.
+  const newestFirst = [...snapshots, ...older, ...segments].sort((a, b) => b.index - a.index);
+  let oldest: Snapshot | null = null;
+  let ageMs = newestAgeMs;
+  let bytes = 0;
+  for (const file of newestFirst) {
+    bytes += file.bytes;
+    if (!('hasAllParts' in file) || !file.hasAllParts) continue;
+    if (oldest !== null) {
+      if (ageMs >= policy.retentionMs || bytes > policy.retentionBytes) break;
+      // The wall clock that stamped them may have jumped either way, so a step counts as one interval at
+      // most.
+      ageMs += Math.min(Math.max(oldest.timeMs - file.timeMs, 0), policy.snapshotIntervalMs);
+    }
+    oldest = file;
+  }
+  return oldest;
 }
 
 /**

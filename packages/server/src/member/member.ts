@@ -304,7 +304,7 @@ export class Member {
    */
   advertise(clientUrls: readonly string[], done: () => void): void {
     this.#clientUrls = clientUrls;
-    if (this.isLeader) this.#publish(clientUrls, done);
+    if (this.isLeader && !this.#lifecycle.isClosing) this.#publish(clientUrls, done);
     else done();
   }
 

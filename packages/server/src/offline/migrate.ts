@@ -132,7 +132,11 @@ function planReplay(database: EtcdDatabase, log: EtcdLog): Step[] {
       `entry ${log.commit} is committed, and the log ends at ${appliedIndex + log.entries.length}: ${REMEDY}`,
     );
   }
-  return log.entries.map(({ index, term, type, data }): Step => {
+  // A snapshot from a later leader replaces a deposed one's entries, but they stay in the files.
+  const entries = log.entries.filter(
+    ({ index, term }) => index <= log.commit || term >= database.appliedTerm,
+  );
+  return entries.map(({ index, term, type, data }): Step => {
     if (type !== 0) return { index, term, operation: null };
     const meaning = translateEntry(data);
     if (meaning.kind === 'nothing' || (meaning.kind === 'auth-enable' && database.authEnabled))

@@ -44,6 +44,7 @@ const requests =
 /** An etcd that has applied entry 3 of a log: the put of `a`, with lease 1. */
 function etcd(source: {
   auth?: boolean;
+  appliedTerm?: number;
   scheduledCompact?: number;
   log: (log: LogWriter) => void;
 }): MigrateOptions {
@@ -63,7 +64,11 @@ function etcd(source: {
       [encodeRevisionKey(3, 0, false), keyValue(3, 2)],
     ],
     lease: [[encodeUint64(1), Buffer.from([...field(0x08, 1), ...field(0x10, 60)])]],
-    meta: [[text('consistent_index'), encodeUint64(3)], ...scheduled],
+    meta: [
+      [text('consistent_index'), encodeUint64(3)],
+      ...scheduled,
+      [text('term'), encodeUint64(source.appliedTerm ?? 0)],
+    ],
   });
   const log = new LogWriter(join(etcdDirectory, 'member/wal'));
   log.record(2, entry(1, 1, [], 1));
@@ -133,6 +138,12 @@ describe('what is replayed', () => {
       unconfirmedEntries: 1,
     });
     expect(await keysOf(options)).toEqual(['a@3', 'b@4', 'c@5']);
+  });
+
+  test('but not the entries of a deposed leader that a snapshot has replaced', async () => {
+    const options = etcd({ appliedTerm: 3, log: (log) => void log.record(2, entry(4, 2, put('b'))) });
+    await migrateFromEtcd(options);
+    expect(await keysOf(options)).toEqual(['a@3']);
   });
 
   test('a log that was just cut lacks nothing', async () => {
