@@ -7,6 +7,8 @@
  * other may carry on as the old cluster, so they must never be restarted with their data.
  *
  * The one exception is an uncommitted removal of this member itself, which is replaced by an empty entry.
+ *
+ * The removed members are never contacted. The data folder may be a copy, with the old cluster still running.
  */
 import {
   type ConfChange,
@@ -21,8 +23,9 @@ import {
 import type { Wal } from '@quorate/wal';
 import { entriesFrom } from '../consensus/wal-storage.ts';
 import { MemberRemovedError } from '../member/lifecycle.ts';
-import { encodeChange, type MembershipChange } from './change.ts';
+import { decodeChange, encodeChange, type MembershipChange } from './change.ts';
 
+/** Marks a forced change: the sequence numbers of real requests start at 1. */
 const NO_REQUEST = { origin: 0, sequence: 0 } as const;
 const NO_DATA = new Uint8Array(0);
 
@@ -77,6 +80,21 @@ export function forceNewCluster(
     hardState: { term, vote, commit: last + appended.length },
     removedCount: changes.filter(({ kind }) => kind === 'remove').length,
   };
+}
+
+/** The members that a forced start has removed in entries after `appliedIndex`. */
+export function abandonedMembers(
+  wal: Pick<Wal, 'entries' | 'lastIndex'>,
+  appliedIndex: number,
+): ReadonlySet<bigint> {
+  const ids = new Set<bigint>();
+  for (const { type, data } of entriesFrom(wal, appliedIndex + 1)) {
+    if (type !== EntryType.confChange) continue;
+    const { request, change } = decodeChange(decodeConfChange(data));
+    const isForced = request?.origin === NO_REQUEST.origin && request.sequence === NO_REQUEST.sequence;
+    if (isForced && change?.kind === 'remove') ids.add(change.id);
+  }
+  return ids;
 }
 
 function stepsOf({ type, data }: Entry): ConfChange['steps'] {

@@ -4,7 +4,7 @@
  * Replication to a removed member stops at once, so it may never see the entry that removed it. It is
  * notified by a call instead. If it is unreachable, it finds out from the handshake when it reconnects.
  */
-import type { Member } from '../member/member.ts';
+import type { Member, MemberResources } from '../member/member.ts';
 import type { MemberInfo, Members } from './members.ts';
 
 const REMOVED_CALL = 'member-removed';
@@ -13,14 +13,16 @@ const EMPTY = new Uint8Array(0);
 export class Peers {
   readonly #member: Member;
   readonly #members: Members;
+  readonly #abandoned: ReadonlySet<bigint>;
   /** The applied members, plus initial peers whose entries have not been applied yet. */
   #known: readonly MemberInfo[];
   /** URLs of removed members that stay connected for a while, so that they get the notification. */
   readonly #leaving = new Map<bigint, readonly string[]>();
 
-  constructor(member: Member, members: Members, initialPeers: readonly MemberInfo[]) {
+  constructor(member: Member, members: Members, { initialPeers, abandoned }: MemberResources) {
     this.#member = member;
     this.#members = members;
+    this.#abandoned = abandoned;
     this.#known = initialPeers;
   }
 
@@ -44,7 +46,7 @@ export class Peers {
   }
 
   #notifyRemoved(id: bigint, peerUrls: readonly string[]): void {
-    if (id === this.#member.memberId) return;
+    if (!this.#isPeer(id)) return;
     const lingerMs = 2 * this.#member.limits.electionTimeoutMs;
     this.#leaving.set(id, peerUrls);
     this.#member.network.call(id, REMOVED_CALL, EMPTY, lingerMs, () => {});
@@ -57,7 +59,11 @@ export class Peers {
   #connect(): void {
     if (this.#member.ended) return;
     const peers = new Map<bigint, readonly string[]>(this.#leaving);
-    for (const { id, peerUrls } of this.#known) if (id !== this.#member.memberId) peers.set(id, peerUrls);
+    for (const { id, peerUrls } of this.#known) if (this.#isPeer(id)) peers.set(id, peerUrls);
     this.#member.network.setPeers(peers);
+  }
+
+  #isPeer(id: bigint): boolean {
+    return id !== this.#member.memberId && !this.#abandoned.has(id);
   }
 }

@@ -96,6 +96,8 @@ export interface MemberResources {
   readonly network: Network;
   /** Peers to connect to until the member list has been applied. */
   readonly initialPeers: readonly MemberInfo[];
+  /** Members that are never contacted, although their forced removal has yet to be applied. */
+  readonly abandoned: ReadonlySet<bigint>;
   readonly commitSeconds: Histogram;
   readonly activity: ActivityMetrics;
   readonly createNode: (config: RaftConfig) => RawNode;
@@ -254,7 +256,7 @@ export class Member {
     this.#retention = new LogRetention(this, wal, snapshots, this.#confs, failpoint);
     this.#tickAdvance = config.advanceFirstElection ? new ElectionTickAdvance(this, node) : null;
 
-    this.#peers = new Peers(this, members, resources.initialPeers);
+    this.#peers = new Peers(this, members, resources);
     this.#versionMonitor = new VersionMonitor(this, members, etcdApi.version, config.versionCheckMs);
     this.#stateMonitor = new StateMonitor(this, state.stateHash, this.#confs);
     this.#corruptionCheck = new CorruptionCheck(this);

@@ -15,10 +15,12 @@ import { type RaftConfig, RawNode } from '@quorate/raft';
 import { openWal, type Recovered, type Wal, type WalOptions } from '@quorate/wal';
 import { Applier } from '../apply/applier.ts';
 import { AuthStore } from '../auth/auth-store.ts';
+import { abandonedMembers } from '../cluster/force-new.ts';
 import { formatId } from '../cluster/ids.ts';
 import { decodeLogMetadata, encodeLogMetadata, isLogMetadata } from '../cluster/log-metadata.ts';
 import { Members } from '../cluster/members.ts';
 import { initialPeers, plannedCluster } from '../cluster/plan.ts';
+import type { Logger } from '../env.ts';
 import { ActivityMetrics } from '../http/metrics/activity.ts';
 import { exponentialBuckets, Histogram } from '../http/metrics/histogram.ts';
 import { StateHash } from '../integrity/state-hash.ts';
@@ -79,6 +81,7 @@ export async function startMember(
     const owner = planned ?? PLACEHOLDER_IDENTITY;
     const { wal, recovered } = await openLog(config, world, folder, owner, (error) => walFailed.emit(error));
     opened.push(() => wal.close());
+    warnOfRepairs(recovered, env.log);
     const identity = decodeLogMetadata(recovered.metadata);
     const stateHash = new StateHash();
     const commitSeconds = new Histogram(exponentialBuckets(0.001, 2, 14));
@@ -118,6 +121,7 @@ export async function startMember(
     }
     failpoint('startBeforeReplay');
     const peers = await initialPeers(config, world, cluster, members, { identity, log: wal });
+    const abandoned = abandonedMembers(wal, store.appliedIndex);
 
     const leases = factories.createLessor({ env, store, checkpoints: config.leaseCheckpoints ?? 'stored' });
     const state = {
@@ -130,7 +134,7 @@ export async function startMember(
     };
     const applier = new Applier(state, failpoint);
     const removed = new Listeners<bigint>();
-    const network = await openNetwork(world, identity, members, removed);
+    const network = await openNetwork(world, identity, members, abandoned, removed);
     opened.push(() => network.close());
     const member = factories.createMember(config, world, {
       identity,
@@ -143,6 +147,7 @@ export async function startMember(
       commitSeconds,
       activity,
       initialPeers: peers,
+      abandoned,
       createNode: factories.createNode,
     });
     walFailed.add((error) => member.abort(error));
@@ -169,13 +174,14 @@ function openNetwork(
   { network, env }: World,
   identity: MemberIdentity,
   members: Members,
+  abandoned: ReadonlySet<bigint>,
   removed: Listeners<bigint>,
 ): Network | Promise<Network> {
   if (typeof network !== 'function') return network;
   return network({
     ...identity,
     env,
-    isRemoved: (id) => members.isRemoved(id),
+    isRemoved: (id) => members.isRemoved(id) || abandoned.has(id),
     describe: () => ({ clusterVersion: members.clusterVersion, members: members.list() }),
     onRemoved: (by) => removed.emit(by),
   });
@@ -199,6 +205,13 @@ function openLog(
   };
   const { disk, inThread } = world;
   return openWal(inThread === null ? options : { ...options, disk, schedule: inThread.schedule });
+}
+
+function warnOfRepairs({ repaired, extended }: Recovered, log: Logger): void {
+  if (repaired !== null) log.log('warn', 'cleared a torn write at the end of the log', { ...repaired });
+  if (extended !== null) {
+    log.log('warn', 'the newest log file was cut short; acknowledged writes may be lost', { ...extended });
+  }
 }
 
 /** Passed when opening an existing log, whose own metadata then supplies the identity. */

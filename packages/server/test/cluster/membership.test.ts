@@ -511,6 +511,20 @@ describe('beginning and joining', () => {
     expect(await cluster.get(again, 'k2')).toBe('v2');
   });
 
+  test('case-45 force-new-cluster leaves the old members alone, also when its log is replayed', async () => {
+    const cluster = new SimCluster(37, ['a', 'b', 'c'], { storeLimits: { flushAfterMs: 3_600_000 } });
+    await cluster.bootstrap();
+    const others = [cluster.member('a'), cluster.member('b')];
+    for (const forceNewCluster of [true, false]) {
+      cluster.crash('c');
+      const alone = await cluster.start('c', ['a', 'b', 'c'], { forceNewCluster });
+      for (const { memberId } of others) expect(alone.network.connectedSince(memberId)).toBeNull();
+      await cluster.pass(5000);
+      expect(others.map(({ ended }) => ended)).toEqual([false, false]);
+    }
+    await cluster.put(cluster.member('a'), 'k', 'v');
+  });
+
   test.each([
     ['not known to be committed, does not keep it from living', 'cut off'],
     ['committed, is final', 'connected'],
