@@ -33,6 +33,13 @@ describe('DNS SRV discovery', () => {
     expect(await discoverBySrv(DOMAIN, own, shuffled)).toEqual(members);
   });
 
+  test("the numbers of the others leave out this member's name", async () => {
+    const records = ['m1', 'm2', 'm3'].map((name) => [`${name}.example.org`, 2380] as const);
+    const table = resolver({ '_etcd-server._tcp.example.org': records });
+    const members = await discoverBySrv(DOMAIN, { ...own, name: '1' }, table);
+    expect(members.map(({ name }) => name)).toEqual(['1', '0', '2']);
+  });
+
   test('the service with TLS gives https, a suffix asks for another service', async () => {
     const query = { domain: 'example.org', serviceSuffix: 'blue' };
     const self = { name: 'm1', peerUrls: ['https://m1.example.org:2380'] };

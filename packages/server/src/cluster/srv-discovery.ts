@@ -31,7 +31,8 @@ export async function discoverBySrv(
     throw new BootstrapError(`couldn't find local name "${own.name}" in the initial cluster configuration`);
   }
   const others = urls.filter((url) => !mine.includes(url)).toSorted();
-  const numbered = others.map((url, number) => ({ name: String(number), peerUrls: [url] }));
+  const names = urls.map((_, number) => String(number)).filter((name) => name !== own.name);
+  const numbered = others.map((url, i) => ({ name: names[i]!, peerUrls: [url] }));
   return [{ name: own.name, peerUrls: mine }, ...numbered];
 }
 
