@@ -9,6 +9,9 @@ import { whenDialAllowed } from './descriptor-reserve.ts';
 
 const { Check } = services['grpc.health.v1.Health'];
 
+/** As much as Node accepts for the head of an HTTP response. */
+const MAX_RESPONSE_BYTES = 16 * 1024;
+
 type Done = (failure: string | null) => void;
 
 export const probe: Probe = async (address, port, check, signal) => {
@@ -16,7 +19,7 @@ export const probe: Probe = async (address, port, check, signal) => {
   await whenDialAllowed(signal);
   if (signal.aborted) return 'timed out';
   const { promise, resolve: done } = Promise.withResolvers<string | null>();
-  const socket = connect({ host: address, port });
+  const socket = connectWithBudget(address, port, done);
   const abort = () => done('timed out');
   const timer = setTimeout(abort, check.timeoutMs);
   signal.addEventListener('abort', abort);
@@ -34,6 +37,21 @@ export const probe: Probe = async (address, port, check, signal) => {
     socket.destroy();
   }
 };
+
+/** Without a budget, endless 1xx responses or HTTP/2 frames would keep the main thread busy. */
+function connectWithBudget(host: string, port: number, done: Done): Socket {
+  // Node's own reads are of 64 KiB, which would all be parsed before the budget is looked at.
+  const buffer = Buffer.allocUnsafe(MAX_RESPONSE_BYTES);
+  const callback = (length: number): boolean => {
+    // Parsing comes first, so that a verdict stands however long the body after it is.
+    socket.emit('data', Buffer.copyBytesFrom(buffer, 0, length));
+    const hasBudget = socket.bytesRead < MAX_RESPONSE_BYTES;
+    if (!hasBudget) done('response too long');
+    return hasBudget;
+  };
+  const socket = connect({ host, port, onread: { buffer, callback } });
+  return socket;
+}
 
 function probeHttp(socket: Socket, host: string, path: string, done: Done): void {
   const headers = { host, 'user-agent': 'quorate-health-check' };
