@@ -4,12 +4,13 @@
  * quorum answers SERVFAIL instead of listing instances that may be dead.
  */
 import net, { isIP } from 'node:net';
-import { type Kv, op, parseRecord, prefix } from '@quorate/client/internal';
+import { type KeyValue, type Kv, op, parseRecord, prefix } from '@quorate/client/internal';
 import dns, { type Answer, type Packet, type Question } from 'dns-packet';
 import type { InferOutput } from 'valibot';
 import type { Zone } from '../config/registry.ts';
 import type { Env } from '../env.ts';
 import { DNS_TTL_SEC, isExposed, keyOfName, nameOfKey, SkyDnsRecord } from './skydns.ts';
+import { SlicedQueue } from './sliced-queue.ts';
 
 const Rcode = {
   NOERROR: 0,
@@ -31,6 +32,8 @@ export const MAX_QUERY_BYTES = EDNS_UDP_BYTES;
 const MAX_RECORDS = 256;
 const MAX_CONCURRENT_LOOKUPS = 256;
 const LOOKUP_TIMEOUT_MS = 2_000;
+/** Anybody may ask, so lookups get only this much of an event loop turn. */
+const SLICE_MS = 2;
 const HOST_NAME = /^(?=.{1,253}$)[\w-]{1,63}(\.[\w-]{1,63})*\.?$/;
 
 type NamedRecord = InferOutput<typeof SkyDnsRecord> & { readonly name: string };
@@ -40,12 +43,14 @@ export class DnsResponder {
   readonly #kv: Kv;
   readonly #env: Env;
   readonly #zone: Zone;
+  readonly #queue: SlicedQueue;
   #lookups = 0;
 
   constructor(kv: Kv, env: Env, zone: Zone) {
     this.#kv = kv;
     this.#env = env;
     this.#zone = zone;
+    this.#queue = new SlicedQueue(env, SLICE_MS);
   }
 
   /** @returns null for a message that must not be answered */
@@ -63,7 +68,11 @@ export class DnsResponder {
     if (query === null) return dns.encode(header(Rcode.FORMERR));
 
     const { question, edns } = query;
-    const result: Result = edns?.ednsVersion ? { rcode: Rcode.BADVERS } : await this.#resolve(question);
+    const udpBytes = Math.min(Math.max(edns?.udpPayloadSize ?? 0, PLAIN_UDP_BYTES), EDNS_UDP_BYTES);
+    const maxBytes = protocol === 'tcp' ? TCP_BYTES : udpBytes;
+    const result: Result = edns?.ednsVersion
+      ? { rcode: Rcode.BADVERS }
+      : await this.#resolve(question, maxBytes);
     const { rcode, answers = [], authorities = [], additionals = [] } = result;
     const flags = (rcode & 0xf) | (answers.length + authorities.length > 0 ? dns.AUTHORITATIVE_ANSWER : 0);
     const opt: Answer[] = edns
@@ -79,11 +88,10 @@ export class DnsResponder {
           },
         ]
       : [];
-    const udpBytes = Math.min(Math.max(edns?.udpPayloadSize ?? 0, PLAIN_UDP_BYTES), EDNS_UDP_BYTES);
     const empty = { ...header(flags), questions: [question], additionals: opt };
-    let room = (protocol === 'tcp' ? TCP_BYTES : udpBytes) - dns.encodingLength(empty);
+    let room = maxBytes - dns.encodingLength(empty);
     const fits = (record: Answer): boolean => {
-      room -= dns.encodingLength({ answers: [record] }) - HEADER_BYTES;
+      room -= sizeOf(record);
       return room >= 0;
     };
     const fitted = { answers: answers.filter(fits), authorities: authorities.filter(fits) };
@@ -97,50 +105,88 @@ export class DnsResponder {
     });
   }
 
-  async #resolve(question: Question): Promise<Result> {
+  async #resolve(question: Question, maxBytes: number): Promise<Result> {
     const { domain } = this.#zone;
     const name = question.name.toLowerCase();
     const isTransfer = question.type === 'AXFR' || question.type === 'IXFR';
     if (question.class !== 'IN' || isTransfer || !`.${name}`.endsWith(`.${domain}`))
       return { rcode: Rcode.REFUSED };
-    const soa = [soaOf(domain)];
-    const noData = { rcode: Rcode.NOERROR, authorities: soa };
-    if (name === domain && question.type === 'SOA') return { rcode: Rcode.NOERROR, answers: soa };
+    if (name === domain && question.type === 'SOA') return { rcode: Rcode.NOERROR, answers: [soaOf(domain)] };
     // NXDOMAIN would tell resolvers that nothing exists below these names either (RFC 8020).
-    if ([domain, `_tcp.${domain}`, `_udp.${domain}`].includes(name)) return noData;
+    if ([domain, `_tcp.${domain}`, `_udp.${domain}`].includes(name)) return this.#noAnswer(Rcode.NOERROR);
     // `_web._tcp` is the RFC 2782 spelling of `web`.
     const relative = name.slice(0, -domain.length - 1).replace(/^_([^.]+)\._(tcp|udp)$/, '$1');
     const isVisible = HOST_NAME.test(name) && isExposed(this.#zone, relative.split('.').at(-1)!);
-    const records = isVisible ? await this.#lookUp(`${relative}.${domain}`) : [];
-    if (records === null) return { rcode: Rcode.SERVFAIL };
-    if (records.length === 0) return { rcode: Rcode.NXDOMAIN, authorities: soa };
-
-    // Many clients use the first address, so the order rotates. One RRset has one TTL and no duplicates.
-    records.push(...records.splice(0, this.#env.randomInt(records.length)));
-    const ttl = Math.min(...records.map((record) => record.ttl));
-    const all = records.flatMap((record) => answersOf(question, { ...record, ttl }));
-    const answers = [...new Map(all.map((answer) => [wireForm(answer), answer])).values()];
-    const additionals = question.type === 'SRV' ? records.flatMap(addressOf) : [];
-    return answers.length === 0 ? noData : { rcode: Rcode.NOERROR, answers, additionals };
+    if (!isVisible) return this.#noAnswer(Rcode.NXDOMAIN);
+    return this.#lookUp(question, keyOfName(`${relative}.${domain}`), maxBytes);
   }
 
-  /** @returns the records at and below `name`, or null if they cannot be read now */
-  async #lookUp(name: string): Promise<NamedRecord[] | null> {
-    if (this.#lookups >= MAX_CONCURRENT_LOOKUPS) return null;
-    const key = keyOfName(name);
-    const read = this.#kv.txn().do(op.get(key), op.get(prefix(`${key}/`), { limit: MAX_RECORDS }));
+  async #lookUp(question: Question, key: string, maxBytes: number): Promise<Result> {
+    if (this.#lookups >= MAX_CONCURRENT_LOOKUPS) return { rcode: Rcode.SERVFAIL };
     this.#lookups++;
-    const result = await read.commit({ timeoutMs: LOOKUP_TIMEOUT_MS }).catch(() => null);
-    this.#lookups--;
-    if (result === null) return null;
-    return result.responses
-      .flatMap((response) => (response.kind === 'range' ? response.kvs : []))
-      .flatMap((kv) => {
-        const record = parseRecord(SkyDnsRecord, kv);
-        const owner = nameOfKey(kv.name);
-        return record !== null && HOST_NAME.test(owner) ? { ...record, name: owner } : [];
-      });
+    try {
+      // Reads that wait for the leader together all end in one turn, so only a cheap one does. After it the
+      // local store is recent enough for the costly one to be linearizable too.
+      await this.#kv.count(key, { timeoutMs: LOOKUP_TIMEOUT_MS });
+      return await this.#queue.run(async () =>
+        this.#answer(question, await this.#readLocally(key), maxBytes),
+      );
+    } catch {
+      return { rcode: Rcode.SERVFAIL };
+    } finally {
+      this.#lookups--;
+    }
   }
+
+  /** @returns the keys at and below `key` */
+  async #readLocally(key: string): Promise<KeyValue[]> {
+    const options = { serializable: true, limit: MAX_RECORDS };
+    const read = this.#kv.txn().do(op.get(key, options), op.get(prefix(`${key}/`), options));
+    const { responses } = await read.commit({ timeoutMs: LOOKUP_TIMEOUT_MS });
+    return responses.flatMap((response) => (response.kind === 'range' ? response.kvs : []));
+  }
+
+  #answer(question: Question, found: readonly KeyValue[], maxBytes: number): Result {
+    // Many clients use the first address, so the order rotates.
+    const first = this.#env.randomInt(Math.max(found.length, 1));
+    const rotated = [...found.slice(first), ...found.slice(0, first)];
+    const { records, answers } = collectAnswers(question, rotated, maxBytes);
+    if (records.length === 0) return this.#noAnswer(Rcode.NXDOMAIN);
+    if (answers.length === 0) return this.#noAnswer(Rcode.NOERROR);
+    // One RRset has one TTL.
+    const ttl = Math.min(...records.map((record) => record.ttl));
+    const additionals = question.type === 'SRV' ? records.flatMap(addressOf) : [];
+    return { rcode: Rcode.NOERROR, answers: answers.map((answer) => ({ ...answer, ttl })), additionals };
+  }
+
+  #noAnswer(rcode: number): Result {
+    return { rcode, authorities: [soaOf(this.#zone.domain)] };
+  }
+}
+
+/** Parses records only until their distinct answers overflow the packet. */
+function collectAnswers(question: Question, found: readonly KeyValue[], maxBytes: number) {
+  const records: NamedRecord[] = [];
+  const answers = new Map<string, Answer>();
+  let bytes = 0;
+  for (const kv of found) {
+    if (bytes > maxBytes) break;
+    const record = parseNamedRecord(kv);
+    if (record === null) continue;
+    records.push(record);
+    for (const answer of answersOf(question, record)) {
+      const identity = answer.type === 'TXT' ? record.text : JSON.stringify({ ...answer, ttl: 0 });
+      if (!answers.has(identity)) bytes += sizeOf(answer);
+      answers.set(identity, answer);
+    }
+  }
+  return { records, answers: [...answers.values()] };
+}
+
+function parseNamedRecord(kv: KeyValue): NamedRecord | null {
+  const record = parseRecord(SkyDnsRecord, kv);
+  const name = nameOfKey(kv.name);
+  return record !== null && HOST_NAME.test(name) ? { ...record, name } : null;
 }
 
 /** Accepts exactly one question and at most an OPT record; nothing else reaches the decoder. */
@@ -189,8 +235,8 @@ function addressOf({ name, host, ttl }: NamedRecord): Answer[] {
   ];
 }
 
-function wireForm(answer: Answer): string {
-  return dns.encode({ answers: [answer] }).toString('latin1');
+function sizeOf(answer: Answer): number {
+  return dns.encodingLength({ answers: [answer] }) - HEADER_BYTES;
 }
 
 function soaOf(domain: string): Answer {

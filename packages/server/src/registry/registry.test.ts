@@ -1,3 +1,4 @@
+import { setImmediate } from 'node:timers/promises';
 import { Kv } from '@quorate/client/internal';
 import type { Instance } from '@quorate/client/recipes';
 import { Random, SimEnv } from '@quorate/testing';
@@ -103,4 +104,48 @@ test('DNS fails without a quorum, ignores responses and survives damaged queries
     const answer = await responder.respond(damaged, 'udp');
     if (answer !== null) expect(dns.decode(answer).type).toBe('response');
   }
+});
+
+/** A responder for the service `web`, which has these records. */
+function serving(records: readonly object[]) {
+  const kvs = records.map((record, i) => ({
+    key: Buffer.from(`/skydns/test/web/${i}`),
+    value: Buffer.from(JSON.stringify(record)),
+  }));
+  const reply = { header: {}, responses: [{ responseRange: { header: {}, kvs } }] };
+  const kv = new Kv({ unary: async ({ response }) => response.decode(response.encode(reply as never)) });
+  const env = new SimEnv();
+  const responder = new DnsResponder(kv, env, { domain: 'test', services: ['web'] });
+  const query = dns.encode({ questions: [{ name: 'web.test', type: 'A' }] });
+  const responses: dns.DecodedPacket[] = [];
+  const ask = (protocol: 'udp' | 'tcp') =>
+    void responder.respond(query, protocol).then((response) => responses.push(dns.decode(response!)));
+  const turn = async () => {
+    await setImmediate();
+    env.turn();
+    await setImmediate();
+  };
+  return { env, ask, turn, responses };
+}
+
+test('DNS queries that do not fit into the time slice wait for a later turn', async () => {
+  const { env, ask, turn, responses } = serving([{ host: '10.0.0.1' }]);
+  env.costPerLookMs = 10;
+  for (let i = 0; i < 3; i++) ask('udp');
+  for (const answered of [1, 2, 3]) {
+    await turn();
+    expect(responses).toHaveLength(answered);
+  }
+});
+
+test('a DNS response has as many distinct answers as fit, all with one TTL', async () => {
+  const records = Array.from({ length: 200 }, (_, i) => ({ host: `10.0.0.${i >> 1}`, ttl: 1 + (i % 2) }));
+  const { ask, turn, responses } = serving(records);
+  ask('udp');
+  ask('tcp');
+  await turn();
+  expect(responses).toMatchObject([
+    { flag_tc: true, answers: Array(20).fill({ ttl: 1 }) },
+    { flag_tc: false, answers: Array(100).fill({ ttl: 1 }) },
+  ]);
 });
