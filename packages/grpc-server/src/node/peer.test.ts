@@ -10,3 +10,12 @@ test.each([
 ])('a caller from %s is known as %s', (remoteAddress, address) => {
   expect(identifyPeer({ remoteAddress, remotePort: 7 } as Socket).address).toBe(address);
 });
+
+test.each([
+  ['ann', 'ann'],
+  [['Users', 'ann'], 'ann'],
+  [undefined, ''],
+])('a certificate with the common name %j stands for "%s"', (CN, commonName) => {
+  const socket = { encrypted: true, authorized: true, getPeerCertificate: () => ({ subject: { CN } }) };
+  expect(identifyPeer(socket as unknown as Socket).commonName).toBe(commonName);
+});

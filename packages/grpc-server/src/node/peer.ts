@@ -1,6 +1,6 @@
 /** Identifies the remote end of a socket. */
 import { Socket } from 'node:net';
-import type { TLSSocket } from 'node:tls';
+import type { PeerCertificate, TLSSocket } from 'node:tls';
 
 export interface PeerInfo {
   /** Address and port, for logs. */
@@ -15,7 +15,7 @@ export function identifyPeer(socket: Socket | TLSSocket): PeerInfo {
   const host = remoteAddress.includes(':') ? `[${remoteAddress}]` : remoteAddress;
   return {
     address: remoteAddress === '' ? 'local' : `${host}:${socket.remotePort ?? 0}`,
-    commonName: isTls(socket) && socket.authorized ? commonName(socket) : '',
+    commonName: isTls(socket) && socket.authorized ? commonNameIn(socket.getPeerCertificate()) : '',
     socket,
   };
 }
@@ -34,8 +34,7 @@ export function isPlain(socket: Socket): boolean {
   return socket instanceof Socket && !isTls(socket);
 }
 
-function commonName(socket: TLSSocket): string {
-  const name: unknown = socket.getPeerCertificate()?.subject?.CN;
-  // A subject with several common names is ambiguous, so none is used.
-  return typeof name === 'string' ? name : '';
+/** Empty if there is none. Of several, as in `CN=Users,CN=ann`, the last one counts, as it does in Go. */
+export function commonNameIn(certificate: PeerCertificate | null): string {
+  return [certificate?.subject?.CN ?? ''].flat().at(-1)!;
 }

@@ -9,7 +9,7 @@ import type { Duplex } from 'node:stream';
 import { etcdApi } from '@quorate/proto';
 import { type FastifyInstance, type FastifyReply, type FastifyRequest, fastify } from 'fastify';
 import type { Member } from '../member/member.ts';
-import { hasCommonName } from '../tls/common-name.ts';
+import { commonNameOf } from '../tls/common-name.ts';
 import type { V2Api } from '../v2/api.ts';
 import { Access, type AccessRules, hostRefusal } from './access.ts';
 import { cleanPath, normalizeUrl, redirectPage } from './clean-path.ts';
@@ -219,7 +219,7 @@ class HttpRoutes {
   #wouldIgnoreCommonName({ url = '', socket }: IncomingMessage): boolean {
     const { access, gateway, member } = this.#options;
     if (!access.clientCertAuth || gateway === null || !member.auth.isEnabled) return false;
-    return normalizeUrl(url).startsWith(`${PREFIX}/`) && hasCommonName(socket);
+    return normalizeUrl(url).startsWith(`${PREFIX}/`) && commonNameOf(socket) !== '';
   }
 
   #addV2(): void {

@@ -4,6 +4,7 @@
  */
 import { X509Certificate } from 'node:crypto';
 import type { DetailedPeerCertificate, TLSSocket } from 'node:tls';
+import { commonNameIn } from '@quorate/grpc-server';
 import type { TlsConfig } from '../config/tls.ts';
 import { coversHost, isSelfIssued, signedChain } from './certificates.ts';
 import type { CredentialSource } from './credentials.ts';
@@ -59,8 +60,7 @@ export class CertificatePolicy {
 
   #checkNames(peer: DetailedPeerCertificate): void {
     const { allowedCommonNames, allowedHostnames } = this.#config;
-    // A subject with several common names has an array here, which equals no allowed name.
-    if (allowedCommonNames.length > 0 && !allowedCommonNames.some((name) => name === peer.subject?.CN)) {
+    if (allowedCommonNames.length > 0 && !allowedCommonNames.includes(commonNameIn(peer))) {
       throw new TlsRefusal('name', 'the common name of the certificate is not allowed');
     }
     if (allowedHostnames.length === 0) return;

@@ -3,7 +3,7 @@ import { MAX_TOKENS_PER_USER } from '../../src/auth/simple-tokens.ts';
 import { encodeEntry } from '../../src/consensus/entry-codec.ts';
 import { TestUnaryCall } from '../support/calls.ts';
 import { call } from '../support/direct-calls.ts';
-import { Auth, KV, keys, READ, READWRITE, SecuredCluster, WRITE } from './secured-cluster.ts';
+import { Auth, KV, keys, Lease, READ, READWRITE, SecuredCluster, WRITE } from './secured-cluster.ts';
 
 let cluster: SecuredCluster;
 beforeEach(async () => {
@@ -158,12 +158,23 @@ describe('logins', () => {
     }
   });
 
+  it('sem-153 the keep-alives of a stream count as uses of its token', async () => {
+    const lease = await cluster.as('ann', Lease.LeaseGrant, { ttl: 600n });
+    const renewals = cluster.stream('ann', Lease.LeaseKeepAlive, [lease]);
+    for (let minute = 0; minute < 6; minute++) {
+      cluster.env.advance(60_000);
+      renewals.send(Lease.LeaseKeepAlive.request.encode(lease));
+    }
+    await expect(annReads()).resolves.toBeDefined();
+  });
+
   it.each([
-    ['ann', 'nobody', undefined],
-    ['stranger', 'nobody', 'etcdserver: permission denied'],
-    ['root', 'forger', 'etcdserver: invalid auth token'],
-  ])('sem-158 a certificate of %s with the token of %s', async (peerCommonName, user, error) => {
-    const put = Object.assign(new TestUnaryCall(KV.Put.path, cluster.headersOf(user)), { peerCommonName });
+    ['ann', {}, undefined],
+    ['stranger', {}, 'etcdserver: permission denied'],
+    ['root', { token: 'aaaaaaaaaaaaaaaa.5' }, 'etcdserver: invalid auth token'],
+    ['ann', { 'grpcgateway-accept': '*/*' }, 'etcdserver: user name is empty'],
+  ])('sem-158 a certificate of %s with the headers %j', async (peerCommonName, headers, error) => {
+    const put = Object.assign(new TestUnaryCall(KV.Put.path, headers), { peerCommonName });
     const handler = cluster.handlers().get(KV.Put.path)!;
     if (handler.kind === 'unary') handler.handle(KV.Put.request.encode(keys('a')), put as TestUnaryCall);
     await cluster.eventually(() => (put.response ?? put.failure) !== null);

@@ -196,6 +196,7 @@ describe('chains', () => {
   test('--peer-cert-allowed-cn takes exactly the listed names', async () => {
     const { admits } = await open({ 'peer-cert-allowed-cn': 'a,member' });
     expect(await admits(own)).toBe(true);
+    expect(await admits(ca.issue('Users/CN=member')), 'the last of several counts').toBe(true);
     for (const name of ['Member', 'member2', '', 'member/CN=b'])
       expect(await admits(ca.issue(name)), name).toBe(false);
   });

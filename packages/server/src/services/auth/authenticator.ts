@@ -9,6 +9,7 @@ import type { Identity, TokenProvider } from '../../auth/tokens.ts';
 import type { Member } from '../../member/member.ts';
 
 const BEARER = 'Bearer ';
+const GATEWAY_HEADER = 'grpcgateway-accept';
 
 export class Authenticator {
   readonly member: Member;
@@ -60,8 +61,16 @@ export class Authenticator {
       : this.#tokens.verify?.(token);
   }
 
-  #certificateHolder({ peerCommonName: user }: CallContext): Identity | null {
-    return this.#trustsCertificates && user !== '' ? { user, passwordId: NO_PASSWORD_ID } : null;
+  /** Counts as a use of the call's token, which extends the life of a simple one (sem-153). */
+  touchToken(call: CallContext): void {
+    const token = tokenOf(call);
+    if (token !== undefined) this.#tokens.lookUp(token);
+  }
+
+  #certificateHolder({ peerCommonName: user, metadata }: CallContext): Identity | null {
+    if (!this.#trustsCertificates || user === '') return null;
+    // The certificate of a gateway says nothing about those whose requests it passes on.
+    return metadata.get(GATEWAY_HEADER) === undefined ? { user, passwordId: NO_PASSWORD_ID } : null;
   }
 }
 

@@ -135,6 +135,7 @@ export class AuthorizedStream
   }
 
   #admit(message: Uint8Array): void {
+    this.#admission.authenticator.touchToken(this.inner);
     let access: Access | null;
     try {
       access = this.#rule.access(message);
