@@ -3,10 +3,11 @@
  * runs in a worker thread; tests and the simulator run it inline.
  */
 
-import { Worker } from 'node:worker_threads';
+import type { Worker } from 'node:worker_threads';
 import { type Backend, BackendError } from '../backend/backend.ts';
 import { createExitLock, type ExitLock, removeExitLock, terminateWhenIdle } from '../backend/exit-lock.ts';
 import { removeStaging } from '../backend/lmdb/backend.ts';
+import { startWorker } from '../start-worker.ts';
 import type { Callback, Done } from '../types.ts';
 import { BulkLoader, InvalidRecordError } from './bulk-loader.ts';
 import { CorruptSnapshotError } from './chunks.ts';
@@ -124,7 +125,7 @@ export function threadedReceiver(data: Omit<ReceiverData, 'exitLock'>): Receiver
   const workerData: ReceiverData = { ...data, exitLock };
   let worker: Worker;
   try {
-    worker = new Worker(new URL(file, import.meta.url), {
+    worker = startWorker(new URL(file, import.meta.url), {
       workerData,
       resourceLimits: { maxYoungGenerationSizeMb: 24 },
     });

@@ -1,10 +1,10 @@
 /** The main thread's connection to the writer, which runs in a worker or, for tests, inline. */
 
-import { Worker } from 'node:worker_threads';
 import { BackendError } from '../backend/backend.ts';
 import { createExitLock, type ExitLock, removeExitLock, terminateWhenIdle } from '../backend/exit-lock.ts';
 import { freeBuffer } from '../bytes.ts';
 import type { MvccFailpoint } from '../failpoints.ts';
+import { startWorker } from '../start-worker.ts';
 import type { Callback } from '../types.ts';
 import type { WriterJob, WriterResult } from './jobs.ts';
 import { StoreWriter, type StoreWriterOptions } from './store-writer.ts';
@@ -95,7 +95,7 @@ export function threadedWriter(
   // The writer allocates little on the heap, so a small young generation saves memory at no cost.
   const resourceLimits = { maxYoungGenerationSizeMb: 3 };
   const name = 'quorate-mvcc';
-  const worker = new Worker(new URL(file, import.meta.url), { name, workerData, resourceLimits });
+  const worker = startWorker(new URL(file, import.meta.url), { name, workerData, resourceLimits });
   const waiting = new Map<number, Callback<WriterResult>>();
   const spare = new SpareBuffer();
   let lastId = 0;

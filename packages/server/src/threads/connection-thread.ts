@@ -1,7 +1,8 @@
 /** One connection thread, as the main thread sees it. Its program is `connection-worker.ts`. */
 import { Socket, type SocketConstructorOpts } from 'node:net';
-import { type Transferable, Worker } from 'node:worker_threads';
+import type { Transferable, Worker } from 'node:worker_threads';
 import { Channel, Dispatcher, type DispatcherOptions } from '@quorate/grpc-server/relay';
+import { startWorker } from '@quorate/mvcc';
 import type { Member } from '../member/member.ts';
 import type { Security } from '../tls/listen.ts';
 import type { Command, FromThread, Sample, ThreadData, ToThread } from './protocol.ts';
@@ -38,7 +39,7 @@ export class ConnectionThread {
     // In a build, the worker is a separate entry point next to this module's chunk.
     const file = import.meta.url.endsWith('.ts') ? './connection-worker.ts' : './connection-worker.js';
     const workerData: ThreadData = { ...data, connections: this.#connections };
-    this.#worker = new Worker(new URL(file, import.meta.url), {
+    this.#worker = startWorker(new URL(file, import.meta.url), {
       name: 'quorate-clients',
       workerData,
       resourceLimits: { maxYoungGenerationSizeMb: 24 },

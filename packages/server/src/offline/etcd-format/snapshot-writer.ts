@@ -6,8 +6,8 @@
  * Records are read in slices and only a few slices are queued, so memory use and pauses do not depend on the
  * size of the store. While clients are writing, each slice is followed by a pause to keep their latency low.
  */
-import { Worker } from 'node:worker_threads';
-import type { StoreSnapshot } from '@quorate/mvcc';
+import type { Worker } from 'node:worker_threads';
+import { type StoreSnapshot, startWorker } from '@quorate/mvcc';
 import type { Env } from '../../env.ts';
 import { packRows } from './packed-rows.ts';
 import { emptyRow, rowOfRecord } from './records.ts';
@@ -48,7 +48,7 @@ export class SnapshotFileWriter {
     this.#done = done;
     // In a build, the worker is a separate entry point next to this module's chunk.
     const worker = import.meta.url.endsWith('.ts') ? './snapshot-worker.ts' : './snapshot-worker.js';
-    this.#worker = new Worker(new URL(worker, import.meta.url), {
+    this.#worker = startWorker(new URL(worker, import.meta.url), {
       workerData: { path: options.path },
       resourceLimits: { maxYoungGenerationSizeMb: 24 },
     });
