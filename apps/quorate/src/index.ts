@@ -16,6 +16,7 @@ import {
   resolveConfig,
   Settings,
   startServer,
+  withAbsolutePaths,
 } from '@quorate/server';
 
 export type { Logger } from '@quorate/server';
@@ -28,7 +29,10 @@ export interface QuorateOptions {
   readonly listenClientUrls?: readonly string[];
   /** The URLs published in the member list. Default: `listenClientUrls`. */
   readonly advertiseClientUrls?: readonly string[];
-  /** Any other flag by its name, without dashes in front: `{ 'max-txn-ops': 256 }`. */
+  /**
+   * Other flags by their names, without dashes in front: `{ 'max-txn-ops': 256 }`. `config-file`, `version`
+   * and the flags of the executable's logger are refused.
+   */
   readonly flags?: Readonly<Record<string, string | number | boolean>>;
   readonly log?: Logger;
 }
@@ -44,9 +48,20 @@ export interface Quorate {
 
 const SILENT: Logger = { log() {} };
 const ANY_PORT = ['http://127.0.0.1:0'];
+/** An embedded server reads no configuration file and makes no logger. */
+const EXECUTABLE_FLAGS = [
+  'config-file',
+  'version',
+  'logger',
+  'log-outputs',
+  'log-level',
+  'log-format',
+  'enable-log-rotation',
+  'log-rotation-config-json',
+];
 
 /**
- * Starts a server in this process.
+ * Starts a server in this process. Relative paths refer to the working folder at the time of this call.
  * @throws if an option is invalid, the folder is locked or damaged, or a listener cannot be opened; nothing
  *   is left open
  */
@@ -62,12 +77,17 @@ export async function startQuorate(options: QuorateOptions): Promise<Quorate> {
     'advertise-client-urls': (options.advertiseClientUrls ?? listenClientUrls).join(','),
   };
   for (const [name, value] of Object.entries(options.flags ?? {})) texts[name] = String(value);
-  const given = new Map<string, FlagValue>();
-  for (const [name, text] of Object.entries(texts)) {
-    const flag = findFlag(name);
-    if (flag === undefined) throw new TypeError(`no flag is named "${name}"`);
-    given.set(name, parseValue(flag, text));
-  }
+  if (!texts['data-dir']) throw new TypeError('dataDir must name a folder');
+  const given = new Map(Object.entries(texts).map(([name, text]) => [name, parseFlag(name, text)]));
   const server = await startServer(resolveConfig(new Settings(given)), nodeWorld(log));
   return { addresses: server.addresses, stop: () => server.stop(), stopped: server.stopped };
+}
+
+function parseFlag(name: string, text: string): FlagValue {
+  const flag = findFlag(name);
+  if (flag === undefined) throw new TypeError(`no flag is named "${name}"`);
+  if (EXECUTABLE_FLAGS.includes(name)) {
+    throw new TypeError(`the flag "${name}" applies only to the executable, not to an embedded server`);
+  }
+  return withAbsolutePaths(flag, parseValue(flag, text));
 }

@@ -7,6 +7,7 @@ export { findFlag } from './config/flags.ts';
 export { helpText, versionText } from './config/help.ts';
 export { ConfigError, type Intent, loadConfig, UsageError } from './config/load.ts';
 export { isLogFile, type LoggerOptions } from './config/log.ts';
+export { withAbsolutePaths } from './config/paths.ts';
 export { type FlagValue, parseValue, Settings } from './config/settings.ts';
 // The member and its environment.
 export type { Env, Logger, LogLevel, Timer } from './env.ts';

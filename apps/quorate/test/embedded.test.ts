@@ -1,0 +1,58 @@
+/** What `startQuorate` needs, and does not need, of the program around it. */
+import { spawnSync } from 'node:child_process';
+import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, beforeEach, expect, test } from 'vitest';
+import { startQuorate } from '../src/index.ts';
+
+const home = process.cwd();
+let folder: string;
+beforeEach(() => {
+  folder = mkdtempSync(join(tmpdir(), 'quorate-embedded-'));
+  process.chdir(folder);
+});
+afterEach(() => {
+  process.chdir(home);
+  rmSync(folder, { recursive: true, force: true });
+});
+
+test("its threads run neither the host's preloads nor its entry options", () => {
+  writeFileSync('agent.cjs', "require('node:assert')(require('node:worker_threads').isMainThread);");
+  const program = `
+    import { startQuorate } from '${new URL('../src/index.ts', import.meta.url)}';
+    const server = await startQuorate({ dataDir: 'data', flags: { 'transport-threads': 1 } });
+    await server.stop();
+    console.log(await server.stopped);`;
+  const args = ['--conditions=@quorate/source', '--input-type=module', '-e', program];
+  const env = { ...process.env, NODE_OPTIONS: '--require ./agent.cjs' };
+  const ended = spawnSync(process.execPath, args, { env, encoding: 'utf8' });
+  expect(ended).toMatchObject({ status: 0, stdout: 'null\n' });
+});
+
+test('relative paths keep their meaning when the host changes its working folder', async () => {
+  mkdirSync('elsewhere');
+  const starting = startQuorate({
+    dataDir: 'data',
+    listenClientUrls: ['unix://q.sock'],
+    flags: { 'wal-dir': 'wal', 'backup-to': 'backup' },
+  });
+  process.chdir('elsewhere');
+  const server = await starting;
+  await server.stop();
+  expect(await server.stopped).toBe(null);
+  expect(readdirSync('.')).toEqual([]);
+  expect(readdirSync('..')).toEqual(expect.arrayContaining(['data', 'wal']));
+});
+
+test.each(['config-file', 'log-outputs', 'log-level'])('%s, a flag of the executable, is refused', (name) =>
+  expect(startQuorate({ dataDir: 'data', flags: { [name]: 'info' } })).rejects.toThrow(
+    new TypeError(`the flag "${name}" applies only to the executable, not to an embedded server`),
+  ),
+);
+
+test.each([undefined, ''])('a dataDir of %j is refused', (dataDir) =>
+  expect(startQuorate({ dataDir: dataDir as string })).rejects.toThrow(
+    new TypeError('dataDir must name a folder'),
+  ),
+);
