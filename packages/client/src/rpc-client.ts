@@ -192,6 +192,7 @@ export class RpcClient {
   }
 
   private shouldRetry(error: ClientError, kind: CallKind): boolean {
+    if (error.code === 'MEMBER_JOINING') return true;
     if (error.code === 'NOT_SUPPORTED_FOR_LEARNER') return this.endpoints.length > 1;
     return kind === 'read' && error.status === 'UNAVAILABLE';
   }

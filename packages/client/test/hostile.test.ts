@@ -388,6 +388,17 @@ describe('case-71 hostile servers', () => {
     expect(tokens.slice(3)).toEqual(['t3', 't4', 't5', 't6']);
   });
 
+  test('a write that a joining member rejects is repeated', async () => {
+    let calls = 0;
+    const endpoint = await grpcServer((stream) => {
+      const [status, message] =
+        ++calls < 2 ? ['14', 'there is no connection available'] : ['7', 'etcdserver: permission denied'];
+      stream.respond({ ...HEADERS, 'grpc-status': status, 'grpc-message': message }, { endStream: true });
+    });
+    await using client = connect(endpoint);
+    await expect(client.kv.put('k', 'v')).rejects.toMatchObject({ code: 'PERMISSION_DENIED' });
+  });
+
   test('sem-209 a write that a learner rejects is repeated only if there is another endpoint', async () => {
     let calls = 0;
     const endpoint = await grpcServer((stream) => {

@@ -292,6 +292,8 @@ const facts = {
     'UNIMPLEMENTED',
     'RangeStream does not support revision filters',
   ),
+  // etcd accepts no connection while it joins. Its Go client has this text for that, and repeats even writes.
+  MEMBER_JOINING: fact('(no connection)', 'UNAVAILABLE', 'there is no connection available', 'later'),
 
   // Internal errors that reach the wire unmapped.
   NO_PASSWORD_USER: fact(

@@ -28,12 +28,11 @@ export class Health {
   constructor(member: Member) {
     this.#member = member;
     const isCorrupt = () => member.alarms().some(({ alarm }) => alarm === AlarmType.CORRUPT);
-    const local: [string, HealthCheck] = ['serializable_read', (done) => this.#readLocal(done)];
     this.checks = {
-      livez: new Map([local]),
+      livez: new Map<string, HealthCheck>([['serializable_read', (done) => this.#readLocal(done)]]),
       readyz: new Map<string, HealthCheck>([
         ['data_corruption', (done) => done(isCorrupt() ? 'alarm activated: CORRUPT' : null)],
-        local,
+        ['serializable_read', (done) => this.#readSerializable(done)],
         ['linearizable_read', (done) => this.#readLinearizable(done)],
         ['non_learner', (done) => done(member.isLearner ? 'not supported for learner' : null)],
       ]),
@@ -53,7 +52,7 @@ export class Health {
       done('RAFT NO LEADER');
       return;
     }
-    const read = query.serializable ? this.#readLocal : this.#readLinearizable;
+    const read = query.serializable ? this.#readSerializable : this.#readLinearizable;
     read.call(this, (error) => done(error === null ? null : `RANGE ERROR:${error}`));
   }
 
@@ -85,6 +84,12 @@ export class Health {
     } catch (error) {
       done(statusOfError(error as Error).message);
     }
+  }
+
+  /** As a client would. A joining member refuses that, but is live: a restart would only delay it. */
+  #readSerializable(done: (reason: string | null) => void): void {
+    if (this.#member.isJoining) done('the member is still joining the cluster');
+    else this.#readLocal(done);
   }
 
   #readLinearizable(done: (reason: string | null) => void): void {

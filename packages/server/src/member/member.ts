@@ -471,6 +471,13 @@ export class Member {
     return this.#isLearner;
   }
 
+  /** True until this member has applied its own addition. Its store may lack keys and users until then. */
+  get isJoining(): boolean {
+    return (
+      this.#isLearner && this.#state.members.get(this.memberId) === null && !this.isRemoved(this.memberId)
+    );
+  }
+
   get committedIndex(): number {
     return this.#driver.committedIndex;
   }

@@ -1,8 +1,10 @@
 /**
  * A learner serves only Status, Snapshot and serializable ranges (sem-168, sem-169). It may be far behind, so
  * every other call is refused, which makes load-balancing clients move on.
+ *
+ * A joining member serves only Status: its store may not even know yet that authentication is on.
  */
-import { services } from '@quorate/proto';
+import { type ErrorCode, services } from '@quorate/proto';
 import type { Member } from '../member/member.ts';
 import { decodeRangeRequest } from './kv/requests.ts';
 import { failStream, IGNORE } from './streams.ts';
@@ -12,21 +14,31 @@ const STATUS = services['etcdserverpb.Maintenance'].Status.path;
 const SNAPSHOT = services['etcdserverpb.Maintenance'].Snapshot.path;
 const RANGE = services['etcdserverpb.KV'].Range.path;
 
-/** Wraps a route with the learner check, made on each call because a learner can be promoted. */
-export function learnerGuard(member: Pick<Member, 'isLearner' | 'ended'>, [path, handler]: Route): Route {
-  if (path === STATUS || path === SNAPSHOT) return [path, handler];
-  // A stopped member reports SERVER_STOPPED instead.
-  const applies = (): boolean => member.isLearner && !member.ended;
+/** Wraps a route with these checks, made on each call because a member catches up and can be promoted. */
+export function learnerGuard(
+  member: Pick<Member, 'isLearner' | 'isJoining' | 'ended'>,
+  [path, handler]: Route,
+): Route {
+  if (path === STATUS) return [path, handler];
+  const refusalOf = (request: Uint8Array | null): ErrorCode | null => {
+    // A stopped member reports SERVER_STOPPED instead.
+    if (!member.isLearner || member.ended) return null;
+    if (member.isJoining) return 'MEMBER_JOINING';
+    const isServed = path === SNAPSHOT || (path === RANGE && request !== null && isSerializable(request));
+    return isServed ? null : 'NOT_SUPPORTED_FOR_LEARNER';
+  };
   if (handler.kind === 'unary') {
     const handle: typeof handler.handle = (bytes, call) => {
-      if (applies() && !(path === RANGE && isSerializable(bytes))) refuse(call, 'NOT_SUPPORTED_FOR_LEARNER');
-      else handler.handle(bytes, call);
+      const refusal = refusalOf(bytes);
+      if (refusal === null) handler.handle(bytes, call);
+      else refuse(call, refusal);
     };
     return [path, { kind: 'unary', handle }];
   }
   const open: typeof handler.open = (call) => {
-    if (!applies()) return handler.open(call);
-    failStream(call, 'NOT_SUPPORTED_FOR_LEARNER');
+    const refusal = refusalOf(null);
+    if (refusal === null) return handler.open(call);
+    failStream(call, refusal);
     return IGNORE;
   };
   return [path, { kind: 'stream', open }];

@@ -32,6 +32,7 @@ function create() {
     leader: 1n,
     ended: false,
     isLearner: false,
+    isJoining: false,
     auth: { isEnabled: false },
     confirmRead: (_deadlineMs: number, done: Done) => confirmations.push(done),
     onApplied: (listener: typeof applied) => (applied = listener),
@@ -139,6 +140,12 @@ test('sem-168 a learner permits only serializable gets', () => {
   const { get, member } = create();
   member.isLearner = true;
   expect([get(true), get()]).toEqual(['old@1', 'forwarded']);
+});
+
+test('a joining member permits no gets', () => {
+  const { get, member } = create();
+  member.isJoining = true;
+  expect([get(true), get()]).toEqual(['forwarded', 'forwarded']);
 });
 
 test('a failed confirmation fails its gets', () => {

@@ -28,6 +28,12 @@ async function start(flags: Record<string, string> = {}): Promise<number> {
 }
 
 describe('status', () => {
+  test('a joining member refuses v2 requests', async () => {
+    const port = await start({ 'enable-v2': 'true' });
+    vi.spyOn(http.server.member, 'isJoining', 'get').mockReturnValue(true);
+    expect((await ask(port, '/v2/keys/k')).status).toBe(503);
+  });
+
   test('/version, /health, /livez, /readyz with their parameters; other methods are refused', async () => {
     const port = await start();
     // The cluster agrees on its version shortly after the start.
