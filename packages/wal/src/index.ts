@@ -36,6 +36,7 @@ export {
   type Wal,
   type WalBatch,
   type WalDone,
+  type WalExtension,
   type WalOptions,
   type WalRepair,
 } from './wal.ts';

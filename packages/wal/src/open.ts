@@ -17,7 +17,7 @@ import { nodeDisk } from './node/disk.ts';
 import { nodePool } from './node/pool.ts';
 import { type LogContents, readLog, repairTail } from './recovery/recovery.ts';
 import { joinPath, LOCK_NAME } from './segments/segment-name.ts';
-import type { OpenedWal, Recovered, WalOptions } from './wal.ts';
+import type { OpenedWal, Recovered, WalExtension, WalOptions } from './wal.ts';
 import { InlineQueue } from './writer/inline-queue.ts';
 import { PoolQueue } from './writer/pool-queue.ts';
 import { SegmentWriter, type WriterOptions } from './writer/segment-writer.ts';
@@ -109,7 +109,8 @@ function prepare(options: WalOptions, settings: WriterOptions): Prepared {
   try {
     const found = readLog(disk, directory);
     if (found === null && options.mustExist === true) throw new WalMissingError(directory);
-    const contents = found === null ? create(options, settings) : reopen(options, settings, found);
+    const extended = found === null ? null : reopen(options, settings, found);
+    const contents = found ?? create(options, settings);
     const { index, hardState, snapshot, torn } = contents;
     const log = new WriteAheadLog({
       disk,
@@ -124,7 +125,7 @@ function prepare(options: WalOptions, settings: WriterOptions): Prepared {
       contents,
       log,
       lock,
-      recovered: { metadata, hardState, snapshot, created: found === null, repaired: torn },
+      recovered: { metadata, hardState, snapshot, created: found === null, repaired: torn, extended },
     };
   } catch (error) {
     lock.release();
@@ -154,12 +155,11 @@ function create(options: WalOptions, settings: WriterOptions): LogContents {
   return created;
 }
 
-function reopen(options: WalOptions, settings: WriterOptions, found: LogContents): LogContents {
+function reopen(options: WalOptions, settings: WriterOptions, found: LogContents): WalExtension | null {
   const { metadata } = found.writer;
   const equal = Buffer.from(metadata).equals(options.metadata);
   if (!equal && options.acceptMetadata?.(metadata) !== true) {
     throw new WalMetadataError(settings.directory, metadata, options.metadata);
   }
-  repairTail(settings.disk, found, settings);
-  return found;
+  return repairTail(settings.disk, found, settings);
 }

@@ -87,6 +87,19 @@ export interface Recovered {
   readonly created: boolean;
   /** Set if a torn last write was cleared. It had not been acknowledged. */
   readonly repaired: WalRepair | null;
+  /**
+   * Set if the newest segment was shorter than `segmentBytes`. Unless that option was raised, the file was
+   * cut short from outside, and acknowledged entries may be lost.
+   */
+  readonly extended: WalExtension | null;
+}
+
+export interface WalExtension {
+  readonly file: string;
+  /** Where the file ended, in bytes. */
+  readonly offset: number;
+  /** Bytes that were missing after `offset`. */
+  readonly bytes: number;
 }
 
 export interface WalRepair {

@@ -27,7 +27,7 @@ import { LogIndex } from '../segments/log-index.ts';
 import { joinPath, segmentName, segmentNumber } from '../segments/segment-name.ts';
 import { inspectTail, type ScannedFrame, type SegmentEnd, scanSegment } from '../segments/segment-scan.ts';
 import { termRuns } from '../segments/term-index.ts';
-import type { WalRepair } from '../wal.ts';
+import type { WalExtension, WalRepair } from '../wal.ts';
 import type { WriterState } from '../writer/segment-writer.ts';
 
 /** Called for each segment header and frame as it is read. Their bytes are valid only during the call. */
@@ -293,15 +293,18 @@ function corruption(
  * The last frame may exist only in the page cache. After a failed sync the kernel marks its pages clean, so
  * another sync would succeed without writing them. The frame is therefore rewritten first, which is safe
  * because the bytes are the same.
+ *
+ * @returns what the file lacked of its full length
  */
 export function repairTail(
   disk: Disk,
   contents: LogContents,
   options: { directory: string; segmentBytes: number; noSync: boolean; failpoint: Failpoint },
-): void {
+): WalExtension | null {
   const newest = contents.writer.segments.at(-1)!;
   const path = joinPath(options.directory, segmentName(newest));
   const file = disk.open(path, 'write');
+  let extended: WalExtension | null = null;
   try {
     const { offset: lastOffset, bytes: lastBytes } = contents.lastFrame;
     file.write(file.read(lastOffset, lastBytes), lastOffset);
@@ -310,9 +313,11 @@ export function repairTail(
       const { offset, bytes } = contents.torn;
       file.write(Buffer.alloc(Math.min(bytes, Math.max(file.size() - offset, 0))), offset);
     }
-    if (file.size() < options.segmentBytes) {
+    const size = file.size();
+    if (size < options.segmentBytes) {
+      extended = { file: path, offset: size, bytes: options.segmentBytes - size };
       // A file cut short may end inside a block.
-      file.truncate(Math.min(file.size(), contents.writer.offset));
+      file.truncate(Math.min(size, contents.writer.offset));
       file.preallocate(options.segmentBytes);
     }
     if (!options.noSync) file.sync();
@@ -321,4 +326,5 @@ export function repairTail(
   }
   // The newest segment's directory entry may not be durable either.
   if (!options.noSync) disk.syncDirectory(options.directory);
+  return extended;
 }
