@@ -109,6 +109,17 @@ test('case-23 a file with both meta pages gone is refused with its name', () => 
   destroy();
 });
 
+test("an error of LMDB's at opening names the file", () => {
+  const { directory, destroy } = withDirectory();
+  filled(directory);
+  const file = join(directory, 'store-000001.mdb');
+  writeFileSync(file, new Uint8Array(4096), { flag: 'r+' });
+  expect(() => lmdbBackend({ directory, mapSizeBytes }).openReader()).toThrow(
+    expect.objectContaining({ code: 'INVALID', message: `${file}: MDB_INVALID: File is not an LMDB file` }),
+  );
+  destroy();
+});
+
 test('case-04 what a crash leaves beside the newest generation is removed at the next start', () => {
   const { directory, destroy } = withDirectory();
   filled(directory);

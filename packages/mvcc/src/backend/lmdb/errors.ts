@@ -14,11 +14,18 @@ const NEARLY_FULL_BYTES = 1 << 20;
 
 /** When LMDB opens a file, ENOMEM means that the map did not fit, however much memory is free. */
 export function openError(error: unknown, path: string, mapSizeBytes: number): BackendError {
-  if ((error as { code?: unknown }).code !== constants.errno.ENOMEM) return backendError(error);
+  if ((error as { code?: unknown }).code !== constants.errno.ENOMEM)
+    return withPath(backendError(error), path);
   const message =
     `cannot reserve ${Math.ceil(mapSizeBytes / 2 ** 30)} GiB of address space for ${path}: ` +
     'raise "ulimit -v", or LimitAS under systemd';
   return new BackendError('ENOMEM', message, { cause: error });
+}
+
+/** The errors of LMDB, and those of a write to an open file, do not say which file they are about. */
+function withPath(error: BackendError, path: string): BackendError {
+  if (error.message.includes(path)) return error;
+  return new BackendError(error.code, `${path}: ${error.message}`, { cause: error });
 }
 
 /** Maps LMDB's error numbers and messages to a `BackendError` code. */

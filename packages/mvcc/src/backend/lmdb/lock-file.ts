@@ -2,27 +2,23 @@
  * Preallocates LMDB's lock file. LMDB would create it sparse and map it, so a full disk would raise SIGBUS on
  * the first write instead of ENOSPC. LMDB accepts a larger file and uses the room for more readers.
  */
-import { closeSync, openSync, rmSync, writeSync } from 'node:fs';
+import { appendFileSync, rmSync, statSync } from 'node:fs';
 
-/** LMDB needs at least 8,272 bytes. */
+/** LMDB extends a shorter file before it uses it. */
+const MIN_BYTES = 8_272;
 const LOCK_FILE_BYTES = 12 << 10;
 
-/** Never touches an existing file, which may be in use. Throws I/O errors such as ENOSPC. */
+/**
+ * Never opens a file that may be in use: closing it would drop the locks that LMDB holds in this process.
+ * Throws I/O errors such as ENOSPC.
+ */
 export function reserveLockFile(path: string): void {
-  let fd: number;
+  const bytes = statSync(path, { throwIfNoEntry: false })?.size ?? 0;
+  if (bytes >= MIN_BYTES) return;
   try {
-    fd = openSync(path, 'wx', 0o664);
-  } catch (error) {
-    if ((error as { code?: string }).code === 'EEXIST') return;
-    throw error;
-  }
-  try {
-    let written = 0;
-    while (written < LOCK_FILE_BYTES) written += writeSync(fd, new Uint8Array(LOCK_FILE_BYTES - written));
+    appendFileSync(path, new Uint8Array(LOCK_FILE_BYTES - bytes), { mode: 0o664 });
   } catch (error) {
     rmSync(path, { force: true });
     throw error;
-  } finally {
-    closeSync(fd);
   }
 }
