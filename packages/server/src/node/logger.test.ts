@@ -37,6 +37,12 @@ describe('logger', () => {
     });
   });
 
+  test('a cause that the error quotes is not repeated', () => {
+    const error = new Error('file: disk full', { cause: new Error('disk full') });
+    const text = logged('json', (log) => log.log('error', 'failed', { error }));
+    expect(JSON.parse(text).error).toBe('file: disk full');
+  });
+
   test('tab-separated columns for a console', () => {
     const text = logged('console', (log) => {
       log.log('info', 'plain');

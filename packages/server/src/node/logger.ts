@@ -110,8 +110,10 @@ function sanitize(value: unknown, depth: number): unknown {
   if (depth > MAX_DEPTH) return '...';
   if (ArrayBuffer.isView(value)) return `[${value.byteLength} bytes]`;
   if (value instanceof Error) {
-    const cause = value.cause instanceof Error ? `: ${sanitize(value.cause, depth + 1)}` : '';
-    return redactUrls(value.message) + cause;
+    const cause = value.cause instanceof Error ? String(sanitize(value.cause, depth + 1)) : '';
+    const message = redactUrls(value.message);
+    // A wrapper often quotes its cause.
+    return message.includes(cause) ? message : `${message}: ${cause}`;
   }
   return Array.isArray(value) ? value.map((item) => sanitize(item, depth + 1)) : sanitizeFields(value, depth);
 }
