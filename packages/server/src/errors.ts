@@ -14,7 +14,7 @@ export class DomainError extends Error {
   }
 }
 
-/** Refuses a defragmentation. etcd has no such error, so it has no code. */
+/** Refuses a defragmentation or a snapshot. etcd has no such error, so it has no code. */
 export class NoRoomForCopyError extends Error {
   override readonly name = 'NoRoomForCopyError';
   constructor() {

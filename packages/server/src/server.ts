@@ -25,6 +25,7 @@ import { RefusalMetrics } from './http/metrics/refusals.ts';
 import { serviceMetrics, trafficMetrics } from './http/metrics/server.ts';
 import { startAutoCompaction } from './member/auto-compaction.ts';
 import { AutoSpace } from './member/auto-space.ts';
+import { SPOOL_FOLDER } from './member/data-folder.ts';
 import { whenJoined } from './member/joined.ts';
 import type { Member } from './member/member.ts';
 import type { MemberConfig, World } from './member/member-config.ts';
@@ -92,6 +93,7 @@ async function serve(config: ServerConfig, world: World, tls: ServerTls): Promis
   const opened: (() => unknown)[] = [() => member.stop()];
   try {
     const backup = config.backup && (await import('./node/backup.ts')).startBackup(member, config.backup);
+    if (backup === null) warnOfUnusedSpool(config, world);
     const compaction = startAutoCompaction(member, config.autoCompaction);
     const { env } = world;
     const descriptors = new DescriptorReserve(env);
@@ -111,7 +113,7 @@ async function serve(config: ServerConfig, world: World, tls: ServerTls): Promis
       clientCertAuth: config.clientCertAuth,
       snapshotFiles,
       stopServingOnDefragment: config.stopServingOnDefragment,
-      wouldCopyFillDisk: () => wouldCopyFillDisk(member),
+      wouldCopyFillDisk: (folder, otherCopies) => wouldCopyFillDisk(member, folder, otherCopies),
     });
     opened.push(() => services.close());
     await defragmentAtStartup(member, config.startupDefragmentBytes, () => wouldCopyFillDisk(member));
@@ -178,6 +180,13 @@ async function serve(config: ServerConfig, world: World, tls: ServerTls): Promis
     for (const close of opened.toReversed()) await closed(close, world);
     throw error;
   }
+}
+
+/** The spool is not deleted, since the backup continues from it if it is turned on again. */
+function warnOfUnusedSpool({ dataDir }: ServerConfig, { disk, env }: World): void {
+  const folder = `${dataDir}/${SPOOL_FOLDER}`;
+  if (!disk.exists(folder)) return;
+  env.log.log('warn', 'the backup is off, but its spool is left and may hold a whole snapshot', { folder });
 }
 
 function advertiseBoundPorts({ member, addresses }: Server, config: ServerConfig): Promise<void> {

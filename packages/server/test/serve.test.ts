@@ -1,9 +1,10 @@
 /** A server behind its listener, including untrusted input. */
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Client, credentials, type ServiceError } from '@grpc/grpc-js';
 import { messageTooLargeText, PutRequest, RangeRequest, services as rpc } from '@quorate/proto';
+import { WAL_DEFAULTS } from '@quorate/wal';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { resolveConfig, type ServerConfig } from '../src/config/config.ts';
 import { findFlag } from '../src/config/flags.ts';
@@ -183,6 +184,57 @@ describe('the life of a server', () => {
       expect(server.member.members()).toHaveLength(1);
     },
   );
+});
+
+describe('warnings about the data folder', () => {
+  const segment = () => join(folder, 'data/wal/0000000000000001.wal');
+  const HALF = WAL_DEFAULTS.segmentBytes / 2;
+
+  /** The warnings that name a file or folder, at a restart after `change`. */
+  async function warningsAfter(change: () => void): Promise<object[]> {
+    await start();
+    client.close();
+    await server.stop();
+    change();
+    const warnings: object[] = [];
+    await start({}, () =>
+      nodeWorld({
+        log(level, _message, fields = {}) {
+          if (level === 'warn' && ('file' in fields || 'folder' in fields)) warnings.push(fields);
+        },
+      }),
+    );
+    return warnings;
+  }
+
+  test('none after a clean stop', async () => {
+    expect(await warningsAfter(() => {})).toEqual([]);
+  });
+
+  test('a torn write', async () => {
+    const tear = () => {
+      const bytes = readFileSync(segment());
+      const end = bytes.findLastIndex((byte) => byte !== 0) + 1;
+      // Only the start of the last 512-byte block has reached the disk.
+      writeFileSync(segment(), bytes.fill(0, end - 500, end));
+      // The store cannot have applied a write that was torn.
+      rmSync(join(folder, 'data/store'), { recursive: true });
+    };
+    expect(await warningsAfter(tear)).toMatchObject([
+      { file: segment(), offset: expect.any(Number), bytes: expect.any(Number) },
+    ]);
+  });
+
+  test('a log file that was cut short', async () => {
+    expect(await warningsAfter(() => truncateSync(segment(), HALF))).toEqual([
+      { file: segment(), offset: HALF, bytes: HALF },
+    ]);
+  });
+
+  test('the spool of a backup that is turned off', async () => {
+    const spool = join(folder, 'data/backup-spool');
+    expect(await warningsAfter(() => mkdirSync(spool))).toEqual([{ folder: spool }]);
+  });
 });
 
 describe('members found by DNS', () => {

@@ -9,12 +9,12 @@ import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } fr
 import { SnapshotFiles } from '../src/offline/etcd-format/snapshot-files.ts';
 import { hashFile } from '../src/offline/index.ts';
 import { createServices } from '../src/services/services.ts';
-import { call, callStream, type StreamAnswer } from './support/direct-calls.ts';
+import { call, callBytes, callStream, type StreamAnswer } from './support/direct-calls.ts';
 import { type RunningMember, runMember } from './support/running-member.ts';
 
 const KV = rpc['etcdserverpb.KV'];
 const Lease = rpc['etcdserverpb.Lease'];
-const { Snapshot, Alarm, HashKV } = rpc['etcdserverpb.Maintenance'];
+const { Snapshot, Alarm, Defragment, HashKV } = rpc['etcdserverpb.Maintenance'];
 const BLOB_BYTES = 32 * 1024;
 
 let folder: string;
@@ -231,5 +231,37 @@ describe('Snapshot', () => {
       status: 2,
       message: 'EOF',
     });
+  });
+});
+
+describe('case-18 a disk with room for one copy', () => {
+  const REFUSED = { message: 'the disk has no room for a copy of the database' };
+  const defragment = () => callBytes(services.handlers, Defragment.path, new Uint8Array(0));
+  let askedFolders: string[];
+
+  beforeEach(() => {
+    askedFolders = [];
+    services.close();
+    services = createServices(running.member, {
+      snapshotFiles: new SnapshotFiles(join(folder, 'images'), running.member.env),
+      wouldCopyFillDisk(target, otherCopies) {
+        askedFolders.push(target);
+        return otherCopies > 0;
+      },
+    });
+  });
+
+  test('a snapshot is refused until the one before it is written', async () => {
+    expect(await Promise.all([snapshot(), snapshot()])).toMatchObject([{ status: 0 }, REFUSED]);
+    expect(await snapshot()).toMatchObject({ status: 0 });
+  });
+
+  test('a snapshot is refused during a defragmentation', async () => {
+    expect(await Promise.all([defragment(), snapshot()])).toMatchObject([{ status: 0 }, REFUSED]);
+  });
+
+  test('a defragmentation is refused while a snapshot is written; each asks about its own folder', async () => {
+    expect(await Promise.all([snapshot(), defragment()])).toMatchObject([{ status: 0 }, REFUSED]);
+    expect(askedFolders).toEqual([join(folder, 'images'), running.member.config.dataDirectory]);
   });
 });

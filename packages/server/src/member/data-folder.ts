@@ -7,6 +7,7 @@
  *       wal/          the log (unless --wal-dir is given); its metadata holds the cluster and member ids
  *       store/        the key-value store
  *       snapshot/     temporary snapshot files, `outgoing-N.tmp`; deleted at start-up
+ *       backup-spool/ the state of the continuous backup, and a snapshot that awaits its upload
  *       restoring     present while a restore is incomplete
  *
  * A second process gets a `DataFolderError` at once (case 26). An etcd data folder is refused as well.
@@ -16,6 +17,7 @@ import type { Logger } from '../env.ts';
 
 /** This file exists while an offline tool is filling the folder. */
 export const RESTORE_MARKER = 'restoring';
+export const SPOOL_FOLDER = 'backup-spool';
 
 /**
  * The newest format that this release reads, and the one that it writes. It covers the whole folder: log

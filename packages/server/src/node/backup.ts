@@ -4,6 +4,7 @@ import type { BackupLocation } from '../backup/location.ts';
 import type { BackupStorage } from '../backup/storage.ts';
 import type { BackupConfig } from '../config/backup.ts';
 import type { Environment } from '../config/environment.ts';
+import { SPOOL_FOLDER } from '../member/data-folder.ts';
 import type { Member } from '../member/member.ts';
 import { DirectoryStorage } from './directory-storage.ts';
 import { hasRoomForCopy } from './disk-space.ts';
@@ -24,7 +25,7 @@ export function startBackup(member: Member, config: BackupConfig): Backup {
   return new Backup(member, {
     policy: config,
     openStorage: (signal) => openStorage(config.location, process.env, signal),
-    spool: new DirectoryStorage(`${member.config.dataDirectory}/backup-spool`),
+    spool: new DirectoryStorage(`${member.config.dataDirectory}/${SPOOL_FOLDER}`),
     hasRoomForCopy: () => hasRoomForCopy(member),
   });
 }

@@ -1,4 +1,5 @@
-import { statfsSync } from 'node:fs';
+import { existsSync, statfsSync } from 'node:fs';
+import { dirname } from 'node:path';
 import type { Member } from '../member/member.ts';
 
 /** For what is written while the copy is made. */
@@ -11,18 +12,26 @@ const COPY_MARGIN = 1.25;
  * there must be room for two copies: a defragmentation and a backup can run at the same time.
  */
 export function hasRoomForCopy(member: Member): boolean {
-  return (freeBytes(member) ?? 0) >= 2 * member.store.sizes().inUseBytes + RESERVE_BYTES;
+  return (freeBytes(member.config.dataDirectory) ?? 0) >= 2 * member.store.sizes().inUseBytes + RESERVE_BYTES;
 }
 
-/** Whether a copy of the store would fill the disk. Even what an operator asks for must not do that. */
-export function wouldCopyFillDisk(member: Member): boolean {
-  return (freeBytes(member) ?? Number.POSITIVE_INFINITY) < member.store.sizes().inUseBytes * COPY_MARGIN;
+/**
+ * Whether a copy of the store in `folder` would fill its disk. Not even an operator's request may do that.
+ * @param otherCopies those still being written. Each counts in full, whichever disk it is on.
+ */
+export function wouldCopyFillDisk(
+  member: Member,
+  folder = member.config.dataDirectory,
+  otherCopies = 0,
+): boolean {
+  const neededBytes = (1 + otherCopies) * member.store.sizes().inUseBytes * COPY_MARGIN;
+  return (freeBytes(folder) ?? Number.POSITIVE_INFINITY) < neededBytes;
 }
 
-/** Null if the file system does not say. */
-function freeBytes({ config }: Member): number | null {
+/** Null if the file system does not say. A folder that is yet to be made will be on its parent's disk. */
+function freeBytes(folder: string): number | null {
   try {
-    const { bavail, bsize } = statfsSync(config.dataDirectory);
+    const { bavail, bsize } = statfsSync(existsSync(folder) ? folder : dirname(folder));
     return bavail * bsize;
   } catch {
     return null;

@@ -45,8 +45,8 @@ export interface ServiceOptions {
   readonly snapshotFiles?: SnapshotFiles;
   /** Health says NOT_SERVING while this member is being defragmented. Default false. */
   readonly stopServingOnDefragment?: boolean;
-  /** If it says so, a defragmentation is refused. Default: never. */
-  readonly wouldCopyFillDisk?: () => boolean;
+  /** If it says so, a defragmentation or a snapshot is refused. Default: never. */
+  readonly wouldCopyFillDisk?: (folder: string, otherCopies: number) => boolean;
   /** Default: simple tokens. */
   readonly tokens?: TokenProvider;
   /** Default: bcrypt. */
@@ -69,7 +69,11 @@ export function createServices(member: Member, options: ServiceOptions = {}): Se
   const health = createHealthService(member);
   const maintenanceMetrics = new MaintenanceMetrics(member.env);
   const snapshot =
-    snapshotFiles === undefined ? null : createSnapshotService(member, snapshotFiles, maintenanceMetrics);
+    snapshotFiles === undefined
+      ? null
+      : createSnapshotService(member, snapshotFiles, maintenanceMetrics, wouldCopyFillDisk);
+  const wouldDefragmentFillDisk = () =>
+    wouldCopyFillDisk(member.config.dataDirectory, snapshotFiles?.unfinishedCount ?? 0);
   return {
     handlers: guarded(authenticator, [
       ...authHandlers(member, header, passwords, tokens),
@@ -77,7 +81,7 @@ export function createServices(member: Member, options: ServiceOptions = {}): Se
       ...watch.handlers,
       ...lease.handlers,
       ...clusterHandlers(member, header),
-      ...maintenanceHandlers(member, header, wouldCopyFillDisk, () => {
+      ...maintenanceHandlers(member, header, wouldDefragmentFillDisk, () => {
         const end = maintenanceMetrics.defragment();
         if (stopServingOnDefragment) health.setDefragmenting(true);
         return (succeeded) => {

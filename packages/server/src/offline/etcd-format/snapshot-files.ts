@@ -22,14 +22,20 @@ export interface SnapshotJob {
 }
 
 export class SnapshotFiles {
-  readonly #path: string;
+  readonly folder: string;
   readonly #env: SchedulerEnv;
+  readonly #unfinishedPaths = new Set<string>();
   #fileCount = 0;
 
-  constructor(path: string, env: SchedulerEnv) {
-    this.#path = path;
+  constructor(folder: string, env: SchedulerEnv) {
+    this.folder = folder;
     this.#env = env;
-    for (const name of leftoversIn(path)) rmSync(join(path, name), { force: true });
+    for (const name of leftoversIn(folder)) rmSync(join(folder, name), { force: true });
+  }
+
+  /** How many files are still being written, and so have yet to take all their space. */
+  get unfinishedCount(): number {
+    return this.#unfinishedPaths.size;
   }
 
   /**
@@ -37,10 +43,12 @@ export class SnapshotFiles {
    * @param done called when the file is complete and open for reading; never after `close`
    */
   create(store: Store, done: (error: Error | null, file: SnapshotFile | null) => void): SnapshotJob {
-    const path = join(this.#path, `outgoing-${++this.#fileCount}.tmp`);
+    const path = join(this.folder, `outgoing-${++this.#fileCount}.tmp`);
+    this.#unfinishedPaths.add(path);
     let closed = false;
     let release = (): void => {};
     const finish: typeof done = (error, file) => {
+      this.#unfinishedPaths.delete(path);
       if (closed) release();
       else done(error, file);
     };
@@ -55,7 +63,7 @@ export class SnapshotFiles {
     store.openSnapshot((error, snapshot) => {
       try {
         if (snapshot === null || closed) throw error ?? new Error('the snapshot was cancelled');
-        mkdirSync(this.#path, { recursive: true, mode: 0o700 });
+        mkdirSync(this.folder, { recursive: true, mode: 0o700 });
       } catch (failure) {
         snapshot?.close();
         finish(failure as Error, null);
@@ -77,9 +85,10 @@ export class SnapshotFiles {
       };
     });
     return {
-      close() {
+      close: () => {
         if (closed) return;
         closed = true;
+        this.#unfinishedPaths.delete(path);
         release();
       },
     };

@@ -7,7 +7,7 @@
 import { createHash } from 'node:crypto';
 import type { StreamCall } from '@quorate/grpc-server';
 import { etcdApi, SnapshotResponse, services } from '@quorate/proto';
-import { DomainError } from '../../errors.ts';
+import { DomainError, NoRoomForCopyError } from '../../errors.ts';
 import type { Member } from '../../member/member.ts';
 import type { SnapshotFile, SnapshotFiles } from '../../offline/etcd-format/snapshot-files.ts';
 import { checkCall } from '../guard.ts';
@@ -21,17 +21,24 @@ const SLICE_BLOBS = 16;
 /** Each download needs disk space for a full copy of the store. */
 const MAX_CONCURRENT = 4;
 
+/** @param wouldCopyFillDisk asked before each download, since a write that finds the disk full is fatal */
 export function createSnapshotService(
   member: Member,
   snapshotFiles: SnapshotFiles,
   maintenanceMetrics: MaintenanceMetrics,
+  wouldCopyFillDisk: (folder: string, otherCopies: number) => boolean,
 ): Service {
   const running = new Set<SnapshotStream>();
   let closed = false;
+  const hasRoom = () => {
+    // Defragmentations run one at a time.
+    const otherCopies = snapshotFiles.unfinishedCount + Math.min(maintenanceMetrics.defragmenting, 1);
+    return !wouldCopyFillDisk(snapshotFiles.folder, otherCopies);
+  };
   const refusalOf = (call: StreamCall) => {
     if (closed || member.ended) return 'SERVER_STOPPED';
     if (running.size >= MAX_CONCURRENT) return 'TOO_MANY_REQUESTS';
-    return checkCall(call, member);
+    return checkCall(call, member) ?? (hasRoom() ? null : new NoRoomForCopyError());
   };
   function start(call: StreamCall): void {
     const refusal = refusalOf(call);
