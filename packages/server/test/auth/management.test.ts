@@ -159,7 +159,7 @@ describe('logins', () => {
   });
 
   it('sem-153 the keep-alives of a stream count as uses of its token', async () => {
-    const lease = await cluster.as('ann', Lease.LeaseGrant, { ttl: 600n });
+    const lease = await cluster.as('ann', Lease.LeaseGrant, { TTL: 600n });
     const renewals = cluster.stream('ann', Lease.LeaseKeepAlive, [lease]);
     for (let minute = 0; minute < 6; minute++) {
       cluster.env.advance(60_000);
