@@ -19,7 +19,7 @@
  *   - The commit index before nothing: it can be learned again, so it is saved with the next append. That of
  *     a membership change is saved at once, since the only member to learn it from may be about to exit.
  *
- * Proposals that arrive during an append wait and form the next one (group commit).
+ * Proposals that arrive during a leader's append wait and form the next one (group commit).
  * Read next: `proposal-batcher.ts`, `../apply/apply-loop.ts`.
  */
 import {
@@ -167,8 +167,15 @@ export class Driver {
   /** Queues a proposal that is already registered in `Proposals`. */
   propose(sequence: number): void {
     this.#batcher.add(sequence);
-    // If an append is in flight, its completion starts the next turn.
-    if (this.#appendsInFlight === 0) this.#batcher.collect();
+    if (!this.#holdsProposals) this.#batcher.collect();
+  }
+
+  /**
+   * A leader's proposals wait for its append, whose completion starts the next turn. A follower's must not:
+   * its appends are paced by the leader, and may overlap without end.
+   */
+  get #holdsProposals(): boolean {
+    return this.#appendsInFlight > 0 && this.role === 'leader';
   }
 
   /** Queues a configuration change that is already registered in `Proposals`. */
@@ -273,7 +280,7 @@ export class Driver {
   }
 
   #submitProposals(): void {
-    if (this.#batcher.isCollecting || this.#appendsInFlight > 0) return;
+    if (this.#batcher.isCollecting || this.#holdsProposals) return;
     for (const message of this.#batcher.takeForwarded()) this.#stepNode(message);
     this.#batcher.submitTo(this.#options.node);
   }
@@ -408,7 +415,7 @@ export class Driver {
     if (this.#batcher.isForwardedFull) {
       // Bounds memory while the disk is slow: raft drops what exceeds its limit on uncommitted entries.
       for (const queued of this.#batcher.takeForwarded()) this.step(queued);
-    } else if (this.#appendsInFlight === 0) this.#batcher.collect();
+    } else if (!this.#holdsProposals) this.#batcher.collect();
   }
 
   #stepNode(message: Message): void {

@@ -43,6 +43,7 @@ import { EntryError } from '../consensus/entry-codec.ts';
 import { LogRetention } from '../consensus/log-retention.ts';
 import { type ProposalDone, Proposals } from '../consensus/proposals.ts';
 import { Reads } from '../consensus/reads.ts';
+import { StallGuard } from '../consensus/stall-guard.ts';
 import { timeoutError } from '../consensus/timeout-reason.ts';
 import { WalStorage } from '../consensus/wal-storage.ts';
 import { STEP_HINTS, type Timeline } from '../diagnostics/timeline.ts';
@@ -143,6 +144,7 @@ export class Member {
   readonly #retention: LogRetention;
   readonly #installer: SnapshotInstaller;
   readonly #tickAdvance: ElectionTickAdvance | null;
+  readonly #stallGuard: StallGuard;
   readonly #peers: Peers;
   readonly #versionMonitor: VersionMonitor;
   readonly #stateMonitor: StateMonitor;
@@ -255,6 +257,7 @@ export class Member {
     this.#installer.installed.add((meta) => this.#onSnapshotInstalled(meta));
     this.#retention = new LogRetention(this, wal, snapshots, this.#confs, failpoint);
     this.#tickAdvance = config.advanceFirstElection ? new ElectionTickAdvance(this, node) : null;
+    this.#stallGuard = new StallGuard(this, node);
 
     this.#peers = new Peers(this, members, resources);
     this.#versionMonitor = new VersionMonitor(this, members, etcdApi.version, config.versionCheckMs);
@@ -584,6 +587,7 @@ export class Member {
 
   #onTick(nowMs: number): void {
     this.#tickAdvance?.tick(nowMs);
+    this.#stallGuard.tick();
     this.#retention.tick(nowMs, this.#driver);
     this.#evictEntries();
     this.#proposals.expire(nowMs, (startedMs) => timeoutError(this, startedMs, this.#leaderElectedMs));

@@ -100,6 +100,41 @@ describe('a slow member', () => {
     expect(await cluster.get(followers[0], 'k49')).toBe('v');
   });
 
+  test('case-21 a follower forwards writes without waiting for its own syncs, which may never pause', async () => {
+    const { cluster, leader, followers } = await ofThree(2);
+    cluster.host(cluster.nameOf(followers[0])).stalled = true;
+    await cluster.put(leader, 'syncing', 'v');
+    followers[0].propose(put('k', 'v'), 0, Number.POSITIVE_INFINITY, () => {});
+    await cluster.pass(100);
+    expect(await cluster.get(leader, 'k')).toBe('v');
+  });
+
+  test('case-21 a leader whose disk hangs hands over, and no lease is lost', async () => {
+    const { cluster, leader, followers } = await ofThree(3);
+    await cluster.propose(leader, { kind: 'lease-grant', id: 7n, ttlSec: 3 });
+    const host = cluster.host(cluster.nameOf(leader));
+    host.stalled = true;
+    leader.propose(put('stuck', 'v'), 0, Number.POSITIVE_INFINITY, () => {});
+    await cluster.eventually(() => followers.some(({ isLeader }) => isLeader), 2_000);
+    const keepAlive = new KeepAlive(cluster, followers[0]);
+    for (let n = 0; n < 5; n++) {
+      await cluster.pass(1_000);
+      await cluster.put(followers[1], 'k', `v${n}`);
+      expect(await keepAlive.renew(7n)).toBe(3n);
+    }
+    host.stalled = false;
+    expect(await cluster.get(leader, 'k')).toBe('v4');
+    expect(await keepAlive.renew(7n)).toBe(3n);
+  });
+
+  test('case-21 a leader stays if the other disks hang too, since nobody could replace it', async () => {
+    const { cluster, leader, followers } = await ofThree(3);
+    for (const member of [leader, followers[0]]) cluster.host(cluster.nameOf(member)).stalled = true;
+    leader.propose(put('stuck', 'v'), 0, Number.POSITIVE_INFINITY, () => {});
+    await cluster.pass(5_000);
+    expect(leader.isLeader).toBe(true);
+  });
+
   test('case-21 a leader with a slow disk keeps its leases and its heartbeats', async () => {
     const { cluster, leader, followers } = await ofThree(3);
     await cluster.propose(leader, { kind: 'lease-grant', id: 7n, ttlSec: 2 });
