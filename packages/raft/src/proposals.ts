@@ -54,8 +54,8 @@ export function sendForwarded(raft: Raft): void {
   const proposals = raft.forwarding;
   if (proposals.length === 0) return;
   raft.forwarding = [];
-  // Leadership may have moved within the turn; the host's timeout covers what is lost.
-  if (raft.leader === NONE || raft.leader === raft.id) return;
+  // The leader may have been lost within the turn.
+  if (raft.leader === NONE) return;
   let batch: Entry[] = [];
   let bytes = 0;
   for (const proposal of proposals) {

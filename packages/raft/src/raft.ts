@@ -137,6 +137,8 @@ export class Raft {
     if (term !== this.term) {
       this.term = term;
       this.vote = NONE;
+      // A proposal is appended in the term in which it was made, or never (`RawNode.propose`).
+      this.forwarding = [];
     }
     this.leader = NONE;
     this.electionElapsed = 0;

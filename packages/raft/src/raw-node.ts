@@ -52,6 +52,11 @@ export class RawNode {
     this.#builder = new ReadyBuilder(this.#raft);
   }
 
+  /** The latest term that this node has seen (thesis §3.3). */
+  get term(): number {
+    return this.#raft.term;
+  }
+
   /** Advances time by one tick, driving elections, heartbeats, quorum checks and leases (thesis §3.4). */
   tick(): void {
     const raft = this.#raft;
@@ -92,7 +97,8 @@ export class RawNode {
   }
 
   /**
-   * Appends `data` to the log, or forwards it to the leader (thesis §6.2).
+   * Appends `data` to the log, or forwards it to the leader (thesis §6.2). If it is ever committed, it is as
+   * an entry of the current `term`. So it is lost for good if an entry of a later term is applied first.
    * @param data retained without a copy. Empty data is allowed, but looks like a leader's no-op.
    */
   propose(data: Uint8Array): ProposeResult {

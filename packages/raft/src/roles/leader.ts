@@ -21,7 +21,6 @@ export function becomeLeader(raft: Raft): void {
   raft.enterTerm(raft.term);
   raft.role = 'leader';
   raft.leader = raft.id;
-  raft.forwarding = [];
   const own = raft.tracker.progress.get(raft.id);
   if (own !== undefined) {
     own.becomeReplicate();

@@ -43,7 +43,7 @@ export class ConfigChanges {
         if (change.sentMs !== null && nowMs - change.sentMs < CHANGE_RETRY_MS) return;
         if (!this.#node.proposeConfChange(decodeConfChange(data)).accepted) return;
         change.sentMs = nowMs;
-        this.#proposals.submitted(change.sequence, this.#env.monotonicMs());
+        this.#proposals.submitted(change.sequence, nowMs, false);
         return;
       }
       // It was applied or has timed out.

@@ -67,6 +67,7 @@ function start(options: {
   const failures: Error[] = [];
   const proposals = new Proposals(Number(id));
   const reads = new Reads({ monotonicMs: () => 0 });
+  let appliedTerm = 0;
   const driver = new Driver({
     node,
     wal,
@@ -79,7 +80,9 @@ function start(options: {
     reads,
     failpoint: () => {},
     tickMs: TICK_MS,
+    appliedTerm: () => appliedTerm,
     onCommitted: (entries: readonly Entry[]) => {
+      appliedTerm = entries.at(-1)!.term;
       for (const entry of entries)
         if (entry.type === EntryType.normal && entry.data.length > 0)
           apply(Buffer.from(entry.data).toString());

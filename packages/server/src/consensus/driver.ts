@@ -68,6 +68,8 @@ export interface DriverOptions {
   readonly reads: Reads;
   readonly failpoint: Failpoint;
   readonly tickMs: number;
+  /** The term of the last applied entry. */
+  appliedTerm(): number;
   /** Validates proposals forwarded by a follower. @throws ProtocolError to keep them out of the log */
   checkForwarded?(entries: readonly Entry[]): void;
   /** Receives each committed entry once, in order. Report progress through `Driver.applied`. */
@@ -209,8 +211,8 @@ export class Driver {
     this.#appliedIndex = index;
     this.#options.node.applied(index);
     this.#options.reads.applied(index);
-    // A running turn checks for more work by itself.
-    if (!this.#turning) this.scheduleTurn();
+    // A running turn checks for more work by itself, but it is past submitting proposals.
+    if (!this.#turning || this.#batcher.isInDoubt(this.#options.node)) this.scheduleTurn();
   }
 
   /** Puts a committed configuration change into force. Returns null if raft rejects it. */
@@ -282,7 +284,7 @@ export class Driver {
   #submitProposals(): void {
     if (this.#batcher.isCollecting || this.#holdsProposals) return;
     for (const message of this.#batcher.takeForwarded()) this.#stepNode(message);
-    this.#batcher.submitTo(this.#options.node);
+    this.#batcher.submitTo(this.#options.node, this.#options.appliedTerm());
   }
 
   #handleReady(ready: Ready): void {
@@ -318,6 +320,7 @@ export class Driver {
     else if (snapshot === null) this.#append(ready, pending, null);
     else {
       this.#paused = true;
+      this.#options.proposals.forbidRepeats();
       this.#options.onSnapshot(snapshot, (onDurable) =>
         this.#append(ready, pending, () => {
           this.#paused = false;

@@ -4,6 +4,9 @@
  * Clients that were answered together send their next requests together, but over many sockets, which the
  * event loop reads in several iterations. A batch costs an append, an fdatasync and a round of messages
  * whatever its size, so the batcher polls again as long as each poll brings more. A lone client never waits.
+ *
+ * A leader that is replaced may take proposals with it. Once an entry of a later term is applied, those that
+ * are still unanswered are lost for certain, and go to the new leader. Newer ones wait, to keep the order.
  */
 import type { Message, RawNode } from '@quorate/raft';
 import type { Env } from '../env.ts';
@@ -24,6 +27,8 @@ export class ProposalBatcher {
   #forwardedCount = 0;
   #forwardedBytes = 0;
   #isCollecting = false;
+  /** The term in which the unanswered proposals were submitted. */
+  #term = 0;
 
   constructor(env: Env, proposals: Proposals, onCollected: () => void) {
     this.#env = env;
@@ -37,6 +42,11 @@ export class ProposalBatcher {
 
   get isForwardedFull(): boolean {
     return this.#forwardedBytes > MAX_BATCH_BYTES;
+  }
+
+  /** Whether it waits to learn what became of the proposals of an earlier term. */
+  isInDoubt(node: RawNode): boolean {
+    return node.term > this.#term;
   }
 
   add(sequence: number): void {
@@ -66,7 +76,12 @@ export class ProposalBatcher {
   }
 
   /** Gives raft one batch of local proposals. The rest stay queued for the next append. */
-  submitTo(node: RawNode): void {
+  submitTo(node: RawNode, appliedTerm: number): void {
+    if (this.isInDoubt(node)) {
+      if (appliedTerm <= this.#term && this.#proposals.hasRepeatable) return;
+      this.#local = [...this.#proposals.takeLost(this.#env.monotonicMs()), ...this.#local];
+      this.#term = node.term;
+    }
     const queue = this.#local;
     if (queue.length === 0) return;
     const nowMs = this.#env.monotonicMs();
@@ -76,7 +91,7 @@ export class ProposalBatcher {
       if (data === null) continue; // Timed out while queued.
       // There is no leader, or too much is uncommitted. Later proposals wait too, to keep the order.
       if (!node.propose(data).accepted) break;
-      this.#proposals.submitted(queue[taken]!, nowMs);
+      this.#proposals.submitted(queue[taken]!, nowMs, true);
       bytes += data.length;
     }
     this.#local = taken === queue.length ? [] : queue.slice(taken);

@@ -40,7 +40,7 @@ describe('proposals that wait', () => {
     add('never', 5);
     const { sequence } = add('taken', 5);
     add('later', 6);
-    proposals.submitted(sequence, 0);
+    proposals.submitted(sequence, 0, true);
     proposals.expire(5, () => new DomainError('REQUEST_TIMED_OUT'));
     expect(ended).toEqual(['never: NO_LEADER', 'taken: REQUEST_TIMED_OUT']);
     expect(proposals.dataOf(sequence)).toBe(null);

@@ -19,6 +19,8 @@ interface Proposal extends WriteTimeline {
   readonly data: Uint8Array;
   readonly deadlineMs: number;
   readonly done: ProposalDone;
+  /** Whether it is to be proposed again if it turns out that a former leader has lost it. */
+  isRepeatable: boolean;
 }
 
 export class Proposals {
@@ -69,6 +71,7 @@ export class Proposals {
       done,
       submittedMs: null,
       committedMs: null,
+      isRepeatable: false,
     };
     this.#pending.add(proposal);
     this.#bytes += data.length;
@@ -80,9 +83,33 @@ export class Proposals {
     return this.#pending.get(sequence)?.data ?? null;
   }
 
-  submitted(sequence: number, nowMs: number): void {
-    const proposal = this.#pending.get(sequence);
-    if (proposal !== undefined) proposal.submittedMs = nowMs;
+  /** Notes that raft has accepted it. */
+  submitted(sequence: number, nowMs: number, isRepeatable: boolean): void {
+    const proposal = this.#pending.get(sequence)!;
+    proposal.submittedMs = nowMs;
+    proposal.isRepeatable = isRepeatable;
+  }
+
+  get hasRepeatable(): boolean {
+    return this.#pending.filter(({ isRepeatable }) => isRepeatable).length > 0;
+  }
+
+  /**
+   * Call this when it is certain that no submitted proposal will be committed any more.
+   * @returns those that have time left for another attempt, oldest first
+   */
+  takeLost(nowMs: number): number[] {
+    const lost = this.#pending.filter(({ isRepeatable }) => isRepeatable);
+    for (const proposal of lost) {
+      proposal.submittedMs = null;
+      proposal.isRepeatable = false;
+    }
+    return lost.filter(({ deadlineMs }) => deadlineMs > nowMs).map(({ sequence }) => sequence);
+  }
+
+  /** A snapshot does not tell which entries it contains, so no proposal submitted so far may be repeated. */
+  forbidRepeats(): void {
+    for (const proposal of this.#pending.filter(() => true)) proposal.isRepeatable = false;
   }
 
   /** Removes the request that matches an applied entry and returns its callback, or null if none does. */

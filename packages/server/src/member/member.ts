@@ -241,6 +241,7 @@ export class Member {
       proposals: this.#proposals,
       reads: this.#reads,
       tickMs: config.heartbeatMs,
+      appliedTerm: () => store.appliedTerm,
       checkForwarded,
       onCommitted: (entries) => this.#applyLoop.push(entries),
       onSnapshot: (snapshot, restartLog) => {

@@ -159,20 +159,6 @@ describe('a slow member', () => {
     for (const member of followers) cluster.host(cluster.nameOf(member)).stalled = false;
     await cluster.put(leader, 'k', 'v2');
   });
-
-  test('sem-017 err-ErrGRPCTimeoutDueToLeaderFail what a lost leader had taken fails for that reason', async () => {
-    const { cluster, leader, followers } = await ofThree(5);
-    const asked = followers[0];
-    // The entry reaches the leader and nobody else.
-    const passedOn = cluster.put(asked, 'k', 'v');
-    const outcome = passedOn.then(
-      () => 'written',
-      (error: DomainError) => error.code,
-    );
-    cluster.network.cut(leader.memberId, followers[0].memberId);
-    cluster.network.cut(leader.memberId, followers[1].memberId);
-    expect(await outcome).toBe('TIMEOUT_DUE_TO_LEADER_FAIL');
-  });
 });
 
 describe('load', () => {

@@ -1,0 +1,82 @@
+/** Writes that are under way when the leader is replaced take effect once, in order, and are answered. */
+import { expect, test } from 'vitest';
+import type { DomainError } from '../../src/errors.ts';
+import type { Member } from '../../src/member/member.ts';
+import { SimCluster } from '../support/sim-cluster.ts';
+import { put } from '../support/sim-member.ts';
+
+async function ofThree(seed: number) {
+  const shortLog = { snapshotCount: 20, snapshotCatchUpEntries: 10, walSegmentBytes: 4096 };
+  const cluster = new SimCluster(seed, ['a', 'b', 'c'], shortLog);
+  await cluster.bootstrap();
+  await cluster.pass(1000);
+  const leader = await cluster.leader();
+  const [asked, other] = cluster.others(leader) as [Member, Member];
+  return { cluster, leader, asked, other };
+}
+
+/** Begins a put of `k`; no time passes. */
+function write(member: Member, value: string): Promise<string> {
+  return new Promise((resolve) => {
+    member.propose(put('k', value), 0, Number.POSITIVE_INFINITY, (error) =>
+      resolve(error === null ? 'written' : (error as DomainError).code),
+    );
+  });
+}
+
+const versionAt = (member: Member) => member.store.get(Buffer.from('k'))?.version;
+
+test('a write that the leader never passed on goes to the next leader', async () => {
+  const { cluster, leader, asked } = await ofThree(1);
+  const answer = write(asked, 'v');
+  cluster.crash(cluster.nameOf(leader));
+  expect(await cluster.until(answer)).toBe('written');
+  expect(versionAt(asked)).toBe(1);
+});
+
+test('so does one that a deposed leader had appended to its own log', async () => {
+  const { cluster, leader, asked, other } = await ofThree(2);
+  cluster.network.partition([leader.memberId], [asked.memberId, other.memberId]);
+  const answer = write(leader, 'v');
+  await cluster.eventually(() => asked.isLeader || other.isLeader);
+  cluster.network.heal();
+  expect(await cluster.until(answer)).toBe('written');
+  expect(versionAt(leader)).toBe(1);
+});
+
+test('a write that the next leader has inherited is not repeated', async () => {
+  const { cluster, leader, asked, other } = await ofThree(3);
+  cluster.network.cut(leader.memberId, asked.memberId);
+  const answer = write(asked, 'v');
+  await cluster.eventually(() => versionAt(other) === 1);
+  cluster.crash(cluster.nameOf(leader));
+  expect(await cluster.until(answer)).toBe('written');
+  await cluster.pass(1000);
+  expect(versionAt(asked)).toBe(1);
+});
+
+test('a later write does not overtake a lost one', async () => {
+  const { cluster, leader, asked } = await ofThree(4);
+  const first = write(asked, 'first');
+  cluster.crash(cluster.nameOf(leader));
+  await cluster.eventually(() => asked.leader === 0n);
+  await cluster.until(Promise.all([first, write(asked, 'second')]));
+  expect(await cluster.get(asked, 'k')).toBe('second');
+  expect(versionAt(asked)).toBe(2);
+});
+
+test('sem-017 err-ErrGRPCTimeoutDueToLeaderFail a write that a snapshot may contain times out instead', async () => {
+  const { cluster, leader, asked, other } = await ofThree(5);
+  cluster.network.cut(leader.memberId, asked.memberId);
+  cluster.network.cut(other.memberId, asked.memberId);
+  const answer = write(asked, 'v');
+  await cluster.eventually(() => versionAt(other) === 1);
+  await cluster.ask((done) => leader.cluster.moveLeader(other.memberId, Number.POSITIVE_INFINITY, done));
+  for (let n = 0; n < 40; n++) await cluster.put(other, 'filler', '.'.repeat(400));
+  other.store.flush(() => {});
+  await cluster.pass(300);
+  cluster.network.heal();
+  expect(await cluster.until(answer)).toBe('TIMEOUT_DUE_TO_LEADER_FAIL');
+  expect(cluster.network.tally.snapshots).toBe(1);
+  expect(versionAt(asked)).toBe(1);
+});
