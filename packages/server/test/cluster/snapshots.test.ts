@@ -117,8 +117,10 @@ describe('a follower that is too far behind', () => {
       chunkLoss: 0.3,
       chunkDamage: 0.2,
     };
-    await cluster.start(name);
+    const back = await cluster.start(name);
     await write(cluster, leader, 250, 270);
+    // The pause between attempts grows to 15 s.
+    await cluster.eventually(() => back.appliedIndex === leader.appliedIndex, 30 * 60_000);
     await expectEqual(cluster);
     const { snapshots, snapshotsBroken, chunksDamaged } = cluster.network.tally;
     expect(snapshots).toBeGreaterThan(1);
