@@ -424,7 +424,7 @@ describe('a cluster of three', () => {
       [oldId],
       [1n, 2n, 3n].filter((id) => id !== oldId),
     );
-    old.propose('late');
+    old.propose('lost');
     old.read();
     env.advance(10_000);
     expect(old.applied).toEqual([]);
@@ -437,8 +437,7 @@ describe('a cluster of three', () => {
     expect(fresh.readResults).toEqual([null]);
     network.heal();
     env.advance(5000);
-    // Its own entry was replaced, so it has proposed it again.
-    expect(old.applied).toEqual(['kept', 'late']);
+    expect(old.applied).toEqual(['kept']);
   });
 
   test('case-30 case-31 losses, repetitions and reordering delay entries and change none', () => {

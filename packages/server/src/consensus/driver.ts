@@ -153,6 +153,11 @@ export class Driver {
     return this.#committedIndex;
   }
 
+  /** Identifies the oldest write to the WAL that is not durable yet; null if there is none. */
+  get awaitedSync(): number | null {
+    return this.#pending[0]?.sequence ?? null;
+  }
+
   /** How often this member, as leader, sent heartbeats more than one interval late. */
   get lateHeartbeatsTotal(): number {
     return this.#lateHeartbeatsTotal;
@@ -320,7 +325,7 @@ export class Driver {
     else if (snapshot === null) this.#append(ready, pending, null);
     else {
       this.#paused = true;
-      this.#options.proposals.forbidRepeats();
+      this.#options.proposals.loseTrack();
       this.#options.onSnapshot(snapshot, (onDurable) =>
         this.#append(ready, pending, () => {
           this.#paused = false;

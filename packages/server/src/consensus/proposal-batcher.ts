@@ -6,7 +6,8 @@
  * whatever its size, so the batcher polls again as long as each poll brings more. A lone client never waits.
  *
  * A leader that is replaced may take proposals with it. Once an entry of a later term is applied, those that
- * are still unanswered are lost for certain, and go to the new leader. Newer ones wait, to keep the order.
+ * are still unanswered are lost for certain, and can go to the new leader. Newer ones wait, to keep the
+ * order.
  */
 import type { Message, RawNode } from '@quorate/raft';
 import type { Env } from '../env.ts';
@@ -78,7 +79,7 @@ export class ProposalBatcher {
   /** Gives raft one batch of local proposals. The rest stay queued for the next append. */
   submitTo(node: RawNode, appliedTerm: number): void {
     if (this.isInDoubt(node)) {
-      if (appliedTerm <= this.#term && this.#proposals.hasRepeatable) return;
+      if (appliedTerm <= this.#term && this.#proposals.hasTracked) return;
       this.#local = [...this.#proposals.takeLost(this.#env.monotonicMs()), ...this.#local];
       this.#term = node.term;
     }

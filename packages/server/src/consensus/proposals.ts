@@ -14,13 +14,19 @@ import { SequenceMap } from './sequence-map.ts';
 
 export type ProposalDone = (error: Error | null, outcome: Outcome | null) => void;
 
+/** The client's call for which a proposal is made. */
+export interface WaitingCall {
+  readonly cancelled: boolean;
+}
+
 interface Proposal extends WriteTimeline {
   readonly sequence: number;
   readonly data: Uint8Array;
-  readonly deadlineMs: number;
+  deadlineMs: number;
   readonly done: ProposalDone;
-  /** Whether it is to be proposed again if it turns out that a former leader has lost it. */
-  isRepeatable: boolean;
+  readonly call: WaitingCall | null;
+  /** It was submitted exactly once, so the log will tell whether it was lost. */
+  isTracked: boolean;
 }
 
 export class Proposals {
@@ -61,6 +67,7 @@ export class Proposals {
     startedMs: number,
     deadlineMs: number,
     done: ProposalDone,
+    call: WaitingCall | null = null,
   ): WriteTimeline {
     const proposal: Proposal = {
       kind: 'write',
@@ -69,9 +76,10 @@ export class Proposals {
       startedMs,
       deadlineMs,
       done,
+      call,
       submittedMs: null,
       committedMs: null,
-      isRepeatable: false,
+      isTracked: false,
     };
     this.#pending.add(proposal);
     this.#bytes += data.length;
@@ -84,32 +92,36 @@ export class Proposals {
   }
 
   /** Notes that raft has accepted it. */
-  submitted(sequence: number, nowMs: number, isRepeatable: boolean): void {
+  submitted(sequence: number, nowMs: number, isTracked: boolean): void {
     const proposal = this.#pending.get(sequence)!;
     proposal.submittedMs = nowMs;
-    proposal.isRepeatable = isRepeatable;
+    proposal.isTracked = isTracked;
   }
 
-  get hasRepeatable(): boolean {
-    return this.#pending.filter(({ isRepeatable }) => isRepeatable).length > 0;
+  get hasTracked(): boolean {
+    return this.#pending.filter(({ isTracked }) => isTracked).length > 0;
   }
 
   /**
-   * Call this when it is certain that no submitted proposal will be committed any more.
-   * @returns those that have time left for another attempt, oldest first
+   * Call this when it is certain that no tracked proposal will be committed any more. Those that nobody waits
+   * for expire: their callers may have gone on through another member, and a late write could undo that.
+   * @returns the others, oldest first
    */
   takeLost(nowMs: number): number[] {
-    const lost = this.#pending.filter(({ isRepeatable }) => isRepeatable);
+    const lost = this.#pending.filter(({ isTracked }) => isTracked);
     for (const proposal of lost) {
       proposal.submittedMs = null;
-      proposal.isRepeatable = false;
+      proposal.isTracked = false;
+      if (proposal.call === null || proposal.call.cancelled) proposal.deadlineMs = nowMs;
     }
     return lost.filter(({ deadlineMs }) => deadlineMs > nowMs).map(({ sequence }) => sequence);
   }
 
-  /** A snapshot does not tell which entries it contains, so no proposal submitted so far may be repeated. */
-  forbidRepeats(): void {
-    for (const proposal of this.#pending.filter(() => true)) proposal.isRepeatable = false;
+  /**
+   * A snapshot does not tell which entries it contains, so the fate of those submitted so far stays unknown.
+   */
+  loseTrack(): void {
+    for (const proposal of this.#pending.filter(() => true)) proposal.isTracked = false;
   }
 
   /** Removes the request that matches an applied entry and returns its callback, or null if none does. */
@@ -129,8 +141,9 @@ export class Proposals {
   }
 
   /**
-   * Fails the requests that are past their deadline. One that raft never accepted certainly had no effect and
-   * gets NO_LEADER, which is safe to retry (sem-016). The outcome of the others is unknown (sem-017).
+   * Fails the requests that are past their deadline. One that raft never accepted, or that is lost, had no
+   * effect and gets NO_LEADER, which is safe to retry (sem-016). The outcome of the others is unknown
+   * (sem-017).
    * @param timeoutOf the error for a request made at `startedMs`
    */
   expire(nowMs: number, timeoutOf: (startedMs: number) => DomainError): void {

@@ -4,46 +4,51 @@
  * Syncs run on another thread, so such a leader goes on sending heartbeats and nobody would replace it. But
  * it takes no further proposal and applies no entry, which stops all writes, reads and lease renewals.
  */
-import type { RawNode } from '@quorate/raft';
 import { formatId } from '../cluster/ids.ts';
 import type { Member } from '../member/member.ts';
 import { electionTicksOf } from '../member/member-config.ts';
+import type { Driver } from './driver.ts';
+
+/** An election takes several syncs, so it is worth it only if the followers' disks are much faster. */
+const PATIENCE_PER_FOLLOWER_TICK = 4;
 
 export class StallGuard {
   readonly #member: Member;
-  readonly #node: RawNode;
-  #appliedIndex = 0;
-  /** Consecutive ticks in which more than that was committed, and it did not advance. */
-  #stalledTicks = 0;
+  readonly #driver: Driver;
+  #awaitedSync: number | null = null;
+  /** Ticks until the hand-over, unless that sync ends. */
+  #patienceTicks = 0;
 
-  constructor(member: Member, node: RawNode) {
+  constructor(member: Member, driver: Driver) {
     this.#member = member;
-    this.#node = node;
+    this.#driver = driver;
   }
 
   tick(): void {
-    const { isLeader, appliedIndex, committedIndex, config } = this.#member;
-    const isStalled = isLeader && appliedIndex < committedIndex && appliedIndex === this.#appliedIndex;
-    this.#stalledTicks = isStalled ? this.#stalledTicks + 1 : 0;
-    this.#appliedIndex = appliedIndex;
-    if (this.#stalledTicks < electionTicksOf(config)) return;
-    this.#stalledTicks = 0;
-    this.#handOver();
+    const awaitedSync = this.#member.isLeader ? this.#driver.awaitedSync : null;
+    if (awaitedSync === null || awaitedSync !== this.#awaitedSync) {
+      this.#awaitedSync = awaitedSync;
+      this.#patienceTicks = electionTicksOf(this.#member.config);
+      return;
+    }
+    const { hardState, lastIndex } = this.#driver.status();
+    if (hardState.commit < lastIndex) this.#patienceTicks += PATIENCE_PER_FOLLOWER_TICK;
+    else if (--this.#patienceTicks === 0) this.#handOver();
   }
 
   #handOver(): void {
-    const { hardState, persistedIndex, progress } = this.#node.status();
-    // With durable entries left to apply it is the store that is slow, and probably on the others too.
-    if (persistedIndex > this.#appliedIndex) return;
-    const { network } = this.#member;
+    const { network, memberId } = this.#member;
+    const { progress, lastIndex } = this.#driver.status();
+    // If the transfer fails, the count starts again.
+    this.#awaitedSync = null;
     const successor = progress.find(
       ({ id, learner, match }) =>
-        !learner && match >= hardState.commit && network.connectedSince(id) !== null,
+        id !== memberId && !learner && match === lastIndex && network.connectedSince(id) !== null,
     );
     if (successor === undefined) return;
     this.#member.log('warn', 'the disk does not answer; handing over leadership', {
       to: formatId(successor.id),
     });
-    this.#node.transferLeadership(successor.id);
+    this.#driver.transferLeadership(successor.id);
   }
 }

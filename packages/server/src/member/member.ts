@@ -41,7 +41,7 @@ import { ElectionTickAdvance } from '../consensus/election-tick-advance.ts';
 import { checkForwarded, encodeChecked } from '../consensus/entry-check.ts';
 import { EntryError } from '../consensus/entry-codec.ts';
 import { LogRetention } from '../consensus/log-retention.ts';
-import { type ProposalDone, Proposals } from '../consensus/proposals.ts';
+import { type ProposalDone, Proposals, type WaitingCall } from '../consensus/proposals.ts';
 import { Reads } from '../consensus/reads.ts';
 import { StallGuard } from '../consensus/stall-guard.ts';
 import { timeoutError } from '../consensus/timeout-reason.ts';
@@ -258,7 +258,7 @@ export class Member {
     this.#installer.installed.add((meta) => this.#onSnapshotInstalled(meta));
     this.#retention = new LogRetention(this, wal, snapshots, this.#confs, failpoint);
     this.#tickAdvance = config.advanceFirstElection ? new ElectionTickAdvance(this, node) : null;
-    this.#stallGuard = new StallGuard(this, node);
+    this.#stallGuard = new StallGuard(this, this.#driver);
 
     this.#peers = new Peers(this, members, resources);
     this.#versionMonitor = new VersionMonitor(this, members, etcdApi.version, config.versionCheckMs);
@@ -329,6 +329,8 @@ export class Member {
    * @param done called exactly once, possibly synchronously. After SERVER_STOPPED or a timeout the
    *   operation may or may not have been applied.
    * @param caller whose permissions the applier checks; null: an anonymous one
+   * @param call until it is cancelled, an operation that a leader has lost goes to the next one. Without it,
+   *   such an operation fails with NO_LEADER.
    */
   propose(
     operation: Operation,
@@ -336,13 +338,14 @@ export class Member {
     deadlineMs: number,
     done: ProposalDone,
     caller: Caller | null = null,
+    call: WaitingCall | null = null,
   ): void {
     const nowMs = this.env.monotonicMs();
     if (this.#lifecycle.isClosing) done(new DomainError('SERVER_STOPPED'), null);
     else if (encodedBytes > this.limits.maxRequestBytes) done(new DomainError('REQUEST_TOO_LARGE'), null);
     else if (this.#isOverloaded(operation)) done(new DomainError('TOO_MANY_REQUESTS'), null);
     else if (!this.#quota.fits(costBytes(operation), nowMs)) this.#refuseOverQuota(done);
-    else this.proposeInternal(operation, deadlineMs, done, caller, nowMs);
+    else this.proposeInternal(operation, deadlineMs, done, caller, call, nowMs);
   }
 
   /** Like `propose`, without its checks: for the member's own operations, such as raising an alarm. */
@@ -351,6 +354,7 @@ export class Member {
     deadlineMs: number,
     done: ProposalDone,
     caller: Caller | null = null,
+    call: WaitingCall | null = null,
     nowMs = this.env.monotonicMs(),
   ): void {
     const sequence = this.#proposals.nextSequence();
@@ -362,7 +366,7 @@ export class Member {
       done(error, null);
       return;
     }
-    this.#register(sequence, data, nowMs, deadlineMs, done);
+    this.#register(sequence, data, nowMs, deadlineMs, done, call);
     this.#driver.propose(sequence);
   }
 
@@ -374,7 +378,7 @@ export class Member {
     }
     const sequence = this.#proposals.nextSequence();
     const data = encodeConfChange(encodeChange({ origin: this.#proposals.origin, sequence }, change));
-    this.#register(sequence, data, this.env.monotonicMs(), deadlineMs, (error) => done(error));
+    this.#register(sequence, data, this.env.monotonicMs(), deadlineMs, (error) => done(error), null);
     this.#driver.proposeConfChange(sequence);
   }
 
@@ -401,9 +405,16 @@ export class Member {
     if (this.#canRaise(memberId, AlarmKind.corrupt)) this.#raise(memberId, AlarmKind.corrupt, () => {});
   }
 
-  #register(sequence: number, data: Uint8Array, nowMs: number, deadlineMs: number, done: ProposalDone): void {
+  #register(
+    sequence: number,
+    data: Uint8Array,
+    nowMs: number,
+    deadlineMs: number,
+    done: ProposalDone,
+    call: WaitingCall | null,
+  ): void {
     const untilMs = Math.min(deadlineMs, nowMs + this.limits.requestTimeoutMs);
-    this.newestTimeline = this.#proposals.add(sequence, data, nowMs, untilMs, done);
+    this.newestTimeline = this.#proposals.add(sequence, data, nowMs, untilMs, done, call);
   }
 
   /** Runs for every applied operation, and answers the request if it is waiting on this member. */

@@ -79,5 +79,5 @@ export function proposeFor(
   encodedBytes: number,
   done: (error: Error | null, outcome: Outcome | null) => void,
 ): void {
-  member.propose(operation, encodedBytes, call.deadlineMs, done, callerOf(call));
+  member.propose(operation, encodedBytes, call.deadlineMs, done, callerOf(call), call);
 }

@@ -1,5 +1,6 @@
 /** Writes that are under way when the leader is replaced take effect once, in order, and are answered. */
 import { expect, test } from 'vitest';
+import type { WaitingCall } from '../../src/consensus/proposals.ts';
 import type { DomainError } from '../../src/errors.ts';
 import type { Member } from '../../src/member/member.ts';
 import { SimCluster } from '../support/sim-cluster.ts';
@@ -16,11 +17,14 @@ async function ofThree(seed: number) {
 }
 
 /** Begins a put of `k`; no time passes. */
-function write(member: Member, value: string): Promise<string> {
+function write(
+  member: Member,
+  value: string,
+  call: WaitingCall | null = { cancelled: false },
+): Promise<string> {
   return new Promise((resolve) => {
-    member.propose(put('k', value), 0, Number.POSITIVE_INFINITY, (error) =>
-      resolve(error === null ? 'written' : (error as DomainError).code),
-    );
+    const done = (error: Error | null) => resolve(error === null ? 'written' : (error as DomainError).code);
+    member.propose(put('k', value), 0, Number.POSITIVE_INFINITY, done, null, call);
   });
 }
 
@@ -42,6 +46,17 @@ test('so does one that a deposed leader had appended to its own log', async () =
   cluster.network.heal();
   expect(await cluster.until(answer)).toBe('written');
   expect(versionAt(leader)).toBe(1);
+});
+
+test.each([
+  ['whose call was cancelled', { cancelled: true }],
+  ['of the member itself, such as the cleanup of a lock,', null],
+])('a lost write %s fails without an effect', async (_, call) => {
+  const { cluster, leader, asked } = await ofThree(1);
+  const answer = write(asked, 'v', call);
+  cluster.crash(cluster.nameOf(leader));
+  expect(await cluster.until(answer, 5_000)).toBe('NO_LEADER');
+  expect(await cluster.get(asked, 'k')).toBeUndefined();
 });
 
 test('a write that the next leader has inherited is not repeated', async () => {

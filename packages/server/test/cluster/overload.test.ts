@@ -127,6 +127,28 @@ describe('a slow member', () => {
     expect(await keepAlive.renew(7n)).toBe(3n);
   });
 
+  test('case-21 so does one whose hanging sync holds no entry, but the commit of a new member', async () => {
+    const { cluster, leader, followers } = await ofThree(3);
+    const host = cluster.host(cluster.nameOf(leader));
+    // Members are added only to a cluster that has been connected for a while.
+    await cluster.pass(5_000);
+    const { committedIndex } = leader;
+    host.failpoint = (at) => {
+      if (at === 'raftBeforeSave' && leader.committedIndex > committedIndex) host.stalled = true;
+    };
+    await cluster.add(leader, 'd', true);
+    await cluster.eventually(() => followers.some(({ isLeader }) => isLeader), 2_000);
+  });
+
+  test('case-21 a leader stays if the other disks are slow too, since elections would take longer still', async () => {
+    const { cluster, leader } = await ofThree(3);
+    for (const member of cluster.running) {
+      cluster.host(cluster.nameOf(member)).diskDelayMs = member === leader ? 2_400 : 1_100;
+    }
+    await cluster.put(leader, 'k', 'v');
+    expect(leader.isLeader).toBe(true);
+  });
+
   test('case-21 a leader stays if the other disks hang too, since nobody could replace it', async () => {
     const { cluster, leader, followers } = await ofThree(3);
     for (const member of [leader, followers[0]]) cluster.host(cluster.nameOf(member)).stalled = true;

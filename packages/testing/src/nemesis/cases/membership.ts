@@ -73,20 +73,18 @@ export const MEMBERSHIP: readonly Case[] = [
       const learner = await cluster.prepare('m9');
       await add(cluster, through, learner, true);
       learner.start({ initial: cluster.initialCluster(cluster.members), state: 'existing' });
-      await until(
-        'the learner says that it is one',
-        60_000,
-        async () => (await cluster.status(learner))?.isLearner === true,
-      );
       const read = { key: Buffer.from('k1') };
+      await until(
+        'the learner answers a serializable read',
+        60_000,
+        async () =>
+          (await cluster.observer(learner).call(KV.Range, { ...read, serializable: true }, 3000)).ok,
+      );
+      must((await cluster.status(learner))?.isLearner === true, 'a learner does not say that it is one');
       const strict = await cluster.observer(learner).call(KV.Range, read, 3000);
       must(
         !strict.ok && strict.error === 'etcdserver: rpc not supported for learner',
         'a learner answers linearizable reads',
-      );
-      must(
-        (await cluster.observer(learner).call(KV.Range, { ...read, serializable: true }, 3000)).ok,
-        'a learner answers no serializable read',
       );
       const { ID } = (await cluster.memberList(through)).find((member) => member.isLearner)!;
       await until(
