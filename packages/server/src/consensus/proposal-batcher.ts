@@ -89,7 +89,7 @@ export class ProposalBatcher {
     let taken = 0;
     for (let bytes = 0; taken < queue.length && bytes < MAX_BATCH_BYTES; taken++) {
       const data = this.#proposals.dataOf(queue[taken]!);
-      if (data === null) continue; // Timed out while queued.
+      if (data === null) continue; // Timed out or cancelled while queued.
       // There is no leader, or too much is uncommitted. Later proposals wait too, to keep the order.
       if (!node.propose(data).accepted) break;
       this.#proposals.submitted(queue[taken]!, nowMs, true);

@@ -86,9 +86,16 @@ export class Proposals {
     return proposal;
   }
 
-  /** The encoded entry, or null if the request is no longer pending. */
+  /**
+   * The entry to submit, or null if nobody waits for it any more. A cancelled request then expires: its
+   * caller may have gone on through another member, and a late write could undo that.
+   */
   dataOf(sequence: number): Uint8Array | null {
-    return this.#pending.get(sequence)?.data ?? null;
+    const proposal = this.#pending.get(sequence);
+    if (proposal === undefined) return null;
+    if (!proposal.call?.cancelled) return proposal.data;
+    proposal.deadlineMs = 0;
+    return null;
   }
 
   /** Notes that raft has accepted it. */
@@ -103,8 +110,8 @@ export class Proposals {
   }
 
   /**
-   * Call this when it is certain that no tracked proposal will be committed any more. Those that nobody waits
-   * for expire: their callers may have gone on through another member, and a late write could undo that.
+   * Call this when it is certain that no tracked proposal will be committed any more. Those without a call
+   * expire, since only their proposer knows whether they are still right.
    * @returns the others, oldest first
    */
   takeLost(nowMs: number): number[] {
@@ -112,7 +119,7 @@ export class Proposals {
     for (const proposal of lost) {
       proposal.submittedMs = null;
       proposal.isTracked = false;
-      if (proposal.call === null || proposal.call.cancelled) proposal.deadlineMs = nowMs;
+      if (proposal.call === null) proposal.deadlineMs = 0;
     }
     return lost.filter(({ deadlineMs }) => deadlineMs > nowMs).map(({ sequence }) => sequence);
   }

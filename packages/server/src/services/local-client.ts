@@ -32,6 +32,8 @@ export interface LocalClientOptions {
   readonly metadata: Metadata;
   /** The caller's address, for logs. */
   readonly peer: string;
+  /** Aborts when the caller has gone. It cancels the calls under way, but not later ones, which clean up. */
+  readonly callerGone?: AbortSignal;
 }
 
 interface CallOptions<Response> {
@@ -99,7 +101,7 @@ export class LocalClient implements RecipeClient {
     { timeoutMs = CALL_TIMEOUT_MS, signal, until = () => true }: CallOptions<Response> = {},
   ): Promise<Response> {
     throwIfAborted(signal);
-    const { handlers, env, metadata, peer } = this.#options;
+    const { handlers, env, metadata, peer, callerGone } = this.#options;
     const { promise, resolve, reject } = Promise.withResolvers<Response>();
     const cancelListeners: ((reason: 'cancelled') => void)[] = [];
     let hasEnded = false;
@@ -137,6 +139,10 @@ export class LocalClient implements RecipeClient {
     const timer = env.setTimer(timeoutMs, () => reject(localError('DEADLINE_EXCEEDED', 'request timed out')));
     const abort = () => reject(localError('CANCELLED', 'the call was cancelled'));
     signal?.addEventListener('abort', abort);
+    const cancel = () => {
+      call.cancelled = true;
+    };
+    callerGone?.addEventListener('abort', cancel);
     try {
       const handler = handlers.get(method.path)!;
       const bytes = method.request.encode(request);
@@ -149,8 +155,9 @@ export class LocalClient implements RecipeClient {
     } finally {
       timer.cancel();
       signal?.removeEventListener('abort', abort);
+      callerGone?.removeEventListener('abort', cancel);
       if (!hasEnded) {
-        call.cancelled = true;
+        cancel();
         for (const listener of cancelListeners) listener('cancelled');
       }
     }

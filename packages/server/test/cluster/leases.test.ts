@@ -308,6 +308,22 @@ describe('checkpoints', () => {
     }
   });
 
+  test('a renewal goes to the next leader if the entry that clears its checkpoint is lost', async () => {
+    const { cluster, leader, followers } = await ofThree(21);
+    await grant(cluster, leader, 300);
+    await cluster.pass(40_000);
+    const isolated = followers.map(({ memberId }) => memberId);
+    cluster.host(cluster.nameOf(leader)).failpoint = (at) => {
+      if (at === 'raftBeforeLeaderSend' && leader.pendingProposals > 0)
+        cluster.network.partition([leader.memberId], isolated);
+    };
+    const renewed = new KeepAlive(cluster, leader).renew(ID);
+    await cluster.eventually(() => followers.some(({ isLeader }) => isLeader));
+    cluster.host(cluster.nameOf(leader)).failpoint = () => {};
+    cluster.network.heal();
+    expect(await renewed).toBe(300n);
+  });
+
   test('a client that renews late, but in time, never loses a long lease, wherever the leader goes; then it ends', async () => {
     const { cluster, leader, followers } = await ofThree(22);
     const members = [leader, ...followers];

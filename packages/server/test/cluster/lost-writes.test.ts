@@ -3,6 +3,9 @@ import { expect, test } from 'vitest';
 import type { WaitingCall } from '../../src/consensus/proposals.ts';
 import type { DomainError } from '../../src/errors.ts';
 import type { Member } from '../../src/member/member.ts';
+import { LocalClient } from '../../src/services/local-client.ts';
+import { TestUnaryCall } from '../support/calls.ts';
+import { handlersOf } from '../support/cluster-clients.ts';
 import { SimCluster } from '../support/sim-cluster.ts';
 import { put } from '../support/sim-member.ts';
 
@@ -48,15 +51,43 @@ test('so does one that a deposed leader had appended to its own log', async () =
   expect(versionAt(leader)).toBe(1);
 });
 
-test.each([
-  ['whose call was cancelled', { cancelled: true }],
-  ['of the member itself, such as the cleanup of a lock,', null],
-])('a lost write %s fails without an effect', async (_, call) => {
+test('a lost write of the member itself, such as the cleanup of a lock, fails without an effect', async () => {
   const { cluster, leader, asked } = await ofThree(1);
-  const answer = write(asked, 'v', call);
+  const answer = write(asked, 'v', null);
   cluster.crash(cluster.nameOf(leader));
   expect(await cluster.until(answer, 5_000)).toBe('NO_LEADER');
   expect(await cluster.get(asked, 'k')).toBeUndefined();
+});
+
+test('so do writes that are cancelled during the election, whether lost or still queued', async () => {
+  const { cluster, leader, asked } = await ofThree(4);
+  const call = { cancelled: false };
+  const lost = write(asked, 'lost', call);
+  cluster.crash(cluster.nameOf(leader));
+  await cluster.eventually(() => asked.leader === 0n);
+  const queued = write(asked, 'queued', call);
+  call.cancelled = true;
+  expect(await cluster.until(Promise.all([lost, queued]), 5_000)).toEqual(['NO_LEADER', 'NO_LEADER']);
+  await cluster.leader();
+  expect(await cluster.get(asked, 'k')).toBeUndefined();
+});
+
+test('and the write of an HTTP recipe whose caller has disconnected', async () => {
+  const { cluster, leader, asked } = await ofThree(1);
+  const caller = new AbortController();
+  const { env } = asked;
+  const { metadata } = new TestUnaryCall('', {});
+  const client = new LocalClient({
+    handlers: handlersOf(asked),
+    env,
+    metadata,
+    peer: '',
+    callerGone: caller.signal,
+  });
+  const answer = client.kv.put('k', 'v');
+  cluster.crash(cluster.nameOf(leader));
+  caller.abort();
+  await expect(cluster.until(answer)).rejects.toThrow('no leader');
 });
 
 test('a write that the next leader has inherited is not repeated', async () => {

@@ -93,6 +93,7 @@ export class RecipeApi {
         env: this.#env,
         metadata: metadataOf(headers),
         peer: remoteAddressOf(socket) ?? '',
+        callerGone: signal,
       });
       const query = new URLSearchParams(url.slice(path.length));
       return async () => route({ client, body, query, signal }, match[1] ?? '', match[2] ?? '');

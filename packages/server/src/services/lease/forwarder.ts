@@ -222,8 +222,9 @@ export class LeaseForwarder {
   }
 }
 
+/** NO_LEADER means that an entry which the request needed was lost with the leadership. */
 function isNotPrimary(error: Error | null): boolean {
-  return error instanceof DomainError && error.code === 'NOT_PRIMARY_LESSOR';
+  return error instanceof DomainError && (error.code === 'NOT_PRIMARY_LESSOR' || error.code === 'NO_LEADER');
 }
 
 type AnswerDone = (error: Error | null, response: Uint8Array | null) => void;
