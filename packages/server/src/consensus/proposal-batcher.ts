@@ -88,7 +88,7 @@ export class ProposalBatcher {
     const nowMs = this.#env.monotonicMs();
     let taken = 0;
     for (let bytes = 0; taken < queue.length && bytes < MAX_BATCH_BYTES; taken++) {
-      const data = this.#proposals.dataOf(queue[taken]!);
+      const data = this.#proposals.dataToSubmit(queue[taken]!);
       if (data === null) continue; // Timed out or cancelled while queued.
       // There is no leader, or too much is uncommitted. Later proposals wait too, to keep the order.
       if (!node.propose(data).accepted) break;

@@ -43,7 +43,17 @@ describe('proposals that wait', () => {
     proposals.submitted(sequence, 0, true);
     proposals.expire(5, () => new DomainError('REQUEST_TIMED_OUT'));
     expect(ended).toEqual(['never: NO_LEADER', 'taken: REQUEST_TIMED_OUT']);
-    expect(proposals.dataOf(sequence)).toBe(null);
+    expect(proposals.dataToSubmit(sequence)).toBe(null);
+  });
+
+  test('a request that is cancelled after its submission still gets its whole outcome', () => {
+    const proposals = new Proposals(1);
+    const call = { cancelled: false };
+    proposals.add(5, Uint8Array.of(1), 0, 10, () => {}, call);
+    proposals.submitted(5, 0, true);
+    call.cancelled = true;
+    expect(proposals.has(1, 5)).toBe(true);
+    expect(proposals.has(2, 5)).toBe(false);
   });
 
   test('err-ErrGRPCStopped a member that ends tells everybody', () => {

@@ -86,11 +86,15 @@ export class Proposals {
     return proposal;
   }
 
+  has(origin: number, sequence: number): boolean {
+    return origin === this.origin && this.#pending.get(sequence) !== undefined;
+  }
+
   /**
    * The entry to submit, or null if nobody waits for it any more. A cancelled request then expires: its
    * caller may have gone on through another member, and a late write could undo that.
    */
-  dataOf(sequence: number): Uint8Array | null {
+  dataToSubmit(sequence: number): Uint8Array | null {
     const proposal = this.#pending.get(sequence);
     if (proposal === undefined) return null;
     if (!proposal.call?.cancelled) return proposal.data;

@@ -35,6 +35,7 @@ import { ConfHistory } from '../cluster/conf-history.ts';
 import { formatId } from '../cluster/ids.ts';
 import type { MemberInfo } from '../cluster/members.ts';
 import { Peers } from '../cluster/peers.ts';
+import { Publisher } from '../cluster/publisher.ts';
 import { VersionMonitor } from '../cluster/version-monitor.ts';
 import { Driver } from '../consensus/driver.ts';
 import { ElectionTickAdvance } from '../consensus/election-tick-advance.ts';
@@ -150,6 +151,7 @@ export class Member {
   readonly #stateMonitor: StateMonitor;
   readonly #corruptionCheck: CorruptionCheck;
   readonly #lifecycle: MemberLifecycle;
+  readonly #publisher: Publisher;
   readonly #appliedListeners = new Listeners<EventBatch>();
   readonly #progressListeners = new Listeners<void>();
   readonly #leaderListeners = new Listeners<bigint>();
@@ -157,9 +159,7 @@ export class Member {
   /** Over-quota requests that wait for the NOSPACE alarm to be applied. */
   readonly #overQuota: (ProposalDone | null)[] = [];
   #leaderElectedMs = Number.NEGATIVE_INFINITY;
-  #clientUrls: readonly string[] | null;
   #isLearner = true;
-  #isPublishing = false;
   #hasExceededQuota = false;
 
   constructor(config: MemberConfig, world: World, resources: MemberResources) {
@@ -167,7 +167,6 @@ export class Member {
     const { identity, wal, hardState, state, network } = resources;
     const { store, members } = state;
     this.config = config;
-    this.#clientUrls = config.clientUrls;
     this.#maxPendingBytes = Math.min(MAX_PENDING_BYTES, config.maxProposalBytes ?? MAX_PENDING_BYTES);
     this.limits = limitsOf(config);
     this.clusterId = identity.clusterId;
@@ -212,8 +211,7 @@ export class Member {
       env,
       {
         onEvents: (events) => this.#appliedListeners.emit(events),
-        isAwaited: (origin, sequence) =>
-          origin === this.#proposals.origin && this.#proposals.dataOf(sequence) !== null,
+        isAwaited: (origin, sequence) => this.#proposals.has(origin, sequence),
         onOutcome: this.#respond.bind(this),
         onConfChange: (entry) => this.#applyConfChange(entry),
         onConfChangeApplied: this.#onConfChangeApplied.bind(this),
@@ -266,6 +264,7 @@ export class Member {
     this.#corruptionCheck = new CorruptionCheck(this);
     this.cluster = new ClusterAdmin(this, members, this.#driver);
     this.#lifecycle = new MemberLifecycle(this, this.#proposals, resources, () => this.#halt());
+    this.#publisher = new Publisher(this, members, this.#lifecycle, this.#versionMonitor);
     this.stopped = this.#lifecycle.stopped;
     store.onFatal(onFatal);
   }
@@ -302,16 +301,9 @@ export class Member {
     this.#lifecycle.leave();
   }
 
-  /**
-   * Publishes client URLs that were not known at start-up.
-   * @param done called when a leader has tried, so that its first client is not sent to the ports of an
-   *   earlier run. Any other member calls it at once, because it may be waiting for peers that are started
-   *   after it.
-   */
+  /** Publishes client URLs that were not known at start-up. See `Publisher.advertise`. */
   advertise(clientUrls: readonly string[], done: () => void): void {
-    this.#clientUrls = clientUrls;
-    if (this.isLeader && !this.#lifecycle.isClosing) this.#publish(clientUrls, done);
-    else done();
+    this.#publisher.advertise(clientUrls, done);
   }
 
   /** Logs a line that carries this member's id. */
@@ -522,8 +514,7 @@ export class Member {
 
   /** Whether the member list holds this member's current name and client URLs. */
   get isPublished(): boolean {
-    const own = this.#state.members.get(this.memberId);
-    return own?.name === this.config.name && own.clientUrls.join() === this.#clientUrls?.join();
+    return this.#publisher.isPublished;
   }
 
   /** The member list as applied here, ordered by id. */
@@ -608,7 +599,7 @@ export class Member {
     this.#versionMonitor.tick(nowMs);
     this.#stateMonitor.tick();
     this.#corruptionCheck.tick(nowMs);
-    this.#maybePublish();
+    this.#publisher.maybePublish();
   }
 
   #onSoftState({ leader }: SoftState, previous: SoftState): void {
@@ -625,7 +616,7 @@ export class Member {
       this.#corruptionCheck.reset();
     }
     this.#maybeServe();
-    this.#maybePublish();
+    this.#publisher.maybePublish();
   }
 
   #onApplyProgress(index: number): void {
@@ -706,26 +697,7 @@ export class Member {
     if (isSoleVoter && (!this.isLeader || appliedIndex < this.#recovered.lastIndex)) return;
     this.log('info', 'ready to serve requests', { 'applied-index': appliedIndex });
     this.#lifecycle.serve();
-    this.#maybePublish();
-  }
-
-  /** Publishes this member's name and client URLs to the cluster. A failure is retried on the next tick. */
-  #maybePublish(): void {
-    if (this.#isPublishing || this.#lifecycle.phase !== 'serving' || this.leader === NONE) return;
-    if (this.#clientUrls === null || this.isPublished) return;
-    if (this.#state.members.get(this.memberId) !== null) this.#publish(this.#clientUrls);
-  }
-
-  #publish(clientUrls: readonly string[], done?: () => void): void {
-    const { memberId } = this;
-    const { name } = this.config;
-    this.#isPublishing = true;
-    // A new cluster would otherwise answer without a version until the next tick.
-    this.#versionMonitor.tick(this.env.monotonicMs());
-    this.proposeInternal({ kind: 'member-attributes', memberId, name, clientUrls }, NO_DEADLINE, () => {
-      this.#isPublishing = false;
-      done?.();
-    });
+    this.#publisher.maybePublish();
   }
 
   /** Stops all activity and fails every pending request. */
