@@ -25,6 +25,11 @@ export class NoRoomForCopyError extends Error {
 /** Completion callback of an operation that has no result. `error` is null on success. */
 export type Done = (error: Error | null) => void;
 
+/** A client's call, as seen by work that is pointless once nobody waits for it. */
+export interface Cancellable {
+  readonly cancelled: boolean;
+}
+
 /** Runs a callback-style operation as a promise. For start-up and tools; hot paths stay with callbacks. */
 export function completion(start: (done: Done) => void): Promise<void> {
   return new Promise((resolve, reject) => start((error) => (error === null ? resolve() : reject(error))));

@@ -10,7 +10,7 @@
  */
 import { createHmac, timingSafeEqual } from 'node:crypto';
 import type { Env } from '../env.ts';
-import { DomainError } from '../errors.ts';
+import { type Cancellable, DomainError } from '../errors.ts';
 import type { User } from './auth-store.ts';
 import { Semaphore } from './semaphore.ts';
 
@@ -27,10 +27,6 @@ export interface PasswordHasher {
 export const MAX_PASSWORD_BYTES = 72;
 /** Attempts that may wait: in all, and besides for each user who has a proof. */
 export const MAX_WAITING_LOGINS = 4_096;
-
-interface Cancellable {
-  readonly cancelled: boolean;
-}
 
 export class Passwords {
   readonly #hasher: PasswordHasher;

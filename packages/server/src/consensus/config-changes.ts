@@ -37,7 +37,7 @@ export class ConfigChanges {
   /** Offers the oldest change to raft. */
   submit(): void {
     for (let change = this.#waiting[0]; change !== undefined; change = this.#waiting[0]) {
-      const data = this.#proposals.dataToSubmit(change.sequence);
+      const data = this.#proposals.dataOf(change.sequence);
       if (data !== null) {
         const nowMs = this.#env.monotonicMs();
         if (change.sentMs !== null && nowMs - change.sentMs < CHANGE_RETRY_MS) return;

@@ -95,7 +95,7 @@ function start(options: {
   });
   const propose = (text: string) => {
     const sequence = proposals.nextSequence();
-    proposals.add(sequence, Buffer.from(text), 0, Number.POSITIVE_INFINITY, () => {});
+    proposals.add(sequence, Buffer.from(text), 0, Number.POSITIVE_INFINITY, () => {}, null);
     driver.propose(sequence);
   };
   const readResults: (string | null)[] = [];

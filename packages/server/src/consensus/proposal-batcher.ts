@@ -30,6 +30,8 @@ export class ProposalBatcher {
   #isCollecting = false;
   /** The term in which the unanswered proposals were submitted. */
   #term = 0;
+  /** Whether `#local` has had to wait for a leader that takes it. */
+  #isDelayed = false;
 
   constructor(env: Env, proposals: Proposals, onCollected: () => void) {
     this.#env = env;
@@ -82,20 +84,27 @@ export class ProposalBatcher {
       if (appliedTerm <= this.#term && this.#proposals.hasTracked) return;
       this.#local = [...this.#proposals.takeLost(this.#env.monotonicMs()), ...this.#local];
       this.#term = node.term;
+      this.#isDelayed = this.#local.length > 0;
     }
     const queue = this.#local;
     if (queue.length === 0) return;
     const nowMs = this.#env.monotonicMs();
     let taken = 0;
     for (let bytes = 0; taken < queue.length && bytes < MAX_BATCH_BYTES; taken++) {
-      const data = this.#proposals.dataToSubmit(queue[taken]!);
-      if (data === null) continue; // Timed out or cancelled while queued.
+      const data = this.#proposals.dataOf(queue[taken]!);
+      if (data === null) continue; // Timed out while queued.
+      // Its caller may have gone on through another member meanwhile, and a late write could undo that.
+      if (this.#isDelayed && this.#proposals.expireIfCancelled(queue[taken]!)) continue;
       // There is no leader, or too much is uncommitted. Later proposals wait too, to keep the order.
-      if (!node.propose(data).accepted) break;
+      if (!node.propose(data).accepted) {
+        this.#isDelayed = true;
+        break;
+      }
       this.#proposals.submitted(queue[taken]!, nowMs, true);
       bytes += data.length;
     }
     this.#local = taken === queue.length ? [] : queue.slice(taken);
+    this.#isDelayed &&= this.#local.length > 0;
   }
 
   #poll(round: number, countBefore: number): void {

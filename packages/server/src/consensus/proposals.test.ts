@@ -8,8 +8,13 @@ function world() {
   const add = (name: string, deadlineMs = Number.POSITIVE_INFINITY) => {
     const sequence = proposals.nextSequence();
     const data = Buffer.from(name);
-    proposals.add(sequence, data, 0, deadlineMs, (error) =>
-      ended.push(`${name}: ${(error as DomainError | null)?.code ?? 'ok'}`),
+    proposals.add(
+      sequence,
+      data,
+      0,
+      deadlineMs,
+      (error) => ended.push(`${name}: ${(error as DomainError | null)?.code ?? 'ok'}`),
+      null,
     );
     return { sequence, data };
   };
@@ -43,7 +48,7 @@ describe('proposals that wait', () => {
     proposals.submitted(sequence, 0, true);
     proposals.expire(5, () => new DomainError('REQUEST_TIMED_OUT'));
     expect(ended).toEqual(['never: NO_LEADER', 'taken: REQUEST_TIMED_OUT']);
-    expect(proposals.dataToSubmit(sequence)).toBe(null);
+    expect(proposals.dataOf(sequence)).toBe(null);
   });
 
   test('a request that is cancelled after its submission still gets its whole outcome', () => {

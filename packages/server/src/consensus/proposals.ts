@@ -9,22 +9,17 @@
 
 import type { Outcome } from '../apply/results.ts';
 import type { WriteTimeline } from '../diagnostics/timeline.ts';
-import { DomainError } from '../errors.ts';
+import { type Cancellable, DomainError } from '../errors.ts';
 import { SequenceMap } from './sequence-map.ts';
 
 export type ProposalDone = (error: Error | null, outcome: Outcome | null) => void;
-
-/** The client's call for which a proposal is made. */
-export interface WaitingCall {
-  readonly cancelled: boolean;
-}
 
 interface Proposal extends WriteTimeline {
   readonly sequence: number;
   readonly data: Uint8Array;
   deadlineMs: number;
   readonly done: ProposalDone;
-  readonly call: WaitingCall | null;
+  readonly call: Cancellable | null;
   /** It was submitted exactly once, so the log will tell whether it was lost. */
   isTracked: boolean;
 }
@@ -50,7 +45,7 @@ export class Proposals {
     return this.#bytes;
   }
 
-  /** Proposals that timed out. As in etcd, those failed by a shutdown are not counted. */
+  /** Proposals that timed out or were lost. As in etcd, those failed by a shutdown are not counted. */
   get failedTotal(): number {
     return this.#failedTotal;
   }
@@ -67,7 +62,7 @@ export class Proposals {
     startedMs: number,
     deadlineMs: number,
     done: ProposalDone,
-    call: WaitingCall | null = null,
+    call: Cancellable | null,
   ): WriteTimeline {
     const proposal: Proposal = {
       kind: 'write',
@@ -90,16 +85,17 @@ export class Proposals {
     return origin === this.origin && this.#pending.get(sequence) !== undefined;
   }
 
-  /**
-   * The entry to submit, or null if nobody waits for it any more. A cancelled request then expires: its
-   * caller may have gone on through another member, and a late write could undo that.
-   */
-  dataToSubmit(sequence: number): Uint8Array | null {
-    const proposal = this.#pending.get(sequence);
-    if (proposal === undefined) return null;
-    if (!proposal.call?.cancelled) return proposal.data;
+  /** The encoded entry, or null if the request is no longer pending. */
+  dataOf(sequence: number): Uint8Array | null {
+    return this.#pending.get(sequence)?.data ?? null;
+  }
+
+  /** For one that raft does not have. Returns whether its call is cancelled, and lets it expire if so. */
+  expireIfCancelled(sequence: number): boolean {
+    const proposal = this.#pending.get(sequence)!;
+    if (!proposal.call?.cancelled) return false;
     proposal.deadlineMs = 0;
-    return null;
+    return true;
   }
 
   /** Notes that raft has accepted it. */

@@ -11,6 +11,8 @@ import type { Driver } from './driver.ts';
 
 /** An election takes several syncs, so it is worth it only if the followers' disks are much faster. */
 const PATIENCE_PER_FOLLOWER_TICK = 4;
+/** In election timeouts. Followers that took longer were probably away. */
+const MAX_PATIENCE = 5;
 
 export class StallGuard {
   readonly #member: Member;
@@ -25,15 +27,20 @@ export class StallGuard {
   }
 
   tick(): void {
+    const electionTicks = electionTicksOf(this.#member.config);
     const awaitedSync = this.#member.isLeader ? this.#driver.awaitedSync : null;
     if (awaitedSync === null || awaitedSync !== this.#awaitedSync) {
       this.#awaitedSync = awaitedSync;
-      this.#patienceTicks = electionTicksOf(this.#member.config);
+      this.#patienceTicks = electionTicks;
       return;
     }
     const { hardState, lastIndex } = this.#driver.status();
-    if (hardState.commit < lastIndex) this.#patienceTicks += PATIENCE_PER_FOLLOWER_TICK;
-    else if (--this.#patienceTicks === 0) this.#handOver();
+    if (hardState.commit < lastIndex) {
+      this.#patienceTicks = Math.min(
+        this.#patienceTicks + PATIENCE_PER_FOLLOWER_TICK,
+        MAX_PATIENCE * electionTicks,
+      );
+    } else if (--this.#patienceTicks === 0) this.#handOver();
   }
 
   #handOver(): void {

@@ -71,6 +71,7 @@ export class StateMonitor {
     this.#epoch++;
     this.#agreed.clear();
     this.#differing.clear();
+    this.#reported.clear();
     this.#inFlight.clear();
     this.#lastQueriedIndex = 0;
   }

@@ -42,14 +42,14 @@ import { ElectionTickAdvance } from '../consensus/election-tick-advance.ts';
 import { checkForwarded, encodeChecked } from '../consensus/entry-check.ts';
 import { EntryError } from '../consensus/entry-codec.ts';
 import { LogRetention } from '../consensus/log-retention.ts';
-import { type ProposalDone, Proposals, type WaitingCall } from '../consensus/proposals.ts';
+import { type ProposalDone, Proposals } from '../consensus/proposals.ts';
 import { Reads } from '../consensus/reads.ts';
 import { StallGuard } from '../consensus/stall-guard.ts';
 import { timeoutError } from '../consensus/timeout-reason.ts';
 import { WalStorage } from '../consensus/wal-storage.ts';
 import { STEP_HINTS, type Timeline } from '../diagnostics/timeline.ts';
 import type { Env, LogLevel } from '../env.ts';
-import { DomainError, type Done } from '../errors.ts';
+import { type Cancellable, DomainError, type Done } from '../errors.ts';
 import type { ActivityMetrics } from '../http/metrics/activity.ts';
 import type { Histogram } from '../http/metrics/histogram.ts';
 import { CorruptionCheck } from '../integrity/corruption-check.ts';
@@ -330,7 +330,7 @@ export class Member {
     deadlineMs: number,
     done: ProposalDone,
     caller: Caller | null = null,
-    call: WaitingCall | null = null,
+    call: Cancellable | null = null,
   ): void {
     const nowMs = this.env.monotonicMs();
     if (this.#lifecycle.isClosing) done(new DomainError('SERVER_STOPPED'), null);
@@ -346,7 +346,7 @@ export class Member {
     deadlineMs: number,
     done: ProposalDone,
     caller: Caller | null = null,
-    call: WaitingCall | null = null,
+    call: Cancellable | null = null,
     nowMs = this.env.monotonicMs(),
   ): void {
     const sequence = this.#proposals.nextSequence();
@@ -403,7 +403,7 @@ export class Member {
     nowMs: number,
     deadlineMs: number,
     done: ProposalDone,
-    call: WaitingCall | null,
+    call: Cancellable | null,
   ): void {
     const untilMs = Math.min(deadlineMs, nowMs + this.limits.requestTimeoutMs);
     this.newestTimeline = this.#proposals.add(sequence, data, nowMs, untilMs, done, call);

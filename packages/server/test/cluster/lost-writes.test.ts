@@ -1,7 +1,6 @@
 /** Writes that are under way when the leader is replaced take effect once, in order, and are answered. */
 import { expect, test } from 'vitest';
-import type { WaitingCall } from '../../src/consensus/proposals.ts';
-import type { DomainError } from '../../src/errors.ts';
+import type { Cancellable, DomainError } from '../../src/errors.ts';
 import type { Member } from '../../src/member/member.ts';
 import { LocalClient } from '../../src/services/local-client.ts';
 import { TestUnaryCall } from '../support/calls.ts';
@@ -23,7 +22,7 @@ async function ofThree(seed: number) {
 function write(
   member: Member,
   value: string,
-  call: WaitingCall | null = { cancelled: false },
+  call: Cancellable | null = { cancelled: false },
 ): Promise<string> {
   return new Promise((resolve) => {
     const done = (error: Error | null) => resolve(error === null ? 'written' : (error as DomainError).code);
@@ -88,6 +87,11 @@ test('and the write of an HTTP recipe whose caller has disconnected', async () =
   cluster.crash(cluster.nameOf(leader));
   caller.abort();
   await expect(cluster.until(answer)).rejects.toThrow('no leader');
+});
+
+test('under a healthy leader a cancelled write takes effect, so a client may unlock and exit', async () => {
+  const { cluster, asked } = await ofThree(1);
+  expect(await cluster.until(write(asked, 'v', { cancelled: true }))).toBe('written');
 });
 
 test('a write that the next leader has inherited is not repeated', async () => {

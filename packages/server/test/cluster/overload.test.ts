@@ -149,12 +149,14 @@ describe('a slow member', () => {
     expect(leader.isLeader).toBe(true);
   });
 
-  test('case-21 a leader stays if the other disks hang too, since nobody could replace it', async () => {
+  test('case-21 a leader stays while a second disk hangs too, since nobody could replace it', async () => {
     const { cluster, leader, followers } = await ofThree(3);
     for (const member of [leader, followers[0]]) cluster.host(cluster.nameOf(member)).stalled = true;
     leader.propose(put('stuck', 'v'), 0, Number.POSITIVE_INFINITY, () => {});
     await cluster.pass(5_000);
     expect(leader.isLeader).toBe(true);
+    cluster.host(cluster.nameOf(followers[0])).stalled = false;
+    await cluster.eventually(() => !leader.isLeader, 6_000);
   });
 
   test('case-21 a leader with a slow disk keeps its leases and its heartbeats', async () => {

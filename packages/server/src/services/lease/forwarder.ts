@@ -136,7 +136,7 @@ export class LeaseForwarder {
   #renewLocally(renewal: Renewal): void {
     this.#asPrimary(renewal, () => {
       this.#member.lessor.renew(renewal.id, (refusal, ttlSec) => {
-        if (isNotPrimary(refusal)) this.#retry(renewal);
+        if (hasLostLeadership(refusal)) this.#retry(renewal);
         else renewal.done(refusal, ttlSec);
       });
     });
@@ -146,7 +146,7 @@ export class LeaseForwarder {
   #asPrimary(pending: PendingRequest, then: () => void): void {
     confirmPrimary(this.#member, (error) => {
       if (error === null) then();
-      else if (isNotPrimary(error)) this.#retry(pending);
+      else if (hasLostLeadership(error)) this.#retry(pending);
       else pending.fail(error);
     });
   }
@@ -223,7 +223,7 @@ export class LeaseForwarder {
 }
 
 /** NO_LEADER means that an entry which the request needed was lost with the leadership. */
-function isNotPrimary(error: Error | null): boolean {
+function hasLostLeadership(error: Error | null): boolean {
   return error instanceof DomainError && (error.code === 'NOT_PRIMARY_LESSOR' || error.code === 'NO_LEADER');
 }
 
