@@ -73,6 +73,8 @@ export default defineConfig({
     testTimeout: 120_000,
     hookTimeout: 60_000,
     expect: { poll: { timeout: 30_000 } },
+    // The first line of a failure is all that a cut log may keep, so it should say what was found.
+    chaiConfig: { truncateThreshold: 300 },
     maxWorkers: 2,
     sequence: { sequencer: Scheduled },
   },

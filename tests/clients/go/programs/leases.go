@@ -2,12 +2,15 @@ package programs
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"sync/atomic"
 
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"quorate.invalid/tests/clients/go/trial"
+	"quorate.invalid/tests/clients/go/wire"
 )
 
 const (
@@ -87,7 +90,12 @@ func (l *leases) Round(ctx context.Context, _ int) error {
 			return err
 		})
 		l.trial.Call(ctx, "revoke", func(ctx context.Context) error {
+			ctx, attempts := wire.CountAttempts(ctx)
 			_, err := l.client.Revoke(ctx, id)
+			// An earlier attempt did it, and its answer was lost. After a single one, the server would have applied it twice.
+			if errors.Is(err, rpctypes.ErrLeaseNotFound) && attempts.Load() > 1 && l.trial.Stage() == trial.Trouble {
+				return nil
+			}
 			return err
 		})
 	})

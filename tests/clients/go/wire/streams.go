@@ -45,6 +45,7 @@ func copied(from map[string]int) map[string]int {
 }
 
 func (s *Streams) TagRPC(ctx context.Context, info *stats.RPCTagInfo) context.Context {
+	noteAttempt(ctx)
 	return context.WithValue(ctx, methodKey{}, info.FullMethodName)
 }
 
