@@ -32,6 +32,8 @@ export class Administrator {
   readonly #simulation: Simulation;
   /** Changes that wait for the one under way. */
   readonly #queue: (() => void)[] = [];
+  /** Those that were added, and are not known to be promoted. */
+  readonly #learners = new Set<Machine>();
   #busy = false;
   #joined = 0;
 
@@ -116,8 +118,12 @@ export class Administrator {
           peerUrls: peerURLs,
         }));
         const machine = simulation.join(name, added.ID, initialCluster);
+        this.#learners.add(machine);
         this.#promote(machine, MAX_TRIES, (promoted) => {
-          if (promoted) fired();
+          if (promoted) {
+            this.#learners.delete(machine);
+            fired();
+          }
           next(promoted);
         });
       });
@@ -154,7 +160,8 @@ export class Administrator {
     tries = UNHEALTHY_RETRIES,
   ): void {
     const simulation = this.#simulation;
-    if (machine.removed || machine.leaving || simulation.reachable().length === 1) {
+    const isLastVoter = simulation.reachable().every((one) => one === machine || this.#learners.has(one));
+    if (machine.removed || machine.leaving || isLastVoter) {
       next(false);
       return;
     }
