@@ -116,6 +116,9 @@ importers:
       etcd3:
         specifier: ^1.1.2
         version: 1.1.2
+      rolldown:
+        specifier: ^1.2.19
+        version: 1.2.19
     optionalDependencies:
       koffi:
         specifier: ^3.3.4

@@ -1,8 +1,6 @@
 // Builds the package in the current folder into a folder beside `dist`, whose files then take the places of
 // the old ones one by one: whoever runs `dist` meanwhile, tests above all, never finds it empty or half
 // written.
-//
-// Arguments: the bundler's configurations, `tsup.config.ts` when there is none.
 import { spawnSync } from 'node:child_process';
 import {
   existsSync,
@@ -18,7 +16,7 @@ import { dirname, join } from 'node:path';
 import { writeCommonJs } from './commonjs.mjs';
 
 /** Parts that other files name by their contents. */
-const CHUNK = /-[A-Z0-9]{8}\.js$/;
+const CHUNK = /-([A-Z0-9]{8}\.js|[a-z0-9]{8}\.cjs)$/;
 const next = `dist.${process.pid}`;
 
 function run(command, ...args) {
@@ -34,9 +32,8 @@ const filesOf = (folder) =>
     : [];
 
 process.on('exit', () => rmSync(next, { recursive: true, force: true }));
-const configurations = process.argv.slice(2);
-for (const path of configurations.length > 0 ? configurations : ['tsup.config.ts'])
-  run('tsup', '--config', path);
+run('tsup');
+if (existsSync('rolldown.config.ts')) run('rolldown', '--config');
 run('tsc', '-p', 'tsconfig.build.json', '--outDir', next);
 writeCommonJs(JSON.parse(readFileSync('package.json', 'utf8')), next);
 

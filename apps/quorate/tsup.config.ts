@@ -1,5 +1,5 @@
 import { packageBuild } from '../../tsup.base.ts';
 
 // For programs that embed a server: workspace packages stay outside. The executable is built by
-// program.tsup.config.ts.
+// rolldown.config.ts.
 export default packageBuild({ entry: ['src/index.ts'] });

@@ -1,37 +1,32 @@
 /**
- * Adjusts the executable's bundle in three ways.
+ * Adjusts the executable's bundle in two ways.
  *
  * - *Workers* are located relative to `import.meta.url`, as in `./writer-worker.js`. The bundle merges all
  *   packages into one folder, so each package's workers get a subfolder: `mvcc/writer-worker.cjs`.
- * - *Native packages* stay external.
  * - *Licences* of the bundled packages are written to a file next to the bundle.
  */
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Options } from 'tsup';
-
-type Plugin = NonNullable<Options['esbuildPlugins']>[number];
+import type { Plugin } from 'rolldown';
 
 const PACKAGE = /\/packages\/([^/]+)\/src\//;
-const NATIVE = /^(lmdb|@node-rs\/crc32|koffi)$/;
 
+/** One instance serves all scripts, so that the last one built has seen the packages of all. */
 export function programPlugin(licencesFile: string): Plugin {
+  const inputs: string[] = [];
   return {
     name: 'quorate-program',
-    setup(build) {
-      build.initialOptions.metafile = true;
-      build.onLoad({ filter: /\.ts$/ }, ({ path }) => {
-        const text = readFileSync(path, 'utf8');
-        if (!text.includes('import.meta.url')) return undefined;
+    transform: {
+      filter: { id: /\.ts$/, code: 'import.meta.url' },
+      handler(text, path) {
         const folder = PACKAGE.exec(path)?.[1] ?? '.';
         const url = `require('node:url').pathToFileURL(__dirname + '/${folder}/index.cjs').href`;
-        const contents = text.replaceAll('import.meta.url', url).replaceAll('-worker.js', '-worker.cjs');
-        return { contents, loader: 'ts' };
-      });
-      build.onResolve({ filter: NATIVE }, ({ path }) => ({ path, external: true }));
-      build.onEnd(({ metafile }) => {
-        if (metafile !== undefined) writeFileSync(licencesFile, licences(Object.keys(metafile.inputs)));
-      });
+        return text.replaceAll('import.meta.url', url).replaceAll('-worker.js', '-worker.cjs');
+      },
+    },
+    generateBundle() {
+      inputs.push(...this.getModuleIds());
+      this.emitFile({ type: 'asset', fileName: licencesFile, source: licences(inputs) });
     },
   };
 }
