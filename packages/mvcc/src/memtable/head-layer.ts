@@ -26,7 +26,7 @@ const FROZEN = 32;
 const FROZEN_LIVE = 64;
 
 /** An entry in the rows, the hash index and the order. */
-const ENTRY_BYTES = 84;
+const ENTRY_BYTES = 88;
 /** Caps preallocation, since the expected count is only an estimate. */
 const MAX_RESERVED = 1 << 14;
 

@@ -1,11 +1,13 @@
 /**
- * Items in order of use, as a doubly linked list. Unlike deleting from a `Set` and adding again, moving an
- * item allocates nothing.
+ * Items roughly in order of use, by the second-chance algorithm. A use only sets a flag: moving the item in
+ * the list would touch its neighbours, which the processor rarely has in its cache.
  */
 
 export interface LruLinks<Item> {
   older: Item | null;
   newer: Item | null;
+  /** To be set at each use. */
+  isReferenced: boolean;
 }
 
 export class LruList<Item extends LruLinks<Item>> {
@@ -13,7 +15,12 @@ export class LruList<Item extends LruLinks<Item>> {
   #newest: Item | null = null;
   #size = 0;
 
-  get oldest(): Item | null {
+  /** The item to evict next. Older ones that were referenced become the newest. */
+  findVictim(): Item | null {
+    for (let item = this.#oldest; item?.isReferenced; item = this.#oldest) {
+      this.delete(item);
+      this.add(item);
+    }
     return this.#oldest;
   }
 
@@ -23,6 +30,7 @@ export class LruList<Item extends LruLinks<Item>> {
 
   /** Adds an item that is not in the list as the newest. */
   add(item: Item): void {
+    item.isReferenced = false;
     item.older = this.#newest;
     if (this.#newest === null) this.#oldest = item;
     else this.#newest.newer = item;

@@ -104,6 +104,21 @@ test('the encoded range used longest ago goes first, unless it is read more ofte
   expect(rangeCache.bytes).toBe(2 * size);
 });
 
+test.each([
+  { reread: ['a'], kept: ['a', 'c'] },
+  { reread: ['a', 'b'], kept: ['b', 'c'] },
+])('a new encoded range leaves $kept if $reread were read again', ({ reread, kept }) => {
+  const rangeCache = new RangeCache(2 * encodedOf('a').size, 256, 5);
+  const store = (key: string) => rangeCache.store(rangeCache.find(bytes(key)), encodedOf(key), null);
+  const keys = ['a', 'b', 'c'];
+  for (const key of keys) cacheable(rangeCache, key, `${key}z`);
+  store('a');
+  store('b');
+  for (const key of reread) read(rangeCache, key, 1);
+  store('c');
+  expect(keys.filter((key) => rangeCache.span(rangeCache.find(bytes(key))).encoded !== null)).toEqual(kept);
+});
+
 test('what nobody reads any more loses its place after a while', () => {
   const size = encodedOf('a', 1000).size;
   const rangeCache = new RangeCache(size, 256, 5);

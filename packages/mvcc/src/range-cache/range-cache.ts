@@ -12,7 +12,7 @@
  * - An entry is always current: a write invalidates its span before any read can see the write.
  * - A span is unchanged at every revision from `changedAt` on.
  * - A span is cached after `READS_BEFORE_CACHING` reads without a write, so write-heavy spans never are.
- * - Eviction is LRU, but a new entry is only admitted if it has more reads than the one it would evict.
+ * - Eviction is roughly LRU, but a new entry is admitted only if it has more reads than the one it would evict.
  */
 
 import { assert } from '../assert.ts';
@@ -40,7 +40,7 @@ export interface Span extends LruLinks<Span> {
 }
 
 function newSpan(changedAt: number, reads = 0): Span {
-  return { cacheable: false, changedAt, reads, encoded: null, older: null, newer: null };
+  return { cacheable: false, changedAt, reads, encoded: null, older: null, newer: null, isReferenced: false };
 }
 
 export class RangeCache {
@@ -49,7 +49,7 @@ export class RangeCache {
   readonly #maxBytes: number;
   #bounds = new SpanBounds();
   #spans: Span[];
-  /** Cached spans, least recently used first. */
+  /** The cached spans. */
   readonly #lru = new LruList<Span>();
   #bytes = 0;
   #refusals = 0;
@@ -121,8 +121,7 @@ export class RangeCache {
     this.#writesSinceRead = 0;
     if (span.reads < MAX_READS) span.reads++;
     if (span.encoded !== null) {
-      this.#lru.delete(span);
-      this.#lru.add(span);
+      span.isReferenced = true;
       return false;
     }
     return span.reads >= READS_BEFORE_CACHING && span.cacheable && this.#admits(span);
@@ -155,15 +154,15 @@ export class RangeCache {
     assert(span.encoded === null, 'a span has one encoded range');
     if (end !== null) this.#insert(index + 1, end, newSpan(span.changedAt, span.reads));
     if (encoded.size > this.#maxBytes) return;
+    while (this.#bytes + encoded.size > this.#maxBytes) this.#drop(this.#lru.findVictim()!);
     span.encoded = encoded;
     this.#bytes += encoded.size;
     this.#lru.add(span);
-    while (this.#bytes > this.#maxBytes) this.#drop(this.#lru.oldest!);
   }
 
   /** Evicts all entries. The spans stay. */
   clear(): void {
-    while (this.#lru.oldest !== null) this.#drop(this.#lru.oldest);
+    while (this.#lru.size > 0) this.#drop(this.#lru.findVictim()!);
   }
 
   /** Whether there is room for the span, or it deserves to evict the LRU entry. */
@@ -171,9 +170,9 @@ export class RangeCache {
     if (this.#maxBytes === 0) return false;
     const usual = this.#lru.size === 0 ? 0 : this.#bytes / this.#lru.size;
     if (this.#bytes + usual <= this.#maxBytes) return true;
-    const oldest = this.#lru.oldest!;
-    if (span.reads > oldest.reads) return true;
-    if (++this.#refusals % AGE_AFTER_REFUSALS === 0) oldest.reads >>>= 1;
+    const victim = this.#lru.findVictim()!;
+    if (span.reads > victim.reads) return true;
+    if (++this.#refusals % AGE_AFTER_REFUSALS === 0) victim.reads >>>= 1;
     return false;
   }
 
