@@ -27,6 +27,16 @@ export const goGroups: readonly Group[] = [
       go('clientv3: txn, compare and put, 64 clients', 'txn'),
     ],
   },
+  // As most clients in production call.
+  {
+    name: 'clientv3: TLS, 100k keys',
+    tls: true,
+    fill: { keys: 100 * K },
+    cases: [
+      go('clientv3: TLS, get with a deadline, 64 clients', 'timed-get'),
+      go('clientv3: TLS, txn, compare and put, 64 clients', 'txn'),
+    ],
+  },
   // Judged by the main thread's CPU time, which is what limits a machine with more cores.
   {
     name: 'threads: 100k keys',

@@ -21,7 +21,6 @@ import { ProbePacer } from './http2/probe-pacer.ts';
 import type { RequestHead } from './http2/request-head.ts';
 import type { Stream, StreamConsumer } from './http2/stream.ts';
 import { defaultLimits, type Limits } from './limits.ts';
-import { ChunkReclaimer } from './node/chunk-reclaimer.ts';
 import { readDirectly } from './node/direct-read.ts';
 import { nodeEnv } from './node/env.ts';
 import { identifyPeer, isTls, type PeerInfo } from './node/peer.ts';
@@ -64,7 +63,6 @@ class TransportServer implements GrpcServer, ConnectionHost {
   readonly observer: GrpcServerOptions['observer'];
   readonly #options: GrpcServerOptions;
   readonly #env: TransportEnv;
-  readonly #chunkReclaimer: ChunkReclaimer;
   readonly #sharedGauges: SharedGauges | undefined;
   readonly #connections = new Set<Connection>();
   /** Sockets whose protocol is not known yet. */
@@ -86,7 +84,6 @@ class TransportServer implements GrpcServer, ConnectionHost {
     this.probes = new ProbePacer(this.#env);
     this.deadlines = new DeadlineWheel(this.#env);
     this.reassemblyPool = new ReassemblyPool((callback) => this.#env.afterPoll(callback));
-    this.#chunkReclaimer = new ChunkReclaimer((callback) => this.#env.afterPoll(callback));
   }
 
   // ── Connections ──────────────────────────────────────────────────────────────────────────────────────────
@@ -142,8 +139,6 @@ class TransportServer implements GrpcServer, ConnectionHost {
       this.#sharedGauges?.sync();
       connection.receive(chunk);
     });
-    // Only chunks that come as events have memory of their own.
-    socket.on('data', (chunk: Buffer) => this.#chunkReclaimer.add(chunk));
     socket.on('drain', () => connection.drained());
     socket.on('end', () => connection.socketClosed());
     socket.on('close', () => connection.socketClosed());

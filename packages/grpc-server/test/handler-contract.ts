@@ -141,7 +141,15 @@ export function handlerContract(name: string, carrier: Carrier): void {
     });
 
     it('an answer in pieces arrives as one message, whatever their sizes', async () => {
-      for (const sizes of [[0], [3, 0, 4], [20, 8_200, 0, 3], [1, 70_000, 9_000, 500, 300_000, 0, 2]]) {
+      // With its prefix, a message of 16,379 bytes fills a frame.
+      const atFrameEnds = [[16_379], [16_379, 0, 1], [9_000, 23_763], [10, 40_000, 3]];
+      for (const sizes of [
+        ...atFrameEnds,
+        [0],
+        [3, 0, 4],
+        [20, 8_200, 0, 3],
+        [1, 70_000, 9_000, 500, 300_000, 0, 2],
+      ]) {
         const parts = sizes.map((size, index) => Buffer.alloc(size, 97 + index));
         unary.set('now', (_request, call) => {
           if (call.replyParts === undefined) call.reply(Buffer.concat(parts));

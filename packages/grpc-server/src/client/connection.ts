@@ -78,7 +78,7 @@ export class ClientConnection implements ClientCallHost, ClientReceiverHost {
     socket.on('end', closed);
     socket.on('close', closed);
     if (socket.destroyed) queueMicrotask(closed);
-    this.#wire.write([CLIENT_PREFACE]);
+    this.#wire.write([CLIENT_PREFACE], () => {});
     this.writer.settings([
       Setting.ENABLE_PUSH,
       0,
@@ -177,8 +177,7 @@ export class ClientConnection implements ClientCallHost, ClientReceiverHost {
   /** Sends pending frames. While receiving, they wait until the chunk has been processed. */
   flush(): void {
     if (this.#receiving || this.closed || this.writer.length === 0) return;
-    this.#wire.write(this.writer.take());
-    this.writer.recycle(this.#wire.isEmpty);
+    this.writer.flushTo(this.#wire);
   }
 
   /** Counts an acknowledgement. Throws `ConnectionError` if the server leaves too many unread. */

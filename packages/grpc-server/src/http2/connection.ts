@@ -496,13 +496,12 @@ export class Connection implements ReceiverHost, StreamHost {
       const { counters } = this.host;
       counters.sentBytesTotal += this.#writer.length;
       counters.writesTotal++;
-      if (this.#wire.write(this.#writer.take())) {
+      if (this.#writer.flushTo(this.#wire)) {
         this.#socketTookAll();
       } else {
         this.sender.blocked = true;
         this.#blockedSinceMs ||= this.nowMs;
       }
-      this.#writer.recycle(this.#wire.isEmpty);
     }
     if (this.#phase === 'ending') this.#wire.end();
     else if (this.sender.hasWork) this.#wantFlush();

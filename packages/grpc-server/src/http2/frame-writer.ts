@@ -2,10 +2,11 @@
  * Collects one turn's outgoing frames in chunks, for a single socket write.
  *
  * The first chunk is sized by recent turns, and later ones grow to 64 KiB. Only DATA payloads span
- * chunks. No memory is held after `recycle`, so an idle connection costs nothing.
+ * chunks. No memory is held after `flushTo`, so an idle connection costs nothing.
  */
 import { type ChunkPool, MAX_CHUNK_BYTES, MIN_CHUNK_BYTES } from './chunk-pool.ts';
 import { DEFAULT_MAX_FRAME_BYTES, Flag, FRAME_HEADER_BYTES, FrameType } from './frame.ts';
+import type { Wire } from './wire.ts';
 
 /** From this size on, a separate buffer in the write is cheaper than a copy. */
 const LARGE_PAYLOAD_BYTES = 4 * 1024;
@@ -16,7 +17,7 @@ const none = Buffer.alloc(0);
 
 export class FrameWriter {
   readonly #pool: ChunkPool;
-  /** Pool chunks in use until `recycle`. The last one is `#chunk`. */
+  /** Pool chunks that hold the pending output. The last one is `#chunk`. */
   #chunks: Buffer[] = [];
   #full: Buffer[] = [];
   #fullBytes = 0;
@@ -37,32 +38,24 @@ export class FrameWriter {
     this.#pool = pool;
   }
 
-  /** Bytes appended since the last `take`. */
+  /** Bytes appended since the last `flushTo`. */
   get length(): number {
     return this.#fullBytes + this.#used - this.#start;
   }
 
-  /** Returns the pending output in order. Call `recycle` after writing it. */
-  take(): Buffer[] {
+  /** Writes the pending output. @returns as `Wire.write` does */
+  flushTo(wire: Pick<Wire, 'write'>): boolean {
     this.#recentTurnBytes = Math.max(this.length - this.#largeBytes, (this.#recentTurnBytes * 7) >>> 3);
-    this.#largeBytes = 0;
-    const chunks = this.#full;
     this.#closePiece();
+    const pieces = this.#full;
+    const chunks = this.#chunks;
     this.#full = [];
-    this.#fullBytes = 0;
-    this.#chunk = none;
-    this.#start = 0;
-    this.#used = 0;
-    return chunks;
-  }
-
-  /**
-   * Drops the chunks from `take`. They return to the pool if `written` says that the socket is done with
-   * them.
-   */
-  recycle(written: boolean): void {
-    if (written) for (const chunk of this.#chunks) this.#pool.release(chunk);
     this.#chunks = [];
+    this.#chunk = none;
+    this.#fullBytes = this.#largeBytes = this.#start = this.#used = 0;
+    return wire.write(pieces, () => {
+      for (const chunk of chunks) this.#pool.release(chunk);
+    });
   }
 
   /** Writes HEADERS, plus CONTINUATION frames if the block needs them (§6.10). */

@@ -65,10 +65,9 @@ export class SendQueue implements StreamSender {
   message(stream: Stream, compressed: number, message: Uint8Array): boolean {
     const length = MESSAGE_PREFIX_BYTES + message.length;
     if (length <= this.#writer.maxFrameBytes && this.#fits(stream, length)) {
-      this.#writer.dataHeader(stream.id, length, false);
+      this.#beginFrame(stream, length);
       this.#writer.messagePrefix(compressed, message.length);
       this.#writer.payload(message, 0, message.length);
-      this.#consumed(stream, length);
       this.#host.wantFlush();
       return true;
     }
@@ -87,11 +86,10 @@ export class SendQueue implements StreamSender {
   /** Like `message`, for a message of `length` bytes in parts. Only small ones that must queue are joined. */
   parts(stream: Stream, parts: readonly Uint8Array[], length: number): boolean {
     const frameBytes = MESSAGE_PREFIX_BYTES + length;
-    if (frameBytes <= this.#writer.maxFrameBytes && this.#fits(stream, frameBytes)) {
-      this.#writer.dataHeader(stream.id, frameBytes, false);
-      this.#writer.messagePrefix(0, length);
-      for (const part of parts) this.#writer.payload(part, 0, part.length);
-      this.#consumed(stream, frameBytes);
+    // A message of several frames must not overtake those that wait for their turn.
+    const mayPass = frameBytes <= this.#writer.maxFrameBytes || this.#first === undefined;
+    if (mayPass && this.#fits(stream, frameBytes)) {
+      this.#frameParts(stream, parts, length);
       this.#host.wantFlush();
       return true;
     }
@@ -101,6 +99,30 @@ export class SendQueue implements StreamSender {
     let takesMore = this.#enqueue(stream, prefix);
     for (const part of parts) if (part.length > 0) takesMore = this.#enqueue(stream, part);
     return takesMore;
+  }
+
+  #frameParts(stream: Stream, parts: readonly Uint8Array[], length: number): void {
+    let left = length;
+    let room = this.#beginFrame(stream, MESSAGE_PREFIX_BYTES + length) - MESSAGE_PREFIX_BYTES;
+    this.#writer.messagePrefix(0, length);
+    for (const part of parts) {
+      for (let at = 0; at < part.length; ) {
+        if (room === 0) room = this.#beginFrame(stream, left);
+        const take = Math.min(room, part.length - at);
+        this.#writer.payload(part, at, at + take);
+        at += take;
+        room -= take;
+        left -= take;
+      }
+    }
+  }
+
+  /** Begins a DATA frame for as many of `bytes` as one can hold, and returns that number. */
+  #beginFrame(stream: Stream, bytes: number): number {
+    const length = Math.min(bytes, this.#writer.maxFrameBytes);
+    this.#writer.dataHeader(stream.id, length, false);
+    this.#consumed(stream, length);
+    return length;
   }
 
   /** As `message`, for a body without message framing. */

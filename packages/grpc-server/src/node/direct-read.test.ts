@@ -1,31 +1,14 @@
 import { once } from 'node:events';
-import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net';
-import { afterEach, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
+import { SOCKET_KINDS, socketPair } from '../../test/support/socket-pair.ts';
 import { readDirectly } from './direct-read.ts';
-
-let server: Server;
-let sockets: Socket[] = [];
-afterEach(() => {
-  for (const socket of sockets) socket.destroy();
-  sockets = [];
-  server.close();
-});
-
-async function socketPair(): Promise<[client: Socket, accepted: Socket]> {
-  server = createServer({ pauseOnConnect: true }).listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  const client = connect((server.address() as AddressInfo).port, '127.0.0.1');
-  const [accepted] = (await once(server, 'connection')) as [Socket];
-  sockets = [client, accepted];
-  return [client, accepted];
-}
 
 const until = async (holds: () => boolean): Promise<void> => {
   while (!holds()) await new Promise((resolve) => setImmediate(resolve));
 };
 
-test('all bytes come in order and past the stream, and then its end', async () => {
-  const [client, accepted] = await socketPair();
+test.each(SOCKET_KINDS)('%s: all bytes come in order and past the stream, and then its end', async (kind) => {
+  const [client, accepted] = await socketPair(kind);
   const chunks: Buffer[] = [];
   let events = 0;
   accepted.on('data', () => events++);
@@ -38,8 +21,8 @@ test('all bytes come in order and past the stream, and then its end', async () =
   expect(events).toBe(0);
 });
 
-test('what the stream holds already comes first', async () => {
-  const [client, accepted] = await socketPair();
+test.each(SOCKET_KINDS)('%s: what the stream holds already comes first', async (kind) => {
+  const [client, accepted] = await socketPair(kind);
   client.write('a');
   accepted.read(0);
   await until(() => accepted.readableLength > 0);
@@ -55,8 +38,8 @@ test('what the stream holds already comes first', async () => {
   expect(text).toBe('abc');
 });
 
-test('a socket whose internals are unknown is read through events', async () => {
-  const [client, accepted] = await socketPair();
+test.each(SOCKET_KINDS)('%s: a socket whose internals are unknown is read through events', async (kind) => {
+  const [client, accepted] = await socketPair(kind);
   (accepted as unknown as { _handle: { useUserBuffer: unknown } })._handle.useUserBuffer = undefined;
   const chunks: Buffer[] = [];
   readDirectly(accepted, (chunk) => chunks.push(chunk));

@@ -1,13 +1,12 @@
 /**
- * Reads plain sockets into one buffer that all of a thread's connections share.
+ * Reads sockets into one buffer that all of a thread's connections share.
  *
- * Node's readable stream allocates 64 KiB outside the heap for every read, and adds an event and a
+ * Node's readable stream allocates memory outside the heap for every read, and adds an event and a
  * `nextTick`. Its `onread` option avoids all that, but only a socket's creator can give it, and `net.Server`
- * does not. So this sets the same fields afterwards. Where they are missing, and for TLS, ordinary events
- * deliver the chunks.
+ * does not. So this sets the same fields afterwards. Where they are missing, ordinary events deliver the
+ * chunks. A TLS socket puts what it has decrypted into the buffer.
  */
 import type { Socket } from 'node:net';
-import { isPlain } from './peer.ts';
 
 /** libuv reads up to 32 times in a row while the buffer comes back full, so a larger one lengthens stalls. */
 const READ_BYTES = 64 * 1024;
@@ -25,7 +24,6 @@ let memory: ArrayBuffer | undefined;
 export function readDirectly(socket: Socket, onChunk: (chunk: Buffer) => void): void {
   // The listener also starts the flow of data.
   socket.on('data', onChunk);
-  if (!isPlain(socket)) return;
   const internals = socket as unknown as Internals;
   const handle = internals._handle;
   const [bufferField, callbackField] = ['kBuffer', 'kBufferCb'].map((name) => unsetField(internals, name));

@@ -1,5 +1,5 @@
 /** Identifies the remote end of a socket. */
-import { Socket } from 'node:net';
+import type { Socket } from 'node:net';
 import type { PeerCertificate, TLSSocket } from 'node:tls';
 
 export interface PeerInfo {
@@ -27,11 +27,6 @@ export function remoteAddressOf(socket: Socket): string | undefined {
 
 export function isTls(socket: Socket | TLSSocket): socket is TLSSocket {
   return 'encrypted' in socket;
-}
-
-/** Whether the socket talks straight to the kernel, unlike TLS and other duplex streams. */
-export function isPlain(socket: Socket): boolean {
-  return socket instanceof Socket && !isTls(socket);
 }
 
 /** Empty if there is none. Of several, as in `CN=Users,CN=ann`, the last one counts, as it does in Go. */

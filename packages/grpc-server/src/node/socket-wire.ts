@@ -1,33 +1,41 @@
 /** A `net` or `tls` socket as a connection sees it. Node's stream quirks stay here. */
-import type { Socket } from 'node:net';
+import { Socket } from 'node:net';
 import type { Wire } from '../http2/wire.ts';
-import { isPlain } from './peer.ts';
+import { descriptorOf, writeDirectly } from './direct-write.ts';
 
 export class SocketWire implements Wire {
   readonly #socket: Socket;
-  /** Only a plain socket passes writes straight to the kernel. TLS and wrappers may hold on to the chunks. */
-  readonly #isPlain: boolean;
+  #descriptor: number | undefined;
 
   constructor(socket: Socket) {
     this.#socket = socket;
-    this.#isPlain = isPlain(socket);
   }
 
-  write(chunks: Buffer[]): boolean {
+  write(chunks: Buffer[], onWritten: () => void): boolean {
     const socket = this.#socket;
     if (socket.destroyed || socket.writableEnded) return true;
-    if (chunks.length === 1) return socket.write(chunks[0]!);
-    // Corked writes leave in one writev.
-    socket.cork();
-    let takesMore = true;
-    for (const chunk of chunks) takesMore = socket.write(chunk);
-    socket.uncork();
-    return takesMore;
+    if (socket.writableLength > 0 || socket.connecting) return this.#queue(chunks, onWritten);
+    this.#descriptor ??= descriptorOf(socket);
+    const rest = this.#descriptor < 0 ? chunks : writeDirectly(this.#descriptor, chunks);
+    if (rest.length > 0) return this.#queue(rest, onWritten);
+    onWritten();
+    return true;
   }
 
-  /** Usually true right after `write`, since Node only buffers what the system call did not accept. */
-  get isEmpty(): boolean {
-    return this.#isPlain && this.#socket.writableLength === 0;
+  #queue(chunks: Buffer[], onWritten: () => void): boolean {
+    const socket = this.#socket;
+    const done = (error?: Error | null): void => {
+      // Another kind of duplex stream may hold on to what it reports as written.
+      if (!error && !socket.destroyed && socket instanceof Socket) onWritten();
+    };
+    const last = chunks.length - 1;
+    if (last === 0) return socket.write(chunks[0]!, done);
+    // Corked writes leave in one writev.
+    socket.cork();
+    for (let at = 0; at < last; at++) socket.write(chunks[at]!);
+    const takesMore = socket.write(chunks[last]!, done);
+    socket.uncork();
+    return takesMore;
   }
 
   end(): void {

@@ -3,11 +3,11 @@
 import { RequestMetadata } from '../grpc/metadata.ts';
 import type { Handler, HandlerTable, Status } from '../handler.ts';
 import { HeaderField } from '../hpack/header-field.ts';
-import { ChunkReclaimer } from '../node/chunk-reclaimer.ts';
 import type { CallObserver, TransportEnv } from '../options.ts';
 import type { Backlog } from './backlog.ts';
 import type { Caller } from './caller-slots.ts';
 import { keep, type RecordChannel, type RecordListener } from './channel.ts';
+import { ChunkReclaimer } from './chunk-reclaimer.ts';
 import {
   type DispatchedCall,
   DispatchedStream,

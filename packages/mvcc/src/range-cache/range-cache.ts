@@ -12,7 +12,8 @@
  * - An entry is always current: a write invalidates its span before any read can see the write.
  * - A span is unchanged at every revision from `changedAt` on.
  * - A span is cached after `READS_BEFORE_CACHING` reads without a write, so write-heavy spans never are.
- * - Eviction is roughly LRU, but a new entry is admitted only if it has more reads than the one it would evict.
+ * - Eviction is roughly LRU, but a new entry is admitted only if it has more reads than the one it would
+ *   evict.
  */
 
 import { assert } from '../assert.ts';

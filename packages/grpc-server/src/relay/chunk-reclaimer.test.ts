@@ -1,5 +1,3 @@
-import type { AddressInfo } from 'node:net';
-import { connect, createServer, type Socket } from 'node:net';
 import { expect, test } from 'vitest';
 import { ChunkReclaimer } from './chunk-reclaimer.ts';
 
@@ -37,30 +35,4 @@ test('what is small, or shares its memory with others, is left to the collector'
   spent.add(Buffer.from(shared, 0, 32 * KIB));
   spent.add(Buffer.from(shared, 32 * KIB));
   expect(callbacks).toHaveLength(0);
-});
-
-test("Node's chunks have memory of their own: this is what a socket gives", async () => {
-  const { spent, endTurn } = chunkReclaimer();
-  const chunks: Buffer[] = [];
-  const large = await new Promise<Buffer>((resolve, reject) => {
-    const server = createServer((socket: Socket) => {
-      socket.on('error', reject);
-      socket.on('data', (chunk: Buffer) => {
-        chunks.push(chunk);
-        if (chunk.length >= 16 * KIB) {
-          socket.destroy();
-          server.close();
-          resolve(chunk);
-        }
-      });
-    });
-    server.listen(0, '127.0.0.1', () => {
-      const client = connect((server.address() as AddressInfo).port, '127.0.0.1');
-      client.on('error', () => {});
-      client.write(Buffer.alloc(8 * 1024 * KIB));
-    });
-  });
-  spent.add(large);
-  endTurn();
-  expect(large.buffer.byteLength).toBe(0);
 });

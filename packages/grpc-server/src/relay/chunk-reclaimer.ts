@@ -1,7 +1,7 @@
 /**
- * Frees large socket chunks at the end of the turn that read them.
+ * Frees large batches of requests at the end of the turn that received them.
  *
- * Node allocates each chunk off-heap, and every 64 MiB of such garbage triggers a full collection. Handlers
+ * Each lies outside the heap, and every 64 MiB of such garbage triggers a full collection. Handlers
  * may not keep request bytes beyond the turn (`handler.ts`), so the memory can be freed right away.
  */
 
@@ -17,7 +17,7 @@ export class ChunkReclaimer {
     this.#afterTurn = afterTurn;
   }
 
-  /** @param chunk exactly as the socket delivered it */
+  /** @param chunk exactly as the port delivered it */
   add(chunk: Buffer): void {
     const { buffer } = chunk;
     // A chunk smaller than its buffer may share it with others.
