@@ -156,7 +156,8 @@ export class Faults {
       const listed = this.#simulation.supervisor.cluster()?.members.find(({ id }) => id === machine.id);
       const asks = machine.config.initialCluster.length > 1 && (listed?.clientUrls.length ?? 0) > 0;
       const known = total ? asks : machine.durableIndex > 0;
-      if (known) {
+      // Data that is still hidden must not be hidden again, or it could never be restored.
+      if (known && machine.restoreData === null) {
         const restore = machine.lose(total);
         machine.restoreData = () => {
           restore();
