@@ -3,44 +3,47 @@
  *
  * Only blocks that leave the dynamic table unchanged are cached, and only until its version changes. A client
  * that changes the table with every block gets no entries and pays for no lookups.
+ *
+ * The cache is direct-mapped. Deadlines change the table all the time, and a `Map` that is cleared so often
+ * fills V8's old generation with its discarded tables.
  */
 import type { RequestHead } from './request-head.ts';
 
-const MAX_ENTRIES = 64;
+const SLOTS = 32;
 const MAX_BLOCK_BYTES = 512;
 
+interface Entry {
+  /** A character for each byte. */
+  readonly block: string;
+  readonly head: RequestHead;
+}
+
 export class HeadCache {
-  readonly #heads = new Map<string, RequestHead>();
+  #entries: (Entry | undefined)[] = [];
   #version = -1;
-  /** The last lookup. Repeating it needs neither a new string nor its hash. */
-  #lastBlock = '';
-  #lastHead: RequestHead | undefined;
 
   /** @param version the dynamic table's current version */
   find(version: number, bytes: Buffer, start: number, end: number): RequestHead | undefined {
     if (this.#version !== version || end - start > MAX_BLOCK_BYTES) return undefined;
-    if (this.#lastHead === undefined || !this.#isLastBlock(bytes, start, end)) {
-      this.#lastBlock = bytes.toString('latin1', start, end);
-      this.#lastHead = this.#heads.get(this.#lastBlock);
-    }
-    return this.#lastHead;
-  }
-
-  #isLastBlock(bytes: Buffer, start: number, end: number): boolean {
-    const last = this.#lastBlock;
-    if (last.length !== end - start) return false;
-    for (let i = 0; i < last.length; i++) if (last.charCodeAt(i) !== bytes[start + i]) return false;
-    return true;
+    const entry = this.#entries[slotOf(bytes, start, end)];
+    if (entry === undefined || entry.block.length !== end - start) return undefined;
+    for (let at = start; at < end; at++)
+      if (entry.block.charCodeAt(at - start) !== bytes[at]) return undefined;
+    return entry.head;
   }
 
   /** @param version the dynamic table's version, which decoding this block did not change */
   add(version: number, bytes: Buffer, start: number, end: number, head: RequestHead): void {
     if (end - start > MAX_BLOCK_BYTES) return;
-    if (this.#version !== version || this.#heads.size >= MAX_ENTRIES) {
-      this.#heads.clear();
-      this.#lastHead = undefined;
-      this.#version = version;
-    }
-    this.#heads.set(bytes.toString('latin1', start, end), head);
+    if (this.#version !== version) this.#entries = new Array(SLOTS);
+    this.#version = version;
+    this.#entries[slotOf(bytes, start, end)] = { block: bytes.toString('latin1', start, end), head };
   }
+}
+
+/** With an odd factor, blocks that differ only in neighbouring table indices get different slots. */
+function slotOf(bytes: Buffer, start: number, end: number): number {
+  let hash = 0;
+  for (let at = start; at < end; at++) hash = (5 * hash + bytes[at]!) & (SLOTS - 1);
+  return hash;
 }
