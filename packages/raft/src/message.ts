@@ -2,7 +2,7 @@
  * The messages between nodes. All types share one shape, which keeps `codec.ts` small. Unused fields are 0 or
  * empty.
  */
-import { type Entry, NONE, type NodeId, type Snapshot } from './types.ts';
+import type { Entry, NodeId, Snapshot } from './types.ts';
 
 /** The RPCs of thesis figure 3.1, plus those of later chapters. */
 export const MessageType = {
@@ -58,24 +58,32 @@ export interface Message {
   readonly context: bigint;
 }
 
-const BLANK: Message = {
-  type: MessageType.heartbeat,
-  from: NONE,
-  to: NONE,
-  term: 0,
-  index: 0,
-  logTerm: 0,
-  entries: [],
-  commit: 0,
-  reject: false,
-  rejectHint: 0,
-  snapshot: null,
-  context: 0n,
-};
+/** A message without sender and receiver. What is left out is unused. */
+export type MessageFields = Pick<Message, 'type'> & Partial<Omit<Message, 'from' | 'to'>>;
+
+const NO_ENTRIES: readonly Entry[] = [];
 
 /** A message with every field that is not given set to its "unused" value. Thesis figure 3.1. */
 export function makeMessage(
   fields: Pick<Message, 'type' | 'from' | 'to' | 'term'> & Partial<Message>,
 ): Message {
-  return { ...BLANK, ...fields };
+  return addressMessage(fields.from, fields.to, fields.term, fields);
+}
+
+/** Like `makeMessage`. Spreading objects of so many shapes would be slow, so each field is named. */
+export function addressMessage(from: NodeId, to: NodeId, term: number, fields: MessageFields): Message {
+  return {
+    type: fields.type,
+    from,
+    to,
+    term,
+    index: fields.index ?? 0,
+    logTerm: fields.logTerm ?? 0,
+    entries: fields.entries ?? NO_ENTRIES,
+    commit: fields.commit ?? 0,
+    reject: fields.reject ?? false,
+    rejectHint: fields.rejectHint ?? 0,
+    snapshot: fields.snapshot ?? null,
+    context: fields.context ?? 0n,
+  };
 }

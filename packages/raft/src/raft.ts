@@ -8,7 +8,7 @@ import { type RaftConfig, type ResolvedConfig, resolveConfig } from './config.ts
 import { assert } from './errors.ts';
 import { Persistence } from './log/persistence.ts';
 import { RaftLog } from './log/raft-log.ts';
-import { type Message, makeMessage } from './message.ts';
+import { addressMessage, type Message, type MessageFields } from './message.ts';
 import { Outbox } from './outbox.ts';
 import { ProposalDeduplicator } from './proposal-deduplicator.ts';
 import { ForwardedReads } from './reads/forwarded-reads.ts';
@@ -157,16 +157,16 @@ export class Raft {
   }
 
   /** A message of the current term unless `fields` says otherwise. */
-  compose(to: NodeId, fields: Pick<Message, 'type'> & Partial<Message>): Message {
-    return makeMessage({ from: this.id, to, term: this.term, ...fields });
+  compose(to: NodeId, fields: MessageFields): Message {
+    return addressMessage(this.id, to, fields.term ?? this.term, fields);
   }
 
-  send(to: NodeId, fields: Pick<Message, 'type'> & Partial<Message>): void {
+  send(to: NodeId, fields: MessageFields): void {
     this.outbox.send(this.compose(to, fields));
   }
 
   /** Sends a vote or acknowledgement once all state so far is durable. */
-  sendAfterPersist(to: NodeId, fields: Pick<Message, 'type'> & Partial<Message>): void {
+  sendAfterPersist(to: NodeId, fields: MessageFields): void {
     if (this.rules.answersBeforePersisting()) this.send(to, fields);
     else this.outbox.sendAfterPersist(this.compose(to, fields));
   }

@@ -40,13 +40,11 @@ export class ByteWriter {
       this.varint(Number(value));
       return;
     }
-    this.#reserve(10);
-    let rest = value;
-    while (rest >= 0x80n) {
-      this.#bytes[this.#length++] = Number(rest & 0x7fn) | 0x80;
-      rest >>= 7n;
-    }
-    this.#bytes[this.#length++] = Number(rest);
+    // Arithmetic on a bigint allocates. After two bytes, the rest is a safe integer.
+    const low = Number(value & 0x3fffn);
+    this.byte(low | 0x80);
+    this.byte((low >> 7) | 0x80);
+    this.varint(Number(value >> 14n));
   }
 
   /** Length, then the bytes. */
@@ -126,14 +124,20 @@ export class ByteReader {
 
   /** Unsigned 64 bits. */
   varint64(): bigint {
-    let value = 0n;
-    for (let count = 0; ; count += 1) {
+    // The first four bytes and the others, as numbers.
+    let low = 0;
+    let high = 0;
+    for (let count = 0, scale = 1; ; count += 1) {
       const byte = this.byte();
       if (count === 9 && byte > 1) throw new CodecError('the number exceeds 2^64 - 1');
-      value |= BigInt(byte & 0x7f) << BigInt(7 * count);
+      if (count < 4) low |= (byte & 0x7f) << (7 * count);
+      else {
+        high += (byte & 0x7f) * scale;
+        scale *= 0x80;
+      }
       if (byte < 0x80) {
         if (byte === 0 && count > 0) throw new CodecError('the number is not in its shortest form');
-        return value;
+        return high === 0 ? BigInt(low) : (BigInt(high) << 28n) | BigInt(low);
       }
     }
   }
