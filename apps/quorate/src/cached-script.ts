@@ -6,7 +6,7 @@
  * source. So the cache file begins with a CRC-32 of both.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
-import { createRequire, Module } from 'node:module';
+import { createRequire } from 'node:module';
 import { basename, dirname, join } from 'node:path';
 import { Script } from 'node:vm';
 import { crc32 } from 'node:zlib';
@@ -24,7 +24,7 @@ export class CachedScript {
   /** @param cacheFolder must not be writable by other users; null for no cache */
   constructor(file: string, cacheFolder: string | null) {
     const source = Buffer.concat([
-      Buffer.from('(function (module, exports, require, __filename, __dirname) {'),
+      Buffer.from('(function (module, require, __filename, __dirname) {'),
       readFileSync(file),
       Buffer.from('\n})'),
     ]);
@@ -37,12 +37,7 @@ export class CachedScript {
 
   run(): void {
     const file = this.#file;
-    const load = createRequire(file);
-    const self = new Module(file);
-    // Its lazy parts require it, which must not run it again.
-    load.cache[file] = self;
-    this.#script.runInThisContext()(self, self.exports, load, file, dirname(file));
-    self.loaded = true;
+    this.#script.runInThisContext()({ exports: {} }, createRequire(file), file, dirname(file));
   }
 
   /** Saves all that has been compiled so far. Never throws, because the cache is optional. */

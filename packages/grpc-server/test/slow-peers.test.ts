@@ -1,3 +1,5 @@
+import type { Socket } from 'node:net';
+import { Duplex } from 'node:stream';
 import { expect, test } from 'vitest';
 import { ErrorCode, FrameType } from '../src/http2/frame.ts';
 import {
@@ -263,4 +265,31 @@ test('case-68 bytes of incomplete requests are bounded over the whole server', a
   expect(server.stats().heldRequestBytes).toBeLessThanOrEqual(100_000);
   await goodIsServed();
   peer.end();
+});
+
+test('a socket that takes everything gets megabytes in a turn, but not everything', async () => {
+  let written = 0;
+  const socket = new Duplex({
+    writableHighWaterMark: 1 << 30,
+    read() {},
+    write(chunk: Buffer, _encoding, done) {
+      written += chunk.length;
+      done();
+    },
+  });
+  server.handleConnection(Object.assign(socket, { setNoDelay() {} }) as unknown as Socket);
+  const windows = [
+    settings(setting(4, 0x7fffffff)),
+    frame(FrameType.WINDOW_UPDATE, 0, 0, uint32(0x7fff0000)),
+  ];
+  socket.push(Buffer.concat([preface, ...windows, call(1, '/test.Test/Big', '20000000')]));
+  let most = 0;
+  for (let turn = 0; turn < 20; turn++) {
+    const before = written;
+    await new Promise((resolve) => setImmediate(resolve));
+    most = Math.max(most, written - before);
+  }
+  socket.destroy();
+  expect(written).toBeGreaterThan(20_000_000);
+  expect(most).toBeLessThan(10_000_000);
 });

@@ -69,6 +69,8 @@ const LINGER_MS = 1_000;
 const LINGER_BYTES = 1024 * 1024;
 /** Maximum wait for the PING acknowledgement between the two GOAWAY frames. */
 const DRAIN_ROUND_TRIP_MS = 1_000;
+/** About 4 MiB, twice what a socket can bring in a turn, so that a watcher keeps up on a busy server. */
+const MAX_WRITES_PER_TURN = 16;
 /** Payload of our keepalive PING, and of the one that follows a first GOAWAY. */
 const KEEPALIVE_PING = Buffer.from('quorate?', 'latin1');
 const DRAIN_PING = Buffer.from('going...', 'latin1');
@@ -485,10 +487,17 @@ export class Connection implements ReceiverHost, StreamHost {
     this.host.scheduleFlush(this);
   }
 
-  /** Sends this turn's output in one socket write. */
+  /** Sends this turn's output in one socket write, or in several if there is much. */
   flush(): void {
     this.#flushScheduled = false;
     if (this.#phase === 'closed') return;
+    this.#writeOnce();
+    for (let writes = 1; writes < MAX_WRITES_PER_TURN && this.sender.hasWork; writes++) this.#writeOnce();
+    if (this.#phase === 'ending') this.#wire.end();
+    else if (this.sender.hasWork) this.#wantFlush();
+  }
+
+  #writeOnce(): void {
     this.sender.fill();
     if (this.#backlog.size > 0) this.#runBacklog();
     this.#probes.sent(this.#writer.length);
@@ -503,8 +512,6 @@ export class Connection implements ReceiverHost, StreamHost {
         this.#blockedSinceMs ||= this.nowMs;
       }
     }
-    if (this.#phase === 'ending') this.#wire.end();
-    else if (this.sender.hasWork) this.#wantFlush();
   }
 
   /** Sends a response's first field section. */

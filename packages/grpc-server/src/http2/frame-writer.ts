@@ -19,7 +19,7 @@ export class FrameWriter {
   readonly #pool: ChunkPool;
   /** Pool chunks that hold the pending output. The last one is `#chunk`. */
   #chunks: Buffer[] = [];
-  #full: Buffer[] = [];
+  #full: Uint8Array[] = [];
   #fullBytes = 0;
   /** The part of `#fullBytes` that is referenced instead of copied. */
   #largeBytes = 0;
@@ -93,7 +93,7 @@ export class FrameWriter {
   payload(bytes: Uint8Array, start: number, end: number): void {
     if (end - start >= LARGE_PAYLOAD_BYTES) {
       this.#closePiece();
-      this.#full.push(Buffer.from(bytes.buffer, bytes.byteOffset + start, end - start));
+      this.#full.push(end - start === bytes.length ? bytes : bytes.subarray(start, end));
       this.#fullBytes += end - start;
       this.#largeBytes += end - start;
       return;

@@ -3,7 +3,7 @@
  *
  * A message that fits the windows is framed at once. Otherwise it queues on its stream, and ready streams
  * send one frame each in round-robin order, so that a large response does not delay small ones. Framing
- * pauses while the socket is blocked or `TURN_BYTES` of output are pending.
+ * pauses while the socket is blocked or `WRITE_BYTES` of output are pending.
  *
  * Invariants: a stream is in the ready list exactly when `isReady` is set, and the server's
  * `queuedResponseBytes` includes the bytes of all streams.
@@ -14,8 +14,8 @@ import { type FrameWriter, MESSAGE_PREFIX_BYTES } from './frame-writer.ts';
 import type { FieldBlock, Stream, StreamSender } from './stream.ts';
 import { canSend } from './stream-state.ts';
 
-/** Output per turn and connection: enough to keep a socket busy without using much memory. */
-const TURN_BYTES = 256 * 1024;
+/** Output per socket write: enough to keep a socket busy without using much memory. */
+const WRITE_BYTES = 256 * 1024;
 /** Smaller messages are copied together with their prefix when they queue. */
 const SMALL_BYTES = 2048;
 
@@ -57,7 +57,7 @@ export class SendQueue implements StreamSender {
       bytes <= stream.sendWindow.available &&
       bytes <= this.window.available &&
       !this.blocked &&
-      this.#writer.length + bytes <= TURN_BYTES
+      this.#writer.length + bytes <= WRITE_BYTES
     );
   }
 
@@ -151,9 +151,9 @@ export class SendQueue implements StreamSender {
     stream.stalledSinceMs = 0;
   }
 
-  /** Frames as much as windows, socket and turn allow. Drain listeners run here, and may write more. */
+  /** Frames as much as the windows and one write allow. Drain listeners run here, and may write more. */
   fill(): void {
-    while (!this.blocked && this.window.available > 0 && this.#writer.length < TURN_BYTES) {
+    while (!this.blocked && this.window.available > 0 && this.#writer.length < WRITE_BYTES) {
       const stream = this.#takeReady();
       if (stream === undefined) break;
       // The stream was closed while in the ready list.

@@ -5,7 +5,7 @@ export interface Wire {
    * @param onWritten called at most once, possibly before this returns
    * @returns false when the socket wants us to wait for `Connection.drained`
    */
-  write(chunks: Buffer[], onWritten: () => void): boolean;
+  write(chunks: Uint8Array[], onWritten: () => void): boolean;
   /** Ends the connection once everything written has left. */
   end(): void;
   /** Ends the connection at once. */

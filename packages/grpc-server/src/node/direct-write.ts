@@ -16,12 +16,12 @@ export function descriptorOf(socket: Socket): number {
  * Gives the kernel what it takes without blocking.
  * @returns the rest, which the stream has to write
  */
-export function writeDirectly(descriptor: number, chunks: Buffer[]): Buffer[] {
+export function writeDirectly(descriptor: number, chunks: Uint8Array[]): Uint8Array[] {
   let written: number;
   try {
     written = writevSync(descriptor, chunks);
   } catch {
-    // The stream waits if the socket is full, and meets any other error again.
+    // The stream waits if the socket is full, and reports a broken connection, as EPIPE.
     return chunks;
   }
   let whole = 0;

@@ -11,7 +11,7 @@ export class SocketWire implements Wire {
     this.#socket = socket;
   }
 
-  write(chunks: Buffer[], onWritten: () => void): boolean {
+  write(chunks: Uint8Array[], onWritten: () => void): boolean {
     const socket = this.#socket;
     if (socket.destroyed || socket.writableEnded) return true;
     if (socket.writableLength > 0 || socket.connecting) return this.#queue(chunks, onWritten);
@@ -22,7 +22,7 @@ export class SocketWire implements Wire {
     return true;
   }
 
-  #queue(chunks: Buffer[], onWritten: () => void): boolean {
+  #queue(chunks: Uint8Array[], onWritten: () => void): boolean {
     const socket = this.#socket;
     const done = (error?: Error | null): void => {
       // Another kind of duplex stream may hold on to what it reports as written.
