@@ -16,7 +16,7 @@ import { dirname, join } from 'node:path';
 import { writeCommonJs } from './commonjs.mjs';
 
 /** Parts that other files name by their contents. */
-const CHUNK = /-([A-Z0-9]{8}\.js|[a-z0-9]{8}\.cjs)$/;
+const CHUNK = /-[A-Z0-9]{8}\.js$/;
 const next = `dist.${process.pid}`;
 
 function run(command, ...args) {

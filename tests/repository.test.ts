@@ -123,7 +123,7 @@ describe('imports', () => {
           .filter((specifier) => specifier.startsWith('.'))
           .filter((specifier) => !join(path, '..', specifier).startsWith(`${project}/`))
           // Build configurations share one file at the top.
-          .filter(() => !path.endsWith('tsup.config.ts'))
+          .filter(() => !/(tsup|rolldown)\.config\.ts$/.test(path))
           .map((specifier) => `${path}: ${specifier}`),
       );
     expect(wrong).toEqual([]);

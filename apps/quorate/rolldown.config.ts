@@ -1,6 +1,6 @@
 /**
  * The executable: one CommonJS script per thread, with our packages and their pure JavaScript dependencies.
- * Dynamically imported modules (HTTP, TLS, YAML) become files of their own, which a start need not read.
+ * What the main one imports dynamically (HTTP, TLS, YAML) is kept apart, see `src/lazy-parts.ts`.
  *
  * tsup cannot produce this layout. It would wrap every module that a dynamic import reaches in a lazy
  * initialiser, which turns its constants and classes into variables that V8 has to load and check.
@@ -36,11 +36,10 @@ export default Object.entries(SCRIPTS).map(
       dir: OUT_FOLDER,
       format: 'cjs',
       // All that a start needs is in the script, where its code cache covers it.
-      codeSplitting: { groups: [{ name, tags: ['$initial'] }] },
+      codeSplitting: name === 'main' && { groups: [{ name, tags: ['$initial'] }] },
       strict: true,
       entryFileNames: '[name].cjs',
-      chunkFileNames: '[name]-[hash].cjs',
-      hashCharacters: 'base36',
+      chunkFileNames: '[name].cjs',
       dynamicImportInCjs: false,
       // A `const` is checked for initialisation at each use in unoptimised code.
       topLevelVar: true,

@@ -32,7 +32,9 @@ function build(commit: string): string {
   const script = `git -C "$0" archive ${commit} | tar -x
     pnpm install --frozen-lockfile --ignore-scripts
     (cd packages/proto && node scripts/generate.ts)
-    cd apps/quorate && tsup && tsup --config program.tsup.config.ts`;
+    cd apps/quorate
+    tsup
+    if [ -f rolldown.config.ts ]; then node_modules/.bin/rolldown -c; else tsup --config program.tsup.config.ts; fi`;
   const env = { ...process.env, PATH: `${ROOT}node_modules/.bin:${process.env.PATH}` };
   execFileSync('sh', ['-ec', script, ROOT], { cwd: folder, env, stdio: 'pipe' });
   return join(folder, 'apps/quorate/bin/quorate.mjs');

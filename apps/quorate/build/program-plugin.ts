@@ -1,13 +1,15 @@
 /**
- * Adjusts the executable's bundle in two ways.
+ * Adjusts the executable's bundle in three ways.
  *
  * - *Workers* are located relative to `import.meta.url`, as in `./writer-worker.js`. The bundle merges all
  *   packages into one folder, so each package's workers get a subfolder: `mvcc/writer-worker.cjs`.
+ * - *Lazy parts* are packed into one file.
  * - *Licences* of the bundled packages are written to a file next to the bundle.
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Plugin } from 'rolldown';
+import { packParts, partsFileOf } from '../src/lazy-parts.ts';
 
 const PACKAGE = /\/packages\/([^/]+)\/src\//;
 
@@ -24,7 +26,15 @@ export function programPlugin(licencesFile: string): Plugin {
         return text.replaceAll('import.meta.url', url).replaceAll('-worker.js', '-worker.cjs');
       },
     },
-    generateBundle() {
+    generateBundle(_options, bundle) {
+      const chunks = Object.values(bundle).filter((file) => file.type === 'chunk');
+      const script = chunks.find(({ isEntry }) => isEntry)!;
+      const parts = new Map(
+        chunks.filter(({ isEntry }) => !isEntry).map(({ fileName, code }) => [fileName, code]),
+      );
+      for (const name of parts.keys()) delete bundle[name];
+      if (parts.size > 0)
+        this.emitFile({ type: 'asset', fileName: partsFileOf(script.fileName), source: packParts(parts) });
       inputs.push(...this.getModuleIds());
       this.emitFile({ type: 'asset', fileName: licencesFile, source: licences(inputs) });
     },

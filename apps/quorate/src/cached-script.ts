@@ -6,7 +6,6 @@
  * source. So the cache file begins with a CRC-32 of both.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
-import { createRequire } from 'node:module';
 import { basename, dirname, join } from 'node:path';
 import { Script } from 'node:vm';
 import { crc32 } from 'node:zlib';
@@ -24,7 +23,7 @@ export class CachedScript {
   /** @param cacheFolder must not be writable by other users; null for no cache */
   constructor(file: string, cacheFolder: string | null) {
     const source = Buffer.concat([
-      Buffer.from('(function (module, require, __filename, __dirname) {'),
+      Buffer.from('(function (exports, require, __filename, __dirname) {'),
       readFileSync(file),
       Buffer.from('\n})'),
     ]);
@@ -35,9 +34,10 @@ export class CachedScript {
     this.isCached = this.#script.cachedDataRejected === false;
   }
 
-  run(): void {
+  /** The arguments are the script's `exports` and `require`. */
+  run(exported: object, load: NodeJS.Require): void {
     const file = this.#file;
-    this.#script.runInThisContext()({ exports: {} }, createRequire(file), file, dirname(file));
+    this.#script.runInThisContext()(exported, load, file, dirname(file));
   }
 
   /** Saves all that has been compiled so far. Never throws, because the cache is optional. */

@@ -6,6 +6,7 @@ import { fileURLToPath } from 'node:url';
 import { setFlagsFromString } from 'node:v8';
 import { CachedScript } from './cached-script.ts';
 import { keepCompiledCode, STARTED_CHANNEL } from './compiled-code.ts';
+import { requireWithParts } from './lazy-parts.ts';
 
 // The log's writes must not wait for a thread behind DNS look-ups and password hashing.
 process.env.UV_THREADPOOL_SIZE ??= '8';
@@ -20,4 +21,5 @@ keepCompiledCode(process.env);
 const file = fileURLToPath(new URL('./main.cjs', import.meta.url));
 const program = new CachedScript(file, getCompileCacheDir() ?? null);
 if (!program.isCached) subscribe(STARTED_CHANNEL, () => program.saveCache());
-program.run();
+const exported = {};
+program.run(exported, requireWithParts(file, exported));

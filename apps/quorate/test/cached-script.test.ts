@@ -12,7 +12,7 @@ test('compiled code is used again, unless it is damaged or the source has change
   const launcher = `
     import { CachedScript } from ${JSON.stringify(new URL('../src/cached-script.ts', import.meta.url).href)};
     const script = new CachedScript(${JSON.stringify(file)}, ${JSON.stringify(folder)});
-    script.run();
+    script.run({}, () => {});
     script.saveCache();
     process.stdout.write(script.isCached ? ' cached' : ' compiled');`;
   const start = async () => (await run(node, ['--input-type=module', '-e', launcher])).stdout;
@@ -31,5 +31,6 @@ test('compiled code is used again, unless it is damaged or the source has change
 });
 
 test('the bundle is ASCII, or V8 would keep two bytes for each of its characters', () => {
-  expect(isAscii(readFileSync(new URL('../dist/main.cjs', import.meta.url)))).toBe(true);
+  for (const file of ['../dist/main.cjs', '../dist/main.cjs.parts'])
+    expect(isAscii(readFileSync(new URL(file, import.meta.url)))).toBe(true);
 });
