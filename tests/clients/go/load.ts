@@ -207,7 +207,10 @@ function judge(report: Report, killsOf: (endpoint: string) => number): string[] 
       for (const stage of ['calm', 'healed'])
         if (lost[stage] !== undefined) say(`${lost[stage]} connections to ${endpoint} lost while ${stage}`);
       const lostInTrouble = lost.trouble ?? 0;
-      if (lostInTrouble > deaths) say(`${lostInTrouble} connections lost, ${endpoint} died ${deaths} times`);
+      // A maintenance call dials a connection of its own, which a death ends along with the lasting one.
+      const openAtOnce = client.moves ? 2 : 1;
+      if (lostInTrouble > openAtOnce * deaths)
+        say(`${lostInTrouble} connections lost, ${endpoint} died ${deaths} times`);
       if (!client.moves && established > 1 + deaths)
         say(`${established} connections made, ${endpoint} died ${deaths} times`);
     }
