@@ -26,24 +26,24 @@ export function writeVarint(target: Uint8Array, offset: number, value: number): 
   return at;
 }
 
+/** Splits and joins 64-bit numbers. Shifting a `bigint` would allocate for every byte. */
+const halves = new DataView(new ArrayBuffer(8));
+
 export function varintBytes64(value: bigint): number {
-  if (value >= 0n && value <= 0x1fffffffffffffn) return varintBytes(Number(value));
-  let rest = BigInt.asUintN(64, value);
-  let bytes = 1;
-  for (; rest >= 128n; rest >>= 7n) bytes++;
-  return bytes;
+  halves.setBigInt64(0, value);
+  const high = halves.getUint32(0);
+  return high === 0 ? varintBytes(halves.getUint32(4)) : Math.ceil((64 - Math.clz32(high)) / 7);
 }
 
 export function writeVarint64(target: Uint8Array, offset: number, value: bigint): number {
-  if (value >= 0n && value <= 0x1fffffffffffffn) return writeVarint(target, offset, Number(value));
-  let rest = BigInt.asUintN(64, value);
+  halves.setBigInt64(0, value);
+  let low = halves.getInt32(4);
   let at = offset;
-  while (rest >= 128n) {
-    target[at++] = Number(rest & 0x7fn) | 0x80;
-    rest >>= 7n;
+  for (let high = halves.getInt32(0); high !== 0; high >>>= 7) {
+    target[at++] = low | 0x80;
+    low = (low >>> 7) | (high << 25);
   }
-  target[at++] = Number(rest);
-  return at;
+  return writeVarint(target, at, low >>> 0);
 }
 
 /** Where the last `readVarint` ended: returning a pair would allocate on the hottest path. */
@@ -67,9 +67,14 @@ export function readVarint(source: Uint8Array, offset: number): number {
 export function readVarint64(source: Uint8Array, offset: number): bigint {
   let end = offset;
   while (source[end]! & 0x80) end++;
-  if (end - offset < 7) return BigInt(readVarint(source, offset));
-  let value = 0n;
-  for (let at = end; at >= offset; at--) value = (value << 7n) | BigInt(source[at]! & 0x7f);
+  let high = 0;
+  let low = 0;
+  for (let at = end; at >= offset; at--) {
+    high = (high << 7) | (low >>> 25);
+    low = (low << 7) | (source[at]! & 0x7f);
+  }
   varintEnd = end + 1;
-  return BigInt.asIntN(64, value);
+  halves.setInt32(0, high);
+  halves.setInt32(4, low);
+  return halves.getBigInt64(0);
 }
