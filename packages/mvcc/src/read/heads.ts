@@ -7,7 +7,7 @@
  */
 import { assert } from '../assert.ts';
 import type { BackendReader } from '../backend/backend.ts';
-import { compareBytes, EMPTY, isEmptyRange } from '../bytes.ts';
+import { compareBytes, EMPTY, equalBytes, isEmptyRange } from '../bytes.ts';
 import { type HeadEntry, readHeadEntry } from '../format/head-entry.ts';
 import { prefixEnd } from '../format/key-codec.ts';
 import { type Manifest, readManifest } from '../format/state.ts';
@@ -227,23 +227,33 @@ export interface HeadScan {
 
 /** One item per key below `end`; an earlier source hides a later one. */
 function merge(sources: readonly HeadScan[], end: Uint8Array | null, deleted: boolean): HeadItem[] {
-  const full = sources.filter((source) => source.items.length > 0);
-  if (full.length === 1 && end === full[0]!.next) {
-    return full[0]!.items.filter(({ head }) => deleted || !head.tombstone);
-  }
+  const items = sources.reduce<readonly HeadItem[]>((newer, older) => overlay(newer, older.items), []);
+  const count = end === null ? items.length : lowerBound(items, 0, end);
+  return items.filter(({ head }, at) => at < count && (deleted || !head.tombstone));
+}
+
+function overlay(newer: readonly HeadItem[], older: readonly HeadItem[]): readonly HeadItem[] {
+  if (newer.length === 0) return older;
+  if (older.length === 0) return newer;
   const merged: HeadItem[] = [];
-  const at = full.map(() => 0);
-  for (;;) {
-    let least: HeadItem | null = null;
-    for (let i = 0; i < full.length; i++) {
-      const item = full[i]!.items[at[i]!];
-      if (item !== undefined && (least === null || compareBytes(item.key, least.key) < 0)) least = item;
-    }
-    if (least === null || (end !== null && compareBytes(least.key, end) >= 0)) return merged;
-    for (let i = 0; i < full.length; i++) {
-      const item = full[i]!.items[at[i]!];
-      if (item !== undefined && compareBytes(item.key, least.key) === 0) at[i]!++;
-    }
-    if (deleted || !least.head.tombstone) merged.push(least);
+  let at = 0;
+  for (const item of newer) {
+    for (const end = lowerBound(older, at, item.key); at < end; at++) merged.push(older[at]!);
+    if (at < older.length && equalBytes(older[at]!.key, item.key)) at++;
+    merged.push(item);
   }
+  while (at < older.length) merged.push(older[at++]!);
+  return merged;
+}
+
+/** Exponential search for the first item from `from` on whose key is not below `key`. It is mostly near. */
+function lowerBound(items: readonly HeadItem[], from: number, key: Uint8Array): number {
+  let low = from;
+  let high = items.length;
+  while (low < high) {
+    const probe = Math.min(low + (low - from), (low + high) >>> 1);
+    if (compareBytes(items[probe]!.key, key) < 0) low = probe + 1;
+    else high = probe;
+  }
+  return low;
 }
