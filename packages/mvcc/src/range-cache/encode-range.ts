@@ -9,6 +9,8 @@ const MAX_BYTES = 256 << 10;
 /** Bounds the work, since a span may hold any number of deleted keys. */
 const MAX_SCANS = 32;
 
+const scratch = Buffer.allocUnsafeSlow(MAX_BYTES);
+
 /** Encodes up to `maxKeys` current records of `[from, to)`. `end` is where it stopped, if before `to`. */
 export function encodeRange(
   view: ReadView,
@@ -16,7 +18,7 @@ export function encodeRange(
   to: Uint8Array | null,
   maxKeys: number,
 ): { encoded: EncodedRange; end: Uint8Array | null } {
-  const page = new PageBuilder();
+  const page = new PageBuilder(scratch);
   const starts: number[] = [];
   const take = (bytes: Uint8Array, start: number, end: number): void => {
     starts.push(page.bytes);
@@ -43,5 +45,5 @@ export function encodeRange(
     bytes.set(chunk, used);
     used += chunk.length;
   }
-  return { encoded: new EncodedRange(bytes, Uint32Array.from(starts)), end: at };
+  return { encoded: new EncodedRange(bytes, starts), end: at };
 }

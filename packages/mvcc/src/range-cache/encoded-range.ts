@@ -10,9 +10,12 @@
  */
 import { latin1 } from '../bytes.ts';
 import { readVarint, varintEnd } from '../format/varint.ts';
+import { consume } from '../prefetch.ts';
 
 /** Estimated memory overhead per instance. */
 const OBJECT_BYTES = 400;
+const WORD_BYTES = 4;
+const WORDS_PER_CACHE_LINE = 16;
 
 export class EncodedRange {
   readonly count: number;
@@ -25,7 +28,7 @@ export class EncodedRange {
   #keyEnd = 0;
 
   /** @param start the offset of each record, followed by the length of `bytes` */
-  constructor(bytes: Uint8Array, start: Uint32Array) {
+  constructor(bytes: Uint8Array, start: ArrayLike<number>) {
     this.#bytes = bytes;
     this.count = start.length - 1;
     this.#index = new Uint32Array(2 * this.count + 1);
@@ -46,16 +49,21 @@ export class EncodedRange {
   lowerBound(key: Uint8Array): number {
     const { count } = this;
     if (count === 0) return 0;
+    const index = this.#index;
+    let loaded = 0;
+    for (let at = 2 * count; at >= 0; at -= WORDS_PER_CACHE_LINE) loaded ^= index[at]!;
+    consume(loaded);
     const order = this.#compareCommon(key);
     if (order !== 0) return order < 0 ? count : 0;
     const word = wordAt(key, this.#prefix.length, key.length);
-    const index = this.#index;
+    // Then every key with that word begins with `key`. A last byte of zero could be another key's padding.
+    const isWholeWord = key.length <= this.#prefix.length + WORD_BYTES && key[key.length - 1] !== 0;
     let low = 0;
     let high = count;
     while (low < high) {
       const middle = (low + high) >>> 1;
       const at = index[2 * middle + 1]!;
-      if (at < word || (at === word && this.#compare(middle, key) < 0)) low = middle + 1;
+      if (at < word || (at === word && !isWholeWord && this.#compare(middle, key) < 0)) low = middle + 1;
       else high = middle;
     }
     return low;
@@ -63,6 +71,7 @@ export class EncodedRange {
 
   /** Records `[first, end)` as they go on the wire. */
   slice(first: number, end: number): Uint8Array {
+    if (end - first === this.count) return this.#bytes;
     return this.#bytes.subarray(this.#index[2 * first]!, this.#index[2 * end]!);
   }
 
@@ -111,6 +120,6 @@ function commonPrefix(a: Uint8Array, b: Uint8Array): string {
 /** Four bytes starting at `at`, big-endian and zero-padded. */
 function wordAt(bytes: Uint8Array, at: number, end: number): number {
   let word = 0;
-  for (let i = 0; i < 4; i++) word = word * 256 + (at + i < end ? bytes[at + i]! : 0);
+  for (let i = 0; i < WORD_BYTES; i++) word = word * 256 + (at + i < end ? bytes[at + i]! : 0);
   return word;
 }

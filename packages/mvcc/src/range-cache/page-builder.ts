@@ -2,6 +2,7 @@
  * Builds the `kvs` field of a `RangeResponse` as a list of immutable chunks. Records read from the store are
  * copied once; slices of cached ranges are not copied at all.
  */
+import { copyInto } from '../bytes.ts';
 import { varintBytes, writeVarint } from '../format/varint.ts';
 
 /** Field 2 of `RangeResponse`, length-delimited. */
@@ -11,11 +12,16 @@ const CHUNK_BYTES = 64 << 10;
 
 export class PageBuilder {
   readonly #chunks: Uint8Array[] = [];
-  #chunk: Buffer = NOTHING;
+  #chunk: Buffer;
   /** The current chunk is in `#chunks` up to this offset. */
   #start = 0;
   #used = 0;
   #closedBytes = 0;
+
+  /** @param scratch takes the first records, which are then valid only until it is used again */
+  constructor(scratch: Buffer = NOTHING) {
+    this.#chunk = scratch;
+  }
 
   get bytes(): number {
     return this.#closedBytes + this.#used - this.#start;
@@ -62,14 +68,3 @@ export class PageBuilder {
 }
 
 const NOTHING = Buffer.alloc(0);
-
-/** A native copy has about 50 ns of overhead, so short records use a loop. */
-const NATIVE_COPY_FROM = 48;
-
-function copyInto(target: Buffer, at: number, source: Uint8Array, start: number, end: number): void {
-  if (end - start >= NATIVE_COPY_FROM) {
-    Buffer.prototype.copy.call(source, target, at, start, end);
-    return;
-  }
-  for (let i = start; i < end; i++) target[at++] = source[i]!;
-}

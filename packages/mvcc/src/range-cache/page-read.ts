@@ -13,6 +13,9 @@ import { encodeRange } from './encode-range.ts';
 import type { EncodedRange } from './encoded-range.ts';
 import { PageBuilder } from './page-builder.ts';
 
+/** Each takes a fraction of a microsecond, which is not worth a look at the clock. */
+const CACHED_SPANS_PER_BATCH = 32;
+
 export class PageRead extends RangeScan<RangePage> {
   readonly #page = new PageBuilder();
   #batchBytes = 0;
@@ -40,8 +43,14 @@ export class PageRead extends RangeScan<RangePage> {
     } else this.countFrom(earlier);
   }
 
-  /** Reads from `at` to the end of its span, or one batch of that. */
-  protected readBatch(at: Uint8Array): void {
+  protected readBatch(): void {
+    for (let spans = 0; spans < CACHED_SPANS_PER_BATCH && !this.isComplete; spans++) {
+      if (!this.#readSpan(this.at!)) return;
+    }
+  }
+
+  /** Reads from `at` to the end of its span, or one batch of that. Returns whether it was cached already. */
+  #readSpan(at: Uint8Array): boolean {
     const { rangeCache } = this.view;
     let index = rangeCache.startsAt(this.#nextSpan, at) ? this.#nextSpan : rangeCache.find(at);
     // Split even if the span has changed, so that writes elsewhere in it do not keep the next list out too.
@@ -53,16 +62,17 @@ export class PageRead extends RangeScan<RangePage> {
         const made = encodeRange(this.view, rangeCache.from(index), rangeCache.to(index), rangeCache.maxKeys);
         rangeCache.store(index, made.encoded, made.end);
         // The span was split and may now end before `at`.
-        if (made.end !== null && compareBytes(made.end, at) <= 0) return;
+        if (made.end !== null && compareBytes(made.end, at) <= 0) return false;
         this.#readCached(made.encoded, at, index);
-        return;
+        return false;
       }
       if (span.encoded !== null) {
         this.#readCached(span.encoded, at, index);
-        return;
+        return true;
       }
     }
     this.#copy(at, this.#least(rangeCache.to(index)));
+    return false;
   }
 
   #split(index: number, at: Uint8Array): number {

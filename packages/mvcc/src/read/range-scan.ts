@@ -60,12 +60,17 @@ export abstract class RangeScan<T> {
       this.#countTowardsLow(this.#earlier);
       if (this.#earlier !== null && clockMs() >= deadlineMs) return null;
     }
-    while (this.at !== null) {
-      if (this.knownCount !== -1 && this.taken >= Math.min(this.limit, this.knownCount)) break;
-      this.readBatch(this.at);
-      if (this.at !== null && clockMs() >= deadlineMs) return null;
+    while (!this.isComplete) {
+      this.readBatch(this.at!);
+      if (!this.isComplete && clockMs() >= deadlineMs) return null;
     }
     return this.result(this.knownCount === -1 ? this.counted : this.knownCount);
+  }
+
+  protected get isComplete(): boolean {
+    return (
+      this.at === null || (this.knownCount !== -1 && this.taken >= Math.min(this.limit, this.knownCount))
+    );
   }
 
   /** Derives the count from an earlier page's, unless more keys lie in between than in the range itself. */
