@@ -163,13 +163,19 @@ export class MvccStore implements Store {
       throw new StoreBusyError("another member's state is about to take the place of this one");
     this.#flusher.admit();
     this.#transactionOpen = true;
-    const transaction = new StoreTransaction(this.#view, this.#undo, (committed) => {
-      this.#transactionOpen = false;
-      if (!committed) return;
-      this.#options.onPut?.(transaction.putBytes, transaction.createdKeys);
-      this.#flusher.applied(index, term, transaction.changeCount, transaction.putBytes);
-    });
-    return transaction;
+    return new StoreTransaction(this.#view, this.#undo, index, term, this.#endTransaction);
+  }
+
+  readonly #endTransaction = (committed: StoreTransaction | null): void => {
+    this.#transactionOpen = false;
+    if (committed === null) return;
+    const { index, term, changeCount, putBytes, createdKeys } = committed;
+    this.#options.onPut?.(putBytes, createdKeys);
+    this.#flusher.applied(index, term, changeCount, putBytes);
+  };
+
+  prefetch(keys: readonly Uint8Array[]): void {
+    this.#view.heads.active.prefetchKeys(keys);
   }
 
   range(options: RangeOptions, done: Callback<RangeResult>): void {

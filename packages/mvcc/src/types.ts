@@ -45,7 +45,12 @@ export interface KeyRecord {
   readonly encoded: Uint8Array;
 }
 
-/** One change, shared by every watcher that wants it. */
+/**
+ * One change, shared by every watcher that wants it.
+ *
+ * Those of a commit copy their bytes out of the memtable at the first use of `record` or `encoded`. Unless
+ * that happens in the turn of the commit, the event must not be used later.
+ */
 export interface StoreEvent {
   readonly type: 'put' | 'delete';
   /** The same as `record.key`, without building the record. */
@@ -53,6 +58,8 @@ export interface StoreEvent {
   readonly record: KeyRecord;
   /** `mvccpb.Event` bytes without prev_kv, encoded once. */
   readonly encoded: Uint8Array;
+  /** Lends the bytes of `encoded` without copying them. They are valid during the call. */
+  peek(visit: (bytes: Uint8Array, start: number, end: number) => void): void;
 }
 
 /** Everything that one main revision changed, in order of sub revision. Never empty. */
@@ -179,6 +186,8 @@ export interface Store {
    * @throws StoreBusyError when the memtables are full
    */
   begin(index: number, term: number): WriteTransaction;
+  /** A hint that these keys, a few dozen at most, are about to be used. It warms the processor's cache. */
+  prefetch(keys: readonly Uint8Array[]): void;
 
   /**
    * Reads a range at a fixed revision. Small ranges complete synchronously; large ones yield every 2 ms.

@@ -11,7 +11,8 @@ import { linkRecord } from './memtable/link-record.ts';
 import type { UndoLog } from './memtable/undo-log.ts';
 import { readAtOnce } from './read/range-read.ts';
 import { upperBound } from './read/range-scan.ts';
-import { recordFromHead, StoredEvent } from './read/stored-record.ts';
+import { StoredEvent } from './read/stored-event.ts';
+import { recordFromHead } from './read/stored-record.ts';
 import type { ReadView } from './read/view.ts';
 import {
   CompactedError,
@@ -29,6 +30,9 @@ type MetaChange = readonly [table: string, key: Uint8Array, value: Uint8Array | 
 const SCAN_KEYS = 256;
 
 export class StoreTransaction implements WriteTransaction {
+  /** Of the log entry. */
+  readonly index: number;
+  readonly term: number;
   readonly revision: number;
   /** Bytes of the keys and values put, and how many of those keys did not exist. */
   putBytes = 0;
@@ -36,13 +40,21 @@ export class StoreTransaction implements WriteTransaction {
   readonly #view: ReadView;
   readonly #firstRecord: number;
   readonly #undo: UndoLog;
-  readonly #end: (committed: boolean) => void;
+  readonly #end: (committed: StoreTransaction | null) => void;
   #meta: MetaChange[] = [];
   #compactRevision: number;
   #changeCount = 0;
   #open = true;
 
-  constructor(view: ReadView, undo: UndoLog, end: (committed: boolean) => void) {
+  constructor(
+    view: ReadView,
+    undo: UndoLog,
+    index: number,
+    term: number,
+    end: (committed: StoreTransaction | null) => void,
+  ) {
+    this.index = index;
+    this.term = term;
     this.#view = view;
     this.#undo = undo;
     this.#end = end;
@@ -150,7 +162,7 @@ export class StoreTransaction implements WriteTransaction {
     const view = this.#view;
     for (const [table, key, value] of this.#meta) view.meta.apply(table, key, value);
     view.compactRevision = view.records.compactRevision = this.#compactRevision;
-    this.#end(true);
+    this.#end(this);
     return batch;
   }
 
@@ -169,6 +181,6 @@ export class StoreTransaction implements WriteTransaction {
     this.#undo.rollBack(this.#view.heads.active);
     this.#view.records.active.truncate(this.#firstRecord);
     this.#view.revision = this.revision - 1;
-    this.#end(false);
+    this.#end(null);
   }
 }

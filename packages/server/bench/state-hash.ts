@@ -3,7 +3,7 @@
  *
  *     node --conditions=@quorate/source packages/server/bench/state-hash.ts
  */
-import type { EventBatch } from '@quorate/mvcc';
+import type { EventBatch, StoreEvent } from '@quorate/mvcc';
 import { StateHash } from '../src/integrity/state-hash.ts';
 
 const ROUNDS = 1_000_000;
@@ -11,10 +11,9 @@ const ROUNDS = 1_000_000;
 const hash = new StateHash();
 let index = 0;
 for (const recordBytes of [60, 120, 300, 1_100, 16_000]) {
-  const batch = {
-    revision: 1,
-    events: [{ type: 'put', encoded: new Uint8Array(recordBytes).fill(7) }],
-  } as unknown as EventBatch;
+  const bytes = new Uint8Array(recordBytes).fill(7);
+  const peek: StoreEvent['peek'] = (visit) => visit(bytes, 0, recordBytes);
+  const batch = { revision: 1, events: [{ peek }] } as unknown as EventBatch;
   const run = (rounds: number): void => {
     for (let round = 0; round < rounds; round++) hash.fold(++index, 3, null, batch);
   };

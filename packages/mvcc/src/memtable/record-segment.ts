@@ -3,7 +3,7 @@
  *
  * A segment is first active, then sealed while the writer flushes it, then kept for a while as a cache.
  * Its memory is then freed at once: it has lived too long for a minor garbage collection, and major ones are
- * tens of megabytes apart. So callers keep copies of small records, and views only of large ones.
+ * tens of megabytes apart. So callers keep copies of small records, and `share` the chunks of large ones.
  */
 import { freeBuffer, grown } from '../bytes.ts';
 import { type RecordFields, recordBytes, writeRecord } from '../format/log-record.ts';
@@ -22,7 +22,6 @@ const INDEX_BYTES = 24;
 export class RecordSegment {
   #chunks: Uint8Array[] = [];
   #chunk: Uint8Array = new Uint8Array(0);
-  /** The chunks with large records, which are left to the garbage collector. */
   readonly #shared = new Set<Uint8Array>();
   #used = 0;
   #count = 0;
@@ -63,8 +62,13 @@ export class RecordSegment {
       bytes: this.#chunks[this.#chunkOf[index]!]!,
       start: this.#start[index]!,
       end: this.#end[index]!,
-      stable: this.#end[index]! - this.#start[index]! >= LARGE_RECORD_BYTES,
+      owner: this.#end[index]! - this.#start[index]! >= LARGE_RECORD_BYTES ? this : null,
     };
+  }
+
+  /** Leaves a chunk to the garbage collector, so that views of it stay valid. */
+  share(chunk: Uint8Array): void {
+    this.#shared.add(chunk);
   }
 
   /** Copies all records, `{ revision key, 4-byte length, record }*`, into a buffer from `bufferOf`. */
@@ -86,7 +90,6 @@ export class RecordSegment {
     const length = recordBytes(fields);
     const size = FRAME_BYTES + length;
     if (this.#chunk.length - this.#used < size) this.#addChunk(size);
-    if (length >= LARGE_RECORD_BYTES) this.#shared.add(this.#chunk);
     if (this.#count === this.#main.length) this.#grow();
     const index = this.#count++;
     this.#main[index] = fields.main;

@@ -6,7 +6,7 @@
  */
 import { type KeyArena, WORD_BYTES } from './key-arena.ts';
 
-/** Maximum entries per sort. 257^5 times this must be a safe integer. */
+/** Maximum entries per sort, a power of two. 257^5 times this must be a safe integer. */
 export const MAX_SORTED = 512;
 /** Up to this many entries use insertion sort. */
 const FEW = 8;
@@ -41,7 +41,7 @@ function sortRange(keys: KeyArena, entries: Int32Array, start: number, end: numb
     numbers[i] = keys.word(entry, from) * MAX_SORTED + i;
   }
   numbers.subarray(0, count).sort();
-  for (let i = 0; i < count; i++) entries[start + i] = sources[numbers[i]! % MAX_SORTED]!;
+  for (let i = 0; i < count; i++) entries[start + i] = sources[numbers[i]! & (MAX_SORTED - 1)]!;
 
   let tie = start;
   let word = keys.word(entries[start]!, from);

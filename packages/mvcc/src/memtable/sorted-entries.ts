@@ -103,6 +103,24 @@ export class SortedEntries {
     }
   }
 
+  /** The first `max` entries from `low` on whose `flags` have `bit`. */
+  select(low: Uint8Array, max: number, flags: Uint8Array, bit: number): Int32Array {
+    const selected = new Int32Array(max);
+    const shift = 31 - Math.clz32(bit);
+    let found = 0;
+    let leafIndex = this.#separators.leafOf(low);
+    let at = this.#lowerBound(this.#ordered(leafIndex), low);
+    for (; leafIndex < this.#leaves.length && found < max; leafIndex++, at = 0) {
+      const { entries, count } = this.#ordered(leafIndex);
+      // Without a branch on the flag, which the processor could not predict.
+      for (; at < count && found < max; at++) {
+        selected[found] = entries[at]!;
+        found += (flags[entries[at]!]! >> shift) & 1;
+      }
+    }
+    return selected.subarray(0, found);
+  }
+
   /** Entries that bracket `key`, about `NEIGHBOURS` apart. Null means unbounded. */
   around(key: Uint8Array): { low: number | null; high: number | null } {
     const leafIndex = this.#separators.leafOf(key);

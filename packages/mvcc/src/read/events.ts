@@ -1,6 +1,6 @@
 /** Implements `Store.readEvents`. */
 import { CompactedError, type EventBatch, type StoreEvent } from '../types.ts';
-import { StoredEvent } from './stored-record.ts';
+import { StoredEvent } from './stored-event.ts';
 import type { ReadView } from './view.ts';
 
 export function readEvents(
@@ -26,7 +26,7 @@ export function readEvents(
       batches.push({ revision, events });
     }
     bytes += frame.end - frame.start;
-    events.push(new StoredEvent(frame, sub));
+    events.push(new StoredEvent(frame, sub).retain());
     return true;
   });
   return { batches, next };

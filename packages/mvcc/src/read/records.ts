@@ -6,16 +6,15 @@ import { EMPTY } from '../bytes.ts';
 import { REVISION_KEY_BYTES, readMain, readSub, revisionKey, writeRevisionKey } from '../format/revision.ts';
 import { LOG } from '../format/tables.ts';
 import { RecordSegment } from '../memtable/record-segment.ts';
-import { retain } from './retain.ts';
 import type { RecordFrame } from './stored-record.ts';
 
-/** Returns false to stop. Unless it is `stable`, the frame is only valid during the call. */
+/** Returns false to stop. The frame is only valid during the call. */
 export type RecordVisitor = (main: number, sub: number, frame: RecordFrame) => boolean;
 
 export class Records {
   reader: BackendReader;
   readonly #segments: RecordSegment[] = [new RecordSegment()];
-  readonly #peeked = { bytes: EMPTY as Uint8Array, start: 0, end: 0, stable: false };
+  readonly #peeked = { bytes: EMPTY as Uint8Array, start: 0, end: 0, owner: null };
   readonly #revisionKey = new Uint8Array(REVISION_KEY_BYTES);
   /** The segment being flushed. */
   sealed: RecordSegment | null = null;
@@ -60,19 +59,14 @@ export class Records {
     this.#segments.splice(0, this.#segments.indexOf(this.sealed ?? this.active));
   }
 
+  /** Like `peek`, for a record that must exist. */
   frame(main: number, sub: number): RecordFrame {
-    const frame = this.find(main, sub);
+    const frame = this.peek(main, sub);
     if (frame === null) throw new InvariantError(`record ${main}.${sub} is missing`);
     return frame;
   }
 
   /** Returns null if compaction removed the record. Throws if it is missing for any other reason. */
-  find(main: number, sub: number): RecordFrame | null {
-    const frame = this.peek(main, sub);
-    return frame === null ? null : retain(frame);
-  }
-
-  /** Like `find`, but the result is only valid until the next read. */
   peek(main: number, sub: number): RecordFrame | null {
     for (let i = this.#segments.length - 1; i >= 0; i--) {
       const segment = this.#segments[i]!;
@@ -102,7 +96,7 @@ export class Records {
       let more = true;
       const low = revisionKey(main, sub);
       const high = revisionKey(Math.min(last + 1, fromMemory), 0);
-      const frame = { bytes: EMPTY as Uint8Array, start: 0, end: 0, stable: false };
+      const frame = { bytes: EMPTY as Uint8Array, start: 0, end: 0, owner: null };
       this.reader.scanLog({ low, high }, (keys, keyStart, values, valueBytes) => {
         frame.bytes = values;
         frame.end = valueBytes;

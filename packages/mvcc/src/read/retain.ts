@@ -5,23 +5,35 @@ import type { RecordFrame } from './stored-record.ts';
 /** Small copies share a slab, because an `ArrayBuffer` each would cost more than the read. */
 const SLAB_BYTES = 32 << 10;
 const MAX_SHARED_BYTES = SLAB_BYTES / 4;
+const MAX_HEADER_BYTES = 32;
 
 let slab = EMPTY;
+/** That of `slab`. A view of it is cheaper to make than a `subarray`. */
+let memory = slab.buffer;
 let used = 0;
 
-/** Returns a frame that stays valid. */
-export function retain(frame: RecordFrame): RecordFrame {
-  if (frame.stable) return frame;
-  const { bytes, start, end } = frame;
+/** Returns `bytes[start, end)` in memory that stays valid. */
+export function retain(
+  bytes: Uint8Array,
+  start: number,
+  end: number,
+  owner: RecordFrame['owner'],
+): Uint8Array {
+  if (owner !== null) {
+    owner.share(bytes);
+    return bytes.subarray(start, end);
+  }
   const length = end - start;
-  if (length > MAX_SHARED_BYTES)
-    return { bytes: copyBytes(bytes.subarray(start, end)), start: 0, end: length, stable: true };
+  if (length > MAX_SHARED_BYTES) return copyBytes(bytes.subarray(start, end));
   if (slab.length - used < length) {
     slab = new Uint8Array(SLAB_BYTES);
+    memory = slab.buffer;
     used = 0;
   }
-  if (length === bytes.length) slab.set(bytes, used);
+  // Taking a record's header along is cheaper than making a view without it.
+  const isWhole = end === bytes.length && start <= MAX_HEADER_BYTES && end <= slab.length - used;
+  if (isWhole) slab.set(bytes, used);
   else copyInto(slab, used, bytes, start, end);
-  used += length;
-  return { bytes: slab, start: used - length, end: used, stable: true };
+  used += isWhole ? end : length;
+  return new Uint8Array(memory, used - length, length);
 }

@@ -7,18 +7,17 @@ import { EMPTY } from '../bytes.ts';
 import type { HeadEntry } from '../format/head-entry.ts';
 import { KeyValueParts, keyValueBytes, readKeyValue, writeKeyValue } from '../format/key-value.ts';
 import { RecordHeader, readRecordHeader } from '../format/log-record.ts';
-import { readVarint, varintEnd } from '../format/varint.ts';
-import type { KeyRecord, StoreEvent } from '../types.ts';
+import type { KeyRecord } from '../types.ts';
 import type { Records } from './records.ts';
 import { retain } from './retain.ts';
 
-/** The bytes of one record of `log`: `[start, end)` of `bytes`. */
+/** The bytes of one record of `log`: `[start, end)` of `bytes`. Valid until the next read; see `retain`. */
 export interface RecordFrame {
   readonly bytes: Uint8Array;
   readonly start: number;
   readonly end: number;
-  /** Whether the bytes never change. Otherwise they are valid until the next read; see `retain`. */
-  readonly stable: boolean;
+  /** If not null, it can give `bytes` away, which is then cheaper than a copy. */
+  readonly owner: { share(bytes: Uint8Array): void } | null;
 }
 
 const header = new RecordHeader();
@@ -55,8 +54,7 @@ export class StoredRecord implements KeyRecord {
   get encoded(): Uint8Array {
     if (this.#encoded === null) {
       const frame = this.#source!.frame(this.modRevision, this.sub);
-      readRecordHeader(frame.bytes, frame.start, header);
-      this.#encoded = frame.bytes.subarray(header.keyValueStart, frame.end);
+      this.#encoded = retainKeyValue(frame);
       this.#source = null;
     }
     return this.#encoded;
@@ -75,12 +73,17 @@ export class StoredRecord implements KeyRecord {
   }
 }
 
-export function recordFromFrame(frame: RecordFrame, sub: number): StoredRecord {
-  readRecordHeader(frame.bytes, frame.start, header);
-  return decodeRecord(frame.bytes.subarray(header.keyValueStart, frame.end), sub, header.tombstone);
+/** Leaves the rest of the record in `header`. */
+function retainKeyValue({ bytes, start, end, owner }: RecordFrame): Uint8Array {
+  readRecordHeader(bytes, start, header);
+  return retain(bytes, header.keyValueStart, end, owner);
 }
 
-function decodeRecord(encoded: Uint8Array, sub: number, tombstone: boolean): StoredRecord {
+export function recordFromFrame(frame: RecordFrame, sub: number): StoredRecord {
+  return decodeRecord(retainKeyValue(frame), sub, header.tombstone);
+}
+
+export function decodeRecord(encoded: Uint8Array, sub: number, tombstone: boolean): StoredRecord {
   readKeyValue(encoded, 0, encoded.length, parts);
   return new StoredRecord(parts.modRevision, sub, parts, tombstone, null, encoded);
 }
@@ -96,38 +99,4 @@ export function recordWithoutValue(key: Uint8Array, record: StoredRecord): Store
   const encoded = new Uint8Array(keyValueBytes(key.length, createRevision, main, version, 0, lease));
   writeKeyValue(encoded, 0, key, createRevision, main, version, EMPTY, lease);
   return new StoredRecord(main, record.sub, record, false, null, encoded);
-}
-
-/** A watch event. It shares its bytes with its record, which is decoded only if somebody asks for it. */
-export class StoredEvent implements StoreEvent {
-  readonly type: 'put' | 'delete';
-  readonly encoded: Uint8Array;
-  /** Where the `KeyValue` begins in `encoded`. */
-  readonly #keyValueStart: number;
-  readonly #sub: number;
-  #record: StoredRecord | null = null;
-
-  constructor(source: RecordFrame, sub: number) {
-    const { bytes, start, end } = retain(source);
-    readRecordHeader(bytes, start, header);
-    this.type = header.tombstone ? 'delete' : 'put';
-    this.encoded = bytes.subarray(header.eventStart, end);
-    this.#keyValueStart = header.keyValueStart - header.eventStart;
-    this.#sub = sub;
-  }
-
-  get key(): Uint8Array {
-    // No key is empty, so it is the first field.
-    const length = readVarint(this.encoded, this.#keyValueStart + 1);
-    return this.encoded.subarray(varintEnd, varintEnd + length);
-  }
-
-  get record(): StoredRecord {
-    this.#record ??= decodeRecord(
-      this.encoded.subarray(this.#keyValueStart),
-      this.#sub,
-      this.type === 'delete',
-    );
-    return this.#record;
-  }
 }

@@ -64,7 +64,7 @@ export class ReadView {
   versionAt(head: HeadEntry, revision: number): StoredRecord | null {
     if (head.main <= revision) return head.tombstone ? null : recordFromHead(head, this.records);
     const at = this.#olderVersion(head, revision);
-    const frame = at === null ? null : this.records.find(at.main, at.sub);
+    const frame = at === null ? null : this.records.peek(at.main, at.sub);
     if (at === null || frame === null) return null;
     const record = recordFromFrame(frame, at.sub);
     return record.tombstone ? null : record;

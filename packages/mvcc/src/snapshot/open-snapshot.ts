@@ -171,8 +171,7 @@ export class SnapshotReader implements SlicedWork<OpenSnapshot> {
   #readRecords(maxBytes: number): SnapshotRecord[] {
     const records: SnapshotRecord[] = [];
     this.#visitRecords(maxBytes, ({ main, sub, tombstone, encoded }) => {
-      const { bytes, start, end } = retain({ bytes: encoded, start: 0, end: encoded.length, stable: false });
-      records.push({ main, sub, tombstone, encoded: bytes.subarray(start, end) });
+      records.push({ main, sub, tombstone, encoded: retain(encoded, 0, encoded.length, null) });
     });
     return records;
   }

@@ -97,7 +97,7 @@ export class WatchHub {
     return stream;
   }
 
-  /** Call this for every revision, in order, once it is visible in the store. */
+  /** Call this for every revision, in order, in the turn that commits it. */
   publish(batch: EventBatch): void {
     if (this.#live.size === 0 && this.#catchUp.idle) return;
     this.#live.publish(batch);

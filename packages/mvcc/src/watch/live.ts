@@ -178,6 +178,7 @@ export class LiveSet implements WatchFeed {
 
 const GONE: EventBatch = { revision: 0, events: [] };
 
+/** Reading `encoded` also makes the events of a commit outlast their turn. */
 function bytesOf(batch: EventBatch): number {
   let bytes = 0;
   for (const { encoded } of batch.events) bytes += encoded.length;

@@ -1,22 +1,31 @@
 /** Batches of records, meta rows and heads, for both flushes and bulk loads. */
 
 import type { BackendTransaction } from '../backend/backend.ts';
+import { copyInto } from '../bytes.ts';
 import { MAX_HEAD_ENTRY_BYTES, writeHeadEntry } from '../format/head-entry.ts';
 import { BucketTransaction } from '../format/key-codec.ts';
-import { REVISION_KEY_BYTES } from '../format/revision.ts';
+import { REVISION_KEY_BYTES, readUint32 } from '../format/revision.ts';
 import { LOG, metaTable } from '../format/tables.ts';
 import { BlockWriter, Entry } from '../lsm/block.ts';
 import type { HeadLayer } from '../memtable/head-layer.ts';
 import { readMetaLog } from '../memtable/meta-log.ts';
-import { FrameReader, type PackedMeta } from './jobs.ts';
+import type { PackedMeta } from './jobs.ts';
 
 /** A batch of heads is only read from its start, so it hardly needs restarts. */
 const RESTART_INTERVAL = 1 << 20;
 
 /** Appends records in the format of `RecordSegment.pack` to `log`. */
 export function appendRecords(transaction: BackendTransaction, packed: Uint8Array): void {
-  const records = new FrameReader(packed);
-  while (!records.ended) transaction.append(LOG, records.take(REVISION_KEY_BYTES), records.frame());
+  const { buffer, byteOffset } = packed;
+  // Two subarrays for each record would take a fifth of the time.
+  const key = new Uint8Array(REVISION_KEY_BYTES);
+  for (let at = 0; at < packed.length; ) {
+    copyInto(key, 0, packed, at, at + REVISION_KEY_BYTES);
+    const length = readUint32(packed, at + REVISION_KEY_BYTES);
+    const start = at + REVISION_KEY_BYTES + 4;
+    transaction.append(LOG, key, new Uint8Array(buffer, byteOffset + start, length));
+    at = start + length;
+  }
 }
 
 export function applyMeta(transaction: BackendTransaction, meta: PackedMeta): void {
@@ -40,20 +49,12 @@ export function encodeHeads(
   const writer = new BlockWriter(RESTART_INTERVAL);
   const encoded = new Entry();
   encoded.bytes = new Uint8Array(MAX_HEAD_ENTRY_BYTES);
-  let next: Uint8Array | null = null;
-  layer.scan(from, (entry) => {
-    const head = layer.frozenHead(entry);
-    if (head === null) return true;
-    if (writer.count >= max) {
-      next = layer.key(entry);
-      return false;
-    }
+  const next = layer.scanFrozen(from, max, (entry, head) => {
     layer.copyKeyTo(entry, encoded);
     encoded.present = !head.tombstone;
     encoded.delta = Number(encoded.present) - Number(layer.liveBelow(entry));
     encoded.valueEnd = writeHeadEntry(encoded.bytes, 0, head);
     writer.add(encoded);
-    return true;
   });
   return { block: writer.finish(), next };
 }

@@ -88,14 +88,8 @@ export class FrameReader {
 
   frame(): Uint8Array {
     const length = readUint32(this.#bytes, this.#at);
-    this.#at += 4;
-    return this.take(length);
-  }
-
-  /** The next `length` bytes. */
-  take(length: number): Uint8Array {
-    const start = this.#at;
-    this.#at += length;
+    const start = this.#at + 4;
+    this.#at = start + length;
     return this.#bytes.subarray(start, this.#at);
   }
 }

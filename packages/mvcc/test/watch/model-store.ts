@@ -139,5 +139,11 @@ function makeEvent(record: KeyRecord): StoreEvent {
   writeVarint(length, 0, record.encoded.length);
   const prefix = Uint8Array.of(...(record.tombstone ? [0x08, 0x01] : []), 0x12, ...length);
   const encoded = concat(prefix, record.encoded);
-  return { type: record.tombstone ? 'delete' : 'put', key: record.key, record, encoded };
+  return {
+    type: record.tombstone ? 'delete' : 'put',
+    key: record.key,
+    record,
+    encoded,
+    peek: (visit) => visit(encoded, 0, encoded.length),
+  };
 }

@@ -8,7 +8,7 @@
 import { type EventBatch, StoreBusyError } from '@quorate/mvcc';
 import { type ConfState, decodeConfChange, type Entry, EntryType } from '@quorate/raft';
 import { type DecodedChange, decodeChange } from '../cluster/change.ts';
-import { decodeEntry } from '../consensus/entry-codec.ts';
+import { type DecodedEntry, decodeEntry } from '../consensus/entry-codec.ts';
 import type { Env, Timer } from '../env.ts';
 import type { Applied, Applier } from './applier.ts';
 import type { Operation } from './operations.ts';
@@ -36,6 +36,10 @@ export interface ApplyListener {
 /** Longest run without yielding to I/O. */
 const SLICE_MS = 4;
 const ENTRIES_PER_CLOCK_READ = 16;
+/** Entries that are decoded together, so that the store can prefetch their keys. */
+const LOOKAHEAD_ENTRIES = 24;
+/** A longer entry may take long to decode, and waits for its turn. */
+const MAX_LOOKAHEAD_BYTES = 8 * 1024;
 const BUSY_RETRY_MS = 2;
 
 export class ApplyLoop {
@@ -46,6 +50,9 @@ export class ApplyLoop {
   #queue: { readonly entries: readonly Entry[]; readonly committedMs: number }[] = [];
   /** Position in the first batch of the queue. */
   #at = 0;
+  /** The decoded entries from `#aheadIndex` on. */
+  #ahead: DecodedEntry[] = [];
+  #aheadIndex = 0;
   #appliedIndex: number;
   #scheduled = false;
   #retry: Timer | null = null;
@@ -95,6 +102,7 @@ export class ApplyLoop {
   clear(): void {
     this.#queue = [];
     this.#at = 0;
+    this.#ahead = [];
     this.#retry?.cancel();
     this.#retry = null;
   }
@@ -149,6 +157,7 @@ export class ApplyLoop {
       if (this.#at === batch.length) {
         this.#queue.shift();
         this.#at = 0;
+        this.#ahead = [];
       }
       if (--untilClockRead > 0 && this.#queue.length > 0) continue;
       const nowMs = this.#env.monotonicMs();
@@ -179,7 +188,7 @@ export class ApplyLoop {
       this.#appliedIndex = entry.index;
       return null;
     }
-    const { origin, sequence, operation, caller } = decodeEntry(entry.data);
+    const { origin, sequence, operation, caller } = this.#decode(entry);
     // A put has no reads to save, and is too frequent to pay for the question.
     const isAwaited = operation.kind === 'put' || this.#host.isAwaited(origin, sequence);
     const { onTimed } = this.#host;
@@ -190,5 +199,31 @@ export class ApplyLoop {
     if (applied.events !== null) this.#host.onEvents(applied.events);
     this.#host.onOutcome(origin, sequence, entry.data, operation, applied);
     return operation.kind;
+  }
+
+  #decode({ index, data }: Entry): DecodedEntry {
+    if (index - this.#aheadIndex < this.#ahead.length) return this.#ahead[index - this.#aheadIndex]!;
+    const { entries } = this.#queue[0]!;
+    const ahead = [decodeEntry(data)];
+    const end = Math.min(entries.length, this.#at + LOOKAHEAD_ENTRIES);
+    for (let at = this.#at + 1; at < end; at++) {
+      const decoded = decodeEarly(entries[at]!);
+      if (decoded === null) break;
+      ahead.push(decoded);
+    }
+    if (ahead.length > 1) this.#applier.prefetch(ahead);
+    this.#ahead = ahead;
+    this.#aheadIndex = index;
+    return ahead[0]!;
+  }
+}
+
+function decodeEarly({ type, data }: Entry): DecodedEntry | null {
+  if (type !== EntryType.normal || data.length === 0 || data.length > MAX_LOOKAHEAD_BYTES) return null;
+  try {
+    return decodeEntry(data);
+  } catch {
+    // It fails again in its turn, after the entries before it have been applied.
+    return null;
   }
 }

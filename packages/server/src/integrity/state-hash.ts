@@ -35,16 +35,6 @@ const HISTORY_LENGTH = 8_192;
 const EDGE_BYTES = 96;
 const SAMPLES = 32;
 
-/** Reading words through a view is fast, and copying a short record is cheaper than making a view of it. */
-const scratch = new Uint8Array(2048);
-const scratchView = new DataView(scratch.buffer);
-
-function viewOf(bytes: Uint8Array): DataView {
-  if (bytes.length > scratch.length) return new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
-  scratch.set(bytes);
-  return scratchView;
-}
-
 type HashStore = Pick<Store, 'appliedIndex' | 'getMeta'>;
 
 export class StateHash {
@@ -56,6 +46,9 @@ export class StateHash {
   readonly #history = new DataView(new ArrayBuffer(8 * HISTORY_LENGTH));
   /** First index that is remembered. */
   #historyStart = 0;
+  /** Consecutive events mostly lie in the same chunk of the memtable, so they share a view. */
+  #viewed: Uint8Array | null = null;
+  #view: DataView = this.#history;
 
   /** Loads the stored hash. Call at start-up, and after a snapshot has replaced the store. */
   reload(store: HashStore): void {
@@ -86,7 +79,7 @@ export class StateHash {
     this.#index = index;
     this.#mix(term | 0);
     if (refusal !== null) for (let at = 0; at < refusal.length; at++) this.#mix(refusal.charCodeAt(at));
-    if (batch !== null) for (const event of batch.events) this.#mixBytes(event.encoded);
+    if (batch !== null) for (const event of batch.events) event.peek(this.#mixBytes);
     this.#record();
   }
 
@@ -117,19 +110,22 @@ export class StateHash {
     this.#low = low ^ (high >>> 7);
   }
 
-  #mixBytes(bytes: Uint8Array): void {
-    const { length } = bytes;
-    const view = viewOf(bytes);
-    this.#mix(length);
-    if (length <= 2 * EDGE_BYTES) {
-      this.#mixRun(view, 0, length, 4);
+  readonly #mixBytes = (bytes: Uint8Array, start: number, end: number): void => {
+    if (bytes !== this.#viewed) {
+      this.#viewed = bytes;
+      this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+    }
+    const view = this.#view;
+    this.#mix(end - start);
+    const middle = end - start - 2 * EDGE_BYTES;
+    if (middle <= 0) {
+      this.#mixRun(view, start, end, 4);
       return;
     }
-    this.#mixRun(view, 0, EDGE_BYTES, 4);
-    const middle = length - 2 * EDGE_BYTES;
-    this.#mixRun(view, EDGE_BYTES, length - EDGE_BYTES, Math.max(4, Math.ceil(middle / SAMPLES)));
-    this.#mixRun(view, length - EDGE_BYTES, length, 4);
-  }
+    this.#mixRun(view, start, start + EDGE_BYTES, 4);
+    this.#mixRun(view, start + EDGE_BYTES, end - EDGE_BYTES, Math.max(4, Math.ceil(middle / SAMPLES)));
+    this.#mixRun(view, end - EDGE_BYTES, end, 4);
+  };
 
   /** Hashes four bytes out of every `step`. `#mix` is inlined so that the lanes stay in registers. */
   #mixRun(view: DataView, from: number, to: number, step: number): void {

@@ -194,10 +194,12 @@ function makeRecord(
 }
 
 function makeEvent(record: KeyRecord): StoreEvent {
+  const encoded = Event.encode({ type: record.tombstone ? 1 : 0, kv: record.encoded as never });
   return {
     type: record.tombstone ? 'delete' : 'put',
     key: record.key,
     record,
-    encoded: Event.encode({ type: record.tombstone ? 1 : 0, kv: record.encoded as never }),
+    encoded,
+    peek: (visit) => visit(encoded, 0, encoded.length),
   };
 }

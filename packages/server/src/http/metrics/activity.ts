@@ -22,7 +22,8 @@ export class ActivityMetrics implements MetricsSource {
   readonly #compactionMs = new Histogram(exponentialBuckets(100, 2, 14));
   #leasesRevoked = 0;
   #leasesExpired = 0;
-  #putBytes = 0;
+  /** Of keys and values, since start-up. */
+  putBytes = 0;
   #compactedRecords = 0;
   #lastCompactionSec = 0;
 
@@ -45,7 +46,7 @@ export class ActivityMetrics implements MetricsSource {
 
   put(bytes: number, createdKeys: number): void {
     this.createdKeys += createdKeys;
-    this.#putBytes += bytes;
+    this.putBytes += bytes;
   }
 
   compacted({ records, sliceMs, totalMs }: CompactionProgress, wallMs: number): void {
@@ -66,7 +67,7 @@ export class ActivityMetrics implements MetricsSource {
     sink.value('etcd_debugging_lease_granted_total', this.#leaseTtlSec.count);
     sink.value('etcd_debugging_lease_revoked_total', this.#leasesRevoked);
     sink.value('etcd_debugging_server_lease_expired_total', this.#leasesExpired);
-    sink.value('etcd_debugging_mvcc_total_put_size_in_bytes', this.#putBytes);
+    sink.value('etcd_debugging_mvcc_total_put_size_in_bytes', this.putBytes);
     sink.value('etcd_debugging_mvcc_db_compaction_keys_total', this.#compactedRecords);
     sink.value('etcd_debugging_mvcc_db_compaction_last', this.#lastCompactionSec);
     sink.histogram('etcd_debugging_mvcc_db_compaction_pause_duration_milliseconds', this.#compactionSliceMs);
