@@ -90,11 +90,11 @@ async function serve(config: ServerConfig): Promise<void> {
     log.log('fatal', 'cannot start', { error });
     process.exit(EXIT_FAILURE);
   }
-  const { store } = server.member;
+  const { member } = server;
   setTimeout(() => {
     // In this order: the governor changes a V8 flag, and a code cache is only valid for the same flags.
     channel(STARTED_CHANNEL).publish(null);
-    governProcess(config.memory.garbageBytes, youngGrowth, () => store.releaseMemory());
+    governProcess(config.memory.garbageBytes, youngGrowth, member);
   }, SETTLE_MS).unref();
   const { NOTIFY_SOCKET } = process.env;
   if (NOTIFY_SOCKET) server.whenJoined(() => notifyReady(NOTIFY_SOCKET, log));

@@ -6,7 +6,15 @@ const LIVE_MIB = 16;
 
 /** A heap that, like V8's, fixes its next limit at each collection. */
 function simulate(maxHeadroomBytes = Number.POSITIVE_INFINITY) {
-  const state = { nowMs: 0, percent: 0, headroomMib: 12, footprintMib: 40, youngMib: 1, youngGrows: true };
+  const state = {
+    nowMs: 0,
+    percent: 0,
+    headroomMib: 12,
+    footprintMib: 40,
+    youngMib: 1,
+    youngGrows: true,
+    putMib: 0,
+  };
   const calls = { compact: vi.fn(), dropCaches: vi.fn(), trim: vi.fn(), retain: vi.fn() };
   const governor = new MemoryGovernor({
     heap: {
@@ -24,6 +32,7 @@ function simulate(maxHeadroomBytes = Number.POSITIVE_INFINITY) {
     allocator: calls,
     maxHeadroomBytes,
     dropCaches: calls.dropCaches,
+    putBytes: () => state.putMib * MIB,
   });
   function makeGarbage(mibPerSec: number): number {
     for (let i = 0; i < 4; i++) {
@@ -100,4 +109,21 @@ test('a compaction that keeps a slow machine busy does not cause the next one', 
   const { calls, tick } = simulate();
   tick(0.5, 0, 0, 0, 0.5, 0, 0, 0);
   expect(calls.compact).toHaveBeenCalledTimes(1);
+});
+
+test('many bytes of puts count as churn, although full collections are rare', () => {
+  const { calls, state, makeGarbage, tick } = simulate();
+  function put(mibPerSec: number): void {
+    for (let second = 0; second < 5; second++) {
+      state.putMib += mibPerSec;
+      tick(1);
+    }
+  }
+  put(100);
+  expect(calls.trim).not.toHaveBeenCalled();
+  expect(calls.retain).toHaveBeenLastCalledWith(32 * MIB);
+  expect(makeGarbage(1)).toBe(96);
+  put(10);
+  expect(calls.retain).toHaveBeenLastCalledWith(1 * MIB);
+  expect(makeGarbage(1)).toBe(12);
 });

@@ -2,6 +2,7 @@
 
 import { constants, type PerformanceEntry, PerformanceObserver } from 'node:perf_hooks';
 import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from 'node:v8';
+import type { Server } from '@quorate/server';
 import { glibcAllocator } from './allocator.ts';
 import { type Heap, MemoryGovernor } from './governor.ts';
 import type { YoungGrowth } from './young-growth.ts';
@@ -42,7 +43,7 @@ function cpuMs(): number {
 export function governProcess(
   maxHeadroomBytes: number,
   youngGrowth: YoungGrowth,
-  dropCaches: () => void,
+  { store, activity }: Server['member'],
 ): void {
   // If one scavenge finds most requests in flight, V8 would allocate all later ones in the old generation.
   setFlagsFromString('--no-allocation-site-pretenuring');
@@ -52,7 +53,8 @@ export function governProcess(
     heap: { ...v8Heap, setYoungGrowth: (isAllowed) => youngGrowth.set(isAllowed) },
     allocator: glibcAllocator(),
     maxHeadroomBytes,
-    dropCaches,
+    dropCaches: () => store.releaseMemory(),
+    putBytes: () => activity.putBytes,
   });
   new PerformanceObserver((list) => {
     for (const { detail, startTime, duration } of list.getEntries() as GcEntry[]) {

@@ -16,6 +16,8 @@ const MAX_HEADROOM_BYTES = 96 * MIB;
 const SPACING_MS_PER_MIB = 50;
 /** Above this rate of garbage, faulting returned pages back in would cost several percent of a core. */
 const CHURN_BYTES_PER_MS = 64 * 1024;
+/** A value is allocated for its log entry and for the memtable. */
+const COPIES_PER_PUT = 2;
 const RETAINED_BYTES = { calm: 1 * MIB, churning: 32 * MIB };
 
 /** Both semi-spaces together. */
@@ -52,6 +54,8 @@ export interface GovernorOptions {
   readonly allocator: Allocator | null;
   readonly maxHeadroomBytes: number;
   readonly dropCaches: () => void;
+  /** Total size of the keys and values that were put. */
+  readonly putBytes: () => number;
 }
 
 export class MemoryGovernor {
@@ -61,6 +65,8 @@ export class MemoryGovernor {
   #collectedMs = Number.NEGATIVE_INFINITY;
   #collectedCpuMs = 0;
   #churnsUntilMs = 0;
+  #putBytes: number;
+  #putGarbageBytesPerMs = 0;
   #youngLimitBytes = MIN_YOUNG_BYTES;
   #costlyTicks = 0;
   #scavengeMs = 0;
@@ -73,6 +79,7 @@ export class MemoryGovernor {
 
   constructor(options: GovernorOptions) {
     this.#options = options;
+    this.#putBytes = options.putBytes();
     options.allocator?.retain(RETAINED_BYTES.calm);
     // V8 keeps its generous initial limit until the first full collection.
     this.#compact();
@@ -90,8 +97,11 @@ export class MemoryGovernor {
     this.#noteFootprint();
     this.#mayHaveFreed = true;
     this.#headroomBytes = this.#nextHeadroomBytes;
-    this.#planHeadroom(bytesPerMs);
-    if (bytesPerMs < CHURN_BYTES_PER_MS) return;
+    this.#planHeadroom(Math.max(bytesPerMs, this.#putGarbageBytesPerMs));
+    if (bytesPerMs >= CHURN_BYTES_PER_MS) this.#churn(nowMs);
+  }
+
+  #churn(nowMs: number): void {
     this.#churnsUntilMs = nowMs + (2 * this.#nextHeadroomBytes) / CHURN_BYTES_PER_MS;
     this.#options.allocator?.retain(RETAINED_BYTES.churning);
   }
@@ -105,6 +115,7 @@ export class MemoryGovernor {
 
   /** @param utilization the share of the time since the last tick in which the event loop worked */
   tick(nowMs: number, utilization: number): void {
+    this.#notePuts(nowMs);
     this.#planYoung(nowMs);
     if (this.#mayHaveFreed) this.#noteFootprint();
     this.#idleTicks = utilization < IDLE_BELOW ? this.#idleTicks + 1 : 0;
@@ -115,6 +126,15 @@ export class MemoryGovernor {
     this.#mayHaveFreed = false;
     this.#options.allocator?.retain(RETAINED_BYTES.calm);
     this.#options.allocator?.trim();
+  }
+
+  /** Large values die young, so full collections do not tell of them. They need room until a scavenge. */
+  #notePuts(nowMs: number): void {
+    const putBytes = this.#options.putBytes();
+    const bytesPerMs = (COPIES_PER_PUT * (putBytes - this.#putBytes)) / (nowMs - this.#tickedMs);
+    this.#putBytes = putBytes;
+    this.#putGarbageBytesPerMs = bytesPerMs >= CHURN_BYTES_PER_MS ? bytesPerMs : 0;
+    if (this.#putGarbageBytesPerMs > 0) this.#churn(nowMs);
   }
 
   #planYoung(nowMs: number): void {
