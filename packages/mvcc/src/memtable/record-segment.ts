@@ -18,6 +18,7 @@ const LARGE_RECORD_BYTES = 32 << 10;
 const FRAME_BYTES = REVISION_KEY_BYTES + 4;
 /** Index overhead per record. */
 const INDEX_BYTES = 24;
+const MAX_RESERVED = 4_096;
 
 export class RecordSegment {
   #chunks: Uint8Array[] = [];
@@ -26,11 +27,21 @@ export class RecordSegment {
   #used = 0;
   #count = 0;
   #bytes = 0;
-  #main = new Float64Array(64);
-  #sub = new Uint32Array(64);
-  #chunkOf = new Uint32Array(64);
-  #start = new Uint32Array(64);
-  #end = new Uint32Array(64);
+  #main: Float64Array;
+  #sub: Uint32Array;
+  #chunkOf: Uint32Array;
+  #start: Uint32Array;
+  #end: Uint32Array;
+
+  /** @param expected about how many records it will get, which saves growing the index */
+  constructor(expected = 0) {
+    const capacity = 64 + Math.min(expected, MAX_RESERVED);
+    this.#main = new Float64Array(capacity);
+    this.#sub = new Uint32Array(capacity);
+    this.#chunkOf = new Uint32Array(capacity);
+    this.#start = new Uint32Array(capacity);
+    this.#end = new Uint32Array(capacity);
+  }
 
   get count(): number {
     return this.#count;

@@ -39,7 +39,7 @@ export class Records {
   seal(): RecordSegment {
     assert(this.sealed === null, 'one segment is sealed at a time');
     this.sealed = this.active;
-    this.#segments.push(new RecordSegment());
+    this.#segments.push(new RecordSegment(this.sealed.count));
     return this.sealed;
   }
 
