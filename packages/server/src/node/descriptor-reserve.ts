@@ -5,7 +5,7 @@
  * POSIX always hands out the lowest free descriptor. So if connections are refused once that number is near
  * the limit, the numbers above it stay free for files, and nothing has to be counted.
  */
-import { closeSync, openSync, readFileSync } from 'node:fs';
+import { closeSync, openSync, readSync } from 'node:fs';
 import { setTimeout as sleep, setImmediate as turn } from 'node:timers/promises';
 import type { Env, Timer } from '../env.ts';
 
@@ -23,13 +23,16 @@ export interface Descriptors {
   readonly limit: number;
 }
 
+/** Holds the whole table of limits. `readFileSync` would leave several buffers behind for each connection. */
+const page = Buffer.allocUnsafeSlow(4096);
+
 /** @returns null if there is no free descriptor */
 export function probeDescriptors(): Descriptors | null {
   let fd: number | undefined;
   try {
     // Read each time, because an operator can change the limit of a running process.
     fd = openSync(process.platform === 'linux' ? '/proc/self/limits' : '/', 'r');
-    const limit = /^Max open files\s+(\d+)/m.exec(readFileSync(fd, 'latin1'))?.[1];
+    const limit = /^Max open files\s+(\d+)/m.exec(page.toString('latin1', 0, readSync(fd, page)))?.[1];
     return { lowestFree: fd, limit: Number(limit ?? Number.POSITIVE_INFINITY) };
   } catch (error) {
     if (EXHAUSTED_CODES.has((error as NodeJS.ErrnoException).code ?? '')) return null;
