@@ -28,6 +28,8 @@ export interface ApplyListener {
   onProgress(index: number): void;
   /** A run of entries that ends with `index` took longer than it should have. */
   onSlow(index: number, elapsedMs: number): void;
+  /** One entry has just blocked the member for `STALL_MS` or more. Called before its events and outcome. */
+  onStall(sinceMs: number): void;
   /** If not null, every operation is timed. */
   readonly onTimed: ((operation: Operation, isOk: boolean, elapsedMs: number) => void) | null;
   onFatal(error: Error): void;
@@ -40,6 +42,8 @@ const ENTRIES_PER_CLOCK_READ = 16;
 const LOOKAHEAD_ENTRIES = 24;
 /** A longer entry may take long to decode, and waits for its turn. */
 const MAX_LOOKAHEAD_BYTES = 8 * 1024;
+/** What a delete of about 100,000 keys takes. Timeouts and leases have room for less. */
+const STALL_MS = 400;
 const BUSY_RETRY_MS = 2;
 
 export class ApplyLoop {
@@ -192,9 +196,12 @@ export class ApplyLoop {
     // A put has no reads to save, and is too frequent to pay for the question.
     const isAwaited = operation.kind === 'put' || this.#host.isAwaited(origin, sequence);
     const { onTimed } = this.#host;
-    const startedMs = onTimed === null ? 0 : this.#env.monotonicMs();
+    const isTimed = onTimed !== null || operation.kind !== 'put';
+    const startedMs = isTimed ? this.#env.monotonicMs() : 0;
     const applied = this.#applier.apply(entry.index, entry.term, operation, caller, isAwaited);
-    onTimed?.(operation, applied.refusal === null, this.#env.monotonicMs() - startedMs);
+    const elapsedMs = isTimed ? this.#env.monotonicMs() - startedMs : 0;
+    onTimed?.(operation, applied.refusal === null, elapsedMs);
+    if (elapsedMs >= STALL_MS) this.#host.onStall(startedMs);
     this.#appliedIndex = entry.index;
     if (applied.events !== null) this.#host.onEvents(applied.events);
     this.#host.onOutcome(origin, sequence, entry.data, operation, applied);

@@ -5,7 +5,7 @@
  *   2. For each `Ready` that raft produces (`#handleReady`):
  *        a. send the messages that need not wait for this member's disk, such as a leader's appends;
  *        b. start appending the entries and the hard state to the WAL (`#append`);
- *        c. pass the committed entries to the apply loop;
+ *        c. flush the network, and pass the committed entries to the apply loop;
  *        d. release the confirmed reads.
  *   3. When the WAL reports the fdatasync (`#onDurable`), send the messages that waited for it, tell raft
  *      what is persisted, and run the next turn.
@@ -78,7 +78,7 @@ export interface DriverOptions {
   onSnapshot(snapshot: Snapshot, restartLog: (onDurable: () => void) => void): void;
   /** The leader or this member's role changed. */
   onSoftState(state: SoftState, previous: SoftState): void;
-  /** Called after each raft tick. */
+  /** Called every `tickMs`. */
   onTick(nowMs: number): void;
   onFatal(error: Error): void;
 }
@@ -95,6 +95,9 @@ const SMALL_BATCH_ENTRIES = 8;
 /** Entries of this size go to the followers' sockets without a copy. */
 const SHARED_ENTRY_BYTES = 8 * 1024;
 const SLOW_SYNC_MS = 1000;
+/** An election timeout has five ticks at least, so these heartbeats satisfy a member at full speed too. */
+const SLOW_TICK_FACTOR = 3;
+const MAX_SLOW_TICKS_MS = 30_000;
 
 export class Driver {
   /** Time from handing a batch to the WAL until it is durable, in etcd's buckets. */
@@ -113,6 +116,7 @@ export class Driver {
   #appliedIndex: number;
   #tick: Timer | null = null;
   #lastTickMs = Number.POSITIVE_INFINITY;
+  #slowTicksLeft = 0;
   #lateHeartbeatsTotal = 0;
   #scheduled = false;
   #turning = false;
@@ -220,6 +224,14 @@ export class Driver {
     if (!this.#turning || this.#batcher.isInDoubt(this.#options.node)) this.scheduleTurn();
   }
 
+  /** Stretches raft's timeouts for a while longer, because the other members are expected to answer late. */
+  slowTicksFor(durationMs: number): void {
+    const { tickMs } = this.#options;
+    const totalMs = Math.min(this.#slowTicksLeft * tickMs + durationMs, MAX_SLOW_TICKS_MS);
+    // A multiple of the factor, so that the next tick, with the overdue heartbeat, is not skipped.
+    this.#slowTicksLeft = SLOW_TICK_FACTOR * Math.ceil(totalMs / tickMs / SLOW_TICK_FACTOR);
+  }
+
   /** Puts a committed configuration change into force. Returns null if raft rejects it. */
   applyConfChange(entry: Entry): ConfState | null {
     try {
@@ -301,7 +313,11 @@ export class Driver {
     if (ready.softState !== null) this.#setSoftState(ready.softState);
     this.#send(ready.messages, 'raftBeforeLeaderSend');
     this.#persist(ready);
-    if (ready.committedEntries.length > 0) this.#options.onCommitted(ready.committedEntries);
+    if (ready.committedEntries.length > 0) {
+      // So that the other members append and apply meanwhile, instead of waiting for this one.
+      this.#options.network.flush();
+      this.#options.onCommitted(ready.committedEntries);
+    }
     for (const context of ready.droppedReads) reads.dropped(context);
     for (const { context, index } of ready.readStates) reads.confirmed(context, index);
     if (ready.readStates.length > 0) reads.applied(this.#appliedIndex);
@@ -463,7 +479,8 @@ export class Driver {
         if (this.#ended) return;
         this.#armTick();
         try {
-          node.tick();
+          if (this.#slowTicksLeft % SLOW_TICK_FACTOR === 0) node.tick();
+          if (this.#slowTicksLeft > 0) this.#slowTicksLeft--;
           const nowMs = env.monotonicMs();
           if (this.role === 'leader' && nowMs - this.#lastTickMs > 2 * tickMs) this.#lateHeartbeatsTotal++;
           this.#lastTickMs = nowMs;

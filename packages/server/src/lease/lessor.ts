@@ -53,6 +53,8 @@ const SPREAD_SHARE = 0.75;
 /** Random steps keep two members whose ids have met from drawing the same ones from then on. */
 const MAX_ID_STEP = 2 ** 30;
 const BARRIER_RETRY_MS = 500;
+/** Otherwise one heavy transaction after another would keep a dead client's locks for ever. */
+const MAX_EXCUSED_MS = 30_000;
 /** The request size limit does not apply to the lessor's own proposals. */
 const PROPOSAL_BYTES = 0;
 
@@ -65,6 +67,8 @@ export class Lessor {
   readonly #leases: LeaseTable;
   /** Keep-alives that came after a lease's expiry and wait for its revocation (sem-094). */
   readonly #waiters = new Map<bigint, Renewed[]>();
+  /** The latest expiry of each lease that `excuseStall` has extended since its last renewal. */
+  readonly #excused = new Map<bigint, number>();
   #lastId: bigint;
   readonly #expiry: Expiry;
   readonly #checkpoints: Checkpoints | null;
@@ -177,6 +181,7 @@ export class Lessor {
     for (const key of this.#store.leaseKeys(id)) transaction.deleteRange({ key, end: null });
     transaction.removeMeta(LEASES_TABLE, leaseKey(id));
     this.#expiry.forget(lease);
+    this.#excused.delete(id);
     this.#leases.delete(lease);
     this.#notifyWaiters(id, null);
   }
@@ -244,12 +249,27 @@ export class Lessor {
   /** Moves the expiry at once, so that the lease cannot run out while its checkpoint is being cleared. */
   #restartTtl(lease: Lease, done: Renewed): void {
     this.#expiry.set(lease, this.#env.monotonicMs() + lease.ttlSec * 1000);
+    if (this.#excused.size > 0) this.#excused.delete(lease.id);
     if (this.#mayHaveRemainder(lease)) {
       this.#clearCheckpoint(lease, done);
       return;
     }
     this.renewedTotal++;
     done(null, lease.ttlSec);
+  }
+
+  /**
+   * After a time in which this member read no keep-alives, lets every lease last until `untilMs`, unless it
+   * had expired before. Nothing else may have run since `sinceMs`, so no other has been found expired yet.
+   */
+  excuseStall(sinceMs: number, untilMs: number): void {
+    if (!this.primary) return;
+    for (const lease of this.#leases.values()) {
+      if (lease.expiryMs <= sinceMs || lease.expiryMs >= untilMs) continue;
+      const latestMs = this.#excused.get(lease.id) ?? lease.expiryMs + MAX_EXCUSED_MS;
+      this.#excused.set(lease.id, latestMs);
+      this.#expiry.set(lease, Math.max(lease.expiryMs, Math.min(untilMs, latestMs)));
+    }
   }
 
   /**
@@ -314,6 +334,7 @@ export class Lessor {
 
   #stopExpiry(reason: 'NOT_PRIMARY_LESSOR' | 'SERVER_STOPPED'): void {
     this.#expiry.stop();
+    this.#excused.clear();
     this.#checkpoints?.stop();
     this.#termStartMs = 0;
     this.#caughtUp = true;

@@ -222,6 +222,7 @@ export class Member {
             'took-ms': Math.round(ms),
             hint: STEP_HINTS.apply,
           }),
+        onStall: (sinceMs) => this.#onApplyStall(sinceMs),
         onTimed: config.timeApplies ? this.activity.timed.bind(this.activity) : null,
         onFatal,
       },
@@ -625,6 +626,17 @@ export class Member {
     this.#progressListeners.emit();
     this.#evictEntries();
     this.#maybeServe();
+  }
+
+  /**
+   * The other members are applying the same entry, and may take longer. That is no reason for an election.
+   */
+  #onApplyStall(sinceMs: number): void {
+    const nowMs = this.env.monotonicMs();
+    const stalledMs = nowMs - sinceMs;
+    this.#driver.slowTicksFor(stalledMs);
+    // A renewal needs a quorum, so leases have to last for as long as this leader waits for one.
+    this.lessor.excuseStall(sinceMs, nowMs + stalledMs + 2 * this.limits.electionTimeoutMs);
   }
 
   /** An entry that is dropped at once dies in the young generation, where collecting it costs nothing. */

@@ -5,8 +5,8 @@
  *        ▲                  │                    │
  *        └──────────────────┴────── end ─────────┘
  *
- * The messages of one turn are sent as one gRPC message. They are queued while dialling, and dropped between
- * attempts because they would be stale. Every drop is reported.
+ * The messages of one turn are sent as one gRPC message, at its end or on `flush`. They are queued while
+ * dialling, and dropped between attempts because they would be stale. Every drop is reported.
  *
  * The link pings the peer and closes the connection after `silenceMs` without a pong, long before TCP would
  * notice. Reconnection uses exponential backoff with jitter and rotates through the peer's URLs.
@@ -107,7 +107,7 @@ export class Link {
     this.#flushScheduled = true;
     queueMicrotask(() => {
       this.#flushScheduled = false;
-      this.#flush();
+      this.flush();
     });
   }
 
@@ -118,7 +118,7 @@ export class Link {
     this.#stream?.end(new PeerError('PEER_CLOSED', 'this side has closed'));
   }
 
-  #flush(): void {
+  flush(): void {
     const stream = this.#stream;
     while (stream?.isOpen && stream.hasRoom && !this.#queue.isEmpty) {
       stream.writeParts(frameMessages(this.#queue.take(this.#context.limits.batchBytes)));
@@ -132,7 +132,7 @@ export class Link {
     this.#stream = new OutgoingStream(this.#context, this.url, this.#channel, {
       onOpen: () => this.#onOpen(),
       onFrame: (frame) => this.#onPong(frame),
-      onRoom: () => this.#flush(),
+      onRoom: () => this.flush(),
       onEnd: (error) => this.#onEnd(error),
     });
   }
@@ -145,7 +145,7 @@ export class Link {
     this.#lastRefused = false;
     this.#armPing();
     this.#listener.onOpen(this.url);
-    this.#flush();
+    this.flush();
   }
 
   #onPong(frame: Frame): void {

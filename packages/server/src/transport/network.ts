@@ -45,6 +45,8 @@ export type OutgoingMessage = Uint8Array | Uint8Array[];
 export interface Network {
   /** Queues an encoded raft message. If the queue is full, the message is dropped and that is reported. */
   send(to: bigint, message: OutgoingMessage, kind: MessageKind): void;
+  /** Writes the queued messages now, instead of at the end of the turn. */
+  flush(): void;
   /**
    * Sends a snapshot, reports the outcome exactly once, and always closes `content`. The caller must wait for
    * the report before sending another to the same member.
@@ -69,6 +71,7 @@ export interface Network {
 
 export const NO_PEERS: Network = {
   send() {},
+  flush() {},
   sendSnapshot(_to, _message, content) {
     content.close();
   },

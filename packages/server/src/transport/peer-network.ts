@@ -154,6 +154,10 @@ export class PeerNetwork implements Network {
     this.#drop(to);
   }
 
+  flush(): void {
+    for (const peer of this.#peers.values()) peer.flush();
+  }
+
   sendSnapshot(to: bigint, message: Uint8Array, content: SnapshotContent): void {
     const peer = this.#peers.get(to);
     if (

@@ -51,6 +51,11 @@ export class Peer {
     (kind === 'append' ? this.#logLink : this.#controlLink).send(message, kind);
   }
 
+  flush(): void {
+    this.#controlLink.flush();
+    this.#logLink.flush();
+  }
+
   /** @param done called asynchronously, after `content` has been closed */
   sendSnapshot(message: Uint8Array, content: SnapshotContent, done: Done): void {
     const { env } = this.#context;

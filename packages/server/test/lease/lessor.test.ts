@@ -2,7 +2,7 @@
  * Leases on a virtual clock: when they end, how they are renewed, and what survives a restart or a change of
  * leader.
  */
-import { beforeEach, describe, expect, it } from 'vitest';
+import { beforeEach, describe, expect, it, vi } from 'vitest';
 import type { Operation } from '../../src/apply/operations.ts';
 import { DomainError } from '../../src/errors.ts';
 import { LeaseWorld } from '../support/lease-world.ts';
@@ -536,5 +536,37 @@ describe('checkpoints', () => {
     world.restart();
     world.promote(0);
     expect(world.lessor.view(1n)!.remainingMs).toBe(1_000_000);
+  });
+});
+
+describe('a stall of the leader', () => {
+  it('extends the leases that ran low in it, but not one that had expired before', () => {
+    const ttlsSec = [1, 2, 6, 20];
+    for (const ttlSec of ttlsSec) world.grant(BigInt(ttlSec), ttlSec);
+    world.commitMs = 100;
+    world.env.advance(1_050);
+    const sinceMs = world.env.monotonicMs();
+    vi.spyOn(world.env, 'monotonicMs').mockReturnValue(sinceMs + 4_000);
+    world.lessor.excuseStall(sinceMs, sinceMs + 7_000);
+    expect(ttlsSec.map((id) => world.lessor.view(BigInt(id))!.remainingMs)).toEqual([
+      0, 3_000, 3_000, 14_950,
+    ]);
+  });
+
+  it('adds 30 seconds at most from one renewal to the next, however often it recurs', () => {
+    function stallFor(seconds: number): readonly bigint[] {
+      for (let second = 0; second < seconds; second++) {
+        world.lessor.excuseStall(world.env.monotonicMs(), world.env.monotonicMs() + 3_000);
+        world.env.advance(1_000);
+      }
+      return world.lessor.list();
+    }
+    world.grant(1n, 2);
+    world.grant(2n, 2);
+    expect(stallFor(31)).toHaveLength(2);
+    world.renew(2n);
+    expect(stallFor(2)).toEqual([2n]);
+    expect(stallFor(29)).toEqual([2n]);
+    expect(stallFor(2)).toEqual([]);
   });
 });

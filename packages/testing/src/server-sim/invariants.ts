@@ -134,6 +134,7 @@ export class Invariants {
     let hash = mix(mix(0x811c9dc5, index), term);
     if (events !== null) {
       hash = mix(hash, events.revision);
+      // Reading `encoded` also lets `revisions` keep the events.
       for (const event of events.events) for (const byte of event.encoded) hash = mix(hash, byte);
     }
     const known = this.#applied.get(index);

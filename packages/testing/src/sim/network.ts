@@ -135,6 +135,7 @@ export class SimNetwork {
     return {
       send: (to, message, kind) =>
         this.#send(port, to, Array.isArray(message) ? Buffer.concat(message) : message, kind),
+      flush() {},
       sendSnapshot: (to, message, content) => {
         if (!port.open) {
           content.close();

@@ -129,6 +129,7 @@ function entryApplier(
       onOutcome() {},
       onConfChangeApplied() {},
       onSlow() {},
+      onStall() {},
       onTimed() {},
       onConfChange(entry) {
         try {
