@@ -50,6 +50,7 @@ export class EncodedRange {
     const { count } = this;
     if (count === 0) return 0;
     const index = this.#index;
+    // The search would wait for these cache lines one after the other (`../prefetch.ts`).
     let loaded = 0;
     for (let at = 2 * count; at >= 0; at -= WORDS_PER_CACHE_LINE) loaded ^= index[at]!;
     consume(loaded);

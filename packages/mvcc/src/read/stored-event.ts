@@ -1,4 +1,4 @@
-/** The implementation of `StoreEvent`. A change that nobody watches is neither copied nor decoded. */
+/** The implementation of `StoreEvent`. Its bytes are copied and decoded only on demand. */
 import { assert } from '../assert.ts';
 import { RecordHeader, readRecordHeader } from '../format/log-record.ts';
 import { readVarint, varintEnd } from '../format/varint.ts';
