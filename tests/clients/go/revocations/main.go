@@ -70,7 +70,10 @@ func round(root, ann *clientv3.Client, key string) {
 		busy.Go(func() { until(put, rpctypes.ErrPermissionDenied) })
 		busy.Go(func() { until(get, rpctypes.ErrPermissionDenied) })
 		busy.Go(func() {
-			for answer := range ann.Watch(context.Background(), key) {
+			// A stream each: clientv3 3.7.4 has deadlocked on a shared one, with etcd as its server too.
+			watcher := clientv3.NewWatcher(ann)
+			defer watcher.Close()
+			for answer := range watcher.Watch(context.Background(), key) {
 				for _, event := range answer.Events {
 					notSecret(event.Kv.Value)
 				}
