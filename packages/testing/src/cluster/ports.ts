@@ -8,7 +8,7 @@ import { createServer } from 'node:net';
 const LOWEST = 20_000;
 const HIGHEST = 32_000;
 
-/** No other call, in any process, returns one of these ports until this process ends. */
+/** No other call, in any process, returns these ports until this process ends. Each costs a descriptor. */
 export async function stablePorts(count: number): Promise<number[]> {
   const ports: number[] = [];
   for (let attempt = 0; ports.length < count; attempt++) {
@@ -21,9 +21,13 @@ export async function stablePorts(count: number): Promise<number[]> {
 
 /** The lock is a UDP port below the range: the kernel grants it once, and releases it even after a crash. */
 function claim(port: number): Promise<boolean> {
-  return new Promise((resolve) => {
+  return new Promise((resolve, reject) => {
     const lock = createSocket('udp4').unref();
-    lock.once('error', () => lock.close(() => resolve(false)));
+    lock.once('error', (error: NodeJS.ErrnoException) => {
+      lock.close();
+      if (error.code === 'EADDRINUSE') resolve(false);
+      else reject(error);
+    });
     lock.bind(port - (HIGHEST - LOWEST), '127.0.0.1', () => resolve(true));
   });
 }
