@@ -24,17 +24,25 @@ export const LEASES_TABLE = 'leases';
 const ROW_BYTES = 24;
 const OLD_ROW_BYTES = 16;
 
+/** Buffer's own method allocates several bigints for each one that it writes. */
+const scratch = new DataView(new ArrayBuffer(8));
+
+function writeInt64(target: Uint8Array, at: number, value: bigint): void {
+  scratch.setBigInt64(0, value);
+  for (let i = 0; i < 8; i++) target[at + i] = scratch.getUint8(i);
+}
+
 export function leaseKey(id: bigint): Uint8Array {
   const key = Buffer.allocUnsafe(8);
-  key.writeBigInt64BE(id);
+  writeInt64(key, 0, id);
   return key;
 }
 
 export function leaseRow(lease: LeaseRecord): Uint8Array {
   const row = Buffer.allocUnsafe(ROW_BYTES);
-  row.writeBigInt64BE(BigInt(lease.ttlSec), 0);
-  row.writeBigInt64BE(BigInt(lease.remainingSec), 8);
-  row.writeBigInt64BE(BigInt(lease.grantIndex), 16);
+  writeInt64(row, 0, BigInt(lease.ttlSec));
+  writeInt64(row, 8, BigInt(lease.remainingSec));
+  writeInt64(row, 16, BigInt(lease.grantIndex));
   return row;
 }
 

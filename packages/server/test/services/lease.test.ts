@@ -18,7 +18,7 @@ import fc from 'fast-check';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { DomainError } from '../../src/errors.ts';
 import { ResponseHeader } from '../../src/services/header.ts';
-import { decodeKeepAliveRequest, encodeKeepAliveResponse } from '../../src/services/lease/keep-alive.ts';
+import { decodeKeepAliveRequest, encodeLeaseResponse } from '../../src/services/lease/keep-alive.ts';
 import { createLeaseService } from '../../src/services/lease/lease.ts';
 import type { Service } from '../../src/services/unary.ts';
 import { NO_PEERS } from '../../src/transport/network.ts';
@@ -385,7 +385,7 @@ describe('keep-alive bytes', () => {
         fc.nat(),
         (ID, TTL, revision) => {
           expect(decodeKeepAliveRequest(LeaseKeepAliveRequest.encode({ ID }))).toBe(ID);
-          const bytes = encodeKeepAliveResponse(new ResponseHeader(1n, 2n, { term: 3 }), revision, ID, TTL);
+          const bytes = encodeLeaseResponse(new ResponseHeader(1n, 2n, { term: 3 }), revision, ID, TTL);
           const expected = LeaseKeepAliveResponse.encode({
             header: { clusterId: 1n, memberId: 2n, revision, raftTerm: 3 },
             ID,

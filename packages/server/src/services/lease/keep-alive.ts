@@ -98,7 +98,7 @@ export class KeepAliveCall implements StreamListener {
     this.#inFlight.push(renewal);
     let isAsync = false;
     renew(id, this.#call, (error, ttlSec) => {
-      renewal.result = error ?? encodeKeepAliveResponse(header, revision, id, ttlSec);
+      renewal.result = error ?? encodeLeaseResponse(header, revision, id, ttlSec);
       this.#answer();
       if (isAsync) this.#run();
     });
@@ -145,7 +145,8 @@ export function decodeKeepAliveRequest(bytes: Uint8Array): bigint {
   return id;
 }
 
-export function encodeKeepAliveResponse(
+/** A LeaseKeepAliveResponse or a LeaseGrantResponse: they number these fields alike. */
+export function encodeLeaseResponse(
   header: ResponseHeader,
   revision: number,
   id: bigint,

@@ -7,7 +7,7 @@
 
 import type { StreamCall, StreamListener, UnaryCall } from '@quorate/grpc-server';
 import {
-  LeaseGrantResponse,
+  LeaseGrantRequest,
   LeaseLeasesResponse,
   type LeaseTimeToLiveRequest,
   LeaseTimeToLiveResponse,
@@ -20,9 +20,9 @@ import type { ResponseHeader } from '../header.ts';
 import { encodeHeaderResponse } from '../kv/responses.ts';
 import { LeaderLossMonitor } from '../leader-loss.ts';
 import { IGNORE, OpenCalls } from '../streams.ts';
-import { endIfAbandoned, fail, proposeFor, type Service, unaryRoute } from '../unary.ts';
+import { endIfAbandoned, fail, proposeFor, type Service, unaryMethod, unaryRoute } from '../unary.ts';
 import { type ForwarderMember, LeaseForwarder } from './forwarder.ts';
-import { KeepAliveCall, type Renew } from './keep-alive.ts';
+import { encodeLeaseResponse, KeepAliveCall, type Renew } from './keep-alive.ts';
 
 const lease = services['etcdserverpb.Lease'];
 
@@ -41,7 +41,7 @@ export function createLeaseService(member: LeaseServiceMember, header: ResponseH
     const id = request.ID === 0n ? member.lessor.nextId() : request.ID;
     proposeFor(member, call, { kind: 'lease-grant', id, ttlSec }, encodedBytes, (error) => {
       if (error !== null) fail(call, error);
-      else call.reply(LeaseGrantResponse.encode({ header: currentHeader(), ID: id, TTL: ttlSec }));
+      else call.reply(encodeLeaseResponse(header, member.store.revision, id, ttlSec));
     });
   }
 
@@ -106,7 +106,8 @@ export function createLeaseService(member: LeaseServiceMember, header: ResponseH
 
   return {
     handlers: [
-      unaryRoute(member, lease.LeaseGrant, grant),
+      // The request holds only numbers, so its bytes need no copy.
+      [lease.LeaseGrant.path, unaryMethod(member, (bytes) => LeaseGrantRequest.decode(bytes), grant)],
       unaryRoute(member, lease.LeaseRevoke, revoke),
       [lease.LeaseKeepAlive.path, { kind: 'stream', open: openKeepAlive }],
       unaryRoute(member, lease.LeaseTimeToLive, timeToLive),
