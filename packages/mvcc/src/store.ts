@@ -13,7 +13,7 @@ import { DEFAULT_LIMITS, mapSizeFor, type StoreLimits, type StoreOptions } from 
 import { PageRead } from './range-cache/page-read.ts';
 import { readEvents } from './read/events.ts';
 import { hashKv } from './read/hash.ts';
-import { RangeRead, readAtOnce } from './read/range-read.ts';
+import { beginRange, readAtOnce } from './read/range-read.ts';
 import { type SlicedWork, Slicer } from './read/sliced.ts';
 import { TableHash } from './read/table-hash.ts';
 import { ReadView } from './read/view.ts';
@@ -180,7 +180,7 @@ export class MvccStore implements Store {
 
   range(options: RangeOptions, done: Callback<RangeResult>): void {
     if (options.end === null) this.#oneKey(options, done);
-    else this.#scan(options.revision, () => new RangeRead(this.#view, options), done);
+    else this.#scan(options.revision, () => beginRange(this.#view, options, this.#view.pages), done);
   }
 
   #oneKey(options: RangeOptions, done: Callback<RangeResult>): void {

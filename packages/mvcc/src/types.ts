@@ -77,14 +77,22 @@ export interface KeyRange {
 export interface RangeOptions extends PageOptions {
   /** Return only the count. */
   readonly countOnly?: boolean;
-  /** Values are left out of the records (their `encoded` has no value); other fields stay. */
-  readonly keysOnly?: boolean;
+  /**
+   * Only the records that pass are returned, and count towards the limit. This function and `rankBy` must not
+   * call the store or keep the record. They are cheap unless they use its `key`, `value` or `encoded`.
+   */
+  readonly filter?: ((record: KeyRecord) => boolean) | undefined;
+  /**
+   * Makes the limit keep the records of the lowest finite rank, instead of the first. Ties go to the smaller
+   * key. `position` is the number of keys before this one in the range.
+   */
+  readonly rankBy?: ((record: KeyRecord, position: number) => number) | undefined;
 }
 
 export interface RangeResult {
   /** In key order. */
   readonly records: readonly KeyRecord[];
-  /** Number of keys in the range, regardless of the limit. */
+  /** Number of keys in the range, regardless of limit and filter. */
   readonly count: number;
   /** Store revision when the read began, for the response header. */
   readonly revision: number;
@@ -96,6 +104,8 @@ export interface PageOptions extends KeyRange {
   readonly revision: number;
   /** 0 or less: no limit. */
   readonly limit: number;
+  /** Values are left out of the records (their `encoded` has no value); other fields stay. */
+  readonly keysOnly?: boolean;
 }
 
 /** The records of a range in wire format. */
@@ -106,6 +116,8 @@ export interface RangePage {
   readonly bytes: number;
   /** How many records they hold. */
   readonly records: number;
+  /** The key of the last record if the limit has left out others, or else null. */
+  readonly lastKey: Uint8Array | null;
   /** Keys in the range at that revision, whatever the limit. */
   readonly count: number;
   /** Store revision when the read began: what goes in the reply header. */

@@ -124,7 +124,7 @@ export class StoreTransaction implements WriteTransaction {
     if (chained !== null) linkRecord(fields, chained, records);
     records.active.append(fields);
     layer.set(entry, fields);
-    this.#view.rangeCache.changed(key, this.revision);
+    this.#view.rangeCache.changed(key, fields.main, fields.sub);
     this.#view.revision = this.revision;
   }
 
@@ -178,6 +178,7 @@ export class StoreTransaction implements WriteTransaction {
   abort(): void {
     assert(this.#open, 'a transaction ends once');
     this.#open = false;
+    for (const { key } of this.#events()) this.#view.rangeCache.reverted(key);
     this.#undo.rollBack(this.#view.heads.active);
     this.#view.records.active.truncate(this.#firstRecord);
     this.#view.revision = this.revision - 1;

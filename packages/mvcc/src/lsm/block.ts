@@ -1,5 +1,5 @@
 /**
- * A block holds sorted entries with prefix-compressed keys. Read next: `run.ts`, `tree.ts`,
+ * A block holds sorted entries with prefix-compressed keys. Read next: `run.ts`, `tree.ts`, `merge.ts`,
  * `merge-policy.ts`.
  *
  *   entry    varint bytes shared with the previous key, varint length of the rest, the rest,
@@ -29,6 +29,8 @@ const readInt32 = (bytes: Uint8Array, at: number): number =>
 export class Entry {
   key: Uint8Array = new Uint8Array(64);
   keyLength = 0;
+  /** After `stepTo`: the length of the prefix that the key has in common with the one before. */
+  shared = 0;
   /** False for a deletion marker. */
   present = false;
   /** What the entry adds to the number of keys in the older runs: -1, 0 or 1. */
@@ -37,6 +39,7 @@ export class Entry {
   valueStart = 0;
   valueEnd = 0;
   #words = new DataView(this.key.buffer);
+  #borrowed: Uint8Array = EMPTY;
 
   /** Keeps the first `kept` bytes of the key and appends `source[start, end)`. */
   setKey(source: Uint8Array, start = 0, end = source.length, kept = 0): void {
@@ -44,27 +47,38 @@ export class Entry {
     if (this.keyLength > this.key.length) {
       this.key = grown(this.key, this.keyLength + 64);
       this.#words = new DataView(this.key.buffer);
+      this.#borrowed = EMPTY;
     }
     copyInto(this.key, kept, source, start, end);
   }
 
-  copyKey(): Uint8Array {
-    const copy = new Uint8Array(this.keyLength);
-    copyInto(copy, 0, this.key, 0, this.keyLength);
-    return copy;
+  /** Like `setKey`, and sets `shared`. */
+  stepTo(source: Uint8Array, start: number, end: number, kept: number): void {
+    const { key, keyLength } = this;
+    let shared = kept;
+    let at = start;
+    for (; at < end && shared < keyLength && source[at] === key[shared]; at++) shared++;
+    this.shared = shared;
+    this.setKey(source, at, end, shared);
   }
 
-  /** Length of the prefix that both keys have in common. */
-  sharedWith(other: Entry): number {
+  /** A view of the key, valid until that changes. */
+  borrowKey(): Uint8Array {
+    if (this.#borrowed.length !== this.keyLength) this.#borrowed = this.key.subarray(0, this.keyLength);
+    return this.#borrowed;
+  }
+
+  /** Length of the prefix that both keys have in common, known to be at least `from`. */
+  sharedWith(other: Entry, from = 0): number {
     const shorter = Math.min(this.keyLength, other.keyLength);
-    let at = 0;
+    let at = from;
     while (at + 4 <= shorter && this.#words.getInt32(at, true) === other.#words.getInt32(at, true)) at += 4;
     while (at < shorter && this.key[at] === other.key[at]) at++;
     return at;
   }
 
-  compare(other: Entry): number {
-    const at = this.sharedWith(other);
+  /** The order of two keys whose common prefix ends at `at`. */
+  compareAt(other: Entry, at: number): number {
     if (at < this.keyLength && at < other.keyLength) return this.key[at]! - other.key[at]!;
     return this.keyLength - other.keyLength;
   }
@@ -180,7 +194,7 @@ export class BlockCursor extends Entry {
     if (this.#next >= this.#end) return false;
     const shared = readVarint(this.bytes, this.#next);
     const rest = readVarint(this.bytes, varintEnd);
-    this.setKey(this.bytes, varintEnd, varintEnd + rest, shared);
+    this.stepTo(this.bytes, varintEnd, varintEnd + rest, shared);
     this.#readValue(varintEnd + rest);
     this.#next = this.valueEnd;
     return true;

@@ -8,6 +8,7 @@ import { compareBytes, copyBytes, EMPTY } from '../bytes.ts';
 import type { RunInfo } from '../format/state.ts';
 import { BlockCursor, BlockWriter, Entry, findRestart, restartCount, restartKey } from './block.ts';
 import { mayContain } from './bloom-filter.ts';
+import type { MergeSource } from './merge.ts';
 import { Part, ROW_BYTES, type RowReader, readPart, readRow } from './rows.ts';
 
 interface Segment {
@@ -20,7 +21,7 @@ interface Segment {
 /** Point reads never overlap, so they share a cursor. */
 const probe = new BlockCursor();
 
-export class Run {
+export class Run implements MergeSource {
   readonly info: RunInfo;
   /** The current entry of the scan. A run has one scan at a time. */
   readonly cursor = new BlockCursor();

@@ -54,14 +54,12 @@ function inBulk(layer: HeadLayer, changes: readonly Change[], expected: number):
 
 function expectSame(loaded: HeadLayer, built: HeadLayer, keys: readonly Uint8Array[]): void {
   const all = (layer: HeadLayer, low: Uint8Array): unknown[] => {
-    const seen: unknown[] = [];
-    layer.scan(low, (entry) => {
+    const entries = [...layer.entriesFrom(low)].flatMap((leaf) => [...leaf]);
+    return entries.slice(0, low.length === 0 ? undefined : 20).map((entry) => {
       const { lease, ...head } = layer.head(entry)!;
       const key = Buffer.from(layer.key(entry)).toString('hex');
-      seen.push(`${key} ${Object.values(head)} ${lease} ${layer.dirty(entry)}`);
-      return seen.length < 20 || low.length === 0;
+      return `${key} ${Object.values(head)} ${lease} ${layer.dirty(entry)}`;
     });
-    return seen;
   };
   const everything = new Uint8Array(0);
   expect(all(loaded, everything)).toEqual(all(built, everything));

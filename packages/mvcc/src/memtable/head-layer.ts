@@ -87,10 +87,11 @@ export class HeadLayer {
 
   /** Makes the next `find` and `head` of these keys faster. */
   prefetchKeys(keys: readonly Uint8Array[]): void {
-    if (this.count >= MIN_PREFETCHED) this.#prefetch(group, this.#keys.guess(keys, group));
+    if (this.count >= MIN_PREFETCHED) this.prefetch(group, this.#keys.guess(keys, group));
   }
 
-  #prefetch(entries: Int32Array, count: number): void {
+  /** Makes reading the first `count` of these entries faster. */
+  prefetch(entries: Int32Array, count: number): void {
     let loaded = 0;
     for (let i = 0; i < count; i++) loaded ^= this.#flags[entries[i]!]!;
     consume(loaded);
@@ -208,7 +209,7 @@ export class HeadLayer {
     const entries = this.#sorted().select(low, Math.min(max, this.count) + 1, this.#flags, FROZEN);
     const count = Math.min(max, entries.length);
     for (let i = 0; i < count; i++) {
-      if (i % GROUP_SIZE === 0) this.#prefetch(entries.subarray(i), Math.min(GROUP_SIZE, count - i));
+      if (i % GROUP_SIZE === 0) this.prefetch(entries.subarray(i), Math.min(GROUP_SIZE, count - i));
       const entry = entries[i]!;
       visit(entry, this.dirty(entry) ? this.#overwritten.get(entry)! : this.head(entry)!);
     }
@@ -273,19 +274,15 @@ export class HeadLayer {
     return this.#rows.read(entry, (flags & TOMBSTONE) !== 0, (flags & RECREATED) !== 0);
   }
 
-  /** Visits entries with keys from `low` on, in order, until `visit` returns false. */
-  scan(low: Uint8Array, visit: (entry: number) => boolean): void {
-    this.#sorted().scan(low, visit);
+  /** See `SortedEntries.from`. */
+  entriesFrom(low: Uint8Array): Generator<Int32Array, undefined> {
+    return this.#sorted().from(low);
   }
 
   /** Bounds around `key` that span about 100 keys of this layer. Null means unbounded. */
   around(key: Uint8Array): { low: Uint8Array | null; high: Uint8Array | null } {
     const { low, high } = this.#sorted().around(key);
     return { low: low === null ? null : this.key(low), high: high === null ? null : this.key(high) };
-  }
-
-  compare(entry: number, key: Uint8Array): number {
-    return this.#keys.compare(entry, key);
   }
 
   /** What this layer adds to the number of live keys in `[low, high)`. */

@@ -18,7 +18,7 @@ function check(keys: readonly Uint8Array[], wanted: readonly Uint8Array[]): void
   const sorted = new SortedEntries(arena, (entry) => deltas[entry]!);
   for (const [at, key] of keys.entries()) {
     // Scan occasionally, so that unsorted tails of all lengths get merged.
-    if (at % 97 === 0) sorted.scan(wanted[at % wanted.length]!, () => false);
+    if (at % 97 === 0) sorted.from(wanted[at % wanted.length]!).next();
     const entry = arena.add(key);
     deltas[entry] = 0;
     sorted.insert(entry, key);
@@ -31,8 +31,7 @@ function check(keys: readonly Uint8Array[], wanted: readonly Uint8Array[]): void
   const from = (low: Uint8Array) => model.filter(({ key }) => compareBytes(key, low) >= 0);
   const sum = (items: typeof model) => items.reduce((total, { entry }) => total + deltas[entry]!, 0);
   for (const key of [...wanted, ...keys.slice(0, 50)]) {
-    const visited: number[] = [];
-    sorted.scan(key, (entry) => visited.push(entry) > 0);
+    const visited = [...sorted.from(key)].flatMap((leaf) => [...leaf]);
     expect(visited).toEqual(from(key).map(({ entry }) => entry));
     expect(sorted.find(key)).toBe(model.find((item) => compareBytes(item.key, key) === 0)?.entry ?? -1);
     expect(sorted.deltaBetween(key, null)).toBe(sum(from(key)));

@@ -93,13 +93,13 @@ export class SortedEntries {
     return this.#keys.compare(entry, key) === 0 ? entry : -1;
   }
 
-  /** Visits entries from `low` on in order until `visit` returns false. */
-  scan(low: Uint8Array, visit: (entry: number) => boolean): void {
+  /** The entries from `low` on, in order, as views of the leaves. They are valid until the next `insert`. */
+  *from(low: Uint8Array): Generator<Int32Array, undefined> {
     let leafIndex = this.#separators.leafOf(low);
     let at = this.#lowerBound(this.#ordered(leafIndex), low);
     for (; leafIndex < this.#leaves.length; leafIndex++, at = 0) {
-      const leaf = this.#ordered(leafIndex);
-      for (; at < leaf.count; at++) if (!visit(leaf.entries[at]!)) return;
+      const { entries, count } = this.#ordered(leafIndex);
+      if (at < count) yield entries.subarray(at, count);
     }
   }
 

@@ -1,5 +1,8 @@
-/** Builds a range cache entry for a span, or for its first part if it is too large. */
-import type { HeadScan } from '../read/heads.ts';
+/** Builds range cache entries: from the store, or from an older entry and the changes since. */
+import { compareBytes, equalBytes } from '../bytes.ts';
+import { readVarint, varintEnd } from '../format/varint.ts';
+import type { Records } from '../read/records.ts';
+import { recordFromFrame, type StoredRecord } from '../read/stored-record.ts';
 import type { ReadView } from '../read/view.ts';
 import { EncodedRange } from './encoded-range.ts';
 import { PageBuilder } from './page-builder.ts';
@@ -7,43 +10,96 @@ import { PageBuilder } from './page-builder.ts';
 /** An entry ends with the record that exceeds this size. */
 const MAX_BYTES = 256 << 10;
 /** Bounds the work, since a span may hold any number of deleted keys. */
-const MAX_SCANS = 32;
+const MAX_VISITED = 2_048;
+/** An entry that patches have made this many times too large is built anew, which splits its span. */
+const MAX_GROWTH = 2;
 
-const scratch = Buffer.allocUnsafeSlow(MAX_BYTES);
+/** The revision of a put or a delete. */
+export interface Change {
+  readonly main: number;
+  readonly sub: number;
+}
 
-/** Encodes up to `maxKeys` current records of `[from, to)`. `end` is where it stopped, if before `to`. */
+const scratch = new Uint8Array(MAX_BYTES);
+
+/**
+ * Encodes up to `maxKeys` current records of `[from, to)`. `end` is where it stopped, if before `to`. They
+ * are the same at every readable revision from `since` on.
+ * @param isForPast whether to find the lowest `since`, for which deleted keys have to be visited too
+ */
 export function encodeRange(
   view: ReadView,
   from: Uint8Array,
   to: Uint8Array | null,
   maxKeys: number,
-): { encoded: EncodedRange; end: Uint8Array | null } {
+  isForPast = false,
+): { encoded: EncodedRange; end: Uint8Array | null; since: number } {
   const page = new PageBuilder(scratch);
-  const starts: number[] = [];
-  const take = (bytes: Uint8Array, start: number, end: number): void => {
-    starts.push(page.bytes);
-    page.record(bytes, start, end);
-  };
-  let at: Uint8Array | null = from;
-  for (let scans = 0; at !== null && starts.length < maxKeys && page.bytes < MAX_BYTES; scans++) {
-    if (scans === MAX_SCANS) break;
-    const { items, next }: HeadScan = view.heads.scan(at, to, false, maxKeys - starts.length);
-    at = next;
-    for (const { key, head } of items) {
-      if (page.bytes >= MAX_BYTES) {
-        at = key;
-        break;
-      }
-      view.peekVersion(head, view.revision, take);
-    }
+  const take = page.record.bind(page);
+  let count = 0;
+  let since = isForPast ? 0 : view.revision;
+  let visited = 0;
+  const end = view.heads.walk(from, to, isForPast, (head) => {
+    if (count === maxKeys || page.bytes >= MAX_BYTES || ++visited > MAX_VISITED) return false;
+    since = Math.max(since, head.main);
+    if (view.peekVersion(head, view.revision, take)) count++;
+    return true;
+  });
+  return { encoded: toEntry(page), end, since };
+}
+
+/**
+ * A copy of `old` with `changes`, which are in revision order.
+ * @returns null if it would be too large, or if compaction has removed one of them
+ */
+export function patchRange(
+  old: EncodedRange,
+  changes: readonly Change[],
+  records: Records,
+  maxKeys: number,
+): EncodedRange | null {
+  const patches = readPatches(changes, records);
+  if (patches === null) return null;
+  const page = new PageBuilder(scratch);
+  let kept = 0;
+  for (const { key, record } of patches) {
+    const at = old.lowerBound(key);
+    if (at > kept) page.share(old.slice(kept, at));
+    if (!record.tombstone) page.record(record.encoded, 0, record.encoded.length);
+    kept = at < old.count && equalBytes(old.key(at), key) ? at + 1 : at;
   }
-  starts.push(page.bytes);
-  // Copy into one exactly sized buffer, since the entry is long-lived.
+  page.share(old.slice(kept, old.count));
+  if (page.bytes > MAX_GROWTH * MAX_BYTES) return null;
+  const patched = toEntry(page);
+  return patched.count > MAX_GROWTH * maxKeys ? null : patched;
+}
+
+/** The last change of each key, in key order. */
+function readPatches(changes: readonly Change[], records: Records) {
+  const patches: { key: Uint8Array; record: StoredRecord }[] = [];
+  let bytes = 0;
+  for (const { main, sub } of changes) {
+    const frame = records.peek(main, sub);
+    if (frame === null) return null;
+    bytes += frame.end - frame.start;
+    if (bytes > MAX_BYTES) return null;
+    const record = recordFromFrame(frame, sub);
+    patches.push({ key: record.key, record });
+  }
+  // The sort is stable.
+  patches.sort((a, b) => compareBytes(a.key, b.key));
+  return patches.filter(({ key }, at) => at + 1 === patches.length || !equalBytes(key, patches[at + 1]!.key));
+}
+
+/** Copies into one exactly sized buffer, since the entry is long-lived. */
+function toEntry(page: PageBuilder): EncodedRange {
   const bytes = new Uint8Array(Buffer.allocUnsafeSlow(page.bytes).buffer);
   let used = 0;
   for (const chunk of page.finish()) {
     bytes.set(chunk, used);
     used += chunk.length;
   }
-  return { encoded: new EncodedRange(bytes, starts), end: at };
+  const starts = [0];
+  for (let at = 0; at < used; starts.push(at)) at = readVarint(bytes, at + 1) + varintEnd;
+  return new EncodedRange(bytes, starts);
 }

@@ -2,33 +2,39 @@
  * A range read that produces response bytes directly, without an object per record.
  *
  * It proceeds span by span (`range-cache.ts`). A cached span contributes a view of its bytes; any other span,
- * or one that changed after the read's revision, is read key by key.
+ * or one whose entry is newer than the read's revision, is read key by key. Keys without values come from the
+ * index alone.
  */
 
 import { compareBytes, EMPTY, equalBytes } from '../bytes.ts';
-import { BATCH_BYTES, RangeScan } from '../read/range-scan.ts';
+import type { HeadEntry } from '../format/head-entry.ts';
+import type { Entry } from '../lsm/block.ts';
+import { RangeScan } from '../read/range-scan.ts';
+import { retainCopy } from '../read/retain.ts';
 import type { ReadView } from '../read/view.ts';
 import type { PageOptions, RangePage } from '../types.ts';
 import { encodeRange } from './encode-range.ts';
 import type { EncodedRange } from './encoded-range.ts';
 import { PageBuilder } from './page-builder.ts';
+import type { Span } from './range-cache.ts';
 
 /** Each takes a fraction of a microsecond, which is not worth a look at the clock. */
 const CACHED_SPANS_PER_BATCH = 32;
+/** A read counts as a list once it has taken this share of a full entry's keys. */
+const LIST_SHARE = 0.25;
 
 export class PageRead extends RangeScan<RangePage> {
   readonly #page = new PageBuilder();
-  #batchBytes = 0;
+  readonly #keysOnly: boolean;
   /** Where the scan probably goes on. Spans may be split or merged between two slices. */
   #nextSpan = 0;
-  /**
-   * The last record taken, if it was cached. Reading a key is a cache miss, so only the final one is read.
-   */
-  #lastRange: EncodedRange | null = null;
-  #lastRecord = 0;
+  #lastSpan: Span | null = null;
+  /** That of the record which reached the limit. */
+  #lastKey: Uint8Array | null = null;
 
   constructor(view: ReadView, options: PageOptions) {
     super(view, options);
+    this.#keysOnly = options.keysOnly === true;
     // Without a limit, the scan visits and counts every key anyway.
     if (options.limit > 0 && this.at !== null) this.#findCount(options.revision);
   }
@@ -43,7 +49,12 @@ export class PageRead extends RangeScan<RangePage> {
     } else this.countFrom(earlier);
   }
 
-  protected readBatch(): void {
+  protected readBatch(at: Uint8Array): void {
+    if (this.#keysOnly) this.#copy(at, this.high);
+    else this.#readSpans();
+  }
+
+  #readSpans(): void {
     for (let spans = 0; spans < CACHED_SPANS_PER_BATCH && !this.isComplete; spans++) {
       if (!this.#readSpan(this.at!)) return;
     }
@@ -55,24 +66,32 @@ export class PageRead extends RangeScan<RangePage> {
     let index = rangeCache.startsAt(this.#nextSpan, at) ? this.#nextSpan : rangeCache.find(at);
     // Split even if the span has changed, so that writes elsewhere in it do not keep the next list out too.
     if (!rangeCache.span(index).cacheable) index = this.#split(index, at);
-    // The cache only applies if the span has not changed since the read's revision.
-    if (rangeCache.span(index).changedAt <= this.revision || this.revision === this.view.revision) {
-      const span = rangeCache.span(index);
-      if (rangeCache.recordRead(span)) {
-        const made = encodeRange(this.view, rangeCache.from(index), rangeCache.to(index), rangeCache.maxKeys);
-        rangeCache.store(index, made.encoded, made.end);
-        // The span was split and may now end before `at`.
-        if (made.end !== null && compareBytes(made.end, at) <= 0) return false;
-        this.#readCached(made.encoded, at, index);
-        return false;
-      }
-      if (span.encoded !== null) {
-        this.#readCached(span.encoded, at, index);
-        return true;
-      }
-    }
-    this.#copy(at, this.#least(rangeCache.to(index)));
-    return false;
+    const span = rangeCache.span(index);
+    const cached = span.encoded;
+    // A large span takes several batches, which must not count as several reads.
+    if (span !== this.#lastSpan && rangeCache.recordRead(span) && !this.#encode(index, at)) return false;
+    this.#lastSpan = span;
+    const encoded = rangeCache.entryAt(span, this.revision, this.view.records);
+    if (encoded === null) this.#copy(at, this.#least(rangeCache.to(index)));
+    else this.#readCached(encoded, at, index);
+    if (this.taken >= LIST_SHARE * rangeCache.maxKeys) rangeCache.recordList(span);
+    return encoded !== null && encoded === cached;
+  }
+
+  /** Caches a span, which may split it. Returns whether it still holds `at`. */
+  #encode(index: number, at: Uint8Array): boolean {
+    const { view } = this;
+    const cache = view.rangeCache;
+    const isForPast = this.revision < cache.span(index).changedAt;
+    const { encoded, end, since } = encodeRange(
+      view,
+      cache.from(index),
+      cache.to(index),
+      cache.maxKeys,
+      isForPast,
+    );
+    cache.store(index, encoded, end, since);
+    return end === null || compareBytes(at, end) < 0;
   }
 
   #split(index: number, at: Uint8Array): number {
@@ -98,8 +117,7 @@ export class PageRead extends RangeScan<RangePage> {
     if (taken > 0) {
       this.#page.share(encoded.slice(first, first + taken));
       this.taken += taken;
-      this.#lastRange = encoded;
-      this.#lastRecord = first + taken - 1;
+      if (this.taken === this.limit) this.#lastKey = encoded.key(first + taken - 1);
     }
     this.counted += end - first;
     this.at = goesOn ? to : null;
@@ -107,43 +125,35 @@ export class PageRead extends RangeScan<RangePage> {
 
   /** Reads one batch of `[at, high)` from the store. */
   #copy(at: Uint8Array, high: Uint8Array | null): void {
-    const { items, next } = this.scanHeads(at, high);
-    this.#batchBytes = 0;
-    for (const { key, head } of items) {
-      if (this.#batchBytes >= BATCH_BYTES) {
-        this.at = key;
-        return;
-      }
-      if (this.taken >= this.limit) {
-        if (this.knownCount !== -1) return;
-        if (this.view.existsAt(head, this.revision)) this.counted++;
-        continue;
-      }
-      if (!this.view.peekVersion(head, this.revision, this.#take)) continue;
-      this.counted++;
-      this.taken++;
-      this.lastKey = key;
-      this.#lastRange = null;
-    }
     // Continue with the next span, unless this was the end of the range.
-    this.at = next ?? (high === this.high ? null : high);
+    this.at = this.scanBatch(at, high) ?? (high === this.high ? null : high);
   }
 
-  readonly #take = (bytes: Uint8Array, start: number, end: number): void => {
-    this.#batchBytes += this.#page.record(bytes, start, end);
+  protected take(head: HeadEntry, entry: Entry): boolean {
+    if (this.#keysOnly) {
+      const record = this.view.versionAt(head, this.revision);
+      if (record === null) return false;
+      this.#page.recordWithoutValue(entry.borrowKey(), record);
+    } else if (!this.view.peekVersion(head, this.revision, this.#append)) return false;
+    if (++this.taken === this.limit) this.#lastKey = retainCopy(entry.borrowKey());
+    return true;
+  }
+
+  readonly #append = (bytes: Uint8Array, start: number, end: number): void => {
+    this.#page.record(bytes, start, end);
+    this.loaded(end - start);
   };
 
   protected result(count: number): RangePage {
     const left = count - this.taken;
-    if (left > 0 && this.taken > 0) {
-      const lastKey = this.#lastRange?.key(this.#lastRecord) ?? this.lastKey!;
-      this.view.pages.remember(this.revision, lastKey, this.high, left);
-    }
+    const lastKey = left > 0 ? this.#lastKey : null;
+    if (lastKey !== null) this.view.pages.remember(this.revision, lastKey, this.high, left);
     const { bytes } = this.#page;
     return {
       chunks: this.#page.finish(),
       bytes,
       records: this.taken,
+      lastKey,
       count,
       revision: this.now,
     };

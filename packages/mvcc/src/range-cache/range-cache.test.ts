@@ -62,8 +62,8 @@ test('a change drops the encoded range of its span and of no other', () => {
   const rangeCache = new RangeCache(1 << 20, 256, 5);
   cacheable(rangeCache, 'a', 'm');
   cacheable(rangeCache, 'm', 'p');
-  rangeCache.store(rangeCache.find(bytes('a')), encodedOf('a'), null);
-  rangeCache.store(rangeCache.find(bytes('n')), encodedOf('n'), null);
+  rangeCache.store(rangeCache.find(bytes('a')), encodedOf('a'), null, 5);
+  rangeCache.store(rangeCache.find(bytes('n')), encodedOf('n'), null, 5);
   rangeCache.changed(bytes('b'), 6);
   expect(rangeCache.span(rangeCache.find(bytes('a')))).toMatchObject({
     encoded: null,
@@ -92,12 +92,12 @@ test('the encoded range used longest ago goes first, unless it is read more ofte
   for (const key of ['a', 'b', 'c']) cacheable(rangeCache, key, `${key}z`);
   for (const key of ['a', 'b']) {
     expect(read(rangeCache, key, 3)).toBe(true);
-    rangeCache.store(rangeCache.find(bytes(key)), encodedOf(key, 1000), null);
+    rangeCache.store(rangeCache.find(bytes(key)), encodedOf(key, 1000), null, 5);
   }
   // "a" was used longest ago, and as often as "c" is read now.
   expect(read(rangeCache, 'c', 3)).toBe(false);
   expect(read(rangeCache, 'c', 1)).toBe(true);
-  rangeCache.store(rangeCache.find(bytes('c')), encodedOf('c', 1000), null);
+  rangeCache.store(rangeCache.find(bytes('c')), encodedOf('c', 1000), null, 5);
   expect(['a', 'b', 'c'].map((key) => rangeCache.span(rangeCache.find(bytes(key))).encoded !== null)).toEqual(
     [false, true, true],
   );
@@ -109,7 +109,7 @@ test.each([
   { reread: ['a', 'b'], kept: ['b', 'c'] },
 ])('a new encoded range leaves $kept if $reread were read again', ({ reread, kept }) => {
   const rangeCache = new RangeCache(2 * encodedOf('a').size, 256, 5);
-  const store = (key: string) => rangeCache.store(rangeCache.find(bytes(key)), encodedOf(key), null);
+  const store = (key: string) => rangeCache.store(rangeCache.find(bytes(key)), encodedOf(key), null, 5);
   const keys = ['a', 'b', 'c'];
   for (const key of keys) cacheable(rangeCache, key, `${key}z`);
   store('a');
@@ -124,7 +124,7 @@ test('what nobody reads any more loses its place after a while', () => {
   const rangeCache = new RangeCache(size, 256, 5);
   for (const key of ['a', 'b']) cacheable(rangeCache, key, `${key}z`);
   read(rangeCache, 'a', 500);
-  rangeCache.store(rangeCache.find(bytes('a')), encodedOf('a', 1000), null);
+  rangeCache.store(rangeCache.find(bytes('a')), encodedOf('a', 1000), null, 5);
   let reads = 1;
   while (!read(rangeCache, 'b', 1)) expect(++reads).toBeLessThan(200);
   expect(reads).toBeGreaterThan(10);
@@ -133,7 +133,7 @@ test('what nobody reads any more loses its place after a while', () => {
 test('an encoded range that is larger than all may be is not kept', () => {
   const rangeCache = new RangeCache(1000, 256, 5);
   cacheable(rangeCache, 'a', 'b');
-  rangeCache.store(rangeCache.find(bytes('a')), encodedOf('a', 2000), null);
+  rangeCache.store(rangeCache.find(bytes('a')), encodedOf('a', 2000), null, 5);
   expect([rangeCache.count, rangeCache.bytes]).toEqual([0, 0]);
 });
 
@@ -147,7 +147,7 @@ test('the number of spans is bounded, and encoded ranges outlive that spans with
   const rangeCache = new RangeCache(1 << 20, 256, 5);
   const key = (i: number): string => `k${String(i).padStart(6, '0')}`;
   cacheable(rangeCache, 'a', 'b');
-  rangeCache.store(rangeCache.find(bytes('a')), encodedOf('a'), null);
+  rangeCache.store(rangeCache.find(bytes('a')), encodedOf('a'), null, 5);
   let max = 0;
   for (let i = 0; i < 20_000; i++) {
     cacheable(rangeCache, key(i), `${key(i)}~`);

@@ -9,15 +9,19 @@
  * The key space starts as one span, and reads split it on demand at boundaries taken from in-memory indexes
  * (`ReadView.around`). Flushes do not affect the cache.
  *
- * - An entry is always current: a write invalidates its span before any read can see the write.
+ * - An entry holds its span from `encodedAt` until the first of its `changes`. A write joins those or drops
+ *   the entry, before any read can see the write.
  * - A span is unchanged at every revision from `changedAt` on.
- * - A span is cached after `READS_BEFORE_CACHING` reads without a write, so write-heavy spans never are.
+ * - A span is cached after `READS_BEFORE_CACHING` reads. A write resets the count, so write-heavy spans never
+ *   are, unless it is one of the first few after a list: patching costs the next list less than a miss.
  * - Eviction is roughly LRU, but a new entry is admitted only if it has more reads than the one it would
  *   evict.
  */
 
 import { assert } from '../assert.ts';
 import { compareBytes } from '../bytes.ts';
+import type { Records } from '../read/records.ts';
+import { type Change, patchRange } from './encode-range.ts';
 import type { EncodedRange } from './encoded-range.ts';
 import { type LruLinks, LruList } from './lru-list.ts';
 import { SpanBounds } from './span-bounds.ts';
@@ -30,18 +34,37 @@ const MAX_SPANS = 1 << 14;
 const MERGE_AFTER_WRITES = 1 << 14;
 /** After this many rejected admissions, the read count of the LRU entry is halved. */
 const AGE_AFTER_REFUSALS = 16;
+/** The writes that a span tolerates after a list. */
+const MAX_CHANGES = 32;
+/** A patch copies the whole entry, which short reads do not repay. So it counts as this many writes. */
+const PATCH_COST = 8;
 
 export interface Span extends LruLinks<Span> {
   /** Whether a read chose the bounds of this span. Otherwise it is a gap between such spans. */
   cacheable: boolean;
   changedAt: number;
-  /** Reads since the last change. */
   reads: number;
+  /** How many more writes leave `reads` and `encoded` in place. */
+  tolerance: number;
   encoded: EncodedRange | null;
+  encodedAt: number;
+  /** What `encoded` lacks, oldest first. Null if it is current. */
+  changes: Change[] | null;
 }
 
 function newSpan(changedAt: number, reads = 0): Span {
-  return { cacheable: false, changedAt, reads, encoded: null, older: null, newer: null, isReferenced: false };
+  return {
+    cacheable: false,
+    changedAt,
+    reads,
+    tolerance: 0,
+    encoded: null,
+    encodedAt: 0,
+    changes: null,
+    older: null,
+    newer: null,
+    isReferenced: false,
+  };
 }
 
 export class RangeCache {
@@ -108,13 +131,42 @@ export class RangeCache {
     return true;
   }
 
-  /** Invalidates the span of `key`. Harmless if the transaction later aborts. */
-  changed(key: Uint8Array, revision: number): void {
+  /** Notes a write. If its transaction aborts, `reverted` must follow. */
+  changed(key: Uint8Array, main: number, sub = 0): void {
     const span = this.#spans[this.find(key)]!;
-    span.changedAt = revision;
-    span.reads = 0;
-    if (span.encoded !== null) this.#drop(span);
+    span.changedAt = main;
+    if (span.tolerance > 0) {
+      span.tolerance--;
+      if (span.encoded !== null) {
+        span.changes ??= [];
+        span.changes.push({ main, sub });
+      }
+    } else this.#reset(span);
     if (++this.#writesSinceRead % MERGE_AFTER_WRITES === 0) this.#mergeUncached();
+  }
+
+  /** The revision of an aborted write will be used again, so no entry may refer to it. */
+  reverted(key: Uint8Array): void {
+    this.#reset(this.#spans[this.find(key)]!);
+  }
+
+  /** Notes that a read of many keys has visited the span. */
+  recordList(span: Span): void {
+    span.tolerance = MAX_CHANGES - (span.changes?.length ?? 0);
+  }
+
+  /** The span's records at `revision`, or null if the cache does not have them. Entries only move forward. */
+  entryAt(span: Span, revision: number, records: Records): EncodedRange | null {
+    const { encoded, changes } = span;
+    if (encoded === null || revision < span.encodedAt) return null;
+    if (changes === null || revision < changes[0]!.main) return encoded;
+    const due = changes.filter(({ main }) => main <= revision);
+    const patched = patchRange(encoded, due, records, this.maxKeys);
+    this.#drop(span);
+    span.tolerance = Math.max(0, span.tolerance - PATCH_COST);
+    if (patched !== null && this.#keep(span, patched, due.at(-1)!.main) && due.length < changes.length)
+      span.changes = changes.slice(due.length);
+    return patched;
   }
 
   /** Counts a read. Returns whether the span should be cached now. */
@@ -149,16 +201,27 @@ export class RangeCache {
     return true;
   }
 
-  /** Caches a span. If the entry covers it only up to `end`, the span is split there. */
-  store(index: number, encoded: EncodedRange, end: Uint8Array | null): void {
+  /**
+   * Caches a span as it is now. If the entry covers it only up to `end`, the span is split there.
+   * @param since a revision from which on the covered part is unchanged
+   */
+  store(index: number, encoded: EncodedRange, end: Uint8Array | null, since: number): void {
     const span = this.#spans[index]!;
     assert(span.encoded === null, 'a span has one encoded range');
     if (end !== null) this.#insert(index + 1, end, newSpan(span.changedAt, span.reads));
-    if (encoded.size > this.#maxBytes) return;
+    span.changedAt = Math.min(span.changedAt, since);
+    this.#keep(span, encoded, span.changedAt);
+  }
+
+  /** Returns false if the entry is too large. */
+  #keep(span: Span, encoded: EncodedRange, encodedAt: number): boolean {
+    if (encoded.size > this.#maxBytes) return false;
     while (this.#bytes + encoded.size > this.#maxBytes) this.#drop(this.#lru.findVictim()!);
     span.encoded = encoded;
+    span.encodedAt = encodedAt;
     this.#bytes += encoded.size;
     this.#lru.add(span);
+    return true;
   }
 
   /** Evicts all entries. The spans stay. */
@@ -177,9 +240,14 @@ export class RangeCache {
     return false;
   }
 
+  #reset(span: Span): void {
+    span.reads = 0;
+    if (span.encoded !== null) this.#drop(span);
+  }
+
   #drop(span: Span): void {
     this.#bytes -= span.encoded!.size;
-    span.encoded = null;
+    span.encoded = span.changes = null;
     this.#lru.delete(span);
   }
 

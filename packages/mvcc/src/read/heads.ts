@@ -7,13 +7,17 @@
  */
 import { assert } from '../assert.ts';
 import type { BackendReader } from '../backend/backend.ts';
-import { compareBytes, EMPTY, equalBytes, isEmptyRange } from '../bytes.ts';
+import { compareBytes, EMPTY, isEmptyRange } from '../bytes.ts';
 import { type HeadEntry, readHeadEntry } from '../format/head-entry.ts';
 import { prefixEnd } from '../format/key-codec.ts';
 import { type Manifest, readManifest } from '../format/state.ts';
 import { leasePrefix } from '../format/tables.ts';
-import { LsmTree, scanRuns } from '../lsm/tree.ts';
+import type { Entry } from '../lsm/block.ts';
+import { mergeTrees } from '../lsm/merge.ts';
+import { LsmTree } from '../lsm/tree.ts';
 import { HeadLayer } from '../memtable/head-layer.ts';
+import { LayerScratch, LayerSource } from './layer-source.ts';
+import { retain, retainCopy } from './retain.ts';
 
 /** A key with its newest record, as a scan gives it. */
 export interface HeadItem {
@@ -23,7 +27,7 @@ export interface HeadItem {
 
 /** Longer keys count as several towards the size of the cache. */
 const CACHED_KEY_BYTES = 100;
-/** Deletion markers or clean entries that one scan passes before it lets the caller yield. */
+/** Deleted keys that one walk passes before it lets the caller yield. */
 const MAX_SKIPPED = 2_048;
 
 export class Heads {
@@ -34,6 +38,7 @@ export class Heads {
   readonly #live = new LsmTree();
   readonly #deleted = new LsmTree();
   readonly #leased = new LsmTree();
+  readonly #scratch = { active: new LayerScratch(), sealed: new LayerScratch() };
   readonly #cacheBytes: number;
 
   constructor(reader: BackendReader, cacheBytes: number) {
@@ -135,24 +140,44 @@ export class Heads {
   }
 
   /**
-   * Returns the first heads in `[low, high)`.
+   * Visits the heads in `[low, high)`. It stops at one that `visit` refuses, or after many deleted keys.
    * @param deleted include deleted keys
-   * @param max maximum keys to read from each layer and tree
+   * @param visit must not write or start another walk. The entry lends the key during the call.
+   * @returns the key to resume from, or null at the end of the range
    */
-  scan(low: Uint8Array, high: Uint8Array | null, deleted: boolean, max: number): HeadScan {
-    const live = this.#treeSource(this.#live, low, high, max);
-    const until = live.next ?? high;
-    const sources: HeadScan[] = [
-      this.#layerSource(this.active, low, until, max),
-      ...(this.sealed === null ? [] : [this.#layerSource(this.sealed, low, until, max)]),
-      live,
-      ...(deleted ? [this.#treeSource(this.#deleted, low, until, max)] : []),
+  walk(
+    low: Uint8Array,
+    high: Uint8Array | null,
+    deleted: boolean,
+    visit: (head: HeadEntry, entry: Entry) => boolean,
+  ): Uint8Array | null {
+    const trees = [
+      [new LayerSource(this.active, this.#scratch.active)],
+      this.sealed === null ? [] : [new LayerSource(this.sealed, this.#scratch.sealed)],
+      this.#live.runs,
+      deleted ? this.#deleted.runs : [],
     ];
-    // The merged result is complete only up to the earliest point where a source stopped.
     let next: Uint8Array | null = null;
-    for (const { next: end } of sources)
-      if (end !== null && (next === null || compareBytes(end, next) < 0)) next = end;
-    return { items: merge(sources, next, deleted), next };
+    let skipped = 0;
+    mergeTrees(this.reader, trees, low, high, (entry) => {
+      const head = entry.present ? readHeadEntry(entry.bytes, entry.valueStart) : null;
+      const isSkipped = head === null || (head.tombstone && !deleted);
+      if (isSkipped ? ++skipped <= MAX_SKIPPED : visit(head, entry)) return true;
+      next = retainCopy(entry.borrowKey());
+      return false;
+    });
+    return next;
+  }
+
+  /** Collects up to `max` heads of a `walk`, with their keys. */
+  scan(low: Uint8Array, high: Uint8Array | null, deleted: boolean, max: number): HeadScan {
+    const items: HeadItem[] = [];
+    const next = this.walk(low, high, deleted, (head, entry) => {
+      if (items.length === max) return false;
+      items.push({ key: retainCopy(entry.borrowKey()), head });
+      return true;
+    });
+    return { items, next };
   }
 
   /** Bounds around `key` that span a few hundred keys, found without disk access. Null means unbounded. */
@@ -171,8 +196,8 @@ export class Heads {
   leaseKeys(lease: bigint): Uint8Array[] {
     const keys: Uint8Array[] = [];
     const prefix = leasePrefix(lease);
-    scanRuns(this.reader, this.#leased.runs, prefix, prefixEnd(prefix), (entry) => {
-      if (entry.present) keys.push(entry.key.slice(prefix.length, entry.keyLength));
+    mergeTrees(this.reader, [this.#leased.runs], prefix, prefixEnd(prefix), (entry) => {
+      if (entry.present) keys.push(retain(entry.key, prefix.length, entry.keyLength, null));
       return true;
     });
     const attached = keys.filter((key) => !this.active.overrides(key) && !this.sealed?.overrides(key));
@@ -183,77 +208,10 @@ export class Heads {
     this.active.entriesOfLease(lease, (entry) => attached.push(this.active.key(entry)));
     return attached.sort(compareBytes);
   }
-
-  #layerSource(layer: HeadLayer, low: Uint8Array, high: Uint8Array | null, max: number): HeadScan {
-    const items: HeadItem[] = [];
-    let end: Uint8Array | null = null;
-    let skipped = 0;
-    layer.scan(low, (entry) => {
-      if (high !== null && layer.compare(entry, high) >= 0) return false;
-      if (items.length >= max || skipped >= MAX_SKIPPED) {
-        end = layer.key(entry);
-        return false;
-      }
-      if (layer.clean(entry)) skipped++;
-      else items.push({ key: layer.key(entry), head: layer.head(entry)! });
-      return true;
-    });
-    return { items, next: end };
-  }
-
-  #treeSource(tree: LsmTree, low: Uint8Array, high: Uint8Array | null, max: number): HeadScan {
-    const items: HeadItem[] = [];
-    let end: Uint8Array | null = null;
-    let skipped = 0;
-    scanRuns(this.reader, tree.runs, low, high, (entry) => {
-      if (items.length >= max || skipped >= MAX_SKIPPED) {
-        end = entry.copyKey();
-        return false;
-      }
-      if (entry.present)
-        items.push({ key: entry.copyKey(), head: readHeadEntry(entry.bytes, entry.valueStart) });
-      else skipped++;
-      return true;
-    });
-    return { items, next: end };
-  }
 }
 
 export interface HeadScan {
   readonly items: readonly HeadItem[];
   /** The key to resume from, or null at the end of the range. */
   readonly next: Uint8Array | null;
-}
-
-/** One item per key below `end`; an earlier source hides a later one. */
-function merge(sources: readonly HeadScan[], end: Uint8Array | null, deleted: boolean): HeadItem[] {
-  const items = sources.reduce<readonly HeadItem[]>((newer, older) => overlay(newer, older.items), []);
-  const count = end === null ? items.length : lowerBound(items, 0, end);
-  return items.filter(({ head }, at) => at < count && (deleted || !head.tombstone));
-}
-
-function overlay(newer: readonly HeadItem[], older: readonly HeadItem[]): readonly HeadItem[] {
-  if (newer.length === 0) return older;
-  if (older.length === 0) return newer;
-  const merged: HeadItem[] = [];
-  let at = 0;
-  for (const item of newer) {
-    for (const end = lowerBound(older, at, item.key); at < end; at++) merged.push(older[at]!);
-    if (at < older.length && equalBytes(older[at]!.key, item.key)) at++;
-    merged.push(item);
-  }
-  while (at < older.length) merged.push(older[at++]!);
-  return merged;
-}
-
-/** Exponential search for the first item from `from` on whose key is not below `key`. It is mostly near. */
-function lowerBound(items: readonly HeadItem[], from: number, key: Uint8Array): number {
-  let low = from;
-  let high = items.length;
-  while (low < high) {
-    const probe = Math.min(low + (low - from), (low + high) >>> 1);
-    if (compareBytes(items[probe]!.key, key) < 0) low = probe + 1;
-    else high = probe;
-  }
-  return low;
 }

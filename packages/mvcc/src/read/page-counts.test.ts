@@ -85,10 +85,10 @@ test('the next page of a list in the past need not count, also when the page bef
     );
 
   const first = page('k');
-  expect([first.result.count, first.turnCount > 10]).toEqual([2_000, true]);
+  expect([first.result.count, first.turnCount > 2]).toEqual([2_000, true]);
   for (let shown = 10; shown < 2_000; shown += 10) {
     const { result, turnCount } = page(`${keys[shown - 1]}\0`);
-    expect([result.count, turnCount < 3]).toEqual([2_000 - shown, true]);
+    expect([result.count, turnCount === 0]).toEqual([2_000 - shown, true]);
   }
 });
 
@@ -106,7 +106,7 @@ test.each(['range', 'rangePage'] as const)(
       const { result, turnCount } = inTurns<{ count: number }>(turns, (done) =>
         store[method]({ key: bytes(keys[shown]!), end: bytes('l'), revision, limit: 100 }, done),
       );
-      expect([result.count, turnCount < 10]).toEqual([4_000 - shown, shown > 0]);
+      expect([result.count, turnCount < 3]).toEqual([4_000 - shown, shown > 0]);
     }
   },
 );
@@ -123,7 +123,7 @@ test('the last keys of a list are counted themselves, however early a page was r
   expect([result.count, turnCount]).toEqual([10, 0]);
 });
 
-test('a read of one key passes deleted keys in growing batches', () => {
+test('a read of one key passes deleted keys in large batches', () => {
   const keys = numberedKeys(2_000);
   const { store, turns } = storeOfKeys(...keys);
   const transaction = store.begin(store.appliedIndex + 1, 1);
@@ -133,7 +133,7 @@ test('a read of one key passes deleted keys in growing batches', () => {
     store.range({ key: bytes('k'), end: bytes('l'), revision: 0, limit: 1 }, done),
   );
   expect(result.records.map(({ key }) => Buffer.from(key).toString())).toEqual([keys.at(-1)]);
-  expect(turnCount).toBeLessThan(30);
+  expect(turnCount).toBeLessThan(3);
 });
 
 test('bounds of any length are not kept, and the bounds that are kept are copies', () => {

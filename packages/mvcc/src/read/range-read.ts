@@ -5,23 +5,36 @@
  * every key has to be visited, unless an earlier page left the count in `PageCounts`.
  */
 
+import type { HeadEntry } from '../format/head-entry.ts';
+import type { Entry } from '../lsm/block.ts';
 import type { RangeOptions, RangeResult } from '../types.ts';
 import type { PageCounts } from './page-counts.ts';
-import { BATCH_BYTES, RangeScan } from './range-scan.ts';
+import { RangeScan } from './range-scan.ts';
+import { RankedRead } from './ranked-read.ts';
 import { recordWithoutValue, type StoredRecord } from './stored-record.ts';
 import type { ReadView } from './view.ts';
+
+/** @param pages null inside a transaction, whose state may still change or be rolled back */
+export function beginRange(
+  view: ReadView,
+  options: RangeOptions,
+  pages: PageCounts | null,
+): RangeScan<RangeResult> {
+  const isRanked = options.rankBy !== undefined && options.limit > 0 && options.countOnly !== true;
+  return isRanked ? new RankedRead(view, options) : new RangeRead(view, options, pages);
+}
 
 /**
  * Reads a whole range without yielding. A single key, which most requests ask for, needs no scan.
  * @throws CompactedError, FutureRevisionError
  */
 export function readAtOnce(view: ReadView, options: RangeOptions, pages: PageCounts | null): RangeResult {
-  if (options.end !== null) return new RangeRead(view, options, pages).step(() => 0, 1)!;
+  if (options.end !== null) return beginRange(view, options, pages).step(() => 0, 1)!;
   const revision = options.revision <= 0 ? view.revision : options.revision;
   view.checkReadable(revision);
   const record = view.get(options.key, revision);
-  const records =
-    record === null || options.countOnly === true ? [] : [project(options.key, record, options)];
+  const isLeftOut = record === null || options.countOnly === true || options.filter?.(record) === false;
+  const records = isLeftOut ? [] : [project(options.key, record, options)];
   return { records, count: record === null ? 0 : 1, revision: view.revision };
 }
 
@@ -29,15 +42,12 @@ function project(key: Uint8Array, record: StoredRecord, { keysOnly }: RangeOptio
   return keysOnly === true ? recordWithoutValue(key, record) : record;
 }
 
-export class RangeRead extends RangeScan<RangeResult> {
+class RangeRead extends RangeScan<RangeResult> {
   readonly #options: RangeOptions;
   readonly #pages: PageCounts | null;
   readonly #records: StoredRecord[] = [];
-  /** The key before `lastKey`. */
-  #keyBefore: Uint8Array | null = null;
 
-  /** @param pages null inside a transaction, whose state may still change or be rolled back */
-  constructor(view: ReadView, options: RangeOptions, pages: PageCounts | null = view.pages) {
+  constructor(view: ReadView, options: RangeOptions, pages: PageCounts | null) {
     super(view, options);
     this.#options = options;
     this.#pages = pages;
@@ -48,36 +58,26 @@ export class RangeRead extends RangeScan<RangeResult> {
   }
 
   protected readBatch(at: Uint8Array): void {
-    const { items, next } = this.scanHeads(at, this.high);
-    this.at = next;
-    let batchBytes = 0;
-    for (const { key, head } of items) {
-      if (batchBytes >= BATCH_BYTES) {
-        this.at = key;
-        return;
-      }
-      const full = this.taken >= this.limit;
-      if (full && this.knownCount !== -1) return;
-      const record = this.view.versionAt(head, this.revision);
-      if (record === null) continue;
-      this.counted++;
-      if (full) continue;
-      this.#keyBefore = this.lastKey;
-      this.lastKey = key;
-      const projected = project(key, record, this.#options);
-      // This also loads the lazy bytes, which is required because the result may be used in a later turn.
-      batchBytes += projected.encoded.length;
-      this.taken = this.#records.push(projected);
-    }
+    this.at = this.scanBatch(at, this.high);
+  }
+
+  protected take(head: HeadEntry, entry: Entry): boolean {
+    const record = this.view.versionAt(head, this.revision);
+    if (record === null) return false;
+    const { filter, keysOnly = false } = this.#options;
+    if (filter?.(record) === false) return true;
+    // This also loads the lazy bytes, which is required because the result may be used in a later turn.
+    if (!keysOnly) this.loaded(record.encoded.length);
+    this.taken = this.#records.push(keysOnly ? recordWithoutValue(entry.borrowKey(), record) : record);
+    return true;
   }
 
   protected result(count: number): RangeResult {
     const left = count - this.taken;
-    if (left > 0 && this.lastKey !== null && this.taken === this.limit) {
-      this.#pages?.remember(this.revision, this.lastKey, this.high, left);
+    if (left > 0 && this.#options.filter === undefined) {
       // A caller that reads one extra key to detect further pages starts the next page at that key.
-      if (this.#keyBefore !== null)
-        this.#pages?.remember(this.revision, this.#keyBefore, this.high, left + 1);
+      for (const [extra, { key }] of this.#records.slice(-2).reverse().entries())
+        this.#pages?.remember(this.revision, key, this.high, left + extra);
     }
     return { records: this.#records, count, revision: this.now };
   }

@@ -1,17 +1,15 @@
-/**
- * The state and the loop shared by both kinds of range read: records (`RangeRead`) and bytes (`PageRead`).
- */
+/** The state and the loop shared by `RangeRead`, `RankedRead` and `PageRead`. */
 import { isEmptyRange, successor } from '../bytes.ts';
+import type { HeadEntry } from '../format/head-entry.ts';
+import type { Entry } from '../lsm/block.ts';
 import { CompactedError, type KeyRange, type PageOptions } from '../types.ts';
-import type { HeadScan } from './heads.ts';
 import type { Remainder } from './page-counts.ts';
 import type { ReadView } from './view.ts';
 
-/** Keys and value bytes read between clock checks. */
-const BATCH_KEYS = 128;
-export const BATCH_BYTES = 1 << 20;
-
-const NO_HEADS: HeadScan = { items: [], next: null };
+/** The work between clock checks, in bytes of records. Finding a head or a record counts as bytes too. */
+const BATCH_COST = 1 << 20;
+const HEAD_COST = 2 << 10;
+const LOOKUP_COST = 6 << 10;
 
 /** The exclusive upper bound of a request's range, or null if it has none. */
 export function upperBound({ key, end }: KeyRange): Uint8Array | null {
@@ -32,12 +30,11 @@ export abstract class RangeScan<T> {
   /** Number of keys in the range, or -1 if the scan has to count them in `counted`. */
   protected knownCount = -1;
   protected counted = 0;
-  protected lastKey: Uint8Array | null = null;
   /** Where the scan resumes; null at the end. */
   protected at: Uint8Array | null;
   /** What an earlier page has counted. Its start is moved up to `low`, which gives `knownCount`. */
   #earlier: Remainder | null = null;
-  #leastBatchKeys = 1;
+  #cost = 0;
 
   /** @throws CompactedError, FutureRevisionError */
   constructor(view: ReadView, options: PageOptions) {
@@ -81,26 +78,49 @@ export abstract class RangeScan<T> {
     if (between === 0 || between < heads.count(this.low, this.high)) this.#earlier = earlier;
   }
 
-  #countTowardsLow({ low, left }: Remainder): void {
-    const { items, next } = isEmptyRange(low, this.low) ? NO_HEADS : this.#scan(low, this.low, BATCH_KEYS);
-    const passed = items.filter(({ head }) => this.view.existsAt(head, this.revision)).length;
-    this.#earlier = next === null ? null : { low: next, left: left - passed };
-    if (next === null) this.knownCount = left - passed;
+  #countTowardsLow(earlier: Remainder): void {
+    let { left } = earlier;
+    this.#cost = 0;
+    const next = this.view.heads.walk(earlier.low, this.low, this.#isPast, (head) => {
+      if (!this.#admits(head)) return false;
+      if (this.view.existsAt(head, this.revision)) left--;
+      return true;
+    });
+    this.#earlier = next === null ? null : { low: next, left };
+    if (next === null) this.knownCount = left;
   }
 
-  /** The next batch of heads. Deleted keys use up a batch too, so batches grow until the page is full. */
-  protected scanHeads(at: Uint8Array, high: Uint8Array | null): HeadScan {
-    const missing = this.knownCount === -1 ? BATCH_KEYS : this.limit - this.taken;
-    const max = Math.min(BATCH_KEYS, Math.max(missing, this.#leastBatchKeys));
-    this.#leastBatchKeys = Math.min(BATCH_KEYS, 2 * this.#leastBatchKeys);
-    return this.#scan(at, high, max);
+  /** Takes and counts one batch of `[at, high)`. Returns the key to resume from, or null at `high`. */
+  protected scanBatch(at: Uint8Array, high: Uint8Array | null): Uint8Array | null {
+    this.#cost = 0;
+    return this.view.heads.walk(at, high, this.#isPast, (head, entry) => {
+      if (this.isComplete || !this.#admits(head)) return false;
+      const exists =
+        this.taken < this.limit ? this.take(head, entry) : this.view.existsAt(head, this.revision);
+      if (exists) this.counted++;
+      return true;
+    });
   }
 
   /** A read of the past needs deleted keys too. */
-  #scan(low: Uint8Array, high: Uint8Array | null, max: number): HeadScan {
-    return this.view.heads.scan(low, high, this.revision !== this.view.revision, max);
+  get #isPast(): boolean {
+    return this.revision !== this.view.revision;
   }
 
+  /** Whether the batch has room for another key. */
+  #admits(head: HeadEntry): boolean {
+    if (this.#cost >= BATCH_COST) return false;
+    this.#cost += head.main > this.revision ? HEAD_COST + LOOKUP_COST : HEAD_COST;
+    return true;
+  }
+
+  /** Charges the batch for a record that was read from the log. */
+  protected loaded(bytes: number): void {
+    this.#cost += LOOKUP_COST + bytes;
+  }
+
+  /** Offers a key for the result. Returns whether it existed at the read's revision. */
+  protected abstract take(head: HeadEntry, entry: Entry): boolean;
   protected abstract readBatch(at: Uint8Array): void;
   protected abstract result(count: number): T;
 }

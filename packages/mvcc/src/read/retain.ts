@@ -12,6 +12,27 @@ let slab = EMPTY;
 let memory = slab.buffer;
 let used = 0;
 
+function makeRoom(length: number): void {
+  if (slab.length - used >= length) return;
+  slab = new Uint8Array(SLAB_BYTES);
+  memory = slab.buffer;
+  used = 0;
+}
+
+/**
+ * Like `new Uint8Array(length)`, which calls malloc above 64 bytes. The result keeps its whole slab alive.
+ */
+export function allocate(length: number): Uint8Array {
+  if (length > MAX_SHARED_BYTES) return new Uint8Array(length);
+  makeRoom(length);
+  used += length;
+  return new Uint8Array(memory, used - length, length);
+}
+
+export function retainCopy(bytes: Uint8Array): Uint8Array {
+  return retain(bytes, 0, bytes.length, null);
+}
+
 /** Returns `bytes[start, end)` in memory that stays valid. */
 export function retain(
   bytes: Uint8Array,
@@ -25,11 +46,7 @@ export function retain(
   }
   const length = end - start;
   if (length > MAX_SHARED_BYTES) return copyBytes(bytes.subarray(start, end));
-  if (slab.length - used < length) {
-    slab = new Uint8Array(SLAB_BYTES);
-    memory = slab.buffer;
-    used = 0;
-  }
+  makeRoom(length);
   // Taking a record's header along is cheaper than making a view without it.
   const isWhole = end === bytes.length && start <= MAX_HEADER_BYTES && end <= slab.length - used;
   if (isWhole) slab.set(bytes, used);

@@ -9,7 +9,7 @@ import { KeyValueParts, keyValueBytes, readKeyValue, writeKeyValue } from '../fo
 import { RecordHeader, readRecordHeader } from '../format/log-record.ts';
 import type { KeyRecord } from '../types.ts';
 import type { Records } from './records.ts';
-import { retain } from './retain.ts';
+import { allocate, retain } from './retain.ts';
 
 /** The bytes of one record of `log`: `[start, end)` of `bytes`. Valid until the next read; see `retain`. */
 export interface RecordFrame {
@@ -96,7 +96,7 @@ export function recordFromHead(head: HeadEntry, source: Records): StoredRecord {
 /** Encodes a record without its value, for keys-only reads. Does not read the log. */
 export function recordWithoutValue(key: Uint8Array, record: StoredRecord): StoredRecord {
   const { modRevision: main, createRevision, version, lease } = record;
-  const encoded = new Uint8Array(keyValueBytes(key.length, createRevision, main, version, 0, lease));
+  const encoded = allocate(keyValueBytes(key.length, createRevision, main, version, 0, lease));
   writeKeyValue(encoded, 0, key, createRevision, main, version, EMPTY, lease);
   return new StoredRecord(main, record.sub, record, false, null, encoded);
 }

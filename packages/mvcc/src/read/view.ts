@@ -70,9 +70,10 @@ export class ReadView {
     return record.tombstone ? null : record;
   }
 
-  /** Like `versionAt`, but reads no record unless the key has changed since. */
+  /** Like `versionAt`, but reads no record unless the key has been deleted since. */
   existsAt(head: HeadEntry, revision: number): boolean {
-    return head.main <= revision ? !head.tombstone : this.peekVersion(head, revision, () => {});
+    if (head.main <= revision) return !head.tombstone;
+    return (!head.tombstone && head.createRevision <= revision) || this.peekVersion(head, revision, () => {});
   }
 
   /** Like `versionAt`, but lends the `KeyValue` bytes to `visit`. Returns whether the key existed. */

@@ -3,7 +3,6 @@
  * holds, so a merge resumes after a crash, and replaying the steps on a copy of the file gives the same runs.
  */
 import type { BackendTransaction } from '../backend/backend.ts';
-import { concat } from '../bytes.ts';
 import { readHeadEntry } from '../format/head-entry.ts';
 import {
   type Manifest,
@@ -17,10 +16,12 @@ import {
 } from '../format/state.ts';
 import { leasePrefix } from '../format/tables.ts';
 import { BlockCursor, Entry } from '../lsm/block.ts';
+import { mergeTrees } from '../lsm/merge.ts';
 import { planMerge } from '../lsm/merge-policy.ts';
 import { removeRows } from '../lsm/rows.ts';
 import { emptyRun, SegmentWriter } from '../lsm/segment-writer.ts';
-import { LsmTree, scanRuns } from '../lsm/tree.ts';
+import { LsmTree } from '../lsm/tree.ts';
+import { retainCopy } from '../read/retain.ts';
 
 /** Bounds the dirty pages of a merge step when keys are long. */
 const MERGE_SLICE_BYTES = 1 << 20;
@@ -110,9 +111,9 @@ export class IndexWriter {
     const maxBytes = output.bytes + MERGE_SLICE_BYTES;
     let keys = 0;
     let ended = true;
-    scanRuns(transaction, runs, new Uint8Array(Buffer.from(merge.from, 'hex')), null, (entry) => {
+    mergeTrees(transaction, [runs], new Uint8Array(Buffer.from(merge.from, 'hex')), null, (entry) => {
       if (++keys > maxKeys || output.bytes >= maxBytes) {
-        merge.from = Buffer.from(entry.copyKey()).toString('hex');
+        merge.from = Buffer.from(entry.borrowKey()).toString('hex');
         ended = false;
         return false;
       }
@@ -141,7 +142,7 @@ export class IndexWriter {
   #storedLease(transaction: BackendTransaction, entry: Entry): bigint {
     const isNew = entry.delta === Number(entry.present);
     if (isNew || this.#trees.leased.runs.length === 0) return 0n;
-    return headOf(this.#trees.live.get(transaction, entry.key.subarray(0, entry.keyLength))!).lease;
+    return headOf(this.#trees.live.get(transaction, entry.borrowKey())!).lease;
   }
 }
 
@@ -169,7 +170,7 @@ class LeaseChanges {
 
   note(entry: Entry, before: bigint, after: bigint): void {
     if (before === after) return;
-    const key = entry.copyKey();
+    const key = retainCopy(entry.borrowKey());
     if (before !== 0n) this.#changes.push({ lease: BigInt.asUintN(64, before), key, joins: false });
     if (after !== 0n) this.#changes.push({ lease: BigInt.asUintN(64, after), key, joins: true });
   }
@@ -178,7 +179,8 @@ class LeaseChanges {
     const entry = new Entry();
     this.#changes.sort((a, b) => Number(a.lease > b.lease) - Number(a.lease < b.lease));
     for (const { lease, key, joins } of this.#changes) {
-      entry.setKey(concat(leasePrefix(lease), key));
+      entry.setKey(leasePrefix(lease));
+      entry.setKey(key, 0, key.length, entry.keyLength);
       entry.present = joins;
       entry.delta = joins ? 1 : -1;
       writer.add(entry);

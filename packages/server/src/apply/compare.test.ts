@@ -7,7 +7,7 @@ const KEYS = 2_001;
 const text = (value: string) => Buffer.from(value);
 
 test.each([null, 0, 999, 1_000, 2_000])(
-  'sem-063 a long range is compared in pages; key %s differs',
+  'sem-063 a long range is compared without loading all of it; key %s differs',
   (odd) => {
     const store = openStore({
       storage: { backend: memoryBackend() },

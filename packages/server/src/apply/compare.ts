@@ -4,7 +4,7 @@
  * A compare on a range must hold for every key; an empty range acts like a missing key (sem-063). A missing
  * key has zero in every number, and any compare of its value is false (sem-062).
  */
-import { type KeyRecord, successor, type WriteTransaction } from '@quorate/mvcc';
+import type { KeyRecord, WriteTransaction } from '@quorate/mvcc';
 import { Compare_CompareResult as Result, Compare_CompareTarget as Target } from '@quorate/proto';
 import type { Compare } from './operations.ts';
 import { keyRange } from './range.ts';
@@ -12,20 +12,21 @@ import { keyRange } from './range.ts';
 /** A write transaction, or the store itself for a read-only txn. */
 export type ReadView = Pick<WriteTransaction, 'get' | 'range'>;
 
-/** Every member evaluates a compare, so one over millions of keys must not load them all at once. */
-const PAGE_KEYS = 1_000;
-
 export function evaluateCompare(transaction: ReadView, compare: Compare): boolean {
   if (compare.rangeEnd.length === 0) return compareRecord(compare, transaction.get(compare.key));
-  const range = keyRange(compare.key, compare.rangeEnd);
-  const keysOnly = compare.target !== Target.VALUE;
-  for (let { key } = range; ; ) {
-    const { records, count } = transaction.range({ ...range, key, revision: 0, limit: PAGE_KEYS, keysOnly });
-    if (count === 0) return compareRecord(compare, null);
-    if (!records.every((record) => compareRecord(compare, record))) return false;
-    if (count <= PAGE_KEYS) return true;
-    key = successor(records.at(-1)!.key);
-  }
+  return compareRange(transaction, compare);
+}
+
+/** Searches for a key that fails, so that a compare over millions of keys holds none of them in memory. */
+function compareRange(transaction: ReadView, compare: Compare): boolean {
+  const { records, count } = transaction.range({
+    ...keyRange(compare.key, compare.rangeEnd),
+    revision: 0,
+    limit: 1,
+    keysOnly: true,
+    filter: (record) => !compareRecord(compare, record),
+  });
+  return count === 0 ? compareRecord(compare, null) : records.length === 0;
 }
 
 function compareRecord(compare: Compare, record: KeyRecord | null): boolean {

@@ -2,7 +2,7 @@
  * Bounds what the ranges of one txn load, since a small txn can ask for the whole store thousands of times.
  * The range that crosses the bound is still read whole, so a txn can read whatever a range alone can.
  */
-import type { KeyRecord } from '@quorate/mvcc';
+import type { RangeOptions, RangePage, RangeResult } from '@quorate/mvcc';
 import type { TooLargeOutcome } from './results.ts';
 
 const MAX_LOADED_BYTES = 512 * 1024 * 1024;
@@ -19,8 +19,14 @@ export class RangeBudget {
     return !this.#hasRefused;
   }
 
-  charge(records: readonly KeyRecord[]): void {
-    for (const record of records) this.#loadedBytes += record.encoded.length + RECORD_OVERHEAD_BYTES;
+  /** The keys that a filter or an order has left out took time, so they count too. */
+  charge({ filter, rankBy }: Pick<RangeOptions, 'filter' | 'rankBy'>, { records, count }: RangeResult): void {
+    this.#loadedBytes += RECORD_OVERHEAD_BYTES * (filter || rankBy ? count : records.length);
+    for (const record of records) this.#loadedBytes += record.encoded.length;
+  }
+
+  chargePage({ bytes, records }: RangePage): void {
+    this.#loadedBytes += bytes + records * RECORD_OVERHEAD_BYTES;
   }
 
   /** Null unless a range was refused. */

@@ -1,9 +1,9 @@
 /**
  * Range semantics, shared by reads and txns: `rangeOptions` says what to read from the store, and
- * `shapeRange` filters, sorts and limits the result.
+ * `shapeRange` sorts and limits the result.
  *
- * The store reads in key order, so another order or a revision filter needs every key first. Otherwise one
- * extra record is read to determine `more` (sem-025, sem-027). A sort target without an order sorts
+ * The store filters, and picks the first few records of any order but that of values. It reads one extra
+ * record to determine `more` (sem-025, sem-027). A sort target without an order sorts
  * ascending, before the limit is applied; etcd differs (`docs/compatibility.md`).
  */
 import type { KeyRange, KeyRecord, PageOptions, RangeOptions, RangeResult } from '@quorate/mvcc';
@@ -17,6 +17,9 @@ import type { RangeOperation } from './operations.ts';
 import type { RangeOutcome } from './results.ts';
 import { inBatches, runToEnd, sortInSteps } from './steps.ts';
 
+/** The store sorts its candidates without yielding. With a higher limit, all records are sorted in steps. */
+const MAX_RANKED = 1_000;
+
 /** An empty `rangeEnd` selects the single key; one zero byte means no upper bound (sem-020, sem-021). */
 export function keyRange(key: Uint8Array, rangeEnd: Uint8Array): KeyRange {
   return { key, end: rangeEnd.length === 0 ? null : rangeEnd };
@@ -28,50 +31,57 @@ export function keyText(key: Uint8Array): string {
 }
 
 export function rangeOptions(request: RangeOperation): RangeOptions {
-  const limit = needsAllKeys(request) || request.limit <= 0 ? 0 : request.limit + 1;
+  const isSorted = !request.countOnly && comparatorOf(request) !== null;
+  const rankBy = isSorted && request.limit <= MAX_RANKED ? rankOf(request) : undefined;
+  const limit = request.limit <= 0 || (isSorted && rankBy === undefined) ? 0 : request.limit + 1;
   const { key, end } = keyRange(request.key, request.rangeEnd);
   return {
     key,
     end,
     revision: request.revision,
     limit,
+    filter: !request.countOnly && isFiltered(request) ? passesFilters.bind(null, request) : undefined,
+    rankBy,
     countOnly: request.countOnly,
     // Values that decide the order must be read, and are dropped afterwards.
     keysOnly: request.keysOnly && request.sortTarget !== SortTarget.VALUE,
   };
 }
 
-/** Whether the response is whole records in key order, which the store can return already encoded. */
+/** Whether the response is all records in key order, which the store can return already encoded. */
 export function isPage(request: RangeOperation): boolean {
-  return request.rangeEnd.length > 0 && !request.keysOnly && !request.countOnly && !needsAllKeys(request);
+  return (
+    request.rangeEnd.length > 0 &&
+    !request.countOnly &&
+    comparatorOf(request) === null &&
+    !isFiltered(request)
+  );
 }
 
 export function rangePageOptions(request: RangeOperation): PageOptions {
   const { key, end } = keyRange(request.key, request.rangeEnd);
-  return { key, end, revision: request.revision, limit: request.limit };
+  return { key, end, revision: request.revision, limit: request.limit, keysOnly: request.keysOnly };
 }
 
-/** Filters, sorts and limits what the store returned. */
+/** Sorts and limits what the store returned. */
 export function* shapeRangeInSteps(
   request: RangeOperation,
   result: RangeResult,
 ): Generator<void, RangeOutcome> {
   let { records } = result;
-  if (isFiltered(request)) {
-    records = yield* inBatches(records, (batch) => batch.filter((record) => passesFilters(request, record)));
-  }
   const comparator = comparatorOf(request);
   if (comparator !== null) records = yield* sortInSteps(records, comparator);
   const more = request.limit > 0 && records.length > request.limit;
   if (more) records = records.slice(0, request.limit);
-  if (request.keysOnly) records = yield* inBatches(records, (batch) => batch.map(withoutValue));
+  if (request.keysOnly && request.sortTarget === SortTarget.VALUE)
+    records = yield* inBatches(records, (batch) => batch.map(withoutValue));
   return { kind: 'range', records, count: result.count, more, revision: result.revision };
 }
 
 export function shapeRange(request: RangeOperation, result: RangeResult): RangeOutcome {
   const { records, count, revision } = result;
   // A plain get has nothing to shape and is too frequent to pay for a generator.
-  if (records.length <= 1 && !request.keysOnly && !isFiltered(request)) {
+  if (records.length <= 1 && !request.keysOnly) {
     return { kind: 'range', records, count, more: false, revision };
   }
   return runToEnd(shapeRangeInSteps(request, result));
@@ -89,10 +99,6 @@ function withoutValue(record: KeyRecord): KeyRecord {
   writer.bigintField(0x30, lease);
   const encoded = writer.buffer.subarray(0, writer.position);
   return { key, createRevision, modRevision, sub, version, lease, tombstone, value: EMPTY_BYTES, encoded };
-}
-
-function needsAllKeys(request: RangeOperation): boolean {
-  return comparatorOf(request) !== null || isFiltered(request);
 }
 
 export function isFiltered(request: RangeOperation): boolean {
@@ -122,6 +128,19 @@ function comparatorOf(request: RangeOperation): ((a: KeyRecord, b: KeyRecord) =>
   if (compare === undefined) return null;
   return descending ? (a, b) => compare(b, a) : compare;
 }
+
+/** The order of `comparatorOf` as a number, if the index alone can tell it. */
+function rankOf({ sortTarget, sortOrder }: RangeOperation): RangeOptions['rankBy'] {
+  const rank = ranks[sortTarget];
+  return rank && sortOrder === SortOrder.DESCEND ? (record, position) => -rank(record, position) : rank;
+}
+
+const ranks: Readonly<Record<number, RangeOptions['rankBy']>> = {
+  [SortTarget.KEY]: (_, position) => position + 1,
+  [SortTarget.VERSION]: (record) => record.version,
+  [SortTarget.CREATE]: (record) => record.createRevision,
+  [SortTarget.MOD]: (record) => record.modRevision,
+};
 
 const comparators: Readonly<Record<number, (a: KeyRecord, b: KeyRecord) => number>> = {
   [SortTarget.KEY]: (a, b) => Buffer.compare(a.key, b.key),

@@ -1,11 +1,13 @@
 /** The outcomes of applying operations. Services encode them as responses. */
-import type { KeyRecord } from '@quorate/mvcc';
+import type { KeyRecord, RangePage } from '@quorate/mvcc';
 import type { V2Outcome } from '../v2/store/operations.ts';
 
 /** Filtered, sorted and limited. `revision` is the store's, for the header. */
 export interface RangeOutcome {
   readonly kind: 'range';
   readonly records: readonly KeyRecord[];
+  /** In place of `records`, if the store gave them in wire format. */
+  readonly page?: RangePage;
   readonly count: number;
   readonly more: boolean;
   readonly revision: number;

@@ -103,8 +103,9 @@ function run(
     switch (step.kind) {
       case 'range': {
         if (!budget?.admit()) break;
-        const result = transaction.range(rangeOptions(step));
-        budget.charge(result.records);
+        const options = rangeOptions(step);
+        const result = transaction.range(options);
+        budget.charge(options, result);
         responses.push({ ...shapeRange(step, result), revision: currentRevision(transaction, before) });
         break;
       }

@@ -6,15 +6,17 @@
  * chunks gives the response of a plain Range.
  */
 import type { StreamCall, StreamHandler } from '@quorate/grpc-server';
-import { type RangeResult, successor } from '@quorate/mvcc';
+import { successor } from '@quorate/mvcc';
+import { sizeDelimited } from '@quorate/proto';
 import type { RangeOperation } from '../../apply/operations.ts';
-import { rangeOptions, shapeRange } from '../../apply/range.ts';
+import type { RangeOutcome } from '../../apply/results.ts';
 import type { Member } from '../../member/member.ts';
 import { checkCall } from '../guard.ts';
 import type { ResponseHeader } from '../header.ts';
 import { failStream, IGNORE, singleRequest } from '../streams.ts';
+import { readOutcome } from './read-outcome.ts';
 import { decodeRangeRequest } from './requests.ts';
-import { encodeRangeStreamResponse } from './responses.ts';
+import { rangeStreamParts } from './responses.ts';
 import { checkRangeStream } from './validate.ts';
 
 const FIRST_CHUNK_KEYS = 10;
@@ -37,7 +39,8 @@ function streamRange(member: Member, header: ResponseHeader, range: RangeOperati
   let chunkKeys = FIRST_CHUNK_KEYS;
   let keysLeft = range.limit > 0 ? range.limit : Number.MAX_SAFE_INTEGER;
   /** The first read fixes the revision and the count for the whole stream. */
-  let first: RangeResult | null = null;
+  let first: Pick<RangeOutcome, 'count' | 'revision'> | null = null;
+  const write = (parts: Uint8Array[]) => call.writeParts?.(parts) ?? call.write(Buffer.concat(parts));
 
   function readChunk(key: Uint8Array): void {
     if (call.cancelled) return;
@@ -47,29 +50,30 @@ function streamRange(member: Member, header: ResponseHeader, range: RangeOperati
     }
     const limit = Math.min(chunkKeys, keysLeft);
     const revision = range.revision > 0 ? range.revision : (first?.revision ?? 0);
-    const chunk = { ...range, key, revision, limit };
-    member.store.range(rangeOptions(chunk), (error, result) => {
+    readOutcome(member.store, { ...range, key, revision, limit }, null, (error, chunk) => {
       if (call.cancelled) return;
       if (error !== null) failStream(call, error);
-      else sendChunk(chunk, result!);
+      else sendChunk(chunk!);
     });
   }
 
-  function sendChunk(chunk: RangeOperation, result: RangeResult): void {
-    first ??= result;
-    const outcome = shapeRange(chunk, { ...first, records: result.records });
-    keysLeft -= outcome.records.length;
-    if (!outcome.more || keysLeft === 0) {
-      call.write(encodeRangeStreamResponse(header, outcome));
+  function sendChunk(chunk: RangeOutcome): void {
+    first ??= { count: chunk.count, revision: chunk.revision };
+    // There is no page for a single key or a count.
+    const { page } = chunk;
+    if (page === undefined || page.lastKey === null || page.records === keysLeft) {
+      write(rangeStreamParts(header, { ...chunk, ...first }));
       call.end();
       return;
     }
-    const message = encodeRangeStreamResponse(null, { ...outcome, more: false, count: 0 });
+    keysLeft -= page.records;
+    const bytes = sizeDelimited(page.bytes);
     const targetBytes = member.limits.maxRequestBytes;
-    if (message.length < targetBytes / 2) chunkKeys *= 2;
-    else if (message.length > targetBytes * 2) chunkKeys = Math.max(1, Math.floor(chunkKeys / 2));
-    const nextKey = successor(outcome.records.at(-1)!.key);
-    if (call.write(message)) member.env.afterPoll(() => readChunk(nextKey));
+    if (bytes < targetBytes / 2) chunkKeys *= 2;
+    else if (bytes > targetBytes * 2) chunkKeys = Math.max(1, Math.floor(chunkKeys / 2));
+    const nextKey = successor(page.lastKey);
+    if (write(rangeStreamParts(null, { ...chunk, more: false, count: 0 })))
+      member.env.afterPoll(() => readChunk(nextKey));
     else call.onDrain(() => readChunk(nextKey));
   }
 

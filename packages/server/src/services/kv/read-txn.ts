@@ -5,11 +5,11 @@
 import { CompactedError, type Store } from '@quorate/mvcc';
 import { evaluateCompare } from '../../apply/compare.ts';
 import type { RangeOperation, TxnOperation, TxnStep } from '../../apply/operations.ts';
-import { rangeOptions, shapeRange } from '../../apply/range.ts';
 import { RangeBudget } from '../../apply/range-budget.ts';
 import type { RangeOutcome, TxnOutcome } from '../../apply/results.ts';
 import { checkRevision } from '../../apply/txn.ts';
 import { ResponseTooLargeError } from '../header.ts';
+import { readOutcome } from './read-outcome.ts';
 
 /** Whether both branches hold only ranges. Any nested txn, even an empty one, counts as a write. */
 export function isReadOnly(operation: TxnOperation): boolean {
@@ -64,11 +64,9 @@ export function readTxn(
       done(new ResponseTooLargeError(bytes, maxBytes), null);
       return;
     }
-    const options = { ...rangeOptions(step), revision: step.revision > 0 ? step.revision : revision };
-    store.range(options, (error, result) => {
+    readOutcome(store, step.revision > 0 ? step : { ...step, revision }, budget, (error, outcome) => {
       if (error === null) {
-        budget.charge(result!.records);
-        responses.push({ ...shapeRange(step, result!), revision });
+        responses.push({ ...outcome!, revision });
         next();
       } else if (
         error instanceof CompactedError &&

@@ -21,8 +21,8 @@ import {
   encodePutResponse,
   encodeRangeParts,
   encodeRangeResponse,
-  encodeRangeStreamResponse,
   encodeTxnResponse,
+  rangeStreamParts,
 } from './responses.ts';
 
 const revision = fc.oneof(fc.integer({ min: 0, max: 300 }), fc.maxSafeNat());
@@ -163,7 +163,7 @@ describe('hand-written encoders give the bytes of the generated ones', () => {
       fc.property(identity, rangeOutcome, fc.boolean(), (id, outcome, last) => {
         const { records, more, count } = outcome;
         equalBytes(
-          encodeRangeStreamResponse(last ? headerOf(id) : null, outcome),
+          Buffer.concat(rangeStreamParts(last ? headerOf(id) : null, outcome)),
           RangeStreamResponse.encode({
             rangeResponse: {
               header: last ? headerMessage(id, outcome.revision) : undefined,

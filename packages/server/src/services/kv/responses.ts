@@ -43,13 +43,15 @@ export function encodeHeaderResponse(header: ResponseHeader, revision: number): 
 }
 
 /** One chunk of a RangeStream. Only the last has a header (sem-038). */
-export function encodeRangeStreamResponse(header: ResponseHeader | null, outcome: RangeOutcome): Uint8Array {
+export function rangeStreamParts(header: ResponseHeader | null, outcome: RangeOutcome): Uint8Array[] {
+  const { page, ...rest } = outcome;
   const head = header && encodeHeaderResponse(header, outcome.revision);
-  const size = (head?.length ?? 0) + sizeRange(outcome);
-  const writer = new WireWriter(checkResponseSize(sizeDelimited(size)));
+  const bodyBytes = sizeRange(outcome);
+  const size = (head?.length ?? 0) + bodyBytes;
+  const writer = new WireWriter(checkResponseSize(sizeDelimited(size)) - bodyBytes);
   writer.beginDelimited(0x0a, size);
   if (head !== null) writer.raw(head);
-  return writeRange(writer, outcome);
+  return [writer.buffer, ...(page?.chunks ?? []), encodeRangeBody(rest)];
 }
 
 /** Whether `records` can be sorted and encoded without yielding to the event loop. */
@@ -96,7 +98,7 @@ export function* encodeRangeParts(
 
 // The functions below handle bodies: every field of a response except its header.
 
-type RangeBody = Pick<RangeOutcome, 'records' | 'more' | 'count'>;
+type RangeBody = Pick<RangeOutcome, 'records' | 'page' | 'more' | 'count'>;
 
 function encodeRangeBody(body: RangeBody): Uint8Array {
   return writeRange(new WireWriter(sizeRange(body)), body);
@@ -108,11 +110,12 @@ function sizeRecords(records: readonly KeyRecord[]): number {
   return size;
 }
 
-function sizeRange({ records, more, count }: RangeBody): number {
-  return sizeRecords(records) + (more ? 2 : 0) + sizeNumberField(count);
+function sizeRange({ records, page, more, count }: RangeBody): number {
+  return sizeRecords(records) + (page?.bytes ?? 0) + (more ? 2 : 0) + sizeNumberField(count);
 }
 
-function writeRange(writer: WireWriter, { records, more, count }: RangeBody): Uint8Array {
+function writeRange(writer: WireWriter, { records, page, more, count }: RangeBody): Uint8Array {
+  if (page !== undefined) for (const chunk of page.chunks) writer.raw(chunk);
   for (const record of records) writer.delimited(0x12, record.encoded);
   if (more) writer.numberField(0x18, 1);
   writer.numberField(0x20, count);

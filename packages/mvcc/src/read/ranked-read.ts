@@ -1,0 +1,72 @@
+/** A range read with `rankBy`. It chooses from the heads alone, and then loads only the chosen records. */
+import type { HeadEntry } from '../format/head-entry.ts';
+import type { RangeOptions, RangeResult } from '../types.ts';
+import { RangeScan } from './range-scan.ts';
+import { recordWithoutValue, type StoredRecord } from './stored-record.ts';
+import type { ReadView } from './view.ts';
+
+/** Candidates are sorted once there are this many, and twice the limit. */
+const MIN_SORTED = 32;
+
+interface Candidate {
+  readonly record: StoredRecord;
+  readonly rank: number;
+  readonly position: number;
+}
+
+export class RankedRead extends RangeScan<RangeResult> {
+  readonly #options: RangeOptions;
+  readonly #wanted: number;
+  #candidates: Candidate[] = [];
+  /** Enough records have this rank or a lower one. */
+  #cutoff = Number.POSITIVE_INFINITY;
+  readonly #records: StoredRecord[] = [];
+
+  constructor(view: ReadView, options: RangeOptions) {
+    super(view, { ...options, limit: 0 });
+    this.#options = options;
+    this.#wanted = options.limit;
+  }
+
+  /** A record stays in the log for as long as the read's revision is readable, which each step checks. */
+  override step(clockMs: () => number, deadlineMs: number): RangeResult | null {
+    const result = super.step(clockMs, deadlineMs);
+    if (result === null) return null;
+    for (const { record } of this.#candidates.slice(this.#records.length)) {
+      // This loads its bytes.
+      const { key } = record;
+      this.#records.push(this.#options.keysOnly === true ? recordWithoutValue(key, record) : record);
+      if (this.#records.length < this.#candidates.length && clockMs() >= deadlineMs) return null;
+    }
+    return result;
+  }
+
+  protected readBatch(at: Uint8Array): void {
+    this.at = this.scanBatch(at, this.high);
+    if (this.at !== null) return;
+    this.#prune();
+    this.#candidates.sort((a, b) => a.position - b.position);
+  }
+
+  protected take(head: HeadEntry): boolean {
+    const record = this.view.versionAt(head, this.revision);
+    if (record === null) return false;
+    const { filter, rankBy } = this.#options;
+    const position = this.counted;
+    const rank = rankBy!(record, position);
+    if (rank >= this.#cutoff || filter?.(record) === false) return true;
+    if (this.#candidates.push({ record, rank, position }) >= Math.max(MIN_SORTED, 2 * this.#wanted))
+      this.#prune();
+    return true;
+  }
+
+  #prune(): void {
+    // The sort is stable, so equal ranks stay in key order.
+    this.#candidates = this.#candidates.sort((a, b) => a.rank - b.rank).slice(0, this.#wanted);
+    this.#cutoff = this.#candidates[this.#wanted - 1]?.rank ?? this.#cutoff;
+  }
+
+  protected result(count: number): RangeResult {
+    return { records: this.#records, count, revision: this.now };
+  }
+}
