@@ -45,7 +45,8 @@ export function concat(a: Uint8Array, b: Uint8Array): Uint8Array {
 
 /** Copies into a new buffer, so that long-lived bytes do not retain a whole socket chunk. */
 export function copyBytes(bytes: Uint8Array): Uint8Array {
-  return Uint8Array.prototype.slice.call(bytes);
+  // Unlike `slice`, this does not clear the memory first.
+  return new Uint8Array(bytes);
 }
 
 /** One character per byte: a map key that compares like the bytes. */

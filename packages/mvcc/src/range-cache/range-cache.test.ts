@@ -86,7 +86,7 @@ test('an unchanged range is known to be so from the last change on', () => {
   expect(rangeCache.unchangedSince(8, bytes('p'), null)).toBe(true);
 });
 
-test('the encoded range used longest ago goes first, unless it is read more often', () => {
+test('the encoded range used longest ago goes first, for one that is read over twice as often', () => {
   const size = encodedOf('a', 1000).size;
   const rangeCache = new RangeCache(2 * size, 256, 5);
   for (const key of ['a', 'b', 'c']) cacheable(rangeCache, key, `${key}z`);
@@ -94,8 +94,8 @@ test('the encoded range used longest ago goes first, unless it is read more ofte
     expect(read(rangeCache, key, 3)).toBe(true);
     rangeCache.store(rangeCache.find(bytes(key)), encodedOf(key, 1000), null, 5);
   }
-  // "a" was used longest ago, and as often as "c" is read now.
-  expect(read(rangeCache, 'c', 3)).toBe(false);
+  // "a" was used longest ago, and half as often as "c" is read now.
+  expect(read(rangeCache, 'c', 6)).toBe(false);
   expect(read(rangeCache, 'c', 1)).toBe(true);
   rangeCache.store(rangeCache.find(bytes('c')), encodedOf('c', 1000), null, 5);
   expect(['a', 'b', 'c'].map((key) => rangeCache.span(rangeCache.find(bytes(key))).encoded !== null)).toEqual(

@@ -14,8 +14,8 @@
  * - A span is unchanged at every revision from `changedAt` on.
  * - A span is cached after `READS_BEFORE_CACHING` reads. A write resets the count, so write-heavy spans never
  *   are, unless it is one of the first few after a list: patching costs the next list less than a miss.
- * - Eviction is roughly LRU, but a new entry is admitted only if it has more reads than the one it would
- *   evict.
+ * - Eviction is roughly LRU, but a new entry is admitted only if it has over twice the reads of the one it
+ *   would evict. Spans that are read equally often would otherwise keep replacing each other.
  */
 
 import { assert } from '../assert.ts';
@@ -235,7 +235,7 @@ export class RangeCache {
     const usual = this.#lru.size === 0 ? 0 : this.#bytes / this.#lru.size;
     if (this.#bytes + usual <= this.#maxBytes) return true;
     const victim = this.#lru.findVictim()!;
-    if (span.reads > victim.reads) return true;
+    if (span.reads > 2 * victim.reads) return true;
     if (++this.#refusals % AGE_AFTER_REFUSALS === 0) victim.reads >>>= 1;
     return false;
   }

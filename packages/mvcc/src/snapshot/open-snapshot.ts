@@ -52,8 +52,6 @@ export interface OpenSnapshot extends StoreSnapshot {
   readonly info: SnapshotInfo;
   /** The meta rows, ready to be sent. */
   readonly blocks: readonly RowBlock[];
-  /** Like `readRecords`, without copies: a record's `encoded` is valid only during its visit. */
-  visitRecords(maxBytes: number, visit: (record: SnapshotRecord) => void): void;
   /** Throws if the snapshot is closed, or its store was closed or replaced. */
   check(): void;
 }

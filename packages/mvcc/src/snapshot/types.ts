@@ -36,6 +36,8 @@ export interface StoreSnapshot extends SnapshotInfo {
   readonly metaTables: readonly string[];
   /** The next records in revision order, up to about `maxBytes` or 2 ms; empty at the end. Safe to keep. */
   readRecords(maxBytes: number): readonly SnapshotRecord[];
+  /** Like `readRecords`, without copies: a record's `encoded` is valid only during its visit. */
+  visitRecords(maxBytes: number, visit: (record: SnapshotRecord) => void): void;
   /** Lets physical removal continue. Idempotent. */
   close(): void;
 }

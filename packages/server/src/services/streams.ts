@@ -96,3 +96,8 @@ export class OpenCalls<Call extends OpenCall> {
     for (const opened of [...this.#open.keys()]) opened.end(statusOfCode('SERVER_STOPPED'));
   }
 }
+
+/** Sends one message, joining its parts only if the transport needs that. Returns what `write` does. */
+export function writeParts(call: StreamCall, parts: readonly Uint8Array[]): boolean {
+  return call.writeParts?.(parts) ?? call.write(Buffer.concat(parts));
+}

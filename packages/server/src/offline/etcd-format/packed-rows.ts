@@ -3,20 +3,30 @@ import type { Row } from './schema.ts';
 
 const HEADER_BYTES = 8;
 
-export function packRows(rows: readonly Row[]): Uint8Array<ArrayBuffer> {
-  let bytes = 0;
-  for (const { key, value } of rows) bytes += HEADER_BYTES + key.length + value.length;
-  const packed = new Uint8Array(bytes);
-  const into = new DataView(packed.buffer);
-  let at = 0;
-  for (const { key, value } of rows) {
-    into.setUint32(at, key.length, true);
-    into.setUint32(at + 4, value.length, true);
-    packed.set(key, at + HEADER_BYTES);
-    packed.set(value, at + HEADER_BYTES + key.length);
-    at += HEADER_BYTES + key.length + value.length;
+export class RowPacker {
+  #bytes = Buffer.alloc(0);
+  #used = 0;
+
+  get isEmpty(): boolean {
+    return this.#used === 0;
   }
-  return packed;
+
+  add({ key, value }: Row): void {
+    const at = this.#used;
+    this.#used += HEADER_BYTES + key.length + value.length;
+    if (this.#used > this.#bytes.length) this.#bytes = Buffer.concat([this.#bytes], 2 * this.#used);
+    this.#bytes.writeUInt32LE(key.length, at);
+    this.#bytes.writeUInt32LE(value.length, at + 4);
+    this.#bytes.set(key, at + HEADER_BYTES);
+    this.#bytes.set(value, at + HEADER_BYTES + key.length);
+  }
+
+  /** The rows since the last call, in a buffer of their own. */
+  take(): Uint8Array<ArrayBuffer> {
+    const packed = new Uint8Array(this.#bytes.subarray(0, this.#used));
+    this.#used = 0;
+    return packed;
+  }
 }
 
 /** Keys and values are views into `packed`. */

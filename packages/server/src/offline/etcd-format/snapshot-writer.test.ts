@@ -27,10 +27,10 @@ beforeEach(async () => {
   snapshot = await new Promise<StoreSnapshot>((resolve, reject) =>
     store.openSnapshot((error, opened) => (opened === null ? reject(error) : resolve(opened))),
   );
-  const read = snapshot.readRecords.bind(snapshot);
-  vi.spyOn(snapshot, 'readRecords').mockImplementation((maxBytes) => {
+  const read = snapshot.visitRecords.bind(snapshot);
+  vi.spyOn(snapshot, 'visitRecords').mockImplementation((maxBytes, visit) => {
     events.push('slice');
-    return read(maxBytes);
+    read(maxBytes, visit);
   });
 });
 afterEach(async () => {

@@ -1,7 +1,7 @@
 /**
  * Writes a snapshot of the store as a bbolt file in etcd's schema.
  *
- *     snapshot ──readRecords, 2 ms──> rows, packed ──thread──> pages ──> file
+ *     snapshot ──visitRecords, 2 ms──> rows, packed ──thread──> pages ──> file
  *
  * Records are read in slices and only a few slices are queued, so memory use and pauses do not depend on the
  * size of the store. While clients are writing, each slice is followed by a pause to keep their latency low.
@@ -9,7 +9,7 @@
 import type { Worker } from 'node:worker_threads';
 import { type StoreSnapshot, startWorker } from '@quorate/mvcc';
 import type { Env } from '../../env.ts';
-import { packRows } from './packed-rows.ts';
+import { RowPacker } from './packed-rows.ts';
 import { emptyRow, rowOfRecord } from './records.ts';
 import { Bucket, type Row } from './schema.ts';
 import { smallBuckets } from './small-buckets.ts';
@@ -37,6 +37,7 @@ export class SnapshotFileWriter {
   readonly #options: SnapshotFileOptions;
   readonly #worker: Worker;
   readonly #done: (error: Error | null, sizeBytes: number) => void;
+  readonly #packer = new RowPacker();
   #queuedSlices = 0;
   #ended = false;
   /** Set while reading is paused because the worker's queue is full. */
@@ -95,14 +96,16 @@ export class SnapshotFileWriter {
     const slice = (): void => {
       if (this.#ended) return;
       try {
-        const records = snapshot.readRecords(SLICE_BYTES);
-        if (records.length === 0) {
+        snapshot.visitRecords(SLICE_BYTES, (record) => {
+          this.#packer.add(rowOfRecord(record));
+          writtenRevision = record.main;
+        });
+        if (this.#packer.isEmpty) {
           if (writtenRevision < snapshot.revision) this.#writeRows([emptyRow(snapshot.revision)]);
           end();
           return;
         }
-        this.#writeRows(records.map(rowOfRecord));
-        writtenRevision = records.at(-1)!.main;
+        this.#sendPacked();
       } catch (error) {
         this.#end(error as Error, 0);
         return;
@@ -119,7 +122,12 @@ export class SnapshotFileWriter {
   }
 
   #writeRows(rows: readonly Row[]): void {
-    const packed = packRows(rows);
+    for (const row of rows) this.#packer.add(row);
+    this.#sendPacked();
+  }
+
+  #sendPacked(): void {
+    const packed = this.#packer.take();
     this.#queuedSlices++;
     this.#worker.postMessage({ kind: 'rows', packed } satisfies ToWorker, [packed.buffer]);
   }

@@ -11,6 +11,7 @@ import { type Access, ANY_USER } from '../../auth/access.ts';
 import type { AuthObserver, Grants } from '../../auth/auth-store.ts';
 import type { Denial } from '../../auth/authorize.ts';
 import { statusOfCode, statusOfError, type WireStatus } from '../error-map.ts';
+import { writeParts } from '../streams.ts';
 import { type Admission, statusOfDenial } from './admission.ts';
 import { AuthorizedCall } from './authorized-call.ts';
 import type { Rule } from './policy.ts';
@@ -111,7 +112,7 @@ export class AuthorizedStream
   }
 
   writeParts(parts: readonly Uint8Array[]): boolean {
-    return this.inner.writeParts?.(parts) ?? this.inner.write(Buffer.concat(parts));
+    return writeParts(this.inner, parts);
   }
 
   onDrain(listener: () => void): void {

@@ -13,7 +13,7 @@ import type { RangeOutcome } from '../../apply/results.ts';
 import type { Member } from '../../member/member.ts';
 import { checkCall } from '../guard.ts';
 import type { ResponseHeader } from '../header.ts';
-import { failStream, IGNORE, singleRequest } from '../streams.ts';
+import { failStream, IGNORE, singleRequest, writeParts } from '../streams.ts';
 import { readOutcome } from './read-outcome.ts';
 import { decodeRangeRequest } from './requests.ts';
 import { rangeStreamParts } from './responses.ts';
@@ -40,7 +40,6 @@ function streamRange(member: Member, header: ResponseHeader, range: RangeOperati
   let keysLeft = range.limit > 0 ? range.limit : Number.MAX_SAFE_INTEGER;
   /** The first read fixes the revision and the count for the whole stream. */
   let first: Pick<RangeOutcome, 'count' | 'revision'> | null = null;
-  const write = (parts: Uint8Array[]) => call.writeParts?.(parts) ?? call.write(Buffer.concat(parts));
 
   function readChunk(key: Uint8Array): void {
     if (call.cancelled) return;
@@ -62,7 +61,7 @@ function streamRange(member: Member, header: ResponseHeader, range: RangeOperati
     // There is no page for a single key or a count.
     const { page } = chunk;
     if (page === undefined || page.lastKey === null || page.records === keysLeft) {
-      write(rangeStreamParts(header, { ...chunk, ...first }));
+      writeParts(call, rangeStreamParts(header, { ...chunk, ...first }));
       call.end();
       return;
     }
@@ -72,7 +71,7 @@ function streamRange(member: Member, header: ResponseHeader, range: RangeOperati
     if (bytes < targetBytes / 2) chunkKeys *= 2;
     else if (bytes > targetBytes * 2) chunkKeys = Math.max(1, Math.floor(chunkKeys / 2));
     const nextKey = successor(page.lastKey);
-    if (write(rangeStreamParts(null, { ...chunk, more: false, count: 0 })))
+    if (writeParts(call, rangeStreamParts(null, { ...chunk, more: false, count: 0 })))
       member.env.afterPoll(() => readChunk(nextKey));
     else call.onDrain(() => readChunk(nextKey));
   }

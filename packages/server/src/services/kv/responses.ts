@@ -16,6 +16,8 @@ import { checkResponseSize, type ResponseHeader } from '../header.ts';
 /** A batch within both limits is encoded in well under a millisecond. */
 const BATCH_RECORDS = 512;
 const BATCH_BYTES = 256 * 1024;
+/** Records of this mean size are sent without a copy. */
+const SHARED_RECORD_BYTES = 32 * 1024;
 
 /** Tags of the oneof in `ResponseOp`. */
 const OP_TAGS = { range: 0x0a, put: 0x12, 'delete-range': 0x1a, txn: 0x22 } as const;
@@ -54,9 +56,22 @@ export function rangeStreamParts(header: ResponseHeader | null, outcome: RangeOu
   return [writer.buffer, ...(page?.chunks ?? []), encodeRangeBody(rest)];
 }
 
-/** Whether `records` can be sorted and encoded without yielding to the event loop. */
+/** Whether `records` are best sorted and copied into one message at once. */
 export function fitsOneBatch(records: readonly KeyRecord[]): boolean {
-  return records.length <= BATCH_RECORDS && sizeRecords(records) <= BATCH_BYTES;
+  return records.length <= BATCH_RECORDS && sizeRecords(records) <= BATCH_BYTES && !areLarge(records);
+}
+
+function areLarge(records: readonly KeyRecord[]): boolean {
+  return sizeRecords(records) > records.length * SHARED_RECORD_BYTES;
+}
+
+function recordParts(records: readonly KeyRecord[]): Uint8Array[] {
+  if (!areLarge(records)) return [encodeRangeBody({ records, more: false, count: 0 })];
+  return records.flatMap(({ encoded }) => {
+    const head = new WireWriter(sizeDelimited(encoded.length) - encoded.length);
+    head.beginDelimited(0x12, encoded.length);
+    return [head.buffer, encoded];
+  });
 }
 
 /** A RangeResponse around records that are already encoded, in parts that are sent without being joined. */
@@ -90,7 +105,7 @@ export function* encodeRangeParts(
   // Framed first, so that an oversized response is refused before any record is copied.
   const parts = rangeParts(header, { ...outcome, chunks: [], bytes }, outcome.more);
   for (const batch of batches) {
-    parts.splice(-1, 0, encodeRangeBody({ records: batch, more: false, count: 0 }));
+    parts.splice(-1, 0, ...recordParts(batch));
     yield;
   }
   return parts;

@@ -6,12 +6,12 @@
  */
 import { createHash } from 'node:crypto';
 import type { StreamCall } from '@quorate/grpc-server';
-import { etcdApi, SnapshotResponse, services } from '@quorate/proto';
+import { etcdApi, SnapshotResponse, services, sizeNumberField, sizeVarint, WireWriter } from '@quorate/proto';
 import { DomainError, NoRoomForCopyError } from '../../errors.ts';
 import type { Member } from '../../member/member.ts';
 import type { SnapshotFile, SnapshotFiles } from '../../offline/etcd-format/snapshot-files.ts';
 import { checkCall } from '../guard.ts';
-import { failStream, singleRequest } from '../streams.ts';
+import { failStream, singleRequest, writeParts } from '../streams.ts';
 import type { Service } from '../unary.ts';
 import type { MaintenanceMetrics } from './maintenance-metrics.ts';
 
@@ -71,6 +71,7 @@ class SnapshotStream {
   readonly #call: StreamCall;
   readonly #onEnd: (isComplete: boolean) => void;
   readonly #hash = createHash('sha256');
+  readonly #version = SnapshotResponse.encode({ version: etcdApi.storageVersion });
   #release = (): void => {};
   #ended = false;
   #remaining = 0;
@@ -136,10 +137,12 @@ class SnapshotStream {
     });
   }
 
+  /** Sends a `SnapshotResponse`. Its codec would copy the blob three times. */
   #send(blob: Uint8Array): boolean {
-    return this.#call.write(
-      SnapshotResponse.encode({ remainingBytes: this.#remaining, blob, version: etcdApi.storageVersion }),
-    );
+    const head = new WireWriter(sizeNumberField(this.#remaining) + 1 + sizeVarint(blob.length));
+    head.numberField(0x10, this.#remaining);
+    head.beginDelimited(0x1a, blob.length);
+    return writeParts(this.#call, [head.buffer, blob, this.#version]);
   }
 
   #end(isComplete: boolean): void {

@@ -21,6 +21,7 @@ import { AuthorizedStream } from '../auth/authorized-stream.ts';
 import { accessOfWatch } from '../auth/policy.ts';
 import { statusOfCode, statusOfError, type WireStatus } from '../error-map.ts';
 import type { ResponseHeader } from '../header.ts';
+import { writeParts } from '../streams.ts';
 import { decodeWatchRequest, type WatchCreate } from './watch-request.ts';
 import {
   type ControlResponse,
@@ -204,7 +205,7 @@ export class WatchCall implements WatchConsumer, StreamListener {
   }
 
   #write(parts: readonly Uint8Array[]): void {
-    const hasRoom = this.#call.writeParts?.(parts) ?? this.#call.write(Buffer.concat(parts));
+    const hasRoom = writeParts(this.#call, parts);
     if (this.#blocked) {
       this.#queuedMessages += 1;
     } else if (!hasRoom) {
