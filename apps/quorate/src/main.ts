@@ -26,6 +26,7 @@ import {
 import { STARTED_CHANNEL } from './compiled-code.ts';
 import { handleLogSignals } from './log-signals.ts';
 import { governProcess } from './memory/govern-process.ts';
+import { useServingFlags, withStartFlags } from './memory/serving-flags.ts';
 import { YoungGrowth } from './memory/young-growth.ts';
 import { notifySystemd } from './systemd.ts';
 import { quorateVersion } from './version.ts';
@@ -91,9 +92,10 @@ async function serve(config: ServerConfig): Promise<void> {
     process.exit(EXIT_FAILURE);
   }
   const { member } = server;
+  useServingFlags();
   setTimeout(() => {
     // In this order: the governor changes a V8 flag, and a code cache is only valid for the same flags.
-    channel(STARTED_CHANNEL).publish(null);
+    withStartFlags(() => channel(STARTED_CHANNEL).publish(null));
     governProcess(config.memory.garbageBytes, youngGrowth, member);
   }, SETTLE_MS).unref();
   const { NOTIFY_SOCKET } = process.env;

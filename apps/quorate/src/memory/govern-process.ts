@@ -45,10 +45,6 @@ export function governProcess(
   youngGrowth: YoungGrowth,
   { store, activity }: Server['member'],
 ): void {
-  // If one scavenge finds most requests in flight, V8 would allocate all later ones in the old generation.
-  setFlagsFromString('--no-allocation-site-pretenuring');
-  // In the background, finished compilations are freed only when no other waits: 40 MiB when a load begins.
-  setFlagsFromString('--no-maglev-destroy-on-background');
   const governor = new MemoryGovernor({
     heap: { ...v8Heap, setYoungGrowth: (isAllowed) => youngGrowth.set(isAllowed) },
     allocator: glibcAllocator(),
