@@ -5,6 +5,8 @@ import type { GoLoad } from './go-generator.ts';
 const K = 1_000;
 const M = 1_000_000;
 const USUAL = { connections: 8, callers: 64, keys: 100 * K, valueBytes: 256, items: 0 };
+/** Keys as Kubernetes has them, and over twice the data that the range cache holds. */
+const PODS = { keys: 50 * K, valueBytes: 1_500, callers: 8 };
 
 function go(name: string, workload: GoLoad['workload'], load: Partial<GoLoad> = {}, unit = 'calls'): Case {
   return { name, unit, kind: 'go', load: { ...USUAL, workload, ...load } };
@@ -25,6 +27,16 @@ export const goGroups: readonly Group[] = [
       go('clientv3: get with a deadline, 64 clients', 'timed-get'),
       go('clientv3: range of 100 keys', 'range'),
       go('clientv3: txn, compare and put, 64 clients', 'txn'),
+    ],
+  },
+  {
+    name: 'lists: 50k pods that change',
+    cases: [
+      go('lists: a namespace of 250 pods', 'list', PODS),
+      go('lists: the oldest pod of a namespace', 'list-oldest', PODS),
+      go('lists: all keys without values', 'list-keys', { ...PODS, callers: 1 }),
+      go('lists: the count at an old revision', 'list-count', { ...PODS, callers: 1 }),
+      go('lists: all pods as a stream', 'list-stream', { ...PODS, callers: 1 }),
     ],
   },
   // As most clients in production call.

@@ -13,6 +13,9 @@ import { buildGoGenerator } from './go-generator.ts';
 const GO_CASES = [
   'clientv3: range of 100 keys',
   'clientv3: txn, compare and put, 64 clients',
+  'lists: a namespace of 250 pods',
+  'lists: all keys without values',
+  'lists: all pods as a stream',
   'clientv3: 100 watchers of a prefix',
   'clientv3: memory, 40,000 puts and reads',
   'scale: 100,000 idle watches, 1,000 connections',

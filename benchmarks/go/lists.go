@@ -1,0 +1,74 @@
+package main
+
+import (
+	"fmt"
+	"log"
+	"math/rand/v2"
+
+	clientv3 "go.etcd.io/etcd/client/v3"
+)
+
+const (
+	pods             = "/registry/pods/"
+	podsPerNamespace = 250
+	updatePauseSec   = 0.005
+)
+
+func namespace(i int) string { return fmt.Sprintf("%steam-payments-production-%04d/", pods, i) }
+
+func namespaces(keys int) int { return max(1, keys/podsPerNamespace) }
+
+// podKey has 81 bytes. Consecutive pods lie far apart.
+func podKey(i, keys int) string {
+	return fmt.Sprintf("%scheckout-service-7d9f8b6c5d-%08x", namespace(i%namespaces(keys)), uint32(i)*2654435761)
+}
+
+// onPods creates the job's keys unless an earlier job has, and keeps updating them beside the calls.
+func onPods(do call) func(job, *meter) {
+	return func(j job, m *meter) {
+		client, value := j.connect(0), j.value()
+		write := func(i int) { must(client.Put(ctx, podKey(i, j.Keys), value)) }
+		if must(client.Get(ctx, pods, clientv3.WithPrefix(), clientv3.WithCountOnly())).Count == 0 {
+			job{Callers: 64}.forEach(j.Keys, write)
+		}
+		go func() {
+			for {
+				write(rand.IntN(j.Keys))
+				sleep(updatePauseSec)
+			}
+		}()
+		closedLoop(do)(j, m)
+	}
+}
+
+func listNamespace(client *clientv3.Client, keys int, _ string) {
+	expectKeys(must(client.Get(ctx, namespace(rand.IntN(namespaces(keys))), clientv3.WithPrefix())), keys/namespaces(keys))
+}
+
+// oldestInNamespace asks what a lock or an election asks of its queue.
+func oldestInNamespace(client *clientv3.Client, keys int, _ string) {
+	expectKeys(must(client.Get(ctx, namespace(rand.IntN(namespaces(keys))), clientv3.WithFirstCreate()...)), 1)
+}
+
+func listKeys(client *clientv3.Client, keys int, _ string) {
+	expectKeys(must(client.Get(ctx, pods, clientv3.WithPrefix(), clientv3.WithKeysOnly())), keys)
+}
+
+// countPast counts at the revision that created the last key.
+func countPast(client *clientv3.Client, keys int, _ string) {
+	response := must(client.Get(ctx, pods, clientv3.WithPrefix(), clientv3.WithCountOnly(), clientv3.WithRev(int64(keys)+1)))
+	if int(response.Count) != keys {
+		log.Fatalf("expected a count of %d, got %d", keys, response.Count)
+	}
+}
+
+func streamAll(client *clientv3.Client, keys int, _ string) {
+	received := 0
+	for chunk := range must(client.GetStream(ctx, pods, clientv3.WithPrefix())) {
+		check(chunk.Err())
+		received += len(chunk.Kvs)
+	}
+	if received != keys {
+		log.Fatalf("expected %d keys, got %d", keys, received)
+	}
+}
