@@ -92,10 +92,10 @@ async function serve(config: ServerConfig): Promise<void> {
     process.exit(EXIT_FAILURE);
   }
   const { member } = server;
-  useServingFlags();
+  useServingFlags(youngGrowth);
   setTimeout(() => {
     // In this order: the governor changes a V8 flag, and a code cache is only valid for the same flags.
-    withStartFlags(() => channel(STARTED_CHANNEL).publish(null));
+    withStartFlags(youngGrowth, () => channel(STARTED_CHANNEL).publish(null));
     governProcess(config.memory.garbageBytes, youngGrowth, member);
   }, SETTLE_MS).unref();
   const { NOTIFY_SOCKET } = process.env;

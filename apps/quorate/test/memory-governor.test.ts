@@ -69,6 +69,16 @@ test('the young generation doubles only when scavenges stay costly, within the b
   expect(sizes).toEqual([8, 8, 8, 8, 8, 8, 8, 8, 16, 32, 32]);
 });
 
+test('scavenges that had to wait for a core do not make the young generation grow', () => {
+  const { governor, state, tick } = simulate();
+  state.youngMib = 8;
+  for (let second = 0; second < 8; second++) {
+    for (const tookMs of [1, 1, 90, 1, 1]) governor.scavenged(tookMs);
+    tick(1);
+  }
+  expect(state.youngGrows).toBe(false);
+});
+
 test('collections of an idle process are no sign of garbage', () => {
   const { governor, state } = simulate();
   const before = state.percent;

@@ -69,7 +69,8 @@ export class MemoryGovernor {
   #putGarbageBytesPerMs = 0;
   #youngLimitBytes = MIN_YOUNG_BYTES;
   #costlyTicks = 0;
-  #scavengeMs = 0;
+  /** The duration of each scavenge since the last tick. */
+  #scavengesMs: number[] = [];
   #tickedMs = 0;
   #mayHaveFreed = false;
   #idleTicks = 0;
@@ -109,7 +110,7 @@ export class MemoryGovernor {
   /** Reports a collection of the young generation. */
   scavenged(tookMs: number): void {
     const { heap } = this.#options;
-    this.#scavengeMs += tookMs;
+    this.#scavengesMs.push(tookMs);
     heap.setYoungGrowth(2 * heap.youngBytes() <= this.#youngLimitBytes);
   }
 
@@ -139,12 +140,15 @@ export class MemoryGovernor {
 
   #planYoung(nowMs: number): void {
     const { heap, maxHeadroomBytes } = this.#options;
-    const isCostly = this.#scavengeMs > MAX_SCAVENGE_SHARE * (nowMs - this.#tickedMs);
+    // Not their sum: on a busy machine, a few of them include a wait for a core.
+    const count = this.#scavengesMs.length;
+    const medianMs = this.#scavengesMs.sort((a, b) => a - b)[count >> 1] ?? 0;
+    const isCostly = count * medianMs > MAX_SCAVENGE_SHARE * (nowMs - this.#tickedMs);
     this.#costlyTicks = isCostly ? this.#costlyTicks + 1 : 0;
     // A lower limit does not shrink it. V8 does that once little is allocated.
     const wanted = this.#costlyTicks >= COSTLY_TICKS ? Math.min(2 * heap.youngBytes(), maxHeadroomBytes) : 0;
     this.#youngLimitBytes = Math.max(MIN_YOUNG_BYTES, wanted);
-    this.#scavengeMs = 0;
+    this.#scavengesMs = [];
     this.#tickedMs = nowMs;
   }
 
