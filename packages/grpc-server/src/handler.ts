@@ -76,7 +76,8 @@ export interface UnaryCall extends CallContext {
   reply(response: Uint8Array): void;
   /**
    * Like `reply`, but sends the parts without joining them. Not every transport supports it.
-   * @param parts whole fields each; they may be shared but must not change
+   * @param parts each is whole fields, or just the tag and length of the next part. They may be shared but
+   *   must not change.
    */
   replyParts?(parts: readonly Uint8Array[]): void;
   fail(status: Status, message: string): void;

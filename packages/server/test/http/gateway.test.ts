@@ -165,6 +165,17 @@ describe('calls', () => {
     expect(await askHttp2(port, '/v3/kv/put', value(20 * limit))).toEqual(refusal);
   });
 
+  test('large values come back alone and in a sorted list', async () => {
+    const kvs = ['large/2', 'large/1'].map((key) => ({ key: b64(key), value: b64(key.repeat(10_000)) }));
+    const post = async (method: string, request: object) =>
+      JSON.parse((await ask(port, { path: `/v3/kv/${method}`, body: JSON.stringify(request) })).body);
+    for (const kv of kvs) await post('put', kv);
+    const all = { key: b64('large/'), range_end: b64('large0') };
+    expect((await post('range', { key: kvs[0]!.key })).kvs).toMatchObject([kvs[0]]);
+    expect((await post('range', { ...all, sort_order: 'DESCEND' })).kvs).toMatchObject(kvs);
+    await post('deleterange', all);
+  });
+
   test('metadata and deadlines come with headers', async () => {
     const range = { path: '/v3/kv/range', body: `{"key":"${b64('a')}"}` };
     expect(

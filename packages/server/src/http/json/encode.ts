@@ -25,7 +25,7 @@ export function jsonText(bytes: Uint8Array, schema: MessageSchema): string {
 
 /**
  * The text of `jsonText` in chunks, so that the caller decides how long to run.
- * @param parts the message, split anywhere between its fields
+ * @param parts the message, split as for `UnaryCall.replyParts`
  * @throws RangeError if a message that contains messages has its fields out of order
  */
 export function* jsonChunks(
@@ -39,7 +39,7 @@ export function* jsonChunks(
     return;
   }
   const text = new ObjectText();
-  for (const part of parts) {
+  for (const part of wholeFields(parts)) {
     const transcoder = new Transcoder(part);
     const { reader } = transcoder;
     while (reader.more) {
@@ -57,6 +57,19 @@ export function* jsonChunks(
     }
   }
   yield text.finish();
+}
+
+function* wholeFields(parts: readonly Uint8Array[]): Generator<Uint8Array> {
+  for (let at = 0; at < parts.length; at++) {
+    const part = parts[at]!;
+    yield isTagAndLength(part) ? Buffer.concat([part, parts[++at]!]) : part;
+  }
+}
+
+/** Whether it is the start of a length-delimited field, without any of the content that it announces. */
+function isTagAndLength(part: Uint8Array): boolean {
+  const reader = new WireReader(part);
+  return reader.more && (reader.tag('response') & 7) === 2 && reader.int64Exact() > 0n && !reader.more;
 }
 
 function viaCodec(bytes: Uint8Array, { typeName, codec }: MessageSchema): string {
