@@ -96,6 +96,8 @@ export interface RangeResult {
   readonly count: number;
   /** Store revision when the read began, for the response header. */
   readonly revision: number;
+  /** If `filter` or `rankBy` chose among several keys: the size of the records that were read meanwhile. */
+  readonly scannedBytes?: number;
 }
 
 /** A range to read, in key order. */

@@ -168,7 +168,7 @@ export class StoreTransaction implements WriteTransaction {
 
   #events(): StoredEvent[] {
     const segment = this.#view.records.active;
-    const events = new Array<StoredEvent>(this.#changeCount);
+    const events = new Array<StoredEvent>(segment.count - this.#firstRecord);
     for (let i = this.#firstRecord; i < segment.count; i++) {
       events[i - this.#firstRecord] = new StoredEvent(segment.frame(i), segment.sub(i));
     }

@@ -217,6 +217,25 @@ test('a ranked read fails if compaction overtakes it while it loads its records'
   expect(errors).toEqual([expect.any(CompactedError)]);
 });
 
+test('reads in slices keep their revision while other lists patch the cache', () => {
+  const world = new World({ sliceMs: 0, encodedRangeKeys: 8 }).fillCache();
+  world.write(numbers(KEYS / 5).map((n) => 5 * n));
+  const wanted = world.expected(ALL).map(({ row }) => row);
+  const answers: { page?: string[]; last?: string[] } = {};
+  world.store.rangePage(ALL, (_, page) => Object.assign(answers, { page: rowsOf(page!) }));
+  world.store.range({ ...ALL, limit: 20, rankBy: (_, position) => -position }, (_, result) =>
+    Object.assign(answers, { last: result!.records.map(rowOf) }),
+  );
+  expect(answers).toEqual({});
+  for (let n = 0; n < 60; n++) {
+    world.write([7 * n], [242 - n], n % 5 === 0 ? 'abort' : 'commit');
+    world.checkPage(ALL);
+    world.turn(4);
+  }
+  world.turn();
+  expect(answers).toEqual({ page: wanted, last: wanted.slice(-20) });
+});
+
 const seed = Number(process.env.MVCC_SEED ?? 20261227);
 
 test.each<Partial<StoreLimits>>([

@@ -141,7 +141,6 @@ export class PageRead extends RangeScan<RangePage> {
 
   readonly #append = (bytes: Uint8Array, start: number, end: number): void => {
     this.#page.record(bytes, start, end);
-    this.loaded(end - start);
   };
 
   protected result(count: number): RangePage {

@@ -76,7 +76,7 @@ test('the next page of a list in the past need not count, also when the page bef
   const keys = numberedKeys(2_000);
   const { store, turns } = storeOfKeys(...keys);
   const { revision } = store;
-  put(store, 'y');
+  put(store, ...keys);
 
   /** A page of 10, read as a server does that must know whether there are more. */
   const page = (from: string) =>
@@ -102,6 +102,8 @@ test.each(['range', 'rangePage'] as const)(
     const transaction = store.begin(store.appliedIndex + 1, 1);
     transaction.deleteRange({ key: bytes(keys[950]!), end: bytes(keys[1_250]!) });
     transaction.commit();
+    // Too many changes to count from the log.
+    put(store, ...keys.map((key) => `y${key}`));
     for (let shown = 0; shown < 4_000; shown += 300) {
       const { result, turnCount } = inTurns<{ count: number }>(turns, (done) =>
         store[method]({ key: bytes(keys[shown]!), end: bytes('l'), revision, limit: 100 }, done),
@@ -110,6 +112,20 @@ test.each(['range', 'rangePage'] as const)(
     }
   },
 );
+
+test('a count of the recent past takes back the changes since, instead of visiting every key', () => {
+  const keys = numberedKeys(4_000);
+  const { store, turns } = storeOfKeys(...keys);
+  const { revision } = store;
+  const transaction = store.begin(store.appliedIndex + 1, 1);
+  transaction.deleteRange({ key: bytes(keys[10]!), end: bytes(keys[20]!) });
+  transaction.commit();
+  put(store, 'j', 'k', keys[0]!, keys[10]!, 'l');
+  const { result, turnCount } = inTurns<RangeResult>(turns, (done) =>
+    store.range({ key: bytes('k'), end: bytes('l'), revision, limit: 1 }, done),
+  );
+  expect([result.count, turnCount]).toEqual([4_000, 0]);
+});
 
 test('the last keys of a list are counted themselves, however early a page was read before', () => {
   const keys = numberedKeys(4_000);

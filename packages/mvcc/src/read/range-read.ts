@@ -1,8 +1,8 @@
 /**
  * A range read at a fixed revision, in time slices. Most reads finish in the first slice.
  *
- * The count ignores the limit. It comes from the index for the current revision. For a past revision
- * every key has to be visited, unless an earlier page left the count in `PageCounts`.
+ * The count ignores the limit. It comes from the index for the current revision. For a past one, see
+ * `past-count.ts`.
  */
 
 import type { HeadEntry } from '../format/head-entry.ts';
@@ -66,19 +66,19 @@ class RangeRead extends RangeScan<RangeResult> {
     if (record === null) return false;
     const { filter, keysOnly = false } = this.#options;
     if (filter?.(record) === false) return true;
-    // This also loads the lazy bytes, which is required because the result may be used in a later turn.
-    if (!keysOnly) this.loaded(record.encoded.length);
-    this.taken = this.#records.push(keysOnly ? recordWithoutValue(entry.borrowKey(), record) : record);
+    this.taken = this.#records.push(keysOnly ? recordWithoutValue(entry.borrowKey(), record) : record.load());
     return true;
   }
 
   protected result(count: number): RangeResult {
     const left = count - this.taken;
-    if (left > 0 && this.#options.filter === undefined) {
+    const result = { records: this.#records, count, revision: this.now };
+    if (this.#options.filter !== undefined) return { ...result, scannedBytes: this.scannedBytes };
+    if (left > 0) {
       // A caller that reads one extra key to detect further pages starts the next page at that key.
       for (const [extra, { key }] of this.#records.slice(-2).reverse().entries())
         this.#pages?.remember(this.revision, key, this.high, left + extra);
     }
-    return { records: this.#records, count, revision: this.now };
+    return result;
   }
 }

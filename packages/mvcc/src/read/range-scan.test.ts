@@ -36,3 +36,22 @@ describe.each(['range', 'rangePage'] as const)('sem-032 %s', (method) => {
     expect(overtaken(2, 1)).toBeInstanceOf(CompactedError);
   });
 });
+
+test.each([{ filter: () => false }, { rankBy: () => 0 }])(
+  'large old records count even if %o leaves them out',
+  (choice) => {
+    const harness = new Harness({ ...TINY, sliceMs: 0 });
+    const { store } = harness;
+    for (const value of ['x'.repeat(300_000), 'y']) {
+      put(store, Object.fromEntries(Array.from({ length: 10 }, (_, key) => [key, value])));
+      harness.settle();
+    }
+    let scannedBytes: number | undefined;
+    store.range({ key: Buffer.of(0), end: Buffer.of(0), limit: 1, revision: 2, ...choice }, (_, result) => {
+      scannedBytes = result!.scannedBytes;
+    });
+    expect(scannedBytes).toBeUndefined();
+    harness.settle();
+    expect(scannedBytes).toBeGreaterThan(3_000_000);
+  },
+);

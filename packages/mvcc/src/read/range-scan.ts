@@ -4,6 +4,7 @@ import type { HeadEntry } from '../format/head-entry.ts';
 import type { Entry } from '../lsm/block.ts';
 import { CompactedError, type KeyRange, type PageOptions } from '../types.ts';
 import type { Remainder } from './page-counts.ts';
+import { countPast, type PastCount } from './past-count.ts';
 import type { ReadView } from './view.ts';
 
 /** The work between clock checks, in bytes of records. Finding a head or a record counts as bytes too. */
@@ -32,9 +33,9 @@ export abstract class RangeScan<T> {
   protected counted = 0;
   /** Where the scan resumes; null at the end. */
   protected at: Uint8Array | null;
-  /** What an earlier page has counted. Its start is moved up to `low`, which gives `knownCount`. */
-  #earlier: Remainder | null = null;
-  #cost = 0;
+  /** Runs before the scan, and gives `knownCount`. */
+  #pastCount: PastCount | null = null;
+  protected scannedBytes = 0;
 
   /** @throws CompactedError, FutureRevisionError */
   constructor(view: ReadView, options: PageOptions) {
@@ -53,9 +54,12 @@ export abstract class RangeScan<T> {
    */
   step(clockMs: () => number, deadlineMs: number): T | null {
     if (this.revision < this.view.compactRevision) throw new CompactedError('a compaction passed the read');
-    while (this.#earlier !== null) {
-      this.#countTowardsLow(this.#earlier);
-      if (this.#earlier !== null && clockMs() >= deadlineMs) return null;
+    while (this.#pastCount !== null) {
+      const { done, value } = this.#pastCount.next();
+      if (done) {
+        this.knownCount = value;
+        this.#pastCount = null;
+      } else if (clockMs() >= deadlineMs) return null;
     }
     while (!this.isComplete) {
       this.readBatch(this.at!);
@@ -70,53 +74,28 @@ export abstract class RangeScan<T> {
     );
   }
 
-  /** Derives the count from an earlier page's, unless more keys lie in between than in the range itself. */
+  /** Tries to spare a read of the past the keys beyond its limit. */
   protected countFrom(earlier: Remainder | null): void {
-    if (earlier === null) return;
-    const { heads } = this.view;
-    const between = heads.count(earlier.low, this.low);
-    if (between === 0 || between < heads.count(this.low, this.high)) this.#earlier = earlier;
-  }
-
-  #countTowardsLow(earlier: Remainder): void {
-    let { left } = earlier;
-    this.#cost = 0;
-    const next = this.view.heads.walk(earlier.low, this.low, this.#isPast, (head) => {
-      if (!this.#admits(head)) return false;
-      if (this.view.existsAt(head, this.revision)) left--;
-      return true;
-    });
-    this.#earlier = next === null ? null : { low: next, left };
-    if (next === null) this.knownCount = left;
+    if (this.limit === Number.MAX_SAFE_INTEGER) return;
+    this.#pastCount = countPast(this.view, { low: this.low, high: this.high }, this.revision, earlier);
   }
 
   /** Takes and counts one batch of `[at, high)`. Returns the key to resume from, or null at `high`. */
   protected scanBatch(at: Uint8Array, high: Uint8Array | null): Uint8Array | null {
-    this.#cost = 0;
-    return this.view.heads.walk(at, high, this.#isPast, (head, entry) => {
-      if (this.isComplete || !this.#admits(head)) return false;
+    const { heads, records } = this.view;
+    let visited = 0;
+    records.peekedCount = records.peekedBytes = 0;
+    // A read of the past needs deleted keys too.
+    const next = heads.walk(at, high, this.revision !== this.view.revision, (head, entry) => {
+      const cost = HEAD_COST * visited++ + LOOKUP_COST * records.peekedCount + records.peekedBytes;
+      if (this.isComplete || cost >= BATCH_COST) return false;
       const exists =
         this.taken < this.limit ? this.take(head, entry) : this.view.existsAt(head, this.revision);
       if (exists) this.counted++;
       return true;
     });
-  }
-
-  /** A read of the past needs deleted keys too. */
-  get #isPast(): boolean {
-    return this.revision !== this.view.revision;
-  }
-
-  /** Whether the batch has room for another key. */
-  #admits(head: HeadEntry): boolean {
-    if (this.#cost >= BATCH_COST) return false;
-    this.#cost += head.main > this.revision ? HEAD_COST + LOOKUP_COST : HEAD_COST;
-    return true;
-  }
-
-  /** Charges the batch for a record that was read from the log. */
-  protected loaded(bytes: number): void {
-    this.#cost += LOOKUP_COST + bytes;
+    this.scannedBytes += records.peekedBytes;
+    return next;
   }
 
   /** Offers a key for the result. Returns whether it existed at the read's revision. */

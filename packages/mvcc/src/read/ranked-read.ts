@@ -33,9 +33,9 @@ export class RankedRead extends RangeScan<RangeResult> {
     const result = super.step(clockMs, deadlineMs);
     if (result === null) return null;
     for (const { record } of this.#candidates.slice(this.#records.length)) {
-      // This loads its bytes.
-      const { key } = record;
-      this.#records.push(this.#options.keysOnly === true ? recordWithoutValue(key, record) : record);
+      this.#records.push(
+        this.#options.keysOnly === true ? recordWithoutValue(record.key, record) : record.load(),
+      );
       if (this.#records.length < this.#candidates.length && clockMs() >= deadlineMs) return null;
     }
     return result;
@@ -67,6 +67,6 @@ export class RankedRead extends RangeScan<RangeResult> {
   }
 
   protected result(count: number): RangeResult {
-    return { records: this.#records, count, revision: this.now };
+    return { records: this.#records, count, revision: this.now, scannedBytes: this.scannedBytes };
   }
 }

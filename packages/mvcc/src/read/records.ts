@@ -21,6 +21,9 @@ export class Records {
   /** Greatest main revision whose records are all in `log`. */
   flushedMain: number;
   compactRevision = -1;
+  /** The records that `peek` has found, and their size. A scan resets them to measure its work. */
+  peekedCount = 0;
+  peekedBytes = 0;
 
   constructor(reader: BackendReader, flushedMain: number) {
     this.reader = reader;
@@ -68,6 +71,14 @@ export class Records {
 
   /** Returns null if compaction removed the record. Throws if it is missing for any other reason. */
   peek(main: number, sub: number): RecordFrame | null {
+    const frame = this.#find(main, sub);
+    if (frame === null) return null;
+    this.peekedCount++;
+    this.peekedBytes += frame.end - frame.start;
+    return frame;
+  }
+
+  #find(main: number, sub: number): RecordFrame | null {
     for (let i = this.#segments.length - 1; i >= 0; i--) {
       const segment = this.#segments[i]!;
       if (segment.count === 0 || segment.firstMain > main) continue;

@@ -1,6 +1,6 @@
 /**
  * The implementation of `KeyRecord`. Its bytes can load lazily, so that a delete does not read the old value
- * unless asked. They must be loaded in the turn the record was returned, before compaction can remove them.
+ * unless asked. They must be loaded before compaction can remove them.
  */
 
 import { EMPTY } from '../bytes.ts';
@@ -51,13 +51,18 @@ export class StoredRecord implements KeyRecord {
     this.#encoded = encoded;
   }
 
-  get encoded(): Uint8Array {
+  /** Makes the record valid for good. */
+  load(): this {
     if (this.#encoded === null) {
       const frame = this.#source!.frame(this.modRevision, this.sub);
       this.#encoded = retainKeyValue(frame);
       this.#source = null;
     }
-    return this.#encoded;
+    return this;
+  }
+
+  get encoded(): Uint8Array {
+    return this.load().#encoded!;
   }
 
   get key(): Uint8Array {

@@ -6,8 +6,8 @@ import { evaluateCompare, type ReadView } from './compare.ts';
 const KEYS = 2_001;
 const text = (value: string) => Buffer.from(value);
 
-test.each([null, 0, 999, 1_000, 2_000])(
-  'sem-063 a long range is compared without loading all of it; key %s differs',
+test.each([null, 0, 1_000, 2_000])(
+  'sem-063 a long range is compared without loading all of it; keys differ from %s on',
   (odd) => {
     const store = openStore({
       storage: { backend: memoryBackend() },
@@ -16,14 +16,18 @@ test.each([null, 0, 999, 1_000, 2_000])(
     });
     const transaction = store.begin(1, 1);
     for (let key = 0; key < KEYS; key++) {
-      transaction.put(text(`k${String(key).padStart(4, '0')}`), text(key === odd ? 'odd' : 'usual'), 0n);
+      transaction.put(
+        text(`k${String(key).padStart(4, '0')}`),
+        text(odd !== null && key >= odd ? 'odd' : 'usual'),
+        0n,
+      );
     }
     transaction.commit();
     const view: ReadView = {
       get: (key) => store.get(key),
       range(options) {
         const result = store.rangeSync(options);
-        expect(result.records.length).toBeLessThan(KEYS);
+        expect(result.records.length).toBeLessThan(2);
         return result;
       },
     };

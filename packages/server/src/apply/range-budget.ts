@@ -2,7 +2,7 @@
  * Bounds what the ranges of one txn load, since a small txn can ask for the whole store thousands of times.
  * The range that crosses the bound is still read whole, so a txn can read whatever a range alone can.
  */
-import type { RangeOptions, RangePage, RangeResult } from '@quorate/mvcc';
+import type { RangePage, RangeResult } from '@quorate/mvcc';
 import type { TooLargeOutcome } from './results.ts';
 
 const MAX_LOADED_BYTES = 512 * 1024 * 1024;
@@ -20,9 +20,11 @@ export class RangeBudget {
   }
 
   /** The keys that a filter or an order has left out took time, so they count too. */
-  charge({ filter, rankBy }: Pick<RangeOptions, 'filter' | 'rankBy'>, { records, count }: RangeResult): void {
-    this.#loadedBytes += RECORD_OVERHEAD_BYTES * (filter || rankBy ? count : records.length);
-    for (const record of records) this.#loadedBytes += record.encoded.length;
+  charge({ records, count, scannedBytes }: RangeResult): void {
+    let bytes = 0;
+    for (const record of records) bytes += record.encoded.length;
+    const keys = scannedBytes === undefined ? records.length : count;
+    this.#loadedBytes += Math.max(bytes, scannedBytes ?? 0) + keys * RECORD_OVERHEAD_BYTES;
   }
 
   chargePage({ bytes, records }: RangePage): void {

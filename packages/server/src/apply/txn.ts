@@ -103,9 +103,8 @@ function run(
     switch (step.kind) {
       case 'range': {
         if (!budget?.admit()) break;
-        const options = rangeOptions(step);
-        const result = transaction.range(options);
-        budget.charge(options, result);
+        const result = transaction.range(rangeOptions(step));
+        budget.charge(result);
         responses.push({ ...shapeRange(step, result), revision: currentRevision(transaction, before) });
         break;
       }

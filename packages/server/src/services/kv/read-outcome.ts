@@ -19,10 +19,9 @@ export function readOutcome(
       done(null, { kind: 'range', records: [], page, count, more: count > page.records, revision });
     });
   } else {
-    const options = rangeOptions(range);
-    store.range(options, (error, result) => {
+    store.range(rangeOptions(range), (error, result) => {
       if (result === null) return done(error, null);
-      budget?.charge(options, result);
+      budget?.charge(result);
       done(null, shapeRange(range, result));
     });
   }
