@@ -262,9 +262,9 @@ export class HeadLayer {
     return this.#keys.key(entry);
   }
 
-  /** Like `key`, without making a view. */
-  copyKeyTo(entry: number, target: KeyTarget): void {
-    this.#keys.copyTo(entry, target);
+  /** Like `key`, without making a view. See `KeyArena.copyTo`. */
+  copyKeyTo(entry: number, target: KeyTarget, previous: number): void {
+    this.#keys.copyTo(entry, target, previous);
   }
 
   /** @returns null when the key has no record at all */

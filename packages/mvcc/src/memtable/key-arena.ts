@@ -19,13 +19,16 @@ const HASH = 3;
 const ROW = 4;
 
 export interface KeyTarget {
-  setKey(source: Uint8Array, start: number, end: number): void;
+  /** Keeps the first `kept` bytes of its key and appends `source[start, end)`. */
+  stepTo(source: Uint8Array, start: number, end: number, kept: number): void;
 }
 
 export class KeyArena {
   /** Total length of the keys. */
   bytes = 0;
   #chunks: Uint8Array[] = [];
+  /** The same chunks, to compare four bytes at a time. */
+  #words: DataView[] = [];
   #chunk: Uint8Array = new Uint8Array(0);
   #used = 0;
   #count = 0;
@@ -43,6 +46,7 @@ export class KeyArena {
   /** Forgets all keys. The chunks are not reused, because callers may hold views of them. */
   clear(): void {
     this.#chunks = [];
+    this.#words = [];
     this.#chunk = new Uint8Array(0);
     this.bytes = this.#used = this.#count = 0;
     this.#slots.fill(NONE);
@@ -108,6 +112,7 @@ export class KeyArena {
     if (this.#chunk.length - this.#used < length) {
       this.#chunk = new Uint8Array(Math.max(CHUNK_BYTES, length));
       this.#chunks.push(this.#chunk);
+      this.#words.push(new DataView(this.#chunk.buffer));
       this.#used = 0;
     }
     if (this.#count * ROW === this.#rows.length) this.#growEntries(this.#count * 2);
@@ -142,13 +147,12 @@ export class KeyArena {
     );
   }
 
-  copyTo(entry: number, target: KeyTarget): void {
+  /** @param previous the entry whose key `target` holds, or -1 */
+  copyTo(entry: number, target: KeyTarget, previous: number): void {
+    const chunk = this.#chunks[this.#rows[entry * ROW + CHUNK]!]!;
     const start = this.#rows[entry * ROW + START]!;
-    target.setKey(
-      this.#chunks[this.#rows[entry * ROW + CHUNK]!]!,
-      start,
-      start + this.#rows[entry * ROW + LENGTH]!,
-    );
+    const kept = previous === -1 ? 0 : this.#commonWords(entry, previous);
+    target.stepTo(chunk, start + kept, start + this.#rows[entry * ROW + LENGTH]!, kept);
   }
 
   /** Length of the common prefix found by the last comparison. */
@@ -179,6 +183,19 @@ export class KeyArena {
     let i = from;
     while (i < shorter && chunk[start + i] === key[i]) i++;
     return i;
+  }
+
+  /** Length of the common prefix of two entries, rounded down to a multiple of four. */
+  #commonWords(one: number, other: number): number {
+    const rows = this.#rows;
+    const a = this.#words[rows[one * ROW + CHUNK]!]!;
+    const b = this.#words[rows[other * ROW + CHUNK]!]!;
+    const startA = rows[one * ROW + START]!;
+    const startB = rows[other * ROW + START]!;
+    const shorter = Math.min(rows[one * ROW + LENGTH]!, rows[other * ROW + LENGTH]!);
+    let at = 0;
+    while (at + 4 <= shorter && a.getInt32(startA + at, true) === b.getInt32(startB + at, true)) at += 4;
+    return at;
   }
 
   /** `keyWord` of the entry's key. */

@@ -3,7 +3,6 @@ import { MAX_HEAD_ENTRY_BYTES, writeHeadEntry } from '../format/head-entry.ts';
 import { BlockCursor } from '../lsm/block.ts';
 import type { MergeSource } from '../lsm/merge.ts';
 import type { HeadLayer } from '../memtable/head-layer.ts';
-import type { KeyTarget } from '../memtable/key-arena.ts';
 import { GROUP_SIZE } from '../prefetch.ts';
 
 /** How far it looks ahead for changed keys. The distance doubles, so that a short range stays cheap. */
@@ -27,7 +26,7 @@ export class LayerScratch {
  * Serves one merge. A changed key is `present`, even with a tombstone. Now and then a clean one is given too,
  * so that the search for the next change ends with the range.
  */
-export class LayerSource implements MergeSource, KeyTarget {
+export class LayerSource implements MergeSource {
   readonly cursor: BlockCursor;
   readonly #layer: HeadLayer;
   #leaves: Iterator<Int32Array, undefined> | null = null;
@@ -37,6 +36,7 @@ export class LayerSource implements MergeSource, KeyTarget {
   readonly #group: Int32Array;
   #count = 0;
   #at = 0;
+  #previous = -1;
   #reach = FIRST_REACH;
 
   constructor(layer: HeadLayer, scratch: LayerScratch) {
@@ -55,14 +55,11 @@ export class LayerSource implements MergeSource, KeyTarget {
     if (this.#count === 0) return false;
     const layer = this.#layer;
     const entry = this.#group[this.#at++]!;
-    layer.copyKeyTo(entry, this);
+    layer.copyKeyTo(entry, this.cursor, this.#previous);
+    this.#previous = entry;
     this.cursor.present = !layer.clean(entry);
     if (this.cursor.present) writeHeadEntry(this.cursor.bytes, 0, layer.head(entry)!);
     return true;
-  }
-
-  setKey(source: Uint8Array, start: number, end: number): void {
-    this.cursor.stepTo(source, start, end, 0);
   }
 
   #fetch(): void {

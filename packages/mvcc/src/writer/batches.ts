@@ -49,8 +49,10 @@ export function encodeHeads(
   const writer = new BlockWriter(RESTART_INTERVAL);
   const encoded = new Entry();
   encoded.bytes = new Uint8Array(MAX_HEAD_ENTRY_BYTES);
+  let previous = -1;
   const next = layer.scanFrozen(from, max, (entry, head) => {
-    layer.copyKeyTo(entry, encoded);
+    layer.copyKeyTo(entry, encoded, previous);
+    previous = entry;
     encoded.present = !head.tombstone;
     encoded.delta = Number(encoded.present) - Number(layer.liveBelow(entry));
     encoded.valueEnd = writeHeadEntry(encoded.bytes, 0, head);
