@@ -141,6 +141,9 @@ export class CodecReader extends protobuf.Reader {
   }
 }
 
+/** Splits a `bigint` without allocating. */
+const halves = new DataView(new ArrayBuffer(8));
+
 /** protobufjs's writer with `bigint` integers and nested messages, given as fields or as bytes. @internal */
 export class CodecWriter extends protobuf.BufferWriter {
   /** The key of a field: `number << 3 | wire type`. */
@@ -179,17 +182,8 @@ export class CodecWriter extends protobuf.BufferWriter {
       this.uint32(value);
       return this;
     }
-    const bits = BigInt.asUintN(64, BigInt(value));
-    let low = Number(bits & 0xffffffffn);
-    let high = Number(bits >> 32n);
-    const bytes: number[] = [];
-    while (high !== 0 || low > 127) {
-      bytes.push((low & 127) | 128);
-      low = ((low >>> 7) | (high << 25)) >>> 0;
-      high >>>= 7;
-    }
-    bytes.push(low);
-    this.raw(Uint8Array.from(bytes));
+    halves.setBigUint64(0, BigInt(value));
+    this.uint64({ low: halves.getUint32(4), high: halves.getUint32(0), unsigned: true });
     return this;
   }
 }
