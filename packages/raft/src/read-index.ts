@@ -6,7 +6,8 @@
  * 3. A quorum answers a later heartbeat round, which proves that no newer leader existed at step 2.
  * 4. The requesting node applies up to that index, then reads.
  *
- * A valid lease replaces step 3. Read next: `reads/leader-reads.ts`.
+ * A valid lease replaces step 3, and so may the request itself (`confirmsItself`).
+ * Read next: `reads/leader-reads.ts`.
  */
 import { type Message, MessageType } from './message.ts';
 import type { Raft } from './raft.ts';
@@ -47,8 +48,20 @@ function leaderRead(raft: Raft, from: NodeId, context: bigint): void {
   }
   const index = log.committed;
   const leased = raft.config.readOnly === 'lease' && reads.leaseHeld;
-  if (leased || !rules.readNeedsQuorum()) answer(raft, { from, context, index });
+  if (leased || confirmsItself(raft, from) || !rules.readNeedsQuorum())
+    answer(raft, { from, context, index });
   else reads.add({ from, context, index, round: rules.nextReadRound(reads.round) });
+}
+
+/**
+ * Whether the leader and the requester are a quorum, as with three voters. That saves a round trip.
+ *
+ * Both were in this term after the read began: the requester when it asked, and the leader now. A newer
+ * leader needs the vote of one of them, so it cannot have committed anything before the read began. That
+ * holds however late the request arrives, which is also why it must not extend a lease.
+ */
+function confirmsItself(raft: Raft, from: NodeId): boolean {
+  return raft.rules.reached(raft.conf, (id) => (id === raft.id || id === from ? 1 : 0)) === 1;
 }
 
 /** Until it commits an entry in its own term, a leader's commit index may be stale (thesis §6.4). */
