@@ -78,8 +78,10 @@ export interface UnaryCall extends CallContext {
    * Like `reply`, but sends the parts without joining them. Not every transport supports it.
    * @param parts each is whole fields, or just the tag and length of the next part. They may be shared but
    *   must not change.
+   * @param onSent says that the parts' memory may be reused. It is called at most once, perhaps never, and
+   *   must not throw.
    */
-  replyParts?(parts: readonly Uint8Array[]): void;
+  replyParts?(parts: readonly Uint8Array[], onSent?: () => void): void;
   fail(status: Status, message: string): void;
 }
 
@@ -96,8 +98,9 @@ export interface StreamCall extends CallContext {
   /**
    * Like `write`, but sends one message's parts without joining them. Not every transport supports it.
    * @param parts they may be shared but must not change
+   * @param onSent as for `UnaryCall.replyParts`
    */
-  writeParts?(parts: readonly Uint8Array[]): boolean;
+  writeParts?(parts: readonly Uint8Array[], onSent?: () => void): boolean;
   /** Bytes queued and not yet taken by the socket. */
   readonly queuedBytes: number;
   /** Runs once per `write() === false`, when the queue is empty again. */

@@ -160,6 +160,27 @@ export function handlerContract(name: string, carrier: Carrier): void {
       }
     });
 
+    it('an answer whose parts are overwritten once they are sent arrives intact', async () => {
+      let unsent = 0;
+      const answerTo = (size: number) => Buffer.alloc(size, `${size}`);
+      unary.set('now', (request, call) => {
+        const bytes = answerTo(Number(Buffer.from(request).toString()));
+        if (call.replyParts === undefined) return call.reply(bytes);
+        unsent++;
+        call.replyParts([bytes.subarray(0, 7), bytes.subarray(7)], () => {
+          bytes.fill(0);
+          unsent--;
+        });
+      });
+      const ask = async (size: number) => {
+        expect((await callUnary(Buffer.from(`${size}`))).body?.equals(answerTo(size))).toBe(true);
+      };
+      const sizes = [10, 9_000, 40_000, 300_000, 3_000_000];
+      for (const size of sizes) await ask(size);
+      await Promise.all([...sizes, ...sizes].map(ask));
+      await expect.poll(() => unsent).toBe(0);
+    });
+
     it('a failure has its status and its text, whatever the characters', async () => {
       unary.set('now', (_request, call) => call.fail(Status.OUT_OF_RANGE, 'schön: 100 %\n"x"'));
       expect(await callUnary(Buffer.from('a'))).toEqual({ code: 11, details: 'schön: 100 %\n"x"' });
@@ -257,19 +278,32 @@ export function handlerContract(name: string, carrier: Carrier): void {
     });
 
     it('messages in parts arrive whole and in order, whether or not they have to queue', async () => {
-      const sizes = [[0], [3, 0, 4], [20, 8_200, 3], [1, 70_000, 0, 300_000], [3, 0, 4], [2, 3_000]];
+      const sizes = [
+        [0],
+        [3, 0, 4],
+        [20, 8_200, 3],
+        [1, 70_000, 0, 300_000],
+        [3, 0, 4],
+        [2, 3_000],
+        [90_000],
+        [5, 40_000],
+      ];
       const messages = sizes.map((each) => each.map((size, index) => Buffer.alloc(size, 97 + index)));
+      const expected = messages.map((parts) => parts.join(''));
       streams.set('now', (call) => {
-        for (const parts of messages) {
+        for (const [index, parts] of messages.entries()) {
+          const overwrite = () => {
+            for (const part of parts) part.fill(0);
+          };
           if (call.writeParts === undefined) call.write(Buffer.concat(parts));
-          else call.writeParts(parts);
+          else call.writeParts(parts, index < 4 ? undefined : overwrite);
         }
         return { onMessage() {}, onHalfClose: () => call.end() };
       });
       const { call, received, status } = openStream();
       call.end();
       await status;
-      expect(received.map(String)).toEqual(messages.map((parts) => parts.join('')));
+      expect(received.map(String)).toEqual(expected);
     });
 
     it('messages of a stream may be kept', async () => {

@@ -100,14 +100,14 @@ export class StreamCallImpl extends Call implements StreamCall, StreamConsumer {
     return this.stream.sendMessage(compressed === undefined ? 0 : 1, compressed ?? message);
   }
 
-  writeParts(parts: readonly Uint8Array[]): boolean {
+  writeParts(parts: readonly Uint8Array[], onSent?: () => void): boolean {
     if (this.ended) return true;
     if (this.request.replyGzip) return this.write(Buffer.concat(parts));
     this.#sendHead();
     let length = 0;
     for (const part of parts) length += part.length;
     this.environment.observer?.messageSent?.(this.request.path, length);
-    return this.stream.sendParts(parts, length);
+    return this.stream.sendParts(parts, length, onSent);
   }
 
   #sendHead(): void {

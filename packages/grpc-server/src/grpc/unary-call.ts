@@ -109,19 +109,20 @@ export class UnaryCallImpl extends Call implements UnaryCall, StreamConsumer {
     stream.release();
   }
 
-  replyParts(parts: readonly Uint8Array[]): void {
+  replyParts(parts: readonly Uint8Array[], onSent?: () => void): void {
     const { stream, request, environment } = this;
     let length = 0;
     for (const part of parts) length += part.length;
     if (request.replyGzip || length < PARTS_FROM_BYTES) {
       this.reply(Buffer.concat(parts, length));
+      onSent?.();
       return;
     }
     if (!this.#claimResponse()) return;
     this.markEnded(Status.OK);
     environment.observer?.messageSent?.(request.path, length);
     stream.sendHead(this.headBlock(), false);
-    stream.sendParts(parts, length);
+    stream.sendParts(parts, length, onSent);
     stream.finish(this.trailerBlock(Status.OK, ''));
     stream.release();
   }

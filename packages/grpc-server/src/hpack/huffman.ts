@@ -130,19 +130,20 @@ export function huffmanLength(text: string): number {
 /** Encodes latin1 `text` into `out` at `offset`. Returns the offset after it. */
 export function huffmanEncode(text: string, out: Uint8Array, offset: number): number {
   let at = offset;
-  // Unwritten bits, right-aligned. There can be 7 + 30, too many for 32-bit operators.
+  // Unwritten bits, right-aligned, and fewer than eight.
   let pending = 0;
   let pendingBits = 0;
   for (let index = 0; index < text.length; index++) {
     const symbol = text.charCodeAt(index) & 0xff;
-    pending = pending * 2 ** codeLengths[symbol]! + codes[symbol]!;
-    pendingBits += codeLengths[symbol]!;
-    while (pendingBits >= 8) {
-      pendingBits -= 8;
-      const byte = Math.floor(pending / 2 ** pendingBits);
-      out[at++] = byte;
-      pending -= byte * 2 ** pendingBits;
+    const code = codes[symbol]!;
+    let codeBits = codeLengths[symbol]!;
+    while (pendingBits + codeBits >= 8) {
+      codeBits -= 8 - pendingBits;
+      out[at++] = ((pending << (8 - pendingBits)) | (code >>> codeBits)) & 0xff;
+      pending = pendingBits = 0;
     }
+    pending = (pending << codeBits) | (code & ((1 << codeBits) - 1));
+    pendingBits += codeBits;
   }
   // RFC 7541 §5.2: "the most significant bits of the code for the EOS (end-of-string) symbol [are] used" as
   // padding.

@@ -21,6 +21,7 @@ export class FrameWriter {
   #chunks: Buffer[] = [];
   #full: Uint8Array[] = [];
   #fullBytes = 0;
+  #onWritten: (() => void)[] | null = null;
   /** The part of `#fullBytes` that is referenced instead of copied. */
   #largeBytes = 0;
   #chunk: Buffer = none;
@@ -49,13 +50,22 @@ export class FrameWriter {
     this.#closePiece();
     const pieces = this.#full;
     const chunks = this.#chunks;
+    const onWritten = this.#onWritten;
+    this.#onWritten = null;
     this.#full = [];
     this.#chunks = [];
     this.#chunk = none;
     this.#fullBytes = this.#largeBytes = this.#start = this.#used = 0;
     return wire.write(pieces, () => {
       for (const chunk of chunks) this.#pool.release(chunk);
+      if (onWritten !== null) for (const callback of onWritten) callback();
     });
+  }
+
+  /** Calls back when the wire no longer needs any of the output so far, of which some must be pending. */
+  afterWrite(callback: () => void): void {
+    this.#onWritten ??= [];
+    this.#onWritten.push(callback);
   }
 
   /** Writes HEADERS, plus CONTINUATION frames if the block needs them (§6.10). */

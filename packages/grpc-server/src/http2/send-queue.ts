@@ -84,15 +84,18 @@ export class SendQueue implements StreamSender {
   }
 
   /** Like `message`, for a message of `length` bytes in parts. Only small ones that must queue are joined. */
-  parts(stream: Stream, parts: readonly Uint8Array[], length: number): boolean {
+  parts(stream: Stream, parts: readonly Uint8Array[], length: number, onSent?: () => void): boolean {
     const frameBytes = MESSAGE_PREFIX_BYTES + length;
     // A message of several frames must not overtake those that wait for their turn.
     const mayPass = frameBytes <= this.#writer.maxFrameBytes || this.#first === undefined;
     if (mayPass && this.#fits(stream, frameBytes)) {
       this.#frameParts(stream, parts, length);
+      if (onSent !== undefined) this.#writer.afterWrite(onSent);
       this.#host.wantFlush();
       return true;
     }
+    // Only the newest is kept. A list of them would grow for as long as the queue is never empty.
+    stream.onSent = onSent;
     const prefix = Buffer.allocUnsafe(MESSAGE_PREFIX_BYTES);
     writePrefix(prefix, 0, length);
     if (length < SMALL_BYTES) return this.#enqueue(stream, Buffer.concat([prefix, ...parts], frameBytes));
@@ -147,6 +150,7 @@ export class SendQueue implements StreamSender {
     stream.queuedBytes = 0;
     stream.queue = [];
     stream.queueOffset = 0;
+    stream.onSent = undefined;
     stream.sendEnd = 'none';
     stream.stalledSinceMs = 0;
   }
@@ -219,6 +223,10 @@ export class SendQueue implements StreamSender {
     stream.stalledSinceMs = 0;
     this.#uncount(length);
     this.#consumed(stream, length);
+    if (stream.queuedBytes === 0 && stream.onSent !== undefined) {
+      this.#writer.afterWrite(stream.onSent);
+      stream.onSent = undefined;
+    }
     if (isLast) this.#host.sentEnd(stream);
   }
 

@@ -61,7 +61,7 @@ export interface StreamHost {
 /** Sends a stream's data under flow control. A result of false asks the stream to wait for `onDrained`. */
 export interface StreamSender {
   message(stream: Stream, compressed: number, message: Uint8Array): boolean;
-  parts(stream: Stream, parts: readonly Uint8Array[], length: number): boolean;
+  parts(stream: Stream, parts: readonly Uint8Array[], length: number, onSent?: () => void): boolean;
   bytes(stream: Stream, bytes: Uint8Array): boolean;
   end(stream: Stream, end: 'data' | FieldBlock): void;
 }
@@ -89,6 +89,8 @@ export class Stream {
   /** Bytes of the queue's first chunk that have been sent. */
   queueOffset = 0;
   queuedBytes = 0;
+  /** To be called once the whole queue has been written. */
+  onSent: (() => void) | undefined;
   sendEnd: SendEnd = 'none';
   wantsDrain = false;
   isReady = false;
@@ -126,9 +128,9 @@ export class Stream {
   }
 
   /** Like `sendMessage`, for a message of `length` bytes in parts. */
-  sendParts(parts: readonly Uint8Array[], length: number): boolean {
+  sendParts(parts: readonly Uint8Array[], length: number, onSent?: () => void): boolean {
     if (this.closed) return true;
-    return this.connection.sender.parts(this, parts, length);
+    return this.connection.sender.parts(this, parts, length, onSent);
   }
 
   /** Sends body bytes. @returns false when the caller should wait for `onDrained` */

@@ -115,6 +115,7 @@ export class DispatchedUnary extends DispatchedCall implements UnaryCall {
   #isAnswered = false;
   /** What is left of an offered response, last part first. */
   #offered: Uint8Array[] | null = null;
+  #onSent: (() => void) | undefined;
 
   reply(response: Uint8Array): void {
     if (response.length > MAX_PUSHED_BYTES) this.replyParts([response]);
@@ -124,14 +125,16 @@ export class DispatchedUnary extends DispatchedCall implements UnaryCall {
     }
   }
 
-  replyParts(parts: readonly Uint8Array[]): void {
+  replyParts(parts: readonly Uint8Array[], onSent?: () => void): void {
     if (!this.#claimResponse(Status.OK)) return;
     const bytes = totalBytes(parts);
     if (bytes > MAX_PUSHED_BYTES) {
       this.#offered = parts.toReversed();
+      this.#onSent = onSent;
       this.link.channel.write(Kind.OFFER, this.id, bytes);
     } else {
       this.link.channel.writeParts(Kind.REPLY, this.id, parts, bytes);
+      onSent?.();
       this.link.release(this.id);
     }
   }
@@ -159,7 +162,9 @@ export class DispatchedUnary extends DispatchedCall implements UnaryCall {
       bytes += taken.length;
     }
     this.link.channel.writeParts(offered.length === 0 ? Kind.REPLY : Kind.PIECE, this.id, piece, bytes);
-    if (offered.length === 0) this.link.release(this.id);
+    if (offered.length > 0) return;
+    this.#onSent?.();
+    this.link.release(this.id);
   }
 
   /** Records that the handler has finished. Returns whether its response should be sent. */
@@ -191,11 +196,13 @@ export class DispatchedStream extends DispatchedCall implements StreamCall {
   }
 
   /** A large part that goes to many streams, as a watch event does, crosses to the other thread once. */
-  writeParts(parts: readonly Uint8Array[]): boolean {
+  writeParts(parts: readonly Uint8Array[], onSent?: () => void): boolean {
     if (this.ended) return true;
     const { link, id } = this;
     const bytes = totalBytes(parts);
-    if (bytes < MIN_SHARED_BYTES) link.channel.writeParts(Kind.MESSAGE, id, parts, bytes);
+    // Parts whose memory is reused belong to one stream.
+    if (bytes < MIN_SHARED_BYTES || onSent !== undefined)
+      link.channel.writeParts(Kind.MESSAGE, id, parts, bytes);
     else {
       for (const part of parts) {
         if (part.length < MIN_SHARED_BYTES) link.channel.write(Kind.PART, id, 0, part);
@@ -203,6 +210,7 @@ export class DispatchedStream extends DispatchedCall implements StreamCall {
       }
       link.channel.write(Kind.MESSAGE, id);
     }
+    onSent?.();
     return this.#queued(bytes);
   }
 
