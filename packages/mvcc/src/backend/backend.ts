@@ -26,6 +26,7 @@ export interface BackendReader {
   scanLog(range: ByteRange, visit: LogVisitor): void;
   /** Moves to a snapshot that holds everything committed before this call. */
   refresh(): void;
+  /** Commits since the last `refresh` may be left out. */
   stats(): BackendStats;
   close(): void;
 }

@@ -12,9 +12,8 @@
  * through their successors' pointers, starting where removal has finished or the record cache begins.
  */
 
-import { crc32c } from '@node-rs/crc32';
 import { EMPTY } from '../bytes.ts';
-import { crcOver } from '../format/crc.ts';
+import { BufferedCrc } from '../format/crc.ts';
 import { KeyValueParts, readKeyValue } from '../format/key-value.ts';
 import { writeUint64 } from '../format/revision.ts';
 import type { HashResult } from '../types.ts';
@@ -23,10 +22,7 @@ import { RevisionMap } from './revision-map.ts';
 import type { SlicedWork } from './sliced.ts';
 import type { ReadView } from './view.ts';
 
-const SEED = crc32c(Buffer.from('key'));
-const BUFFER_BYTES = 64 << 10;
-/** The longest encoding of a revision. */
-const REVISION_BYTES = 18;
+const REVISION_BYTES = 17;
 
 /**
  * @param removalFinished the compact revision whose physical removal is complete
@@ -62,9 +58,9 @@ class HashAttempt {
   readonly #superseded = new RevisionMap();
   #anyAlive = false;
   #aliveFrom: Uint8Array | null = EMPTY;
-  #crc = SEED;
-  readonly #buffer = new Uint8Array(BUFFER_BYTES);
-  #used = 0;
+  readonly #crc = new BufferedCrc('key');
+  /** Each record's two numbers replace the dots. */
+  readonly #revisionKey = new TextEncoder().encode('........_........t');
 
   constructor(view: ReadView, revision: number, removalFinished: number) {
     this.compactRevision = view.compactRevision;
@@ -82,8 +78,7 @@ class HashAttempt {
       return true;
     });
     if (!ended) return null;
-    this.#flush();
-    return { hash: this.#crc >>> 0, hashRevision: this.#revision, compactRevision };
+    return { hash: this.#crc.digest(), hashRevision: this.#revision, compactRevision };
   }
 
   /** Returns false if it ran out of time. */
@@ -120,24 +115,9 @@ class HashAttempt {
     const { keyValueStart, tombstone } = this.#records.header;
     // etcd stores only the key of a tombstone. Ours also has the mod revision, for watchers.
     if (tombstone) readKeyValue(bytes, keyValueStart, end, this.#parts);
-    const keyValue = bytes.subarray(keyValueStart, tombstone ? this.#parts.keyEnd : end);
-    if (BUFFER_BYTES - this.#used < REVISION_BYTES + keyValue.length) this.#flush();
-    writeUint64(this.#buffer, this.#used, main);
-    this.#buffer[this.#used + 8] = 0x5f;
-    writeUint64(this.#buffer, this.#used + 9, sub);
-    this.#used += 17;
-    if (tombstone) this.#buffer[this.#used++] = 0x74;
-    if (this.#used + keyValue.length > BUFFER_BYTES) {
-      this.#flush();
-      this.#crc = crcOver(this.#crc, keyValue);
-    } else {
-      this.#buffer.set(keyValue, this.#used);
-      this.#used += keyValue.length;
-    }
-  }
-
-  #flush(): void {
-    if (this.#used > 0) this.#crc = crcOver(this.#crc, this.#buffer.subarray(0, this.#used));
-    this.#used = 0;
+    writeUint64(this.#revisionKey, 0, main);
+    writeUint64(this.#revisionKey, 9, sub);
+    this.#crc.update(this.#revisionKey, 0, tombstone ? REVISION_BYTES + 1 : REVISION_BYTES);
+    this.#crc.update(bytes, keyValueStart, tombstone ? this.#parts.keyEnd : end);
   }
 }

@@ -3,8 +3,8 @@
  * the derived tables, which depend on flush timing, and the `flushRow`, which changes even on no-op entries.
  */
 
-import { crc32c } from '@node-rs/crc32';
 import { EMPTY, equalBytes, successor } from '../bytes.ts';
+import { BufferedCrc } from '../format/crc.ts';
 import { LOG, META } from '../format/tables.ts';
 import { BYTES_PER_CLOCK_CHECK, ROW_COST_BYTES } from './log-cursor.ts';
 import type { SlicedWork } from './sliced.ts';
@@ -17,14 +17,14 @@ export class TableHash implements SlicedWork<number> {
   readonly #flushRowKey: Uint8Array | null;
   #table = 0;
   #from: Uint8Array = EMPTY;
-  #crc = 0;
+  readonly #crc: BufferedCrc;
 
   /** @param flushRowKey the table key of the `flushRow` in `meta` */
   constructor(view: ReadView, flushRowKey: Uint8Array | null) {
     this.#view = view;
     this.#flushRowKey = flushRowKey;
     // A compaction must change the hash at once, although records are removed later.
-    this.#crc = crc32c(`${view.compactRevision}`);
+    this.#crc = new BufferedCrc(`${view.compactRevision}`);
   }
 
   step(clockMs: () => number, deadlineMs: number): number | null {
@@ -34,7 +34,8 @@ export class TableHash implements SlicedWork<number> {
       const table = DATA_TABLES[this.#table]!;
       this.#view.reader.scan(table, { low: this.#from, high: null }, (key, value) => {
         if (table === META && this.#flushRowKey !== null && equalBytes(key, this.#flushRowKey)) return true;
-        this.#crc = crc32c(Buffer.from(value), crc32c(Buffer.from(key), this.#crc));
+        this.#crc.update(key);
+        this.#crc.update(value);
         untilClockCheck -= ROW_COST_BYTES + key.length + value.length;
         if (untilClockCheck > 0) return true;
         untilClockCheck = BYTES_PER_CLOCK_CHECK;
@@ -45,6 +46,6 @@ export class TableHash implements SlicedWork<number> {
       });
       if (!ended) return null;
     }
-    return this.#crc >>> 0;
+    return this.#crc.digest();
   }
 }

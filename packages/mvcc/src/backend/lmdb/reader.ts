@@ -17,6 +17,7 @@ export class LmdbReader implements BackendReader {
   #release: NodeJS.Timeout | null = null;
   /** All reads in one turn must see the same snapshot, so the first read chooses it. */
   #source: 'held' | 'binding' | null = null;
+  #stats: BackendStats | null = null;
   readonly #endTurn = (): void => {
     this.#source = null;
   };
@@ -61,12 +62,14 @@ export class LmdbReader implements BackendReader {
     scanLog(this.#opened.log, range, visit, this.#snapshot('binding'));
 
   refresh(): void {
+    this.#stats = null;
     this.#releaseHeld();
     (this.#opened.root as unknown as { resetReadTxn(): void }).resetReadTxn();
   }
 
   stats(): BackendStats {
-    return statsOf(this.#opened);
+    this.#stats ??= statsOf(this.#opened);
+    return this.#stats;
   }
 
   close(): void {
@@ -92,11 +95,16 @@ function statsOf({ root, tables }: LmdbFile): BackendStats {
   const pages = (stat: NativeStat): number =>
     stat.treeBranchPageCount + stat.treeLeafPageCount + stat.overflowPages;
   const whole = root.getStats() as unknown as NativeStat;
+  const usedPages = (): number =>
+    TABLE_NAMES.reduce(
+      (sum, name) => sum + pages(tables[name]!.getStats() as unknown as NativeStat),
+      META_PAGES + pages(whole.root!) + pages(whole.free!),
+    );
+  let used: number | undefined;
   return {
     fileBytes: (whole.lastPageNumber! + 1) * whole.pageSize,
     get usedBytes() {
-      let used = META_PAGES + pages(whole.root!) + pages(whole.free!);
-      for (const name of TABLE_NAMES) used += pages(tables[name]!.getStats() as unknown as NativeStat);
+      used ??= usedPages();
       return used * whole.pageSize;
     },
   };
