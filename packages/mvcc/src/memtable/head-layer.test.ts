@@ -78,12 +78,7 @@ function expectSame(loaded: HeadLayer, built: HeadLayer, keys: readonly Uint8Arr
     expect(loaded.deltaBetween(low, high)).toBe(built.deltaBetween(low, high));
   }
   for (const lease of [0n, 1n, 2n]) {
-    const keysOf = (layer: HeadLayer): string[] => {
-      const found: string[] = [];
-      layer.entriesOfLease(lease, (entry) => found.push(Buffer.from(layer.key(entry)).toString('hex')));
-      return found.sort();
-    };
-    expect(keysOf(loaded)).toEqual(keysOf(built));
+    expect(loaded.leaseKeys(lease)).toEqual(built.leaseKeys(lease).sort(Buffer.compare));
   }
 }
 

@@ -16,6 +16,7 @@ import type { HeadEntry } from '../format/head-entry.ts';
 import { consume, GROUP_SIZE } from '../prefetch.ts';
 import { HeadRows } from './head-rows.ts';
 import { KeyArena, type KeyTarget, UNKNOWN } from './key-arena.ts';
+import { radixSort } from './radix-sort.ts';
 import { SortedEntries } from './sorted-entries.ts';
 
 const LIVE = 1;
@@ -236,6 +237,11 @@ export class HeadLayer {
     return (this.#flags[entry]! & (DIRTY | FROZEN)) === 0;
   }
 
+  /** Whether a scan would differ without the entry. @param deleted whether it includes deleted keys */
+  affectsScan(entry: number, deleted: boolean): boolean {
+    return !this.clean(entry) && (deleted || (this.#flags[entry]! & (LIVE | BASE_LIVE)) !== 0);
+  }
+
   /** Whether this layer has a newer head of `key` than the layer below. */
   overrides(key: Uint8Array): boolean {
     const entry = this.find(key);
@@ -290,11 +296,16 @@ export class HeadLayer {
     return this.#sorted().deltaBetween(low, high);
   }
 
-  /** Visits the entries that have `lease` now and are not clean. */
-  entriesOfLease(lease: bigint, visit: (entry: number) => void): void {
-    const entries = this.#leases.get(lease);
-    if (entries === undefined) return;
-    for (const entry of entries) if (this.lease(entry) === lease && !this.clean(entry)) visit(entry);
+  /** The keys that have `lease` now and are not clean, in order. */
+  leaseKeys(lease: bigint): Uint8Array[] {
+    const noted = [...(this.#leases.get(lease) ?? [])];
+    const entries = new Int32Array(
+      noted.filter((entry) => this.lease(entry) === lease && !this.clean(entry)),
+    );
+    radixSort(this.#keys, entries);
+    const keys: Uint8Array[] = [];
+    for (const entry of entries) keys.push(this.key(entry));
+    return keys;
   }
 
   /** What the entry adds to the number of live keys. */

@@ -9,6 +9,7 @@ import { consume } from '../prefetch.ts';
 
 const CHUNK_BYTES = 64 << 10;
 const MAX_PROBES = 32;
+const SAMPLE_BYTES = 96;
 const NONE = 0;
 export const UNKNOWN = -2;
 
@@ -268,15 +269,28 @@ export function keyWord(bytes: Uint8Array, start: number, end: number, from: num
   return word;
 }
 
-/** FNV-1a with a final mix; long keys are sampled at both ends. */
+/** Long keys are sampled at both ends. The hash is never stored, so it may change between releases. */
 export function hashKey(source: Uint8Array, start: number, end: number): number {
   const length = end - start;
-  let hash = Math.imul(length, 0x9e3779b1) | 0;
-  const first = length > 192 ? start + 96 : end;
-  for (let i = start; i < first; i++) hash = Math.imul(hash ^ source[i]!, 0x01000193);
-  for (let i = Math.max(first, end - 96); i < end; i++) hash = Math.imul(hash ^ source[i]!, 0x01000193);
+  let hash = Math.imul(length, 0x9e3779b1);
+  const isSampled = length > 2 * SAMPLE_BYTES;
+  if (isSampled) hash = mix(hash, source, start, start + SAMPLE_BYTES);
+  hash = mix(hash, source, isSampled ? end - SAMPLE_BYTES : start, end);
   hash ^= hash >>> 15;
   hash = Math.imul(hash, 0x85ebca6b);
   hash ^= hash >>> 13;
+  return hash;
+}
+
+/** Takes four bytes at a time, because each multiplication has to wait for the one before. */
+function mix(seed: number, source: Uint8Array, start: number, end: number): number {
+  let hash = seed;
+  let at = start;
+  for (; at + 4 <= end; at += 4) {
+    const word = source[at]! | (source[at + 1]! << 8) | (source[at + 2]! << 16) | (source[at + 3]! << 24);
+    hash = Math.imul(hash ^ word, 0x9e3779b1);
+    hash ^= hash >>> 15;
+  }
+  for (; at < end; at++) hash = Math.imul(hash ^ source[at]!, 0x01000193);
   return hash;
 }

@@ -1,5 +1,5 @@
 /**
- * Sorts all keys of a layer at startup.
+ * Sorts any number of a layer's keys: all of them at startup, or those of a lease.
  *
  * This is an LSD radix sort on the six bytes after the common prefix, skipping digits that all keys share.
  * Groups that tie are sorted by their next bytes in the same way, or by `sortKeys` if they are small.
@@ -15,7 +15,7 @@ const DIGIT_MASK = (1 << DIGIT_BITS) - 1;
 
 /** Sorts `entries` by key. Keys must be distinct. */
 export function radixSort(keys: KeyArena, entries: Int32Array): void {
-  const work = new RadixPasses(entries.length);
+  let work: RadixPasses | undefined;
   const groups = entries.length > 1 ? [{ start: 0, end: entries.length, from: 0 }] : [];
   for (let group = groups.pop(); group !== undefined; group = groups.pop()) {
     const slice = entries.subarray(group.start, group.end);
@@ -24,6 +24,7 @@ export function radixSort(keys: KeyArena, entries: Int32Array): void {
       continue;
     }
     const from = commonPrefix(keys, slice, 0, slice.length, group.from);
+    work ??= new RadixPasses(entries.length);
     work.sort(keys, slice, from);
     const { start } = group;
     work.ties(slice.length, (first, end) => {

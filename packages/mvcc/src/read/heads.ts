@@ -152,8 +152,8 @@ export class Heads {
     visit: (head: HeadEntry, entry: Entry) => boolean,
   ): Uint8Array | null {
     const trees = [
-      [new LayerSource(this.active, this.#scratch.active)],
-      this.sealed === null ? [] : [new LayerSource(this.sealed, this.#scratch.sealed)],
+      [new LayerSource(this.active, this.#scratch.active, deleted)],
+      this.sealed === null ? [] : [new LayerSource(this.sealed, this.#scratch.sealed, deleted)],
       this.#live.runs,
       deleted ? this.#deleted.runs : [],
     ];
@@ -194,20 +194,30 @@ export class Heads {
 
   /** Keys that have `lease`, in order. */
   leaseKeys(lease: bigint): Uint8Array[] {
-    const keys: Uint8Array[] = [];
+    let keys: Uint8Array[] = [];
     const prefix = leasePrefix(lease);
     mergeTrees(this.reader, [this.#leased.runs], prefix, prefixEnd(prefix), (entry) => {
-      if (entry.present) keys.push(retain(entry.key, prefix.length, entry.keyLength, null));
+      if (entry.present) keys.push(retain(entry.borrowKey(), prefix.length, entry.keyLength, null));
       return true;
     });
-    const attached = keys.filter((key) => !this.active.overrides(key) && !this.sealed?.overrides(key));
-    this.sealed?.entriesOfLease(lease, (entry) => {
-      const key = this.sealed!.key(entry);
-      if (!this.active.overrides(key)) attached.push(key);
-    });
-    this.active.entriesOfLease(lease, (entry) => attached.push(this.active.key(entry)));
-    return attached.sort(compareBytes);
+    for (const layer of [this.sealed, this.active]) {
+      if (layer === null) continue;
+      const kept = keys.filter((key) => !layer.overrides(key));
+      keys = mergeKeys(kept, layer.leaseKeys(lease));
+    }
+    return keys;
   }
+}
+
+/** Merges two sorted lists. */
+function mergeKeys(one: readonly Uint8Array[], other: readonly Uint8Array[]): Uint8Array[] {
+  const merged: Uint8Array[] = [];
+  let at = 0;
+  for (const key of other) {
+    while (at < one.length && compareBytes(one[at]!, key) < 0) merged.push(one[at++]!);
+    merged.push(key);
+  }
+  return merged.concat(one.slice(at));
 }
 
 export interface HeadScan {

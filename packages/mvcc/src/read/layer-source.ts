@@ -23,12 +23,13 @@ export class LayerScratch {
 }
 
 /**
- * Serves one merge. A changed key is `present`, even with a tombstone. Now and then a clean one is given too,
- * so that the search for the next change ends with the range.
+ * Serves one merge. A changed key is `present`, even with a tombstone. Now and then an irrelevant one is
+ * given too, so that the search for the next change ends with the range.
  */
 export class LayerSource implements MergeSource {
   readonly cursor: BlockCursor;
   readonly #layer: HeadLayer;
+  readonly #deleted: boolean;
   #leaves: Iterator<Int32Array, undefined> | null = null;
   #leaf: Int32Array = NO_ENTRIES;
   #leafAt = 0;
@@ -39,7 +40,9 @@ export class LayerSource implements MergeSource {
   #previous = -1;
   #reach = FIRST_REACH;
 
-  constructor(layer: HeadLayer, scratch: LayerScratch) {
+  /** @param deleted whether to give the tombstones that hide no live key, such as a queue leaves behind */
+  constructor(layer: HeadLayer, scratch: LayerScratch, deleted: boolean) {
+    this.#deleted = deleted;
     this.#layer = layer;
     this.cursor = scratch.cursor;
     this.#group = scratch.group;
@@ -71,7 +74,8 @@ export class LayerSource implements MergeSource {
     let at = this.#leafAt;
     let count = 0;
     for (const end = Math.min(leaf.length, at + this.#reach); at < end && count < GROUP_SIZE; at++) {
-      if (at === end - 1 || !this.#layer.clean(leaf[at]!)) this.#group[count++] = leaf[at]!;
+      if (at === end - 1 || this.#layer.affectsScan(leaf[at]!, this.#deleted))
+        this.#group[count++] = leaf[at]!;
     }
     this.#layer.prefetch(this.#group, count);
     this.#leafAt = at;
