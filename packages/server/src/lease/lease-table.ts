@@ -139,6 +139,18 @@ export class LeaseTable {
     for (let slot = 0; slot < this.#end; slot++) if (generationOf(this.#rows, slot) & 1) yield this.at(slot);
   }
 
+  /** The ids of all leases, the first to expire first. */
+  idsByExpiry(): bigint[] {
+    const { view } = this.#rows;
+    const slots = Array.from(this.values(), ({ slot }) => slot);
+    const expiryMs = (slot: number): number => view.getFloat64(slot * ROW_BYTES + EXPIRY);
+    // Not their difference, which is allocated, and no number if both are Infinity.
+    slots.sort(
+      (one, other) => Number(expiryMs(one) > expiryMs(other)) - Number(expiryMs(one) < expiryMs(other)),
+    );
+    return slots.map((slot) => view.getBigInt64(slot * ROW_BYTES + ID));
+  }
+
   /** Adds a lease whose id is not in the table. */
   add({ id, ttlSec, remainingSec, grantIndex }: LeaseRecord): Lease {
     const slot = this.#takeSlot();

@@ -209,10 +209,7 @@ export class Lessor {
 
   /** Lease ids, ordered by expiry on the primary. */
   list(): readonly bigint[] {
-    const leases = [...this.#leases.values()];
-    // On other members every expiry is Infinity, which cannot be sorted by subtraction.
-    if (this.primary) leases.sort((one, other) => one.expiryMs - other.expiryMs);
-    return leases.map((lease) => lease.id);
+    return this.#leases.idsByExpiry();
   }
 
   /** Null if the lease does not exist. */

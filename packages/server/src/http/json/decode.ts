@@ -152,9 +152,12 @@ class Decoder {
 
   #string(): string {
     const start = this.#at;
-    this.#at = endOfString(this.#text, start);
+    // The syntax is checked already, so a string without escapes ends at the next quote.
+    this.#at = this.#text.indexOf('"', start + 1) + 1;
     const content = this.#text.slice(start + 1, this.#at - 1);
-    return content.includes('\\') ? (JSON.parse(`"${content}"`) as string) : content;
+    if (!content.includes('\\')) return content;
+    this.#at = endOfString(this.#text, start);
+    return JSON.parse(this.#text.slice(start, this.#at)) as string;
   }
 
   #unexpectedToken(): never {
@@ -222,14 +225,19 @@ const URL_SAFE = /^[A-Za-z0-9_-]*$/;
  * Line breaks count towards the length but are otherwise ignored. Returns undefined for invalid input.
  */
 export function decodeBase64(text: string): Uint8Array | undefined {
+  // Nearly all input is canonical, and encoding it again is many times faster than matching an alphabet.
+  const bytes = Buffer.from(text, 'base64');
+  const isValid = bytes.toString('base64') === text || isBase64(text);
+  return isValid ? new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length) : undefined;
+}
+
+function isBase64(text: string): boolean {
   const isPadded = text.length % 4 === 0;
   let body = /[\r\n]/.test(text) ? text.replaceAll(/[\r\n]/g, '') : text;
   if (isPadded) {
-    if (body.length % 4 !== 0) return undefined;
+    if (body.length % 4 !== 0) return false;
     if (body.endsWith('==')) body = body.slice(0, -2);
     else if (body.endsWith('=')) body = body.slice(0, -1);
   }
-  if (body.length % 4 === 1) return undefined;
-  if (!STANDARD.test(body) && !URL_SAFE.test(body)) return undefined;
-  return new Uint8Array(Buffer.from(body, 'base64'));
+  return body.length % 4 !== 1 && (STANDARD.test(body) || URL_SAFE.test(body));
 }

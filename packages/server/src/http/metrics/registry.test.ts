@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { MetricsRegistry } from './registry.ts';
+import type { MetricsSink } from './source.ts';
 
 const env = { afterPoll: setImmediate };
 
@@ -30,4 +31,16 @@ test('scrapes that arrive during a rendering share the next one, which sees what
   slow.resolve();
   await Promise.all(scrapes);
   expect(renderings).toBe(2);
+});
+
+test('a scrape has the sum of its own reports, and nothing of an earlier one', async () => {
+  let consumers = ['a', 'b"', 'a'];
+  const collect = (sink: MetricsSink) => {
+    for (const consumer of consumers) sink.value('quorate_memory_bytes', 5, { consumer });
+  };
+  const registry = new MetricsRegistry([{ collect }], env);
+  const scrape = async () => (await registry.text()).match(/(?<=^quorate_memory_bytes).*/gm);
+  expect(await scrape()).toEqual(['{consumer="a"} 10', '{consumer="b\\""} 5']);
+  consumers = ['a'];
+  expect(await scrape()).toEqual(['{consumer="a"} 5']);
 });

@@ -2,21 +2,16 @@
 import { type Metric, Registry } from 'prom-client';
 import type { Env } from '../../env.ts';
 import { yieldToEventLoop } from '../work-scheduler.ts';
-import { METRICS, type MetricInfo } from './catalogue.ts';
+import { METRICS } from './catalogue.ts';
+import { MetricFamily } from './family.ts';
 import type { HistogramSnapshot } from './histogram.ts';
 import type { Labels, MetricsSink, MetricsSource } from './source.ts';
-
-interface Sample {
-  readonly metricName: string;
-  readonly labels: Labels;
-  value: number;
-}
 
 export class MetricsRegistry implements MetricsSink {
   readonly #registry = new Registry();
   readonly #sources: readonly MetricsSource[];
   readonly #env: Pick<Env, 'afterPoll'>;
-  readonly #samples = new Map<string, Map<string, Sample>>();
+  readonly #families = new Map(METRICS.map((info) => [info.name, new MetricFamily(info)]));
   #inFlight = 0;
   readonly #served = { 200: 0, 500: 0 };
   /** The rendering that began last. */
@@ -28,9 +23,7 @@ export class MetricsRegistry implements MetricsSink {
   constructor(sources: readonly MetricsSource[], env: Pick<Env, 'afterPoll'>) {
     this.#sources = sources;
     this.#env = env;
-    for (const info of METRICS) {
-      this.#registry.registerMetric(asMetric(info, () => [...this.#samples.get(info.name)!.values()]));
-    }
+    for (const family of this.#families.values()) this.#registry.registerMetric(family as unknown as Metric);
   }
 
   get contentType(): string {
@@ -52,7 +45,7 @@ export class MetricsRegistry implements MetricsSink {
     }
   }
 
-  /** A rendering takes many milliseconds, so other work gets a turn between two of them. */
+  /** A rendering takes milliseconds, so other work gets a turn between two of them. */
   async #renderNext(): Promise<string> {
     await Promise.allSettled([this.#current]);
     await yieldToEventLoop(this.#env);
@@ -63,7 +56,7 @@ export class MetricsRegistry implements MetricsSink {
 
   async #render(): Promise<string> {
     await Promise.all(this.#sources.map((source) => source.prepare?.()));
-    for (const { name } of METRICS) this.#samples.set(name, new Map());
+    for (const family of this.#families.values()) family.reset();
     this.value('promhttp_metric_handler_requests_in_flight', this.#inFlight);
     for (const [code, count] of Object.entries(this.#served)) {
       this.value('promhttp_metric_handler_requests_total', count, { code });
@@ -73,39 +66,16 @@ export class MetricsRegistry implements MetricsSink {
   }
 
   value(name: string, value: number, labels: Labels = {}): void {
-    this.#add(name, name, labels, value);
+    this.#family(name).addValue(value, labels);
   }
 
   histogram(name: string, histogram: HistogramSnapshot, labels: Labels = {}): void {
-    const { bounds, counts } = histogram;
-    let total = 0;
-    for (const [index, bound] of bounds.entries()) {
-      total += counts[index]!;
-      this.#add(name, `${name}_bucket`, { ...labels, le: String(bound) }, total);
-    }
-    total += counts[bounds.length]!;
-    this.#add(name, `${name}_bucket`, { ...labels, le: '+Inf' }, total);
-    this.#add(name, `${name}_sum`, labels, histogram.sum);
-    this.#add(name, `${name}_count`, labels, total);
+    this.#family(name).addHistogram(histogram, labels);
   }
 
-  #add(name: string, metricName: string, labels: Labels, value: number): void {
-    const samples = this.#samples.get(name);
-    if (samples === undefined) throw new Error('a source names a metric that is not in the catalogue');
-    const series = metricName + JSON.stringify(labels);
-    const known = samples.get(series);
-    if (known === undefined) samples.set(series, { metricName, labels, value });
-    else known.value += value;
+  #family(name: string): MetricFamily {
+    const family = this.#families.get(name);
+    if (family === undefined) throw new Error('a source names a metric that is not in the catalogue');
+    return family;
   }
-}
-
-/** The minimal object that prom-client's registry accepts as a metric. */
-function asMetric({ name, type, help, labels }: MetricInfo, samples: () => readonly Sample[]): Metric {
-  const metric = {
-    name,
-    labelNames: labels,
-    get: () => Promise.resolve({ name, type, help, values: samples(), aggregator: 'sum' }),
-    reset() {},
-  };
-  return metric as unknown as Metric;
 }

@@ -8,11 +8,12 @@
 import type { StreamCall, StreamListener, UnaryCall } from '@quorate/grpc-server';
 import {
   LeaseGrantRequest,
-  LeaseLeasesResponse,
   type LeaseTimeToLiveRequest,
   LeaseTimeToLiveResponse,
   limits as protocolLimits,
   services,
+  sizeBigintField,
+  sizeDelimited,
 } from '@quorate/proto';
 import type { LeaseView } from '../../lease/lessor.ts';
 import type { Member } from '../../member/member.ts';
@@ -112,8 +113,7 @@ export function createLeaseService(member: LeaseServiceMember, header: ResponseH
       [lease.LeaseKeepAlive.path, { kind: 'stream', open: openKeepAlive }],
       unaryRoute(member, lease.LeaseTimeToLive, timeToLive),
       unaryRoute(member, lease.LeaseLeases, (_request, call) => {
-        const leases = member.lessor.list().map((ID) => ({ ID }));
-        call.reply(LeaseLeasesResponse.encode({ header: currentHeader(), leases }));
+        call.reply(encodeLeaseList(header, member.store.revision, member.lessor.list()));
       }),
     ],
     close() {
@@ -122,4 +122,15 @@ export function createLeaseService(member: LeaseServiceMember, header: ResponseH
       leaderLoss.close();
     },
   };
+}
+
+/** A `LeaseLeasesResponse`, without an object for each lease. */
+function encodeLeaseList(header: ResponseHeader, revision: number, ids: readonly bigint[]): Uint8Array {
+  const bytes = ids.reduce((sum, id) => sum + sizeDelimited(sizeBigintField(id)), 0);
+  const writer = header.begin(revision, bytes);
+  for (const id of ids) {
+    writer.beginDelimited(0x12, sizeBigintField(id));
+    writer.bigintField(0x08, id);
+  }
+  return writer.buffer;
 }
