@@ -112,8 +112,13 @@ export interface PageOptions extends KeyRange {
 
 /** The records of a range in wire format. */
 export interface RangePage {
-  /** Immutable bytes that together encode the `kvs` field of an `etcdserverpb.RangeResponse`. */
+  /** Read-only bytes that together encode the `kvs` field of an `etcdserverpb.RangeResponse`. */
   readonly chunks: readonly Uint8Array[];
+  /**
+   * Lets later pages overwrite the chunks, which nothing may use afterwards. If it is not called, they are
+   * garbage-collected. A page that is all from the cache has none.
+   */
+  readonly release?: (() => void) | undefined;
   /** Length of all chunks. */
   readonly bytes: number;
   /** How many records they hold. */

@@ -285,3 +285,32 @@ test.each<Partial<StoreLimits>>([
     );
   }
 });
+
+describe('the memory of a page', () => {
+  const memoryOf = ({ chunks }: RangePage) => chunks[0]!.buffer;
+
+  test('goes to one later page, however often it is released', () => {
+    const { store } = new World({ rangeCacheBytes: 0 });
+    const first = store.rangePageSync(ALL);
+    const sharesIt = () => memoryOf(store.rangePageSync(ALL)) === memoryOf(first);
+    expect(sharesIt()).toBe(false);
+    first.release!();
+    first.release!();
+    expect([sharesIt(), sharesIt()]).toEqual([true, false]);
+  });
+
+  test('is neither that of the cache nor that of a page in use', () => {
+    const world = new World();
+    const kept: [RangePage, string[]][] = [];
+    for (let round = 0; round < 20; round++) {
+      const released = world.store.rangePageSync(ALL);
+      const rows = rowsOf(released);
+      released.release?.();
+      world.store.rangePageSync({ ...ALL, keysOnly: true }).release!();
+      kept.push([world.store.rangePageSync(ALL), rows]);
+      world.write(numbers(5 * round));
+    }
+    expect(world.store.rangeCache.count).toBeGreaterThan(0);
+    for (const [page, rows] of kept) expect(rowsOf(page)).toEqual(rows);
+  });
+});

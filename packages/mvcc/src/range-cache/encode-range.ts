@@ -6,6 +6,7 @@ import { recordFromFrame, type StoredRecord } from '../read/stored-record.ts';
 import type { ReadView } from '../read/view.ts';
 import { EncodedRange } from './encoded-range.ts';
 import { PageBuilder } from './page-builder.ts';
+import type { PagePool } from './page-pool.ts';
 
 /** An entry ends with the record that exceeds this size. */
 const MAX_BYTES = 256 << 10;
@@ -20,8 +21,6 @@ export interface Change {
   readonly sub: number;
 }
 
-const scratch = new Uint8Array(MAX_BYTES);
-
 /**
  * Encodes up to `maxKeys` current records of `[from, to)`. `end` is where it stopped, if before `to`. They
  * are the same at every readable revision from `since` on.
@@ -34,7 +33,7 @@ export function encodeRange(
   maxKeys: number,
   isForPast = false,
 ): { encoded: EncodedRange; end: Uint8Array | null; since: number } {
-  const page = new PageBuilder(scratch);
+  const page = new PageBuilder(view.rangeCache.pool);
   const take = page.record.bind(page);
   let count = 0;
   let since = isForPast ? 0 : view.revision;
@@ -57,10 +56,11 @@ export function patchRange(
   changes: readonly Change[],
   records: Records,
   maxKeys: number,
+  pool: PagePool,
 ): EncodedRange | null {
   const patches = readPatches(changes, records);
   if (patches === null) return null;
-  const page = new PageBuilder(scratch);
+  const page = new PageBuilder(pool);
   let kept = 0;
   for (const { key, record } of patches) {
     const at = old.lowerBound(key);
@@ -99,6 +99,7 @@ function toEntry(page: PageBuilder): EncodedRange {
     bytes.set(chunk, used);
     used += chunk.length;
   }
+  page.release?.();
   const starts = [0];
   for (let at = 0; at < used; starts.push(at)) at = readVarint(bytes, at + 1) + varintEnd;
   return new EncodedRange(bytes, starts);

@@ -4,11 +4,12 @@ import { compareBytes } from '../bytes.ts';
 import { keyValueBytes, writeKeyValue } from '../format/key-value.ts';
 import { EncodedRange } from './encoded-range.ts';
 import { PageBuilder } from './page-builder.ts';
+import { PagePool } from './page-pool.ts';
 
 const seed = Number(process.env.MVCC_SEED ?? 20261121);
 
 function encodedOf(keys: readonly Uint8Array[]): { encoded: EncodedRange; records: Buffer[] } {
-  const page = new PageBuilder();
+  const page = new PageBuilder(new PagePool());
   const starts: number[] = [];
   for (const key of keys) {
     const value = new Uint8Array(key.length * 7);

@@ -1,28 +1,29 @@
 /**
- * Builds the `kvs` field of a `RangeResponse` as a list of immutable chunks. Records read from the store are
+ * Builds the `kvs` field of a `RangeResponse` as a list of chunks. Records read from the store are
  * copied once; slices of cached ranges are not copied at all.
  */
 import { copyInto, EMPTY } from '../bytes.ts';
 import { keyValueBytes, writeKeyValue } from '../format/key-value.ts';
 import { varintBytes, writeVarint } from '../format/varint.ts';
 import type { KeyRecord } from '../types.ts';
+import type { PagePool } from './page-pool.ts';
 
 /** Field 2 of `RangeResponse`, length-delimited. */
 const RECORD_TAG = 0x12;
-const FIRST_CHUNK_BYTES = 8 << 10;
-const CHUNK_BYTES = 64 << 10;
 
 export class PageBuilder {
   readonly #chunks: Uint8Array[] = [];
-  #chunk: Uint8Array;
+  readonly #pool: PagePool;
+  /** What it has taken from the pool. */
+  #buffers: Uint8Array[] | null = null;
+  #chunk: Uint8Array = EMPTY;
   /** The current chunk is in `#chunks` up to this offset. */
   #start = 0;
   #used = 0;
   #closedBytes = 0;
 
-  /** @param scratch takes the first records, which are then valid only until it is used again */
-  constructor(scratch: Uint8Array = EMPTY) {
-    this.#chunk = scratch;
+  constructor(pool: PagePool) {
+    this.#pool = pool;
   }
 
   get bytes(): number {
@@ -62,6 +63,15 @@ export class PageBuilder {
     return this.#chunks;
   }
 
+  /** See `RangePage.release`. */
+  get release(): (() => void) | undefined {
+    const buffers = this.#buffers;
+    if (buffers === null) return undefined;
+    return () => {
+      for (const buffer of buffers.splice(0)) this.#pool.release(buffer);
+    };
+  }
+
   #close(): void {
     if (this.#used === this.#start) return;
     this.#chunks.push(this.#chunk.subarray(this.#start, this.#used));
@@ -71,9 +81,9 @@ export class PageBuilder {
 
   #nextChunk(size: number): void {
     this.#close();
-    const usual = Math.min(Math.max(FIRST_CHUNK_BYTES, 3 * this.#chunk.length), CHUNK_BYTES);
-    // Not a `Buffer`, because the writers are faster if they only ever see one class.
-    this.#chunk = new Uint8Array(Buffer.allocUnsafeSlow(Math.max(usual, size)).buffer);
+    this.#buffers ??= [];
+    this.#chunk = this.#pool.take(size, this.#buffers.length);
+    this.#buffers.push(this.#chunk);
     this.#start = this.#used = 0;
   }
 }

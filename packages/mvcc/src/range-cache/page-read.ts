@@ -24,7 +24,7 @@ const CACHED_SPANS_PER_BATCH = 32;
 const LIST_SHARE = 0.25;
 
 export class PageRead extends RangeScan<RangePage> {
-  readonly #page = new PageBuilder();
+  readonly #page = new PageBuilder(this.view.rangeCache.pool);
   readonly #keysOnly: boolean;
   /** Where the scan probably goes on. Spans may be split or merged between two slices. */
   #nextSpan = 0;
@@ -150,6 +150,7 @@ export class PageRead extends RangeScan<RangePage> {
     const { bytes } = this.#page;
     return {
       chunks: this.#page.finish(),
+      release: this.#page.release,
       bytes,
       records: this.taken,
       lastKey,

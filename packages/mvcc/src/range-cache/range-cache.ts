@@ -24,6 +24,7 @@ import type { Records } from '../read/records.ts';
 import { type Change, patchRange } from './encode-range.ts';
 import type { EncodedRange } from './encoded-range.ts';
 import { type LruLinks, LruList } from './lru-list.ts';
+import { PagePool } from './page-pool.ts';
 import { SpanBounds } from './span-bounds.ts';
 
 const READS_BEFORE_CACHING = 3;
@@ -70,6 +71,7 @@ function newSpan(changedAt: number, reads = 0): Span {
 export class RangeCache {
   /** Maximum keys per entry. */
   readonly maxKeys: number;
+  readonly pool = new PagePool();
   readonly #maxBytes: number;
   #bounds = new SpanBounds();
   #spans: Span[];
@@ -161,7 +163,7 @@ export class RangeCache {
     if (encoded === null || revision < span.encodedAt) return null;
     if (changes === null || revision < changes[0]!.main) return encoded;
     const due = changes.filter(({ main }) => main <= revision);
-    const patched = patchRange(encoded, due, records, this.maxKeys);
+    const patched = patchRange(encoded, due, records, this.maxKeys, this.pool);
     this.#drop(span);
     span.tolerance = Math.max(0, span.tolerance - PATCH_COST);
     if (patched !== null && this.#keep(span, patched, due.at(-1)!.main) && due.length < changes.length)
@@ -226,6 +228,7 @@ export class RangeCache {
 
   /** Evicts all entries. The spans stay. */
   clear(): void {
+    this.pool.clear();
     while (this.#lru.size > 0) this.#drop(this.#lru.findVictim()!);
   }
 

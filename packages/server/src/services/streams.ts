@@ -98,6 +98,6 @@ export class OpenCalls<Call extends OpenCall> {
 }
 
 /** Sends one message, joining its parts only if the transport needs that. Returns what `write` does. */
-export function writeParts(call: StreamCall, parts: readonly Uint8Array[]): boolean {
-  return call.writeParts?.(parts) ?? call.write(Buffer.concat(parts));
+export function writeParts(call: StreamCall, parts: readonly Uint8Array[], onSent?: () => void): boolean {
+  return call.writeParts?.(parts, onSent) ?? call.write(Buffer.concat(parts));
 }

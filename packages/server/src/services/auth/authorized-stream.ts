@@ -111,8 +111,8 @@ export class AuthorizedStream
     return this.inner.write(message);
   }
 
-  writeParts(parts: readonly Uint8Array[]): boolean {
-    return writeParts(this.inner, parts);
+  writeParts(parts: readonly Uint8Array[], onSent?: () => void): boolean {
+    return writeParts(this.inner, parts, onSent);
   }
 
   onDrain(listener: () => void): void {

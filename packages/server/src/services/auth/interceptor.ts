@@ -135,11 +135,11 @@ class AuthorizedUnaryCall extends AuthorizedCall<UnaryCall> implements UnaryCall
     else this.inner.reply(response);
   }
 
-  replyParts(parts: readonly Uint8Array[]): void {
+  replyParts(parts: readonly Uint8Array[], onSent?: () => void): void {
     const denial = this.recheck();
     if (denial !== null) refuse(this.inner, denial);
     else if (this.inner.replyParts === undefined) this.inner.reply(Buffer.concat(parts));
-    else this.inner.replyParts(parts);
+    else this.inner.replyParts(parts, onSent);
   }
 
   /** An error is an answer too: which branch of a transaction failed tells how its compares came out. */

@@ -108,6 +108,8 @@ export function kvHandlers(member: Member, header: ResponseHeader): Route[] {
       readTxn(member.store, operation, (error, outcome) => {
         if (error !== null) fail(call, error);
         else answer(call, () => encodeTxnResponse(header, outcome!));
+        // The response is a copy.
+        for (const step of outcome?.responses ?? []) if (step.kind === 'range') step.page?.release?.();
       });
     if (isSerializable(operation)) read();
     else {
@@ -185,7 +187,7 @@ function atCurrentRevision(txn: TxnOperation): TxnOperation {
 }
 
 /** Replies with the result of `encode`, or fails the call if it throws. */
-function answer(call: UnaryCall, encode: () => Uint8Array | Uint8Array[]): void {
+function answer(call: UnaryCall, encode: () => Uint8Array | Uint8Array[], onSent?: () => void): void {
   let response: Uint8Array | Uint8Array[];
   try {
     response = encode();
@@ -195,7 +197,7 @@ function answer(call: UnaryCall, encode: () => Uint8Array | Uint8Array[]): void 
   }
   if (!Array.isArray(response)) call.reply(response);
   else if (call.replyParts === undefined) call.reply(Buffer.concat(response));
-  else call.replyParts(response);
+  else call.replyParts(response, onSent);
 }
 
 /**
@@ -208,8 +210,7 @@ function readRange(reader: Reader, operation: RangeOperation, call: UnaryCall): 
     member.store.rangePage(rangePageOptions(operation), (error, page) => {
       if (error instanceof StoreReplacedError) readRange(reader, operation, call);
       else if (error !== null) fail(call, error);
-      else
-        answer(call, () => rangeParts(header, page!, operation.limit > 0 && page!.count > operation.limit));
+      else answer(call, () => rangeParts(header, page!, page!.count > page!.records), page!.release);
     });
     return;
   }

@@ -61,7 +61,7 @@ function streamRange(member: Member, header: ResponseHeader, range: RangeOperati
     // There is no page for a single key or a count.
     const { page } = chunk;
     if (page === undefined || page.lastKey === null || page.records === keysLeft) {
-      writeParts(call, rangeStreamParts(header, { ...chunk, ...first }));
+      writeParts(call, rangeStreamParts(header, { ...chunk, ...first }), page?.release);
       call.end();
       return;
     }
@@ -71,7 +71,7 @@ function streamRange(member: Member, header: ResponseHeader, range: RangeOperati
     if (bytes < targetBytes / 2) chunkKeys *= 2;
     else if (bytes > targetBytes * 2) chunkKeys = Math.max(1, Math.floor(chunkKeys / 2));
     const nextKey = successor(page.lastKey);
-    if (writeParts(call, rangeStreamParts(null, { ...chunk, more: false, count: 0 })))
+    if (writeParts(call, rangeStreamParts(null, { ...chunk, more: false, count: 0 }), page.release))
       member.env.afterPoll(() => readChunk(nextKey));
     else call.onDrain(() => readChunk(nextKey));
   }
