@@ -5,6 +5,7 @@ import type { GoLoad } from './go-generator.ts';
 const K = 1_000;
 const M = 1_000_000;
 const USUAL = { connections: 8, callers: 64, keys: 100 * K, valueBytes: 256, items: 0 };
+const LONE = { connections: 1, callers: 1 };
 /** Keys as Kubernetes has them, and over twice the data that the range cache holds. */
 const PODS = { keys: 50 * K, valueBytes: 1_500, callers: 8 };
 
@@ -15,7 +16,7 @@ function go(name: string, workload: GoLoad['workload'], load: Partial<GoLoad> = 
 const alone = (one: Case, more: Partial<Group> = {}): Group => ({ name: one.name, cases: [one], ...more });
 
 export const goGroups: readonly Group[] = [
-  alone(go('clientv3: put, 1 client', 'put', { connections: 1, callers: 1 }), { hasFloor: true }),
+  alone(go('clientv3: put, 1 client', 'put', LONE), { hasFloor: true }),
   alone(go('clientv3: put, 64 clients', 'put'), { hasFloor: true }),
   alone(go('clientv3: put, 256 clients', 'put', { callers: 256 }), { hasFloor: true }),
   {
@@ -39,6 +40,19 @@ export const goGroups: readonly Group[] = [
       go('lists: all pods as a stream', 'list-stream', { ...PODS, callers: 1 }),
     ],
   },
+  alone(go('clientv3: a queue, 8 clients', 'queue', { callers: 8 }, 'items')),
+  alone(go('clientv3: /metrics', 'scrape', LONE)),
+  {
+    name: 'cluster: three members',
+    members: 3,
+    fill: { keys: 100 * K },
+    cases: [
+      go('cluster: get at a follower, 1 client', 'get', LONE),
+      go('cluster: get, 64 clients', 'get'),
+      go('cluster: put, 64 clients', 'put'),
+      go('cluster: one lock, 32 clients', 'lock', { callers: 32 }, 'turns'),
+    ],
+  },
   // As most clients in production call.
   {
     name: 'clientv3: TLS, 100k keys',
@@ -57,7 +71,7 @@ export const goGroups: readonly Group[] = [
     cases: [
       go('threads: get, linearizable, 64 clients', 'get'),
       go('threads: get, linearizable, 1,024 clients', 'get', { callers: 1024 }),
-      go('threads: get, linearizable, 1 client', 'get', { connections: 1, callers: 1 }),
+      go('threads: get, linearizable, 1 client', 'get', LONE),
       go('threads: range of 100 keys', 'range'),
       go('threads: put, 64 clients', 'put'),
       go('threads: put, 1,024 clients', 'put', { callers: 1024 }),

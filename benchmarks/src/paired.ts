@@ -17,7 +17,18 @@ import { GeneratorProcess } from './load/generator-process.ts';
 import { runGroup } from './run-group.ts';
 import { summarize, Turns, wallSec } from './turns.ts';
 
-const CLOSED_WORKLOADS = ['put', 'get', 'timed-get', 'txn', 'range', 'mixed', 'fan-out'];
+const CLOSED_WORKLOADS = [
+  'put',
+  'get',
+  'timed-get',
+  'txn',
+  'range',
+  'mixed',
+  'fan-out',
+  'queue',
+  'scrape',
+  'lock',
+];
 
 const { values } = parseArgs({
   options: {

@@ -153,7 +153,12 @@ function generate(
   if (one.kind !== 'go')
     return generator.run({ ...jobOf(one, server, settings), ...server.tls, token }, onMeasuring);
   const core = settings.pin ? GENERATOR_CORE : null;
-  return runGoJob({ ...one.load, ...target(server), ...server.tls, seconds, warmupSec, core }, onMeasuring);
+  // The leader comes last, so that a lone client is at a follower, as most are.
+  const endpoints = server.endpoints.toReversed();
+  return runGoJob(
+    { ...one.load, ...target(server), endpoints, ...server.tls, seconds, warmupSec, core },
+    onMeasuring,
+  );
 }
 
 function target({ endpoints, pids, folder }: ServerUnderTest) {

@@ -1,0 +1,49 @@
+// What coordination and monitoring ask of a server, besides gets and puts.
+package main
+
+import (
+	"io"
+	"log"
+	"net/http"
+	"sync/atomic"
+
+	clientv3 "go.etcd.io/etcd/client/v3"
+	"go.etcd.io/etcd/client/v3/concurrency"
+)
+
+var queued atomic.Int64
+
+// useQueue appends an item, finds the first, and removes its own. Deleted keys pile up in front.
+func useQueue(client *clientv3.Client, _ int, value string) {
+	item := "queue/" + key(int(queued.Add(1)))
+	must(client.Put(ctx, item, value))
+	expectKeys(must(client.Get(ctx, "queue/", clientv3.WithFirstKey()...)), 1)
+	must(client.Delete(ctx, item))
+}
+
+// contend has all callers take turns at one lock.
+func contend(j job, m *meter) {
+	clients := j.connectAll()
+	mutexes := make(chan *concurrency.Mutex, j.Callers)
+	for i := range j.Callers {
+		mutexes <- concurrency.NewMutex(must(concurrency.NewSession(clients[i%len(clients)])), "lock")
+	}
+	closedLoop(func(*clientv3.Client, int, string) {
+		mutex := <-mutexes
+		check(mutex.Lock(ctx))
+		check(mutex.Unlock(ctx))
+		mutexes <- mutex
+	})(j, m)
+}
+
+// Otherwise etcd would also pay for compressing.
+var scraper = http.Client{Transport: &http.Transport{DisableCompression: true}}
+
+func scrape(client *clientv3.Client, _ int, _ string) {
+	response := must(scraper.Get("http://" + client.Endpoints()[0] + "/metrics"))
+	defer response.Body.Close()
+	if response.StatusCode != http.StatusOK {
+		log.Fatalf("/metrics answered %s", response.Status)
+	}
+	must(io.Copy(io.Discard, response.Body))
+}
