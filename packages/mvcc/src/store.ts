@@ -309,7 +309,7 @@ export class MvccStore implements Store {
     return {
       headBytes: this.#view.heads.bytes,
       recordBytes: this.#view.records.bytes,
-      rangeCacheBytes: this.#view.rangeCache.bytes + this.#view.rangeCache.pool.bytes,
+      rangeCacheBytes: this.#view.rangeCache.bytes,
     };
   }
 
