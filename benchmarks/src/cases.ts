@@ -40,7 +40,7 @@ export interface Accounts {
 }
 
 export interface Fill {
-  /** Number of keys to preload, 100 per transaction. */
+  /** Number of keys to preload, up to 100 per transaction. */
   readonly keys: number;
   /** Size of their values, `VALUE_BYTES` by default. */
   readonly valueBytes?: number;

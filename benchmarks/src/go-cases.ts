@@ -85,6 +85,14 @@ export const goGroups: readonly Group[] = [
     fill: { keys: 10 * K },
   }),
   alone(go('clientv3: put of 64 kB, 64 clients', 'put', { keys: K, valueBytes: 65_536 }), { hasFloor: true }),
+  ...[100, 1_000].map((kB) => ({
+    name: `large: ${kB} kB`,
+    fill: { keys: 50, valueBytes: kB * K },
+    cases: [
+      go(`large: get of ${kB} kB, 8 clients`, 'get', { callers: 8, keys: 50, valueBytes: kB * K }),
+      go(`large: put of ${kB} kB, 8 clients`, 'put', { callers: 8, keys: 50, valueBytes: kB * K }),
+    ],
+  })),
   alone(go('clientv3: put, 64 clients, 1M keys', 'put', { keys: M }), { fill: { keys: M } }),
   alone(go('clientv3: put, 64 clients, 5M keys', 'put', { keys: 5 * M }), {
     fill: { keys: 5 * M },

@@ -195,17 +195,16 @@ function jobOf(
 
 async function fill(what: Fill, server: ServerUnderTest, generator: GeneratorProcess): Promise<void> {
   const base = { kind: 'closed', ...target(server), connections: 8 } as const;
-  const putMany = {
-    kind: 'put-many',
-    puts: PUTS_PER_TXN,
-    valueBytes: what.valueBytes ?? VALUE_BYTES,
-  } as const;
-  const step = (PUTS_PER_TXN * SCATTER) % what.keys || PUTS_PER_TXN;
+  const { valueBytes = VALUE_BYTES } = what;
+  // A request may have 1.5 MiB.
+  const puts = Math.min(PUTS_PER_TXN, Math.floor(2 ** 20 / valueBytes));
+  const putMany = { kind: 'put-many', puts, valueBytes } as const;
+  const step = (puts * SCATTER) % what.keys || puts;
   const filled = await generator.run({
     ...base,
     clientsPerConnection: 4,
     mix: [{ operation: putMany, keys: { order: 'steps', keys: what.keys, step }, weight: 1 }],
-    span: { operations: Math.ceil(what.keys / PUTS_PER_TXN) },
+    span: { operations: Math.ceil(what.keys / puts) },
   });
   if (filled.failed > 0) throw new Error(`${server.name} refused to be filled: ${filled.firstFailure}`);
   for (const [kind, keys, operations] of [

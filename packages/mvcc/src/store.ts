@@ -257,8 +257,8 @@ export class MvccStore implements Store {
     this.#view.meta.scan(table, visit);
   }
 
-  leaseKeys(lease: bigint): readonly Uint8Array[] {
-    return this.#view.heads.leaseKeys(lease);
+  leaseKeys(lease: bigint, low?: Uint8Array, limit?: number): readonly Uint8Array[] {
+    return this.#view.heads.leaseKeys(lease, low, limit);
   }
 
   leaseKeyCount(lease: bigint): number {

@@ -43,6 +43,11 @@ export interface KeyRecord {
    * access must happen in the event loop turn that returned the record.
    */
   readonly encoded: Uint8Array;
+  /**
+   * Frees the bytes of a large record now instead of at a garbage collection. Only for a record from `range`,
+   * and nothing may use it afterwards.
+   */
+  release?(): void;
 }
 
 /**
@@ -234,8 +239,12 @@ export interface Store {
   getMeta(table: string, key: Uint8Array): Uint8Array | null;
   /** Visits a meta table in key order without yielding, so it should be small or read at startup. */
   scanMeta(table: string, visit: RowVisitor): void;
-  /** Keys attached to `lease`, in key order. Takes time proportional to their number. */
-  leaseKeys(lease: bigint): readonly Uint8Array[];
+  /**
+   * Keys attached to `lease`, in key order.
+   * @param low skips the keys below this one without reading them
+   * @param limit the most keys to read, at least 1
+   */
+  leaseKeys(lease: bigint, low?: Uint8Array, limit?: number): readonly Uint8Array[];
   leaseKeyCount(lease: bigint): number;
 
   /** etcd's HashKV at `revision` (0: current; negative: an empty history). Yields and fails like `range`. */

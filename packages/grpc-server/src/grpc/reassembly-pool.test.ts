@@ -26,7 +26,7 @@ describe('memory for gathering', () => {
 
   it('is exact where the pool has no size for it, and then not kept', () => {
     const { pool, endTurn } = setUp();
-    for (const bytes of [0, 40, 5_000, 300_000]) {
+    for (const bytes of [0, 40, 5_000, 3_000_000]) {
       const buffer = pool.take(bytes);
       expect(buffer.length).toBe(bytes);
       pool.release(buffer);

@@ -8,8 +8,13 @@
 
 import { DEFAULT_MAX_FRAME_BYTES, FRAME_HEADER_BYTES } from '../http2/frame.ts';
 
-/** One frame, then powers of two plus room for a key and framing. */
-const SIZES = [FRAME_HEADER_BYTES + DEFAULT_MAX_FRAME_BYTES, ...[40, 72, 136, 264].map((kib) => kib * 1024)];
+/**
+ * One frame, then powers of two and, among the large ones, their midpoints, plus room for a key and framing.
+ */
+const SIZES = [
+  FRAME_HEADER_BYTES + DEFAULT_MAX_FRAME_BYTES,
+  ...[40, 72, 136, 264, 392, 520, 776, 1_032, 1_544].map((kib) => kib * 1024),
+];
 /** Smaller buffers are not pooled. */
 const MIN_BYTES = 16 * 1024;
 /** Total size of the pool, including buffers returned in this turn. */

@@ -30,7 +30,7 @@ function world() {
     loader.heads.active.set(loader.heads.touch(bytesOf(key)), head);
     model.set(key, head);
   };
-  return { backend, model, change, flush: () => loader.flush(main) };
+  return { backend, heads: loader.heads, model, change, flush: () => loader.flush(main) };
 }
 
 const seed = Number(process.env.MVCC_SEED ?? 20261225);
@@ -78,6 +78,24 @@ test(`gets, scans, counts and leases agree with a map through merges at every le
   }
   expect([...levels].sort()).toEqual([0, 1, 2]);
 });
+
+test.each([
+  ['sealed', 0],
+  ['frozen in place', 10_000],
+])(
+  "part of a lease's keys is read from the runs, a layer that is %s, and newer changes",
+  (_, cacheEntries) => {
+    const { heads, model, change, flush } = world();
+    for (let step = 0; step < 900; step++) {
+      if (step === 400) flush();
+      if (step === 650) heads.beginFlush(cacheEntries);
+      change(keyOf((step * 37) % 331), step % 7 === 0, step % 5 === 0 ? 2n : 1n);
+      const [low, limit] = [keyOf((step * 11) % 400), 1 + (step % 23)];
+      const expected = [...model.keys()].filter((key) => model.get(key)!.lease === 1n && key >= low).sort();
+      expect(heads.leaseKeys(1n, bytesOf(low), limit).map(latin1)).toEqual(expected.slice(0, limit));
+    }
+  },
+);
 
 test('a scan yields among many deletion markers, and they vanish once they outweigh the keys', () => {
   const { backend, change, flush } = world();

@@ -78,8 +78,14 @@ function expectSame(loaded: HeadLayer, built: HeadLayer, keys: readonly Uint8Arr
     expect(loaded.deltaBetween(low, high)).toBe(built.deltaBetween(low, high));
   }
   for (const lease of [0n, 1n, 2n]) {
-    expect(loaded.leaseKeys(lease)).toEqual(built.leaseKeys(lease).sort(Buffer.compare));
+    expect(leaseKeys(loaded, lease)).toEqual(leaseKeys(built, lease).sort(Buffer.compare));
   }
+}
+
+function leaseKeys(layer: HeadLayer, lease: bigint): Uint8Array[] {
+  const keys: Uint8Array[] = [];
+  layer.scanLease(lease, new Uint8Array(0), (key) => keys.push(key) > 0);
+  return keys;
 }
 
 function check(changes: readonly Change[], later: readonly Change[], expected: number): void {

@@ -16,7 +16,7 @@ import type { HeadEntry } from '../format/head-entry.ts';
 import { consume, GROUP_SIZE } from '../prefetch.ts';
 import { HeadRows } from './head-rows.ts';
 import { KeyArena, type KeyTarget, UNKNOWN } from './key-arena.ts';
-import { radixSort } from './radix-sort.ts';
+import { LeaseEntries } from './lease-entries.ts';
 import { SortedEntries } from './sorted-entries.ts';
 
 const LIVE = 1;
@@ -41,8 +41,8 @@ export class HeadLayer {
   #order = new SortedEntries(this.#keys, (entry) => this.#delta(entry));
   /** The frozen heads of the entries that were set after `freeze`. */
   readonly #overwritten = new Map<number, HeadEntry>();
-  /** Finds the entries that are not clean by lease. It may list them under former leases too. */
-  readonly #leases = new Map<bigint, Set<number>>();
+  /** Lists at least the entries that are not clean. */
+  readonly #leases = new LeaseEntries(this.#keys);
   #dirtyCount = 0;
   /** True from `beginLoad` until something needs the order. */
   #isUnsorted = false;
@@ -107,8 +107,8 @@ export class HeadLayer {
   }
 
   /**
-   * Prepares an empty layer for about `expected` calls of `loadEntry`. The entries are sorted later, all at
-   * once, because a start and its first gets and puts need only the hash index.
+   * Prepares an empty layer for about `expected` entries. They are sorted later, all at once, because a
+   * bulk load, a start and its first gets and puts need only the hash index.
    */
   beginLoad(expected: number): void {
     this.reserve(Math.min(expected, MAX_RESERVED));
@@ -172,7 +172,7 @@ export class HeadLayer {
     this.#store(entry, head);
     this.#flags[entry]! |= DIRTY;
     this.#noteDelta(entry, before);
-    if (head.lease !== 0n) this.#noteLease(head.lease, entry);
+    if (head.lease !== 0n) this.#leases.add(head.lease, entry);
   }
 
   /** Restores an entry when a transaction aborts. A null `head` means the key has no record. */
@@ -224,7 +224,7 @@ export class HeadLayer {
     let deltasChanged = false;
     for (let entry = 0; entry < this.count; entry++) {
       const flags = this.#flags[entry]!;
-      if (flags & DIRTY && this.lease(entry) !== 0n) this.#noteLease(this.lease(entry), entry);
+      if (flags & DIRTY && this.lease(entry) !== 0n) this.#leases.add(this.lease(entry), entry);
       if (!(flags & FROZEN)) continue;
       const base = flags & FROZEN_LIVE ? BASE_LIVE : 0;
       deltasChanged ||= base !== (flags & BASE_LIVE);
@@ -296,16 +296,13 @@ export class HeadLayer {
     return this.#sorted().deltaBetween(low, high);
   }
 
-  /** The keys that have `lease` now and are not clean, in order. */
-  leaseKeys(lease: bigint): Uint8Array[] {
-    const noted = [...(this.#leases.get(lease) ?? [])];
-    const entries = new Int32Array(
-      noted.filter((entry) => this.lease(entry) === lease && !this.clean(entry)),
+  /** Visits the keys from `low` on that have `lease` and are not clean, until `visit` returns false. */
+  scanLease(lease: bigint, low: Uint8Array, visit: (key: Uint8Array) => boolean): void {
+    this.#leases.scan(
+      lease,
+      low,
+      (entry) => this.clean(entry) || this.lease(entry) !== lease || visit(this.key(entry)),
     );
-    radixSort(this.#keys, entries);
-    const keys: Uint8Array[] = [];
-    for (const entry of entries) keys.push(this.key(entry));
-    return keys;
   }
 
   /** What the entry adds to the number of live keys. */
@@ -318,12 +315,6 @@ export class HeadLayer {
     const change = this.#delta(entry) - before;
     if (change === 0 || this.#isUnsorted) return;
     this.#order.changeDelta(entry, change);
-  }
-
-  #noteLease(lease: bigint, entry: number): void {
-    const entries = this.#leases.get(lease);
-    if (entries === undefined) this.#leases.set(lease, new Set([entry]));
-    else entries.add(entry);
   }
 
   #store(entry: number, head: HeadEntry): void {

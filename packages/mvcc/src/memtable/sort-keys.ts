@@ -32,7 +32,7 @@ export function commonPrefix(keys: KeyArena, entries: Int32Array, start: number,
 function sortRange(keys: KeyArena, entries: Int32Array, start: number, end: number, from: number): void {
   const count = end - start;
   if (count <= FEW) {
-    insertionSort(keys, entries, start, end);
+    insertionSort(keys, entries, start, end, from);
     return;
   }
   for (let i = 0; i < count; i++) {
@@ -54,12 +54,13 @@ function sortRange(keys: KeyArena, entries: Int32Array, start: number, end: numb
   }
 }
 
-function insertionSort(keys: KeyArena, entries: Int32Array, start: number, end: number): void {
+function insertionSort(keys: KeyArena, entries: Int32Array, start: number, end: number, from: number): void {
   for (let i = start + 1; i < end; i++) {
     const entry = entries[i]!;
     const key = keys.key(entry);
     let at = i;
-    for (; at > start && keys.compare(entries[at - 1]!, key) > 0; at--) entries[at] = entries[at - 1]!;
+    for (; at > start && keys.compareFrom(entries[at - 1]!, key, from) > 0; at--)
+      entries[at] = entries[at - 1]!;
     entries[at] = entry;
   }
 }

@@ -7,7 +7,7 @@
  */
 import { assert } from '../assert.ts';
 import type { BackendReader } from '../backend/backend.ts';
-import { compareBytes, EMPTY, isEmptyRange } from '../bytes.ts';
+import { compareBytes, concat, EMPTY, isEmptyRange } from '../bytes.ts';
 import { type HeadEntry, readHeadEntry } from '../format/head-entry.ts';
 import { prefixEnd } from '../format/key-codec.ts';
 import { type Manifest, readManifest } from '../format/state.ts';
@@ -192,20 +192,37 @@ export class Heads {
     return { low, high };
   }
 
-  /** Keys that have `lease`, in order. */
-  leaseKeys(lease: bigint): Uint8Array[] {
+  /** See `Store.leaseKeys`. */
+  leaseKeys(lease: bigint, low: Uint8Array = EMPTY, limit = Number.POSITIVE_INFINITY): Uint8Array[] {
     let keys: Uint8Array[] = [];
-    const prefix = leasePrefix(lease);
-    mergeTrees(this.reader, [this.#leased.runs], prefix, prefixEnd(prefix), (entry) => {
-      if (entry.present) keys.push(retain(entry.borrowKey(), prefix.length, entry.keyLength, null));
-      return true;
-    });
-    for (const layer of [this.sealed, this.active]) {
+    const newer: HeadLayer[] = [];
+    for (const layer of [this.active, this.sealed, 'runs'] as const) {
       if (layer === null) continue;
-      const kept = keys.filter((key) => !layer.overrides(key));
-      keys = mergeKeys(kept, layer.leaseKeys(lease));
+      const found: Uint8Array[] = [];
+      const last = keys.length < limit ? null : keys.at(-1)!;
+      const visit = (key: Uint8Array): boolean => {
+        if (last !== null && compareBytes(key, last) >= 0) return false;
+        return newer.some((above) => above.overrides(key)) || found.push(key) < limit;
+      };
+      if (layer === 'runs') this.#scanStoredLease(lease, low, visit);
+      else {
+        layer.scanLease(lease, low, visit);
+        newer.push(layer);
+      }
+      if (found.length > 0) keys = mergeKeys(found, keys).slice(0, limit);
     }
     return keys;
+  }
+
+  #scanStoredLease(lease: bigint, low: Uint8Array, visit: (key: Uint8Array) => boolean): void {
+    const prefix = leasePrefix(lease);
+    mergeTrees(
+      this.reader,
+      [this.#leased.runs],
+      concat(prefix, low),
+      prefixEnd(prefix),
+      (entry) => !entry.present || visit(retain(entry.borrowKey(), prefix.length, entry.keyLength, null)),
+    );
   }
 }
 

@@ -75,3 +75,30 @@ test('records and events of any size outlive the memtable that they came from', 
     expect(kept.map((view) => view.length === bytes && value.equals(view))).toEqual([true, true, true]);
   }
 });
+
+test.each([10, 8_000, 20_000, 300_000])('releasing a record of %i bytes frees only its own copy', (bytes) => {
+  const turns: (() => void)[] = [];
+  const store = openStore({
+    storage: { backend: memoryBackend() },
+    monotonicMs: () => 0,
+    afterPoll: (callback) => turns.push(callback),
+    limits: { recordCacheBytes: 0 },
+  });
+  const [key, value] = [Buffer.from('key'), Buffer.alloc(bytes, 'x')];
+  const transaction = store.begin(1, 1);
+  transaction.put(key, value, 0n);
+  transaction.commit();
+  const read = () => store.rangeSync({ key, end: null, revision: 0, limit: 0 }).records[0]!;
+  const isFreed = (): boolean => {
+    const [kept, record] = [read().value, read()];
+    const { encoded } = record;
+    record.release!();
+    expect(value.equals(kept) && value.equals(read().value)).toBe(true);
+    return encoded.length === 0;
+  };
+  // The memtable lends its largest records.
+  expect(isFreed()).toBe(bytes === 20_000);
+  store.flush(() => {});
+  while (turns.length > 0) turns.shift()!();
+  expect(isFreed()).toBe(bytes >= 20_000);
+});

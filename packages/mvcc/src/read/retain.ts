@@ -1,5 +1,5 @@
 /** Copies records out of the memtable and LMDB's buffer, whose memory is freed or reused. */
-import { copyBytes, copyInto, EMPTY } from '../bytes.ts';
+import { copyBytes, copyInto, EMPTY, freeBuffer } from '../bytes.ts';
 import type { RecordFrame } from './stored-record.ts';
 
 /** Small copies share a slab, because an `ArrayBuffer` each would cost more than the read. */
@@ -27,6 +27,11 @@ export function allocate(length: number): Uint8Array {
   makeRoom(length);
   used += length;
   return new Uint8Array(memory, used - length, length);
+}
+
+/** Frees a result of `retain` or `allocate`, unless it is part of a slab or of the memtable. */
+export function release(bytes: Uint8Array): void {
+  if (bytes.length > MAX_SHARED_BYTES && bytes.length === bytes.buffer.byteLength) freeBuffer(bytes.buffer);
 }
 
 export function retainCopy(bytes: Uint8Array): Uint8Array {

@@ -9,7 +9,7 @@ import { KeyValueParts, keyValueBytes, readKeyValue, writeKeyValue } from '../fo
 import { RecordHeader, readRecordHeader } from '../format/log-record.ts';
 import type { KeyRecord } from '../types.ts';
 import type { Records } from './records.ts';
-import { allocate, retain } from './retain.ts';
+import { allocate, release, retain } from './retain.ts';
 
 /** The bytes of one record of `log`: `[start, end)` of `bytes`. Valid until the next read; see `retain`. */
 export interface RecordFrame {
@@ -59,6 +59,10 @@ export class StoredRecord implements KeyRecord {
       this.#source = null;
     }
     return this;
+  }
+
+  release(): void {
+    if (this.#encoded !== null) release(this.#encoded);
   }
 
   get encoded(): Uint8Array {

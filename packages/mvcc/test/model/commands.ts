@@ -390,7 +390,12 @@ export class Hash extends Step {
 export class Leases extends Step {
   apply(harness: Harness): void {
     for (const lease of [1n, 2n, -3n]) {
-      expect(harness.store.leaseKeys(lease).map(textOf)).toEqual(harness.model.leaseKeys(lease));
+      const keys = harness.store.leaseKeys(lease);
+      expect(keys.map(textOf)).toEqual(harness.model.leaseKeys(lease));
+      for (const [at, low] of keys.slice(0, 4).entries())
+        expect(harness.store.leaseKeys(lease, low, 2).map(textOf)).toEqual(
+          keys.slice(at, at + 2).map(textOf),
+        );
     }
   }
   override toString(): string {

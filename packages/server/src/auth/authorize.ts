@@ -9,6 +9,7 @@ import { type Access, type Caller, NO_PASSWORD_ID, type Requirement, read } from
 import type { AuthStore, Grants } from './auth-store.ts';
 import type { KeyRanges } from './key-ranges.ts';
 import type { LeaseCoverage } from './lease-coverage.ts';
+import { scanLease } from './lease-scan.ts';
 import { isRegistryAccess, REGISTRY_CALLER } from './registry-caller.ts';
 
 export type Denial =
@@ -29,7 +30,7 @@ export interface AuthorizationState {
 const ALL_KEYS = read(Uint8Array.of(0), Uint8Array.of(0));
 
 /**
- * Costs one binary search for each range, and one for each key of a lease that `access` names.
+ * Costs one binary search for each range, and a `scanLease` for each lease that `access` names.
  * @param caller null for a request without credentials
  * @returns why the caller may not, or null
  */
@@ -69,5 +70,5 @@ function meets(state: AuthorizationState, grants: Grants, requirement: Requireme
 
 function coversLease({ store, coverage }: AuthorizationState, ranges: KeyRanges, id: bigint): boolean {
   if (ranges.covers(ALL_KEYS)) return true;
-  return coverage?.covers(ranges, id) ?? store.leaseKeys(id).every((key) => ranges.covers(read(key)));
+  return coverage?.covers(ranges, id) ?? scanLease(store, ranges, id) !== null;
 }

@@ -29,6 +29,12 @@ export class KeyRanges {
 
   /** Whether every key of the range is in the set. A range without keys is judged by its first bound. */
   covers({ key, rangeEnd }: WireRange): boolean {
+    const interval = this.intervalOf(key);
+    return interval !== null && (rangeEnd.length === 0 || reaches(interval.end, endOf(rangeEnd)));
+  }
+
+  /** The widest interval of the set around `key`, or null if the key is not in the set. */
+  intervalOf(key: Uint8Array): Readonly<Interval> | null {
     let low = 0;
     let high = this.#intervals.length;
     while (low < high) {
@@ -36,10 +42,9 @@ export class KeyRanges {
       if (compareKeys(this.#intervals[middle]!.start, key) <= 0) low = middle + 1;
       else high = middle;
     }
-    if (low === 0) return false;
-    const { end } = this.#intervals[low - 1]!;
-    if (end !== null && compareKeys(key, end) >= 0) return false;
-    return rangeEnd.length === 0 || reaches(end, endOf(rangeEnd));
+    if (low === 0) return null;
+    const interval = this.#intervals[low - 1]!;
+    return interval.end === null || compareKeys(key, interval.end) < 0 ? interval : null;
   }
 }
 

@@ -8,9 +8,8 @@
 import type { EventBatch, Store } from '@quorate/mvcc';
 import { read } from './access.ts';
 import type { KeyRanges } from './key-ranges.ts';
+import { FIRST_BATCH_KEYS, scanLease } from './lease-scan.ts';
 
-/** A lease with fewer keys is read about as fast as it is renewed. */
-const MIN_KEYS = 4;
 /** A full cache is emptied, which also disposes of leases that have ended. */
 const MAX_LEASES = 32_768;
 /** Permission sets per lease. Most leases have one user. */
@@ -32,9 +31,10 @@ export class LeaseCoverage {
     this.#revision = this.#store.revision;
     const known = this.#covering.get(id) ?? [];
     if (known.includes(ranges)) return true;
-    const keys = this.#store.leaseKeys(id);
-    if (!keys.every((key) => ranges.covers(read(key)))) return false;
-    if (keys.length < MIN_KEYS) return true;
+    const keyCount = scanLease(this.#store, ranges, id);
+    if (keyCount === null) return false;
+    // A lease this small is read about as fast as it is renewed.
+    if (keyCount < FIRST_BATCH_KEYS) return true;
     if (this.#covering.size >= MAX_LEASES) this.clear();
     this.#covering.set(id, [ranges, ...known].slice(0, MAX_HOLDERS));
     return true;

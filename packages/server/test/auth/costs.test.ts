@@ -26,7 +26,16 @@ it('a transaction scans each of its leases once on arrival and once when applied
   const scans = vi.spyOn(cluster.entry.store, 'leaseKeys');
   const success = [1, 1, 2, 1, 2].map((lease, i) => ({ requestPut: { ...keys(`a${i}`), lease } }));
   await cluster.as('ann', KV.Txn, { success, failure: [{ requestTxn: { success } }] });
-  expect(scans.mock.calls.flat()).toEqual([1n, 2n, 1n, 2n]);
+  expect(scans.mock.calls.map(([lease]) => lease)).toEqual([1n, 2n, 1n, 2n]);
+});
+
+it("a put reads only a few of its lease's keys", async () => {
+  await cluster.as('ann', Lease.LeaseGrant, { ID: 1, TTL: 60 });
+  const success = Array.from({ length: 100 }, (_, i) => ({ requestPut: { ...keys(`a${i}`), lease: 1 } }));
+  await cluster.as('ann', KV.Txn, { success });
+  const scans = vi.spyOn(cluster.entry.store, 'leaseKeys');
+  await cluster.as('ann', KV.Put, { ...keys('ax'), lease: 1 });
+  expect(scans.mock.results.flatMap(({ value }) => value).length).toBeLessThan(10);
 });
 
 it('a denied request waits for its verdict in encoded form', async () => {

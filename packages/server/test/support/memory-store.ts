@@ -96,13 +96,13 @@ export class MemoryStore implements Needed {
     for (const [key, value] of rows) if (!visit(bytesOf(key), value)) return;
   }
 
-  leaseKeys(lease: bigint): readonly Uint8Array[] {
+  leaseKeys(lease: bigint, low: Uint8Array = NOTHING, limit?: number): readonly Uint8Array[] {
     const keys: string[] = [];
     for (const [key, versions] of this.#versions) {
       const newest = versions.at(-1)!;
-      if (!newest.tombstone && newest.lease === lease) keys.push(key);
+      if (!newest.tombstone && newest.lease === lease && key >= name(low)) keys.push(key);
     }
-    return keys.sort().map(bytesOf);
+    return keys.sort().slice(0, limit).map(bytesOf);
   }
 
   leaseKeyCount(lease: bigint): number {

@@ -41,6 +41,7 @@ import {
   encodeTxnResponse,
   fitsOneBatch,
   rangeParts,
+  releaseLarge,
 } from './responses.ts';
 import { checkDeleteRange, checkPut, checkRange, checkTxn } from './validate.ts';
 
@@ -218,7 +219,7 @@ function readRange(reader: Reader, operation: RangeOperation, call: UnaryCall): 
     if (error instanceof StoreReplacedError) readRange(reader, operation, call);
     else if (error !== null) fail(call, error);
     else if (!fitsOneBatch(result!.records))
-      answerInSlices(slicer, call, largeRange(header, operation, result!));
+      answerInSlices(slicer, call, largeRange(header, operation, result!), releaseLarge(result!.records));
     else call.reply(encodeRangeResponse(header, shapeRange(operation, result!)));
   });
 }
@@ -227,13 +228,18 @@ function* largeRange(header: ResponseHeader, operation: RangeOperation, result: 
   return yield* encodeRangeParts(header, yield* shapeRangeInSteps(operation, result));
 }
 
-function answerInSlices(slicer: Slicer, call: UnaryCall, steps: Generator<void, Uint8Array[]>): void {
+function answerInSlices(
+  slicer: Slicer,
+  call: UnaryCall,
+  steps: Generator<void, Uint8Array[]>,
+  onSent?: () => void,
+): void {
   const check = (): void => {
     if (call.cancelled) throw new DomainError('REQUEST_CANCELED');
   };
   slicer.run(
     () => asSlicedWork(steps),
     check,
-    (error, parts) => (error === null ? answer(call, () => parts!) : fail(call, error)),
+    (error, parts) => (error === null ? answer(call, () => parts!, onSent) : fail(call, error)),
   );
 }

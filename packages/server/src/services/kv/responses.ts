@@ -61,6 +61,17 @@ export function fitsOneBatch(records: readonly KeyRecord[]): boolean {
   return records.length <= BATCH_RECORDS && sizeRecords(records) <= BATCH_BYTES && !areLarge(records);
 }
 
+/**
+ * Returns what frees large records once they are sent. Left alone, they would cause one full garbage
+ * collection after another. Small ones are copied into the response, and must not be held that long.
+ */
+export function releaseLarge(records: readonly KeyRecord[]): (() => void) | undefined {
+  if (records.length > BATCH_RECORDS || !areLarge(records)) return undefined;
+  return () => {
+    for (const record of records) record.release?.();
+  };
+}
+
 function areLarge(records: readonly KeyRecord[]): boolean {
   return sizeRecords(records) > records.length * SHARED_RECORD_BYTES;
 }

@@ -1,0 +1,59 @@
+/** The entries of a layer by lease. None is removed, so an entry is listed under its former leases too. */
+import type { KeyArena } from './key-arena.ts';
+import { radixSort } from './radix-sort.ts';
+
+/** Fewer entries are sorted anew each time, since there may be very many such leases. */
+const MIN_KEPT_SORTED = 16;
+
+export class LeaseEntries {
+  readonly #keys: KeyArena;
+  readonly #entries = new Map<bigint, Set<number>>();
+  /** The same in key order, for large leases that have been read. */
+  readonly #sorted = new Map<bigint, number[]>();
+
+  constructor(keys: KeyArena) {
+    this.#keys = keys;
+  }
+
+  add(lease: bigint, entry: number): void {
+    const entries = this.#entries.get(lease);
+    if (entries === undefined) this.#entries.set(lease, new Set([entry]));
+    else if (!entries.has(entry)) {
+      entries.add(entry);
+      const sorted = this.#sorted.get(lease);
+      sorted?.splice(this.#lowerBound(sorted, this.#keys.key(entry)), 0, entry);
+    }
+  }
+
+  /** Visits the entries of `lease` in key order from `low` on, until `visit` returns false. */
+  scan(lease: bigint, low: Uint8Array, visit: (entry: number) => boolean): void {
+    const sorted = this.#sorted.get(lease) ?? this.#sort(lease);
+    for (let at = this.#lowerBound(sorted, low); at < sorted.length; at++) if (!visit(sorted[at]!)) return;
+  }
+
+  clear(): void {
+    this.#entries.clear();
+    this.#sorted.clear();
+  }
+
+  #sort(lease: bigint): number[] {
+    const unsorted = [...(this.#entries.get(lease) ?? [])];
+    if (unsorted.length < 2) return unsorted;
+    const entries = new Int32Array(unsorted);
+    radixSort(this.#keys, entries);
+    const sorted = [...entries];
+    if (sorted.length >= MIN_KEPT_SORTED) this.#sorted.set(lease, sorted);
+    return sorted;
+  }
+
+  #lowerBound(sorted: readonly number[], key: Uint8Array): number {
+    let low = 0;
+    let high = sorted.length;
+    while (low < high) {
+      const middle = (low + high) >>> 1;
+      if (this.#keys.compare(sorted[middle]!, key) < 0) low = middle + 1;
+      else high = middle;
+    }
+    return low;
+  }
+}
