@@ -39,6 +39,7 @@ export class BulkLoader {
   readonly #heads: Heads;
   readonly #records: Records;
   readonly #parts = new KeyValueParts();
+  #packed = new ArrayBuffer(0);
   #meta = new MetaLogs();
   #metaBytes = 0;
   #main = 0;
@@ -75,7 +76,7 @@ export class BulkLoader {
     check(main > 0 && main <= MAX_REVISION && Number.isInteger(main), record, 'its revision is out of range');
     check(sub >= 0 && sub <= MAX_SUB && Number.isInteger(sub), record, 'its sub revision is out of range');
     const ordered = main > this.#main || (main === this.#main && sub > this.#sub);
-    check(ordered || this.#main === 0, record, `it comes after ${this.#main}.${this.#sub}`);
+    if (!ordered) refuse(record, `it comes after ${this.#main}.${this.#sub}`);
     const wrong = readUntrustedKeyValue(record.encoded, parts);
     check(wrong === null, record, wrong!);
     const key = record.encoded.subarray(parts.keyStart, parts.keyEnd);
@@ -115,7 +116,7 @@ export class BulkLoader {
     check(modRevision === record.main, record, 'it speaks of another revision');
     if (before !== null && !before.tombstone) {
       const follows = createRevision === before.createRevision && version === before.version + 1;
-      check(follows, record, `it does not follow version ${before.version} of its key`);
+      if (!follows) refuse(record, `it does not follow version ${before.version} of its key`);
       return;
     }
     const first = version === 1 && createRevision === record.main;
@@ -134,7 +135,10 @@ export class BulkLoader {
 
   #flushRecords(): void {
     if (this.#records.active.count === 0) return;
-    const packed = this.#records.seal().pack((bytes) => new ArrayBuffer(bytes));
+    const packed = this.#records.seal().pack((bytes) => {
+      if (bytes > this.#packed.byteLength) this.#packed = new ArrayBuffer(2 * bytes);
+      return this.#packed;
+    });
     this.#database.writer.write((transaction) => appendRecords(transaction, packed));
     this.#database.reader.refresh();
     this.#records.flushedMain = this.#main;
@@ -193,5 +197,9 @@ export class BulkLoader {
 }
 
 function check(holds: boolean, record: SnapshotRecord, why: string): void {
-  if (!holds) throw new InvalidRecordError(`record ${record.main}.${record.sub} is refused: ${why}`);
+  if (!holds) refuse(record, why);
+}
+
+function refuse(record: SnapshotRecord, why: string): never {
+  throw new InvalidRecordError(`record ${record.main}.${record.sub} is refused: ${why}`);
 }

@@ -2,6 +2,7 @@
 import { parentPort, workerData } from 'node:worker_threads';
 import { useExitLock, withExitLock } from '../backend/exit-lock.ts';
 import { reopenLmdbBackend } from '../backend/lmdb/backend.ts';
+import { freeBuffer } from '../bytes.ts';
 import { BulkLoader } from './bulk-loader.ts';
 import { ChunkReceiver } from './receiver.ts';
 import type { FromReceiver, ReceiverData, ToReceiver } from './sink.ts';
@@ -28,4 +29,6 @@ function receive({ chunk }: ToReceiver): void {
   } catch (error) {
     sayError(error);
   }
+  // The loader keeps only copies.
+  if (chunk !== null) freeBuffer(chunk.buffer);
 }

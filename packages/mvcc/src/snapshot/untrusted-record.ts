@@ -3,7 +3,7 @@
  * make this store's hash differ from its peers'.
  */
 import { type KeyValueParts, keyValueBytes, readKeyValue } from '../format/key-value.ts';
-import { readVarint64, varintBytes, varintEnd } from '../format/varint.ts';
+import { readVarint, varintBytes, varintEnd } from '../format/varint.ts';
 
 const MAX_VARINT_BYTES = 10;
 
@@ -15,11 +15,11 @@ export function readUntrustedKeyValue(bytes: Uint8Array, into: KeyValueParts): s
     if (tag <= lastTag) return 'its fields are not in order';
     lastTag = tag;
     if (!varintFits(bytes, at)) return 'a number in it is cut short or too long';
-    const number = readVarint64(bytes, at);
+    // Rounding cannot make a number that is too large safe. A negative one reads as at least 2^63.
+    const value = readVarint(bytes, at);
     at = varintEnd;
     if (tag === 0x30) continue;
-    if (number < 0n || number > BigInt(Number.MAX_SAFE_INTEGER)) return 'a number in it is out of range';
-    const value = Number(number);
+    if (value > Number.MAX_SAFE_INTEGER) return 'a number in it is out of range';
     if (tag === 0x0a || tag === 0x2a) {
       if (value > bytes.length - at) return 'a field in it is cut short';
       at += value;

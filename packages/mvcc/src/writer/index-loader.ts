@@ -19,6 +19,7 @@ export class IndexLoader {
 
   constructor(reader: BackendReader, writer: BackendWriter, blockKeys: number) {
     this.heads = new Heads(reader, DEFAULT_LIMITS.headCacheBytes);
+    this.heads.active.beginLoad(LOADED_HEADS);
     this.#writer = writer;
     this.#index = new IndexWriter(blockKeys);
   }
@@ -31,6 +32,7 @@ export class IndexLoader {
       manifest = this.#write((transaction) => this.#index.merge(transaction, DEFAULT_LIMITS.mergeSliceKeys));
     this.heads.adopt(manifest);
     this.heads.endFlush();
+    this.heads.active.beginLoad(LOADED_HEADS);
   }
 
   #write(step: (transaction: BackendTransaction) => Manifest): Manifest {
