@@ -9,7 +9,12 @@ export class DomainError extends Error {
   override readonly name = 'DomainError';
   readonly code: ErrorCode;
   constructor(code: ErrorCode) {
+    // A stack trace costs more than a put, and an overloaded member refuses thousands of requests a second.
+    // `Reflect.set` does not throw if the host has frozen `Error`.
+    const { stackTraceLimit } = Error;
+    Reflect.set(Error, 'stackTraceLimit', 0);
     super(code);
+    Reflect.set(Error, 'stackTraceLimit', stackTraceLimit);
     this.code = code;
   }
 }
