@@ -16,7 +16,7 @@ import { BootstrapError } from './cluster/bootstrap.ts';
 import { discoverCluster } from './cluster/discovery.ts';
 import { discoverBySrv } from './cluster/srv-discovery.ts';
 import { awaitsPort, withBoundPort } from './config/advertise.ts';
-import type { ServerConfig } from './config/config.ts';
+import { maxCatchUpBytes, type ServerConfig } from './config/config.ts';
 import type { DiscoveryConfig } from './config/discovery.ts';
 import { type Diagnostics, startDiagnostics } from './diagnostics/diagnostics.ts';
 import { createHttpFront, type HttpFront, type HttpFrontConfig } from './http/front.ts';
@@ -330,6 +330,7 @@ function memberConfig(config: ServerConfig, world: World): MemberConfig {
     maxLearners: config.maxLearners,
     snapshotCount: config.snapshotCount,
     snapshotCatchUpEntries: config.snapshotCatchUpEntries,
+    maxCatchUpBytes: maxCatchUpBytes(config),
     maxLogBacklogBytes: config.backup?.maxBacklogBytes,
     maxRequestBytes: config.maxRequestBytes,
     maxProposalBytes: config.memory.proposalBytes,

@@ -100,6 +100,8 @@ export interface ServerConfig extends ClusterConfig {
 
 const DEFAULT_SNAPSHOT_COUNT = 10_000;
 const DEFAULT_CATCH_UP_ENTRIES = 5_000;
+/** Less than the five log files of 64 MB that etcd keeps, so a disk that is sized for etcd will do. */
+const MAX_CATCH_UP_BYTES = 256 * 1024 * 1024;
 const DEFAULT_WATCH_PROGRESS_MS = 10 * 60_000;
 const DEFAULT_SLOW_REQUEST_MS = 300;
 const MAX_TRANSPORT_THREADS = 64;
@@ -271,4 +273,9 @@ function transportThreads(settings: Settings): number | 'auto' {
     throw new ConfigError(`--transport-threads must be between -1 and ${MAX_TRANSPORT_THREADS}`);
   }
   return count === -1 ? 'auto' : count;
+}
+
+/** See `MemberConfig.maxCatchUpBytes`. Whoever lowers --snapshot-catchup-entries wants a short log. */
+export function maxCatchUpBytes(config: { readonly snapshotCatchUpEntries: number }): number | undefined {
+  return config.snapshotCatchUpEntries < DEFAULT_CATCH_UP_ENTRIES ? undefined : MAX_CATCH_UP_BYTES;
 }

@@ -13,6 +13,9 @@ import type { Member } from '../member/member.ts';
 import type { OutgoingSnapshots } from '../snapshots/outgoing.ts';
 import type { Driver } from './driver.ts';
 
+/** Applying an entry costs about as much as replaying this many further bytes. */
+const ENTRY_COST_BYTES = 128;
+
 export class LogRetention {
   /** The first entry that the backup still needs. Until the backup has found out, it needs all. */
   backupIndex = 0;
@@ -64,11 +67,33 @@ export class LogRetention {
     for (const { id, match } of progress) if (id !== memberId) neededAfter = Math.min(neededAfter, match);
     // A dead follower must not hold on to the log forever.
     neededAfter = Math.max(neededAfter, keptIndex);
+    for (const { match } of progress)
+      if (match < neededAfter) neededAfter = Math.min(neededAfter, this.#releasableForFollower(match));
     const upTo = Math.min(durableIndex, neededAfter, this.#snapshots.heldIndex, this.#releasableForBackup());
     if (upTo <= this.#releasedIndex) return;
     this.#failpoint('beforeLogRelease');
     this.#releasedIndex = upTo;
     this.#wal.release(upTo);
+  }
+
+  /**
+   * Keeps the log for a follower that is far behind, while replaying it is cheaper than a snapshot. Replay
+   * writes each byte twice, so that holds up to half of the store's size.
+   * @param match 0 if the follower has not answered this leader, and so needs at least all of its term
+   */
+  #releasableForFollower(match: number): number {
+    const { config, store } = this.#member;
+    if (config.maxCatchUpBytes === undefined) return Number.POSITIVE_INFINITY;
+    const goneIndex = this.#wal.firstIndex() - 1;
+    const needsSnapshot = match > 0 ? match < goneIndex : this.#wal.term(goneIndex) === this.#member.term;
+    if (needsSnapshot) return Number.POSITIVE_INFINITY;
+    let budgetBytes = Math.min(config.maxCatchUpBytes, store.sizes().inUseBytes / 2);
+    for (const { usedBytes, maxIndex } of this.#wal.segments().toReversed()) {
+      budgetBytes -= usedBytes;
+      const laterEntries = this.#wal.lastIndex() - maxIndex;
+      if (maxIndex > 0 && budgetBytes < ENTRY_COST_BYTES * laterEntries) return Math.max(match, maxIndex);
+    }
+    return match;
   }
 
   /**

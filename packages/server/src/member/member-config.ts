@@ -48,6 +48,8 @@ export interface MemberConfig {
   readonly snapshotCount: number;
   /** Entries kept in the log for slow followers when there are any. */
   readonly snapshotCatchUpEntries: number;
+  /** Up to how much log a leader keeps more entries than that, to save a snapshot. Undefined: it does not. */
+  readonly maxCatchUpBytes?: number | undefined;
   /** How much log is kept for a backup that has not read it yet. Undefined: there is no backup. */
   readonly maxLogBacklogBytes?: number | undefined;
   /** Lowers the total size of pending writes at which further ones are refused. */

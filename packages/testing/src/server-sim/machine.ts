@@ -327,6 +327,8 @@ export class Machine {
       preVote: config.preVote,
       snapshotCount: config.snapshotCount,
       snapshotCatchUpEntries: config.catchUpEntries,
+      // As with the flag, only a generous setting keeps more than it says.
+      maxCatchUpBytes: config.catchUpEntries < 20 ? undefined : 1 << 20,
       watchProgressIntervalMs: config.progressIntervalMs,
       walSegmentBytes: config.walSegmentBytes,
       storeLimits: SMALL_STORE,
