@@ -101,14 +101,4 @@ export async function count(world: World, member: ClusterMember, key: string): P
   return found;
 }
 
-/** Writes more entries than a leader retains for slow followers (5,000 in etcd). */
-export async function runAhead(world: World, through: ClusterMember): Promise<void> {
-  const applied = async () => (await world.cluster.status(through, 2000))?.appliedIndex ?? 0;
-  const from = await applied();
-  await until('the others get far ahead', 90_000, async () => {
-    await Promise.all(Array.from({ length: 200 }, () => put(world, through, 'k-ahead')));
-    return (await applied()) > from + 6000;
-  });
-}
-
 export const needsStrace = () => (findProgram('strace') === null ? 'strace is not installed' : null);
