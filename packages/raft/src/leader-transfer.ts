@@ -35,6 +35,8 @@ export function receiveTransferRequest(raft: Raft, to: NodeId): TransferResult {
 /** Tells the target to campaign once it holds the whole log. Returns whether it was told. */
 export function completeTransfer(raft: Raft, id: NodeId, progress: Progress): boolean {
   if (raft.transferee !== id || progress.match !== raft.log.lastIndex) return false;
+  // A removed leader may stop right afterwards, so its successor must not count on it (`maybeStepDown`).
+  if (progress.knownCommit < raft.removedAtIndex) return false;
   raft.send(id, { type: MessageType.timeoutNow });
   // The target's election overrides the lease, and this message may be delayed indefinitely.
   if (raft.rules.transferEndsLease()) raft.reads.forbidLease();
