@@ -55,7 +55,8 @@ test('hashes of large values take a turn for about each of them', () => {
   expect(turnsOf((store, done) => store.hash(done))).toBeGreaterThan(KEYS / 2);
 });
 
-test('records and events of any size outlive the memtable that they came from', () => {
+/** A store whose records leave memory with each `flush`. */
+function uncachedStore(): { store: MvccStore; flush(): void } {
   const turns: (() => void)[] = [];
   const store = openStore({
     storage: { backend: memoryBackend() },
@@ -63,6 +64,15 @@ test('records and events of any size outlive the memtable that they came from', 
     afterPoll: (callback) => turns.push(callback),
     limits: { recordCacheBytes: 0 },
   });
+  const flush = (): void => {
+    store.flush(() => {});
+    while (turns.length > 0) turns.shift()!();
+  };
+  return { store, flush };
+}
+
+test('records and events of any size outlive the memtable that they came from', () => {
+  const { store, flush } = uncachedStore();
   const key = Buffer.from('key');
   for (const bytes of [10, 20_000, 40_000, 300_000]) {
     const value = Buffer.alloc(bytes, 'x');
@@ -70,20 +80,13 @@ test('records and events of any size outlive the memtable that they came from', 
     transaction.put(key, value, 0n);
     const batches = [transaction.commit()!, ...store.readEvents(store.revision, 1).batches];
     const kept = [store.get(key)!.value, ...batches.map(({ events }) => events[0]!.record.value)];
-    store.flush(() => {});
-    while (turns.length > 0) turns.shift()!();
+    flush();
     expect(kept.map((view) => view.length === bytes && value.equals(view))).toEqual([true, true, true]);
   }
 });
 
 test.each([10, 8_000, 20_000, 300_000])('releasing a record of %i bytes frees only its own copy', (bytes) => {
-  const turns: (() => void)[] = [];
-  const store = openStore({
-    storage: { backend: memoryBackend() },
-    monotonicMs: () => 0,
-    afterPoll: (callback) => turns.push(callback),
-    limits: { recordCacheBytes: 0 },
-  });
+  const { store, flush } = uncachedStore();
   const [key, value] = [Buffer.from('key'), Buffer.alloc(bytes, 'x')];
   const transaction = store.begin(1, 1);
   transaction.put(key, value, 0n);
@@ -98,7 +101,6 @@ test.each([10, 8_000, 20_000, 300_000])('releasing a record of %i bytes frees on
   };
   // The memtable lends its largest records.
   expect(isFreed()).toBe(bytes === 20_000);
-  store.flush(() => {});
-  while (turns.length > 0) turns.shift()!();
+  flush();
   expect(isFreed()).toBe(bytes >= 20_000);
 });
