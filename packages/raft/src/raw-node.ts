@@ -20,7 +20,7 @@ import { applyConfChange, maybeLeaveJoint } from './membership.ts';
 import type { Message } from './message.ts';
 import { propose } from './proposals.ts';
 import { Raft } from './raft.ts';
-import { requestRead } from './read-index.ts';
+import { readIndexFor, requestRead } from './read-index.ts';
 import type { Ready } from './ready.ts';
 import { ReadyBuilder } from './ready-builder.ts';
 import { advanceOwnMatch } from './replication/leader.ts';
@@ -140,6 +140,16 @@ export class RawNode {
    */
   readIndex(context: bigint): ReadIndexResult {
     return requestRead(this.#raft, context);
+  }
+
+  /**
+   * The read index for a request that a peer has passed on by the host's own means. It needs no round if this
+   * leader and the peer are a quorum (thesis §6.4).
+   * @param term the peer's term at some time after the request began
+   * @returns null if the request needs `readIndex`
+   */
+  readIndexFor(from: NodeId, term: number): number | null {
+    return readIndexFor(this.#raft, from, term);
   }
 
   /**

@@ -40,6 +40,13 @@ export function receiveReadAnswer(raft: Raft, message: Message): void {
   if (context !== undefined) raft.readStates.push({ context, index: message.index });
 }
 
+/** The index for a read that `from` passed on in `term`, or null if it takes a round. */
+export function readIndexFor(raft: Raft, from: NodeId, term: number): number | null {
+  const isConfirmed =
+    raft.leading && term === raft.term && committedInTerm(raft) && confirmsItself(raft, from);
+  return isConfirmed ? raft.log.committed : null;
+}
+
 function leaderRead(raft: Raft, from: NodeId, context: bigint): void {
   const { log, reads, rules } = raft;
   if (rules.readNeedsTermCommit() && !committedInTerm(raft)) {

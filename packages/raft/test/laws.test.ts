@@ -43,6 +43,15 @@ describe('thesis', () => {
     }
   });
 
+  it('§3.5 a leader checks for a lost append once a tick, however many reads it confirms', () => {
+    const made = world('cluster 2', 'elect 1', 'slow 2', 'propose 1 x', 'stabilize');
+    const checks = ['read 1 7', 'read 1 8', 'tick 1', 'read 1 9'].map((command) => {
+      made.run(command);
+      return made.run('stabilize').includes('1->2 append');
+    });
+    expect(checks).toEqual([true, false, true, false]);
+  });
+
   it('§3.4 a leader sends heartbeats to all with every heartbeat timeout', () => {
     const made = world('cluster 3 heartbeatTicks=2', 'elect 1', 'tick 1', 'quiet ready 1');
     expect(made.run('network')).toBe('');

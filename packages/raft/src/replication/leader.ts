@@ -123,9 +123,10 @@ export function handleHeartbeatResponse(raft: Raft, message: Message, progress: 
   progress.recentlyActive = true;
   const round = Number(message.context);
   if (round <= raft.reads.round) progress.ackedRound = Math.max(progress.ackedRound, round);
-  // Alive but behind: perhaps the last append was lost. An append without entries finds out. Sending the
-  // entries again would flood a slow link, since every round of reads is a heartbeat.
-  if (progress.match < raft.log.lastIndex || progress.state === 'probe') {
+  // Alive but behind: perhaps the last append was lost. An append without entries finds out. Once a tick is
+  // enough: every round of reads is a heartbeat, and under writes a follower is always a little behind.
+  if (progress.state === 'probe' || (progress.match < raft.log.lastIndex && !progress.lossChecked)) {
+    progress.lossChecked = true;
     progress.appendWanted = true;
     raft.replicationDue = true;
   }

@@ -77,6 +77,7 @@ export function tickLeader(raft: Raft): void {
   raft.reads.tick();
   raft.heartbeatElapsed += 1;
   raft.electionElapsed += 1;
+  for (const progress of raft.tracker.progress.values()) progress.lossChecked = false;
   // Retries reads for which storage was unavailable.
   raft.replicationDue = true;
   if (raft.electionElapsed >= raft.config.electionTicks) {

@@ -34,6 +34,8 @@ export class Progress {
   probeSent = false;
   /** Send an append even if it has no entries, to probe or to carry a commit index. */
   appendWanted = false;
+  /** Whether a heartbeat response has caused such an append since the last tick. */
+  lossChecked = false;
   /** Highest commit index this follower was told; never more than it was sent entries for. */
   sentCommit = 0;
   /** Highest commit index that the follower has reported. */
