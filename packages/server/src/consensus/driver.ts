@@ -115,6 +115,7 @@ export class Driver {
   #committedIndex: number;
   #appliedIndex: number;
   #tick: Timer | null = null;
+  #nextRound: Timer | null = null;
   #lastTickMs = Number.POSITIVE_INFINITY;
   #slowTicksLeft = 0;
   #lateHeartbeatsTotal = 0;
@@ -200,6 +201,12 @@ export class Driver {
     return this.#options.node.status();
   }
 
+  /** Whether a read that `peer` passed on in `term` may be served at once. */
+  mayReadFor(peer: NodeId, term: number): boolean {
+    const index = this.#ended ? null : this.#options.node.readIndexFor(peer, term);
+    return index !== null && index <= this.#appliedIndex;
+  }
+
   /** Gives raft a peer's message and schedules a turn. */
   step(message: Message): void {
     if (this.#ended) return;
@@ -252,6 +259,7 @@ export class Driver {
   end(): void {
     this.#ended = true;
     this.#tick?.cancel();
+    this.#nextRound?.cancel();
     this.#options.snapshots.close();
   }
 
@@ -277,6 +285,7 @@ export class Driver {
       do {
         while (!this.#ended && !this.#paused && node.hasReady()) this.#handleReady(node.ready());
       } while (this.#maybeCampaign());
+      this.#armNextRound();
       snapshots.reclaimUnsent();
       if (storage.exhausted) this.scheduleTurn();
     } catch (error) {
@@ -284,6 +293,15 @@ export class Driver {
     } finally {
       this.#turning = false;
     }
+  }
+
+  #armNextRound(): void {
+    const { reads, env } = this.#options;
+    if (this.#ended || this.#nextRound !== null || !Number.isFinite(reads.nextRoundMs)) return;
+    this.#nextRound = env.setTimer(Math.max(1, Math.ceil(reads.nextRoundMs - env.monotonicMs())), () => {
+      this.#nextRound = null;
+      this.scheduleTurn();
+    });
   }
 
   /** A sole voter campaigns right after the replay instead of waiting. Returns whether it just did. */

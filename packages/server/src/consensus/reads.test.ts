@@ -6,9 +6,11 @@ const FOREVER = Number.POSITIVE_INFINITY;
 function world(electionMs = 1_000) {
   const asked: bigint[] = [];
   const ended: string[] = [];
-  const reads = new Reads({ monotonicMs: () => 0 }, electionMs);
+  const clock = { nowMs: 0 };
+  const reads = new Reads({ monotonicMs: () => clock.nowMs }, electionMs);
   return {
     reads,
+    clock,
     asked,
     ended,
     add: (name: string, deadlineMs = FOREVER) =>
@@ -116,5 +118,66 @@ describe('rounds of reads', () => {
       ['applying', 'asked', 'waiting'].map((name) => `${name}: REQUEST_TIMED_OUT`),
     );
     expect(reads.size).toBe(1);
+  });
+});
+
+describe('overlapping rounds', () => {
+  /** Round 1 takes `tripMs`. Then a read comes at each of `times`, and is named after it. */
+  function after(tripMs: number, times: number[]) {
+    const made = world();
+    made.reads.add(FOREVER, () => {});
+    made.ask(0);
+    made.clock.nowMs = tripMs;
+    made.reads.confirmed(1n, 0);
+    made.reads.applied(0);
+    for (const nowMs of times) {
+      made.add(`${nowMs}`);
+      made.ask(nowMs);
+    }
+    made.clock.nowMs = 200;
+    return made;
+  }
+
+  test('on a long link a round starts every quarter of a trip, and serves no later read', () => {
+    const { reads, asked, ended } = after(40, [100, 105, 110, 115]);
+    expect(asked).toEqual([1n, 2n, 3n]);
+    expect(reads.nextRoundMs).toBe(120);
+    reads.confirmed(2n, 5);
+    reads.applied(9);
+    expect(ended).toEqual(['100: ok']);
+  });
+
+  test('an answer also serves earlier rounds, whose own may be lost', () => {
+    const { reads, ended } = after(40, [100, 110, 120]);
+    reads.confirmed(3n, 6);
+    reads.confirmed(2n, 5);
+    reads.applied(6);
+    expect(ended).toEqual(['100: ok', '110: ok']);
+  });
+
+  test('one slow round on a short link does not make them overlap', () => {
+    const { reads, add, ask, asked } = after(0.3, [100, 150]);
+    reads.confirmed(2n, 5);
+    ask(200);
+    add('later');
+    ask(300);
+    expect(asked).toEqual([1n, 2n, 3n]);
+  });
+
+  test('without answers there are eight at most, and a retry takes all their reads in order', () => {
+    const times = Array.from({ length: 20 }, (_, at) => 100 + 10 * at);
+    const { reads, ask, asked, ended } = after(40, times);
+    expect(asked).toHaveLength(1 + 8);
+    expect(reads.nextRoundMs).toBe(FOREVER);
+    ask(100 + READ_RETRY_MS);
+    reads.confirmed(10n, 5);
+    reads.applied(5);
+    expect(ended).toEqual(times.map((nowMs) => `${nowMs}: ok`));
+  });
+
+  test('a change of leader ends them all', () => {
+    const { reads, ended } = after(40, [100, 110]);
+    reads.leaderChanged();
+    expect(ended).toEqual(['100: LEADER_CHANGED', '110: LEADER_CHANGED']);
   });
 });

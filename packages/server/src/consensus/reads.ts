@@ -3,13 +3,15 @@
  *
  *     waiting ──startRound──▶ in flight ──confirmed(index)──▶ applying ──applied >= index──▶ done
  *
- * One round is in flight at a time, and reads that arrive meanwhile share the next. An unanswered round is
- * retried under a new context (sem-035), because a late answer to the old one says nothing about reads that
- * joined since. A round in flight during a leader change fails with LEADER_CHANGED.
+ * Reads that arrive during a round share the next. That starts when the first has ended, or earlier on a long
+ * link (`round-pacer.ts`). An unanswered round is retried under a new context (sem-035), because a late
+ * answer to the old one says nothing about reads that joined since. Rounds in flight during a leader change
+ * fail with LEADER_CHANGED.
  */
 import type { ReadTimeline } from '../diagnostics/timeline.ts';
 import type { Env } from '../env.ts';
 import { DomainError, type Done } from '../errors.ts';
+import { RoundPacer } from './round-pacer.ts';
 
 interface Read extends ReadTimeline {
   readonly deadlineMs: number;
@@ -17,14 +19,18 @@ interface Read extends ReadTimeline {
 }
 
 export const READ_RETRY_MS = 500;
+/** Bounds the messages to members that have stopped answering. */
+const MAX_IN_FLIGHT = 8;
 
 export class Reads {
   readonly #clock: Pick<Env, 'monotonicMs'>;
   readonly #retryMs: number;
   #waiting: Read[] = [];
-  #inFlight: { context: bigint; sentMs: number; reads: Read[] } | null = null;
+  /** Oldest first. */
+  readonly #inFlight: { context: bigint; sentMs: number; reads: Read[] }[] = [];
   /** Confirmed rounds that wait for the apply loop, in index order. */
-  #applying: { index: number; reads: Read[] }[] = [];
+  readonly #applying: { index: number; reads: Read[] }[] = [];
+  #pacer = new RoundPacer();
   #contexts = 0n;
   #failedTotal = 0;
   #slowRoundsTotal = 0;
@@ -36,7 +42,8 @@ export class Reads {
   }
 
   get size(): number {
-    let count = this.#waiting.length + (this.#inFlight?.reads.length ?? 0);
+    let count = this.#waiting.length;
+    for (const round of this.#inFlight) count += round.reads.length;
     for (const round of this.#applying) count += round.reads.length;
     return count;
   }
@@ -57,39 +64,48 @@ export class Reads {
     return read;
   }
 
+  /** When the waiting reads get a round if no answer comes before; infinite if they must wait for one. */
+  get nextRoundMs(): number {
+    const { length } = this.#inFlight;
+    if (this.#waiting.length === 0 || length === 0 || length === MAX_IN_FLIGHT)
+      return Number.POSITIVE_INFINITY;
+    return this.#inFlight[length - 1]!.sentMs + this.#pacer.gapMs;
+  }
+
   /** Starts or retries a round if one is due. `readIndex` returns whether raft accepted the request. */
   startRound(nowMs: number, readIndex: (context: bigint) => boolean): void {
-    if (this.#inFlight !== null && nowMs - this.#inFlight.sentMs >= this.#retryMs) {
-      this.dropped(this.#inFlight.context);
+    if (this.#inFlight.length > 0 && nowMs - this.#inFlight[0]!.sentMs >= this.#retryMs) {
+      this.#requeue();
       this.#slowRoundsTotal++;
     }
-    if (this.#inFlight !== null || this.#waiting.length === 0) return;
+    if (this.#waiting.length === 0 || (this.#inFlight.length > 0 && nowMs < this.nextRoundMs)) return;
     const context = ++this.#contexts;
     if (!readIndex(context)) return;
-    this.#inFlight = { context, sentMs: nowMs, reads: this.#waiting };
+    this.#inFlight.push({ context, sentMs: nowMs, reads: this.#waiting });
     this.#waiting = [];
   }
 
-  /** Records raft's read index. Answers to abandoned rounds are ignored. */
+  /** Records raft's read index, which serves earlier rounds too. Answers to abandoned rounds are ignored. */
   confirmed(context: bigint, index: number): void {
-    if (this.#inFlight?.context !== context) return;
+    const round = this.#inFlight.find((each) => each.context === context);
+    if (round === undefined) return;
     const nowMs = this.#clock.monotonicMs();
-    for (const read of this.#inFlight.reads) read.confirmedMs = nowMs;
-    this.#applying.push({ index, reads: this.#inFlight.reads });
-    this.#inFlight = null;
+    this.#pacer.observe(round.sentMs, nowMs);
+    while (this.#inFlight.includes(round)) {
+      const { reads } = this.#inFlight.shift()!;
+      for (const read of reads) read.confirmedMs = nowMs;
+      this.#applying.push({ index, reads });
+    }
   }
 
-  /** Abandons a round and requeues its reads. */
+  /** Raft has given up a round, so its reads need another. */
   dropped(context: bigint): void {
-    if (this.#inFlight?.context !== context) return;
-    this.#waiting = [...this.#inFlight.reads, ...this.#waiting];
-    this.#inFlight = null;
+    if (this.#inFlight.some((round) => round.context === context)) this.#requeue();
   }
 
   leaderChanged(): void {
-    if (this.#inFlight === null) return;
-    const { reads } = this.#inFlight;
-    this.#inFlight = null;
+    this.#pacer = new RoundPacer();
+    const reads = takeReads(this.#inFlight);
     this.#failedTotal += reads.length;
     for (const read of reads) read.done(new DomainError('LEADER_CHANGED'));
   }
@@ -114,21 +130,25 @@ export class Reads {
       return false;
     };
     this.#waiting = this.#waiting.filter(keep);
-    if (this.#inFlight !== null) this.#inFlight.reads = this.#inFlight.reads.filter(keep);
+    for (const round of this.#inFlight) round.reads = round.reads.filter(keep);
     for (const round of this.#applying) round.reads = round.reads.filter(keep);
     this.#failedTotal += late.length;
     for (const read of late) read.done(new DomainError('REQUEST_TIMED_OUT'));
   }
 
   failAll(error: Error): void {
-    const all = [
-      ...this.#applying.flatMap((round) => round.reads),
-      ...(this.#inFlight?.reads ?? []),
-      ...this.#waiting,
-    ];
-    this.#applying = [];
-    this.#inFlight = null;
+    const all = [...takeReads(this.#applying), ...takeReads(this.#inFlight), ...this.#waiting];
     this.#waiting = [];
     for (const read of all) read.done(error);
   }
+
+  /** Abandons all rounds in flight, so that reads still end in the order in which they came. */
+  #requeue(): void {
+    this.#waiting = [...takeReads(this.#inFlight), ...this.#waiting];
+  }
+}
+
+/** Empties `rounds`. */
+function takeReads(rounds: { reads: Read[] }[]): Read[] {
+  return rounds.splice(0).flatMap((round) => round.reads);
 }

@@ -393,6 +393,11 @@ export class Member {
     this.#driver.scheduleTurn();
   }
 
+  /** Whether a read that `peer` passed on in `term` is linearizable now, without `confirmRead`. */
+  mayReadFor(peer: bigint, term: number): boolean {
+    return this.#driver.mayReadFor(peer, term);
+  }
+
   /** Raises CORRUPT for a member. A failure is ignored, because the next check raises the alarm again. */
   raiseCorruptAlarm(memberId: bigint): void {
     if (this.#canRaise(memberId, AlarmKind.corrupt)) this.#raise(memberId, AlarmKind.corrupt, () => {});

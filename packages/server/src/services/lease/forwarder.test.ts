@@ -1,10 +1,10 @@
 import { SimEnv } from '@quorate/testing';
 import { expect, test } from 'vitest';
+import { PeerError } from '../../transport/errors.ts';
 import { type ForwarderMember, LeaseForwarder } from './forwarder.ts';
 
 /** A follower that applies a lease's revocation while the leader's answer to a renewal is on its way. */
 function renewAcrossRevocation(leaderAnswers: bigint[]): number[] {
-  const env = new SimEnv(1, 0);
   let exists = true;
   const call: ForwarderMember['network']['call'] = (_to, _method, _request, _timeoutMs, done) => {
     const response = Buffer.alloc(8);
@@ -12,13 +12,19 @@ function renewAcrossRevocation(leaderAnswers: bigint[]): number[] {
     exists = false;
     done(null, response);
   };
+  return renewAtFollower(call, () => exists);
+}
+
+function renewAtFollower(call: ForwarderMember['network']['call'], exists = () => true): number[] {
+  const env = new SimEnv(1, 0);
   const follower = {
     env,
     memberId: 1n,
     leader: 2n,
+    term: 3,
     ended: false,
     limits: { requestTimeoutMs: 7_000 },
-    lessor: { primary: false, exists: () => exists },
+    lessor: { primary: false, exists },
     network: { onCall() {}, call },
     onLeaderChange() {},
   } as unknown as ForwarderMember;
@@ -41,4 +47,18 @@ test('case-54 a renewal that a revocation has overtaken answers 0', () => {
 
 test('a lease that was granted again is renewed, though the follower has applied only the revocation', () => {
   expect(renewAcrossRevocation([60n, 60n])).toEqual([60]);
+});
+
+test('a leader of an older release is asked again without the term', () => {
+  const calls: string[] = [];
+  const answers = renewAtFollower((_to, method, request, _timeoutMs, done) => {
+    calls.push(`${method} ${Buffer.from(request).toString('hex')}`);
+    if (method === 'lease-renew') done(null, Uint8Array.of(0, 0, 0, 0, 0, 0, 0, 60));
+    else done(new PeerError('PEER_METHOD', 'no such method'), null);
+  });
+  expect(answers).toEqual([60]);
+  expect(calls).toEqual([
+    'lease-renew-in-term 00000000000000030000000000000007',
+    'lease-renew 0000000000000007',
+  ]);
 });

@@ -1,27 +1,31 @@
 /**
- * Lease renewals and TTL queries. Only the leader tracks lease time, so followers forward them (sem-091):
+ * Lease renewals and TTL queries. Only the leader tracks lease time, so followers forward them (sem-091).
  *
- * `lease-renew`: ids -> the TTL of each in seconds, 0 if unknown, -1 to retry
- * `lease-time-to-live`: an id -> granted seconds and remaining milliseconds, or empty if unknown
- *
- * All numbers are 8 bytes. Renewals from one turn are batched. While the leader is unknown or changing,
- * requests are retried until the request timeout. The leader first confirms its leadership (`primary.ts`). An
- * expired lease answers "retry" until its revocation is applied, then 0 (sem-094).
+ * Renewals from one turn are batched. While the leader is unknown or changing, requests are retried until the
+ * request timeout. Read next: `leader-calls.ts`.
  */
 import { DomainError } from '../../errors.ts';
 import type { LeaseView } from '../../lease/lessor.ts';
 import type { Member } from '../../member/member.ts';
-import { confirmPrimary, type PrimaryMember } from './primary.ts';
+import { PeerError } from '../../transport/errors.ts';
+import {
+  bufferOf,
+  type CalledMember,
+  ID_BYTES,
+  IN_TERM,
+  MAX_IDS_PER_CALL,
+  RENEW,
+  RETRY_LATER,
+  serveLeaderCalls,
+  TIME_TO_LIVE,
+  withTerm,
+} from './leader-calls.ts';
+import { confirmPrimary } from './primary.ts';
 
-export type ForwarderMember = PrimaryMember &
-  Pick<Member, 'limits' | 'leader' | 'memberId' | 'ended' | 'network' | 'onLeaderChange'>;
+export type ForwarderMember = CalledMember &
+  Pick<Member, 'limits' | 'leader' | 'memberId' | 'ended' | 'term' | 'onLeaderChange'>;
 
 const RETRY_MS = 50;
-const RENEW = 'lease-renew';
-const TIME_TO_LIVE = 'lease-time-to-live';
-const ID_BYTES = 8;
-const MAX_IDS_PER_CALL = 1_000;
-const RETRY_LATER = -1;
 
 interface PendingRequest {
   readonly expiresMs: number;
@@ -44,12 +48,13 @@ export class LeaseForwarder {
   /** Batches sent to the current leader. */
   readonly #inFlight = new Set<readonly PendingRequest[]>();
   #retrying: PendingRequest[] = [];
+  /** False for a leader of an older release. */
+  #leaderTakesTerm = true;
   #closed = false;
 
   constructor(member: ForwarderMember) {
     this.#member = member;
-    member.network.onCall(RENEW, (_from, request, done) => answerRenewals(member, request, done));
-    member.network.onCall(TIME_TO_LIVE, (_from, request, done) => answerTimeToLive(member, request, done));
+    serveLeaderCalls(member);
     member.onLeaderChange(() => this.#leaderChanged());
   }
 
@@ -128,6 +133,7 @@ export class LeaseForwarder {
   }
 
   #leaderChanged(): void {
+    this.#leaderTakesTerm = true;
     const inFlight = [...this.#inFlight].flat();
     this.#inFlight.clear();
     for (const pending of inFlight) this.#retry(pending);
@@ -209,13 +215,17 @@ export class LeaseForwarder {
     batch: readonly PendingRequest[],
     onResponse: (response: Buffer) => boolean,
   ): void {
-    const { network, leader, env } = this.#member;
+    const { network, leader, env, term } = this.#member;
     this.#inFlight.add(batch);
     const expiresMs = Math.max(...batch.map((pending) => pending.expiresMs));
     const timeoutMs = Math.max(1, expiresMs - env.monotonicMs());
-    network.call(leader, method, request, timeoutMs, (error, response) => {
+    const [name, bytes] = this.#leaderTakesTerm
+      ? [method + IN_TERM, withTerm(term, request)]
+      : [method, request];
+    network.call(leader, name, bytes, timeoutMs, (error, response) => {
       // The leader changed and the batch has already been retried.
       if (!this.#inFlight.delete(batch)) return;
+      if (error instanceof PeerError && error.code === 'PEER_METHOD') this.#leaderTakesTerm = false;
       const isValid = error === null && response !== null && onResponse(bufferOf(response));
       if (!isValid) for (const pending of batch) this.#retry(pending);
     });
@@ -225,60 +235,4 @@ export class LeaseForwarder {
 /** NO_LEADER means that an entry which the request needed was lost with the leadership. */
 function hasLostLeadership(error: Error | null): boolean {
   return error instanceof DomainError && (error.code === 'NOT_PRIMARY_LESSOR' || error.code === 'NO_LEADER');
-}
-
-type AnswerDone = (error: Error | null, response: Uint8Array | null) => void;
-
-function answerRenewals(member: PrimaryMember, request: Uint8Array, done: AnswerDone): void {
-  if (request.length % ID_BYTES !== 0 || request.length > MAX_IDS_PER_CALL * ID_BYTES) {
-    done(new Error('renewals name leases by 8 bytes each'), null);
-    return;
-  }
-  // Copied because the ids are used after this turn.
-  const ids = Buffer.from(request);
-  confirmPrimary(member, (error) => {
-    if (error !== null || ids.length === 0) {
-      done(error, error === null ? ids : null);
-      return;
-    }
-    const answer = Buffer.alloc(ids.length);
-    let open = ids.length / ID_BYTES;
-    for (let at = 0; at < ids.length; at += ID_BYTES) {
-      const write = (ttlSec: number): void => {
-        answer.writeBigInt64BE(BigInt(ttlSec), at);
-        if (--open === 0) done(null, answer);
-      };
-      const id = ids.readBigInt64BE(at);
-      const view = member.lessor.view(id);
-      if (view !== null && view.remainingMs <= 0) write(RETRY_LATER);
-      else member.lessor.renew(id, (refusal, ttlSec) => write(refusal === null ? ttlSec : RETRY_LATER));
-    }
-  });
-}
-
-function answerTimeToLive(member: PrimaryMember, request: Uint8Array, done: AnswerDone): void {
-  if (request.length !== ID_BYTES) {
-    done(new Error('the question names one lease'), null);
-    return;
-  }
-  const id = bufferOf(request).readBigInt64BE(0);
-  confirmPrimary(member, (error) => {
-    if (error !== null) {
-      done(error, null);
-      return;
-    }
-    const view = member.lessor.view(id);
-    if (view === null) {
-      done(null, new Uint8Array(0));
-      return;
-    }
-    const answer = Buffer.alloc(16);
-    answer.writeBigInt64BE(BigInt(view.grantedTtlSec), 0);
-    answer.writeBigInt64BE(BigInt(Math.floor(view.remainingMs)), 8);
-    done(null, answer);
-  });
-}
-
-function bufferOf(bytes: Uint8Array): Buffer {
-  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
 }

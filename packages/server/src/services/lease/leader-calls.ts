@@ -1,0 +1,94 @@
+/**
+ * The leader's side of the lease calls between members (`forwarder.ts`):
+ *
+ * `lease-renew`: ids -> the TTL of each in seconds, 0 if unknown, -1 to retry
+ * `lease-time-to-live`: an id -> granted seconds and remaining milliseconds, or empty if unknown
+ *
+ * All numbers are 8 bytes. An expired lease answers "retry" until its revocation is applied, then 0
+ * (sem-094).
+ *
+ * The leader first confirms its leadership (`primary.ts`). With the suffix `-in-term`, the request starts
+ * with the caller's term. Among three voters that is confirmation enough, and saves a round trip.
+ */
+import type { Lessor } from '../../lease/lessor.ts';
+import type { Member } from '../../member/member.ts';
+import { confirmPrimary, type PrimaryMember } from './primary.ts';
+
+export const RENEW = 'lease-renew';
+export const TIME_TO_LIVE = 'lease-time-to-live';
+export const IN_TERM = '-in-term';
+export const ID_BYTES = 8;
+export const MAX_IDS_PER_CALL = 1_000;
+export const RETRY_LATER = -1;
+const TERM_BYTES = 8;
+
+export type CalledMember = PrimaryMember & Pick<Member, 'network' | 'mayReadFor'>;
+
+type AnswerDone = (error: Error | null, response: Uint8Array | null) => void;
+type Answer = (lessor: Lessor, request: Buffer, done: AnswerDone) => void;
+
+/** The request of a method that ends in `IN_TERM`. */
+export function withTerm(term: number, request: Uint8Array): Uint8Array {
+  const bytes = Buffer.allocUnsafe(TERM_BYTES + request.length);
+  bytes.writeBigInt64BE(BigInt(term));
+  bytes.set(request, TERM_BYTES);
+  return bytes;
+}
+
+export function serveLeaderCalls(member: CalledMember): void {
+  serve(member, RENEW, MAX_IDS_PER_CALL, answerRenewals);
+  serve(member, TIME_TO_LIVE, 1, answerTimeToLive);
+}
+
+function serve(member: CalledMember, method: string, maxIds: number, answer: Answer): void {
+  const handle = (request: Uint8Array, isConfirmed: boolean, done: AnswerDone): void => {
+    const count = request.length / ID_BYTES;
+    if (!Number.isInteger(count) || count < 1 || count > maxIds) {
+      done(new Error(`${method} takes 1 to ${maxIds} ids of 8 bytes`), null);
+      return;
+    }
+    // Copied because the ids may be used after this turn.
+    const ids = Buffer.from(request);
+    if (isConfirmed) answer(member.lessor, ids, done);
+    else
+      confirmPrimary(member, (error) =>
+        error === null ? answer(member.lessor, ids, done) : done(error, null),
+      );
+  };
+  member.network.onCall(method, (_from, request, done) => handle(request, false, done));
+  member.network.onCall(method + IN_TERM, (from, request, done) => {
+    const term = request.length < TERM_BYTES ? 0 : Number(bufferOf(request).readBigInt64BE(0));
+    handle(request.subarray(TERM_BYTES), member.lessor.primary && member.mayReadFor(from, term), done);
+  });
+}
+
+function answerRenewals(lessor: Lessor, ids: Buffer, done: AnswerDone): void {
+  const answer = Buffer.alloc(ids.length);
+  let open = ids.length / ID_BYTES;
+  for (let at = 0; at < ids.length; at += ID_BYTES) {
+    const write = (ttlSec: number): void => {
+      answer.writeBigInt64BE(BigInt(ttlSec), at);
+      if (--open === 0) done(null, answer);
+    };
+    const id = ids.readBigInt64BE(at);
+    const view = lessor.view(id);
+    if (view !== null && view.remainingMs <= 0) write(RETRY_LATER);
+    else lessor.renew(id, (refusal, ttlSec) => write(refusal === null ? ttlSec : RETRY_LATER));
+  }
+}
+
+function answerTimeToLive(lessor: Lessor, id: Buffer, done: AnswerDone): void {
+  const view = lessor.view(id.readBigInt64BE(0));
+  if (view === null) {
+    done(null, new Uint8Array(0));
+    return;
+  }
+  const answer = Buffer.alloc(16);
+  answer.writeBigInt64BE(BigInt(view.grantedTtlSec), 0);
+  answer.writeBigInt64BE(BigInt(Math.floor(view.remainingMs)), 8);
+  done(null, answer);
+}
+
+export function bufferOf(bytes: Uint8Array): Buffer {
+  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
+}

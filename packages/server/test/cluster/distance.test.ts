@@ -1,0 +1,92 @@
+/** How many round trips a call takes when the members are far apart, in virtual time. */
+import { services } from '@quorate/proto';
+import { expect, test } from 'vitest';
+import type { Member } from '../../src/member/member.ts';
+import { withTerm } from '../../src/services/lease/leader-calls.ts';
+import { ask, handlersOf, KeepAlive } from '../support/cluster-clients.ts';
+import { SimCluster } from '../support/sim-cluster.ts';
+
+const TRIP_MS = 80;
+const ID = 7n;
+const ID_BYTES = Uint8Array.of(0, 0, 0, 0, 0, 0, 0, 7);
+
+async function farApart(size: number) {
+  const cluster = new SimCluster(size, [...'abcde'].slice(0, size));
+  cluster.network.quality = { delayMs: TRIP_MS / 2, jitterMs: 0, loss: 0, repeat: 0 };
+  await cluster.bootstrap();
+  const leader = await cluster.leader();
+  for (const member of cluster.running) handlersOf(member);
+  await cluster.propose(leader, { kind: 'lease-grant', id: ID, ttlSec: 60 });
+  await cluster.pass(3000);
+  const follower = cluster.others(leader)[0]!;
+  return {
+    cluster,
+    leader,
+    follower,
+    read: (member: Member) => cluster.ask((done) => member.confirmRead(Number.POSITIVE_INFINITY, done)),
+    callLeader: (method: string, request: Uint8Array) =>
+      cluster.ask((done) =>
+        follower.network.call(leader.memberId, method, request, 1000, (error) => done(error)),
+      ),
+    async tripsOf(call: () => Promise<unknown>): Promise<number> {
+      const startedMs = cluster.env.monotonicMs();
+      await call();
+      return (cluster.env.monotonicMs() - startedMs) / TRIP_MS;
+    },
+  };
+}
+
+test('a read does not wait for the end of the round that it has just missed', async () => {
+  const { cluster, leader, follower, read, tripsOf } = await farApart(3);
+  for (const member of [leader, follower]) {
+    expect(await tripsOf(() => read(member))).toBeCloseTo(1, 1);
+    member.confirmRead(Number.POSITIVE_INFINITY, () => {});
+    await cluster.pass(1);
+    expect(await tripsOf(() => read(member))).toBeLessThan(1.3);
+  }
+});
+
+test.each([
+  { size: 3, trips: 1 },
+  { size: 5, trips: 2 },
+])('lease calls at a follower of $size take $trips', async ({ size, trips }) => {
+  const { cluster, follower, tripsOf } = await farApart(size);
+  const { LeaseTimeToLive } = services['etcdserverpb.Lease'];
+  expect(await tripsOf(() => new KeepAlive(cluster, follower).renew(ID))).toBeCloseTo(trips, 1);
+  expect(await tripsOf(() => ask(cluster, follower, LeaseTimeToLive, { ID }))).toBeCloseTo(trips, 1);
+});
+
+test('a caller in another term, or of an older release, does not confirm the leader', async () => {
+  const { leader, callLeader, tripsOf } = await farApart(3);
+  for (const term of [leader.term - 1, leader.term + 1])
+    expect(await tripsOf(() => callLeader('lease-renew-in-term', withTerm(term, ID_BYTES)))).toBeCloseTo(
+      2,
+      1,
+    );
+  expect(await tripsOf(() => callLeader('lease-renew', ID_BYTES))).toBeCloseTo(2, 1);
+});
+
+test('nor does a leader answer at once while it has not applied what is committed', async () => {
+  const { cluster, leader, follower } = await farApart(3);
+  expect(leader.mayReadFor(follower.memberId, leader.term)).toBe(true);
+  cluster.host(cluster.nameOf(leader)).stalled = true;
+  await cluster.propose(follower, { kind: 'lease-revoke', id: ID });
+  expect(leader.lessor.exists(ID)).toBe(true);
+  expect(leader.mayReadFor(follower.memberId, leader.term)).toBe(false);
+});
+
+test('nor a new leader before its first commit', async () => {
+  const { cluster, leader, follower } = await farApart(3);
+  leader.cluster.moveLeader(follower.memberId, Number.POSITIVE_INFINITY, () => {});
+  await cluster.eventually(() => follower.isLeader);
+  expect(follower.mayReadFor(leader.memberId, follower.term)).toBe(false);
+  await cluster.eventually(() => follower.mayReadFor(leader.memberId, follower.term));
+});
+
+test('lease calls of a wrong length are refused', async () => {
+  const { callLeader } = await farApart(3);
+  for (const length of [0, 7, 8, 15, 24])
+    await expect(callLeader('lease-time-to-live-in-term', new Uint8Array(length))).rejects.toThrow(
+      'ids of 8 bytes',
+    );
+});
