@@ -36,6 +36,14 @@ func contend(j job, m *meter) {
 	})(j, m)
 }
 
+// renew has each caller wait for one renewal before it asks for the next.
+func renew(j job, m *meter) {
+	lease := must(j.connectAll()[0].Grant(ctx, 60)).ID
+	closedLoop(func(client *clientv3.Client, _ int, _ string) {
+		must(client.KeepAliveOnce(ctx, lease))
+	})(j, m)
+}
+
 // Otherwise etcd would also pay for compressing.
 var scraper = http.Client{Transport: &http.Transport{DisableCompression: true}}
 

@@ -44,6 +44,7 @@ var workloads = map[string]func(job, *meter){
 	"queue":        closedLoop(useQueue),
 	"scrape":       closedLoop(scrape),
 	"lock":         contend,
+	"renew":        renew,
 	"list":         onPods(listNamespace),
 	"list-oldest":  onPods(oldestInNamespace),
 	"list-keys":    onPods(listKeys),

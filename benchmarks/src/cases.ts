@@ -14,6 +14,8 @@ export interface Group {
   readonly name: string;
   /** Cluster size, 1 by default. All members run locally. */
   readonly members?: number;
+  /** Added between the members by a proxy. Clients connect directly. */
+  readonly roundTripMs?: number;
   readonly fill?: Fill;
   /** The load of this group, which has one member, connects over TLS. */
   readonly tls?: true;

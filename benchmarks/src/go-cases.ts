@@ -50,7 +50,22 @@ export const goGroups: readonly Group[] = [
       go('cluster: get at a follower, 1 client', 'get', LONE),
       go('cluster: get, 64 clients', 'get'),
       go('cluster: put, 64 clients', 'put'),
+      go('cluster: gets and puts, 64 clients', 'mixed'),
+      go('cluster: renewal at a follower, 1 client', 'renew', LONE),
       go('cluster: one lock, 32 clients', 'lock', { callers: 32 }, 'turns'),
+    ],
+  },
+  {
+    name: 'apart: three members, 10 ms a round trip',
+    members: 3,
+    roundTripMs: 10,
+    fill: { keys: 100 * K },
+    cases: [
+      go('apart: get, 64 clients', 'get'),
+      go('apart: put, 64 clients', 'put'),
+      go('apart: gets and puts, 64 clients', 'mixed'),
+      go('apart: renewal at a follower, 1 client', 'renew', LONE),
+      go('apart: renewal, 64 clients', 'renew'),
     ],
   },
   // As most clients in production call.

@@ -19,6 +19,7 @@ export interface GoLoad {
     | 'queue'
     | 'scrape'
     | 'lock'
+    | 'renew'
     | 'list'
     | 'list-oldest'
     | 'list-keys'

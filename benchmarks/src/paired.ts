@@ -28,6 +28,7 @@ const CLOSED_WORKLOADS = [
   'queue',
   'scrape',
   'lock',
+  'renew',
 ];
 
 const { values } = parseArgs({

@@ -60,6 +60,7 @@ export async function runGroup(group: Group, name: ServerName, settings: Setting
       const started = await startServer({
         name,
         members: group.members ?? 1,
+        roundTripMs: group.roundTripMs ?? 0,
         tls: group.tls ?? false,
         folder,
         command: settings.command,

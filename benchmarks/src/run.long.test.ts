@@ -19,6 +19,7 @@ const GO_CASES = [
   'clientv3: a queue, 8 clients',
   'clientv3: /metrics',
   'cluster: one lock, 32 clients',
+  'apart: renewal, 64 clients',
   'clientv3: 100 watchers of a prefix',
   'clientv3: memory, 40,000 puts and reads',
   'scale: 100,000 idle watches, 1,000 connections',

@@ -1,7 +1,7 @@
 /**
  * Starts the benchmark's target: a single member or a local cluster.
  *
- * Members connect directly and use the default heartbeat and election timeout. Their data folders share a
+ * Members use the default heartbeat and election timeout. Their data folders share a
  * parent, so all logs are on the same disk.
  */
 import { once } from 'node:events';
@@ -10,8 +10,10 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { connect } from '@quorate/client';
 import {
+  CLIENT,
   ClusterMember,
   freePorts,
+  Mesh,
   type ServerCommand,
   spawnBound,
   startEtcd,
@@ -40,6 +42,8 @@ export interface ServerUnderTest {
 export interface StartOptions<Name extends ServerName = 'quorate' | 'etcd'> {
   readonly name: Name;
   readonly members: number;
+  /** Added between the members; with 0 they connect directly. */
+  readonly roundTripMs?: number;
   /** For one member only. */
   readonly tls?: boolean;
   readonly folder: string;
@@ -133,18 +137,18 @@ async function startOne(
 }
 
 async function startCluster(options: StartOptions): Promise<ServerUnderTest> {
-  const { name, folder, flags, env } = options;
-  const ports = await freePorts(options.members * 2);
+  const { name, folder, flags, env, roundTripMs = 0 } = options;
+  const mesh = new Mesh(() => new Map());
+  const ports = await freePorts(options.members * 3);
   const members = Array.from({ length: options.members }, (_, i) => {
-    const clientPort = ports[2 * i] as number;
-    const peerPort = ports[2 * i + 1] as number;
+    const clientPort = ports[3 * i] as number;
+    const peerPort = ports[3 * i + 1] as number;
     const place = {
       name: `m${i + 1}`,
       clientPort,
       peerPort,
-      // Benchmarks use no proxies.
       ownClientPort: clientPort,
-      ownPeerPort: peerPort,
+      ownPeerPort: roundTripMs > 0 ? (ports[3 * i + 2] as number) : peerPort,
       folder: join(folder, `m${i + 1}`),
     };
     const member = new ClusterMember(name, place, flags, env);
@@ -153,8 +157,10 @@ async function startCluster(options: StartOptions): Promise<ServerUnderTest> {
   });
   const end = async (signal: NodeJS.Signals) => {
     await Promise.all(members.map((member) => member.end(signal)));
+    await mesh.close();
   };
   try {
+    if (roundTripMs > 0) for (const member of members) await delayPeersOf(member, mesh, roundTripMs);
     const initial = members.map((member) => `${member.name}=${member.peerUrl}`).join(',');
     for (const member of members) member.start({ initial, state: 'new' });
     const giveUpMs = performance.now() + options.readyTimeoutMs;
@@ -169,6 +175,13 @@ async function startCluster(options: StartOptions): Promise<ServerUnderTest> {
     await end('SIGKILL');
     throw error;
   }
+}
+
+/** All callers get the same delay, so the mesh need not tell them apart. */
+function delayPeersOf({ place }: ClusterMember, mesh: Mesh, roundTripMs: number): Promise<void> {
+  const ends = [CLIENT, place.name];
+  mesh.cut(ends, ends, { delayMs: roundTripMs / 2 });
+  return mesh.proxy(place.name, place.peerPort, place.ownPeerPort, 'clients');
 }
 
 /** @returns whether this member leads */

@@ -54,6 +54,7 @@ export {
 export { Cluster, type ClusterOptions, type MemberStatus } from './cluster/cluster.ts';
 export { Connection } from './cluster/connection.ts';
 export { ClusterMember, type MemberPlace } from './cluster/member.ts';
+export { CLIENT, Mesh } from './cluster/mesh.ts';
 export { stablePorts } from './cluster/ports.ts';
 export { buildRecorder, type RecordedFault, type Recorder } from './crash-image/recorder.ts';
 export {
