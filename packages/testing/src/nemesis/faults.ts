@@ -17,6 +17,7 @@ import {
   kill,
   leaderOrAny,
 } from './fault.ts';
+import { forceSnapshot } from './forced-snapshot.ts';
 import { replaceMember } from './membership.ts';
 
 type Choose = (context: FaultContext) => Promise<ClusterMember>;
@@ -249,4 +250,5 @@ export const FAULTS: readonly Fault[] = [
   compact,
   defragment,
   replaceMember,
+  forceSnapshot,
 ];

@@ -29,7 +29,7 @@ const RUN_SEC = 40;
 const RUNS = { three: Math.max(1, Math.round(5 * scale)), five: Math.max(1, Math.round(2 * scale)) };
 /** Fixed sets of faults, so that every kind is covered regardless of the seed. */
 const THEMES: Readonly<Record<string, readonly string[]>> = {
-  kills: ['kill-leader', 'kill-follower', 'kill-all'],
+  kills: ['kill-leader', 'kill-follower', 'kill-all', 'force-snapshot'],
   pauses: ['pause-leader-1x', 'pause-leader-3x', 'pause-leader-10x', 'pause-follower-3x'],
   partitions: [
     'partition-leader',

@@ -1,41 +1,19 @@
 /** Catching up by snapshot; compaction and defragmentation. */
-import { readFileSync } from 'node:fs';
-import { services } from '@quorate/proto';
 import type { ClusterMember } from '../../cluster/member.ts';
 import { aFollower, isStopped } from '../fault.ts';
+import { padLog, snapshotsInstalledBy } from '../forced-snapshot.ts';
 import type { World } from '../world.ts';
 import { type Case, faults, put, until } from './script.ts';
 
-const KV = services['etcdserverpb.KV'];
-
-/** Writes more entries than a leader retains for slow followers (5,000 in etcd). */
+/** Gets far ahead of an absent follower, with events that it can only learn of from the snapshot. */
 async function runAhead(world: World, through: ClusterMember): Promise<void> {
-  await padLog(world, through);
-  const applied = async () => (await world.cluster.status(through, 2000))?.appliedIndex ?? 0;
-  const from = await applied();
-  await until('the others get far ahead', 90_000, async () => {
+  for (let round = 0; round < 10; round++)
     await Promise.all(Array.from({ length: 200 }, () => put(world, through, 'k-ahead')));
-    return (await applied()) > from + 6000;
-  });
-}
-
-/**
- * Quorate deletes its log in whole files of up to 32 MiB, so entries alone do not force a snapshot. The bytes
- * are in a branch that never runs, and stay out of the store and the history.
- */
-async function padLog({ cluster }: World, through: ClusterMember): Promise<void> {
-  const failure = [{ requestPut: { key: Buffer.from('padding'), value: Buffer.alloc(2 ** 20) } }];
-  let mib = 0;
-  await until('the log grows', 90_000, async () => {
-    if ((await cluster.observer(through).call(KV.Txn, { failure }, 5000)).ok) mib++;
-    return mib === 48;
-  });
+  await padLog(world.cluster, through);
 }
 
 function installsSnapshot(member: ClusterMember): Promise<void> {
-  // As Quorate, etcd and etcd 3.4 say it.
-  const installed = /installed a snapshot|applied snapshot|finished applying incoming snapshot/;
-  return until('it installs a snapshot', 30_000, () => installed.test(readFileSync(member.logFile, 'utf8')));
+  return until('it installs a snapshot', 30_000, () => snapshotsInstalledBy(member) > 0);
 }
 
 export const CATCH_UP: readonly Case[] = [
