@@ -1,5 +1,6 @@
 /** Real files, for reading and for writing. */
 import { closeSync, fstatSync, fsyncSync, ftruncateSync, openSync, readSync, writeSync } from 'node:fs';
+import { withReadAhead } from '../read-ahead.ts';
 import type { BoltSource } from '../source.ts';
 import type { BoltSink } from '../writer.ts';
 
@@ -17,7 +18,7 @@ export function openFile(path: string, sizeBytes?: number): BoltFileHandle {
   const size = Math.min(fstatSync(descriptor).size, sizeBytes ?? Number.POSITIVE_INFINITY);
   return {
     size,
-    read(offset, length) {
+    read: withReadAhead((offset, length) => {
       const wanted = Math.max(0, Math.min(length, size - offset));
       const bytes = Buffer.allocUnsafeSlow(wanted);
       let filled = 0;
@@ -27,7 +28,7 @@ export function openFile(path: string, sizeBytes?: number): BoltFileHandle {
         filled += count;
       }
       return bytes.subarray(0, filled);
-    },
+    }),
     close: () => closeSync(descriptor),
   };
 }

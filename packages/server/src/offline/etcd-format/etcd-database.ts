@@ -27,6 +27,8 @@ import {
 const TRAILER_BYTES = 32;
 const SECTOR_BYTES = 512;
 const READ_BYTES = 1024 * 1024;
+/** Pages are read once and in order. A larger cache would only keep them until a full collection. */
+const CACHE_BYTES = 64 * 1024;
 const BATCH_RECORDS = 1_000;
 const BATCH_BYTES = 4 * 1024 * 1024;
 
@@ -49,7 +51,7 @@ export class EtcdDatabase {
   private constructor(path: string, source: BoltFileHandle) {
     this.path = path;
     this.#source = source;
-    this.file = new BoltFile(source);
+    this.file = new BoltFile(source, { cacheBytes: CACHE_BYTES });
     if (this.file.bucket(Bucket.key) === null)
       throw badSource(`${path} is no snapshot: it has no bucket "key"`);
   }
