@@ -11,6 +11,7 @@ import { metaTable } from './format/tables.ts';
 import { UndoLog } from './memtable/undo-log.ts';
 import { DEFAULT_LIMITS, mapSizeFor, type StoreLimits, type StoreOptions } from './options.ts';
 import { PageRead } from './range-cache/page-read.ts';
+import { ChildrenRead } from './read/children-read.ts';
 import { readEvents } from './read/events.ts';
 import { hashKv } from './read/hash.ts';
 import { beginRange, readAtOnce } from './read/range-read.ts';
@@ -197,6 +198,10 @@ export class MvccStore implements Store {
 
   rangePage(options: PageOptions, done: Callback<RangePage>): void {
     this.#scan(options.revision, () => new PageRead(this.#view, options), done);
+  }
+
+  children(parent: Uint8Array, done: Callback<readonly KeyRecord[]>): void {
+    this.#sliced(() => new ChildrenRead(this.#view, parent), done);
   }
 
   /** A read that names no revision starts again if a compaction passes the one it began at. */

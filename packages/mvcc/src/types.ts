@@ -221,6 +221,12 @@ export interface Store {
   range(options: RangeOptions, done: Callback<RangeResult>): void;
   /** Like `range`, but returns response bytes. Much cheaper if the records need no inspection. */
   rangePage(options: PageOptions, done: Callback<RangePage>): void;
+  /**
+   * The current keys one level below `parent`, whose last byte is the delimiter: for `a/`, the key `a/b/`,
+   * but not `a/b` or `a/b/c/`. Deeper keys cost next to nothing. Yields like `range`, and fails with
+   * `CompactedError` if compaction overtakes it, or with `RangeError` if `parent` is empty or ends in 0xff.
+   */
+  children(parent: Uint8Array, done: Callback<readonly KeyRecord[]>): void;
   /** `range` without yielding, for the applier and tests. */
   rangeSync(options: RangeOptions): RangeResult;
   /** Newest record of one key, null when it does not exist. */

@@ -104,19 +104,18 @@ export async function createHttpApp(options: HttpAppOptions): Promise<HttpApp> {
       response.writeContinue();
     server.emit('request', request, response);
   });
-  const open = new Set<ServerResponse>();
+  let openCount = 0;
   let onIdle: () => void = () => {};
   server.on('request', (_request: IncomingMessage, response: ServerResponse) => {
-    open.add(response);
-    response.on('close', () => {
-      open.delete(response);
-      if (open.size === 0) onIdle();
+    openCount++;
+    response.once('close', () => {
+      if (--openCount === 0) onIdle();
     });
   });
   return {
     server,
     async close(graceMs) {
-      if (open.size > 0 && graceMs > 0) {
+      if (openCount > 0 && graceMs > 0) {
         await new Promise<void>((resolve) => {
           const timer = options.member.env.setTimer(graceMs, resolve);
           onIdle = () => {

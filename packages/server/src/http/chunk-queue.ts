@@ -10,9 +10,15 @@ export interface TextSink {
   end(): void;
 }
 
+const CHUNK_CHARACTERS = 16_384;
+
 /** Cuts `text` into chunks, never inside a surrogate pair. */
 export function* chunksOf(text: string): Generator<string, void> {
-  for (const [chunk] of text.matchAll(/.{1,16384}/gsu)) yield chunk;
+  for (let start = 0, end = 0; start < text.length; start = end) {
+    end = start + CHUNK_CHARACTERS;
+    if ((text.codePointAt(end - 1) ?? 0) > 0xffff) end++;
+    yield text.slice(start, end);
+  }
 }
 
 export class ChunkQueue {

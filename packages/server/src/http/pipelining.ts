@@ -11,14 +11,15 @@ export function currentResponse(socket: Socket): ServerResponse | null {
 }
 
 export function limitPipelining(server: Server, env: Env): void {
-  const bySocket = new WeakMap<Socket, Set<ServerResponse>>();
+  // Arrays, because a long-lived Set makes a new table in the old generation every few requests.
+  const bySocket = new WeakMap<Socket, ServerResponse[]>();
 
-  function track(socket: Socket): Set<ServerResponse> {
-    const open = new Set<ServerResponse>();
+  function track(socket: Socket): ServerResponse[] {
+    const open: ServerResponse[] = [];
     bySocket.set(socket, open);
     // Handlers release their resources on 'close', so every response has to get that event.
     const closeRemaining = (): void => {
-      for (const response of open) {
+      for (const response of [...open]) {
         response.req.destroy();
         response.emit('close');
       }
@@ -31,8 +32,8 @@ export function limitPipelining(server: Server, env: Env): void {
     // The transport limits HTTP/2 streams. `httpVersion` cannot identify them, since the client chooses it.
     if (!(response instanceof ServerResponse)) return;
     const open = bySocket.get(socket) ?? track(socket);
-    open.add(response);
-    response.once('close', () => open.delete(response));
-    if (open.size > MAX_PIPELINED_REQUESTS) socket.destroy();
+    open.push(response);
+    response.once('close', () => open.splice(open.indexOf(response), 1));
+    if (open.length > MAX_PIPELINED_REQUESTS) socket.destroy();
   });
 }

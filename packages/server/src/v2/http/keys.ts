@@ -128,7 +128,7 @@ export class KeysEndpoint {
     if ('error' in node) throw new KeyError(node.error, node.cause, index);
     const records = node.dir ? await readDirectory(store, path, recursive) : [];
     const bytes = node.value?.length ?? sizeOf(records);
-    const text = listingText({ path, node, records, recursive, nowMs: this.#member.env.wallMs() });
+    const text = listingText({ path, node, records, nowMs: this.#member.env.wallMs() });
     this.#reads.recordSize(bytes);
     this.#send(exchange, 200, this.#headers(index), text, bytes, this.#reads);
   }

@@ -19,6 +19,7 @@ export const AUTH_KEY = Buffer.from('_v2/auth');
 // Every ancestor is a key of its own, so a path costs its length times its depth.
 export const MAX_PATH_BYTES = 4_096;
 export const MAX_PATH_DEPTH = 128;
+const PATH = new RegExp(`^(?:/[^/]+){0,${MAX_PATH_DEPTH}}$`);
 /** As a JSON string. An event holds two values and must fit into one chunk of a snapshot between members. */
 export const MAX_VALUE_BYTES = 2 * 1024 * 1024;
 const MAX_ROW_BYTES = MAX_VALUE_BYTES + 256;
@@ -48,9 +49,7 @@ export function textOf(bytes: Uint8Array): string {
 }
 
 export function isValidPath(path: string): boolean {
-  if (Buffer.byteLength(path) > MAX_PATH_BYTES) return false;
-  const [first, ...names] = path.split('/');
-  return first === '' && names.length <= MAX_PATH_DEPTH && !names.includes('');
+  return Buffer.byteLength(path) <= MAX_PATH_BYTES && PATH.test(path);
 }
 
 export function parentOf(path: string): string {
@@ -144,6 +143,11 @@ export function findNode(reader: KeyReader, path: string): StoredNode | Refusal 
 /** The fields are in the order in which etcd sends them. */
 export function viewOf(key: string, node: StoredNode, nowMs: number): NodeView {
   const { value, dir, expiration, modifiedIndex, createdIndex } = node;
-  const ttl = expiration === undefined ? 0 : Math.ceil((Date.parse(expiration) - nowMs) / 1_000);
-  return { key, value, dir, expiration, ttl: ttl || undefined, modifiedIndex, createdIndex };
+  return { key, value, dir, expiration, ttl: ttlOf(expiration, nowMs), modifiedIndex, createdIndex };
+}
+
+/** The seconds that are left, rounded up. As in etcd, 0 is left out. */
+export function ttlOf(expiration: string | undefined, nowMs: number): number | undefined {
+  if (expiration === undefined) return undefined;
+  return Math.ceil((Date.parse(expiration) - nowMs) / 1_000) || undefined;
 }
