@@ -8,6 +8,7 @@
  */
 
 import { resolveSrv } from 'node:dns/promises';
+import { freemem } from 'node:os';
 import { createGrpcServer, defaultLimits, type GrpcServer, type Limits, nodeEnv } from '@quorate/grpc-server';
 import { DEFAULT_LIMITS } from '@quorate/mvcc';
 import { SimpleTokens } from './auth/simple-tokens.ts';
@@ -25,7 +26,7 @@ import { RefusalMetrics } from './http/metrics/refusals.ts';
 import { serviceMetrics, trafficMetrics } from './http/metrics/server.ts';
 import { startAutoCompaction } from './member/auto-compaction.ts';
 import { AutoSpace } from './member/auto-space.ts';
-import { SPOOL_FOLDER } from './member/data-folder.ts';
+import { SPOOL_FOLDER, STORE_FOLDER } from './member/data-folder.ts';
 import { whenJoined } from './member/joined.ts';
 import type { Member } from './member/member.ts';
 import type { MemberConfig, World } from './member/member-config.ts';
@@ -35,6 +36,7 @@ import { bcryptHasher } from './node/bcrypt.ts';
 import { DescriptorReserve } from './node/descriptor-reserve.ts';
 import { DiscoveryClient } from './node/discovery-client.ts';
 import { hasRoomForCopy, wouldCopyFillDisk } from './node/disk-space.ts';
+import { warmPageCache } from './node/page-cache.ts';
 import { planThreads, thisMachine } from './node/thread-plan.ts';
 import { SnapshotFiles } from './offline/etcd-format/snapshot-files.ts';
 import { createServices, type Services } from './services/services.ts';
@@ -175,6 +177,7 @@ async function serve(config: ServerConfig, world: World, tls: ServerTls): Promis
     if (member.config.clientUrls === null) await advertiseBoundPorts(server, config);
     env.log.log('info', 'serving client requests', { addresses: server.addresses });
     prepareSoon(server.member, front, world);
+    startWarming(member, config);
     return server;
   } catch (error) {
     for (const close of opened.toReversed()) await closed(close, world);
@@ -207,6 +210,13 @@ function prepareSoon(member: Member, front: HttpFront, world: World): void {
     member.store.prepare();
   });
   void member.stopped.then(() => timer.cancel());
+}
+
+function startWarming(member: Member, { dataDir, memory }: ServerConfig): void {
+  const roomBytes = Math.min(freemem(), memory.limitBytes) / 2;
+  const stop = new AbortController();
+  void warmPageCache(`${dataDir}/${STORE_FOLDER}`, roomBytes, stop.signal, member.env);
+  void member.stopped.then(() => stop.abort());
 }
 
 /** What fails while a start is taken back must not hide why it is. */

@@ -12,18 +12,14 @@ const bytes = (text: string): Uint8Array => Buffer.from(text);
 const numberedKeys = (length: number): string[] =>
   Array.from({ length }, (_, index) => `k${String(index).padStart(6, '0')}`);
 
-/** A store whose clock is always past the deadline, so a read takes one turn per batch of keys. */
+/** A store whose clock is always at the deadline, so a read takes one turn per batch of keys. */
 function storeOfKeys(...keys: readonly string[]): { store: MvccStore; turns: (() => void)[] } {
   const turns: (() => void)[] = [];
-  let nowMs = 0;
   const store = openStore({
     storage: { backend: memoryBackend() },
-    monotonicMs: () => {
-      nowMs += 10;
-      return nowMs;
-    },
+    monotonicMs: () => 0,
     afterPoll: (callback) => turns.push(callback),
-    limits: { flushAfterMs: Number.MAX_SAFE_INTEGER },
+    limits: { sliceMs: 0, flushAfterMs: Number.MAX_SAFE_INTEGER },
   });
   put(store, ...keys);
   return { store, turns };

@@ -1,6 +1,7 @@
-import { describe, expect, test } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 import { Harness, TINY } from '../../test/model/harness.ts';
 import { compact, put } from '../../test/snapshot/stores.ts';
+import type { BackendReader } from '../backend/backend.ts';
 import { CompactedError } from '../types.ts';
 
 const KEYS = 1_000;
@@ -53,5 +54,39 @@ test.each([{ filter: () => false }, { rankBy: () => 0 }])(
     expect(scannedBytes).toBeUndefined();
     harness.settle();
     expect(scannedBytes).toBeGreaterThan(3_000_000);
+  },
+);
+
+test.each(['range', 'rangePage'] as const)(
+  '%s yields after a few records when each waits for the disk',
+  (method) => {
+    let reader!: BackendReader;
+    const harness = new Harness(
+      { ...TINY, blockKeys: 200, headEntries: 200, headPartEntries: 100 },
+      (backend) => {
+        reader = backend.openReader();
+        vi.spyOn(backend, 'openReader').mockReturnValueOnce(reader);
+        return backend;
+      },
+    );
+    const { store } = harness;
+    put(store, Object.fromEntries(Array.from({ length: 100 }, (_, key) => [key, 'x'])));
+    store.flush(() => {});
+    harness.settle();
+    store.releaseMemory();
+    const get = reader.get.bind(reader);
+    reader.get = (...parameters) => {
+      harness.nowMs += 5;
+      return get(...parameters);
+    };
+    const startedMs = harness.nowMs;
+    let count: number | undefined;
+    store[method]({ key: Buffer.of(0), end: Buffer.of(0), limit: 0, revision: 0 }, (_, result) => {
+      count = result!.count;
+    });
+    expect(harness.nowMs - startedMs).toBeLessThan(100);
+    harness.settle();
+    expect(count).toBe(100);
+    expect(harness.nowMs - startedMs).toBeGreaterThan(500);
   },
 );

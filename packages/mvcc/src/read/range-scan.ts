@@ -11,6 +11,9 @@ import type { ReadView } from './view.ts';
 const BATCH_COST = 1 << 20;
 const HEAD_COST = 2 << 10;
 const LOOKUP_COST = 6 << 10;
+/** A record that is not in the page cache takes a thousand times as long, so an overdue batch ends early. */
+const LOOKUPS_PER_CHECK = 8;
+const OVERDUE_MS = 10;
 
 /** The exclusive upper bound of a request's range, or null if it has none. */
 export function upperBound({ key, end }: KeyRange): Uint8Array | null {
@@ -36,6 +39,8 @@ export abstract class RangeScan<T> {
   /** Runs before the scan, and gives `knownCount`. */
   #pastCount: PastCount | null = null;
   protected scannedBytes = 0;
+  #clockMs!: () => number;
+  #overdueMs = Number.POSITIVE_INFINITY;
 
   /** @throws CompactedError, FutureRevisionError */
   constructor(view: ReadView, options: PageOptions) {
@@ -61,6 +66,8 @@ export abstract class RangeScan<T> {
         this.#pastCount = null;
       } else if (clockMs() >= deadlineMs) return null;
     }
+    this.#clockMs = clockMs;
+    this.#overdueMs = deadlineMs + OVERDUE_MS;
     while (!this.isComplete) {
       this.readBatch(this.at!);
       if (!this.isComplete && clockMs() >= deadlineMs) return null;
@@ -84,11 +91,16 @@ export abstract class RangeScan<T> {
   protected scanBatch(at: Uint8Array, high: Uint8Array | null): Uint8Array | null {
     const { heads, records } = this.view;
     let visited = 0;
+    let nextCheck = LOOKUPS_PER_CHECK;
     records.peekedCount = records.peekedBytes = 0;
     // A read of the past needs deleted keys too.
     const next = heads.walk(at, high, this.revision !== this.view.revision, (head, entry) => {
       const cost = HEAD_COST * visited++ + LOOKUP_COST * records.peekedCount + records.peekedBytes;
       if (this.isComplete || cost >= BATCH_COST) return false;
+      if (records.peekedCount >= nextCheck) {
+        if (this.#clockMs() >= this.#overdueMs) return false;
+        nextCheck = records.peekedCount + LOOKUPS_PER_CHECK;
+      }
       const exists =
         this.taken < this.limit ? this.take(head, entry) : this.view.existsAt(head, this.revision);
       if (exists) this.counted++;

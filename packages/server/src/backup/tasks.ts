@@ -1,5 +1,6 @@
 /** Sleeping and retrying for the backup's background loops, all cancelled together. */
 import type { Member } from '../member/member.ts';
+import { sleep } from '../sleep.ts';
 import { ThrottledLog } from '../transport/throttled-log.ts';
 
 const FIRST_RETRY_MS = 100;
@@ -33,16 +34,7 @@ export class Tasks {
    */
   async sleep(ms: number, onSleep?: (wake: () => void) => void): Promise<void> {
     this.checkCancelled();
-    await new Promise<void>((resolve) => {
-      const wake = (): void => {
-        timer.cancel();
-        this.#signal.removeEventListener('abort', wake);
-        resolve();
-      };
-      const timer = this.#member.env.setTimer(ms, wake);
-      this.#signal.addEventListener('abort', wake);
-      onSleep?.(wake);
-    });
+    await sleep(this.#member.env, ms, this.#signal, onSleep);
     this.checkCancelled();
   }
 

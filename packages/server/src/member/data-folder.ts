@@ -18,6 +18,7 @@ import type { Logger } from '../env.ts';
 /** This file exists while an offline tool is filling the folder. */
 export const RESTORE_MARKER = 'restoring';
 export const SPOOL_FOLDER = 'backup-spool';
+export const STORE_FOLDER = 'store';
 
 /**
  * The newest format that this release reads, and the one that it writes. It covers the whole folder: log
@@ -107,7 +108,7 @@ export function openDataFolder(
   }
   return {
     walDirectory: options.walDirectory ?? `${directory}/wal`,
-    storeDirectory: `${directory}/store`,
+    storeDirectory: `${directory}/${STORE_FOLDER}`,
     foundFormat,
     release: () => lock.release(),
   };
