@@ -62,7 +62,7 @@ test.each(['range', 'rangePage'] as const)(
   (method) => {
     let reader!: BackendReader;
     const harness = new Harness(
-      { ...TINY, blockKeys: 200, headEntries: 200, headPartEntries: 100 },
+      { ...TINY, blockKeys: 200, encodedRangeKeys: 200, headEntries: 200, headPartEntries: 100 },
       (backend) => {
         reader = backend.openReader();
         vi.spyOn(backend, 'openReader').mockReturnValueOnce(reader);

@@ -116,6 +116,7 @@ export class Driver {
   #appliedIndex: number;
   #tick: Timer | null = null;
   #nextRound: Timer | null = null;
+  #nextRoundMs = Number.POSITIVE_INFINITY;
   #lastTickMs = Number.POSITIVE_INFINITY;
   #slowTicksLeft = 0;
   #lateHeartbeatsTotal = 0;
@@ -297,9 +298,11 @@ export class Driver {
 
   #armNextRound(): void {
     const { reads, env } = this.#options;
-    if (this.#ended || this.#nextRound !== null || !Number.isFinite(reads.nextRoundMs)) return;
+    if (this.#ended || reads.nextRoundMs >= this.#nextRoundMs) return;
+    this.#nextRound?.cancel();
+    this.#nextRoundMs = reads.nextRoundMs;
     this.#nextRound = env.setTimer(Math.max(1, Math.ceil(reads.nextRoundMs - env.monotonicMs())), () => {
-      this.#nextRound = null;
+      this.#nextRoundMs = Number.POSITIVE_INFINITY;
       this.scheduleTurn();
     });
   }
@@ -339,6 +342,8 @@ export class Driver {
     for (const context of ready.droppedReads) reads.dropped(context);
     for (const { context, index } of ready.readStates) reads.confirmed(context, index);
     if (ready.readStates.length > 0) reads.applied(this.#appliedIndex);
+    // This turn is past starting a round, and the next may be a heartbeat away.
+    if (ready.readStates.length + ready.droppedReads.length > 0 && reads.hasWaiting) this.scheduleTurn();
     failpoint('raftBeforeAdvance');
   }
 

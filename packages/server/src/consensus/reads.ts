@@ -67,9 +67,13 @@ export class Reads {
   /** When the waiting reads get a round if no answer comes before; infinite if they must wait for one. */
   get nextRoundMs(): number {
     const { length } = this.#inFlight;
-    if (this.#waiting.length === 0 || length === 0 || length === MAX_IN_FLIGHT)
-      return Number.POSITIVE_INFINITY;
+    if (!this.hasWaiting || length === 0 || length === MAX_IN_FLIGHT) return Number.POSITIVE_INFINITY;
     return this.#inFlight[length - 1]!.sentMs + this.#pacer.gapMs;
+  }
+
+  /** Whether some reads have no round yet. */
+  get hasWaiting(): boolean {
+    return this.#waiting.length > 0;
   }
 
   /** Starts or retries a round if one is due. `readIndex` returns whether raft accepted the request. */
@@ -78,7 +82,7 @@ export class Reads {
       this.#requeue();
       this.#slowRoundsTotal++;
     }
-    if (this.#waiting.length === 0 || (this.#inFlight.length > 0 && nowMs < this.nextRoundMs)) return;
+    if (!this.hasWaiting || (this.#inFlight.length > 0 && nowMs < this.nextRoundMs)) return;
     const context = ++this.#contexts;
     if (!readIndex(context)) return;
     this.#inFlight.push({ context, sentMs: nowMs, reads: this.#waiting });

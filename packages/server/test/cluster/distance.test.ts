@@ -10,9 +10,9 @@ const TRIP_MS = 80;
 const ID = 7n;
 const ID_BYTES = Uint8Array.of(0, 0, 0, 0, 0, 0, 0, 7);
 
-async function farApart(size: number) {
+async function farApart(size: number, tripMs = TRIP_MS) {
   const cluster = new SimCluster(size, [...'abcde'].slice(0, size));
-  cluster.network.quality = { delayMs: TRIP_MS / 2, jitterMs: 0, loss: 0, repeat: 0 };
+  cluster.network.quality = { delayMs: tripMs / 2, jitterMs: 0, loss: 0, repeat: 0 };
   await cluster.bootstrap();
   const leader = await cluster.leader();
   for (const member of cluster.running) handlersOf(member);
@@ -31,7 +31,7 @@ async function farApart(size: number) {
     async tripsOf(call: () => Promise<unknown>): Promise<number> {
       const startedMs = cluster.env.monotonicMs();
       await call();
-      return (cluster.env.monotonicMs() - startedMs) / TRIP_MS;
+      return (cluster.env.monotonicMs() - startedMs) / tripMs;
     },
   };
 }
@@ -89,4 +89,19 @@ test('lease calls of a wrong length are refused', async () => {
     await expect(callLeader('lease-time-to-live-in-term', new Uint8Array(length))).rejects.toThrow(
       'ids of 8 bytes',
     );
+});
+
+test('where rounds do not overlap, the next starts as soon as the one before has ended', async () => {
+  // A heartbeat would start it too, and so does the other follower's answer at a leader.
+  const { cluster, follower } = await farApart(3, 0.5);
+  const { env } = cluster;
+  for (let attempt = 0; attempt < 3; attempt++) {
+    const startedMs = env.monotonicMs();
+    follower.confirmRead(Number.POSITIVE_INFINITY, () => {});
+    env.advance(0.1);
+    const tookMs = await cluster.ask<number>((done) =>
+      follower.confirmRead(Number.POSITIVE_INFINITY, (error) => done(error, env.monotonicMs() - startedMs)),
+    );
+    expect(tookMs).toBeCloseTo(1, 1);
+  }
 });

@@ -6,10 +6,13 @@ import type { Cluster } from '../cluster/cluster.ts';
 import type { ClusterMember } from '../cluster/member.ts';
 import { aFollower, type Fault, kill, leaderOrAny } from './fault.ts';
 
-/** Quorate deletes its log in whole files of up to 32 MiB, and keeps 5,000 entries as etcd does. */
+/**
+ * Quorate deletes its log in whole files of up to 32 MiB, and keeps 5,000 entries as etcd does, besides up to
+ * 2,000 that are not flushed.
+ */
 const PADDING = [
   { entries: 48, valueBytes: 2 ** 20, concurrent: 1 },
-  { entries: 6000, valueBytes: 0, concurrent: 200 },
+  { entries: 8000, valueBytes: 0, concurrent: 200 },
 ];
 const PADDING_TIMEOUT_MS = 180_000;
 /** As Quorate, etcd and etcd 3.4 say it. */
@@ -31,7 +34,8 @@ export const forceSnapshot: Fault = {
       await kill(context, victim);
       cluster.restart(victim);
     }
-    await cluster.healAll();
+    // The run waits for the same afterwards, and reports a cluster that does not serve.
+    await cluster.healAll().catch(() => {});
     return { fired: snapshotsInstalledBy(victim) > before, detail: victim.name };
   },
 };

@@ -20,7 +20,7 @@ import {
 import type { Watcher, WatchHub } from '../watch-hub.ts';
 import { type Exchange, escapeLikeGo, type Headers, JSON_TYPE, toJson } from './exchange.ts';
 import { type KeyRequest, parseKeyRequest } from './key-request.ts';
-import { listingText, readDirectory, sizeOf } from './listing.ts';
+import { listingText, readDirectory, restartIfOvertaken, sizeOf } from './listing.ts';
 import type { Stats } from './stats.ts';
 
 interface Call {
@@ -114,7 +114,7 @@ export class KeysEndpoint {
 
   async #get(call: Call): Promise<void> {
     if (call.request.quorum) await confirmRead(this.#member);
-    await this.#reads.run(() => this.#read(call));
+    await this.#reads.run(() => restartIfOvertaken(() => this.#read(call)));
   }
 
   async #read({ exchange, request: { path, recursive }, identity, need }: Call): Promise<void> {

@@ -1,9 +1,9 @@
 import { CompactedError, memoryBackend, openStore } from '@quorate/mvcc';
 import { expect, test } from 'vitest';
 import { nodeKey } from '../store/layout.ts';
-import { readDirectory } from './listing.ts';
+import { readDirectory, restartIfOvertaken } from './listing.ts';
 
-test('a listing that a compaction overtakes fails, rather than being newer than its index', async () => {
+test('a listing that a compaction overtakes fails or starts again, rather than being newer than its index', async () => {
   const store = openStore({
     storage: { backend: memoryBackend() },
     monotonicMs: () => 0,
@@ -20,6 +20,8 @@ test('a listing that a compaction overtakes fails, rather than being newer than 
   };
   writeAndCompact();
   const listing = readDirectory(store, '/dir', true);
+  const restarted = restartIfOvertaken(() => readDirectory(store, '/dir', false));
   writeAndCompact();
   await expect(listing.then(({ length }) => length)).rejects.toThrow(CompactedError);
+  expect(await restarted).toHaveLength(1_000);
 });

@@ -1,5 +1,11 @@
 /** Reads a directory at one revision and turns it into JSON, in pieces that do not hold up the event loop. */
-import type { KeyRecord, RangeResult, Store } from '@quorate/mvcc';
+import {
+  CompactedError,
+  type KeyRecord,
+  type RangeResult,
+  type Store,
+  StoreReplacedError,
+} from '@quorate/mvcc';
 import { promised } from '../member-calls.ts';
 import {
   decodeNode,
@@ -12,6 +18,7 @@ import {
 } from '../store/layout.ts';
 import { escapeLikeGo } from './exchange.ts';
 
+const MAX_ATTEMPTS = 3;
 const RECORDS_PER_PIECE = 512;
 const PIECE_CHARACTERS = 32 * 1024;
 
@@ -31,6 +38,18 @@ export async function readDirectory(
   // Without a revision, a read that a compaction overtakes would start again at a newer one.
   const range = { ...subtree(path), revision: store.revision, limit: 0 };
   return (await promised<RangeResult>((done) => store.range(range, done))).records;
+}
+
+/** Repeats a whole read, with its index, when the state at which it began is gone. */
+export async function restartIfOvertaken<T>(read: () => Promise<T>): Promise<T> {
+  for (let attempt = 1; ; attempt++) {
+    try {
+      return await read();
+    } catch (error) {
+      const isOvertaken = error instanceof CompactedError || error instanceof StoreReplacedError;
+      if (!isOvertaken || attempt === MAX_ATTEMPTS) throw error;
+    }
+  }
 }
 
 export function sizeOf(records: readonly KeyRecord[]): number {
