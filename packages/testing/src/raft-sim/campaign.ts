@@ -41,8 +41,10 @@ export function runCampaign(options: {
   return { runs, events, virtualMs, counts, failures };
 }
 
-/** Fixed seeds make detection reproducible. Two mutants are caught by few, so those come first. */
-const MUTANT_SEEDS = [1785, 1182, ...Array(2_000).keys()].map((number) => `mutants/${number}`);
+/**
+ * Fixed seeds make detection reproducible. A mutant that only few of them catch needs a theme (`themes.ts`).
+ */
+const MUTANT_SEEDS = Array.from({ length: 2000 }, (_, number) => `mutants/${number}`);
 
 /** The seed of a schedule in which these broken rules violate an invariant, or null if they survive. */
 export function catchMutant(rules: Partial<Rules>): string | null {

@@ -83,10 +83,15 @@ export class Network {
     }
   }
 
+  /** Restores every link that was cut. */
+  reconnect(): void {
+    this.#cutUntil.fill(0);
+  }
+
   /** From now on every message arrives once, after a short time. */
   heal(): void {
     this.#healed = true;
-    this.#cutUntil.fill(0);
+    this.reconnect();
   }
 
   #link(from: number, to: number): number {

@@ -56,6 +56,7 @@ const MINIMA: Readonly<Record<string, number>> = {
   // Triggered faults and the liveness phase.
   'forced campaigns': 1500,
   'triggers: leads': 500,
+  'triggers: commits': 60,
   'triggers: voted': 1100,
   'triggers: reshapes': 200,
   'cores healed without the others': 180,

@@ -296,6 +296,7 @@ export class SimNode implements Observed {
       if (this.leading && this.#terms.get(this.#commit) === this.#term) {
         invariants.committedByLeader(this.id, this.#commit, this.conf, this.#host.nodes);
       }
+      if (this.leading) this.#host.moment(this, 'commits');
     }
     for (const message of ready.messages) this.#host.send(message);
     if (

@@ -245,6 +245,10 @@ class Simulation implements NodeHost {
           false,
         );
         return;
+      case 'exile':
+        this.#network.reconnect();
+        this.#network.divide([node.number], this.now + forMs, false);
+        return;
       case 'eclipse':
         for (const other of this.#list) {
           if (other.leading && other !== node) this.#network.divide([other.number], this.now + forMs, false);

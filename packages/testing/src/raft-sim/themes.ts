@@ -5,7 +5,9 @@
  * those coincidences with triggers (`trigger.ts`) and extra actions:
  *
  *     'duels'           two nodes campaign at once, and voters crash right after voting
- *     'short-reigns'    leaders are isolated as soon as they win (thesis figure 3.7)
+ *     'short-reigns'    leaders are isolated as soon as they win
+ *     'rivals'          two leaders take turns, each deposed at its first commit (thesis figure 3.7)
+ *     'stale-snapshots' snapshots arrive after the follower has compacted beyond them
  *     'divided-change'  only the new members learn that a configuration is committed
  *     'leases'          leaders are deposed without noticing, under constant reads
  *     'late-machines'   snapshots overtake state machines with membership changes pending
@@ -16,10 +18,19 @@ import { Random } from '../sim/random.ts';
 import { PLAIN_HOST } from './host.ts';
 import type { Action, PlannedChange, Schedule, TimedAction } from './schedule.ts';
 
+const WEIGHTS = {
+  base: 20,
+  duels: 3,
+  'short-reigns': 3,
+  'divided-change': 3,
+  rivals: 1,
+  'stale-snapshots': 1,
+};
+
 /** The schedule of a seed under the theme drawn for it. */
 export function applyTheme(base: Schedule): Schedule {
   const random = new Random(base.seed, 'theme');
-  switch (random.weighted({ base: 7, duels: 1, 'short-reigns': 1, 'divided-change': 1 })) {
+  switch (random.weighted(WEIGHTS)) {
     case 'base':
       if (base.raft.readOnly === 'lease') return random.chance(0.5) ? leases(base, random) : base;
       return random.chance(0.1) ? lateMachines(base, random) : base;
@@ -29,6 +40,10 @@ export function applyTheme(base: Schedule): Schedule {
       return shortReigns(base, random);
     case 'divided-change':
       return dividedChange(base, random);
+    case 'rivals':
+      return rivals(base, random);
+    case 'stale-snapshots':
+      return staleSnapshots(base, random);
   }
 }
 
@@ -96,6 +111,45 @@ function shortReigns(base: Schedule, random: Random): Schedule {
         }),
       ],
     ),
+  };
+}
+
+/**
+ * An entry of an old term reaches a majority, and is overwritten all the same.
+ *
+ *     1 leads term 2, and is isolated with its first entry
+ *     2 leads term 3, and is isolated with its first entry
+ *     1 leads term 4, copies its old entry to 3, and is isolated as soon as it commits anything
+ *     2 leads term 5, unless 3 has an entry of term 4
+ */
+function rivals(base: Schedule, random: Random): Schedule {
+  const exile = { kind: 'trigger', strike: 'exile', withinMs: 0, forMs: 2000, allies: 0 } as const;
+  return {
+    ...shortReigns(base, random),
+    ...cluster(3, 3),
+    actions: merged(requestsOf(base, 3), [
+      at(0, { ...exile, on: 'leads', chance: 0.6 }),
+      at(0, { ...exile, on: 'commits', chance: 1 }),
+    ]),
+  };
+}
+
+/** Logs are so short that a brief absence takes a snapshot, which the network repeats much later. */
+function staleSnapshots(base: Schedule, random: Random): Schedule {
+  const members = 3;
+  const actions: TimedAction[] = [];
+  for (let atMs = 300; atMs < base.durationMs; atMs += random.between(20, 60)) {
+    actions.push(at(atMs, { kind: 'compact', node: random.int(members), keep: 0 }));
+    if (random.chance(0.1)) {
+      actions.push(at(atMs, { kind: 'partition', side: [random.int(members)], oneWay: false, forMs: 150 }));
+    }
+  }
+  return {
+    ...base,
+    ...cluster(members, members),
+    network: { ...base.network, duplication: 0.5, slow: 0.2, slowMs: 1000 },
+    raft: { ...base.raft, maxTailBytes: 1 },
+    actions: merged(requestsOf(base, members), actions),
   };
 }
 

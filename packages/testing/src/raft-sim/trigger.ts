@@ -5,6 +5,7 @@
  * commit and its announcement. A trigger is an ordinary action in the schedule, so shrinking can remove it.
  *
  *     'leads'     a node has won an election and not announced it yet
+ *     'commits'   a leader has raised its commit index and not announced it yet
  *     'voted'     a node's vote is durable and in flight
  *     'reshapes'  a leader has committed a configuration change and not announced it yet
  *
@@ -12,7 +13,7 @@
  */
 import type { Random } from '../sim/random.ts';
 
-export type TriggerEvent = 'leads' | 'voted' | 'reshapes';
+export type TriggerEvent = 'leads' | 'commits' | 'voted' | 'reshapes';
 
 export interface Trigger {
   readonly kind: 'trigger';
@@ -20,10 +21,11 @@ export interface Trigger {
   /**
    * - `crash`: crashes the node.
    * - `part`: isolates it with at most `allies` random other nodes.
+   * - `exile`: isolates it, and reconnects all other nodes.
    * - `divide`: partitions its previous voters, except itself, from the rest.
    * - `eclipse`: isolates the previous leader, which does not learn that it was deposed.
    */
-  readonly strike: 'crash' | 'part' | 'divide' | 'eclipse';
+  readonly strike: 'crash' | 'part' | 'exile' | 'divide' | 'eclipse';
   readonly chance: number;
   /** Fires after a random delay in `[0, withinMs]`. */
   readonly withinMs: number;
