@@ -60,6 +60,8 @@ export class Raft {
   transferee: NodeId = NONE;
   /** Ticks since that transfer was asked for. */
   transferElapsed = 0;
+  /** Follower: a TimeoutNow that it could not obey yet, with its last index at that time. */
+  deferredTimeout: { readonly lastIndex: number; ticksLeft: number } | null = null;
   /** Leader: index of the change that removed it as a voter, or 0. */
   removedAtIndex = 0;
   /** Index of the newest possibly unapplied configuration change. It blocks proposing another. */
@@ -146,6 +148,7 @@ export class Raft {
     this.drawElectionTimeout();
     this.ownVotePending = false;
     this.transferee = NONE;
+    this.deferredTimeout = null;
     this.removedAtIndex = 0;
     this.pendingConfIndex = 0;
     this.replicationDue = false;

@@ -27,14 +27,14 @@ import { advanceOwnMatch } from './replication/leader.ts';
 import { reportSnapshot, reportUnreachable } from './replication/reports.ts';
 import type { ProposeResult, ReadIndexResult, TransferResult } from './results.ts';
 import { ownVotePersisted, tickCandidate } from './roles/candidate.ts';
-import { forgetLeader, tickFollower } from './roles/follower.ts';
+import { forgetLeader, maybeTakeOver, tickFollower } from './roles/follower.ts';
 import { tickLeader } from './roles/leader.ts';
 import { type Rules, SOUND_RULES } from './rules.ts';
 import type { Status } from './status.ts';
 import { statusOf } from './status.ts';
 import { step } from './step.ts';
 import type { ConfState, Entry, NodeId } from './types.ts';
-import { EntryType } from './types.ts';
+import { EntryType, NONE } from './types.ts';
 
 /** A Raft server without disk, network, clock or state machine (thesis §3.3, figure 3.1). */
 export class RawNode {
@@ -55,6 +55,11 @@ export class RawNode {
   /** The latest term that this node has seen (thesis §3.3). */
   get term(): number {
     return this.#raft.term;
+  }
+
+  /** Whether this leader is handing over, and so drops proposals (thesis §3.10). */
+  get isTransferring(): boolean {
+    return this.#raft.transferee !== NONE;
   }
 
   /** Advances time by one tick, driving elections, heartbeats, quorum checks and leases (thesis §3.4). */
@@ -216,6 +221,7 @@ export class RawNode {
     this.#raft.log.appliedTo(index);
     this.#builder.appliedTo(index);
     maybeLeaveJoint(this.#raft);
+    maybeTakeOver(this.#raft);
   }
 
   /**

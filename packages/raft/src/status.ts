@@ -66,11 +66,13 @@ export function statusOf(raft: Raft): Status {
     uncommittedBytes: log.uncommittedBytes,
     tailBytes: log.tailBytes,
     pendingReads: raft.reads.count + raft.forwardedReads.count,
-    progress: raft.leading ? [...raft.tracker.progress].map(([id, each]) => progressStatus(id, each)) : [],
+    progress: raft.leading
+      ? [...raft.tracker.progress].map(([id, each]) => progressStatus(raft, id, each))
+      : [],
   };
 }
 
-function progressStatus(id: NodeId, progress: Progress): ProgressStatus {
+function progressStatus(raft: Raft, id: NodeId, progress: Progress): ProgressStatus {
   return {
     id,
     learner: progress.learner,
@@ -78,7 +80,8 @@ function progressStatus(id: NodeId, progress: Progress): ProgressStatus {
     match: progress.match,
     next: progress.next,
     pendingSnapshot: progress.pendingSnapshot,
-    recentlyActive: progress.recentlyActive,
+    // Not `progress.recentlyActive`, which every quorum check clears for a round trip.
+    recentlyActive: progress.silentTicks < raft.config.electionTicks,
     paused: progress.paused,
     inflightMessages: progress.inflights.count,
     inflightBytes: progress.inflights.bytes,

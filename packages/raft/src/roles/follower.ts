@@ -31,13 +31,22 @@ export function stepFollower(raft: Raft, message: Message): void {
       break;
     case MessageType.timeoutNow:
       // The leader chose this node and has brought it up to date (thesis §3.10).
-      campaign(raft, 'transfer');
+      raft.deferredTimeout = { lastIndex: raft.log.lastIndex, ticksLeft: raft.config.electionTicks };
+      maybeTakeOver(raft);
       break;
     case MessageType.readIndexResponse:
       receiveReadAnswer(raft, message);
       break;
     default:
   }
+}
+
+/**
+ * Obeys a TimeoutNow as soon as the configuration changes in the log are applied. The leader does not repeat
+ * it, and takes no proposals while it waits. A new entry shows that it has given up.
+ */
+export function maybeTakeOver(raft: Raft): void {
+  if (raft.deferredTimeout?.lastIndex === raft.log.lastIndex) campaign(raft, 'transfer');
 }
 
 function followLeader(raft: Raft, leader: NodeId): void {
@@ -48,6 +57,7 @@ function followLeader(raft: Raft, leader: NodeId): void {
 export function tickFollower(raft: Raft): void {
   raft.electionElapsed += 1;
   raft.forwardedReads.tick();
+  if (raft.deferredTimeout !== null && --raft.deferredTimeout.ticksLeft === 0) raft.deferredTimeout = null;
   if (raft.electionElapsed < raft.electionTimeout) return;
   if (!promotable(raft)) {
     // A learner cannot campaign, but it must still report that it has no leader.

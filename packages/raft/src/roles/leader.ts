@@ -64,6 +64,7 @@ export function stepLeader(raft: Raft, message: Message): void {
   }
   const progress = raft.tracker.progress.get(message.from);
   if (progress === undefined) return;
+  progress.silentTicks = 0;
   progress.knownCommit = Math.max(progress.knownCommit, message.commit);
   if (message.type === MessageType.appendResponse) handleAppendResponse(raft, message, progress);
   if (message.type === MessageType.heartbeatResponse) {
@@ -77,7 +78,10 @@ export function tickLeader(raft: Raft): void {
   raft.reads.tick();
   raft.heartbeatElapsed += 1;
   raft.electionElapsed += 1;
-  for (const progress of raft.tracker.progress.values()) progress.lossChecked = false;
+  for (const [id, progress] of raft.tracker.progress) {
+    progress.lossChecked = false;
+    if (id !== raft.id) progress.silentTicks += 1;
+  }
   // Retries reads for which storage was unavailable.
   raft.replicationDue = true;
   if (raft.electionElapsed >= raft.config.electionTicks) {

@@ -30,6 +30,8 @@ export class Progress {
   pendingSnapshot = 0;
   /** Heard from since the last quorum check (thesis §6.2). */
   recentlyActive = false;
+  /** Ticks since its last message, or since this leader began to track it. */
+  silentTicks = 0;
   /** In state `probe`: an append is in flight. */
   probeSent = false;
   /** Send an append even if it has no entries, to probe or to carry a commit index. */
