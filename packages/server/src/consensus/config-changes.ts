@@ -13,7 +13,7 @@ const CHANGE_RETRY_MS = 1_000;
 interface PendingChange {
   readonly sequence: number;
   /** When raft last accepted it; null if it has not yet. */
-  sentMs: number | null;
+  sent: { readonly atMs: number; readonly term: number } | null;
 }
 
 export class ConfigChanges {
@@ -29,20 +29,27 @@ export class ConfigChanges {
     this.#env = env;
   }
 
-  /** Queues a change that is already registered in `Proposals`. */
-  add(sequence: number): void {
-    this.#waiting.push({ sequence, sentMs: null });
+  get hasWaiting(): boolean {
+    return this.#waiting.length > 0;
   }
 
-  /** Offers the oldest change to raft. */
-  submit(): void {
+  /** Queues a change that is already registered in `Proposals`. */
+  add(sequence: number): void {
+    this.#waiting.push({ sequence, sent: null });
+  }
+
+  /**
+   * Offers the oldest change to raft. One that was sent before `appliedTerm` is lost, and sent again at once.
+   */
+  submit(appliedTerm: number): void {
     for (let change = this.#waiting[0]; change !== undefined; change = this.#waiting[0]) {
       const data = this.#proposals.dataOf(change.sequence);
       if (data !== null) {
         const nowMs = this.#env.monotonicMs();
-        if (change.sentMs !== null && nowMs - change.sentMs < CHANGE_RETRY_MS) return;
+        const { sent } = change;
+        if (sent !== null && sent.term >= appliedTerm && nowMs - sent.atMs < CHANGE_RETRY_MS) return;
         if (!this.#node.proposeConfChange(decodeConfChange(data)).accepted) return;
-        change.sentMs = nowMs;
+        change.sent = { atMs: nowMs, term: this.#node.term };
         this.#proposals.submitted(change.sequence, nowMs, false);
         return;
       }

@@ -229,7 +229,8 @@ export class Driver {
     this.#options.node.applied(index);
     this.#options.reads.applied(index);
     // A running turn checks for more work by itself, but it is past submitting proposals.
-    if (!this.#turning || this.#batcher.isInDoubt(this.#options.node)) this.scheduleTurn();
+    const awaitsApply = this.#batcher.isInDoubt(this.#options.node) || this.#changes.hasWaiting;
+    if (!this.#turning || awaitsApply) this.scheduleTurn();
   }
 
   /** Stretches raft's timeouts for a while longer, because the other members are expected to answer late. */
@@ -281,7 +282,7 @@ export class Driver {
       const { node, reads, env, storage, snapshots } = this.#options;
       if (storage.resetBudget()) node.storageAvailable();
       this.#submitProposals();
-      this.#changes.submit();
+      this.#changes.submit(this.#options.appliedTerm());
       reads.startRound(env.monotonicMs(), (context) => node.readIndex(context).accepted);
       do {
         while (!this.#ended && !this.#paused && node.hasReady()) this.#handleReady(node.ready());
@@ -321,7 +322,10 @@ export class Driver {
 
   #submitProposals(): void {
     if (this.#batcher.isCollecting || this.#holdsProposals) return;
-    for (const message of this.#batcher.takeForwarded()) this.#stepNode(message);
+    // Raft would drop forwarded proposals, and their members only notice a loss if the leader changes.
+    if (!this.#options.node.isTransferring) {
+      for (const message of this.#batcher.takeForwarded()) this.#stepNode(message);
+    }
     this.#batcher.submitTo(this.#options.node, this.#options.appliedTerm());
   }
 

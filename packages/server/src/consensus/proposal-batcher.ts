@@ -103,7 +103,7 @@ export class ProposalBatcher {
       this.#proposals.submitted(queue[taken]!, nowMs, true);
       bytes += data.length;
     }
-    this.#local = taken === queue.length ? [] : queue.slice(taken);
+    if (taken > 0) this.#local = taken === queue.length ? [] : queue.slice(taken);
     this.#isDelayed &&= this.#local.length > 0;
   }
 

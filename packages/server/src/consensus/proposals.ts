@@ -30,6 +30,7 @@ export class Proposals {
   readonly #pending = new SequenceMap<Proposal>();
   #next = 1;
   #bytes = 0;
+  #trackedCount = 0;
   #failedTotal = 0;
 
   constructor(origin: number) {
@@ -102,11 +103,11 @@ export class Proposals {
   submitted(sequence: number, nowMs: number, isTracked: boolean): void {
     const proposal = this.#pending.get(sequence)!;
     proposal.submittedMs = nowMs;
-    proposal.isTracked = isTracked;
+    this.#track(proposal, isTracked);
   }
 
   get hasTracked(): boolean {
-    return this.#pending.filter(({ isTracked }) => isTracked).length > 0;
+    return this.#trackedCount > 0;
   }
 
   /**
@@ -118,7 +119,7 @@ export class Proposals {
     const lost = this.#pending.filter(({ isTracked }) => isTracked);
     for (const proposal of lost) {
       proposal.submittedMs = null;
-      proposal.isTracked = false;
+      this.#track(proposal, false);
       if (proposal.call === null) proposal.deadlineMs = 0;
     }
     return lost.filter(({ deadlineMs }) => deadlineMs > nowMs).map(({ sequence }) => sequence);
@@ -128,7 +129,7 @@ export class Proposals {
    * A snapshot does not tell which entries it contains, so the fate of those submitted so far stays unknown.
    */
   loseTrack(): void {
-    for (const proposal of this.#pending.filter(() => true)) proposal.isTracked = false;
+    for (const proposal of this.#pending.filter(() => true)) this.#track(proposal, false);
   }
 
   /** Removes the request that matches an applied entry and returns its callback, or null if none does. */
@@ -170,9 +171,15 @@ export class Proposals {
     for (const proposal of waiting) proposal.done(error, null);
   }
 
-  #remove({ sequence, data }: Proposal): boolean {
-    const wasPending = this.#pending.delete(sequence);
-    if (wasPending) this.#bytes -= data.length;
-    return wasPending;
+  #track(proposal: Proposal, isTracked: boolean): void {
+    if (proposal.isTracked !== isTracked) this.#trackedCount += isTracked ? 1 : -1;
+    proposal.isTracked = isTracked;
+  }
+
+  #remove(proposal: Proposal): boolean {
+    if (!this.#pending.delete(proposal.sequence)) return false;
+    this.#bytes -= proposal.data.length;
+    this.#track(proposal, false);
+    return true;
   }
 }
