@@ -81,7 +81,7 @@ test.each(['range', 'rangePage'] as const)(
     };
     const startedMs = harness.nowMs;
     let count: number | undefined;
-    store[method]({ key: Buffer.of(0), end: Buffer.of(0), limit: 0, revision: 0 }, (_, result) => {
+    store[method]({ key: Buffer.from('0'), end: Buffer.of(0), limit: 0, revision: 0 }, (_, result) => {
       count = result!.count;
     });
     expect(harness.nowMs - startedMs).toBeLessThan(100);

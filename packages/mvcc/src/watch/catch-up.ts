@@ -42,6 +42,8 @@ class Replay implements WatchFeed {
   /** Events that are matched but not fully delivered. */
   pending: PendingRound | null = null;
   hasBegun = false;
+  /** The latest position at which a watch has joined. */
+  newestPosition = 0;
 
   constructor(cursor: number, randomInt: (bound: number) => number) {
     this.cursor = cursor;
@@ -56,6 +58,7 @@ class Replay implements WatchFeed {
   add(watch: Watch): void {
     watch.state = 'catching-up';
     watch.feed = this;
+    this.newestPosition = Math.max(this.newestPosition, watch.next);
     this.matcher.add(watch);
     this.members.add(watch);
   }
@@ -98,21 +101,30 @@ export class CatchUp {
   add(watch: Watch): void {
     let best: Replay | null = null;
     for (const replay of this.#replays) {
-      if (!this.#serves(replay, watch.next)) continue;
+      if (!this.#serves(replay.cursor, watch.next)) continue;
       if (best === null || replay.cursor > best.cursor) best = replay;
     }
-    if (best === null) {
-      best = new Replay(watch.next, (bound) => this.#options.runtime.randomInt(bound));
-      this.#replays.push(best);
+    (best ?? this.#startAt(watch.next)).add(watch);
+  }
+
+  /** Prefers to start a waiting replay earlier, or watches at ever older positions would get one each. */
+  #startAt(position: number): Replay {
+    for (const replay of this.#replays) {
+      if (replay.hasBegun || replay.cursor < position || !this.#serves(position, replay.newestPosition))
+        continue;
+      replay.cursor = position;
+      return replay;
     }
-    best.add(watch);
+    const replay = new Replay(position, (bound) => this.#options.runtime.randomInt(bound));
+    this.#replays.push(replay);
+    return replay;
   }
 
   /**
-   * Whether a watch at `position` should wait for `replay`. It does if both are behind by the same power of
-   * two, so that watches from all over a long history read it about twice, and not once each.
+   * Whether a watch at `position` should wait for a replay at `cursor`. It does if both are behind by the
+   * same power of two, so that watches from all over a long history read it about twice, and not once each.
    */
-  #serves({ cursor }: Replay, position: number): boolean {
+  #serves(cursor: number, position: number): boolean {
     if (cursor > position) return false;
     const { revision } = this.#options.source;
     const magnitude = (from: number): number => Math.floor(Math.log2(Math.max(1, revision - from)));
@@ -191,7 +203,7 @@ export class CatchUp {
   /** Merges small replays that are not far ahead into this one. */
   #absorbNeighbours(replay: Replay): void {
     for (const other of this.#replays) {
-      if (other === replay || !this.#serves(replay, other.cursor)) continue;
+      if (other === replay || !this.#serves(replay.cursor, other.cursor)) continue;
       // Otherwise a stream of newcomers could set a replay back for ever.
       if (other.hasBegun && other.cursor - replay.cursor > NEARBY_REVISIONS) continue;
       if (other.pending !== null || other.members.size > MOVES_PER_SLICE) continue;

@@ -2,13 +2,11 @@
  * Finds the watches for a key, using a hash map for single keys and an interval tree for ranges. Watches on
  * the same range share an entry, so a lookup does not depend on the number of watches.
  */
-import { createHash } from 'node:crypto';
+
 import { assert } from '../assert.ts';
+import { KeyMap } from '../key-map.ts';
 import { type Interval, IntervalTree } from './interval-tree.ts';
 import type { Watch } from './watch.ts';
-
-/** V8 hashes a longer string by its length alone, so all of one length would collide in a map. */
-const MAX_HASHED_LENGTH = 16_383;
 
 /** All watches of one range in one matcher. */
 export interface WatchEntry extends Interval {
@@ -17,8 +15,8 @@ export interface WatchEntry extends Interval {
 }
 
 export class Matcher {
-  readonly #singles = new Map<string, WatchEntry>();
-  readonly #ranges = new Map<string, WatchEntry>();
+  readonly #singles = new KeyMap<WatchEntry>();
+  readonly #ranges = new KeyMap<WatchEntry>();
   readonly #tree: IntervalTree<WatchEntry>;
   #size = 0;
 
@@ -34,7 +32,7 @@ export class Matcher {
   add(watch: Watch): void {
     assert(watch.entry === null, 'a watch is in one matcher at a time');
     const entries = watch.single ? this.#singles : this.#ranges;
-    const name = watch.single ? mapKey(watch.low) : rangeName(watch);
+    const name = watch.single ? watch.low : rangeName(watch);
     let entry = entries.get(name);
     if (entry === undefined) {
       // Most ranges have one watch, and pushing onto an empty array would reserve room for 17.
@@ -61,7 +59,7 @@ export class Matcher {
     this.#size -= 1;
     if (entry.watches.length > 0) return;
     if (watch.single) {
-      this.#singles.delete(mapKey(entry.low));
+      this.#singles.delete(entry.low);
     } else {
       this.#ranges.delete(rangeName(entry));
       this.#tree.delete(entry);
@@ -70,7 +68,7 @@ export class Matcher {
 
   /** Appends the entries whose range holds `key` (latin1 text) to `hits`. */
   match(key: string, hits: WatchEntry[]): void {
-    const single = this.#singles.get(mapKey(key));
+    const single = this.#singles.get(key);
     if (single !== undefined) hits.push(single);
     this.#tree.stab(key, hits);
   }
@@ -84,11 +82,5 @@ export class Matcher {
 
 /** A unique map key. The length prefix keeps the two bounds apart. */
 function rangeName(range: Interval): string {
-  return mapKey(range.high === null ? `*${range.low}` : `${range.low.length}:${range.low}${range.high}`);
-}
-
-/** The text itself, or its digest if it is long. The prefix is not latin1, so no key can pose as a digest. */
-function mapKey(text: string): string {
-  if (text.length <= MAX_HASHED_LENGTH) return text;
-  return `\u0100${createHash('sha256').update(text, 'latin1').digest('base64')}`;
+  return range.high === null ? `*${range.low}` : `${range.low.length}:${range.low}${range.high}`;
 }

@@ -44,6 +44,14 @@ describe('catching up', () => {
     expect(sizes(2)).toEqual([10]);
   });
 
+  it('watches that begin ever earlier each get their own part of the history', () => {
+    for (let i = 0; i < 5_000; i++) put('k', `${i}`);
+    const starts = [5_000, 4_999, 4_200, 3_500, 3_499, 900, 2];
+    for (const startRevision of starts) open(watching('k', { startRevision }));
+    env.settle();
+    expect(starts.map((_, id) => client.eventsOf(id).length)).toEqual(starts.map((from) => 5_002 - from));
+  });
+
   it('sem-117 one walk serves many: a hundred watches at near positions read the log once', () => {
     for (let i = 0; i < 200; i++) put(`k${i}`);
     for (let i = 0; i < 100; i++) open(prefix('k', { startRevision: 2 + i }));

@@ -2,7 +2,7 @@
  * Notifies lock waiters when a key is deleted, by scanning applied events while anyone waits. Installing a
  * snapshot skips events, so every awaited key is then checked again.
  */
-import type { EventBatch } from '@quorate/mvcc';
+import { type EventBatch, KeyMap } from '@quorate/mvcc';
 import { keyText } from '../../apply/range.ts';
 import type { Member } from '../../member/member.ts';
 
@@ -15,7 +15,7 @@ interface Waiting {
 export class DeletionWatcher {
   readonly #member: Pick<Member, 'store'>;
   /** Keyed by `keyText`. */
-  readonly #waiting = new Map<string, Set<Waiting>>();
+  readonly #waiting = new KeyMap<Set<Waiting>>();
 
   constructor(member: Pick<Member, 'store' | 'onApplied' | 'onStoreReplaced'>) {
     this.#member = member;
@@ -34,10 +34,7 @@ export class DeletionWatcher {
     const set = this.#waiting.get(name) ?? new Set();
     set.add(waiting);
     this.#waiting.set(name, set);
-    return () => {
-      set.delete(waiting);
-      if (set.size === 0 && this.#waiting.get(name) === set) this.#waiting.delete(name);
-    };
+    return () => this.#remove(waiting, set);
   }
 
   /** Drops all waits without calling back. */
@@ -62,13 +59,18 @@ export class DeletionWatcher {
   }
 
   #recheckAll(): void {
-    for (const [name, set] of [...this.#waiting]) {
+    for (const set of [...this.#waiting.values()]) {
       for (const waiting of [...set]) {
         if (!this.#isDeleted(waiting.key, waiting.createRevision)) continue;
-        set.delete(waiting);
+        this.#remove(waiting, set);
         waiting.onDeleted();
       }
-      if (set.size === 0 && this.#waiting.get(name) === set) this.#waiting.delete(name);
     }
+  }
+
+  #remove(waiting: Waiting, set: Set<Waiting>): void {
+    const name = keyText(waiting.key);
+    set.delete(waiting);
+    if (set.size === 0 && this.#waiting.get(name) === set) this.#waiting.delete(name);
   }
 }

@@ -7,7 +7,7 @@
  * no scan.
  */
 import { Buffer } from 'node:buffer';
-import { type EventBatch, type KeyRecord, StoreReplacedError } from '@quorate/mvcc';
+import { type EventBatch, KeyMap, type KeyRecord, StoreReplacedError } from '@quorate/mvcc';
 import { keyText } from '../../apply/range.ts';
 import type { Member } from '../../member/member.ts';
 import { queueRangeEnd, SLASH } from './operations.ts';
@@ -28,7 +28,7 @@ const LINKS_PER_TURN = 2_000;
 export class QueueIndex {
   readonly #member: Member;
   readonly #prefix: Uint8Array;
-  readonly #links = new Map<string, Link>();
+  readonly #links = new KeyMap<Link>();
   readonly #observers = new Set<() => void>();
   #oldest: Link | null = null;
   #newest: Link | null = null;
@@ -174,7 +174,7 @@ export class QueueIndex {
 /** The indexes in use, by prefix, with reference counts. */
 export class QueueIndexes {
   readonly #member: Member;
-  readonly #byPrefix = new Map<string, QueueIndex>();
+  readonly #byPrefix = new KeyMap<QueueIndex>();
   /** The number of prefixes of each length, so that a key is looked up only at those lengths. */
   readonly #lengths = new Map<number, number>();
 

@@ -2,6 +2,7 @@
  * Calls with the same name and lease share one key (sem-201), and one that gives up deletes it (sem-203).
  * The store does not show who uses a key, so the calls through this member tell each other here.
  */
+import { KeyMap } from '@quorate/mvcc';
 import { keyText } from '../../apply/range.ts';
 
 export class SharedKey {
@@ -33,7 +34,7 @@ export class SharedKey {
 
 /** The keys of the open calls, with reference counts. */
 export class SharedKeys {
-  readonly #byKey = new Map<string, SharedKey>();
+  readonly #byKey = new KeyMap<SharedKey>();
 
   /** Each call must be paired with `release`. */
   use(key: Uint8Array): SharedKey {

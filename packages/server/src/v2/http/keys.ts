@@ -114,17 +114,20 @@ export class KeysEndpoint {
 
   async #get(call: Call): Promise<void> {
     if (call.request.quorum) await confirmRead(this.#member);
-    await this.#reads.run(() => restartIfOvertaken(() => this.#read(call)));
+    await this.#reads.run(() => restartIfOvertaken((attempt) => this.#read(call, attempt)));
   }
 
-  async #read({ exchange, request: { path, recursive }, identity, need }: Call): Promise<void> {
+  async #read(
+    { exchange, request: { path, recursive }, identity, need }: Call,
+    attempt: number,
+  ): Promise<void> {
     if (exchange.cancelled) return;
     // Nothing is awaited until the read has begun: permissions, index and nodes are those of one moment.
     this.#guard.check(identity, need);
     const store = storeOf(this.#member);
     const { index } = readBounds(store);
     const node = findNode(store, path);
-    this.#stats.count('get', !('error' in node));
+    if (attempt === 1) this.#stats.count('get', !('error' in node));
     if ('error' in node) throw new KeyError(node.error, node.cause, index);
     const records = node.dir ? await readDirectory(store, path, recursive) : [];
     const bytes = node.value?.length ?? sizeOf(records);

@@ -41,10 +41,10 @@ export async function readDirectory(
 }
 
 /** Repeats a whole read, with its index, when the state at which it began is gone. */
-export async function restartIfOvertaken<T>(read: () => Promise<T>): Promise<T> {
+export async function restartIfOvertaken<T>(read: (attempt: number) => Promise<T>): Promise<T> {
   for (let attempt = 1; ; attempt++) {
     try {
-      return await read();
+      return await read(attempt);
     } catch (error) {
       const isOvertaken = error instanceof CompactedError || error instanceof StoreReplacedError;
       if (!isOvertaken || attempt === MAX_ATTEMPTS) throw error;
