@@ -25,6 +25,7 @@ import { chunkSource } from './snapshot/source.ts';
 import type { SnapshotSink, SnapshotSource } from './snapshot/types.ts';
 import {
   type Callback,
+  type Cancellable,
   CompactedError,
   type Done,
   type EventBatch,
@@ -34,6 +35,7 @@ import {
   type RangeOptions,
   type RangePage,
   type RangeResult,
+  ReadCancelledError,
   type RowVisitor,
   type Store,
   StoreBusyError,
@@ -179,9 +181,9 @@ export class MvccStore implements Store {
     this.#view.heads.active.prefetchKeys(keys);
   }
 
-  range(options: RangeOptions, done: Callback<RangeResult>): void {
+  range(options: RangeOptions, done: Callback<RangeResult>, caller?: Cancellable): void {
     if (options.end === null) this.#oneKey(options, done);
-    else this.#scan(options.revision, () => beginRange(this.#view, options, this.#view.pages), done);
+    else this.#scan(options.revision, () => beginRange(this.#view, options, this.#view.pages), done, caller);
   }
 
   #oneKey(options: RangeOptions, done: Callback<RangeResult>): void {
@@ -196,8 +198,8 @@ export class MvccStore implements Store {
     done(null, result);
   }
 
-  rangePage(options: PageOptions, done: Callback<RangePage>): void {
-    this.#scan(options.revision, () => new PageRead(this.#view, options), done);
+  rangePage(options: PageOptions, done: Callback<RangePage>, caller?: Cancellable): void {
+    this.#scan(options.revision, () => new PageRead(this.#view, options), done, caller);
   }
 
   children(parent: Uint8Array, done: Callback<readonly KeyRecord[]>): void {
@@ -205,10 +207,17 @@ export class MvccStore implements Store {
   }
 
   /** A read that names no revision starts again if a compaction passes the one it began at. */
-  #scan<T>(revision: number, begin: () => SlicedWork<T>, done: Callback<T>, attempt = 1): void {
-    this.#sliced(begin, (error, result) => {
+  #scan<T>(
+    revision: number,
+    begin: () => SlicedWork<T>,
+    done: Callback<T>,
+    caller?: Cancellable,
+    attempt = 1,
+  ): void {
+    this.#slicer.run(begin, this.#validityCheck(caller), (error, result) => {
       const mayRestart = revision <= 0 && attempt < MAX_READ_ATTEMPTS;
-      if (mayRestart && error instanceof CompactedError) this.#scan(revision, begin, done, attempt + 1);
+      if (mayRestart && error instanceof CompactedError)
+        this.#scan(revision, begin, done, caller, attempt + 1);
       else done(error, result);
     });
   }
@@ -226,11 +235,12 @@ export class MvccStore implements Store {
     this.#slicer.run(begin, this.#validityCheck(), done);
   }
 
-  /** Returns a function that throws once the store is closed or its current state is replaced. */
-  #validityCheck(): () => void {
+  /** Returns a function that throws once the store is closed or replaced, or the caller has gone. */
+  #validityCheck(caller?: Cancellable): () => void {
     const view = this.#view;
     return () => {
       this.#checkOpen();
+      if (caller?.cancelled) throw new ReadCancelledError('nobody waits for the read');
       if (this.#view !== view)
         throw new StoreReplacedError('the state was replaced by that of another member');
     };

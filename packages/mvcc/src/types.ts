@@ -105,6 +105,11 @@ export interface RangeResult {
   readonly scannedBytes?: number;
 }
 
+/** Whoever waits for a read. */
+export interface Cancellable {
+  readonly cancelled: boolean;
+}
+
 /** A range to read, in key order. */
 export interface PageOptions extends KeyRange {
   /** 0 or less: now. */
@@ -154,6 +159,12 @@ export class StoreBusyError extends Error {
 export class StoreReplacedError extends Error {
   override readonly name = 'StoreReplacedError';
   readonly code = 'STORE_REPLACED';
+}
+
+/** The caller of a long read has gone. */
+export class ReadCancelledError extends Error {
+  override readonly name = 'ReadCancelledError';
+  readonly code = 'READ_CANCELLED';
 }
 /** The store was closed before the operation finished. */
 export class StoreClosedError extends Error {
@@ -217,10 +228,11 @@ export interface Store {
    * Reads a range at a fixed revision. Small ranges complete synchronously; large ones yield every 2 ms.
    * Fails with `FutureRevisionError` or `CompactedError`, the latter also if compaction overtakes the read.
    * A read of the current revision is first started again, twice at most.
+   * @param caller once it is cancelled, a read that has yielded fails with `ReadCancelledError`
    */
-  range(options: RangeOptions, done: Callback<RangeResult>): void;
+  range(options: RangeOptions, done: Callback<RangeResult>, caller?: Cancellable): void;
   /** Like `range`, but returns response bytes. Much cheaper if the records need no inspection. */
-  rangePage(options: PageOptions, done: Callback<RangePage>): void;
+  rangePage(options: PageOptions, done: Callback<RangePage>, caller?: Cancellable): void;
   /**
    * The current keys one level below `parent`, whose last byte is the delimiter: for `a/`, the key `a/b/`,
    * but not `a/b` or `a/b/c/`. Deeper keys cost next to nothing. Yields like `range`, and fails with

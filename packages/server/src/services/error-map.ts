@@ -6,6 +6,7 @@ import { Status } from '@quorate/grpc-server';
 import {
   CompactedError,
   FutureRevisionError,
+  ReadCancelledError,
   StoreBusyError,
   StoreClosedError,
   StoreReplacedError,
@@ -39,6 +40,7 @@ function codeOf(error: Error): ErrorCode | null {
   if (error instanceof DomainError) return error.code;
   if (error instanceof CompactedError) return 'COMPACTED';
   if (error instanceof FutureRevisionError) return 'FUTURE_REVISION';
+  if (error instanceof ReadCancelledError) return 'REQUEST_CANCELED';
   if (error instanceof StoreBusyError) return 'TOO_MANY_REQUESTS';
   if (error instanceof StoreClosedError) return 'SERVER_STOPPED';
   // A snapshot replaced the store during the read. Clients retry on this code.

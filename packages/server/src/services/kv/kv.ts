@@ -3,7 +3,8 @@
  *
  * A request is decoded (`requests.ts`) and validated (`validate.ts`). A write is proposed and answered from
  * its outcome (`responses.ts`). A read, including a read-only txn (sem-069), waits for `confirmRead` unless
- * it is serializable (sem-034). Large ranges are sorted and encoded in time slices.
+ * it is serializable (sem-034), and then for its turn (`scan-queue.ts`).
+ * Large ranges are sorted and encoded in time slices.
  */
 
 import type { UnaryCall } from '@quorate/grpc-server';
@@ -43,6 +44,7 @@ import {
   rangeParts,
   releaseLarge,
 } from './responses.ts';
+import { ScanQueue } from './scan-queue.ts';
 import { checkDeleteRange, checkPut, checkRange, checkTxn } from './validate.ts';
 
 /** How long a large response is worked on before other requests get a turn. */
@@ -54,6 +56,7 @@ interface Reader {
   readonly member: Member;
   readonly header: ResponseHeader;
   readonly slicer: Slicer;
+  readonly scans: ScanQueue;
 }
 
 export function kvHandlers(member: Member, header: ResponseHeader): Route[] {
@@ -63,7 +66,8 @@ export function kvHandlers(member: Member, header: ResponseHeader): Route[] {
     afterPoll: (callback) => env.afterPoll(callback),
     sliceMs: SLICE_MS,
   });
-  const reader: Reader = { member, header, slicer };
+  const scans = new ScanQueue(env);
+  const reader: Reader = { member, header, slicer, scans };
 
   function propose<Kind extends Outcome['kind']>(
     operation: Operation,
@@ -84,11 +88,11 @@ export function kvHandlers(member: Member, header: ResponseHeader): Route[] {
   function range(operation: RangeOperation, call: UnaryCall): void {
     const refusal = checkRange(operation);
     if (refusal !== null) refuse(call, refusal);
-    else if (operation.serializable) readRange(reader, operation, call);
+    else if (operation.serializable) startRange(reader, operation, call);
     else {
       member.confirmRead(call.deadlineMs, (error) => {
         if (error !== null) fail(call, error);
-        else readRange(reader, operation, call);
+        else startRange(reader, operation, call);
       });
     }
   }
@@ -106,7 +110,7 @@ export function kvHandlers(member: Member, header: ResponseHeader): Route[] {
 
   function readOnlyTxn(operation: TxnOperation, call: UnaryCall): void {
     const read = (): void =>
-      readTxn(member.store, operation, (error, outcome) => {
+      readTxn({ member, scans, call }, operation, (error, outcome) => {
         if (error !== null) fail(call, error);
         else answer(call, () => encodeTxnResponse(header, outcome!));
         // The response is a copy.
@@ -141,7 +145,7 @@ export function kvHandlers(member: Member, header: ResponseHeader): Route[] {
 
   return [
     [KV.Range.path, unaryMethod(member, (bytes) => decodeRangeRequest(copy(bytes)), range)],
-    [KV.RangeStream.path, rangeStreamMethod(member, header)],
+    [KV.RangeStream.path, rangeStreamMethod(member, header, scans)],
     [
       KV.Put.path,
       unaryMethod(member, decodePutRequest, (operation, call, encodedBytes) => {
@@ -201,27 +205,45 @@ function answer(call: UnaryCall, encode: () => Uint8Array | Uint8Array[], onSent
   else call.replyParts(response, onSent);
 }
 
+/** A get of one key is too cheap to be worth queueing, and so overtakes lists. */
+function startRange(reader: Reader, operation: RangeOperation, call: UnaryCall): void {
+  if (operation.rangeEnd.length === 0) readRange(reader, operation, call);
+  else reader.scans.run(() => readRange(reader, operation, call));
+}
+
 /**
  * Answers from the local store. If a snapshot replaces the store meanwhile, reads the newer state instead.
  */
 function readRange(reader: Reader, operation: RangeOperation, call: UnaryCall): void {
   const { member, header, slicer } = reader;
   if (endIfAbandoned(call)) return;
-  if (isPage(operation)) {
-    member.store.rangePage(rangePageOptions(operation), (error, page) => {
-      if (error instanceof StoreReplacedError) readRange(reader, operation, call);
-      else if (error !== null) fail(call, error);
-      else answer(call, () => rangeParts(header, page!, page!.count > page!.records), page!.release);
-    });
+  if (member.ended) {
+    refuse(call, 'SERVER_STOPPED');
     return;
   }
-  member.store.range(rangeOptions(operation), (error, result) => {
-    if (error instanceof StoreReplacedError) readRange(reader, operation, call);
-    else if (error !== null) fail(call, error);
-    else if (!fitsOneBatch(result!.records))
-      answerInSlices(slicer, call, largeRange(header, operation, result!), releaseLarge(result!.records));
-    else call.reply(encodeRangeResponse(header, shapeRange(operation, result!)));
-  });
+  if (isPage(operation)) {
+    member.store.rangePage(
+      rangePageOptions(operation),
+      (error, page) => {
+        if (error instanceof StoreReplacedError) readRange(reader, operation, call);
+        else if (error !== null) fail(call, error);
+        else answer(call, () => rangeParts(header, page!, page!.count > page!.records), page!.release);
+      },
+      call,
+    );
+    return;
+  }
+  member.store.range(
+    rangeOptions(operation),
+    (error, result) => {
+      if (error instanceof StoreReplacedError) readRange(reader, operation, call);
+      else if (error !== null) fail(call, error);
+      else if (!fitsOneBatch(result!.records))
+        answerInSlices(slicer, call, largeRange(header, operation, result!), releaseLarge(result!.records));
+      else call.reply(encodeRangeResponse(header, shapeRange(operation, result!)));
+    },
+    call,
+  );
 }
 
 function* largeRange(header: ResponseHeader, operation: RangeOperation, result: RangeResult) {

@@ -17,11 +17,12 @@ import { failStream, IGNORE, singleRequest, writeParts } from '../streams.ts';
 import { readOutcome } from './read-outcome.ts';
 import { decodeRangeRequest } from './requests.ts';
 import { rangeStreamParts } from './responses.ts';
+import type { ScanQueue } from './scan-queue.ts';
 import { checkRangeStream } from './validate.ts';
 
 const FIRST_CHUNK_KEYS = 10;
 
-export function rangeStreamMethod(member: Member, header: ResponseHeader): StreamHandler {
+export function rangeStreamMethod(member: Member, header: ResponseHeader, scans: ScanQueue): StreamHandler {
   return {
     kind: 'stream',
     open(call) {
@@ -30,12 +31,21 @@ export function rangeStreamMethod(member: Member, header: ResponseHeader): Strea
         failStream(call, refusal);
         return IGNORE;
       }
-      return singleRequest(call, decodeRangeRequest, (range) => streamRange(member, header, range, call));
+      return singleRequest(call, decodeRangeRequest, (range) =>
+        streamRange(member, header, scans, range, call),
+      );
     },
   };
 }
 
-function streamRange(member: Member, header: ResponseHeader, range: RangeOperation, call: StreamCall): void {
+function streamRange(
+  member: Member,
+  header: ResponseHeader,
+  scans: ScanQueue,
+  range: RangeOperation,
+  call: StreamCall,
+): void {
+  const context = { member, scans, call };
   let chunkKeys = FIRST_CHUNK_KEYS;
   let keysLeft = range.limit > 0 ? range.limit : Number.MAX_SAFE_INTEGER;
   /** The first read fixes the revision and the count for the whole stream. */
@@ -49,7 +59,7 @@ function streamRange(member: Member, header: ResponseHeader, range: RangeOperati
     }
     const limit = Math.min(chunkKeys, keysLeft);
     const revision = range.revision > 0 ? range.revision : (first?.revision ?? 0);
-    readOutcome(member.store, { ...range, key, revision, limit }, null, (error, chunk) => {
+    readOutcome(context, { ...range, key, revision, limit }, null, (error, chunk) => {
       if (call.cancelled) return;
       if (error !== null) failStream(call, error);
       else sendChunk(chunk!);

@@ -1,15 +1,16 @@
 /**
  * Read-only txns, answered without a log entry (sem-069). Everything is read at the revision that is current
- * when the txn starts. If a compaction passes that revision meanwhile, the txn restarts.
+ * when the txn starts. If a compaction passes that revision meanwhile, or a snapshot replaces the store, the
+ * txn restarts.
  */
-import { CompactedError, type Store } from '@quorate/mvcc';
+import { CompactedError, StoreReplacedError } from '@quorate/mvcc';
 import { evaluateCompare } from '../../apply/compare.ts';
 import type { RangeOperation, TxnOperation, TxnStep } from '../../apply/operations.ts';
 import { RangeBudget } from '../../apply/range-budget.ts';
 import type { RangeOutcome, TxnOutcome } from '../../apply/results.ts';
 import { checkRevision } from '../../apply/txn.ts';
 import { ResponseTooLargeError } from '../header.ts';
-import { readOutcome } from './read-outcome.ts';
+import { type ReadContext, readOutcome, whenAdmitted } from './read-outcome.ts';
 
 /** Whether both branches hold only ranges. Any nested txn, even an empty one, counts as a write. */
 export function isReadOnly(operation: TxnOperation): boolean {
@@ -29,16 +30,18 @@ function isSerializableRange(step: TxnStep): boolean {
   return step.kind === 'range' && step.serializable;
 }
 
-/** Limits restarts caused by compactions. */
+/** Limits restarts caused by compactions and snapshots. */
 const MAX_ATTEMPTS = 3;
 
+type TxnDone = (error: Error | null, outcome: TxnOutcome | null) => void;
+
 /** @param operation one for which `isReadOnly` holds */
-export function readTxn(
-  store: Store,
-  operation: TxnOperation,
-  done: (error: Error | null, outcome: TxnOutcome | null) => void,
-  attempt = 1,
-): void {
+export function readTxn(context: ReadContext, operation: TxnOperation, done: TxnDone, attempt = 1): void {
+  whenAdmitted(context, done, () => attemptTxn(context, operation, done, attempt));
+}
+
+function attemptTxn(context: ReadContext, operation: TxnOperation, done: TxnDone, attempt: number): void {
+  const { store } = context.member;
   const revision = store.revision;
   let succeeded: boolean;
   let steps: readonly RangeOperation[];
@@ -53,6 +56,9 @@ export function readTxn(
   }
   const responses: RangeOutcome[] = [];
   const budget = new RangeBudget();
+  const isOvertaken = (error: Error): boolean =>
+    error instanceof StoreReplacedError ||
+    (error instanceof CompactedError && store.compactRevision > revision);
   const next = (): void => {
     const step = steps[responses.length];
     if (step === undefined) {
@@ -64,16 +70,12 @@ export function readTxn(
       done(new ResponseTooLargeError(bytes, maxBytes), null);
       return;
     }
-    readOutcome(store, step.revision > 0 ? step : { ...step, revision }, budget, (error, outcome) => {
+    readOutcome(context, step.revision > 0 ? step : { ...step, revision }, budget, (error, outcome) => {
       if (error === null) {
         responses.push({ ...outcome!, revision });
         next();
-      } else if (
-        error instanceof CompactedError &&
-        store.compactRevision > revision &&
-        attempt < MAX_ATTEMPTS
-      ) {
-        readTxn(store, operation, done, attempt + 1);
+      } else if (isOvertaken(error) && attempt < MAX_ATTEMPTS) {
+        readTxn(context, operation, done, attempt + 1);
       } else done(error, null);
     });
   };

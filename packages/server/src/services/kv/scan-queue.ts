@@ -1,0 +1,49 @@
+/**
+ * Spreads the starts of reads of many keys over turns of the event loop.
+ *
+ * A long read yields by itself. But a thousand short ones that are confirmed together, as when clients list
+ * again after an election, would hold the heartbeats back and cause the next election.
+ */
+import type { TurnClock } from '@quorate/mvcc';
+
+/** After this much time in reads, the sockets and timers get a turn. */
+const BUDGET_MS = 8;
+
+export class ScanQueue {
+  readonly #clock: TurnClock;
+  readonly #waiting: (() => void)[] = [];
+  /** Since the last yield. It adds up over short turns, which spares each of them a callback. */
+  #spentMs = 0;
+  /** When the running read began; null between reads. */
+  #startedMs: number | null = null;
+
+  constructor(clock: TurnClock) {
+    this.#clock = clock;
+  }
+
+  /** Runs `read` now, or in order of arrival once there is time. A read may call this for its next part. */
+  run(read: () => void): void {
+    const startedMs = this.#startedMs;
+    const runningMs = startedMs === null ? 0 : this.#clock.monotonicMs() - startedMs;
+    if (this.#spentMs + runningMs >= BUDGET_MS) this.#waiting.push(read);
+    else if (startedMs === null) this.#measure(read);
+    else read();
+  }
+
+  #measure(read: () => void): void {
+    const startedMs = this.#clock.monotonicMs();
+    this.#startedMs = startedMs;
+    try {
+      read();
+    } finally {
+      this.#startedMs = null;
+      this.#spentMs += this.#clock.monotonicMs() - startedMs;
+      if (this.#spentMs >= BUDGET_MS) this.#clock.afterPoll(() => this.#resume());
+    }
+  }
+
+  #resume(): void {
+    this.#spentMs = 0;
+    while (this.#waiting.length > 0 && this.#spentMs < BUDGET_MS) this.#measure(this.#waiting.shift()!);
+  }
+}
