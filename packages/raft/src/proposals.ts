@@ -34,12 +34,18 @@ function dropReason(raft: Raft, proposal: Proposal): ProposeDropReason | null {
     const reason = confChangeDropReason(raft, proposal.data);
     if (reason !== null) return reason;
   }
-  // Always allow one proposal, or one larger than the limit could never be made.
+  return hasRoomFor(raft, proposal.data.byteLength) ? null : 'too-many-uncommitted';
+}
+
+/** Always allows one proposal, or one larger than the limit could never be made. */
+function hasRoomFor(raft: Raft, bytes: number): boolean {
   const waiting = raft.log.uncommittedBytes;
-  if (waiting > 0 && waiting + proposal.data.byteLength > raft.config.maxUncommittedBytes) {
-    return 'too-many-uncommitted';
-  }
-  return null;
+  return waiting === 0 || waiting + bytes <= raft.config.maxUncommittedBytes;
+}
+
+/** Whether a leader would drop proposals of this size for a reason that passes. */
+export function isTooBusyFor(raft: Raft, bytes: number): boolean {
+  return raft.leading && (raft.transferee !== NONE || !hasRoomFor(raft, bytes));
 }
 
 function forward(raft: Raft, proposal: Proposal): ProposeResult {

@@ -18,7 +18,7 @@ import { campaign } from './election.ts';
 import { requestTransfer } from './leader-transfer.ts';
 import { applyConfChange, maybeLeaveJoint } from './membership.ts';
 import type { Message } from './message.ts';
-import { propose } from './proposals.ts';
+import { isTooBusyFor, propose } from './proposals.ts';
 import { Raft } from './raft.ts';
 import { readIndexFor, requestRead } from './read-index.ts';
 import type { Ready } from './ready.ts';
@@ -34,7 +34,7 @@ import type { Status } from './status.ts';
 import { statusOf } from './status.ts';
 import { step } from './step.ts';
 import type { ConfState, Entry, NodeId } from './types.ts';
-import { EntryType, NONE } from './types.ts';
+import { EntryType } from './types.ts';
 
 /** A Raft server without disk, network, clock or state machine (thesis §3.3, figure 3.1). */
 export class RawNode {
@@ -57,9 +57,12 @@ export class RawNode {
     return this.#raft.term;
   }
 
-  /** Whether this leader is handing over, and so drops proposals (thesis §3.10). */
-  get isTransferring(): boolean {
-    return this.#raft.transferee !== NONE;
+  /**
+   * Whether this leader would drop `bytes` of proposals now, during a transfer (thesis §3.10) or for
+   * `maxUncommittedBytes`. A host may hold forwarded ones back until then, since their sender is not told.
+   */
+  isTooBusyFor(bytes: number): boolean {
+    return isTooBusyFor(this.#raft, bytes);
   }
 
   /** Advances time by one tick, driving elections, heartbeats, quorum checks and leases (thesis §3.4). */

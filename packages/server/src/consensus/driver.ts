@@ -72,6 +72,8 @@ export interface DriverOptions {
   appliedTerm(): number;
   /** Validates proposals forwarded by a follower. @throws ProtocolError to keep them out of the log */
   checkForwarded?(entries: readonly Entry[]): void;
+  /** Receives each entry that this member appends as the leader, before any other member has it. */
+  onLeaderAppend?(entries: readonly Entry[]): void;
   /** Receives each committed entry once, in order. Report progress through `Driver.applied`. */
   onCommitted(entries: readonly Entry[]): void;
   /** Raft accepted a snapshot. The driver handles no further `Ready` until `restartLog` has completed. */
@@ -229,7 +231,7 @@ export class Driver {
     this.#options.node.applied(index);
     this.#options.reads.applied(index);
     // A running turn checks for more work by itself, but it is past submitting proposals.
-    const awaitsApply = this.#batcher.isInDoubt(this.#options.node) || this.#changes.hasWaiting;
+    const awaitsApply = this.#batcher.awaitsApply(this.#options.node) || this.#changes.hasWaiting;
     if (!this.#turning || awaitsApply) this.scheduleTurn();
   }
 
@@ -322,11 +324,12 @@ export class Driver {
 
   #submitProposals(): void {
     if (this.#batcher.isCollecting || this.#holdsProposals) return;
-    // Raft would drop forwarded proposals, and their members only notice a loss if the leader changes.
-    if (!this.#options.node.isTransferring) {
-      for (const message of this.#batcher.takeForwarded()) this.#stepNode(message);
-    }
-    this.#batcher.submitTo(this.#options.node, this.#options.appliedTerm());
+    this.#submitForwarded();
+    this.#batcher.submitTo(this.#options.node, this.#options.appliedTerm(), this.role === 'leader');
+  }
+
+  #submitForwarded(): void {
+    this.#batcher.forwarded.drain(this.#options.node, (message) => this.#stepNode(message));
   }
 
   #handleReady(ready: Ready): void {
@@ -336,6 +339,7 @@ export class Driver {
       this.#committedIndex = Math.max(this.#committedIndex, ready.hardState.commit);
     }
     if (ready.softState !== null) this.#setSoftState(ready.softState);
+    if (this.role === 'leader') this.#options.onLeaderAppend?.(ready.entries);
     this.#send(ready.messages, 'raftBeforeLeaderSend');
     this.#persist(ready);
     if (ready.committedEntries.length > 0) {
@@ -462,10 +466,11 @@ export class Driver {
   }
 
   #queueForwarded(message: Message): void {
-    this.#batcher.addForwarded(message);
+    this.#batcher.forwarded.add(message);
     if (this.#batcher.isForwardedFull) {
-      // Bounds memory while the disk is slow: raft drops what exceeds its limit on uncommitted entries.
-      for (const queued of this.#batcher.takeForwarded()) this.step(queued);
+      // A full batch gains nothing from waiting for the append.
+      this.#submitForwarded();
+      this.scheduleTurn();
     } else if (!this.#holdsProposals) this.#batcher.collect();
   }
 
@@ -490,8 +495,10 @@ export class Driver {
   #report({ to, what }: PeerReport): void {
     if (this.#ended) return;
     const { node, snapshots } = this.#options;
-    if (what === 'unreachable') node.reportUnreachable(to);
-    else {
+    if (what === 'unreachable') {
+      node.reportUnreachable(to);
+      if (to === this.leader) this.#batcher.assumeLoss();
+    } else {
       const outcome = what === 'snapshot-ok' ? 'delivered' : 'failed';
       snapshots.reported(to, outcome);
       node.reportSnapshot(to, outcome);

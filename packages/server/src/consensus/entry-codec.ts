@@ -111,6 +111,20 @@ export function decodeEntry(data: Uint8Array): DecodedEntry {
   return { origin, sequence, operation, caller };
 }
 
+/** The lease that a valid entry revokes or expires, or null. It reads only the first bytes. */
+export function leaseEndedBy(data: Uint8Array): bigint | null {
+  const input = new Reader(data);
+  const version = input.byte();
+  input.uint32();
+  input.uint32();
+  if (version === VERSION_WITH_CALLER) {
+    input.bytes();
+    input.number();
+  }
+  const kind = input.byte();
+  return kind === KIND['lease-revoke'] || kind === KIND['lease-expire'] ? input.int64() : null;
+}
+
 function writeOperation(out: Writer, operation: Operation): void {
   out.byte(KIND[operation.kind]);
   switch (operation.kind) {

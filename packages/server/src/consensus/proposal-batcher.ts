@@ -9,8 +9,9 @@
  * are still unanswered are lost for certain, and can go to the new leader. Newer ones wait, to keep the
  * order.
  */
-import type { Message, RawNode } from '@quorate/raft';
+import type { RawNode } from '@quorate/raft';
 import type { Env } from '../env.ts';
+import { FORWARD_WINDOW_BYTES, ForwardedQueue } from './forwarded-queue.ts';
 import type { Proposals } from './proposals.ts';
 
 /** Bounds the delay of the first proposal under a steady stream of requests. */
@@ -19,19 +20,19 @@ const MAX_POLLS = 5;
 const MAX_BATCH_BYTES = 4 * 1024 * 1024;
 
 export class ProposalBatcher {
+  readonly forwarded = new ForwardedQueue();
   readonly #env: Env;
   readonly #proposals: Proposals;
   readonly #onCollected: () => void;
   /** Sequence numbers of the local proposals that raft has not accepted yet, oldest first. */
   #local: number[] = [];
-  #forwarded: Message[] = [];
-  #forwardedCount = 0;
-  #forwardedBytes = 0;
   #isCollecting = false;
   /** The term in which the unanswered proposals were submitted. */
   #term = 0;
   /** Whether `#local` has had to wait for a leader that takes it. */
   #isDelayed = false;
+  /** The part of `trackedBytes` that does not count against a follower's window. */
+  #lostBytes = 0;
 
   constructor(env: Env, proposals: Proposals, onCollected: () => void) {
     this.#env = env;
@@ -44,22 +45,23 @@ export class ProposalBatcher {
   }
 
   get isForwardedFull(): boolean {
-    return this.#forwardedBytes > MAX_BATCH_BYTES;
+    return this.forwarded.bytes > MAX_BATCH_BYTES;
   }
 
-  /** Whether it waits to learn what became of the proposals of an earlier term. */
-  isInDoubt(node: RawNode): boolean {
-    return node.term > this.#term;
+  /**
+   * Whether applied entries may let it go on: by telling the fate of earlier proposals, or by making room.
+   */
+  awaitsApply(node: RawNode): boolean {
+    return node.term > this.#term || this.#isDelayed || this.forwarded.isBlocked;
   }
 
   add(sequence: number): void {
     this.#local.push(sequence);
   }
 
-  addForwarded(message: Message): void {
-    this.#forwarded.push(message);
-    this.#forwardedCount += message.entries.length;
-    for (const { data } of message.entries) this.#forwardedBytes += data.length;
+  /** Messages to the leader were dropped. Their proposals must not fill the window until they time out. */
+  assumeLoss(): void {
+    this.#lostBytes = this.#proposals.trackedBytes;
   }
 
   /** Polls until no more proposals arrive, then calls `onCollected`. Does nothing if already polling. */
@@ -69,34 +71,29 @@ export class ProposalBatcher {
     this.#poll(1, 0);
   }
 
-  /** Removes and returns the forwarded proposals, oldest first. */
-  takeForwarded(): readonly Message[] {
-    const messages = this.#forwarded;
-    if (messages.length > 0) this.#forwarded = [];
-    this.#forwardedCount = 0;
-    this.#forwardedBytes = 0;
-    return messages;
-  }
-
   /** Gives raft one batch of local proposals. The rest stay queued for the next append. */
-  submitTo(node: RawNode, appliedTerm: number): void {
-    if (this.isInDoubt(node)) {
-      if (appliedTerm <= this.#term && this.#proposals.hasTracked) return;
+  submitTo(node: RawNode, appliedTerm: number, isLeader: boolean): void {
+    if (node.term > this.#term) {
+      if (appliedTerm <= this.#term && this.#proposals.trackedBytes > 0) return;
       this.#local = [...this.#proposals.takeLost(this.#env.monotonicMs()), ...this.#local];
       this.#term = node.term;
       this.#isDelayed = this.#local.length > 0;
     }
+    const { trackedBytes } = this.#proposals;
+    this.#lostBytes = Math.min(this.#lostBytes, trackedBytes);
     const queue = this.#local;
     if (queue.length === 0) return;
     const nowMs = this.#env.monotonicMs();
+    const maxBytes = isLeader ? MAX_BATCH_BYTES : FORWARD_WINDOW_BYTES - (trackedBytes - this.#lostBytes);
     let taken = 0;
-    for (let bytes = 0; taken < queue.length && bytes < MAX_BATCH_BYTES; taken++) {
+    for (let bytes = 0; taken < queue.length && bytes < maxBytes; taken++) {
       const data = this.#proposals.dataOf(queue[taken]!);
       if (data === null) continue; // Timed out while queued.
       // Its caller may have gone on through another member meanwhile, and a late write could undo that.
       if (this.#isDelayed && this.#proposals.expireIfCancelled(queue[taken]!)) continue;
       // There is no leader, or too much is uncommitted. Later proposals wait too, to keep the order.
-      if (!node.propose(data).accepted) {
+      // Forwarded ones that wait for room go first, or small local ones could take it for ever.
+      if (this.forwarded.isBlocked || !node.propose(data).accepted) {
         this.#isDelayed = true;
         break;
       }
@@ -104,13 +101,13 @@ export class ProposalBatcher {
       bytes += data.length;
     }
     if (taken > 0) this.#local = taken === queue.length ? [] : queue.slice(taken);
-    this.#isDelayed &&= this.#local.length > 0;
+    this.#isDelayed = this.#local.length > 0 && (this.#isDelayed || !isLeader);
   }
 
   #poll(round: number, countBefore: number): void {
     this.#env.afterPoll(() => {
-      const count = this.#local.length + this.#forwardedCount;
-      const hasConcurrentWriters = this.#proposals.size + this.#forwardedCount > 1;
+      const count = this.#local.length + this.forwarded.count;
+      const hasConcurrentWriters = this.#proposals.size + this.forwarded.count > 1;
       if (round < MAX_POLLS && count > countBefore && hasConcurrentWriters) {
         this.#poll(round + 1, count);
         return;

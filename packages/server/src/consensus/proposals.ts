@@ -30,7 +30,7 @@ export class Proposals {
   readonly #pending = new SequenceMap<Proposal>();
   #next = 1;
   #bytes = 0;
-  #trackedCount = 0;
+  #trackedBytes = 0;
   #failedTotal = 0;
 
   constructor(origin: number) {
@@ -106,8 +106,9 @@ export class Proposals {
     this.#track(proposal, isTracked);
   }
 
-  get hasTracked(): boolean {
-    return this.#trackedCount > 0;
+  /** Of the proposals that were submitted once and are unanswered. No entry is empty. */
+  get trackedBytes(): number {
+    return this.#trackedBytes;
   }
 
   /**
@@ -172,7 +173,7 @@ export class Proposals {
   }
 
   #track(proposal: Proposal, isTracked: boolean): void {
-    if (proposal.isTracked !== isTracked) this.#trackedCount += isTracked ? 1 : -1;
+    if (proposal.isTracked !== isTracked) this.#trackedBytes += (isTracked ? 1 : -1) * proposal.data.length;
     proposal.isTracked = isTracked;
   }
 

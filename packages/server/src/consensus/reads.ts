@@ -18,6 +18,13 @@ interface Read extends ReadTimeline {
   readonly done: Done;
 }
 
+/** The timeout of a read for which the leader was confirmed, but whose index was not applied in time. */
+export class ApplyLagError extends DomainError {
+  constructor() {
+    super('REQUEST_TIMED_OUT');
+  }
+}
+
 export const READ_RETRY_MS = 500;
 /** Bounds the messages to members that have stopped answering. */
 const MAX_IN_FLIGHT = 8;
@@ -137,7 +144,9 @@ export class Reads {
     for (const round of this.#inFlight) round.reads = round.reads.filter(keep);
     for (const round of this.#applying) round.reads = round.reads.filter(keep);
     this.#failedTotal += late.length;
-    for (const read of late) read.done(new DomainError('REQUEST_TIMED_OUT'));
+    for (const read of late) {
+      read.done(read.confirmedMs === null ? new DomainError('REQUEST_TIMED_OUT') : new ApplyLagError());
+    }
   }
 
   failAll(error: Error): void {

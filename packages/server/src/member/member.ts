@@ -42,6 +42,7 @@ import { ElectionTickAdvance } from '../consensus/election-tick-advance.ts';
 import { checkForwarded, encodeChecked } from '../consensus/entry-check.ts';
 import { EntryError } from '../consensus/entry-codec.ts';
 import { LogRetention } from '../consensus/log-retention.ts';
+import { PendingRevocations } from '../consensus/pending-revocations.ts';
 import { type ProposalDone, Proposals } from '../consensus/proposals.ts';
 import { Reads } from '../consensus/reads.ts';
 import { StallGuard } from '../consensus/stall-guard.ts';
@@ -127,6 +128,7 @@ export class Member {
   readonly activity: ActivityMetrics;
   /** Of the latest proposal or read. `RequestMonitor` picks it up to explain a slow call. */
   newestTimeline: Timeline | null = null;
+  readonly revocations = new PendingRevocations();
 
   readonly #state: MemberResources['state'];
   readonly #wal: Wal;
@@ -248,6 +250,7 @@ export class Member {
         this.#installer.install(snapshot, restartLog);
       },
       onSoftState: (current, previous) => this.#onSoftState(current, previous),
+      onLeaderAppend: (entries) => this.revocations.appended(entries),
       onTick: (nowMs) => this.#onTick(nowMs),
       onFatal,
     });
@@ -601,6 +604,7 @@ export class Member {
     this.#evictEntries();
     this.#proposals.expire(nowMs, (startedMs) => timeoutError(this, startedMs, this.#leaderElectedMs));
     this.#reads.expire(nowMs);
+    this.revocations.forgetUpTo(this.appliedIndex);
     this.#lifecycle.checkDrained();
     this.#versionMonitor.tick(nowMs);
     this.#stateMonitor.tick();

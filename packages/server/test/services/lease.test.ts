@@ -1,6 +1,7 @@
 /**
  * The Lease service as its callers see it.
  */
+
 import { Status } from '@quorate/grpc-server';
 import {
   LeaseGrantRequest,
@@ -16,6 +17,7 @@ import {
 } from '@quorate/proto';
 import fc from 'fast-check';
 import { beforeEach, describe, expect, it } from 'vitest';
+import { PendingRevocations } from '../../src/consensus/pending-revocations.ts';
 import { DomainError } from '../../src/errors.ts';
 import { ResponseHeader } from '../../src/services/header.ts';
 import { decodeKeepAliveRequest, encodeLeaseResponse } from '../../src/services/lease/keep-alive.ts';
@@ -50,6 +52,7 @@ beforeEach(() => {
       term: 3,
       network: NO_PEERS,
       mayReadFor: () => false,
+      revocations: new PendingRevocations(),
       store: world.store as never,
       lessor: world.lessor,
       limits: TEST_LIMITS,

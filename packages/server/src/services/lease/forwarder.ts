@@ -20,7 +20,7 @@ import {
   TIME_TO_LIVE,
   withTerm,
 } from './leader-calls.ts';
-import { confirmPrimary } from './primary.ts';
+import { confirmPrimary, outlivesBacklog } from './primary.ts';
 
 export type ForwarderMember = CalledMember &
   Pick<Member, 'limits' | 'leader' | 'memberId' | 'ended' | 'term' | 'onLeaderChange'>;
@@ -88,7 +88,7 @@ export class LeaseForwarder {
       abandoned,
       attempt: () => {
         if (!this.#member.lessor.primary) this.#forwardTimeToLive(pending, id, done);
-        else this.#asPrimary(pending, () => done(null, this.#member.lessor.view(id)));
+        else this.#asPrimary(pending, id, () => done(null, this.#member.lessor.view(id)));
       },
       fail: (error) => done(error, null),
     };
@@ -140,18 +140,20 @@ export class LeaseForwarder {
   }
 
   #renewLocally(renewal: Renewal): void {
-    this.#asPrimary(renewal, () => {
+    this.#asPrimary(renewal, renewal.id, () => {
       this.#member.lessor.renew(renewal.id, (refusal, ttlSec) => {
-        if (hasLostLeadership(refusal)) this.#retry(renewal);
+        // Clearing a checkpoint takes an entry. Failing for it would end the stream of all other leases too.
+        const isOverloaded = refusal instanceof DomainError && refusal.code === 'TOO_MANY_REQUESTS';
+        if (isOverloaded || hasLostLeadership(refusal)) this.#retry(renewal);
         else renewal.done(refusal, ttlSec);
       });
     });
   }
 
   /** Runs `then` once leadership is confirmed; retries with the next leader if it was lost. */
-  #asPrimary(pending: PendingRequest, then: () => void): void {
-    confirmPrimary(this.#member, (error) => {
-      if (error === null) then();
+  #asPrimary(pending: PendingRequest, id: bigint, then: () => void): void {
+    confirmPrimary(this.#member, (error, onlyLags) => {
+      if (error === null || (onlyLags && outlivesBacklog(this.#member, id))) then();
       else if (hasLostLeadership(error)) this.#retry(pending);
       else pending.fail(error);
     });

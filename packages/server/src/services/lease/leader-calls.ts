@@ -10,9 +10,10 @@
  * The leader first confirms its leadership (`primary.ts`). With the suffix `-in-term`, the request starts
  * with the caller's term. Among three voters that is confirmation enough, and saves a round trip.
  */
+import { DomainError } from '../../errors.ts';
 import type { Lessor } from '../../lease/lessor.ts';
 import type { Member } from '../../member/member.ts';
-import { confirmPrimary, type PrimaryMember } from './primary.ts';
+import { confirmPrimary, outlivesBacklog, type PrimaryMember } from './primary.ts';
 
 export const RENEW = 'lease-renew';
 export const TIME_TO_LIVE = 'lease-time-to-live';
@@ -25,7 +26,9 @@ const TERM_BYTES = 8;
 export type CalledMember = PrimaryMember & Pick<Member, 'network' | 'mayReadFor'>;
 
 type AnswerDone = (error: Error | null, response: Uint8Array | null) => void;
-type Answer = (lessor: Lessor, request: Buffer, done: AnswerDone) => void;
+/** Whether what the lessor knows of a lease is up to date. */
+type IsCurrent = (id: bigint) => boolean;
+type Answer = (lessor: Lessor, request: Buffer, isCurrent: IsCurrent, done: AnswerDone) => void;
 
 /** The request of a method that ends in `IN_TERM`. */
 export function withTerm(term: number, request: Uint8Array): Uint8Array {
@@ -49,11 +52,12 @@ function serve(member: CalledMember, method: string, maxIds: number, answer: Ans
     }
     // Copied because the ids may be used after this turn.
     const ids = Buffer.from(request);
-    if (isConfirmed) answer(member.lessor, ids, done);
-    else
-      confirmPrimary(member, (error) =>
-        error === null ? answer(member.lessor, ids, done) : done(error, null),
-      );
+    const respond = (error: Error | null, onlyLags = false): void => {
+      if (error !== null && !onlyLags) done(error, null);
+      else answer(member.lessor, ids, (id) => !onlyLags || outlivesBacklog(member, id), done);
+    };
+    if (isConfirmed) respond(null);
+    else confirmPrimary(member, respond);
   };
   member.network.onCall(method, (_from, request, done) => handle(request, false, done));
   member.network.onCall(method + IN_TERM, (from, request, done) => {
@@ -62,7 +66,7 @@ function serve(member: CalledMember, method: string, maxIds: number, answer: Ans
   });
 }
 
-function answerRenewals(lessor: Lessor, ids: Buffer, done: AnswerDone): void {
+function answerRenewals(lessor: Lessor, ids: Buffer, isCurrent: IsCurrent, done: AnswerDone): void {
   const answer = Buffer.alloc(ids.length);
   let open = ids.length / ID_BYTES;
   for (let at = 0; at < ids.length; at += ID_BYTES) {
@@ -72,13 +76,18 @@ function answerRenewals(lessor: Lessor, ids: Buffer, done: AnswerDone): void {
     };
     const id = ids.readBigInt64BE(at);
     const view = lessor.view(id);
-    if (view !== null && view.remainingMs <= 0) write(RETRY_LATER);
+    if (!isCurrent(id) || (view !== null && view.remainingMs <= 0)) write(RETRY_LATER);
     else lessor.renew(id, (refusal, ttlSec) => write(refusal === null ? ttlSec : RETRY_LATER));
   }
 }
 
-function answerTimeToLive(lessor: Lessor, id: Buffer, done: AnswerDone): void {
-  const view = lessor.view(id.readBigInt64BE(0));
+function answerTimeToLive(lessor: Lessor, request: Buffer, isCurrent: IsCurrent, done: AnswerDone): void {
+  const id = request.readBigInt64BE(0);
+  if (!isCurrent(id)) {
+    done(new DomainError('TIMEOUT_WAIT_APPLIED_INDEX'), null);
+    return;
+  }
+  const view = lessor.view(id);
   if (view === null) {
     done(null, new Uint8Array(0));
     return;

@@ -4,13 +4,17 @@
  * A partitioned leader could otherwise renew a lease that the new leader is about to expire. So renewals join
  * the current ReadIndex round (sem-093), which also waits for committed entries to be applied (sem-092). A
  * single member that is up to date needs no round.
+ *
+ * Too many writes must not end every session. So when that wait runs out, a lease is renewed all the same if
+ * no unapplied entry can end it.
  */
+import { ApplyLagError } from '../../consensus/reads.ts';
 import { DomainError } from '../../errors.ts';
 import type { Member } from '../../member/member.ts';
 
 export type PrimaryMember = Pick<
   Member,
-  'env' | 'lessor' | 'committedIndex' | 'appliedIndex' | 'members' | 'confirmRead'
+  'env' | 'lessor' | 'committedIndex' | 'appliedIndex' | 'members' | 'confirmRead' | 'revocations'
 >;
 
 /** How long a lease call waits for committed entries to be applied (sem-092). */
@@ -18,8 +22,12 @@ const APPLY_WAIT_MS = 1_000;
 
 /**
  * Calls `done` once: with null, with NOT_PRIMARY_LESSOR if another member leads, or with the read's error.
+ * `onlyLags` tells that the leadership was confirmed all the same; see `outlivesBacklog`.
  */
-export function confirmPrimary(member: PrimaryMember, done: (error: Error | null) => void): void {
+export function confirmPrimary(
+  member: PrimaryMember,
+  done: (error: Error | null, onlyLags?: boolean) => void,
+): void {
   if (!member.lessor.primary) {
     done(new DomainError('NOT_PRIMARY_LESSOR'));
     return;
@@ -33,7 +41,12 @@ export function confirmPrimary(member: PrimaryMember, done: (error: Error | null
     if (error instanceof DomainError && error.code === 'SERVER_STOPPED') done(error);
     else if (!member.lessor.primary) done(new DomainError('NOT_PRIMARY_LESSOR'));
     else if (error !== null && member.appliedIndex < member.committedIndex)
-      done(new DomainError('TIMEOUT_WAIT_APPLIED_INDEX'));
+      done(new DomainError('TIMEOUT_WAIT_APPLIED_INDEX'), error instanceof ApplyLagError);
     else done(error);
   });
+}
+
+/** Whether the lease exists, and still will when the leader has applied its whole log. */
+export function outlivesBacklog({ lessor, revocations, appliedIndex }: PrimaryMember, id: bigint): boolean {
+  return lessor.exists(id) && !revocations.mayEnd(id, appliedIndex);
 }

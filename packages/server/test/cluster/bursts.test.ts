@@ -1,0 +1,158 @@
+/** A burst of one kind of request costs neither the leader, nor leases, nor other requests. */
+import { StoreBusyError } from '@quorate/mvcc';
+import { services } from '@quorate/proto';
+import { describe, expect, test, vi } from 'vitest';
+import { DomainError } from '../../src/errors.ts';
+import type { Member } from '../../src/member/member.ts';
+import { TestUnaryCall } from '../support/calls.ts';
+import { ask, handlersOf, KeepAlive, refusalOf } from '../support/cluster-clients.ts';
+import { call } from '../support/direct-calls.ts';
+import { SimCluster } from '../support/sim-cluster.ts';
+import { put } from '../support/sim-member.ts';
+
+const { Range, Txn } = services['etcdserverpb.KV'];
+const { LeaseTimeToLive } = services['etcdserverpb.Lease'];
+const NO_DEADLINE = Number.POSITIVE_INFINITY;
+
+async function ofThree() {
+  const cluster = new SimCluster(1, ['a', 'b', 'c']);
+  await cluster.bootstrap();
+  await cluster.pass(1000);
+  const leader = await cluster.leader();
+  for (const member of cluster.running) handlersOf(member);
+  const [follower, other] = cluster.others(leader) as [Member, Member];
+  return { cluster, leader, follower, other };
+}
+
+describe('lists', () => {
+  const all = { key: Buffer.of(0), rangeEnd: Buffer.of(0), serializable: true };
+  const LISTS = [
+    { name: 'range', path: Range.path, request: Range.request.encode(all) },
+    {
+      name: 'filtered range',
+      path: Range.path,
+      request: Range.request.encode({ ...all, minModRevision: 99_999n }),
+    },
+    { name: 'txn', path: Txn.path, request: Txn.request.encode({ success: [{ requestRange: all }] }) },
+  ];
+
+  function begin(member: Member, { path, request }: (typeof LISTS)[number]): TestUnaryCall {
+    const handler = handlersOf(member).get(path);
+    const begun = new TestUnaryCall(path, {});
+    if (handler?.kind === 'unary') handler.handle(request, begun);
+    return begun;
+  }
+
+  test.each(LISTS)(
+    'a get overtakes a burst of short ones, which end with the member: $name',
+    async (list) => {
+      const { cluster, leader } = await ofThree();
+      cluster.env.costPerLookMs = 0.1;
+      const calls = Array.from({ length: 200 }, () => begin(leader, list));
+      await call(handlersOf(leader), Range, { key: Buffer.from('k'), serializable: true });
+      leader.abort(new Error('a failed sync'));
+      await cluster.pass(500);
+      expect(calls[0]!.failure).toBeNull();
+      expect(calls.at(-1)!.failure?.message).toBe('etcdserver: server stopped');
+    },
+  );
+
+  test.each(LISTS)('a long one stops when its caller has gone: $name', async (list) => {
+    const { cluster, leader } = await ofThree();
+    const success = Array.from({ length: 2000 }, (_, key) => put(`${key}`, 'v'));
+    await cluster.propose(leader, { kind: 'txn', compare: [], success, failure: [] });
+    cluster.env.costPerLookMs = 2;
+    const begun = begin(leader, list);
+    cluster.env.costPerLookMs = 0;
+    begun.cancel();
+    await cluster.pass(10);
+    expect(begun.failure?.message).toBe('etcdserver: request canceled');
+  });
+});
+
+describe('large writes at a follower', () => {
+  const large = put('k', 'v'.repeat(1 << 20));
+  const write = (member: Member, count: number) =>
+    Array.from(
+      { length: count },
+      () => new Promise((resolve) => member.propose(large, 0, NO_DEADLINE, resolve)),
+    );
+
+  test('are passed on 16 MiB at a time, which the transport does not drop', async () => {
+    const { cluster, leader, follower, other } = await ofThree();
+    cluster.network.cut(leader.memberId, follower.memberId);
+    const errors = Promise.all(write(follower, 20));
+    await cluster.pass(700);
+    expect(other.store.get(large.key)?.version).toBe(16);
+    cluster.network.heal();
+    expect(new Set(await cluster.until(errors))).toEqual(new Set([null]));
+  });
+
+  test('do not hold up later ones if they are lost', async () => {
+    const { cluster, leader, follower } = await ofThree();
+    cluster.network.cut(follower.memberId, leader.memberId);
+    write(follower, 16);
+    await cluster.pass(100);
+    cluster.network.heal();
+    expect(await cluster.until(write(follower, 1)[0]!, 500)).toBeNull();
+  });
+
+  test('wait at a leader that cannot take them yet', async () => {
+    const { cluster, leader, follower, other } = await ofThree();
+    cluster.crash(cluster.nameOf(other));
+    leader.cluster.moveLeader(other.memberId, NO_DEADLINE, () => {});
+    expect(new Set(await cluster.until(Promise.all(write(follower, 6))))).toEqual(new Set([null]));
+  });
+});
+
+describe.each(['leader', 'follower'] as const)('sem-092 while the leader cannot apply, at the %s', (role) => {
+  async function lagging() {
+    const stage = await ofThree();
+    const { cluster, leader, follower } = stage;
+    await cluster.propose(leader, { kind: 'lease-grant', id: 7n, ttlSec: 4 });
+    const busy = vi.spyOn(leader.store, 'begin').mockImplementation(() => {
+      throw new StoreBusyError('full');
+    });
+    await cluster.put(follower, 'k', 'v');
+    return { ...stage, busy, asked: stage[role], keepAlive: new KeepAlive(cluster, stage[role]) };
+  }
+
+  test('a lease is renewed, and lives on', async () => {
+    const { cluster, leader, busy, keepAlive } = await lagging();
+    for (let round = 0; round < 5; round++) expect(await keepAlive.renew(7n)).toBe(4n);
+    busy.mockRestore();
+    await cluster.settled();
+    expect(leader.lessor.exists(7n)).toBe(true);
+  });
+
+  test('case-54 but not one whose revocation another member has acknowledged', async () => {
+    const { cluster, follower, keepAlive } = await lagging();
+    await cluster.propose(follower, { kind: 'lease-revoke', id: 7n });
+    expect(await keepAlive.renew(7n)).toMatch('timed out');
+  });
+
+  test('nor is a new lease called unknown', async () => {
+    const { cluster, follower, asked, keepAlive } = await lagging();
+    await cluster.propose(follower, { kind: 'lease-grant', id: 8n, ttlSec: 60 });
+    expect(await keepAlive.renew(8n)).toMatch('timed out');
+    expect(await refusalOf(ask(cluster, asked, LeaseTimeToLive, { ID: 8n }))).not.toBe('no refusal');
+  });
+
+  test('nor any renewed without a quorum', async () => {
+    const { cluster, leader, follower, other, keepAlive } = await lagging();
+    for (const { memberId } of [follower, other]) cluster.network.cut(memberId, leader.memberId);
+    await keepAlive.renew(7n);
+    expect(leader.lessor.renewedTotal).toBe(0);
+  });
+});
+
+test('a renewal whose entry is refused for the load is tried again', async () => {
+  const { cluster, leader } = await ofThree();
+  await cluster.propose(leader, { kind: 'lease-grant', id: 7n, ttlSec: 3600 });
+  const propose = vi.spyOn(leader, 'propose');
+  propose.mockImplementationOnce((_operation, _bytes, _deadlineMs, done) =>
+    done(new DomainError('TOO_MANY_REQUESTS'), null),
+  );
+  expect(await new KeepAlive(cluster, leader).renew(7n)).toBe(3600n);
+  expect(propose).toHaveBeenCalledTimes(2);
+});
