@@ -231,8 +231,8 @@ export class MvccStore implements Store {
     return readAtOnce(this.#view, options, this.#view.pages);
   }
 
-  #sliced<T>(begin: () => SlicedWork<T>, done: Callback<T>): void {
-    this.#slicer.run(begin, this.#validityCheck(), done);
+  #sliced<T>(begin: () => SlicedWork<T>, done: Callback<T>, caller?: Cancellable): void {
+    this.#slicer.run(begin, this.#validityCheck(caller), done);
   }
 
   /** Returns a function that throws once the store is closed or replaced, or the caller has gone. */
@@ -280,11 +280,16 @@ export class MvccStore implements Store {
     return this.leaseKeys(lease).length;
   }
 
-  hashKv(revision: number, done: Callback<HashResult>): void {
-    this.#scan(revision, () => hashKv(this.#view, revision, () => this.#flusher.removalFinished), done);
+  hashKv(revision: number, done: Callback<HashResult>, caller?: Cancellable): void {
+    this.#scan(
+      revision,
+      () => hashKv(this.#view, revision, () => this.#flusher.removalFinished),
+      done,
+      caller,
+    );
   }
 
-  hash(done: (error: Error | null, hash: number) => void): void {
+  hash(done: (error: Error | null, hash: number) => void, caller?: Cancellable): void {
     this.flush((error) => {
       const row = this.#options.flushRow?.() ?? null;
       const rowKey = row === null ? null : metaTable(row.table).tableKey(row.key);
@@ -293,6 +298,7 @@ export class MvccStore implements Store {
         this.#sliced(
           () => new TableHash(this.#view, rowKey),
           (failure, hash) => done(failure, hash ?? 0),
+          caller,
         );
     });
   }

@@ -266,9 +266,9 @@ export interface Store {
   leaseKeyCount(lease: bigint): number;
 
   /** etcd's HashKV at `revision` (0: current; negative: an empty history). Yields and fails like `range`. */
-  hashKv(revision: number, done: Callback<HashResult>): void;
+  hashKv(revision: number, done: Callback<HashResult>, caller?: Cancellable): void;
   /** A hash of all stored data, including old versions. Every change alters it; a restart does not. */
-  hash(done: (error: Error | null, hash: number) => void): void;
+  hash(done: (error: Error | null, hash: number) => void, caller?: Cancellable): void;
 
   /** Database sizes. Read the result in the same turn, since it is computed lazily. */
   sizes(): { totalBytes: number; inUseBytes: number };

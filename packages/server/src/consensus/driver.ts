@@ -125,6 +125,8 @@ export class Driver {
   #scheduled = false;
   #turning = false;
   #mayCampaign = true;
+  /** Whether messages to the leader were dropped since the last tick. */
+  #hasLostToLeader = false;
   /** Set while a snapshot is being installed. */
   #paused = false;
   #ended = false;
@@ -282,6 +284,7 @@ export class Driver {
     this.#turning = true;
     try {
       const { node, reads, env, storage, snapshots } = this.#options;
+      if (reads.hasReady) reads.release();
       if (storage.resetBudget()) node.storageAvailable();
       this.#submitProposals();
       this.#changes.submit(this.#options.appliedTerm());
@@ -291,7 +294,7 @@ export class Driver {
       } while (this.#maybeCampaign());
       this.#armNextRound();
       snapshots.reclaimUnsent();
-      if (storage.exhausted) this.scheduleTurn();
+      if (storage.exhausted || reads.hasReady) this.scheduleTurn();
     } catch (error) {
       this.#fail(error as Error);
     } finally {
@@ -324,8 +327,8 @@ export class Driver {
 
   #submitProposals(): void {
     if (this.#batcher.isCollecting || this.#holdsProposals) return;
-    this.#submitForwarded();
     this.#batcher.submitTo(this.#options.node, this.#options.appliedTerm(), this.role === 'leader');
+    this.#submitForwarded();
   }
 
   #submitForwarded(): void {
@@ -497,7 +500,7 @@ export class Driver {
     const { node, snapshots } = this.#options;
     if (what === 'unreachable') {
       node.reportUnreachable(to);
-      if (to === this.leader) this.#batcher.assumeLoss();
+      if (to === this.leader) this.#hasLostToLeader = true;
     } else {
       const outcome = what === 'snapshot-ok' ? 'delivered' : 'failed';
       snapshots.reported(to, outcome);
@@ -518,6 +521,9 @@ export class Driver {
           const nowMs = env.monotonicMs();
           if (this.role === 'leader' && nowMs - this.#lastTickMs > 2 * tickMs) this.#lateHeartbeatsTotal++;
           this.#lastTickMs = nowMs;
+          // Not at once, or a link that is down would swallow one window after another.
+          if (this.#hasLostToLeader) this.#options.proposals.forgetInFlight();
+          this.#hasLostToLeader = false;
           this.#options.onTick(nowMs);
         } catch (error) {
           this.#fail(error as Error);

@@ -31,8 +31,6 @@ export class ProposalBatcher {
   #term = 0;
   /** Whether `#local` has had to wait for a leader that takes it. */
   #isDelayed = false;
-  /** The part of `trackedBytes` that does not count against a follower's window. */
-  #lostBytes = 0;
 
   constructor(env: Env, proposals: Proposals, onCollected: () => void) {
     this.#env = env;
@@ -44,8 +42,9 @@ export class ProposalBatcher {
     return this.#isCollecting;
   }
 
+  /** Whether the forwarded proposals fill a batch that raft may have room for. */
   get isForwardedFull(): boolean {
-    return this.forwarded.bytes > MAX_BATCH_BYTES;
+    return this.forwarded.bytes > MAX_BATCH_BYTES && !this.forwarded.isBlocked;
   }
 
   /**
@@ -59,11 +58,6 @@ export class ProposalBatcher {
     this.#local.push(sequence);
   }
 
-  /** Messages to the leader were dropped. Their proposals must not fill the window until they time out. */
-  assumeLoss(): void {
-    this.#lostBytes = this.#proposals.trackedBytes;
-  }
-
   /** Polls until no more proposals arrive, then calls `onCollected`. Does nothing if already polling. */
   collect(): void {
     if (this.#isCollecting) return;
@@ -74,17 +68,15 @@ export class ProposalBatcher {
   /** Gives raft one batch of local proposals. The rest stay queued for the next append. */
   submitTo(node: RawNode, appliedTerm: number, isLeader: boolean): void {
     if (node.term > this.#term) {
-      if (appliedTerm <= this.#term && this.#proposals.trackedBytes > 0) return;
+      if (appliedTerm <= this.#term && this.#proposals.hasTracked) return;
       this.#local = [...this.#proposals.takeLost(this.#env.monotonicMs()), ...this.#local];
       this.#term = node.term;
       this.#isDelayed = this.#local.length > 0;
     }
-    const { trackedBytes } = this.#proposals;
-    this.#lostBytes = Math.min(this.#lostBytes, trackedBytes);
     const queue = this.#local;
     if (queue.length === 0) return;
     const nowMs = this.#env.monotonicMs();
-    const maxBytes = isLeader ? MAX_BATCH_BYTES : FORWARD_WINDOW_BYTES - (trackedBytes - this.#lostBytes);
+    const maxBytes = this.#batchBytes(isLeader);
     let taken = 0;
     for (let bytes = 0; taken < queue.length && bytes < maxBytes; taken++) {
       const data = this.#proposals.dataOf(queue[taken]!);
@@ -92,8 +84,7 @@ export class ProposalBatcher {
       // Its caller may have gone on through another member meanwhile, and a late write could undo that.
       if (this.#isDelayed && this.#proposals.expireIfCancelled(queue[taken]!)) continue;
       // There is no leader, or too much is uncommitted. Later proposals wait too, to keep the order.
-      // Forwarded ones that wait for room go first, or small local ones could take it for ever.
-      if (this.forwarded.isBlocked || !node.propose(data).accepted) {
+      if (!node.propose(data).accepted) {
         this.#isDelayed = true;
         break;
       }
@@ -102,6 +93,12 @@ export class ProposalBatcher {
     }
     if (taken > 0) this.#local = taken === queue.length ? [] : queue.slice(taken);
     this.#isDelayed = this.#local.length > 0 && (this.#isDelayed || !isLeader);
+  }
+
+  /** While forwarded proposals wait for room, the leader has the same window as each follower. */
+  #batchBytes(isLeader: boolean): number {
+    if (isLeader && !this.forwarded.isBlocked) return MAX_BATCH_BYTES;
+    return FORWARD_WINDOW_BYTES - this.#proposals.inFlightBytes;
   }
 
   #poll(round: number, countBefore: number): void {

@@ -22,6 +22,7 @@ interface Proposal extends WriteTimeline {
   readonly call: Cancellable | null;
   /** It was submitted exactly once, so the log will tell whether it was lost. */
   isTracked: boolean;
+  inFlightBytes: number;
 }
 
 export class Proposals {
@@ -30,7 +31,8 @@ export class Proposals {
   readonly #pending = new SequenceMap<Proposal>();
   #next = 1;
   #bytes = 0;
-  #trackedBytes = 0;
+  #trackedCount = 0;
+  #inFlightBytes = 0;
   #failedTotal = 0;
 
   constructor(origin: number) {
@@ -76,6 +78,7 @@ export class Proposals {
       submittedMs: null,
       committedMs: null,
       isTracked: false,
+      inFlightBytes: 0,
     };
     this.#pending.add(proposal);
     this.#bytes += data.length;
@@ -106,9 +109,19 @@ export class Proposals {
     this.#track(proposal, isTracked);
   }
 
-  /** Of the proposals that were submitted once and are unanswered. No entry is empty. */
-  get trackedBytes(): number {
-    return this.#trackedBytes;
+  get hasTracked(): boolean {
+    return this.#trackedCount > 0;
+  }
+
+  /** Of the tracked proposals that were submitted since the last `forgetInFlight`. */
+  get inFlightBytes(): number {
+    return this.#inFlightBytes;
+  }
+
+  /** For when they may have been dropped, and would fill the window until they time out. */
+  forgetInFlight(): void {
+    for (const proposal of this.#pending.filter(() => true)) proposal.inFlightBytes = 0;
+    this.#inFlightBytes = 0;
   }
 
   /**
@@ -173,7 +186,10 @@ export class Proposals {
   }
 
   #track(proposal: Proposal, isTracked: boolean): void {
-    if (proposal.isTracked !== isTracked) this.#trackedBytes += (isTracked ? 1 : -1) * proposal.data.length;
+    if (proposal.isTracked !== isTracked) this.#trackedCount += isTracked ? 1 : -1;
+    const inFlightBytes = isTracked ? proposal.data.length : 0;
+    this.#inFlightBytes += inFlightBytes - proposal.inFlightBytes;
+    proposal.inFlightBytes = inFlightBytes;
     proposal.isTracked = isTracked;
   }
 

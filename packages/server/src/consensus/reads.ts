@@ -1,7 +1,7 @@
 /**
  * Linearizable reads by ReadIndex (Raft thesis §6.4). All waiting reads share one round of confirmation.
  *
- *     waiting ──startRound──▶ in flight ──confirmed(index)──▶ applying ──applied >= index──▶ done
+ *     waiting ──startRound──▶ in flight ──confirmed(index)──▶ applying ──applied >= index──▶ ready
  *
  * Reads that arrive during a round share the next. That starts when the first has ended, or earlier on a long
  * link (`round-pacer.ts`). An unanswered round is retried under a new context (sem-035), because a late
@@ -28,6 +28,8 @@ export class ApplyLagError extends DomainError {
 export const READ_RETRY_MS = 500;
 /** Bounds the messages to members that have stopped answering. */
 const MAX_IN_FLIGHT = 8;
+const SLICE_MS = 20;
+const READS_PER_CLOCK_READ = 16;
 
 export class Reads {
   readonly #clock: Pick<Env, 'monotonicMs'>;
@@ -37,6 +39,8 @@ export class Reads {
   readonly #inFlight: { context: bigint; sentMs: number; reads: Read[] }[] = [];
   /** Confirmed rounds that wait for the apply loop, in index order. */
   readonly #applying: { index: number; reads: Read[] }[] = [];
+  /** Rounds that are applied, oldest first. None is empty, and each has its oldest read last. */
+  readonly #ready: { reads: Read[] }[] = [];
   #pacer = new RoundPacer();
   #contexts = 0n;
   #failedTotal = 0;
@@ -52,6 +56,7 @@ export class Reads {
     let count = this.#waiting.length;
     for (const round of this.#inFlight) count += round.reads.length;
     for (const round of this.#applying) count += round.reads.length;
+    for (const round of this.#ready) count += round.reads.length;
     return count;
   }
 
@@ -122,13 +127,29 @@ export class Reads {
   }
 
   applied(index: number): void {
+    const wasBehind = this.hasReady;
     while (this.#applying.length > 0 && this.#applying[0]!.index <= index) {
       const { reads } = this.#applying.shift()!;
       const nowMs = this.#clock.monotonicMs();
-      for (const read of reads) {
-        read.caughtUpMs = nowMs;
-        read.done(null);
-      }
+      for (const read of reads) read.caughtUpMs = nowMs;
+      if (reads.length > 0) this.#ready.push({ reads: reads.reverse() });
+    }
+    if (!wasBehind && this.hasReady) this.release();
+  }
+
+  /** Whether some reads wait only for a further call of `release`, in a later turn. */
+  get hasReady(): boolean {
+    return this.#ready.length > 0;
+  }
+
+  /** Runs ready reads for one slice. A round can hold thousands, which must not hold up the heartbeats. */
+  release(): void {
+    const endMs = this.#clock.monotonicMs() + SLICE_MS;
+    for (let count = 1; this.hasReady; count++) {
+      const { reads } = this.#ready[0]!;
+      if (reads.length === 1) this.#ready.shift();
+      reads.pop()!.done(null);
+      if (count % READS_PER_CLOCK_READ === 0 && this.#clock.monotonicMs() >= endMs) return;
     }
   }
 
@@ -150,7 +171,7 @@ export class Reads {
   }
 
   failAll(error: Error): void {
-    const all = [...takeReads(this.#applying), ...takeReads(this.#inFlight), ...this.#waiting];
+    const all = [...[this.#ready, this.#applying, this.#inFlight].flatMap(takeReads), ...this.#waiting];
     this.#waiting = [];
     for (const read of all) read.done(error);
   }

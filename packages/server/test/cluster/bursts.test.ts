@@ -57,7 +57,13 @@ describe('lists', () => {
     },
   );
 
-  test.each(LISTS)('a long one stops when its caller has gone: $name', async (list) => {
+  const hash = {
+    name: 'hash',
+    path: services['etcdserverpb.Maintenance'].HashKV.path,
+    request: new Uint8Array(0),
+  };
+
+  test.each([...LISTS, hash])('a long one stops when its caller has gone: $name', async (list) => {
     const { cluster, leader } = await ofThree();
     const success = Array.from({ length: 2000 }, (_, key) => put(`${key}`, 'v'));
     await cluster.propose(leader, { kind: 'txn', compare: [], success, failure: [] });
@@ -68,6 +74,35 @@ describe('lists', () => {
     await cluster.pass(10);
     expect(begun.failure?.message).toBe('etcdserver: request canceled');
   });
+});
+
+test('the reads of one round run in order over several turns, without waiting for a tick', async () => {
+  const { cluster, follower } = await ofThree();
+  const { env } = cluster;
+  const order: (number | 'poll')[] = [];
+  const timesMs: number[] = [];
+  for (let number = 0; number < 100; number++) {
+    follower.confirmRead(NO_DEADLINE, () => {
+      if (number === 0) env.afterPoll(() => order.push('poll'));
+      order.push(number);
+      env.costPerLookMs = 1;
+      timesMs.push(env.monotonicMs());
+      env.costPerLookMs = 0;
+    });
+  }
+  await cluster.eventually(() => order.length === 101);
+  expect(order.indexOf('poll')).toBeLessThan(50);
+  expect(order.filter((each) => each !== 'poll')).toEqual([...Array(100).keys()]);
+  expect(timesMs.at(-1)! - timesMs[0]!).toBeLessThan(110);
+});
+
+test('gets of a large value at the same time each get what they asked for', async () => {
+  const { cluster, leader } = await ofThree();
+  for (const length of [40_000, 50_000]) await cluster.put(leader, 'k', 'v'.repeat(length));
+  const asked = [{ keysOnly: true }, {}, { revision: 2n }, { keysOnly: true }, {}, { revision: 2n }];
+  const gets = asked.map((options) => call(handlersOf(leader), Range, { key: Buffer.from('k'), ...options }));
+  const lengths = (await cluster.until(Promise.all(gets))).map(({ kvs }) => kvs[0]!.value.length);
+  expect(lengths).toEqual([0, 50_000, 40_000, 0, 50_000, 40_000]);
 });
 
 describe('large writes at a follower', () => {
@@ -136,6 +171,14 @@ describe.each(['leader', 'follower'] as const)('sem-092 while the leader cannot 
     await cluster.propose(follower, { kind: 'lease-grant', id: 8n, ttlSec: 60 });
     expect(await keepAlive.renew(8n)).toMatch('timed out');
     expect(await refusalOf(ask(cluster, asked, LeaseTimeToLive, { ID: 8n }))).not.toBe('no refusal');
+  });
+
+  test('nor are the keys of a lease listed without the newest', async () => {
+    const { cluster, follower, asked } = await lagging();
+    await cluster.propose(follower, put('leased', 'v', { lease: 7n }));
+    expect(await refusalOf(ask(cluster, asked, LeaseTimeToLive, { ID: 7n, keys: true }))).not.toBe(
+      'no refusal',
+    );
   });
 
   test('nor any renewed without a quorum', async () => {

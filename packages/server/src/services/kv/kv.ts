@@ -45,6 +45,7 @@ import {
   releaseLarge,
 } from './responses.ts';
 import { ScanQueue } from './scan-queue.ts';
+import { SharedValues } from './shared-values.ts';
 import { checkDeleteRange, checkPut, checkRange, checkTxn } from './validate.ts';
 
 /** How long a large response is worked on before other requests get a turn. */
@@ -57,6 +58,7 @@ interface Reader {
   readonly header: ResponseHeader;
   readonly slicer: Slicer;
   readonly scans: ScanQueue;
+  readonly values: SharedValues;
 }
 
 export function kvHandlers(member: Member, header: ResponseHeader): Route[] {
@@ -67,7 +69,7 @@ export function kvHandlers(member: Member, header: ResponseHeader): Route[] {
     sliceMs: SLICE_MS,
   });
   const scans = new ScanQueue(env);
-  const reader: Reader = { member, header, slicer, scans };
+  const reader: Reader = { member, header, slicer, scans, values: new SharedValues(env) };
 
   function propose<Kind extends Outcome['kind']>(
     operation: Operation,
@@ -215,7 +217,7 @@ function startRange(reader: Reader, operation: RangeOperation, call: UnaryCall):
  * Answers from the local store. If a snapshot replaces the store meanwhile, reads the newer state instead.
  */
 function readRange(reader: Reader, operation: RangeOperation, call: UnaryCall): void {
-  const { member, header, slicer } = reader;
+  const { member, header } = reader;
   if (endIfAbandoned(call)) return;
   if (member.ended) {
     refuse(call, 'SERVER_STOPPED');
@@ -238,12 +240,27 @@ function readRange(reader: Reader, operation: RangeOperation, call: UnaryCall): 
     (error, result) => {
       if (error instanceof StoreReplacedError) readRange(reader, operation, call);
       else if (error !== null) fail(call, error);
-      else if (!fitsOneBatch(result!.records))
-        answerInSlices(slicer, call, largeRange(header, operation, result!), releaseLarge(result!.records));
-      else call.reply(encodeRangeResponse(header, shapeRange(operation, result!)));
+      else answerRange(reader, operation, result!, call);
     },
     call,
   );
+}
+
+function answerRange(
+  { header, slicer, values }: Reader,
+  operation: RangeOperation,
+  result: RangeResult,
+  call: UnaryCall,
+): void {
+  const { records } = result;
+  const isOneValue = records.length === 1 && !operation.keysOnly;
+  const joined = isOneValue ? values.join(records[0]!) : null;
+  if (joined === null && fitsOneBatch(records)) {
+    call.reply(encodeRangeResponse(header, shapeRange(operation, result)));
+  } else if (isOneValue) {
+    const { record, release } = joined ?? values.offer(records[0]!);
+    answerInSlices(slicer, call, largeRange(header, operation, { ...result, records: [record] }), release);
+  } else answerInSlices(slicer, call, largeRange(header, operation, result), releaseLarge(records));
 }
 
 function* largeRange(header: ResponseHeader, operation: RangeOperation, result: RangeResult) {

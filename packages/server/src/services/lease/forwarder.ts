@@ -88,7 +88,7 @@ export class LeaseForwarder {
       abandoned,
       attempt: () => {
         if (!this.#member.lessor.primary) this.#forwardTimeToLive(pending, id, done);
-        else this.#asPrimary(pending, id, () => done(null, this.#member.lessor.view(id)));
+        else this.#asPrimary(pending, null, () => done(null, this.#member.lessor.view(id)));
       },
       fail: (error) => done(error, null),
     };
@@ -150,10 +150,14 @@ export class LeaseForwarder {
     });
   }
 
-  /** Runs `then` once leadership is confirmed; retries with the next leader if it was lost. */
-  #asPrimary(pending: PendingRequest, id: bigint, then: () => void): void {
+  /**
+   * Runs `then` once leadership is confirmed; retries with the next leader if it was lost.
+   * @param renewedId null for a query, which may list the lease's keys and so needs every entry applied
+   */
+  #asPrimary(pending: PendingRequest, renewedId: bigint | null, then: () => void): void {
     confirmPrimary(this.#member, (error, onlyLags) => {
-      if (error === null || (onlyLags && outlivesBacklog(this.#member, id))) then();
+      if (error === null || (onlyLags && renewedId !== null && outlivesBacklog(this.#member, renewedId)))
+        then();
       else if (hasLostLeadership(error)) this.#retry(pending);
       else pending.fail(error);
     });

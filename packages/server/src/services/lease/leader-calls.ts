@@ -10,7 +10,6 @@
  * The leader first confirms its leadership (`primary.ts`). With the suffix `-in-term`, the request starts
  * with the caller's term. Among three voters that is confirmation enough, and saves a round trip.
  */
-import { DomainError } from '../../errors.ts';
 import type { Lessor } from '../../lease/lessor.ts';
 import type { Member } from '../../member/member.ts';
 import { confirmPrimary, outlivesBacklog, type PrimaryMember } from './primary.ts';
@@ -28,7 +27,7 @@ export type CalledMember = PrimaryMember & Pick<Member, 'network' | 'mayReadFor'
 type AnswerDone = (error: Error | null, response: Uint8Array | null) => void;
 /** Whether what the lessor knows of a lease is up to date. */
 type IsCurrent = (id: bigint) => boolean;
-type Answer = (lessor: Lessor, request: Buffer, isCurrent: IsCurrent, done: AnswerDone) => void;
+type Answer = (lessor: Lessor, request: Buffer, done: AnswerDone, isCurrent: IsCurrent) => void;
 
 /** The request of a method that ends in `IN_TERM`. */
 export function withTerm(term: number, request: Uint8Array): Uint8Array {
@@ -53,8 +52,8 @@ function serve(member: CalledMember, method: string, maxIds: number, answer: Ans
     // Copied because the ids may be used after this turn.
     const ids = Buffer.from(request);
     const respond = (error: Error | null, onlyLags = false): void => {
-      if (error !== null && !onlyLags) done(error, null);
-      else answer(member.lessor, ids, (id) => !onlyLags || outlivesBacklog(member, id), done);
+      if (error !== null && !(onlyLags && method === RENEW)) done(error, null);
+      else answer(member.lessor, ids, done, (id) => !onlyLags || outlivesBacklog(member, id));
     };
     if (isConfirmed) respond(null);
     else confirmPrimary(member, respond);
@@ -66,7 +65,7 @@ function serve(member: CalledMember, method: string, maxIds: number, answer: Ans
   });
 }
 
-function answerRenewals(lessor: Lessor, ids: Buffer, isCurrent: IsCurrent, done: AnswerDone): void {
+function answerRenewals(lessor: Lessor, ids: Buffer, done: AnswerDone, isCurrent: IsCurrent): void {
   const answer = Buffer.alloc(ids.length);
   let open = ids.length / ID_BYTES;
   for (let at = 0; at < ids.length; at += ID_BYTES) {
@@ -81,13 +80,8 @@ function answerRenewals(lessor: Lessor, ids: Buffer, isCurrent: IsCurrent, done:
   }
 }
 
-function answerTimeToLive(lessor: Lessor, request: Buffer, isCurrent: IsCurrent, done: AnswerDone): void {
-  const id = request.readBigInt64BE(0);
-  if (!isCurrent(id)) {
-    done(new DomainError('TIMEOUT_WAIT_APPLIED_INDEX'), null);
-    return;
-  }
-  const view = lessor.view(id);
+function answerTimeToLive(lessor: Lessor, id: Buffer, done: AnswerDone): void {
+  const view = lessor.view(id.readBigInt64BE(0));
   if (view === null) {
     done(null, new Uint8Array(0));
     return;

@@ -49,26 +49,30 @@ export function maintenanceHandlers(
     store.hash((error, value) => {
       if (error !== null) fail(call, error);
       else call.reply(HashResponse.encode({ header: header.encode(store.revision), hash: value }));
-    });
+    }, call);
   }
 
   /** Hashes the key history up to a revision (sem-185). */
   function hashKv({ revision }: HashKVRequest, call: UnaryCall): void {
-    store.hashKv(clampToSafeInteger(revision), (error, result) => {
-      if (error !== null) {
-        fail(call, error);
-        return;
-      }
-      call.reply(
-        HashKVResponse.encode({
-          header: header.encode(store.revision),
-          hash: result!.hash,
-          compactRevision: result!.compactRevision,
-          // Echo a negative revision exactly, even if it was clamped.
-          hashRevision: revision < 0n ? revision : result!.hashRevision,
-        }),
-      );
-    });
+    store.hashKv(
+      clampToSafeInteger(revision),
+      (error, result) => {
+        if (error !== null) {
+          fail(call, error);
+          return;
+        }
+        call.reply(
+          HashKVResponse.encode({
+            header: header.encode(store.revision),
+            hash: result!.hash,
+            compactRevision: result!.compactRevision,
+            // Echo a negative revision exactly, even if it was clamped.
+            hashRevision: revision < 0n ? revision : result!.hashRevision,
+          }),
+        );
+      },
+      call,
+    );
   }
 
   function alarm(request: AlarmRequest, call: UnaryCall, encodedBytes: number): void {
