@@ -42,7 +42,8 @@ describe('docs/limits.md', () => {
     for (const [name, value] of rows.filter(([each]) => !known.has(each))) {
       const [file, constant] = name.split(' ');
       const text = readFileSync(join(top, 'packages/server/src', file!), 'utf8');
-      const set = new RegExp(`^const ${constant} = ([\\d_ *]+);`, 'm').exec(text)?.[1] ?? 'nothing';
+      const set =
+        new RegExp(`^(?:export )?const ${constant} = ([\\d_ *]+);`, 'm').exec(text)?.[1] ?? 'nothing';
       const amount = set
         .split('*')
         .reduce((product, factor) => product * Number(factor.replaceAll('_', '')), 1);

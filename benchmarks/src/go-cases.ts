@@ -108,6 +108,9 @@ export const goGroups: readonly Group[] = [
       go(`large: put of ${kB} kB, 8 clients`, 'put', { callers: 8, keys: 50, valueBytes: kB * K }),
     ],
   })),
+  alone(go('large: 500 clients get the same 1000 kB', 'get', { callers: 500, keys: 1, valueBytes: M }), {
+    fill: { keys: 1, valueBytes: M },
+  }),
   alone(go('clientv3: put, 64 clients, 1M keys', 'put', { keys: M }), { fill: { keys: M } }),
   alone(go('clientv3: put, 64 clients, 5M keys', 'put', { keys: 5 * M }), {
     fill: { keys: 5 * M },

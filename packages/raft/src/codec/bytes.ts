@@ -4,6 +4,9 @@
  */
 import { CodecError } from '../errors.ts';
 
+/** Returns `length` bytes that nothing else uses. They need not be zero. */
+export type Allocate = (length: number) => Uint8Array;
+
 /** Appends to a buffer that grows by doubling. */
 export class ByteWriter {
   #bytes: Uint8Array;
@@ -13,9 +16,13 @@ export class ByteWriter {
   readonly #shared: { readonly at: number; readonly data: Uint8Array }[] = [];
 
   /** @param sharedBytes blocks of at least this size are not copied; end with `parts` if it is given */
-  constructor(capacityBytes = 256, sharedBytes = Number.POSITIVE_INFINITY) {
+  constructor(
+    capacityBytes = 256,
+    sharedBytes = Number.POSITIVE_INFINITY,
+    allocate: Allocate = (length) => new Uint8Array(length),
+  ) {
     this.#sharedBytes = sharedBytes;
-    this.#bytes = new Uint8Array(capacityBytes);
+    this.#bytes = allocate(capacityBytes);
   }
 
   byte(value: number): void {
@@ -28,7 +35,7 @@ export class ByteWriter {
     this.#reserve(8);
     let rest = value;
     while (rest >= 0x80) {
-      this.#bytes[this.#length++] = (rest % 0x80) | 0x80;
+      this.#bytes[this.#length++] = (rest & 0x7f) | 0x80;
       rest = Math.floor(rest / 0x80);
     }
     this.#bytes[this.#length++] = rest;

@@ -11,7 +11,7 @@ import { checkConf } from '../confchange/conf.ts';
 import { CodecError, InvariantError } from '../errors.ts';
 import { type Message, MessageType } from '../message.ts';
 import type { ConfState, Entry, Snapshot } from '../types.ts';
-import { ByteReader, ByteWriter } from './bytes.ts';
+import { type Allocate, ByteReader, ByteWriter } from './bytes.ts';
 import {
   MIN_ENTRY_BYTES,
   readConf,
@@ -35,15 +35,16 @@ export function encodeMessage(message: Message): Uint8Array {
 /**
  * The bytes of `encodeMessage` in parts, for a gathering write. Thesis figure 3.1.
  * @param sharedBytes an entry's data of at least this size is not copied, but is a part itself
+ * @param allocate such as `Buffer.allocUnsafe`, whose pool is cheaper than a new array for each message
  */
-export function encodeMessageParts(message: Message, sharedBytes: number): Uint8Array[] {
-  return writeMessage(message, sharedBytes).parts();
+export function encodeMessageParts(message: Message, sharedBytes: number, allocate?: Allocate): Uint8Array[] {
+  return writeMessage(message, sharedBytes, allocate).parts();
 }
 
-function writeMessage(message: Message, sharedBytes: number): ByteWriter {
+function writeMessage(message: Message, sharedBytes: number, allocate?: Allocate): ByteWriter {
   let size = 128 + (message.snapshot?.data.byteLength ?? 0);
   for (const { data } of message.entries) size += 24 + (data.length < sharedBytes ? data.length : 0);
-  const writer = new ByteWriter(size, sharedBytes);
+  const writer = new ByteWriter(size, sharedBytes, allocate);
   writer.byte(VERSION);
   writer.byte(message.type);
   writer.byte((message.reject ? FLAG_REJECT : 0) | (message.snapshot === null ? 0 : FLAG_SNAPSHOT));

@@ -445,7 +445,12 @@ export class Driver {
     failpoint(failpointName);
     for (const message of messages) {
       if (message.type === MessageType.snapshot) snapshots.send(message, network);
-      else network.send(message.to, encodeMessageParts(message, SHARED_ENTRY_BYTES), kindOf(message));
+      else
+        network.send(
+          message.to,
+          encodeMessageParts(message, SHARED_ENTRY_BYTES, Buffer.allocUnsafe),
+          kindOf(message),
+        );
     }
   }
 

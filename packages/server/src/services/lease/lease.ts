@@ -18,7 +18,9 @@ import {
 import type { LeaseView } from '../../lease/lessor.ts';
 import type { Member } from '../../member/member.ts';
 import type { ResponseHeader } from '../header.ts';
+import { whenAdmitted } from '../kv/read-outcome.ts';
 import { encodeHeaderResponse } from '../kv/responses.ts';
+import { ScanQueue } from '../kv/scan-queue.ts';
 import { LeaderLossMonitor } from '../leader-loss.ts';
 import { IGNORE, OpenCalls } from '../streams.ts';
 import { endIfAbandoned, fail, proposeFor, type Service, unaryMethod, unaryRoute } from '../unary.ts';
@@ -32,6 +34,7 @@ type LeaseServiceMember = ForwarderMember & Pick<Member, 'store' | 'propose'>;
 export function createLeaseService(member: LeaseServiceMember, header: ResponseHeader): Service {
   const leaderLoss = new LeaderLossMonitor(member);
   const leader = new LeaseForwarder(member);
+  const scans = new ScanQueue(member.env);
   const open = new OpenCalls<KeepAliveCall>(member, leaderLoss);
 
   function grant(request: { ID: bigint; TTL: bigint }, call: UnaryCall, encodedBytes: number): void {
@@ -113,7 +116,11 @@ export function createLeaseService(member: LeaseServiceMember, header: ResponseH
       [lease.LeaseKeepAlive.path, { kind: 'stream', open: openKeepAlive }],
       unaryRoute(member, lease.LeaseTimeToLive, timeToLive),
       unaryRoute(member, lease.LeaseLeases, (_request, call) => {
-        call.reply(encodeLeaseList(header, member.store.revision, member.lessor.list()));
+        whenAdmitted(
+          { member, scans, call },
+          (error) => fail(call, error),
+          () => call.reply(encodeLeaseList(header, member.store.revision, member.lessor.list())),
+        );
       }),
     ],
     close() {
