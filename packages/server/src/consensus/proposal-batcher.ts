@@ -92,13 +92,14 @@ export class ProposalBatcher {
       bytes += data.length;
     }
     if (taken > 0) this.#local = taken === queue.length ? [] : queue.slice(taken);
-    this.#isDelayed = this.#local.length > 0 && (this.#isDelayed || !isLeader);
+    this.#isDelayed = this.#local.length > 0 && (this.#isDelayed || !isLeader || this.forwarded.isBlocked);
   }
 
   /** While forwarded proposals wait for room, the leader has the same window as each follower. */
   #batchBytes(isLeader: boolean): number {
-    if (isLeader && !this.forwarded.isBlocked) return MAX_BATCH_BYTES;
-    return FORWARD_WINDOW_BYTES - this.#proposals.inFlightBytes;
+    const windowBytes = FORWARD_WINDOW_BYTES - this.#proposals.inFlightBytes;
+    if (!isLeader) return windowBytes;
+    return this.forwarded.isBlocked ? Math.min(MAX_BATCH_BYTES, windowBytes) : MAX_BATCH_BYTES;
   }
 
   #poll(round: number, countBefore: number): void {

@@ -16,6 +16,7 @@ import { RoundPacer } from './round-pacer.ts';
 interface Read extends ReadTimeline {
   readonly deadlineMs: number;
   readonly done: Done;
+  readonly isUrgent: boolean;
 }
 
 /** The timeout of a read for which the leader was confirmed, but whose index was not applied in time. */
@@ -70,8 +71,16 @@ export class Reads {
     return this.#slowRoundsTotal;
   }
 
-  add(deadlineMs: number, done: Done, startedMs = this.#clock.monotonicMs()): ReadTimeline {
-    const read: Read = { kind: 'read', startedMs, deadlineMs, done, confirmedMs: null, caughtUpMs: null };
+  add(deadlineMs: number, done: Done, startedMs = this.#clock.monotonicMs(), isUrgent = false): ReadTimeline {
+    const read: Read = {
+      kind: 'read',
+      startedMs,
+      deadlineMs,
+      done,
+      isUrgent,
+      confirmedMs: null,
+      caughtUpMs: null,
+    };
     this.#waiting.push(read);
     return read;
   }
@@ -132,7 +141,9 @@ export class Reads {
       const { reads } = this.#applying.shift()!;
       const nowMs = this.#clock.monotonicMs();
       for (const read of reads) read.caughtUpMs = nowMs;
-      if (reads.length > 0) this.#ready.push({ reads: reads.reverse() });
+      const queued = reads.filter(({ isUrgent }) => !isUrgent);
+      if (queued.length > 0) this.#ready.push({ reads: queued.reverse() });
+      for (const read of reads) if (read.isUrgent) read.done(null);
     }
     if (!wasBehind && this.hasReady) this.release();
   }

@@ -381,8 +381,9 @@ export class Member {
   /**
    * Calls `done` once a quorum has confirmed the leader and everything committed before this call has been
    * applied here. A read of `store` from then on is linearizable (sem-034).
+   * @param isUrgent for a cheap `done` that must not queue behind a burst of reads, such as a renewal
    */
-  confirmRead(deadlineMs: number, done: Done): void {
+  confirmRead(deadlineMs: number, done: Done, isUrgent = false): void {
     if (this.#lifecycle.isClosing) {
       done(new DomainError('SERVER_STOPPED'));
       return;
@@ -392,6 +393,7 @@ export class Member {
       Math.min(deadlineMs, nowMs + this.limits.requestTimeoutMs),
       done,
       nowMs,
+      isUrgent,
     );
     this.#driver.scheduleTurn();
   }

@@ -96,6 +96,17 @@ test('the reads of one round run in order over several turns, without waiting fo
   expect(timesMs.at(-1)! - timesMs[0]!).toBeLessThan(110);
 });
 
+test('a renewal does not queue behind the reads of its round', async () => {
+  const { cluster, leader } = await ofThree();
+  await cluster.propose(leader, { kind: 'lease-grant', id: 7n, ttlSec: 4 });
+  let renewedBefore: number | undefined;
+  leader.confirmRead(NO_DEADLINE, () => {
+    renewedBefore = leader.lessor.renewedTotal;
+  });
+  await new KeepAlive(cluster, leader).renew(7n);
+  expect(renewedBefore).toBe(1);
+});
+
 test('gets of a large value at the same time each get what they asked for', async () => {
   const { cluster, leader } = await ofThree();
   for (const length of [40_000, 50_000]) await cluster.put(leader, 'k', 'v'.repeat(length));

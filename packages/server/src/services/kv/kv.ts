@@ -255,6 +255,8 @@ function answerRange(
   const { records } = result;
   const isOneValue = records.length === 1 && !operation.keysOnly;
   const joined = isOneValue ? values.join(records[0]!) : null;
+  // A read of the past has made its own copy by now.
+  if (joined !== null) records[0]!.release?.();
   if (joined === null && fitsOneBatch(records)) {
     call.reply(encodeRangeResponse(header, shapeRange(operation, result)));
   } else if (isOneValue) {

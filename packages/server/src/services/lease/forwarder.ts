@@ -152,12 +152,11 @@ export class LeaseForwarder {
 
   /**
    * Runs `then` once leadership is confirmed; retries with the next leader if it was lost.
-   * @param renewedId null for a query, which may list the lease's keys and so needs every entry applied
+   * @param renewedId null for a query
    */
   #asPrimary(pending: PendingRequest, renewedId: bigint | null, then: () => void): void {
-    confirmPrimary(this.#member, (error, onlyLags) => {
-      if (error === null || (onlyLags && renewedId !== null && outlivesBacklog(this.#member, renewedId)))
-        then();
+    confirmPrimary(this.#member, renewedId !== null, (error, onlyLags) => {
+      if (error === null || (onlyLags && outlivesBacklog(this.#member, renewedId!))) then();
       else if (hasLostLeadership(error)) this.#retry(pending);
       else pending.fail(error);
     });

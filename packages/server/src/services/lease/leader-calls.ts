@@ -52,11 +52,11 @@ function serve(member: CalledMember, method: string, maxIds: number, answer: Ans
     // Copied because the ids may be used after this turn.
     const ids = Buffer.from(request);
     const respond = (error: Error | null, onlyLags = false): void => {
-      if (error !== null && !(onlyLags && method === RENEW)) done(error, null);
+      if (error !== null && !onlyLags) done(error, null);
       else answer(member.lessor, ids, done, (id) => !onlyLags || outlivesBacklog(member, id));
     };
     if (isConfirmed) respond(null);
-    else confirmPrimary(member, respond);
+    else confirmPrimary(member, method === RENEW, respond);
   };
   member.network.onCall(method, (_from, request, done) => handle(request, false, done));
   member.network.onCall(method + IN_TERM, (from, request, done) => {

@@ -22,10 +22,12 @@ const APPLY_WAIT_MS = 1_000;
 
 /**
  * Calls `done` once: with null, with NOT_PRIMARY_LESSOR if another member leads, or with the read's error.
- * `onlyLags` tells that the leadership was confirmed all the same; see `outlivesBacklog`.
+ * `onlyLags` tells a renewal that the leadership was confirmed all the same; see `outlivesBacklog`. A query
+ * may list the lease's keys, and so needs every entry applied.
  */
 export function confirmPrimary(
   member: PrimaryMember,
+  isRenewal: boolean,
   done: (error: Error | null, onlyLags?: boolean) => void,
 ): void {
   if (!member.lessor.primary) {
@@ -37,13 +39,14 @@ export function confirmPrimary(
     done(null);
     return;
   }
-  member.confirmRead(member.env.monotonicMs() + APPLY_WAIT_MS, (error) => {
+  const onRead = (error: Error | null): void => {
     if (error instanceof DomainError && error.code === 'SERVER_STOPPED') done(error);
     else if (!member.lessor.primary) done(new DomainError('NOT_PRIMARY_LESSOR'));
     else if (error !== null && member.appliedIndex < member.committedIndex)
-      done(new DomainError('TIMEOUT_WAIT_APPLIED_INDEX'), error instanceof ApplyLagError);
+      done(new DomainError('TIMEOUT_WAIT_APPLIED_INDEX'), isRenewal && error instanceof ApplyLagError);
     else done(error);
-  });
+  };
+  member.confirmRead(member.env.monotonicMs() + APPLY_WAIT_MS, onRead, isRenewal);
 }
 
 /** Whether the lease exists, and still will when the leader has applied its whole log. */
