@@ -31,9 +31,7 @@ export class NoRoomForCopyError extends Error {
 export type Done = (error: Error | null) => void;
 
 /** A client's call, as seen by work that is pointless once nobody waits for it. */
-export interface Cancellable {
-  readonly cancelled: boolean;
-}
+export type { Cancellable } from '@quorate/mvcc';
 
 /** Runs a callback-style operation as a promise. For start-up and tools; hot paths stay with callbacks. */
 export function completion(start: (done: Done) => void): Promise<void> {

@@ -3,7 +3,7 @@
  *
  * A request is decoded (`requests.ts`) and validated (`validate.ts`). A write is proposed and answered from
  * its outcome (`responses.ts`). A read, including a read-only txn (sem-069), waits for `confirmRead` unless
- * it is serializable (sem-034), and then for its turn (`scan-queue.ts`).
+ * it is serializable (sem-034), and then for its turn (`../scan-queue.ts`).
  * Large ranges are sorted and encoded in time slices.
  */
 
@@ -23,6 +23,7 @@ import { asSlicedWork } from '../../apply/steps.ts';
 import { DomainError } from '../../errors.ts';
 import type { Member } from '../../member/member.ts';
 import { type ResponseHeader, ResponseTooLargeError } from '../header.ts';
+import { ScanQueue } from '../scan-queue.ts';
 import { endIfAbandoned, fail, proposeFor, type Route, refuse, unaryMethod } from '../unary.ts';
 import { rangeStreamMethod } from './range-stream.ts';
 import { isReadOnly, isSerializable, readTxn } from './read-txn.ts';
@@ -44,7 +45,6 @@ import {
   rangeParts,
   releaseLarge,
 } from './responses.ts';
-import { ScanQueue } from './scan-queue.ts';
 import { SharedValues } from './shared-values.ts';
 import { checkDeleteRange, checkPut, checkRange, checkTxn } from './validate.ts';
 

@@ -13,11 +13,11 @@ import type { RangeOutcome } from '../../apply/results.ts';
 import type { Member } from '../../member/member.ts';
 import { checkCall } from '../guard.ts';
 import type { ResponseHeader } from '../header.ts';
+import type { ScanQueue } from '../scan-queue.ts';
 import { failStream, IGNORE, singleRequest, writeParts } from '../streams.ts';
 import { readOutcome } from './read-outcome.ts';
 import { decodeRangeRequest } from './requests.ts';
 import { rangeStreamParts } from './responses.ts';
-import type { ScanQueue } from './scan-queue.ts';
 import { checkRangeStream } from './validate.ts';
 
 const FIRST_CHUNK_KEYS = 10;

@@ -4,28 +4,7 @@ import type { RangeOperation } from '../../apply/operations.ts';
 import { isPage, rangeOptions, rangePageOptions, shapeRange } from '../../apply/range.ts';
 import type { RangeBudget } from '../../apply/range-budget.ts';
 import type { RangeOutcome } from '../../apply/results.ts';
-import { type Cancellable, DomainError } from '../../errors.ts';
-import type { Member } from '../../member/member.ts';
-import type { ScanQueue } from './scan-queue.ts';
-
-export interface ReadContext {
-  readonly member: Pick<Member, 'store' | 'ended'>;
-  readonly scans: ScanQueue;
-  readonly call: Cancellable;
-}
-
-/** Runs `read` when it is its turn, unless the caller has gone or the member has ended by then. */
-export function whenAdmitted(
-  { member, scans, call }: ReadContext,
-  fail: (error: Error, result: null) => void,
-  read: () => void,
-): void {
-  scans.run(() => {
-    if (call.cancelled) fail(new DomainError('REQUEST_CANCELED'), null);
-    else if (member.ended) fail(new DomainError('SERVER_STOPPED'), null);
-    else read();
-  });
-}
+import { type ReadContext, whenAdmitted } from '../scan-queue.ts';
 
 type OutcomeDone = (error: Error | null, outcome: RangeOutcome | null) => void;
 

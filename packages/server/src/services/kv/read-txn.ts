@@ -10,7 +10,8 @@ import { RangeBudget } from '../../apply/range-budget.ts';
 import type { RangeOutcome, TxnOutcome } from '../../apply/results.ts';
 import { checkRevision } from '../../apply/txn.ts';
 import { ResponseTooLargeError } from '../header.ts';
-import { type ReadContext, readOutcome, whenAdmitted } from './read-outcome.ts';
+import { type ReadContext, whenAdmitted } from '../scan-queue.ts';
+import { readOutcome } from './read-outcome.ts';
 
 /** Whether both branches hold only ranges. Any nested txn, even an empty one, counts as a write. */
 export function isReadOnly(operation: TxnOperation): boolean {

@@ -18,10 +18,9 @@ import {
 import type { LeaseView } from '../../lease/lessor.ts';
 import type { Member } from '../../member/member.ts';
 import type { ResponseHeader } from '../header.ts';
-import { whenAdmitted } from '../kv/read-outcome.ts';
 import { encodeHeaderResponse } from '../kv/responses.ts';
-import { ScanQueue } from '../kv/scan-queue.ts';
 import { LeaderLossMonitor } from '../leader-loss.ts';
+import { ScanQueue, whenAdmitted } from '../scan-queue.ts';
 import { IGNORE, OpenCalls } from '../streams.ts';
 import { endIfAbandoned, fail, proposeFor, type Service, unaryMethod, unaryRoute } from '../unary.ts';
 import { type ForwarderMember, LeaseForwarder } from './forwarder.ts';

@@ -5,6 +5,8 @@
  * again after an election, would hold the heartbeats back and cause the next election.
  */
 import type { TurnClock } from '@quorate/mvcc';
+import { type Cancellable, DomainError } from '../errors.ts';
+import type { Member } from '../member/member.ts';
 
 /** After this much time in reads, the sockets and timers get a turn. */
 const BUDGET_MS = 8;
@@ -46,4 +48,23 @@ export class ScanQueue {
     this.#spentMs = 0;
     while (this.#waiting.length > 0 && this.#spentMs < BUDGET_MS) this.#measure(this.#waiting.shift()!);
   }
+}
+
+export interface ReadContext {
+  readonly member: Pick<Member, 'store' | 'ended'>;
+  readonly scans: ScanQueue;
+  readonly call: Cancellable;
+}
+
+/** Runs `read` when it is its turn, unless the caller has gone or the member has ended by then. */
+export function whenAdmitted(
+  { member, scans, call }: ReadContext,
+  fail: (error: Error, result: null) => void,
+  read: () => void,
+): void {
+  scans.run(() => {
+    if (call.cancelled) fail(new DomainError('REQUEST_CANCELED'), null);
+    else if (member.ended) fail(new DomainError('SERVER_STOPPED'), null);
+    else read();
+  });
 }
