@@ -11,6 +11,12 @@ import type { RecordFrame } from './stored-record.ts';
 /** Returns false to stop. The frame is only valid during the call. */
 export type RecordVisitor = (main: number, sub: number, frame: RecordFrame) => boolean;
 
+/**
+ * A light load leaves a nearly or wholly empty segment each second. Each takes far more memory than its
+ * records, and lengthens the search for an older one.
+ */
+const MAX_CACHED_SEGMENTS = 16;
+
 export class Records {
   reader: BackendReader;
   readonly #segments: RecordSegment[] = [new RecordSegment()];
@@ -50,7 +56,7 @@ export class Records {
   dropSealed(recordCacheBytes: number): void {
     this.sealed = null;
     let flushedBytes = this.bytes - this.active.bytes;
-    while (this.#segments.length > 1 && flushedBytes > recordCacheBytes) {
+    while (this.#segments.length > 1 + MAX_CACHED_SEGMENTS || flushedBytes > recordCacheBytes) {
       const evicted = this.#segments.shift()!;
       flushedBytes -= evicted.bytes;
       evicted.free();
@@ -59,7 +65,8 @@ export class Records {
 
   /** Evicts the segments that only serve as a cache. */
   dropFlushed(): void {
-    this.#segments.splice(0, this.#segments.indexOf(this.sealed ?? this.active));
+    const count = this.#segments.indexOf(this.sealed ?? this.active);
+    for (const evicted of this.#segments.splice(0, count)) evicted.free();
   }
 
   /** Like `peek`, for a record that must exist. */

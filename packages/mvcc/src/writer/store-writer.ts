@@ -112,8 +112,10 @@ export class StoreWriter {
 
   #remember(job: WriteJob): void {
     this.#journal!.push({ sequence: this.#sequence, job });
-    if (job.kind === 'log') this.#journalBytes += job.records.length;
-    else if (job.kind === 'heads') for (const part of job.parts) this.#journalBytes += part.length;
+    if (job.kind === 'log') {
+      this.#journalBytes += job.records.length;
+      for (const [, changes] of job.meta) this.#journalBytes += changes.length;
+    } else if (job.kind === 'heads') for (const part of job.parts) this.#journalBytes += part.length;
   }
 
   #write(writer: BackendWriter, job: WriteJob, sequence: number): WriterResult {
