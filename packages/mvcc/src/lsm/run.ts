@@ -88,6 +88,12 @@ export class Run implements MergeSource {
     return { low, high: at + 1 < this.#segments.length ? restartKey(this.#directory, at + 1) : null };
   }
 
+  /** The last fence for which `holds` is true, or else the first. It must be false for all later ones. */
+  lastFence(holds: (key: Uint8Array) => boolean): Uint8Array {
+    const { fences } = this.#segments[lastRestart(this.#directory, holds)]!;
+    return restartKey(fences, lastRestart(fences, holds));
+  }
+
   /** Starts a scan in front of the first key that is at least `key`. */
   seek(reader: RowReader, key: Uint8Array): void {
     const at = findRestart(this.#directory, key);
@@ -125,4 +131,14 @@ export class Run implements MergeSource {
     blocks[block] ??= copyBytes(readRow(reader, this.info.id, segment, Part.block, block));
     return blocks[block];
   }
+}
+
+function lastRestart(block: Uint8Array, holds: (key: Uint8Array) => boolean): number {
+  let low = 0;
+  for (let high = restartCount(block); low + 1 < high; ) {
+    const middle = (low + high) >>> 1;
+    if (holds(restartKey(block, middle))) low = middle;
+    else high = middle;
+  }
+  return low;
 }

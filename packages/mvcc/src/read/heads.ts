@@ -29,6 +29,8 @@ export interface HeadItem {
 const CACHED_KEY_BYTES = 100;
 /** Deleted keys that one walk passes before it lets the caller yield. */
 const MAX_SKIPPED = 2_048;
+/** After so many of them in a row, searching for the next live key is cheaper than stepping on. */
+const MIN_GAP_KEYS = 1_024;
 
 export class Heads {
   reader: BackendReader;
@@ -159,14 +161,37 @@ export class Heads {
     ];
     let next: Uint8Array | null = null;
     let skipped = 0;
+    let gapKeys = 0;
     mergeTrees(this.reader, trees, low, high, (entry) => {
       const head = entry.present ? readHeadEntry(entry.bytes, entry.valueStart) : null;
       const isSkipped = head === null || (head.tombstone && !deleted);
-      if (isSkipped ? ++skipped <= MAX_SKIPPED : visit(head, entry)) return true;
+      gapKeys = isSkipped && !deleted ? gapKeys + 1 : 0;
+      if (isSkipped ? ++skipped <= MAX_SKIPPED && gapKeys < MIN_GAP_KEYS : visit(head, entry)) return true;
       next = retainCopy(entry.borrowKey());
       return false;
     });
-    return next;
+    return gapKeys < MIN_GAP_KEYS ? next : this.#skipGap(next!, high);
+  }
+
+  /**
+   * Finds a key shortly before the first live one in `[low, high)`, or null if there is none. Deleted keys
+   * stay in the oldest run until a third of the store has changed, and a queue's reader would pass them each
+   * time.
+   */
+  #skipGap(low: Uint8Array, high: Uint8Array | null): Uint8Array | null {
+    if (this.count(low, high) === 0) return null;
+    let start = low;
+    let beyond = high;
+    const isInGap = (key: Uint8Array): boolean => {
+      if (compareBytes(key, start) <= 0) return true;
+      if (beyond !== null && compareBytes(key, beyond) >= 0) return false;
+      const isEmpty = this.count(start, key) === 0;
+      if (isEmpty) start = key;
+      else beyond = key;
+      return isEmpty;
+    };
+    for (const run of this.#live.runs.toReversed()) isInGap(run.lastFence(isInGap));
+    return retainCopy(start);
   }
 
   /** Collects up to `max` heads of a `walk`, with their keys. */
