@@ -168,20 +168,21 @@ export class SnapshotReader implements SlicedWork<OpenSnapshot> {
 
   #readRecords(maxBytes: number): SnapshotRecord[] {
     const records: SnapshotRecord[] = [];
-    this.#visitRecords(maxBytes, ({ main, sub, tombstone, encoded }) => {
-      records.push({ main, sub, tombstone, encoded: retain(encoded, 0, encoded.length, null) });
-    });
+    for (let hasEnded = false; !hasEnded && records.length === 0; ) {
+      hasEnded = this.#visitRecords(maxBytes, ({ main, sub, tombstone, encoded }) => {
+        records.push({ main, sub, tombstone, encoded: retain(encoded, 0, encoded.length, null) });
+      });
+    }
     return records;
   }
 
-  #visitRecords(maxBytes: number, visit: (record: SnapshotRecord) => void): void {
+  #visitRecords(maxBytes: number, visit: (record: SnapshotRecord) => void): boolean {
     this.#check();
     const { pin, monotonicMs, sliceMs } = this.#context;
     const deadlineMs = monotonicMs() + sliceMs;
     let bytes = 0;
-    // An empty result means the end, so keep going until there is at least one record.
-    const outOfTime = (): boolean => bytes > 0 && monotonicMs() >= deadlineMs;
-    this.#records.scan(outOfTime, (main, sub, frame) => {
+    const outOfTime = (): boolean => monotonicMs() >= deadlineMs;
+    return this.#records.scan(outOfTime, (main, sub, frame) => {
       const { tombstone, keyValueStart } = this.#records.header;
       if (main < pin.info.compactRevision && (tombstone || this.#superseded.get(main, sub))) return true;
       const encoded = frame.bytes.subarray(keyValueStart, frame.end);

@@ -1,6 +1,6 @@
 /** Encodes an open snapshot as chunks (`chunks.ts`): begin, meta rows, records, end. */
 
-import { grown } from '../bytes.ts';
+import { EMPTY, grown } from '../bytes.ts';
 import { crcOver } from '../format/crc.ts';
 import { writeRevisionKey, writeUint32 } from '../format/revision.ts';
 import type { Callback } from '../types.ts';
@@ -35,11 +35,13 @@ export function chunkSource(
       failed = error as Error;
       snapshot.close();
     }
-    done(failed, chunk);
+    if (chunk === EMPTY) afterPoll(() => next(done));
+    else done(failed, chunk);
   };
   return { info: snapshot.info, next: (done) => afterPoll(() => next(done)), close: () => snapshot.close() };
 }
 
+/** Yields `EMPTY` after a time slice that found nothing to send. */
 function* encodeChunks(snapshot: OpenSnapshot): Generator<Uint8Array, undefined> {
   const totals = { rows: 0, records: 0, crc: 0 };
   let sequence = 0;
@@ -55,20 +57,21 @@ function* encodeChunks(snapshot: OpenSnapshot): Generator<Uint8Array, undefined>
     yield sealed(block.bytes.slice(), CHUNK_META);
   }
   for (;;) {
-    const { chunk, records } = packRecords(snapshot);
-    if (records === 0) break;
+    const { chunk, records, hasEnded } = packRecords(snapshot);
     totals.records += records;
-    yield sealed(chunk, CHUNK_RECORDS);
+    if (records > 0) yield sealed(chunk, CHUNK_RECORDS);
+    else if (hasEnded) break;
+    else yield EMPTY;
   }
   yield sealed(writeEnd(totals), CHUNK_END);
 }
 
 /** `{ flags 1 (1: tombstone), main 8, sub 4, length 4, KeyValue }*`, with room for the header in front. */
-function packRecords(snapshot: OpenSnapshot): { chunk: Uint8Array; records: number } {
+function packRecords(snapshot: OpenSnapshot): { chunk: Uint8Array; records: number; hasEnded: boolean } {
   let chunk = new Uint8Array(BLOCK_BYTES);
   let records = 0;
   let end = CHUNK_HEADER_BYTES;
-  snapshot.visitRecords(BLOCK_BYTES - (16 << 10), ({ main, sub, tombstone, encoded }) => {
+  const hasEnded = snapshot.visitRecords(BLOCK_BYTES - (16 << 10), ({ main, sub, tombstone, encoded }) => {
     const at = end;
     end += RECORD_FRAME_BYTES + encoded.length;
     if (end > chunk.length) chunk = grown(chunk, end + BLOCK_BYTES);
@@ -78,5 +81,5 @@ function packRecords(snapshot: OpenSnapshot): { chunk: Uint8Array; records: numb
     chunk.set(encoded, at + RECORD_FRAME_BYTES);
     records++;
   });
-  return { chunk: new Uint8Array(chunk.buffer.transfer(end)), records };
+  return { chunk: new Uint8Array(chunk.buffer.transfer(end)), records, hasEnded };
 }

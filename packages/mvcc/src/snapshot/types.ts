@@ -36,8 +36,12 @@ export interface StoreSnapshot extends SnapshotInfo {
   readonly metaTables: readonly string[];
   /** The next records in revision order, up to about `maxBytes` or 2 ms; empty at the end. Safe to keep. */
   readRecords(maxBytes: number): readonly SnapshotRecord[];
-  /** Like `readRecords`, without copies: a record's `encoded` is valid only during its visit. */
-  visitRecords(maxBytes: number, visit: (record: SnapshotRecord) => void): void;
+  /**
+   * Like `readRecords`, without copies: a record's `encoded` is valid only during its visit. It returns after
+   * one time slice, even if that held only compacted records.
+   * @returns whether it has reached the end
+   */
+  visitRecords(maxBytes: number, visit: (record: SnapshotRecord) => void): boolean;
   /** Lets physical removal continue. Idempotent. */
   close(): void;
 }

@@ -1,6 +1,7 @@
+import type { Callback } from '@quorate/mvcc';
 import { EMPTY_CONF, MessageType, makeMessage, type ProgressStatus } from '@quorate/raft';
 import { SimEnv } from '@quorate/testing';
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { ConfHistory } from '../cluster/conf-history.ts';
 import type { Network } from '../transport/network.ts';
 import { OutgoingSnapshots } from './outgoing.ts';
@@ -10,7 +11,11 @@ const NOTHING = Number.POSITIVE_INFINITY;
 
 /** A leader whose store is at index 100. */
 function leader() {
-  const source = { info: { appliedIndex: 100, appliedTerm: 1 }, close() {} };
+  const source = {
+    info: { appliedIndex: 100, appliedTerm: 1 },
+    next: (done: Callback<Uint8Array>) => done(null, null),
+    close: vi.fn(),
+  };
   const env = new SimEnv();
   const snapshots = new OutgoingSnapshots(
     { openSnapshotSource: (done) => done(null, source as never) },
@@ -18,10 +23,10 @@ function leader() {
     new ConfHistory(0, EMPTY_CONF),
   );
   const network: Pick<Network, 'sendSnapshot'> = {
-    sendSnapshot: (_to, _message, content) => content.close(),
+    sendSnapshot: (_to, _message, content) => content.next(() => {}),
   };
   /** Asks every second, as raft would, and sends the snapshot. @returns how many seconds it had to wait */
-  const transfer = (outcome: 'delivered' | 'failed'): number => {
+  const transfer = (outcome: 'delivered' | 'failed' | 'unanswered'): number => {
     let isReady = false;
     snapshots.onReady(() => {
       isReady = true;
@@ -35,10 +40,10 @@ function leader() {
     const snapshot = snapshots.take(0);
     const message = makeMessage({ type: MessageType.snapshot, from: 1n, to: FOLLOWER, term: 1, snapshot });
     snapshots.send(message, network as Network);
-    snapshots.reported(FOLLOWER, outcome);
+    if (outcome !== 'unanswered') snapshots.reported(FOLLOWER, outcome);
     return waitedSec;
   };
-  return { env, snapshots, transfer };
+  return { env, source, snapshots, transfer };
 }
 
 /** Delivers a snapshot at index 100. Returns a tick, which gives the index after which the log is held. */
@@ -84,4 +89,15 @@ test('failures of long ago do not delay a retry', () => {
   for (let count = 0; count < 9; count++) transfer('failed');
   env.advance(3_600_000);
   expect([transfer('failed'), transfer('failed')]).toEqual([0, 0]);
+});
+
+test('a follower that installs for ever holds up neither compaction nor, in the end, the log', () => {
+  const { env, source, snapshots, transfer } = leader();
+  transfer('unanswered');
+  expect(source.close).toHaveBeenCalledOnce();
+  const heldAfter = (minutes: number): number => {
+    snapshots.tick(env.monotonicMs() + minutes * 60_000, [{ id: FOLLOWER, match: 0 } as ProgressStatus], 900);
+    return snapshots.heldIndex;
+  };
+  expect([heldAfter(4), heldAfter(6)]).toEqual([100, NOTHING]);
 });

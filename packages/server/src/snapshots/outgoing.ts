@@ -24,13 +24,15 @@ import {
 } from '@quorate/raft';
 import type { ConfHistory } from '../cluster/conf-history.ts';
 import type { Env } from '../env.ts';
-import type { Network } from '../transport/network.ts';
+import type { Network, SnapshotContent } from '../transport/network.ts';
 
 const MAX_OPEN = 2;
 /** A ready snapshot that raft has not taken by then is closed. */
 const UNUSED_MS = 5_000;
 /** How long the log is retained for a follower that has received a snapshot and makes no progress. */
 const PROGRESS_TIMEOUT_MS = 30_000;
+/** The same for one that was sent the last chunk and has not answered. */
+const INSTALL_TIMEOUT_MS = 300_000;
 /** Delay after a failure to open a snapshot. */
 const RETRY_MS = 1_000;
 /**
@@ -55,8 +57,8 @@ interface Delivery {
   index: number;
   /** The fewest entries that it has been short of the usual log since it installed the snapshot. */
   leastLag: number;
-  /** When the transfer ended, or `leastLag` fell; null while the transfer lasts. */
-  progressMs: number | null;
+  /** When the log stops being kept for it, unless it makes progress. Infinite while chunks are sent. */
+  deadlineMs: number;
 }
 
 export class OutgoingSnapshots {
@@ -118,20 +120,32 @@ export class OutgoingSnapshots {
     this.#env.log.log('info', 'sending a snapshot', { to: to.toString(16), index: snapshot.meta.index });
     if (this.#env.monotonicMs() - this.#notBeforeMs > FORGET_FAILURES_MS) this.#failures = 0;
     this.#sending.add(to);
-    this.#deliveries.set(to, {
+    const delivery: Delivery = {
       index: snapshot.meta.index,
       leastLag: Number.POSITIVE_INFINITY,
-      progressMs: null,
-    });
-    let open = true;
-    network.sendSnapshot(to, encodeMessage(message), {
-      next: (done) => opened.source.next(done),
-      close: () => {
-        if (!open) return;
-        open = false;
-        this.#release(opened);
-      },
-    });
+      deadlineMs: Number.POSITIVE_INFINITY,
+    };
+    this.#deliveries.set(to, delivery);
+    network.sendSnapshot(to, encodeMessage(message), this.#contentOf(opened, delivery));
+  }
+
+  /** Closes after the last chunk: a follower whose disk hangs may go on saying that it installs. */
+  #contentOf(opened: OpenSnapshot, delivery: Delivery): SnapshotContent {
+    let isOpen = true;
+    const close = (): void => {
+      if (!isOpen) return;
+      isOpen = false;
+      this.#release(opened);
+      delivery.deadlineMs = Math.min(delivery.deadlineMs, this.#env.monotonicMs() + INSTALL_TIMEOUT_MS);
+    };
+    return {
+      next: (done) =>
+        opened.source.next((error, chunk) => {
+          if (chunk === null) close();
+          done(error, chunk);
+        }),
+      close,
+    };
   }
 
   /** Takes back the snapshots that raft took in this turn but did not send. */
@@ -151,7 +165,7 @@ export class OutgoingSnapshots {
     const delivery = this.#deliveries.get(to);
     if (delivery === undefined) return;
     if (outcome === 'failed') this.#deliveries.delete(to);
-    else delivery.progressMs = this.#env.monotonicMs();
+    else delivery.deadlineMs = this.#env.monotonicMs() + PROGRESS_TIMEOUT_MS;
   }
 
   /**
@@ -168,10 +182,10 @@ export class OutgoingSnapshots {
       if (follower !== undefined && follower.match >= delivery.index) {
         const lag = keptIndex - follower.match;
         delivery.index = follower.match;
-        if (lag < delivery.leastLag) delivery.progressMs = nowMs;
+        if (lag < delivery.leastLag) delivery.deadlineMs = nowMs + PROGRESS_TIMEOUT_MS;
         delivery.leastLag = Math.min(delivery.leastLag, lag);
       }
-      const isStuck = nowMs - (delivery.progressMs ?? nowMs) > PROGRESS_TIMEOUT_MS;
+      const isStuck = nowMs > delivery.deadlineMs;
       if (follower === undefined || delivery.leastLag <= 0 || isStuck) this.#deliveries.delete(to);
     }
   }

@@ -30,7 +30,7 @@ beforeEach(async () => {
   const read = snapshot.visitRecords.bind(snapshot);
   vi.spyOn(snapshot, 'visitRecords').mockImplementation((maxBytes, visit) => {
     events.push('slice');
-    read(maxBytes, visit);
+    return read(maxBytes, visit);
   });
 });
 afterEach(async () => {

@@ -96,16 +96,16 @@ export class SnapshotFileWriter {
     const slice = (): void => {
       if (this.#ended) return;
       try {
-        snapshot.visitRecords(SLICE_BYTES, (record) => {
+        const hasEnded = snapshot.visitRecords(SLICE_BYTES, (record) => {
           this.#packer.add(rowOfRecord(record));
           writtenRevision = record.main;
         });
-        if (this.#packer.isEmpty) {
+        if (!this.#packer.isEmpty) this.#sendPacked();
+        else if (hasEnded) {
           if (writtenRevision < snapshot.revision) this.#writeRows([emptyRow(snapshot.revision)]);
           end();
           return;
         }
-        this.#sendPacked();
       } catch (error) {
         this.#end(error as Error, 0);
         return;

@@ -1,0 +1,19 @@
+import { expect, test } from 'vitest';
+import { asked, carry, compact, open, put, sourceOf } from '../../test/snapshot/stores.ts';
+import { memoryBackend } from '../backend/memory.ts';
+import type { StoreSnapshot } from './types.ts';
+
+test('compacted records that are not removed yet are passed in slices, and do not end a snapshot', async () => {
+  const store = open({ backend: memoryBackend() }, { limits: { sliceMs: 0 } });
+  const copy = open({ backend: memoryBackend() });
+  for (let version = 1; version <= 1_000; version++) put(store, { key: `${version}` });
+  const holdsUpRemoval = await sourceOf(store);
+  compact(store, store.revision);
+
+  const snapshot = (await asked<StoreSnapshot>((done) => store.openSnapshot(done)))!;
+  expect(snapshot.visitRecords(1 << 20, () => expect.unreachable())).toBe(false);
+  expect(snapshot.readRecords(1 << 20)).toHaveLength(1);
+  await carry(store, copy);
+  expect(copy.get(Buffer.from('key'))?.version).toBe(1_000);
+  for (const each of [snapshot, holdsUpRemoval, store, copy]) await each.close();
+});
