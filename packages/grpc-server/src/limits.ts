@@ -34,7 +34,9 @@ export interface Limits {
   readonly maxHeldRequestBytes: number;
   /** Response bytes queued on one stream at which `write` starts to answer false. */
   readonly streamHighWaterBytes: number;
-  /** Response bytes queued on one connection past which its next unary calls wait for their turn. */
+  /**
+   * Bytes of finished responses queued on one connection past which its next unary calls wait for their turn.
+   */
   readonly connectionQueueBytes: number;
   /** Response bytes queued in the whole server past which stalled streams are reset, oldest stall first. */
   readonly serverQueueBytes: number;

@@ -45,6 +45,10 @@ import { type Counters, newCounters } from './stats.ts';
 const TICK_MS = 1_000;
 /** A stream must be stalled this long before memory pressure resets it. */
 const MIN_STALL_MS = 5_000;
+/** Writing goes on in the next turn after this long, so that a large fan-out holds up no timers. */
+const FLUSH_TURN_MS = 20;
+/** The kernel lowers it to `somaxconn`. Beyond Node's default of 511, a client would retry after a second. */
+const LISTEN_BACKLOG = 65_535;
 
 export function createGrpcServer(options: GrpcServerOptions): GrpcServer {
   return new TransportServer(options);
@@ -169,8 +173,13 @@ class TransportServer implements GrpcServer, ConnectionHost {
 
   #flushAll(): void {
     const dirty = this.#dirty;
-    this.#dirty = [];
-    for (const connection of dirty) connection.flush();
+    const count = dirty.length;
+    const endMs = this.#env.monotonicMs() + FLUSH_TURN_MS;
+    let flushed = 0;
+    do dirty[flushed++]!.flush();
+    while (flushed < count && this.#env.monotonicMs() < endMs);
+    this.#dirty = dirty.slice(flushed);
+    if (this.#dirty.length > 0) this.#env.afterPoll(() => this.#flushAll());
     this.#sharedGauges?.sync();
   }
 
@@ -255,7 +264,7 @@ class TransportServer implements GrpcServer, ConnectionHost {
       listener.once('error', reject);
       const { path, port = 0, host, reusePort = false } = options;
       const where = path !== undefined ? { path } : { port, host, reusePort };
-      listener.listen(where, () => {
+      listener.listen({ ...where, backlog: LISTEN_BACKLOG }, () => {
         listener.off('error', reject);
         resolve();
       });

@@ -1,6 +1,7 @@
 import type { Socket } from 'node:net';
 import { Duplex } from 'node:stream';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { Connection } from '../src/http2/connection.ts';
 import { ErrorCode, FrameType } from '../src/http2/frame.ts';
 import {
   advance,
@@ -176,6 +177,37 @@ test('they are not held for ever', async () => {
   expect(server.stats().heldRequestBytes).toBe(0);
   expect((await peer.answered(3)).fields.get('grpc-status')).toBe('4');
   peer.end();
+});
+
+test('a stream that lags holds up no calls, and is reset with a code after which clients resume', async () => {
+  start({ connectionQueueBytes: 1_000, serverQueueBytes: 1_000 });
+  const peer = attacker();
+  peer.send(Buffer.concat([settings(setting(4, 100)), headers(1, grpcFields('/test.Test/Chat'))]));
+  await peer.ping();
+  handlers.streams[0]!.write(new Uint8Array(10_000));
+  peer.send(call(3, '/test.Test/Echo'));
+  expect((await peer.answered(3)).fields.get('grpc-status')).toBe('0');
+  advance(7_000);
+  await peer.until(() => peer.resetCode(1) === ErrorCode.INTERNAL_ERROR);
+  peer.end();
+});
+
+test('writing to many connections is spread over turns, and reaches all', async () => {
+  const peers = Array.from({ length: 10 }, attacker);
+  for (const peer of peers) {
+    peer.send(headers(1, grpcFields('/test.Test/Chat')));
+    await peer.ping();
+  }
+  const flush = Connection.prototype.flush;
+  const flushes = vi.spyOn(Connection.prototype, 'flush').mockImplementation(function (this: Connection) {
+    skip(8);
+    flush.call(this);
+  });
+  onTestFinished(() => flushes.mockRestore());
+  for (const stream of handlers.streams) stream.write(new Uint8Array(10));
+  await new Promise((resolve) => setImmediate(resolve));
+  expect(flushes).toHaveBeenCalledTimes(3);
+  for (const peer of peers) await peer.until(() => peer.find(FrameType.DATA, 1));
 });
 
 test('errors for a peer that does not read are bounded, although flow control does not cover them', async () => {

@@ -453,11 +453,14 @@ export class Connection implements ReceiverHost, StreamHost {
 
   // ── Admission of unary calls ─────────────────────────────────────────────────────────────────────────────
 
-  /** Whether another unary call may start. A peer that does not read its responses gets no new ones. */
+  /**
+   * Whether another unary call may start. A peer that does not read its responses gets no new ones. Open
+   * streams do not count: one that lags refills its queue as fast as the peer reads it.
+   */
   get admitsCalls(): boolean {
-    if (this.sender.queuedBytes === 0) return true;
+    if (this.sender.finishedBytes === 0) return true;
     return (
-      this.sender.queuedBytes < this.limits.connectionQueueBytes &&
+      this.sender.finishedBytes < this.limits.connectionQueueBytes &&
       this.host.counters.queuedResponseBytes < this.limits.serverQueueBytes
     );
   }

@@ -32,6 +32,8 @@ export interface SendQueueHost {
 export class SendQueue implements StreamSender {
   readonly window = new SendWindow(65_535);
   queuedBytes = 0;
+  /** The part of them that belongs to finished responses, which backpressure cannot limit. */
+  finishedBytes = 0;
   /** The socket is applying backpressure. */
   blocked = false;
   /** DATA and HEADERS frames sent so far. Each may prompt a legitimate PING or WINDOW_UPDATE. */
@@ -134,6 +136,7 @@ export class SendQueue implements StreamSender {
   }
 
   end(stream: Stream, end: 'data' | FieldBlock): void {
+    if (stream.sendEnd === 'none') this.finishedBytes += stream.queuedBytes;
     stream.sendEnd = end;
     if (stream.queuedBytes === 0) this.#writeEnd(stream);
     this.#host.wantFlush();
@@ -146,7 +149,7 @@ export class SendQueue implements StreamSender {
 
   /** Discards the queued data of a closed stream. */
   drop(stream: Stream): void {
-    this.#uncount(stream.queuedBytes);
+    this.#uncount(stream, stream.queuedBytes);
     stream.queuedBytes = 0;
     stream.queue = [];
     stream.queueOffset = 0;
@@ -221,7 +224,7 @@ export class SendQueue implements StreamSender {
     else if (chunkIndex > 0) queue.splice(0, chunkIndex);
     stream.queuedBytes -= length;
     stream.stalledSinceMs = 0;
-    this.#uncount(length);
+    this.#uncount(stream, length);
     this.#consumed(stream, length);
     if (stream.queuedBytes === 0 && stream.onSent !== undefined) {
       this.#writer.afterWrite(stream.onSent);
@@ -248,7 +251,8 @@ export class SendQueue implements StreamSender {
     this.sentFrames++;
   }
 
-  #uncount(bytes: number): void {
+  #uncount(stream: Stream, bytes: number): void {
+    if (stream.sendEnd !== 'none') this.finishedBytes -= bytes;
     this.queuedBytes -= bytes;
     this.#counters.queuedResponseBytes -= bytes;
   }

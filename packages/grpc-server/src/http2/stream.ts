@@ -153,7 +153,9 @@ export class Stream {
 
   /** Resets a stream whose peer does not read its responses. */
   resetStalled(): void {
-    this.reset(ErrorCode.ENHANCE_YOUR_CALM);
+    const isFinished = this.sendEnd !== 'none' || this.reservedBytes > 0;
+    // etcd's Go client resumes its watches after INTERNAL, but ends them after RESOURCE_EXHAUSTED.
+    this.reset(isFinished ? ErrorCode.ENHANCE_YOUR_CALM : ErrorCode.INTERNAL_ERROR);
   }
 
   /** The handler behind the stream has ended. Idempotent. */
