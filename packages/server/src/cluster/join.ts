@@ -6,7 +6,7 @@
  */
 import type { Env } from '../env.ts';
 import { sleep } from '../env.ts';
-import type { FetchCluster, MemberConfig, RemoteCluster } from '../member/member-config.ts';
+import type { FetchCluster, MemberConfig, MemberIdentity, RemoteCluster } from '../member/member-config.ts';
 import { BootstrapError, type InitialCluster, initialCluster } from './bootstrap.ts';
 import { formatId } from './ids.ts';
 import type { MemberInfo } from './members.ts';
@@ -60,6 +60,8 @@ export async function bootstrapCluster(
 
 /**
  * Fetches the running cluster that this member was added to.
+ * @param known the ids from an earlier join. The flags matched then, and other members may have changed
+ *   since.
  * @throws BootstrapError if the flags do not match it, or no member answers within the join timeout
  */
 export async function joinCluster(
@@ -67,6 +69,7 @@ export async function joinCluster(
   fetchCluster: FetchCluster | undefined,
   env: Env,
   resolve: ResolveHost | undefined,
+  known?: MemberIdentity,
 ): Promise<InitialCluster & { readonly peers: readonly MemberInfo[] }> {
   const urls = urlsOfOthers(flags);
   const cause = (text: unknown): BootstrapError =>
@@ -80,6 +83,11 @@ export async function joinCluster(
     const remote = await fetchWithRetries(fetchCluster, rotated, env).catch((error: Error) => {
       throw cause(error.message);
     });
+    const self = remote.members.find(
+      ({ id }) => id === known?.memberId && remote.clusterId === known.clusterId,
+    );
+    if (self !== undefined)
+      return [remote, [{ ...self, name: flags.name }, ...remote.members.filter((member) => member !== self)]];
     try {
       return [remote, await matchByUrls(flags, remote, resolve)];
     } catch (error) {

@@ -19,13 +19,20 @@ const FETCH_TIMEOUT_MS = 5_000;
 /** `peers` is present when joining a running cluster, and lists its members. */
 export type PlannedCluster = InitialCluster & { readonly peers?: readonly MemberInfo[] };
 
-/** @throws BootstrapError */
-export async function plannedCluster(config: MemberConfig, world: World): Promise<PlannedCluster> {
+/**
+ * @param known what an earlier start found out, if it ended before the log had an entry
+ * @throws BootstrapError
+ */
+export async function plannedCluster(
+  config: MemberConfig,
+  world: World,
+  known?: MemberIdentity,
+): Promise<PlannedCluster> {
   const flags = await withDiscovery(config);
   const { env, fetchCluster } = world;
   const own = ownMember(flags);
   const resolve = world.resolveHost && withRetries(world.resolveHost, env);
-  if (config.initialClusterState === 'existing') return joinCluster(flags, fetchCluster, env, resolve);
+  if (config.initialClusterState === 'existing') return joinCluster(flags, fetchCluster, env, resolve, known);
   // A member that joins announced its URLs when it was added.
   const advertised = config.advertisedPeerUrls ?? null;
   if (advertised !== null) await checkAdvertised(flags.name, own.peerUrls, advertised, resolve);

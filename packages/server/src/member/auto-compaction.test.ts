@@ -27,7 +27,7 @@ function world(policy: CompactionPolicy | null) {
         return state.revision();
       },
     },
-    propose(...[operation, , , done]: Parameters<CompactionMember['propose']>) {
+    proposeInternal(...[operation, , done]: Parameters<CompactionMember['proposeInternal']>) {
       if (operation.kind !== 'compact') throw new Error('only compactions are expected');
       compactions.push(`${minute()}: ${operation.revision}`);
       done(state.error, state.error === null ? { kind: 'compact', revision: operation.revision } : null);

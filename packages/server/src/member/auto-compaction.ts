@@ -16,7 +16,10 @@ import type { CompactionPolicy } from '../config/compaction.ts';
 import { DomainError } from '../errors.ts';
 import type { Member } from './member.ts';
 
-export type CompactionMember = Pick<Member, 'env' | 'store' | 'leader' | 'memberId' | 'ended' | 'propose'>;
+export type CompactionMember = Pick<
+  Member,
+  'env' | 'store' | 'leader' | 'memberId' | 'ended' | 'proposeInternal'
+>;
 
 export interface AutoCompaction {
   stop(): void;
@@ -87,7 +90,8 @@ function periodicSchedule({ env, store }: CompactionMember, periodMs: number): S
 function compact(member: CompactionMember, revision: number, done: (compacted: boolean) => void): void {
   const { log } = member.env;
   const operation = { kind: 'compact', revision, physical: false } as const;
-  member.propose(operation, 0, Number.POSITIVE_INFINITY, (error) => {
+  // Not refused under overload, when the history grows fastest.
+  member.proposeInternal(operation, Number.POSITIVE_INFINITY, (error) => {
     const already = error !== null && 'code' in error && error.code === 'COMPACTED';
     if (error === null) log.log('info', 'compacted automatically', { revision });
     else if (!already && !(error instanceof DomainError && error.code === 'SERVER_STOPPED')) {

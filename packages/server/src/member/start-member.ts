@@ -109,7 +109,7 @@ export async function startMember(
     const members = new Members(store);
     const restarted = await finishInstall(config, world, wal, recovered, store, members);
     // If the previous start died right after creating the log, the log is empty and planning is repeated.
-    const cluster = planned ?? (wal.lastIndex() > 0 ? null : await plannedCluster(config, world));
+    const cluster = planned ?? (wal.lastIndex() > 0 ? null : await plannedCluster(config, world, identity));
     if (cluster !== null) checkOwner(identity, cluster, folder);
     checkLogMatchesStore(wal, recovered, store, folder);
     if (members.isRemoved(identity.memberId)) throw new MemberRemovedError();

@@ -474,9 +474,10 @@ describe('beginning and joining', () => {
     expect(await message(cluster.start(name, ['a', 'b', 'c']))).toContain('--initial-cluster-state=existing');
   });
 
-  test('a start of a joining member that was cut short is repeated', async () => {
+  test('a start of a joining member that was cut short is repeated, even if its list is out of date', async () => {
     const cluster = await ofThree(32);
-    const id = await cluster.add(await cluster.leader(), 'd');
+    const leader = await cluster.leader();
+    const id = await cluster.add(leader, 'd', true);
     const host = cluster.host('d');
     for (const place of ['startBeforeBootstrap', 'startBeforeReplay']) {
       host.failpoint = (at) => {
@@ -487,6 +488,8 @@ describe('beginning and joining', () => {
       ).rejects.toThrow();
       cluster.crash('d');
     }
+    await cluster.remove(leader, cluster.others(leader)[0]!.memberId);
+    await cluster.pass(1_000);
     const joined = await cluster.start('d', ['a', 'b', 'c', 'd'], { initialClusterState: 'existing' });
     expect(joined.memberId).toBe(id);
     await cluster.put(await cluster.leader(), 'k', 'v');
