@@ -36,3 +36,8 @@ export interface Logger {
 export function sleep(env: Env, delayMs: number): Promise<void> {
   return new Promise((resolve) => env.setTimer(delayMs, resolve));
 }
+
+/** Resolves after pending I/O and timers have run. */
+export function yieldToEventLoop(env: Pick<Env, 'afterPoll'>): Promise<void> {
+  return new Promise((resolve) => env.afterPoll(resolve));
+}

@@ -23,7 +23,7 @@ export interface JwtOptions {
 
 /** Verified tokens that are remembered, so that a signature is not checked for every request. */
 const MAX_REMEMBERED = 20_000;
-/** Longer tokens are refused unread; one signed with RSA-4096 has under 1,000 characters. */
+/** Tokens this long are refused unread; one signed with RSA-4096 has under 1,000 characters. */
 const MAX_TOKEN_LENGTH = 16_384;
 const MAX_PARALLEL_SIGNATURES = 4;
 
@@ -31,6 +31,8 @@ export class JwtTokens implements TokenProvider {
   readonly #member: Pick<Member, 'env' | 'auth'>;
   readonly #options: JwtOptions;
   readonly #verified = new Map<string, Identity & { readonly expiresMs: number }>();
+  /** After a failover, all calls of a client bring the same unknown token at once. */
+  readonly #verifying = new Map<string, Promise<void>>();
   /** Signatures are computed in libuv's pool, where a flood of them must not queue ahead of the WAL. */
   readonly #pool = new Semaphore(MAX_PARALLEL_SIGNATURES);
 
@@ -55,7 +57,14 @@ export class JwtTokens implements TokenProvider {
   }
 
   async verify(token: string): Promise<void> {
-    if (token.length > MAX_TOKEN_LENGTH) return;
+    if (token.length >= MAX_TOKEN_LENGTH) return;
+    const running =
+      this.#verifying.get(token) ?? this.#check(token).finally(() => this.#verifying.delete(token));
+    this.#verifying.set(token, running);
+    return running;
+  }
+
+  async #check(token: string): Promise<void> {
     const { algorithm, verifyingKey } = this.#options;
     const rules = { algorithms: [algorithm], currentDate: new Date(this.#member.env.wallMs()) };
     const result = await this.#pool.run(() => jwtVerify(token, verifyingKey, rules)).catch(() => null);

@@ -8,6 +8,7 @@ import type { IncomingMessage, Server, ServerResponse } from 'node:http';
 import type { Duplex } from 'node:stream';
 import { etcdApi } from '@quorate/proto';
 import { type FastifyInstance, type FastifyReply, type FastifyRequest, fastify } from 'fastify';
+import { yieldToEventLoop } from '../env.ts';
 import type { Member } from '../member/member.ts';
 import { commonNameOf } from '../tls/common-name.ts';
 import type { V2Api } from '../v2/api.ts';
@@ -24,7 +25,6 @@ import { MetricsRegistry } from './metrics/registry.ts';
 import type { MetricsSource } from './metrics/source.ts';
 import { currentResponse, limitPipelining } from './pipelining.ts';
 import type { RecipeApi } from './recipes/api.ts';
-import { yieldToEventLoop } from './work-scheduler.ts';
 
 export interface HttpAppOptions {
   readonly surface: 'client' | 'metrics';

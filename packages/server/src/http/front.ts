@@ -17,6 +17,7 @@ import {
   nodeHttpHandOver,
 } from '@quorate/grpc-server';
 import type { RequestMonitor } from '../diagnostics/request-monitor.ts';
+import { yieldToEventLoop } from '../env.ts';
 import type { Member } from '../member/member.ts';
 import type { V2Api } from '../v2/api.ts';
 import type { AccessRules } from './access.ts';
@@ -26,7 +27,7 @@ import { keyMetrics } from './metrics/keys.ts';
 import { memberMetrics } from './metrics/member.ts';
 import { processMetrics } from './metrics/process.ts';
 import type { MetricsSink, MetricsSource } from './metrics/source.ts';
-import { WorkScheduler, yieldToEventLoop } from './work-scheduler.ts';
+import { WorkScheduler } from './work-scheduler.ts';
 
 export interface HttpFrontConfig {
   /** HTTP has its own listeners, so the client port serves only gRPC. */

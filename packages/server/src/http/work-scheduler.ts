@@ -13,8 +13,3 @@ export class WorkScheduler extends RoundRobin {
     super(env, SLICE_MS);
   }
 }
-
-/** Resolves after pending I/O and timers have run. */
-export function yieldToEventLoop(env: Pick<Env, 'afterPoll'>): Promise<void> {
-  return new Promise((resolve) => env.afterPoll(resolve));
-}

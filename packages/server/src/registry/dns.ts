@@ -9,8 +9,8 @@ import dns, { type Answer, type Packet, type Question } from 'dns-packet';
 import type { InferOutput } from 'valibot';
 import type { Zone } from '../config/registry.ts';
 import type { Env } from '../env.ts';
+import { SlicedQueue } from '../sliced-queue.ts';
 import { DNS_TTL_SEC, isExposed, keyOfName, nameOfKey, SkyDnsRecord } from './skydns.ts';
-import { SlicedQueue } from './sliced-queue.ts';
 
 const Rcode = {
   NOERROR: 0,

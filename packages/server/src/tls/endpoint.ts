@@ -16,6 +16,7 @@ import type { TlsConfig } from '../config/tls.ts';
 import type { Env } from '../env.ts';
 import type { MetricsSink, MetricsSource } from '../http/metrics/source.ts';
 import { Listeners } from '../member/listeners.ts';
+import { SlicedQueue } from '../sliced-queue.ts';
 import { ThrottledLog } from '../transport/throttled-log.ts';
 import { CallerAddressCheck, type Resolver, systemResolver } from './caller-address.ts';
 import { coversHost } from './certificates.ts';
@@ -24,13 +25,18 @@ import { handshake, verifyClient } from './handshake.ts';
 import { CertificatePolicy, TlsRefusal, type TlsRefusalReason } from './policy.ts';
 
 const LOG_INTERVAL_MS = 60_000;
+/** A handshake takes milliseconds. Thousands in one turn would stop the heartbeats, and cause an election. */
+const SLICE_MS = 10;
 /** The first byte of a TLS handshake record. No HTTP request starts with it. */
 const HANDSHAKE_RECORD = 0x16;
 
 export interface TlsEndpointOptions {
   readonly env: Env;
   readonly disk: Pick<Disk, 'makeDirectory'>;
-  /** From accepting a connection to the end of all its checks; the transport's limit by default. */
+  /**
+   * From accepting a connection to the end of all its checks; the transport's limit by default. A handshake
+   * that had to queue gets that time back.
+   */
   readonly handshakeTimeoutMs?: number;
   readonly resolver?: Resolver;
 }
@@ -45,6 +51,9 @@ export class TlsEndpoint implements MetricsSource {
   readonly #policy: CertificatePolicy;
   readonly #addressCheck: CallerAddressCheck;
   readonly #log: ThrottledLog;
+  readonly #handshakes: SlicedQueue;
+  /** Apart, so that a handshake that has begun does not wait behind those that have not. */
+  readonly #verifications: SlicedQueue;
   readonly #refusals = new Map<TlsRefusalReason, number>();
   readonly #accepted = new Set<Socket>();
 
@@ -66,6 +75,8 @@ export class TlsEndpoint implements MetricsSource {
     this.#policy = new CertificatePolicy(config, credentials);
     this.#addressCheck = new CallerAddressCheck(options.resolver ?? systemResolver);
     this.#log = new ThrottledLog(options.env, LOG_INTERVAL_MS);
+    this.#handshakes = new SlicedQueue(options.env, SLICE_MS);
+    this.#verifications = new SlicedQueue(options.env, SLICE_MS);
     credentials.watch(() => {
       for (const [socket, refusal] of this.#policy.revokedConnections()) this.#refuse(socket, refusal);
       this.reloaded.emit();
@@ -84,9 +95,10 @@ export class TlsEndpoint implements MetricsSource {
   async accept(raw: Socket, serve: (socket: Socket) => void, allowsPlainText: boolean): Promise<void> {
     // Read now: a closed socket has no address.
     const address = remoteAddressOf(raw);
-    const deadline = this.#env.setTimer(this.#timeoutMs, () =>
-      this.#refuse(raw, new TlsRefusal('timeout', 'the handshake did not end in time'), address),
-    );
+    const expire = (): void =>
+      this.#refuse(raw, new TlsRefusal('timeout', 'the handshake did not end in time'), address);
+    const endMs = this.#env.monotonicMs() + this.#timeoutMs;
+    let deadline = this.#env.setTimer(this.#timeoutMs, expire);
     this.#accepted.add(raw);
     raw.on('error', () => {});
     raw.on('close', () => {
@@ -98,7 +110,16 @@ export class TlsEndpoint implements MetricsSource {
       // Until a caller sends something, no TLS state is allocated for it.
       const first = await peek(raw);
       if (first === null) return;
-      const socket = allowsPlainText && first !== HANDSHAKE_RECORD ? raw : await this.#secure(raw, address);
+      let socket: Socket | null = raw;
+      if (!allowsPlainText || first === HANDSHAKE_RECORD) {
+        const leftMs = endMs - this.#env.monotonicMs();
+        await this.#handshakes.waitForTurn();
+        if (raw.destroyed) return;
+        // Or else a long queue would only begin handshakes that have no time left to end.
+        deadline.cancel();
+        deadline = this.#env.setTimer(Math.max(0, leftMs), expire);
+        socket = await this.#secure(raw, address);
+      }
       if (socket === null || socket.destroyed || raw.destroyed) return;
       deadline.cancel();
       serve(socket);
@@ -156,6 +177,8 @@ export class TlsEndpoint implements MetricsSource {
     const needsCertificate = this.#config.trustedCaFile !== null;
     const socket = await handshake(raw, this.#credentials.context('accept'), needsCertificate);
     if (socket === null || socket.destroyed || !needsCertificate) return socket;
+    await this.#verifications.waitForTurn();
+    if (socket.destroyed) return null;
     const peer = verifyClient(socket);
     this.#policy.admit(socket, peer);
     if (!this.#config.verifiesCallerAddress || !isTcp) return socket;

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Random } from '@quorate/testing';
 import { SignJWT } from 'jose';
-import { afterAll, beforeEach, describe, expect, it } from 'vitest';
+import { afterAll, beforeEach, describe, expect, it, vi } from 'vitest';
 import { ROOT_ONLY, read } from '../../src/auth/access.ts';
 import { JwtTokens } from '../../src/auth/jwt-tokens.ts';
 import { authConfig } from '../../src/config/auth.ts';
@@ -57,6 +57,14 @@ describe('JWT', () => {
     const verdict = authenticator.admit(call, access);
     return typeof verdict === 'string' ? verdict : verdict?.user;
   }
+
+  it('is verified once for all the calls that bring it together', async () => {
+    const verify = vi.spyOn(crypto.subtle, 'verify');
+    const users = await Promise.all(Array.from({ length: 20 }, () => verdictOn(token)));
+    expect(new Set(users)).toEqual(new Set(['root']));
+    expect(verify).toHaveBeenCalledOnce();
+    verify.mockRestore();
+  });
 
   it('sem-155 ends on time however often it is used', async () => {
     cluster.env.advance(9_000);

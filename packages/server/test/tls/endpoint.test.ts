@@ -4,14 +4,16 @@ import { once } from 'node:events';
 import { readFileSync, rmSync } from 'node:fs';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import { Duplex } from 'node:stream';
+import { setImmediate } from 'node:timers/promises';
 import type { ConnectionOptions } from 'node:tls';
 import { TestCertificate } from '@quorate/testing';
 import { nodeDisk } from '@quorate/wal';
 import fc from 'fast-check';
-import { describe, expect, onTestFinished, test } from 'vitest';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { TLS12_SUITES } from '../../src/config/cipher-suites.ts';
 import { CallerAddressCheck, type Resolver } from '../../src/tls/caller-address.ts';
 import { DAY_MS } from '../../src/tls/certificates.ts';
+import { Credentials } from '../../src/tls/credentials.ts';
 import { parseCrl } from '../../src/tls/crl.ts';
 import { TlsEndpoint, type TlsEndpointOptions } from '../../src/tls/endpoint.ts';
 import { until } from '../support/peer-networks.ts';
@@ -279,6 +281,27 @@ describe('GHSA-6vch CVE-2026-73500 case-67 deadlines', () => {
       expect(metric('refused_total', 'timeout')).toBe(2);
     },
   );
+});
+
+test('handshakes that arrive together are spread over turns', async () => {
+  const { env: real } = hurriedEnv();
+  // Each handshake asks for the context once, and takes 4 ms on this clock.
+  const begun = vi.spyOn(Credentials.prototype, 'context');
+  onTestFinished(() => begun.mockRestore());
+  const { port, address } = await open(
+    {},
+    { env: { ...real, monotonicMs: () => 4 * begun.mock.calls.length } },
+  );
+  const sockets = Array.from({ length: 30 }, () => connect(port, '127.0.0.1'));
+  // Connections are accepted in order.
+  expect(await isServed(dial(address, own))).toBe(true);
+  const total = begun.mock.calls.length + sockets.length;
+  const served = sockets.map((socket) => isServed(dial(address, own, { socket })));
+  for (let before = begun.mock.calls.length; before < total; before = begun.mock.calls.length) {
+    await setImmediate();
+    expect(begun.mock.calls.length - before).toBeLessThan(10);
+  }
+  expect(await Promise.all(served)).not.toContain(false);
 });
 
 describe('CVE-2020-15136 dialling', () => {

@@ -1,7 +1,6 @@
 /** Renders `/metrics`. prom-client only formats the text: values are read from the sources at scrape time. */
 import { type Metric, Registry } from 'prom-client';
-import type { Env } from '../../env.ts';
-import { yieldToEventLoop } from '../work-scheduler.ts';
+import { type Env, yieldToEventLoop } from '../../env.ts';
 import { METRICS } from './catalogue.ts';
 import { MetricFamily } from './family.ts';
 import type { HistogramSnapshot } from './histogram.ts';

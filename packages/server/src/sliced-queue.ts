@@ -2,8 +2,7 @@
  * Runs tasks one after the other, within one time slice per event loop turn. Unlike in a `RoundRobin` they
  * may be asynchronous, and what they do after an `await` counts too.
  */
-import type { Env } from '../env.ts';
-import { yieldToEventLoop } from '../http/work-scheduler.ts';
+import { type Env, yieldToEventLoop } from './env.ts';
 
 export class SlicedQueue {
   readonly #env: Env;
@@ -22,6 +21,11 @@ export class SlicedQueue {
     const result = this.#last.then(() => this.#waitForSlice()).then(task);
     this.#last = result.catch(() => {});
     return result;
+  }
+
+  /** Waits like a task. What the caller then does before its next `await` counts as that task. */
+  waitForTurn(): Promise<void> {
+    return this.run(async () => {});
   }
 
   async #waitForSlice(): Promise<void> {
