@@ -22,6 +22,9 @@ import type { BidiCall, RpcClient } from './rpc-client.ts';
 
 const METHOD = services['etcdserverpb.Lease'].LeaseKeepAlive;
 
+/** A sweep visits all leases, so the next waits this long for each. Renewals then go out in batches. */
+const SWEEP_PAUSE_MS_PER_LEASE = 0.002;
+
 type Stream = BidiCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse>;
 
 export interface Renewal {
@@ -147,6 +150,7 @@ export class KeepAliveHub {
   /** Tokens rejected since the last response. */
   private rejectedTokens = 0;
   private timer: NodeJS.Timeout | undefined;
+  private wakeMs = Number.POSITIVE_INFINITY;
 
   constructor(rpc: RpcClient, requireLeader: boolean) {
     this.rpc = rpc;
@@ -163,33 +167,56 @@ export class KeepAliveHub {
       return;
     }
     if (!this.stream) void this.open();
-    this.run();
+    this.wakeAt(this.tend(lease, performance.now()));
   }
 
   remove(lease: KeepAlive): void {
     this.leases.delete(lease);
-    this.suspects.delete(lease);
+    // The other leases may have waited for it.
+    if (this.suspects.delete(lease)) this.wakeAt(0);
     if (this.leases.size > 0) return;
-    clearTimeout(this.timer);
+    this.stopTimer();
     if (this.stream) this.drop(this.stream);
   }
 
   /** Sends due renewals, fails expired leases, and sets the timer for the next of either. */
   private run(): void {
-    clearTimeout(this.timer);
+    this.stopTimer();
     const now = performance.now();
+    const restedMs = now + SWEEP_PAUSE_MS_PER_LEASE * this.leases.size;
     let wakeMs = Number.POSITIVE_INFINITY;
     for (const lease of [...this.leases]) {
-      if (lease.deadlineMs <= now) {
-        lease.finish(localError('DEADLINE_EXCEEDED', 'the lease was not renewed in time'));
-        continue;
-      }
-      const waitsItsTurn = this.suspects.size > 0 && this.inFlight.size > 0 && !this.inFlight.has(lease);
-      const stream = waitsItsTurn ? null : this.stream;
-      if (stream && lease.nextSendMs <= now) this.renew(stream, lease, now);
-      wakeMs = Math.min(wakeMs, lease.deadlineMs, stream ? lease.nextSendMs : lease.deadlineMs);
+      // A loss must be reported on time.
+      const dueMs = Math.min(Math.max(this.tend(lease, now), restedMs), lease.deadlineMs);
+      if (!lease.ended) wakeMs = Math.min(wakeMs, dueMs);
     }
-    if (this.leases.size > 0) this.timer = setTimeout(() => this.run(), Math.min(wakeMs - now + 1, 60_000));
+    this.wakeAt(wakeMs);
+  }
+
+  /** Does what is due for one lease. @returns when it needs attention again */
+  private tend(lease: KeepAlive, now: number): number {
+    if (lease.deadlineMs <= now) {
+      lease.finish(localError('DEADLINE_EXCEEDED', 'the lease was not renewed in time'));
+      return Number.POSITIVE_INFINITY;
+    }
+    const waitsItsTurn = this.suspects.size > 0 && this.inFlight.size > 0 && !this.inFlight.has(lease);
+    if (waitsItsTurn || this.stream === null) return lease.deadlineMs;
+    if (lease.nextSendMs <= now) this.renew(this.stream, lease, now);
+    return Math.min(lease.deadlineMs, lease.nextSendMs);
+  }
+
+  /** Sets the timer, unless it is due earlier. */
+  private wakeAt(wakeMs: number): void {
+    if (wakeMs >= this.wakeMs) return;
+    clearTimeout(this.timer);
+    this.wakeMs = wakeMs;
+    const delayMs = Math.max(0, wakeMs - performance.now());
+    this.timer = setTimeout(() => this.run(), Math.min(delayMs + 1, 60_000));
+  }
+
+  private stopTimer(): void {
+    clearTimeout(this.timer);
+    this.wakeMs = Number.POSITIVE_INFINITY;
   }
 
   /** A stream answers in order, so a request is repeated only on a new one. */
@@ -241,8 +268,10 @@ export class KeepAliveHub {
     stream.call.on('data', (bytes: Buffer) => {
       if (this.stream !== stream) return;
       try {
+        const hadSuspects = this.suspects.size > 0;
         this.onResponse(stream.decode(bytes));
-        this.run();
+        // The other leases have waited for this response.
+        if (hadSuspects) this.run();
       } catch (error) {
         this.onStreamError(stream, asClientError(error));
       }
@@ -266,6 +295,7 @@ export class KeepAliveHub {
       const now = performance.now();
       this.silentFromMs = now + Math.max(defaults.keepAliveRetryMs, 2 * (now - sentMs));
       if (!lease.ended) lease.onResponse(response, sentMs);
+      if (!lease.ended) this.wakeAt(this.tend(lease, now));
       return;
     }
   }

@@ -40,13 +40,15 @@ export class RpcClient {
   private readonly endpoints: readonly Endpoint[];
   private readonly tokens: TokenCache;
   private readonly closing = new AbortController();
+  /** Ends the open calls. Not listeners of `closed`, whose list is searched for each new one. */
+  private readonly onClose = new Set<() => void>();
   private next = 0;
 
   constructor(settings: Settings) {
     this.settings = settings;
     this.endpoints = settings.endpoints.map((name) => new Endpoint(name, settings));
     this.tokens = new TokenCache(settings.auth, (name, password) => this.authenticate(name, password, {}));
-    // Every open call listens, so many listeners are no sign of a leak.
+    // Every open stream listens, so many listeners are no sign of a leak.
     setMaxListeners(0, this.closed);
   }
 
@@ -59,6 +61,7 @@ export class RpcClient {
   close(): void {
     if (this.closing.signal.aborted) return;
     this.closing.abort(localError('CLOSED', 'the client is closed'));
+    for (const end of this.onClose) end();
     for (const endpoint of this.endpoints) endpoint.close();
   }
 
@@ -232,7 +235,7 @@ export class RpcClient {
     return new Promise((resolve, reject) => {
       const done = (settle: () => void): void => {
         signal?.removeEventListener('abort', abort);
-        this.closed.removeEventListener('abort', abort);
+        this.onClose.delete(abort);
         settle();
       };
       const abort = (): void => {
@@ -261,7 +264,7 @@ export class RpcClient {
         },
       );
       signal?.addEventListener('abort', abort, { once: true });
-      this.closed.addEventListener('abort', abort, { once: true });
+      this.onClose.add(abort);
     });
   }
 
@@ -326,13 +329,13 @@ export class RpcClient {
     const ended = new Promise<never>((_resolve, reject) => {
       end = () => reject(this.abortError(signal));
       signal?.addEventListener('abort', end, { once: true });
-      this.closed.addEventListener('abort', end, { once: true });
+      this.onClose.add(end);
     });
     try {
       return await Promise.race([work, ended]);
     } finally {
       signal?.removeEventListener('abort', end);
-      this.closed.removeEventListener('abort', end);
+      this.onClose.delete(end);
     }
   }
 

@@ -243,6 +243,23 @@ describe.each(kinds)('on %s', (kind) => {
     await waiters('orphan', 0);
   });
 
+  test('a write that lands after the clean-up does not block the queue', async () => {
+    await using own = await session();
+    planTransactions('request lost');
+    const reads = vi.spyOn(client.kv, 'get');
+    await expect(lock(own, 'late')).rejects.toMatchObject({ code: 'CONNECTION_LOST' });
+    expect(await reads.mock.results[0]!.value).toBeNull();
+    await client.kv.put(`late/${own.leaseId.toString(16)}`, '', { lease: own.leaseId });
+    await waiters('late', 0);
+  });
+
+  test('a session that is no longer renewed gets no lock', async () => {
+    await using own = await session();
+    own.orphan();
+    await expect(tryLock(own, 'orphan')).rejects.toMatchObject({ code: 'SESSION_EXPIRED' });
+    await waiters('orphan', 0);
+  });
+
   test('a tryLock whose read fails leaves no key', async () => {
     await using mine = await session();
     duringNextRead(() => Promise.reject(localError('DEADLINE_EXCEEDED', 'too late')));

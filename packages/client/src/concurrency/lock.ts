@@ -46,6 +46,8 @@ export function tryLock(session: LeaseSession, name: Bytes): Promise<HeldLock | 
     if ((await findPredecessor(session.client, name, entry)).kv !== null) return null;
     const own = await session.client.kv.get(entry.key);
     if (own?.createRevision !== entry.revision) throw sessionExpired();
+    // The lease may outlive the session, but nobody renews it.
+    if (session.signal.aborted) throw sessionExpired(session.signal.reason);
     return new HeldLock(session, entry.key, entry.revision);
   });
 }

@@ -4,6 +4,9 @@
  *
  * A deletion without an answer may still take effect. So it is repeated until it is answered, and new calls
  * wait for that: otherwise they could adopt a key that is about to vanish.
+ *
+ * A write without an answer may land after the clean-up, and block the queue for as long as the session
+ * lasts. So the clean-up is then repeated at growing intervals.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { asClientError } from '../errors.ts';
@@ -11,6 +14,7 @@ import { compare, op } from '../txn.ts';
 import type { LeaseSession } from './lease-session.ts';
 
 const RETRY_PAUSE_MS = 100;
+const LATE_WRITE_PAUSES_MS = [500, 1_000, 2_000, 4_000, 8_000, 16_000, 32_000];
 
 /** The slots in use, by their key in hexadecimal. */
 const slotsBySession = new WeakMap<LeaseSession, Map<string, QueueSlot>>();
@@ -34,6 +38,8 @@ class QueueSlot {
   private attempted = false;
   /** Create revision of the key that a caller holds, or 0. */
   private heldRevision = 0;
+  /** Set while the clean-up is still to be repeated. */
+  private lateTimer: NodeJS.Timeout | undefined;
 
   constructor(session: LeaseSession, key: Uint8Array, forget: () => void) {
     this.session = session;
@@ -68,6 +74,22 @@ class QueueSlot {
     return this.persist(() => this.delete(revision));
   }
 
+  /** Notes that a write of the key has failed with `error`. */
+  writeFailed(error: unknown): void {
+    if (isTransient(error)) this.cleanUpLater(0);
+  }
+
+  private cleanUpLater(round: number): void {
+    clearTimeout(this.lateTimer);
+    this.lateTimer = setTimeout(() => {
+      this.lateTimer = undefined;
+      if (this.session.signal.aborted) return;
+      if (round + 1 < LATE_WRITE_PAUSES_MS.length) this.cleanUpLater(round + 1);
+      // An open call adopts the key or cleans up.
+      if (this.calls === 0) this.persist(() => this.deleteUnheld()).catch(() => {});
+    }, LATE_WRITE_PAUSES_MS[round]).unref();
+  }
+
   /** The last call cleans up for all that overlapped with it. Never rejects. */
   private async endCall(holdsKey: boolean): Promise<void> {
     if (--this.calls > 0) return;
@@ -78,7 +100,8 @@ class QueueSlot {
   }
 
   private forgetIfUnused(): void {
-    if (this.calls === 0 && this.heldRevision === 0 && this.deletions.size === 0) this.forget();
+    const isCleaning = this.deletions.size > 0 || this.lateTimer !== undefined;
+    if (this.calls === 0 && this.heldRevision === 0 && !isCleaning) this.forget();
   }
 
   /** Reads the key first, because a call whose write got no response does not know the revision. */

@@ -80,7 +80,11 @@ async function enqueue(session: LeaseSession, key: Uint8Array, value: Bytes): Pr
     .if(compare.createRevision(key, '=', 0))
     .do(op.put(key, value, { lease: session.leaseId }))
     .else(op.get(key))
-    .commit();
+    .commit()
+    .catch((error: unknown) => {
+      slotOf(session, key).writeFailed(error);
+      throw error;
+    });
   if (succeeded) return { entry: new QueueEntry(session, key, header.revision), found: null };
   const [response] = responses;
   const found = response?.kind === 'range' ? (response.kvs[0] ?? null) : null;
