@@ -108,6 +108,7 @@ export class StoreTransaction implements WriteTransaction {
   #delete(key: Uint8Array, before: HeadEntry, deleted: KeyRecord[] | undefined): void {
     const fields = new RecordFields();
     fields.tombstone = true;
+    this.#view.deleteRevision = this.revision;
     this.#append(key, this.#view.heads.touch(key, before), before, fields);
     deleted?.push(recordFromHead(before, this.#view.records));
   }

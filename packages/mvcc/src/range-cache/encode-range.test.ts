@@ -26,7 +26,7 @@ test('keys that came and went since the last flush cost only a read of the past'
 test.each([false, true])('an encoded range ends among many deleted keys (for the past: %s)', (isForPast) => {
   const view = withDeletedKeys(true);
   let from: Uint8Array = EMPTY;
-  for (const wanted of ['12048', '14096', null]) {
+  for (const wanted of isForPast ? ['12048', '14096', null] : ['11023', '12046']) {
     const { encoded, end } = encodeRange(view, from, null, 64, isForPast);
     expect([encoded.count, end && `${Buffer.from(end)}`]).toEqual([0, wanted]);
     from = end!;

@@ -38,12 +38,13 @@ function filled() {
 }
 
 test('the head of a queue is found without passing all that was taken from it', () => {
-  const { flush, remove, read } = filled();
+  const { store, flush, remove, read } = filled();
   remove(0, 6_000);
   flush();
   const steps = vi.spyOn(Run.prototype, 'next');
   onTestFinished(() => steps.mockRestore());
-  expect(read(0, KEYS, 1)).toEqual([6_000]);
+  put(store, { elsewhere: '' });
+  expect(read(0, KEYS, 1, store.revision - 1)).toEqual([6_000]);
   expect(remove(0, 6_000)).toBe(0);
   expect(steps.mock.calls.length).toBeLessThan(6_000);
 });

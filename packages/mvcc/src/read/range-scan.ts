@@ -93,8 +93,9 @@ export abstract class RangeScan<T> {
     let visited = 0;
     let nextCheck = LOOKUPS_PER_CHECK;
     records.peekedCount = records.peekedBytes = 0;
-    // A read of the past needs deleted keys too.
-    const next = heads.walk(at, high, this.revision !== this.view.revision, (head, entry) => {
+    // A read of the past needs the keys that were deleted since.
+    const needsDeleted = this.revision < Math.min(this.view.revision, this.view.deleteRevision);
+    const next = heads.walk(at, high, needsDeleted, (head, entry) => {
       const cost = HEAD_COST * visited++ + LOOKUP_COST * records.peekedCount + records.peekedBytes;
       if (this.isComplete || cost >= BATCH_COST) return false;
       if (records.peekedCount >= nextCheck) {

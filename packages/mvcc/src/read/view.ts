@@ -29,6 +29,8 @@ export class ReadView {
   /** Newest main revision, including the writes of an open transaction. */
   revision: number;
   compactRevision: number;
+  /** No key has been deleted after this revision. */
+  deleteRevision: number;
   readonly rangeCache: RangeCache;
 
   constructor(reader: BackendReader, limits: StoreLimits) {
@@ -37,7 +39,7 @@ export class ReadView {
     this.heads = new Heads(reader, limits.headCacheBytes);
     this.meta = new MetaLayers(reader);
     this.records = new Records(reader, revision);
-    this.revision = revision;
+    this.revision = this.deleteRevision = revision;
     this.compactRevision = this.records.compactRevision = compactRevision;
     this.rangeCache = new RangeCache(limits.rangeCacheBytes, limits.encodedRangeKeys, revision);
   }
