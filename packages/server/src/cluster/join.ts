@@ -83,13 +83,8 @@ export async function joinCluster(
     const remote = await fetchWithRetries(fetchCluster, rotated, env).catch((error: Error) => {
       throw cause(error.message);
     });
-    const self = remote.members.find(
-      ({ id }) => id === known?.memberId && remote.clusterId === known.clusterId,
-    );
-    if (self !== undefined)
-      return [remote, [{ ...self, name: flags.name }, ...remote.members.filter((member) => member !== self)]];
     try {
-      return [remote, await matchByUrls(flags, remote, resolve)];
+      return [remote, await matchByUrls(flags, remote, resolve, known)];
     } catch (error) {
       if (round + 1 >= MATCH_ROUNDS) throw error;
       await sleep(env, MATCH_RETRY_MS);
@@ -134,17 +129,23 @@ async function fetchWithRetries(
   }
 }
 
-/** The members in the flags with the ids that the running cluster has given them. */
+/**
+ * The members in the flags with the ids that the running cluster has given them; only this one if `known`.
+ */
 async function matchByUrls(
   flags: Flags,
   running: RemoteCluster,
   resolve: ResolveHost | undefined,
+  known: MemberIdentity | undefined,
 ): Promise<InitialCluster['members']> {
+  const hasJoined = known?.clusterId === running.clusterId;
   const fail = (why: string): BootstrapError =>
     new BootstrapError(`error validating peerURLs ${describe(running)}: ${why}`);
-  if (flags.initialCluster.length !== running.members.length) throw fail('member count is unequal');
+  if (!hasJoined && flags.initialCluster.length !== running.members.length)
+    throw fail('member count is unequal');
   const members: InitialCluster['members'][number][] = [];
   for (const { name, peerUrls } of flags.initialCluster) {
+    if (hasJoined && name !== flags.name) continue;
     const match = await memberAt(running, peerUrls, resolve);
     if (match === undefined) throw fail(`unmatched member while checking PeerURLs (${peerUrls.join(',')})`);
     members.push({ id: match.id, name, peerUrls });

@@ -35,7 +35,7 @@ export interface TlsEndpointOptions {
   readonly disk: Pick<Disk, 'makeDirectory'>;
   /**
    * From accepting a connection to the end of all its checks; the transport's limit by default. A handshake
-   * that had to queue gets that time back.
+   * that had to wait to begin gets that time back.
    */
   readonly handshakeTimeoutMs?: number;
   readonly resolver?: Resolver;
