@@ -469,7 +469,7 @@ describe('what a server may make the client hold', () => {
       for (let count = 0; count < 300; count++) server.say(data(1 + 2 * at, part));
     }
     expect(server.client.counters.heldRequestBytes).toBeLessThanOrEqual(4 * maxMessageBytes);
-    const failed = calls.filter(({ ends }) => ends[0]?.[0] === Status.RESOURCE_EXHAUSTED);
+    const failed = calls.filter(({ ends }) => ends[0]?.[0] === Status.UNAVAILABLE);
     expect(failed.length).toBeGreaterThan(0);
     expect(failed.length).toBeLessThan(40);
     server.client.destroy(new Error('over'));

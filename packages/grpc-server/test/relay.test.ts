@@ -229,14 +229,14 @@ test('a paused stream holds one window, and all of them together no more than th
   expect(backlog.bytes).toBeLessThan(MiB / 3);
   const more = Array.from({ length: 5 }, () => open(session).end(flood));
   const [head] = await Promise.any(more.map((stream) => once(stream, 'response')));
-  expect(head['grpc-status']).toBe('8');
+  expect(head['grpc-status']).toBe('14');
   session.destroy();
   await until(() => backlog.bytes === 0);
 
   backlog.add(MiB);
   for (const path of ['/r.R/Ping', '/r.R/Call']) {
     const [refusal] = await once(open(dial(port), { ':path': path }).end(framed(0)), 'response');
-    expect(refusal['grpc-status']).toBe('8');
+    expect(refusal['grpc-status']).toBe('14');
   }
 });
 
@@ -301,7 +301,7 @@ test('servers with shared gauges have one limit between them', async () => {
     (await once(open(second.session).end(framed(MiB)), 'response'))[0]['grpc-status'];
   open(first.session).write(framed(MiB).subarray(0, MiB));
   await until(() => first.server.stats().heldRequestBytes >= MiB - 5);
-  expect(await status()).toBe('8');
+  expect(await status()).toBe('14');
   first.session.destroy();
   await until(() => first.server.stats().connections === 0);
   expect(await status()).toBe('5');

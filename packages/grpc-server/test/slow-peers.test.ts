@@ -101,7 +101,7 @@ test('case-67 streams whose windows stay shut are given up when the server is sh
   handlers.streams[0]!.write(new Uint8Array(1_000_000));
   handlers.streams[0]!.write(new Uint8Array(1_000_000));
   advance(7_000);
-  await peer.until(() => peer.resetCode(1) === ErrorCode.ENHANCE_YOUR_CALM);
+  await peer.until(() => peer.resetCode(1) === ErrorCode.INTERNAL_ERROR);
   expect(peer.resetCode(3)).toBeUndefined();
   expect(server.stats().queuedResponseBytes).toBe(2_000_010);
   peer.end();
@@ -157,7 +157,7 @@ test('requests that wait behind unread answers count as held, and go when they a
   const peer = attacker();
   peer.send(Buffer.concat([settings(setting(4, 0)), call(1, '/test.Test/Big', '2000')]));
   for (const id of [3, 5, 7]) peer.send(call(id, '/test.Test/Echo', new Uint8Array(10_000)));
-  expect((await peer.answered(7)).fields.get('grpc-status')).toBe('8');
+  expect((await peer.answered(7)).fields.get('grpc-status')).toBe('14');
   peer.send(frame(FrameType.RST_STREAM, 0, 3, uint32(ErrorCode.CANCEL)));
   await peer.ping();
   expect(server.stats().heldRequestBytes).toBe(10_005);
@@ -293,7 +293,7 @@ test('case-68 bytes of incomplete requests are bounded over the whole server', a
   for (let index = 0; index < 10; index++) {
     peer.send(Buffer.concat([headers(odd(index), grpcFields('/test.Test/Echo')), data(odd(index), part)]));
   }
-  expect((await peer.answered(19)).fields.get('grpc-status')).toBe('8');
+  expect((await peer.answered(19)).fields.get('grpc-status')).toBe('14');
   expect(server.stats().heldRequestBytes).toBeLessThanOrEqual(100_000);
   await goodIsServed();
   peer.end();

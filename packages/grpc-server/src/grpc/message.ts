@@ -136,8 +136,9 @@ export class MessageReader {
       const wanted = claimed < total ? total + (total >>> 1) : Math.min(claimed, GROWTH * total);
       const freed = this.#isOwned ? this.#bytes.length : 0;
       if (this.#counters.heldRequestBytes + wanted - freed > this.#maxHeldBytes) {
+        // Others may be to blame, and clients resume their streams only after this status.
         throw new GrpcError(
-          Status.RESOURCE_EXHAUSTED,
+          Status.UNAVAILABLE,
           'grpc: too many incomplete messages are held',
           'maxHeldRequestBytes',
         );

@@ -153,9 +153,8 @@ export class Stream {
 
   /** Resets a stream whose peer does not read its responses. */
   resetStalled(): void {
-    const isFinished = this.sendEnd !== 'none' || this.reservedBytes > 0;
-    // etcd's Go client resumes its watches after INTERNAL, but ends them after RESOURCE_EXHAUSTED.
-    this.reset(isFinished ? ErrorCode.ENHANCE_YOUR_CALM : ErrorCode.INTERNAL_ERROR);
+    // etcd's Go client resumes its watches after this code, but ends them after ENHANCE_YOUR_CALM.
+    this.reset(ErrorCode.INTERNAL_ERROR);
   }
 
   /** The handler behind the stream has ended. Idempotent. */

@@ -185,7 +185,7 @@ export class ForwardedStream extends ForwardedCall implements StreamListener {
     const refusal = this.isOpen ? this.link.refusal(this.call?.peer ?? '', isHeld) : null;
     if (refusal === null) return;
     this.cancel();
-    this.#sink.end(Status.RESOURCE_EXHAUSTED, refusal);
+    this.#sink.end(Status.UNAVAILABLE, refusal);
   }
 
   #onCredit(bytes: number): void {

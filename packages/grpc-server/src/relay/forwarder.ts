@@ -24,7 +24,7 @@ export interface ForwarderOptions {
   /** `methodsOf` the dispatcher's table. */
   readonly methods: readonly Method[];
   readonly backlog: Backlog;
-  /** Requests beyond this backlog fail with RESOURCE_EXHAUSTED. At most 2 GiB. */
+  /** Requests beyond this backlog fail with UNAVAILABLE. At most 2 GiB. */
   readonly maxBacklogBytes: number;
   readonly onRefusal?: (refusal: Refusal) => void;
 }
@@ -65,7 +65,7 @@ export class Forwarder implements RecordListener, ForwardingLink {
   /** Calls a unary method on this thread's own behalf. */
   call(name: string, request: Uint8Array, sink: UnarySink): void {
     const refusal = this.refusal(THIS_THREAD.peer);
-    if (refusal !== null) sink.fail(Status.RESOURCE_EXHAUSTED, refusal);
+    if (refusal !== null) sink.fail(Status.UNAVAILABLE, refusal);
     else this.#open(this.#methodIndexes.get(name)!, new ForwardedUnary(this, null, sink), request);
   }
 
@@ -80,7 +80,7 @@ export class Forwarder implements RecordListener, ForwardingLink {
         kind,
         handle: (request, call: UnaryCallImpl) => {
           const refusal = this.refusal(call.peer);
-          if (refusal !== null) call.fail(Status.RESOURCE_EXHAUSTED, refusal);
+          if (refusal !== null) call.fail(Status.UNAVAILABLE, refusal);
           else this.#open(method, new ForwardedUnary(this, call, call), request);
         },
       };
@@ -90,7 +90,7 @@ export class Forwarder implements RecordListener, ForwardingLink {
       open: (call: StreamCallImpl) => {
         const refusal = this.refusal(call.peer);
         if (refusal === null) return this.#open(method, new ForwardedStream(this, call, call), NO_BYTES);
-        call.end(Status.RESOURCE_EXHAUSTED, refusal);
+        call.end(Status.UNAVAILABLE, refusal);
         return { onMessage() {}, onHalfClose() {} };
       },
     };

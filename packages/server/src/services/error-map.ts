@@ -36,6 +36,17 @@ export function statusOfError(error: Error): WireStatus {
   return code === null ? { status: Status.UNKNOWN, message: error.message } : statusOfCode(code);
 }
 
+/**
+ * For a failure on the way to opening a stream. etcd's Go client logs in before it resumes its watches, and
+ * ends them for good unless that fails with UNAVAILABLE and a text that it does not know
+ * (findings/clientv3-ends-watches-when-a-login-must-wait.sh).
+ */
+export function resumableStatusOf(error: Error): WireStatus {
+  const { status, message } = statusOfError(error);
+  const isTransient = status === Status.UNAVAILABLE || codeOf(error) === 'TOO_MANY_REQUESTS';
+  return isTransient ? { status: Status.UNAVAILABLE, message: `${message}; try again` } : { status, message };
+}
+
 function codeOf(error: Error): ErrorCode | null {
   if (error instanceof DomainError) return error.code;
   if (error instanceof CompactedError) return 'COMPACTED';

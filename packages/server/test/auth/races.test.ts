@@ -216,3 +216,28 @@ it.each(SEEDS)(
     expect(outcomes.size).toBe(2);
   },
 );
+
+describe('a member that is cut off', () => {
+  beforeEach(async () => {
+    await start(1);
+    cluster.network.partition(
+      [follower.memberId],
+      cluster.others(follower).map(({ memberId }) => memberId),
+    );
+  });
+
+  it("fails a login with a text after which Go's client still resumes its watches", async () => {
+    const login = cluster.as('ann', Auth.Authenticate, { name: 'ann', password: 'secret of ann' }, follower);
+    await expect(login).rejects.toThrow('leader changed; try again');
+  });
+
+  it('does not deny a watch for a token that it cannot know', async () => {
+    await cluster.eventually(() => follower.leader === 0n);
+    await cluster.logIn('ann');
+    const stream = watch('ann', 'a');
+    await cluster.pass(500);
+    cluster.network.heal();
+    await cluster.pass(2_000);
+    expect(stream.read()).toMatchObject([{ created: true, canceled: false }]);
+  });
+});

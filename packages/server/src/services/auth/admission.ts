@@ -6,6 +6,7 @@
  * the first time has its signature checked here, too.
  */
 import { type CallContext, Status } from '@quorate/grpc-server';
+import { services } from '@quorate/proto';
 import type { Denial } from '../../auth/authorize.ts';
 import { DomainError } from '../../errors.ts';
 import { statusOfCode, type WireStatus } from '../error-map.ts';
@@ -16,6 +17,7 @@ import type { Rule } from './policy.ts';
 /** Of requests that wait here, which anybody can send. */
 const MAX_WAITING_BYTES = 64 * 1024 * 1024;
 const BYTES_PER_CALL = 2_048;
+const WATCH = services['etcdserverpb.Watch'].Watch.path;
 
 export class Admission {
   readonly authenticator: Authenticator;
@@ -49,8 +51,13 @@ export class Admission {
     };
     const catchUp = (): void => {
       const found = member.ended ? null : obstacle();
-      // Clients answer the other denials by logging in again, so those need not wait for an election.
-      const canWait = member.leader !== 0n || found === 'unconfirmed' || found === 'PERMISSION_DENIED';
+      // Clients answer the other denials by logging in again, so those need not wait for an election. A
+      // denied watch just ends.
+      const canWait =
+        member.leader !== 0n ||
+        call.path === WATCH ||
+        found === 'unconfirmed' ||
+        found === 'PERMISSION_DENIED';
       if (found !== null && canWait) member.confirmRead(call.deadlineMs, finish);
       else finish(null);
     };

@@ -19,6 +19,7 @@ import { MAX_PASSWORD_BYTES, type Passwords } from '../../auth/passwords.ts';
 import type { TokenProvider } from '../../auth/tokens.ts';
 import { DomainError } from '../../errors.ts';
 import type { Member } from '../../member/member.ts';
+import { resumableStatusOf } from '../error-map.ts';
 import type { ResponseHeader } from '../header.ts';
 import { encodeHeaderResponse } from '../kv/responses.ts';
 import { fail, refuse, unaryMethod } from '../unary.ts';
@@ -89,7 +90,10 @@ export function authHandlers(
       .finally(() => password.fill(0))
       .then(
         (token) => call.reply(Auth.Authenticate.response.encode({ header: currentHeader(), token })),
-        (error: Error) => fail(call, error),
+        (error: Error) => {
+          const { status, message } = resumableStatusOf(error);
+          call.fail(status, message);
+        },
       );
   }
 

@@ -10,7 +10,8 @@ import { Status, type StreamCall, type StreamHandler, type StreamListener } from
 import { type Access, ANY_USER } from '../../auth/access.ts';
 import type { AuthObserver, Grants } from '../../auth/auth-store.ts';
 import type { Denial } from '../../auth/authorize.ts';
-import { statusOfCode, statusOfError, type WireStatus } from '../error-map.ts';
+import { DomainError } from '../../errors.ts';
+import { resumableStatusOf, statusOfCode, statusOfError, type WireStatus } from '../error-map.ts';
 import { writeParts } from '../streams.ts';
 import { type Admission, statusOfDenial } from './admission.ts';
 import { AuthorizedCall } from './authorized-call.ts';
@@ -161,7 +162,9 @@ export class AuthorizedStream
     const decide = (error: Error | null): void => {
       if (this.#isEnded) return;
       const denial = error === null ? this.check(access) : null;
-      if (error !== null) this.#abort(statusOfError(error));
+      if (error instanceof DomainError && error.code === 'TOO_MANY_REQUESTS')
+        this.#abort(resumableStatusOf(error));
+      else if (error !== null) this.#abort(statusOfError(error));
       else if (denial === null) this.#deliver(message, access);
       else if (this.#rule.kind === 'watch') this.#service.onMessage(message);
       else this.#abort(statusOfDenial(denial, this.path, this.#rule, message));
