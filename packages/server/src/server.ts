@@ -20,6 +20,7 @@ import { awaitsPort, withBoundPort } from './config/advertise.ts';
 import { maxCatchUpBytes, type ServerConfig } from './config/config.ts';
 import type { DiscoveryConfig } from './config/discovery.ts';
 import { type Diagnostics, startDiagnostics } from './diagnostics/diagnostics.ts';
+import { sleep } from './env.ts';
 import { createHttpFront, type HttpFront, type HttpFrontConfig } from './http/front.ts';
 import { memoryMetrics } from './http/metrics/memory.ts';
 import { RefusalMetrics } from './http/metrics/refusals.ts';
@@ -68,6 +69,8 @@ export interface Server {
 const GRPC_OVERHEAD_BYTES = 512 * 1024;
 /** What calls under way have to finish. */
 const STOP_GRACE_MS = 3_000;
+/** For the other members to hear of a new leader, once this one has. */
+const NEW_LEADER_NOTICE_MS = 100;
 /** From serving until what is loaded late is loaded. */
 const PREPARE_MS = 100;
 /** What answers have to leave by when the member has failed. */
@@ -297,10 +300,21 @@ class RunningServer implements Server {
     await Promise.all([this.#transport.close({ graceMs }), this.#threads?.close(graceMs)]);
   }
 
-  async #stop(): Promise<void> {
-    this.#closeTransport = this.#closeConnections(STOP_GRACE_MS);
+  async #dismissClients(): Promise<void> {
+    const { member } = this;
+    // First, or they would resume their watches during the election, and lose those that require a leader.
+    if (member.isLeader && !member.ended && member.members().length > 1) {
+      await new Promise<void>((done) => member.cluster.handOver(done));
+      await sleep(member.env, NEW_LEADER_NOTICE_MS);
+    }
+    const closing = this.#closeConnections(STOP_GRACE_MS);
     this.#services.close();
-    await Promise.all([this.#closeTransport, this.#front.close(STOP_GRACE_MS)]);
+    await Promise.all([closing, this.#front.close(STOP_GRACE_MS)]);
+  }
+
+  async #stop(): Promise<void> {
+    this.#closeTransport = this.#dismissClients();
+    await this.#closeTransport;
     await this.#backup?.stop();
     await this.member.stop();
   }
