@@ -283,15 +283,14 @@ export class Driver {
     if (this.#ended || this.#turning) return;
     this.#turning = true;
     try {
-      const { node, reads, env, storage, snapshots } = this.#options;
+      const { node, reads, storage, snapshots } = this.#options;
       if (reads.hasReady) reads.release();
       if (storage.resetBudget()) node.storageAvailable();
       this.#submitProposals();
       this.#changes.submit(this.#options.appliedTerm());
-      reads.startRound(env.monotonicMs(), (context) => node.readIndex(context).accepted);
-      do {
-        while (!this.#ended && !this.#paused && node.hasReady()) this.#handleReady(node.ready());
-      } while (this.#maybeCampaign());
+      this.#runRaft();
+      // A round may just have ended, and the next turn be a heartbeat away.
+      if (reads.hasWaiting && !this.#ended) this.#runRaft();
       this.#armNextRound();
       snapshots.reclaimUnsent();
       if (storage.exhausted || reads.hasReady) this.scheduleTurn();
@@ -300,6 +299,15 @@ export class Driver {
     } finally {
       this.#turning = false;
     }
+  }
+
+  /** Starts a round of reads if one is due, and handles all that raft has ready. */
+  #runRaft(): void {
+    const { node, reads, env } = this.#options;
+    reads.startRound(env.monotonicMs(), (context) => node.readIndex(context).accepted);
+    do {
+      while (!this.#ended && !this.#paused && node.hasReady()) this.#handleReady(node.ready());
+    } while (this.#maybeCampaign());
   }
 
   #armNextRound(): void {
@@ -353,8 +361,6 @@ export class Driver {
     for (const context of ready.droppedReads) reads.dropped(context);
     for (const { context, index } of ready.readStates) reads.confirmed(context, index);
     if (ready.readStates.length > 0) reads.applied(this.#appliedIndex);
-    // This turn is past starting a round, and the next may be a heartbeat away.
-    if (ready.readStates.length + ready.droppedReads.length > 0 && reads.hasWaiting) this.scheduleTurn();
     failpoint('raftBeforeAdvance');
   }
 
