@@ -295,7 +295,7 @@ export class KeepAliveHub {
       const now = performance.now();
       this.silentFromMs = now + Math.max(defaults.keepAliveRetryMs, 2 * (now - sentMs));
       if (!lease.ended) lease.onResponse(response, sentMs);
-      if (!lease.ended) this.wakeAt(this.tend(lease, now));
+      if (!lease.ended && this.suspects.size === 0) this.wakeAt(this.tend(lease, now));
       return;
     }
   }

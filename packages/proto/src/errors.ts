@@ -346,11 +346,13 @@ export const errorCodes = Object.keys(facts) as ErrorCode[];
 
 const codeByMessage = new Map<string, ErrorCode>(errorCodes.map((code) => [facts[code].message, code]));
 
-/** The code whose text is exactly `message`, or undefined. */
+/** What Quorate appends to the text of a passing error on which etcd's Go client would end its watches. */
+export const TRY_AGAIN_SUFFIX = '; try again';
+
+/** The code whose text is exactly `message`, apart from `TRY_AGAIN_SUFFIX`, or undefined. */
 export function errorCodeOf(message: string): ErrorCode | undefined {
-  return (
-    codeByMessage.get(message) ?? (MESSAGE_TOO_LARGE_FORM.test(message) ? 'MESSAGE_TOO_LARGE' : undefined)
-  );
+  const text = message.endsWith(TRY_AGAIN_SUFFIX) ? message.slice(0, -TRY_AGAIN_SUFFIX.length) : message;
+  return codeByMessage.get(text) ?? (MESSAGE_TOO_LARGE_FORM.test(message) ? 'MESSAGE_TOO_LARGE' : undefined);
 }
 
 /** The status number that `code` travels under. */

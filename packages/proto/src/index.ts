@@ -7,6 +7,7 @@ export {
   errorCodes,
   errorFacts,
   messageTooLargeText,
+  TRY_AGAIN_SUFFIX,
   watchCancelCodeOf,
   watchCancelReasons,
   wireStatus,

@@ -48,6 +48,7 @@ describe('error registry', () => {
       expect(errorCodeOf(`${errorFacts[code].message}.`)).toBeUndefined();
     }
     expect(errorCodeOf(messageTooLargeText(5, 4))).toBe('MESSAGE_TOO_LARGE');
+    expect(errorCodeOf('etcdserver: leader changed; try again')).toBe('LEADER_CHANGED');
     expect(errorCodeOf('etcdserver: something new')).toBeUndefined();
     expect(watchCancelCodeOf('mvcc: watcher range is empty')).toBe('WATCHER_RANGE_EMPTY');
     expect(watchCancelCodeOf('mvcc: watcher')).toBeUndefined();

@@ -9,7 +9,10 @@ import type { KeepAlive, KeepAliveOptions } from '../keep-alive.ts';
 export interface LeaseSessionOptions {
   /** How long the lease outlives this program. Locks of a program that died are free after this time. */
   readonly ttlSec?: number;
-  /** Use this lease instead of a new one. Opening fails with LEASE_NOT_FOUND if it is gone. */
+  /**
+   * Use this lease instead of a new one. Opening fails with LEASE_NOT_FOUND if it is gone. First `orphan` its
+   * earlier session: both would share their keys, and the clean-up after a failed call could release a lock.
+   */
   readonly leaseId?: bigint;
   /** Stops the renewals. The lease then runs out, unless `close` revokes it. */
   readonly signal?: AbortSignal;

@@ -86,7 +86,8 @@ class QueueSlot {
       if (this.session.signal.aborted) return;
       if (round + 1 < LATE_WRITE_PAUSES_MS.length) this.cleanUpLater(round + 1);
       // An open call adopts the key or cleans up.
-      if (this.calls === 0) this.persist(() => this.deleteUnheld()).catch(() => {});
+      if (this.calls === 0 && this.deletions.size === 0)
+        this.persist(() => this.deleteUnheld()).catch(() => {});
     }, LATE_WRITE_PAUSES_MS[round]).unref();
   }
 

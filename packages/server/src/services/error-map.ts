@@ -11,7 +11,14 @@ import {
   StoreClosedError,
   StoreReplacedError,
 } from '@quorate/mvcc';
-import { DecodeError, type ErrorCode, errorFacts, WireError, wireStatus } from '@quorate/proto';
+import {
+  DecodeError,
+  type ErrorCode,
+  errorFacts,
+  TRY_AGAIN_SUFFIX,
+  WireError,
+  wireStatus,
+} from '@quorate/proto';
 import { DomainError } from '../errors.ts';
 import { ResponseTooLargeError } from './header.ts';
 
@@ -44,7 +51,9 @@ export function statusOfError(error: Error): WireStatus {
 export function resumableStatusOf(error: Error): WireStatus {
   const { status, message } = statusOfError(error);
   const isTransient = status === Status.UNAVAILABLE || codeOf(error) === 'TOO_MANY_REQUESTS';
-  return isTransient ? { status: Status.UNAVAILABLE, message: `${message}; try again` } : { status, message };
+  return isTransient
+    ? { status: Status.UNAVAILABLE, message: message + TRY_AGAIN_SUFFIX }
+    : { status, message };
 }
 
 function codeOf(error: Error): ErrorCode | null {
