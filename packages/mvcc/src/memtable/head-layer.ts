@@ -184,6 +184,7 @@ export class HeadLayer {
     else this.#store(entry, head);
     this.#flags[entry] = (this.#flags[entry]! & ~DIRTY) | (dirty ? DIRTY : 0);
     this.#noteDelta(entry, before);
+    if (head !== null && head.lease !== 0n) this.#leases.add(head.lease, entry);
   }
 
   /** Begins a flush of the dirty entries. Returns how many of all entries are live. */
@@ -301,7 +302,8 @@ export class HeadLayer {
     this.#leases.scan(
       lease,
       low,
-      (entry) => this.clean(entry) || this.lease(entry) !== lease || visit(this.key(entry)),
+      (entry) => !this.clean(entry) && this.lease(entry) === lease,
+      (entry) => visit(this.key(entry)),
     );
   }
 

@@ -1,4 +1,4 @@
-/** The entries of a layer by lease. None is removed, so an entry is listed under its former leases too. */
+/** The entries of a layer by lease. An entry stays listed under a former lease until a scan passes it. */
 import type { KeyArena } from './key-arena.ts';
 import { radixSort } from './radix-sort.ts';
 
@@ -25,10 +25,28 @@ export class LeaseEntries {
     }
   }
 
-  /** Visits the entries of `lease` in key order from `low` on, until `visit` returns false. */
-  scan(lease: bigint, low: Uint8Array, visit: (entry: number) => boolean): void {
+  /**
+   * Visits the entries of `lease` in key order from `low` on, until `visit` returns false.
+   * @param belongs an entry for which it is false is forgotten instead
+   */
+  scan(
+    lease: bigint,
+    low: Uint8Array,
+    belongs: (entry: number) => boolean,
+    visit: (entry: number) => boolean,
+  ): void {
     const sorted = this.#sorted.get(lease) ?? this.#sort(lease);
-    for (let at = this.#lowerBound(sorted, low); at < sorted.length; at++) if (!visit(sorted[at]!)) return;
+    let at = this.#lowerBound(sorted, low);
+    let kept = at;
+    while (at < sorted.length) {
+      const entry = sorted[at++]!;
+      if (!belongs(entry)) this.#entries.get(lease)!.delete(entry);
+      else {
+        sorted[kept++] = entry;
+        if (!visit(entry)) break;
+      }
+    }
+    if (kept < at) sorted.splice(kept, at - kept);
   }
 
   clear(): void {
