@@ -81,6 +81,9 @@ try {
       ...sample(),
     }),
   );
+} catch (error) {
+  console.error(server.output());
+  throw error;
 } finally {
   for (const timer of timers) clearInterval(timer);
   generator.stop();
