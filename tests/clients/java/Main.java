@@ -24,6 +24,8 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -91,15 +93,25 @@ public class Main {
         written = true;
     }
 
+    /** Opens a new watch after every error: one that jetcd resumes by itself can end, or skip events. */
     static void watch() throws Exception {
-        var left = new CountDownLatch(events);
-        var option = WatchOption.builder().isPrefix(true).withRevision(1).build();
-        var watcher = client.getWatchClient().watch(key("events/"), option, answer -> answer.getEvents().forEach(event -> {
-            System.out.println("event " + event.getKeyValue().getValue());
-            left.countDown();
-        }), lostConnection -> {});
-        left.await();
-        watcher.close();
+        var nextRevision = new AtomicLong(1);
+        var left = new AtomicInteger(events);
+        while (left.get() > 0) {
+            var ended = new CountDownLatch(1);
+            var option = WatchOption.builder().isPrefix(true).withRevision(nextRevision.get()).build();
+            var watcher = client.getWatchClient().watch(key("events/"), option, answer -> {
+                if (ended.getCount() == 0) return;
+                for (var event : answer.getEvents()) {
+                    System.out.println("event " + event.getKeyValue().getValue());
+                    nextRevision.set(event.getKeyValue().getModRevision() + 1);
+                    if (left.decrementAndGet() == 0) ended.countDown();
+                }
+            }, failed -> ended.countDown());
+            ended.await();
+            watcher.close();
+            Thread.sleep(100);
+        }
     }
 
     static void sayWhetherHeld() throws Exception {
@@ -125,7 +137,7 @@ public class Main {
     /** An answer that got lost makes the second attempt find nothing: what counts is that the lease is gone. */
     static void end(long lease) throws Exception {
         while (untilDone(() -> client.getLeaseClient().timeToLive(lease, LeaseOption.DEFAULT)).getTTL() > 0) {
-            client.getLeaseClient().revoke(lease).exceptionally(failed -> null).get();
+            client.getLeaseClient().revoke(lease).orTimeout(30, TimeUnit.SECONDS).exceptionally(failed -> null).get();
         }
     }
 
