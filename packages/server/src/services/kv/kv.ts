@@ -47,6 +47,7 @@ import {
 } from './responses.ts';
 import { SharedValues } from './shared-values.ts';
 import { checkDeleteRange, checkPut, checkRange, checkTxn } from './validate.ts';
+import { WaitingKeys } from './waiting-keys.ts';
 
 /** How long a large response is worked on before other requests get a turn. */
 const SLICE_MS = 2;
@@ -69,6 +70,7 @@ export function kvHandlers(member: Member, header: ResponseHeader): Route[] {
     sliceMs: SLICE_MS,
   });
   const scans = new ScanQueue(env);
+  const waiting = new WaitingKeys(member.store);
   const reader: Reader = { member, header, slicer, scans, values: new SharedValues(env) };
 
   function propose<Kind extends Outcome['kind']>(
@@ -92,7 +94,9 @@ export function kvHandlers(member: Member, header: ResponseHeader): Route[] {
     if (refusal !== null) refuse(call, refusal);
     else if (operation.serializable) startRange(reader, operation, call);
     else {
+      const group = operation.rangeEnd.length === 0 ? waiting.add(operation.key) : null;
       member.confirmRead(call.deadlineMs, (error) => {
+        if (group !== null) waiting.prefetch(group);
         if (error !== null) fail(call, error);
         else startRange(reader, operation, call);
       });
