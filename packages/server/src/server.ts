@@ -176,7 +176,7 @@ async function serve(config: ServerConfig, world: World, tls: ServerTls): Promis
       await startRegistry(member, services.handlers, config.registry, descriptors);
     }
     await threads?.start();
-    await server.listen(config, tls.client, descriptors);
+    await server.listen(config, tls.client, descriptors, world);
     if (member.config.clientUrls === null) await advertiseBoundPorts(server, config);
     env.log.log('info', 'serving client requests', { addresses: server.addresses });
     prepareSoon(server.member, front, world);
@@ -273,9 +273,14 @@ class RunningServer implements Server {
 
   #closeTransport: Promise<void> = Promise.resolve();
 
-  async listen(config: ServerConfig, tls: TlsEndpoint | null, descriptors: DescriptorReserve): Promise<void> {
+  async listen(
+    config: ServerConfig,
+    tls: TlsEndpoint | null,
+    descriptors: DescriptorReserve,
+    { onAccepted }: World,
+  ): Promise<void> {
     const { reusePort } = config;
-    const forClients = { reusePort, admits: () => descriptors.admitsClient() };
+    const forClients = { reusePort, onAccepted, admits: () => descriptors.admitsClient() };
     const surfaces = [
       [this.#front.metricsTransport, config.listenMetricsUrls, this.metricsAddresses, { reusePort }],
       // HTTP is served by the main thread, so its own listeners have no use for the others.

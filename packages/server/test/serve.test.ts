@@ -1,5 +1,6 @@
 /** A server behind its listener, including untrusted input. */
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
+import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Client, credentials, type ServiceError } from '@grpc/grpc-js';
@@ -9,6 +10,7 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { resolveConfig, type ServerConfig } from '../src/config/config.ts';
 import { findFlag } from '../src/config/flags.ts';
 import { parseValue, Settings } from '../src/config/settings.ts';
+import { yieldToEventLoop } from '../src/env.ts';
 import type { World } from '../src/member/member-config.ts';
 import { nodeWorld } from '../src/node/world.ts';
 import { type Server, startServer } from '../src/server.ts';
@@ -289,4 +291,25 @@ test('a listener with port 0 is advertised with the port that it got, also after
   await server.stop();
   await start(flags);
   expectAdvertised();
+});
+
+test('a busy member accepts many connections between two runs of its work', async () => {
+  const CONNECTIONS = 100;
+  let accepted = 0;
+  await start({}, (world) => ({
+    ...world,
+    onAccepted() {
+      accepted++;
+      world.onAccepted!();
+    },
+  }));
+  const port = Number(server.addresses[0]!.split(':')[1]);
+  const sockets = Array.from({ length: CONNECTIONS }, () => connect(port, '127.0.0.1').on('error', () => {}));
+  let runs = 0;
+  for (; accepted < CONNECTIONS; runs++) {
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 10);
+    await yieldToEventLoop(server.member.env);
+  }
+  for (const socket of sockets) socket.destroy();
+  expect(runs).toBeLessThan(CONNECTIONS);
 });

@@ -171,6 +171,8 @@ export interface World {
   readonly failpoint: Failpoint;
   /** A folder's permission bits, or null on a platform without them. */
   readonly modeOf: (path: string) => number | null;
+  /** Told of each new connection of a client. */
+  readonly onAccepted?: () => void;
   /** All code is in memory or in an open file, so that a dynamic import needs no file descriptor. */
   readonly isBundled?: boolean;
   /** If set, the WAL and the store use no threads of their own, so that a run replays exactly. */

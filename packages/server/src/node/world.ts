@@ -5,14 +5,18 @@ import type { Logger } from '../env.ts';
 import { failpointsFrom } from '../member/failpoints.ts';
 import type { World } from '../member/member-config.ts';
 import { type Network, NO_PEERS } from '../transport/network.ts';
+import { AcceptShare } from './accept-share.ts';
 import { nodeEnv } from './env.ts';
 import { processActions } from './failpoint-actions.ts';
 
 /** @throws FailpointError when the environment asks for failpoints outside tests */
 export function nodeWorld(log: Logger, network: Network = NO_PEERS): World {
   const failpoint = failpointsFrom(process.env, processActions);
+  const env = nodeEnv(log);
+  const accepts = new AcceptShare(env);
   return {
-    env: nodeEnv(log),
+    env: { ...env, afterPoll: (callback) => accepts.afterPoll(callback) },
+    onAccepted: () => accepts.accepted(),
     disk: nodeDisk,
     network,
     failpoint,

@@ -23,6 +23,8 @@ export interface ListenerOptions {
   readonly taker?: ConnectionTaker | null;
   /** Whether the process can afford the file descriptor of a new connection. Default: `admitsPeer`. */
   readonly admits?: () => boolean;
+  /** Called for each new connection, admitted or not. */
+  readonly onAccepted?: (() => void) | undefined;
 }
 
 /**
@@ -34,7 +36,7 @@ export async function listenOn(
   transport: GrpcServer,
   urls: readonly EndpointUrl[],
   tls: TlsEndpoint | null,
-  { reusePort = false, taker = null, admits = admitsPeer }: ListenerOptions,
+  { reusePort = false, taker = null, admits = admitsPeer, onAccepted }: ListenerOptions,
 ): Promise<string[]> {
   const addresses = new Map<EndpointUrl, string>();
   // Each URL with port 0 asks for a free port of its own.
@@ -48,6 +50,7 @@ export async function listenOn(
     // Node can move only TCP sockets to another thread.
     const isTaken = taker !== null && group[0]!.socketPath === null;
     const accept = (socket: Socket): void => {
+      onAccepted?.();
       if (!admits()) socket.destroy();
       else if (isTaken) taker.take(socket, security, serve);
       else serve(socket);

@@ -1,0 +1,59 @@
+/**
+ * Gives new connections a fair share of a busy event loop.
+ *
+ * libuv accepts one connection per listener and turn. With turns of 10 ms, the 3,000 clients of a failed
+ * member would queue for half a minute, and health probes behind them. So while each poll brings a
+ * connection, the work that is due after the poll is held back, which makes the turns short. A hold lasts no
+ * longer than the work before it did, so a flood of connections gets at most half of a busy member's time.
+ */
+import type { Env } from '../env.ts';
+
+/** Well below a heartbeat interval. */
+const MAX_HOLD_MS = 10;
+
+type Loop = Pick<Env, 'monotonicMs' | 'afterPoll'>;
+
+export class AcceptShare {
+  readonly #loop: Loop;
+  /** Null unless work is being held back. */
+  #held: (() => void)[] | null = null;
+  #hasAccepted = false;
+  #releasedMs = Number.NEGATIVE_INFINITY;
+
+  constructor(loop: Loop) {
+    this.#loop = loop;
+  }
+
+  /** As `Env.afterPoll`, in the same order, but possibly after further polls. */
+  afterPoll(callback: () => void): void {
+    this.#loop.afterPoll(() => {
+      if (this.#held === null) callback();
+      else this.#held.push(callback);
+    });
+  }
+
+  /** Reports a new connection. More may be waiting behind it. */
+  accepted(): void {
+    this.#hasAccepted = true;
+    if (this.#held !== null) return;
+    this.#held = [];
+    const nowMs = this.#loop.monotonicMs();
+    this.#holdUntil(nowMs + Math.min(MAX_HOLD_MS, nowMs - this.#releasedMs));
+  }
+
+  #holdUntil(endMs: number): void {
+    this.#loop.afterPoll(() => {
+      const goesOn = this.#hasAccepted && this.#loop.monotonicMs() < endMs;
+      this.#hasAccepted = false;
+      if (goesOn) this.#holdUntil(endMs);
+      else this.#release();
+    });
+  }
+
+  #release(): void {
+    const held = this.#held!;
+    this.#held = null;
+    this.#releasedMs = this.#loop.monotonicMs();
+    for (const callback of held) callback();
+  }
+}
