@@ -144,7 +144,11 @@ async function startServer(name: ServerKind, options: ServerOptions): Promise<Se
   child.stdout.on('data', keep);
   child.stderr.on('data', keep);
   const ended = new Promise<number | null>((resolve) => {
-    child.once('exit', (code) => resolve(code));
+    child.once('exit', (code, signal) => {
+      // A crash in native code prints nothing.
+      if (signal !== null && !child.killed) output += `\n${name} was ended by ${signal}\n`;
+      resolve(code);
+    });
     child.once('error', () => resolve(-1));
   });
   const end = async (signal: NodeJS.Signals) => {
