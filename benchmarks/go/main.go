@@ -55,6 +55,7 @@ var workloads = map[string]func(job, *meter){
 	"idle-watches": idleWatches,
 	"leases":       leases,
 	"connections":  connections,
+	"reconnect":    reconnect,
 }
 
 var ctx = context.Background()

@@ -2,6 +2,7 @@ package main
 
 import (
 	"log"
+	"math"
 	"runtime"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
@@ -24,6 +25,23 @@ func connections(j job, m *meter) {
 	sleep(j.Seconds)
 	m.end()
 	runtime.KeepAlive(clients)
+}
+
+// reconnect measures many clients that connect at once, as after a failover, to a member that the callers
+// keep busy with scans. Those return nothing, so that the generator has time for the connections.
+func reconnect(j job, m *meter) {
+	clients := j.connectAll()
+	for i := range j.Callers {
+		go func() {
+			for {
+				must(clients[i%len(clients)].Get(ctx, prefix, clientv3.WithPrefix(), clientv3.WithKeysOnly(), clientv3.WithMinModRev(math.MaxInt64)))
+			}
+		}()
+	}
+	sleep(j.WarmupSec)
+	m.begin()
+	job{Callers: j.Items}.forEach(j.Items, func(i int) { m.time(func() { j.connect(i) }) })
+	m.end()
 }
 
 // leases counts the client's automatic renewals. It renews after a third of the TTL, so that the measurement

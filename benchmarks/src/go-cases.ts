@@ -129,6 +129,17 @@ export const goGroups: readonly Group[] = [
     tls: true,
     hasFloor: true,
   }),
+  alone(
+    go(
+      'scale: 3,000 clients connect beside scans',
+      'reconnect',
+      { items: 3 * K, callers: 16 },
+      'connections',
+    ),
+    {
+      fill: { keys: 50 * K },
+    },
+  ),
   alone(go('scale: 5M keys of 1 kB, gets and puts', 'mixed', { keys: 5 * M, valueBytes: K }), {
     fill: { keys: 5 * M, valueBytes: K },
     ourFlags: ['--memory-limit=512MB'],

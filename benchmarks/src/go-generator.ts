@@ -29,13 +29,14 @@ export interface GoLoad {
     | 'fan-out'
     | 'idle-watches'
     | 'leases'
-    | 'connections';
+    | 'connections'
+    | 'reconnect';
   readonly connections: number;
   /** Concurrent calls, over all connections. */
   readonly callers: number;
   readonly keys: number;
   readonly valueBytes: number;
-  /** Number of watches or leases. */
+  /** Number of watches, leases or new clients. */
   readonly items: number;
 }
 

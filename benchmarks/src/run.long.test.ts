@@ -24,6 +24,7 @@ const GO_CASES = [
   'clientv3: memory, 40,000 puts and reads',
   'scale: 100,000 idle watches, 1,000 connections',
   'scale: 10,000 TLS connections',
+  'scale: 3,000 clients connect beside scans',
 ];
 
 const CASES = [
