@@ -295,7 +295,11 @@ class TransportServer implements GrpcServer, ConnectionHost {
     if (this.#connections.size > 0) {
       await new Promise<void>((resolve) => {
         const deadline = this.#env.setTimer(options.graceMs ?? 5_000, () => {
-          for (const connection of [...this.#connections]) connection.destroy();
+          for (const connection of [...this.#connections]) {
+            // With a short grace, this timer can come before the turn that writes the last answers.
+            connection.flush();
+            connection.destroy();
+          }
         });
         this.#onAllClosed = () => {
           deadline.cancel();

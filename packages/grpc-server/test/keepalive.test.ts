@@ -163,3 +163,15 @@ test('close: two GOAWAYs, new streams are not served, running calls end, the dea
   expect(handlers.cancels).toContain('cancelled');
   expect(server.stats().connections).toBe(0);
 });
+
+test('close: an answer that is given just before the deadline is still written', async () => {
+  const peer = attacker();
+  peer.send(call(1, '/test.Test/Hold'));
+  await peer.ping();
+  const closing = server.close({ graceMs: 0 });
+  handlers.held[0]!.reply(Buffer.from('done'));
+  advance(1);
+  await closing;
+  await peer.untilClosed();
+  expect(peer.answer(1)?.fields.get('grpc-status')).toBe('0');
+});
