@@ -24,8 +24,8 @@ const keptSec = (ttl: number) => Math.max(60 * SCALE, 2 * ttl);
 /** For a machine that is far too busy. */
 const READY_MS = 300_000;
 const BUILD_MS = 900_000;
-/** A program that hangs is ended before its test is, so that the verdict says how far it came. */
-const STORY_MS = 600_000 * Math.max(1, SCALE);
+/** A program that runs this much longer than its lease is ended, so that the verdict says how far it came. */
+const HANG_MS = 500_000 * Math.max(1, SCALE);
 /** Longer than an election, shorter than any lease. */
 const PAUSE_MS = 1500;
 /** `QUORATE_CLIENTS_AGAINST=etcd` runs the same against the real one: what passes there must pass here. */
@@ -85,10 +85,11 @@ async function tellStory(command: Command, size: number): Promise<string[]> {
     );
     const addresses = ports.map((port) => `127.0.0.1:${port}`).join(',');
     const story = new Story(EVENTS);
+    const timeout = keptSec(ttl) * 1000 + HANG_MS;
     const child = spawnBound(
       command.program,
       [...command.args, addresses, '/clients/', String(EVENTS), String(ttl), String(keptSec(ttl))],
-      { env: { ...process.env, ...command.env }, stdio: ['ignore', 'pipe', 'pipe'], timeout: STORY_MS },
+      { env: { ...process.env, ...command.env }, stdio: ['ignore', 'pipe', 'pipe'], timeout },
     );
     const ended = new Promise((resolve) => child.once('exit', resolve));
     let errors = '';
@@ -137,7 +138,7 @@ export function testClient(language: Language): void {
     it.concurrent.each([1, 3])(
       'works while members are killed and paused, is never turned away and misses nothing (%i)',
       async (size) => expect(await tellStory(command, size)).toEqual([]),
-      STORY_MS + READY_MS,
+      2 * HANG_MS,
     );
   });
 }
