@@ -43,7 +43,7 @@ class BusyLoop {
     while (this.backlog > 0) this.turn();
   }
 
-  /** The longest time from the start of one run to the next, apart from the first hold. */
+  /** The longest time from the start of one run to the next. */
   get longestCycleMs(): number {
     return Math.max(...this.workedMs.slice(1).map((atMs, index) => atMs - this.workedMs[index]!));
   }
@@ -68,8 +68,18 @@ test('on a member with little to do, a flood holds nothing back', () => {
   expect(loop.longestCycleMs).toBeCloseTo(ACCEPT_MS + 0.01);
 });
 
+test('time that is not spent on held work, as on handshakes, earns no hold', () => {
+  const loop = new BusyLoop(0);
+  for (let connection = 0; connection < 10; connection++) {
+    loop.drain(1);
+    loop.nowMs += 5;
+  }
+  expect(loop.workedMs).toHaveLength(10);
+});
+
 test('a single connection delays the work by one poll, and keeps its order', () => {
   const loop = new BusyLoop(8);
+  loop.drain(1);
   const seen: string[] = [];
   loop.share.afterPoll(() => seen.push('before'));
   loop.drain(1);

@@ -4,7 +4,8 @@
  * libuv accepts one connection per listener and turn. With turns of 10 ms, the 3,000 clients of a failed
  * member would queue for half a minute, and health probes behind them. So while each poll brings a
  * connection, the work that is due after the poll is held back, which makes the turns short. A hold lasts no
- * longer than the work before it did, so a flood of connections gets at most half of a busy member's time.
+ * longer than that work took the last time, so a flood of connections gets at most half of a busy member's
+ * time. TLS handshakes do not count as such work: accepting faster would only pile them up.
  */
 import type { Env } from '../env.ts';
 
@@ -18,7 +19,8 @@ export class AcceptShare {
   /** Null unless work is being held back. */
   #held: (() => void)[] | null = null;
   #hasAccepted = false;
-  #releasedMs = Number.NEGATIVE_INFINITY;
+  /** How long the work took that was held back last. */
+  #workMs = 0;
 
   constructor(loop: Loop) {
     this.#loop = loop;
@@ -37,8 +39,7 @@ export class AcceptShare {
     this.#hasAccepted = true;
     if (this.#held !== null) return;
     this.#held = [];
-    const nowMs = this.#loop.monotonicMs();
-    this.#holdUntil(nowMs + Math.min(MAX_HOLD_MS, nowMs - this.#releasedMs));
+    this.#holdUntil(this.#loop.monotonicMs() + Math.min(MAX_HOLD_MS, this.#workMs));
   }
 
   #holdUntil(endMs: number): void {
@@ -53,7 +54,8 @@ export class AcceptShare {
   #release(): void {
     const held = this.#held!;
     this.#held = null;
-    this.#releasedMs = this.#loop.monotonicMs();
+    const startedMs = this.#loop.monotonicMs();
     for (const callback of held) callback();
+    this.#workMs = this.#loop.monotonicMs() - startedMs;
   }
 }
