@@ -38,6 +38,8 @@ export interface StoreOptions {
   readonly failpoint?: (name: MvccFailpoint) => void;
   /** Address space reserved for the file, and so its maximum size. Default: `mapSizeFor(0)`. */
   readonly mapSizeBytes?: number;
+  /** Memory for the file's pages. In a larger file, a get reads no neighbouring pages. Default: unlimited. */
+  readonly memoryBytes?: number | undefined;
   readonly limits?: Partial<StoreLimits>;
 }
 

@@ -84,12 +84,12 @@ export class MvccStore implements Store {
     this.#options = options;
     this.limits = { ...DEFAULT_LIMITS, ...options.limits };
     this.#mapSizeBytes = options.mapSizeBytes ?? mapSizeFor(0);
-    const { storage, monotonicMs, afterPoll } = options;
+    const { storage, monotonicMs, afterPoll, memoryBytes } = options;
     this.#slicer = new Slicer({ monotonicMs, afterPoll, sliceMs: this.limits.sliceMs });
     const backend =
       'backend' in storage
         ? storage.backend
-        : lmdbBackend({ directory: storage.directory, mapSizeBytes: this.#mapSizeBytes });
+        : lmdbBackend({ directory: storage.directory, mapSizeBytes: this.#mapSizeBytes, memoryBytes });
     const reader = backend.openReader();
     upgradeFormat(backend, reader, this.limits.blockKeys);
     checkFormat(reader);
@@ -101,9 +101,9 @@ export class MvccStore implements Store {
 
   /** Opens the current generation of the database. */
   #reopenBackend(): Backend {
-    const { storage } = this.#options;
+    const { storage, memoryBytes } = this.#options;
     if ('backend' in storage) return storage.backend;
-    return reopenLmdbBackend({ directory: storage.directory, mapSizeBytes: this.#mapSizeBytes });
+    return reopenLmdbBackend({ directory: storage.directory, mapSizeBytes: this.#mapSizeBytes, memoryBytes });
   }
 
   /** Rebuilds the unflushed heads of a newly opened database and creates its flusher. */

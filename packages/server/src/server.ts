@@ -8,7 +8,7 @@
  */
 
 import { resolveSrv } from 'node:dns/promises';
-import { freemem } from 'node:os';
+import { freemem, totalmem } from 'node:os';
 import { createGrpcServer, defaultLimits, type GrpcServer, type Limits, nodeEnv } from '@quorate/grpc-server';
 import { DEFAULT_LIMITS } from '@quorate/mvcc';
 import { SimpleTokens } from './auth/simple-tokens.ts';
@@ -366,6 +366,7 @@ function memberConfig(config: ServerConfig, world: World): MemberConfig {
     storeLimits: { rangeCacheBytes: Math.min(DEFAULT_LIMITS.rangeCacheBytes, config.memory.rangeCacheBytes) },
     maxTxnOps: config.maxTxnOps,
     quotaBytes: config.quotaBytes,
+    memoryBytes: Math.min(totalmem(), config.memory.limitBytes),
     watchProgressIntervalMs: config.watchProgressIntervalMs,
     timeApplies: config.extensiveMetrics,
     versionCheckMs: config.versionCheckMs,

@@ -59,6 +59,8 @@ export interface MemberConfig {
   readonly maxTxnOps: number;
   /** As given to --quota-backend-bytes: 0 means the default, less than 0 none (sem-174). */
   readonly quotaBytes: number;
+  /** The memory that the store's pages can be cached in. Default: enough for any store. */
+  readonly memoryBytes?: number;
   readonly watchProgressIntervalMs: number;
   /** Applying that takes longer than this is logged and counted. Default: 100 ms. */
   readonly slowApplyMs?: number;

@@ -101,6 +101,7 @@ export async function startMember(
       onCommit: (elapsedMs) => commitSeconds.observe(elapsedMs / 1000),
       ...(failpoint === NO_FAILPOINTS ? {} : { failpoint }),
       mapSizeBytes: mapSizeFor(config.quotaBytes),
+      memoryBytes: config.memoryBytes,
       ...(config.storeLimits === undefined ? {} : { limits: config.storeLimits }),
     });
     opened.push(() => store.close());

@@ -31,12 +31,15 @@ import {
   syncPath,
 } from './folder.ts';
 import { type LmdbFile, openFile } from './open.ts';
+import { PageLoader } from './page-loader.ts';
 import { LmdbReader } from './reader.ts';
 import { lmdbWriter } from './writer.ts';
 
 export interface LmdbOptions {
   readonly directory: string;
   readonly mapSizeBytes: number;
+  /** See `StoreOptions`. */
+  readonly memoryBytes?: number | undefined;
 }
 
 /** Opens the folder at startup and removes crash leftovers, so it must not be in use. */
@@ -76,7 +79,9 @@ class LmdbBackend implements Backend {
   }
 
   openReader(): BackendReader {
-    return new LmdbReader(openFile(this.#path, this.#options.mapSizeBytes));
+    const { mapSizeBytes, memoryBytes } = this.#options;
+    const opened = openFile(this.#path, mapSizeBytes);
+    return new LmdbReader(opened, memoryBytes === undefined ? null : new PageLoader(this.#path, memoryBytes));
   }
 
   openWriter(path = this.#path): BackendWriter {

@@ -3,25 +3,24 @@
  *
  * A page that is allocated and freed in one transaction is never written, so an intact file can be shorter
  * than its meta page says. The file is only damaged if some tree references a missing page.
- *
- * Layout in this build (little-endian; sizes in bytes):
- *   page         24-byte header (flags at 18, end of the node table at 20), node offsets relative to its end
- *   node         size or page number 4, flags 2, key size 2, key, data
- *   large value  page 8, transaction 8, page count 8
- *   named table  48 bytes, root page at 40
  */
 import { readSync } from 'node:fs';
-
-const HEADER_BYTES = 24;
-const NODE_BYTES = 8;
-const BRANCH = 0x01;
-const LEAF = 0x02;
-const LARGE_VALUE = 0x01;
-const SUB_TABLE = 0x02;
-const ROOT_IN_TABLE = 40;
-const TABLE_BYTES = 48;
-/** The root of an empty tree. */
-const NO_PAGE = 0xffff_ffff_ffff_ffffn;
+import {
+  BRANCH,
+  childOf,
+  extentOf,
+  LARGE_VALUE,
+  LEAF,
+  NO_PAGE,
+  nodeAt,
+  nodeCount,
+  nodeFlags,
+  pageFlags,
+  rootOf,
+  SUB_TABLE,
+  TABLE_BYTES,
+  valueBytes,
+} from './pages.ts';
 
 /** Whether the trees under `roots` are well formed and lie within the first `pageCount` pages. */
 export function allPagesPresent(
@@ -39,7 +38,7 @@ export function allPagesPresent(
     if (number >= BigInt(pageCount) || ++seen > pageCount) return false;
     if (readSync(fd, page, 0, pageBytes, Number(number) * pageBytes) < pageBytes) return false;
     try {
-      if (!visit(page, BigInt(pageCount), open)) return false;
+      if (!visit(page, pageCount, open)) return false;
     } catch (error) {
       // An offset that leads out of the page.
       if (error instanceof RangeError) return false;
@@ -50,23 +49,19 @@ export function allPagesPresent(
 }
 
 /** Pushes the page's children onto `open`. Returns false if it is malformed or references missing pages. */
-function visit(page: Buffer, pageCount: bigint, open: bigint[]): boolean {
-  const flags = page.readUInt16LE(18);
+function visit(page: Buffer, pageCount: number, open: bigint[]): boolean {
+  const flags = pageFlags(page);
   if ((flags & (BRANCH | LEAF)) === 0) return false;
-  const nodes = page.readUInt16LE(20) >> 1;
-  for (let at = 0; at < nodes; at++) {
-    const node = page.readUInt16LE(HEADER_BYTES + 2 * at) + HEADER_BYTES;
-    const nodeFlags = page.readUInt16LE(node + 4);
+  for (let at = 0; at < nodeCount(page); at++) {
+    const node = nodeAt(page, at);
     if ((flags & BRANCH) !== 0) {
-      open.push(BigInt(page.readUInt32LE(node)) | (BigInt(nodeFlags) << 32n));
-      continue;
-    }
-    const data = node + NODE_BYTES + page.readUInt16LE(node + 6);
-    if ((nodeFlags & LARGE_VALUE) !== 0) {
-      if (page.readBigUInt64LE(data) + page.readBigUInt64LE(data + 16) > pageCount) return false;
-    } else if ((nodeFlags & SUB_TABLE) !== 0) {
-      if (page.readUInt32LE(node) < TABLE_BYTES) return false;
-      open.push(page.readBigUInt64LE(data + ROOT_IN_TABLE));
+      open.push(BigInt(childOf(page, node)));
+    } else if ((nodeFlags(page, node) & LARGE_VALUE) !== 0) {
+      const { first, count } = extentOf(page, node);
+      if (first + count > pageCount) return false;
+    } else if ((nodeFlags(page, node) & SUB_TABLE) !== 0) {
+      if (valueBytes(page, node) < TABLE_BYTES) return false;
+      open.push(rootOf(page, node));
     }
   }
   return true;

@@ -3,12 +3,14 @@ import type { BackendReader, BackendStats, TableName } from '../backend.ts';
 import { getFrom, type ReadTransaction, scanOf } from './access.ts';
 import { scanLog } from './log-scan.ts';
 import type { LmdbFile } from './open.ts';
+import type { PageLoader } from './page-loader.ts';
 
 /** How long gets share a read transaction. Kept short, since it stops the writer from reusing freed pages. */
 const HOLD_MS = 100;
 
 export class LmdbReader implements BackendReader {
   readonly #opened: LmdbFile;
+  #loader: PageLoader | null;
   /**
    * The read transaction for gets. The binding's implicit one needs a timer per turn, which slows down a
    * single get and wakes an idle loop. Scans prefer the implicit one, where they can reuse a cursor (4 us).
@@ -22,11 +24,21 @@ export class LmdbReader implements BackendReader {
     this.#source = null;
   };
 
-  constructor(opened: LmdbFile) {
+  constructor(opened: LmdbFile, loader: PageLoader | null = null) {
     this.#opened = opened;
+    this.#loader = loader;
   }
 
   get(table: TableName, key: Uint8Array): Uint8Array | undefined {
+    return this.#loader?.isNeeded ? this.#loadAndGet(this.#loader, table, key) : this.#get(table, key);
+  }
+
+  /** A method of its own, since the closure would cost every `get` an allocation. */
+  #loadAndGet(loader: PageLoader, table: TableName, key: Uint8Array): Uint8Array | undefined {
+    return loader.around(table, key, () => this.#get(table, key));
+  }
+
+  #get(table: TableName, key: Uint8Array): Uint8Array | undefined {
     return getFrom(this.#opened.tables[table]!, key, this.#snapshot('held'));
   }
 
@@ -63,6 +75,7 @@ export class LmdbReader implements BackendReader {
 
   refresh(): void {
     this.#stats = null;
+    this.#loader?.refresh();
     this.#releaseHeld();
     (this.#opened.root as unknown as { resetReadTxn(): void }).resetReadTxn();
   }
@@ -74,6 +87,8 @@ export class LmdbReader implements BackendReader {
 
   close(): void {
     this.#releaseHeld();
+    this.#loader?.close();
+    this.#loader = null;
     void this.#opened.root.close();
   }
 }
