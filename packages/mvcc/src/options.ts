@@ -38,7 +38,7 @@ export interface StoreOptions {
   readonly failpoint?: (name: MvccFailpoint) => void;
   /** Address space reserved for the file, and so its maximum size. Default: `mapSizeFor(0)`. */
   readonly mapSizeBytes?: number;
-  /** Memory for the file's pages. In a larger file, a get reads no neighbouring pages. Default: unlimited. */
+  /** Memory for the file's pages. Of a larger file, only the needed ones are read. Default: unlimited. */
   readonly memoryBytes?: number | undefined;
   readonly limits?: Partial<StoreLimits>;
 }

@@ -120,10 +120,10 @@ export class MvccStore implements Store {
   }
 
   #startWriter(backend: Backend): WriterPort {
-    const { storage, inThread, failpoint, afterPoll } = this.#options;
+    const { storage, inThread, failpoint, afterPoll, memoryBytes } = this.#options;
     const { blockKeys } = this.limits;
     if ('directory' in storage && inThread !== true) {
-      const data = { directory: storage.directory, mapSizeBytes: this.#mapSizeBytes, blockKeys };
+      const data = { directory: storage.directory, mapSizeBytes: this.#mapSizeBytes, memoryBytes, blockKeys };
       return lazyWriter(() => threadedWriter(data, failpoint, (error) => this.#flusher.fail(error)));
     }
     return inlineWriter({ backend, blockKeys, failpoint: failpoint ?? (() => {}) }, afterPoll);

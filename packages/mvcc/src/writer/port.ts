@@ -2,6 +2,7 @@
 
 import { BackendError } from '../backend/backend.ts';
 import { createExitLock, type ExitLock, removeExitLock, terminateWhenIdle } from '../backend/exit-lock.ts';
+import type { LmdbOptions } from '../backend/lmdb/backend.ts';
 import { freeBuffer } from '../bytes.ts';
 import type { MvccFailpoint } from '../failpoints.ts';
 import { startWorker } from '../start-worker.ts';
@@ -60,9 +61,7 @@ export function inlineWriter(
 }
 
 /** What the worker is started with. */
-export interface WriterData {
-  readonly directory: string;
-  readonly mapSizeBytes: number;
+export interface WriterData extends LmdbOptions {
   readonly blockKeys: number;
   readonly exitLock: ExitLock;
   /** Set if a failpoint hook is installed. The worker blocks on `answer` at each failpoint. */

@@ -8,7 +8,7 @@ import type { MvccFailpoint } from '../failpoints.ts';
 import { ANSWER_NONE, ANSWER_THROW, type FromWorker, type ToWorker, type WriterData } from './port.ts';
 import { StoreWriter } from './store-writer.ts';
 
-const { directory, mapSizeBytes, blockKeys, exitLock, failpoints } = workerData as WriterData;
+const { blockKeys, exitLock, failpoints, ...lmdb } = workerData as WriterData;
 useExitLock(exitLock);
 const port = parentPort!;
 
@@ -22,7 +22,7 @@ function visit(name: MvccFailpoint): void {
   if (Atomics.load(answer, 0) === ANSWER_THROW) throw new BackendError('FAILPOINT', `failpoint ${name}`);
 }
 
-const backend = reopenLmdbBackend({ directory, mapSizeBytes });
+const backend = reopenLmdbBackend(lmdb);
 const writer = withExitLock(() => new StoreWriter({ backend, blockKeys, failpoint: visit }));
 
 // A port delivers messages for as long as new ones arrive, which would starve the slices of a

@@ -79,13 +79,23 @@ class LmdbBackend implements Backend {
   }
 
   openReader(): BackendReader {
-    const { mapSizeBytes, memoryBytes } = this.#options;
-    const opened = openFile(this.#path, mapSizeBytes);
-    return new LmdbReader(opened, memoryBytes === undefined ? null : new PageLoader(this.#path, memoryBytes));
+    return new LmdbReader(...this.#open(this.#path));
   }
 
   openWriter(path = this.#path): BackendWriter {
-    return lmdbWriter(openFile(path, this.#options.mapSizeBytes), this.#options.directory);
+    const [opened, loader] = this.#open(path);
+    return lmdbWriter(opened, this.#options.directory, loader);
+  }
+
+  #open(path: string): [LmdbFile, PageLoader | null] {
+    const { mapSizeBytes, memoryBytes } = this.#options;
+    const opened = openFile(path, mapSizeBytes);
+    try {
+      return [opened, memoryBytes === undefined ? null : new PageLoader(path, memoryBytes)];
+    } catch (error) {
+      void opened.root.close();
+      throw backendError(error);
+    }
   }
 
   copyCompact(done: Callback<BackendCopy>): () => void {

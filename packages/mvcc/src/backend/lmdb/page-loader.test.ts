@@ -1,7 +1,8 @@
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { copyFileSync, mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
+import { revisionKey } from '../../format/revision.ts';
 import { lmdbBackend } from './backend.ts';
 import { PageLoader } from './page-loader.ts';
 
@@ -23,31 +24,39 @@ function readBy(work: () => unknown): Buffer {
   return Buffer.concat(reads);
 }
 
-const keyOf = (row: number) => Buffer.from(`key ${String(row).padStart(6, '0')}`);
+const keyOf = (row: number) => revisionKey(row + 1, 0);
 const valueAt = (row: number) => Buffer.alloc(row % 100 === 7 ? 10_000 : 1_000, `<${row}>`);
 
 function open(memoryBytes: number) {
+  // As if every page came from the disk.
+  const usage = process.resourceUsage();
+  const spy = vi
+    .spyOn(process, 'resourceUsage')
+    .mockImplementation(() => ({ ...usage, fsRead: usage.fsRead++ }));
   const directory = mkdtempSync(join(tmpdir(), 'page-loader-'));
   const backend = lmdbBackend({ directory, mapSizeBytes: 2 ** 30, memoryBytes });
   const writer = backend.openWriter();
   const reader = backend.openReader();
   onTestFinished(() => {
+    spy.mockRestore();
     reader.close();
     writer.close();
     rmSync(directory, { recursive: true });
   });
   function fill(from: number, to: number): void {
     writer.write((tx) => {
-      for (let row = from; row < to; row++) tx.put('runs', keyOf(row), valueAt(row));
+      for (let row = from; row < to; row++) tx.put('log', keyOf(row), valueAt(row));
     });
     reader.refresh();
   }
-  return { reader, fill, path: join(directory, 'store-000001.mdb') };
+  return { reader, writer, fill, path: join(directory, 'store-000001.mdb') };
 }
 
-test('once the file has outgrown memory, a get first reads its own pages and few others', () => {
-  const { reader, fill } = open(1_000_000);
-  const readFor = (row: number) => readBy(() => reader.get('runs', keyOf(row)));
+test.each(['reader', 'writer'])('beyond memory, a get of the %s first reads its own pages only', (who) => {
+  const { reader, writer, fill } = open(1_000_000);
+  const get = (key: Uint8Array) =>
+    who === 'reader' ? reader.get('log', key) : writer.write((tx) => tx.get('log', key));
+  const readFor = (row: number) => readBy(() => get(keyOf(row)));
   fill(0, 100);
   expect(readFor(50).length).toBeLessThan(1_000);
 
@@ -59,31 +68,49 @@ test('once the file has outgrown memory, a get first reads its own pages and few
   }
 });
 
-test('loading stops while gets are fast, and resumes after a slow one', () => {
-  const { fill, path } = open(0);
-  fill(0, 100);
-  let nowMs = 0;
-  const loader = new PageLoader(path, 0, () => nowMs);
-  onTestFinished(() => loader.close());
-  const loads = (getMs: number) =>
-    readBy(() => loader.around('runs', keyOf(5), () => (nowMs += getMs))).includes(valueAt(5));
-
-  expect(loader.isNeeded).toBe(true);
-  expect(Array.from({ length: 1_000 }, () => loads(0.005)).lastIndexOf(true)).toBe(255);
-  expect([loads(1), loads(0.005)]).toEqual([false, true]);
+test('a scan finds each row loaded, and a short one loads few', () => {
+  const { reader, fill } = open(0);
+  fill(0, 3_000);
+  function scan(from: number, count: number): { missed: number[]; bytes: number } {
+    const missed: number[] = [];
+    let row = from;
+    const { length } = readBy(() =>
+      reader.scanLog({ low: keyOf(from), high: null }, () => {
+        if (!reads.slice(-200).some((read) => read.includes(valueAt(row)))) missed.push(row);
+        return ++row < from + count;
+      }),
+    );
+    return { missed, bytes: length };
+  }
+  expect(scan(500, 1_000).missed).toEqual([]);
+  expect(scan(2_990, 100).missed).toEqual([]);
+  expect(scan(2_020, 2).bytes).toBeLessThan(40_000);
 });
 
-test('pages that hold anything at all do not fail a get', () => {
+test('loading pauses while nothing comes from the disk', () => {
   const { fill, path } = open(0);
   fill(0, 100);
-  const intact = readFileSync(path);
+  let diskReads = 0;
+  const loader = new PageLoader(path, 0, () => diskReads);
+  onTestFinished(() => loader.close());
+  const loadsAmong = (gets: number) =>
+    Array.from({ length: gets }, () => readBy(() => loader.load('log', keyOf(5))).includes(valueAt(5)));
+
+  expect(loadsAmong(1_000).lastIndexOf(true)).toBe(254);
+  diskReads++;
+  expect(loadsAmong(16)).toContain(true);
+});
+
+test.each([0x00, 0x01, 0x0f, 0xff])('pages that have been overwritten with byte %d fail nothing', (byte) => {
+  const { fill, path } = open(0);
+  fill(0, 100);
   const copy = `${path}.copy`;
-  for (const byte of [0x00, 0x01, 0x0f, 0xff]) {
-    writeFileSync(copy, intact);
-    const loader = new PageLoader(copy, 0);
-    expect(loader.isNeeded).toBe(true);
-    writeFileSync(copy, Buffer.alloc(intact.length, byte));
-    expect(loader.around('runs', keyOf(5), () => 'answer')).toBe('answer');
-    loader.close();
-  }
+  copyFileSync(path, copy);
+  const loader = new PageLoader(copy, 0);
+  onTestFinished(() => loader.close());
+  loader.load('log', keyOf(5));
+  writeFileSync(copy, Buffer.alloc(statSync(path).size, byte));
+
+  expect(() => loader.load('log', keyOf(5))).not.toThrow();
+  expect(loader.aheadOf(keyOf(5), () => true)(keyOf(5), 0, valueAt(5), 1_000)).toBe(true);
 });

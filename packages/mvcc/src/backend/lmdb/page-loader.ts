@@ -1,144 +1,104 @@
 /**
- * Reads the pages that a get needs, and only those, in a file that is larger than memory.
+ * Reads the pages that LMDB is about to need, and only those, in a file that is larger than memory.
  *
- * On a fault in a mapped file the kernel reads the neighbours too, 128 KiB or more. Scans depend on that, but
- * random gets then use up the disk and push each other's pages out. `MDB_NORDAHEAD` would end it for both,
- * and only when the file is opened. A `pread` loads no neighbours, so the loader descends the tree that way
- * first, and LMDB finds its pages cached.
- *
- * This is only a hint. Nothing read here is returned, so pages may be stale or changing.
+ * On a fault in a mapped file the kernel reads the neighbours too, 128 KiB or more. For gets, and for scans of
+ * pages that compaction has scattered, that uses up the disk and pushes everything else out of the cache.
+ * `MDB_NORDAHEAD` can only be set when a file is opened, and makes a scan of adjacent pages several times
+ * slower. With `pread`, the kernel reads ahead only once it sees a sequence.
  */
-import { closeSync, openSync, readSync } from 'node:fs';
-import type { TableName } from '../backend.ts';
-import {
-  BRANCH,
-  childOf,
-  extentOf,
-  keyEnd,
-  keyStart,
-  LARGE_VALUE,
-  nodeAt,
-  nodeCount,
-  nodeFlags,
-  pageFlags,
-  readCurrentMeta,
-  rootOf,
-} from './pages.ts';
+import { closeSync, openSync } from 'node:fs';
+import { REVISION_KEY_BYTES } from '../../format/revision.ts';
+import { LOG } from '../../format/tables.ts';
+import type { LogVisitor, TableName } from '../backend.ts';
+import { PageWalker } from './page-walker.ts';
+import { readCurrentMeta } from './pages.ts';
 
-/** A get that takes longer has probably waited for the disk. */
-const SLOW_GET_MS = 0.04;
-/** Loading stops after this many fast gets in a row, when it has cost about as much as one read-around. */
-const MAX_FAST_GETS = 256;
-/** Ends the descent in a cycle of stale pages. */
-const MAX_DEPTH = 32;
-/** Of a larger value, the neighbours are wanted. */
-const MAX_VALUE_BYTES = 64 * 1024;
+/** Asking the kernel whether it has read from disk costs about as much as a get. */
+const ROWS_PER_CHECK = 16;
+/** Loading pauses after this many rows without a disk read, when it has cost as much as one page fault. */
+const MAX_CACHED_ROWS = 256;
+/** A scan may be short, so it looks ahead little at first, and twice as far each time. */
+const FIRST_SCAN_ROWS = 8;
+const MAX_SCAN_ROWS = 128;
 
 export class PageLoader {
-  readonly #fd: number;
+  #fd: number | null;
   readonly #memoryBytes: number;
-  readonly #monotonicMs: () => number;
-  /** Null while the file fits into memory, undefined until that is known. */
-  #tree: Tree | null | undefined;
-  #fastGets = 0;
+  readonly #countDiskReads: () => number;
+  /** Null while the file fits into memory. */
+  #walker: PageWalker | null = null;
+  #isStale = true;
+  #diskReads = 0;
+  #uncheckedRows = 0;
+  #cachedRows = 0;
 
-  constructor(path: string, memoryBytes: number, monotonicMs = () => performance.now()) {
+  /** @param countDiskReads returns a number that changes whenever the process reads from a disk */
+  constructor(path: string, memoryBytes: number, countDiskReads = processDiskReads) {
     this.#fd = openSync(path, 'r');
     this.#memoryBytes = memoryBytes;
-    this.#monotonicMs = monotonicMs;
+    this.#countDiskReads = countDiskReads;
   }
 
-  get isNeeded(): boolean {
-    if (this.#tree === undefined) {
-      const meta = readCurrentMeta(this.#fd);
-      const isLarge = meta !== null && meta.lastPage * meta.pageBytes > this.#memoryBytes;
-      this.#tree = isLarge ? new Tree(this.#fd, meta.pageBytes, Number(meta.tablesRoot)) : null;
+  /** Call it before a get. */
+  load(table: TableName, key: Uint8Array): void {
+    const walker = this.#currentWalker();
+    if (walker !== null && this.#isCold(1)) walker.load(table, key, 1);
+  }
+
+  /** Wraps the visitor of a scan of `log` that is about to begin at `low`, to keep ahead of it. */
+  aheadOf(low: Uint8Array, visit: LogVisitor): LogVisitor {
+    const walker = this.#currentWalker();
+    if (walker === null) return visit;
+    let maxRows = FIRST_SCAN_ROWS;
+    // Only half are counted on, since the scan may see another commit, or its transaction's own changes.
+    const loadFrom = (key: Uint8Array): number =>
+      (this.#isCold(maxRows / 2) ? walker.load(LOG, key, maxRows) : maxRows) / 2;
+    let rowsLeft = loadFrom(low);
+    return (keys, keyStart, values, size) => {
+      if (!visit(keys, keyStart, values, size)) return false;
+      if (--rowsLeft > 0) return true;
+      maxRows = Math.min(2 * maxRows, MAX_SCAN_ROWS);
+      rowsLeft = loadFrom(keys.subarray(keyStart, keyStart + REVISION_KEY_BYTES));
+      return true;
+    };
+  }
+
+  /** Counts rows that are about to be read. Returns whether recent ones needed the disk. */
+  #isCold(rows: number): boolean {
+    this.#uncheckedRows += rows;
+    if (this.#uncheckedRows >= ROWS_PER_CHECK) {
+      const diskReads = this.#countDiskReads();
+      this.#cachedRows = diskReads === this.#diskReads ? this.#cachedRows + this.#uncheckedRows : 0;
+      this.#diskReads = diskReads;
+      this.#uncheckedRows = 0;
     }
-    return this.#tree !== null;
-  }
-
-  /** Calls `get`, which looks `key` up in the mapped file. Only if `isNeeded`. */
-  around<T>(table: TableName, key: Uint8Array, get: () => T): T {
-    const startedMs = this.#monotonicMs();
-    if (this.#fastGets < MAX_FAST_GETS) this.#tree?.load(table, key);
-    const value = get();
-    this.#fastGets = this.#monotonicMs() - startedMs > SLOW_GET_MS ? 0 : this.#fastGets + 1;
-    return value;
+    return this.#cachedRows < MAX_CACHED_ROWS;
   }
 
   /** Call it after a commit, which moves the roots. */
   refresh(): void {
-    this.#tree = undefined;
+    this.#isStale = true;
   }
 
   close(): void {
-    this.#tree = null;
-    closeSync(this.#fd);
+    if (this.#fd !== null) closeSync(this.#fd);
+    this.#fd = this.#walker = null;
+  }
+
+  #currentWalker(): PageWalker | null {
+    if (!this.#isStale || this.#fd === null) return this.#walker;
+    this.#isStale = false;
+    const meta = readCurrentMeta(this.#fd);
+    if (meta !== null && meta.lastPage * meta.pageBytes > this.#memoryBytes) {
+      this.#walker ??= new PageWalker(this.#fd, meta.pageBytes);
+      this.#walker.adopt(meta);
+    }
+    return this.#walker;
   }
 }
 
-/** The tables as of one commit. */
-class Tree {
-  readonly #fd: number;
-  readonly #page: Buffer;
-  readonly #tablesRoot: number;
-  readonly #roots = new Map<TableName, number>();
-  #value: Buffer | undefined;
-
-  constructor(fd: number, pageBytes: number, tablesRoot: number) {
-    this.#fd = fd;
-    this.#page = Buffer.allocUnsafeSlow(pageBytes);
-    this.#tablesRoot = tablesRoot;
-  }
-
-  load(table: TableName, key: Uint8Array): void {
-    const page = this.#page;
-    try {
-      const node = this.#descend(this.#rootOf(table), key);
-      if ((nodeFlags(page, node) & LARGE_VALUE) === 0) return;
-      const { first, count } = extentOf(page, node);
-      this.#value ??= Buffer.allocUnsafeSlow(MAX_VALUE_BYTES);
-      const bytes = count * page.length;
-      if (bytes <= MAX_VALUE_BYTES) readSync(this.#fd, this.#value, 0, bytes, first * page.length);
-    } catch {
-      // An empty table, or a page that has been reused. A failing disk is LMDB's to report.
-    }
-  }
-
-  #rootOf(table: TableName): number {
-    let root = this.#roots.get(table);
-    if (root === undefined) {
-      // Names are stored with their terminator.
-      root = Number(rootOf(this.#page, this.#descend(this.#tablesRoot, Buffer.from(`${table}\0`))));
-      this.#roots.set(table, root);
-    }
-    return root;
-  }
-
-  /** Leaves the key's leaf in `#page`. Returns its last node that is not above the key, or else its first. */
-  #descend(root: number, key: Uint8Array): number {
-    const page = this.#page;
-    let number = root;
-    let node = 0;
-    for (let depth = 0; depth < MAX_DEPTH; depth++) {
-      readSync(this.#fd, page, 0, page.length, number * page.length);
-      node = floorNode(page, key);
-      if ((pageFlags(page) & BRANCH) === 0) break;
-      number = childOf(page, node);
-    }
-    return node;
-  }
-}
-
-/** The first node stands for all lower keys. In a branch, it has no key. */
-function floorNode(page: Buffer, key: Uint8Array): number {
-  let low = 0;
-  let high = nodeCount(page) - 1;
-  while (low < high) {
-    const middle = (low + high + 1) >> 1;
-    const node = nodeAt(page, middle);
-    if (page.compare(key, 0, key.length, keyStart(node), keyEnd(page, node)) <= 0) low = middle;
-    else high = middle - 1;
-  }
-  return nodeAt(page, low);
+/** Not every kernel counts blocks. */
+function processDiskReads(): number {
+  const { fsRead, majorPageFault } = process.resourceUsage();
+  return fsRead + majorPageFault;
 }

@@ -10,7 +10,7 @@ const HOLD_MS = 100;
 
 export class LmdbReader implements BackendReader {
   readonly #opened: LmdbFile;
-  #loader: PageLoader | null;
+  readonly #loader: PageLoader | null;
   /**
    * The read transaction for gets. The binding's implicit one needs a timer per turn, which slows down a
    * single get and wakes an idle loop. Scans prefer the implicit one, where they can reuse a cursor (4 us).
@@ -30,15 +30,7 @@ export class LmdbReader implements BackendReader {
   }
 
   get(table: TableName, key: Uint8Array): Uint8Array | undefined {
-    return this.#loader?.isNeeded ? this.#loadAndGet(this.#loader, table, key) : this.#get(table, key);
-  }
-
-  /** A method of its own, since the closure would cost every `get` an allocation. */
-  #loadAndGet(loader: PageLoader, table: TableName, key: Uint8Array): Uint8Array | undefined {
-    return loader.around(table, key, () => this.#get(table, key));
-  }
-
-  #get(table: TableName, key: Uint8Array): Uint8Array | undefined {
+    this.#loader?.load(table, key);
     return getFrom(this.#opened.tables[table]!, key, this.#snapshot('held'));
   }
 
@@ -71,7 +63,12 @@ export class LmdbReader implements BackendReader {
     scanOf(this.#opened.tables[table]!, range, visit, this.#snapshot('binding'));
 
   scanLog: BackendReader['scanLog'] = (range, visit) =>
-    scanLog(this.#opened.log, range, visit, this.#snapshot('binding'));
+    scanLog(
+      this.#opened.log,
+      range,
+      this.#loader?.aheadOf(range.low, visit) ?? visit,
+      this.#snapshot('binding'),
+    );
 
   refresh(): void {
     this.#stats = null;
@@ -88,7 +85,6 @@ export class LmdbReader implements BackendReader {
   close(): void {
     this.#releaseHeld();
     this.#loader?.close();
-    this.#loader = null;
     void this.#opened.root.close();
   }
 }

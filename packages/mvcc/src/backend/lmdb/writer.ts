@@ -3,13 +3,21 @@ import { appendTo, getFrom, scanOf } from './access.ts';
 import { backendError, detectFullDisk } from './errors.ts';
 import { scanLog } from './log-scan.ts';
 import type { LmdbFile } from './open.ts';
+import type { PageLoader } from './page-loader.ts';
 import { repack } from './repack.ts';
 
-export function lmdbWriter({ root, tables, log }: LmdbFile, directory: string): BackendWriter {
+export function lmdbWriter(
+  { root, tables, log }: LmdbFile,
+  directory: string,
+  loader: PageLoader | null = null,
+): BackendWriter {
   const transaction: BackendTransaction = {
-    get: (table, key) => getFrom(tables[table]!, key),
+    get(table, key) {
+      loader?.load(table, key);
+      return getFrom(tables[table]!, key);
+    },
     scan: (table, range, visit) => scanOf(tables[table]!, range, visit),
-    scanLog: (range, visit) => scanLog(log, range, visit),
+    scanLog: (range, visit) => scanLog(log, range, loader?.aheadOf(range.low, visit) ?? visit),
     put: (table, key, value) => void tables[table]!.putSync(key, value),
     append: (table, key, value) => {
       if (appendTo(tables[table]!, key, value)) return;
@@ -21,12 +29,16 @@ export function lmdbWriter({ root, tables, log }: LmdbFile, directory: string): 
   };
   return {
     write(work) {
+      loader?.refresh();
       try {
         root.transactionSync(() => work(transaction));
       } catch (error) {
         throw detectFullDisk(backendError(error), directory);
       }
     },
-    close: () => void root.close(),
+    close() {
+      loader?.close();
+      void root.close();
+    },
   };
 }
