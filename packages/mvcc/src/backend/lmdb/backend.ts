@@ -104,9 +104,9 @@ class LmdbBackend implements Backend {
     removeFiles(path);
     const { mapSizeBytes } = this.#options;
     const to = openFile(path, mapSizeBytes, true);
-    let from: LmdbFile;
+    let from: [LmdbFile, PageLoader | null];
     try {
-      from = openFile(this.#path, mapSizeBytes);
+      from = this.#open(this.#path);
     } catch (error) {
       void to.root.close();
       removeFiles(path);
@@ -117,7 +117,7 @@ class LmdbBackend implements Backend {
       adopt: (visit) => this.#adopt(path, visit),
       discard: () => removeFiles(path),
     };
-    return copyFile(from, to, (error) => {
+    return copyFile(...from, to, (error) => {
       if (error === null) done(null, copy);
       else {
         removeFiles(path);

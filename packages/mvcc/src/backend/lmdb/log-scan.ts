@@ -1,8 +1,11 @@
 /** Allocation-free scans of `log`. Startup reads millions of rows, and a view per row would dominate. */
 import type { Database } from 'lmdb';
 import { type ByteRange, EMPTY, isEmptyRange } from '../../bytes.ts';
+import { REVISION_KEY_BYTES } from '../../format/revision.ts';
+import { LOG } from '../../format/tables.ts';
 import type { LogVisitor } from '../backend.ts';
 import { bounds, type ReadTransaction, writeBytes } from './access.ts';
+import type { PageLoader } from './page-loader.ts';
 
 /** The current row. Scans never overlap, so they can share this state. */
 let keys: Uint8Array = EMPTY;
@@ -33,10 +36,13 @@ export function scanLog(
   log: Database<null, number>,
   range: ByteRange,
   visit: LogVisitor,
+  loader: PageLoader | null,
   snapshot?: ReadTransaction,
 ): void {
   if (isEmptyRange(range.low, range.high)) return;
+  const passed = loader?.beginScan(LOG, range.low);
   for (const { key } of log.getRange({ ...bounds(range), ...snapshot } as object)) {
     if (!visit(keys, key, values, valueBytes)) return;
+    passed?.(keys.subarray(key, key + REVISION_KEY_BYTES));
   }
 }

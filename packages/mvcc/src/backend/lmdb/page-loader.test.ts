@@ -1,6 +1,7 @@
 import { copyFileSync, mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { promisify } from 'node:util';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { revisionKey } from '../../format/revision.ts';
 import { lmdbBackend } from './backend.ts';
@@ -49,7 +50,7 @@ function open(memoryBytes: number) {
     });
     reader.refresh();
   }
-  return { reader, writer, fill, path: join(directory, 'store-000001.mdb') };
+  return { backend, reader, writer, fill, path: join(directory, 'store-000001.mdb') };
 }
 
 test.each(['reader', 'writer'])('beyond memory, a get of the %s first reads its own pages only', (who) => {
@@ -87,6 +88,16 @@ test('a scan finds each row loaded, and a short one loads few', () => {
   expect(scan(2_020, 2).bytes).toBeLessThan(40_000);
 });
 
+test('a defragmentation loads what it copies', async () => {
+  const { backend, fill } = open(0);
+  fill(0, 3_000);
+  reads.length = 0;
+  const copy = await promisify(backend.copyCompact.bind(backend))();
+  copy!.discard();
+  const read = Buffer.concat(reads);
+  expect([0, 1_234, 2_999].filter((row) => !read.includes(valueAt(row)))).toEqual([]);
+});
+
 test('loading pauses while nothing comes from the disk', () => {
   const { fill, path } = open(0);
   fill(0, 100);
@@ -112,5 +123,5 @@ test.each([0x00, 0x01, 0x0f, 0xff])('pages that have been overwritten with byte 
   writeFileSync(copy, Buffer.alloc(statSync(path).size, byte));
 
   expect(() => loader.load('log', keyOf(5))).not.toThrow();
-  expect(loader.aheadOf(keyOf(5), () => true)(keyOf(5), 0, valueAt(5), 1_000)).toBe(true);
+  expect(() => loader.beginScan('log', keyOf(5))!(keyOf(5))).not.toThrow();
 });

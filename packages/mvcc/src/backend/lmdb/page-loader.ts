@@ -7,9 +7,7 @@
  * slower. With `pread`, the kernel reads ahead only once it sees a sequence.
  */
 import { closeSync, openSync } from 'node:fs';
-import { REVISION_KEY_BYTES } from '../../format/revision.ts';
-import { LOG } from '../../format/tables.ts';
-import type { LogVisitor, TableName } from '../backend.ts';
+import type { TableName } from '../backend.ts';
 import { PageWalker } from './page-walker.ts';
 import { readCurrentMeta } from './pages.ts';
 
@@ -45,21 +43,22 @@ export class PageLoader {
     if (walker !== null && this.#isCold(1)) walker.load(table, key, 1);
   }
 
-  /** Wraps the visitor of a scan of `log` that is about to begin at `low`, to keep ahead of it. */
-  aheadOf(low: Uint8Array, visit: LogVisitor): LogVisitor {
+  /**
+   * Call it before a forward scan from `low`.
+   * @returns what to call after each row, or null if the file fits into memory
+   */
+  beginScan(table: TableName, low: Uint8Array): ((key: Uint8Array) => void) | null {
     const walker = this.#currentWalker();
-    if (walker === null) return visit;
+    if (walker === null) return null;
     let maxRows = FIRST_SCAN_ROWS;
     // Only half are counted on, since the scan may see another commit, or its transaction's own changes.
     const loadFrom = (key: Uint8Array): number =>
-      (this.#isCold(maxRows / 2) ? walker.load(LOG, key, maxRows) : maxRows) / 2;
+      (this.#isCold(maxRows / 2) ? walker.load(table, key, maxRows) : maxRows) / 2;
     let rowsLeft = loadFrom(low);
-    return (keys, keyStart, values, size) => {
-      if (!visit(keys, keyStart, values, size)) return false;
-      if (--rowsLeft > 0) return true;
+    return (key) => {
+      if (--rowsLeft > 0) return;
       maxRows = Math.min(2 * maxRows, MAX_SCAN_ROWS);
-      rowsLeft = loadFrom(keys.subarray(keyStart, keyStart + REVISION_KEY_BYTES));
-      return true;
+      rowsLeft = loadFrom(key);
     };
   }
 

@@ -63,12 +63,7 @@ export class LmdbReader implements BackendReader {
     scanOf(this.#opened.tables[table]!, range, visit, this.#snapshot('binding'));
 
   scanLog: BackendReader['scanLog'] = (range, visit) =>
-    scanLog(
-      this.#opened.log,
-      range,
-      this.#loader?.aheadOf(range.low, visit) ?? visit,
-      this.#snapshot('binding'),
-    );
+    scanLog(this.#opened.log, range, visit, this.#loader, this.#snapshot('binding'));
 
   refresh(): void {
     this.#stats = null;

@@ -17,7 +17,7 @@ export function lmdbWriter(
       return getFrom(tables[table]!, key);
     },
     scan: (table, range, visit) => scanOf(tables[table]!, range, visit),
-    scanLog: (range, visit) => scanLog(log, range, loader?.aheadOf(range.low, visit) ?? visit),
+    scanLog: (range, visit) => scanLog(log, range, visit, loader),
     put: (table, key, value) => void tables[table]!.putSync(key, value),
     append: (table, key, value) => {
       if (appendTo(tables[table]!, key, value)) return;
