@@ -1,5 +1,5 @@
 /**
- * Spreads the starts of reads of many keys over turns of the event loop.
+ * Spreads the starts of costly reads over turns of the event loop.
  *
  * A long read yields by itself. But a thousand short ones that are confirmed together, as when clients list
  * again after an election, would hold the heartbeats back and cause the next election.

@@ -21,12 +21,15 @@ function create() {
     revision: 1,
     value: 'old',
     loads: 0,
+    loadMs: 0,
     get() {
       store.loads++;
       return { encoded: KeyValue.encode({ key, value: Buffer.from(store.value) }) };
     },
   };
+  const afterPoll = (callback: () => void) => toMain.push(callback);
   const member = {
+    env: { monotonicMs: () => store.loads * store.loadMs, afterPoll },
     store,
     term: 2,
     leader: 1n,
@@ -41,7 +44,7 @@ function create() {
   const gets = new CachedGets({
     clusterId: 1n,
     memberId: 1n,
-    env: { monotonicMs: () => 0, afterPoll: (callback) => toMain.push(callback) },
+    env: { monotonicMs: () => 0, afterPoll },
     cache: new KeyCacheReader(memory),
     fallback: { kind: 'unary', handle: (_, call) => call.fail(2, 'forwarded') },
     forwarder: {
@@ -59,9 +62,9 @@ function create() {
   };
   const [ask, confirm, answer] = [run(toMain), run(confirmations), run(toThread)];
   /** @returns a function that tells what has become of the get */
-  function begin(serializable = false) {
+  function begin(serializable = false, asked = key) {
     const call = new TestUnaryCall('', {});
-    gets.handle(RangeRequest.encode({ key, serializable }), call);
+    gets.handle(RangeRequest.encode({ key: asked, serializable }), call);
     return () => {
       if (call.response === null) return call.failure?.message ?? 'waiting';
       const { header, kvs } = RangeResponse.decode(call.response);
@@ -90,6 +93,15 @@ test('sem-034 the gets of a turn share a confirmation, and a later get waits for
   confirm();
   answer();
   expect([store.loads, ...outcomes.map((outcome) => outcome())]).toEqual([1, 'old@1', 'old@1', 'waiting']);
+});
+
+test('a slow disk does not hold up a turn: the gets that there is no time for are forwarded', () => {
+  const { begin, ask, confirm, answer, get, store } = create();
+  store.loadMs = 5;
+  const outcomes = ['a', 'b', 'c'].map((name) => begin(false, Buffer.from(name)));
+  for (const step of [ask, confirm, answer]) step();
+  expect(outcomes.map((outcome) => outcome())).toEqual(['old@1', 'old@1', 'forwarded']);
+  expect(get()).toBe('old@1');
 });
 
 test('a record is kept until its key changes', () => {

@@ -16,6 +16,9 @@ import { fail } from '../services/unary.ts';
 import type { KeyCacheWriter } from './key-cache.ts';
 import { decodeKeys, encodePermit, PERMIT_LINEARIZABLE, PERMIT_SERIALIZABLE } from './protocol.ts';
 
+/** Each load may wait for the disk. Gets whose keys are not loaded in time go to the KV service. */
+const LOAD_BUDGET_MS = 8;
+
 export class ReadPermits {
   readonly handlers: HandlerTable = new Map<string, Handler>([
     [PERMIT_LINEARIZABLE, { kind: 'unary', handle: (keys, call) => this.#confirm(decodeKeys(keys), call) }],
@@ -25,6 +28,8 @@ export class ReadPermits {
   readonly #cache: KeyCacheWriter;
   /** The revision that the cache reflects. */
   #revision = 0;
+  /** When loading ends for this turn; null before its first load. */
+  #loadUntilMs: number | null = null;
 
   constructor(member: Member, cache: KeyCacheWriter) {
     this.#member = member;
@@ -65,8 +70,20 @@ export class ReadPermits {
     const { store, term } = this.#member;
     const { revision } = store;
     this.#expect(revision);
-    for (const key of keys) if (this.#cache.state(key) === 'missing') this.#load(key);
+    for (const key of keys) if (this.#cache.state(key) === 'missing' && this.#hasTime()) this.#load(key);
     call.reply(encodePermit({ revision, term, confirmedMs }));
+  }
+
+  #hasTime(): boolean {
+    const { env } = this.#member;
+    const nowMs = env.monotonicMs();
+    if (this.#loadUntilMs === null) {
+      this.#loadUntilMs = nowMs + LOAD_BUDGET_MS;
+      env.afterPoll(() => {
+        this.#loadUntilMs = null;
+      });
+    }
+    return nowMs < this.#loadUntilMs;
   }
 
   #load(key: Uint8Array): void {

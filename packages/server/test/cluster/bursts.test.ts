@@ -1,4 +1,5 @@
 /** A burst of one kind of request costs neither the leader, nor leases, nor other requests. */
+import type { UnaryHandler } from '@quorate/grpc-server';
 import { StoreBusyError } from '@quorate/mvcc';
 import { services } from '@quorate/proto';
 import { describe, expect, test, vi } from 'vitest';
@@ -74,6 +75,19 @@ describe('lists', () => {
     await cluster.pass(10);
     expect(begun.failure?.message).toBe('etcdserver: request canceled');
   });
+});
+
+test('serializable gets that each wait for the disk are spread over turns', async () => {
+  const { cluster, follower } = await ofThree();
+  const handler = handlersOf(follower).get(Range.path) as UnaryHandler;
+  const calls = Array.from({ length: 100 }, () => new TestUnaryCall(Range.path, {}));
+  const answered = () => calls.filter(({ response }) => response !== null).length;
+  cluster.env.costPerLookMs = 1;
+  for (const each of calls)
+    handler.handle(Range.request.encode({ key: Buffer.from('k'), serializable: true }), each);
+  cluster.env.costPerLookMs = 0;
+  expect(answered()).toBeLessThan(10);
+  await cluster.eventually(() => answered() === 100);
 });
 
 test('the reads of one round run in order over several turns, without waiting for a tick', async () => {

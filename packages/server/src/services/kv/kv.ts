@@ -70,6 +70,8 @@ export function kvHandlers(member: Member, header: ResponseHeader): Route[] {
     sliceMs: SLICE_MS,
   });
   const scans = new ScanQueue(env);
+  // Each may wait for the disk, and they lack the slices of `confirmRead`. They still overtake lists.
+  const localGets = new ScanQueue(env);
   const waiting = new WaitingKeys(member.store);
   const reader: Reader = { member, header, slicer, scans, values: new SharedValues(env) };
 
@@ -92,8 +94,10 @@ export function kvHandlers(member: Member, header: ResponseHeader): Route[] {
   function range(operation: RangeOperation, call: UnaryCall): void {
     const refusal = checkRange(operation);
     if (refusal !== null) refuse(call, refusal);
-    else if (operation.serializable) startRange(reader, operation, call);
-    else {
+    else if (operation.serializable) {
+      const queue = operation.rangeEnd.length === 0 ? localGets : scans;
+      queue.run(() => readRange(reader, operation, call));
+    } else {
       const group = operation.rangeEnd.length === 0 ? waiting.add(operation.key) : null;
       member.confirmRead(call.deadlineMs, (error) => {
         if (group !== null) waiting.prefetch(group);
