@@ -23,7 +23,7 @@ function withoutRefresh(backend: Backend): Backend {
       };
     },
     openWriter: () => backend.openWriter(),
-    copyCompact: (done) => backend.copyCompact(done),
+    copyCompact: (...given) => backend.copyCompact(...given),
     createStaging: (name) => backend.createStaging(name),
     adoptStaging: (name, visit) => backend.adoptStaging(name, visit),
   };
@@ -61,7 +61,7 @@ function stateFirst(backend: Backend): Backend {
         close: () => writer.close(),
       };
     },
-    copyCompact: (done) => backend.copyCompact(done),
+    copyCompact: (...given) => backend.copyCompact(...given),
     createStaging: (name) => backend.createStaging(name),
     adoptStaging: (name, visit) => backend.adoptStaging(name, visit),
   };

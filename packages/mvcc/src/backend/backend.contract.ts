@@ -277,7 +277,10 @@ export function backendContract(
         const old = backend.openReader();
         expect(text(old.get('runs', bytes('a')))).toBe('=a');
         const copy = await new Promise<BackendCopy>((resolve, reject) =>
-          backend.copyCompact((error, made) => (error === null ? resolve(made!) : reject(error))),
+          backend.copyCompact(
+            () => {},
+            (error, made) => (error === null ? resolve(made!) : reject(error)),
+          ),
         );
         const writer = copy.openWriter();
         writer.write((tx) => {

@@ -77,10 +77,12 @@ export interface Backend {
   /** At most one at a time. */
   openWriter(): BackendWriter;
   /**
-   * Copies the database into a new generation without free pages. Writes may continue meanwhile.
+   * Copies the database into a new generation without free pages. Writes may continue meanwhile on this
+   * thread, but may only append to `log`.
+   * @param onCaughtUp the copy has all writes before this call, and none after it
    * @returns a function that cancels an unfinished copy: `done` gets code CANCELLED and the files are removed
    */
-  copyCompact(done: Callback<BackendCopy>): () => void;
+  copyCompact(onCaughtUp: () => void, done: Callback<BackendCopy>): () => void;
   /**
    * Creates an empty database for bulk loading. Unless adopted, it is removed at the next start.
    * @param name unique, letters and digits only

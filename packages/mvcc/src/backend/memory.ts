@@ -99,13 +99,14 @@ class MemoryDatabase implements MemoryBackend {
     };
   }
 
-  copyCompact(done: Callback<BackendCopy>): () => void {
+  copyCompact(onCaughtUp: () => void, done: Callback<BackendCopy>): () => void {
     const copied: Contents = { current: this.#disk.contents.current };
     const copy: BackendCopy = {
       openWriter: () => new MemoryDatabase({ ...this.#disk, contents: copied }).openWriter(),
       adopt: (visit) => this.#adopt(copied, visit),
       discard: () => {},
     };
+    onCaughtUp();
     let isCancelled = false;
     this.#disk.delayCopy(() => {
       if (isCancelled) done(new BackendError('CANCELLED', 'the copy was given up'), null);

@@ -87,7 +87,7 @@ test('the meta rows of one bucket of long keys are one write of it, however many
   let writes = 0;
   const backend: Backend = {
     openReader: () => inner.openReader(),
-    copyCompact: (done) => inner.copyCompact(done),
+    copyCompact: (...given) => inner.copyCompact(...given),
     createStaging: (name) => inner.createStaging(name),
     adoptStaging: (name, visit) => inner.adoptStaging(name, visit),
     openWriter: () => {
@@ -127,9 +127,9 @@ test('case-18 a defragmentation that cannot even begin fails alone: the next one
     openWriter: () => inner.openWriter(),
     createStaging: (name) => inner.createStaging(name),
     adoptStaging: (name, visit) => inner.adoptStaging(name, visit),
-    copyCompact: (done) => {
+    copyCompact: (...given) => {
       if (full) throw new Error('the disk is full');
-      return inner.copyCompact(done);
+      return inner.copyCompact(...given);
     },
   };
   const writer = new StoreWriter({ backend, blockKeys: 4, failpoint: () => {} });

@@ -3,6 +3,7 @@
  * index is always written in the same transaction as the records that it describes.
  */
 
+import { assert } from '../assert.ts';
 import { type Backend, type BackendCopy, BackendError, type BackendWriter } from '../backend/backend.ts';
 import { RemovalPass } from '../compaction/removal.ts';
 import { Repacker } from '../compaction/repacker.ts';
@@ -38,12 +39,13 @@ export class StoreWriter {
   #writer: BackendWriter;
   #index: IndexWriter;
   #repacker: Repacker | null = null;
-  /** During defragmentation, the jobs that must be replayed on the copy. Otherwise null. */
-  #journal: { sequence: number; job: WriteJob }[] | null = null;
+  #isCopying = false;
+  /** The jobs that must be replayed on the copy. Null until that has caught up. */
+  #journal: WriteJob[] | null = null;
   #journalBytes = 0;
   #cancelCopy = (): void => {};
   #pass: RemovalPass | null = null;
-  /** Number of the last job done, kept in the database. */
+  /** Number of the last job that changed something, kept in the database. */
   #sequence = 0;
   /** Set from a file switch until `resume`: the main thread needs LMDB's write lock to open the new file. */
   #moved = false;
@@ -76,7 +78,7 @@ export class StoreWriter {
       done(null, { kind: 'done' });
       return;
     }
-    if (this.#moved || this.#waiting.length > 0 || (this.#journal !== null && !this.#canRunDuringCopy(job))) {
+    if (this.#moved || this.#waiting.length > 0 || (this.#isCopying && !this.#canRunDuringCopy(job))) {
       this.#waiting.push({ job, done });
       // Replacing the file makes defragmentation pointless.
       if (job.kind === 'install') this.#cancelCopy();
@@ -90,7 +92,6 @@ export class StoreWriter {
         done(null, { kind: 'done' });
       } else {
         const result = this.#write(this.#writer, job, this.#sequence + 1);
-        this.#sequence++;
         if (this.#journal !== null) this.#remember(job);
         done(null, result);
       }
@@ -101,7 +102,7 @@ export class StoreWriter {
 
   /** Whether a finished job's buffer is still needed for the journal. */
   keeps(job: WriterJob): boolean {
-    return this.#journal?.some((kept) => kept.job === job) ?? false;
+    return this.#journal?.some((kept) => kept === job) ?? false;
   }
 
   #canRunDuringCopy(job: WriterJob): boolean {
@@ -111,7 +112,7 @@ export class StoreWriter {
   }
 
   #remember(job: WriteJob): void {
-    this.#journal!.push({ sequence: this.#sequence, job });
+    this.#journal!.push(job);
     if (job.kind === 'log') {
       this.#journalBytes += job.records.length;
       for (const [, changes] of job.meta) this.#journalBytes += changes.length;
@@ -119,11 +120,13 @@ export class StoreWriter {
   }
 
   #write(writer: BackendWriter, job: WriteJob, sequence: number): WriterResult {
-    const numbered: BackendWriter['write'] = (work) =>
+    const numbered: BackendWriter['write'] = (work) => {
       writer.write((transaction) => {
         writeSequence(transaction, sequence);
         work(transaction);
       });
+      if (writer === this.#writer) this.#sequence = sequence;
+    };
     switch (job.kind) {
       case 'log':
         return this.#writeLog(numbered, job);
@@ -189,9 +192,13 @@ export class StoreWriter {
 
   #defragment(done: Callback<WriterResult>): void {
     this.#options.failpoint('mvccBeforeCopy');
-    this.#journal = [];
+    this.#isCopying = true;
     this.#journalBytes = 0;
+    const beginJournal = (): void => {
+      this.#journal = [];
+    };
     const copied = (error: Error | null, copy: BackendCopy | null): void => {
+      this.#isCopying = false;
       try {
         if (error !== null) throw error;
         this.#options.failpoint('mvccAfterCopy');
@@ -208,10 +215,10 @@ export class StoreWriter {
       this.#runWaiting();
     };
     try {
-      this.#cancelCopy = this.#backend.copyCompact(copied);
+      this.#cancelCopy = this.#backend.copyCompact(beginJournal, copied);
     } catch (error) {
       // The copy never started, for example on a full disk, so jobs must not wait for it.
-      this.#journal = null;
+      this.#isCopying = false;
       throw error;
     }
   }
@@ -251,8 +258,8 @@ export class StoreWriter {
       writer.write((transaction) => {
         copied = readSequence(transaction);
       });
-      for (const { sequence, job } of this.#journal!)
-        if (sequence > copied) this.#write(writer, job, sequence);
+      assert(copied + this.#journal!.length === this.#sequence, 'the journal begins where the copy ends');
+      for (const job of this.#journal!) this.#write(writer, job, ++copied);
     } finally {
       // An open file keeps its space even when it is removed.
       writer.close();

@@ -63,3 +63,23 @@ export function scanOf(
 export function appendTo(database: Table, key: Uint8Array, value: Uint8Array): boolean {
   return database.putSync(key, value, { append: true }) as unknown as boolean;
 }
+
+/** Makes the next read transaction see the newest commit. */
+export function resetReads(root: Table): void {
+  (root as unknown as { resetReadTxn(): void }).resetReadTxn();
+}
+
+/** What `getStats` returns. */
+export interface NativeStat {
+  pageSize: number;
+  treeBranchPageCount: number;
+  treeLeafPageCount: number;
+  overflowPages: number;
+  root?: NativeStat;
+  free?: NativeStat;
+  lastPageNumber?: number;
+}
+
+export function pagesOf(stat: NativeStat): number {
+  return stat.treeBranchPageCount + stat.treeLeafPageCount + stat.overflowPages;
+}

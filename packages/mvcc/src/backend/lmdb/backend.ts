@@ -23,6 +23,7 @@ import { copyFile } from './copy.ts';
 import { backendError } from './errors.ts';
 import {
   fileName,
+  holdFile,
   makeDirectory,
   newestOf,
   removeFiles,
@@ -62,7 +63,10 @@ export function reopenLmdbBackend(options: LmdbOptions): Backend {
 
 /** Removes the staging database of a terminated worker. */
 export function removeStaging(directory: string, name: string): void {
-  removeFiles(stagingPath(directory, name));
+  const path = stagingPath(directory, name);
+  const release = holdFile(path);
+  removeFiles(path);
+  release();
 }
 
 class LmdbBackend implements Backend {
@@ -79,7 +83,7 @@ class LmdbBackend implements Backend {
   }
 
   openReader(): BackendReader {
-    return new LmdbReader(...this.#open(this.#path));
+    return new LmdbReader(...this.#open(this.#path), holdFile(this.#path));
   }
 
   openWriter(path = this.#path): BackendWriter {
@@ -98,7 +102,7 @@ class LmdbBackend implements Backend {
     }
   }
 
-  copyCompact(done: Callback<BackendCopy>): () => void {
+  copyCompact(onCaughtUp: () => void, done: Callback<BackendCopy>): () => void {
     const next = this.#generation + 1;
     const path = join(this.#options.directory, `${fileName(next)}.tmp`);
     removeFiles(path);
@@ -117,7 +121,7 @@ class LmdbBackend implements Backend {
       adopt: (visit) => this.#adopt(path, visit),
       discard: () => removeFiles(path),
     };
-    return copyFile(...from, to, (error) => {
+    return copyFile(...from, to, onCaughtUp, (error) => {
       if (error === null) done(null, copy);
       else {
         removeFiles(path);
@@ -130,8 +134,8 @@ class LmdbBackend implements Backend {
     const { directory, mapSizeBytes } = this.#options;
     const path = stagingPath(directory, name);
     removeFiles(path);
-    // `seal` syncs once at the end, so transactions need not.
-    const opened = openFile(path, mapSizeBytes, true);
+    // With synced transactions, since gigabytes at once would keep the disk from the WAL for seconds.
+    const opened = openFile(path, mapSizeBytes);
     let closed: Promise<void> | null = null;
     const reader = new LmdbReader(opened);
     const close = (): Promise<void> => {
@@ -141,7 +145,6 @@ class LmdbBackend implements Backend {
       return closed;
     };
     const seal = async (): Promise<void> => {
-      // Handles to one LMDB file share their settings, so close this unsynced one before it is reopened.
       await close();
       syncPath(path);
       syncPath(directory);

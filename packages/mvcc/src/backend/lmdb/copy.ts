@@ -1,76 +1,119 @@
+/**
+ * Copies a file row by row, in slices between which it is written to. LMDB's own copy cannot be cancelled and
+ * would block closing.
+ *
+ * `log` is nearly all of the file, and only grows meanwhile. So it comes first, and each of its slices reads
+ * the newest commit. The other tables are read from the commit in which its end was reached.
+ */
 import { copyBytes, EMPTY } from '../../bytes.ts';
-import { TABLE_NAMES } from '../../format/tables.ts';
-import { BackendError } from '../backend.ts';
+import { LOG, TABLE_NAMES } from '../../format/tables.ts';
+import { BackendError, type TableName } from '../backend.ts';
 import { deferWithExitLock, withExitLock } from '../exit-lock.ts';
-import { appendTo } from './access.ts';
+import { appendTo, type NativeStat, pagesOf, resetReads } from './access.ts';
+import { syncPath } from './folder.ts';
 import type { LmdbFile } from './open.ts';
 import type { PageLoader } from './page-loader.ts';
 
 /** Limits for one slice of the copy. */
 const COPY_ROWS = 2_000;
 const COPY_BYTES = 1 << 20;
+/** The copy is synced in such steps. Gigabytes at once would keep the disk from the WAL for seconds. */
+const SYNC_BYTES = 4 << 20;
+/** This much may be appended to `log` at any speed. */
+const FREE_GROWTH_BYTES = 64 << 20;
+/**
+ * Each further byte waits until so many are copied. The copy then ends before `log` has grown by an eighth.
+ */
+const MIN_PACE = 9;
 
 /**
- * Copies a read snapshot row by row, in slices. LMDB's own copy cannot be cancelled and would block closing.
+ * See `Backend.copyCompact`.
  * @param loader that of `from`, which is closed with it
  * @param done called when both files are closed
- * @returns a function that cancels the copy
  */
 export function copyFile(
   from: LmdbFile,
   loader: PageLoader | null,
   to: LmdbFile,
+  onCaughtUp: () => void,
   done: (error: unknown) => void,
 ): () => void {
-  const transaction = from.root.useReadTransaction();
+  const tables: TableName[] = [LOG, ...TABLE_NAMES.filter((name) => name !== LOG)];
+  const startBytes = logBytes(from);
+  let transaction = from.root.useReadTransaction();
   let cancelled = false;
-  let table = 0;
+  let copiedBytes = 0;
+  let syncedBytes = 0;
   let after: Uint8Array | null = null;
-  const end = (error: unknown): void => {
+
+  /** @returns whether the table has ended */
+  function copyRows(name: TableName): boolean {
+    let rows = COPY_ROWS;
+    const endBytes = copiedBytes + COPY_BYTES;
+    const range = { start: after ?? undefined, exclusiveStart: after !== null, transaction };
+    loader?.refresh();
+    const passed = loader?.beginScan(name, after ?? EMPTY);
+    for (const { key, value } of from.tables[name]!.getRange(range as never)) {
+      after = copyBytes(key);
+      if (!appendTo(to.tables[name]!, after, copyBytes(value))) {
+        throw new BackendError('CORRUPTED', `table ${name} is out of order`);
+      }
+      passed?.(after);
+      copiedBytes += key.length + value.length;
+      if (--rows === 0 || copiedBytes >= endBytes) return false;
+    }
+    return true;
+  }
+
+  function copySlice(): void {
+    if (to.root.transactionSync(() => copyRows(tables[0]!))) {
+      after = null;
+      if (tables.shift() === LOG) onCaughtUp();
+    }
+    if (copiedBytes - syncedBytes < SYNC_BYTES) return;
+    syncPath(to.path);
+    syncedBytes = copiedBytes;
+  }
+
+  function followLog(): void {
+    resetReads(from.root);
+    const newest = from.root.useReadTransaction();
+    transaction.done();
+    transaction = newest;
+    const dueBytes = MIN_PACE * (logBytes(from) - startBytes - FREE_GROWTH_BYTES);
+    do copySlice();
+    while (tables[0] === LOG && copiedBytes < dueBytes);
+  }
+
+  function step(): void {
+    try {
+      if (cancelled) throw new BackendError('CANCELLED', 'the copy was given up');
+      if (tables[0] === LOG) followLog();
+      else copySlice();
+    } catch (error) {
+      end(error);
+      return;
+    }
+    if (tables.length === 0) end(null);
+    else deferWithExitLock(step);
+  }
+
+  function end(error: unknown): void {
     transaction.done();
     loader?.close();
     Promise.all([from.root.close(), to.root.close()]).then(
       () => withExitLock(() => done(error)),
       (failure: unknown) => withExitLock(() => done(error ?? failure)),
     );
-  };
-  /** Copies the next rows of the current table. Returns whether the table is complete. */
-  const copyRows = (): boolean => {
-    let rows = COPY_ROWS;
-    let bytes = COPY_BYTES;
-    const name = TABLE_NAMES[table]!;
-    const range = { start: after ?? undefined, exclusiveStart: after !== null, transaction };
-    loader?.refresh();
-    const passed = loader?.beginScan(name, after ?? EMPTY);
-    for (const { key, value } of from.tables[name]!.getRange(range as never)) {
-      const own = copyBytes(key);
-      if (!appendTo(to.tables[name]!, own, copyBytes(value))) {
-        throw new BackendError('CORRUPTED', `table ${name} is out of order`);
-      }
-      passed?.(own);
-      bytes -= key.length + value.length;
-      if (--rows > 0 && bytes > 0) continue;
-      after = own;
-      return false;
-    }
-    return true;
-  };
-  const slice = (): void => {
-    try {
-      if (cancelled) throw new BackendError('CANCELLED', 'the copy was given up');
-      if (to.root.transactionSync(copyRows)) {
-        table++;
-        after = null;
-      }
-    } catch (error) {
-      end(error);
-      return;
-    }
-    if (table === TABLE_NAMES.length) end(null);
-    else deferWithExitLock(slice);
-  };
-  deferWithExitLock(slice);
+  }
+
+  deferWithExitLock(step);
   return () => {
     cancelled = true;
   };
+}
+
+function logBytes({ tables }: LmdbFile): number {
+  const stat = tables[LOG]!.getStats() as NativeStat;
+  return pagesOf(stat) * stat.pageSize;
 }

@@ -1,5 +1,5 @@
 /** File names and durable directory operations in the store's folder. */
-import { closeSync, existsSync, fsyncSync, mkdirSync, openSync, readdirSync, rmSync } from 'node:fs';
+import { close, closeSync, existsSync, fsyncSync, mkdirSync, openSync, readdirSync, rmSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 
 /** Matches whole names, so that an operator's `store-000001.mdb.bak` is never taken for a leftover. */
@@ -38,6 +38,24 @@ export function newestOf(names: readonly string[]): number {
 export function removeFiles(path: string): void {
   rmSync(path, { force: true });
   rmSync(`${path}-lock`, { force: true });
+}
+
+/**
+ * Keeps a file open, so that it is freed in the background if it is removed. Freeing gigabytes takes seconds,
+ * in the thread that lets go of them last.
+ * @returns what lets go of it
+ */
+export function holdFile(path: string): () => void {
+  let fd: number | null = null;
+  try {
+    fd = openSync(path, 'r');
+  } catch {
+    // It is gone, or there is no descriptor to spare. Nothing but time depends on it.
+  }
+  return () => {
+    if (fd !== null) close(fd, () => {});
+    fd = null;
+  };
 }
 
 export function syncPath(path: string): void {

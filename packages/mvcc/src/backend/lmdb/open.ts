@@ -27,6 +27,7 @@ const VALUE_VIEWS = {
 export type Tables = Record<TableName, Table>;
 
 export interface LmdbFile {
+  readonly path: string;
   readonly root: RootDatabase<Uint8Array, Uint8Array>;
   readonly tables: Tables;
   /** A second handle to `log`, with the decoders of `scanLog`. */
@@ -55,7 +56,7 @@ export function openFile(path: string, mapSizeBytes: number, noSync = false): Lm
     }
     const log = root.openDB({ name: LOG, keyEncoder: KEY_IN_PLACE, encoder: VALUE_IN_PLACE } as never);
     if (!exists) syncPath(dirname(path));
-    return { root, tables, log: log as unknown as Database<null, number> };
+    return { path, root, tables, log: log as unknown as Database<null, number> };
   } catch (error) {
     void root?.close();
     throw openError(error, path, mapSizeBytes);

@@ -92,7 +92,7 @@ test('a defragmentation loads what it copies', async () => {
   const { backend, fill } = open(0);
   fill(0, 3_000);
   reads.length = 0;
-  const copy = await promisify(backend.copyCompact.bind(backend))();
+  const copy = await promisify(backend.copyCompact.bind(backend))(() => {});
   copy!.discard();
   const read = Buffer.concat(reads);
   expect([0, 1_234, 2_999].filter((row) => !read.includes(valueAt(row)))).toEqual([]);

@@ -1,8 +1,8 @@
 /**
  * Reads the pages that LMDB is about to need, and only those, in a file that is larger than memory.
  *
- * On a fault in a mapped file the kernel reads the neighbours too, 128 KiB or more. For gets, and for scans of
- * pages that compaction has scattered, that uses up the disk and pushes everything else out of the cache.
+ * On a fault in a mapped file the kernel reads the neighbours too, 128 KiB or more. For gets, and for scans
+ * of pages that compaction has scattered, that uses up the disk and pushes everything else out of the cache.
  * `MDB_NORDAHEAD` can only be set when a file is opened, and makes a scan of adjacent pages several times
  * slower. With `pread`, the kernel reads ahead only once it sees a sequence.
  */

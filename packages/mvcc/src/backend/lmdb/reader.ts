@@ -1,6 +1,6 @@
 import { TABLE_NAMES } from '../../format/tables.ts';
 import type { BackendReader, BackendStats, TableName } from '../backend.ts';
-import { getFrom, type ReadTransaction, scanOf } from './access.ts';
+import { getFrom, type NativeStat, pagesOf, type ReadTransaction, resetReads, scanOf } from './access.ts';
 import { scanLog } from './log-scan.ts';
 import type { LmdbFile } from './open.ts';
 import type { PageLoader } from './page-loader.ts';
@@ -11,6 +11,7 @@ const HOLD_MS = 100;
 export class LmdbReader implements BackendReader {
   readonly #opened: LmdbFile;
   readonly #loader: PageLoader | null;
+  readonly #onClosed: () => void;
   /**
    * The read transaction for gets. The binding's implicit one needs a timer per turn, which slows down a
    * single get and wakes an idle loop. Scans prefer the implicit one, where they can reuse a cursor (4 us).
@@ -24,7 +25,8 @@ export class LmdbReader implements BackendReader {
     this.#source = null;
   };
 
-  constructor(opened: LmdbFile, loader: PageLoader | null = null) {
+  constructor(opened: LmdbFile, loader: PageLoader | null = null, onClosed = (): void => {}) {
+    this.#onClosed = onClosed;
     this.#opened = opened;
     this.#loader = loader;
   }
@@ -69,7 +71,7 @@ export class LmdbReader implements BackendReader {
     this.#stats = null;
     this.#loader?.refresh();
     this.#releaseHeld();
-    (this.#opened.root as unknown as { resetReadTxn(): void }).resetReadTxn();
+    resetReads(this.#opened.root);
   }
 
   stats(): BackendStats {
@@ -80,31 +82,19 @@ export class LmdbReader implements BackendReader {
   close(): void {
     this.#releaseHeld();
     this.#loader?.close();
-    void this.#opened.root.close();
+    void this.#opened.root.close().then(this.#onClosed);
   }
-}
-
-interface NativeStat {
-  pageSize: number;
-  treeBranchPageCount: number;
-  treeLeafPageCount: number;
-  overflowPages: number;
-  root?: NativeStat;
-  free?: NativeStat;
-  lastPageNumber?: number;
 }
 
 const META_PAGES = 2;
 
 /** Computes sizes from the trees' page counts in constant time. `usedBytes` costs more, so it is lazy. */
 function statsOf({ root, tables }: LmdbFile): BackendStats {
-  const pages = (stat: NativeStat): number =>
-    stat.treeBranchPageCount + stat.treeLeafPageCount + stat.overflowPages;
   const whole = root.getStats() as unknown as NativeStat;
   const usedPages = (): number =>
     TABLE_NAMES.reduce(
-      (sum, name) => sum + pages(tables[name]!.getStats() as unknown as NativeStat),
-      META_PAGES + pages(whole.root!) + pages(whole.free!),
+      (sum, name) => sum + pagesOf(tables[name]!.getStats() as unknown as NativeStat),
+      META_PAGES + pagesOf(whole.root!) + pagesOf(whole.free!),
     );
   let used: number | undefined;
   return {
