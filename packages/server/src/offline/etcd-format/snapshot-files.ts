@@ -61,15 +61,23 @@ export class SnapshotFiles {
       return readerOf(handle, sizeBytes, () => closed);
     };
     store.openSnapshot((error, snapshot) => {
+      let expectedBytes: number;
       try {
         if (snapshot === null || closed) throw error ?? new Error('the snapshot was cancelled');
+        expectedBytes = store.sizes().inUseBytes;
         mkdirSync(this.folder, { recursive: true, mode: 0o700 });
       } catch (failure) {
         snapshot?.close();
         finish(failure as Error, null);
         return;
       }
-      const options = { snapshot, path, appliedIndex: () => store.appliedIndex, env: this.#env };
+      const options = {
+        snapshot,
+        path,
+        expectedBytes,
+        appliedIndex: () => store.appliedIndex,
+        env: this.#env,
+      };
       const writer = new SnapshotFileWriter(options, (failure, sizeBytes) => {
         snapshot.close();
         if (failure !== null) finish(failure, null);

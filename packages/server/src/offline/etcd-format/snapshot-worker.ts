@@ -2,7 +2,7 @@
  * The worker thread that lays out a snapshot file's pages and writes them.
  *
  * Each batch of rows is acknowledged, which gives the sender back-pressure. The file is temporary, so it is
- * closed without a sync.
+ * synced only for the sake of others.
  */
 import { parentPort, workerData } from 'node:worker_threads';
 import { BoltWriter, createFile } from '@quorate/bbolt';
@@ -18,13 +18,17 @@ export type FromWorker =
   | { readonly kind: 'finished'; readonly sizeBytes: number }
   | { readonly kind: 'failed'; readonly message: string };
 
-const { path } = workerData as { readonly path: string };
+/** Left to itself, the kernel writes gigabytes at once, and the WAL's syncs wait behind them. */
+const SYNC_BYTES = 4 * 1024 * 1024;
+
+const { path, isLarge } = workerData as { readonly path: string; readonly isLarge: boolean };
 const port = parentPort!;
 const answer = (message: FromWorker): void => port.postMessage(message);
 
 const file = createFile(path);
 const writer = new BoltWriter(file);
 let inBucket = false;
+let unsyncedBytes = 0;
 
 function take(message: ToWorker): void {
   switch (message.kind) {
@@ -36,6 +40,11 @@ function take(message: ToWorker): void {
     case 'rows':
       unpackRows(message.packed, (key, value) => writer.put(key, value));
       answer({ kind: 'taken' });
+      unsyncedBytes += message.packed.length;
+      if (isLarge && unsyncedBytes >= SYNC_BYTES) {
+        file.sync();
+        unsyncedBytes = 0;
+      }
       return;
     case 'finish': {
       if (inBucket) writer.endBucket();

@@ -54,8 +54,9 @@ function write(
   let file!: SnapshotFileWriter;
   const size = new Promise<number>((resolve, reject) => {
     const path = join(folder, 'snapshot.db');
-    file = new SnapshotFileWriter({ snapshot, path, appliedIndex, env }, (error, sizeBytes) =>
-      error === null ? resolve(sizeBytes) : reject(error),
+    file = new SnapshotFileWriter(
+      { snapshot, path, expectedBytes: 0, appliedIndex, env },
+      (error, sizeBytes) => (error === null ? resolve(sizeBytes) : reject(error)),
     );
   });
   return { file, size };

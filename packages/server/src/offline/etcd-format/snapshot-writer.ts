@@ -20,6 +20,8 @@ const SLICE_BYTES = 256 * 1024;
 const MAX_QUEUED_SLICES = 4;
 /** Twice the duration of a slice. See "Snapshots beside puts" in docs/performance/reads.md. */
 const PAUSE_MS = 4;
+/** A smaller file is usually deleted before the kernel has written any of it. */
+const LARGE_BYTES = 512 * 1024 * 1024;
 
 export type SchedulerEnv = Pick<Env, 'afterPoll' | 'setTimer'>;
 
@@ -28,6 +30,8 @@ export interface SnapshotFileOptions {
   readonly snapshot: StoreSnapshot;
   /** Must not exist yet. */
   readonly path: string;
+  /** Roughly how large the file will be. */
+  readonly expectedBytes: number;
   /** The live store's applied index. When it moves, clients are writing. */
   readonly appliedIndex: () => number;
   readonly env: SchedulerEnv;
@@ -50,7 +54,7 @@ export class SnapshotFileWriter {
     // In a build, the worker is a separate entry point next to this module's chunk.
     const worker = import.meta.url.endsWith('.ts') ? './snapshot-worker.ts' : './snapshot-worker.js';
     this.#worker = startWorker(new URL(worker, import.meta.url), {
-      workerData: { path: options.path },
+      workerData: { path: options.path, isLarge: options.expectedBytes >= LARGE_BYTES },
       resourceLimits: { maxYoungGenerationSizeMb: 24 },
     });
     this.#worker.on('message', (message: FromWorker) => this.#onMessage(message));
