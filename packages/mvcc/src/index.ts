@@ -8,6 +8,7 @@ export type { CompactionProgress } from './options.ts';
 export { DEFAULT_LIMITS, mapSizeFor, type StoreLimits, type StoreOptions } from './options.ts';
 export { RoundRobin, type TurnClock } from './read/round-robin.ts';
 export { type SlicedWork, Slicer, type SlicerOptions } from './read/sliced.ts';
+export { heldBytesOf } from './read/stored-record.ts';
 export { InvalidRecordError } from './snapshot/bulk-loader.ts';
 export { CorruptSnapshotError } from './snapshot/chunks.ts';
 export { type BuildOptions, buildStore } from './snapshot/store-builder.ts';

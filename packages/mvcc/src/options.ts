@@ -73,6 +73,8 @@ export interface StoreLimits {
   readonly rangeCacheBytes: number;
   /** Maximum keys per range cache entry. */
   readonly encodedRangeKeys: number;
+  /** Memory for the results of unfinished ranges, besides the oldest. Those that would take more wait. */
+  readonly concurrentReadBytes: number;
   /** How long a read may run before it yields. */
   readonly sliceMs: number;
   /** Records scanned, deleted or moved per slice of physical removal. */
@@ -108,6 +110,7 @@ export const DEFAULT_LIMITS: StoreLimits = {
   recordCacheBytes: 4 << 20,
   rangeCacheBytes: 32 << 20,
   encodedRangeKeys: 64,
+  concurrentReadBytes: 256 << 20,
   sliceMs: 2,
   removeSliceRecords: 2_000,
   removePassRecords: PASS_RECORDS,

@@ -85,7 +85,8 @@ export class MvccStore implements Store {
     this.limits = { ...DEFAULT_LIMITS, ...options.limits };
     this.#mapSizeBytes = options.mapSizeBytes ?? mapSizeFor(0);
     const { storage, monotonicMs, afterPoll, memoryBytes } = options;
-    this.#slicer = new Slicer({ monotonicMs, afterPoll, sliceMs: this.limits.sliceMs });
+    const { sliceMs, concurrentReadBytes } = this.limits;
+    this.#slicer = new Slicer({ monotonicMs, afterPoll, sliceMs, sharedBytes: concurrentReadBytes });
     const backend =
       'backend' in storage
         ? storage.backend

@@ -118,6 +118,11 @@ export interface PageOptions extends KeyRange {
   readonly limit: number;
   /** Values are left out of the records (their `encoded` has no value); other fields stay. */
   readonly keysOnly?: boolean;
+  /**
+   * A read of several keys fails with `ReadTooLargeError` once its result takes more memory than this.
+   * Default: no limit.
+   */
+  readonly maxBytes?: number | undefined;
 }
 
 /** The records of a range in wire format. */
@@ -139,6 +144,19 @@ export interface RangePage {
   readonly count: number;
   /** Store revision when the read began: what goes in the reply header. */
   readonly revision: number;
+}
+
+/** The result has grown beyond `PageOptions.maxBytes`. */
+export class ReadTooLargeError extends Error {
+  override readonly name = 'ReadTooLargeError';
+  readonly code = 'READ_TOO_LARGE';
+  /** Its size when the read was given up. */
+  readonly bytes: number;
+
+  constructor(bytes: number, maxBytes: number) {
+    super(`the range needs more than ${maxBytes} bytes of memory`);
+    this.bytes = bytes;
+  }
 }
 
 /** The revision has been compacted. */

@@ -363,7 +363,10 @@ function memberConfig(config: ServerConfig, world: World): MemberConfig {
     maxLogBacklogBytes: config.backup?.maxBacklogBytes,
     maxRequestBytes: config.maxRequestBytes,
     maxProposalBytes: config.memory.proposalBytes,
-    storeLimits: { rangeCacheBytes: Math.min(DEFAULT_LIMITS.rangeCacheBytes, config.memory.rangeCacheBytes) },
+    storeLimits: {
+      rangeCacheBytes: Math.min(DEFAULT_LIMITS.rangeCacheBytes, config.memory.rangeCacheBytes),
+      concurrentReadBytes: Math.min(DEFAULT_LIMITS.concurrentReadBytes, config.memory.readBytes),
+    },
     maxTxnOps: config.maxTxnOps,
     quotaBytes: config.quotaBytes,
     memoryBytes: Math.min(totalmem(), config.memory.limitBytes),

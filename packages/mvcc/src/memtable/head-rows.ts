@@ -2,7 +2,7 @@
  * Heads by entry number, as rows of one buffer, so that reading a head takes one or two cache misses. The
  * buffer has a typed array for each kind of field, because V8 left a `DataView`'s setters here as calls.
  */
-import { regrown } from '../bytes.ts';
+import { freeBuffer, regrown } from '../bytes.ts';
 import type { HeadEntry } from '../format/head-entry.ts';
 import { consume } from '../prefetch.ts';
 
@@ -33,6 +33,11 @@ export class HeadRows {
     this.#words = regrown(this.#words, 2 * capacity * ROW);
     this.#numbers = new Float64Array(this.#words.buffer);
     this.#leases = new BigInt64Array(this.#words.buffer);
+  }
+
+  /** The rows must not be used afterwards. */
+  free(): void {
+    freeBuffer(this.#words.buffer);
   }
 
   /** See `../prefetch.ts`. A row may lie in two cache lines. */

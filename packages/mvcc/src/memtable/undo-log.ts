@@ -47,6 +47,8 @@ export class UndoLog {
   clear(): void {
     this.#count = 0;
     if (this.#entries.length === USUAL_CAPACITY) return;
+    // Now, because the events and the flush of so many changes need the room.
+    this.#heads.free();
     this.#entries = new Int32Array(USUAL_CAPACITY);
     this.#flags = new Uint8Array(USUAL_CAPACITY);
     this.#heads = new HeadRows(USUAL_CAPACITY);

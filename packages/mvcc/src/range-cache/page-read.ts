@@ -52,6 +52,11 @@ export class PageRead extends RangeScan<RangePage> {
   protected readBatch(at: Uint8Array): void {
     if (this.#keysOnly) this.#copy(at, this.high);
     else this.#readSpans();
+    this.heldBytes = this.#page.bytes;
+  }
+
+  discard(): void {
+    this.#page.release?.();
   }
 
   #readSpans(): void {

@@ -11,7 +11,7 @@ import type { RangeOptions, RangeResult } from '../types.ts';
 import type { PageCounts } from './page-counts.ts';
 import { RangeScan } from './range-scan.ts';
 import { RankedRead } from './ranked-read.ts';
-import { recordWithoutValue, type StoredRecord } from './stored-record.ts';
+import { heldBytesOf, recordWithoutValue, type StoredRecord } from './stored-record.ts';
 import type { ReadView } from './view.ts';
 
 /** @param pages null inside a transaction, whose state may still change or be rolled back */
@@ -66,7 +66,9 @@ class RangeRead extends RangeScan<RangeResult> {
     if (record === null) return false;
     const { filter, keysOnly = false } = this.#options;
     if (filter?.(record) === false) return true;
-    this.taken = this.#records.push(keysOnly ? recordWithoutValue(entry.borrowKey(), record) : record.load());
+    const kept = keysOnly ? recordWithoutValue(entry.borrowKey(), record) : record.load();
+    this.heldBytes += heldBytesOf(kept);
+    this.taken = this.#records.push(kept);
     return true;
   }
 

@@ -2,7 +2,7 @@
 import { isEmptyRange, successor } from '../bytes.ts';
 import type { HeadEntry } from '../format/head-entry.ts';
 import type { Entry } from '../lsm/block.ts';
-import { CompactedError, type KeyRange, type PageOptions } from '../types.ts';
+import { CompactedError, type KeyRange, type PageOptions, ReadTooLargeError } from '../types.ts';
 import type { Remainder } from './page-counts.ts';
 import { countPast, type PastCount } from './past-count.ts';
 import type { ReadView } from './view.ts';
@@ -22,6 +22,9 @@ export function upperBound({ key, end }: KeyRange): Uint8Array | null {
 }
 
 export abstract class RangeScan<T> {
+  /** The memory of the result so far. */
+  heldBytes = 0;
+  readonly #maxBytes: number | undefined;
   protected readonly view: ReadView;
   /** Store revision when the read began. */
   protected readonly now: number;
@@ -44,6 +47,7 @@ export abstract class RangeScan<T> {
 
   /** @throws CompactedError, FutureRevisionError */
   constructor(view: ReadView, options: PageOptions) {
+    this.#maxBytes = options.maxBytes;
     this.view = view;
     this.now = view.revision;
     this.revision = options.revision <= 0 ? view.revision : options.revision;
@@ -55,7 +59,8 @@ export abstract class RangeScan<T> {
   }
 
   /**
-   * Reads until `deadlineMs`. Returns null if there is more to do. Throws if compaction overtook the read.
+   * Reads until `deadlineMs`. Returns null if there is more to do. Throws if compaction overtook the read,
+   * or if it is too large.
    */
   step(clockMs: () => number, deadlineMs: number): T | null {
     if (this.revision < this.view.compactRevision) throw new CompactedError('a compaction passed the read');
@@ -70,9 +75,15 @@ export abstract class RangeScan<T> {
     this.#overdueMs = deadlineMs + OVERDUE_MS;
     while (!this.isComplete) {
       this.readBatch(this.at!);
+      this.checkSize();
       if (!this.isComplete && clockMs() >= deadlineMs) return null;
     }
     return this.result(this.knownCount === -1 ? this.counted : this.knownCount);
+  }
+
+  protected checkSize(): void {
+    if (this.#maxBytes !== undefined && this.heldBytes > this.#maxBytes)
+      throw new ReadTooLargeError(this.heldBytes, this.#maxBytes);
   }
 
   protected get isComplete(): boolean {

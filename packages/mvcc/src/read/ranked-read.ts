@@ -2,7 +2,7 @@
 import type { HeadEntry } from '../format/head-entry.ts';
 import type { RangeOptions, RangeResult } from '../types.ts';
 import { RangeScan } from './range-scan.ts';
-import { recordWithoutValue, type StoredRecord } from './stored-record.ts';
+import { heldBytesOf, recordWithoutValue, type StoredRecord } from './stored-record.ts';
 import type { ReadView } from './view.ts';
 
 /** Candidates are sorted once there are this many, and twice the limit. */
@@ -33,9 +33,10 @@ export class RankedRead extends RangeScan<RangeResult> {
     const result = super.step(clockMs, deadlineMs);
     if (result === null) return null;
     for (const { record } of this.#candidates.slice(this.#records.length)) {
-      this.#records.push(
-        this.#options.keysOnly === true ? recordWithoutValue(record.key, record) : record.load(),
-      );
+      const kept = this.#options.keysOnly === true ? recordWithoutValue(record.key, record) : record.load();
+      this.#records.push(kept);
+      this.heldBytes += heldBytesOf(kept);
+      this.checkSize();
       if (this.#records.length < this.#candidates.length && clockMs() >= deadlineMs) return null;
     }
     return result;

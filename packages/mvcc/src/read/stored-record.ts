@@ -20,6 +20,9 @@ export interface RecordFrame {
   readonly owner: { share(bytes: Uint8Array): void } | null;
 }
 
+/** A `StoredRecord`, its view, and its place in some lists. */
+const OBJECT_BYTES = 256;
+
 const header = new RecordHeader();
 const parts = new KeyValueParts();
 
@@ -80,6 +83,11 @@ export class StoredRecord implements KeyRecord {
     readKeyValue(encoded, 0, encoded.length, parts);
     return encoded.subarray(parts.valueStart, parts.valueEnd);
   }
+}
+
+/** Loads a record, and estimates the memory of its bytes and objects. */
+export function heldBytesOf({ encoded }: KeyRecord): number {
+  return encoded.length + OBJECT_BYTES;
 }
 
 /** Leaves the rest of the record in `header`. */

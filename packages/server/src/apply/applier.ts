@@ -34,6 +34,7 @@ import { applyV2Expire, applyV2Write } from '../v2/store/apply.ts';
 import type { V2WriteOperation } from '../v2/store/operations.ts';
 import { applyDeleteRange, applyPut } from './kv.ts';
 import type { Operation } from './operations.ts';
+import { RangeBudget } from './range-budget.ts';
 import type { Outcome } from './results.ts';
 import { applyTxn } from './txn.ts';
 
@@ -60,8 +61,11 @@ const DONE: Outcome = { kind: 'done' };
 export class Applier {
   readonly #state: ReplicatedState;
   readonly #failpoint: Failpoint;
+  readonly #maxCallBytes: number;
 
-  constructor(state: ReplicatedState, failpoint: Failpoint) {
+  /** @param maxCallBytes see `MemberLimits`. It bounds only answers, so members may differ in it. */
+  constructor(state: ReplicatedState, failpoint: Failpoint, maxCallBytes = Number.POSITIVE_INFINITY) {
+    this.#maxCallBytes = maxCallBytes;
     this.#state = state;
     this.#failpoint = failpoint;
   }
@@ -165,11 +169,14 @@ export class Applier {
         return applyPut(transaction, operation);
       case 'delete-range': {
         const before = store.revision;
-        const outcome = applyDeleteRange(transaction, operation, isAwaited);
-        return { ...outcome, revision: outcome.deleted > 0 ? transaction.revision : before };
+        const budget = this.#budget(isAwaited);
+        const outcome = applyDeleteRange(transaction, operation, budget);
+        return (
+          budget?.tooLarge ?? { ...outcome, revision: outcome.deleted > 0 ? transaction.revision : before }
+        );
       }
       case 'txn':
-        return applyTxn(transaction, leases, store, operation, isAwaited, this.#failpoint);
+        return applyTxn(transaction, leases, store, operation, this.#budget(isAwaited), this.#failpoint);
       case 'compact':
         if (operation.revision <= store.compactRevision) throw new DomainError('COMPACTED');
         if (operation.revision > store.revision) throw new DomainError('FUTURE_REVISION');
@@ -220,6 +227,10 @@ export class Applier {
         if (!auth.isEnabled) throw new DomainError('AUTH_NOT_ENABLED');
         return { kind: 'login', index };
     }
+  }
+
+  #budget(isAwaited: boolean): RangeBudget | null {
+    return isAwaited ? new RangeBudget(this.#maxCallBytes) : null;
   }
 
   /** A method of its own, so that `#run` needs no closure. */

@@ -3,6 +3,7 @@ import type { KeyRecord, WriteTransaction } from '@quorate/mvcc';
 import { DomainError } from '../errors.ts';
 import type { DeleteRangeOperation, PutOperation } from './operations.ts';
 import { keyRange } from './range.ts';
+import type { RangeBudget } from './range-budget.ts';
 import type { DeleteRangeOutcome, PutOutcome } from './results.ts';
 
 export interface Leases {
@@ -26,14 +27,18 @@ export function applyPut(transaction: WriteTransaction, put: PutOperation): PutO
   return { kind: 'put', revision: transaction.revision, previous };
 }
 
-/** The caller must correct the outcome's revision if the transaction changes nothing. */
+/**
+ * The caller must correct the outcome's revision if the transaction changes nothing.
+ * @param budget null if nobody waits for the answer
+ */
 export function applyDeleteRange(
   transaction: WriteTransaction,
   operation: DeleteRangeOperation,
-  isAwaited: boolean,
+  budget: RangeBudget | null,
 ): DeleteRangeOutcome {
   const previous: KeyRecord[] = [];
   const range = keyRange(operation.key, operation.rangeEnd);
-  const deleted = transaction.deleteRange(range, operation.prevKv && isAwaited ? previous : undefined);
+  const deleted = transaction.deleteRange(range, operation.prevKv && budget !== null ? previous : undefined);
+  budget?.holdRecords(previous);
   return { kind: 'delete-range', revision: transaction.revision, deleted, previous };
 }

@@ -1,8 +1,10 @@
 /**
  * Bounds what the ranges of one txn load, since a small txn can ask for the whole store thousands of times.
- * The range that crosses the bound is still read whole, so a txn can read whatever a range alone can.
+ *
+ * The range that crosses the bound on work is still read whole. The bound on memory also ends a running one.
  */
-import type { RangePage, RangeResult } from '@quorate/mvcc';
+import { heldBytesOf, type KeyRecord, type RangePage, type RangeResult } from '@quorate/mvcc';
+import { COPIES_OF_RECORDS } from './range.ts';
 import type { TooLargeOutcome } from './results.ts';
 
 const MAX_LOADED_BYTES = 512 * 1024 * 1024;
@@ -10,13 +12,27 @@ const MAX_LOADED_BYTES = 512 * 1024 * 1024;
 const RECORD_OVERHEAD_BYTES = 512;
 
 export class RangeBudget {
+  /** Null unless something was refused. */
+  tooLarge: TooLargeOutcome | null = null;
+  readonly #maxHeldBytes: number;
+  #heldBytes = 0;
   #loadedBytes = 0;
-  #hasRefused = false;
+
+  /** @param maxCallBytes see `MemberLimits` */
+  constructor(maxCallBytes = Number.POSITIVE_INFINITY) {
+    this.#maxHeldBytes = Math.floor(maxCallBytes / COPIES_OF_RECORDS);
+  }
+
+  /** The memory that the next range may take. */
+  get leftBytes(): number {
+    return this.#maxHeldBytes - this.#heldBytes;
+  }
 
   /** Whether another range may be read. */
   admit(): boolean {
-    this.#hasRefused = this.#loadedBytes > MAX_LOADED_BYTES;
-    return !this.#hasRefused;
+    if (this.#loadedBytes > MAX_LOADED_BYTES)
+      this.tooLarge ??= { kind: 'too-large', bytes: this.#loadedBytes, maxBytes: MAX_LOADED_BYTES };
+    return this.tooLarge === null;
   }
 
   /** The keys that a filter or an order has left out took time, so they count too. */
@@ -25,15 +41,22 @@ export class RangeBudget {
     for (const record of records) bytes += record.encoded.length;
     const keys = scannedBytes === undefined ? records.length : count;
     this.#loadedBytes += Math.max(bytes, scannedBytes ?? 0) + keys * RECORD_OVERHEAD_BYTES;
+    this.holdRecords(records);
   }
 
   chargePage({ bytes, records }: RangePage): void {
     this.#loadedBytes += bytes + records * RECORD_OVERHEAD_BYTES;
+    this.hold(bytes);
   }
 
-  /** Null unless a range was refused. */
-  get tooLarge(): TooLargeOutcome | null {
-    if (!this.#hasRefused) return null;
-    return { kind: 'too-large', bytes: this.#loadedBytes, maxBytes: MAX_LOADED_BYTES };
+  /** Loads no more of them than fit. */
+  holdRecords(records: readonly KeyRecord[]): void {
+    for (const record of records) if (this.tooLarge === null) this.hold(heldBytesOf(record));
+  }
+
+  hold(bytes: number): void {
+    this.#heldBytes += bytes;
+    if (this.leftBytes < 0)
+      this.tooLarge ??= { kind: 'too-large', bytes: this.#heldBytes, maxBytes: this.#maxHeldBytes };
   }
 }

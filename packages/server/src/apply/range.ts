@@ -19,6 +19,8 @@ import { inBatches, runToEnd, sortInSteps } from './steps.ts';
 
 /** The store sorts its candidates without yielding. With a higher limit, all records are sorted in steps. */
 const MAX_RANKED = 1_000;
+/** A page is sent as it is. Other records, and all in a txn, are copied into the response. */
+export const COPIES_OF_RECORDS = 2;
 
 /** An empty `rangeEnd` selects the single key; one zero byte means no upper bound (sem-020, sem-021). */
 export function keyRange(key: Uint8Array, rangeEnd: Uint8Array): KeyRange {
@@ -30,7 +32,7 @@ export function keyText(key: Uint8Array): string {
   return Buffer.from(key.buffer, key.byteOffset, key.length).toString('latin1');
 }
 
-export function rangeOptions(request: RangeOperation): RangeOptions {
+export function rangeOptions(request: RangeOperation, maxBytes?: number): RangeOptions {
   const isSorted = !request.countOnly && comparatorOf(request) !== null;
   const rankBy = isSorted && request.limit <= MAX_RANKED ? rankOf(request) : undefined;
   const limit = request.limit <= 0 || (isSorted && rankBy === undefined) ? 0 : request.limit + 1;
@@ -42,6 +44,7 @@ export function rangeOptions(request: RangeOperation): RangeOptions {
     limit,
     filter: !request.countOnly && isFiltered(request) ? passesFilters.bind(null, request) : undefined,
     rankBy,
+    maxBytes,
     countOnly: request.countOnly,
     // Values that decide the order must be read, and are dropped afterwards.
     keysOnly: request.keysOnly && request.sortTarget !== SortTarget.VALUE,
@@ -58,9 +61,9 @@ export function isPage(request: RangeOperation): boolean {
   );
 }
 
-export function rangePageOptions(request: RangeOperation): PageOptions {
+export function rangePageOptions(request: RangeOperation, maxBytes?: number): PageOptions {
   const { key, end } = keyRange(request.key, request.rangeEnd);
-  return { key, end, revision: request.revision, limit: request.limit, keysOnly: request.keysOnly };
+  return { key, end, revision: request.revision, limit: request.limit, keysOnly: request.keysOnly, maxBytes };
 }
 
 /** Sorts and limits what the store returned. */

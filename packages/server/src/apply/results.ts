@@ -36,7 +36,7 @@ export interface TxnOutcome {
   readonly responses: readonly KvOutcome[];
 }
 
-/** A txn was applied, but its ranges would have loaded too much for it to be answered. */
+/** A txn or a delete was applied, but the records of its answer would take too much memory. */
 export interface TooLargeOutcome {
   readonly kind: 'too-large';
   readonly bytes: number;

@@ -10,14 +10,14 @@
  * Ranges serve only the answer. Pass 3 skips them if nobody waits for it or their budget is used up, so
  * whatever can refuse a range belongs in pass 2, which is the same on every member.
  */
-import type { WriteTransaction } from '@quorate/mvcc';
+import { type RangeResult, ReadTooLargeError, type WriteTransaction } from '@quorate/mvcc';
 import { DomainError } from '../errors.ts';
 import type { Failpoint } from '../member/failpoints.ts';
 import { evaluateCompare } from './compare.ts';
 import { applyDeleteRange, applyPut, type Leases } from './kv.ts';
-import type { TxnOperation, TxnStep } from './operations.ts';
+import type { RangeOperation, TxnOperation, TxnStep } from './operations.ts';
 import { rangeOptions, shapeRange } from './range.ts';
-import { RangeBudget } from './range-budget.ts';
+import type { RangeBudget } from './range-budget.ts';
 import type { KvOutcome, TooLargeOutcome, TxnOutcome } from './results.ts';
 
 /** The branch a txn takes, and those of the nested txns on it in order of appearance. */
@@ -33,18 +33,20 @@ interface StoreRevisions {
   readonly compactRevision: number;
 }
 
-/** @throws DomainError before anything is written */
+/**
+ * @param budget null if nobody waits for the answer
+ * @throws DomainError before anything is written
+ */
 export function applyTxn(
   transaction: WriteTransaction,
   leases: Leases,
   before: StoreRevisions,
   operation: TxnOperation,
-  isAwaited: boolean,
+  budget: RangeBudget | null,
   failpoint: Failpoint,
 ): TxnOutcome | TooLargeOutcome {
   const path = choosePath(transaction, operation);
   check(transaction, leases, before, path);
-  const budget = isAwaited ? new RangeBudget() : null;
   const responses = run(transaction, before, path, budget, failpoint);
   const revision = currentRevision(transaction, before);
   return budget?.tooLarge ?? { kind: 'txn', revision, succeeded: path.succeeded, responses };
@@ -88,7 +90,6 @@ export function checkRevision(before: StoreRevisions, revision: number): void {
   if (revision < before.compactRevision) throw new DomainError('COMPACTED');
 }
 
-/** @param budget null if nobody waits for the answer */
 function run(
   transaction: WriteTransaction,
   before: StoreRevisions,
@@ -102,9 +103,8 @@ function run(
     failpoint('beforeApplyStep');
     switch (step.kind) {
       case 'range': {
-        if (!budget?.admit()) break;
-        const result = transaction.range(rangeOptions(step));
-        budget.charge(result);
+        const result = budget?.admit() ? readWithin(budget, transaction, step) : null;
+        if (result === null) break;
         responses.push({ ...shapeRange(step, result), revision: currentRevision(transaction, before) });
         break;
       }
@@ -112,7 +112,7 @@ function run(
         responses.push(applyPut(transaction, step));
         break;
       case 'delete-range': {
-        const outcome = applyDeleteRange(transaction, step, budget !== null);
+        const outcome = applyDeleteRange(transaction, step, budget);
         responses.push({ ...outcome, revision: currentRevision(transaction, before) });
         break;
       }
@@ -131,6 +131,23 @@ function run(
     }
   }
   return responses;
+}
+
+/** Null if the range is too large. That must not undo the writes, which the other members apply. */
+function readWithin(
+  budget: RangeBudget,
+  transaction: WriteTransaction,
+  range: RangeOperation,
+): RangeResult | null {
+  try {
+    const result = transaction.range(rangeOptions(range, budget.leftBytes));
+    budget.charge(result);
+    return result;
+  } catch (error) {
+    if (!(error instanceof ReadTooLargeError)) throw error;
+    budget.hold(error.bytes);
+    return null;
+  }
 }
 
 /** The revision visible inside the txn, which advances with its first write. */

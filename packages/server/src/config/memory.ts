@@ -11,6 +11,8 @@ export interface MemoryBudget {
   readonly proposalBytes: number;
   /** Responses that clients have not read. */
   readonly responseBytes: number;
+  /** Ranges that are still being read, besides the oldest. */
+  readonly readBytes: number;
   readonly rangeCacheBytes: number;
   /** Garbage between two full collections. */
   readonly garbageBytes: number;
@@ -19,6 +21,8 @@ export interface MemoryBudget {
 const MIN_LIMIT_BYTES = 128_000_000;
 /** What a busy member needs whatever the limit: Node, code, young generations and memtables. */
 const FIXED_BYTES = 64_000_000;
+/** Twice the largest message, and V8's largest default heap. */
+const MAX_CALL_BYTES = 4 * 1024 ** 3;
 const SIZE = /^(\d+(?:\.\d+)?)(?:([KMGT])(I)?)?B?$/;
 
 /**
@@ -31,17 +35,26 @@ export function memoryBudget(text: string, containerBytes: number, maxRequestByt
   const given = text === '' ? containerBytes : parseLimit(text);
   const isLimited = given > 0 && given <= Number.MAX_SAFE_INTEGER;
   const limitBytes = isLimited ? given : Number.POSITIVE_INFINITY;
-  const share = (fraction: number) =>
-    Math.floor((Math.max(limitBytes, MIN_LIMIT_BYTES) - FIXED_BYTES) * fraction);
+  const share = (fraction: number) => shareOf(limitBytes, fraction);
   // The rest is for connections, watches, leases and the database's pages.
   return {
     limitBytes,
     requestBytes: Math.max(share(1 / 8), 4 * maxRequestBytes),
     proposalBytes: Math.max(share(1 / 8), 4 * maxRequestBytes),
     responseBytes: Math.max(share(1 / 4), 4 * maxRequestBytes),
+    readBytes: share(1 / 16),
     rangeCacheBytes: share(1 / 16),
     garbageBytes: share(1 / 8),
   };
+}
+
+/** The memory that one range or delete may take. It is no share of the budget, since such calls are rare. */
+export function callBytesOf(memoryBytes: number, maxRequestBytes: number): number {
+  return Math.max(Math.min(shareOf(memoryBytes, 1 / 2), MAX_CALL_BYTES), 4 * maxRequestBytes);
+}
+
+function shareOf(limitBytes: number, fraction: number): number {
+  return Math.floor((Math.max(limitBytes, MIN_LIMIT_BYTES) - FIXED_BYTES) * fraction);
 }
 
 function parseLimit(text: string): number {

@@ -11,6 +11,7 @@ import type { InitialMember } from '../cluster/bootstrap.ts';
 import type { MemberInfo } from '../cluster/members.ts';
 import type { ResolveHost } from '../cluster/peer-urls.ts';
 import type { ResolveSrv } from '../cluster/srv-discovery.ts';
+import { callBytesOf } from '../config/memory.ts';
 import type { Env } from '../env.ts';
 import type { CorruptionCheckOptions } from '../integrity/corruption-check.ts';
 import type { LeaseCheckpoints } from '../lease/lessor.ts';
@@ -59,7 +60,7 @@ export interface MemberConfig {
   readonly maxTxnOps: number;
   /** As given to --quota-backend-bytes: 0 means the default, less than 0 none (sem-174). */
   readonly quotaBytes: number;
-  /** The memory that the store's pages can be cached in. Default: enough for any store. */
+  /** The memory that the member may use, which includes the store's cached pages. Default: no limit. */
   readonly memoryBytes?: number;
   readonly watchProgressIntervalMs: number;
   /** Applying that takes longer than this is logged and counted. Default: 100 ms. */
@@ -90,6 +91,8 @@ export interface MemberLimits {
   /** Largest encoded operation (`--max-request-bytes`). */
   readonly maxRequestBytes: number;
   readonly maxTxnOps: number;
+  /** The memory that the records of one response, or one delete, may take. */
+  readonly maxCallBytes: number;
   /** 0 or less means no quota. */
   readonly quotaBytes: number;
   /** How long a proposal or a read confirmation may take (sem-010). */
@@ -105,6 +108,7 @@ export function limitsOf(config: MemberConfig): MemberLimits {
   return {
     maxRequestBytes: config.maxRequestBytes,
     maxTxnOps: config.maxTxnOps,
+    maxCallBytes: callBytesOf(config.memoryBytes ?? Number.POSITIVE_INFINITY, config.maxRequestBytes),
     quotaBytes: config.quotaBytes === 0 ? protocolLimits.defaultQuotaBytes : config.quotaBytes,
     requestTimeoutMs: 5000 + 2 * electionTicks * config.heartbeatMs,
     electionTimeoutMs: config.electionMs,

@@ -32,7 +32,7 @@ import { NO_FAILPOINTS } from './failpoints.ts';
 import { MemberRemovedError } from './lifecycle.ts';
 import { Listeners } from './listeners.ts';
 import { Member, type MemberResources } from './member.ts';
-import type { MemberConfig, MemberIdentity, World } from './member-config.ts';
+import { limitsOf, type MemberConfig, type MemberIdentity, type World } from './member-config.ts';
 import {
   bootstrap,
   checkLogMatchesStore,
@@ -133,7 +133,7 @@ export async function startMember(
       members,
       stateHash,
     };
-    const applier = new Applier(state, failpoint);
+    const applier = new Applier(state, failpoint, limitsOf(config).maxCallBytes);
     const removed = new Listeners<bigint>();
     const network = await openNetwork(world, identity, members, abandoned, removed);
     opened.push(() => network.close());

@@ -7,6 +7,7 @@ import {
   CompactedError,
   FutureRevisionError,
   ReadCancelledError,
+  ReadTooLargeError,
   StoreBusyError,
   StoreClosedError,
   StoreReplacedError,
@@ -21,6 +22,7 @@ import {
 } from '@quorate/proto';
 import { DomainError } from '../errors.ts';
 import { ResponseTooLargeError } from './header.ts';
+import { DeleteTooLargeError } from './kv/delete-size.ts';
 
 /** What goes on the wire: `grpc-status` and `grpc-message`. */
 export interface WireStatus {
@@ -36,7 +38,11 @@ export function statusOfError(error: Error): WireStatus {
   if (error instanceof WireError || error instanceof DecodeError) {
     return { status: Status.INTERNAL, message: `grpc: error unmarshalling request: ${error.message}` };
   }
-  if (error instanceof ResponseTooLargeError) {
+  if (error instanceof ReadTooLargeError) {
+    const message = `${error.message}: read it in pages, or raise --memory-limit`;
+    return { status: Status.RESOURCE_EXHAUSTED, message };
+  }
+  if (error instanceof ResponseTooLargeError || error instanceof DeleteTooLargeError) {
     return { status: Status.RESOURCE_EXHAUSTED, message: error.message };
   }
   const code = codeOf(error);

@@ -51,7 +51,7 @@ export class ScanQueue {
 }
 
 export interface ReadContext {
-  readonly member: Pick<Member, 'store' | 'ended'>;
+  readonly member: Pick<Member, 'store' | 'ended' | 'limits'>;
   readonly scans: ScanQueue;
   readonly call: Cancellable;
 }

@@ -12,6 +12,7 @@ import { MemoryStore } from './memory-store.ts';
 
 export const TEST_LIMITS: MemberLimits = {
   maxRequestBytes: 1_572_864,
+  maxCallBytes: 2 ** 30,
   maxTxnOps: 128,
   quotaBytes: 0,
   requestTimeoutMs: 7_000,

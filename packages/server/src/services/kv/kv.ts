@@ -17,7 +17,14 @@ import type {
   TxnOperation,
   TxnStep,
 } from '../../apply/operations.ts';
-import { isPage, rangeOptions, rangePageOptions, shapeRange, shapeRangeInSteps } from '../../apply/range.ts';
+import {
+  COPIES_OF_RECORDS,
+  isPage,
+  rangeOptions,
+  rangePageOptions,
+  shapeRange,
+  shapeRangeInSteps,
+} from '../../apply/range.ts';
 import type { Outcome } from '../../apply/results.ts';
 import { asSlicedWork } from '../../apply/steps.ts';
 import { DomainError } from '../../errors.ts';
@@ -25,6 +32,7 @@ import type { Member } from '../../member/member.ts';
 import { type ResponseHeader, ResponseTooLargeError } from '../header.ts';
 import { ScanQueue } from '../scan-queue.ts';
 import { endIfAbandoned, fail, proposeFor, type Route, refuse, unaryMethod } from '../unary.ts';
+import { checkDeleteSize } from './delete-size.ts';
 import { rangeStreamMethod } from './range-stream.ts';
 import { isReadOnly, isSerializable, readTxn } from './read-txn.ts';
 import {
@@ -91,6 +99,17 @@ export function kvHandlers(member: Member, header: ResponseHeader): Route[] {
     });
   }
 
+  /** Fails the call if it returns false. */
+  function admitDeletes(operation: TxnStep, call: UnaryCall): boolean {
+    try {
+      checkDeleteSize(member.store, operation, limits.maxCallBytes);
+      return true;
+    } catch (error) {
+      fail(call, error as Error);
+      return false;
+    }
+  }
+
   function range(operation: RangeOperation, call: UnaryCall): void {
     const refusal = checkRange(operation);
     if (refusal !== null) refuse(call, refusal);
@@ -115,7 +134,7 @@ export function kvHandlers(member: Member, header: ResponseHeader): Route[] {
     }
     const operation = readsNegativeRevision(given) ? atCurrentRevision(given) : given;
     if (isReadOnly(operation)) readOnlyTxn(operation, call);
-    else propose(operation, encodedBytes, call, 'txn', encodeTxnResponse);
+    else if (admitDeletes(operation, call)) propose(operation, encodedBytes, call, 'txn', encodeTxnResponse);
   }
 
   function readOnlyTxn(operation: TxnOperation, call: UnaryCall): void {
@@ -169,7 +188,8 @@ export function kvHandlers(member: Member, header: ResponseHeader): Route[] {
       unaryMethod(member, decodeDeleteRangeRequest, (operation, call, encodedBytes) => {
         const refusal = checkDeleteRange(operation);
         if (refusal !== null) refuse(call, refusal);
-        else propose(operation, encodedBytes, call, 'delete-range', encodeDeleteRangeResponse);
+        else if (admitDeletes(operation, call))
+          propose(operation, encodedBytes, call, 'delete-range', encodeDeleteRangeResponse);
       }),
     ],
     [KV.Txn.path, unaryMethod(member, (bytes) => decodeTxn(bytes, limits.maxTxnOps), txn)],
@@ -233,7 +253,7 @@ function readRange(reader: Reader, operation: RangeOperation, call: UnaryCall): 
   }
   if (isPage(operation)) {
     member.store.rangePage(
-      rangePageOptions(operation),
+      rangePageOptions(operation, member.limits.maxCallBytes),
       (error, page) => {
         if (error instanceof StoreReplacedError) readRange(reader, operation, call);
         else if (error !== null) fail(call, error);
@@ -244,7 +264,7 @@ function readRange(reader: Reader, operation: RangeOperation, call: UnaryCall): 
     return;
   }
   member.store.range(
-    rangeOptions(operation),
+    rangeOptions(operation, Math.floor(member.limits.maxCallBytes / COPIES_OF_RECORDS)),
     (error, result) => {
       if (error instanceof StoreReplacedError) readRange(reader, operation, call);
       else if (error !== null) fail(call, error);

@@ -19,14 +19,15 @@ export function readOutcome(
 }
 
 function readNow(
-  { member: { store }, call }: ReadContext,
+  { member: { store, limits }, call }: ReadContext,
   range: RangeOperation,
   budget: RangeBudget | null,
   done: OutcomeDone,
 ): void {
+  const maxBytes = budget?.leftBytes ?? limits.maxCallBytes;
   if (isPage(range)) {
     store.rangePage(
-      rangePageOptions(range),
+      rangePageOptions(range, maxBytes),
       (error, page) => {
         if (page === null) return done(error, null);
         budget?.chargePage(page);
@@ -37,7 +38,7 @@ function readNow(
     );
   } else {
     store.range(
-      rangeOptions(range),
+      rangeOptions(range, maxBytes),
       (error, result) => {
         if (result === null) return done(error, null);
         budget?.charge(result);

@@ -56,7 +56,7 @@ function attemptTxn(context: ReadContext, operation: TxnOperation, done: TxnDone
     return;
   }
   const responses: RangeOutcome[] = [];
-  const budget = new RangeBudget();
+  const budget = new RangeBudget(context.member.limits.maxCallBytes);
   const isOvertaken = (error: Error): boolean =>
     error instanceof StoreReplacedError ||
     (error instanceof CompactedError && store.compactRevision > revision);
