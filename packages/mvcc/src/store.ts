@@ -15,6 +15,7 @@ import { ChildrenRead } from './read/children-read.ts';
 import { readEvents } from './read/events.ts';
 import { hashKv } from './read/hash.ts';
 import { beginRange, readAtOnce } from './read/range-read.ts';
+import { upperBound } from './read/range-scan.ts';
 import { type SlicedWork, Slicer } from './read/sliced.ts';
 import { TableHash } from './read/table-hash.ts';
 import { ReadView } from './read/view.ts';
@@ -30,6 +31,7 @@ import {
   type Done,
   type EventBatch,
   type HashResult,
+  type KeyRange,
   type KeyRecord,
   type PageOptions,
   type RangeOptions,
@@ -230,6 +232,10 @@ export class MvccStore implements Store {
 
   rangeSync(options: RangeOptions): RangeResult {
     return readAtOnce(this.#view, options, this.#view.pages);
+  }
+
+  keyBytes(range: KeyRange): number {
+    return this.#view.heads.keyBytes(range.key, upperBound(range));
   }
 
   #sliced<T>(begin: () => SlicedWork<T>, done: Callback<T>, caller?: Cancellable): void {

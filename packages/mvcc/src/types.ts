@@ -259,6 +259,8 @@ export interface Store {
   children(parent: Uint8Array, done: Callback<readonly KeyRecord[]>): void;
   /** `range` without yielding, for the applier and tests. */
   rangeSync(options: RangeOptions): RangeResult;
+  /** The total length of the current keys in `range`. Visits them in the index, without yielding. */
+  keyBytes(range: KeyRange): number;
   /** Newest record of one key, null when it does not exist. */
   get(key: Uint8Array): KeyRecord | null;
   /** The record of `key` at `revision`, if any. Throws `CompactedError` or `FutureRevisionError`. */

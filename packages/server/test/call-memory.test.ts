@@ -3,10 +3,12 @@ import { Status } from '@quorate/grpc-server';
 import { RangeRequest_SortTarget as SortTarget, services } from '@quorate/proto';
 import { beforeAll, describe, expect, test } from 'vitest';
 import type { Member } from '../src/member/member.ts';
-import { ask, refusalOf } from './support/cluster-clients.ts';
+import { ask, handlersOf, openStream, refusalOf } from './support/cluster-clients.ts';
+import { callStream } from './support/direct-calls.ts';
 import { SimCluster } from './support/sim-cluster.ts';
 
-const { DeleteRange, Put, Range, Txn } = services['etcdserverpb.KV'];
+const { DeleteRange, Put, Range, RangeStream, Txn } = services['etcdserverpb.KV'];
+const { Watch } = services['etcdserverpb.Watch'];
 const keyOf = (number: number, bytes = 0) => Buffer.from(String(number).padStart(5, '0').padEnd(bytes));
 const first = (count: number) => ({ key: keyOf(0), rangeEnd: keyOf(count) });
 const exhausted = (text: string) => [Status.RESOURCE_EXHAUSTED, expect.stringContaining(text)];
@@ -39,6 +41,17 @@ describe('ranges', () => {
     expect((await read(fits)).kvs.length).toBe(fits);
   });
 
+  test('a stream goes on when large values follow small ones', async () => {
+    const success = Array.from({ length: 70 }, (_, i) => ({ requestPut: { key: Buffer.of(1, i) } }));
+    await ask(cluster, member, Txn, { success });
+    const request = RangeStream.request.encode({ ...first(40), key: Buffer.of(1) });
+    const { status, messages } = await cluster.until(
+      callStream(handlersOf(member), RangeStream.path, [request]),
+    );
+    const kvs = messages.flatMap((message) => RangeStream.response.decode(message).rangeResponse!.kvs);
+    expect([status, kvs.length]).toEqual([Status.OK, 110]);
+  });
+
   test('values that are only compared or left out do not count', async () => {
     const compare = [{ ...first(40), target: 3, value: Buffer.alloc(1e6) }];
     const success = [{ requestRange: { ...first(40), keysOnly: true } }];
@@ -52,7 +65,7 @@ describe('ranges', () => {
     expect(await refusalOf(ask(cluster, member, Txn, { success }))).toContain(Status.RESOURCE_EXHAUSTED);
     const key = Buffer.from(name);
     const writing = ask(cluster, member, Txn, { success: [...success, { requestPut: { key } }] });
-    expect(await refusalOf(writing)).toEqual(exhausted('larger than max'));
+    expect(await refusalOf(writing)).toEqual(exhausted('was applied'));
     await cluster.settled();
     expect(cluster.running.map(({ store }) => store.get(key)?.version)).toEqual([1, 1]);
   });
@@ -62,15 +75,58 @@ test('a delete whose previous values do not fit is applied without them', async 
   await startWith40Megabytes();
   const remove = (count: number) => ask(cluster, member, DeleteRange, { ...first(count), prevKv: true });
   expect((await remove(15)).prevKvs.length).toBe(15);
-  expect(await refusalOf(remove(40))).toEqual(exhausted('larger than max'));
+  expect(await refusalOf(remove(40))).toEqual(exhausted('was applied'));
   await cluster.settled();
   expect(cluster.running.map(({ store }) => store.get(keyOf(39)))).toEqual([null, null]);
+});
+
+test('the previous values of the puts in a txn count too', async () => {
+  await startWith40Megabytes();
+  const success = Array.from({ length: 20 }, (_, i) => ({ requestPut: { key: keyOf(i), prevKv: true } }));
+  expect(await refusalOf(ask(cluster, member, Txn, { success }))).toEqual(exhausted('was applied'));
+});
+
+test('a watch whose previous values do not fit ends as compacted, and no other does', async () => {
+  await startWith40Megabytes();
+  const revision = BigInt(member.store.revision + 1);
+  /** @returns a function that tells what it has received */
+  function watch(options: object): () => string[] {
+    const stream = openStream(member, Watch.path);
+    stream.send(Watch.request.encode({ createRequest: { ...options, startRevision: revision } }));
+    return () =>
+      stream.messages.flatMap((message) => {
+        const { canceled, compactRevision, events } = Watch.response.decode(message);
+        if (canceled) return [`compacted at +${compactRevision - revision}`];
+        return events.map(({ prevKv }) => `event after ${prevKv?.value.length}`);
+      });
+  }
+  const watchAll = () => ({
+    // Enough to make the range crowded.
+    heavy: Array.from({ length: 20 }, () => watch({ ...first(40), prevKv: true })),
+    light: [0, 39].map((number) => watch({ key: keyOf(number), prevKv: true })),
+    plain: watch(first(40)),
+  });
+
+  const live = watchAll();
+  await ask(cluster, member, DeleteRange, first(40));
+  await ask(cluster, member, Put, { key: keyOf(1) });
+  await cluster.pass(100);
+  const catchingUp = watchAll();
+  await cluster.pass(100);
+
+  for (const { heavy, light, plain } of [live, catchingUp]) {
+    for (const received of heavy) expect(received()).toEqual(['compacted at +1']);
+    for (const received of light) expect(received()).toEqual(['event after 1000000']);
+    expect(plain().length).toBe(41);
+  }
 });
 
 test('a delete of too many keys never reaches the log, and can be done in parts', async () => {
   await start(['a']);
   for (let from = 0; from < 4_000; from += 100) {
-    const success = Array.from({ length: 100 }, (_, i) => ({ requestPut: { key: keyOf(from + i, 1_000) } }));
+    const success = Array.from({ length: 100 }, (_, i) => ({
+      requestPut: { key: keyOf(from + i, from === 0 ? 0 : 1_000) },
+    }));
     await ask(cluster, member, Txn, { success });
   }
   const lower = { requestDeleteRange: first(2_000) };

@@ -194,6 +194,18 @@ export class Heads {
     return retainCopy(start);
   }
 
+  /** The total length of the live keys in `[low, high)`. */
+  keyBytes(low: Uint8Array, high: Uint8Array | null): number {
+    let bytes = 0;
+    for (let at = isEmptyRange(low, high) ? null : low; at !== null; ) {
+      at = this.walk(at, high, false, (_, { keyLength }) => {
+        bytes += keyLength;
+        return true;
+      });
+    }
+    return bytes;
+  }
+
   /** Collects up to `max` heads of a `walk`, with their keys. */
   scan(low: Uint8Array, high: Uint8Array | null, deleted: boolean, max: number): HeadScan {
     const items: HeadItem[] = [];

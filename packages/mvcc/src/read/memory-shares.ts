@@ -5,6 +5,12 @@
  * The oldest may always grow, so that one ends. Any other may hold no more than is still free, which keeps
  * room for small ones (the dynamic thresholds of Choudhury and Hahne, for the buffers of packet switches).
  */
+
+/**
+ * A read's first slice may take this much anyway, so a burst can leave nothing free. Below it, none waits.
+ */
+const SMALL_BYTES = 1 << 20;
+
 export class MemoryShares {
   readonly #sharedBytes: number;
   /** Oldest first. */
@@ -18,7 +24,7 @@ export class MemoryShares {
 
   mayGrow(job: object): boolean {
     const bytes = this.#heldBy(job);
-    if (bytes === 0) return true;
+    if (bytes < SMALL_BYTES) return true;
     const [oldest, oldestBytes] = this.#held.entries().next().value!;
     return job === oldest || bytes < this.#sharedBytes - (this.#totalBytes - oldestBytes);
   }

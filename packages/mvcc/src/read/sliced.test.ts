@@ -39,53 +39,62 @@ test('500 long reads do not make a turn long, nor keep a short one waiting', () 
   expect(turns).toBeLessThan(700);
 });
 
-test('large reads wait for memory and all end, and a small one passes them', () => {
-  const afterPoll: (() => void)[] = [];
-  const slicer = new Slicer({
-    monotonicMs: () => 0,
-    afterPoll: (callback) => afterPoll.push(callback),
-    sliceMs: 2,
-    sharedBytes: 200,
-  });
-  const ended: string[] = [];
-  let heldBytes = 0;
-  let peakBytes = 0;
-  let cancelled = '';
-  function read(name: string, bytes: number): void {
-    const work = {
-      heldBytes: 0,
-      step() {
-        peakBytes = Math.max(peakBytes, ++heldBytes);
-        return ++work.heldBytes === bytes || null;
-      },
-      discard: () => {
-        heldBytes -= work.heldBytes;
-      },
-    };
-    const check = (): void => {
-      if (name === cancelled) throw new Error('cancelled');
-    };
-    slicer.run(
-      () => work,
-      check,
-      (error) => {
-        if (error === null) work.discard();
-        ended.push(name);
-      },
-    );
-  }
-  function pass(turns: number): void {
-    for (let turn = 0; turn < turns; turn++) for (const callback of afterPoll.splice(0)) callback();
-  }
+test.each([
+  { stepBytes: 1 << 20, sharedSteps: 200, smallSteps: 10 },
+  // The first steps alone take all that is shared.
+  { stepBytes: 1 << 19, sharedSteps: 3, smallSteps: 2 },
+])(
+  'large reads wait for memory and all end, and one of $smallSteps steps passes them',
+  ({ stepBytes, sharedSteps, smallSteps }) => {
+    const afterPoll: (() => void)[] = [];
+    const slicer = new Slicer({
+      monotonicMs: () => 0,
+      afterPoll: (callback) => afterPoll.push(callback),
+      sliceMs: 2,
+      sharedBytes: sharedSteps * stepBytes,
+    });
+    const ended: string[] = [];
+    let heldBytes = 0;
+    let peakBytes = 0;
+    let cancelled = '';
+    function read(name: string, steps: number): void {
+      const work = {
+        heldBytes: 0,
+        step() {
+          heldBytes += stepBytes;
+          work.heldBytes += stepBytes;
+          peakBytes = Math.max(peakBytes, heldBytes);
+          return work.heldBytes === steps * stepBytes || null;
+        },
+        discard: () => {
+          heldBytes -= work.heldBytes;
+        },
+      };
+      const check = (): void => {
+        if (name === cancelled) throw new Error('cancelled');
+      };
+      slicer.run(
+        () => work,
+        check,
+        (error) => {
+          if (error === null) work.discard();
+          ended.push(name);
+        },
+      );
+    }
+    function pass(turns: number): void {
+      for (let turn = 0; turn < turns; turn++) for (const callback of afterPoll.splice(0)) callback();
+    }
 
-  for (const name of 'abcde') read(name, 1_000);
-  pass(300);
-  read('small', 10);
-  pass(10);
-  for (cancelled of 'ca') pass(1);
-  expect(ended).toEqual(['small', 'c', 'a']);
-  pass(3_000);
-  expect(ended.slice(3)).toEqual(['b', 'd', 'e']);
-  expect(peakBytes).toBeLessThanOrEqual(1_200);
-  expect(heldBytes).toBe(0);
-});
+    for (const name of 'abcde') read(name, 1_000);
+    pass(300);
+    read('small', smallSteps);
+    pass(10);
+    for (cancelled of 'ca') pass(1);
+    expect(ended).toEqual(['small', 'c', 'a']);
+    pass(3_000);
+    expect(ended.slice(3)).toEqual(['b', 'd', 'e']);
+    expect(peakBytes).toBeLessThanOrEqual(1_200 * stepBytes);
+    expect(heldBytes).toBe(0);
+  },
+);

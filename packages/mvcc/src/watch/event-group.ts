@@ -8,6 +8,7 @@
  *     root ── 0..2 ── 5..9   <- watch 1
  *              └───── 7..8   <- watches 2 and 3: one group, encoded once
  */
+import { heldBytesOf } from '../read/stored-record.ts';
 import { CompactedError, type KeyRecord, type StoreEvent } from '../types.ts';
 import type { WatchSource } from './types.ts';
 
@@ -30,6 +31,20 @@ export class PreviousRecords {
     const previous = this.#read(event);
     this.#known.set(event, previous);
     return previous;
+  }
+
+  /** The memory of those that have been read for `events`. */
+  heldBytes(events: readonly StoreEvent[]): number {
+    let bytes = 0;
+    for (const event of events) {
+      const previous = this.#known.get(event);
+      if (previous) bytes += heldBytesOf(previous);
+    }
+    return bytes;
+  }
+
+  keepOnly(events: ReadonlySet<StoreEvent>): void {
+    for (const event of this.#known.keys()) if (!events.has(event)) this.#known.delete(event);
   }
 
   #read(event: StoreEvent): KeyRecord | null {

@@ -48,11 +48,16 @@ export class WatchHub {
   #eventsDelivered = 0;
 
   constructor(source: WatchSource, runtime: WatchRuntime, options: WatchHubOptions = {}) {
-    const { progressIntervalMs, sliceMs, sliceBytes } = { ...WATCH_DEFAULTS, ...options };
+    const { progressIntervalMs, sliceMs, sliceBytes, maxPreviousBytes } = { ...WATCH_DEFAULTS, ...options };
     this.#source = source;
     this.#runtime = runtime;
     this.#sliceMs = sliceMs;
     const delivery: Delivery = {
+      maxPreviousBytes,
+      endOversized: (watch, revision) => {
+        options.onOversized?.(revision);
+        this.#endCompacted(watch, revision + 1);
+      },
       monotonicMs: () => runtime.monotonicMs(),
       park: (watch) => {
         watch.feed?.remove(watch);
@@ -134,10 +139,10 @@ export class WatchHub {
     if (!this.#live.current || !this.#catchUp.idle) this.#schedule();
   }
 
-  #endCompacted(watch: Watch): void {
+  #endCompacted(watch: Watch, compactRevision = this.#source.compactRevision): void {
     const { stream } = watch;
     stream.endCompacted(watch);
-    if (!stream.closed) stream.consumer.onCompacted(watch, this.#source.compactRevision);
+    if (!stream.closed) stream.consumer.onCompacted(watch, compactRevision);
   }
 
   #schedule(): void {

@@ -5,6 +5,7 @@
  * delivery can yield and resume. If a watch ends or is parked in between, its matches are dropped.
  */
 import { latin1 } from '../bytes.ts';
+import { heldBytesOf } from '../read/stored-record.ts';
 import type { EventBatch, StoreEvent } from '../types.ts';
 import { Cohort } from './cohort.ts';
 import { EventGroup, PreviousRecords } from './event-group.ts';
@@ -31,6 +32,10 @@ const MAX_BYTES = 16 << 20;
 const CROWD_WATCHES = 16;
 
 export interface Delivery {
+  /** See `WatchHubOptions`. */
+  readonly maxPreviousBytes: number;
+  /** Ends a watch whose previous records up to `revision` exceed that. */
+  endOversized(watch: Watch, revision: number): void;
   /** Removes a watch from its feed because its consumer is full. */
   park(watch: Watch): void;
   monotonicMs(): number;
@@ -56,8 +61,12 @@ export class Round {
   readonly #withPrevious: EventGroup;
   readonly #enrolments = new Map<WatchEntry, Enrolment>();
   /** Events whose previous records are needed. There may be many, so they are prefetched in slices. */
-  readonly #wanted: StoreEvent[] = [];
+  #wanted: StoreEvent[] = [];
   #read = 0;
+  /** The revision whose previous records are being read, and their memory so far. */
+  #readRevision = 0;
+  #readBytes = 0;
+  #isOversized = false;
   #position = 0;
   #revisions = 0;
   #matches = 0;
@@ -80,6 +89,7 @@ export class Round {
   /** Whether a response size limit has been reached. */
   get isFull(): boolean {
     return (
+      this.#isOversized ||
       this.#revisions >= MAX_REVISIONS ||
       this.#matches >= MAX_MATCHES ||
       this.#wholeBytes >= MAX_WHOLE_BYTES ||
@@ -159,15 +169,44 @@ export class Round {
 
   /** Reads the wanted previous records until `deadlineMs`. @returns whether all of them have been read */
   prefetch(delivery: Delivery, deadlineMs: number): boolean {
-    while (this.#read < this.#wanted.length) {
+    while (this.#read < this.#wanted.length && !this.#isOversized) {
       const event = this.#wanted[this.#read++]!;
-      const previousBytes = this.#previous.of(event)?.encoded.length ?? 0;
+      const previous = this.#previous.of(event);
+      const previousBytes = previous?.encoded.length ?? 0;
+      if (previous !== null) this.#hold(event.record.modRevision, heldBytesOf(previous), delivery);
       this.#eventBytes += previousBytes;
       // Corrects the estimate of `#add`, which is far too low for a deletion.
       this.#wholeBytes += Math.max(0, previousBytes - event.encoded.length);
       if (this.#read % READS_PER_CLOCK_CHECK === 0 && delivery.monotonicMs() >= deadlineMs) return false;
     }
-    return true;
+    return !this.#isOversized;
+  }
+
+  #hold(revision: number, bytes: number, { maxPreviousBytes }: Delivery): void {
+    this.#readBytes = bytes + (revision === this.#readRevision ? this.#readBytes : 0);
+    this.#readRevision = revision;
+    this.#isOversized = this.#readBytes > maxPreviousBytes;
+  }
+
+  /** Ends the watches that need most of the previous records, and starts to prefetch again for the others. */
+  #shedHeaviest(delivery: Delivery): void {
+    const wanting = this.#touched.filter((watch) => watch.withPrevious && watch.cohort !== null);
+    const groups = [...Map.groupBy(wanting, ({ cohort }) => cohort!.group())].map(([group, watches]) => {
+      const bytes = this.#previous.heldBytes(group.events());
+      return { group, watches, bytes };
+    });
+    const mostBytes = groups.reduce((most, { bytes }) => Math.max(most, bytes), 0);
+    // The heavy ones may have been cancelled meanwhile.
+    const fits = groups.reduce((sum, { bytes }) => sum + bytes, 0) <= delivery.maxPreviousBytes;
+    const kept = new Set<StoreEvent>();
+    for (const { group, watches, bytes } of groups) {
+      if (fits || 2 * bytes <= mostBytes) for (const event of group.events()) kept.add(event);
+      else for (const watch of watches) delivery.endOversized(watch, group.lastRevision);
+    }
+    this.#previous.keepOnly(kept);
+    this.#wanted = this.#wanted.filter((event) => kept.has(event));
+    this.#read = this.#readRevision = 0;
+    this.#isOversized = false;
   }
 
   /**
@@ -177,6 +216,7 @@ export class Round {
    * @returns whether everything was delivered
    */
   deliver(delivery: Delivery, headerRevision: number | null, next: number, deadlineMs: number): boolean {
+    if (this.#isOversized) this.#shedHeaviest(delivery);
     if (!this.prefetch(delivery, deadlineMs)) return false;
     const touched = this.#touched;
     const isLarge = this.#eventBytes >= LARGE_BYTES;

@@ -70,6 +70,14 @@ export interface WatchHubOptions {
   readonly sliceMs?: number;
   /** Event bytes per catch-up read. A response may combine several reads. */
   readonly sliceBytes?: number;
+  /**
+   * Memory for the previous records of one revision, which cannot be split. Beyond it, the watches that need
+   * most of them end as if that revision had been compacted. After any other end, clients would ask for it
+   * again.
+   */
+  readonly maxPreviousBytes?: number;
+  /** Called for each watch that ends in that way. */
+  readonly onOversized?: (revision: number) => void;
 }
 
 export const WATCH_DEFAULTS = {
@@ -78,7 +86,8 @@ export const WATCH_DEFAULTS = {
   sliceMs: 2,
   /** About what one time slice can read. */
   sliceBytes: 512 * 1024,
-} as const satisfies Required<WatchHubOptions>;
+  maxPreviousBytes: Number.POSITIVE_INFINITY,
+} as const satisfies WatchHubOptions;
 
 export interface WatchStats {
   readonly streams: number;

@@ -108,9 +108,12 @@ function run(
         responses.push({ ...shapeRange(step, result), revision: currentRevision(transaction, before) });
         break;
       }
-      case 'put':
-        responses.push(applyPut(transaction, step));
+      case 'put': {
+        const outcome = applyPut(transaction, step);
+        if (outcome.previous !== null) budget?.holdRecords([outcome.previous]);
+        responses.push(outcome);
         break;
+      }
       case 'delete-range': {
         const outcome = applyDeleteRange(transaction, step, budget);
         responses.push({ ...outcome, revision: currentRevision(transaction, before) });

@@ -116,6 +116,7 @@ class LmdbBackend implements Backend {
       removeFiles(path);
       throw error;
     }
+    // A failed copy is freed at once: if it has filled the disk, the next flush needs the room.
     const copy: BackendCopy = {
       openWriter: () => this.openWriter(path),
       adopt: (visit) => this.#adopt(path, visit),

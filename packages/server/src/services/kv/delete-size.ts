@@ -13,12 +13,11 @@ import { keyRange } from '../../apply/range.ts';
  */
 const BYTES_PER_KEY = 500;
 const KEY_COPIES = 8;
-/** Their median length stands for all, so that one long key does not count a million times. */
-const SAMPLED_KEYS = 5;
-/** With fewer keys, a sample would be a good part of the delete's cost. */
-const MIN_SAMPLED_RANGE = 1_000;
+/** A delete that would fit even with keys of this mean length is spared a walk over them. */
+const LONG_KEY_BYTES = 4_096;
 
-type Counter = Pick<Store, 'rangeSync'>;
+type Counter = Pick<Store, 'rangeSync' | 'keyBytes'>;
+type Measure = (store: Counter, range: KeyRange) => number;
 
 export class DeleteTooLargeError extends Error {
   override readonly name = 'DeleteTooLargeError';
@@ -31,28 +30,29 @@ export class DeleteTooLargeError extends Error {
 
 /** @throws DeleteTooLargeError, and what reading the store does */
 export function checkDeleteSize(store: Counter, step: TxnStep, maxBytes: number): void {
-  const bytes = deleteBytes(store, step);
+  const keys = total(store, step, countKeys);
+  if (keys * (BYTES_PER_KEY + KEY_COPIES * LONG_KEY_BYTES) <= maxBytes) return;
+  let bytes = keys * BYTES_PER_KEY;
+  if (bytes <= maxBytes) bytes += KEY_COPIES * total(store, step, (_, range) => store.keyBytes(range));
   if (bytes > maxBytes) throw new DeleteTooLargeError(bytes, maxBytes);
 }
 
-/** A txn counts with its dearer branch, and a key once for each range that holds it. */
-function deleteBytes(store: Counter, step: TxnStep): number {
+function countKeys(store: Counter, range: KeyRange): number {
+  return store.rangeSync({ ...range, revision: 0, limit: 0, countOnly: true }).count;
+}
+
+/**
+ * Of the deleted ranges. A txn counts with its larger branch, and a key once for each range that holds it.
+ */
+function total(store: Counter, step: TxnStep, measure: Measure): number {
   if (step.kind === 'txn')
-    return Math.max(branchBytes(store, step.success), branchBytes(store, step.failure));
+    return Math.max(branchTotal(store, step.success, measure), branchTotal(store, step.failure, measure));
   if (step.kind !== 'delete-range' || step.rangeEnd.length === 0) return 0;
-  return rangeBytes(store, keyRange(step.key, step.rangeEnd));
+  return measure(store, keyRange(step.key, step.rangeEnd));
 }
 
-function branchBytes(store: Counter, steps: readonly TxnStep[]): number {
-  let bytes = 0;
-  for (const step of steps) bytes += deleteBytes(store, step);
-  return bytes;
-}
-
-function rangeBytes(store: Counter, range: KeyRange): number {
-  const { count } = store.rangeSync({ ...range, revision: 0, limit: 0, countOnly: true });
-  if (count < MIN_SAMPLED_RANGE) return count * BYTES_PER_KEY;
-  const { records } = store.rangeSync({ ...range, revision: 0, limit: SAMPLED_KEYS, keysOnly: true });
-  const lengths = records.map(({ key }) => key.length).sort((a, b) => a - b);
-  return count * (BYTES_PER_KEY + KEY_COPIES * lengths[SAMPLED_KEYS >> 1]!);
+function branchTotal(store: Counter, steps: readonly TxnStep[], measure: Measure): number {
+  let sum = 0;
+  for (const step of steps) sum += total(store, step, measure);
+  return sum;
 }

@@ -93,7 +93,7 @@ export function kvHandlers(member: Member, header: ResponseHeader): Route[] {
     proposeFor(member, call, operation, encodedBytes, (error, outcome) => {
       if (error !== null) fail(call, error);
       else if (outcome?.kind === 'too-large')
-        fail(call, new ResponseTooLargeError(outcome.bytes, outcome.maxBytes));
+        fail(call, new ResponseTooLargeError(outcome.bytes, outcome.maxBytes, ': the request was applied'));
       else if (outcome?.kind !== kind) throw new Error('an operation gave an outcome of another kind');
       else answer(call, () => encode(header, outcome as Extract<Outcome, { kind: Kind }>));
     });

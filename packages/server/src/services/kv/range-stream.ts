@@ -6,7 +6,7 @@
  * chunks gives the response of a plain Range.
  */
 import type { StreamCall, StreamHandler } from '@quorate/grpc-server';
-import { successor } from '@quorate/mvcc';
+import { ReadTooLargeError, successor } from '@quorate/mvcc';
 import { sizeDelimited } from '@quorate/proto';
 import type { RangeOperation } from '../../apply/operations.ts';
 import type { RangeOutcome } from '../../apply/results.ts';
@@ -61,7 +61,11 @@ function streamRange(
     const revision = range.revision > 0 ? range.revision : (first?.revision ?? 0);
     readOutcome(context, { ...range, key, revision, limit }, null, (error, chunk) => {
       if (call.cancelled) return;
-      if (error !== null) failStream(call, error);
+      if (error instanceof ReadTooLargeError && limit > 1) {
+        // Large values have followed small ones.
+        chunkKeys = 1;
+        readChunk(key);
+      } else if (error !== null) failStream(call, error);
       else sendChunk(chunk!);
     });
   }

@@ -4,7 +4,9 @@
  */
 import type { StreamCall, StreamListener } from '@quorate/grpc-server';
 import { WatchHub, type WatchStats } from '@quorate/mvcc';
+import { COPIES_OF_RECORDS } from '../../apply/range.ts';
 import type { Member } from '../../member/member.ts';
+import { ThrottledLog } from '../../transport/throttled-log.ts';
 import type { ResponseHeader } from '../header.ts';
 import { LeaderLossMonitor } from '../leader-loss.ts';
 import { IGNORE, OpenCalls } from '../streams.ts';
@@ -15,6 +17,7 @@ export const WATCH_PATH = '/etcdserverpb.Watch/Watch';
 
 /** Lower bound on the configured interval of progress notifications (sem-122). */
 const MIN_PROGRESS_INTERVAL_MS = 100;
+const LOG_INTERVAL_MS = 1_000;
 
 export interface WatchService extends Service {
   stats(): WatchStats;
@@ -42,8 +45,15 @@ export function createWatchService(member: WatchMember, header: ResponseHeader):
     afterPoll: (callback: () => void) => turnEnd.afterPoll(callback),
     randomInt: (bound: number) => env.randomInt(bound),
   };
+  const log = new ThrottledLog(env, LOG_INTERVAL_MS);
   const hub = new WatchHub(member.store, runtime, {
     progressIntervalMs: Math.max(MIN_PROGRESS_INTERVAL_MS, member.limits.watchProgressIntervalMs),
+    maxPreviousBytes: member.limits.maxCallBytes / COPIES_OF_RECORDS,
+    onOversized: (revision) =>
+      log.log('oversized', 'warn', 'ended a watch as compacted: its previous values do not fit into memory', {
+        revision,
+        hint: 'delete fewer keys at a time, or raise --memory-limit',
+      }),
   });
   member.onApplied((batch) => hub.publish(batch));
   member.onStoreReplaced(() => hub.storeAdvanced());
