@@ -146,7 +146,7 @@ const GROUPS = {
   },
   space: {
     'memory-limit': used('string', '',
-      'Memory that caches and queues are sized for, such as 512MB. Default: that of the container. 0: none.'),
+      'Memory for caches, queues and large calls, such as 512MB. Default: that of the container. 0: none.'),
     'auto-defrag': used('bool', 'true', 'Give free space in the database back to the file system.'),
     'auto-disarm': used('bool', 'true',
       'Clear a NOSPACE alarm when there is room again. With false it stays until disarmed, as in etcd.'),
