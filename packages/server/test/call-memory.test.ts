@@ -134,10 +134,17 @@ test('a delete of too many keys never reaches the log, and can be done in parts'
   const { committedIndex } = member;
 
   expect(await refusalOf(ask(cluster, member, DeleteRange, first(4_000)))).toEqual(exhausted('fewer keys'));
-  const nested = { failure: [lower, { requestTxn: { success: [upper] } }] };
+  const nested = { success: [lower], failure: [{ requestTxn: { success: [upper] } }] };
   expect(await refusalOf(ask(cluster, member, Txn, nested))).toEqual(exhausted('fewer keys'));
   expect(member.committedIndex).toBe(committedIndex);
 
-  await ask(cluster, member, Txn, { success: [lower], failure: [upper] });
+  await ask(cluster, member, Txn, { success: [lower] });
   expect((await ask(cluster, member, DeleteRange, first(4_000))).deleted).toBe(2_000n);
+});
+
+test('a delete of a few very long keys is refused too', async () => {
+  await start(['a']);
+  for (let i = 0; i < 5; i++) await ask(cluster, member, Put, { key: keyOf(i, 900_000) });
+  expect(await refusalOf(ask(cluster, member, DeleteRange, first(5)))).toEqual(exhausted('fewer keys'));
+  expect((await ask(cluster, member, DeleteRange, first(4))).deleted).toBe(4n);
 });

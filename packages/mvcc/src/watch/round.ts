@@ -192,7 +192,8 @@ export class Round {
   #shedHeaviest(delivery: Delivery): void {
     const wanting = this.#touched.filter((watch) => watch.withPrevious && watch.cohort !== null);
     const groups = [...Map.groupBy(wanting, ({ cohort }) => cohort!.group())].map(([group, watches]) => {
-      const bytes = this.#previous.heldBytes(group.events());
+      const events = group.events().filter(({ record }) => record.modRevision === this.#readRevision);
+      const bytes = this.#previous.heldBytes(events);
       return { group, watches, bytes };
     });
     const mostBytes = groups.reduce((most, { bytes }) => Math.max(most, bytes), 0);

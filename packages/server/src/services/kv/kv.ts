@@ -102,7 +102,7 @@ export function kvHandlers(member: Member, header: ResponseHeader): Route[] {
   /** Fails the call if it returns false. */
   function admitDeletes(operation: TxnStep, call: UnaryCall): boolean {
     try {
-      checkDeleteSize(member.store, operation, limits.maxCallBytes);
+      checkDeleteSize(member.store, operation, limits);
       return true;
     } catch (error) {
       fail(call, error as Error);
