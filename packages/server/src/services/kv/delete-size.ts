@@ -9,10 +9,9 @@ import type { TxnStep } from '../../apply/operations.ts';
 import { keyRange } from '../../apply/range.ts';
 import type { MemberLimits } from '../../member/member-config.ts';
 
-/**
- * Measured with a watcher: the head, its undo row, the tombstone and the event, and their copies of the key.
- */
+/** Measured with short keys and a watcher: the head, its undo row, the tombstone and the event. */
 const BYTES_PER_KEY = 500;
+/** An estimate, of those in the memtables, their flushes and a watch's response. */
 const KEY_COPIES = 8;
 
 export class DeleteTooLargeError extends Error {
