@@ -122,6 +122,33 @@ test('certificates name their users, guard cached keys, and are reloaded and rev
   await vi.waitUntil(showsRenewed, { timeout: 60_000 });
 });
 
+test('sem-034 gets are confirmed again as soon as the only member has company', async () => {
+  const { server, address, port } = await start();
+  const { member } = server;
+  // Dates the permits ahead, so that only a revocation ends them.
+  const nowMs = member.env.monotonicMs.bind(member.env);
+  const clock = vi.spyOn(member.env, 'monotonicMs');
+  const { kv } = clientOf(address);
+  await kv.put('k', 'v');
+  const confirmRead = member.confirmRead.bind(member);
+  const confirmations = vi.spyOn(member, 'confirmRead').mockImplementationOnce((deadlineMs, done) =>
+    confirmRead(deadlineMs, (error) => {
+      clock.mockImplementation(() => nowMs() + 600_000);
+      done(error);
+      clock.mockRestore();
+    }),
+  );
+  const confirmationsOfFiveGets = async () => {
+    const before = confirmations.mock.calls.length;
+    for (let count = 0; count < 5; count++) expect((await kv.get('k'))?.text).toBe('v');
+    return confirmations.mock.calls.length - before;
+  };
+  expect(await confirmationsOfFiveGets()).toBe(1);
+  const added = await call(port, 'cluster/member/add', { peerURLs: ['http://127.0.0.1:1'], isLearner: true });
+  expect(added.status).toBe(200);
+  expect(await confirmationsOfFiveGets()).toBe(5);
+});
+
 test('a thread that dies ends the member', async () => {
   const { server, workers } = await start();
   await workers[0]!.terminate();

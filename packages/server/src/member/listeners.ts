@@ -6,6 +6,11 @@ export class Listeners<T> {
     this.#listeners.push(listener);
   }
 
+  /** Adds a listener ahead of those added so far. */
+  prepend(listener: (value: T) => void): void {
+    this.#listeners.unshift(listener);
+  }
+
   emit(value: T): void {
     for (const listener of this.#listeners) listener(value);
   }

@@ -158,10 +158,12 @@ export class Member {
   readonly #progressListeners = new Listeners<void>();
   readonly #leaderListeners = new Listeners<bigint>();
   readonly #storeReplacedListeners = new Listeners<void>();
+  readonly #statusListeners = new Listeners<void>();
   /** Over-quota requests that wait for the NOSPACE alarm to be applied. */
   readonly #overQuota: (ProposalDone | null)[] = [];
   #leaderElectedMs = Number.NEGATIVE_INFINITY;
   #isLearner = true;
+  #isAlone = false;
   #hasExceededQuota = false;
 
   constructor(config: MemberConfig, world: World, resources: MemberResources) {
@@ -188,7 +190,7 @@ export class Member {
     this.#recovered = { commit: hardState.commit, lastIndex: wal.lastIndex() };
     this.#quota = new Quota(this.limits.quotaBytes, () => store.sizes().totalBytes);
     this.#confs = new ConfHistory(store.appliedIndex, members.conf);
-    this.#updateIsLearner();
+    this.#updateMembership();
 
     const conf = members.conf ?? EMPTY_CONF;
     const snapshots = new OutgoingSnapshots(store, env, this.#confs);
@@ -489,6 +491,11 @@ export class Member {
     return this.#isLearner;
   }
 
+  /** Whether the cluster has no other member, not even a learner. */
+  get isAlone(): boolean {
+    return this.#isAlone;
+  }
+
   /** True until this member has applied its own addition. Its store may lack keys and users until then. */
   get isJoining(): boolean {
     return (
@@ -582,6 +589,19 @@ export class Member {
     this.#appliedListeners.add(listener);
   }
 
+  /** Like `onApplied`, but before any listener could tell a client of the change. For a cache. */
+  onAppliedFirst(listener: (batch: EventBatch) => void): void {
+    this.#appliedListeners.prepend(listener);
+  }
+
+  /**
+   * Reports a change of leader, role or membership, a replaced store and the member's end, before any client
+   * can learn of it from this member.
+   */
+  onStatusChange(listener: () => void): void {
+    this.#statusListeners.add(listener);
+  }
+
   /** Reports that a batch of entries has been applied, whether or not it changed any key. */
   onProgress(listener: () => void): void {
     this.#progressListeners.add(listener);
@@ -615,6 +635,7 @@ export class Member {
   }
 
   #onSoftState({ leader }: SoftState, previous: SoftState): void {
+    this.#statusListeners.emit();
     if (leader !== previous.leader) {
       if (leader !== NONE) this.#leaderElectedMs = this.env.monotonicMs();
       this.log('info', 'leader changed', { leader: formatId(leader), term: this.term });
@@ -658,7 +679,7 @@ export class Member {
   #applyConfChange(entry: Entry): ConfState | null {
     const conf = this.#driver.applyConfChange(entry);
     if (conf !== null) this.#confs.changed(entry.index, conf);
-    this.#updateIsLearner();
+    this.#updateMembership();
     return conf;
   }
 
@@ -681,9 +702,13 @@ export class Member {
     if (this.#confs.current?.voters.length !== 1) this.#lifecycle.leave();
   }
 
-  /** Cached because every request checks it. */
-  #updateIsLearner(): void {
-    this.#isLearner = !this.#confs.current?.voters.includes(this.memberId);
+  /** Cached because every request checks it. A snapshot changes it too. */
+  #updateMembership(): void {
+    const conf = this.#confs.current;
+    this.#isLearner = !conf?.voters.includes(this.memberId);
+    this.#isAlone =
+      !this.#isLearner && conf!.voters.length + conf!.votersOutgoing.length + conf!.learners.length === 1;
+    this.#statusListeners.emit();
   }
 
   /** Rebuilds every in-memory copy of the store's tables after a snapshot has replaced them. */
@@ -695,7 +720,7 @@ export class Member {
     this.auth.reload();
     stateHash.reload(this.store);
     this.#confs.restart(index, members.conf ?? conf);
-    this.#updateIsLearner();
+    this.#updateMembership();
     this.#quota.invalidate();
     this.#applyLoop.restartAt(index);
     this.#retention.restartAt(index);
@@ -725,6 +750,7 @@ export class Member {
 
   /** Stops all activity and fails every pending request. */
   #halt(): void {
+    this.#statusListeners.emit();
     this.#driver.end();
     this.#installer.close();
     this.#applyLoop.end();

@@ -8,6 +8,7 @@ import type { Member } from '../member/member.ts';
 import { CachedGets } from './cached-gets.ts';
 import { KeyCacheReader, KeyCacheWriter } from './key-cache.ts';
 import { ReadPermits } from './read-permits.ts';
+import { PermitBoard } from './standing-permit.ts';
 
 const key = Buffer.from('k');
 
@@ -17,6 +18,10 @@ function create() {
   const toThread: (() => void)[] = [];
   const confirmations: Done[] = [];
   let applied = (_batch: unknown): void => {};
+  const board = new PermitBoard();
+  // Far ahead of the main thread's, so that no permit stands unless a test wants it to.
+  const clock = { nowMs: 1e6 };
+  const announce = { status: (): void => {}, auth: (): void => {} };
   const store = {
     revision: 1,
     value: 'old',
@@ -36,15 +41,21 @@ function create() {
     ended: false,
     isLearner: false,
     isJoining: false,
-    auth: { isEnabled: false },
+    isAlone: false,
+    auth: {
+      isEnabled: false,
+      observers: { add: ({ onChange }: { onChange(): void }) => (announce.auth = onChange) },
+    },
+    onStatusChange: (listener: () => void) => (announce.status = listener),
     confirmRead: (_deadlineMs: number, done: Done) => confirmations.push(done),
-    onApplied: (listener: typeof applied) => (applied = listener),
+    onAppliedFirst: (listener: typeof applied) => (applied = listener),
   };
-  const { handlers } = new ReadPermits(member as unknown as Member, new KeyCacheWriter(memory));
+  const { handlers } = new ReadPermits(member as unknown as Member, new KeyCacheWriter(memory), board);
   const gets = new CachedGets({
     clusterId: 1n,
     memberId: 1n,
-    env: { monotonicMs: () => 0, afterPoll },
+    env: { monotonicMs: () => clock.nowMs, afterPoll },
+    board: new PermitBoard(board.memory),
     cache: new KeyCacheReader(memory),
     fallback: { kind: 'unary', handle: (_, call) => call.fail(2, 'forwarded') },
     forwarder: {
@@ -80,7 +91,7 @@ function create() {
     if (changed === key) store.value = value;
     applied({ revision: ++store.revision, events: [{ key: changed }] });
   }
-  return { member, store, confirmations, begin, ask, confirm, answer, get, put };
+  return { member, store, clock, announce, confirmations, begin, ask, confirm, answer, get, put };
 }
 
 test('sem-034 the gets of a turn share a confirmation, and a later get waits for its own', () => {
@@ -168,3 +179,57 @@ test('a failed confirmation fails its gets', () => {
   confirmations[0]!(new DomainError('LEADER_CHANGED'));
   expect(outcome()).toBe('etcdserver: leader changed');
 });
+
+/** A member whose thread has just been given both kinds of permit. */
+function permitted(isAlone: boolean, revision = 1) {
+  const world = create();
+  world.clock.nowMs = 0;
+  world.member.isAlone = isAlone;
+  world.store.revision = revision;
+  world.get();
+  world.get(true);
+  return { ...world, atOnce: () => [world.begin()(), world.begin(true)()] };
+}
+
+test('sem-034 a permit stands for serializable gets, and for linearizable ones only in a cluster of one', () => {
+  expect(permitted(false).atOnce()).toEqual(['waiting', 'old@1']);
+  expect(permitted(true).atOnce()).toEqual(['old@1', 'old@1']);
+});
+
+test.each([1, 2 ** 31 - 1, 2 ** 40 - 1])(
+  'a standing permit follows the writes after revision %i',
+  (revision) => {
+    const { atOnce, put } = permitted(true, revision);
+    put('', Buffer.from('other'));
+    expect(atOnce()).toEqual([`old@${revision + 1}`, `old@${revision + 1}`]);
+    put('new');
+    expect(atOnce()).toEqual(['waiting', 'waiting']);
+  },
+);
+
+test.each(['status', 'auth'] as const)('a change of %s revokes the permits', (what) => {
+  const { atOnce, announce } = permitted(true);
+  announce[what]();
+  expect(atOnce()).toEqual(['waiting', 'waiting']);
+});
+
+test('permits run out while the main thread hangs', () => {
+  const { atOnce, clock } = permitted(true);
+  clock.nowMs = 100;
+  expect(atOnce()).toEqual(['waiting', 'waiting']);
+});
+
+test.each([true, false])(
+  'no permit stands if the membership changed while it was confirmed; alone before: %s',
+  (wasAlone) => {
+    const { member, announce, begin, ask, confirm, answer } = permitted(wasAlone);
+    announce.status();
+    const outcome = begin();
+    ask();
+    member.isAlone = !wasAlone;
+    announce.status();
+    confirm();
+    answer();
+    expect([outcome(), begin()()]).toEqual(['old@1', 'waiting']);
+  },
+);

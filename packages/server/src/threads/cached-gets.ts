@@ -2,7 +2,8 @@
  * Answers plain gets in a connection thread, from the key cache.
  *
  * The gets of one turn share one request to the main thread (`read-permits.ts`), which is sent after they
- * have all arrived. Any other Range, and any get that cannot be answered here, is forwarded as it came.
+ * have all arrived, unless an earlier permit still stands (`standing-permit.ts`). Any other Range, and any
+ * get that cannot be answered here, is forwarded as it came.
  */
 import { Status, type UnaryCall, type UnaryHandler } from '@quorate/grpc-server';
 import type { Forwarder } from '@quorate/grpc-server/relay';
@@ -23,12 +24,14 @@ import {
   PERMIT_SERIALIZABLE,
   type ReadPermit,
 } from './protocol.ts';
+import type { PermitBoard } from './standing-permit.ts';
 
 export interface CachedGetsOptions {
   readonly clusterId: bigint;
   readonly memberId: bigint;
   readonly env: Pick<Env, 'monotonicMs' | 'afterPoll'>;
   readonly cache: KeyCacheReader;
+  readonly board: PermitBoard;
   readonly forwarder: Pick<Forwarder, 'call'>;
   /** The forwarder's handler for Range. */
   readonly fallback: UnaryHandler;
@@ -38,6 +41,14 @@ interface Batch {
   readonly gets: { readonly request: Uint8Array; readonly key: Uint8Array; readonly call: UnaryCall }[];
   readonly missingKeys: Uint8Array[];
   readonly timeline: ReadTimeline;
+}
+
+/** The gets that need the same kind of permit. */
+interface Lane {
+  readonly method: string;
+  /** The batch of this turn. */
+  open: Batch | null;
+  standing: ReadPermit | null;
 }
 
 /** A permit is only given by a member in this state. */
@@ -51,8 +62,8 @@ export class CachedGets implements UnaryHandler {
   readonly #options: CachedGetsOptions;
   readonly #header: ResponseHeader;
   readonly #raft = { term: 0 };
-  /** The batches of this turn, by the method that permits them. */
-  readonly #open: Record<string, Batch | null> = { [PERMIT_LINEARIZABLE]: null, [PERMIT_SERIALIZABLE]: null };
+  readonly #linearizable: Lane = { method: PERMIT_LINEARIZABLE, open: null, standing: null };
+  readonly #serializable: Lane = { method: PERMIT_SERIALIZABLE, open: null, standing: null };
 
   constructor(options: CachedGetsOptions) {
     this.#options = options;
@@ -62,37 +73,43 @@ export class CachedGets implements UnaryHandler {
   handle(request: Uint8Array, call: UnaryCall): void {
     const isCandidate =
       this.isEnabled && request.length <= MAX_KEY_BYTES && checkCall(call, SERVING) === null;
-    if (!isCandidate || !this.#enqueue(Buffer.from(request), call))
-      this.#options.fallback.handle(request, call);
+    if (!isCandidate || !this.#take(Buffer.from(request), call)) this.#options.fallback.handle(request, call);
   }
 
-  #enqueue(request: Uint8Array, call: UnaryCall): boolean {
+  #take(request: Uint8Array, call: UnaryCall): boolean {
     const get = decodePlainGet(request);
     if (get === null) return false;
     const { key, serializable } = get;
+    const lane = serializable ? this.#serializable : this.#linearizable;
+    if (lane.standing !== null && this.#answerNow(key, call, lane.standing)) return true;
     const state = this.#options.cache.state(key);
     if (state === 'too-large') return false;
-    const method = serializable ? PERMIT_SERIALIZABLE : PERMIT_LINEARIZABLE;
-    const batch = this.#open[method] ?? this.#begin(method);
+    const batch = lane.open ?? this.#begin(lane);
     batch.gets.push({ request, key, call });
     if (state === 'missing') batch.missingKeys.push(key);
     if (!serializable) call.observerData = batch.timeline;
     return true;
   }
 
-  #begin(method: string): Batch {
+  #answerNow(key: Uint8Array, call: UnaryCall, permit: ReadPermit): boolean {
+    const { board, env } = this.#options;
+    const revision = board.revisionFor(permit, env.monotonicMs());
+    return revision !== null && this.#reply(key, call, revision, permit.term);
+  }
+
+  #begin(lane: Lane): Batch {
     const { env, forwarder } = this.#options;
     const batch: Batch = {
       gets: [],
       missingKeys: [],
       timeline: { kind: 'read', startedMs: env.monotonicMs(), confirmedMs: null, caughtUpMs: null },
     };
-    this.#open[method] = batch;
+    lane.open = batch;
     env.afterPoll(() => {
-      this.#open[method] = null;
-      forwarder.call(method, encodeKeys(batch.missingKeys), {
+      lane.open = null;
+      forwarder.call(lane.method, encodeKeys(batch.missingKeys), {
         reply: (permit) => {
-          if (permit.length > 0) this.#answer(batch, decodePermit(permit));
+          if (permit.length > 0) this.#answer(lane, batch, decodePermit(permit));
           else for (const { request, call } of batch.gets) this.#forward(request, call);
         },
         fail(status, message) {
@@ -103,21 +120,25 @@ export class CachedGets implements UnaryHandler {
     return batch;
   }
 
-  #answer({ gets, timeline }: Batch, permit: ReadPermit): void {
-    const { cache, env } = this.#options;
+  #answer(lane: Lane, { gets, timeline }: Batch, permit: ReadPermit): void {
+    lane.standing = permit.epoch === null ? null : permit;
     timeline.confirmedMs = permit.confirmedMs;
-    timeline.caughtUpMs = env.monotonicMs();
-    this.#raft.term = permit.term;
-    const encode = (record: Uint8Array, revision: number) =>
-      encodeGetResponse(this.#header, Math.max(revision, permit.revision), record);
+    timeline.caughtUpMs = this.#options.env.monotonicMs();
     for (const { request, key, call } of gets) {
-      const response = cache.read(key, encode);
-      if (response === null) this.#forward(request, call);
-      else {
-        this.total++;
-        call.reply(response);
-      }
+      if (!this.#reply(key, call, permit.revision, permit.term)) this.#forward(request, call);
     }
+  }
+
+  /** Returns false if the key is not cached. */
+  #reply(key: Uint8Array, call: UnaryCall, revision: number, term: number): boolean {
+    this.#raft.term = term;
+    const response = this.#options.cache.read(key, (record, loadedAt) =>
+      encodeGetResponse(this.#header, Math.max(loadedAt, revision), record),
+    );
+    if (response === null) return false;
+    this.total++;
+    call.reply(response);
+    return true;
   }
 
   #forward(request: Uint8Array, call: UnaryCall): void {

@@ -20,6 +20,7 @@ import { CachedGets } from './cached-gets.ts';
 import { KeyCacheReader } from './key-cache.ts';
 import { MirroredCredentials } from './mirrored-credentials.ts';
 import type { FromThread, Sample, ThreadData, ToThread } from './protocol.ts';
+import { PermitBoard } from './standing-permit.ts';
 
 const RANGE = services['etcdserverpb.KV'].Range.path;
 
@@ -43,6 +44,7 @@ const gets = new CachedGets({
   memberId: data.memberId,
   env,
   cache: new KeyCacheReader(data.keyCache),
+  board: new PermitBoard(data.permitBoard),
   forwarder,
   fallback: forwarder.handlers.get(RANGE) as UnaryHandler,
 });

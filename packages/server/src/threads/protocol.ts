@@ -23,6 +23,7 @@ export interface ThreadData {
   readonly backlog: SharedArrayBuffer;
   readonly sharedGauges: SharedArrayBuffer;
   readonly keyCache: SharedArrayBuffer;
+  readonly permitBoard: SharedArrayBuffer;
   /** One word: the connections that this thread was given and has not closed. */
   readonly connections: Int32Array;
 }
@@ -60,22 +61,30 @@ export interface ReadPermit {
   readonly term: number;
   /** When the leader confirmed the batch, for the slow request log. */
   readonly confirmedMs: number;
+  readonly givenMs: number;
+  /** That of the `PermitBoard`; null if the permit is for its own batch alone. */
+  readonly epoch: number | null;
 }
 
-export function encodePermit({ revision, term, confirmedMs }: ReadPermit): Buffer {
-  const bytes = Buffer.allocUnsafe(24);
+export function encodePermit({ revision, term, confirmedMs, givenMs, epoch }: ReadPermit): Buffer {
+  const bytes = Buffer.allocUnsafe(40);
   bytes.writeDoubleLE(revision, 0);
   bytes.writeDoubleLE(term, 8);
   bytes.writeDoubleLE(confirmedMs, 16);
+  bytes.writeDoubleLE(givenMs, 24);
+  bytes.writeDoubleLE(epoch ?? Number.NaN, 32);
   return bytes;
 }
 
 export function decodePermit(bytes: Uint8Array): ReadPermit {
   const view = new DataView(bytes.buffer, bytes.byteOffset);
+  const epoch = view.getFloat64(32, true);
   return {
     revision: view.getFloat64(0, true),
     term: view.getFloat64(8, true),
     confirmedMs: view.getFloat64(16, true),
+    givenMs: view.getFloat64(24, true),
+    epoch: Number.isNaN(epoch) ? null : epoch,
   };
 }
 

@@ -1,6 +1,6 @@
 /**
  * The main thread's part in the gets that connection threads answer (`cached-gets.ts`): it keeps the key
- * cache current, and permits one batch at a time.
+ * cache current, and permits one batch at a time. Some permits stand for longer (`standing-permit.ts`).
  *
  * A changed key leaves the cache before any permit names the revision of the change. So an entry that a
  * thread finds after a permit is the key's record at the permit's revision, or at the entry's own if that is
@@ -15,6 +15,7 @@ import type { Member } from '../member/member.ts';
 import { fail } from '../services/unary.ts';
 import type { KeyCacheWriter } from './key-cache.ts';
 import { decodeKeys, encodePermit, PERMIT_LINEARIZABLE, PERMIT_SERIALIZABLE } from './protocol.ts';
+import type { PermitBoard } from './standing-permit.ts';
 
 /** Each load may wait for the disk. Gets whose keys are not loaded in time go to the KV service. */
 const LOAD_BUDGET_MS = 8;
@@ -22,24 +23,31 @@ const LOAD_BUDGET_MS = 8;
 export class ReadPermits {
   readonly handlers: HandlerTable = new Map<string, Handler>([
     [PERMIT_LINEARIZABLE, { kind: 'unary', handle: (keys, call) => this.#confirm(decodeKeys(keys), call) }],
-    [PERMIT_SERIALIZABLE, { kind: 'unary', handle: (keys, call) => this.#permit(decodeKeys(keys), call, 0) }],
+    [
+      PERMIT_SERIALIZABLE,
+      { kind: 'unary', handle: (keys, call) => this.#permit(decodeKeys(keys), call, 0, this.#board.epoch) },
+    ],
   ]);
   readonly #member: Member;
   readonly #cache: KeyCacheWriter;
+  readonly #board: PermitBoard;
   /** The revision that the cache reflects. */
   #revision = 0;
   /** When loading ends for this turn; null before its first load. */
   #loadUntilMs: number | null = null;
 
-  constructor(member: Member, cache: KeyCacheWriter) {
+  constructor(member: Member, cache: KeyCacheWriter, board: PermitBoard) {
     this.#member = member;
     this.#cache = cache;
-    member.onApplied((batch) => {
+    this.#board = board;
+    member.onAppliedFirst((batch) => {
       if (cache.isEmpty) return;
       this.#expect(batch.revision - 1);
       for (const { key } of batch.events) cache.remove(key);
-      this.#revision = batch.revision;
+      this.#advance(batch.revision);
     });
+    member.onStatusChange(() => board.revokeAll());
+    member.auth.observers.add({ onChange: () => board.revokeAll() });
   }
 
   /** Otherwise the answer depends on the caller, so each call has to pass the usual checks. */
@@ -54,24 +62,27 @@ export class ReadPermits {
       call.reply(EMPTY_BYTES);
       return;
     }
+    // Decided before the confirmation, which then covers whatever a former member may have answered.
+    const epoch = member.isAlone ? this.#board.epoch : null;
     let timeline: ReadTimeline | null = null;
     member.confirmRead(call.deadlineMs, (error) => {
       if (error !== null) fail(call, error);
-      else this.#permit(keys, call, timeline?.confirmedMs ?? 0);
+      else this.#permit(keys, call, timeline?.confirmedMs ?? 0, epoch);
     });
     timeline = member.newestTimeline as ReadTimeline | null;
   }
 
-  #permit(keys: readonly Uint8Array[], call: UnaryCall, confirmedMs: number): void {
+  #permit(keys: readonly Uint8Array[], call: UnaryCall, confirmedMs: number, epoch: number | null): void {
     if (!this.#servesEveryone) {
       call.reply(EMPTY_BYTES);
       return;
     }
-    const { store, term } = this.#member;
+    const { store, term, env } = this.#member;
     const { revision } = store;
     this.#expect(revision);
+    this.#advance(revision);
     for (const key of keys) if (this.#cache.state(key) === 'missing' && this.#hasTime()) this.#load(key);
-    call.reply(encodePermit({ revision, term, confirmedMs }));
+    call.reply(encodePermit({ revision, term, confirmedMs, givenMs: env.monotonicMs(), epoch }));
   }
 
   #hasTime(): boolean {
@@ -100,6 +111,10 @@ export class ReadPermits {
   /** Empties the cache if changes up to `revision` went unseen, as those in an installed snapshot do. */
   #expect(revision: number): void {
     if (this.#revision !== revision && !this.#cache.isEmpty) this.#cache.clear();
+  }
+
+  #advance(revision: number): void {
     this.#revision = revision;
+    this.#board.advance(revision);
   }
 }

@@ -20,6 +20,7 @@ import { ConnectionThread } from './connection-thread.ts';
 import { KeyCacheWriter } from './key-cache.ts';
 import type { ToThread } from './protocol.ts';
 import { ReadPermits } from './read-permits.ts';
+import { PermitBoard } from './standing-permit.ts';
 
 const MIB = 1024 * 1024;
 /** Only the part that has been used takes memory. */
@@ -42,6 +43,7 @@ export class ThreadPool implements ConnectionTaker, MetricsSource {
   readonly #handlers: HandlerTable;
   readonly #backlog = new Backlog();
   readonly #keyCache: SharedArrayBuffer;
+  readonly #permitBoard = new PermitBoard();
   #threads: ConnectionThread[] = [];
   #maxThreads: number;
   /** The connection that an on-demand pool has left to the main thread. */
@@ -54,7 +56,7 @@ export class ThreadPool implements ConnectionTaker, MetricsSource {
     // Under a memory limit it may be as large as the range cache.
     const cacheBytes = Math.min(MAX_KEY_CACHE_BYTES, config.memory.rangeCacheBytes);
     this.#keyCache = new SharedArrayBuffer(cacheBytes - (cacheBytes % MIB));
-    const permits = new ReadPermits(member, new KeyCacheWriter(this.#keyCache));
+    const permits = new ReadPermits(member, new KeyCacheWriter(this.#keyCache), this.#permitBoard);
     this.#handlers = new Map([
       ...requests.handlers,
       ...permits.handlers,
@@ -145,6 +147,7 @@ export class ThreadPool implements ConnectionTaker, MetricsSource {
         backlog: this.#backlog.memory,
         sharedGauges: this.sharedGauges,
         keyCache: this.#keyCache,
+        permitBoard: this.#permitBoard.memory,
       },
       { handlers: this.#handlers, backlog: this.#backlog, env: member.env, observer: requests },
     );
