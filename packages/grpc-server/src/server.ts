@@ -168,7 +168,10 @@ class TransportServer implements GrpcServer, ConnectionHost {
 
   scheduleFlush(connection: Connection): void {
     if (this.#dirty.length === 0) this.#env.afterPoll(() => this.#flushAll());
+    const previous = this.#dirty.at(-1);
     this.#dirty.push(connection);
+    // Requests are mostly answered in the order in which they were read, so the previous one has them all.
+    previous?.flushEarly();
   }
 
   #flushAll(): void {

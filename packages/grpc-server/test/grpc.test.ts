@@ -261,13 +261,38 @@ test('repeated header blocks are decoded to the same request, also while the tab
   }
 });
 
-test('answers of one turn leave in one write', async () => {
+const calls = (count: number, path: string) =>
+  join(...Array.from({ length: count }, (_, index) => call(2 * index + 1, path)));
+
+test.each([
+  [47, 1],
+  [100, 3],
+])('%i answers of one turn leave in %i writes', async (count, writes) => {
   await peer.ping();
   const before = server.stats().writesTotal;
-  peer.send(join(...Array.from({ length: 100 }, (_, index) => call(2 * index + 1, '/test.Test/Echo'))));
-  await peer.answered(199);
-  expect(server.stats().writesTotal - before).toBe(1);
+  peer.send(calls(count, '/test.Test/Echo'));
+  await peer.answered(2 * count - 1);
+  expect(server.stats().writesTotal - before).toBe(writes);
 });
+
+test.each([
+  [11, 0],
+  [12, 1],
+])(
+  'when %i answers are followed by one for another connection, %i writes follow at once',
+  async (count, writes) => {
+    const other = new RawPeer(server);
+    peer.send(calls(count, '/test.Test/Hold'));
+    await peer.ping();
+    other.send(join(preface, calls(1, '/test.Test/Hold')));
+    await other.ping();
+    const before = server.stats().writesTotal;
+    for (const held of handlers.held) held.reply(Buffer.from('done'));
+    expect(server.stats().writesTotal - before).toBe(writes);
+    expect((await peer.answered(2 * count - 1)).body).toEqual(message('done'));
+    expect((await other.answered(1)).body).toEqual(message('done'));
+  },
+);
 
 test('an answer larger than all windows waits for credit, and a small one passes it', async () => {
   peer.send(call(1, '/test.Test/Big', '200000'));

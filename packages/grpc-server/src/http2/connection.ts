@@ -71,6 +71,8 @@ const LINGER_BYTES = 1024 * 1024;
 const DRAIN_ROUND_TRIP_MS = 1_000;
 /** About 4 MiB, twice what a socket can bring in a turn, so that a watcher keeps up on a busy server. */
 const MAX_WRITES_PER_TURN = 16;
+/** So many responses are worth a write before the turn ends: if no more are expected, and in any case. */
+const EARLY_RESPONSES = { ofEndedRun: 12, always: 48 };
 /** Payload of our keepalive PING, and of the one that follows a first GOAWAY. */
 const KEEPALIVE_PING = Buffer.from('quorate?', 'latin1');
 const DRAIN_PING = Buffer.from('going...', 'latin1');
@@ -99,6 +101,8 @@ export class Connection implements ReceiverHost, StreamHost {
   readonly #recurring: RecurringBlocks;
   #phase: Phase = 'open';
   #flushScheduled = false;
+  /** Complete responses in `#writer`. */
+  #unwrittenResponses = 0;
   /** Bytes of control frames that the socket has not accepted yet. */
   #unreadControlBytes = 0;
   /** The same of header blocks, which flow control does not hold back either. */
@@ -330,6 +334,8 @@ export class Connection implements ReceiverHost, StreamHost {
     if (!isEarly) this.#streamClosed(stream);
     else if (stream.lingers) stream.answeredMs = this.nowMs;
     else this.#resetAfterResponse(stream);
+    this.#unwrittenResponses++;
+    this.flushEarly(EARLY_RESPONSES.always);
   }
 
   /**
@@ -500,9 +506,19 @@ export class Connection implements ReceiverHost, StreamHost {
     else if (this.sender.hasWork) this.#wantFlush();
   }
 
+  /** Sends a run of responses before the turn ends. The peer can then work while the others are answered. */
+  flushEarly(minResponses = EARLY_RESPONSES.ofEndedRun): void {
+    if (this.#unwrittenResponses >= minResponses && this.#phase === 'open') this.#write();
+  }
+
   #writeOnce(): void {
     this.sender.fill();
     if (this.#backlog.size > 0) this.#runBacklog();
+    this.#write();
+  }
+
+  #write(): void {
+    this.#unwrittenResponses = 0;
     this.#probes.sent(this.#writer.length);
     if (this.#writer.length > 0) {
       const { counters } = this.host;
