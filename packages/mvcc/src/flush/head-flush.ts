@@ -10,6 +10,10 @@ import type { FlushContext } from './context.ts';
 
 /** Every run slows reads down, so with this many in a tree, flushes wait for the merges. */
 const MAX_RUNS = 48;
+/**
+ * A flush walks the whole layer. So one that also serves as a cache waits until this share of it is dirty.
+ */
+const MIN_DIRTY_SHARE = 1 / 3;
 
 interface FrozenHeads {
   readonly layer: HeadLayer;
@@ -53,15 +57,22 @@ export class HeadFlush {
 
   /** Whether the active layer is full while a flush is still running. */
   get isFull(): boolean {
+    return this.#frozen !== null && this.#options.view.heads.active.dirtyCount >= 2 * this.#dueCount;
+  }
+
+  /** The number of dirty heads that triggers a flush. */
+  get #dueCount(): number {
     const { view, limits } = this.#options;
-    return this.#frozen !== null && view.heads.active.dirtyCount >= 2 * limits.headEntries;
+    const { count } = view.heads.active;
+    const cached = count <= limits.headCacheEntries ? count : 0;
+    return Math.max(limits.headEntries, MIN_DIRTY_SHARE * cached);
   }
 
   /** Whether enough has been written for the next flush. */
   get isDue(): boolean {
     const { view, limits } = this.#options;
     return (
-      view.heads.active.dirtyCount >= limits.headEntries ||
+      view.heads.active.dirtyCount >= this.#dueCount ||
       this.#lagRecords >= limits.headLagRecords ||
       this.#lagBytes >= limits.headLagBytes ||
       (this.#lagRecords > 0 && this.#releasing)
