@@ -4,7 +4,7 @@ export { regrown, successor } from './bytes.ts';
 export { MVCC_FAILPOINTS, type MvccFailpoint } from './failpoints.ts';
 export { MAX_REVISION } from './format/revision.ts';
 export { KeyMap } from './key-map.ts';
-export type { CompactionProgress } from './options.ts';
+export type { CompactionProgress, WriteCounts } from './options.ts';
 export { DEFAULT_LIMITS, mapSizeFor, type StoreLimits, type StoreOptions } from './options.ts';
 export { RoundRobin, type TurnClock } from './read/round-robin.ts';
 export { type SlicedWork, Slicer, type SlicerOptions } from './read/sliced.ts';

@@ -30,8 +30,8 @@ export interface StoreOptions {
   } | null;
   /** Reports the duration of each writer job, including queueing, for metrics. */
   readonly onCommit?: (elapsedMs: number) => void;
-  /** Reports the bytes put and the keys created by each committed transaction, for metrics. */
-  readonly onPut?: (bytes: number, createdKeys: number) => void;
+  /** Reports each committed transaction, for metrics. */
+  readonly onWrite?: (counts: WriteCounts) => void;
   /** Reports each slice of the removal of compacted records, for metrics. */
   readonly onCompaction?: (progress: CompactionProgress) => void;
   /** See `MVCC_FAILPOINTS`. */
@@ -53,7 +53,9 @@ export interface StoreLimits {
   readonly flushEntries: number;
   /** It is also flushed when its oldest record reaches this age. */
   readonly flushAfterMs: number;
-  /** Dirty heads that trigger a head flush. At twice this number, writes are rejected. */
+  /**
+   * Dirty heads that trigger a head flush, or a third of those cached. At twice that, writes are rejected.
+   */
   readonly headEntries: number;
   /** Records since the last head flush that trigger one. Bounds the replay at startup. */
   readonly headLagRecords: number;
@@ -85,6 +87,15 @@ export interface StoreLimits {
   readonly repackBytes: number;
   /** Maximum keys per block of the index. */
   readonly blockKeys: number;
+}
+
+export interface WriteCounts {
+  readonly puts: number;
+  /** Of the keys and values that were put. */
+  readonly putBytes: number;
+  /** Puts of keys that did not exist. */
+  readonly createdKeys: number;
+  readonly deletedKeys: number;
 }
 
 export interface CompactionProgress {

@@ -175,8 +175,8 @@ export class MvccStore implements Store {
   readonly #endTransaction = (committed: StoreTransaction | null): void => {
     this.#transactionOpen = false;
     if (committed === null) return;
-    const { index, term, changeCount, putBytes, createdKeys } = committed;
-    this.#options.onPut?.(putBytes, createdKeys);
+    const { index, term, changeCount, putBytes } = committed;
+    this.#options.onWrite?.(committed);
     this.#flusher.applied(index, term, changeCount, putBytes);
   };
 

@@ -9,6 +9,7 @@ import type { HeadEntry } from './format/head-entry.ts';
 import { RecordFields } from './format/log-record.ts';
 import { linkRecord } from './memtable/link-record.ts';
 import type { UndoLog } from './memtable/undo-log.ts';
+import type { WriteCounts } from './options.ts';
 import { readAtOnce } from './read/range-read.ts';
 import { upperBound } from './read/range-scan.ts';
 import { StoredEvent } from './read/stored-event.ts';
@@ -29,21 +30,21 @@ type MetaChange = readonly [table: string, key: Uint8Array, value: Uint8Array | 
 
 const SCAN_KEYS = 256;
 
-export class StoreTransaction implements WriteTransaction {
+export class StoreTransaction implements WriteTransaction, WriteCounts {
   /** Of the log entry. */
   readonly index: number;
   readonly term: number;
   readonly revision: number;
-  /** Bytes of the keys and values put, and how many of those keys did not exist. */
+  puts = 0;
   putBytes = 0;
   createdKeys = 0;
+  deletedKeys = 0;
   readonly #view: ReadView;
   readonly #firstRecord: number;
   readonly #undo: UndoLog;
   readonly #end: (committed: StoreTransaction | null) => void;
   #meta: MetaChange[] = [];
   #compactRevision: number;
-  #changeCount = 0;
   #open = true;
 
   constructor(
@@ -64,7 +65,7 @@ export class StoreTransaction implements WriteTransaction {
   }
 
   get changeCount(): number {
-    return this.#changeCount;
+    return this.puts + this.deletedKeys;
   }
 
   put(key: Uint8Array, value: Uint8Array, lease: bigint): void {
@@ -80,6 +81,7 @@ export class StoreTransaction implements WriteTransaction {
     fields.version = alive ? before.version + 1 : 1;
     fields.lease = lease;
     this.#append(key, entry, before, fields);
+    this.puts++;
     this.putBytes += key.length + value.length;
     if (!alive) this.createdKeys++;
   }
@@ -110,6 +112,7 @@ export class StoreTransaction implements WriteTransaction {
     fields.tombstone = true;
     this.#view.deleteRevision = this.revision;
     this.#append(key, this.#view.heads.touch(key, before), before, fields);
+    this.deletedKeys++;
     deleted?.push(recordFromHead(before, this.#view.records));
   }
 
@@ -121,7 +124,7 @@ export class StoreTransaction implements WriteTransaction {
     const chained = before !== null && !(before.tombstone && before.main < compactRevision) ? before : null;
     fields.key = key;
     fields.main = this.revision;
-    fields.sub = this.#changeCount++;
+    fields.sub = this.changeCount;
     if (chained !== null) linkRecord(fields, chained, records);
     records.active.append(fields);
     layer.set(entry, fields);
@@ -158,7 +161,7 @@ export class StoreTransaction implements WriteTransaction {
     assert(this.#open, 'a transaction ends once');
     this.#open = false;
     this.#undo.clear();
-    const batch = this.#changeCount === 0 ? null : { revision: this.revision, events: this.#events() };
+    const batch = this.changeCount === 0 ? null : { revision: this.revision, events: this.#events() };
     fold?.(batch);
     const view = this.#view;
     for (const [table, key, value] of this.#meta) view.meta.apply(table, key, value);

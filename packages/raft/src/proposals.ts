@@ -2,7 +2,6 @@
 import { confChangeDropReason } from './membership.ts';
 import { type Message, MessageType } from './message.ts';
 import type { Raft } from './raft.ts';
-import { advanceOwnMatch } from './replication/leader.ts';
 import type { ProposeDropReason, ProposeResult } from './results.ts';
 import { type Entry, EntryType, NONE } from './types.ts';
 
@@ -90,7 +89,5 @@ export function appendAsLeader(raft: Raft, proposals: readonly Proposal[]): numb
     raft.log.append({ index, term: raft.term, type, data });
   }
   raft.replicationDue = true;
-  // Counts only what is durable, which these entries are not yet.
-  advanceOwnMatch(raft);
   return index;
 }

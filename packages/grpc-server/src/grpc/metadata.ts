@@ -40,9 +40,9 @@ export class RequestMetadata implements Metadata {
   }
 
   get(name: string): string | Uint8Array | undefined {
-    if (reserved.has(name)) return undefined;
     for (const field of this.#fields) {
       if (field.name !== name) continue;
+      if (reserved.has(name)) return undefined;
       if (!isBinaryName(name)) return field.value;
       const comma = field.value.indexOf(',');
       return decodeBinary(comma < 0 ? field.value : field.value.slice(0, comma).trim());

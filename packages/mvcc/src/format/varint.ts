@@ -5,8 +5,10 @@
  */
 
 export function varintBytes(value: number): number {
-  let bytes = 1;
-  for (let limit = 128; value >= limit; limit *= 128) bytes++;
+  if (value < 0x4000) return value < 0x80 ? 1 : 2;
+  if (value < 0x1000_0000) return value < 0x20_0000 ? 3 : 4;
+  let bytes = 5;
+  for (let limit = 2 ** 35; value >= limit; limit *= 128) bytes++;
   return bytes;
 }
 

@@ -15,6 +15,8 @@ import { NO_RESPONSE } from './commit-only.ts';
 
 /** Sends each follower as much as its progress allows. */
 export function sendAppends(raft: Raft): void {
+  // Counts only what is durable, which the newest entries are not yet.
+  advanceOwnMatch(raft);
   raft.replicationDue = false;
   for (const [id, progress] of raft.tracker.progress) {
     if (id === raft.id) continue;

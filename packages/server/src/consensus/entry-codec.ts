@@ -576,6 +576,8 @@ const word = new DataView(new ArrayBuffer(8));
 
 class Reader {
   readonly #data: Uint8Array;
+  /** That of `#data`. A view of it is cheaper to make than a `subarray`. */
+  #memory: ArrayBufferLike | null = null;
   #at = 0;
 
   constructor(data: Uint8Array) {
@@ -635,7 +637,8 @@ class Reader {
     if (length < 0) throw new EntryError('negative length');
     if (length === 0) return NO_BYTES;
     this.#need(length);
-    const value = this.#data.subarray(this.#at, this.#at + length);
+    this.#memory ??= this.#data.buffer;
+    const value = new Uint8Array(this.#memory, this.#data.byteOffset + this.#at, length);
     this.#at += length;
     return value;
   }

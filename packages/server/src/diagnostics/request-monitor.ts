@@ -17,6 +17,7 @@ const REQUEST_BUCKETS = exponentialBuckets(0.001, 2, 14);
 type MonitoredMember = Pick<Member, 'env' | 'newestTimeline'>;
 
 interface Method {
+  readonly path: string;
   readonly name: string;
   readonly seconds: OutcomeHistograms;
 }
@@ -29,6 +30,7 @@ export class RequestMonitor implements MetricsSource {
   readonly #tracing: Tracing | null;
   readonly #log: ThrottledLog;
   readonly #methods = new Map<string, Method>();
+  #last: Method | undefined;
   readonly #readOnlyTxnSeconds = new OutcomeHistograms(REQUEST_BUCKETS);
   readonly #rangeSeconds = new OutcomeHistograms(exponentialBuckets(0.0001, 2, 20));
   readonly #hashSeconds = new Histogram(exponentialBuckets(0.01, 2, 15));
@@ -46,7 +48,7 @@ export class RequestMonitor implements MetricsSource {
   #wrap(path: string, handler: Handler): Handler {
     const name = path.slice(path.lastIndexOf('/') + 1);
     if (handler.kind !== 'unary' || BLOCKING_METHODS.includes(name)) return handler;
-    this.#methods.set(path, { name, seconds: new OutcomeHistograms(REQUEST_BUCKETS) });
+    this.#methods.set(path, { path, name, seconds: new OutcomeHistograms(REQUEST_BUCKETS) });
     const member = this.#member;
     return {
       kind: 'unary',
@@ -59,7 +61,7 @@ export class RequestMonitor implements MetricsSource {
   }
 
   callEnded(path: string, status: Status, elapsedMs: number, call: CallContext): void {
-    const method = this.#methods.get(path);
+    const method = this.#methodOf(path);
     const timeline = (call.observerData ?? null) as Timeline | null;
     if (method !== undefined) this.#observe(method, status === Status.OK, elapsedMs, timeline);
     const isSlow = method !== undefined && elapsedMs > this.#slowMs;
@@ -84,6 +86,11 @@ export class RequestMonitor implements MetricsSource {
       'steps-ms': Object.fromEntries(steps.map((step) => [step.name, Math.round(step.endMs - step.startMs)])),
       hint: STEP_HINTS[longest],
     });
+  }
+
+  #methodOf(path: string): Method | undefined {
+    if (path !== this.#last?.path) this.#last = this.#methods.get(path);
+    return this.#last;
   }
 
   #observe({ name, seconds }: Method, isOk: boolean, elapsedMs: number, timeline: Timeline | null): void {

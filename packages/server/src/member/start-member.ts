@@ -96,7 +96,7 @@ export async function startMember(
       inThread: world.inThread !== null,
       quietStart: true,
       flushRow: () => stateHash.row(),
-      onPut: (bytes, createdKeys) => activity.put(bytes, createdKeys),
+      onWrite: (counts) => activity.written(counts),
       onCompaction: (progress) => activity.compacted(progress, env.wallMs()),
       onCommit: (elapsedMs) => commitSeconds.observe(elapsedMs / 1000),
       ...(failpoint === NO_FAILPOINTS ? {} : { failpoint }),

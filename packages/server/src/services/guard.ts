@@ -4,21 +4,29 @@
  */
 
 import { isUtf8 } from 'node:buffer';
-import type { CallContext } from '@quorate/grpc-server';
+import type { CallContext, Metadata } from '@quorate/grpc-server';
 import { type ErrorCode, metadataKeys } from '@quorate/proto';
 import type { Member } from '../member/member.ts';
 
 /** @returns why the call is refused, or null */
 export function checkCall(call: CallContext, member: Pick<Member, 'leader' | 'ended'>): ErrorCode | null {
   if (member.ended) return 'SERVER_STOPPED';
-  const version = call.metadata.get(metadataKeys.clientApiVersion);
-  if (version !== undefined && !isUtf8Text(version)) return 'INVALID_CLIENT_API_VERSION';
+  if (!hasValidVersion(call.metadata)) return 'INVALID_CLIENT_API_VERSION';
   if (member.leader === 0n && call.metadata.get(metadataKeys.hasLeader) === 'true') return 'NO_LEADER';
   return null;
 }
 
-/** Nearly all calls name the same version. */
+/** Calls with the same header block share one metadata object, and nearly all name the same version. */
+let lastMetadata: Metadata | null = null;
 let lastValid = '';
+
+function hasValidVersion(metadata: Metadata): boolean {
+  if (metadata === lastMetadata) return true;
+  const version = metadata.get(metadataKeys.clientApiVersion);
+  if (version !== undefined && !isUtf8Text(version)) return false;
+  lastMetadata = metadata;
+  return true;
+}
 
 /** Transports deliver header bytes as one character per byte. */
 function isUtf8Text(value: string | Uint8Array): boolean {

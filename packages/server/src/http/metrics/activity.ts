@@ -1,5 +1,5 @@
 /** Counts what the apply loop and the store do: operations, leases, written bytes and compactions. */
-import type { CompactionProgress } from '@quorate/mvcc';
+import type { CompactionProgress, WriteCounts } from '@quorate/mvcc';
 import type { Operation } from '../../apply/operations.ts';
 import { exponentialBuckets, Histogram, OutcomeHistograms } from './histogram.ts';
 import type { MetricsSink, MetricsSource } from './source.ts';
@@ -16,6 +16,8 @@ const OPERATION_NAMES: Readonly<Record<string, string>> = {
 
 export class ActivityMetrics implements MetricsSource {
   createdKeys = 0;
+  deletedKeys = 0;
+  #puts = 0;
   readonly #applySeconds = new Map<string, OutcomeHistograms>();
   readonly #leaseTtlSec = new Histogram(exponentialBuckets(1, 2, 24));
   readonly #compactionSliceMs = new Histogram(exponentialBuckets(1, 2, 13));
@@ -44,9 +46,11 @@ export class ActivityMetrics implements MetricsSource {
     this.#applySeconds.get(kind)!.observe(isOk, elapsedMs / 1000);
   }
 
-  put(bytes: number, createdKeys: number): void {
+  written({ puts, putBytes, createdKeys, deletedKeys }: WriteCounts): void {
+    this.#puts += puts;
+    this.putBytes += putBytes;
     this.createdKeys += createdKeys;
-    this.putBytes += bytes;
+    this.deletedKeys += deletedKeys;
   }
 
   compacted({ records, sliceMs, totalMs }: CompactionProgress, wallMs: number): void {
@@ -67,6 +71,8 @@ export class ActivityMetrics implements MetricsSource {
     sink.value('etcd_debugging_lease_granted_total', this.#leaseTtlSec.count);
     sink.value('etcd_debugging_lease_revoked_total', this.#leasesRevoked);
     sink.value('etcd_debugging_server_lease_expired_total', this.#leasesExpired);
+    sink.value('etcd_mvcc_put_total', this.#puts);
+    sink.value('etcd_mvcc_delete_total', this.deletedKeys);
     sink.value('etcd_debugging_mvcc_total_put_size_in_bytes', this.putBytes);
     sink.value('etcd_debugging_mvcc_db_compaction_keys_total', this.#compactedRecords);
     sink.value('etcd_debugging_mvcc_db_compaction_last', this.#lastCompactionSec);

@@ -5,16 +5,12 @@ import type { MetricsSource } from './source.ts';
 const ALL_KEYS = { key: Uint8Array.of(0), end: Uint8Array.of(0), limit: 0, countOnly: true };
 
 export function keyMetrics(member: Member): MetricsSource {
-  let deletedKeys = 0;
   /** The count is `base + growth()`. Null until counted, and after a snapshot replaced the store. */
   let base: number | null = null;
   let counting: Promise<void> | null = null;
-  const growth = () => member.activity.createdKeys - deletedKeys;
+  const growth = () => member.activity.createdKeys - member.activity.deletedKeys;
   member.onStoreReplaced(() => {
     base = null;
-  });
-  member.onApplied(({ events }) => {
-    for (const { type } of events) if (type === 'delete') deletedKeys++;
   });
 
   /** If a compaction or a snapshot overtakes the count, the next scrape tries again. */

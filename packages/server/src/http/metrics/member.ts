@@ -7,17 +7,9 @@ import type { MetricsSink, MetricsSource } from './source.ts';
 export function memberMetrics(member: Member): MetricsSource {
   let leader = member.leader;
   let leaderChanges = leader === 0n ? 0 : 1;
-  let puts = 0;
-  let deletes = 0;
   member.onLeaderChange((next) => {
     if (next !== 0n && next !== leader) leaderChanges++;
     leader = next;
-  });
-  member.onApplied(({ events }) => {
-    for (const { type } of events) {
-      if (type === 'put') puts++;
-      else deletes++;
-    }
   });
   return {
     collect(sink) {
@@ -47,8 +39,6 @@ export function memberMetrics(member: Member): MetricsSource {
         const labels = { server_id: formatId(memberId), alarm_type: enumName(AlarmType, alarm) ?? 'UNKNOWN' };
         sink.value('etcd_debugging_server_alarms', 1, labels);
       }
-      sink.value('etcd_mvcc_put_total', puts);
-      sink.value('etcd_mvcc_delete_total', deletes);
       if (!member.ended) storeMetrics(member, sink);
     },
   };
