@@ -41,7 +41,7 @@ export class ChildrenRead extends RangeScan<readonly KeyRecord[]> {
       return false;
     }
     this.#steps = 0;
-    const record = this.view.versionAt(head, this.revision);
+    const record = this.view.versionAt(head, this.revision, true);
     if (record !== null) this.#records.push(record.load());
     return record !== null;
   }

@@ -62,9 +62,10 @@ class RangeRead extends RangeScan<RangeResult> {
   }
 
   protected take(head: HeadEntry, entry: Entry): boolean {
-    const record = this.view.versionAt(head, this.revision);
-    if (record === null) return false;
     const { filter, keysOnly = false } = this.#options;
+    // A value that is left out would stay in memory, in a slab that it shares with those that are taken.
+    const record = this.view.versionAt(head, this.revision, !keysOnly && filter === undefined);
+    if (record === null) return false;
     if (filter?.(record) === false) return true;
     const kept = keysOnly ? recordWithoutValue(entry.borrowKey(), record) : record.load();
     this.heldBytes += heldBytesOf(kept);

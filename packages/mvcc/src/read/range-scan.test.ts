@@ -2,7 +2,8 @@ import { describe, expect, test, vi } from 'vitest';
 import { Harness, TINY } from '../../test/model/harness.ts';
 import { compact, put } from '../../test/snapshot/stores.ts';
 import type { BackendReader } from '../backend/backend.ts';
-import { CompactedError } from '../types.ts';
+import type { MvccStore } from '../store.ts';
+import { CompactedError, type KeyRecord, ReadTooLargeError } from '../types.ts';
 
 const KEYS = 1_000;
 
@@ -56,6 +57,42 @@ test.each([{ filter: () => false }, { rankBy: () => 0 }])(
     expect(scannedBytes).toBeGreaterThan(3_000_000);
   },
 );
+
+describe('values that a read leaves out take no memory', () => {
+  const all = { key: Buffer.of(0), end: Buffer.of(0), limit: 0, revision: 2 };
+  const newestFirst = { limit: 500, rankBy: (_: unknown, position: number) => -position };
+
+  function overwritten(): MvccStore {
+    const harness = new Harness({ ...TINY, headEntries: KEYS, headPartEntries: KEYS });
+    for (const value of ['x'.repeat(7_000), 'y'.repeat(7_000)]) {
+      put(harness.store, Object.fromEntries(Array.from({ length: 500 }, (_, key) => [key, value])));
+      harness.settle();
+    }
+    return harness.store;
+  }
+
+  test.each([
+    ['old keys', { keysOnly: true }, 500],
+    ['old keys by rank', { keysOnly: true, ...newestFirst }, 500],
+    ['current keys by rank', { keysOnly: true, ...newestFirst, revision: 0 }, 500],
+    ['every hundredth old record', { filter: ({ sub }: KeyRecord) => sub % 100 === 0 }, 5],
+  ])('%s', (_, choice, count) => {
+    const { records } = overwritten().rangeSync({ ...all, ...choice });
+    expect(records).toHaveLength(count);
+    const buffers = new Set(records.map(({ encoded }) => encoded.buffer));
+    expect([...buffers].reduce((sum, { byteLength }) => sum + byteLength, 0)).toBeLessThan(100_000);
+  });
+
+  test('but the candidates of a ranked read count before it has chosen', () => {
+    const harness = new Harness({ ...TINY, headEntries: 2 * KEYS, headPartEntries: KEYS });
+    put(harness.store, Object.fromEntries(Array.from({ length: KEYS }, (_, key) => [key, 'x'])));
+    const rankBy = vi.fn(() => 0);
+    expect(() => harness.store.rangeSync({ ...all, limit: KEYS, rankBy, maxBytes: 10_000 })).toThrow(
+      ReadTooLargeError,
+    );
+    expect(rankBy.mock.calls.length).toBeLessThan(KEYS);
+  });
+});
 
 test.each(['range', 'rangePage'] as const)(
   '%s yields after a few records when each waits for the disk',

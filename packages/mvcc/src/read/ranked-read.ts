@@ -2,11 +2,13 @@
 import type { HeadEntry } from '../format/head-entry.ts';
 import type { RangeOptions, RangeResult } from '../types.ts';
 import { RangeScan } from './range-scan.ts';
-import { heldBytesOf, recordWithoutValue, type StoredRecord } from './stored-record.ts';
+import { heldBytesOf, type StoredRecord } from './stored-record.ts';
 import type { ReadView } from './view.ts';
 
 /** Candidates are sorted once there are this many, and twice the limit. */
 const MIN_SORTED = 32;
+/** A candidate and its record, which is not loaded. */
+const CANDIDATE_BYTES = 128;
 
 interface Candidate {
   readonly record: StoredRecord;
@@ -33,7 +35,7 @@ export class RankedRead extends RangeScan<RangeResult> {
     const result = super.step(clockMs, deadlineMs);
     if (result === null) return null;
     for (const { record } of this.#candidates.slice(this.#records.length)) {
-      const kept = this.#options.keysOnly === true ? recordWithoutValue(record.key, record) : record.load();
+      const kept = this.#options.keysOnly === true ? record.loadWithoutValue() : record.load();
       this.#records.push(kept);
       this.heldBytes += heldBytesOf(kept);
       this.checkSize();
@@ -44,6 +46,8 @@ export class RankedRead extends RangeScan<RangeResult> {
 
   protected readBatch(at: Uint8Array): void {
     this.at = this.scanBatch(at, this.high);
+    // Once the scan has ended, `step` counts the chosen records instead.
+    this.heldBytes = this.at === null ? 0 : CANDIDATE_BYTES * this.#candidates.length;
     if (this.at !== null) return;
     this.#prune();
     this.#candidates.sort((a, b) => a.position - b.position);

@@ -64,6 +64,14 @@ export class StoredRecord implements KeyRecord {
     return this;
   }
 
+  /** Like `recordWithoutValue`, if the key is not at hand. It does not load the value either. */
+  loadWithoutValue(): StoredRecord {
+    if (this.#source === null) return recordWithoutValue(this.key, this);
+    const frame = this.#source.frame(this.modRevision, this.sub);
+    readFrame(frame);
+    return recordWithoutValue(frame.bytes.subarray(parts.keyStart, parts.keyEnd), this);
+  }
+
   release(): void {
     if (this.#encoded !== null) release(this.#encoded);
   }
@@ -98,6 +106,18 @@ function retainKeyValue({ bytes, start, end, owner }: RecordFrame): Uint8Array {
 
 export function recordFromFrame(frame: RecordFrame, sub: number): StoredRecord {
   return decodeRecord(retainKeyValue(frame), sub, header.tombstone);
+}
+
+/** Like `recordFromFrame`, but its bytes load lazily. */
+export function lazyRecord(frame: RecordFrame, sub: number, source: Records): StoredRecord {
+  readFrame(frame);
+  return new StoredRecord(parts.modRevision, sub, parts, header.tombstone, source, null);
+}
+
+/** Decodes it into `header` and `parts`. */
+function readFrame({ bytes, start, end }: RecordFrame): void {
+  readRecordHeader(bytes, start, header);
+  readKeyValue(bytes, header.keyValueStart, end, parts);
 }
 
 export function decodeRecord(encoded: Uint8Array, sub: number, tombstone: boolean): StoredRecord {

@@ -16,7 +16,7 @@ import { CompactedError, FutureRevisionError } from '../types.ts';
 import { Heads } from './heads.ts';
 import { PageCounts } from './page-counts.ts';
 import { Records } from './records.ts';
-import { recordFromFrame, recordFromHead, type StoredRecord } from './stored-record.ts';
+import { lazyRecord, recordFromFrame, recordFromHead, type StoredRecord } from './stored-record.ts';
 
 const header = new RecordHeader();
 
@@ -53,7 +53,7 @@ export class ReadView {
   /** The record of `key` at a readable `revision`, or null if the key did not exist then. */
   get(key: Uint8Array, revision = this.revision): StoredRecord | null {
     const head = this.heads.lookup(key);
-    return head === null ? null : this.versionAt(head, revision);
+    return head === null ? null : this.versionAt(head, revision, true);
   }
 
   /** @throws CompactedError, FutureRevisionError */
@@ -62,13 +62,16 @@ export class ReadView {
     if (revision < this.compactRevision) throw new CompactedError('the revision was compacted');
   }
 
-  /** The record at `revision` of the key with this head, or null if the key did not exist then. */
-  versionAt(head: HeadEntry, revision: number): StoredRecord | null {
+  /**
+   * The record at `revision` of the key with this head, or null if the key did not exist then.
+   * @param isValueWanted saves a second lookup of a past record. Otherwise its bytes load on demand, too.
+   */
+  versionAt(head: HeadEntry, revision: number, isValueWanted = false): StoredRecord | null {
     if (head.main <= revision) return head.tombstone ? null : recordFromHead(head, this.records);
     const at = this.#olderVersion(head, revision);
     const frame = at === null ? null : this.records.peek(at.main, at.sub);
     if (at === null || frame === null) return null;
-    const record = recordFromFrame(frame, at.sub);
+    const record = isValueWanted ? recordFromFrame(frame, at.sub) : lazyRecord(frame, at.sub, this.records);
     return record.tombstone ? null : record;
   }
 
