@@ -240,6 +240,24 @@ test('a paused stream holds one window, and all of them together no more than th
   }
 });
 
+test('what a paused stream holds keeps no batch alive', async () => {
+  let call: StreamCall | undefined;
+  const messages: Uint8Array[] = [];
+  const { session, backlog } = await serve({
+    kind: 'stream',
+    open(opened) {
+      call = opened;
+      call.pause();
+      return { ...IGNORE, onMessage: (message) => messages.push(message) };
+    },
+  });
+  open(session).write(Buffer.concat([framed(10), framed(10_000)]));
+  await until(() => backlog.heldBytes > 10_000);
+  call!.resume();
+  expect(messages.map(({ length }) => length)).toEqual([10, 10_000]);
+  expect(messages[0]!.buffer.byteLength).toBe(10);
+});
+
 test('a paused stream that fills the backlog is ended, and other calls are served', async () => {
   let call: StreamCall | undefined;
   const { session, settle, backlog, port } = await serve(

@@ -9,6 +9,7 @@
  * `queuedResponseBytes` includes the bytes of all streams.
  */
 import type { Counters } from '../stats.ts';
+import { unpinned } from '../unpinned.ts';
 import { SendWindow } from './flow-control.ts';
 import { type FrameWriter, MESSAGE_PREFIX_BYTES } from './frame-writer.ts';
 import type { FieldBlock, Stream, StreamSender } from './stream.ts';
@@ -184,7 +185,11 @@ export class SendQueue implements StreamSender {
   }
 
   #enqueue(stream: Stream, bytes: Uint8Array): boolean {
-    stream.queue.push(bytes);
+    const goesSoon =
+      !this.blocked &&
+      stream.queuedBytes + bytes.length <= stream.sendWindow.available &&
+      this.queuedBytes + bytes.length <= this.window.available;
+    stream.queue.push(goesSoon ? bytes : unpinned(bytes));
     stream.queuedBytes += bytes.length;
     this.queuedBytes += bytes.length;
     this.#counters.queuedResponseBytes += bytes.length;

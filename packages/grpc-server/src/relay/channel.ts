@@ -135,7 +135,7 @@ export class Channel<Sent extends object = never, Received = unknown> {
   }
 }
 
-/** A payload that may be held for long: a small one is copied, so that it does not pin its whole batch. */
+/** A payload that outlasts the turn: a small one is copied, so that it does not pin a large batch. */
 export function keep(batch: Buffer, start: number, end: number): Buffer {
   const payload = batch.subarray(start, end);
   return batch.length <= Math.max(Buffer.poolSize, 16 * payload.length) ? payload : Buffer.from(payload);

@@ -9,6 +9,7 @@ import {
   type StreamListener,
   type UnaryCall,
 } from '../handler.ts';
+import { unpinned } from '../unpinned.ts';
 import type { Backlog } from './backlog.ts';
 import type { Caller } from './caller-slots.ts';
 import type { RecordChannel } from './channel.ts';
@@ -183,7 +184,7 @@ export class DispatchedStream extends DispatchedCall implements StreamCall {
   queuedBytes = 0;
   #drainListener: (() => void) | null = null;
   /** Requests that arrived during a pause. Null stands for the half-close. */
-  readonly #held: (Buffer | null)[] = [];
+  readonly #held: (Uint8Array | null)[] = [];
   #owedBytes = 0;
   #isPaused = false;
   /** Guards against reentrant delivery when a handler calls `resume`. */
@@ -251,12 +252,12 @@ export class DispatchedStream extends DispatchedCall implements StreamCall {
     else if (!this.#isPaused) this.#deliver(message);
     else {
       this.link.backlog.hold(cost(payload.length));
-      this.#held.push(message);
+      this.#held.push(message && unpinned(message));
       this.link.channel.write(Kind.HELD, this.id);
     }
   }
 
-  #deliver(message: Buffer | null): void {
+  #deliver(message: Uint8Array | null): void {
     this.#isDelivering = true;
     if (message === null) this.listener!.onHalfClose();
     else {
@@ -269,7 +270,7 @@ export class DispatchedStream extends DispatchedCall implements StreamCall {
     this.#owedBytes = 0;
   }
 
-  #takeHeld(): Buffer | null {
+  #takeHeld(): Uint8Array | null {
     const message = this.#held.shift() ?? null;
     this.link.backlog.release(cost(message?.length ?? 0));
     return message;

@@ -1,0 +1,27 @@
+import { expect, test } from 'vitest';
+import type { Counters } from '../stats.ts';
+import { ChunkPool } from './chunk-pool.ts';
+import { FrameWriter } from './frame-writer.ts';
+import { SendQueue, type SendQueueHost } from './send-queue.ts';
+import { Stream, type StreamHost } from './stream.ts';
+
+const HOST: SendQueueHost = { currentMs: () => 1, wantFlush() {}, sentEnd() {}, writeTrailers() {} };
+
+test.each([
+  ['its own window', 0, () => {}],
+  ["the connection's window", 65_535, (queue: SendQueue) => queue.window.consume(65_535)],
+  ['the socket', 65_535, (queue: SendQueue) => Object.assign(queue, { blocked: true })],
+])(
+  'what a stream keeps alive while it waits for %s is little more than it counts',
+  (_, windowBytes, hinder) => {
+    const counters = { queuedResponseBytes: 0 } as Counters;
+    const queue = new SendQueue(HOST, new FrameWriter(new ChunkPool()), counters, 65_536);
+    const stream = new Stream({} as StreamHost, 1, windowBytes, 0);
+    hinder(queue);
+    const slab = new Uint8Array(65_536);
+    queue.message(stream, 0, slab.subarray(0, 10));
+    queue.message(stream, 0, slab.subarray(0, 3_000));
+    queue.parts(stream, [slab.subarray(0, 10), slab.subarray(0, 3_000)], 3_010);
+    expect(stream.queue.reduce((sum, { buffer }) => sum + buffer.byteLength, 0)).toBe(stream.queuedBytes);
+  },
+);
