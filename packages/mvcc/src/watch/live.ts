@@ -24,6 +24,7 @@ const READ_BYTES = 512 * 1024;
 export class LiveSet implements WatchFeed {
   readonly #source: WatchSource;
   readonly #delivery: Delivery;
+  readonly #onDelivered: (revision: number) => void;
   readonly #matcher: Matcher;
   /** Queued consecutive revisions. `#waiting[#head]` is the one at `#cursor`. */
   #waiting: EventBatch[] = [];
@@ -37,7 +38,14 @@ export class LiveSet implements WatchFeed {
   #sealed = false;
   readonly #pacer = new Pacer();
 
-  constructor(source: WatchSource, runtime: WatchRuntime, delivery: Delivery) {
+  /** @param onDelivered called after each round, when everything up to `revision` has been delivered */
+  constructor(
+    source: WatchSource,
+    runtime: WatchRuntime,
+    delivery: Delivery,
+    onDelivered: (revision: number) => void,
+  ) {
+    this.#onDelivered = onDelivered;
     this.#source = source;
     this.#delivery = delivery;
     this.#matcher = new Matcher((bound) => runtime.randomInt(bound));
@@ -97,6 +105,7 @@ export class LiveSet implements WatchFeed {
         if (!this.#round!.deliver(delivery, null, this.#cursor, deadlineMs)) return null;
         this.#round = null;
         this.#sealed = false;
+        this.#onDelivered(this.#cursor - 1);
       }
       const isDrained = !this.#matchNext(onCompacted);
       const round = this.#round;

@@ -25,7 +25,7 @@ export interface StreamHost {
   readonly progressIntervalMs: number;
   /** Adds a watch to the feed that fits its position. */
   place(watch: Watch): void;
-  /** Calls `stream.reportProgress` once live delivery is up to date. */
+  /** Calls `stream.reportProgress` once live delivery has reached the current revision. */
   wantProgress(stream: WatchStream): void;
   /** Removes a closed stream's watches from their feeds, in batches. */
   forget(stream: WatchStream, watches: Iterator<Watch>): void;
@@ -220,7 +220,7 @@ export class WatchStream {
   }
 }
 
-/** A watch gets no progress before its start revision, or the client's cache could move back in time. */
+/** A watch gets no progress before its position, or the client's cache could move back in time. */
 function isUpTo(watch: Watch, revision: number): boolean {
-  return watch.state === 'live' && watch.startRevision <= revision + 1;
+  return watch.state === 'live' && watch.next <= revision + 1;
 }

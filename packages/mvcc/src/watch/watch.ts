@@ -41,8 +41,6 @@ export class Watch {
   readonly high: string | null;
   /** The boolean options as bits: a field for each would make a watch a third larger. */
   readonly #flags: number;
-  /** As requested; 0 means the next change. */
-  readonly startRevision: number;
 
   state: WatchState = 'parked';
   /** First revision that may be undelivered. */
@@ -69,7 +67,6 @@ export class Watch {
       (options.withPrevious ? WITH_PREVIOUS : 0) |
       (options.progressNotify ? PROGRESS_NOTIFY : 0) |
       (options.fragment ? FRAGMENT : 0);
-    this.startRevision = options.startRevision;
     this.next = next;
   }
 

@@ -1,6 +1,6 @@
 /** Progress notifications, requested and periodic, never run ahead of the events. */
 import { beforeEach, describe, expect, it } from 'vitest';
-import { client, env, hub, open, put, start, stream } from './hub-stage.ts';
+import { client, env, hub, open, put, start, store, stream } from './hub-stage.ts';
 import { Recorder, watching } from './recorder.ts';
 
 beforeEach(() => start());
@@ -53,6 +53,47 @@ describe('progress', () => {
     ]);
     env.settle();
     expect(client.eventsOf(3)).toHaveLength(30);
+  });
+
+  /** Every turn brings a put, and is too short to deliver it. */
+  function keepBusy(turns: number): void {
+    for (let turn = 0; turn < turns; turn++) {
+      put('busy');
+      env.turn();
+    }
+  }
+
+  function startCrowded(): void {
+    start({ sliceMs: 0 });
+    const crowd = hub.openStream(new Recorder());
+    for (let i = 0; i < 40; i++) open(watching('busy'), crowd);
+    keepBusy(3);
+  }
+
+  it('while delivery to a crowded range is never up to date', () => {
+    startCrowded();
+    open(watching('quiet'));
+    const asked = store.revision;
+    stream.requestProgress();
+    keepBusy(30);
+    expect(client.received).toEqual([{ kind: 'progress', id: null, revision: asked, events: [] }]);
+  });
+
+  it('but then not for a watch that began later', () => {
+    startCrowded();
+    open(watching('quiet', { id: 1 }));
+    const asked = store.revision;
+    stream.requestProgress();
+    put('late');
+    open(watching('late', { id: 2, startRevision: store.revision }));
+    put('late');
+    open(watching('late', { id: 3 }));
+    keepBusy(30);
+    const progress = client.received.filter(({ kind }) => kind === 'progress');
+    expect(progress.map(({ id, revision }) => [id, revision])).toEqual([
+      [1, asked],
+      [2, asked],
+    ]);
   });
 
   it('case-60 three requests while catching up give no early bookmark (#15220)', () => {
