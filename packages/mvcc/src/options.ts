@@ -73,7 +73,7 @@ export interface StoreLimits {
   readonly recordCacheBytes: number;
   /** Size of the range cache (docs/decisions/0007-range-cache.md); 0 disables it. */
   readonly rangeCacheBytes: number;
-  /** Maximum keys per range cache entry. */
+  /** Maximum keys per range cache entry. Where long reads meet no writes, it is eight times that. */
   readonly encodedRangeKeys: number;
   /** Memory for the results of unfinished ranges, besides the oldest. Those that would take more wait. */
   readonly concurrentReadBytes: number;

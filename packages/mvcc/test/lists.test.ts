@@ -129,6 +129,24 @@ describe('the range cache', () => {
     expect(world.store.rangeCache.count).toBe(0);
   });
 
+  test('has large entries for long reads, until a write divides them', () => {
+    const world = new World().fillCache();
+    const { rangeCache } = world.store;
+    expect(rangeCache.count).toBeLessThanOrEqual(2);
+    world.write([0, 242]);
+    const divided = rangeCache.count;
+    expect(divided).toBeGreaterThan(KEYS / 64);
+    expect(world.list()).toBe(2);
+    world.store.releaseMemory();
+    expect(world.fillCache().store.rangeCache.count).toBe(divided);
+  });
+
+  test('reads little for a short read', () => {
+    const world = new World();
+    const reads = numbers(4).map(() => world.list({ limit: 3 }));
+    expect(reads).toEqual([3, 3, 64, 0]);
+  });
+
   test('lets a list read only what has changed since the last', () => {
     const world = new World().fillCache();
     world.write([0, 7, KEYS + 1], [30]);

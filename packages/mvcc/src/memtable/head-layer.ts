@@ -286,9 +286,9 @@ export class HeadLayer {
     return this.#sorted().from(low);
   }
 
-  /** Bounds around `key` that span about 100 keys of this layer. Null means unbounded. */
-  around(key: Uint8Array): { low: Uint8Array | null; high: Uint8Array | null } {
-    const { low, high } = this.#sorted().around(key);
+  /** Bounds around `key` that span about 100 keys of this layer, or 400 if wide. Null means unbounded. */
+  around(key: Uint8Array, isWide = false): { low: Uint8Array | null; high: Uint8Array | null } {
+    const { low, high } = this.#sorted().around(key, isWide);
     return { low: low === null ? null : this.key(low), high: high === null ? null : this.key(high) };
   }
 

@@ -121,15 +121,16 @@ export class SortedEntries {
     return selected.subarray(0, found);
   }
 
-  /** Entries that bracket `key`, about `NEIGHBOURS` apart. Null means unbounded. */
-  around(key: Uint8Array): { low: number | null; high: number | null } {
+  /** Entries that bracket `key`, about `NEIGHBOURS` apart, or a whole leaf if wide. Null means unbounded. */
+  around(key: Uint8Array, isWide = false): { low: number | null; high: number | null } {
+    const width = isWide ? LEAF_ENTRIES : NEIGHBOURS;
     const leafIndex = this.#separators.leafOf(key);
     const leaf = this.#ordered(leafIndex);
     const at = this.#lowerBound(leaf, key);
     const here = at < leaf.count && this.#keys.compare(leaf.entries[at]!, key) === 0;
     const below = here ? at : at - 1;
-    const from = below - (below % NEIGHBOURS);
-    const next = from + NEIGHBOURS;
+    const from = below - (below % width);
+    const next = from + width;
     const high = next < leaf.count ? leaf.entries[next] : this.#leaves[leafIndex + 1]?.entries[0];
     return { low: below < 0 ? null : leaf.entries[from]!, high: high ?? null };
   }

@@ -19,15 +19,15 @@ function withDeletedKeys(wereFlushed: boolean): ReadView {
 
 test('keys that came and went since the last flush cost only a read of the past', () => {
   const view = withDeletedKeys(false);
-  expect(encodeRange(view, EMPTY, null, 64, false).end).toBeNull();
-  expect(encodeRange(view, EMPTY, null, 64, true).end).not.toBeNull();
+  expect(encodeRange(view, EMPTY, null, (keys) => keys === 64, false).end).toBeNull();
+  expect(encodeRange(view, EMPTY, null, (keys) => keys === 64, true).end).not.toBeNull();
 });
 
 test.each([false, true])('an encoded range ends among many deleted keys (for the past: %s)', (isForPast) => {
   const view = withDeletedKeys(true);
   let from: Uint8Array = EMPTY;
   for (const wanted of isForPast ? ['12048', '14096', null] : ['11023', '12046']) {
-    const { encoded, end } = encodeRange(view, from, null, 64, isForPast);
+    const { encoded, end } = encodeRange(view, from, null, (keys) => keys === 64, isForPast);
     expect([encoded.count, end && `${Buffer.from(end)}`]).toEqual([0, wanted]);
     from = end!;
   }

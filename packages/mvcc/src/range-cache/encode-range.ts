@@ -22,15 +22,15 @@ export interface Change {
 }
 
 /**
- * Encodes up to `maxKeys` current records of `[from, to)`. `end` is where it stopped, if before `to`. They
- * are the same at every readable revision from `since` on.
+ * Encodes current records of `[from, to)`, until `isEnough` holds for their number. `end` is where it
+ * stopped, if before `to`. They are the same at every readable revision from `since` on.
  * @param isForPast whether to find the lowest `since`, for which deleted keys have to be visited too
  */
 export function encodeRange(
   view: ReadView,
   from: Uint8Array,
   to: Uint8Array | null,
-  maxKeys: number,
+  isEnough: (keys: number) => boolean,
   isForPast = false,
 ): { encoded: EncodedRange; end: Uint8Array | null; since: number } {
   const page = new PageBuilder(view.rangeCache.pool);
@@ -39,7 +39,7 @@ export function encodeRange(
   let since = isForPast ? 0 : view.revision;
   let visited = 0;
   const end = view.heads.walk(from, to, isForPast, (head) => {
-    if (count === maxKeys || page.bytes >= MAX_BYTES || ++visited > MAX_VISITED) return false;
+    if (isEnough(count) || page.bytes >= MAX_BYTES || ++visited > MAX_VISITED) return false;
     since = Math.max(since, head.main);
     if (view.peekVersion(head, view.revision, take)) count++;
     return true;
@@ -91,15 +91,28 @@ function readPatches(changes: readonly Change[], records: Records) {
   return patches.filter(({ key }, at) => at + 1 === patches.length || !equalBytes(key, patches[at + 1]!.key));
 }
 
-/** Copies into one exactly sized buffer, since the entry is long-lived. */
+/** Copies of `range` in parts of `maxKeys` records; at least one. */
+export function divideRange(range: EncodedRange, maxKeys: number): EncodedRange[] {
+  return Array.from({ length: Math.max(1, Math.ceil(range.count / maxKeys)) }, (_, part) =>
+    copyOf([range.slice(part * maxKeys, Math.min((part + 1) * maxKeys, range.count))]),
+  );
+}
+
 function toEntry(page: PageBuilder): EncodedRange {
-  const bytes = new Uint8Array(Buffer.allocUnsafeSlow(page.bytes).buffer);
+  const entry = copyOf(page.finish());
+  page.release?.();
+  return entry;
+}
+
+/** Copies into one exactly sized buffer, since the entry is long-lived. */
+function copyOf(chunks: readonly Uint8Array[]): EncodedRange {
+  const length = chunks.reduce((sum, chunk) => sum + chunk.length, 0);
+  const bytes = new Uint8Array(Buffer.allocUnsafeSlow(length).buffer);
   let used = 0;
-  for (const chunk of page.finish()) {
+  for (const chunk of chunks) {
     bytes.set(chunk, used);
     used += chunk.length;
   }
-  page.release?.();
   const starts = [0];
   for (let at = 0; at < used; starts.push(at)) at = readVarint(bytes, at + 1) + varintEnd;
   return new EncodedRange(bytes, starts);

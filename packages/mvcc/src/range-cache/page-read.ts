@@ -16,7 +16,7 @@ import type { PageOptions, RangePage } from '../types.ts';
 import { encodeRange } from './encode-range.ts';
 import type { EncodedRange } from './encoded-range.ts';
 import { PageBuilder } from './page-builder.ts';
-import type { Span } from './range-cache.ts';
+import { type Span, WIDE_FACTOR } from './range-cache.ts';
 
 /** Each takes a fraction of a microsecond, which is not worth a look at the clock. */
 const CACHED_SPANS_PER_BATCH = 32;
@@ -87,12 +87,17 @@ export class PageRead extends RangeScan<RangePage> {
   #encode(index: number, at: Uint8Array): boolean {
     const { view } = this;
     const cache = view.rangeCache;
-    const isForPast = this.revision < cache.span(index).changedAt;
+    const { changedAt, isWide, isWritten } = cache.span(index);
+    const isForPast = this.revision < changedAt;
+    const maxKeys = isWide && !isWritten && !isForPast ? WIDE_FACTOR * cache.maxKeys : cache.maxKeys;
+    // The records may have to come from the disk.
+    const isEnough = (keys: number): boolean =>
+      keys === maxKeys || (keys > 0 && keys % cache.maxKeys === 0 && this.isOverdue);
     const { encoded, end, since } = encodeRange(
       view,
       cache.from(index),
       cache.to(index),
-      cache.maxKeys,
+      isEnough,
       isForPast,
     );
     cache.store(index, encoded, end, since);
@@ -100,10 +105,21 @@ export class PageRead extends RangeScan<RangePage> {
   }
 
   #split(index: number, at: Uint8Array): number {
-    const { rangeCache } = this.view;
-    const { low, high } = this.view.heads.around(at);
-    rangeCache.split(index, low ?? EMPTY, high);
+    const { rangeCache, heads } = this.view;
+    const isWide = !rangeCache.span(index).isWritten && this.#isLong();
+    const { low, high } = heads.around(at, isWide);
+    rangeCache.split(index, low ?? EMPTY, high, isWide);
     return rangeCache.find(at);
+  }
+
+  /**
+   * Whether it fills a usual entry. Small pages do not count: one list would read a wide span several times.
+   */
+  #isLong(): boolean {
+    const { rangeCache, heads } = this.view;
+    const { maxKeys } = rangeCache;
+    if (this.limit < WIDE_FACTOR * maxKeys) return false;
+    return this.taken >= maxKeys || heads.count(this.low, this.high) >= maxKeys;
   }
 
   #least(to: Uint8Array | null): Uint8Array | null {

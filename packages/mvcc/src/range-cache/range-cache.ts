@@ -14,6 +14,8 @@
  * - A span is unchanged at every revision from `changedAt` on.
  * - A span is cached after `READS_BEFORE_CACHING` reads. A write resets the count, so write-heavy spans never
  *   are, unless it is one of the first few after a list: patching costs the next list less than a miss.
+ * - Large entries suit long reads, and small ones writes. So a long read makes a span *wide*, unless writes
+ *   have been seen there. The first write divides its entry for good.
  * - Eviction is roughly LRU, but a new entry is admitted only if it has over twice the reads of the one it
  *   would evict. Spans that are read equally often would otherwise keep replacing each other.
  */
@@ -21,7 +23,7 @@
 import { assert } from '../assert.ts';
 import { compareBytes } from '../bytes.ts';
 import type { Records } from '../read/records.ts';
-import { type Change, patchRange } from './encode-range.ts';
+import { type Change, divideRange, patchRange } from './encode-range.ts';
 import type { EncodedRange } from './encoded-range.ts';
 import { type LruLinks, LruList } from './lru-list.ts';
 import { PagePool } from './page-pool.ts';
@@ -39,10 +41,16 @@ const AGE_AFTER_REFUSALS = 16;
 const MAX_CHANGES = 32;
 /** A patch copies the whole entry, which short reads do not repay. So it counts as this many writes. */
 const PATCH_COST = 8;
+/** The entry of a wide span may have this many times the usual keys. */
+export const WIDE_FACTOR = 8;
 
 export interface Span extends LruLinks<Span> {
   /** Whether a read chose the bounds of this span. Otherwise it is a gap between such spans. */
   cacheable: boolean;
+  /** Whether its bounds, or its entry, take in more than `maxKeys` keys. */
+  isWide: boolean;
+  /** Whether a write has hit it, or a span that it came from, while that was cacheable. */
+  isWritten: boolean;
   changedAt: number;
   reads: number;
   /** How many more writes leave `reads` and `encoded` in place. */
@@ -53,9 +61,12 @@ export interface Span extends LruLinks<Span> {
   changes: Change[] | null;
 }
 
-function newSpan(changedAt: number, reads = 0): Span {
+/** A gap that inherits what is known about writes. */
+function newSpan({ changedAt, isWritten }: Pick<Span, 'changedAt' | 'isWritten'>, reads = 0): Span {
   return {
     cacheable: false,
+    isWide: false,
+    isWritten,
     changedAt,
     reads,
     tolerance: 0,
@@ -69,7 +80,7 @@ function newSpan(changedAt: number, reads = 0): Span {
 }
 
 export class RangeCache {
-  /** Maximum keys per entry. */
+  /** Maximum keys per entry, except in wide spans. */
   readonly maxKeys: number;
   readonly pool = new PagePool();
   readonly #maxBytes: number;
@@ -85,7 +96,7 @@ export class RangeCache {
   constructor(maxBytes: number, maxKeys: number, revision: number) {
     this.maxKeys = maxKeys;
     this.#maxBytes = maxBytes;
-    this.#spans = [newSpan(revision)];
+    this.#spans = [newSpan({ changedAt: revision, isWritten: false })];
   }
 
   /** Memory used by all entries. */
@@ -135,8 +146,13 @@ export class RangeCache {
 
   /** Notes a write. If its transaction aborts, `reverted` must follow. */
   changed(key: Uint8Array, main: number, sub = 0): void {
-    const span = this.#spans[this.find(key)]!;
+    let span = this.#spans[this.find(key)]!;
+    if (span.isWide && span.encoded !== null) {
+      this.#divide(this.find(key));
+      span = this.#spans[this.find(key)]!;
+    }
     span.changedAt = main;
+    span.isWritten ||= span.cacheable;
     if (span.tolerance > 0) {
       span.tolerance--;
       if (span.encoded !== null) {
@@ -185,7 +201,7 @@ export class RangeCache {
   /**
    * Makes the part of `[low, high)` inside span `index` its own span. Returns whether it is now cacheable.
    */
-  split(index: number, low: Uint8Array, high: Uint8Array | null): boolean {
+  split(index: number, low: Uint8Array, high: Uint8Array | null, isWide = false): boolean {
     const span = this.#spans[index]!;
     if (span.cacheable) return true;
     if (this.#spans.length + 2 > MAX_SPANS) {
@@ -195,10 +211,11 @@ export class RangeCache {
     const to = this.to(index);
     const end = high !== null && (to === null || compareBytes(high, to) < 0) ? high : to;
     let at = index;
-    if (compareBytes(this.from(index), low) < 0) this.#insert(++at, low, newSpan(span.changedAt));
+    if (compareBytes(this.from(index), low) < 0) this.#insert(++at, low, newSpan(span));
     const middle = this.#spans[at]!;
-    if (end !== null && end !== to) this.#insert(at + 1, end, newSpan(span.changedAt));
+    if (end !== null && end !== to) this.#insert(at + 1, end, newSpan(span, span.reads));
     middle.cacheable = true;
+    middle.isWide = isWide;
     middle.reads = span.reads;
     return true;
   }
@@ -210,9 +227,27 @@ export class RangeCache {
   store(index: number, encoded: EncodedRange, end: Uint8Array | null, since: number): void {
     const span = this.#spans[index]!;
     assert(span.encoded === null, 'a span has one encoded range');
-    if (end !== null) this.#insert(index + 1, end, newSpan(span.changedAt, span.reads));
+    if (end !== null) this.#insert(index + 1, end, newSpan(span, span.reads));
     span.changedAt = Math.min(span.changedAt, since);
+    span.isWide = encoded.count > this.maxKeys;
     this.#keep(span, encoded, span.changedAt);
+  }
+
+  /** Replaces a wide span with spans of the usual size, which keep what it had cached. */
+  #divide(index: number): void {
+    const span = this.#spans[index]!;
+    const { reads, tolerance, encodedAt } = span;
+    const parts = divideRange(span.encoded!, this.maxKeys);
+    this.#drop(span);
+    span.isWide = false;
+    span.isWritten = true;
+    for (const [at, encoded] of parts.entries()) {
+      if (at > 0) this.#insert(index + at, encoded.key(0), newSpan(span, reads));
+      const part = this.#spans[index + at]!;
+      part.cacheable = true;
+      part.tolerance = tolerance;
+      this.#keep(part, encoded, encodedAt);
+    }
   }
 
   /** Returns false if the entry is too large. */
@@ -245,6 +280,8 @@ export class RangeCache {
 
   #reset(span: Span): void {
     span.reads = 0;
+    // So that the next read chooses closer bounds.
+    if (span.isWide) span.cacheable = span.isWide = false;
     if (span.encoded !== null) this.#drop(span);
   }
 
@@ -272,7 +309,8 @@ export class RangeCache {
         continue;
       }
       last.changedAt = Math.max(last.changedAt, span.changedAt);
-      last.cacheable = false;
+      last.isWritten ||= span.isWritten;
+      last.cacheable = last.isWide = false;
       last.reads = 0;
     }
     // Still too fragmented to be useful, so start over.
@@ -280,7 +318,7 @@ export class RangeCache {
       this.clear();
       const changedAt = spans.reduce((newest, span) => Math.max(newest, span.changedAt), 0);
       bounds = new SpanBounds();
-      spans.splice(0, spans.length, newSpan(changedAt));
+      spans.splice(0, spans.length, newSpan({ changedAt, isWritten: true }));
     }
     this.#bounds = bounds;
     this.#spans = spans;

@@ -217,10 +217,16 @@ export class Heads {
     return { items, next };
   }
 
-  /** Bounds around `key` that span a few hundred keys, found without disk access. Null means unbounded. */
-  around(key: Uint8Array): { low: Uint8Array | null; high: Uint8Array | null } {
+  /**
+   * Bounds around `key` that span a few hundred keys, found without disk access. Null means unbounded.
+   * @param isWide as far apart as the layer's leaves and the runs' blocks allow
+   */
+  around(key: Uint8Array, isWide = false): { low: Uint8Array | null; high: Uint8Array | null } {
     const { active, sealed } = this;
-    let { low, high } = (sealed !== null && sealed.count > active.count ? sealed : active).around(key);
+    let { low, high } = (sealed !== null && sealed.count > active.count ? sealed : active).around(
+      key,
+      isWide,
+    );
     for (const run of this.#live.runs) {
       const block = run.around(key);
       if (block.low !== null && (low === null || compareBytes(low, block.low) < 0)) low = block.low;

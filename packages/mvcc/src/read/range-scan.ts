@@ -86,6 +86,11 @@ export abstract class RangeScan<T> {
       throw new ReadTooLargeError(this.heldBytes, this.#maxBytes);
   }
 
+  /** Whether the slice has taken far longer than it should. */
+  protected get isOverdue(): boolean {
+    return this.#clockMs() >= this.#overdueMs;
+  }
+
   protected get isComplete(): boolean {
     return (
       this.at === null || (this.knownCount !== -1 && this.taken >= Math.min(this.limit, this.knownCount))
@@ -110,7 +115,7 @@ export abstract class RangeScan<T> {
       const cost = HEAD_COST * visited++ + LOOKUP_COST * records.peekedCount + records.peekedBytes;
       if (this.isComplete || cost >= BATCH_COST) return false;
       if (records.peekedCount >= nextCheck) {
-        if (this.#clockMs() >= this.#overdueMs) return false;
+        if (this.isOverdue) return false;
         nextCheck = records.peekedCount + LOOKUPS_PER_CHECK;
       }
       const exists =
