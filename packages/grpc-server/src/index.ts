@@ -43,3 +43,5 @@ export {
 } from './options.ts';
 export { createGrpcServer } from './server.ts';
 export { createSharedGauges } from './shared-gauges.ts';
+// For handlers that keep bytes for long
+export { unpinned } from './unpinned.ts';

@@ -74,3 +74,26 @@ test('unfinished bodies share a room; one that finds none is refused and gives b
   await expect.poll(() => outcomes.length).toBe(30);
   expect(budget.take(64 * 1024 * 1024)).toBe(true);
 });
+
+test.each([
+  ['white space', ' '.repeat(500_000)],
+  ['a large object', JSON.stringify({ key: 'k'.repeat(500_000) })],
+])('the start of an object does not keep %s before it alive', (_, before) => {
+  const chunk = Buffer.from(`${before}{"create_request":{`);
+  const usedBytes = () => {
+    gc!();
+    return process.memoryUsage().heapUsed;
+  };
+  const usedBefore = usedBytes();
+  const splitters = Array.from({ length: 40 }, () => {
+    const splitter = new ObjectSplitter(1_000_000);
+    splitter.feed(chunk);
+    splitter.next();
+    return splitter;
+  });
+  expect(usedBytes() - usedBefore).toBeLessThan(10 * chunk.length);
+  for (const splitter of splitters) {
+    splitter.feed(Buffer.from('}}'));
+    expect(splitter.next()).toBe('{"create_request":{}}');
+  }
+});

@@ -129,6 +129,8 @@ export class ObjectSplitter {
   #scannedCharacters = 0;
   /** Input not yet moved to `#scanned`. */
   #text = '';
+  /** The length of the string that `#text` was cut from, which it keeps alive. */
+  #sourceCharacters = 0;
   /** Scan position in `#text`. */
   #at = 0;
   #depth = 0;
@@ -141,13 +143,13 @@ export class ObjectSplitter {
 
   feed(bytes: Buffer): void {
     this.#text += this.#decoder.write(bytes);
+    this.#sourceCharacters = this.#text.length;
   }
 
   /** Returns the next object, or null if it is incomplete. @throws JsonError if it is too long */
   next(): string | null {
     if (this.#scanned.length === 0) {
-      const start = skipWhitespace(this.#text, 0);
-      this.#text = this.#text.slice(start);
+      this.#drop(skipWhitespace(this.#text, 0));
       if (this.#text === '') return null;
       // Not an object: let `decodeJson` report it.
       if (this.#text[0] !== '{') return this.#take(this.#text.length);
@@ -187,9 +189,17 @@ export class ObjectSplitter {
     const value = this.#scanned.join('') + this.#text.slice(0, end);
     this.#scanned = [];
     this.#scannedCharacters = 0;
-    this.#text = this.#text.slice(end);
+    this.#drop(end);
     this.#at = 0;
     this.#depth = 0;
     return value;
+  }
+
+  /** Copies a short rest, so that `heldCharacters` is at least half of what is held. */
+  #drop(characters: number): void {
+    this.#text = this.#text.slice(characters);
+    if (this.#text === '' || 2 * this.#text.length >= this.#sourceCharacters) return;
+    this.#text = Buffer.from(this.#text, 'utf16le').toString('utf16le');
+    this.#sourceCharacters = this.#text.length;
   }
 }

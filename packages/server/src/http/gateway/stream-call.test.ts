@@ -1,3 +1,4 @@
+import { setImmediate } from 'node:timers/promises';
 import { Status } from '@quorate/grpc-server';
 import { services } from '@quorate/proto';
 import { SimEnv } from '@quorate/testing';
@@ -10,7 +11,7 @@ import { GatewayStreamCall, type LineSink } from './stream-call.ts';
 const ROOM_BYTES = 64 * 1024 * 1024;
 const MANY_BYTES = 2 * 1024 * 1024;
 
-function streams(budget: ByteBudget) {
+function streams(budget: ByteBudget, hasRoom = true) {
   const env = new SimEnv(1, 0);
   const method = services['etcdserverpb.Watch'].Watch;
   return () => {
@@ -27,7 +28,7 @@ function streams(budget: ByteBudget) {
       },
       write(text) {
         seen.text += text;
-        return true;
+        return hasRoom;
       },
       onDrain() {},
       end() {},
@@ -122,4 +123,19 @@ test('a flood of objects is delivered over many turns, and nothing more is read 
   expect(seen).toMatchObject({ isReading: false, isHalfClosed: false });
   settle();
   expect(seen).toMatchObject({ messages: 1_000, isReading: true, isHalfClosed: true, status: null });
+});
+
+test('a response that waits for its reader keeps no larger buffer alive', async () => {
+  const { call } = streams(new ByteBudget(), false)();
+  const write = (): WeakRef<ArrayBuffer> => {
+    const slab = new Uint8Array(65_536);
+    slab.set([0x10, 1]);
+    call.write(slab.subarray(0, 2));
+    return new WeakRef(slab.buffer);
+  };
+  const slabs = [write(), write(), write()];
+  await setImmediate();
+  gc!();
+  expect(slabs.map((slab) => slab.deref())).toEqual([undefined, undefined, undefined]);
+  expect(call.queuedBytes).toBeGreaterThan(0);
 });

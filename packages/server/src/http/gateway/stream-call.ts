@@ -2,7 +2,13 @@
  * A streaming call over HTTP or a WebSocket. Requests are concatenated JSON objects. Each response is one
  * line: `{"result":MESSAGE}`, or `{"error":STATUS}` on failure. Backpressure works in both directions.
  */
-import { Status, type StreamCall, type StreamHandler, type StreamListener } from '@quorate/grpc-server';
+import {
+  Status,
+  type StreamCall,
+  type StreamHandler,
+  type StreamListener,
+  unpinned,
+} from '@quorate/grpc-server';
 import type { MethodDescriptor } from '@quorate/proto';
 import { type MessageSchema, schemaOf } from '@quorate/proto';
 import { ChunkQueue, type TextSink } from '../chunk-queue.ts';
@@ -178,7 +184,7 @@ export class GatewayStreamCall extends GatewayCall implements StreamCall {
     if (this.#queue.isIdle && message.length <= SMALL_BYTES) {
       return this.#queue.writeNow(`{"result":${jsonText(message, this.#response)}}\n`);
     }
-    this.#queue.push(resultLine(message, this.#response), message.length);
+    this.#queue.push(resultLine(unpinned(message), this.#response), message.length);
     return this.#queue.queuedBytes < HIGH_WATER_BYTES;
   }
 

@@ -6,13 +6,13 @@ import type { Compare, DeleteRangeOperation, PutOperation, TxnStep } from '../..
 const EMPTY = new Uint8Array(0);
 export const SLASH = 0x2f;
 
-/** All keys of one lock or election are under `name/`. */
+/** All keys of one lock or election are under `name/`. Waiters keep it, so it is not in Node's pool. */
 export function queuePrefix(name: Uint8Array): Uint8Array {
-  return Buffer.concat([name, Uint8Array.of(SLASH)]);
+  return new Uint8Array(Buffer.concat([name, Uint8Array.of(SLASH)]));
 }
 
 export function queueRangeEnd(prefix: Uint8Array): Uint8Array {
-  return Buffer.concat([prefix.subarray(0, -1), Uint8Array.of(SLASH + 1)]);
+  return new Uint8Array(prefix).fill(SLASH + 1, -1);
 }
 
 /** `name/694d7e3a5f2b1c04`: the lease in hexadecimal without padding (sem-199). */

@@ -250,5 +250,6 @@ export class QueueIndexes {
 }
 
 function keyOf({ name }: Link): Uint8Array {
-  return Buffer.from(name, 'latin1');
+  // A waiter keeps its predecessor's key, which must not keep a slab of Node's pool.
+  return new Uint8Array(Buffer.from(name, 'latin1'));
 }

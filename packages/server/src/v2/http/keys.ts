@@ -40,7 +40,7 @@ export class KeysEndpoint {
   readonly #writes: ResponseMemoryLimiter;
   readonly #scheduler: WorkScheduler;
   /** All watchers of an event share its bytes. */
-  readonly #lines = new WeakMap<V2Event, Buffer>();
+  readonly #lines = new WeakMap<V2Event, Uint8Array>();
 
   constructor(member: Member, guard: Guard, hub: WatchHub, stats: Stats) {
     this.#member = member;
@@ -185,7 +185,7 @@ export class KeysEndpoint {
   }
 
   /** @returns undefined when the watcher has lost its permission */
-  #lineFor({ identity, need, request }: Call, event: V2Event): Buffer | undefined {
+  #lineFor({ identity, need, request }: Call, event: V2Event): Uint8Array | undefined {
     if (!this.#guard.allows(identity, need)) return undefined;
     const { key, dir, modifiedIndex } = event.node;
     const isAncestor = key.length < request.path.length;
@@ -211,8 +211,9 @@ export class KeysEndpoint {
   }
 }
 
-function lineOf(event: V2Event): Buffer {
-  return Buffer.from(`${toJson(event)}\n`);
+/** The history keeps it, so it is not in Node's pool. */
+function lineOf(event: V2Event): Uint8Array {
+  return new TextEncoder().encode(`${toJson(event)}\n`);
 }
 
 /** Escaping can make a text six times as long, so it is left until a chunk is sent. */
