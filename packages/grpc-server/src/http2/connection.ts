@@ -5,7 +5,7 @@
  *     socket ◀─ FrameWriter ◀─ SendQueue ◀─ Stream ◀─┘
  *
  * The connection owns these parts. None of them imports it: each declares the interface that it needs. Input
- * arrives through `receive` and `tick`, and all output of one turn is sent in one `flush`.
+ * arrives through `receive` and `tick`, and output is collected until the turn's `flush`, or `flushEarly`.
  *
  * The phases are `open`, `draining` (GOAWAY sent, calls continue), `ending` (last bytes being sent, input
  * dropped) and `closed`.

@@ -1,5 +1,5 @@
 /**
- * Collects one turn's outgoing frames in chunks, for a single socket write.
+ * Collects outgoing frames in chunks, for a single socket write.
  *
  * The first chunk is sized by recent turns, and later ones grow to 64 KiB. Only DATA payloads span
  * chunks. No memory is held after `flushTo`, so an idle connection costs nothing.

@@ -37,8 +37,7 @@ export class WatchHub {
   readonly #live: LiveSet;
   readonly #catchUp: CatchUp;
   readonly #streams = new Set<WatchStream>();
-  /** With the revision from which on a stream may be answered, although delivery is not up to date. */
-  readonly #progressWanted = new Map<WatchStream, number>();
+  readonly #progressWanted = new Set<WatchStream>();
   readonly #host: StreamHost;
   /** Watches of closed streams that have yet to be removed from their feeds. */
   #leaving: Iterator<Watch>[] = [];
@@ -68,6 +67,7 @@ export class WatchHub {
         this.#eventsDelivered += eventCount;
       },
     };
+    // Delivery to a busy, crowded range may never be up to date, so progress is also reported between rounds.
     this.#live = new LiveSet(source, runtime, delivery, (revision) => this.#reportProgress(revision));
     this.#catchUp = new CatchUp({
       source,
@@ -84,7 +84,7 @@ export class WatchHub {
       runtime,
       place: (watch) => this.#place(watch),
       wantProgress: (stream) => {
-        this.#progressWanted.set(stream, source.revision);
+        this.#progressWanted.add(stream);
         this.#schedule();
       },
       forget: (stream, watches) => {
@@ -160,7 +160,7 @@ export class WatchHub {
     const mayHold = this.#progressWanted.size === 0;
     const dueMs = this.#live.run(deadlineMs, mayHold, (watch) => this.#endCompacted(watch));
     this.#wakeAt(dueMs);
-    if (this.#live.current) this.#reportProgress(this.#source.revision, true);
+    if (this.#live.current) this.#reportProgress(this.#source.revision);
     this.#catchUp.runSlice();
     this.#forgetSome();
     const hasLiveWork = dueMs === null && !this.#live.current;
@@ -179,13 +179,9 @@ export class WatchHub {
     this.#wakeUp = { dueMs, timer };
   }
 
-  /** Also called between rounds, because delivery to a busy, crowded range may never be up to date. */
-  #reportProgress(revision: number, isCurrent = false): void {
-    for (const [stream, wanted] of this.#progressWanted) {
-      if (revision < wanted && !isCurrent) continue;
-      // Asking again costs a look at all its watches, which is too much for every round.
-      if (stream.reportProgress(revision)) this.#progressWanted.set(stream, this.#source.revision + 1);
-      else this.#progressWanted.delete(stream);
+  #reportProgress(revision: number): void {
+    for (const stream of this.#progressWanted) {
+      if (!stream.reportProgress(revision)) this.#progressWanted.delete(stream);
     }
   }
 

@@ -25,7 +25,7 @@ export interface StreamHost {
   readonly progressIntervalMs: number;
   /** Adds a watch to the feed that fits its position. */
   place(watch: Watch): void;
-  /** Calls `stream.reportProgress` once live delivery has reached the current revision. */
+  /** Calls `stream.reportProgress` as live delivery goes on. */
   wantProgress(stream: WatchStream): void;
   /** Removes a closed stream's watches from their feeds, in batches. */
   forget(stream: WatchStream, watches: Iterator<Watch>): void;
@@ -43,6 +43,8 @@ export class WatchStream {
   #requestedCount = 0;
   /** Progress requests that wait until the consumer has room and its watches have caught up. */
   #deferredCount = 0;
+  /** The answer to the oldest request has to reach this revision. */
+  #dueRevision = 0;
   #tickDue = false;
   #ticker: { cancel(): void } | null = null;
 
@@ -124,6 +126,7 @@ export class WatchStream {
    * notification waits until it has drained and caught up.
    */
   requestProgress(): void {
+    if (this.#requestedCount + this.#deferredCount === 0) this.#dueRevision = this.#host.source.revision;
     if (this.consumer.isFull()) {
       // `resume` picks this up.
       this.#deferredCount += 1;
@@ -135,13 +138,16 @@ export class WatchStream {
 
   /** Called by the hub once live delivery has reached `revision`. Returns whether to call it again. */
   reportProgress(revision: number): boolean {
-    const requestedCount = this.#requestedCount;
-    const tickDue = this.#tickDue;
-    this.#requestedCount = 0;
-    this.#tickDue = false;
     if (this.#closed) return false;
-    if (tickDue) this.#reportIdle(revision);
-    if (requestedCount + this.#deferredCount === 0) return false;
+    if (this.#tickDue) this.#reportIdle(revision);
+    if (this.#requestedCount + this.#deferredCount === 0) return false;
+    if (revision < this.#host.source.revision) {
+      this.#answerOldest(revision);
+      return this.#requestedCount + this.#deferredCount > 0;
+    }
+    const requestedCount = this.#requestedCount;
+    this.#requestedCount = 0;
+    this.#dueRevision = revision;
     if (this.consumer.isFull()) {
       this.#deferredCount += requestedCount;
       return false;
@@ -165,6 +171,17 @@ export class WatchStream {
     return false;
   }
 
+  /** While delivery lags, requests are answered one by one, and only for the whole stream. */
+  #answerOldest(revision: number): void {
+    if (revision < this.#dueRevision) return;
+    // Also if it fails, since a look at all watches is too much for every round.
+    this.#dueRevision = this.#host.source.revision;
+    if (this.consumer.isFull() || !this.#allUpTo(revision)) return;
+    if (this.#deferredCount > 0) this.#deferredCount--;
+    else this.#requestedCount--;
+    this.consumer.onProgress(null, revision);
+  }
+
   /** Ends all watches. */
   close(): void {
     if (this.#closed) return;
@@ -176,6 +193,7 @@ export class WatchStream {
 
   /** Automatic progress: for watches that asked for it and had no events since the last tick (sem-122). */
   #reportIdle(revision: number): void {
+    this.#tickDue = false;
     for (const watch of this.#watches.values()) {
       if (!watch.progressNotify) continue;
       const idle = !watch.hadEvents;

@@ -79,21 +79,29 @@ describe('progress', () => {
     expect(client.received).toEqual([{ kind: 'progress', id: null, revision: asked, events: [] }]);
   });
 
-  it('but then not for a watch that began later', () => {
+  it('and only once it has reached a watch that began later', () => {
     startCrowded();
-    open(watching('quiet', { id: 1 }));
-    const asked = store.revision;
+    open(watching('quiet'));
     stream.requestProgress();
-    put('late');
-    open(watching('late', { id: 2, startRevision: store.revision }));
-    put('late');
-    open(watching('late', { id: 3 }));
-    keepBusy(30);
-    const progress = client.received.filter(({ kind }) => kind === 'progress');
-    expect(progress.map(({ id, revision }) => [id, revision])).toEqual([
-      [1, asked],
-      [2, asked],
-    ]);
+    put('other');
+    open(watching('late'));
+    const began = store.revision;
+    keepBusy(100);
+    expect(client.received).toMatchObject([{ kind: 'progress', id: null }]);
+    expect(client.received[0]!.revision).toBeGreaterThanOrEqual(began);
+  });
+
+  it('and however often it is asked for, never with a revision before the request', () => {
+    startCrowded();
+    open(watching('quiet'));
+    const asked = Array.from({ length: 100 }, () => {
+      keepBusy(2);
+      stream.requestProgress();
+      return store.revision;
+    });
+    expect(client.received.length).toBeGreaterThan(1);
+    env.settle();
+    expect(client.received.map(({ revision }, at) => revision >= asked[at]!)).toEqual(asked.map(() => true));
   });
 
   it('case-60 three requests while catching up give no early bookmark (#15220)', () => {
