@@ -1,7 +1,7 @@
 /** No single call takes more memory than the member has. The smallest limit leaves it 32 MB. */
 import { Status } from '@quorate/grpc-server';
-import { RangeRequest_SortTarget as SortTarget, services } from '@quorate/proto';
-import { beforeAll, describe, expect, test } from 'vitest';
+import { limits, RangeRequest_SortTarget as SortTarget, services } from '@quorate/proto';
+import { beforeAll, describe, expect, test, vi } from 'vitest';
 import type { Member } from '../src/member/member.ts';
 import { ask, handlersOf, openStream, refusalOf } from './support/cluster-clients.ts';
 import { callStream } from './support/direct-calls.ts';
@@ -147,4 +147,23 @@ test('a delete of a few very long keys is refused too', async () => {
   for (let i = 0; i < 5; i++) await ask(cluster, member, Put, { key: keyOf(i, 900_000) });
   expect(await refusalOf(ask(cluster, member, DeleteRange, first(5)))).toEqual(exhausted('fewer keys'));
   expect((await ask(cluster, member, DeleteRange, first(4))).deleted).toBe(4n);
+});
+
+test('a txn may have 10,000 gets if the limit on operations allows it', async () => {
+  cluster = new SimCluster(1, ['a'], { maxTxnOps: 10_000, maxRequestBytes: 1.5e6 });
+  await cluster.bootstrap();
+  member = await cluster.leader();
+  const success = Array(10_000).fill({ requestRange: { key: keyOf(0) } });
+  expect((await ask(cluster, member, Txn, { success })).responses.length).toBe(10_000);
+});
+
+test('however much memory there is, a stream reads no chunk that a message could not hold', async () => {
+  cluster = new SimCluster(1, ['a']);
+  await cluster.bootstrap();
+  member = await cluster.leader();
+  const rangePage = vi.spyOn(member.store, 'rangePage');
+  const request = RangeStream.request.encode(first(1));
+  await cluster.until(callStream(handlersOf(member), RangeStream.path, [request]));
+  expect(member.limits.maxCallBytes).toBeGreaterThan(limits.maxMessageBytes);
+  expect(rangePage.mock.calls[0]![0].maxBytes).toBeLessThan(limits.maxMessageBytes);
 });

@@ -6,6 +6,11 @@ import type { RangeBudget } from '../../apply/range-budget.ts';
 import type { RangeOutcome } from '../../apply/results.ts';
 import { type ReadContext, whenAdmitted } from '../scan-queue.ts';
 
+/**
+ * For a stream. Well below the 2 GiB that a message may have, so that a larger chunk is read again in parts.
+ */
+const MAX_CHUNK_BYTES = 2 ** 30;
+
 type OutcomeDone = (error: Error | null, outcome: RangeOutcome | null) => void;
 
 export function readOutcome(
@@ -24,7 +29,7 @@ function readNow(
   budget: RangeBudget | null,
   done: OutcomeDone,
 ): void {
-  const maxBytes = budget?.leftBytes ?? limits.maxCallBytes;
+  const maxBytes = budget?.leftBytes ?? Math.min(limits.maxCallBytes, MAX_CHUNK_BYTES);
   if (isPage(range)) {
     store.rangePage(
       rangePageOptions(range, maxBytes),

@@ -60,7 +60,7 @@ function attemptTxn(context: ReadContext, operation: TxnOperation, done: TxnDone
   const isOvertaken = (error: Error): boolean =>
     error instanceof StoreReplacedError ||
     (error instanceof CompactedError && store.compactRevision > revision);
-  const next = (): void => {
+  const next = withoutRecursion(() => {
     const step = steps[responses.length];
     if (step === undefined) {
       done(null, { kind: 'txn', revision, succeeded, responses });
@@ -79,6 +79,15 @@ function attemptTxn(context: ReadContext, operation: TxnOperation, done: TxnDone
         readTxn(context, operation, done, attempt + 1);
       } else done(error, null);
     });
-  };
+  });
   next();
+}
+
+/** Most steps end synchronously, and a thousand that call each other would overflow the stack. */
+function withoutRecursion(step: () => void): () => void {
+  let dueCount = 0;
+  return () => {
+    if (dueCount++ > 0) return;
+    for (; dueCount > 0; dueCount--) step();
+  };
 }
