@@ -71,6 +71,21 @@ describe('ranges', () => {
   });
 });
 
+test('puts that would write too many stored values again never reach the log', async () => {
+  await startWith40Megabytes();
+  const touch = (count: number) => {
+    const success = Array.from({ length: count }, (_, i) => ({
+      requestPut: { key: keyOf(i), ignoreValue: true },
+    }));
+    return ask(cluster, member, Txn, { success });
+  };
+  const { revision } = member.store;
+  expect(await refusalOf(touch(9))).toEqual(exhausted('put fewer keys'));
+  expect(member.store.revision).toBe(revision);
+  await touch(7);
+  expect(member.store.get(keyOf(6))).toMatchObject({ version: 2, value: { length: 1e6 } });
+});
+
 test('a delete whose previous values do not fit is applied without them', async () => {
   await startWith40Megabytes();
   const remove = (count: number) => ask(cluster, member, DeleteRange, { ...first(count), prevKv: true });

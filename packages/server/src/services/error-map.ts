@@ -22,7 +22,7 @@ import {
 } from '@quorate/proto';
 import { DomainError } from '../errors.ts';
 import { ResponseTooLargeError } from './header.ts';
-import { DeleteTooLargeError } from './kv/delete-size.ts';
+import { WriteTooLargeError } from './kv/write-size.ts';
 
 /** What goes on the wire: `grpc-status` and `grpc-message`. */
 export interface WireStatus {
@@ -42,7 +42,7 @@ export function statusOfError(error: Error): WireStatus {
     const message = `${error.message}: read it in pages, or raise --memory-limit`;
     return { status: Status.RESOURCE_EXHAUSTED, message };
   }
-  if (error instanceof ResponseTooLargeError || error instanceof DeleteTooLargeError) {
+  if (error instanceof ResponseTooLargeError || error instanceof WriteTooLargeError) {
     return { status: Status.RESOURCE_EXHAUSTED, message: error.message };
   }
   const code = codeOf(error);

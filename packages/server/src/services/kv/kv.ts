@@ -32,7 +32,6 @@ import type { Member } from '../../member/member.ts';
 import { type ResponseHeader, ResponseTooLargeError } from '../header.ts';
 import { ScanQueue } from '../scan-queue.ts';
 import { endIfAbandoned, fail, proposeFor, type Route, refuse, unaryMethod } from '../unary.ts';
-import { checkDeleteSize } from './delete-size.ts';
 import { rangeStreamMethod } from './range-stream.ts';
 import { isReadOnly, isSerializable, readTxn } from './read-txn.ts';
 import {
@@ -56,6 +55,7 @@ import {
 import { SharedValues } from './shared-values.ts';
 import { checkDeleteRange, checkPut, checkRange, checkTxn } from './validate.ts';
 import { WaitingKeys } from './waiting-keys.ts';
+import { checkWriteSize } from './write-size.ts';
 
 /** How long a large response is worked on before other requests get a turn. */
 const SLICE_MS = 2;
@@ -100,9 +100,9 @@ export function kvHandlers(member: Member, header: ResponseHeader): Route[] {
   }
 
   /** Fails the call if it returns false. */
-  function admitDeletes(operation: TxnStep, call: UnaryCall): boolean {
+  function admitSize(operation: TxnStep, call: UnaryCall): boolean {
     try {
-      checkDeleteSize(member.store, operation, limits);
+      checkWriteSize(member.store, operation, limits);
       return true;
     } catch (error) {
       fail(call, error as Error);
@@ -134,7 +134,7 @@ export function kvHandlers(member: Member, header: ResponseHeader): Route[] {
     }
     const operation = readsNegativeRevision(given) ? atCurrentRevision(given) : given;
     if (isReadOnly(operation)) readOnlyTxn(operation, call);
-    else if (admitDeletes(operation, call)) propose(operation, encodedBytes, call, 'txn', encodeTxnResponse);
+    else if (admitSize(operation, call)) propose(operation, encodedBytes, call, 'txn', encodeTxnResponse);
   }
 
   function readOnlyTxn(operation: TxnOperation, call: UnaryCall): void {
@@ -188,7 +188,7 @@ export function kvHandlers(member: Member, header: ResponseHeader): Route[] {
       unaryMethod(member, decodeDeleteRangeRequest, (operation, call, encodedBytes) => {
         const refusal = checkDeleteRange(operation);
         if (refusal !== null) refuse(call, refusal);
-        else if (admitDeletes(operation, call))
+        else if (admitSize(operation, call))
           propose(operation, encodedBytes, call, 'delete-range', encodeDeleteRangeResponse);
       }),
     ],

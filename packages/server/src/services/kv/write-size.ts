@@ -1,0 +1,84 @@
+/**
+ * Keeps a write out of the log if it would not fit into memory. One revision is applied in one piece, so it
+ * would end all members at once, and again at each restart.
+ *
+ * This is an estimate from the local store, and no part of the state machine.
+ */
+import type { KeyRange, Store } from '@quorate/mvcc';
+import type { TxnStep } from '../../apply/operations.ts';
+import { keyRange } from '../../apply/range.ts';
+import type { MemberLimits } from '../../member/member-config.ts';
+
+/** Measured with short keys and a watcher: the head, its undo row, the tombstone and the event. */
+const BYTES_PER_KEY = 500;
+/** An estimate, of those in the memtables, their flushes and a watch's response. */
+const KEY_COPIES = 8;
+/** Of a value that `ignore_value` keeps: read from the store, in the memtable, in its flush, and in LMDB. */
+const VALUE_COPIES = 4;
+
+type Sizes = Pick<Store, 'get' | 'rangeSync' | 'keyBytes'>;
+
+/** What a small request can make large. */
+interface Amplifiers {
+  readonly deletedRanges: KeyRange[];
+  /** The keys of puts with `ignore_value`. */
+  readonly rewrittenKeys: Uint8Array[];
+}
+
+export class WriteTooLargeError extends Error {
+  override readonly name = 'WriteTooLargeError';
+  constructor(verb: 'delete' | 'put', bytes: number, maxBytes: number) {
+    super(
+      `the ${verb} needs more memory than --memory-limit allows (${bytes} vs. ${maxBytes}): ${verb} fewer keys at a time`,
+    );
+  }
+}
+
+/** @throws WriteTooLargeError, and what reading the store does */
+export function checkWriteSize(store: Sizes, step: TxnStep, limits: MemberLimits): void {
+  const { deletedRanges, rewrittenKeys } = amplifiersOf(step, { deletedRanges: [], rewrittenKeys: [] });
+  checkDeletes(store, deletedRanges, limits);
+  checkRewrites(store, rewrittenKeys, limits);
+}
+
+function checkDeletes(
+  store: Sizes,
+  ranges: KeyRange[],
+  { maxCallBytes, maxRequestBytes }: MemberLimits,
+): void {
+  let keys = 0;
+  for (const range of ranges)
+    keys += store.rangeSync({ ...range, revision: 0, limit: 0, countOnly: true }).count;
+  let bytes = keys * BYTES_PER_KEY;
+  // Only their length needs a walk, and no key is longer than a request.
+  if (bytes + keys * KEY_COPIES * maxRequestBytes <= maxCallBytes) return;
+  for (const range of ranges) if (bytes <= maxCallBytes) bytes += KEY_COPIES * store.keyBytes(range);
+  if (bytes > maxCallBytes) throw new WriteTooLargeError('delete', bytes, maxCallBytes);
+}
+
+function checkRewrites(
+  store: Sizes,
+  keys: Uint8Array[],
+  { maxCallBytes, maxRequestBytes }: MemberLimits,
+): void {
+  // One value came in one request, which any limit has room for.
+  if (keys.length <= 1 || keys.length * VALUE_COPIES * maxRequestBytes <= maxCallBytes) return;
+  let bytes = 0;
+  for (const key of keys) {
+    const record = store.get(key);
+    bytes += VALUE_COPIES * (record?.encoded.length ?? 0);
+    record?.release?.();
+    if (bytes > maxCallBytes) throw new WriteTooLargeError('put', bytes, maxCallBytes);
+  }
+}
+
+/** All branches count, and a key once for each step that names it. That also bounds the walk. */
+function amplifiersOf(step: TxnStep, found: Amplifiers): Amplifiers {
+  if (step.kind === 'txn') {
+    for (const nested of step.success) amplifiersOf(nested, found);
+    for (const nested of step.failure) amplifiersOf(nested, found);
+  } else if (step.kind === 'delete-range' && step.rangeEnd.length > 0) {
+    found.deletedRanges.push(keyRange(step.key, step.rangeEnd));
+  } else if (step.kind === 'put' && step.ignoreValue) found.rewrittenKeys.push(step.key);
+  return found;
+}
