@@ -71,7 +71,7 @@ export class Checkpoints {
     this.#timer = null;
   }
 
-  /** Proposes one batch at a time. The next sweep makes up for a failed proposal. */
+  /** Proposes one batch at a time. A failure ends the sweep, and the next one makes up for it. */
   #sweep(rest: Iterator<Lease>, epoch: number): void {
     if (epoch !== this.#epoch) return;
     const checkpoints: Checkpoint[] = [];
@@ -91,11 +91,14 @@ export class Checkpoints {
       return;
     }
     this.#propose(checkpoints, (error) => {
+      if (epoch !== this.#epoch) return;
       // A failed proposal may still be committed later, so it stays marked as pending.
-      if (error === null && epoch === this.#epoch) {
-        for (const { lease } of checkpoints)
-          if (lease.exists && lease.pendingCheckpoint === number) lease.pendingCheckpoint = 0;
+      if (error !== null) {
+        this.start();
+        return;
       }
+      for (const { lease } of checkpoints)
+        if (lease.exists && lease.pendingCheckpoint === number) lease.pendingCheckpoint = 0;
       this.#sweep(rest, epoch);
     });
   }

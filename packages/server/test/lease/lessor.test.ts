@@ -416,6 +416,19 @@ describe('checkpoints', () => {
     expect(world.proposed).toEqual([]);
   });
 
+  it('a leader that refuses one batch is not asked for the others at once', () => {
+    for (let id = 1n; id <= 3_000n; id++) world.grant(id, 3_600);
+    world.failure = new Error('too many requests');
+    world.env.advance(100_000);
+    const times = world.proposed.map(({ atMs }) => atMs);
+    expect(times.length).toBeGreaterThan(1);
+    expect(new Set(times).size).toBe(times.length);
+    world.failure = null;
+    world.proposed.length = 0;
+    world.env.advance(6_000);
+    expect(world.proposed).toHaveLength(3);
+  });
+
   it('a checkpoint that failed and is written all the same does not undo a renewal', () => {
     world.grant(1n, 1_000);
     world.failure = new DomainError('REQUEST_TIMED_OUT');
