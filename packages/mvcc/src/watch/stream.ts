@@ -18,6 +18,9 @@ import type {
 } from './types.ts';
 import { Watch } from './watch.ts';
 
+/** A client that never cancels its compacted watches must not fill the memory with their ids. */
+const MAX_RESERVED_IDS = 100_000;
+
 /** What a stream needs from the hub. */
 export interface StreamHost {
   readonly source: WatchSource;
@@ -94,7 +97,7 @@ export class WatchStream {
   /** Ends a watch that needs compacted history. */
   endCompacted(watch: Watch): void {
     this.#end(watch);
-    if (!this.#closed) this.#compacted.add(watch.id);
+    if (!this.#closed && this.#compacted.size < MAX_RESERVED_IDS) this.#compacted.add(watch.id);
   }
 
   #end(watch: Watch): void {

@@ -71,6 +71,14 @@ describe('where a watch starts', () => {
     expect(stream.size).toBe(2);
   });
 
+  it('the ids of compacted watches stay reserved, but not without end', () => {
+    for (let i = 0; i < 6; i++) put('k');
+    store.compact(5);
+    for (let id = 1; id <= 100_001; id++) open(watching('k', { id, startRevision: 2 }));
+    env.settle();
+    expect([stream.cancel(1), stream.cancel(100_000), stream.cancel(100_001)]).toEqual([true, true, false]);
+  });
+
   it('sem-104 an empty range is refused, from-key is not one', () => {
     expect(stream.create(watching('b', { end: 'b' }))).toBe('EMPTY_RANGE');
     expect(stream.create(watching('b', { end: 'a' }))).toBe('EMPTY_RANGE');
