@@ -1,10 +1,11 @@
 /** The JSON gateway of a whole server: calls, errors, streams, metadata, deadlines, both HTTP versions. */
 
 import { execFile } from 'node:child_process';
+import { once } from 'node:events';
 import { connect } from 'node:http2';
 import { promisify } from 'node:util';
 import { methods } from '@quorate/proto';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { WebSocket } from 'ws';
 import { GATEWAY_ROUTES } from '../../src/http/gateway/routes.ts';
 import { ask, b64, call, type HttpServer, RawSocket, startHttpServer } from '../support/http-server.ts';
@@ -334,6 +335,22 @@ describe('WebSockets', () => {
     socket.send('}');
     expect(await closed).toBe(1000);
     expect(JSON.parse(messages[2]!)).toMatchObject({ error: { code: 3 } });
+  });
+
+  test('a long answer is one message in several frames, since a string could not hold the longest', async () => {
+    const keys = Array.from({ length: 40 }, (_, i) => b64(`long/${i}`));
+    for (const key of keys) await call(port, 'kv/put', { key, value: 'A'.repeat(80_000) });
+    const range = { key: b64('long/'), range_end: b64('long0') };
+    const socket = await open('/v3/watch');
+    socket.send(JSON.stringify({ create_request: { ...range, prev_kv: true } }));
+    await once(socket, 'message');
+    const send = vi.spyOn(WebSocket.prototype, 'send');
+    const answer = once(socket, 'message');
+    await call(port, 'kv/deleterange', range);
+    expect(JSON.parse(String((await answer)[0])).result.events).toHaveLength(40);
+    expect(send.mock.calls.length).toBeGreaterThan(2);
+    send.mockRestore();
+    socket.terminate();
   });
 
   test('only for streams that exist', async () => {

@@ -15,6 +15,8 @@ import type { LineSink } from './stream-call.ts';
 
 /** `write` signals backpressure at this many unsent bytes. */
 const HIGH_WATER_BYTES = 256 * 1024;
+/** A longer message goes in several frames, so that it is never held as one string. */
+const FRAGMENT_CHARACTERS = 1024 * 1024;
 /** Bounds the per-chunk overhead of a frame that arrives in tiny reads. */
 const MAX_CHUNKS_PER_FRAME = 8_192;
 /** Two header bytes and a four-byte mask. */
@@ -74,8 +76,8 @@ class WebSocketSink implements LineSink {
   /** Bytes of an unfinished message that `ws` buffers; it does not expose this number. */
   #unfinishedBytes = 0;
   #isEnded = false;
-  /** Chunks of the current line, which must be sent as one message. */
-  #line: string[] = [];
+  /** What is unsent of the current line, which must arrive as one message. */
+  #line = '';
   #unsentBytes = 0;
   #drainListener: (() => void) | null = null;
 
@@ -103,15 +105,15 @@ class WebSocketSink implements LineSink {
   }
 
   write(text: string): boolean {
-    if (!text.endsWith('\n')) {
-      this.#line.push(text);
-      return true;
-    }
-    const line = this.#line.join('') + text.slice(0, -1);
-    this.#line = [];
-    this.#unsentBytes += line.length;
-    this.#socket.send(line, () => {
-      this.#unsentBytes -= line.length;
+    const fin = text.endsWith('\n');
+    this.#line += fin ? text.slice(0, -1) : text;
+    if (!fin && this.#line.length < FRAGMENT_CHARACTERS) return true;
+    const fragment = this.#line;
+    const { length } = fragment;
+    this.#line = '';
+    this.#unsentBytes += length;
+    this.#socket.send(fragment, { fin }, () => {
+      this.#unsentBytes -= length;
       if (this.#unsentBytes >= HIGH_WATER_BYTES) return;
       const listener = this.#drainListener;
       this.#drainListener = null;
