@@ -71,6 +71,13 @@ describe('the tree', () => {
     await v3('del _v2/auth');
   });
 
+  it('lists a role once, however often a user names it', async () => {
+    const accounts = { enabled: false, users: { u: { roles: ['r', 'r'] } }, roles: { r: { read: ['/a'] } } };
+    await v3(`put _v2/auth ${JSON.stringify(accounts)}`);
+    expect((await ask(server, 'GET auth/users/u')).json).toMatchObject({ roles: [{ role: 'r' }] });
+    await v3('del _v2/auth');
+  });
+
   it('lists directories that take several pages and several turns', async () => {
     const keys = Array.from({ length: 40 }, (_, number) => `/big/d/${100 + number}`);
     const value = 'x'.repeat(40_000);

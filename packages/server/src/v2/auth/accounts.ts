@@ -92,7 +92,9 @@ export function asPermissions(value: unknown): Permissions {
 
 function asAccount(value: unknown): Account {
   const { passwordHash, roles } = asObject(value);
-  return { passwordHash: asString(passwordHash), roles: asNames(roles) };
+  const names = asNames(roles);
+  // Each mention of a role would be checked and listed with all its permissions.
+  return { passwordHash: asString(passwordHash), roles: names && [...new Set(names)] };
 }
 
 function asMap<T>(value: unknown, asItem: (item: unknown) => T): Map<string, T> {

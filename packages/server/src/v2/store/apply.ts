@@ -69,11 +69,15 @@ export function applyV2Expire(
   const events: V2Event[] = [];
   const due = transaction.range({ ...dueKeys(nowMs), revision: 0, limit: MAX_EXPIRED_NODES, keysOnly: true });
   let characters = 0;
+  // A v3 client can write many keys that name one large node, which is then parsed only once.
+  const expirations = new Map<string, string | undefined>();
   for (const { key } of due.records) {
     if (characters > MAX_EXPIRED_CHARACTERS) break;
     transaction.deleteRange({ key, end: null });
     const { expiration, path } = parseExpiryKey(key);
+    if (expirations.has(path) && expirations.get(path) !== expiration) continue;
     const node = isValidPath(path) ? readNode(transaction, path) : null;
+    expirations.set(path, node?.expiration);
     if (node?.expiration !== expiration) continue;
     removeSubtree(transaction, path);
     events.push(deletionEvent('expire', path, node, bounds.index + events.length + 1, nowMs));

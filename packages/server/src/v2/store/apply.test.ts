@@ -1,0 +1,17 @@
+import { expect, test, vi } from 'vitest';
+import { appliedState } from '../../../test/support/applied-state.ts';
+import { applyV2Expire } from './apply.ts';
+import { encodeNode, expiryKey, nodeKey, timestamp } from './layout.ts';
+
+test('a node is not read again for each wrong expiry key, and still expires by the right one', () => {
+  const { store } = appliedState();
+  const transaction = store.begin(store.appliedIndex + 1, 1);
+  const node = { value: 'v', expiration: timestamp(50), modifiedIndex: 4, createdIndex: 4 };
+  transaction.put(nodeKey('/a'), encodeNode(node), 0n);
+  for (let ms = 0; ms < 100; ms++) transaction.put(expiryKey(timestamp(ms), '/a'), Buffer.of(), 0n);
+  const get = vi.spyOn(transaction, 'get');
+  applyV2Expire(store, transaction, { kind: 'v2-expire', nowMs: 1_000 });
+  transaction.commit();
+  expect(get.mock.calls.filter(([key]) => nodeKey('/a').equals(key))).toHaveLength(2);
+  expect(store.get(nodeKey('/a'))).toBeNull();
+});
