@@ -12,7 +12,7 @@ import {
 } from '@quorate/client/recipes';
 import { run } from '@quorate/ctl';
 import { type ServerProcess, stablePorts, startQuorate } from '@quorate/testing';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { eventually, http, resolverAt, startTarget } from './support.ts';
 
 const [dnsPort] = (await stablePorts(1)) as [number];
@@ -149,6 +149,17 @@ describe('coordination', () => {
     }
     expect(await Promise.all(takes)).toEqual(['left', 'a', 'b', 'c']);
     expect(await ctl('queue stats fair')).toBe('ready: 0\ndelivered: 3\nwaiting: 0');
+  });
+
+  test("a delivery does not wait for the end of its waiter's lease, while its own time runs", async () => {
+    const queue = new Queue(client, 'prompt');
+    const taken = queue.take();
+    await eventually(async () => expect((await queue.stats()).waiting).toBe(1));
+    const revoke = vi.spyOn(client.lease, 'revoke').mockReturnValue(new Promise(() => {}));
+    onTestFinished(() => revoke.mockRestore());
+    await queue.push('item');
+    expect(toText((await taken)!.value)).toBe('item');
+    expect(revoke).toHaveBeenCalled();
   });
 
   test('an item is redelivered after expiry or release, and old receipts are void', async () => {

@@ -39,6 +39,13 @@ interface OpenStream {
   readonly pending: Watch[];
   readonly byId: Map<bigint, Watch>;
   readonly idOf: Map<Watch, bigint>;
+  /** Progress requests without a report so far. etcd leaves some unanswered for good. */
+  unansweredCount: number;
+  /**
+   * Watches of the past that were created while so many were unanswered. etcd can send those reports after
+   * the creation, although they do not count the watch. Their revisions are at most that of the creation.
+   */
+  readonly earlierReports: WeakMap<Watch, { count: number; readonly maxRevision: bigint }>;
   /** Runs while a create request is unanswered. */
   creationTimer: NodeJS.Timeout | undefined;
 }
@@ -81,6 +88,7 @@ export class WatchHub implements WatchOwner {
   private flushProgressRequest(stream: OpenStream): void {
     if (!this.progressWanted || stream.pending.length > 0 || stream !== this.stream) return;
     this.progressWanted = false;
+    stream.unansweredCount++;
     this.send(stream, { progressRequest: {} });
   }
 
@@ -123,6 +131,8 @@ export class WatchHub implements WatchOwner {
       pending: [],
       byId: new Map(),
       idOf: new Map(),
+      unansweredCount: 0,
+      earlierReports: new WeakMap(),
       creationTimer: undefined,
     };
     this.stream = stream;
@@ -168,12 +178,21 @@ export class WatchHub implements WatchOwner {
       return;
     }
     if (response.watchId === -1n) {
-      // A report for the whole stream.
-      for (const [id, watch] of stream.byId) this.deliver(stream, id, watch, response);
+      this.onStreamProgress(stream, response);
       return;
     }
     const watch = stream.byId.get(response.watchId);
     if (watch) this.deliver(stream, response.watchId, watch, response);
+  }
+
+  private onStreamProgress(stream: OpenStream, response: WatchResponse): void {
+    stream.unansweredCount = Math.max(0, stream.unansweredCount - 1);
+    const revision = response.header?.revision ?? 0n;
+    for (const [id, watch] of stream.byId) {
+      const earlier = stream.earlierReports.get(watch);
+      if (earlier && earlier.count > 0 && revision <= earlier.maxRevision) earlier.count--;
+      else this.deliver(stream, id, watch, response);
+    }
   }
 
   private deliver(stream: OpenStream, id: bigint, watch: Watch, response: WatchResponse): void {
@@ -197,6 +216,9 @@ export class WatchHub implements WatchOwner {
     stream.byId.set(response.watchId, watch);
     stream.idOf.set(watch, response.watchId);
     watch.onCreated(response.header);
+    const maxRevision = response.header?.revision ?? 0n;
+    const count = watch.isBehind(maxRevision) ? stream.unansweredCount : 0;
+    stream.earlierReports.set(watch, { count, maxRevision });
   }
 
   private onCanceled(stream: OpenStream, response: WatchResponse): void {

@@ -132,6 +132,11 @@ export class Watch implements AsyncIterable<WatchBatch>, AsyncDisposable {
     this.settleCreated.resolve(toHeader(header));
   }
 
+  /** Whether events up to `revision` may still be due. */
+  isBehind(revision: bigint): boolean {
+    return this.next <= revision;
+  }
+
   /** A message with events, or a progress report. @returns false when the watch has to be paused */
   onResponse(response: wire.WatchResponse): boolean {
     if (this.end !== null) return true;

@@ -76,7 +76,13 @@ export class Queue {
         const { id, revision } = await this.findItem(waiter);
         throwIfAborted(options.signal);
         const delivery = id === undefined ? null : await this.claim(id, ttlSec, waiter);
-        if (delivery !== null || (id === undefined && wait.isOver)) return delivery;
+        if (delivery !== null) {
+          // The delivery's time is running, and the claim has already removed the waiter's key.
+          if (waiter !== 0n) void discard(client, waiter);
+          waiter = 0n;
+          return delivery;
+        }
+        if (id === undefined && wait.isOver) return null;
         if (waiter !== 0n && (await renew(client, waiter))) await wait.forChange(prefix(this.root), revision);
         else {
           waiter = (await client.lease.grant(WAITER_TTL_SEC)).id;
