@@ -13,7 +13,7 @@ import type { Progress } from '../tracker/progress.ts';
 import type { Entry, NodeId } from '../types.ts';
 import { NO_RESPONSE } from './commit-only.ts';
 
-/** Sends each follower as much as its progress allows. */
+/** Updates the leader's own progress, and sends each follower as much as its progress allows. */
 export function sendAppends(raft: Raft): void {
   // Counts only what is durable, which the newest entries are not yet.
   advanceOwnMatch(raft);
