@@ -182,7 +182,10 @@ export class WatchHub implements WatchOwner {
       return;
     }
     const watch = stream.byId.get(response.watchId);
-    if (watch) this.deliver(stream, response.watchId, watch, response);
+    if (!watch) return;
+    // Reports and events stay in order, so no earlier report can follow.
+    stream.earlierReports.delete(watch);
+    this.deliver(stream, response.watchId, watch, response);
   }
 
   private onStreamProgress(stream: OpenStream, response: WatchResponse): void {

@@ -301,31 +301,38 @@ describe('case-71 hostile servers', () => {
     expect(await firstBatch(watch)).toMatchObject({ value: { header, events: [] } });
   });
 
-  test('a report that was made before a watch of the past began does not skip its events', async () => {
-    const header = { revision: 7 };
-    const report = { header, watchId: -1 };
-    const events = [{ kv: { key: Buffer.from('old'), modRevision: 3 } }];
-    const answers = [
-      [{ header, created: true, watchId: 0 }],
-      [],
-      [{ header, created: true, watchId: 1 }, report, { header, watchId: 1, events }],
-      [report],
-    ];
-    const endpoint = await grpcServer((stream) => {
-      stream.respond(HEADERS);
-      stream.on('data', (bytes: Buffer) => {
-        for (let at = 0; at < bytes.length; at += 5 + bytes.readUInt32BE(at + 1))
-          for (const answer of answers.shift() ?? []) stream.write(frame(WatchResponse.encode(answer)));
+  test.each(['comes late', 'never comes'])(
+    'an earlier report that %s costs a new watch nothing',
+    async (fate) => {
+      const header = { revision: 7 };
+      const report = { header, watchId: -1 };
+      const events = [{ kv: { key: Buffer.from('old'), modRevision: 3 } }];
+      const answers = [
+        [{ header, created: true, watchId: 0 }],
+        [],
+        [
+          { header, created: true, watchId: 1 },
+          ...(fate === 'comes late' ? [report] : []),
+          { header, watchId: 1, events },
+        ],
+        [report],
+      ];
+      const endpoint = await grpcServer((stream) => {
+        stream.respond(HEADERS);
+        stream.on('data', (bytes: Buffer) => {
+          for (let at = 0; at < bytes.length; at += 5 + bytes.readUInt32BE(at + 1))
+            for (const answer of answers.shift() ?? []) stream.write(frame(WatchResponse.encode(answer)));
+        });
       });
-    });
-    await using client = connect(endpoint);
-    await client.watch('other').created;
-    client.requestWatchProgress();
-    const batches = client.watch('old', { startRevision: 2 })[Symbol.asyncIterator]();
-    expect((await batches.next()).value.events).toHaveLength(1);
-    client.requestWatchProgress();
-    expect((await batches.next()).value).toMatchObject({ header, events: [] });
-  });
+      await using client = connect(endpoint);
+      await client.watch('other').created;
+      client.requestWatchProgress();
+      const batches = client.watch('old', { startRevision: 2 })[Symbol.asyncIterator]();
+      expect((await batches.next()).value.events).toHaveLength(1);
+      client.requestWatchProgress();
+      expect((await batches.next()).value).toMatchObject({ header, events: [] });
+    },
+  );
 
   test('a login that is refused for now does not lose a lease', async () => {
     let logins = 0;
