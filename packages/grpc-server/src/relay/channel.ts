@@ -3,7 +3,9 @@
  *
  * A message to a port costs microseconds and wakes a thread, so the records of one turn travel as one.
  */
+
 import type { MessagePort, Transferable } from 'node:worker_threads';
+import { isPinning } from '../unpinned.ts';
 import type { Kind } from './protocol.ts';
 
 /** A batch begins with the offset at which its records end. */
@@ -138,5 +140,6 @@ export class Channel<Sent extends object = never, Received = unknown> {
 /** A payload that outlasts the turn: a small one is copied, so that it does not pin a large batch. */
 export function keep(batch: Buffer, start: number, end: number): Buffer {
   const payload = batch.subarray(start, end);
-  return batch.length <= Math.max(Buffer.poolSize, 16 * payload.length) ? payload : Buffer.from(payload);
+  const isCopied = batch.length > Buffer.poolSize && isPinning(payload.length, batch.length);
+  return isCopied ? Buffer.from(payload) : payload;
 }

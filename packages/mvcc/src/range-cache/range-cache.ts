@@ -146,9 +146,10 @@ export class RangeCache {
 
   /** Notes a write. If its transaction aborts, `reverted` must follow. */
   changed(key: Uint8Array, main: number, sub = 0): void {
-    let span = this.#spans[this.find(key)]!;
+    const index = this.find(key);
+    let span = this.#spans[index]!;
     if (span.isWide && span.encoded !== null) {
-      this.#divide(this.find(key));
+      this.#divide(index);
       span = this.#spans[this.find(key)]!;
     }
     span.changedAt = main;

@@ -129,7 +129,7 @@ export class WatchStream {
    * notification waits until it has drained and caught up.
    */
   requestProgress(): void {
-    if (this.#requestedCount + this.#deferredCount === 0) this.#dueRevision = this.#host.source.revision;
+    if (!this.#isProgressOwed) this.#dueRevision = this.#host.source.revision;
     if (this.consumer.isFull()) {
       // `resume` picks this up.
       this.#deferredCount += 1;
@@ -143,10 +143,10 @@ export class WatchStream {
   reportProgress(revision: number): boolean {
     if (this.#closed) return false;
     if (this.#tickDue) this.#reportIdle(revision);
-    if (this.#requestedCount + this.#deferredCount === 0) return false;
+    if (!this.#isProgressOwed) return false;
     if (revision < this.#host.source.revision) {
       this.#answerOldest(revision);
-      return this.#requestedCount + this.#deferredCount > 0;
+      return this.#isProgressOwed;
     }
     const requestedCount = this.#requestedCount;
     this.#requestedCount = 0;
@@ -172,6 +172,10 @@ export class WatchStream {
       }
     }
     return false;
+  }
+
+  get #isProgressOwed(): boolean {
+    return this.#requestedCount + this.#deferredCount > 0;
   }
 
   /** While delivery lags, requests are answered one by one, and only for the whole stream. */
