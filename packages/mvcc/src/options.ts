@@ -87,6 +87,11 @@ export interface StoreLimits {
   readonly repackBytes: number;
   /** Maximum keys per block of the index. */
   readonly blockKeys: number;
+  /**
+   * A delete of at least this many keys, 1 or more, is prepared in the background if it is the first change
+   * of its transaction; see `WriteTransaction.deleteRange`. By default none is.
+   */
+  readonly preparedDeleteKeys: number;
 }
 
 export interface WriteCounts {
@@ -127,6 +132,7 @@ export const DEFAULT_LIMITS: StoreLimits = {
   removePassRecords: PASS_RECORDS,
   repackBytes: 512 << 10,
   blockKeys: 512,
+  preparedDeleteKeys: Number.POSITIVE_INFINITY,
 };
 
 /** Address space to reserve for a quota (0 or less: no quota). Unused address space is free. */

@@ -10,6 +10,7 @@ import { Flusher } from './flush/flusher.ts';
 import { metaTable } from './format/tables.ts';
 import { UndoLog } from './memtable/undo-log.ts';
 import { DEFAULT_LIMITS, mapSizeFor, type StoreLimits, type StoreOptions } from './options.ts';
+import { DeletePreparer } from './prepared-delete.ts';
 import { PageRead } from './range-cache/page-read.ts';
 import { ChildrenRead } from './read/children-read.ts';
 import { readEvents } from './read/events.ts';
@@ -75,6 +76,7 @@ export class MvccStore implements Store {
   readonly #fatalListeners: ((error: Error) => void)[] = [];
   #fatalError: Error | null = null;
   readonly #undo = new UndoLog();
+  readonly #preparer: DeletePreparer;
   #transactionOpen = false;
   #closed = false;
   #sink: StoreSink | null = null;
@@ -89,6 +91,12 @@ export class MvccStore implements Store {
     const { storage, monotonicMs, afterPoll, memoryBytes } = options;
     const { sliceMs, concurrentReadBytes } = this.limits;
     this.#slicer = new Slicer({ monotonicMs, afterPoll, sliceMs, sharedBytes: concurrentReadBytes });
+    this.#preparer = new DeletePreparer({
+      minKeys: this.limits.preparedDeleteKeys,
+      afterPoll,
+      flush: (done) => this.flushHeads(done),
+      fail: (error) => this.#flusher.fail(error),
+    });
     const backend =
       'backend' in storage
         ? storage.backend
@@ -168,13 +176,15 @@ export class MvccStore implements Store {
     if (this.#installing)
       throw new StoreBusyError("another member's state is about to take the place of this one");
     this.#flusher.admit();
+    this.#preparer.admit();
     this.#transactionOpen = true;
-    return new StoreTransaction(this.#view, this.#undo, index, term, this.#endTransaction);
+    return new StoreTransaction(this.#view, this.#undo, this.#preparer, index, term, this.#endTransaction);
   }
 
   readonly #endTransaction = (committed: StoreTransaction | null): void => {
     this.#transactionOpen = false;
     if (committed === null) return;
+    this.#preparer.discard();
     const { index, term, changeCount, putBytes } = committed;
     this.#options.onWrite?.(committed);
     this.#flusher.applied(index, term, changeCount, putBytes);
@@ -415,6 +425,7 @@ export class MvccStore implements Store {
     // The writer owns the files from here on.
     own.installed();
     this.#installing = true;
+    this.#preparer.discard();
     this.#flusher.stop();
     this.#port.submit({ kind: 'install', name: own.name }, (error) => {
       const failure = this.#fatalError ?? error;
@@ -459,6 +470,7 @@ export class MvccStore implements Store {
   }
 
   async close(): Promise<void> {
+    this.#preparer.discard();
     this.#sink?.abort();
     if (this.#installing && this.#fatalError === null) {
       await new Promise<void>((resolve) => this.#afterInstall.push(resolve));

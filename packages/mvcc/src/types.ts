@@ -54,7 +54,7 @@ export interface KeyRecord {
  * One change, shared by every watcher that wants it.
  *
  * Those of a commit copy their bytes out of the memtable at the first use of `record` or `encoded`. Unless
- * that happens in the turn of the commit, the event must not be used later.
+ * that happens in the turn of the commit, or its batch has `lastingBytes`, the event must not be used later.
  */
 export interface StoreEvent {
   readonly type: 'put' | 'delete';
@@ -71,6 +71,8 @@ export interface StoreEvent {
 export interface EventBatch {
   readonly revision: number;
   readonly events: readonly StoreEvent[];
+  /** Set if the events of a commit are valid in later turns as they are: the size of their `encoded`. */
+  readonly lastingBytes?: number;
 }
 
 /** The keys `[key, end)`. A null `end` selects only `key`; a single zero byte means no upper bound. */
@@ -168,7 +170,7 @@ export class FutureRevisionError extends Error {
   override readonly name = 'FutureRevisionError';
   readonly code = 'FUTURE_REVISION';
 }
-/** Both memtables are full because the disk is not keeping up. Retry later. */
+/** The disk is not keeping up, or a large delete is being prepared. Retry later. */
 export class StoreBusyError extends Error {
   override readonly name = 'StoreBusyError';
   readonly code = 'STORE_BUSY';
@@ -205,8 +207,12 @@ export interface WriteTransaction {
    * Deletes in key order.
    * @param deleted receives the records that were deleted
    * @returns how many keys were deleted
+   * @throws StoreBusyError if there are `StoreLimits.preparedDeleteKeys` of them. Abort, and repeat the
+   *   transaction in later turns: once `begin` succeeds again, this delete is ready and takes little time.
    */
   deleteRange(range: KeyRange, deleted?: KeyRecord[]): number;
+  /** Deletes the keys that are attached to `lease`, in key order. Throws like `deleteRange`. */
+  deleteLeased(lease: bigint): void;
   /** Sees the transaction's own writes. Throws `CompactedError` or `FutureRevisionError`. */
   range(options: RangeOptions): RangeResult;
   get(key: Uint8Array): KeyRecord | null;
@@ -236,7 +242,7 @@ export interface Store {
 
   /**
    * Begins the transaction for log entry `index`. Every entry needs one, even if it changes nothing.
-   * @throws StoreBusyError when the memtables are full
+   * @throws StoreBusyError when the memtables are full, or a large delete is being prepared
    */
   begin(index: number, term: number): WriteTransaction;
   /** A hint that these keys, a few dozen at most, are about to be used. It warms the processor's cache. */

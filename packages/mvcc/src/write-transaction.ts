@@ -4,12 +4,14 @@
  */
 
 import { assert } from './assert.ts';
-import { isEmptyRange } from './bytes.ts';
+import { type ByteRange, EMPTY, isEmptyRange } from './bytes.ts';
 import type { HeadEntry } from './format/head-entry.ts';
 import { RecordFields } from './format/log-record.ts';
 import { linkRecord } from './memtable/link-record.ts';
 import type { UndoLog } from './memtable/undo-log.ts';
 import type { WriteCounts } from './options.ts';
+import type { DeletePreparer, PreparedDelete } from './prepared-delete.ts';
+import type { HeadScan } from './read/heads.ts';
 import { readAtOnce } from './read/range-read.ts';
 import { upperBound } from './read/range-scan.ts';
 import { StoredEvent } from './read/stored-event.ts';
@@ -42,7 +44,10 @@ export class StoreTransaction implements WriteTransaction, WriteCounts {
   readonly #view: ReadView;
   readonly #firstRecord: number;
   readonly #undo: UndoLog;
+  readonly #preparer: DeletePreparer;
   readonly #end: (committed: StoreTransaction | null) => void;
+  /** The source of the first changes, if any. */
+  #adopted: PreparedDelete | null = null;
   #meta: MetaChange[] = [];
   #compactRevision: number;
   #open = true;
@@ -50,6 +55,7 @@ export class StoreTransaction implements WriteTransaction, WriteCounts {
   constructor(
     view: ReadView,
     undo: UndoLog,
+    preparer: DeletePreparer,
     index: number,
     term: number,
     end: (committed: StoreTransaction | null) => void,
@@ -58,6 +64,7 @@ export class StoreTransaction implements WriteTransaction, WriteCounts {
     this.term = term;
     this.#view = view;
     this.#undo = undo;
+    this.#preparer = preparer;
     this.#end = end;
     this.#compactRevision = view.compactRevision;
     this.revision = view.revision + 1;
@@ -95,16 +102,68 @@ export class StoreTransaction implements WriteTransaction, WriteCounts {
       this.#delete(range.key, head, deleted);
       return 1;
     }
-    const high = upperBound(range);
-    if (isEmptyRange(range.key, high)) return 0;
-    let count = 0;
-    for (let at: Uint8Array | null = range.key; at !== null; ) {
-      const { items, next } = heads.scan(at, high, false, SCAN_KEYS);
+    const selection = { low: range.key, high: upperBound(range) };
+    if (isEmptyRange(selection.low, selection.high)) return 0;
+    const before = this.deletedKeys;
+    const prepared = this.changeCount === 0 ? this.#preparer.take(selection) : null;
+    if (prepared === null) this.#deleteScanned(selection, deleted);
+    else {
+      if (deleted !== undefined) this.#collect(selection, deleted);
+      this.#adopt(prepared);
+    }
+    return this.deletedKeys - before;
+  }
+
+  deleteLeased(lease: bigint): void {
+    assert(this.#open, 'a transaction ends once');
+    const prepared = this.changeCount === 0 ? this.#preparer.take(lease) : null;
+    if (prepared !== null) {
+      this.#adopt(prepared);
+      return;
+    }
+    const { heads } = this.#view;
+    const keys = heads.leaseKeys(lease, EMPTY, this.#tooManyKeys);
+    if (keys.length >= this.#tooManyKeys) this.#preparer.start(this.#view, lease);
+    for (const key of keys) this.#delete(key, heads.lookup(key)!, undefined);
+  }
+
+  /** From how many keys on a delete is prepared. Only the first change can be. */
+  get #tooManyKeys(): number {
+    return this.changeCount === 0 ? this.#preparer.minKeys : Number.POSITIVE_INFINITY;
+  }
+
+  #deleteScanned(range: ByteRange, deleted: KeyRecord[] | undefined): void {
+    const { heads } = this.#view;
+    for (let at: Uint8Array | null = range.low; at !== null; ) {
+      const { items, next }: HeadScan = heads.scan(at, range.high, false, SCAN_KEYS);
+      // Most deletes end with their first scan, and need no count.
+      const mayBeLarge = next !== null && Number.isFinite(this.#tooManyKeys);
+      const keys = mayBeLarge ? heads.count(at, range.high) : items.length;
+      if (keys >= this.#tooManyKeys) this.#preparer.start(this.#view, range);
       for (const { key, head } of items) this.#delete(key, head, deleted);
-      count += items.length;
       at = next;
     }
-    return count;
+  }
+
+  #collect({ low, high }: ByteRange, into: KeyRecord[]): void {
+    const { heads, records } = this.#view;
+    for (let at: Uint8Array | null = low; at !== null; ) {
+      at = heads.walk(at, high, false, (head) => {
+        into.push(recordFromHead(head, records));
+        return true;
+      });
+    }
+  }
+
+  #adopt(prepared: PreparedDelete): void {
+    const { layer, segment, events } = prepared;
+    const view = this.#view;
+    view.heads.replaceActive(layer);
+    view.records.replaceActive(segment);
+    view.rangeCache.changedBetween(events[0]!.key, events.at(-1)!.key, this.revision);
+    view.revision = view.deleteRevision = this.revision;
+    this.deletedKeys = events.length;
+    this.#adopted = prepared;
   }
 
   #delete(key: Uint8Array, before: HeadEntry, deleted: KeyRecord[] | undefined): void {
@@ -161,7 +220,7 @@ export class StoreTransaction implements WriteTransaction, WriteCounts {
     assert(this.#open, 'a transaction ends once');
     this.#open = false;
     this.#undo.clear();
-    const batch = this.changeCount === 0 ? null : { revision: this.revision, events: this.#events() };
+    const batch = this.changeCount === 0 ? null : this.#batch();
     fold?.(batch);
     const view = this.#view;
     for (const [table, key, value] of this.#meta) view.meta.apply(table, key, value);
@@ -170,20 +229,31 @@ export class StoreTransaction implements WriteTransaction, WriteCounts {
     return batch;
   }
 
-  #events(): StoredEvent[] {
-    const segment = this.#view.records.active;
-    const events = new Array<StoredEvent>(segment.count - this.#firstRecord);
-    for (let i = this.#firstRecord; i < segment.count; i++) {
-      events[i - this.#firstRecord] = new StoredEvent(segment.frame(i), segment.sub(i));
+  #batch(): EventBatch {
+    const { revision } = this;
+    if (this.#adopted === null) return { revision, events: this.#eventsFrom(this.#firstRecord) };
+    let { events, eventBytes: lastingBytes } = this.#adopted;
+    for (const event of this.#eventsFrom(events.length)) {
+      events.push(event.retain());
+      lastingBytes += event.length;
     }
+    return { revision, events, lastingBytes };
+  }
+
+  #eventsFrom(first: number): StoredEvent[] {
+    const segment = this.#view.records.active;
+    const events = new Array<StoredEvent>(segment.count - first);
+    for (let i = first; i < segment.count; i++)
+      events[i - first] = new StoredEvent(segment.frame(i), segment.sub(i));
     return events;
   }
 
   abort(): void {
     assert(this.#open, 'a transaction ends once');
     this.#open = false;
-    for (const { key } of this.#events()) this.#view.rangeCache.reverted(key);
+    for (const { key } of this.#eventsFrom(this.#firstRecord)) this.#view.rangeCache.reverted(key);
     this.#undo.rollBack(this.#view.heads.active);
+    if (this.#adopted !== null) this.#view.heads.discardActive();
     this.#view.records.active.truncate(this.#firstRecord);
     this.#view.revision = this.revision - 1;
     this.#end(null);

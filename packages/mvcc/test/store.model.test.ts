@@ -8,27 +8,33 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { arbitraryCommands } from './model/commands.ts';
-import { Harness } from './model/harness.ts';
+import { Harness, TINY } from './model/harness.ts';
 
 const seed = Number(process.env.MVCC_SEED ?? 20261121);
 const numRuns = Number(process.env.MVCC_RUNS ?? 150);
 
-for (const longKeys of [false, true]) {
-  const name = longKeys ? 'some keys over 1,900 bytes' : 'short keys';
+for (const [name, longKeys, preparedDeleteKeys] of [
+  ['short keys', false, Number.POSITIVE_INFINITY],
+  ['some keys over 1,900 bytes', true, 4],
+  ['prepared deletes', false, 2],
+] as const) {
   test(`sem-019..076: the store answers as the model does (${name}, seed ${seed}, ${numRuns} runs)`, {
     timeout: 600_000,
   }, () => {
     let cached = 0;
+    let prepared = 0;
     fc.assert(
       fc.property(fc.commands(arbitraryCommands(longKeys), { maxCommands: 120, size: '+2' }), (commands) => {
-        const harness = new Harness();
+        const harness = new Harness({ ...TINY, preparedDeleteKeys });
         fc.modelRun(() => ({ model: {}, real: harness }), commands);
         harness.settle();
         cached = Math.max(cached, harness.mostCachedRanges);
+        prepared += harness.preparedDeletes;
         expect(harness.reads.filter((read) => !read.done)).toEqual([]);
       }),
       { seed, numRuns, endOnFailure: false },
     );
     expect(cached).toBeGreaterThan(1);
+    expect(prepared > 0).toBe(Number.isFinite(preparedDeleteKeys));
   });
 }

@@ -164,6 +164,15 @@ export class RangeCache {
     if (++this.#writesSinceRead % MERGE_AFTER_WRITES === 0) this.#mergeUncached();
   }
 
+  /** Notes writes to any of the keys from `first` through `last`. An abort needs nothing further. */
+  changedBetween(first: Uint8Array, last: Uint8Array, main: number): void {
+    for (const span of this.#spans.slice(this.find(first), this.find(last) + 1)) {
+      span.changedAt = main;
+      span.isWritten ||= span.cacheable;
+      this.#reset(span);
+    }
+  }
+
   /** The revision of an aborted write will be used again, so no entry may refer to it. */
   reverted(key: Uint8Array): void {
     this.#reset(this.#spans[this.find(key)]!);

@@ -52,6 +52,12 @@ export class Records {
     return this.sealed;
   }
 
+  /** Puts a segment in the place of the active one, which is empty. */
+  replaceActive(segment: RecordSegment): void {
+    assert(this.active.count === 0, 'all records are sealed');
+    this.#segments[this.#segments.length - 1] = segment;
+  }
+
   /** Marks the sealed segment as flushed, and evicts old segments down to `recordCacheBytes`. */
   dropSealed(recordCacheBytes: number): void {
     this.sealed = null;

@@ -48,6 +48,11 @@ export class StoredEvent implements StoreEvent {
     visit(this.#checkedBytes(), this.#start, this.#end);
   }
 
+  /** Of `encoded`. */
+  get length(): number {
+    return this.#end - this.#start;
+  }
+
   get encoded(): Uint8Array {
     return this.retain().#bytes;
   }

@@ -48,7 +48,10 @@ export class WatchHub {
   #eventsDelivered = 0;
 
   constructor(source: WatchSource, runtime: WatchRuntime, options: WatchHubOptions = {}) {
-    const { progressIntervalMs, sliceMs, sliceBytes, maxPreviousBytes } = { ...WATCH_DEFAULTS, ...options };
+    const { progressIntervalMs, sliceMs, sliceBytes, sliceEvents, maxPreviousBytes } = {
+      ...WATCH_DEFAULTS,
+      ...options,
+    };
     this.#source = source;
     this.#runtime = runtime;
     this.#sliceMs = sliceMs;
@@ -68,7 +71,9 @@ export class WatchHub {
       },
     };
     // Delivery to a busy, crowded range may never be up to date, so progress is also reported between rounds.
-    this.#live = new LiveSet(source, runtime, delivery, (revision) => this.#reportProgress(revision));
+    this.#live = new LiveSet(source, runtime, delivery, sliceEvents, (revision) =>
+      this.#reportProgress(revision),
+    );
     this.#catchUp = new CatchUp({
       source,
       runtime,

@@ -25,6 +25,7 @@ export class LiveSet implements WatchFeed {
   readonly #source: WatchSource;
   readonly #delivery: Delivery;
   readonly #onDelivered: (revision: number) => void;
+  readonly #sliceEvents: number;
   readonly #matcher: Matcher;
   /** Queued consecutive revisions. `#waiting[#head]` is the one at `#cursor`. */
   #waiting: EventBatch[] = [];
@@ -34,6 +35,9 @@ export class LiveSet implements WatchFeed {
   #cursor: number;
   /** The matches that are not delivered yet, if any. */
   #round: Round | null = null;
+  /** A large revision that the round has only in part, and how many of its events that is. */
+  #partial: EventBatch | null = null;
+  #matchedEvents = 0;
   /** The round takes no more revisions and is being delivered. */
   #sealed = false;
   readonly #pacer = new Pacer();
@@ -43,11 +47,13 @@ export class LiveSet implements WatchFeed {
     source: WatchSource,
     runtime: WatchRuntime,
     delivery: Delivery,
+    sliceEvents: number,
     onDelivered: (revision: number) => void,
   ) {
     this.#onDelivered = onDelivered;
     this.#source = source;
     this.#delivery = delivery;
+    this.#sliceEvents = sliceEvents;
     this.#matcher = new Matcher((bound) => runtime.randomInt(bound));
     this.#cursor = source.revision + 1;
   }
@@ -80,7 +86,7 @@ export class LiveSet implements WatchFeed {
     watch.feed = null;
     watch.takeEvents();
     // An open round without watches must not keep the cursor from skipping ahead.
-    if (this.#matcher.size === 0 && !this.#sealed) this.#round = null;
+    if (this.#matcher.size === 0 && !this.#sealed) this.#round = this.#partial = null;
   }
 
   /** Queues a revision if there is room. Otherwise it is read from the store later. */
@@ -112,7 +118,7 @@ export class LiveSet implements WatchFeed {
       if (isDrained && round === null) return null;
       const nowMs = delivery.monotonicMs();
       const isLate = nowMs >= deadlineMs;
-      if (round !== null) {
+      if (round !== null && this.#partial === null) {
         // Previous records are read now: they may fill the round, or be compacted while it stays open.
         if (round.crowded === null || !round.prefetch(delivery, deadlineMs) || round.isFull) {
           this.#seal(round, nowMs);
@@ -126,14 +132,21 @@ export class LiveSet implements WatchFeed {
     }
   }
 
-  /** Adds the next revision to the round. @returns whether there was one */
+  /** Adds the next revision to the round, or a part of a large one. @returns whether there was any */
   #matchNext(onCompacted: (watch: Watch) => void): boolean {
-    const batch = this.#matcher.size === 0 ? null : this.#take(onCompacted);
+    const batch = this.#partial ?? (this.#matcher.size === 0 ? null : this.#take(onCompacted));
     if (batch === null) return false;
     const round = this.#round ?? new Round(this.#source);
-    round.match(batch, this.#matcher);
-    this.#cursor = batch.revision + 1;
-    if (!round.isEmpty) this.#round = round;
+    const { revision, events } = batch;
+    const from = batch === this.#partial ? this.#matchedEvents : 0;
+    const to = from + this.#sliceEvents;
+    const isSmall = events.length <= this.#sliceEvents;
+    round.match(isSmall ? batch : { revision, events: events.slice(from, to) }, this.#matcher);
+    this.#partial = to < events.length ? batch : null;
+    this.#matchedEvents = to;
+    // Already after the first part, so that a watch which still wants this revision catches up instead.
+    this.#cursor = revision + 1;
+    this.#round = round.isEmpty && this.#partial === null ? null : round;
     return true;
   }
 
@@ -189,6 +202,7 @@ const GONE: EventBatch = { revision: 0, events: [] };
 
 /** Reading `encoded` also makes the events of a commit outlast their turn. */
 function bytesOf(batch: EventBatch): number {
+  if (batch.lastingBytes !== undefined) return batch.lastingBytes;
   let bytes = 0;
   for (const { encoded } of batch.events) bytes += encoded.length;
   return bytes;

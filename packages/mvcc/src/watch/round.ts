@@ -97,7 +97,7 @@ export class Round {
     );
   }
 
-  /** Adds one revision. */
+  /** Adds one revision, or the next part of one. Watches that are added between parts must start later. */
   match(batch: EventBatch, matcher: Matcher): void {
     const matchesBefore = this.#matches;
     for (const event of batch.events) {
@@ -141,7 +141,7 @@ export class Round {
   #enrol(range: WatchEntry, event: StoreEvent, revision: number): readonly Cohort[] {
     const enrolment = this.#enrolmentOf(range);
     const { cohorts } = enrolment;
-    // Who joins depends only on the event's type and revision, and no watch is added during a revision.
+    // Who joins depends only on the event's type and revision, and no watch of it is added meanwhile.
     if (enrolment[event.type] === revision) return cohorts;
     enrolment[event.type] = revision;
     if (cohorts.reduce((sum, { size }) => sum + size, 0) === range.watches.length) return cohorts;

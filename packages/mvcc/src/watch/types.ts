@@ -70,6 +70,8 @@ export interface WatchHubOptions {
   readonly sliceMs?: number;
   /** Event bytes per catch-up read. A response may combine several reads. */
   readonly sliceBytes?: number;
+  /** Events of one revision that live delivery matches between two looks at the clock. */
+  readonly sliceEvents?: number;
   /**
    * Memory for the previous records of one revision, which cannot be split. Beyond it, the watches that need
    * most of them end as if that revision had been compacted. After any other end, clients would ask for it
@@ -86,6 +88,7 @@ export const WATCH_DEFAULTS = {
   sliceMs: 2,
   /** About what one time slice can read. */
   sliceBytes: 512 * 1024,
+  sliceEvents: 512,
   maxPreviousBytes: Number.POSITIVE_INFINITY,
 } as const satisfies WatchHubOptions;
 

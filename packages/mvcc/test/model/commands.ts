@@ -1,7 +1,7 @@
 /** The commands of the model test. Each runs on the model and on the store, and compares them. */
 import fc from 'fast-check';
 import { expect } from 'vitest';
-import type { KeyRecord, RangeResult } from '../../src/types.ts';
+import { type KeyRecord, type RangeResult, StoreBusyError, type WriteTransaction } from '../../src/types.ts';
 import { describeRecord, type Harness, shortOf } from './harness.ts';
 import { bytesOf, encodeKeyValue, inRange, type ModelRecord, textOf } from './model-store.ts';
 
@@ -23,6 +23,7 @@ abstract class Step implements Command {
 export type Operation =
   | { kind: 'put'; key: string; value: string; lease: bigint }
   | { kind: 'delete'; key: string; end: string | null }
+  | { kind: 'revoke'; lease: bigint }
   | { kind: 'read'; key: string; end: string | null };
 
 const rangeText = (key: string, end: string | null): string =>
@@ -33,16 +34,34 @@ export class Entry extends Step {
   readonly operations: readonly Operation[];
   readonly meta: string | null;
   readonly abort: boolean;
-  constructor(operations: readonly Operation[], meta: string | null, abort: boolean) {
+  /** Whether it is repeated once its delete is prepared. If not, other commands meet the preparation. */
+  readonly retries: boolean;
+  constructor(operations: readonly Operation[], meta: string | null, abort: boolean, retries = true) {
     super();
     this.operations = operations;
     this.meta = meta;
     this.abort = abort;
+    this.retries = retries;
   }
 
   apply(harness: Harness): void {
+    const transaction = harness.begin(harness.model.index + 1);
+    try {
+      this.#run(harness, transaction);
+    } catch (error) {
+      if (!(error instanceof StoreBusyError)) throw error;
+      transaction.abort();
+      if (!this.retries) return;
+      this.#run(
+        harness,
+        harness.begin(harness.model.index + 1, () => harness.expectSame()),
+      );
+      harness.preparedDeletes++;
+    }
+  }
+
+  #run(harness: Harness, transaction: WriteTransaction): void {
     const model = harness.model.clone();
-    const transaction = harness.begin(model.index + 1);
     const main = model.revision + 1;
     let sub = 0;
     for (const operation of this.operations) {
@@ -52,6 +71,9 @@ export class Entry extends Step {
         transaction.put(bytesOf(key), bytesOf(value), lease);
         harness.expectRecord(previous, model.at(key, main));
         model.put(main, sub++, key, value, lease);
+      } else if (operation.kind === 'revoke') {
+        transaction.deleteLeased(operation.lease);
+        for (const key of model.leaseKeys(operation.lease)) model.remove(main, sub++, key);
       } else {
         const { key, end } = operation;
         const found = model.range(key, end, main);
@@ -96,10 +118,11 @@ export class Entry extends Step {
       if (operation.kind === 'put') {
         return `put ${shortOf(operation.key)}="${operation.value}"${operation.lease === 0n ? '' : ` lease ${operation.lease}`}`;
       }
+      if (operation.kind === 'revoke') return `revoke ${operation.lease}`;
       return `${operation.kind} ${rangeText(operation.key, operation.end)}`;
     });
     if (this.meta !== null) parts.push(`meta ${this.meta}`);
-    return `${this.abort ? 'abort' : 'entry'}{${parts.join('; ')}}`;
+    return `${this.abort ? 'abort' : 'entry'}{${parts.join('; ')}}${this.retries ? '' : ' once'}`;
   }
 }
 
@@ -535,17 +558,22 @@ export function arbitraryCommands(longKeys: boolean, crashes = true): fc.Arbitra
   const value = fc.constantFrom('', 'x', 'yy', 'z'.repeat(150));
   const lease = fc.constantFrom(0n, 0n, 1n, 2n, -3n);
   const operation: fc.Arbitrary<Operation> = fc.oneof(
-    { arbitrary: fc.record({ kind: fc.constant('put' as const), key, value, lease }), weight: 5 },
+    { arbitrary: fc.record({ kind: fc.constant('put' as const), key, value, lease }), weight: 7 },
     { arbitrary: fc.record({ kind: fc.constant('delete' as const), key, end: maybeEnd }), weight: 2 },
+    {
+      arbitrary: fc.record({ kind: fc.constant('revoke' as const), lease: fc.constantFrom(1n, -3n) }),
+      weight: 1,
+    },
     { arbitrary: fc.record({ kind: fc.constant('read' as const), key, end: maybeEnd }), weight: 1 },
   );
   const operations = fc.array(operation, { minLength: 0, maxLength: 4 });
   const meta = fc.option(fc.constantFrom('p', 'q'), { nil: null, freq: 6 });
   const aborted = fc.nat(9).map((n) => n === 0);
+  const retries = fc.nat(3).map((n) => n > 0);
   const back = fc.integer({ min: -1, max: 12 });
   const limit = fc.constantFrom(0, 0, 1, 2, 3, 100);
   const how = fc.constantFrom('all' as const, 'all' as const, 'countOnly' as const, 'keysOnly' as const);
-  const entry = fc.tuple(operations, meta, aborted).map((parts) => new Entry(...parts));
+  const entry = fc.tuple(operations, meta, aborted, retries).map((parts) => new Entry(...parts));
   return [
     entry,
     entry,

@@ -55,6 +55,8 @@ export class Harness {
   snapshotOpen = false;
   /** Peak number of range cache entries. */
   mostCachedRanges = 0;
+  /** Entries that had to wait for their delete to be prepared. */
+  preparedDeletes = 0;
   /** Long reads under way, each with what it must answer. */
   readonly reads: { name: string; done: boolean }[] = [];
   readonly limits: Partial<StoreLimits>;
@@ -87,7 +89,7 @@ export class Harness {
   }
 
   /** Begins an entry; while the store is busy the loop turns, as a server waits for its disk. */
-  begin(index: number): WriteTransaction {
+  begin(index: number, afterTurn = () => {}): WriteTransaction {
     for (;;) {
       try {
         return this.store.begin(index, 1);
@@ -95,6 +97,7 @@ export class Harness {
         if (!(error instanceof StoreBusyError)) throw error;
         expect(this.turns.length).toBeGreaterThan(0);
         this.turn(1);
+        afterTurn();
       }
     }
   }

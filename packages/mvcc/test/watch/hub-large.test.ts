@@ -1,7 +1,7 @@
 /** The work that one large revision causes. */
 import { EventGroup } from '@quorate/mvcc';
-import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { apply, client, env, open, put, start } from './hub-stage.ts';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { apply, client, env, open, put, start, stream } from './hub-stage.ts';
 import { prefix, watching } from './recorder.ts';
 
 const KEYS = Array.from({ length: 100 }, (_, index) => `k${100 + index}`);
@@ -54,4 +54,29 @@ it.each([
   expect(client.received).toHaveLength(1);
   env.settle();
   expect(client.received).toHaveLength(10);
+});
+
+describe('a revision that takes several turns to match', () => {
+  beforeEach(() => {
+    start({ sliceMs: 0, sliceEvents: 10 });
+    open(prefix('k'));
+    apply(...puts);
+    env.turn();
+  });
+
+  it('arrives in one response, and no progress is reported before it', () => {
+    stream.requestProgress();
+    for (let turn = 0; turn < 5; turn++) env.turn();
+    expect(client.received).toEqual([]);
+    env.settle();
+    expect(client.eventsOf(0)).toHaveLength(100);
+    expect(client.received).toHaveLength(2);
+  });
+
+  it('reaches a watch that comes meanwhile whole, or not at all', () => {
+    open(prefix('k', { startRevision: 2 }));
+    open(prefix('k'));
+    env.settle();
+    expect([0, 1, 2].map((id) => client.eventsOf(id).length)).toEqual([100, 100, 0]);
+  });
 });

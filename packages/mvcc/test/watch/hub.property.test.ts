@@ -105,6 +105,7 @@ function play(script: Script, open: (env: SimEnv) => WatchedStore): Watcher[] {
   const hub = new WatchHub(store, env, {
     sliceBytes: script.sliceBytes,
     sliceMs: 2,
+    sliceEvents: 1,
     progressIntervalMs: 300,
   });
   const everything = { key: 'a', end: 'z', startRevision: 0, withoutPuts: false, withoutDeletes: false };

@@ -44,7 +44,9 @@ export class LeaseCoverage {
   advance(batch: EventBatch): void {
     if (this.#covering.size === 0 || batch.revision !== this.#revision + 1) return;
     this.#revision = batch.revision;
-    for (const { record } of batch.events) {
+    for (const event of batch.events) {
+      if (event.type === 'delete') continue;
+      const { record } = event;
       const known = this.#covering.get(record.lease);
       if (known?.some((ranges) => !ranges.covers(read(record.key)))) this.#covering.delete(record.lease);
     }

@@ -38,7 +38,7 @@ type Leader = Pick<Member, 'propose' | 'term'>;
 
 export interface LessorOptions {
   readonly env: Env;
-  readonly store: Pick<Store, 'scanMeta' | 'leaseKeys'>;
+  readonly store: Pick<Store, 'scanMeta'>;
   readonly expiryLimits?: ExpiryLimits;
   /** Default: `stored` (sem-101). */
   readonly checkpoints?: LeaseCheckpoints;
@@ -62,7 +62,7 @@ export class Lessor {
   /** Renewals served as the primary, for metrics. */
   renewedTotal = 0;
   readonly #env: Env;
-  readonly #store: Pick<Store, 'scanMeta' | 'leaseKeys'>;
+  readonly #store: Pick<Store, 'scanMeta'>;
   readonly #expiryLimits: ExpiryLimits;
   readonly #leases: LeaseTable;
   /** Keep-alives that came after a lease's expiry and wait for its revocation (sem-094). */
@@ -178,7 +178,7 @@ export class Lessor {
 
   #deleteLease(transaction: WriteTransaction, lease: Lease): void {
     const { id } = lease;
-    for (const key of this.#store.leaseKeys(id)) transaction.deleteRange({ key, end: null });
+    transaction.deleteLeased(id);
     transaction.removeMeta(LEASES_TABLE, leaseKey(id));
     this.#expiry.forget(lease);
     this.#excused.delete(id);

@@ -19,6 +19,8 @@ import type { PermitBoard } from './standing-permit.ts';
 
 /** Each load may wait for the disk. Gets whose keys are not loaded in time go to the KV service. */
 const LOAD_BUDGET_MS = 8;
+/** A larger revision empties the cache, which does not take longer for each further key. */
+const MAX_REMOVED_KEYS = 50_000;
 
 export class ReadPermits {
   readonly handlers: HandlerTable = new Map<string, Handler>([
@@ -43,7 +45,8 @@ export class ReadPermits {
     member.onAppliedFirst((batch) => {
       if (cache.isEmpty) return;
       this.#expect(batch.revision - 1);
-      for (const { key } of batch.events) cache.remove(key);
+      if (batch.events.length > MAX_REMOVED_KEYS) cache.clear();
+      else for (const { key } of batch.events) cache.remove(key);
       this.#advance(batch.revision);
     });
     member.onStatusChange(() => board.revokeAll());

@@ -56,6 +56,7 @@ function world() {
       state.records = state.records.filter(({ key }) => !names.includes(Buffer.from(key).toString()));
       const events = names.map((name) => ({
         type: 'delete',
+        key: Buffer.from(name),
         record: { key: Buffer.from(name), createRevision: 0, tombstone: true },
       }));
       for (const listener of applied) listener({ revision: 10, events } as unknown as EventBatch);

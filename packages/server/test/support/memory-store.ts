@@ -131,6 +131,9 @@ export class MemoryStore implements Needed {
         deleted?.push(before);
         return 1;
       },
+      deleteLeased: (lease) => {
+        for (const key of this.leaseKeys(lease)) write(key, null, 0n);
+      },
       range: () => {
         throw new Error('this store has no ranges');
       },

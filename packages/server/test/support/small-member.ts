@@ -22,6 +22,7 @@ export function smallMember(dataDirectory: string): MemberConfig {
       removeSliceRecords: 16,
       removePassRecords: 48,
       blockKeys: 4,
+      preparedDeleteKeys: 3,
     },
   };
 }

@@ -42,6 +42,7 @@ const SMALL_STORE = {
   recordCacheBytes: 8 * 1024,
   removeSliceRecords: 16,
   blockKeys: 4,
+  preparedDeleteKeys: 3,
 };
 
 export interface MachineConfig {

@@ -236,12 +236,12 @@ export class QueueIndexes {
   #onApplied({ events, revision }: EventBatch): void {
     if (this.#byPrefix.size === 0) return;
     const changed = new Set<QueueIndex>();
-    for (const { record } of events) {
-      const { key } = record;
+    for (const event of events) {
+      const { key } = event;
       for (const length of this.#lengths.keys()) {
         if (key[length - 1] !== SLASH) continue;
         const index = this.#byPrefix.get(keyText(key.subarray(0, length)));
-        if (index?.onChange(record, revision)) changed.add(index);
+        if (index?.onChange(event.record, revision)) changed.add(index);
       }
     }
     // Notify only now, when the indexes match the store again.
