@@ -6,6 +6,7 @@ import (
 	"log"
 	"net/http"
 	"sync/atomic"
+	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.etcd.io/etcd/client/v3/concurrency"
@@ -42,6 +43,20 @@ func renew(j job, m *meter) {
 	closedLoop(func(client *clientv3.Client, _ int, _ string) {
 		must(client.KeepAliveOnce(ctx, lease))
 	})(j, m)
+}
+
+// deleteAll counts the keys of one delete, which lasts until the next put is answered and the watchers have it.
+func deleteAll(j job, m *meter) {
+	clients := j.connectAll()
+	watchers := j.awaitEvents(clients, j.Keys)
+	sleep(j.WarmupSec)
+	m.begin()
+	began := time.Now()
+	deleted := must(clients[0].Delete(ctx, prefix, clientv3.WithPrefix())).Deleted
+	must(clients[0].Put(ctx, "deleted", ""))
+	watchers.Wait()
+	m.record(int(deleted), time.Since(began))
+	m.end()
 }
 
 // Otherwise etcd would also pay for compressing.

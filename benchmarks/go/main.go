@@ -45,6 +45,7 @@ var workloads = map[string]func(job, *meter){
 	"scrape":       closedLoop(scrape),
 	"lock":         contend,
 	"renew":        renew,
+	"delete":       deleteAll,
 	"list":         onPods(listNamespace),
 	"list-oldest":  onPods(oldestInNamespace),
 	"list-keys":    onPods(listKeys),

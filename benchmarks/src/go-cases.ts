@@ -111,6 +111,9 @@ export const goGroups: readonly Group[] = [
   alone(go('large: 500 clients get the same 1000 kB', 'get', { callers: 500, keys: 1, valueBytes: M }), {
     fill: { keys: 1, valueBytes: M },
   }),
+  ...['large: a delete of 400k keys', 'large: a watched delete of 400k keys'].map((name, watchers) =>
+    alone(go(name, 'delete', { keys: 400 * K, items: watchers }, 'keys'), { fill: { keys: 400 * K } }),
+  ),
   alone(go('clientv3: put, 64 clients, 1M keys', 'put', { keys: M }), { fill: { keys: M } }),
   alone(go('clientv3: put, 64 clients, 5M keys', 'put', { keys: 5 * M }), {
     fill: { keys: 5 * M },

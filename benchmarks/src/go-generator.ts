@@ -20,6 +20,7 @@ export interface GoLoad {
     | 'scrape'
     | 'lock'
     | 'renew'
+    | 'delete'
     | 'list'
     | 'list-oldest'
     | 'list-keys'

@@ -18,6 +18,7 @@ const GO_CASES = [
   'lists: all pods as a stream',
   'clientv3: a queue, 8 clients',
   'clientv3: /metrics',
+  'large: a watched delete of 400k keys',
   'cluster: one lock, 32 clients',
   'apart: renewal, 64 clients',
   'clientv3: 100 watchers of a prefix',
