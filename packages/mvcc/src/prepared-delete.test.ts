@@ -87,6 +87,15 @@ describe('turn by turn', () => {
     expect(harness.begin(3).deleteRange(rangeOf(500))).toBe(501);
   });
 
+  test('no outdated head of another key comes back from a cache', () => {
+    harness.settle();
+    put(store, { k1999: 'newer' });
+    prepare(store, (transaction) => void transaction.deleteRange(rangeOf(500)));
+    const transaction = harness.begin(3);
+    transaction.deleteRange(rangeOf(500));
+    expect(transaction.get(Buffer.from('k1999'))!.version).toBe(2);
+  });
+
   test('an error in it stops the store', () => {
     const damage = new Error('damage');
     prepare(store);

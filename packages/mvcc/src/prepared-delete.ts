@@ -1,5 +1,5 @@
 /**
- * Prepares a large delete over many turns, so that reads, heartbeats and lease renewals go on meanwhile.
+ * Prepares a large delete over many turns, so that the event loop goes on, and reads of the revision before.
  *
  *   deleteRange ──too many keys──> StoreBusyError; the caller aborts, and tries the entry again and again
  *        meanwhile: the memtables are flushed, and the tombstones are written to new ones that no read sees

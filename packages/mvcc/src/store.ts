@@ -45,6 +45,7 @@ import {
   StoreClosedError,
   type StoreMemory,
   StoreReplacedError,
+  type UnfinishedRevision,
   type WriteTransaction,
 } from './types.ts';
 import { upgradeFormat } from './upgrade.ts';
@@ -276,9 +277,19 @@ export class MvccStore implements Store {
     return this.#view.get(key, revision);
   }
 
-  readEvents(from: number, maxBytes: number): { batches: readonly EventBatch[]; next: number } {
+  readEvents(
+    from: number,
+    maxBytes: number,
+    unfinished?: UnfinishedRevision,
+  ): { batches: readonly EventBatch[]; next: number } {
     const deadlineMs = this.#options.monotonicMs() + this.limits.sliceMs;
-    return readEvents(this.#view, from, maxBytes, () => this.#options.monotonicMs() >= deadlineMs);
+    return readEvents(
+      this.#view,
+      from,
+      maxBytes,
+      () => this.#options.monotonicMs() >= deadlineMs,
+      unfinished,
+    );
   }
 
   getMeta(table: string, key: Uint8Array): Uint8Array | null {

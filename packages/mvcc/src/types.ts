@@ -75,6 +75,11 @@ export interface EventBatch {
   readonly lastingBytes?: number;
 }
 
+/** What one `readEvents` leaves for the next. Begin with no events. */
+export interface UnfinishedRevision {
+  events: StoreEvent[];
+}
+
 /** The keys `[key, end)`. A null `end` selects only `key`; a single zero byte means no upper bound. */
 export interface KeyRange {
   readonly key: Uint8Array;
@@ -207,8 +212,8 @@ export interface WriteTransaction {
    * Deletes in key order.
    * @param deleted receives the records that were deleted
    * @returns how many keys were deleted
-   * @throws StoreBusyError if there are `StoreLimits.preparedDeleteKeys` of them. Abort, and repeat the
-   *   transaction in later turns: once `begin` succeeds again, this delete is ready and takes little time.
+   * @throws StoreBusyError if this is the first change, and has `StoreLimits.preparedDeleteKeys` keys. Abort,
+   *   and repeat the transaction in later turns: once `begin` succeeds, the delete takes little time.
    */
   deleteRange(range: KeyRange, deleted?: KeyRecord[]): number;
   /** Deletes the keys that are attached to `lease`, in key order. Throws like `deleteRange`. */
@@ -274,10 +279,17 @@ export interface Store {
 
   /**
    * Reads whole revisions starting at `from`: at least one if available, up to about `maxBytes` or 2 ms.
+   * @param maxBytes at least 1
+   * @param unfinished lets it stop within a revision too, whose first events wait there for the next read.
+   *   There may then be no batch.
    * @returns the batches and the revision to resume from, which is `revision + 1` at the end
    * @throws CompactedError when `from` is below the compact revision
    */
-  readEvents(from: number, maxBytes: number): { batches: readonly EventBatch[]; next: number };
+  readEvents(
+    from: number,
+    maxBytes: number,
+    unfinished?: UnfinishedRevision,
+  ): { batches: readonly EventBatch[]; next: number };
 
   /** Reads a committed row of a meta table. */
   getMeta(table: string, key: Uint8Array): Uint8Array | null;

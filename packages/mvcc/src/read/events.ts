@@ -1,5 +1,5 @@
 /** Implements `Store.readEvents`. */
-import { CompactedError, type EventBatch, type StoreEvent } from '../types.ts';
+import { CompactedError, type EventBatch, type StoreEvent, type UnfinishedRevision } from '../types.ts';
 import { StoredEvent } from './stored-event.ts';
 import type { ReadView } from './view.ts';
 
@@ -8,14 +8,18 @@ export function readEvents(
   from: number,
   maxBytes: number,
   outOfTime: () => boolean,
+  unfinished?: UnfinishedRevision,
 ): { batches: EventBatch[]; next: number } {
   if (from < view.compactRevision) throw new CompactedError('the revision was compacted');
-  const batches: EventBatch[] = [];
-  let events: StoreEvent[] = [];
-  let revision = 0;
+  const last = unfinished?.events.at(-1)?.record;
+  const resumes = last?.modRevision === from;
+  let events: StoreEvent[] = resumes ? unfinished!.events : [];
+  let revision = resumes ? from : 0;
+  const batches: EventBatch[] = resumes ? [{ revision, events }] : [];
+  if (unfinished !== undefined) unfinished.events = [];
   let bytes = 0;
   let next = Math.max(from, view.revision + 1);
-  view.records.walk(from, 0, view.revision, (main, sub, frame) => {
+  view.records.walk(from, resumes ? last.sub + 1 : 0, view.revision, (main, sub, frame) => {
     if (main !== revision) {
       if (revision !== 0 && (bytes >= maxBytes || outOfTime())) {
         next = main;
@@ -24,6 +28,11 @@ export function readEvents(
       revision = main;
       events = [];
       batches.push({ revision, events });
+    } else if (unfinished !== undefined && bytes >= maxBytes) {
+      unfinished.events = events;
+      batches.pop();
+      next = main;
+      return false;
     }
     bytes += frame.end - frame.start;
     events.push(new StoredEvent(frame, sub).retain());

@@ -11,6 +11,7 @@
  */
 
 import { assert } from '../assert.ts';
+import type { UnfinishedRevision } from '../types.ts';
 import type { LiveSet } from './live.ts';
 import { Matcher } from './matcher.ts';
 import { type Delivery, Round } from './round.ts';
@@ -38,6 +39,7 @@ interface PendingRound {
 class Replay implements WatchFeed {
   readonly matcher: Matcher;
   readonly members = new Set<Watch>();
+  readonly unfinished: UnfinishedRevision = { events: [] };
   cursor: number;
   /** Events that are matched but not fully delivered. */
   pending: PendingRound | null = null;
@@ -78,6 +80,7 @@ export interface CatchUpOptions {
   readonly live: LiveSet;
   readonly sliceMs: number;
   readonly sliceBytes: number;
+  readonly sliceEvents: number;
   readonly onCompacted: (watch: Watch) => void;
 }
 
@@ -167,24 +170,27 @@ export class CatchUp {
 
   /** Reads and matches the replay's next events. */
   #read(replay: Replay, pending: PendingRound, deadlineMs: number): void {
-    const { source, delivery, sliceBytes } = this.#options;
+    const { source, delivery, sliceBytes, sliceEvents } = this.#options;
     const { round } = pending;
-    if (replay.cursor < source.compactRevision) {
+    if (replay.cursor < source.compactRevision && round.partial === null) {
       // Compaction overtook the replay. Deliver what was found; the next turn ends the affected watches.
       pending.complete = true;
       return;
     }
     pending.headerRevision = source.revision;
-    const { batches, next } = pending.unmatched ?? source.readEvents(replay.cursor, sliceBytes);
+    const { batches, next } =
+      pending.unmatched ?? source.readEvents(replay.cursor, sliceBytes, replay.unfinished);
     let used = 0;
     // Whether the round is full depends on the previous records, so they are read before each revision.
-    while (used < batches.length && round.prefetch(delivery, deadlineMs) && !round.isFull) {
-      round.match(batches[used]!, replay.matcher);
-      used += 1;
+    while (used < batches.length) {
+      if (round.partial === null && (!round.prefetch(delivery, deadlineMs) || round.isFull)) break;
+      round.match(batches[used]!, replay.matcher, sliceEvents);
+      if (round.partial === null) used += 1;
+      else if (delivery.monotonicMs() >= deadlineMs) break;
     }
-    replay.advanceTo(used === batches.length ? next : batches[used]!.revision);
-    pending.unmatched =
-      used < batches.length && !round.isFull ? { batches: batches.slice(used), next } : null;
+    replay.advanceTo(round.partial === null ? (batches[used]?.revision ?? next) : round.partial.revision + 1);
+    const goesOn = round.partial !== null || (used < batches.length && !round.isFull);
+    pending.unmatched = goesOn ? { batches: batches.slice(used), next } : null;
     if (pending.unmatched !== null) return;
     pending.slices += 1;
     pending.complete =

@@ -81,6 +81,7 @@ export class WatchHub {
       live: this.#live,
       sliceMs,
       sliceBytes,
+      sliceEvents,
       onCompacted: (watch) => this.#endCompacted(watch),
     });
     this.#host = {

@@ -9,7 +9,7 @@
  */
 
 import { assert } from '../assert.ts';
-import type { EventBatch } from '../types.ts';
+import type { EventBatch, UnfinishedRevision } from '../types.ts';
 import { Matcher } from './matcher.ts';
 import { Pacer } from './pacer.ts';
 import { type Delivery, Round } from './round.ts';
@@ -31,13 +31,11 @@ export class LiveSet implements WatchFeed {
   #waiting: EventBatch[] = [];
   #head = 0;
   #waitingBytes = 0;
+  readonly #unfinished: UnfinishedRevision = { events: [] };
   /** First revision that is neither delivered nor in the running round. */
   #cursor: number;
   /** The matches that are not delivered yet, if any. */
   #round: Round | null = null;
-  /** A large revision that the round has only in part, and how many of its events that is. */
-  #partial: EventBatch | null = null;
-  #matchedEvents = 0;
   /** The round takes no more revisions and is being delivered. */
   #sealed = false;
   readonly #pacer = new Pacer();
@@ -86,7 +84,7 @@ export class LiveSet implements WatchFeed {
     watch.feed = null;
     watch.takeEvents();
     // An open round without watches must not keep the cursor from skipping ahead.
-    if (this.#matcher.size === 0 && !this.#sealed) this.#round = this.#partial = null;
+    if (this.#matcher.size === 0 && !this.#sealed) this.#round = null;
   }
 
   /** Queues a revision if there is room. Otherwise it is read from the store later. */
@@ -118,7 +116,7 @@ export class LiveSet implements WatchFeed {
       if (isDrained && round === null) return null;
       const nowMs = delivery.monotonicMs();
       const isLate = nowMs >= deadlineMs;
-      if (round !== null && this.#partial === null) {
+      if (round?.partial === null) {
         // Previous records are read now: they may fill the round, or be compacted while it stays open.
         if (round.crowded === null || !round.prefetch(delivery, deadlineMs) || round.isFull) {
           this.#seal(round, nowMs);
@@ -134,19 +132,12 @@ export class LiveSet implements WatchFeed {
 
   /** Adds the next revision to the round, or a part of a large one. @returns whether there was any */
   #matchNext(onCompacted: (watch: Watch) => void): boolean {
-    const batch = this.#partial ?? (this.#matcher.size === 0 ? null : this.#take(onCompacted));
+    const batch = this.#round?.partial ?? (this.#matcher.size === 0 ? null : this.#take(onCompacted));
     if (batch === null) return false;
     const round = this.#round ?? new Round(this.#source);
-    const { revision, events } = batch;
-    const from = batch === this.#partial ? this.#matchedEvents : 0;
-    const to = from + this.#sliceEvents;
-    const isSmall = events.length <= this.#sliceEvents;
-    round.match(isSmall ? batch : { revision, events: events.slice(from, to) }, this.#matcher);
-    this.#partial = to < events.length ? batch : null;
-    this.#matchedEvents = to;
-    // Already after the first part, so that a watch which still wants this revision catches up instead.
-    this.#cursor = revision + 1;
-    this.#round = round.isEmpty && this.#partial === null ? null : round;
+    round.match(batch, this.#matcher, this.#sliceEvents);
+    this.#cursor = batch.revision + 1;
+    this.#round = round.isEmpty && round.partial === null ? null : round;
     return true;
   }
 
@@ -162,7 +153,7 @@ export class LiveSet implements WatchFeed {
       this.#head = 0;
       if (this.#cursor > this.#source.revision) return null;
       if (this.#cursor < this.#source.compactRevision) this.#passCompaction(onCompacted);
-      const { batches, next } = this.#source.readEvents(this.#cursor, READ_BYTES);
+      const { batches, next } = this.#source.readEvents(this.#cursor, READ_BYTES, this.#unfinished);
       if (batches.length === 0) {
         this.#cursor = Math.max(this.#cursor, next);
         return null;
@@ -194,6 +185,7 @@ export class LiveSet implements WatchFeed {
     this.#waiting = [];
     this.#head = 0;
     this.#waitingBytes = 0;
+    this.#unfinished.events = [];
     this.#cursor = revision;
   }
 }

@@ -53,6 +53,10 @@ export class Round {
   crowded: Set<WatchEntry> | null = null;
   /** Whether any other range has matched. */
   hasUncrowded = false;
+  /** The revision that is matched only in part, if any. Nothing else may be done with the round meanwhile. */
+  partial: EventBatch | null = null;
+  #matchedEvents = 0;
+  #matchesBeforeRevision = 0;
   readonly #touched: Watch[] = [];
   /** The events that some watch wants. */
   readonly #events: StoreEvent[] = [];
@@ -97,15 +101,24 @@ export class Round {
     );
   }
 
-  /** Adds one revision, or the next part of one. Watches that are added between parts must start later. */
-  match(batch: EventBatch, matcher: Matcher): void {
-    const matchesBefore = this.#matches;
-    for (const event of batch.events) {
+  /**
+   * Adds one revision, or its next `maxEvents`. The feed's cursor must pass it with the first part, so that
+   * no watch joins for the rest alone.
+   */
+  match(batch: EventBatch, matcher: Matcher, maxEvents: number): void {
+    if (this.partial === null) {
+      this.#matchedEvents = 0;
+      this.#matchesBeforeRevision = this.#matches;
+    }
+    const end = Math.min(batch.events.length, this.#matchedEvents + maxEvents);
+    while (this.#matchedEvents < end) {
+      const event = batch.events[this.#matchedEvents++]!;
       const hits: WatchEntry[] = [];
       matcher.match(latin1(event.key), hits);
       if (hits.length > 0) this.#add(event, batch.revision, hits);
     }
-    if (this.#matches > matchesBefore) this.#revisions += 1;
+    this.partial = end < batch.events.length ? batch : null;
+    if (this.partial === null && this.#matches > this.#matchesBeforeRevision) this.#revisions += 1;
   }
 
   #add(event: StoreEvent, revision: number, ranges: readonly WatchEntry[]): void {

@@ -70,7 +70,7 @@ export interface WatchHubOptions {
   readonly sliceMs?: number;
   /** Event bytes per catch-up read. A response may combine several reads. */
   readonly sliceBytes?: number;
-  /** Events of one revision that live delivery matches between two looks at the clock. */
+  /** Events of one revision that are matched between two looks at the clock. */
   readonly sliceEvents?: number;
   /**
    * Memory for the previous records of one revision, which cannot be split. Beyond it, the watches that need

@@ -336,9 +336,10 @@ export class Events extends Step {
       return;
     }
     const seen: string[] = [];
+    const unfinished = this.back % 2 === 0 ? undefined : { events: [] };
     for (let next = from; next <= harness.model.revision; ) {
-      const { batches, next: after } = harness.store.readEvents(next, this.maxBytes);
-      expect(after).toBeGreaterThan(next);
+      const { batches, next: after } = harness.store.readEvents(next, this.maxBytes, unfinished);
+      expect(after > next || unfinished!.events.length > 0).toBe(true);
       for (const { revision, events } of batches) {
         expect(new Set(events.map(({ record }) => record.modRevision))).toEqual(new Set([revision]));
         seen.push(...events.map(describeEvent));

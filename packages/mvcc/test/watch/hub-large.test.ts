@@ -1,7 +1,7 @@
 /** The work that one large revision causes. */
 import { EventGroup } from '@quorate/mvcc';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { apply, client, env, open, put, start, stream } from './hub-stage.ts';
+import { apply, client, env, open, put, start, store, stream } from './hub-stage.ts';
 import { prefix, watching } from './recorder.ts';
 
 const KEYS = Array.from({ length: 100 }, (_, index) => `k${100 + index}`);
@@ -78,5 +78,29 @@ describe('a revision that takes several turns to match', () => {
     open(prefix('k'));
     env.settle();
     expect([0, 1, 2].map((id) => client.eventsOf(id).length)).toEqual([100, 100, 0]);
+  });
+});
+
+describe('catching up with such a revision', () => {
+  beforeEach(() => {
+    start({ sliceMs: 0, sliceEvents: 10 });
+    apply(...puts);
+    put('k');
+    open(prefix('k', { startRevision: 2 }));
+    for (let turn = 0; turn < 3; turn++) env.turn();
+    expect(client.received).toEqual([]);
+  });
+
+  it('a watch that comes meanwhile gets it whole too', () => {
+    open(prefix('k', { startRevision: 2 }));
+    env.settle();
+    expect([0, 1].map((id) => client.eventsOf(id).length)).toEqual([101, 101]);
+  });
+
+  it('a compaction does not cut it short', () => {
+    put('k');
+    store.compact(4);
+    env.settle();
+    expect(client.received[0]!.events.slice(0, 100)).toEqual(KEYS.map((key) => `put ${key}@2 = `));
   });
 });

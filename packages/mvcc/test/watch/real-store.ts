@@ -127,8 +127,8 @@ export class RealStore implements WatchedStore {
     this.model.compact(revision);
   }
 
-  readEvents(from: number, maxBytes: number): ReturnType<MvccStore['readEvents']> {
-    return this.#store.readEvents(from, maxBytes);
+  readEvents(...given: Parameters<MvccStore['readEvents']>): ReturnType<MvccStore['readEvents']> {
+    return this.#store.readEvents(...given);
   }
 
   getAt(key: Uint8Array, revision: number): ReturnType<MvccStore['getAt']> {
