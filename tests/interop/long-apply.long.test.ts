@@ -1,4 +1,6 @@
-/** One entry blocks every member for seconds, as a huge delete does. A failpoint stands in for the keys. */
+/**
+ * One entry blocks every member for seconds, as a huge transaction can. A failpoint stands in for the keys.
+ */
 import { connect, op } from '@quorate/client';
 import { services } from '@quorate/proto';
 import { Cluster } from '@quorate/testing';

@@ -4,7 +4,8 @@
  *
  * Each entry is one store transaction, even if it changes nothing, so the applied index moves atomically with
  * the data. A `DomainError` is a normal outcome that leaves the state untouched. Any other error stops the
- * member, which is why in-memory state (leases, alarms, members) needs no rollback.
+ * member, which is why in-memory state (leases, alarms, members) needs no rollback. The exception is
+ * `StoreBusyError`, which the first change of a key can throw. So no such state may change before that.
  *
  * Read next: `txn.ts` and `kv.ts`. The caller is `apply-loop.ts`.
  */

@@ -1,9 +1,9 @@
 /**
  * Applies committed entries in order and reports their events and outcomes.
  *
- * Applying is synchronous, so the loop yields to I/O every few milliseconds. If the store is full because the
- * disk is slow, the loop waits; the backlog grows and new requests are refused (sem-013). Any other error is
- * fatal and stops the member before the next entry.
+ * Applying is synchronous, so the loop yields to I/O every few milliseconds. While the store waits for a slow
+ * disk or prepares a large delete, the loop waits too; the backlog grows and new requests are refused
+ * (sem-013). Any other error is fatal and stops the member before the next entry.
  */
 import { type EventBatch, StoreBusyError } from '@quorate/mvcc';
 import { type ConfState, decodeConfChange, type Entry, EntryType } from '@quorate/raft';
@@ -42,7 +42,7 @@ const ENTRIES_PER_CLOCK_READ = 16;
 const LOOKAHEAD_ENTRIES = 24;
 /** A longer entry may take long to decode, and waits for its turn. */
 const MAX_LOOKAHEAD_BYTES = 8 * 1024;
-/** What a delete of about 100,000 keys takes. Timeouts and leases have room for less. */
+/** What about 100,000 keys take in one piece. Timeouts and leases have room for less. */
 const STALL_MS = 400;
 const BUSY_RETRY_MS = 2;
 
@@ -60,6 +60,8 @@ export class ApplyLoop {
   #appliedIndex: number;
   #scheduled = false;
   #retry: Timer | null = null;
+  /** The start of the run in which the store first refused the next entry; null if it has not. */
+  #waitingSinceMs: number | null = null;
   #ended = false;
   #slowRunsTotal = 0;
 
@@ -91,6 +93,11 @@ export class ApplyLoop {
     return this.#queue[0]?.committedMs ?? null;
   }
 
+  /** Whether the store is not ready for the next entry. */
+  get isWaiting(): boolean {
+    return this.#waitingSinceMs !== null;
+  }
+
   get idle(): boolean {
     return this.#queue.length === 0;
   }
@@ -108,7 +115,7 @@ export class ApplyLoop {
     this.#at = 0;
     this.#ahead = [];
     this.#retry?.cancel();
-    this.#retry = null;
+    this.#retry = this.#waitingSinceMs = null;
   }
 
   /** Continues after a snapshot at `index` has been installed. */
@@ -143,6 +150,7 @@ export class ApplyLoop {
   #applyFor(sliceMs: number): boolean {
     let runMs = this.#env.monotonicMs();
     const endMs = runMs + sliceMs;
+    runMs = this.#waitingSinceMs ?? runMs;
     let untilClockRead = ENTRIES_PER_CLOCK_READ;
     while (this.#queue.length > 0 && !this.#ended) {
       const batch = this.#queue[0]!.entries;
@@ -151,12 +159,14 @@ export class ApplyLoop {
         if (this.#applyOne(batch[this.#at]!) !== 'put') untilClockRead = 1;
       } catch (error) {
         if (!(error instanceof StoreBusyError)) throw error;
+        this.#waitingSinceMs = runMs;
         this.#retry = this.#env.setTimer(BUSY_RETRY_MS, () => {
           this.#retry = null;
           this.#slice();
         });
         return true;
       }
+      this.#waitingSinceMs = null;
       this.#at++;
       if (this.#at === batch.length) {
         this.#queue.shift();

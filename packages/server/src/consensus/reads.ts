@@ -16,7 +16,13 @@ import { RoundPacer } from './round-pacer.ts';
 interface Read extends ReadTimeline {
   readonly deadlineMs: number;
   readonly done: Done;
-  readonly isUrgent: boolean;
+  readonly urgency: Urgency | null;
+}
+
+/** Marks a cheap read, such as a renewal, that must not queue behind a burst of others. */
+export interface Urgency {
+  /** Asked when the leader is confirmed while applying lags. If it is true, the read ends without waiting. */
+  ignoresBacklog(): boolean;
 }
 
 /** The timeout of a read for which the leader was confirmed, but whose index was not applied in time. */
@@ -44,6 +50,7 @@ export class Reads {
   readonly #ready: { reads: Read[] }[] = [];
   #pacer = new RoundPacer();
   #contexts = 0n;
+  #appliedIndex = 0;
   #failedTotal = 0;
   #slowRoundsTotal = 0;
 
@@ -71,13 +78,18 @@ export class Reads {
     return this.#slowRoundsTotal;
   }
 
-  add(deadlineMs: number, done: Done, startedMs = this.#clock.monotonicMs(), isUrgent = false): ReadTimeline {
+  add(
+    deadlineMs: number,
+    done: Done,
+    startedMs = this.#clock.monotonicMs(),
+    urgency: Urgency | null = null,
+  ): ReadTimeline {
     const read: Read = {
       kind: 'read',
       startedMs,
       deadlineMs,
       done,
-      isUrgent,
+      urgency,
       confirmedMs: null,
       caughtUpMs: null,
     };
@@ -116,10 +128,18 @@ export class Reads {
     if (round === undefined) return;
     const nowMs = this.#clock.monotonicMs();
     this.#pacer.observe(round.sentMs, nowMs);
+    const satisfied: Read[] = [];
     while (this.#inFlight.includes(round)) {
       const { reads } = this.#inFlight.shift()!;
       for (const read of reads) read.confirmedMs = nowMs;
-      this.#applying.push({ index, reads });
+      this.#applying.push({
+        index,
+        reads: index > this.#appliedIndex ? takeSatisfied(reads, satisfied) : reads,
+      });
+    }
+    for (const read of satisfied) {
+      read.caughtUpMs = nowMs;
+      read.done(null);
     }
   }
 
@@ -136,14 +156,15 @@ export class Reads {
   }
 
   applied(index: number): void {
+    this.#appliedIndex = index;
     const wasBehind = this.hasReady;
     while (this.#applying.length > 0 && this.#applying[0]!.index <= index) {
       const { reads } = this.#applying.shift()!;
       const nowMs = this.#clock.monotonicMs();
       for (const read of reads) read.caughtUpMs = nowMs;
-      const queued = reads.filter(({ isUrgent }) => !isUrgent);
+      const queued = reads.filter(({ urgency }) => urgency === null);
       if (queued.length > 0) this.#ready.push({ reads: queued.reverse() });
-      for (const read of reads) if (read.isUrgent) read.done(null);
+      for (const read of reads) if (read.urgency !== null) read.done(null);
     }
     if (!wasBehind && this.hasReady) this.release();
   }
@@ -191,6 +212,13 @@ export class Reads {
   #requeue(): void {
     this.#waiting = [...takeReads(this.#inFlight), ...this.#waiting];
   }
+}
+
+/** Moves the reads that ignore the backlog to `satisfied`, and returns the others. */
+function takeSatisfied(reads: readonly Read[], satisfied: Read[]): Read[] {
+  const others: Read[] = [];
+  for (const read of reads) (read.urgency?.ignoresBacklog() ? satisfied : others).push(read);
+  return others;
 }
 
 /** Empties `rounds`. */

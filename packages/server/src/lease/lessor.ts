@@ -178,6 +178,7 @@ export class Lessor {
 
   #deleteLease(transaction: WriteTransaction, lease: Lease): void {
     const { id } = lease;
+    // First, because the store may ask for the entry to be tried again.
     transaction.deleteLeased(id);
     transaction.removeMeta(LEASES_TABLE, leaseKey(id));
     this.#expiry.forget(lease);
@@ -256,8 +257,8 @@ export class Lessor {
   }
 
   /**
-   * After a time in which this member read no keep-alives, lets every lease last until `untilMs`, unless it
-   * had expired before. Nothing else may have run since `sinceMs`, so no other has been found expired yet.
+   * For a time in which this member renews nothing, lets every lease last until `untilMs`, unless it had
+   * expired before. Nothing else may have run since `sinceMs`, so no other has been found expired yet.
    */
   excuseStall(sinceMs: number, untilMs: number): void {
     if (!this.primary) return;

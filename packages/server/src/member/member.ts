@@ -44,7 +44,7 @@ import { EntryError } from '../consensus/entry-codec.ts';
 import { LogRetention } from '../consensus/log-retention.ts';
 import { PendingRevocations } from '../consensus/pending-revocations.ts';
 import { type ProposalDone, Proposals } from '../consensus/proposals.ts';
-import { Reads } from '../consensus/reads.ts';
+import { Reads, type Urgency } from '../consensus/reads.ts';
 import { StallGuard } from '../consensus/stall-guard.ts';
 import { timeoutError } from '../consensus/timeout-reason.ts';
 import { WalStorage } from '../consensus/wal-storage.ts';
@@ -383,9 +383,8 @@ export class Member {
   /**
    * Calls `done` once a quorum has confirmed the leader and everything committed before this call has been
    * applied here. A read of `store` from then on is linearizable (sem-034).
-   * @param isUrgent for a cheap `done` that must not queue behind a burst of reads, such as a renewal
    */
-  confirmRead(deadlineMs: number, done: Done, isUrgent = false): void {
+  confirmRead(deadlineMs: number, done: Done, urgency: Urgency | null = null): void {
     if (this.#lifecycle.isClosing) {
       done(new DomainError('SERVER_STOPPED'));
       return;
@@ -395,7 +394,7 @@ export class Member {
       Math.min(deadlineMs, nowMs + this.limits.requestTimeoutMs),
       done,
       nowMs,
-      isUrgent,
+      urgency,
     );
     this.#driver.scheduleTurn();
   }
@@ -622,6 +621,9 @@ export class Member {
   #onTick(nowMs: number): void {
     this.#tickAdvance?.tick(nowMs);
     this.#stallGuard.tick();
+    // A new leader renews no lease before it has applied the entries of earlier terms.
+    if (this.#applyLoop.isWaiting && this.store.appliedTerm < this.term)
+      this.lessor.excuseStall(nowMs, nowMs + this.limits.electionTimeoutMs);
     this.#retention.tick(nowMs, this.#driver);
     this.#evictEntries();
     this.#proposals.expire(nowMs, (startedMs) => timeoutError(this, startedMs, this.#leaderElectedMs));

@@ -87,9 +87,9 @@ function create() {
     for (const step of [ask, confirm, answer]) step();
     return outcome();
   }
-  function put(value: string, changed = key): void {
+  function put(value: string, changed = key, times = 1): void {
     if (changed === key) store.value = value;
-    applied({ revision: ++store.revision, events: [{ key: changed }] });
+    applied({ revision: ++store.revision, events: Array(times).fill({ key: changed }) });
   }
   return { member, store, clock, announce, confirmations, begin, ask, confirm, answer, get, put };
 }
@@ -122,6 +122,8 @@ test('a record is kept until its key changes', () => {
   expect([get(), store.loads]).toEqual(['old@2', 1]);
   put('new');
   expect(get()).toBe('new@3');
+  put('among very many', key, 100_000);
+  expect(get()).toBe('among very many@4');
 });
 
 test.each([

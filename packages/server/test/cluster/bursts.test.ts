@@ -177,9 +177,14 @@ describe.each(['leader', 'follower'] as const)('sem-092 while the leader cannot 
     return { ...stage, busy, asked: stage[role], keepAlive: new KeepAlive(cluster, stage[role]) };
   }
 
-  test('a lease is renewed, and lives on', async () => {
+  test('a lease is renewed at once, and lives on', async () => {
     const { cluster, leader, busy, keepAlive } = await lagging();
-    for (let round = 0; round < 5; round++) expect(await keepAlive.renew(7n)).toBe(4n);
+    for (let round = 0; round < 5; round++) {
+      const askedMs = cluster.env.monotonicMs();
+      expect(await keepAlive.renew(7n)).toBe(4n);
+      expect(cluster.env.monotonicMs() - askedMs).toBeLessThan(100);
+      await cluster.pass(1_000);
+    }
     busy.mockRestore();
     await cluster.settled();
     expect(leader.lessor.exists(7n)).toBe(true);
@@ -212,6 +217,23 @@ describe.each(['leader', 'follower'] as const)('sem-092 while the leader cannot 
     await keepAlive.renew(7n);
     expect(leader.lessor.renewedTotal).toBe(0);
   });
+});
+
+test('a lease outlasts a new leader that cannot apply yet', async () => {
+  const { cluster, leader, follower, other } = await ofThree();
+  await cluster.propose(leader, { kind: 'lease-grant', id: 7n, ttlSec: 2 });
+  await cluster.settled();
+  const busy = [follower, other].map(({ store }) =>
+    vi.spyOn(store, 'begin').mockImplementation(() => {
+      throw new StoreBusyError('preparing');
+    }),
+  );
+  await cluster.put(leader, 'k', 'v');
+  cluster.crash(cluster.nameOf(leader));
+  const next = await cluster.leader();
+  await cluster.pass(10_000);
+  for (const spy of busy) spy.mockRestore();
+  expect(await new KeepAlive(cluster, next).renew(7n)).toBe(2n);
 });
 
 test('a renewal whose entry is refused for the load is tried again', async () => {

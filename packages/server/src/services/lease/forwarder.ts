@@ -155,7 +155,7 @@ export class LeaseForwarder {
    * @param renewedId null for a query
    */
   #asPrimary(pending: PendingRequest, renewedId: bigint | null, then: () => void): void {
-    confirmPrimary(this.#member, renewedId !== null, (error, onlyLags) => {
+    confirmPrimary(this.#member, renewedId === null ? null : [renewedId], (error, onlyLags) => {
       if (error === null || (onlyLags && outlivesBacklog(this.#member, renewedId!))) then();
       else if (hasLostLeadership(error)) this.#retry(pending);
       else pending.fail(error);

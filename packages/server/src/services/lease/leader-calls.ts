@@ -56,13 +56,17 @@ function serve(member: CalledMember, method: string, maxIds: number, answer: Ans
       else answer(member.lessor, ids, done, (id) => !onlyLags || outlivesBacklog(member, id));
     };
     if (isConfirmed) respond(null);
-    else confirmPrimary(member, method === RENEW, respond);
+    else confirmPrimary(member, method === RENEW ? idsOf(ids) : null, respond);
   };
   member.network.onCall(method, (_from, request, done) => handle(request, false, done));
   member.network.onCall(method + IN_TERM, (from, request, done) => {
     const term = request.length < TERM_BYTES ? 0 : Number(bufferOf(request).readBigInt64BE(0));
     handle(request.subarray(TERM_BYTES), member.lessor.primary && member.mayReadFor(from, term), done);
   });
+}
+
+function idsOf(ids: Buffer): bigint[] {
+  return Array.from({ length: ids.length / ID_BYTES }, (_, at) => ids.readBigInt64BE(at * ID_BYTES));
 }
 
 function answerRenewals(lessor: Lessor, ids: Buffer, done: AnswerDone, isCurrent: IsCurrent): void {

@@ -5,8 +5,8 @@
  * the current ReadIndex round (sem-093), which also waits for committed entries to be applied (sem-092). A
  * single member that is up to date needs no round.
  *
- * Too many writes must not end every session. So when that wait runs out, a lease is renewed all the same if
- * no unapplied entry can end it.
+ * Too many writes, or one large delete, must not end every session. So a lease is renewed without that wait
+ * if no unapplied entry can end it. One that shares a call with others is renewed when the wait runs out.
  */
 import { ApplyLagError } from '../../consensus/reads.ts';
 import { DomainError } from '../../errors.ts';
@@ -24,10 +24,11 @@ const APPLY_WAIT_MS = 1_000;
  * Calls `done` once: with null, with NOT_PRIMARY_LESSOR if another member leads, or with the read's error.
  * `onlyLags` tells a renewal that the leadership was confirmed all the same; see `outlivesBacklog`. A query
  * may list the lease's keys, and so needs every entry applied.
+ * @param renewedIds null for a query
  */
 export function confirmPrimary(
   member: PrimaryMember,
-  isRenewal: boolean,
+  renewedIds: readonly bigint[] | null,
   done: (error: Error | null, onlyLags?: boolean) => void,
 ): void {
   if (!member.lessor.primary) {
@@ -43,10 +44,16 @@ export function confirmPrimary(
     if (error instanceof DomainError && error.code === 'SERVER_STOPPED') done(error);
     else if (!member.lessor.primary) done(new DomainError('NOT_PRIMARY_LESSOR'));
     else if (error !== null && member.appliedIndex < member.committedIndex)
-      done(new DomainError('TIMEOUT_WAIT_APPLIED_INDEX'), isRenewal && error instanceof ApplyLagError);
+      done(
+        new DomainError('TIMEOUT_WAIT_APPLIED_INDEX'),
+        renewedIds !== null && error instanceof ApplyLagError,
+      );
     else done(error);
   };
-  member.confirmRead(member.env.monotonicMs() + APPLY_WAIT_MS, onRead, isRenewal);
+  const urgency = renewedIds && {
+    ignoresBacklog: () => renewedIds.every((id) => outlivesBacklog(member, id)),
+  };
+  member.confirmRead(member.env.monotonicMs() + APPLY_WAIT_MS, onRead, urgency);
 }
 
 /** Whether the lease exists, and still will when the leader has applied its whole log. */
