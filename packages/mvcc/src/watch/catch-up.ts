@@ -212,6 +212,8 @@ export class CatchUp {
       if (other === replay || !this.#serves(replay.cursor, other.cursor)) continue;
       // Otherwise a stream of newcomers could set a replay back for ever.
       if (other.hasBegun && other.cursor - replay.cursor > NEARBY_REVISIONS) continue;
+      // Or have it read a large revision again and again.
+      if (other.unfinished.events.length > 0) continue;
       if (other.pending !== null || other.members.size > MOVES_PER_SLICE) continue;
       for (const watch of [...other.members]) {
         watch.next = Math.max(watch.next, other.cursor);
@@ -235,8 +237,8 @@ export class CatchUp {
 
   #nextTurn(): Replay | null {
     this.#replays = this.#replays.filter((replay) => replay.members.size > 0);
-    const last = this.#last;
-    if (last !== null && last.pending !== null && last.members.size > 0) return last;
+    if (this.#last?.members.size === 0) this.#last = null;
+    if (this.#last?.pending) return this.#last;
     while (true) {
       const replay = this.#turns.pop();
       if (replay === undefined) {

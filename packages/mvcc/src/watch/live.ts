@@ -146,7 +146,7 @@ export class LiveSet implements WatchFeed {
     if (crowded !== null) this.#pacer.charge(crowded, nowMs);
   }
 
-  /** The next revision from the queue or the store, or null if there is none. */
+  /** The next revision from the queue or the store, or null if there is none or it is not fully read. */
   #take(onCompacted: (watch: Watch) => void): EventBatch | null {
     if (this.#head === this.#waiting.length) {
       this.#waiting = [];

@@ -1,7 +1,8 @@
 /** The work that one large revision causes. */
-import { EventGroup } from '@quorate/mvcc';
+import { EventGroup, WatchHub } from '@quorate/mvcc';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { apply, client, env, open, put, start, store, stream } from './hub-stage.ts';
+import { RealStore } from './real-store.ts';
 import { prefix, watching } from './recorder.ts';
 
 const KEYS = Array.from({ length: 100 }, (_, index) => `k${100 + index}`);
@@ -103,4 +104,17 @@ describe('catching up with such a revision', () => {
     env.settle();
     expect(client.received[0]!.events.slice(0, 100)).toEqual(KEYS.map((key) => `put ${key}@2 = `));
   });
+});
+
+it('watches that keep coming from further back do not make another read a revision anew', () => {
+  const real = new RealStore(env);
+  real.apply({ put: 'before' });
+  real.apply(...puts);
+  const onReal = new WatchHub(real, env, { sliceBytes: 1 }).openStream(client);
+  open(prefix('k', { startRevision: 3 }), onReal);
+  for (let turn = 0; turn < 1_000 && client.eventsOf(0).length === 0; turn++) {
+    env.turn();
+    if (turn % 50 === 0) open(watching('other', { startRevision: 2 }), onReal);
+  }
+  expect(client.eventsOf(0)).toHaveLength(100);
 });

@@ -132,10 +132,8 @@ export class Reads {
     while (this.#inFlight.includes(round)) {
       const { reads } = this.#inFlight.shift()!;
       for (const read of reads) read.confirmedMs = nowMs;
-      this.#applying.push({
-        index,
-        reads: index > this.#appliedIndex ? takeSatisfied(reads, satisfied) : reads,
-      });
+      const waiting = index > this.#appliedIndex ? takeSatisfied(reads, satisfied) : reads;
+      if (waiting.length > 0) this.#applying.push({ index, reads: waiting });
     }
     for (const read of satisfied) {
       read.caughtUpMs = nowMs;

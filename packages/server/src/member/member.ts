@@ -383,6 +383,7 @@ export class Member {
   /**
    * Calls `done` once a quorum has confirmed the leader and everything committed before this call has been
    * applied here. A read of `store` from then on is linearizable (sem-034).
+   * @param urgency may waive the wait for applying, after which the store must not be read
    */
   confirmRead(deadlineMs: number, done: Done, urgency: Urgency | null = null): void {
     if (this.#lifecycle.isClosing) {

@@ -6,7 +6,7 @@
  * single member that is up to date needs no round.
  *
  * Too many writes, or one large delete, must not end every session. So a lease is renewed without that wait
- * if no unapplied entry can end it. One that shares a call with others is renewed when the wait runs out.
+ * if no unapplied entry can end it. If its call has other leases that may end, it waits that long.
  */
 import { ApplyLagError } from '../../consensus/reads.ts';
 import { DomainError } from '../../errors.ts';
