@@ -60,8 +60,6 @@ export class ApplyLoop {
   #appliedIndex: number;
   #scheduled = false;
   #retry: Timer | null = null;
-  /** The start of the run in which the store first refused the next entry; null if it has not. */
-  #waitingSinceMs: number | null = null;
   #ended = false;
   #slowRunsTotal = 0;
 
@@ -95,7 +93,7 @@ export class ApplyLoop {
 
   /** Whether the store is not ready for the next entry. */
   get isWaiting(): boolean {
-    return this.#waitingSinceMs !== null;
+    return this.#retry !== null;
   }
 
   get idle(): boolean {
@@ -115,7 +113,7 @@ export class ApplyLoop {
     this.#at = 0;
     this.#ahead = [];
     this.#retry?.cancel();
-    this.#retry = this.#waitingSinceMs = null;
+    this.#retry = null;
   }
 
   /** Continues after a snapshot at `index` has been installed. */
@@ -150,7 +148,6 @@ export class ApplyLoop {
   #applyFor(sliceMs: number): boolean {
     let runMs = this.#env.monotonicMs();
     const endMs = runMs + sliceMs;
-    runMs = this.#waitingSinceMs ?? runMs;
     let untilClockRead = ENTRIES_PER_CLOCK_READ;
     while (this.#queue.length > 0 && !this.#ended) {
       const batch = this.#queue[0]!.entries;
@@ -159,14 +156,12 @@ export class ApplyLoop {
         if (this.#applyOne(batch[this.#at]!) !== 'put') untilClockRead = 1;
       } catch (error) {
         if (!(error instanceof StoreBusyError)) throw error;
-        this.#waitingSinceMs = runMs;
         this.#retry = this.#env.setTimer(BUSY_RETRY_MS, () => {
           this.#retry = null;
           this.#slice();
         });
         return true;
       }
-      this.#waitingSinceMs = null;
       this.#at++;
       if (this.#at === batch.length) {
         this.#queue.shift();
