@@ -1,6 +1,6 @@
 /**
  * A write transaction changes the memtables in place and keeps an undo log for `abort`. It needs no
- * isolation, because nothing else runs until it ends.
+ * isolation, because nothing else runs until it ends. For large deletes, see `prepared-delete.ts`.
  */
 
 import { assert } from './assert.ts';
@@ -10,7 +10,7 @@ import { RecordFields } from './format/log-record.ts';
 import { linkRecord } from './memtable/link-record.ts';
 import type { UndoLog } from './memtable/undo-log.ts';
 import type { WriteCounts } from './options.ts';
-import type { DeletePreparer, PreparedDelete } from './prepared-delete.ts';
+import type { DeletePreparer, PreparedDelete, Selection } from './prepared-delete.ts';
 import type { HeadScan } from './read/heads.ts';
 import { readAtOnce } from './read/range-read.ts';
 import { upperBound } from './read/range-scan.ts';
@@ -105,7 +105,7 @@ export class StoreTransaction implements WriteTransaction, WriteCounts {
     const selection = { low: range.key, high: upperBound(range) };
     if (isEmptyRange(selection.low, selection.high)) return 0;
     const before = this.deletedKeys;
-    const prepared = this.changeCount === 0 ? this.#preparer.take(selection) : null;
+    const prepared = this.#takePrepared(selection);
     if (prepared === null) this.#deleteScanned(selection, deleted);
     else {
       if (deleted !== undefined) this.#collect(selection, deleted);
@@ -116,7 +116,7 @@ export class StoreTransaction implements WriteTransaction, WriteCounts {
 
   deleteLeased(lease: bigint): void {
     assert(this.#open, 'a transaction ends once');
-    const prepared = this.changeCount === 0 ? this.#preparer.take(lease) : null;
+    const prepared = this.#takePrepared(lease);
     if (prepared !== null) {
       this.#adopt(prepared);
       return;
@@ -127,7 +127,12 @@ export class StoreTransaction implements WriteTransaction, WriteCounts {
     for (const key of keys) this.#delete(key, heads.lookup(key)!, undefined);
   }
 
-  /** From how many keys on a delete is prepared. Only the first change can be. */
+  /** Only the first change can be prepared, because its memtables replace the active ones. */
+  #takePrepared(selection: Selection): PreparedDelete | null {
+    return this.changeCount === 0 ? this.#preparer.take(selection) : null;
+  }
+
+  /** From how many keys on a delete is prepared. */
   get #tooManyKeys(): number {
     return this.changeCount === 0 ? this.#preparer.minKeys : Number.POSITIVE_INFINITY;
   }

@@ -130,7 +130,7 @@ export class LiveSet implements WatchFeed {
     }
   }
 
-  /** Adds the next revision to the round, or a part of a large one. @returns whether there was any */
+  /** Adds the next revision to the round, or a part of a large one. @returns false if nothing waited */
   #matchNext(onCompacted: (watch: Watch) => void): boolean {
     const batch = this.#round?.partial ?? (this.#matcher.size === 0 ? null : this.#take(onCompacted));
     if (batch === null) return false;
