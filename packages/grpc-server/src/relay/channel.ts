@@ -1,14 +1,17 @@
 /**
  * An ordered link between two threads, for binary records and for occasional objects.
  *
- * A message to a port costs microseconds and wakes a thread, so the records of one turn travel as one.
+ * A message to a port costs microseconds and wakes a thread, so the records of one turn travel as one batch.
+ * Small batches go into a `Mailbox`, and only the first rings. So the busier the receiver, the fewer messages
+ * it gets, however short the sender's turns are.
  */
 
 import type { MessagePort, Transferable } from 'node:worker_threads';
 import { isPinning } from '../unpinned.ts';
+import { Mailbox } from './mailbox.ts';
 import type { Kind } from './protocol.ts';
 
-/** A batch begins with the offset at which its records end. */
+/** A batch in a message begins with the offset at which its records end. */
 const PREFIX_BYTES = 4;
 /** Kind, id, value and payload length. */
 const HEADER_BYTES = 13;
@@ -18,11 +21,17 @@ const BATCH_BYTES = 256 * 1024;
 const MIN_MOVED_BYTES = BATCH_BYTES / 4;
 
 const NO_ROOM = Buffer.alloc(0);
+/** The message that announces batches in the mailbox. */
+const BELL = 0;
+
+/** Besides objects: a batch, the memory of the sender's mailbox, or the bell. */
+type Signal = ArrayBuffer | SharedArrayBuffer | typeof BELL;
 
 export interface RecordListener {
   /** The payload is `batch[start, end)`. Use `keep` to hold on to it. */
   onRecord(kind: Kind, id: number, value: number, batch: Buffer, start: number, end: number): void;
-  onBatchStart?(): void;
+  /** @param view of the batch, to read numbers with */
+  onBatchStart?(view: DataView): void;
   onBatchEnd(batch: Buffer): void;
   /** The last chance to write in a turn that has written. */
   onTurnEnd?(): void;
@@ -43,18 +52,24 @@ export class Channel<Sent extends object = never, Received = unknown> {
   #view = new DataView(NO_ROOM.buffer);
   #length = PREFIX_BYTES;
   #isScheduled = false;
+  #outbox: Mailbox | null = null;
+  #inbox: Mailbox | null = null;
 
   /** @param port a `MessagePort` or a `Worker` */
   constructor(
     port: Pick<MessagePort, 'postMessage'> & {
-      on(event: 'message', listener: (message: ArrayBuffer | Received) => void): unknown;
+      on(event: 'message', listener: (message: Signal | Received) => void): unknown;
     },
     afterPoll: (callback: () => void) => void,
   ) {
     this.#port = port;
     this.#afterPoll = afterPoll;
     port.on('message', (message) => {
-      if (message instanceof ArrayBuffer) this.#read(Buffer.from(message));
+      if (message === BELL) for (const batch of this.#inbox!.take()) this.#read(batch, 0, batch.length);
+      else if (message instanceof ArrayBuffer) {
+        const batch = Buffer.from(message);
+        this.#read(batch, PREFIX_BYTES, batch.readUInt32LE(0));
+      } else if (message instanceof SharedArrayBuffer) this.#inbox = new Mailbox(message);
       else this.onObject?.(message);
     });
   }
@@ -102,7 +117,7 @@ export class Channel<Sent extends object = never, Received = unknown> {
   /** Sends an object now, after the records written so far. @throws what `postMessage` does */
   post(message: Sent, transfer: readonly Transferable[] = []): void {
     this.#flush();
-    this.#port.postMessage(message, transfer);
+    this.#post(message, transfer);
   }
 
   readonly #endTurn = (): void => {
@@ -114,23 +129,40 @@ export class Channel<Sent extends object = never, Received = unknown> {
   #flush(): void {
     const length = this.#length;
     if (length === PREFIX_BYTES) return;
-    this.batch.writeUInt32LE(length, 0);
-    const { buffer } = this.batch;
-    const message = length < MIN_MOVED_BYTES ? buffer.slice(0, length) : buffer;
-    if (message === buffer) this.batch = NO_ROOM;
     this.#length = PREFIX_BYTES;
-    this.#port.postMessage(message, [message]);
+    const isShort = length < MIN_MOVED_BYTES;
+    if (isShort && this.#mail(length)) return;
+    this.batch.writeUInt32LE(length, 0);
+    const message = isShort ? this.batch.buffer.slice(0, length) : this.batch.buffer;
+    if (!isShort) this.batch = NO_ROOM;
+    this.#post(message, [message]);
   }
 
-  #read(batch: Buffer): void {
+  /** Returns whether the mailbox took the batch. */
+  #mail(length: number): boolean {
+    if (this.#outbox === null) {
+      this.#outbox = new Mailbox();
+      this.#port.postMessage(this.#outbox.memory);
+    }
+    const place = this.#outbox.add(this.batch, PREFIX_BYTES, length);
+    if (place === 'first') this.#port.postMessage(BELL);
+    return place !== 'refused';
+  }
+
+  #post(message: Sent | ArrayBuffer, transfer: readonly Transferable[]): void {
+    this.#outbox?.seal();
+    this.#port.postMessage(message, transfer);
+  }
+
+  #read(batch: Buffer, from: number, to: number): void {
     const listener = this.listener!;
-    const length = batch.readUInt32LE(0);
-    listener.onBatchStart?.();
-    for (let at = PREFIX_BYTES; at < length; ) {
+    const view = new DataView(batch.buffer, batch.byteOffset, to);
+    listener.onBatchStart?.(view);
+    for (let at = from; at < to; ) {
       const start = at + HEADER_BYTES;
-      const end = start + batch.readUInt32LE(at + 9);
-      const id = batch.readUInt32LE(at + 1);
-      listener.onRecord(batch[at] as Kind, id, batch.readUInt32LE(at + 5), batch, start, end);
+      const end = start + view.getUint32(at + 9, true);
+      const id = view.getUint32(at + 1, true);
+      listener.onRecord(batch[at] as Kind, id, view.getUint32(at + 5, true), batch, start, end);
       at = end;
     }
     listener.onBatchEnd(batch);

@@ -39,6 +39,7 @@ export class Dispatcher implements RecordListener, DispatchLink {
   #takenBytes = 0;
   /** Whether a handler may keep bytes of the current batch. A unary one may not. */
   #isBatchKept = false;
+  #batchView: DataView | null = null;
   readonly #reclaimer: ChunkReclaimer;
 
   constructor(options: DispatcherOptions) {
@@ -55,6 +56,10 @@ export class Dispatcher implements RecordListener, DispatchLink {
     for (const call of this.#calls) call?.cancel('cancelled');
   }
 
+  onBatchStart(view: DataView): void {
+    this.#batchView = view;
+  }
+
   onRecord(kind: Kind, id: number, value: number, batch: Buffer, start: number, end: number): void {
     if (kind === Kind.OPEN || kind === Kind.MESSAGE || kind === Kind.CALLER)
       this.#takenBytes += cost(end - start);
@@ -68,6 +73,7 @@ export class Dispatcher implements RecordListener, DispatchLink {
   onBatchEnd(batch: Buffer): void {
     if (!this.#isBatchKept) this.#reclaimer.add(batch);
     this.#isBatchKept = false;
+    this.#batchView = null;
     this.backlog.remove(this.#takenBytes);
     this.#takenBytes = 0;
   }
@@ -75,8 +81,8 @@ export class Dispatcher implements RecordListener, DispatchLink {
   #open(id: number, value: number, batch: Buffer, start: number, end: number): void {
     const { path, handler } = this.#methods[value >>> 16]!;
     const caller = this.#callers.get(value & 0xffff)!;
-    const startedMs = batch.readDoubleLE(start);
-    const deadlineMs = batch.readDoubleLE(start + 8);
+    const startedMs = this.#batchView!.getFloat64(start, true);
+    const deadlineMs = this.#batchView!.getFloat64(start + 8, true);
     if (handler.kind === 'unary') {
       const call = new DispatchedUnary(this, id, path, caller, startedMs, deadlineMs);
       this.#calls[id] = call;

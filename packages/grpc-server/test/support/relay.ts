@@ -48,10 +48,12 @@ export async function startRelay(table: HandlerTable, options: RelayOptions = {}
   const { port } = await server.listen({ host: '127.0.0.1' });
   let responseBytes = 0;
   const batches: ArrayBuffer[] = [];
-  port2.on('message', (batch: ArrayBuffer) => {
-    batches.push(batch);
-    responseBytes += Buffer.from(batch).readUInt32LE(0);
-  });
+  const onBatchStart = forwarder.onBatchStart.bind(forwarder);
+  channel.listener!.onBatchStart = (view) => {
+    batches.push(view.buffer as ArrayBuffer);
+    responseBytes += view.byteLength;
+    onBatchStart();
+  };
   return {
     port,
     server,
