@@ -111,7 +111,7 @@ export function maybeStepDown(raft: Raft): void {
 export function maybeLeaveJoint(raft: Raft): void {
   if (!raft.leading || !raft.tracker.joint || !raft.conf.autoLeave) return;
   if (raft.pendingConfIndex > raft.log.applied) return;
-  appendAsLeader(raft, [{ type: EntryType.confChange, data: encodeConfChange(LEAVE_JOINT) }]);
+  appendAsLeader(raft, { type: EntryType.confChange, data: encodeConfChange(LEAVE_JOINT) });
 }
 
 /** Whether a committed change is unapplied. Assumes so if storage is unavailable. Scans each entry once. */

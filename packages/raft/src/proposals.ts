@@ -13,7 +13,7 @@ export function propose(raft: Raft, proposal: Proposal): ProposeResult {
   if (!raft.leading) return forward(raft, proposal);
   const reason = dropReason(raft, proposal);
   if (reason !== null) return { accepted: false, reason };
-  const index = appendAsLeader(raft, [proposal]);
+  const index = appendAsLeader(raft, proposal);
   return { accepted: true, how: 'appended', index, term: raft.term };
 }
 
@@ -21,7 +21,7 @@ export function propose(raft: Raft, proposal: Proposal): ProposeResult {
 export function receiveProposals(raft: Raft, message: Message): void {
   if (raft.deduplicator.seen(message.from, message.context)) return;
   for (const proposal of message.entries) {
-    if (dropReason(raft, proposal) === null) appendAsLeader(raft, [proposal]);
+    if (dropReason(raft, proposal) === null) appendAsLeader(raft, proposal);
   }
 }
 
@@ -80,14 +80,11 @@ function sendProposals(raft: Raft, entries: readonly Entry[]): void {
   raft.send(raft.leader, { type: MessageType.propose, entries, context: raft.proposalNumber });
 }
 
-/** Appends to a leader's log; sending and persisting follow with the next `Ready`. Returns the last index. */
-export function appendAsLeader(raft: Raft, proposals: readonly Proposal[]): number {
-  let index = raft.log.lastIndex;
-  for (const { type, data } of proposals) {
-    index += 1;
-    if (type === EntryType.confChange) raft.pendingConfIndex = index;
-    raft.log.append({ index, term: raft.term, type, data });
-  }
+/** Appends to a leader's log; sending and persisting follow with the next `Ready`. Returns the index. */
+export function appendAsLeader(raft: Raft, { type, data }: Proposal): number {
+  const index = raft.log.lastIndex + 1;
+  if (type === EntryType.confChange) raft.pendingConfIndex = index;
+  raft.log.append({ index, term: raft.term, type, data });
   raft.replicationDue = true;
   return index;
 }

@@ -57,11 +57,11 @@ export class HeadFlush {
 
   /** Whether the active layer is full while a flush is still running. */
   get isFull(): boolean {
-    return this.#frozen !== null && this.#options.view.heads.active.dirtyCount >= 2 * this.#dueCount;
+    return this.#frozen !== null && this.#options.view.heads.active.dirtyCount >= 2 * this.#dueCount();
   }
 
   /** The number of dirty heads that triggers a flush. */
-  get #dueCount(): number {
+  #dueCount(): number {
     const { view, limits } = this.#options;
     const { count } = view.heads.active;
     const cached = count <= limits.headCacheEntries ? count : 0;
@@ -72,7 +72,7 @@ export class HeadFlush {
   get isDue(): boolean {
     const { view, limits } = this.#options;
     return (
-      view.heads.active.dirtyCount >= this.#dueCount ||
+      view.heads.active.dirtyCount >= this.#dueCount() ||
       this.#lagRecords >= limits.headLagRecords ||
       this.#lagBytes >= limits.headLagBytes ||
       (this.#lagRecords > 0 && this.#releasing)

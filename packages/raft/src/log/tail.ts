@@ -46,19 +46,23 @@ export class Tail {
 
   /** Bytes of all entries after `index`; entries no longer in memory count nothing. */
   bytesAfter(index: number): number {
-    const last = this.#sums[this.#sums.length - 1] ?? this.#baseSum;
     if (this.#entries.length === this.#start) return 0;
+    const last = this.#lastSum();
     if (index < this.#firstIndex) return last - this.#baseSum;
     if (index >= this.nextIndex) return 0;
     return last - this.#sums[this.#start + index - this.#firstIndex]!;
   }
 
+  /** Reading index -1 just once would make this a slow lookup by name for good. */
+  #lastSum(): number {
+    return this.#sums.length === 0 ? this.#baseSum : this.#sums[this.#sums.length - 1]!;
+  }
+
   /** Adds an entry at `nextIndex`. */
   push(entry: Entry): void {
     assert(entry.index === this.nextIndex, 'tail: entries follow each other', entry.index, this.nextIndex);
-    const last = this.#sums[this.#sums.length - 1] ?? this.#baseSum;
     this.#entries.push(entry);
-    this.#sums.push(last + entry.data.byteLength);
+    this.#sums.push(this.#lastSum() + entry.data.byteLength);
   }
 
   /** Drops `index` and everything after it. */

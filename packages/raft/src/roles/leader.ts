@@ -30,7 +30,7 @@ export function becomeLeader(raft: Raft): void {
   // Whatever configuration change the log still holds has to be applied before the next is proposed.
   raft.pendingConfIndex = raft.log.lastIndex;
   // The no-op entry (§6.4). Committing it commits all earlier entries and makes the commit index current.
-  appendAsLeader(raft, [firstEntry(raft)]);
+  appendAsLeader(raft, firstEntry(raft));
   for (const [id, progress] of raft.tracker.progress) {
     // Every member gets a chance to answer before the first quorum check.
     if (id !== raft.id) progress.recentlyActive = true;

@@ -184,14 +184,14 @@ export class Driver {
   /** Queues a proposal that is already registered in `Proposals`. */
   propose(sequence: number): void {
     this.#batcher.add(sequence);
-    if (!this.#holdsProposals) this.#batcher.collect();
+    if (!this.#holdsProposals()) this.#batcher.collect();
   }
 
   /**
    * A leader's proposals wait for its append, whose completion starts the next turn. A follower's must not:
    * its appends are paced by the leader, and may overlap without end.
    */
-  get #holdsProposals(): boolean {
+  #holdsProposals(): boolean {
     return this.#appendsInFlight > 0 && this.role === 'leader';
   }
 
@@ -334,7 +334,7 @@ export class Driver {
   }
 
   #submitProposals(): void {
-    if (this.#batcher.isCollecting || this.#holdsProposals) return;
+    if (this.#batcher.isCollecting || this.#holdsProposals()) return;
     this.#batcher.submitTo(this.#options.node, this.#options.appliedTerm(), this.role === 'leader');
     this.#submitForwarded();
   }
@@ -485,7 +485,7 @@ export class Driver {
       // A full batch gains nothing from waiting for the append.
       this.#submitForwarded();
       this.scheduleTurn();
-    } else if (!this.#holdsProposals) this.#batcher.collect();
+    } else if (!this.#holdsProposals()) this.#batcher.collect();
   }
 
   #stepNode(message: Message): void {
