@@ -91,14 +91,15 @@ function row(name: string, pairs: readonly (readonly [Figures, Figures])[]): str
     ratio('serverCpuUs'),
     rates,
     both('serverCpuUs', 1),
+    both('mainCpuUs', 2),
     both('peakMemoryMib', 0),
   ];
   return `| ${name} | ${cells.join(' | ')} |`;
 }
 
 if (isEtcd) await findReference();
-console.log('| case | rate | CPU | a second: ours, other | CPU us | peak MiB |');
-console.log('|---|---:|---:|---:|---:|---:|');
+console.log('| case | rate | CPU | a second: ours, other | CPU us | main thread us | peak MiB |');
+console.log('|---|---:|---:|---:|---:|---:|---:|');
 for (const whole of groups) {
   const cases = whole.cases.filter((one) => isClosedLoop(one) && wanted.test(one.name));
   if (cases.length === 0 || (whole.oursOnly && isEtcd)) continue;

@@ -16,7 +16,6 @@ import type { Operation } from './load/operations.ts';
 
 const PERIOD_NS = 4_000_000;
 const KEYS = 20_000;
-const CONNECTIONS = 16;
 const PUT: Operation = { kind: 'put', valueBytes: 256 };
 const GET: Operation = { kind: 'get', serializable: false };
 
@@ -25,10 +24,13 @@ const { values } = parseArgs({
     threads: { type: 'string', default: '0,2,4' },
     share: { type: 'string', default: '0.15' },
     clients: { type: 'string', default: '1024' },
+    connections: { type: 'string', default: '16' },
+    'main-only': { type: 'boolean', default: false },
     seconds: { type: 'string', default: '3' },
   },
 });
 const share = Number(values.share);
+const connections = Number(values.connections);
 
 const generator = await GeneratorProcess.start();
 try {
@@ -71,8 +73,8 @@ async function run(server: ServerProcess, operation: Operation, span: Span) {
     endpoints: [server.endpoint],
     serverPids: [server.pid],
     serverFolder: server.dataDirectory,
-    connections: CONNECTIONS,
-    clientsPerConnection: Math.ceil(Number(values.clients) / CONNECTIONS),
+    connections,
+    clientsPerConnection: Math.ceil(Number(values.clients) / connections),
     mix: [{ operation, keys: { order: 'steps', keys: KEYS, step: 7_919 }, weight: 1 }],
     span,
   });
@@ -87,6 +89,7 @@ function limitThreads(pid: number): number {
       Number(id) === pid || readFileSync(`/proc/${pid}/task/${id}/comm`, 'utf8') === 'quorate-clients\n',
   );
   const budget = [`--sched-runtime=${Math.round(share * PERIOD_NS)}`, `--sched-period=${PERIOD_NS}`];
-  for (const id of ids) execFileSync('chrt', ['--deadline', '--reset-on-fork', ...budget, '--pid', '0', id]);
+  for (const id of values['main-only'] ? [String(pid)] : ids)
+    execFileSync('chrt', ['--deadline', '--reset-on-fork', ...budget, '--pid', '0', id]);
   return ids.length;
 }
