@@ -7,7 +7,7 @@
  */
 import type { RolldownOptions } from 'rolldown';
 import { OUT_FOLDER } from '../../tsup.base.ts';
-import { programPlugin } from './build/program-plugin.ts';
+import { governedPlugin, programPlugin } from './build/program-plugin.ts';
 
 const SCRIPTS = {
   launcher: 'src/launcher.ts',
@@ -17,6 +17,7 @@ const SCRIPTS = {
   'server/connection-worker': '../../packages/server/src/threads/connection-worker.ts',
   'server/snapshot-worker': '../../packages/server/src/offline/etcd-format/snapshot-worker.ts',
 };
+const LONG_LIVED_WORKERS = ['mvcc/writer-worker', 'server/connection-worker'];
 const NATIVE = ['lmdb', '@node-rs/crc32', 'koffi'];
 
 const plugin = programPlugin('LICENCES.txt');
@@ -31,7 +32,7 @@ export default Object.entries(SCRIPTS).map(
     transform: { target: 'node22' },
     // What a script shares with its lazy parts stays in the script.
     preserveEntrySignatures: false,
-    plugins: [plugin],
+    plugins: [plugin, LONG_LIVED_WORKERS.includes(name) && governedPlugin(source)],
     output: {
       dir: OUT_FOLDER,
       format: 'cjs',

@@ -1,13 +1,14 @@
 /**
- * Adjusts the executable's bundle in three ways.
+ * Adjusts the executable's bundle in four ways.
  *
  * - *Workers* are located relative to `import.meta.url`, as in `./writer-worker.js`. The bundle merges all
  *   packages into one folder, so each package's workers get a subfolder: `mvcc/writer-worker.cjs`.
+ * - *Long-lived workers* submit their heaps to the memory governor, of which their packages know nothing.
  * - *Lazy parts* are packed into one file.
  * - *Licences* of the bundled packages are written to a file next to the bundle.
  */
 import { readdirSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import type { Plugin } from 'rolldown';
 import { packParts, partsFileOf } from '../src/lazy-parts.ts';
 
@@ -38,6 +39,16 @@ export function programPlugin(licencesFile: string): Plugin {
       inputs.push(...this.getModuleIds());
       this.emitFile({ type: 'asset', fileName: licencesFile, source: licences(inputs) });
     },
+  };
+}
+
+/** Ends the worker's module `entry` with a call of `submitHeap`. */
+export function governedPlugin(entry: string): Plugin {
+  const from = JSON.stringify(resolve('src/memory/thread-heaps.ts'));
+  return {
+    name: 'quorate-governed',
+    transform: (text, path) =>
+      path === resolve(entry) ? `${text}\nimport { submitHeap } from ${from};\nsubmitHeap();\n` : null,
   };
 }
 

@@ -27,6 +27,7 @@ import { STARTED_CHANNEL } from './compiled-code.ts';
 import { handleLogSignals } from './log-signals.ts';
 import { governProcess } from './memory/govern-process.ts';
 import { useServingFlags, withStartFlags } from './memory/serving-flags.ts';
+import { ThreadHeaps } from './memory/thread-heaps.ts';
 import { YoungGrowth } from './memory/young-growth.ts';
 import { notifySystemd } from './systemd.ts';
 import { quorateVersion } from './version.ts';
@@ -78,6 +79,7 @@ async function serve(config: ServerConfig): Promise<void> {
   });
   let server: Server | null = null;
   const youngGrowth = new YoungGrowth(setFlagsFromString);
+  const threads = new ThreadHeaps();
   process.on('worker', (worker) => youngGrowth.noteWorker(worker));
   // After an uncaught error the state is unknown, so the process exits without answering anything else.
   guardProcess(log, () => process.exit(EXIT_FAILURE));
@@ -91,12 +93,11 @@ async function serve(config: ServerConfig): Promise<void> {
     log.log('fatal', 'cannot start', { error });
     process.exit(EXIT_FAILURE);
   }
-  const { member } = server;
   useServingFlags(youngGrowth);
   setTimeout(() => {
     // In this order: the governor changes a V8 flag, and a code cache is only valid for the same flags.
     withStartFlags(youngGrowth, () => channel(STARTED_CHANNEL).publish(null));
-    governProcess(config.memory.garbageBytes, youngGrowth, member);
+    governProcess(config.memory.garbageBytes, youngGrowth, threads, server);
   }, SETTLE_MS).unref();
   const { NOTIFY_SOCKET } = process.env;
   if (NOTIFY_SOCKET) server.whenJoined(() => notifyReady(NOTIFY_SOCKET, log));

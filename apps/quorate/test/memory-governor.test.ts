@@ -115,6 +115,15 @@ test('a member shrinks after its start, when it has become idle, and again only 
   expect(calls.trim).not.toHaveBeenCalled();
 });
 
+test('what other threads free late is returned too', () => {
+  const { governor, calls, tick } = simulate();
+  tick(0, 0, 0, 0);
+  calls.trim.mockClear();
+  governor.freed();
+  tick(0, 0);
+  expect(calls.trim).toHaveBeenCalledTimes(1);
+});
+
 test('a compaction that keeps a slow machine busy does not cause the next one', () => {
   const { calls, tick } = simulate();
   tick(0.5, 0, 0, 0, 0.5, 0, 0, 0);

@@ -34,6 +34,26 @@ test('the memory of a burst of writes is returned when the member is idle', asyn
   await expect.poll(anonymousMb, PATIENCE).toBeLessThan(70);
 });
 
+test('connection threads return their key cache and their garbage when the member is idle', async () => {
+  const { server, client, metric } = await start(['--transport-threads=2']);
+  const anonymousMb = () => processUsage(server.pid).anonymousBytes / 1e6;
+  const value = Buffer.alloc(8_000, 'value');
+  let peakBytes = 0;
+  for (let round = 0; round < 60; round++) {
+    const keys = Array.from({ length: 100 }, (_, key) => Buffer.from(`${round}/${key}`));
+    await client.kv.txn({ success: keys.map((key) => ({ request_put: { key, value } })) });
+    await Promise.all(keys.map((key) => client.kv.range({ key })));
+    peakBytes = Math.max(peakBytes, await metric('quorate_memory_bytes{consumer="key_cache"}'));
+  }
+  expect(peakBytes).toBeGreaterThan(10e6);
+  await expect.poll(anonymousMb, PATIENCE).toBeLessThan(95);
+  expect(await metric('quorate_memory_bytes{consumer="key_cache"}')).toBe(0);
+  expect(await metric('quorate_memory_bytes{consumer="connection_threads"}')).toBeGreaterThan(10e6);
+  const cachedGets = await metric('quorate_transport_cached_gets_total');
+  expect(value.equals((await client.get('0/0').buffer())!)).toBe(true);
+  expect(await metric('quorate_transport_cached_gets_total')).toBe(cachedGets + 1);
+});
+
 test('--memory-limit bounds the range cache', async () => {
   const { client, metric } = await start(['--memory-limit=128MB']);
   const value = Buffer.alloc(2_000);

@@ -65,6 +65,8 @@ export interface StoreEvent {
   readonly encoded: Uint8Array;
   /** Lends the bytes of `encoded` without copying them. They are valid during the call. */
   peek(visit: (bytes: Uint8Array, start: number, end: number) => void): void;
+  /** The same for the bytes of `key`. */
+  peekKey(visit: (bytes: Uint8Array, start: number, end: number) => void): void;
 }
 
 /** Everything that one main revision changed, in order of sub revision. Never empty. */

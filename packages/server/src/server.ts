@@ -60,6 +60,10 @@ export interface Server {
    * ready.
    */
   whenJoined(done: () => void): void;
+  /** The memory in use that threads share, which no heap's statistics include. */
+  readonly sharedMemoryBytes: number;
+  /** Drops caches and spare buffers, for when the server is idle. Answers stay the same. */
+  releaseMemory(): void;
   /** Graceful: what is under way finishes. Calling it again changes nothing. */
   stop(): Promise<void>;
   /** Resolves when everything is closed; the error says why when nobody asked for it. */
@@ -296,6 +300,16 @@ class RunningServer implements Server {
 
   whenJoined(done: () => void): void {
     whenJoined(this.member, done);
+  }
+
+  get sharedMemoryBytes(): number {
+    return this.#threads?.keyCacheBytes ?? 0;
+  }
+
+  releaseMemory(): void {
+    if (this.member.ended) return;
+    this.member.store.releaseMemory();
+    this.#threads?.releaseMemory();
   }
 
   stop(): Promise<void> {

@@ -5,34 +5,26 @@ import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from 'n
 import type { Server } from '@quorate/server';
 import { glibcAllocator } from './allocator.ts';
 import { type Heap, MemoryGovernor } from './governor.ts';
+import { compactHeap, heapFootprintBytes, tickWithUtilization } from './own-heap.ts';
+import type { ThreadHeaps } from './thread-heaps.ts';
 import type { YoungGrowth } from './young-growth.ts';
-
-const TICK_MS = 1_000;
-/** V8 starts a collection when the memory outside its heap has grown by 64 MiB. */
-const PRESSURE_BYTES = 65 * 1024 * 1024;
 
 type GcEntry = PerformanceEntry & { readonly detail: { readonly kind: number } };
 
-const v8Heap: Omit<Heap, 'setYoungGrowth'> = {
-  usedBytes: () => getHeapStatistics().used_heap_size,
-  footprintBytes() {
-    const statistics = getHeapStatistics();
-    return statistics.total_physical_size + statistics.external_memory;
-  },
-  setGrowth: (percent) => setFlagsFromString(`--heap-growing-percent=${percent}`),
-  youngBytes: () =>
-    getHeapSpaceStatistics().find(({ space_name }) => space_name === 'new_space')?.space_size ?? 0,
-  compact() {
-    // `gc()` would block for 50 ms or more. A buffer that is never touched costs only address space.
-    setFlagsFromString('--optimize-for-size');
-    try {
-      Buffer.allocUnsafeSlow(PRESSURE_BYTES).buffer.transfer(0);
-    } catch {
-      // Without address space to spare, the garbage waits for a regular collection.
-    }
-    setFlagsFromString('--no-optimize-for-size');
-  },
-};
+function v8Heap(youngGrowth: YoungGrowth, threads: ThreadHeaps, server: Server): Heap {
+  return {
+    usedBytes: () => getHeapStatistics().used_heap_size,
+    footprintBytes: () => heapFootprintBytes() + threads.footprintBytes + server.sharedMemoryBytes,
+    setGrowth: (percent) => setFlagsFromString(`--heap-growing-percent=${percent}`),
+    youngBytes: () =>
+      getHeapSpaceStatistics().find(({ space_name }) => space_name === 'new_space')?.space_size ?? 0,
+    setYoungGrowth: (isAllowed) => youngGrowth.set(isAllowed),
+    compact() {
+      compactHeap();
+      threads.compact();
+    },
+  };
+}
 
 function cpuMs(): number {
   const { user, system } = process.cpuUsage();
@@ -43,14 +35,15 @@ function cpuMs(): number {
 export function governProcess(
   maxHeadroomBytes: number,
   youngGrowth: YoungGrowth,
-  { store, activity }: Server['member'],
+  threads: ThreadHeaps,
+  server: Server,
 ): void {
   const governor = new MemoryGovernor({
-    heap: { ...v8Heap, setYoungGrowth: (isAllowed) => youngGrowth.set(isAllowed) },
+    heap: v8Heap(youngGrowth, threads, server),
     allocator: glibcAllocator(),
     maxHeadroomBytes,
-    dropCaches: () => store.releaseMemory(),
-    putBytes: () => activity.putBytes,
+    dropCaches: () => server.releaseMemory(),
+    putBytes: () => server.member.activity.putBytes,
   });
   new PerformanceObserver((list) => {
     for (const { detail, startTime, duration } of list.getEntries() as GcEntry[]) {
@@ -59,9 +52,10 @@ export function governProcess(
     }
   }).observe({ type: 'gc' });
 
-  let last = performance.eventLoopUtilization();
-  setInterval(() => {
-    governor.tick(performance.now(), performance.eventLoopUtilization(last).utilization);
-    last = performance.eventLoopUtilization();
-  }, TICK_MS).unref();
+  let threadBytes = 0;
+  tickWithUtilization((utilization) => {
+    if (threads.footprintBytes < threadBytes) governor.freed();
+    threadBytes = threads.footprintBytes;
+    governor.tick(performance.now(), Math.max(utilization, threads.utilization));
+  });
 }

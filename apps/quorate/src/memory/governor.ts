@@ -37,7 +37,7 @@ const MIN_GAIN_BYTES = 8 * MIB;
 export interface Heap {
   /** Size of the objects on the heap. */
   usedBytes(): number;
-  /** Size of the heap's pages and of the buffers outside it. */
+  /** Size of the pages of all threads' heaps, and of the buffers outside them. */
   footprintBytes(): number;
   /** Sets the headroom, in percent of the live heap. It takes effect at the next full collection. */
   setGrowth(percent: number): void;
@@ -45,7 +45,7 @@ export interface Heap {
   youngBytes(): number;
   /** Whether V8 may double it. */
   setYoungGrowth(isAllowed: boolean): void;
-  /** Starts an incremental collection that also shrinks the heap. */
+  /** Starts incremental collections that also shrink those heaps. */
   compact(): void;
 }
 
@@ -102,6 +102,11 @@ export class MemoryGovernor {
     if (bytesPerMs >= CHURN_BYTES_PER_MS) this.#churn(nowMs);
   }
 
+  /** Reports that another thread has freed memory. */
+  freed(): void {
+    this.#mayHaveFreed = true;
+  }
+
   #churn(nowMs: number): void {
     this.#churnsUntilMs = nowMs + (2 * this.#nextHeadroomBytes) / CHURN_BYTES_PER_MS;
     this.#options.allocator?.retain(RETAINED_BYTES.churning);
@@ -114,7 +119,7 @@ export class MemoryGovernor {
     heap.setYoungGrowth(2 * heap.youngBytes() <= this.#youngLimitBytes);
   }
 
-  /** @param utilization the share of the time since the last tick in which the event loop worked */
+  /** @param utilization the share of the time since the last tick in which the busiest thread worked */
   tick(nowMs: number, utilization: number): void {
     this.#notePuts(nowMs);
     this.#planYoung(nowMs);

@@ -46,7 +46,17 @@ describe.each([100, 20_000, 70_000])('with a value of %i bytes', (valueBytes) =>
     expect(value.equals(event.record.value)).toBe(true);
   });
 
-  test('so does a record', async () => {
+  test('an event lends its key before and after it is read', () => {
+    const event = setUp().put().events[0]!;
+    const peeked: Uint8Array[] = [];
+    const peek = () => event.peekKey((bytes, start, end) => peeked.push(bytes.slice(start, end)));
+    peek();
+    const { key } = event.record;
+    peek();
+    expect([key, ...peeked]).toEqual([KEY, KEY, KEY]);
+  });
+
+  test('a record outlasts the memtable', async () => {
     const { store, put, freeMemtable } = setUp();
     put();
     const read = store.get(KEY)!.value;

@@ -59,10 +59,19 @@ export class StoredEvent implements StoreEvent {
 
   get key(): Uint8Array {
     const bytes = this.#checkedBytes();
-    // No key is empty, so it is the first field.
-    const length = readVarint(bytes, this.#start + this.#prefixBytes + 1);
-    const end = varintEnd + length;
+    const end = this.#keyEnd(bytes);
     return this.#isRetained ? bytes.subarray(varintEnd, end) : retain(bytes, varintEnd, end, null);
+  }
+
+  peekKey(visit: (bytes: Uint8Array, start: number, end: number) => void): void {
+    const bytes = this.#checkedBytes();
+    const end = this.#keyEnd(bytes);
+    visit(bytes, varintEnd, end);
+  }
+
+  /** Leaves the key's start in `varintEnd`. No key is empty, so it is the first field. */
+  #keyEnd(bytes: Uint8Array): number {
+    return readVarint(bytes, this.#start + this.#prefixBytes + 1) + varintEnd;
   }
 
   get record(): StoredRecord {

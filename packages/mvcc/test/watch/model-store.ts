@@ -145,5 +145,6 @@ function makeEvent(record: KeyRecord): StoreEvent {
     record,
     encoded,
     peek: (visit) => visit(encoded, 0, encoded.length),
+    peekKey: (visit) => visit(record.key, 0, record.key.length),
   };
 }

@@ -1,5 +1,6 @@
 /** `CachedGets` and `ReadPermits` together, with every hand-over between them under the test's control. */
 import type { UnaryHandler } from '@quorate/grpc-server';
+import type { StoreEvent } from '@quorate/mvcc';
 import { KeyValue, RangeRequest, RangeResponse } from '@quorate/proto';
 import { expect, test } from 'vitest';
 import { TestUnaryCall } from '../../test/support/calls.ts';
@@ -50,24 +51,23 @@ function create() {
     confirmRead: (_deadlineMs: number, done: Done) => confirmations.push(done),
     onAppliedFirst: (listener: typeof applied) => (applied = listener),
   };
-  const { handlers } = new ReadPermits(member as unknown as Member, new KeyCacheWriter(memory), board);
+  const permits = new ReadPermits(member as unknown as Member, new KeyCacheWriter(memory), board);
   const gets = new CachedGets({
     clusterId: 1n,
     memberId: 1n,
     env: { monotonicMs: () => clock.nowMs, afterPoll },
     board: new PermitBoard(board.memory),
-    cache: new KeyCacheReader(memory),
     fallback: { kind: 'unary', handle: (_, call) => call.fail(2, 'forwarded') },
     forwarder: {
       call(name, request, sink) {
         const call = new TestUnaryCall(name, {});
         call.reply = (permit) => toThread.push(() => sink.reply(permit));
         call.fail = sink.fail;
-        (handlers.get(name) as UnaryHandler).handle(request, call);
+        (permits.handlers.get(name) as UnaryHandler).handle(request, call);
       },
     },
   });
-  gets.isEnabled = true;
+  gets.cache = new KeyCacheReader(memory);
   const run = (steps: Done[]) => () => {
     for (const step of steps.splice(0)) step(null);
   };
@@ -89,9 +89,24 @@ function create() {
   }
   function put(value: string, changed = key, times = 1): void {
     if (changed === key) store.value = value;
-    applied({ revision: ++store.revision, events: Array(times).fill({ key: changed }) });
+    const event = { peekKey: (visit) => visit(changed, 0, changed.length) } as StoreEvent;
+    applied({ revision: ++store.revision, events: Array(times).fill(event) });
   }
-  return { member, store, clock, announce, confirmations, begin, ask, confirm, answer, get, put };
+  return {
+    member,
+    permits,
+    gets,
+    store,
+    clock,
+    announce,
+    confirmations,
+    begin,
+    ask,
+    confirm,
+    answer,
+    get,
+    put,
+  };
 }
 
 test('sem-034 the gets of a turn share a confirmation, and a later get waits for its own', () => {
@@ -104,6 +119,18 @@ test('sem-034 the gets of a turn share a confirmation, and a later get waits for
   confirm();
   answer();
   expect([store.loads, ...outcomes.map((outcome) => outcome())]).toEqual([1, 'old@1', 'old@1', 'waiting']);
+});
+
+test('a thread that has not heard of a new cache gets no stale record from the old one', () => {
+  const { permits, gets, get, put } = create();
+  expect(get()).toBe('old@1');
+  permits.replaceCache(new KeyCacheWriter(new SharedArrayBuffer(16 * 1024)));
+  put('new');
+  expect(get()).toBe('forwarded');
+  gets.cache = new KeyCacheReader(permits.cache.memory);
+  expect(get()).toBe('new@2');
+  put('newer');
+  expect(get()).toBe('newer@3');
 });
 
 test('a slow disk does not hold up a turn: the gets that there is no time for are forwarded', () => {

@@ -30,7 +30,6 @@ export interface CachedGetsOptions {
   readonly clusterId: bigint;
   readonly memberId: bigint;
   readonly env: Pick<Env, 'monotonicMs' | 'afterPoll'>;
-  readonly cache: KeyCacheReader;
   readonly board: PermitBoard;
   readonly forwarder: Pick<Forwarder, 'call'>;
   /** The forwarder's handler for Range. */
@@ -56,7 +55,8 @@ const SERVING = { leader: 1n, ended: false };
 
 export class CachedGets implements UnaryHandler {
   readonly kind = 'unary';
-  isEnabled = false;
+  /** While it is null, every get is forwarded. It may be replaced at any time. */
+  cache: KeyCacheReader | null = null;
   /** Gets answered from the cache. */
   total = 0;
   readonly #options: CachedGetsOptions;
@@ -72,7 +72,7 @@ export class CachedGets implements UnaryHandler {
 
   handle(request: Uint8Array, call: UnaryCall): void {
     const isCandidate =
-      this.isEnabled && request.length <= MAX_KEY_BYTES && checkCall(call, SERVING) === null;
+      this.cache !== null && request.length <= MAX_KEY_BYTES && checkCall(call, SERVING) === null;
     if (!isCandidate || !this.#take(Buffer.from(request), call)) this.#options.fallback.handle(request, call);
   }
 
@@ -82,7 +82,7 @@ export class CachedGets implements UnaryHandler {
     const { key, serializable } = get;
     const lane = serializable ? this.#serializable : this.#linearizable;
     if (lane.standing !== null && this.#answerNow(key, call, lane.standing)) return true;
-    const state = this.#options.cache.state(key);
+    const state = this.cache!.state(key);
     if (state === 'too-large') return false;
     const batch = lane.open ?? this.#begin(lane);
     batch.gets.push({ request, key, call });
@@ -132,10 +132,10 @@ export class CachedGets implements UnaryHandler {
   /** Returns false if the key is not cached. */
   #reply(key: Uint8Array, call: UnaryCall, revision: number, term: number): boolean {
     this.#raft.term = term;
-    const response = this.#options.cache.read(key, (record, loadedAt) =>
+    const response = this.cache?.read(key, (record, loadedAt) =>
       encodeGetResponse(this.#header, Math.max(loadedAt, revision), record),
     );
-    if (response === null) return false;
+    if (!response) return false;
     this.total++;
     call.reply(response);
     return true;
@@ -160,10 +160,11 @@ function decodePlainGet(request: Uint8Array): RangeOperation | null {
 }
 
 /** A RangeResponse with `record` and a count of 1, or with neither if it is empty. */
-function encodeGetResponse(header: ResponseHeader, revision: number, record: Uint8Array): Uint8Array {
+function encodeGetResponse(header: ResponseHeader, revision: number, record: Buffer): Uint8Array {
   if (record.length === 0) return header.begin(revision, 0).buffer;
   const writer = header.begin(revision, sizeDelimited(record.length) + 2);
-  writer.delimited(0x12, record);
+  writer.beginDelimited(0x12, record.length);
+  writer.position += record.copy(writer.buffer, writer.position);
   writer.numberField(0x20, 1);
   return writer.buffer;
 }

@@ -42,7 +42,7 @@ export class ConnectionThread {
     this.#worker = startWorker(new URL(file, import.meta.url), {
       name: 'quorate-clients',
       workerData,
-      resourceLimits: { maxYoungGenerationSizeMb: 24 },
+      resourceLimits: { maxYoungGenerationSizeMb: 12 },
     });
     this.#channel = new Channel(this.#worker, (callback) => member.turnEnd.afterPoll(callback));
     this.#channel.onObject = (message) => this.#receive(message);

@@ -4,6 +4,7 @@
  * It holds no state of the member and opens no file, so it can be terminated at any moment.
  */
 import type { Socket } from 'node:net';
+import { getHeapStatistics } from 'node:v8';
 import { parentPort, workerData } from 'node:worker_threads';
 import { createGrpcServer, defaultLimits, type Refusal, type UnaryHandler } from '@quorate/grpc-server';
 import { Backlog, Channel, Forwarder, forwardHttp } from '@quorate/grpc-server/relay';
@@ -43,7 +44,6 @@ const gets = new CachedGets({
   clusterId: data.clusterId,
   memberId: data.memberId,
   env,
-  cache: new KeyCacheReader(data.keyCache),
   board: new PermitBoard(data.permitBoard),
   forwarder,
   fallback: forwarder.handlers.get(RANGE) as UnaryHandler,
@@ -78,7 +78,7 @@ channel.onObject = (message) => {
       credentials!.replace(message.credentials);
       break;
     case 'cached-gets':
-      gets.isEnabled = message.isEnabled;
+      gets.cache = message.keyCache && new KeyCacheReader(message.keyCache);
       break;
     case 'collect':
       channel.post({ kind: 'done', id: message.id, samples: collect() });
@@ -101,7 +101,7 @@ function onClose(): void {
   Atomics.sub(data.connections, 0, 1);
 }
 
-/** Counters and histograms only, since the main thread adds them to its own. */
+/** Only what can be summed, since the main thread adds them to its own. */
 function collect(): Sample[] {
   const samples: Sample[] = [];
   const sink: MetricsSink = {
@@ -114,5 +114,9 @@ function collect(): Sample[] {
   };
   for (const source of [calls, requests, refusals, trafficMetrics(transport), tls]) source?.collect(sink);
   sink.value('quorate_transport_cached_gets_total', gets.total);
+  const { total_physical_size, external_memory } = getHeapStatistics();
+  sink.value('quorate_memory_bytes', total_physical_size + external_memory, {
+    consumer: 'connection_threads',
+  });
   return samples;
 }

@@ -31,6 +31,13 @@ test('through evictions and removals, a key has its newest record or none', () =
   expect(hits).toBeGreaterThan(500);
 });
 
+test('hardly any key is evicted while the cache is half empty', () => {
+  const writer = new KeyCacheWriter(new SharedArrayBuffer(64 * 1024 * 1024));
+  const keys = Array.from({ length: 100_000 }, (_, at) => Buffer.from(`/pods/${at}`));
+  for (const key of keys) writer.add(key, key, 1);
+  expect(keys.filter((key) => writer.state(key) === 'missing').length).toBeLessThan(20);
+});
+
 test('keys with the same hash are told apart', () => {
   const { writer, read } = create();
   writer.add(Buffer.from('declinate'), Buffer.from('one'), 1);

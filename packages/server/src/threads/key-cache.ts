@@ -2,11 +2,13 @@
  * The current records of recently read keys, in memory that all threads share. The main thread writes it, and
  * connection threads read it without locks.
  *
- *     generation │ index: buckets of eight (hash, offset) │ arena: (revision, lengths, key, record)...
+ *     generation │ index: buckets of 16 (hash, offset) │ arena: (revision, lengths, key, record)...
  *
  * An entry is written before the index points to it, and never changes. Removing a key only clears its
  * offset. Space comes back by emptying the whole cache, which raises the generation; a reader discards what
  * it copied unless the generation stayed the same (a sequence lock).
+ *
+ * Records are moved with `Buffer`'s `copy`, because `set` copies shared memory byte by byte.
  */
 
 /** Longer keys must not be added. */
@@ -17,23 +19,26 @@ const TOO_LARGE = 0xffff;
 
 /** A double for the revision, and 16 bits each for the lengths of key and record. */
 const ENTRY_HEADER_BYTES = 12;
-const BUCKET_WORDS = 16;
-const BYTES_PER_BUCKET = 2048;
+/** Keys that overflow a bucket evict each other without end, and each miss wakes the main thread. */
+const BUCKET_WORDS = 32;
+const BYTES_PER_BUCKET = 4096;
 const GENERATION = 0;
 /** Leaves the generation a cache line of its own. */
 const INDEX_START = 16;
 
 class KeyCache {
+  readonly memory: SharedArrayBuffer;
   protected readonly words: Int32Array;
-  protected readonly bytes: Uint8Array;
+  protected readonly bytes: Buffer;
   protected readonly view: DataView;
   protected readonly arenaStart: number;
   readonly #buckets: number;
 
-  /** @param memory at least 16 KiB, and a multiple of 2 KiB */
+  /** @param memory at least 16 KiB, and a multiple of 4 KiB */
   constructor(memory: SharedArrayBuffer) {
+    this.memory = memory;
     this.words = new Int32Array(memory);
-    this.bytes = new Uint8Array(memory);
+    this.bytes = Buffer.from(memory);
     this.view = new DataView(memory);
     this.#buckets = memory.byteLength / BYTES_PER_BUCKET;
     this.arenaStart = 4 * (INDEX_START + this.#buckets * BUCKET_WORDS);
@@ -52,7 +57,8 @@ class KeyCache {
   /** The word that holds `hash`, which no other in its bucket does; 0 if there is none. */
   protected slotOf(hash: number): number {
     const bucket = this.bucketOf(hash);
-    for (let slot = bucket; slot < bucket + BUCKET_WORDS; slot += 2)
+    // A bucket fills from its start, and a removal leaves the hash in place.
+    for (let slot = bucket; slot < bucket + BUCKET_WORDS && this.words[slot] !== 0; slot += 2)
       if (this.words[slot] === hash) return slot;
     return 0;
   }
@@ -82,7 +88,7 @@ export class KeyCacheReader extends KeyCache {
    *   were added. It must only copy them, since they may be overwritten meanwhile.
    * @returns the result of `copy`; null if the record is not cached
    */
-  read<T>(key: Uint8Array, copy: (record: Uint8Array, revision: number) => T): T | null {
+  read<T>(key: Uint8Array, copy: (record: Buffer, revision: number) => T): T | null {
     const generation = Atomics.load(this.words, GENERATION);
     const entry = (generation & 1) === 0 ? this.find(key) : 0;
     if (entry === 0) return null;
@@ -101,6 +107,8 @@ export class KeyCacheReader extends KeyCache {
 }
 
 export class KeyCacheWriter extends KeyCache {
+  /** The most that was ever in use. Emptying the cache does not return its pages. */
+  touchedBytes = 0;
   #usedBytes = 0;
   #liveBytes = 0;
   #evictions = 0;
@@ -121,9 +129,11 @@ export class KeyCacheWriter extends KeyCache {
     this.view.setUint16(entry + 8, key.length, true);
     this.view.setUint16(entry + 10, recordBytes, true);
     this.bytes.set(key, entry + ENTRY_HEADER_BYTES);
-    if (recordBytes !== TOO_LARGE) this.bytes.set(record, entry + ENTRY_HEADER_BYTES + key.length);
+    if (recordBytes !== TOO_LARGE)
+      Buffer.prototype.copy.call(record, this.bytes, entry + ENTRY_HEADER_BYTES + key.length);
     this.#usedBytes += size;
     this.#liveBytes += size;
+    this.touchedBytes = Math.max(this.touchedBytes, entry + size);
     const hash = hashOf(key);
     const slot = this.slotOf(hash) || this.#slotToFill(this.bucketOf(hash));
     this.#vacate(slot);
@@ -131,9 +141,9 @@ export class KeyCacheWriter extends KeyCache {
     Atomics.store(this.words, slot + 1, entry);
   }
 
-  /** Also removes another key with the same hash, which is harmless. */
-  remove(key: Uint8Array): void {
-    const slot = key.length > MAX_KEY_BYTES ? 0 : this.slotOf(hashOf(key));
+  /** Removes the key `bytes[start, end)`, or another with the same hash, which is harmless. */
+  remove(bytes: Uint8Array, start = 0, end = bytes.length): void {
+    const slot = end - start > MAX_KEY_BYTES ? 0 : this.slotOf(hashOf(bytes, start, end));
     if (slot !== 0) this.#vacate(slot);
   }
 
@@ -166,8 +176,8 @@ function entryBytes(keyBytes: number, recordBytes: number): number {
 }
 
 /** FNV-1a, folded to a positive integer. Chosen collisions can only cause misses. */
-function hashOf(key: Uint8Array): number {
+function hashOf(bytes: Uint8Array, start = 0, end = bytes.length): number {
   let hash = 0x811c9dc5 | 0;
-  for (let at = 0; at < key.length; at++) hash = Math.imul(hash ^ key[at]!, 0x01000193);
+  for (let at = start; at < end; at++) hash = Math.imul(hash ^ bytes[at]!, 0x01000193);
   return ((hash ^ (hash >>> 15)) & 0x3fffffff) | 0x40000000;
 }

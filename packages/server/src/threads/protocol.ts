@@ -22,7 +22,6 @@ export interface ThreadData {
   readonly tls: { readonly config: TlsConfig; readonly credentials: CredentialsCopy } | null;
   readonly backlog: SharedArrayBuffer;
   readonly sharedGauges: SharedArrayBuffer;
-  readonly keyCache: SharedArrayBuffer;
   readonly permitBoard: SharedArrayBuffer;
   /** One word: the connections that this thread was given and has not closed. */
   readonly connections: Int32Array;
@@ -37,8 +36,8 @@ export type Command =
 export type ToThread =
   | { readonly kind: 'connection'; readonly socket: Socket; readonly security: Security }
   | { readonly kind: 'credentials'; readonly credentials: CredentialsCopy }
-  /** Only saves futile requests: `read-permits.ts` decides for every batch. */
-  | { readonly kind: 'cached-gets'; readonly isEnabled: boolean }
+  /** Null turns them off, which only saves futile requests: `read-permits.ts` decides for every batch. */
+  | { readonly kind: 'cached-gets'; readonly keyCache: SharedArrayBuffer | null }
   | (Command & { readonly id: number });
 
 export type Sample = readonly [name: string, value: number | HistogramSnapshot, labels: Labels | undefined];

@@ -9,6 +9,7 @@
  * Nothing is permitted or loaded while authentication is on: those gets go through the interceptor.
  */
 import type { Handler, HandlerTable, UnaryCall } from '@quorate/grpc-server';
+import type { EventBatch } from '@quorate/mvcc';
 import { EMPTY_BYTES } from '@quorate/proto';
 import type { ReadTimeline } from '../diagnostics/timeline.ts';
 import type { Member } from '../member/member.ts';
@@ -31,7 +32,7 @@ export class ReadPermits {
     ],
   ]);
   readonly #member: Member;
-  readonly #cache: KeyCacheWriter;
+  #cache: KeyCacheWriter;
   readonly #board: PermitBoard;
   /** The revision that the cache reflects. */
   #revision = 0;
@@ -42,16 +43,31 @@ export class ReadPermits {
     this.#member = member;
     this.#cache = cache;
     this.#board = board;
-    member.onAppliedFirst((batch) => {
-      if (cache.isEmpty) return;
-      this.#expect(batch.revision - 1);
-      if (batch.events.length > MAX_REMOVED_KEYS) cache.clear();
-      else for (const { key } of batch.events) cache.remove(key);
-      this.#advance(batch.revision);
-    });
+    member.onAppliedFirst((batch) => this.#removeChanged(batch));
     member.onStatusChange(() => board.revokeAll());
     member.auth.observers.add({ onChange: () => board.revokeAll() });
   }
+
+  get cache(): KeyCacheWriter {
+    return this.#cache;
+  }
+
+  /** The old one is emptied, because threads go on reading it until they hear of the new one. */
+  replaceCache(empty: KeyCacheWriter): void {
+    this.#cache.clear();
+    this.#cache = empty;
+  }
+
+  #removeChanged({ revision, events }: EventBatch): void {
+    if (this.#cache.isEmpty) return;
+    this.#expect(revision - 1);
+    if (events.length > MAX_REMOVED_KEYS) this.#cache.clear();
+    else for (const event of events) event.peekKey(this.#remove);
+    this.#advance(revision);
+  }
+
+  readonly #remove = (bytes: Uint8Array, start: number, end: number): void =>
+    this.#cache.remove(bytes, start, end);
 
   /** Otherwise the answer depends on the caller, so each call has to pass the usual checks. */
   get #servesEveryone(): boolean {

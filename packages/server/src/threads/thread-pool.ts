@@ -42,7 +42,7 @@ export class ThreadPool implements ConnectionTaker, MetricsSource {
   readonly #options: ThreadPoolOptions;
   readonly #handlers: HandlerTable;
   readonly #backlog = new Backlog();
-  readonly #keyCache: SharedArrayBuffer;
+  readonly #permits: ReadPermits;
   readonly #permitBoard = new PermitBoard();
   #threads: ConnectionThread[] = [];
   #maxThreads: number;
@@ -53,13 +53,10 @@ export class ThreadPool implements ConnectionTaker, MetricsSource {
     const { member, config, requests, http, tls, plan } = options;
     this.#options = options;
     this.#maxThreads = plan.count;
-    // Under a memory limit it may be as large as the range cache.
-    const cacheBytes = Math.min(MAX_KEY_CACHE_BYTES, config.memory.rangeCacheBytes);
-    this.#keyCache = new SharedArrayBuffer(cacheBytes - (cacheBytes % MIB));
-    const permits = new ReadPermits(member, new KeyCacheWriter(this.#keyCache), this.#permitBoard);
+    this.#permits = new ReadPermits(member, newKeyCache(config), this.#permitBoard);
     this.#handlers = new Map([
       ...requests.handlers,
-      ...permits.handlers,
+      ...this.#permits.handlers,
       ...(http ? httpHandlers(http) : []),
     ]);
     member.auth.observers.add({ onChange: () => this.#broadcast(this.#cachedGetsSwitch()) });
@@ -101,12 +98,24 @@ export class ThreadPool implements ConnectionTaker, MetricsSource {
     await Promise.all(this.#threads.map((thread) => thread.terminate()));
   }
 
+  get keyCacheBytes(): number {
+    return this.#permits.cache.touchedBytes;
+  }
+
+  /** Shared memory cannot shrink, so the key cache is replaced. It goes once each thread has collected it. */
+  releaseMemory(): void {
+    if (this.keyCacheBytes === 0) return;
+    this.#permits.replaceCache(newKeyCache(this.#options.config));
+    this.#broadcast(this.#cachedGetsSwitch());
+  }
+
   async prepare(): Promise<void> {
     await Promise.all(this.#threads.map((thread) => thread.collect()));
   }
 
   collect(sink: MetricsSink): void {
     sink.value('quorate_transport_cached_gets_total', 0);
+    sink.value('quorate_memory_bytes', this.keyCacheBytes, { consumer: 'key_cache' });
     for (const [index, { connections, samples }] of this.#threads.entries()) {
       sink.value('quorate_transport_thread_connections', connections, { thread: String(index) });
       for (const [name, value, labels] of samples) {
@@ -146,7 +155,6 @@ export class ThreadPool implements ConnectionTaker, MetricsSource {
         tls: tls && { config: config.tls.client!, credentials: tls.copyCredentials() },
         backlog: this.#backlog.memory,
         sharedGauges: this.sharedGauges,
-        keyCache: this.#keyCache,
         permitBoard: this.#permitBoard.memory,
       },
       { handlers: this.#handlers, backlog: this.#backlog, env: member.env, observer: requests },
@@ -159,10 +167,17 @@ export class ThreadPool implements ConnectionTaker, MetricsSource {
   /** Permissions are checked, and traces recorded, on the main thread alone. */
   #cachedGetsSwitch(): ToThread {
     const { member, config } = this.#options;
-    return { kind: 'cached-gets', isEnabled: !member.auth.isEnabled && config.tracing === null };
+    const isEnabled = !member.auth.isEnabled && config.tracing === null;
+    return { kind: 'cached-gets', keyCache: isEnabled ? this.#permits.cache.memory : null };
   }
 
   #broadcast(message: ToThread): void {
     for (const thread of this.#threads) thread.post(message);
   }
+}
+
+function newKeyCache({ memory }: ServerConfig): KeyCacheWriter {
+  // Under a memory limit it may be as large as the range cache.
+  const bytes = Math.min(MAX_KEY_CACHE_BYTES, memory.rangeCacheBytes);
+  return new KeyCacheWriter(new SharedArrayBuffer(bytes - (bytes % MIB)));
 }

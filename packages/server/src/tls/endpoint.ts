@@ -41,6 +41,16 @@ export interface TlsEndpointOptions {
   readonly resolver?: Resolver;
 }
 
+/** Loads the files, and watches them until `close`. @throws ConfigError when one is missing or unusable */
+export async function openTlsEndpoint(config: TlsConfig, options: TlsEndpointOptions): Promise<TlsEndpoint> {
+  if (config.selfSigned !== null && config.keyPair !== null) {
+    const { ensureSelfSigned } = await import('./self-signed.ts');
+    options.disk.makeDirectory(dirname(config.keyPair.keyFile));
+    await ensureSelfSigned(config.keyPair, config.selfSigned, options.env);
+  }
+  return new TlsEndpoint(config, await Credentials.load(config, options.env), options);
+}
+
 export class TlsEndpoint implements MetricsSource {
   /** Reports that a certificate, the CA bundle or the revocation list has changed. */
   readonly reloaded = new Listeners<void>();
@@ -56,16 +66,6 @@ export class TlsEndpoint implements MetricsSource {
   readonly #verifications: SlicedQueue;
   readonly #refusals = new Map<TlsRefusalReason, number>();
   readonly #accepted = new Set<Socket>();
-
-  /** Loads the files, and watches them until `close`. @throws ConfigError when one is missing or unusable */
-  static async open(config: TlsConfig, options: TlsEndpointOptions): Promise<TlsEndpoint> {
-    if (config.selfSigned !== null && config.keyPair !== null) {
-      const { ensureSelfSigned } = await import('./self-signed.ts');
-      options.disk.makeDirectory(dirname(config.keyPair.keyFile));
-      await ensureSelfSigned(config.keyPair, config.selfSigned, options.env);
-    }
-    return new TlsEndpoint(config, await Credentials.load(config, options.env), options);
-  }
 
   constructor(config: TlsConfig, credentials: CredentialSource, options: Omit<TlsEndpointOptions, 'disk'>) {
     this.#config = config;

@@ -18,7 +18,7 @@ export async function openServerTls(
   options: TlsEndpointOptions,
 ): Promise<ServerTls> {
   const open = async (config: TlsConfig | null): Promise<TlsEndpoint | null> =>
-    config === null ? null : (await import('./endpoint.ts')).TlsEndpoint.open(config, options);
+    config === null ? null : (await import('./endpoint.ts')).openTlsEndpoint(config, options);
   const client = await open(configs.client);
   const peer = await open(configs.peer).catch((error: unknown) => {
     client?.close();

@@ -15,7 +15,7 @@ import { CallerAddressCheck, type Resolver } from '../../src/tls/caller-address.
 import { DAY_MS } from '../../src/tls/certificates.ts';
 import { Credentials } from '../../src/tls/credentials.ts';
 import { parseCrl } from '../../src/tls/crl.ts';
-import { TlsEndpoint, type TlsEndpointOptions } from '../../src/tls/endpoint.ts';
+import { openTlsEndpoint, type TlsEndpointOptions } from '../../src/tls/endpoint.ts';
 import { until } from '../support/peer-networks.ts';
 import {
   ca,
@@ -43,7 +43,7 @@ const chainOf = (...chain: TestCertificate[]) => ({
 async function open(flags: Flags = {}, options: Partial<TlsEndpointOptions> = {}, allowsPlainText = false) {
   const { env, lines, clock } = hurriedEnv();
   const config = configOf({ ...mutualTls(), ...flags }).tls.peer!;
-  const endpoint = await TlsEndpoint.open(config, { env, disk: nodeDisk, ...options });
+  const endpoint = await openTlsEndpoint(config, { env, disk: nodeDisk, ...options });
   const received: Buffer[] = [];
   const accept = (raw: Socket) =>
     endpoint.accept(

@@ -1,0 +1,69 @@
+/**
+ * Extends the governor to the long-lived workers, whose heaps V8 leaves at their peak when they are idle.
+ * Only its own thread can compact a heap, so the build adds `submitHeap` to their scripts.
+ *
+ * The threads share a table, and look at it once a second. A `BroadcastChannel` would cost each 2.5 MiB.
+ */
+import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads';
+import { compactHeap, heapFootprintBytes, tickWithUtilization } from './own-heap.ts';
+
+const TABLE_KEY = 'quorate:heaps';
+/** More than `--transport-threads` allows. */
+const MAX_THREADS = 128;
+/** Compacting sets a flag that all threads share. And they should have dropped their caches by then. */
+const COMPACTION_SPACING_MS = 20;
+
+interface Table {
+  /** One word each: the rows that are taken, and the compactions that were asked for. */
+  readonly rows: Uint32Array;
+  readonly compactions: Uint32Array;
+  /** A row for each thread. */
+  readonly footprintKib: Uint32Array;
+  readonly busyPercent: Uint32Array;
+}
+
+/** The main thread's end. Create it before any worker. */
+export class ThreadHeaps {
+  readonly #table: Table = {
+    rows: sharedWords(1),
+    compactions: sharedWords(1),
+    footprintKib: sharedWords(MAX_THREADS),
+    busyPercent: sharedWords(MAX_THREADS),
+  };
+
+  constructor() {
+    setEnvironmentData(TABLE_KEY, this.#table);
+  }
+
+  get footprintBytes(): number {
+    return 1024 * this.#table.footprintKib.reduce((sum, kib) => sum + kib);
+  }
+
+  /** The share of its last second in which the busiest thread worked. */
+  get utilization(): number {
+    return Math.max(...this.#table.busyPercent) / 100;
+  }
+
+  /** Has each thread compact its heap at its next tick. */
+  compact(): void {
+    Atomics.add(this.#table.compactions, 0, 1);
+  }
+}
+
+/** A worker's end. It does not keep the thread alive. */
+export function submitHeap(): void {
+  const table = getEnvironmentData(TABLE_KEY) as Table;
+  const row = Atomics.add(table.rows, 0, 1);
+  let compactions = Atomics.load(table.compactions, 0);
+  tickWithUtilization((utilization) => {
+    table.footprintKib[row] = heapFootprintBytes() / 1024;
+    table.busyPercent[row] = 100 * utilization;
+    const wanted = Atomics.load(table.compactions, 0);
+    if (wanted !== compactions) setTimeout(compactHeap, (row + 1) * COMPACTION_SPACING_MS).unref();
+    compactions = wanted;
+  });
+}
+
+function sharedWords(count: number): Uint32Array {
+  return new Uint32Array(new SharedArrayBuffer(4 * count));
+}
