@@ -60,7 +60,7 @@ import type { Lessor } from '../lease/lessor.ts';
 import { SnapshotInstaller } from '../snapshots/installer.ts';
 import { OutgoingSnapshots } from '../snapshots/outgoing.ts';
 import type { Network } from '../transport/network.ts';
-import { type Alarm, AlarmAction, AlarmKind } from './alarms.ts';
+import type { Alarm } from './alarms.ts';
 import type { DataFolder } from './data-folder.ts';
 import type { Failpoint } from './failpoints.ts';
 import { MemberLifecycle } from './lifecycle.ts';
@@ -73,20 +73,12 @@ import {
   type MemberLimits,
   type World,
 } from './member-config.ts';
-import { costBytes, Quota } from './quota.ts';
 import { TurnEnd } from './turn-end.ts';
+import { WriteAdmission } from './write-admission.ts';
 
-/** Proposals queue while there is no leader or the disk is slow. Beyond this they are refused (sem-013). */
-const MAX_PENDING_PROPOSALS = 50_000;
-const MAX_PENDING_BYTES = 256 * 1024 * 1024;
-/** Committed entries that may wait to be applied before new proposals are refused (sem-013). */
-const MAX_APPLY_BACKLOG = 5000;
-/** Lease expiry gets higher limits, so that locks are still released under overload. The lessor bounds it. */
-const EXPIRY_LIMIT_FACTOR = 2;
 const DEFAULT_SLOW_APPLY_MS = 100;
 /** The most that raft keeps in memory for a slow follower. The rest is read from the WAL. */
 const DEFAULT_TAIL_BYTES = 8 * 1024 * 1024;
-const NO_DEADLINE = Number.POSITIVE_INFINITY;
 
 /** What `startMember` opened and recovered. The member takes ownership and closes it all when it ends. */
 export interface MemberResources {
@@ -138,10 +130,9 @@ export class Member {
   /** The log's commit index and last index at start-up. */
   readonly #recovered: { readonly commit: number; readonly lastIndex: number };
   readonly #confs: ConfHistory;
-  readonly #maxPendingBytes: number;
   readonly #proposals: Proposals;
   readonly #reads: Reads;
-  readonly #quota: Quota;
+  readonly #admission: WriteAdmission;
   readonly #driver: Driver;
   readonly #applyLoop: ApplyLoop;
   readonly #retention: LogRetention;
@@ -159,19 +150,15 @@ export class Member {
   readonly #leaderListeners = new Listeners<bigint>();
   readonly #storeReplacedListeners = new Listeners<void>();
   readonly #statusListeners = new Listeners<void>();
-  /** Over-quota requests that wait for the NOSPACE alarm to be applied. */
-  readonly #overQuota: (ProposalDone | null)[] = [];
   #leaderElectedMs = Number.NEGATIVE_INFINITY;
   #isLearner = true;
   #isAlone = false;
-  #hasExceededQuota = false;
 
   constructor(config: MemberConfig, world: World, resources: MemberResources) {
     const { env, failpoint } = world;
     const { identity, wal, hardState, state, network } = resources;
     const { store, members } = state;
     this.config = config;
-    this.#maxPendingBytes = Math.min(MAX_PENDING_BYTES, config.maxProposalBytes ?? MAX_PENDING_BYTES);
     this.limits = limitsOf(config);
     this.clusterId = identity.clusterId;
     this.memberId = identity.memberId;
@@ -188,7 +175,6 @@ export class Member {
     this.#wal = wal;
     this.#failpoint = failpoint;
     this.#recovered = { commit: hardState.commit, lastIndex: wal.lastIndex() };
-    this.#quota = new Quota(this.limits.quotaBytes, () => store.sizes().totalBytes);
     this.#confs = new ConfHistory(store.appliedIndex, members.conf);
     this.#updateMembership();
 
@@ -270,6 +256,7 @@ export class Member {
     this.#corruptionCheck = new CorruptionCheck(this);
     this.cluster = new ClusterAdmin(this, members, this.#driver);
     this.#lifecycle = new MemberLifecycle(this, this.#proposals, resources, () => this.#halt());
+    this.#admission = new WriteAdmission(this, this.#proposals, state.alarms, this.#lifecycle);
     this.#publisher = new Publisher(this, members, this.#lifecycle, this.#versionMonitor);
     this.stopped = this.#lifecycle.stopped;
     store.onFatal(onFatal);
@@ -341,8 +328,8 @@ export class Member {
     const nowMs = this.env.monotonicMs();
     if (this.#lifecycle.isClosing) done(new DomainError('SERVER_STOPPED'), null);
     else if (encodedBytes > this.limits.maxRequestBytes) done(new DomainError('REQUEST_TOO_LARGE'), null);
-    else if (this.#isOverloaded(operation)) done(new DomainError('TOO_MANY_REQUESTS'), null);
-    else if (!this.#quota.fits(costBytes(operation), nowMs)) this.#refuseOverQuota(done);
+    else if (this.#admission.isOverloaded(operation)) done(new DomainError('TOO_MANY_REQUESTS'), null);
+    else if (this.#admission.exceedsQuota(operation, nowMs)) this.#admission.refuseOverQuota(done);
     else this.proposeInternal(operation, deadlineMs, done, caller, call, nowMs);
   }
 
@@ -407,7 +394,7 @@ export class Member {
 
   /** Raises CORRUPT for a member. A failure is ignored, because the next check raises the alarm again. */
   raiseCorruptAlarm(memberId: bigint): void {
-    if (this.#canRaise(memberId, AlarmKind.corrupt)) this.#raise(memberId, AlarmKind.corrupt, () => {});
+    this.#admission.raiseCorruptAlarm(memberId);
   }
 
   #register(
@@ -432,43 +419,10 @@ export class Member {
     if (done !== null) this.#failpoint('beforeAnswer');
     // Writes through other members fill this disk too, so every entry is checked. As in etcd, the write
     // that crosses the quota is applied and still reported as NOSPACE (sem-177).
-    if (refusal === null && !this.#quota.fits(costBytes(operation), committedMs ?? 0))
-      this.#refuseOverQuota(done);
+    if (refusal === null && this.#admission.exceedsQuota(operation, committedMs ?? 0))
+      this.#admission.refuseOverQuota(done);
     else done?.(refusal, outcome);
     this.#lifecycle.checkDrained();
-  }
-
-  #isOverloaded(operation: Operation): boolean {
-    const factor = operation.kind === 'lease-expire' ? EXPIRY_LIMIT_FACTOR : 1;
-    return (
-      this.committedIndex - this.appliedIndex > factor * MAX_APPLY_BACKLOG ||
-      this.#proposals.size >= factor * MAX_PENDING_PROPOSALS ||
-      this.#proposals.bytes >= factor * this.#maxPendingBytes
-    );
-  }
-
-  /** Raises NOSPACE before answering, so that a retry on another member is refused as well (sem-176). */
-  #refuseOverQuota(done: ProposalDone | null): void {
-    this.#hasExceededQuota = true;
-    const waiting = this.#overQuota;
-    if (waiting.length >= MAX_PENDING_PROPOSALS || !this.#canRaise(this.memberId, AlarmKind.noSpace)) {
-      done?.(new DomainError('NO_SPACE'), null);
-      return;
-    }
-    waiting.push(done);
-    if (waiting.length > 1) return;
-    this.log('warn', 'the database exceeds its quota', { 'quota-bytes': this.limits.quotaBytes });
-    this.#raise(this.memberId, AlarmKind.noSpace, () => {
-      for (const waiter of waiting.splice(0)) waiter?.(new DomainError('NO_SPACE'), null);
-    });
-  }
-
-  #canRaise(memberId: bigint, alarm: number): boolean {
-    return this.#lifecycle.phase === 'serving' && !this.#state.alarms.has(memberId, alarm);
-  }
-
-  #raise(memberId: bigint, alarm: number, done: Done): void {
-    this.proposeInternal({ kind: 'alarm', action: AlarmAction.activate, memberId, alarm }, NO_DEADLINE, done);
   }
 
   // Status
@@ -546,7 +500,7 @@ export class Member {
 
   /** Whether a write has run into this member's quota since start-up. */
   get hasExceededQuota(): boolean {
-    return this.#hasExceededQuota;
+    return this.#admission.hasExceededQuota;
   }
 
   /** The rolling hash of the state at `appliedIndex`. */
@@ -724,7 +678,7 @@ export class Member {
     stateHash.reload(this.store);
     this.#confs.restart(index, members.conf ?? conf);
     this.#updateMembership();
-    this.#quota.invalidate();
+    this.#admission.storeReplaced();
     this.#applyLoop.restartAt(index);
     this.#retention.restartAt(index);
   }

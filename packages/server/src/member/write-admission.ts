@@ -1,0 +1,88 @@
+/** Turns writes away when the member is overloaded or full, and raises alarms (sem-013, sem-176). */
+import type { Operation } from '../apply/operations.ts';
+import type { ProposalDone, Proposals } from '../consensus/proposals.ts';
+import { DomainError, type Done } from '../errors.ts';
+import { AlarmAction, AlarmKind, type Alarms } from './alarms.ts';
+import type { MemberLifecycle } from './lifecycle.ts';
+import type { Member } from './member.ts';
+import { costBytes, Quota } from './quota.ts';
+
+/** Proposals queue while there is no leader or the disk is slow. Beyond this they are refused. */
+const MAX_PENDING_PROPOSALS = 50_000;
+const MAX_PENDING_BYTES = 256 * 1024 * 1024;
+/** Committed entries that may wait to be applied before new proposals are refused. */
+const MAX_APPLY_BACKLOG = 5000;
+/** Lease expiry gets higher limits, so that locks are still released under overload. The lessor bounds it. */
+const EXPIRY_LIMIT_FACTOR = 2;
+const NO_DEADLINE = Number.POSITIVE_INFINITY;
+
+export class WriteAdmission {
+  /** Since start-up. */
+  hasExceededQuota = false;
+  readonly #member: Member;
+  readonly #proposals: Proposals;
+  readonly #alarms: Alarms;
+  readonly #lifecycle: MemberLifecycle;
+  readonly #quota: Quota;
+  readonly #maxPendingBytes: number;
+  /** Over-quota requests that wait for the NOSPACE alarm to be applied. */
+  readonly #overQuota: (ProposalDone | null)[] = [];
+
+  constructor(member: Member, proposals: Proposals, alarms: Alarms, lifecycle: MemberLifecycle) {
+    const { config, limits, store } = member;
+    this.#member = member;
+    this.#proposals = proposals;
+    this.#alarms = alarms;
+    this.#lifecycle = lifecycle;
+    this.#quota = new Quota(limits.quotaBytes, () => store.sizes().totalBytes);
+    this.#maxPendingBytes = Math.min(MAX_PENDING_BYTES, config.maxProposalBytes ?? MAX_PENDING_BYTES);
+  }
+
+  isOverloaded(operation: Operation): boolean {
+    const factor = operation.kind === 'lease-expire' ? EXPIRY_LIMIT_FACTOR : 1;
+    return (
+      this.#member.committedIndex - this.#member.appliedIndex > factor * MAX_APPLY_BACKLOG ||
+      this.#proposals.size >= factor * MAX_PENDING_PROPOSALS ||
+      this.#proposals.bytes >= factor * this.#maxPendingBytes
+    );
+  }
+
+  /** @param nowMs monotonic; it may lag */
+  exceedsQuota(operation: Operation, nowMs: number): boolean {
+    return !this.#quota.fits(costBytes(operation), nowMs);
+  }
+
+  storeReplaced(): void {
+    this.#quota.invalidate();
+  }
+
+  /** Raises NOSPACE before answering, so that a retry on another member is refused as well. */
+  refuseOverQuota(done: ProposalDone | null): void {
+    const { memberId, limits } = this.#member;
+    this.hasExceededQuota = true;
+    const waiting = this.#overQuota;
+    if (waiting.length >= MAX_PENDING_PROPOSALS || !this.#canRaise(memberId, AlarmKind.noSpace)) {
+      done?.(new DomainError('NO_SPACE'), null);
+      return;
+    }
+    waiting.push(done);
+    if (waiting.length > 1) return;
+    this.#member.log('warn', 'the database exceeds its quota', { 'quota-bytes': limits.quotaBytes });
+    this.#raise(memberId, AlarmKind.noSpace, () => {
+      for (const waiter of waiting.splice(0)) waiter?.(new DomainError('NO_SPACE'), null);
+    });
+  }
+
+  raiseCorruptAlarm(memberId: bigint): void {
+    if (this.#canRaise(memberId, AlarmKind.corrupt)) this.#raise(memberId, AlarmKind.corrupt, () => {});
+  }
+
+  #canRaise(memberId: bigint, alarm: number): boolean {
+    return this.#lifecycle.phase === 'serving' && !this.#alarms.has(memberId, alarm);
+  }
+
+  #raise(memberId: bigint, alarm: number, done: Done): void {
+    const operation = { kind: 'alarm', action: AlarmAction.activate, memberId, alarm } as const;
+    this.#member.proposeInternal(operation, NO_DEADLINE, done);
+  }
+}
