@@ -46,17 +46,19 @@ func renew(j job, m *meter) {
 }
 
 // deleteAll counts the keys of one delete, which lasts until the next put is answered and the watchers have it.
-func deleteAll(j job, m *meter) {
-	clients := j.connectAll()
-	watchers := j.awaitEvents(clients, j.Keys)
-	sleep(j.WarmupSec)
-	m.begin()
-	began := time.Now()
-	deleted := must(clients[0].Delete(ctx, prefix, clientv3.WithPrefix())).Deleted
-	must(clients[0].Put(ctx, "deleted", ""))
-	watchers.Wait()
-	m.record(int(deleted), time.Since(began))
-	m.end()
+func deleteAll(options ...clientv3.OpOption) func(job, *meter) {
+	return func(j job, m *meter) {
+		clients := j.connectAll()
+		watchers := j.awaitEvents(clients, j.Keys)
+		sleep(j.WarmupSec)
+		m.begin()
+		began := time.Now()
+		deleted := must(clients[0].Delete(ctx, prefix, append(options, clientv3.WithPrefix())...)).Deleted
+		must(clients[0].Put(ctx, "deleted", ""))
+		watchers.Wait()
+		m.record(int(deleted), time.Since(began))
+		m.end()
+	}
 }
 
 // Otherwise etcd would also pay for compressing.

@@ -21,6 +21,7 @@ export interface GoLoad {
     | 'lock'
     | 'renew'
     | 'delete'
+    | 'delete-prev'
     | 'list'
     | 'list-oldest'
     | 'list-keys'

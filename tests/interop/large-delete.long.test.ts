@@ -22,7 +22,8 @@ test.each(['a prefix', 'a lease'])('the keys of %s', { timeout: 120_000 }, async
   }
 
   let isDone = false;
-  const deleting = what === 'a lease' ? client.lease.revoke(lease) : client.kv.delete(prefix('k'));
+  const deleting =
+    what === 'a lease' ? client.lease.revoke(lease) : client.kv.delete(prefix('k'), { previous: true });
   const done = deleting.finally(() => {
     isDone = true;
   });
@@ -33,7 +34,8 @@ test.each(['a prefix', 'a lease'])('the keys of %s', { timeout: 120_000 }, async
     if (raftAppliedIndex < raftIndex) answersMeanwhile++;
     counts.add(await client.kv.count(prefix('k'), { serializable: true }));
   }
-  await done;
+  const result = await done;
+  if (what === 'a prefix') expect(result).toHaveProperty('previous.length', KEYS);
   expect(answersMeanwhile).toBeGreaterThan(0);
   expect([...counts].filter((count) => count !== 0)).toEqual([KEYS]);
   for (const { endpoint } of cluster.members) {

@@ -4,8 +4,9 @@ import { Harness, TINY } from '../test/model/harness.ts';
 import { carry, open, put, settled } from '../test/snapshot/stores.ts';
 import { memoryBackend } from './backend/memory.ts';
 import { HeadLayer } from './memtable/head-layer.ts';
+import { Records } from './read/records.ts';
 import type { MvccStore } from './store.ts';
-import { StoreBusyError, type WriteTransaction } from './types.ts';
+import { type KeyRecord, StoreBusyError, type WriteTransaction } from './types.ts';
 
 const MIN_KEYS = 100;
 const KEYS = Array.from({ length: 1_000 }, (_, number) => `k${1_000 + number}`);
@@ -50,6 +51,33 @@ describe('turn by turn', () => {
     expect(deletions).not.toHaveBeenCalled();
     expect(transaction.commit()!.events.map(({ key }) => Buffer.from(key).toString())).toEqual(KEYS);
     expect([count(), store.revision]).toEqual([0, 3]);
+  });
+
+  test('the deleted records are loaded beforehand, a few in each turn and no more than fit', () => {
+    const large = 'v'.repeat(4.5 * 1024 * 1024);
+    harness.settle();
+    put(store, Object.fromEntries(KEYS.slice(0, 6).map((key) => [key, large])));
+    harness.settle();
+    const loads = vi.spyOn(Records.prototype, 'frame');
+    const deleted: KeyRecord[] = [];
+    const remove = (transaction: WriteTransaction) =>
+      void transaction.deleteRange(rangeOf(KEYS.length), deleted, 5 * large.length);
+    prepare(store, remove);
+    const totals = new Set([0]);
+    remove(harness.begin(3, () => totals.add(loads.mock.calls.length)));
+    expect([...totals]).toEqual([0, 2, 4, 5]);
+    expect(deleted.map(({ key }) => Buffer.from(key).toString())).toEqual(KEYS);
+    expect(loads).toHaveBeenCalledTimes(KEYS.length);
+  });
+
+  test('it is prepared again if the deleted records are wanted after all', () => {
+    const deleted: KeyRecord[] = [];
+    const remove = (transaction: WriteTransaction) => void transaction.deleteRange(rangeOf(500), deleted);
+    prepare(store, (transaction) => void transaction.deleteRange(rangeOf(500)));
+    harness.settle();
+    prepare(store, remove);
+    remove(harness.begin(2));
+    expect(deleted).toHaveLength(500);
   });
 
   test('a smaller delete, and one that follows another change, need no second attempt', () => {

@@ -9,20 +9,24 @@
  * one piece, and members may differ in which way they take.
  */
 import { type ByteRange, copyBytes, EMPTY, equalBytes } from './bytes.ts';
+import type { HeadEntry } from './format/head-entry.ts';
 import { RecordFields } from './format/log-record.ts';
 import { HeadLayer } from './memtable/head-layer.ts';
 import { linkRecord } from './memtable/link-record.ts';
 import { RecordSegment } from './memtable/record-segment.ts';
 import type { HeadScan } from './read/heads.ts';
 import { StoredEvent } from './read/stored-event.ts';
+import { heldBytesOf, recordFromHead } from './read/stored-record.ts';
 import type { ReadView } from './read/view.ts';
-import { type Done, StoreBusyError } from './types.ts';
+import { type Done, type KeyRecord, StoreBusyError } from './types.ts';
 
 /** The keys in a range, or those attached to a lease. */
 export type Selection = ByteRange | bigint;
 
 /** The smallest prepared delete takes this many turns. */
 const MIN_SLICES = 10;
+/** Of deleted records that are loaded in one turn. */
+const SLICE_BYTES = 8 * 1024 * 1024;
 
 /** The tombstones of the next revision. */
 export class PreparedDelete {
@@ -32,10 +36,17 @@ export class PreparedDelete {
   /** They stay valid for good, so that nobody has to copy them all in the turn of the commit. */
   readonly events: StoredEvent[] = [];
   eventBytes = 0;
+  /** The deleted records, if they are wanted. */
+  readonly previous: KeyRecord[] | null;
+  readonly #maxLoadedBytes: number;
+  #loadedBytes = 0;
   readonly #view: ReadView;
   #next: Uint8Array | null;
 
-  constructor(view: ReadView, selection: Selection) {
+  /** @param loadBytes the memory for loading the deleted records; null if they are not wanted */
+  constructor(view: ReadView, selection: Selection, loadBytes: number | null) {
+    this.previous = loadBytes === null ? null : [];
+    this.#maxLoadedBytes = loadBytes ?? 0;
     this.#view = view;
     this.selection = selection;
     this.#next = typeof selection === 'bigint' ? EMPTY : selection.low;
@@ -46,7 +57,13 @@ export class PreparedDelete {
   step(maxKeys: number): boolean {
     const { layer, segment, events } = this;
     const { items, next } = this.#scan(this.#next!, maxKeys);
+    const pauseAtBytes = this.#loadedBytes + SLICE_BYTES;
     for (const { key, head } of items) {
+      if (this.#loadedBytes >= pauseAtBytes) {
+        this.#next = key;
+        return false;
+      }
+      this.previous?.push(this.#recordOf(head));
       const fields = new RecordFields();
       fields.tombstone = true;
       fields.key = key;
@@ -63,6 +80,12 @@ export class PreparedDelete {
     }
     this.#next = next;
     return next === null;
+  }
+
+  #recordOf(head: HeadEntry): KeyRecord {
+    const record = recordFromHead(head, this.#view.records);
+    if (this.#loadedBytes < this.#maxLoadedBytes) this.#loadedBytes += heldBytesOf(record);
+    return record;
   }
 
   #scan(from: Uint8Array, maxKeys: number): HeadScan {
@@ -103,8 +126,8 @@ export class DeletePreparer {
   }
 
   /** Starts to prepare a delete in the next turn. @throws StoreBusyError always */
-  start(view: ReadView, selection: Selection): never {
-    const prepared = new PreparedDelete(view, copyOf(selection));
+  start(view: ReadView, selection: Selection, loadBytes: number | null = null): never {
+    const prepared = new PreparedDelete(view, copyOf(selection), loadBytes);
     this.#delete = prepared;
     this.#missing = 2;
     this.#options.afterPoll(() => {
@@ -132,9 +155,10 @@ export class DeletePreparer {
   }
 
   /** Hands over the delete of `selection`, if that is ready. */
-  take(selection: Selection): PreparedDelete | null {
+  take(selection: Selection, needsPrevious: boolean): PreparedDelete | null {
     const prepared = this.#delete;
     if (prepared === null || this.#missing > 0 || !isSame(prepared.selection, selection)) return null;
+    if (needsPrevious && prepared.previous === null) return null;
     this.#delete = null;
     return prepared;
   }

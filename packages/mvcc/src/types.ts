@@ -213,11 +213,12 @@ export interface WriteTransaction {
   /**
    * Deletes in key order.
    * @param deleted receives the records that were deleted
+   * @param loadBytes a large delete loads them beforehand, until their `heldBytesOf` reach this. Default 0.
    * @returns how many keys were deleted
    * @throws StoreBusyError if this is the first change, and has `StoreLimits.preparedDeleteKeys` keys. Abort,
    *   and repeat the transaction in later turns: once `begin` succeeds, the delete takes little time.
    */
-  deleteRange(range: KeyRange, deleted?: KeyRecord[]): number;
+  deleteRange(range: KeyRange, deleted?: KeyRecord[], loadBytes?: number): number;
   /** Deletes the keys that are attached to `lease`, in key order. Throws like `deleteRange`. */
   deleteLeased(lease: bigint): void;
   /** Sees the transaction's own writes. Throws `CompactedError` or `FutureRevisionError`. */

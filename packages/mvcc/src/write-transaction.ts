@@ -93,7 +93,7 @@ export class StoreTransaction implements WriteTransaction, WriteCounts {
     if (!alive) this.createdKeys++;
   }
 
-  deleteRange(range: KeyRange, deleted?: KeyRecord[]): number {
+  deleteRange(range: KeyRange, deleted?: KeyRecord[], loadBytes = 0): number {
     assert(this.#open, 'a transaction ends once');
     const { heads } = this.#view;
     if (range.end === null) {
@@ -105,10 +105,10 @@ export class StoreTransaction implements WriteTransaction, WriteCounts {
     const selection = { low: range.key, high: upperBound(range) };
     if (isEmptyRange(selection.low, selection.high)) return 0;
     const before = this.deletedKeys;
-    const prepared = this.#takePrepared(selection);
-    if (prepared === null) this.#deleteScanned(selection, deleted);
+    const prepared = this.#takePrepared(selection, deleted !== undefined);
+    if (prepared === null) this.#deleteScanned(selection, deleted, loadBytes);
     else {
-      if (deleted !== undefined) this.#collect(selection, deleted);
+      if (deleted !== undefined) for (const record of prepared.previous!) deleted.push(record);
       this.#adopt(prepared);
     }
     return this.deletedKeys - before;
@@ -128,8 +128,8 @@ export class StoreTransaction implements WriteTransaction, WriteCounts {
   }
 
   /** Only the first change can be prepared, because its memtables replace the active ones. */
-  #takePrepared(selection: Selection): PreparedDelete | null {
-    return this.changeCount === 0 ? this.#preparer.take(selection) : null;
+  #takePrepared(selection: Selection, needsPrevious = false): PreparedDelete | null {
+    return this.changeCount === 0 ? this.#preparer.take(selection, needsPrevious) : null;
   }
 
   /** From how many keys on a delete is prepared. */
@@ -137,26 +137,16 @@ export class StoreTransaction implements WriteTransaction, WriteCounts {
     return this.changeCount === 0 ? this.#preparer.minKeys : Number.POSITIVE_INFINITY;
   }
 
-  #deleteScanned(range: ByteRange, deleted: KeyRecord[] | undefined): void {
+  #deleteScanned(range: ByteRange, deleted: KeyRecord[] | undefined, loadBytes: number): void {
     const { heads } = this.#view;
     for (let at: Uint8Array | null = range.low; at !== null; ) {
       const { items, next }: HeadScan = heads.scan(at, range.high, false, SCAN_KEYS);
       // Most deletes end with their first scan, and need no count.
       const mayBeLarge = next !== null && Number.isFinite(this.#tooManyKeys);
       const keys = mayBeLarge ? heads.count(at, range.high) : items.length;
-      if (keys >= this.#tooManyKeys) this.#preparer.start(this.#view, range);
+      if (keys >= this.#tooManyKeys) this.#preparer.start(this.#view, range, deleted ? loadBytes : null);
       for (const { key, head } of items) this.#delete(key, head, deleted);
       at = next;
-    }
-  }
-
-  #collect({ low, high }: ByteRange, into: KeyRecord[]): void {
-    const { heads, records } = this.#view;
-    for (let at: Uint8Array | null = low; at !== null; ) {
-      at = heads.walk(at, high, false, (head) => {
-        into.push(recordFromHead(head, records));
-        return true;
-      });
     }
   }
 

@@ -38,7 +38,10 @@ export function applyDeleteRange(
 ): DeleteRangeOutcome {
   const previous: KeyRecord[] = [];
   const range = keyRange(operation.key, operation.rangeEnd);
-  const deleted = transaction.deleteRange(range, operation.prevKv && budget !== null ? previous : undefined);
+  const deleted =
+    operation.prevKv && budget !== null
+      ? transaction.deleteRange(range, previous, budget.leftBytes)
+      : transaction.deleteRange(range);
   budget?.holdRecords(previous);
   return { kind: 'delete-range', revision: transaction.revision, deleted, previous };
 }

@@ -25,7 +25,7 @@ import {
   shapeRange,
   shapeRangeInSteps,
 } from '../../apply/range.ts';
-import type { Outcome } from '../../apply/results.ts';
+import type { DeleteRangeOutcome, Outcome, PutOutcome, TxnOutcome } from '../../apply/results.ts';
 import { asSlicedWork } from '../../apply/steps.ts';
 import { DomainError } from '../../errors.ts';
 import type { Member } from '../../member/member.ts';
@@ -42,6 +42,7 @@ import {
   decodeTxnRequest,
 } from './requests.ts';
 import {
+  encodeDeleteRangeParts,
   encodeDeleteRangeResponse,
   encodeHeaderResponse,
   encodePutResponse,
@@ -88,15 +89,29 @@ export function kvHandlers(member: Member, header: ResponseHeader): Route[] {
     encodedBytes: number,
     call: UnaryCall,
     kind: Kind,
-    encode: (header: ResponseHeader, outcome: Extract<Outcome, { kind: Kind }>) => Uint8Array,
+    respond: (call: UnaryCall, outcome: Extract<Outcome, { kind: Kind }>) => void,
   ): void {
     proposeFor(member, call, operation, encodedBytes, (error, outcome) => {
       if (error !== null) fail(call, error);
       else if (outcome?.kind === 'too-large')
         fail(call, new ResponseTooLargeError(outcome.bytes, outcome.maxBytes, ': the request was applied'));
       else if (outcome?.kind !== kind) throw new Error('an operation gave an outcome of another kind');
-      else answer(call, () => encode(header, outcome as Extract<Outcome, { kind: Kind }>));
+      else respond(call, outcome as Extract<Outcome, { kind: Kind }>);
     });
+  }
+
+  function answerPut(call: UnaryCall, outcome: PutOutcome): void {
+    answer(call, () => encodePutResponse(header, outcome));
+  }
+
+  function answerDelete(call: UnaryCall, outcome: DeleteRangeOutcome): void {
+    if (outcome.previous.length <= 1 || fitsOneBatch(outcome.previous))
+      answer(call, () => encodeDeleteRangeResponse(header, outcome));
+    else answerInSlices(slicer, call, encodeDeleteRangeParts(header, outcome));
+  }
+
+  function answerTxn(call: UnaryCall, outcome: TxnOutcome): void {
+    answer(call, () => encodeTxnResponse(header, outcome));
   }
 
   /** Fails the call if it returns false. */
@@ -134,14 +149,14 @@ export function kvHandlers(member: Member, header: ResponseHeader): Route[] {
     }
     const operation = readsNegativeRevision(given) ? atCurrentRevision(given) : given;
     if (isReadOnly(operation)) readOnlyTxn(operation, call);
-    else if (admitSize(operation, call)) propose(operation, encodedBytes, call, 'txn', encodeTxnResponse);
+    else if (admitSize(operation, call)) propose(operation, encodedBytes, call, 'txn', answerTxn);
   }
 
   function readOnlyTxn(operation: TxnOperation, call: UnaryCall): void {
     const read = (): void =>
       readTxn({ member, scans, call }, operation, (error, outcome) => {
         if (error !== null) fail(call, error);
-        else answer(call, () => encodeTxnResponse(header, outcome!));
+        else answerTxn(call, outcome!);
         // The response is a copy.
         for (const step of outcome?.responses ?? []) if (step.kind === 'range') step.page?.release?.();
       });
@@ -180,7 +195,7 @@ export function kvHandlers(member: Member, header: ResponseHeader): Route[] {
       unaryMethod(member, decodePutRequest, (operation, call, encodedBytes) => {
         const refusal = checkPut(operation);
         if (refusal !== null) refuse(call, refusal);
-        else propose(operation, encodedBytes, call, 'put', encodePutResponse);
+        else propose(operation, encodedBytes, call, 'put', answerPut);
       }),
     ],
     [
@@ -189,7 +204,7 @@ export function kvHandlers(member: Member, header: ResponseHeader): Route[] {
         const refusal = checkDeleteRange(operation);
         if (refusal !== null) refuse(call, refusal);
         else if (admitSize(operation, call))
-          propose(operation, encodedBytes, call, 'delete-range', encodeDeleteRangeResponse);
+          propose(operation, encodedBytes, call, 'delete-range', answerDelete);
       }),
     ],
     [KV.Txn.path, unaryMethod(member, (bytes) => decodeTxn(bytes, limits.maxTxnOps), txn)],

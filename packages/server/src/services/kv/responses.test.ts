@@ -14,8 +14,10 @@ import {
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { RangeOutcome, TxnOutcome } from '../../apply/results.ts';
+import { runToEnd } from '../../apply/steps.ts';
 import { ResponseHeader } from '../header.ts';
 import {
+  encodeDeleteRangeParts,
   encodeDeleteRangeResponse,
   encodeHeaderResponse,
   encodePutResponse,
@@ -200,6 +202,15 @@ describe('hand-written encoders give the bytes of the generated ones', () => {
         );
       }),
     );
+  });
+
+  test('DeleteRangeResponse in slices', () => {
+    const previous = fc.sample(record, 1_200);
+    const outcome = { kind: 'delete-range', revision: 9, deleted: previous.length, previous } as const;
+    const header = headerOf([1n, 2n, 3]);
+    const parts = runToEnd(encodeDeleteRangeParts(header, outcome));
+    expect(parts).toHaveLength(4);
+    equalBytes(Buffer.concat(parts), encodeDeleteRangeResponse(header, outcome));
   });
 
   test('sem-002 TxnResponse: inner headers with the revision alone, nested ones empty', () => {

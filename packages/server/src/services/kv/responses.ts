@@ -102,7 +102,35 @@ export function* encodeRangeParts(
   header: ResponseHeader,
   outcome: RangeOutcome,
 ): Generator<void, Uint8Array[]> {
-  const { records } = outcome;
+  const { batches, bytes } = yield* inResponseBatches(outcome.records);
+  // Framed first, so that an oversized response is refused before any record is copied.
+  const parts = rangeParts(header, { ...outcome, chunks: [], bytes }, outcome.more);
+  for (const batch of batches) {
+    parts.splice(-1, 0, ...recordParts(batch));
+    yield;
+  }
+  return parts;
+}
+
+/** A DeleteRangeResponse with many previous records, in parts; yields after each batch of them. */
+export function* encodeDeleteRangeParts(
+  header: ResponseHeader,
+  outcome: DeleteRangeOutcome,
+): Generator<void, Uint8Array[]> {
+  const parts = [encodeDeleteRangeResponse(header, { ...outcome, previous: [] })];
+  const { batches, bytes } = yield* inResponseBatches(outcome.previous);
+  checkResponseSize(parts[0]!.length + bytes);
+  for (const previous of batches) {
+    parts.push(writeDeleteRange(new WireWriter(sizeRecords(previous)), { ...outcome, deleted: 0, previous }));
+    yield;
+  }
+  return parts;
+}
+
+/** `bytes` is what all of them take in a response. */
+function* inResponseBatches(
+  records: readonly KeyRecord[],
+): Generator<void, { batches: KeyRecord[][]; bytes: number }> {
   const batches: KeyRecord[][] = [];
   let bytes = 0;
   for (let end = 0; end < records.length; ) {
@@ -113,13 +141,7 @@ export function* encodeRangeParts(
     batches.push(records.slice(start, end));
     yield;
   }
-  // Framed first, so that an oversized response is refused before any record is copied.
-  const parts = rangeParts(header, { ...outcome, chunks: [], bytes }, outcome.more);
-  for (const batch of batches) {
-    parts.splice(-1, 0, ...recordParts(batch));
-    yield;
-  }
-  return parts;
+  return { batches, bytes };
 }
 
 // The functions below handle bodies: every field of a response except its header.
