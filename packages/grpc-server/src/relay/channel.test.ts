@@ -7,6 +7,7 @@ import { Kind } from './protocol.ts';
 function connect() {
   const messages: unknown[] = [];
   const turnEnds: (() => void)[] = [];
+  const receiverTurnEnds: (() => void)[] = [];
   const received: { id: number; payload?: Buffer }[] = [];
   let receive: (message: never) => void;
   const sender = new Channel<{ id: number }>(
@@ -15,7 +16,7 @@ function connect() {
   );
   const receiver = new Channel<never, { id: number }>(
     { postMessage() {}, on: (_, listener) => (receive = listener) },
-    () => {},
+    (callback) => receiverTurnEnds.push(callback),
   );
   receiver.onObject = (object) => received.push(object);
   receiver.listener = {
@@ -23,10 +24,13 @@ function connect() {
       received.push({ id, payload: batch.subarray(start, end) }),
     onBatchEnd() {},
   };
-  function deliver(count = messages.length): void {
-    for (const message of messages.splice(0, count)) receive(message as never);
+  const deliverOne = () => messages.length > 0 && receive(messages.shift() as never);
+  /** Also ends the receiver's turn. */
+  function deliver(): void {
+    while (messages.length > 0) deliverOne();
+    receiverTurnEnds.shift()?.();
   }
-  return { sender, messages, received, deliver, endTurn: () => turnEnds.shift()?.() };
+  return { sender, messages, received, deliverOne, deliver, endTurn: () => turnEnds.shift()?.() };
 }
 
 test('a busy receiver gets one message for many turns of the sender', () => {
@@ -43,16 +47,29 @@ test('a busy receiver gets one message for many turns of the sender', () => {
   expect(received).toHaveLength(102);
 });
 
+test('a sender that never pauses does not keep the receiver in one turn', () => {
+  const { sender, received, deliverOne, deliver, endTurn } = connect();
+  for (let id = 0; id < 100; id++) {
+    sender.write(Kind.MESSAGE, id);
+    endTurn();
+    deliverOne();
+  }
+  expect(received.length).toBeLessThan(3);
+  deliver();
+  expect(received).toHaveLength(100);
+});
+
 test('records of any size and objects arrive once, whole and in order', () => {
   const sizes = fc.constantFrom(0, 300, 60_000, 60_000, 300_000);
-  const step = fc.oneof(sizes, fc.constantFrom('object', 'deliver', 'end', 'end'));
+  const step = fc.oneof(sizes, fc.constantFrom('object', 'deliver', 'one', 'one', 'end', 'end'));
   const overflow = Array.from({ length: 6 }, () => [60_000, 'end', 300, 'end'] as const).flat();
   const property = fc.property(fc.array(step, { size: 'medium' }), (steps) => {
-    const { sender, received, deliver, endTurn } = connect();
+    const { sender, received, deliverOne, deliver, endTurn } = connect();
     const sent: (Buffer | undefined)[] = [];
     for (const step of steps) {
       const id = sent.length;
-      if (step === 'deliver') deliver(1);
+      if (step === 'deliver') deliver();
+      else if (step === 'one') deliverOne();
       else if (step === 'end') endTurn();
       else {
         sent.push(typeof step === 'number' ? Buffer.alloc(step, id) : undefined);

@@ -54,6 +54,8 @@ export class Channel<Sent extends object = never, Received = unknown> {
   #isScheduled = false;
   #outbox: Mailbox | null = null;
   #inbox: Mailbox | null = null;
+  #hasMail = false;
+  #hasTakenInTurn = false;
 
   /** @param port a `MessagePort` or a `Worker` */
   constructor(
@@ -64,14 +66,7 @@ export class Channel<Sent extends object = never, Received = unknown> {
   ) {
     this.#port = port;
     this.#afterPoll = afterPoll;
-    port.on('message', (message) => {
-      if (message === BELL) for (const batch of this.#inbox!.take()) this.#read(batch, 0, batch.length);
-      else if (message instanceof ArrayBuffer) {
-        const batch = Buffer.from(message);
-        this.#read(batch, PREFIX_BYTES, batch.readUInt32LE(0));
-      } else if (message instanceof SharedArrayBuffer) this.#inbox = new Mailbox(message);
-      else this.onObject?.(message);
-    });
+    port.on('message', (message) => this.#receive(message));
   }
 
   /** Adds a record. @returns the offset in `batch` at which the caller must write the payload at once */
@@ -152,6 +147,37 @@ export class Channel<Sent extends object = never, Received = unknown> {
   #post(message: Sent | ArrayBuffer, transfer: readonly Transferable[]): void {
     this.#outbox?.seal();
     this.#port.postMessage(message, transfer);
+  }
+
+  #receive(message: Signal | Received): void {
+    if (message === BELL) {
+      this.#hasMail = true;
+      this.#takeMailOncePerTurn();
+      return;
+    }
+    // It was sent before this message.
+    if (this.#hasMail) this.#takeMail();
+    if (message instanceof ArrayBuffer) {
+      const batch = Buffer.from(message);
+      this.#read(batch, PREFIX_BYTES, batch.readUInt32LE(0));
+    } else if (message instanceof SharedArrayBuffer) this.#inbox = new Mailbox(message);
+    else this.onObject?.(message);
+  }
+
+  /** A port delivers up to 1,000 messages in a row. So many mailboxes would hold up timers for seconds. */
+  #takeMailOncePerTurn(): void {
+    if (!this.#hasMail || this.#hasTakenInTurn) return;
+    this.#hasTakenInTurn = true;
+    this.#afterPoll(() => {
+      this.#hasTakenInTurn = false;
+      this.#takeMailOncePerTurn();
+    });
+    this.#takeMail();
+  }
+
+  #takeMail(): void {
+    this.#hasMail = false;
+    for (const batch of this.#inbox!.take()) this.#read(batch, 0, batch.length);
   }
 
   #read(batch: Buffer, from: number, to: number): void {
