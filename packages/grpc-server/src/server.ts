@@ -195,7 +195,7 @@ class TransportServer implements GrpcServer, ConnectionHost {
     if (this.counters.queuedResponseBytes > this.limits.serverQueueBytes) this.#resetStalledStreams(nowMs);
     // Abandoned calls outlive their connections, and the other servers have to learn of their end.
     const hasMoreToShare = this.#sharedGauges !== undefined && this.counters.abandonedCalls > 0;
-    if (this.#connections.size > 0 || hasMoreToShare)
+    if (this.#connections.size > 0 || hasMoreToShare || this.reassemblyPool.keptBytes > 0)
       this.#ticking = this.#env.setTimer(TICK_MS, () => this.#tick());
   }
 

@@ -1,9 +1,20 @@
 /** The life of a connection: pings, bandwidth probes, age and shutdown. */
 
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
+import type { ConnectionHost } from '../src/http2/connection.ts';
 import { ErrorCode, FrameType } from '../src/http2/frame.ts';
 import { BANDWIDTH_PROBE, BULK_BYTES, PROBE_INTERVAL_MS, TRICKLE_MS } from '../src/http2/probe-pacer.ts';
-import { advance, attacker, ends, handlers, odd, server, skip, start } from './support/attacked-server.ts';
+import {
+  advance,
+  attacker,
+  ends,
+  good,
+  handlers,
+  odd,
+  server,
+  skip,
+  start,
+} from './support/attacked-server.ts';
 import { call, data, frame, grpcFields, headers, message, uint32 } from './support/raw-peer.ts';
 
 test('keepalive: pings closer than the minimum are struck, three times', async () => {
@@ -62,6 +73,21 @@ test("grpc-go's bandwidth probes are all acknowledged, those in quick succession
   advance(PROBE_INTERVAL_MS);
   expect(await acknowledgedAfter(probe)).toBe(7);
   peer.end();
+});
+
+test('the buffers of large requests are dropped after the last connection has closed', async () => {
+  const { reassemblyPool } = server as unknown as ConnectionHost;
+  const peer = attacker();
+  const request = message(Buffer.alloc(30_000));
+  peer.send(headers(1, grpcFields('/test.Test/Echo')));
+  peer.send(data(1, request.subarray(0, 15_000), false));
+  peer.send(data(1, request.subarray(15_000), true));
+  await peer.answered(1);
+  for (const each of [peer, good]) each.end();
+  await vi.waitUntil(() => server.stats().connections === 0, { timeout: 10_000 });
+  expect(reassemblyPool.keptBytes).toBeGreaterThan(0);
+  for (let tick = 0; tick < 3; tick++) advance(1_000);
+  expect(reassemblyPool.keptBytes).toBe(0);
 });
 
 test('keepalive: a client without streams needs permission', async () => {

@@ -41,7 +41,7 @@ export function skip(ms: number): void {
 
 export let handlers: TestHandlers;
 export let server: GrpcServer;
-let good: RawPeer;
+export let good: RawPeer;
 let goodStream = 1;
 export const ends: string[] = [];
 export const refusals = new Set<string>();
