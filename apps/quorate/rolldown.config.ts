@@ -17,7 +17,6 @@ const SCRIPTS = {
   'server/connection-worker': '../../packages/server/src/threads/connection-worker.ts',
   'server/snapshot-worker': '../../packages/server/src/offline/etcd-format/snapshot-worker.ts',
 };
-const LONG_LIVED_WORKERS = ['mvcc/writer-worker', 'server/connection-worker'];
 const NATIVE = ['lmdb', '@node-rs/crc32', 'koffi'];
 
 const plugin = programPlugin('LICENCES.txt');
@@ -32,7 +31,11 @@ export default Object.entries(SCRIPTS).map(
     transform: { target: 'node22' },
     // What a script shares with its lazy parts stays in the script.
     preserveEntrySignatures: false,
-    plugins: [plugin, LONG_LIVED_WORKERS.includes(name) && governedPlugin(source)],
+    plugins: [
+      plugin,
+      name === 'mvcc/writer-worker' && governedPlugin(source, { servesClients: false }),
+      name === 'server/connection-worker' && governedPlugin(source, { servesClients: true }),
+    ],
     output: {
       dir: OUT_FOLDER,
       format: 'cjs',

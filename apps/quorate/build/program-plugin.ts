@@ -43,12 +43,14 @@ export function programPlugin(licencesFile: string): Plugin {
 }
 
 /** Ends the worker's module `entry` with a call of `submitHeap`. */
-export function governedPlugin(entry: string): Plugin {
+export function governedPlugin(entry: string, { servesClients }: { servesClients: boolean }): Plugin {
   const from = JSON.stringify(resolve('src/memory/thread-heaps.ts'));
   return {
     name: 'quorate-governed',
     transform: (text, path) =>
-      path === resolve(entry) ? `${text}\nimport { submitHeap } from ${from};\nsubmitHeap();\n` : null,
+      path === resolve(entry)
+        ? `${text}\nimport { submitHeap } from ${from};\nsubmitHeap(${servesClients});\n`
+        : null,
   };
 }
 

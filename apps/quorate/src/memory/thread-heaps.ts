@@ -10,13 +10,13 @@ import { compactHeap, heapFootprintBytes, tickWithUtilization } from './own-heap
 const TABLE_KEY = 'quorate:heaps';
 /** More than `--transport-threads` allows. */
 const MAX_THREADS = 128;
-/** Compacting sets a flag that all threads share. And they should have dropped their caches by then. */
-const COMPACTION_SPACING_MS = 20;
 
 interface Table {
   /** One word each: the rows that are taken, and the compactions that were asked for. */
   readonly rows: Uint32Array;
   readonly compactions: Uint32Array;
+  /** 1 while a worker starts its compaction, for which it sets a flag that all threads share. */
+  readonly lock: Uint32Array;
   /** A row for each thread. */
   readonly footprintKib: Uint32Array;
   readonly busyPercent: Uint32Array;
@@ -27,6 +27,7 @@ export class ThreadHeaps {
   readonly #table: Table = {
     rows: sharedWords(1),
     compactions: sharedWords(1),
+    lock: sharedWords(1),
     footprintKib: sharedWords(MAX_THREADS),
     busyPercent: sharedWords(MAX_THREADS),
   };
@@ -39,28 +40,37 @@ export class ThreadHeaps {
     return 1024 * this.#table.footprintKib.reduce((sum, kib) => sum + kib);
   }
 
-  /** The share of its last second in which the busiest thread worked. */
+  /** The share of its last second in which the busiest connection thread worked. */
   get utilization(): number {
     return Math.max(...this.#table.busyPercent) / 100;
   }
 
-  /** Has each thread compact its heap at its next tick. */
+  /** Has each thread compact its heap at one of its next ticks. */
   compact(): void {
     Atomics.add(this.#table.compactions, 0, 1);
   }
 }
 
-/** A worker's end. It does not keep the thread alive. */
-export function submitHeap(): void {
+/**
+ * A worker's end. It does not keep the thread alive.
+ * @param servesClients whether its busy time is a sign of load. A wait for the disk is not.
+ */
+export function submitHeap(servesClients: boolean): void {
   const table = getEnvironmentData(TABLE_KEY) as Table;
   const row = Atomics.add(table.rows, 0, 1);
   let compactions = Atomics.load(table.compactions, 0);
+  function compactIfAsked(): void {
+    const asked = Atomics.load(table.compactions, 0);
+    if (asked === compactions || Atomics.exchange(table.lock, 0, 1) === 1) return;
+    compactions = asked;
+    compactHeap();
+    Atomics.store(table.lock, 0, 0);
+  }
   tickWithUtilization((utilization) => {
     table.footprintKib[row] = heapFootprintBytes() / 1024;
-    table.busyPercent[row] = 100 * utilization;
-    const wanted = Atomics.load(table.compactions, 0);
-    if (wanted !== compactions) setTimeout(compactHeap, (row + 1) * COMPACTION_SPACING_MS).unref();
-    compactions = wanted;
+    if (servesClients) table.busyPercent[row] = 100 * utilization;
+    // After the poll, which may bring the order to drop a cache.
+    setImmediate(compactIfAsked);
   });
 }
 

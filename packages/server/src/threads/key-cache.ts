@@ -37,9 +37,10 @@ class KeyCache {
   /** @param memory at least 16 KiB, and a multiple of 4 KiB */
   constructor(memory: SharedArrayBuffer) {
     this.memory = memory;
-    this.words = new Int32Array(memory);
-    this.bytes = Buffer.from(memory);
-    this.view = new DataView(memory);
+    // Views without a length would follow that of a growable buffer, which is slower.
+    this.words = new Int32Array(memory, 0, memory.byteLength / 4);
+    this.bytes = Buffer.from(memory, 0, memory.byteLength);
+    this.view = new DataView(memory, 0, memory.byteLength);
     this.#buckets = memory.byteLength / BYTES_PER_BUCKET;
     this.arenaStart = 4 * (INDEX_START + this.#buckets * BUCKET_WORDS);
   }

@@ -105,7 +105,12 @@ export class ThreadPool implements ConnectionTaker, MetricsSource {
   /** Shared memory cannot shrink, so the key cache is replaced. It goes once each thread has collected it. */
   releaseMemory(): void {
     if (this.keyCacheBytes === 0) return;
-    this.#permits.replaceCache(newKeyCache(this.#options.config));
+    try {
+      this.#permits.replaceCache(newKeyCache(this.#options.config));
+    } catch {
+      // Without address space for a second one, the first stays.
+      return;
+    }
     this.#broadcast(this.#cachedGetsSwitch());
   }
 
@@ -178,6 +183,7 @@ export class ThreadPool implements ConnectionTaker, MetricsSource {
 
 function newKeyCache({ memory }: ServerConfig): KeyCacheWriter {
   // Under a memory limit it may be as large as the range cache.
-  const bytes = Math.min(MAX_KEY_CACHE_BYTES, memory.rangeCacheBytes);
-  return new KeyCacheWriter(new SharedArrayBuffer(bytes - (bytes % MIB)));
+  const bytes = MIB * Math.floor(Math.min(MAX_KEY_CACHE_BYTES, memory.rangeCacheBytes) / MIB);
+  // A growable buffer is mapped afresh. For any other, malloc may clear a hole, which touches every page.
+  return new KeyCacheWriter(new SharedArrayBuffer(bytes, { maxByteLength: bytes }));
 }
