@@ -46,14 +46,13 @@ test('connection threads return their key cache and their garbage when the membe
     peakBytes = Math.max(peakBytes, await metric('quorate_memory_bytes{consumer="key_cache"}'));
   }
   expect(peakBytes).toBeGreaterThan(10e6);
-  const busyBytes = await metric('quorate_memory_bytes{consumer="connection_threads"}');
   // Seldom, or the scrapes alone would keep a slow machine from resting.
   const seldom = { ...PATIENCE, interval: 6_000 };
   await expect.poll(() => metric('quorate_memory_bytes{consumer="key_cache"}'), seldom).toBe(0);
   await expect.poll(anonymousMb, PATIENCE).toBeLessThan(95);
   await expect
     .poll(() => metric('quorate_memory_bytes{consumer="connection_threads"}'), PATIENCE)
-    .toBeLessThan(busyBytes - 5e6);
+    .toBeLessThan(44e6);
   const cachedGets = await metric('quorate_transport_cached_gets_total');
   expect(value.equals((await client.get('0/0').buffer())!)).toBe(true);
   expect(await metric('quorate_transport_cached_gets_total')).toBe(cachedGets + 1);

@@ -60,9 +60,9 @@ test('a sender that never pauses does not keep the receiver in one turn', () => 
 });
 
 test('records of any size and objects arrive once, whole and in order', () => {
-  const sizes = fc.constantFrom(0, 300, 60_000, 60_000, 300_000);
+  const sizes = fc.constantFrom(0, 300, 15_000, 60_000, 300_000);
   const step = fc.oneof(sizes, fc.constantFrom('object', 'deliver', 'one', 'one', 'end', 'end'));
-  const overflow = Array.from({ length: 6 }, () => [60_000, 'end', 300, 'end'] as const).flat();
+  const overflow = Array.from({ length: 20 }, () => [15_000, 'end', 300, 'end'] as const).flat();
   const property = fc.property(fc.array(step, { size: 'medium' }), (steps) => {
     const { sender, received, deliverOne, deliver, endTurn } = connect();
     const sent: (Buffer | undefined)[] = [];

@@ -19,6 +19,8 @@ const HEADER_BYTES = 13;
 const BATCH_BYTES = 256 * 1024;
 /** A shorter batch is sent as a copy, so that its buffer can be used again. */
 const MIN_MOVED_BYTES = BATCH_BYTES / 4;
+/** For a longer batch, the copy out of the mailbox costs more than a message. */
+const MAX_MAILED_BYTES = 16 * 1024;
 
 const NO_ROOM = Buffer.alloc(0);
 /** The message that announces batches in the mailbox. */
@@ -125,8 +127,8 @@ export class Channel<Sent extends object = never, Received = unknown> {
     const length = this.#length;
     if (length === PREFIX_BYTES) return;
     this.#length = PREFIX_BYTES;
+    if (length <= MAX_MAILED_BYTES && this.#mail(length)) return;
     const isShort = length < MIN_MOVED_BYTES;
-    if (isShort && this.#mail(length)) return;
     this.batch.writeUInt32LE(length, 0);
     const message = isShort ? this.batch.buffer.slice(0, length) : this.batch.buffer;
     if (!isShort) this.batch = NO_ROOM;
