@@ -115,6 +115,18 @@ test('a member shrinks after its start, when it has become idle, and again only 
   expect(calls.trim).not.toHaveBeenCalled();
 });
 
+test('a member whose connection threads do all the work is not idle', () => {
+  const { governor, state, calls, tick } = simulate();
+  state.footprintMib += 20;
+  for (let second = 1; second < 6; second++) governor.tick(1000 * second, 0, 0.5);
+  expect(calls.dropCaches).not.toHaveBeenCalled();
+  expect(calls.retain).toHaveBeenLastCalledWith(4 * MIB);
+  state.nowMs = 5000;
+  tick(0, 0, 0);
+  expect(calls.dropCaches).toHaveBeenCalledTimes(1);
+  expect(calls.retain).toHaveBeenLastCalledWith(MIB);
+});
+
 test('what other threads free late is returned too', () => {
   const { governor, calls, tick } = simulate();
   tick(0, 0, 0, 0);

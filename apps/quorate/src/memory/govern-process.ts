@@ -56,6 +56,6 @@ export function governProcess(
   tickWithUtilization((utilization) => {
     if (threads.footprintBytes < threadBytes) governor.freed();
     threadBytes = threads.footprintBytes;
-    governor.tick(performance.now(), Math.max(utilization, threads.utilization));
+    governor.tick(performance.now(), utilization, threads.utilization);
   });
 }

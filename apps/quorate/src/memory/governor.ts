@@ -18,7 +18,8 @@ const SPACING_MS_PER_MIB = 50;
 const CHURN_BYTES_PER_MS = 64 * 1024;
 /** A value is allocated for its log entry and for the memtable. */
 const COPIES_PER_PUT = 2;
-const RETAINED_BYTES = { calm: 1 * MIB, churning: 32 * MIB };
+/** Large responses are relayed to connection threads in buffers that are freed and allocated in turn. */
+const RETAINED_BYTES = { calm: 1 * MIB, relaying: 4 * MIB, churning: 32 * MIB };
 
 /** Both semi-spaces together. */
 const MIN_YOUNG_BYTES = 8 * MIB;
@@ -119,8 +120,12 @@ export class MemoryGovernor {
     heap.setYoungGrowth(2 * heap.youngBytes() <= this.#youngLimitBytes);
   }
 
-  /** @param utilization the share of the time since the last tick in which the busiest thread worked */
-  tick(nowMs: number, utilization: number): void {
+  /**
+   * @param mainUtilization the share of the time since the last tick in which the event loop worked
+   * @param threadUtilization the same of the busiest connection thread
+   */
+  tick(nowMs: number, mainUtilization: number, threadUtilization = 0): void {
+    const utilization = Math.max(mainUtilization, threadUtilization);
     this.#notePuts(nowMs);
     this.#planYoung(nowMs);
     if (this.#mayHaveFreed) this.#noteFootprint();
@@ -130,7 +135,7 @@ export class MemoryGovernor {
     if (this.#idleTicks <= IDLE_TICKS) this.#mayHaveFreed = true;
     if (!this.#mayHaveFreed || nowMs < this.#churnsUntilMs) return;
     this.#mayHaveFreed = false;
-    this.#options.allocator?.retain(RETAINED_BYTES.calm);
+    this.#options.allocator?.retain(RETAINED_BYTES[threadUtilization > BUSY_ABOVE ? 'relaying' : 'calm']);
     this.#options.allocator?.trim();
   }
 
