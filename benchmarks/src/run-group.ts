@@ -111,11 +111,15 @@ async function load(
 ): Promise<{ figures: Figures; failure: string | undefined }> {
   const idleBytes = processFigures(server.pids).anonymousBytes;
   let peakBytes = idleBytes;
-  const sampling = setInterval(() => {
-    peakBytes = Math.max(peakBytes, processFigures(server.pids).anonymousBytes);
-  }, MEMORY_EVERY_MS);
   const kind = 'meanwhile' in one ? one.meanwhile : undefined;
   const probe = await Probe.start(server.endpoints[0], token);
+  const sampling = setInterval(() => {
+    try {
+      peakBytes = Math.max(peakBytes, processFigures(server.pids).anonymousBytes);
+    } catch {
+      // A server has ended. The last sample fails too, and is reported with the server's output.
+    }
+  }, MEMORY_EVERY_MS);
   try {
     const beside =
       kind === undefined ? undefined : startMeanwhile(kind, server.endpoints[0], settings.warmupSec * 1_000);
