@@ -90,7 +90,8 @@ export async function runGroup(group: Group, name: ServerName, settings: Setting
       }
     }
   } catch (error) {
-    throw new Error(`${group.name}, ${name}: ${server?.output() ?? 'not started'}`, { cause: error });
+    const build = settings.command?.leading.at(-1) ?? name;
+    throw new Error(`${group.name}, ${build}: ${server?.output() ?? 'not started'}`, { cause: error });
   } finally {
     // A process that is killed leaves no profile.
     if (settings.profileDirectory !== null) await server?.end('SIGTERM');

@@ -22,7 +22,8 @@ import {
 } from '@quorate/testing';
 import type { ServerName } from './figures.ts';
 
-const OUTPUT_CHARACTERS = 4_000;
+/** Enough for the first line of a stack dump, which names the cause. */
+const OUTPUT_CHARACTERS = 64_000;
 
 export interface ServerUnderTest {
   readonly name: ServerName;
