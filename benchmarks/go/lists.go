@@ -54,6 +54,11 @@ func listKeys(client *clientv3.Client, keys int, _ string) {
 	expectKeys(must(client.Get(ctx, pods, clientv3.WithPrefix(), clientv3.WithKeysOnly())), keys)
 }
 
+func listInTxn(client *clientv3.Client, keys int, _ string) {
+	response := must(client.Txn(ctx).Then(clientv3.OpGet(pods, clientv3.WithPrefix())).Commit())
+	expectKeys((*clientv3.GetResponse)(response.Responses[0].GetResponseRange()), keys)
+}
+
 // countPast counts at the revision that created the last key.
 func countPast(client *clientv3.Client, keys int, _ string) {
 	response := must(client.Get(ctx, pods, clientv3.WithPrefix(), clientv3.WithCountOnly(), clientv3.WithRev(int64(keys)+1)))

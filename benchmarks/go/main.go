@@ -51,6 +51,7 @@ var workloads = map[string]func(job, *meter){
 	"list-oldest":  onPods(oldestInNamespace),
 	"list-keys":    onPods(listKeys),
 	"list-count":   onPods(countPast),
+	"list-txn":     onPods(listInTxn),
 	"list-stream":  onPods(streamAll),
 	"put-and-read": putAndRead,
 	"fan-out":      fanOut,

@@ -38,6 +38,7 @@ export const goGroups: readonly Group[] = [
       go('lists: all keys without values', 'list-keys', { ...PODS, callers: 1 }),
       go('lists: the count at an old revision', 'list-count', { ...PODS, callers: 1 }),
       go('lists: all pods as a stream', 'list-stream', { ...PODS, callers: 1 }),
+      go('lists: all pods in a transaction', 'list-txn', { ...PODS, callers: 1 }),
     ],
   },
   alone(go('clientv3: a queue, 8 clients', 'queue', { callers: 8 }, 'items')),

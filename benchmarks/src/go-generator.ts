@@ -26,6 +26,7 @@ export interface GoLoad {
     | 'list-oldest'
     | 'list-keys'
     | 'list-count'
+    | 'list-txn'
     | 'list-stream'
     | 'put-and-read'
     | 'fan-out'

@@ -205,6 +205,13 @@ const CASES: Readonly<Record<string, readonly HttpStep[]>> = {
   'what is too large': [1_400_000, 1_600_000, 2_090_000, 2_100_000, 3_000_000].map((bytes) =>
     post('kv/put', { key: a, value: Buffer.alloc(bytes).toString('base64') }),
   ),
+  'a txn with a large answer': [
+    post('kv/put', { key: a, value: Buffer.alloc(300_000).toString('base64') }),
+    post('kv/txn', { success: [{ request_range: { key: a, range_end: 'AA==', limit: 1 } }] }),
+    post('kv/txn', {
+      success: [{ request_range: { key: a } }, { request_delete_range: { key: a, prev_kv: true } }],
+    }),
+  ],
   'paths and methods': [
     get('/v3/kv/range'),
     { method: 'DELETE', path: '/v3/kv/range', body: '{}' },

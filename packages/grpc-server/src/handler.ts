@@ -76,8 +76,8 @@ export interface UnaryCall extends CallContext {
   reply(response: Uint8Array): void;
   /**
    * Like `reply`, but sends the parts without joining them. Not every transport supports it.
-   * @param parts each is whole fields, or just the tag and length of the next part. They may be shared but
-   *   must not change.
+   * @param parts each is whole fields, or just the tag and length of a message that the next parts make up.
+   *   They may be shared but must not change.
    * @param onSent says that the parts' memory may be reused. It is called at most once, perhaps never, and
    *   must not throw.
    */

@@ -30,6 +30,23 @@ function nest(depth: number, inner: Fields): Fields {
 
 export const txnCases: readonly Case[] = [
   {
+    name: 'answers that are sent in parts',
+    steps: [
+      clean,
+      txn(
+        [],
+        many(100, (i) => op.put(`k${i}`, String(i).padEnd(3_000, 'v'))),
+      ),
+      put('large', 'v'.repeat(40_000)),
+      txn(
+        [],
+        [op.range('k', all), op.range('none'), op.range('large'), op.range('k5', { ...all, limit: 3 })],
+      ),
+      txn([], [op.put('large', '', { prevKv: true }), op.put('a', ''), nest(2, op.range('a', all))]),
+      txn([], [op.del('none'), nest(1, op.del('a', { ...all, prevKv: true })), op.txn([], [])]),
+    ],
+  },
+  {
     name: 'sem-052 sem-053 sem-055: revisions of transactions',
     steps: [
       clean,

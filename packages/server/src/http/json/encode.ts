@@ -39,19 +39,20 @@ export function* jsonChunks(
     return;
   }
   const text = new ObjectText();
-  for (const part of wholeFields(parts)) {
+  for (const { part, content } of withContent(parts)) {
     const transcoder = new Transcoder(part);
     const { reader } = transcoder;
     while (reader.more) {
       const field = text.nextField(reader, schema);
       if (field === null) throw new RangeError('a response has an unexpected field');
       const start = reader.position;
-      const isLarge = field.schema !== null && reader.length() > CHUNK_CHARACTERS;
+      const isLarge = field.schema !== null && (content !== null || reader.length() > CHUNK_CHARACTERS);
       reader.position = start;
       if (isLarge) {
         text.add(field, '');
         yield text.take();
-        yield* jsonChunks([reader.bytes()], field.schema, depthLeft - 1);
+        yield* jsonChunks(content ?? [reader.bytes()], field.schema, depthLeft - 1);
+        if (content !== null) break;
       } else text.add(field, transcoder.value(field, depthLeft));
       if (text.length >= CHUNK_CHARACTERS) yield text.take();
     }
@@ -59,17 +60,24 @@ export function* jsonChunks(
   yield text.finish();
 }
 
-function* wholeFields(parts: readonly Uint8Array[]): Generator<Uint8Array> {
-  for (let at = 0; at < parts.length; at++) {
-    const part = parts[at]!;
-    yield isTagAndLength(part) ? Buffer.concat([part, parts[++at]!]) : part;
+/** Groups a part that is only a tag and a length with the parts that it announces. */
+function* withContent(
+  parts: readonly Uint8Array[],
+): Generator<{ part: Uint8Array; content: Uint8Array[] | null }> {
+  for (let at = 0; at < parts.length; ) {
+    const part = parts[at++]!;
+    const first = at;
+    for (let left = announcedBytes(part); left > 0; ) left -= parts[at++]!.length;
+    yield { part, content: at > first ? parts.slice(first, at) : null };
   }
 }
 
-/** Whether it is the start of a length-delimited field, without any of the content that it announces. */
-function isTagAndLength(part: Uint8Array): boolean {
+/** 0 unless it is the start of a length-delimited field, without any of its content. */
+function announcedBytes(part: Uint8Array): number {
   const reader = new WireReader(part);
-  return reader.more && (reader.tag('response') & 7) === 2 && reader.int64Exact() > 0n && !reader.more;
+  if (!reader.more || (reader.tag('response') & 7) !== 2) return 0;
+  const bytes = reader.int64();
+  return reader.more ? 0 : bytes;
 }
 
 function viaCodec(bytes: Uint8Array, { typeName, codec }: MessageSchema): string {

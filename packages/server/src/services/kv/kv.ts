@@ -8,7 +8,7 @@
  */
 
 import type { UnaryCall } from '@quorate/grpc-server';
-import { type RangeResult, Slicer, StoreReplacedError } from '@quorate/mvcc';
+import { type RangePage, type RangeResult, Slicer, StoreReplacedError } from '@quorate/mvcc';
 import { services } from '@quorate/proto';
 import type {
   CompactOperation,
@@ -48,8 +48,10 @@ import {
   encodePutResponse,
   encodeRangeParts,
   encodeRangeResponse,
+  encodeTxnParts,
   encodeTxnResponse,
   fitsOneBatch,
+  isSmallTxn,
   rangeParts,
   releaseLarge,
 } from './responses.ts';
@@ -111,7 +113,10 @@ export function kvHandlers(member: Member, header: ResponseHeader): Route[] {
   }
 
   function answerTxn(call: UnaryCall, outcome: TxnOutcome): void {
-    answer(call, () => encodeTxnResponse(header, outcome));
+    if (isSmallTxn(outcome)) {
+      call.reply(encodeTxnResponse(header, outcome));
+      releasePages(outcome)?.();
+    } else answerInSlices(slicer, call, encodeTxnParts(header, outcome), releasePages(outcome));
   }
 
   /** Fails the call if it returns false. */
@@ -157,8 +162,6 @@ export function kvHandlers(member: Member, header: ResponseHeader): Route[] {
       readTxn({ member, scans, call }, operation, (error, outcome) => {
         if (error !== null) fail(call, error);
         else answerTxn(call, outcome!);
-        // The response is a copy.
-        for (const step of outcome?.responses ?? []) if (step.kind === 'range') step.page?.release?.();
       });
     if (isSerializable(operation)) read();
     else {
@@ -234,6 +237,19 @@ function atCurrentRevision(txn: TxnOperation): TxnOperation {
     return step.kind === 'txn' ? atCurrentRevision(step) : step;
   };
   return { ...txn, success: txn.success.map(corrected), failure: txn.failure.map(corrected) };
+}
+
+/**
+ * Returns what frees a txn's pages, and does not hold on to its records meanwhile. Only a read-only txn has
+ * pages, and it is never nested.
+ */
+function releasePages({ responses }: TxnOutcome): (() => void) | undefined {
+  const pages: RangePage[] = [];
+  for (const step of responses) if (step.kind === 'range' && step.page !== undefined) pages.push(step.page);
+  if (pages.length === 0) return undefined;
+  return () => {
+    for (const page of pages) page.release?.();
+  };
 }
 
 /** Replies with the result of `encode`, or fails the call if it throws. */

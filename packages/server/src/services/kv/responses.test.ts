@@ -6,6 +6,7 @@ import {
   PutResponse,
   RangeResponse,
   RangeStreamResponse,
+  schemaOf,
   sizeUint64,
   sizeVarint,
   TxnResponse,
@@ -15,6 +16,7 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { RangeOutcome, TxnOutcome } from '../../apply/results.ts';
 import { runToEnd } from '../../apply/steps.ts';
+import { jsonChunks, jsonText } from '../../http/json/encode.ts';
 import { ResponseHeader } from '../header.ts';
 import {
   encodeDeleteRangeParts,
@@ -23,6 +25,7 @@ import {
   encodePutResponse,
   encodeRangeParts,
   encodeRangeResponse,
+  encodeTxnParts,
   encodeTxnResponse,
   rangeStreamParts,
 } from './responses.ts';
@@ -209,7 +212,7 @@ describe('hand-written encoders give the bytes of the generated ones', () => {
     const outcome = { kind: 'delete-range', revision: 9, deleted: previous.length, previous } as const;
     const header = headerOf([1n, 2n, 3]);
     const parts = runToEnd(encodeDeleteRangeParts(header, outcome));
-    expect(parts).toHaveLength(4);
+    expect(parts).toHaveLength(5);
     equalBytes(Buffer.concat(parts), encodeDeleteRangeResponse(header, outcome));
   });
 
@@ -221,6 +224,18 @@ describe('hand-written encoders give the bytes of the generated ones', () => {
           encodeTxnResponse(headerOf(id), outcome),
           TxnResponse.encode({ header, ...txnMessage(outcome) }),
         );
+      }),
+    );
+  });
+
+  test('TxnResponse in parts, which the gateway can convert', () => {
+    const schema = schemaOf('etcdserverpb.TxnResponse');
+    fc.assert(
+      fc.property(identity, txnOutcome, (id, outcome) => {
+        const whole = encodeTxnResponse(headerOf(id), outcome);
+        const parts = runToEnd(encodeTxnParts(headerOf(id), outcome));
+        equalBytes(Buffer.concat(parts), whole);
+        expect([...jsonChunks(parts, schema)].join('')).toBe(jsonText(whole, schema));
       }),
     );
   });

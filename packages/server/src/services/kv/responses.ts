@@ -78,11 +78,15 @@ function areLarge(records: readonly KeyRecord[]): boolean {
 
 function recordParts(records: readonly KeyRecord[]): Uint8Array[] {
   if (!areLarge(records)) return [encodeRangeBody({ records, more: false, count: 0 })];
-  return records.flatMap(({ encoded }) => {
-    const head = new WireWriter(sizeDelimited(encoded.length) - encoded.length);
-    head.beginDelimited(0x12, encoded.length);
-    return [head.buffer, encoded];
-  });
+  return records.flatMap(({ encoded }) => fieldParts(0x12, [encoded]));
+}
+
+/** A length-delimited field around `content`, which is not copied. */
+function fieldParts(tag: number, content: readonly Uint8Array[]): Uint8Array[] {
+  const bytes = content.reduce((sum, part) => sum + part.length, 0);
+  const head = new WireWriter(sizeDelimited(bytes) - bytes);
+  head.beginDelimited(tag, bytes);
+  return [head.buffer, ...content.filter((part) => part.length > 0)];
 }
 
 /** A RangeResponse around records that are already encoded, in parts that are sent without being joined. */
@@ -117,14 +121,21 @@ export function* encodeDeleteRangeParts(
   header: ResponseHeader,
   outcome: DeleteRangeOutcome,
 ): Generator<void, Uint8Array[]> {
-  const parts = [encodeDeleteRangeResponse(header, { ...outcome, previous: [] })];
-  const { batches, bytes } = yield* inResponseBatches(outcome.previous);
-  checkResponseSize(parts[0]!.length + bytes);
-  for (const previous of batches) {
-    parts.push(writeDeleteRange(new WireWriter(sizeRecords(previous)), { ...outcome, deleted: 0, previous }));
-    yield;
-  }
-  return parts;
+  const head = encodeHeaderResponse(header, outcome.revision);
+  checkResponseSize(head.length + sizeDeleteRange(outcome));
+  return [head, ...(yield* deleteRangeBodyParts(outcome))];
+}
+
+/** Whether the response is best encoded by `encodeTxnResponse`. */
+export function isSmallTxn(outcome: TxnOutcome): boolean {
+  return sizeTxn(outcome, []) <= BATCH_BYTES;
+}
+
+/** A TxnResponse in parts, which include the chunks of its pages; yields after each batch of records. */
+export function* encodeTxnParts(header: ResponseHeader, outcome: TxnOutcome): Generator<void, Uint8Array[]> {
+  const head = encodeHeaderResponse(header, outcome.revision);
+  checkResponseSize(head.length + sizeTxn(outcome, []));
+  return [head, ...(yield* txnBodyParts(outcome))];
 }
 
 /** `bytes` is what all of them take in a response. */
@@ -150,6 +161,44 @@ type RangeBody = Pick<RangeOutcome, 'records' | 'page' | 'more' | 'count'>;
 
 function encodeRangeBody(body: RangeBody): Uint8Array {
   return writeRange(new WireWriter(sizeRange(body)), body);
+}
+
+function* bodyParts(outcome: KvOutcome): Generator<void, Uint8Array[]> {
+  if (outcome.kind === 'range') return yield* rangeBodyParts(outcome);
+  if (outcome.kind === 'delete-range') return yield* deleteRangeBodyParts(outcome);
+  if (outcome.kind === 'txn') return yield* txnBodyParts(outcome);
+  return outcome.previous === null ? [] : recordParts([outcome.previous]);
+}
+
+function* rangeBodyParts({ records, page, more, count }: RangeBody): Generator<void, Uint8Array[]> {
+  const parts = [...(page?.chunks ?? [])];
+  for (const batch of (yield* inResponseBatches(records)).batches) {
+    parts.push(...recordParts(batch));
+    yield;
+  }
+  return [...parts, encodeRangeBody({ records: [], more, count })];
+}
+
+function* deleteRangeBodyParts(outcome: DeleteRangeOutcome): Generator<void, Uint8Array[]> {
+  const encode = (part: DeleteRangeOutcome) => writeDeleteRange(new WireWriter(sizeDeleteRange(part)), part);
+  const parts = [encode({ ...outcome, previous: [] })];
+  for (const previous of (yield* inResponseBatches(outcome.previous)).batches) {
+    parts.push(encode({ ...outcome, deleted: 0, previous }));
+    yield;
+  }
+  return parts;
+}
+
+function* txnBodyParts({ succeeded, responses }: TxnOutcome): Generator<void, Uint8Array[]> {
+  const fields: Uint8Array[][] = [succeeded ? [Uint8Array.of(0x10, 1)] : []];
+  for (const response of responses) {
+    const header = new WireWriter(sizeInnerHeader(response));
+    writeInnerHeader(header, response);
+    const content = [header.buffer, ...(yield* bodyParts(response))];
+    fields.push(fieldParts(0x1a, fieldParts(OP_TAGS[response.kind], content)));
+    yield;
+  }
+  return fields.flat();
 }
 
 function sizeRecords(records: readonly KeyRecord[]): number {
@@ -194,12 +243,22 @@ function innerRevision(response: KvOutcome): number {
   return response.kind === 'txn' ? 0 : response.revision;
 }
 
+function sizeInnerHeader(response: KvOutcome): number {
+  return sizeDelimited(sizeNumberField(innerRevision(response)));
+}
+
+function writeInnerHeader(writer: WireWriter, response: KvOutcome): void {
+  const revision = innerRevision(response);
+  writer.beginDelimited(0x0a, sizeNumberField(revision));
+  writer.numberField(0x18, revision);
+}
+
 /** @param sizes receives the size of every nested response in writing order, so each is measured only once */
 function sizeTxn(outcome: TxnOutcome, sizes: number[]): number {
   let total = outcome.succeeded ? 2 : 0;
   for (const response of outcome.responses) {
     const slot = sizes.push(0) - 1;
-    let size = sizeDelimited(sizeNumberField(innerRevision(response)));
+    let size = sizeInnerHeader(response);
     if (response.kind === 'range') size += sizeRange(response);
     else if (response.kind === 'put') size += sizePut(response);
     else if (response.kind === 'delete-range') size += sizeDeleteRange(response);
@@ -218,11 +277,9 @@ function writeTxn(
   if (txn.succeeded) writer.numberField(0x10, 1);
   for (const response of txn.responses) {
     const size = cursor.sizes[cursor.next++]!;
-    const revision = innerRevision(response);
     writer.beginDelimited(0x1a, sizeDelimited(size));
     writer.beginDelimited(OP_TAGS[response.kind], size);
-    writer.beginDelimited(0x0a, sizeNumberField(revision));
-    writer.numberField(0x18, revision);
+    writeInnerHeader(writer, response);
     if (response.kind === 'range') writeRange(writer, response);
     else if (response.kind === 'put') writePut(writer, response);
     else if (response.kind === 'delete-range') writeDeleteRange(writer, response);
