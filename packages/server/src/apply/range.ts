@@ -19,7 +19,7 @@ import { inBatches, runToEnd, sortInSteps } from './steps.ts';
 
 /** The store sorts its candidates without yielding. With a higher limit, all records are sorted in steps. */
 const MAX_RANKED = 1_000;
-/** A page is sent as it is. Other records, and all in a txn, are copied into the response. */
+/** A page is sent as it is. Other records, and those of some txns, are copied into the response. */
 export const COPIES_OF_RECORDS = 2;
 
 /** An empty `rangeEnd` selects the single key; one zero byte means no upper bound (sem-020, sem-021). */

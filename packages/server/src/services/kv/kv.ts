@@ -51,7 +51,7 @@ import {
   encodeTxnParts,
   encodeTxnResponse,
   fitsOneBatch,
-  isSmallTxn,
+  isBestInParts,
   rangeParts,
   releaseLarge,
 } from './responses.ts';
@@ -113,10 +113,12 @@ export function kvHandlers(member: Member, header: ResponseHeader): Route[] {
   }
 
   function answerTxn(call: UnaryCall, outcome: TxnOutcome): void {
-    if (isSmallTxn(outcome)) {
-      call.reply(encodeTxnResponse(header, outcome));
-      releasePages(outcome)?.();
-    } else answerInSlices(slicer, call, encodeTxnParts(header, outcome), releasePages(outcome));
+    const release = releasePages(outcome);
+    if (isBestInParts(outcome)) answerInSlices(slicer, call, encodeTxnParts(header, outcome), release);
+    else {
+      answer(call, () => encodeTxnResponse(header, outcome));
+      release?.();
+    }
   }
 
   /** Fails the call if it returns false. */

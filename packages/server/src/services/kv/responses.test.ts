@@ -27,6 +27,7 @@ import {
   encodeRangeResponse,
   encodeTxnParts,
   encodeTxnResponse,
+  isBestInParts,
   rangeStreamParts,
 } from './responses.ts';
 
@@ -259,6 +260,26 @@ describe('numbers', () => {
 });
 
 describe('large answers', () => {
+  test('a txn is split if it has many records, but not if it has many operations', () => {
+    const txn = (responses: TxnOutcome['responses']): TxnOutcome => ({
+      kind: 'txn',
+      revision: 9,
+      succeeded: true,
+      responses,
+    });
+    const deletion = (count: number) =>
+      ({
+        kind: 'delete-range',
+        revision: 9,
+        deleted: count,
+        previous: Array(count).fill(fc.sample(record, 1)[0]),
+      }) as const;
+    const tree = txn(Array(30).fill(txn(Array(30).fill(txn([])))));
+    expect(isBestInParts(txn([deletion(1)]))).toBe(false);
+    expect(isBestInParts(txn([deletion(50_000)]))).toBe(true);
+    expect(isBestInParts(txn([deletion(50_000), tree]))).toBe(false);
+  });
+
   test('are encoded in steps, and the term may change meanwhile', () => {
     const one: RangeOutcome['records'][number] = {
       key: Uint8Array.of(1),

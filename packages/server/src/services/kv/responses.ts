@@ -18,6 +18,8 @@ const BATCH_RECORDS = 512;
 const BATCH_BYTES = 256 * 1024;
 /** Records of this mean size are sent without a copy. */
 const SHARED_RECORD_BYTES = 32 * 1024;
+/** Each response within a txn makes some tiny parts, whose objects no queue counts. */
+const MAX_PARTED_OPS = 512;
 
 /** Tags of the oneof in `ResponseOp`. */
 const OP_TAGS = { range: 0x0a, put: 0x12, 'delete-range': 0x1a, txn: 0x22 } as const;
@@ -126,9 +128,10 @@ export function* encodeDeleteRangeParts(
   return [head, ...(yield* deleteRangeBodyParts(outcome))];
 }
 
-/** Whether the response is best encoded by `encodeTxnResponse`. */
-export function isSmallTxn(outcome: TxnOutcome): boolean {
-  return sizeTxn(outcome, []) <= BATCH_BYTES;
+/** Whether `encodeTxnParts` suits it better than `encodeTxnResponse`. */
+export function isBestInParts(outcome: TxnOutcome): boolean {
+  const sizes: number[] = [];
+  return sizeTxn(outcome, sizes) > BATCH_BYTES && sizes.length <= MAX_PARTED_OPS;
 }
 
 /** A TxnResponse in parts, which include the chunks of its pages; yields after each batch of records. */
