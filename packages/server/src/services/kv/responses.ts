@@ -110,12 +110,8 @@ export function* encodeRangeParts(
 ): Generator<void, Uint8Array[]> {
   const { batches, bytes } = yield* inResponseBatches(outcome.records);
   // Framed first, so that an oversized response is refused before any record is copied.
-  const parts = rangeParts(header, { ...outcome, chunks: [], bytes }, outcome.more);
-  for (const batch of batches) {
-    parts.splice(-1, 0, ...recordParts(batch));
-    yield;
-  }
-  return parts;
+  const [head, tail] = rangeParts(header, { ...outcome, chunks: [], bytes }, outcome.more);
+  return [head!, ...(yield* encodeBatches(batches, recordParts)), tail!];
 }
 
 /** A DeleteRangeResponse with many previous records, in parts; yields after each batch of them. */
@@ -158,6 +154,18 @@ function* inResponseBatches(
   return { batches, bytes };
 }
 
+function* encodeBatches(
+  batches: readonly KeyRecord[][],
+  encode: (batch: KeyRecord[]) => Uint8Array[],
+): Generator<void, Uint8Array[]> {
+  const parts: Uint8Array[] = [];
+  for (const batch of batches) {
+    parts.push(...encode(batch));
+    yield;
+  }
+  return parts;
+}
+
 // The functions below handle bodies: every field of a response except its header.
 
 type RangeBody = Pick<RangeOutcome, 'records' | 'page' | 'more' | 'count'>;
@@ -170,26 +178,21 @@ function* bodyParts(outcome: KvOutcome): Generator<void, Uint8Array[]> {
   if (outcome.kind === 'range') return yield* rangeBodyParts(outcome);
   if (outcome.kind === 'delete-range') return yield* deleteRangeBodyParts(outcome);
   if (outcome.kind === 'txn') return yield* txnBodyParts(outcome);
+  // `prev_kv` has the same field number as a range's `kvs`.
   return outcome.previous === null ? [] : recordParts([outcome.previous]);
 }
 
 function* rangeBodyParts({ records, page, more, count }: RangeBody): Generator<void, Uint8Array[]> {
-  const parts = [...(page?.chunks ?? [])];
-  for (const batch of (yield* inResponseBatches(records)).batches) {
-    parts.push(...recordParts(batch));
-    yield;
-  }
-  return [...parts, encodeRangeBody({ records: [], more, count })];
+  const { batches } = yield* inResponseBatches(records);
+  const parts = yield* encodeBatches(batches, recordParts);
+  return [...(page?.chunks ?? []), ...parts, encodeRangeBody({ records: [], more, count })];
 }
 
 function* deleteRangeBodyParts(outcome: DeleteRangeOutcome): Generator<void, Uint8Array[]> {
   const encode = (part: DeleteRangeOutcome) => writeDeleteRange(new WireWriter(sizeDeleteRange(part)), part);
-  const parts = [encode({ ...outcome, previous: [] })];
-  for (const previous of (yield* inResponseBatches(outcome.previous)).batches) {
-    parts.push(encode({ ...outcome, deleted: 0, previous }));
-    yield;
-  }
-  return parts;
+  const { batches } = yield* inResponseBatches(outcome.previous);
+  const parts = yield* encodeBatches(batches, (previous) => [encode({ ...outcome, deleted: 0, previous })]);
+  return [encode({ ...outcome, previous: [] }), ...parts];
 }
 
 function* txnBodyParts({ succeeded, responses }: TxnOutcome): Generator<void, Uint8Array[]> {
