@@ -88,10 +88,12 @@ export interface StoreLimits {
   /** Maximum keys per block of the index. */
   readonly blockKeys: number;
   /**
-   * A delete of at least this many keys, 1 or more, is prepared in the background if it is the first change
-   * of its transaction; see `WriteTransaction.deleteRange`. By default none is.
+   * How long `WriteTransaction.run` may change keys in one turn. Longer work starts again, in slices of a
+   * tenth of this. Work that has changed nothing gets such slices at once. Default: no limit.
    */
-  readonly preparedDeleteKeys: number;
+  readonly maxTransactionMs: number;
+  /** Keys in one step of a delete. */
+  readonly deleteStepKeys: number;
 }
 
 export interface WriteCounts {
@@ -132,7 +134,8 @@ export const DEFAULT_LIMITS: StoreLimits = {
   removePassRecords: PASS_RECORDS,
   repackBytes: 512 << 10,
   blockKeys: 512,
-  preparedDeleteKeys: Number.POSITIVE_INFINITY,
+  maxTransactionMs: Number.POSITIVE_INFINITY,
+  deleteStepKeys: 256,
 };
 
 /** Address space to reserve for a quota (0 or less: no quota). Unused address space is free. */

@@ -8,9 +8,7 @@ import type { Backend } from './backend/backend.ts';
 import { lmdbBackend, reopenLmdbBackend } from './backend/lmdb/backend.ts';
 import { Flusher } from './flush/flusher.ts';
 import { metaTable } from './format/tables.ts';
-import { UndoLog } from './memtable/undo-log.ts';
 import { DEFAULT_LIMITS, mapSizeFor, type StoreLimits, type StoreOptions } from './options.ts';
-import { DeletePreparer } from './prepared-delete.ts';
 import { PageRead } from './range-cache/page-read.ts';
 import { ChildrenRead } from './read/children-read.ts';
 import { readEvents } from './read/events.ts';
@@ -25,6 +23,7 @@ import { type OpenSnapshot, SnapshotReader } from './snapshot/open-snapshot.ts';
 import { inlineReceiver, StoreSink, threadedReceiver } from './snapshot/sink.ts';
 import { chunkSource } from './snapshot/source.ts';
 import type { SnapshotSink, SnapshotSource } from './snapshot/types.ts';
+import { TransactionSlot } from './transaction-slot.ts';
 import {
   type Callback,
   type Cancellable,
@@ -49,7 +48,7 @@ import {
   type WriteTransaction,
 } from './types.ts';
 import { upgradeFormat } from './upgrade.ts';
-import { StoreTransaction } from './write-transaction.ts';
+import type { StoreTransaction } from './write-transaction.ts';
 import { lazyWriter } from './writer/lazy-writer.ts';
 import { inlineWriter, threadedWriter, type WriterPort } from './writer/port.ts';
 
@@ -76,9 +75,7 @@ export class MvccStore implements Store {
   #flusher: Flusher;
   readonly #fatalListeners: ((error: Error) => void)[] = [];
   #fatalError: Error | null = null;
-  readonly #undo = new UndoLog();
-  readonly #preparer: DeletePreparer;
-  #transactionOpen = false;
+  readonly #slot: TransactionSlot;
   #closed = false;
   #sink: StoreSink | null = null;
   #sinks = 0;
@@ -92,11 +89,11 @@ export class MvccStore implements Store {
     const { storage, monotonicMs, afterPoll, memoryBytes } = options;
     const { sliceMs, concurrentReadBytes } = this.limits;
     this.#slicer = new Slicer({ monotonicMs, afterPoll, sliceMs, sharedBytes: concurrentReadBytes });
-    this.#preparer = new DeletePreparer({
-      minKeys: this.limits.preparedDeleteKeys,
-      afterPoll,
+    this.#slot = new TransactionSlot({
+      limits: this.limits,
+      monotonicMs,
       flush: (done) => this.flushHeads(done),
-      fail: (error) => this.#flusher.fail(error),
+      onCommit: (transaction) => this.#onCommit(transaction),
     });
     const backend =
       'backend' in storage
@@ -172,24 +169,18 @@ export class MvccStore implements Store {
   }
 
   begin(index: number, term: number): WriteTransaction {
-    assert(!this.#transactionOpen, 'one write transaction at a time');
     assert(index > this.appliedIndex, 'entries are applied in order and once', index, this.appliedIndex);
     if (this.#installing)
       throw new StoreBusyError("another member's state is about to take the place of this one");
     this.#flusher.admit();
-    this.#preparer.admit();
-    this.#transactionOpen = true;
-    return new StoreTransaction(this.#view, this.#undo, this.#preparer, index, term, this.#endTransaction);
+    return this.#slot.begin(this.#view, index, term);
   }
 
-  readonly #endTransaction = (committed: StoreTransaction | null): void => {
-    this.#transactionOpen = false;
-    if (committed === null) return;
-    this.#preparer.discard();
+  #onCommit(committed: StoreTransaction): void {
     const { index, term, changeCount, putBytes } = committed;
     this.#options.onWrite?.(committed);
     this.#flusher.applied(index, term, changeCount, putBytes);
-  };
+  }
 
   prefetch(keys: readonly Uint8Array[]): void {
     this.#view.heads.active.prefetchKeys(keys);
@@ -436,7 +427,7 @@ export class MvccStore implements Store {
     // The writer owns the files from here on.
     own.installed();
     this.#installing = true;
-    this.#preparer.discard();
+    this.#slot.discard();
     this.#flusher.stop();
     this.#port.submit({ kind: 'install', name: own.name }, (error) => {
       const failure = this.#fatalError ?? error;
@@ -454,7 +445,7 @@ export class MvccStore implements Store {
 
   /** Returns the reason that the snapshot cannot be installed, if any. */
   #refusalOf(sink: SnapshotSink): string | null {
-    assert(!this.#transactionOpen, 'no state is installed while a transaction is open');
+    assert(!this.#slot.isOpen, 'no state is installed while a transaction is open');
     const received = sink === this.#sink ? this.#sink.received : null;
     if (received === null) return 'the snapshot did not come whole, or another one was asked for since';
     if (this.#closed) return 'the store is closed';
@@ -481,7 +472,7 @@ export class MvccStore implements Store {
   }
 
   async close(): Promise<void> {
-    this.#preparer.discard();
+    this.#slot.discard();
     this.#sink?.abort();
     if (this.#installing && this.#fatalError === null) {
       await new Promise<void>((resolve) => this.#afterInstall.push(resolve));

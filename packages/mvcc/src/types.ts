@@ -10,6 +10,7 @@
  */
 
 import type { SnapshotSink, SnapshotSource, StoreSnapshot } from './snapshot/types.ts';
+import type { Steps } from './steps.ts';
 
 /** Called exactly once, with null on success. */
 export type Done = (error: Error | null) => void;
@@ -177,10 +178,15 @@ export class FutureRevisionError extends Error {
   override readonly name = 'FutureRevisionError';
   readonly code = 'FUTURE_REVISION';
 }
-/** The disk is not keeping up, or a large delete is being prepared. Retry later. */
+/** The disk is not keeping up, or a long transaction waits for it. Retry later. */
 export class StoreBusyError extends Error {
   override readonly name = 'StoreBusyError';
   readonly code = 'STORE_BUSY';
+}
+/** See `WriteTransaction.run`. */
+export class TransactionSuspendedError extends Error {
+  override readonly name = 'TransactionSuspendedError';
+  readonly code = 'TRANSACTION_SUSPENDED';
 }
 /** A snapshot was installed during the read. Retry. */
 export class StoreReplacedError extends Error {
@@ -200,7 +206,7 @@ export class StoreClosedError extends Error {
 }
 
 /**
- * The changes of one log entry. Transactions are synchronous, in memory, atomic and run one at a time. The
+ * The changes of one log entry. Transactions are in memory, atomic and run one at a time. The
  * first change takes the next main revision, and later ones share it.
  */
 export interface WriteTransaction {
@@ -208,21 +214,35 @@ export interface WriteTransaction {
   readonly revision: number;
   /** Number of key changes so far (puts, tombstones). */
   readonly changeCount: number;
+  /** Whether `run` has suspended this transaction, and expects the same steps again. */
+  readonly isResumed: boolean;
+  /**
+   * Runs work that yields, and returns its result. The work may be given up at any yield, so it must change
+   * nothing outside the transaction before its last one.
+   * @throws TransactionSuspendedError if its time is up (`StoreLimits.maxTransactionMs`). Reads see none of
+   *   it. Do not abort, but `begin` the same entry in a later turn. If that transaction `isResumed`, run the
+   *   same `steps` on. If not, start from the beginning.
+   */
+  run<Result>(steps: Steps<Result>): Result;
   /** @param lease 0 for none */
   put(key: Uint8Array, value: Uint8Array, lease: bigint): void;
   /**
    * Deletes in key order.
    * @param deleted receives the records that were deleted
-   * @param loadBytes a large delete loads them beforehand, until their `heldBytesOf` reach this. Default 0.
    * @returns how many keys were deleted
-   * @throws StoreBusyError if this is the first change, and has `StoreLimits.preparedDeleteKeys` keys. Abort,
-   *   and repeat the transaction in later turns: once `begin` succeeds, the delete takes little time.
    */
-  deleteRange(range: KeyRange, deleted?: KeyRecord[], loadBytes?: number): number;
-  /** Deletes the keys that are attached to `lease`, in key order. Throws like `deleteRange`. */
-  deleteLeased(lease: bigint): void;
+  deleteRange(range: KeyRange, deleted?: KeyRecord[]): number;
+  /**
+   * Like `deleteRange`, for `run`.
+   * @param visit gets each deleted record, and must not use the transaction
+   */
+  deleteRangeInSteps(range: KeyRange, visit?: (deleted: KeyRecord) => void): Steps<number>;
+  /** Deletes the keys that are attached to `lease`, in key order. */
+  deleteLeasedInSteps(lease: bigint): Steps<void>;
   /** Sees the transaction's own writes. Throws `CompactedError` or `FutureRevisionError`. */
   range(options: RangeOptions): RangeResult;
+  /** Like `range`, for `run`. */
+  rangeInSteps(options: RangeOptions): Steps<RangeResult>;
   get(key: Uint8Array): KeyRecord | null;
   /** Writes to a meta table (leases, members, alarms, ...), which is flushed atomically with the keys. */
   putMeta(table: string, key: Uint8Array, value: Uint8Array): void;
@@ -249,8 +269,9 @@ export interface Store {
   readonly durableIndex: number;
 
   /**
-   * Begins the transaction for log entry `index`. Every entry needs one, even if it changes nothing.
-   * @throws StoreBusyError when the memtables are full, or a large delete is being prepared
+   * Begins or resumes the transaction of log entry `index`. Every entry needs one, even if it changes
+   * nothing.
+   * @throws StoreBusyError when the memtables are full, or a long transaction waits for their flush
    */
   begin(index: number, term: number): WriteTransaction;
   /** A hint that these keys, a few dozen at most, are about to be used. It warms the processor's cache. */

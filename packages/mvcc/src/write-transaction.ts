@@ -1,22 +1,23 @@
 /**
  * A write transaction changes the memtables in place and keeps an undo log for `abort`. It needs no
- * isolation, because nothing else runs until it ends. For large deletes, see `prepared-delete.ts`.
+ * isolation, because nothing else runs until it ends. For long ones, see `transaction-slot.ts`.
  */
 
 import { assert } from './assert.ts';
-import { type ByteRange, EMPTY, isEmptyRange } from './bytes.ts';
+import { copyBytes, EMPTY, isEmptyRange } from './bytes.ts';
 import type { HeadEntry } from './format/head-entry.ts';
 import { RecordFields } from './format/log-record.ts';
 import { linkRecord } from './memtable/link-record.ts';
 import type { UndoLog } from './memtable/undo-log.ts';
-import type { WriteCounts } from './options.ts';
-import type { DeletePreparer, PreparedDelete, Selection } from './prepared-delete.ts';
+import type { StoreLimits, WriteCounts } from './options.ts';
+import type { PrivateMemtables } from './private-memtables.ts';
 import type { HeadScan } from './read/heads.ts';
-import { readAtOnce } from './read/range-read.ts';
+import { beginRange, readAtOnce } from './read/range-read.ts';
 import { upperBound } from './read/range-scan.ts';
 import { StoredEvent } from './read/stored-event.ts';
 import { recordFromHead } from './read/stored-record.ts';
 import type { ReadView } from './read/view.ts';
+import { runToEnd, type Steps } from './steps.ts';
 import {
   CompactedError,
   type EventBatch,
@@ -30,7 +31,15 @@ import {
 
 type MetaChange = readonly [table: string, key: Uint8Array, value: Uint8Array | null];
 
-const SCAN_KEYS = 256;
+/** Of deleted records that a caller may load in one step. */
+const STEP_BYTES = 1024 * 1024;
+
+export interface TransactionHost {
+  readonly undo: UndoLog;
+  readonly limits: StoreLimits;
+  run<Result>(transaction: StoreTransaction, steps: Steps<Result>): Result;
+  end(committed: StoreTransaction | null): void;
+}
 
 export class StoreTransaction implements WriteTransaction, WriteCounts {
   /** Of the log entry. */
@@ -41,34 +50,54 @@ export class StoreTransaction implements WriteTransaction, WriteCounts {
   putBytes = 0;
   createdKeys = 0;
   deletedKeys = 0;
+  isResumed = false;
+  readonly #host: TransactionHost;
   readonly #view: ReadView;
-  readonly #firstRecord: number;
-  readonly #undo: UndoLog;
-  readonly #preparer: DeletePreparer;
-  readonly #end: (committed: StoreTransaction | null) => void;
-  /** The source of the first changes, if any. */
-  #adopted: PreparedDelete | null = null;
+  readonly #private: PrivateMemtables | null;
+  /** Its place in the shared memtable, which a flush may replace while the transaction is suspended. */
+  #firstRecord: number;
   #meta: MetaChange[] = [];
   #compactRevision: number;
   #open = true;
 
+  /** @param memtables null to change those that all transactions share */
   constructor(
+    host: TransactionHost,
     view: ReadView,
-    undo: UndoLog,
-    preparer: DeletePreparer,
+    memtables: PrivateMemtables | null,
     index: number,
     term: number,
-    end: (committed: StoreTransaction | null) => void,
   ) {
     this.index = index;
     this.term = term;
+    this.#host = host;
     this.#view = view;
-    this.#undo = undo;
-    this.#preparer = preparer;
-    this.#end = end;
+    this.#private = memtables;
     this.#compactRevision = view.compactRevision;
     this.revision = view.revision + 1;
     this.#firstRecord = view.records.active.count;
+    memtables?.swap();
+  }
+
+  /** Whether a read would see changes if the transaction were suspended. */
+  get hasSharedChanges(): boolean {
+    return this.#private === null && this.changeCount > 0;
+  }
+
+  run<Result>(steps: Steps<Result>): Result {
+    return this.#host.run(this, steps);
+  }
+
+  suspend(): void {
+    this.#open = false;
+    this.#private?.swap();
+  }
+
+  resume(): this {
+    this.#open = this.isResumed = true;
+    this.#firstRecord = this.#view.records.active.count;
+    this.#private?.swap();
+    return this;
   }
 
   get changeCount(): number {
@@ -93,87 +122,65 @@ export class StoreTransaction implements WriteTransaction, WriteCounts {
     if (!alive) this.createdKeys++;
   }
 
-  deleteRange(range: KeyRange, deleted?: KeyRecord[], loadBytes = 0): number {
+  deleteRange(range: KeyRange, deleted?: KeyRecord[]): number {
+    return runToEnd(this.deleteRangeInSteps(range, deleted && ((record) => deleted.push(record))));
+  }
+
+  *deleteRangeInSteps(range: KeyRange, visit?: (deleted: KeyRecord) => void): Steps<number> {
     assert(this.#open, 'a transaction ends once');
-    const { heads } = this.#view;
+    const { heads, records } = this.#view;
     if (range.end === null) {
       const head = heads.lookup(range.key);
       if (head === null || head.tombstone) return 0;
-      this.#delete(range.key, head, deleted);
+      this.#delete(range.key, head, visit);
       return 1;
     }
-    const selection = { low: range.key, high: upperBound(range) };
-    if (isEmptyRange(selection.low, selection.high)) return 0;
+    const high = upperBound(range);
+    if (isEmptyRange(range.key, high)) return 0;
+    // A large layer would take long to double.
+    if (this.#private !== null) heads.active.reserve(heads.active.count + heads.count(range.key, high));
     const before = this.deletedKeys;
-    const prepared = this.#takePrepared(selection, deleted !== undefined);
-    if (prepared === null) this.#deleteScanned(selection, deleted, loadBytes);
-    else {
-      if (deleted !== undefined) for (const record of prepared.previous!) deleted.push(record);
-      this.#adopt(prepared);
+    for (let at: Uint8Array | null = range.key; at !== null; ) {
+      const { items, next }: HeadScan = heads.scan(at, high, false, this.#host.limits.deleteStepKeys);
+      at = next;
+      records.peekedBytes = 0;
+      for (const { key, head } of items) {
+        if (records.peekedBytes >= STEP_BYTES) {
+          at = key;
+          break;
+        }
+        this.#delete(key, head, visit);
+      }
+      if (at !== null) yield;
     }
     return this.deletedKeys - before;
   }
 
-  deleteLeased(lease: bigint): void {
+  *deleteLeasedInSteps(lease: bigint): Steps<void> {
     assert(this.#open, 'a transaction ends once');
-    const prepared = this.#takePrepared(lease);
-    if (prepared !== null) {
-      this.#adopt(prepared);
-      return;
-    }
     const { heads } = this.#view;
-    const keys = heads.leaseKeys(lease, EMPTY, this.#tooManyKeys);
-    if (keys.length >= this.#tooManyKeys) this.#preparer.start(this.#view, lease);
-    for (const key of keys) this.#delete(key, heads.lookup(key)!, undefined);
-  }
-
-  /** Only the first change can be prepared, because its memtables replace the active ones. */
-  #takePrepared(selection: Selection, needsPrevious = false): PreparedDelete | null {
-    return this.changeCount === 0 ? this.#preparer.take(selection, needsPrevious) : null;
-  }
-
-  /** From how many keys on a delete is prepared. */
-  get #tooManyKeys(): number {
-    return this.changeCount === 0 ? this.#preparer.minKeys : Number.POSITIVE_INFINITY;
-  }
-
-  #deleteScanned(range: ByteRange, deleted: KeyRecord[] | undefined, loadBytes: number): void {
-    const { heads } = this.#view;
-    for (let at: Uint8Array | null = range.low; at !== null; ) {
-      const { items, next }: HeadScan = heads.scan(at, range.high, false, SCAN_KEYS);
-      // Most deletes end with their first scan, and need no count.
-      const mayBeLarge = next !== null && Number.isFinite(this.#tooManyKeys);
-      const keys = mayBeLarge ? heads.count(at, range.high) : items.length;
-      if (keys >= this.#tooManyKeys) this.#preparer.start(this.#view, range, deleted ? loadBytes : null);
-      for (const { key, head } of items) this.#delete(key, head, deleted);
-      at = next;
+    const { deleteStepKeys } = this.#host.limits;
+    for (let at: Uint8Array | undefined = EMPTY; at !== undefined; ) {
+      const keys = heads.leaseKeys(lease, at, deleteStepKeys + 1);
+      at = keys.length > deleteStepKeys ? copyBytes(keys.pop()!) : undefined;
+      for (const key of keys) this.#delete(key, heads.lookup(key)!);
+      if (at !== undefined) yield;
     }
   }
 
-  #adopt(prepared: PreparedDelete): void {
-    const { layer, segment, events } = prepared;
-    const view = this.#view;
-    view.heads.replaceActive(layer);
-    view.records.replaceActive(segment);
-    view.rangeCache.changedBetween(events[0]!.key, events.at(-1)!.key, this.revision);
-    view.revision = view.deleteRevision = this.revision;
-    this.deletedKeys = events.length;
-    this.#adopted = prepared;
-  }
-
-  #delete(key: Uint8Array, before: HeadEntry, deleted: KeyRecord[] | undefined): void {
+  #delete(key: Uint8Array, before: HeadEntry, visit?: (deleted: KeyRecord) => void): void {
     const fields = new RecordFields();
     fields.tombstone = true;
     this.#view.deleteRevision = this.revision;
     this.#append(key, this.#view.heads.touch(key, before), before, fields);
     this.deletedKeys++;
-    deleted?.push(recordFromHead(before, this.#view.records));
+    visit?.(recordFromHead(before, this.#view.records));
   }
 
   #append(key: Uint8Array, entry: number, before: HeadEntry | null, fields: RecordFields): void {
     const { heads, records, compactRevision } = this.#view;
     const layer = heads.active;
-    this.#undo.note(layer, entry, before);
+    if (this.#private === null) this.#host.undo.note(layer, entry, before);
     // A tombstone below the compact revision may already be removed, so start a new chain.
     const chained = before !== null && !(before.tombstone && before.main < compactRevision) ? before : null;
     fields.key = key;
@@ -182,12 +189,24 @@ export class StoreTransaction implements WriteTransaction, WriteCounts {
     if (chained !== null) linkRecord(fields, chained, records);
     records.active.append(fields);
     layer.set(entry, fields);
-    this.#view.rangeCache.changed(key, fields.main, fields.sub);
+    if (this.#private === null) this.#view.rangeCache.changed(key, fields.main, fields.sub);
+    else this.#private.noteChange();
     this.#view.revision = this.revision;
   }
 
   range(options: RangeOptions): RangeResult {
     return readAtOnce(this.#view, options, null);
+  }
+
+  *rangeInSteps(options: RangeOptions): Steps<RangeResult> {
+    if (options.end === null) return this.range(options);
+    const scan = beginRange(this.#view, options, null);
+    for (;;) {
+      // With its deadline reached, a scan reads one batch.
+      const result = scan.step(() => 0, 0);
+      if (result !== null) return result;
+      yield;
+    }
   }
 
   get(key: Uint8Array): KeyRecord | null {
@@ -214,29 +233,23 @@ export class StoreTransaction implements WriteTransaction, WriteCounts {
   commit(fold?: (batch: EventBatch | null) => void): EventBatch | null {
     assert(this.#open, 'a transaction ends once');
     this.#open = false;
-    this.#undo.clear();
+    this.#host.undo.clear();
     const batch = this.changeCount === 0 ? null : this.#batch();
     fold?.(batch);
     const view = this.#view;
     for (const [table, key, value] of this.#meta) view.meta.apply(table, key, value);
     view.compactRevision = view.records.compactRevision = this.#compactRevision;
-    this.#end(this);
+    this.#host.end(this);
     return batch;
   }
 
   #batch(): EventBatch {
-    const { revision } = this;
-    if (this.#adopted === null) return { revision, events: this.#eventsFrom(this.#firstRecord) };
-    let { events, eventBytes: lastingBytes } = this.#adopted;
-    for (const event of this.#eventsFrom(events.length)) {
-      events.push(event.retain());
-      lastingBytes += event.length;
-    }
-    return { revision, events, lastingBytes };
+    return this.#private?.publish() ?? { revision: this.revision, events: this.#events() };
   }
 
-  #eventsFrom(first: number): StoredEvent[] {
+  #events(): StoredEvent[] {
     const segment = this.#view.records.active;
+    const first = this.#firstRecord;
     const events = new Array<StoredEvent>(segment.count - first);
     for (let i = first; i < segment.count; i++)
       events[i - first] = new StoredEvent(segment.frame(i), segment.sub(i));
@@ -246,11 +259,16 @@ export class StoreTransaction implements WriteTransaction, WriteCounts {
   abort(): void {
     assert(this.#open, 'a transaction ends once');
     this.#open = false;
-    for (const { key } of this.#eventsFrom(this.#firstRecord)) this.#view.rangeCache.reverted(key);
-    this.#undo.rollBack(this.#view.heads.active);
-    if (this.#adopted !== null) this.#view.heads.discardActive();
-    this.#view.records.active.truncate(this.#firstRecord);
+    if (this.#private === null) this.#rollBack();
+    else this.#private.swap();
+    this.#host.end(null);
+  }
+
+  #rollBack(): void {
+    const { heads, records, rangeCache } = this.#view;
+    for (const { key } of this.#events()) rangeCache.reverted(key);
+    this.#host.undo.rollBack(heads.active);
+    records.active.truncate(this.#firstRecord);
     this.#view.revision = this.revision - 1;
-    this.#end(null);
   }
 }

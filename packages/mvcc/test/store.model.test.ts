@@ -13,28 +13,28 @@ import { Harness, TINY } from './model/harness.ts';
 const seed = Number(process.env.MVCC_SEED ?? 20261121);
 const numRuns = Number(process.env.MVCC_RUNS ?? 150);
 
-for (const [name, longKeys, preparedDeleteKeys] of [
+for (const [name, longKeys, maxTransactionMs] of [
   ['short keys', false, Number.POSITIVE_INFINITY],
-  ['some keys over 1,900 bytes', true, 4],
-  ['prepared deletes', false, 2],
+  ['some keys over 1,900 bytes', true, 0],
+  ['long transactions', false, 0],
 ] as const) {
   test(`sem-019..076: the store answers as the model does (${name}, seed ${seed}, ${numRuns} runs)`, {
     timeout: 600_000,
   }, () => {
     let cached = 0;
-    let prepared = 0;
+    let resumptions = 0;
     fc.assert(
       fc.property(fc.commands(arbitraryCommands(longKeys), { maxCommands: 120, size: '+2' }), (commands) => {
-        const harness = new Harness({ ...TINY, preparedDeleteKeys });
+        const harness = new Harness({ ...TINY, maxTransactionMs, deleteStepKeys: 2 });
         fc.modelRun(() => ({ model: {}, real: harness }), commands);
         harness.settle();
         cached = Math.max(cached, harness.mostCachedRanges);
-        prepared += harness.preparedDeletes;
+        resumptions += harness.resumptions;
         expect(harness.reads.filter((read) => !read.done)).toEqual([]);
       }),
       { seed, numRuns, endOnFailure: false },
     );
     expect(cached).toBeGreaterThan(1);
-    expect(prepared > 0).toBe(Number.isFinite(preparedDeleteKeys));
+    expect(resumptions > 0).toBe(Number.isFinite(maxTransactionMs));
   });
 }

@@ -71,8 +71,8 @@ export interface Server {
 }
 
 const GRPC_OVERHEAD_BYTES = 512 * 1024;
-/** A smaller delete blocks the member for under 0.1 s, and would not repay waiting for a flush. */
-const PREPARED_DELETE_KEYS = 20_000;
+/** About 10,000 deleted keys. A shorter entry would not repay starting again after a flush. */
+const MAX_TRANSACTION_MS = 50;
 /** What calls under way have to finish. */
 const STOP_GRACE_MS = 3_000;
 /** For the other members to hear of a new leader, once this one has. */
@@ -382,7 +382,7 @@ function memberConfig(config: ServerConfig, world: World): MemberConfig {
     storeLimits: {
       rangeCacheBytes: Math.min(DEFAULT_LIMITS.rangeCacheBytes, config.memory.rangeCacheBytes),
       concurrentReadBytes: Math.min(DEFAULT_LIMITS.concurrentReadBytes, config.memory.readBytes),
-      preparedDeleteKeys: PREPARED_DELETE_KEYS,
+      maxTransactionMs: MAX_TRANSACTION_MS,
     },
     maxTxnOps: config.maxTxnOps,
     quotaBytes: config.quotaBytes,

@@ -76,8 +76,8 @@ const everything: RangeOperation = { ...rangeOfKey(Buffer.from([0])), rangeEnd: 
 describe('the applier', () => {
   test('sem-019..sem-073 answers like the model, whatever comes', () => {
     fc.assert(
-      fc.property(steps, fc.boolean(), (given, flushesOften) => {
-        const state = appliedState(flushesOften ? { flushBytes: 200 } : {});
+      fc.property(steps, fc.boolean(), fc.boolean(), (given, flushesOften, suspends) => {
+        const state = appliedState(flushesOften ? { flushBytes: 200, suspends } : { suspends });
         const model = new EtcdModel();
         for (const step of given) {
           check(state, model, step);
@@ -93,11 +93,11 @@ describe('the applier', () => {
     );
   });
 
-  test('sem-186 the same entries give the same HashKV and state, decoded again, unanswered and flushed at other moments', () => {
+  test('sem-186 the same entries give the same HashKV and state, decoded again, unanswered, suspended and flushed at other moments', () => {
     fc.assert(
       fc.property(fc.array(operation, { minLength: 1, maxLength: 40 }), (given) => {
         const one = appliedState();
-        const other = appliedState({ flushBytes: 150 });
+        const other = appliedState({ flushBytes: 150, suspends: true });
         for (const step of given) {
           const first = one.apply(step);
           const second = other.apply(decodeEntry(encodeEntry(1, 2, step)).operation, false);

@@ -17,6 +17,7 @@ function countRanges({ store }: Member): { ranges: number } {
   const begin = store.begin.bind(store);
   store.begin = (index, term) => {
     const transaction = begin(index, term);
+    if (transaction.isResumed) return transaction;
     const range = transaction.range.bind(transaction);
     transaction.range = (options) => {
       counter.ranges++;

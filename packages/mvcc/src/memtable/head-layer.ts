@@ -11,7 +11,7 @@
  * Clean entries equal the layer below, and serve as a cache of it.
  */
 
-import { grown } from '../bytes.ts';
+import { compareBytes, grown } from '../bytes.ts';
 import type { HeadEntry } from '../format/head-entry.ts';
 import { consume, GROUP_SIZE } from '../prefetch.ts';
 import { HeadRows } from './head-rows.ts';
@@ -284,6 +284,12 @@ export class HeadLayer {
   /** See `SortedEntries.from`. */
   entriesFrom(low: Uint8Array): Generator<Int32Array, undefined> {
     return this.#sorted().from(low);
+  }
+
+  /** Whether it has an entry in `[low, high)`. */
+  hasKeyBetween(low: Uint8Array, high: Uint8Array | null): boolean {
+    const first = this.entriesFrom(low).next().value?.[0];
+    return first !== undefined && (high === null || compareBytes(this.key(first), high) < 0);
   }
 
   /** Bounds around `key` that span about 100 keys of this layer, or 400 if wide. Null means unbounded. */

@@ -164,9 +164,10 @@ export class RangeCache {
     if (++this.#writesSinceRead % MERGE_AFTER_WRITES === 0) this.#mergeUncached();
   }
 
-  /** Notes writes to any of the keys from `first` through `last`. An abort needs nothing further. */
-  changedBetween(first: Uint8Array, last: Uint8Array, main: number): void {
-    for (const span of this.#spans.slice(this.find(first), this.find(last) + 1)) {
+  /** Notes many committed writes. `isChanged` tells whether one lies in `[low, high)`. */
+  changedWhere(isChanged: (low: Uint8Array, high: Uint8Array | null) => boolean, main: number): void {
+    for (const [index, span] of this.#spans.entries()) {
+      if (!isChanged(this.from(index), this.to(index))) continue;
       span.changedAt = main;
       span.isWritten ||= span.cacheable;
       this.#reset(span);

@@ -86,15 +86,10 @@ export class Heads {
     this.active.reserve(this.sealed.count);
   }
 
-  /** Puts a layer of changes in the place of the active one, which has none, and stays as a cache. */
-  replaceActive(layer: HeadLayer): void {
+  /** Starts an empty active layer. The former one has no changes, and stays as a cache. */
+  retireActive(): void {
     assert(this.sealed === null && this.active.dirtyCount === 0, 'all heads are flushed');
     this.#recent = this.active;
-    this.active = layer;
-  }
-
-  /** Undoes `replaceActive`. */
-  discardActive(): void {
     this.active = new HeadLayer();
   }
 

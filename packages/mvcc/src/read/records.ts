@@ -52,10 +52,12 @@ export class Records {
     return this.sealed;
   }
 
-  /** Puts a segment in the place of the active one, which is empty. */
-  replaceActive(segment: RecordSegment): void {
-    assert(this.active.count === 0, 'all records are sealed');
+  /** Puts a segment in the place of the active one, and returns that. */
+  replaceActive(segment: RecordSegment): RecordSegment {
+    const former = this.active;
+    assert(former.count === 0 || segment.count === 0, 'only one segment is written to');
     this.#segments[this.#segments.length - 1] = segment;
+    return former;
   }
 
   /** Marks the sealed segment as flushed, and evicts old segments down to `recordCacheBytes`. */

@@ -1,7 +1,8 @@
 /** The commands of the model test. Each runs on the model and on the store, and compares them. */
 import fc from 'fast-check';
 import { expect } from 'vitest';
-import { type KeyRecord, type RangeResult, StoreBusyError, type WriteTransaction } from '../../src/types.ts';
+import type { Steps } from '../../src/steps.ts';
+import type { KeyRecord, RangeResult, WriteTransaction } from '../../src/types.ts';
 import { describeRecord, type Harness, shortOf } from './harness.ts';
 import { bytesOf, encodeKeyValue, inRange, type ModelRecord, textOf } from './model-store.ts';
 
@@ -34,7 +35,7 @@ export class Entry extends Step {
   readonly operations: readonly Operation[];
   readonly meta: string | null;
   readonly abort: boolean;
-  /** Whether it is repeated once its delete is prepared. If not, other commands meet the preparation. */
+  /** Whether it gets as many turns as it needs. If not, other commands meet it unfinished. */
   readonly retries: boolean;
   constructor(operations: readonly Operation[], meta: string | null, abort: boolean, retries = true) {
     super();
@@ -45,22 +46,17 @@ export class Entry extends Step {
   }
 
   apply(harness: Harness): void {
-    const transaction = harness.begin(harness.model.index + 1);
-    try {
-      this.#run(harness, transaction);
-    } catch (error) {
-      if (!(error instanceof StoreBusyError)) throw error;
-      transaction.abort();
-      if (!this.retries) return;
-      this.#run(
-        harness,
-        harness.begin(harness.model.index + 1, () => harness.expectSame()),
-      );
-      harness.preparedDeletes++;
-    }
+    harness.runLong(
+      (transaction) => this.#run(harness, transaction),
+      () => {
+        if (harness.resumptions % 7 === 6) harness.store.releaseMemory();
+        harness.expectSame();
+      },
+      this.retries ? undefined : 2,
+    );
   }
 
-  #run(harness: Harness, transaction: WriteTransaction): void {
+  *#run(harness: Harness, transaction: WriteTransaction): Steps<void> {
     const model = harness.model.clone();
     const main = model.revision + 1;
     let sub = 0;
@@ -72,23 +68,24 @@ export class Entry extends Step {
         harness.expectRecord(previous, model.at(key, main));
         model.put(main, sub++, key, value, lease);
       } else if (operation.kind === 'revoke') {
-        transaction.deleteLeased(operation.lease);
+        yield* transaction.deleteLeasedInSteps(operation.lease);
         for (const key of model.leaseKeys(operation.lease)) model.remove(main, sub++, key);
       } else {
         const { key, end } = operation;
         const found = model.range(key, end, main);
         const range = { key: bytesOf(key), end: end === null ? null : bytesOf(end) };
         if (operation.kind === 'read') {
-          const result = transaction.range({ ...range, revision: 0, limit: 2 });
+          const result = yield* transaction.rangeInSteps({ ...range, revision: 0, limit: 2 });
           harness.expectRange(result, found, 2);
         } else {
           const records: KeyRecord[] = [];
-          const count = transaction.deleteRange(range, records);
+          const count = yield* transaction.deleteRangeInSteps(range, (record) => records.push(record));
           harness.expectRange({ records, count, revision: 0 }, found, 0);
           for (const record of found) model.remove(main, sub++, record.key);
         }
       }
       if (sub > 0) model.revision = main;
+      if (operation.kind !== 'put') yield;
     }
     expect(transaction.changeCount).toBe(sub);
     if (this.meta !== null) {

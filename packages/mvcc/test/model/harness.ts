@@ -8,12 +8,14 @@ import { BackendError } from '../../src/backend/backend.ts';
 import type { MemoryBackend } from '../../src/backend/memory.ts';
 import { memoryBackend } from '../../src/backend/memory.ts';
 import type { StoreLimits } from '../../src/options.ts';
+import type { Steps } from '../../src/steps.ts';
 import { type MvccStore, openStore } from '../../src/store.ts';
 import {
   type KeyRecord,
   type RangePage,
   type RangeResult,
   StoreBusyError,
+  TransactionSuspendedError,
   type WriteTransaction,
 } from '../../src/types.ts';
 import { bytesOf, encodeKeyValue, type ModelRecord, ModelStore, textOf } from './model-store.ts';
@@ -55,8 +57,8 @@ export class Harness {
   snapshotOpen = false;
   /** Peak number of range cache entries. */
   mostCachedRanges = 0;
-  /** Entries that had to wait for their delete to be prepared. */
-  preparedDeletes = 0;
+  /** How often a transaction that had changed keys was resumed. */
+  resumptions = 0;
   /** Long reads under way, each with what it must answer. */
   readonly reads: { name: string; done: boolean }[] = [];
   readonly limits: Partial<StoreLimits>;
@@ -88,8 +90,41 @@ export class Harness {
     this.turns.push(count === 1 ? then : () => this.#afterTurns(count - 1, then));
   }
 
-  /** Begins an entry; while the store is busy the loop turns, as a server waits for its disk. */
-  begin(index: number, afterTurn = () => {}): WriteTransaction {
+  /** Begins an entry, in place of one that was left unfinished. */
+  begin(index: number): WriteTransaction {
+    const transaction = this.#admit(index);
+    if (!transaction.isResumed) return transaction;
+    transaction.abort();
+    return this.#admit(index);
+  }
+
+  /** Runs the next entry's steps over many turns. Returns its open transaction, or null after `maxSlices`. */
+  runLong(
+    start: (transaction: WriteTransaction) => Steps<unknown>,
+    afterTurn = () => {},
+    maxSlices = 10_000,
+  ): WriteTransaction | null {
+    const index = this.store.appliedIndex + 1;
+    let transaction = this.begin(index);
+    let steps = start(transaction);
+    for (let slice = 1; ; slice++) {
+      try {
+        transaction.run(steps);
+        return transaction;
+      } catch (error) {
+        if (!(error instanceof TransactionSuspendedError)) throw error;
+      }
+      if (slice === maxSlices) return null;
+      this.turn(1);
+      afterTurn();
+      transaction = this.#admit(index, afterTurn);
+      if (!transaction.isResumed) steps = start(transaction);
+      else if (transaction.changeCount > 0) this.resumptions++;
+    }
+  }
+
+  /** While the store is busy the loop turns, as a server waits for its disk. */
+  #admit(index: number, afterTurn = () => {}): WriteTransaction {
     for (;;) {
       try {
         return this.store.begin(index, 1);

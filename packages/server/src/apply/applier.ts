@@ -4,8 +4,8 @@
  *
  * Each entry is one store transaction, even if it changes nothing, so the applied index moves atomically with
  * the data. A `DomainError` is a normal outcome that leaves the state untouched. Any other error stops the
- * member, which is why in-memory state (leases, alarms, members) needs no rollback. The exception is
- * `StoreBusyError`, which the first change of a key can throw. So no such state may change before that.
+ * member, which is why in-memory state (leases, alarms, members) needs no rollback. Work that yields
+ * may be given up and repeated, so it changes no such state before its last yield.
  *
  * Read next: `txn.ts` and `kv.ts`. The caller is `apply-loop.ts`.
  */
@@ -14,7 +14,9 @@ import {
   CompactedError,
   type EventBatch,
   FutureRevisionError,
+  type Steps,
   type Store,
+  TransactionSuspendedError,
   type WriteTransaction,
 } from '@quorate/mvcc';
 import { AlarmRequest_AlarmAction as AlarmAction } from '@quorate/proto';
@@ -34,7 +36,7 @@ import { costBytes } from '../member/quota.ts';
 import { applyV2Expire, applyV2Write } from '../v2/store/apply.ts';
 import type { V2WriteOperation } from '../v2/store/operations.ts';
 import { applyDeleteRange, applyPut } from './kv.ts';
-import type { Operation } from './operations.ts';
+import type { DeleteRangeOperation, Operation } from './operations.ts';
 import { RangeBudget } from './range-budget.ts';
 import type { Outcome } from './results.ts';
 import { applyTxn } from './txn.ts';
@@ -63,6 +65,8 @@ export class Applier {
   readonly #state: ReplicatedState;
   readonly #failpoint: Failpoint;
   readonly #maxCallBytes: number;
+  /** The work of a suspended transaction. */
+  #unfinished: Steps<Outcome> | null = null;
 
   /** @param maxCallBytes see `MemberLimits`. It bounds only answers, so members may differ in it. */
   constructor(state: ReplicatedState, failpoint: Failpoint, maxCallBytes = Number.POSITIVE_INFINITY) {
@@ -73,7 +77,8 @@ export class Applier {
 
   /**
    * @param isAwaited whether a request waits for the outcome; if not, it lacks ranges and deleted records
-   * @throws StoreBusyError with nothing changed: try again later. Anything else is fatal.
+   * @throws StoreBusyError, TransactionSuspendedError: nothing is visible yet, so call it again in a later
+   *   turn. Anything else is fatal.
    */
   apply(
     index: number,
@@ -87,10 +92,16 @@ export class Applier {
     let transaction = store.begin(index, term);
     let outcome: Outcome | null = null;
     let refusal: DomainError | null = null;
+    let work: Outcome | Steps<Outcome> | null = transaction.isResumed ? this.#unfinished : null;
+    this.#unfinished = null;
     try {
-      if (auth.isEnabled) this.#authorize(accessOfOperation(operation), caller);
-      outcome = this.#run(transaction, operation, caller, index, term, isAwaited);
+      work ??= this.#start(transaction, operation, caller, index, term, isAwaited);
+      outcome = 'kind' in work ? work : transaction.run(work);
     } catch (error) {
+      if (error instanceof TransactionSuspendedError) {
+        this.#unfinished = work as Steps<Outcome>;
+        throw error;
+      }
       transaction.abort();
       refusal = asRefusal(error);
       transaction = store.begin(index, term);
@@ -153,29 +164,25 @@ export class Applier {
     return { outcome: refusal === null ? DONE : null, refusal, events: null };
   }
 
-  #run(
+  /** Returns the outcome, or the steps to it if the operation can take long. */
+  #start(
     transaction: WriteTransaction,
     operation: Operation,
     caller: Caller | null,
     index: number,
     term: number,
     isAwaited: boolean,
-  ): Outcome {
+  ): Outcome | Steps<Outcome> {
     const { store, leases, auth, alarms, members } = this.#state;
+    if (auth.isEnabled) this.#authorize(accessOfOperation(operation), caller);
     this.#checkAlarms(operation);
     switch (operation.kind) {
       case 'put':
         if (operation.lease !== 0n && !leases.exists(operation.lease))
           throw new DomainError('LEASE_NOT_FOUND');
         return applyPut(transaction, operation);
-      case 'delete-range': {
-        const before = store.revision;
-        const budget = this.#budget(isAwaited);
-        const outcome = applyDeleteRange(transaction, operation, budget);
-        return (
-          budget?.tooLarge ?? { ...outcome, revision: outcome.deleted > 0 ? transaction.revision : before }
-        );
-      }
+      case 'delete-range':
+        return deleteWithin(this.#budget(isAwaited), transaction, operation);
       case 'txn':
         return applyTxn(transaction, leases, store, operation, this.#budget(isAwaited), this.#failpoint);
       case 'compact':
@@ -187,11 +194,9 @@ export class Applier {
         leases.applyGrant(transaction, operation.id, operation.ttlSec, index);
         return { kind: 'lease-grant', id: operation.id, ttlSec: operation.ttlSec };
       case 'lease-revoke':
-        leases.applyRevoke(transaction, operation.id);
-        return DONE;
+        return thenDone(leases.applyRevoke(transaction, operation.id));
       case 'lease-expire':
-        leases.applyExpire(transaction, operation, term);
-        return DONE;
+        return thenDone(leases.applyExpire(transaction, operation, term));
       case 'lease-checkpoint':
         leases.applyCheckpoint(transaction, operation, term);
         return DONE;
@@ -219,8 +224,7 @@ export class Applier {
       case 'v2-write':
         return this.#writeV2(transaction, operation, caller);
       case 'v2-expire':
-        applyV2Expire(store, transaction, operation);
-        return DONE;
+        return thenDone(applyV2Expire(store, transaction, operation));
       case 'auth':
         applyAuthChange(auth, transaction, operation);
         return DONE;
@@ -234,8 +238,12 @@ export class Applier {
     return isAwaited ? new RangeBudget(this.#maxCallBytes) : null;
   }
 
-  /** A method of its own, so that `#run` needs no closure. */
-  #writeV2(transaction: WriteTransaction, operation: V2WriteOperation, caller: Caller | null): Outcome {
+  /** A method of its own, so that `#start` needs no closure. */
+  #writeV2(
+    transaction: WriteTransaction,
+    operation: V2WriteOperation,
+    caller: Caller | null,
+  ): Steps<Outcome> {
     return applyV2Write(this.#state.store, transaction, operation, (access) =>
       this.#authorize(access, caller),
     );
@@ -269,6 +277,20 @@ const FORBIDDEN_WHEN_CORRUPT: ReadonlySet<Operation['kind']> = new Set<Operation
   'v2-write',
   'v2-expire',
 ]);
+
+function* deleteWithin(
+  budget: RangeBudget | null,
+  transaction: WriteTransaction,
+  operation: DeleteRangeOperation,
+): Steps<Outcome> {
+  const outcome = yield* applyDeleteRange(transaction, operation, budget);
+  return budget?.tooLarge ?? outcome;
+}
+
+function* thenDone(steps: Steps<void>): Steps<Outcome> {
+  yield* steps;
+  return DONE;
+}
 
 /** Converts an expected error into a refusal and rethrows any other. */
 function asRefusal(error: unknown): DomainError {

@@ -1,11 +1,11 @@
 /**
  * Applies committed entries in order and reports their events and outcomes.
  *
- * Applying is synchronous, so the loop yields to I/O every few milliseconds. While the store waits for a slow
- * disk or prepares a large delete, the loop waits too; the backlog grows and new requests are refused
- * (sem-013). Any other error is fatal and stops the member before the next entry.
+ * The loop yields to I/O every few milliseconds, also within a long entry. While the store waits for a slow
+ * disk, the loop waits too; the backlog grows and new requests are refused (sem-013).
+ * Any other error is fatal and stops the member before the next entry.
  */
-import { type EventBatch, StoreBusyError } from '@quorate/mvcc';
+import { type EventBatch, StoreBusyError, TransactionSuspendedError } from '@quorate/mvcc';
 import { type ConfState, decodeConfChange, type Entry, EntryType } from '@quorate/raft';
 import { type DecodedChange, decodeChange } from '../cluster/change.ts';
 import { type DecodedEntry, decodeEntry } from '../consensus/entry-codec.ts';
@@ -60,6 +60,7 @@ export class ApplyLoop {
   #appliedIndex: number;
   #scheduled = false;
   #retry: Timer | null = null;
+  #isSuspended = false;
   #ended = false;
   #slowRunsTotal = 0;
 
@@ -91,9 +92,9 @@ export class ApplyLoop {
     return this.#queue[0]?.committedMs ?? null;
   }
 
-  /** Whether the store is not ready for the next entry. */
+  /** Whether the store is not ready for the next entry, or is in the middle of it. */
   get isWaiting(): boolean {
-    return this.#retry !== null;
+    return this.#retry !== null || this.#isSuspended;
   }
 
   get idle(): boolean {
@@ -129,7 +130,7 @@ export class ApplyLoop {
   }
 
   #slice(): void {
-    this.#scheduled = false;
+    this.#scheduled = this.#isSuspended = false;
     if (this.#ended) return;
     try {
       const before = this.#appliedIndex;
@@ -155,6 +156,8 @@ export class ApplyLoop {
         // Anything but a put may visit many keys.
         if (this.#applyOne(batch[this.#at]!) !== 'put') untilClockRead = 1;
       } catch (error) {
+        this.#isSuspended = error instanceof TransactionSuspendedError;
+        if (this.#isSuspended) break;
         if (!(error instanceof StoreBusyError)) throw error;
         this.#retry = this.#env.setTimer(BUSY_RETRY_MS, () => {
           this.#retry = null;

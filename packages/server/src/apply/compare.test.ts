@@ -1,7 +1,7 @@
 import { memoryBackend, openStore } from '@quorate/mvcc';
 import { Compare_CompareResult as Result, Compare_CompareTarget as Target } from '@quorate/proto';
 import { expect, test } from 'vitest';
-import { evaluateCompare, type ReadView } from './compare.ts';
+import { compareRange, counterexampleOptions } from './compare.ts';
 
 const KEYS = 2_001;
 const text = (value: string) => Buffer.from(value);
@@ -23,14 +23,6 @@ test.each([null, 0, 1_000, 2_000])(
       );
     }
     transaction.commit();
-    const view: ReadView = {
-      get: (key) => store.get(key),
-      range(options) {
-        const result = store.rangeSync(options);
-        expect(result.records.length).toBeLessThan(2);
-        return result;
-      },
-    };
     const compare = {
       key: text('k'),
       rangeEnd: text('l'),
@@ -39,6 +31,8 @@ test.each([null, 0, 1_000, 2_000])(
       number: 0n,
       value: text('usual'),
     };
-    expect(evaluateCompare(view, compare)).toBe(odd === null);
+    const result = store.rangeSync(counterexampleOptions(compare, 0));
+    expect(result.records.length).toBeLessThan(2);
+    expect(compareRange(compare, result)).toBe(odd === null);
   },
 );

@@ -4,32 +4,30 @@
  * A compare on a range must hold for every key; an empty range acts like a missing key (sem-063). A missing
  * key has zero in every number, and any compare of its value is false (sem-062).
  */
-import type { KeyRecord, WriteTransaction } from '@quorate/mvcc';
+import type { KeyRecord, RangeOptions, RangeResult } from '@quorate/mvcc';
 import { Compare_CompareResult as Result, Compare_CompareTarget as Target } from '@quorate/proto';
 import type { Compare } from './operations.ts';
 import { keyRange } from './range.ts';
 
-/** A write transaction, or the store itself for a read-only txn. */
-export type ReadView = Pick<WriteTransaction, 'get' | 'range'>;
-
-export function evaluateCompare(transaction: ReadView, compare: Compare): boolean {
-  if (compare.rangeEnd.length === 0) return compareRecord(compare, transaction.get(compare.key));
-  return compareRange(transaction, compare);
-}
-
 /** Searches for a key that fails, so that a compare over millions of keys holds none of them in memory. */
-function compareRange(transaction: ReadView, compare: Compare): boolean {
-  const { records, count } = transaction.range({
-    ...keyRange(compare.key, compare.rangeEnd),
-    revision: 0,
+export function counterexampleOptions(compare: Compare, revision: number): RangeOptions {
+  const { key, end } = keyRange(compare.key, compare.rangeEnd);
+  return {
+    key,
+    end,
+    revision,
     limit: 1,
     keysOnly: true,
     filter: (record) => !compareRecord(compare, record),
-  });
+  };
+}
+
+/** Judges what a read with `counterexampleOptions` has found. */
+export function compareRange(compare: Compare, { records, count }: RangeResult): boolean {
   return count === 0 ? compareRecord(compare, null) : records.length === 0;
 }
 
-function compareRecord(compare: Compare, record: KeyRecord | null): boolean {
+export function compareRecord(compare: Compare, record: KeyRecord | null): boolean {
   if (record === null && compare.target === Target.VALUE) return false;
   const sign = signOf(compare, record);
   switch (compare.result) {

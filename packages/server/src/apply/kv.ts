@@ -1,5 +1,5 @@
 /** Puts and deletes, alone or within a txn. */
-import type { KeyRecord, WriteTransaction } from '@quorate/mvcc';
+import type { KeyRecord, Steps, WriteTransaction } from '@quorate/mvcc';
 import { DomainError } from '../errors.ts';
 import type { DeleteRangeOperation, PutOperation } from './operations.ts';
 import { keyRange } from './range.ts';
@@ -27,21 +27,23 @@ export function applyPut(transaction: WriteTransaction, put: PutOperation): PutO
   return { kind: 'put', revision: transaction.revision, previous };
 }
 
-/**
- * The caller must correct the outcome's revision if the transaction changes nothing.
- * @param budget null if nobody waits for the answer
- */
-export function applyDeleteRange(
+/** @param budget null if nobody waits for the answer */
+export function* applyDeleteRange(
   transaction: WriteTransaction,
   operation: DeleteRangeOperation,
   budget: RangeBudget | null,
-): DeleteRangeOutcome {
+): Steps<DeleteRangeOutcome> {
   const previous: KeyRecord[] = [];
   const range = keyRange(operation.key, operation.rangeEnd);
-  const deleted =
-    operation.prevKv && budget !== null
-      ? transaction.deleteRange(range, previous, budget.leftBytes)
-      : transaction.deleteRange(range);
-  budget?.holdRecords(previous);
-  return { kind: 'delete-range', revision: transaction.revision, deleted, previous };
+  const keep = (record: KeyRecord): void => {
+    if (budget!.holdRecord(record)) previous.push(record);
+  };
+  const isWanted = operation.prevKv && budget !== null;
+  const deleted = yield* transaction.deleteRangeInSteps(range, isWanted ? keep : undefined);
+  return { kind: 'delete-range', revision: currentRevision(transaction), deleted, previous };
+}
+
+/** The revision visible inside the transaction, which advances with its first write. */
+export function currentRevision({ revision, changeCount }: WriteTransaction): number {
+  return changeCount > 0 ? revision : revision - 1;
 }

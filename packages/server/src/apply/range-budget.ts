@@ -41,7 +41,7 @@ export class RangeBudget {
     for (const record of records) bytes += record.encoded.length;
     const keys = scannedBytes === undefined ? records.length : count;
     this.#loadedBytes += Math.max(bytes, scannedBytes ?? 0) + keys * RECORD_OVERHEAD_BYTES;
-    this.holdRecords(records);
+    for (const record of records) this.holdRecord(record);
   }
 
   chargePage({ bytes, records }: RangePage): void {
@@ -49,9 +49,10 @@ export class RangeBudget {
     this.hold(bytes);
   }
 
-  /** Loads no more of them than fit. */
-  holdRecords(records: readonly KeyRecord[]): void {
-    for (const record of records) if (this.tooLarge === null) this.hold(heldBytesOf(record));
+  /** Loads it, unless the budget is used up. Returns whether it fits. */
+  holdRecord(record: KeyRecord): boolean {
+    if (this.tooLarge === null) this.hold(heldBytesOf(record));
+    return this.tooLarge === null;
   }
 
   hold(bytes: number): void {

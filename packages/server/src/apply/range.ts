@@ -6,7 +6,14 @@
  * record to determine `more` (sem-025, sem-027). A sort target without an order sorts
  * ascending, before the limit is applied; etcd differs (`docs/compatibility.md`).
  */
-import type { KeyRange, KeyRecord, PageOptions, RangeOptions, RangeResult } from '@quorate/mvcc';
+import {
+  type KeyRange,
+  type KeyRecord,
+  type PageOptions,
+  type RangeOptions,
+  type RangeResult,
+  runToEnd,
+} from '@quorate/mvcc';
 import {
   EMPTY_BYTES,
   RangeRequest_SortOrder as SortOrder,
@@ -15,7 +22,7 @@ import {
 } from '@quorate/proto';
 import type { RangeOperation } from './operations.ts';
 import type { RangeOutcome } from './results.ts';
-import { inBatches, runToEnd, sortInSteps } from './steps.ts';
+import { inBatches, sortInSteps } from './steps.ts';
 
 /** The store sorts its candidates without yielding. With a higher limit, all records are sorted in steps. */
 const MAX_RANKED = 1_000;

@@ -1,14 +1,8 @@
 /**
- * Long computations as generators that yield every thousand items. The applier runs them to the end; the
- * read path hands them to a `Slicer`, so that one large response does not block the event loop.
+ * Long computations as generators that yield every thousand items. The applier has its transaction run them;
+ * the read path hands them to a `Slicer`, so that one large response does not block the event loop.
  */
 import type { SlicedWork } from '@quorate/mvcc';
-
-export function runToEnd<Result>(steps: Generator<void, Result>): Result {
-  let step = steps.next();
-  while (step.done !== true) step = steps.next();
-  return step.value;
-}
 
 export function asSlicedWork<Result>(steps: Generator<void, Result>): SlicedWork<Result> {
   return {

@@ -9,16 +9,18 @@
  *
  * Ranges serve only the answer. Pass 3 skips them if nobody waits for it or their budget is used up, so
  * whatever can refuse a range belongs in pass 2, which is the same on every member.
+ *
+ * Passes 1 and 3 yield wherever their work depends on the store's size, and not just on the request's.
  */
-import { type RangeResult, ReadTooLargeError, type WriteTransaction } from '@quorate/mvcc';
+import { ReadTooLargeError, type Steps, type WriteTransaction } from '@quorate/mvcc';
 import { DomainError } from '../errors.ts';
 import type { Failpoint } from '../member/failpoints.ts';
-import { evaluateCompare } from './compare.ts';
-import { applyDeleteRange, applyPut, type Leases } from './kv.ts';
+import { compareRange, compareRecord, counterexampleOptions } from './compare.ts';
+import { applyDeleteRange, applyPut, currentRevision, type Leases } from './kv.ts';
 import type { RangeOperation, TxnOperation, TxnStep } from './operations.ts';
-import { rangeOptions, shapeRange } from './range.ts';
+import { rangeOptions, shapeRangeInSteps } from './range.ts';
 import type { RangeBudget } from './range-budget.ts';
-import type { KvOutcome, TooLargeOutcome, TxnOutcome } from './results.ts';
+import type { KvOutcome, RangeOutcome, TooLargeOutcome, TxnOutcome } from './results.ts';
 
 /** The branch a txn takes, and those of the nested txns on it in order of appearance. */
 interface TxnPath {
@@ -27,7 +29,7 @@ interface TxnPath {
   readonly nested: readonly TxnPath[];
 }
 
-/** State before the txn, for checks and headers. */
+/** State before the txn, for checks. */
 interface StoreRevisions {
   readonly revision: number;
   readonly compactRevision: number;
@@ -37,26 +39,39 @@ interface StoreRevisions {
  * @param budget null if nobody waits for the answer
  * @throws DomainError before anything is written
  */
-export function applyTxn(
+export function* applyTxn(
   transaction: WriteTransaction,
   leases: Leases,
   before: StoreRevisions,
   operation: TxnOperation,
   budget: RangeBudget | null,
   failpoint: Failpoint,
-): TxnOutcome | TooLargeOutcome {
-  const path = choosePath(transaction, operation);
+): Steps<TxnOutcome | TooLargeOutcome> {
+  const path = yield* choosePath(transaction, operation);
   check(transaction, leases, before, path);
-  const responses = run(transaction, before, path, budget, failpoint);
-  const revision = currentRevision(transaction, before);
+  const responses = yield* run(transaction, path, budget, failpoint);
+  const revision = currentRevision(transaction);
   return budget?.tooLarge ?? { kind: 'txn', revision, succeeded: path.succeeded, responses };
 }
 
-function choosePath(transaction: WriteTransaction, txn: TxnOperation): TxnPath {
-  const succeeded = txn.compare.every((compare) => evaluateCompare(transaction, compare));
+function* choosePath(transaction: WriteTransaction, txn: TxnOperation): Steps<TxnPath> {
+  let succeeded = true;
+  for (let at = 0; succeeded && at < txn.compare.length; at++) {
+    if (at > 0) yield;
+    const compare = txn.compare[at]!;
+    succeeded =
+      compare.rangeEnd.length === 0
+        ? compareRecord(compare, transaction.get(compare.key))
+        : compareRange(compare, yield* transaction.rangeInSteps(counterexampleOptions(compare, 0)));
+  }
   const steps = succeeded ? txn.success : txn.failure;
   const nested: TxnPath[] = [];
-  for (const step of steps) if (step.kind === 'txn') nested.push(choosePath(transaction, step));
+  for (let at = 0; at < steps.length; at++) {
+    const step = steps[at]!;
+    if (step.kind !== 'txn') continue;
+    yield;
+    nested.push(yield* choosePath(transaction, step));
+  }
   return { succeeded, steps, nested };
 }
 
@@ -90,42 +105,40 @@ export function checkRevision(before: StoreRevisions, revision: number): void {
   if (revision < before.compactRevision) throw new DomainError('COMPACTED');
 }
 
-function run(
+function* run(
   transaction: WriteTransaction,
-  before: StoreRevisions,
   path: TxnPath,
   budget: RangeBudget | null,
   failpoint: Failpoint,
-): KvOutcome[] {
+): Steps<KvOutcome[]> {
   const responses: KvOutcome[] = [];
   let nestedSeen = 0;
-  for (const step of path.steps) {
+  for (let at = 0; at < path.steps.length; at++) {
+    const step = path.steps[at]!;
+    if (at > 0 && (step.kind !== 'put' || step.prevKv || step.ignoreValue)) yield;
     failpoint('beforeApplyStep');
     switch (step.kind) {
       case 'range': {
-        const result = budget?.admit() ? readWithin(budget, transaction, step) : null;
-        if (result === null) break;
-        responses.push({ ...shapeRange(step, result), revision: currentRevision(transaction, before) });
+        const outcome = budget?.admit() ? yield* readWithin(budget, transaction, step) : null;
+        if (outcome !== null) responses.push(outcome);
         break;
       }
       case 'put': {
         const outcome = applyPut(transaction, step);
-        if (outcome.previous !== null) budget?.holdRecords([outcome.previous]);
+        if (outcome.previous !== null) budget?.holdRecord(outcome.previous);
         responses.push(outcome);
         break;
       }
-      case 'delete-range': {
-        const outcome = applyDeleteRange(transaction, step, budget);
-        responses.push({ ...outcome, revision: currentRevision(transaction, before) });
+      case 'delete-range':
+        responses.push(yield* applyDeleteRange(transaction, step, budget));
         break;
-      }
       case 'txn': {
         const nested = path.nested[nestedSeen++]!;
         responses.push({
           kind: 'txn',
           revision: 0,
           succeeded: nested.succeeded,
-          responses: run(transaction, before, nested, budget, failpoint),
+          responses: yield* run(transaction, nested, budget, failpoint),
         });
         break;
       }
@@ -137,23 +150,18 @@ function run(
 }
 
 /** Null if the range is too large. That must not undo the writes, which the other members apply. */
-function readWithin(
+function* readWithin(
   budget: RangeBudget,
   transaction: WriteTransaction,
   range: RangeOperation,
-): RangeResult | null {
+): Steps<RangeOutcome | null> {
   try {
-    const result = transaction.range(rangeOptions(range, budget.leftBytes));
+    const result = yield* transaction.rangeInSteps(rangeOptions(range, budget.leftBytes));
     budget.charge(result);
-    return result;
+    return yield* shapeRangeInSteps(range, result);
   } catch (error) {
     if (!(error instanceof ReadTooLargeError)) throw error;
     budget.hold(error.bytes);
     return null;
   }
-}
-
-/** The revision visible inside the txn, which advances with its first write. */
-function currentRevision(transaction: WriteTransaction, before: StoreRevisions): number {
-  return transaction.changeCount > 0 ? transaction.revision : before.revision;
 }

@@ -6,7 +6,7 @@
  *   - Primary: expiry times, which only the leader tracks (`expiry.ts`). The leader never deletes an expired
  *     lease directly. It proposes `lease-expire`, and the lease ends on every member in `applyExpire`.
  */
-import type { Store, WriteTransaction } from '@quorate/mvcc';
+import type { Steps, Store, WriteTransaction } from '@quorate/mvcc';
 import { limits } from '@quorate/proto';
 import type { LeaseCheckpointOperation, LeaseExpireOperation, Operation } from '../apply/operations.ts';
 import type { Env } from '../env.ts';
@@ -157,10 +157,10 @@ export class Lessor {
   }
 
   /** Deletes the lease and its keys in one revision. @throws DomainError LEASE_NOT_FOUND */
-  applyRevoke(transaction: WriteTransaction, id: bigint): void {
+  applyRevoke(transaction: WriteTransaction, id: bigint): Steps<void> {
     const lease = this.#leases.get(id);
     if (lease === undefined) throw new DomainError('LEASE_NOT_FOUND');
-    this.#deleteLease(transaction, lease);
+    return this.#deleteLease(transaction, lease);
   }
 
   /** Revokes an expired lease. @throws DomainError if it is gone, or a former leader proposed this */
@@ -168,18 +168,18 @@ export class Lessor {
     transaction: WriteTransaction,
     { id, grantIndex, term }: LeaseExpireOperation,
     entryTerm: number,
-  ): void {
+  ): Steps<void> {
     // A former leader's proposal was forwarded to the new one, which has restarted the TTL (case 53).
     if (term !== entryTerm) throw new DomainError('NOT_PRIMARY_LESSOR');
     const lease = this.#leases.get(id);
     if (lease === undefined || lease.grantIndex !== grantIndex) throw new DomainError('LEASE_NOT_FOUND');
-    this.#deleteLease(transaction, lease);
+    return this.#deleteLease(transaction, lease);
   }
 
-  #deleteLease(transaction: WriteTransaction, lease: Lease): void {
+  *#deleteLease(transaction: WriteTransaction, lease: Lease): Steps<void> {
     const { id } = lease;
-    // First, because the store may ask for the entry to be tried again.
-    transaction.deleteLeased(id);
+    // First, because the work may be given up at a yield.
+    yield* transaction.deleteLeasedInSteps(id);
     transaction.removeMeta(LEASES_TABLE, leaseKey(id));
     this.#expiry.forget(lease);
     this.#excused.delete(id);

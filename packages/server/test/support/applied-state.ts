@@ -1,6 +1,12 @@
 /** The replicated state of a member over a store in memory, driven entry by entry. */
 
-import { type MemoryBackend, memoryBackend, openStore, type Store } from '@quorate/mvcc';
+import {
+  type MemoryBackend,
+  memoryBackend,
+  openStore,
+  type Store,
+  TransactionSuspendedError,
+} from '@quorate/mvcc';
 import { SimEnv } from '@quorate/testing';
 import { type Applied, Applier } from '../../src/apply/applier.ts';
 import type { Operation } from '../../src/apply/operations.ts';
@@ -22,7 +28,7 @@ export interface AppliedState {
 }
 
 export function appliedState(
-  options: { backend?: MemoryBackend; failpoint?: Failpoint; flushBytes?: number } = {},
+  options: { backend?: MemoryBackend; failpoint?: Failpoint; flushBytes?: number; suspends?: boolean } = {},
 ): AppliedState {
   const env = new SimEnv(1);
   const backend = options.backend ?? memoryBackend();
@@ -31,9 +37,10 @@ export function appliedState(
     monotonicMs: () => env.monotonicMs(),
     afterPoll: (callback) => env.afterPoll(callback),
     inThread: true,
-    ...(options.flushBytes === undefined
-      ? {}
-      : { limits: { flushBytes: options.flushBytes, headEntries: 16 } }),
+    limits: {
+      ...(options.flushBytes !== undefined && { flushBytes: options.flushBytes, headEntries: 16 }),
+      ...(options.suspends && { maxTransactionMs: 0, deleteStepKeys: 1 }),
+    },
   });
   const alarms = new Alarms(store);
   const members = new Members(store);
@@ -47,8 +54,17 @@ export function appliedState(
     store,
     backend,
     alarms,
-    apply: (operation, isAwaited = true) =>
-      applier.apply(store.appliedIndex + 1, 1, operation, null, isAwaited),
+    apply(operation, isAwaited = true) {
+      for (let turn = 0; turn < 10_000; turn++) {
+        try {
+          return applier.apply(store.appliedIndex + 1, 1, operation, null, isAwaited);
+        } catch (error) {
+          if (!(error instanceof TransactionSuspendedError)) throw error;
+          env.settle();
+        }
+      }
+      throw new Error('the entry did not end');
+    },
     hashKv(revision = 0) {
       let answer: ReturnType<AppliedState['hashKv']> | null = null;
       store.hashKv(revision, (error, result) => {

@@ -60,8 +60,10 @@ export class LeaseWorld {
     try {
       if (operation.kind === 'lease-grant')
         this.lessor.applyGrant(transaction, operation.id, operation.ttlSec, this.store.appliedIndex + 1);
-      if (operation.kind === 'lease-revoke') this.lessor.applyRevoke(transaction, operation.id);
-      if (operation.kind === 'lease-expire') this.lessor.applyExpire(transaction, operation, this.term);
+      if (operation.kind === 'lease-revoke')
+        transaction.run(this.lessor.applyRevoke(transaction, operation.id));
+      if (operation.kind === 'lease-expire')
+        transaction.run(this.lessor.applyExpire(transaction, operation, this.term));
       if (operation.kind === 'lease-checkpoint')
         this.lessor.applyCheckpoint(transaction, operation, this.term);
     } catch (error) {

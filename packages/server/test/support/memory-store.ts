@@ -9,6 +9,7 @@ import {
   type EventBatch,
   FutureRevisionError,
   type KeyRecord,
+  runToEnd,
   type Store,
   type StoreEvent,
   type WriteTransaction,
@@ -117,6 +118,10 @@ export class MemoryStore implements Needed {
     const write = (key: Uint8Array, value: Uint8Array | null, lease: bigint): void => {
       records.push(makeRecord(key, value, lease, revision, records.length, this.get(key)));
     };
+    const leaseKeys = this.leaseKeys.bind(this);
+    const refuseRange = (): never => {
+      throw new Error('this store has no ranges');
+    };
     return {
       revision,
       get changeCount() {
@@ -131,12 +136,15 @@ export class MemoryStore implements Needed {
         deleted?.push(before);
         return 1;
       },
-      deleteLeased: (lease) => {
-        for (const key of this.leaseKeys(lease)) write(key, null, 0n);
+      isResumed: false,
+      run: runToEnd,
+      *deleteLeasedInSteps(lease) {
+        yield;
+        for (const key of leaseKeys(lease)) write(key, null, 0n);
       },
-      range: () => {
-        throw new Error('this store has no ranges');
-      },
+      deleteRangeInSteps: refuseRange,
+      range: refuseRange,
+      rangeInSteps: refuseRange,
       get: (key) => this.get(key),
       putMeta: (table, key, value) => void meta.push([table, name(key), value.slice()]),
       removeMeta: (table, key) => void meta.push([table, name(key), null]),

@@ -22,7 +22,8 @@ export function smallMember(dataDirectory: string): MemberConfig {
       removeSliceRecords: 16,
       removePassRecords: 48,
       blockKeys: 4,
-      preparedDeleteKeys: 3,
+      maxTransactionMs: 0,
+      deleteStepKeys: 2,
     },
   };
 }

@@ -111,6 +111,7 @@ export class Invariants {
       if (isAlive() && index !== last + 1)
         throw this.broken('applied without gaps', `${name} applies ${index} after ${last}`);
       const transaction = begin(index, term);
+      if (transaction.isResumed) return transaction;
       const commit = transaction.commit.bind(transaction);
       transaction.commit = (fold) => {
         const events = commit(fold);

@@ -42,7 +42,8 @@ const SMALL_STORE = {
   recordCacheBytes: 8 * 1024,
   removeSliceRecords: 16,
   blockKeys: 4,
-  preparedDeleteKeys: 3,
+  maxTransactionMs: 0,
+  deleteStepKeys: 2,
 };
 
 export interface MachineConfig {
@@ -196,8 +197,8 @@ export class Machine {
             };
             lessor.promote({ term: leader.term, propose }, extendMs);
           },
-          applyExpire: (transaction, expired, entryTerm) => {
-            lessor.applyExpire(transaction, expired, entryTerm);
+          *applyExpire(transaction, expired, entryTerm) {
+            yield* lessor.applyExpire(transaction, expired, entryTerm);
             host.onLeaseExpired(expired.id);
           },
         });

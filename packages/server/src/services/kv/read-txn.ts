@@ -3,9 +3,9 @@
  * when the txn starts. If a compaction passes that revision meanwhile, or a snapshot replaces the store, the
  * txn restarts.
  */
-import { CompactedError, StoreReplacedError } from '@quorate/mvcc';
-import { evaluateCompare } from '../../apply/compare.ts';
-import type { RangeOperation, TxnOperation, TxnStep } from '../../apply/operations.ts';
+import { CompactedError, type RangeResult, StoreReplacedError } from '@quorate/mvcc';
+import { compareRange, counterexampleOptions } from '../../apply/compare.ts';
+import type { Compare, RangeOperation, TxnOperation, TxnStep } from '../../apply/operations.ts';
 import { RangeBudget } from '../../apply/range-budget.ts';
 import type { RangeOutcome, TxnOutcome } from '../../apply/results.ts';
 import { checkRevision } from '../../apply/txn.ts';
@@ -43,41 +43,80 @@ export function readTxn(context: ReadContext, operation: TxnOperation, done: Txn
 
 function attemptTxn(context: ReadContext, operation: TxnOperation, done: TxnDone, attempt: number): void {
   const { store } = context.member;
-  const revision = store.revision;
-  let succeeded: boolean;
-  let steps: readonly RangeOperation[];
-  try {
-    const view = { get: store.get.bind(store), range: store.rangeSync.bind(store) };
-    succeeded = operation.compare.every((compare) => evaluateCompare(view, compare));
-    steps = (succeeded ? operation.success : operation.failure).filter(isRange);
-    for (const step of steps) checkRevision(store, step.revision);
-  } catch (error) {
-    done(error as Error, null);
-    return;
+  const { revision, compactRevision } = store;
+  function fail(error: Error): void {
+    const isOvertaken =
+      error instanceof StoreReplacedError ||
+      (error instanceof CompactedError && store.compactRevision > revision);
+    if (isOvertaken && attempt < MAX_ATTEMPTS) readTxn(context, operation, done, attempt + 1);
+    else done(error, null);
   }
+  evaluateCompares(context, operation.compare, revision, fail, (succeeded) => {
+    const steps = (succeeded ? operation.success : operation.failure).filter(isRange);
+    try {
+      for (const step of steps) checkRevision({ revision, compactRevision }, step.revision);
+    } catch (error) {
+      fail(error as Error);
+      return;
+    }
+    readRanges(context, steps, revision, fail, (responses) =>
+      done(null, { kind: 'txn', revision, succeeded, responses }),
+    );
+  });
+}
+
+function evaluateCompares(
+  context: ReadContext,
+  compares: readonly Compare[],
+  revision: number,
+  fail: (error: Error) => void,
+  done: (succeeded: boolean) => void,
+): void {
+  const { member, call } = context;
+  let at = 0;
+  const next = withoutRecursion(() => {
+    const compare = compares[at++];
+    if (compare === undefined) {
+      done(true);
+      return;
+    }
+    const judge = (error: Error | null, result: RangeResult | null): void => {
+      if (error !== null) fail(error);
+      else if (compareRange(compare, result!)) next();
+      else done(false);
+    };
+    const read = (): void => member.store.range(counterexampleOptions(compare, revision), judge, call);
+    if (compare.rangeEnd.length === 0) read();
+    else whenAdmitted(context, fail, read);
+  });
+  next();
+}
+
+function readRanges(
+  context: ReadContext,
+  steps: readonly RangeOperation[],
+  revision: number,
+  fail: (error: Error) => void,
+  done: (responses: RangeOutcome[]) => void,
+): void {
   const responses: RangeOutcome[] = [];
   const budget = new RangeBudget(context.member.limits.maxCallBytes);
-  const isOvertaken = (error: Error): boolean =>
-    error instanceof StoreReplacedError ||
-    (error instanceof CompactedError && store.compactRevision > revision);
   const next = withoutRecursion(() => {
     const step = steps[responses.length];
     if (step === undefined) {
-      done(null, { kind: 'txn', revision, succeeded, responses });
+      done(responses);
       return;
     }
     if (!budget.admit()) {
       const { bytes, maxBytes } = budget.tooLarge!;
-      done(new ResponseTooLargeError(bytes, maxBytes), null);
+      fail(new ResponseTooLargeError(bytes, maxBytes));
       return;
     }
     readOutcome(context, step.revision > 0 ? step : { ...step, revision }, budget, (error, outcome) => {
       if (error === null) {
         responses.push({ ...outcome!, revision });
         next();
-      } else if (isOvertaken(error) && attempt < MAX_ATTEMPTS) {
-        readTxn(context, operation, done, attempt + 1);
-      } else done(error, null);
+      } else fail(error);
     });
   });
   next();

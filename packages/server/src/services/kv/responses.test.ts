@@ -1,4 +1,5 @@
 import type { KeyRecord } from '@quorate/mvcc';
+import { runToEnd } from '@quorate/mvcc';
 import {
   DeleteRangeResponse,
   ResponseHeader as HeaderMessage,
@@ -15,7 +16,6 @@ import {
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { RangeOutcome, TxnOutcome } from '../../apply/results.ts';
-import { runToEnd } from '../../apply/steps.ts';
 import { jsonChunks, jsonText } from '../../http/json/encode.ts';
 import { ResponseHeader } from '../header.ts';
 import {

@@ -10,7 +10,7 @@ test('a node is not read again for each wrong expiry key, and still expires by t
   transaction.put(nodeKey('/a'), encodeNode(node), 0n);
   for (let ms = 0; ms < 100; ms++) transaction.put(expiryKey(timestamp(ms), '/a'), Buffer.of(), 0n);
   const get = vi.spyOn(transaction, 'get');
-  applyV2Expire(store, transaction, { kind: 'v2-expire', nowMs: 1_000 });
+  transaction.run(applyV2Expire(store, transaction, { kind: 'v2-expire', nowMs: 1_000 }));
   transaction.commit();
   expect(get.mock.calls.filter(([key]) => nodeKey('/a').equals(key))).toHaveLength(2);
   expect(store.get(nodeKey('/a'))).toBeNull();

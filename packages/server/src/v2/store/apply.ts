@@ -3,7 +3,7 @@
  *
  * A refusal is an outcome and does not abort the transaction, so every check comes before the first change.
  */
-import type { KeyRecord, WriteTransaction } from '@quorate/mvcc';
+import type { Steps, WriteTransaction } from '@quorate/mvcc';
 import { type Access, write } from '../../auth/access.ts';
 import { appendEvents, type HistoryStore, readBounds } from './history.ts';
 import {
@@ -45,26 +45,26 @@ const EMPTY = new Uint8Array(0);
 type Demand = (access: Access) => void;
 
 /** @param demand asked for each parent directory that has to be created */
-export function applyV2Write(
+export function* applyV2Write(
   store: HistoryStore,
   transaction: WriteTransaction,
   operation: V2WriteOperation,
   demand: Demand,
-): V2Outcome {
+): Steps<V2Outcome> {
   const bounds = readBounds(store);
   const index = bounds.index + 1;
-  const result = change(transaction, operation, index, demand);
+  const result = yield* change(transaction, operation, index, demand);
   if ('error' in result) return { kind: 'v2', result, index: bounds.index };
   const isSilent = operation.refresh && result.action !== 'create' && !isDeletion(result.action);
   appendEvents(store, transaction, bounds, [isSilent ? null : result]);
   return { kind: 'v2', result, index };
 }
 
-export function applyV2Expire(
+export function* applyV2Expire(
   store: HistoryStore,
   transaction: WriteTransaction,
   { nowMs }: V2ExpireOperation,
-): void {
+): Steps<void> {
   const bounds = readBounds(store);
   const events: V2Event[] = [];
   const due = transaction.range({ ...dueKeys(nowMs), revision: 0, limit: MAX_EXPIRED_NODES, keysOnly: true });
@@ -79,19 +79,19 @@ export function applyV2Expire(
     const node = isValidPath(path) ? readNode(transaction, path) : null;
     expirations.set(path, node?.expiration);
     if (node?.expiration !== expiration) continue;
-    removeSubtree(transaction, path);
+    yield* removeSubtree(transaction, path);
     events.push(deletionEvent('expire', path, node, bounds.index + events.length + 1, nowMs));
     characters += node.value?.length ?? 0;
   }
   if (events.length > 0) appendEvents(store, transaction, bounds, events);
 }
 
-function change(
+function* change(
   transaction: WriteTransaction,
   operation: V2WriteOperation,
   index: number,
   demand: Demand,
-): V2Event | Refusal {
+): Steps<V2Event | Refusal> {
   const { action, path } = operation;
   if (action === 'createInOrder')
     return create(transaction, { ...operation, path: inOrderPath(path, index) }, index, demand);
@@ -104,7 +104,7 @@ function change(
   if (refusal !== null) return refusal;
   const { nowMs } = operation;
   if (isDeletion(action)) {
-    removeSubtree(transaction, path);
+    yield* removeSubtree(transaction, path);
     return deletionEvent(action, path, node, index, nowMs);
   }
   const value = node.dir || operation.refresh ? node.value : textOf(operation.value);
@@ -185,21 +185,23 @@ function putNode(
 ): void {
   transaction.put(nodeKey(path), encodeNode(node), 0n);
   if (node.expiration === previous?.expiration) return;
-  cancelExpiry(transaction, path, previous?.expiration);
+  if (previous?.expiration !== undefined)
+    transaction.deleteRange({ key: expiryKey(previous.expiration, path), end: null });
   if (node.expiration !== undefined) transaction.put(expiryKey(node.expiration, path), EMPTY, 0n);
 }
 
-function removeSubtree(transaction: WriteTransaction, path: string): void {
-  const records: KeyRecord[] = [];
-  transaction.deleteRange(subtree(path), records);
-  for (const record of records) {
-    const removed = pathOfKey(record.key);
-    if (removed !== null) cancelExpiry(transaction, removed, decodeNode(record.value)?.expiration);
+function* removeSubtree(transaction: WriteTransaction, path: string): Steps<void> {
+  const expiryKeys: Uint8Array[] = [];
+  yield* transaction.deleteRangeInSteps(subtree(path), ({ key, value }) => {
+    const removed = pathOfKey(key);
+    if (removed === null) return;
+    const expiration = decodeNode(value)?.expiration;
+    if (expiration !== undefined) expiryKeys.push(expiryKey(expiration, removed));
+  });
+  for (const key of expiryKeys) {
+    yield;
+    transaction.deleteRange({ key, end: null });
   }
-}
-
-function cancelExpiry(transaction: WriteTransaction, path: string, expiration: string | undefined): void {
-  if (expiration !== undefined) transaction.deleteRange({ key: expiryKey(expiration, path), end: null });
 }
 
 function deletionEvent(

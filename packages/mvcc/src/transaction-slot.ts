@@ -1,0 +1,113 @@
+/**
+ * Holds the store's one write transaction, and spreads a long one over many turns of the event loop
+ * (docs/decisions/0016-large-deletes.md).
+ *
+ *   free ──begin──> open ──commit, abort──> free
+ *                    ├─ a slice is over, and reads can see no change ──> suspended ──begin──> open
+ *                    └─ it has changed the shared memtables for too long: abort ──> flushing
+ *   flushing ──> flushed ──begin──> open, with private memtables
+ *
+ * No other transaction begins in between, so the result is that of one uninterrupted run. Members may
+ * differ in which way they take.
+ */
+import { assert } from './assert.ts';
+import { UndoLog } from './memtable/undo-log.ts';
+import type { StoreLimits } from './options.ts';
+import { PrivateMemtables } from './private-memtables.ts';
+import type { ReadView } from './read/view.ts';
+import type { Steps } from './steps.ts';
+import { type Done, StoreBusyError, TransactionSuspendedError } from './types.ts';
+import { StoreTransaction, type TransactionHost } from './write-transaction.ts';
+
+/** How many slices `StoreLimits.maxTransactionMs` has room for. */
+const SLICES = 10;
+
+export interface TransactionSlotOptions {
+  readonly limits: StoreLimits;
+  readonly monotonicMs: () => number;
+  /** Leaves both active memtables without changes. */
+  readonly flush: (done: Done) => void;
+  readonly onCommit: (transaction: StoreTransaction) => void;
+}
+
+type Unfinished = { readonly index: number } & (
+  | { readonly state: 'flushing' | 'flushed' }
+  | { readonly state: 'suspended'; readonly transaction: StoreTransaction }
+);
+
+export class TransactionSlot implements TransactionHost {
+  readonly undo = new UndoLog();
+  readonly limits: StoreLimits;
+  readonly #options: TransactionSlotOptions;
+  #isOpen = false;
+  #unfinished: Unfinished | null = null;
+
+  constructor(options: TransactionSlotOptions) {
+    this.#options = options;
+    this.limits = options.limits;
+  }
+
+  get isOpen(): boolean {
+    return this.#isOpen;
+  }
+
+  /** See `Store.begin`. */
+  begin(view: ReadView, index: number, term: number): StoreTransaction {
+    assert(!this.#isOpen, 'one write transaction at a time');
+    const unfinished = this.#unfinished?.index === index ? this.#unfinished : null;
+    if (unfinished?.state === 'flushing') throw new StoreBusyError('a long transaction waits for a flush');
+    this.#unfinished = null;
+    this.#isOpen = true;
+    if (unfinished?.state === 'suspended') return unfinished.transaction.resume();
+    return new StoreTransaction(this, view, unfinished && new PrivateMemtables(view), index, term);
+  }
+
+  run<Result>(transaction: StoreTransaction, steps: Steps<Result>): Result {
+    let step = steps.next();
+    if (step.done === true) return step.value;
+    const { monotonicMs } = this.#options;
+    const { maxTransactionMs } = this.limits;
+    const sliceMs = maxTransactionMs / SLICES;
+    let spentMs = 0;
+    let lastMs = monotonicMs();
+    while (spentMs < (transaction.hasSharedChanges ? maxTransactionMs : sliceMs)) {
+      step = steps.next();
+      if (step.done === true) return step.value;
+      const nowMs = monotonicMs();
+      // One pause of the process must not cost a short transaction a flush.
+      spentMs += Math.min(nowMs - lastMs, sliceMs);
+      lastMs = nowMs;
+    }
+    if (transaction.hasSharedChanges) this.#restart(transaction);
+    else this.#suspend(transaction);
+    throw new TransactionSuspendedError('the transaction goes on in a later turn');
+  }
+
+  #suspend(transaction: StoreTransaction): void {
+    transaction.suspend();
+    this.#isOpen = false;
+    this.#unfinished = { index: transaction.index, state: 'suspended', transaction };
+  }
+
+  #restart(transaction: StoreTransaction): void {
+    transaction.abort();
+    const { index } = transaction;
+    const flushing = { index, state: 'flushing' } as const;
+    this.#unfinished = flushing;
+    // The flush fails only if the store has failed or is closed.
+    this.#options.flush((error) => {
+      if (this.#unfinished === flushing)
+        this.#unfinished = error === null ? { index, state: 'flushed' } : null;
+    });
+  }
+
+  end(committed: StoreTransaction | null): void {
+    this.#isOpen = false;
+    if (committed !== null) this.#options.onCommit(committed);
+  }
+
+  /** Gives up an unfinished transaction, because the store is replaced or closed. */
+  discard(): void {
+    this.#unfinished = null;
+  }
+}
