@@ -8,6 +8,7 @@
  *
  * When a replay reaches the live cursor, its watches move to the live set in batches. No event is skipped,
  * because a watch moves with the replay's cursor as its position, and the live cursor is not past that.
+ * Under steady writes the cursor would escape during each delivery, so the second time it halts.
  */
 
 import { assert } from '../assert.ts';
@@ -44,6 +45,10 @@ class Replay implements WatchFeed {
   /** Events that are matched but not fully delivered. */
   pending: PendingRound | null = null;
   hasBegun = false;
+  /** It has taken over watches from a replay that was further ahead. */
+  hasSetBack = false;
+  /** How many of its rounds have reached the live cursor. */
+  arrivals = 0;
   /** The latest position at which a watch has joined. */
   newestPosition = 0;
 
@@ -91,6 +96,8 @@ export class CatchUp {
   #turns: Replay[] = [];
   /** The replay that ran last. */
   #last: Replay | null = null;
+  /** The replay for which the live cursor halts. It keeps its turn until all its watches have moved. */
+  #awaited: Replay | null = null;
 
   constructor(options: CatchUpOptions) {
     this.#options = options;
@@ -137,15 +144,25 @@ export class CatchUp {
   /** Runs one slice of one replay. */
   runSlice(): void {
     if (this.idle) return;
-    const replay = this.#nextTurn();
+    const replay = this.#awaited ?? this.#nextTurn();
     if (replay === null) return;
+    this.#advance(replay);
+    const { live } = this.#options;
+    if (replay.members.size === 0 || replay.cursor < live.cursor) this.#awaited = null;
+    live.haltAt = this.#awaited?.cursor ?? Number.POSITIVE_INFINITY;
+  }
+
+  #advance(replay: Replay): void {
     const { delivery, runtime, live, sliceMs } = this.#options;
     const deadlineMs = runtime.monotonicMs() + sliceMs;
-    if (replay.pending === null) this.#begin(replay);
+    if (replay.pending === null && replay !== this.#awaited) this.#begin(replay);
     const { pending } = replay;
     if (pending !== null) {
-      if (!pending.complete) this.#read(replay, pending, deadlineMs);
-      if (!pending.complete) return;
+      if (!pending.complete) {
+        this.#read(replay, pending, deadlineMs);
+        if (!pending.complete) return;
+        if (replay.cursor >= live.cursor && ++replay.arrivals > 1) this.#awaited = replay;
+      }
       const { round, headerRevision } = pending;
       if (!round.deliver(delivery, headerRevision, replay.cursor, deadlineMs)) return;
       replay.pending = null;
@@ -211,11 +228,13 @@ export class CatchUp {
     for (const other of this.#replays) {
       if (other === replay || !this.#serves(replay.cursor, other.cursor)) continue;
       // Otherwise a stream of newcomers could set a replay back for ever.
-      if (other.hasBegun && other.cursor - replay.cursor > NEARBY_REVISIONS) continue;
+      const setback = other.hasBegun ? other.cursor - replay.cursor : 0;
+      if (setback > NEARBY_REVISIONS || (other.hasSetBack && other.cursor > replay.cursor)) continue;
       // Or have it read a large revision again and again.
       if (other.unfinished.events.length > 0) continue;
       if (other.pending !== null || other.members.size > MOVES_PER_SLICE) continue;
       for (const watch of [...other.members]) {
+        replay.hasSetBack ||= setback > 0 || other.hasSetBack;
         watch.next = Math.max(watch.next, other.cursor);
         other.remove(watch);
         replay.add(watch);

@@ -22,6 +22,8 @@ const MAX_WAITING_BYTES = 8 << 20;
 const READ_BYTES = 512 * 1024;
 
 export class LiveSet implements WatchFeed {
+  /** The cursor waits at this revision, for watches that are about to join there. */
+  haltAt = Number.POSITIVE_INFINITY;
   readonly #source: WatchSource;
   readonly #delivery: Delivery;
   readonly #onDelivered: (revision: number) => void;
@@ -58,7 +60,8 @@ export class LiveSet implements WatchFeed {
 
   /** An empty set skips straight to the store's next revision. */
   get cursor(): number {
-    if (this.#matcher.size === 0 && this.#round === null) this.#skipTo(this.#source.revision + 1);
+    if (this.#matcher.size === 0 && this.#round === null)
+      this.#skipTo(Math.min(this.haltAt, this.#source.revision + 1));
     return this.#cursor;
   }
 
@@ -148,6 +151,7 @@ export class LiveSet implements WatchFeed {
 
   /** The next revision from the queue or the store, or null if there is none or it is not fully read. */
   #take(onCompacted: (watch: Watch) => void): EventBatch | null {
+    if (this.#cursor >= this.haltAt) return null;
     if (this.#head === this.#waiting.length) {
       this.#waiting = [];
       this.#head = 0;

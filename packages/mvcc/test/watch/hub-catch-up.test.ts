@@ -1,7 +1,7 @@
 /** Watches that are behind, bursts, and revisions too large for one turn: read from the store in slices. */
 import { beforeEach, describe, expect, it } from 'vitest';
 import { apply, client, env, hub, open, put, start, store, stream } from './hub-stage.ts';
-import { prefix, watching } from './recorder.ts';
+import { prefix, Recorder, watching } from './recorder.ts';
 
 beforeEach(() => start());
 
@@ -202,5 +202,53 @@ describe('a huge revision', () => {
     expect(reads).toBe(3_000);
     const wanted = keys.map((key) => `put ${key}@3 = new (was old@2)`);
     expect([client.eventsOf(0), client.eventsOf(7)]).toEqual([wanted, wanted]);
+  });
+});
+
+describe('nobody stays behind for ever', () => {
+  it.each([0, 1])('a crowd on a key that changes in every turn, beside %i live watches', (liveCount) => {
+    start({ sliceMs: 1 });
+    put('k');
+    const crowd = Array.from({ length: 2_100 }, () => open(watching('k', { startRevision: 2 })));
+    if (liveCount > 0) open(watching('k'));
+    env.costPerLookMs = 0.03;
+    for (let turn = 0; turn < 20; turn++) {
+      put('k');
+      env.turn();
+    }
+    expect(hub.stats().slowWatches).toBe(0);
+    env.advance(100);
+    for (const { id } of [crowd[0]!, crowd.at(-1)!])
+      expect(client.eventsOf(Number(id))).toEqual(
+        Array.from({ length: 21 }, (_, at) => `put k@${at + 2} = v`),
+      );
+    expect(client.eventsOf(crowd.length)).toHaveLength(20 * liveCount);
+  });
+
+  it('nor do live watches, if the crowd for which they halt leaves', () => {
+    start({ sliceMs: 0 });
+    put('k');
+    const leaving = hub.openStream(new Recorder());
+    for (let i = 0; i < 100; i++) open(watching('k', { startRevision: 2 }), leaving);
+    open(watching('k'));
+    for (let turn = 0; turn < 12; turn++) {
+      put('k');
+      env.turn();
+    }
+    leaving.close();
+    env.settle();
+    expect(client.eventsOf(0)).toHaveLength(12);
+  });
+
+  it('a watch whose few revisions take long to read, while others keep starting before it', () => {
+    store.maxBatchesPerRead = 1;
+    for (let i = 0; i < 50; i++) put('other');
+    put('k');
+    open(watching('k', { startRevision: 2 }));
+    for (let turn = 1; turn < 400; turn++) {
+      if (turn % 20 === 0) open(watching('newcomer', { startRevision: 2 }));
+      env.turn();
+    }
+    expect(client.eventsOf(0)).toEqual(['put k@52 = v']);
   });
 });
