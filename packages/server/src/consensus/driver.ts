@@ -286,7 +286,7 @@ export class Driver {
       const { node, reads, storage, snapshots } = this.#options;
       if (reads.hasReady) reads.release();
       if (storage.resetBudget()) node.storageAvailable();
-      this.#submitProposals();
+      if (!this.#batcher.isCollecting && !this.#holdsProposals()) this.#submitProposals();
       this.#changes.submit(this.#options.appliedTerm());
       this.#runRaft();
       // A round may just have ended, and the next turn be a heartbeat away.
@@ -334,12 +334,9 @@ export class Driver {
   }
 
   #submitProposals(): void {
-    if (this.#batcher.isCollecting || this.#holdsProposals()) return;
-    this.#batcher.submitTo(this.#options.node, this.#options.appliedTerm(), this.role === 'leader');
-    this.#submitForwarded();
-  }
-
-  #submitForwarded(): void {
+    // Raft sends nothing while a snapshot is installed, and would keep them beyond their deadlines.
+    if (this.#paused) this.#batcher.delay();
+    else this.#batcher.submitTo(this.#options.node, this.#options.appliedTerm(), this.role === 'leader');
     this.#batcher.forwarded.drain(this.#options.node, (message) => this.#stepNode(message));
   }
 
@@ -482,8 +479,9 @@ export class Driver {
   #queueForwarded(message: Message): void {
     this.#batcher.forwarded.add(message);
     if (this.#batcher.isForwardedFull) {
-      // A full batch gains nothing from waiting for the append.
-      this.#submitForwarded();
+      // A full batch gains nothing from waiting for the append. Appends may then overlap without end, so
+      // the local proposals go with it.
+      this.#submitProposals();
       this.scheduleTurn();
     } else if (!this.#holdsProposals()) this.#batcher.collect();
   }

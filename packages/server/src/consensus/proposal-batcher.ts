@@ -65,6 +65,11 @@ export class ProposalBatcher {
     this.#poll(1, 0);
   }
 
+  /** Notes that the local proposals have to wait for longer than a batch. */
+  delay(): void {
+    this.#isDelayed = this.#local.length > 0;
+  }
+
   /** Gives raft one batch of local proposals. The rest stay queued for the next append. */
   submitTo(node: RawNode, appliedTerm: number, isLeader: boolean): void {
     if (node.term > this.#term) {

@@ -2,8 +2,10 @@
  * Snapshots between members, in virtual time: to those that lag, to those that are new, broken off and
  * crashed at every step.
  */
+
+import { MvccStore } from '@quorate/mvcc';
 import { WatchRequest, WatchResponse } from '@quorate/proto';
-import { describe, expect, test } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 import type { Member } from '../../src/member/member.ts';
 import { createServices } from '../../src/services/services.ts';
 import { WATCH_PATH } from '../../src/services/watch/watch.ts';
@@ -43,6 +45,24 @@ async function lagging(seed: number): Promise<{ cluster: SimCluster; leader: Mem
 }
 
 describe('a follower that is too far behind', () => {
+  test('does not pass on a write that has timed out or was given up during the installation', async () => {
+    const { cluster, leader, name } = await lagging(1);
+    const held = vi.spyOn(MvccStore.prototype, 'install').mockImplementationOnce(() => {});
+    const back = await cluster.start(name);
+    await cluster.eventually(() => held.mock.calls.length > 0);
+    const [sink, installed] = held.mock.calls[0]!;
+    held.mockRestore();
+    const call = { cancelled: false };
+    back.propose(put('k', 'timed out'), 0, cluster.env.monotonicMs() + 500, () => {});
+    back.propose(put('k', 'given up'), 0, Number.POSITIVE_INFINITY, () => {}, null, call);
+    await cluster.pass(1000);
+    call.cancelled = true;
+    await cluster.put(leader, 'k', 'new');
+    back.store.install(sink, installed);
+    await cluster.pass(1000);
+    expect(await cluster.get(back, 'k')).toBe('new');
+  });
+
   test('case-40 case-48 gets a snapshot, holds the same, and goes on by the log', async () => {
     const { cluster, leader, name } = await lagging(1);
     const back = await cluster.start(name);
