@@ -60,7 +60,6 @@ export class ApplyLoop {
   #appliedIndex: number;
   #scheduled = false;
   #retry: Timer | null = null;
-  #isSuspended = false;
   #ended = false;
   #slowRunsTotal = 0;
 
@@ -90,11 +89,6 @@ export class ApplyLoop {
   /** When the entry that is being applied was handed to `push`. */
   get committedMs(): number | null {
     return this.#queue[0]?.committedMs ?? null;
-  }
-
-  /** Whether the store is not ready for the next entry, or is in the middle of it. */
-  get isWaiting(): boolean {
-    return this.#retry !== null || this.#isSuspended;
   }
 
   get idle(): boolean {
@@ -130,7 +124,7 @@ export class ApplyLoop {
   }
 
   #slice(): void {
-    this.#scheduled = this.#isSuspended = false;
+    this.#scheduled = false;
     if (this.#ended) return;
     try {
       const before = this.#appliedIndex;
@@ -156,8 +150,7 @@ export class ApplyLoop {
         // Anything but a put may visit many keys.
         if (this.#applyOne(batch[this.#at]!) !== 'put') untilClockRead = 1;
       } catch (error) {
-        this.#isSuspended = error instanceof TransactionSuspendedError;
-        if (this.#isSuspended) break;
+        if (error instanceof TransactionSuspendedError) break;
         if (!(error instanceof StoreBusyError)) throw error;
         this.#retry = this.#env.setTimer(BUSY_RETRY_MS, () => {
           this.#retry = null;

@@ -62,6 +62,11 @@ export class Expiry {
     return this.#running;
   }
 
+  /** No lease that is still alive expires before this. */
+  get firstDueMs(): number {
+    return this.#heap.firstDueMs;
+  }
+
   /** Starts tracking `leases`, whose `expiryMs` must be set. */
   start(leases: readonly Lease[]): void {
     this.stop();

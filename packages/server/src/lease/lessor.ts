@@ -261,7 +261,7 @@ export class Lessor {
    * expired before. Nothing else may have run since `sinceMs`, so no other has been found expired yet.
    */
   excuseStall(sinceMs: number, untilMs: number): void {
-    if (!this.primary) return;
+    if (!this.primary || this.#expiry.firstDueMs >= untilMs) return;
     for (const lease of this.#leases.values()) {
       if (lease.expiryMs <= sinceMs || lease.expiryMs >= untilMs) continue;
       const latestMs = this.#excused.get(lease.id) ?? lease.expiryMs + MAX_EXCUSED_MS;

@@ -577,7 +577,7 @@ export class Member {
     this.#tickAdvance?.tick(nowMs);
     this.#stallGuard.tick();
     // A new leader renews no lease before it has applied the entries of earlier terms.
-    if (this.#applyLoop.isWaiting && this.store.appliedTerm < this.term)
+    if (!this.#applyLoop.idle && this.store.appliedTerm < this.term)
       this.lessor.excuseStall(nowMs, nowMs + this.limits.electionTimeoutMs);
     this.#retention.tick(nowMs, this.#driver);
     this.#evictEntries();

@@ -1,8 +1,9 @@
 /** A burst of one kind of request costs neither the leader, nor leases, nor other requests. */
 import type { UnaryHandler } from '@quorate/grpc-server';
-import { StoreBusyError } from '@quorate/mvcc';
+import { StoreBusyError, TransactionSuspendedError } from '@quorate/mvcc';
 import { services } from '@quorate/proto';
-import { describe, expect, test, vi } from 'vitest';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
+import { WriteAheadLog } from '../../../wal/src/log.ts';
 import { DomainError } from '../../src/errors.ts';
 import type { Member } from '../../src/member/member.ts';
 import { TestUnaryCall } from '../support/calls.ts';
@@ -64,7 +65,13 @@ describe('lists', () => {
     request: new Uint8Array(0),
   };
 
-  test.each([...LISTS, hash])('a long one stops when its caller has gone: $name', async (list) => {
+  const compare = {
+    name: 'compare',
+    path: Txn.path,
+    request: Txn.request.encode({ compare: [{ ...all, version: 1n }] }),
+  };
+
+  test.each([...LISTS, hash, compare])('a long one stops when its caller has gone: $name', async (list) => {
     const { cluster, leader } = await ofThree();
     const success = Array.from({ length: 2000 }, (_, key) => put(`${key}`, 'v'));
     await cluster.propose(leader, { kind: 'txn', compare: [], success, failure: [] });
@@ -157,6 +164,26 @@ describe('large writes at a follower', () => {
     expect(await cluster.until(write(follower, 1)[0]!, 500)).toBeNull();
   });
 
+  test("do not starve the leader's own when their appends overlap", async () => {
+    const { cluster, leader, follower } = await ofThree();
+    const { append } = WriteAheadLog.prototype;
+    const slow = vi.spyOn(WriteAheadLog.prototype, 'append').mockImplementation(function (
+      this: WriteAheadLog,
+      batch,
+      done,
+    ) {
+      append.call(this, batch, (error) => cluster.env.setTimer(300, () => done(error)));
+    });
+    onTestFinished(() => slow.mockRestore());
+    const done = vi.fn();
+    for (let round = 0; round < 4; round++) {
+      write(follower, 5);
+      await cluster.pass(200);
+      if (round === 1) leader.propose(put('own', 'v'), 0, NO_DEADLINE, done);
+    }
+    expect(done).toHaveBeenCalledWith(null, expect.anything());
+  });
+
   test('wait at a leader that cannot take them yet', async () => {
     const { cluster, leader, follower, other } = await ofThree();
     cluster.crash(cluster.nameOf(other));
@@ -245,4 +272,41 @@ test('a renewal whose entry is refused for the load is tried again', async () =>
   );
   expect(await new KeepAlive(cluster, leader).renew(7n)).toBe(3600n);
   expect(propose).toHaveBeenCalledTimes(2);
+});
+
+test('a lease outlasts a new leader that works through a long entry', async () => {
+  const { cluster, leader, follower, other } = await ofThree();
+  await cluster.propose(leader, { kind: 'lease-grant', id: 7n, ttlSec: 2 });
+  await cluster.settled();
+  const spies = [follower, other].map(({ store, env }) =>
+    vi.spyOn(store, 'begin').mockImplementation(() => {
+      // The next slice comes after some time, as if this one had taken it.
+      vi.spyOn(env, 'afterPoll').mockImplementationOnce((next) => void env.setTimer(5, next));
+      throw new TransactionSuspendedError();
+    }),
+  );
+  await cluster.put(leader, 'k', 'v');
+  cluster.crash(cluster.nameOf(leader));
+  const next = await cluster.leader();
+  await cluster.pass(6_000);
+  for (const spy of spies) spy.mockRestore();
+  expect(await new KeepAlive(cluster, next).renew(7n)).toBe(2n);
+});
+
+test("a renewal that needs an entry does not hold up another client's while applying lags", async () => {
+  const { cluster, leader, follower } = await ofThree();
+  await cluster.propose(leader, { kind: 'lease-grant', id: 8n, ttlSec: 300 });
+  await cluster.pass(20_000);
+  await cluster.propose(leader, { kind: 'lease-grant', id: 7n, ttlSec: 4 });
+  const busy = vi.spyOn(leader.store, 'begin').mockImplementation(() => {
+    throw new StoreBusyError('full');
+  });
+  const [long, short] = [new KeepAlive(cluster, follower), new KeepAlive(cluster, follower)];
+  long.send(8n);
+  short.send(7n);
+  await cluster.pass(500);
+  expect([long.stream.take().length, short.stream.take().length]).toEqual([0, 1]);
+  busy.mockRestore();
+  await cluster.pass(1_000);
+  expect(long.stream.take()).toHaveLength(1);
 });

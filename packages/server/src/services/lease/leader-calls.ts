@@ -10,7 +10,7 @@
  * The leader first confirms its leadership (`primary.ts`). With the suffix `-in-term`, the request starts
  * with the caller's term. Among three voters that is confirmation enough, and saves a round trip.
  */
-import type { Lessor } from '../../lease/lessor.ts';
+import type { Timer } from '../../env.ts';
 import type { Member } from '../../member/member.ts';
 import { confirmPrimary, outlivesBacklog, type PrimaryMember } from './primary.ts';
 
@@ -21,13 +21,15 @@ export const ID_BYTES = 8;
 export const MAX_IDS_PER_CALL = 1_000;
 export const RETRY_LATER = -1;
 const TERM_BYTES = 8;
+/** How long finished renewals wait for those of their call that need a log entry. */
+const STRAGGLER_WAIT_MS = 250;
 
 export type CalledMember = PrimaryMember & Pick<Member, 'network' | 'mayReadFor'>;
 
 type AnswerDone = (error: Error | null, response: Uint8Array | null) => void;
 /** Whether what the lessor knows of a lease is up to date. */
 type IsCurrent = (id: bigint) => boolean;
-type Answer = (lessor: Lessor, request: Buffer, done: AnswerDone, isCurrent: IsCurrent) => void;
+type Answer = (member: CalledMember, request: Buffer, done: AnswerDone, isCurrent: IsCurrent) => void;
 
 /** The request of a method that ends in `IN_TERM`. */
 export function withTerm(term: number, request: Uint8Array): Uint8Array {
@@ -53,7 +55,7 @@ function serve(member: CalledMember, method: string, maxIds: number, answer: Ans
     const ids = Buffer.from(request);
     const respond = (error: Error | null, onlyLags = false): void => {
       if (error !== null && !onlyLags) done(error, null);
-      else answer(member.lessor, ids, done, (id) => !onlyLags || outlivesBacklog(member, id));
+      else answer(member, ids, done, (id) => !onlyLags || outlivesBacklog(member, id));
     };
     if (isConfirmed) respond(null);
     else confirmPrimary(member, method === RENEW ? idsOf(ids) : null, respond);
@@ -69,22 +71,37 @@ function idsOf(ids: Buffer): bigint[] {
   return Array.from({ length: ids.length / ID_BYTES }, (_, at) => ids.readBigInt64BE(at * ID_BYTES));
 }
 
-function answerRenewals(lessor: Lessor, ids: Buffer, done: AnswerDone, isCurrent: IsCurrent): void {
+function answerRenewals(
+  { lessor, env }: CalledMember,
+  ids: Buffer,
+  done: AnswerDone,
+  isCurrent: IsCurrent,
+): void {
   const answer = Buffer.alloc(ids.length);
-  let open = ids.length / ID_BYTES;
+  const count = ids.length / ID_BYTES;
+  let open = count;
+  let timer: Timer | undefined;
+  const finish = (): void => {
+    open = 0;
+    timer?.cancel();
+    done(null, answer);
+  };
   for (let at = 0; at < ids.length; at += ID_BYTES) {
+    answer.writeBigInt64BE(BigInt(RETRY_LATER), at);
     const write = (ttlSec: number): void => {
+      if (open === 0) return;
       answer.writeBigInt64BE(BigInt(ttlSec), at);
-      if (--open === 0) done(null, answer);
+      if (--open === 0) finish();
     };
     const id = ids.readBigInt64BE(at);
     const view = lessor.view(id);
     if (!isCurrent(id) || (view !== null && view.remainingMs <= 0)) write(RETRY_LATER);
     else lessor.renew(id, (refusal, ttlSec) => write(refusal === null ? ttlSec : RETRY_LATER));
   }
+  if (open > 0 && open < count) timer = env.setTimer(STRAGGLER_WAIT_MS, finish);
 }
 
-function answerTimeToLive(lessor: Lessor, id: Buffer, done: AnswerDone): void {
+function answerTimeToLive({ lessor }: CalledMember, id: Buffer, done: AnswerDone): void {
   const view = lessor.view(id.readBigInt64BE(0));
   if (view === null) {
     done(null, new Uint8Array(0));

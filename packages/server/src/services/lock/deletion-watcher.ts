@@ -6,6 +6,9 @@ import { type EventBatch, KeyMap } from '@quorate/mvcc';
 import { keyText } from '../../apply/range.ts';
 import type { Member } from '../../member/member.ts';
 
+/** With more events than this for each awaited key, looking those up is cheaper. */
+const EVENTS_PER_LOOKUP = 16;
+
 interface Waiting {
   readonly key: Uint8Array;
   readonly createRevision: number;
@@ -44,6 +47,10 @@ export class DeletionWatcher {
 
   #onApplied(batch: EventBatch): void {
     if (this.#waiting.size === 0) return;
+    if (batch.events.length > EVENTS_PER_LOOKUP * this.#waiting.size) {
+      this.#recheckAll();
+      return;
+    }
     for (const event of batch.events) {
       if (event.type !== 'delete') continue;
       const name = keyText(event.key);

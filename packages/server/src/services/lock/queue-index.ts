@@ -237,12 +237,13 @@ export class QueueIndexes {
     if (this.#byPrefix.size === 0) return;
     const changed = new Set<QueueIndex>();
     for (const event of events) {
-      const { key } = event;
-      for (const length of this.#lengths.keys()) {
-        if (key[length - 1] !== SLASH) continue;
-        const index = this.#byPrefix.get(keyText(key.subarray(0, length)));
-        if (index?.onChange(event.record, revision)) changed.add(index);
-      }
+      event.peekKey((bytes, start, end) => {
+        for (const length of this.#lengths.keys()) {
+          if (start + length > end || bytes[start + length - 1] !== SLASH) continue;
+          const index = this.#byPrefix.get(keyText(bytes.subarray(start, start + length)));
+          if (index?.onChange(event.record, revision)) changed.add(index);
+        }
+      });
     }
     // Notify only now, when the indexes match the store again.
     for (const index of changed) index.notifyObservers();
