@@ -46,19 +46,32 @@ func renew(j job, m *meter) {
 }
 
 // deleteAll counts the keys of one delete, which lasts until the next put is answered and the watchers have it.
-func deleteAll(options ...clientv3.OpOption) func(job, *meter) {
+func deleteAll(remove func(*clientv3.Client) int64) func(job, *meter) {
 	return func(j job, m *meter) {
 		clients := j.connectAll()
 		watchers := j.awaitEvents(clients, j.Keys)
 		sleep(j.WarmupSec)
 		m.begin()
 		began := time.Now()
-		deleted := must(clients[0].Delete(ctx, prefix, append(options, clientv3.WithPrefix())...)).Deleted
+		deleted := remove(clients[0])
 		must(clients[0].Put(ctx, "deleted", ""))
 		watchers.Wait()
 		m.record(int(deleted), time.Since(began))
 		m.end()
 	}
+}
+
+func plainDelete(options ...clientv3.OpOption) func(*clientv3.Client) int64 {
+	return func(client *clientv3.Client) int64 {
+		return must(client.Delete(ctx, prefix, append(options, clientv3.WithPrefix())...)).Deleted
+	}
+}
+
+// deleteInTxn compares all keys and puts another before it deletes them.
+func deleteInTxn(client *clientv3.Client) int64 {
+	exist := clientv3.Compare(clientv3.Version(prefix), ">", 0).WithPrefix()
+	txn := client.Txn(ctx).If(exist).Then(clientv3.OpPut("deleting", ""), clientv3.OpDelete(prefix, clientv3.WithPrefix()))
+	return must(txn.Commit()).Responses[1].GetResponseDeleteRange().Deleted
 }
 
 // Otherwise etcd would also pay for compressing.

@@ -115,6 +115,9 @@ export const goGroups: readonly Group[] = [
   ...['large: a delete of 400k keys', 'large: a watched delete of 400k keys'].map((name, watchers) =>
     alone(go(name, 'delete', { keys: 400 * K, items: watchers }, 'keys'), { fill: { keys: 400 * K } }),
   ),
+  alone(go('large: a delete of 400k keys in a txn', 'delete-txn', { keys: 400 * K }, 'keys'), {
+    fill: { keys: 400 * K },
+  }),
   alone(go('large: a delete of 400k keys that returns them', 'delete-prev', { keys: 400 * K }, 'keys'), {
     fill: { keys: 400 * K },
   }),

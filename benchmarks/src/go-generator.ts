@@ -22,6 +22,7 @@ export interface GoLoad {
     | 'renew'
     | 'delete'
     | 'delete-prev'
+    | 'delete-txn'
     | 'list'
     | 'list-oldest'
     | 'list-keys'
