@@ -3,6 +3,7 @@ import type { Call } from '../grpc/call.ts';
 import { Status, type StreamCall, type StreamListener, type UnaryCall } from '../handler.ts';
 import type { StreamHost } from '../http2/stream.ts';
 import type { RecordChannel } from './channel.ts';
+import { OfferQueue } from './offer-queue.ts';
 import { CREDIT_BYTES, cost, fromJson, Kind, totalBytes, WINDOW_BYTES } from './protocol.ts';
 
 /** Where the handler's output goes. */
@@ -52,16 +53,13 @@ export abstract class ForwardedCall {
   }
 }
 
-/**
- * The large responses of each connection, oldest first. Only the first is pulled, and only while the
- * connection has room. Responses often share their bytes, which copying them all at once would multiply.
- */
-const offers = new WeakMap<StreamHost, Set<ForwardedUnary>>();
+const offers = new WeakMap<StreamHost, OfferQueue>();
 
 export class ForwardedUnary extends ForwardedCall {
   readonly #sink: UnarySink;
   /** Null unless the response was offered. */
   #pieces: Uint8Array[] | null = null;
+  #dequeue: (() => void) | null = null;
 
   constructor(link: ForwardingLink, call: Call | null, sink: UnarySink) {
     super(link, call);
@@ -81,7 +79,7 @@ export class ForwardedUnary extends ForwardedCall {
         break;
       case Kind.OFFER:
         if (this.isOpen) this.call?.reserve(value);
-        this.#joinQueue();
+        this.#joinQueue(value);
         break;
       case Kind.PIECE:
         this.#pieces!.push(payload);
@@ -106,27 +104,23 @@ export class ForwardedUnary extends ForwardedCall {
     else this.#sink.replyParts(pieces);
   }
 
-  #joinQueue(): void {
+  #joinQueue(bytes: number): void {
     this.#pieces = [];
     if (this.call === null) {
       this.send(Kind.PULL);
       return;
     }
     const { connection } = this.call;
-    const queue = offers.get(connection) ?? new Set();
-    offers.set(connection, queue.add(this));
-    if (queue.size === 1) this.#pull(connection);
+    const queue = offers.get(connection) ?? new OfferQueue();
+    offers.set(connection, queue);
+    this.#dequeue = queue.add({ bytes, pull: () => this.#pull(connection) });
   }
 
   #leaveQueue(): void {
     if (this.#pieces === null || this.call === null) return;
     this.#pieces = null;
-    const { connection } = this.call;
-    const queue = offers.get(connection)!;
-    const [first, second] = queue;
-    queue.delete(this);
     this.call.reserve(0);
-    if (first === this && second !== undefined) second.#pull(connection);
+    this.#dequeue!();
   }
 
   #pull(connection: StreamHost): void {
