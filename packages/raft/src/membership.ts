@@ -118,10 +118,12 @@ export function maybeLeaveJoint(raft: Raft): void {
 export function hasUnappliedConfChange(raft: Raft): boolean {
   const { log } = raft;
   let index = Math.max(raft.confScannedTo, log.applied) + 1;
-  while (index <= log.committed) {
+  // A long backlog has left the memory, and reading it back could take many election timeouts.
+  const last = Math.min(log.committed, log.confChangeBound);
+  while (index <= last) {
     let entries: readonly Entry[];
     try {
-      entries = log.read(index, log.committed + 1, SCAN_BYTES);
+      entries = log.read(index, last + 1, SCAN_BYTES);
     } catch (error) {
       if (error instanceof StorageUnavailableError) return true;
       throw error;

@@ -78,6 +78,10 @@ export class RaftLog {
   get incomingSnapshot(): Snapshot | null {
     return this.#incoming;
   }
+  /** See `Tail.confChangeBound`. */
+  get confChangeBound(): number {
+    return this.#tail.confChangeBound;
+  }
   get tailBytes(): number {
     return this.#tail.bytes;
   }

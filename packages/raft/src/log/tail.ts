@@ -16,9 +16,16 @@ export class Tail {
   #firstIndex: number;
   /** Running sum at the entry before `firstIndex`. */
   #baseSum = 0;
+  #confChangeBound: number;
 
   constructor(firstIndex: number) {
     this.#firstIndex = firstIndex;
+    this.#confChangeBound = firstIndex - 1;
+  }
+
+  /** No entry after this index is a configuration change, whether it is still in memory or not. */
+  get confChangeBound(): number {
+    return this.#confChangeBound;
   }
 
   get firstIndex(): number {
@@ -61,6 +68,7 @@ export class Tail {
   /** Adds an entry at `nextIndex`. */
   push(entry: Entry): void {
     assert(entry.index === this.nextIndex, 'tail: entries follow each other', entry.index, this.nextIndex);
+    if (entry.type === EntryType.confChange) this.#confChangeBound = entry.index;
     this.#entries.push(entry);
     this.#sums.push(this.#lastSum() + entry.data.byteLength);
   }
