@@ -25,6 +25,8 @@ const NEARBY_REVISIONS = 1_000;
 const MAX_ROUND_SLICES = 16;
 /** Maximum watches moved to another feed per slice. */
 const MOVES_PER_SLICE = 2_000;
+/** Fewer watches cost few passes over the history, and quiet ones should get ahead of a compaction. */
+const MIN_PARKED_TOGETHER = 64;
 
 interface PendingRound {
   readonly round: Round;
@@ -175,6 +177,7 @@ export class CatchUp {
     const { source } = this.#options;
     replay.hasBegun = true;
     if (replay.cursor < source.compactRevision) this.#passCompaction(replay);
+    this.#parkIfBlocked(replay);
     if (replay.members.size === 0 || replay.cursor > source.revision) return;
     replay.pending = {
       round: new Round(source),
@@ -183,6 +186,16 @@ export class CatchUp {
       unmatched: null,
       complete: false,
     };
+  }
+
+  /** If no stream has room, the rest of the history would be read only to park the watches one by one. */
+  #parkIfBlocked({ members, cursor }: Replay): void {
+    if (members.size < MIN_PARKED_TOGETHER) return;
+    for (const { stream } of members) if (!stream.hasParked) return;
+    for (const watch of members) {
+      watch.next = Math.max(watch.next, cursor);
+      this.#options.delivery.park(watch);
+    }
   }
 
   /** Reads and matches the replay's next events. */

@@ -48,7 +48,8 @@ export class WatchStream {
   #deferredCount = 0;
   /** The answer to the oldest request has to reach this revision. */
   #dueRevision = 0;
-  #tickDue = false;
+  /** The watches that the last tick has yet to visit. */
+  #unticked: Iterator<Watch> | null = null;
   #ticker: { cancel(): void } | null = null;
 
   constructor(host: StreamHost, consumer: WatchConsumer) {
@@ -58,6 +59,11 @@ export class WatchStream {
 
   get closed(): boolean {
     return this.#closed;
+  }
+
+  /** Whether a watch waits for `resume`. */
+  get hasParked(): boolean {
+    return this.#parked.size > 0;
   }
 
   /** Number of open watches. */
@@ -116,7 +122,7 @@ export class WatchStream {
   /** The consumer has room again. */
   resume(): void {
     if (this.#closed) return;
-    if (this.#deferredCount > 0) this.#host.wantProgress(this);
+    if (this.#deferredCount > 0 || this.#unticked !== null) this.#host.wantProgress(this);
     if (this.#parked.size === 0) return;
     const parked = [...this.#parked];
     this.#parked.clear();
@@ -142,7 +148,7 @@ export class WatchStream {
   /** Called by the hub once live delivery has reached `revision`. Returns whether to call it again. */
   reportProgress(revision: number): boolean {
     if (this.#closed) return false;
-    if (this.#tickDue) this.#reportIdle(revision);
+    this.#reportIdle(revision);
     if (!this.#isProgressOwed) return false;
     if (revision < this.#host.source.revision) {
       this.#answerOldest(revision);
@@ -200,13 +206,12 @@ export class WatchStream {
 
   /** Automatic progress: for watches that asked for it and had no events since the last tick (sem-122). */
   #reportIdle(revision: number): void {
-    this.#tickDue = false;
-    for (const watch of this.#watches.values()) {
-      if (!watch.progressNotify) continue;
-      const idle = !watch.hadEvents;
-      watch.hadEvents = false;
-      if (idle && isUpTo(watch, revision) && !this.consumer.isFull()) {
-        this.consumer.onProgress(watch, revision);
+    while (this.#unticked !== null && !this.consumer.isFull()) {
+      const { done, value: watch } = this.#unticked.next();
+      if (done) this.#unticked = null;
+      else if (watch.progressNotify) {
+        if (!watch.hadEvents && isUpTo(watch, revision)) this.consumer.onProgress(watch, revision);
+        watch.hadEvents = false;
       }
     }
   }
@@ -229,7 +234,7 @@ export class WatchStream {
     const jitterMs = this.#host.runtime.randomInt(Math.max(1, Math.floor(intervalMs / 10)));
     this.#ticker = this.#host.runtime.setTimer(intervalMs + jitterMs, () => {
       this.#ticker = null;
-      this.#tickDue = true;
+      this.#unticked ??= this.#watches.values();
       this.#host.wantProgress(this);
       this.#startTicker();
     });

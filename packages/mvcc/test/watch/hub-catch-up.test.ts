@@ -252,3 +252,32 @@ describe('nobody stays behind for ever', () => {
     expect(client.eventsOf(0)).toEqual(['put k@52 = v']);
   });
 });
+
+describe('a stream with more watches than it has room for', () => {
+  function drainInTens(): void {
+    for (client.capacity = 10; client.capacity <= 400; client.capacity += 10) {
+      stream.resume();
+      env.settle();
+    }
+  }
+
+  it('does not have the rest of the history read after each pause', () => {
+    for (let i = 0; i < 400; i++) {
+      put(`k${i}`, 'v'.repeat(100_000));
+      open(watching(`k${i}`, { startRevision: 2 }));
+    }
+    store.maxBatchesPerRead = 1;
+    drainInTens();
+    expect(client.received.map(({ id }) => id)).toEqual([...Array(400).keys()]);
+    expect(store.readCount).toBeLessThan(3 * 400);
+  });
+
+  it('sem-122 gets periodic progress for all of them', () => {
+    start({ progressIntervalMs: 1_000 });
+    for (let i = 0; i < 400; i++) open(watching('k', { progressNotify: true }));
+    client.capacity = 10;
+    env.advance(1_200);
+    drainInTens();
+    expect(client.received.map(({ id }) => id)).toEqual([...Array(400).keys()]);
+  });
+});
