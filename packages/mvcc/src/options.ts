@@ -89,7 +89,7 @@ export interface StoreLimits {
   readonly blockKeys: number;
   /**
    * How long `WriteTransaction.run` may change keys in one turn. Longer work starts again, in slices of a
-   * tenth of this. Work that has changed nothing gets such slices at once. Default: no limit.
+   * twentieth of this. Work that has changed nothing gets such slices at once. Default: no limit.
    */
   readonly maxTransactionMs: number;
   /** Keys in one step of a delete. */

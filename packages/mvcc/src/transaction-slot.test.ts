@@ -51,7 +51,7 @@ describe('a long transaction', () => {
       deletions.mockClear();
       expect([store.rangePageSync(ALL).records, store.revision]).toEqual([KEYS.length, 2]);
     })!;
-    expect(perTurn[0]).toBeLessThanOrEqual(22 * STEP_KEYS);
+    expect(perTurn[0]).toBeLessThanOrEqual((remove === deleteAll ? 1 : 23) * STEP_KEYS);
     expect(Math.max(...perTurn.slice(1), deletions.mock.calls.length)).toBeLessThanOrEqual(4 * STEP_KEYS);
     expect(transaction.commit()!.events.map(({ key }) => Buffer.from(key).toString())).toEqual(KEYS);
     expect([store.rangePageSync(ALL).records, store.revision]).toEqual([0, 3]);

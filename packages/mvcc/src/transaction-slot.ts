@@ -20,7 +20,7 @@ import { type Done, StoreBusyError, TransactionSuspendedError } from './types.ts
 import { StoreTransaction, type TransactionHost } from './write-transaction.ts';
 
 /** How many slices `StoreLimits.maxTransactionMs` has room for. */
-const SLICES = 10;
+const SLICES = 20;
 
 export interface TransactionSlotOptions {
   readonly limits: StoreLimits;
@@ -38,6 +38,7 @@ type Unfinished = { readonly index: number } & (
 export class TransactionSlot implements TransactionHost {
   readonly undo = new UndoLog();
   readonly limits: StoreLimits;
+  readonly monotonicMs: () => number;
   readonly #options: TransactionSlotOptions;
   #isOpen = false;
   #unfinished: Unfinished | null = null;
@@ -45,6 +46,7 @@ export class TransactionSlot implements TransactionHost {
   constructor(options: TransactionSlotOptions) {
     this.#options = options;
     this.limits = options.limits;
+    this.monotonicMs = options.monotonicMs;
   }
 
   get isOpen(): boolean {
@@ -65,22 +67,30 @@ export class TransactionSlot implements TransactionHost {
   run<Result>(transaction: StoreTransaction, steps: Steps<Result>): Result {
     let step = steps.next();
     if (step.done === true) return step.value;
-    const { monotonicMs } = this.#options;
-    const { maxTransactionMs } = this.limits;
-    const sliceMs = maxTransactionMs / SLICES;
-    let spentMs = 0;
-    let lastMs = monotonicMs();
-    while (spentMs < (transaction.hasSharedChanges ? maxTransactionMs : sliceMs)) {
+    const startedMs = this.monotonicMs();
+    let lastMs = startedMs;
+    let longestMs = 0;
+    while (this.#hasTime(transaction, lastMs - startedMs, longestMs)) {
       step = steps.next();
       if (step.done === true) return step.value;
-      const nowMs = monotonicMs();
-      // One pause of the process must not cost a short transaction a flush.
-      spentMs += Math.min(nowMs - lastMs, sliceMs);
+      const nowMs = this.monotonicMs();
+      longestMs = Math.max(longestMs, nowMs - lastMs);
       lastMs = nowMs;
     }
     if (transaction.hasSharedChanges) this.#restart(transaction);
     else this.#suspend(transaction);
     throw new TransactionSuspendedError('the transaction goes on in a later turn');
+  }
+
+  #hasTime(
+    { hasSharedChanges, foreseenMs }: StoreTransaction,
+    spentMs: number,
+    longestStepMs: number,
+  ): boolean {
+    const { maxTransactionMs } = this.limits;
+    if (!hasSharedChanges) return spentMs < maxTransactionMs / SLICES;
+    // One pause of the process must not cost a short transaction a flush.
+    return Math.max(foreseenMs, spentMs - longestStepMs) < maxTransactionMs;
   }
 
   #suspend(transaction: StoreTransaction): void {

@@ -33,10 +33,13 @@ type MetaChange = readonly [table: string, key: Uint8Array, value: Uint8Array | 
 
 /** Of deleted records that a caller may load in one step. */
 const STEP_BYTES = 1024 * 1024;
+/** On a fast machine. */
+const DELETES_PER_MS = 400;
 
 export interface TransactionHost {
   readonly undo: UndoLog;
   readonly limits: StoreLimits;
+  readonly monotonicMs: () => number;
   run<Result>(transaction: StoreTransaction, steps: Steps<Result>): Result;
   end(committed: StoreTransaction | null): void;
 }
@@ -51,6 +54,8 @@ export class StoreTransaction implements WriteTransaction, WriteCounts {
   createdKeys = 0;
   deletedKeys = 0;
   isResumed = false;
+  /** The least time that its large deletes take, known as soon as they begin. */
+  foreseenMs = 0;
   readonly #host: TransactionHost;
   readonly #view: ReadView;
   readonly #private: PrivateMemtables | null;
@@ -137,11 +142,11 @@ export class StoreTransaction implements WriteTransaction, WriteCounts {
     }
     const high = upperBound(range);
     if (isEmptyRange(range.key, high)) return 0;
-    // A large layer would take long to double.
-    if (this.#private !== null) heads.active.reserve(heads.active.count + heads.count(range.key, high));
     const before = this.deletedKeys;
     for (let at: Uint8Array | null = range.key; at !== null; ) {
       const { items, next }: HeadScan = heads.scan(at, high, false, this.#host.limits.deleteStepKeys);
+      // Most deletes end with their first scan, and need no count.
+      if (at === range.key && next !== null) this.#expectDeletes(heads.count(at, high));
       at = next;
       records.peekedBytes = 0;
       for (const { key, head } of items) {
@@ -154,6 +159,13 @@ export class StoreTransaction implements WriteTransaction, WriteCounts {
       if (at !== null) yield;
     }
     return this.deletedKeys - before;
+  }
+
+  #expectDeletes(count: number): void {
+    const { active } = this.#view.heads;
+    this.foreseenMs += count / DELETES_PER_MS;
+    // A large layer would take long to double.
+    if (this.#private !== null) active.reserve(active.count + count);
   }
 
   *deleteLeasedInSteps(lease: bigint): Steps<void> {
@@ -201,9 +213,10 @@ export class StoreTransaction implements WriteTransaction, WriteCounts {
   *rangeInSteps(options: RangeOptions): Steps<RangeResult> {
     if (options.end === null) return this.range(options);
     const scan = beginRange(this.#view, options, null);
+    const { monotonicMs } = this.#host;
     for (;;) {
       // With its deadline reached, a scan reads one batch.
-      const result = scan.step(() => 0, 0);
+      const result = scan.step(monotonicMs, monotonicMs());
       if (result !== null) return result;
       yield;
     }

@@ -71,8 +71,8 @@ export interface Server {
 }
 
 const GRPC_OVERHEAD_BYTES = 512 * 1024;
-/** About 10,000 deleted keys. A shorter entry would not repay starting again after a flush. */
-const MAX_TRANSACTION_MS = 50;
+/** About 20,000 deleted keys. A shorter entry would not repay starting again after a flush. */
+const MAX_TRANSACTION_MS = 100;
 /** What calls under way have to finish. */
 const STOP_GRACE_MS = 3_000;
 /** For the other members to hear of a new leader, once this one has. */

@@ -1,4 +1,4 @@
-import { StoreBusyError } from '@quorate/mvcc';
+import { StoreBusyError, TransactionSuspendedError } from '@quorate/mvcc';
 import { EntryType } from '@quorate/raft';
 import { expect, test, vi } from 'vitest';
 import { EntryError, encodeEntry } from '../consensus/entry-codec.ts';
@@ -44,7 +44,7 @@ function setUp(busyAt: number[] = []) {
     appliedIndex: 0,
     slowMs: 1,
   });
-  return { loop, timers, answered, onFatal };
+  return { loop, applier, env, host, timers, answered, onFatal };
 }
 
 test('entries that were decoded ahead are applied once and in order, around no-ops and a busy store', () => {
@@ -60,4 +60,25 @@ test('an entry that cannot be decoded is fatal only after those before it are ap
   loop.push([entry(1), entry(2), entry(3, Uint8Array.of(99)), entry(4)]);
   expect(answered).toEqual([1, 2]);
   expect(onFatal).toHaveBeenCalledExactlyOnceWith(expect.any(EntryError));
+});
+
+test('a suspended entry is timed as a whole, and each of its turns can be a stall', () => {
+  const { loop, applier, env, host } = setUp();
+  const turnsMs = [500, 5, 1];
+  const turns: (() => void)[] = [];
+  const reports = { onTimed: vi.fn(), onStall: vi.fn(), onSlow: vi.fn() };
+  Object.assign(host, reports);
+  let nowMs = 0;
+  env.monotonicMs = () => nowMs;
+  env.afterPoll = (turn) => void turns.push(turn);
+  applier.apply = () => {
+    nowMs += turnsMs.shift() ?? 0;
+    if (turnsMs.length > 0) throw new TransactionSuspendedError();
+    return { outcome: null, refusal: null, events: null };
+  };
+  loop.push([entry(1), entry(2)]);
+  for (const turn of turns) turn();
+  expect(reports.onStall).toHaveBeenCalledExactlyOnceWith(0);
+  expect(reports.onSlow).toHaveBeenCalledExactlyOnceWith(1, 506);
+  expect(reports.onTimed.mock.calls.map(([, , elapsedMs]) => elapsedMs)).toEqual([506, 0]);
 });

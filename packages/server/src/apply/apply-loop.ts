@@ -60,6 +60,8 @@ export class ApplyLoop {
   #appliedIndex: number;
   #scheduled = false;
   #retry: Timer | null = null;
+  /** The time that the suspended entry has taken so far. */
+  #earlierMs = 0;
   #ended = false;
   #slowRunsTotal = 0;
 
@@ -109,6 +111,7 @@ export class ApplyLoop {
     this.#ahead = [];
     this.#retry?.cancel();
     this.#retry = null;
+    this.#earlierMs = 0;
   }
 
   /** Continues after a snapshot at `index` has been installed. */
@@ -150,7 +153,10 @@ export class ApplyLoop {
         // Anything but a put may visit many keys.
         if (this.#applyOne(batch[this.#at]!) !== 'put') untilClockRead = 1;
       } catch (error) {
-        if (error instanceof TransactionSuspendedError) break;
+        if (error instanceof TransactionSuspendedError) {
+          this.#noteSuspension(runMs);
+          break;
+        }
         if (!(error instanceof StoreBusyError)) throw error;
         this.#retry = this.#env.setTimer(BUSY_RETRY_MS, () => {
           this.#retry = null;
@@ -166,12 +172,19 @@ export class ApplyLoop {
       }
       if (--untilClockRead > 0 && this.#queue.length > 0) continue;
       const nowMs = this.#env.monotonicMs();
-      this.#reportIfSlow(nowMs - runMs);
+      this.#reportIfSlow(this.#earlierMs + nowMs - runMs);
+      this.#earlierMs = 0;
       if (nowMs >= endMs) break;
       runMs = nowMs;
       untilClockRead = ENTRIES_PER_CLOCK_READ;
     }
     return false;
+  }
+
+  #noteSuspension(sinceMs: number): void {
+    const elapsedMs = this.#env.monotonicMs() - sinceMs;
+    this.#earlierMs += elapsedMs;
+    if (elapsedMs >= STALL_MS) this.#host.onStall(sinceMs);
   }
 
   #reportIfSlow(elapsedMs: number): void {
@@ -201,7 +214,7 @@ export class ApplyLoop {
     const startedMs = isTimed ? this.#env.monotonicMs() : 0;
     const applied = this.#applier.apply(entry.index, entry.term, operation, caller, isAwaited);
     const elapsedMs = isTimed ? this.#env.monotonicMs() - startedMs : 0;
-    onTimed?.(operation, applied.refusal === null, elapsedMs);
+    onTimed?.(operation, applied.refusal === null, this.#earlierMs + elapsedMs);
     if (elapsedMs >= STALL_MS) this.#host.onStall(startedMs);
     this.#appliedIndex = entry.index;
     if (applied.events !== null) this.#host.onEvents(applied.events);
