@@ -155,18 +155,20 @@ export class ClusterAdmin {
   }
 
   /**
-   * Transfers leadership to the longest-connected voter before a shutdown.
+   * Transfers leadership to the longest-connected voter before a shutdown, if possible to one that has all
+   * committed entries. Writes pause until the successor has them.
    * @param done called within an election timeout, whether or not the transfer succeeded
    */
   handOver(done: () => void): void {
     const { network, memberId, env, limits } = this.#member;
-    let successor: { id: bigint; sinceMs: number } | null = null;
-    for (const { id, isLearner } of this.#members.list()) {
-      const sinceMs = id === memberId || isLearner ? null : network.connectedSince(id);
-      if (sinceMs !== null && (successor === null || sinceMs < successor.sinceMs))
-        successor = { id, sinceMs };
-    }
-    if (successor === null) {
+    const { progress, hardState } = this.#driver.status();
+    const voters = this.#members
+      .list()
+      .filter(({ id, isLearner }) => id !== memberId && !isLearner && network.connectedSince(id) !== null)
+      .sort((one, other) => network.connectedSince(one.id)! - network.connectedSince(other.id)!);
+    const current = progress.filter(({ match }) => match >= hardState.commit).map(({ id }) => id);
+    const successor = voters.find(({ id }) => current.includes(id)) ?? voters[0];
+    if (successor === undefined) {
       done();
       return;
     }

@@ -85,9 +85,12 @@ export interface DriverOptions {
   onFatal(error: Error): void;
 }
 
+/** The followers commit without the leader's disk, so nothing else bounds what waits for it. */
+const MAX_OVERLAPPING_APPENDS = 2;
+
 /** A `Ready` whose messages are held back until it and all earlier ones are durable. */
 interface PendingReady {
-  readonly sequence: number;
+  sequence: number;
   readonly messages: readonly Message[];
   durable: boolean;
 }
@@ -110,6 +113,7 @@ export class Driver {
   readonly #pending: PendingReady[] = [];
   readonly #recoveredCommit: number;
   #appendsInFlight = 0;
+  #lastForwarder = NONE;
   /** A hard state in which only the commit index changed. It is saved with the next append. */
   #unsavedHardState: HardState | null = null;
   #softState: SoftState = { leader: NONE, role: 'follower' };
@@ -171,6 +175,13 @@ export class Driver {
   /** How often this member, as leader, sent heartbeats more than one interval late. */
   get lateHeartbeatsTotal(): number {
     return this.#lateHeartbeatsTotal;
+  }
+
+  /** The member that has last forwarded a proposal since the previous call, or NONE. */
+  takeLastForwarder(): NodeId {
+    const id = this.#lastForwarder;
+    this.#lastForwarder = NONE;
+    return id;
   }
 
   start(): void {
@@ -372,7 +383,10 @@ export class Driver {
     const { sequence, messagesAfterPersist, snapshot } = ready;
     const mustSync = ready.mustSync || ready.committedEntries.some(isConfChange);
     const pending = { sequence, messages: messagesAfterPersist, durable: !mustSync };
-    this.#pending.push(pending);
+    const last = this.#pending.at(-1);
+    // Heartbeats must not pile up behind a sync that hangs.
+    if (!mustSync && last?.durable && messagesAfterPersist.length === 0) last.sequence = sequence;
+    else this.#pending.push(pending);
     if (ready.hardState !== null) this.#unsavedHardState = ready.hardState;
     if (!mustSync) this.#releaseDurable();
     else if (snapshot === null) this.#append(ready, pending, null);
@@ -477,8 +491,9 @@ export class Driver {
   }
 
   #queueForwarded(message: Message): void {
+    this.#lastForwarder = message.from;
     this.#batcher.forwarded.add(message);
-    if (this.#batcher.isForwardedFull) {
+    if (this.#batcher.isForwardedFull && this.#appendsInFlight < MAX_OVERLAPPING_APPENDS) {
       // A full batch gains nothing from waiting for the append. Appends may then overlap without end, so
       // the local proposals go with it.
       this.#submitProposals();

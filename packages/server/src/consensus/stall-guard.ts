@@ -3,16 +3,21 @@
  *
  * Syncs run on another thread, so such a leader goes on sending heartbeats and nobody would replace it. But
  * it takes no further proposal and applies no entry, which stops all writes, reads and lease renewals.
+ * A leader whose store is slower than the others' falls behind without bound, and hands over too.
  */
+import { NONE } from '@quorate/raft';
 import { formatId } from '../cluster/ids.ts';
 import type { Member } from '../member/member.ts';
 import { electionTicksOf } from '../member/member-config.ts';
+import { MAX_EXPIRY_BACKLOG } from '../member/write-admission.ts';
 import type { Driver } from './driver.ts';
 
 /** An election takes several syncs, so it is worth it only if the followers' disks are much faster. */
 const PATIENCE_PER_FOLLOWER_TICK = 4;
 /** In election timeouts. Followers that took longer were probably away. */
 const MAX_PATIENCE = 5;
+/** In election timeouts. */
+const BACKLOG_PATIENCE = 3;
 
 export class StallGuard {
   readonly #member: Member;
@@ -20,6 +25,8 @@ export class StallGuard {
   #awaitedSync: number | null = null;
   /** Ticks until the hand-over, unless that sync ends. */
   #patienceTicks = 0;
+  /** The ticks of the present backlog in which another member took writes. */
+  #overrunTicks = 0;
 
   constructor(member: Member, driver: Driver) {
     this.#member = member;
@@ -28,6 +35,27 @@ export class StallGuard {
 
   tick(): void {
     const electionTicks = electionTicksOf(this.#member.config);
+    this.#checkBacklog(electionTicks);
+    this.#checkSync(electionTicks);
+  }
+
+  /** A member refuses writes long before it is this far behind, so one that forwards some keeps up. */
+  #checkBacklog(electionTicks: number): void {
+    const { isLeader, committedIndex, appliedIndex } = this.#member;
+    const writer = this.#driver.takeLastForwarder();
+    if (!isLeader || committedIndex - appliedIndex <= MAX_EXPIRY_BACKLOG) this.#overrunTicks = 0;
+    else if (writer !== NONE && ++this.#overrunTicks >= BACKLOG_PATIENCE * electionTicks) {
+      const successor = this.#driver.status().progress.find(({ id }) => id === writer);
+      if (successor === undefined || successor.learner || successor.match < committedIndex) return;
+      this.#overrunTicks = 0;
+      this.#member.log('warn', 'the store does not keep up; handing over leadership', {
+        to: formatId(writer),
+      });
+      this.#driver.transferLeadership(writer);
+    }
+  }
+
+  #checkSync(electionTicks: number): void {
     const awaitedSync = this.#member.isLeader ? this.#driver.awaitedSync : null;
     if (awaitedSync === null || awaitedSync !== this.#awaitedSync) {
       this.#awaitedSync = awaitedSync;

@@ -95,3 +95,14 @@ test('a leader that differs stops under constant writes, although one follower t
   differ(slow);
   expect(member.abort).toHaveBeenCalledWith(expect.objectContaining({ code: 'STATE_DIVERGED' }));
 });
+
+test('a member that differs is told so even if it lags by more than the history of hashes', () => {
+  const { monitor, calls, apply } = leading();
+  monitor.tick();
+  const [fast, slow] = calls.splice(0) as [Call, Call];
+  fast.done(null, fast.request);
+  apply(10_000);
+  differ(slow);
+  const claim = slow.request.subarray(0, 24);
+  expect(calls).toMatchObject([{ to: 3n, request: Buffer.concat([claim, claim]) }]);
+});

@@ -50,8 +50,8 @@ export class StateMonitor {
   #epoch = 0;
   /** By member: the highest index at which it agreed with this leader. */
   readonly #agreed = new Map<bigint, number>();
-  /** By member: its latest hash that differed from this leader's. */
-  readonly #differing = new Map<bigint, StateHashAt>();
+  /** By member: its latest hash that differed from this leader's, which may leave the history meanwhile. */
+  readonly #differing = new Map<bigint, StateHashAt & { readonly ours: StateHashAt }>();
   /** The members whose difference is in the log. */
   readonly #reported = new Set<bigint>();
   readonly #inFlight = new Set<bigint>();
@@ -128,7 +128,7 @@ export class StateMonitor {
         this.#differing.delete(id);
         if (this.#differing.size > 0) this.#evaluate();
       } else {
-        this.#differing.set(id, theirs);
+        this.#differing.set(id, { ...theirs, ours: claim });
         this.#evaluate();
       }
     });
@@ -153,8 +153,7 @@ export class StateMonitor {
     let undecided: StateHashAt | null = null;
     for (const [id, theirs] of this.#differing) {
       if (confirmedIndex >= theirs.index) {
-        const ours = this.#hash.at(theirs.index);
-        if (ours !== null) this.#notifyDiverged(id, ours);
+        this.#notifyDiverged(id, theirs.ours);
         continue;
       }
       const alike = [...this.#differing].filter(

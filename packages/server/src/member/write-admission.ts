@@ -14,6 +14,8 @@ const MAX_PENDING_BYTES = 256 * 1024 * 1024;
 const MAX_APPLY_BACKLOG = 5000;
 /** Lease expiry gets higher limits, so that locks are still released under overload. The lessor bounds it. */
 const EXPIRY_LIMIT_FACTOR = 2;
+/** With a longer backlog, a leader lets no lease expire. */
+export const MAX_EXPIRY_BACKLOG = EXPIRY_LIMIT_FACTOR * MAX_APPLY_BACKLOG;
 const NO_DEADLINE = Number.POSITIVE_INFINITY;
 
 export class WriteAdmission {

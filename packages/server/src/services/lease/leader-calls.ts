@@ -78,8 +78,8 @@ function answerRenewals(
   isCurrent: IsCurrent,
 ): void {
   const answer = Buffer.alloc(ids.length);
-  const count = ids.length / ID_BYTES;
-  let open = count;
+  let open = ids.length / ID_BYTES;
+  let hasNews = false;
   let timer: Timer | undefined;
   const finish = (): void => {
     open = 0;
@@ -90,6 +90,7 @@ function answerRenewals(
     answer.writeBigInt64BE(BigInt(RETRY_LATER), at);
     const write = (ttlSec: number): void => {
       if (open === 0) return;
+      hasNews ||= ttlSec !== RETRY_LATER;
       answer.writeBigInt64BE(BigInt(ttlSec), at);
       if (--open === 0) finish();
     };
@@ -98,7 +99,7 @@ function answerRenewals(
     if (!isCurrent(id) || (view !== null && view.remainingMs <= 0)) write(RETRY_LATER);
     else lessor.renew(id, (refusal, ttlSec) => write(refusal === null ? ttlSec : RETRY_LATER));
   }
-  if (open > 0 && open < count) timer = env.setTimer(STRAGGLER_WAIT_MS, finish);
+  if (open > 0 && hasNews) timer = env.setTimer(STRAGGLER_WAIT_MS, finish);
 }
 
 function answerTimeToLive({ lessor }: CalledMember, id: Buffer, done: AnswerDone): void {

@@ -1,0 +1,100 @@
+/** One member that cannot keep up does not hold back the cluster. */
+import { StoreBusyError } from '@quorate/mvcc';
+import { RawNode } from '@quorate/raft';
+import { afterEach, expect, test, vi } from 'vitest';
+import type { Member } from '../../src/member/member.ts';
+import { SimCluster } from '../support/sim-cluster.ts';
+import { put } from '../support/sim-member.ts';
+
+afterEach(() => vi.restoreAllMocks());
+
+async function ofThree() {
+  const config = {
+    storeLimits: {},
+    walSegmentBytes: 1 << 22,
+    raftTailBytes: 16 << 10,
+    snapshotCount: 100_000,
+  };
+  const cluster = new SimCluster(1, ['a', 'b', 'c'], config);
+  await cluster.bootstrap();
+  await cluster.pass(1000);
+  const leader = await cluster.leader();
+  const [follower, other] = cluster.others(leader) as [Member, Member];
+  async function write(member: Member, ticks: number, perTick: number): Promise<void> {
+    for (let tick = 0; tick < ticks; tick++) {
+      for (let n = 0; n < perTick; n++) member.propose(put('k', 'v'), 0, Number.POSITIVE_INFINITY, () => {});
+      await cluster.pass(100);
+    }
+  }
+  return { cluster, leader, follower, other, write };
+}
+
+function stopApplying({ store }: Member): void {
+  const busy = new StoreBusyError('full');
+  store.begin = () => {
+    throw busy;
+  };
+}
+
+test('a follower with the longest log is elected at once, however much of it is unapplied', async () => {
+  const { cluster, leader, follower, other, write } = await ofThree();
+  stopApplying(follower);
+  await write(leader, 10, 1000);
+  cluster.network.cut(leader.memberId, other.memberId);
+  await write(leader, 1, 1);
+  cluster.crash(cluster.nameOf(leader));
+  await cluster.pass(2500);
+  expect(follower.isLeader).toBe(true);
+});
+
+test.each(['follower', 'other'] as const)(
+  'a leader that falls behind with applying hands over to the writer: %s',
+  async (role) => {
+    const { leader, write, [role]: writer } = await ofThree();
+    stopApplying(leader);
+    await write(writer, 11, 1000);
+    expect(leader.isLeader).toBe(true);
+    await write(writer, 35, 1);
+    expect(writer.isLeader).toBe(true);
+  },
+);
+
+test('but not if the others are as far behind', async () => {
+  const { cluster, leader, follower, write } = await ofThree();
+  cluster.running.forEach(stopApplying);
+  await write(follower, 1, 11_000);
+  await write(follower, 50, 1);
+  expect(leader.committedIndex - leader.appliedIndex).toBeGreaterThan(10_000);
+  expect(leader.isLeader).toBe(true);
+});
+
+test('a follower whose disk hangs keeps nothing for the heartbeats meanwhile', async () => {
+  const { cluster, leader, follower, write } = await ofThree();
+  const host = cluster.host(cluster.nameOf(follower));
+  host.stalled = true;
+  await write(leader, 1, 1);
+  const looks = vi.fn(() => 0);
+  const { ready } = RawNode.prototype;
+  vi.spyOn(RawNode.prototype, 'ready').mockImplementation(function (this: RawNode) {
+    const next = ready.call(this);
+    if (next.messagesAfterPersist.length > 0) return next;
+    return { ...next, messagesAfterPersist: new Proxy([], { get: looks }) };
+  });
+  for (let round = 0; round < 200; round++) await cluster.get(leader, 'k');
+  looks.mockClear();
+  host.stalled = false;
+  await cluster.settled();
+  expect(looks.mock.calls.length).toBeLessThan(50);
+});
+
+test.each([
+  ['follower', 'other'],
+  ['other', 'follower'],
+] as const)('sem-173 a leader that stops passes over a voter whose log is behind: %s', async (slow, fast) => {
+  const { cluster, leader, write, ...members } = await ofThree();
+  cluster.host(cluster.nameOf(members[slow])).stalled = true;
+  await write(leader, 1, 1);
+  leader.cluster.handOver(() => {});
+  await cluster.pass(100);
+  expect(members[fast].isLeader).toBe(true);
+});
