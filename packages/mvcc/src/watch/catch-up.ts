@@ -30,6 +30,8 @@ const MIN_PARKED_TOGETHER = 64;
 
 interface PendingRound {
   readonly round: Round;
+  /** Of the replay, when the round began. */
+  readonly watchCount: number;
   /** The store's revision at the last read. */
   headerRevision: number;
   slices: number;
@@ -170,6 +172,7 @@ export class CatchUp {
       replay.pending = null;
     }
     if (replay.cursor >= live.cursor) this.#moveToLive(replay);
+    else if (pending !== null && replay.members.size < pending.watchCount) this.#parkIfBlocked(replay);
   }
 
   /** Starts a round, unless the replay is empty or up to date. */
@@ -177,10 +180,10 @@ export class CatchUp {
     const { source } = this.#options;
     replay.hasBegun = true;
     if (replay.cursor < source.compactRevision) this.#passCompaction(replay);
-    this.#parkIfBlocked(replay);
     if (replay.members.size === 0 || replay.cursor > source.revision) return;
     replay.pending = {
       round: new Round(source),
+      watchCount: replay.members.size,
       headerRevision: 0,
       slices: 0,
       unmatched: null,
@@ -188,7 +191,10 @@ export class CatchUp {
     };
   }
 
-  /** If no stream has room, the rest of the history would be read only to park the watches one by one. */
+  /**
+   * After a round that has lost watches. If no stream has room, the rest of the history would be read only to
+   * park the watches one by one.
+   */
   #parkIfBlocked({ members, cursor }: Replay): void {
     if (members.size < MIN_PARKED_TOGETHER) return;
     for (const { stream } of members) if (!stream.hasParked) return;

@@ -272,6 +272,17 @@ describe('a stream with more watches than it has room for', () => {
     expect(store.readCount).toBeLessThan(3 * 400);
   });
 
+  it('has its quiet watches catch up while a live one is parked', () => {
+    store.maxBatchesPerRead = 1;
+    open(watching('busy'));
+    client.full = true;
+    for (let i = 0; i < 5; i++) put('busy');
+    env.settle();
+    for (let i = 0; i < 100; i++) open(watching('quiet', { startRevision: 2 }));
+    env.settle();
+    expect(hub.stats().slowWatches).toBe(1);
+  });
+
   it('sem-122 gets periodic progress for all of them', () => {
     start({ progressIntervalMs: 1_000 });
     for (let i = 0; i < 400; i++) open(watching('k', { progressNotify: true }));

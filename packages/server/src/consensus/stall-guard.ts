@@ -27,6 +27,8 @@ export class StallGuard {
   #patienceTicks = 0;
   /** The ticks of the present backlog in which another member took writes. */
   #overrunTicks = 0;
+  /** The backlog at the first of them. */
+  #backlogBefore = 0;
 
   constructor(member: Member, driver: Driver) {
     this.#member = member;
@@ -39,11 +41,16 @@ export class StallGuard {
     this.#checkSync(electionTicks);
   }
 
-  /** A member refuses writes long before it is this far behind, so one that forwards some keeps up. */
+  /**
+   * A member refuses writes long before it is this far behind, so one whose writes still add to the backlog
+   * keeps up. A backlog that shrinks is the rest of a burst.
+   */
   #checkBacklog(electionTicks: number): void {
     const { isLeader, committedIndex, appliedIndex } = this.#member;
     const writer = this.#driver.takeLastForwarder();
-    if (!isLeader || committedIndex - appliedIndex <= MAX_EXPIRY_BACKLOG) this.#overrunTicks = 0;
+    const backlog = committedIndex - appliedIndex;
+    if (this.#overrunTicks === 0) this.#backlogBefore = backlog;
+    if (!isLeader || backlog <= MAX_EXPIRY_BACKLOG || backlog < this.#backlogBefore) this.#overrunTicks = 0;
     else if (writer !== NONE && ++this.#overrunTicks >= BACKLOG_PATIENCE * electionTicks) {
       const successor = this.#driver.status().progress.find(({ id }) => id === writer);
       if (successor === undefined || successor.learner || successor.match < committedIndex) return;

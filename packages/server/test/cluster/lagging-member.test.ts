@@ -68,6 +68,19 @@ test('but not if the others are as far behind', async () => {
   expect(leader.isLeader).toBe(true);
 });
 
+test('nor while its backlog shrinks', async () => {
+  const { leader, follower, write } = await ofThree();
+  const begin = leader.store.begin.bind(leader.store);
+  let lastIndex = leader.appliedIndex;
+  leader.store.begin = (index, term) => {
+    if (index > lastIndex) throw new StoreBusyError('full');
+    return begin(index, term);
+  };
+  await write(follower, 1, 11_000);
+  for (let tick = 0; tick < 40; tick++, lastIndex += 5) await write(follower, 1, 1);
+  expect(leader.isLeader).toBe(true);
+});
+
 test('a follower whose disk hangs keeps nothing for the heartbeats meanwhile', async () => {
   const { cluster, leader, follower, write } = await ofThree();
   const host = cluster.host(cluster.nameOf(follower));
