@@ -40,7 +40,10 @@ export interface RecordListener {
 }
 
 /** The part of a channel that carries records. */
-export type RecordChannel = Pick<Channel, 'batch' | 'listener' | 'reserve' | 'write' | 'writeParts'>;
+export type RecordChannel = Pick<
+  Channel,
+  'batch' | 'flush' | 'listener' | 'reserve' | 'write' | 'writeParts'
+>;
 
 export class Channel<Sent extends object = never, Received = unknown> {
   /** The batch being written. `reserve` may replace it. */
@@ -75,7 +78,7 @@ export class Channel<Sent extends object = never, Received = unknown> {
   reserve(kind: Kind, id: number, value: number, payloadBytes: number): number {
     const bytes = HEADER_BYTES + payloadBytes;
     if (this.#length + bytes > this.batch.length) {
-      this.#flush();
+      this.flush();
       const needed = Math.max(PREFIX_BYTES + bytes, BATCH_BYTES);
       if (needed > this.batch.length) {
         this.batch = Buffer.allocUnsafeSlow(needed);
@@ -113,17 +116,18 @@ export class Channel<Sent extends object = never, Received = unknown> {
 
   /** Sends an object now, after the records written so far. @throws what `postMessage` does */
   post(message: Sent, transfer: readonly Transferable[] = []): void {
-    this.#flush();
+    this.flush();
     this.#post(message, transfer);
   }
 
   readonly #endTurn = (): void => {
     this.listener?.onTurnEnd?.();
     this.#isScheduled = false;
-    this.#flush();
+    this.flush();
   };
 
-  #flush(): void {
+  /** Sends the records written so far, before the turn ends. */
+  flush(): void {
     const length = this.#length;
     if (length === PREFIX_BYTES) return;
     this.#length = PREFIX_BYTES;

@@ -182,6 +182,8 @@ export class DispatchedStream extends DispatchedCall implements StreamCall {
   listener: StreamListener | null = null;
   /** Responses without credit yet. Up to `CREDIT_BYTES` of them may in fact have been sent. */
   queuedBytes = 0;
+  /** Written since this stream last flushed the channel. */
+  #unflushedBytes = 0;
   #drainListener: (() => void) | null = null;
   /** Requests that arrived during a pause. Null stands for the half-close. */
   readonly #held: (Uint8Array | null)[] = [];
@@ -217,6 +219,12 @@ export class DispatchedStream extends DispatchedCall implements StreamCall {
 
   #queued(messageBytes: number): boolean {
     this.queuedBytes += cost(messageBytes);
+    this.#unflushedBytes += cost(messageBytes);
+    // No credit comes for what still lies in the batch, and the turn may be long.
+    if (this.#unflushedBytes >= WINDOW_BYTES) {
+      this.#unflushedBytes = 0;
+      this.link.channel.flush();
+    }
     return this.queuedBytes < WINDOW_BYTES;
   }
 
@@ -278,7 +286,7 @@ export class DispatchedStream extends DispatchedCall implements StreamCall {
 
   #onCredit(bytes: number): void {
     this.queuedBytes -= bytes;
-    if (this.queuedBytes >= CREDIT_BYTES) return;
+    if (this.queuedBytes >= WINDOW_BYTES) return;
     const listener = this.#drainListener;
     this.#drainListener = null;
     listener?.();

@@ -55,7 +55,7 @@ export const TIMES_BYTES = 16;
 
 export type CallerJson = [peer: string, commonName: string, fields: [name: string, value: string][]];
 
-/** A stream's sender stops when this much is unconsumed, and goes on below `CREDIT_BYTES`. */
+/** A stream's sender stops when this much is unconsumed. */
 export const WINDOW_BYTES = 256 * 1024;
 /** A stream's receiver reports consumption in steps of at least this much. */
 export const CREDIT_BYTES = 64 * 1024;
