@@ -6,7 +6,7 @@ import { expect, onTestFinished, test } from 'vitest';
 const KEYS = 100_000;
 const PUTS_PER_TXN = 125;
 
-test.each(['a prefix', 'a lease'])('the keys of %s', { timeout: 120_000 }, async (what) => {
+test.each(['a prefix', 'a lease', 'a txn'] as const)('the keys of %s', { timeout: 120_000 }, async (what) => {
   const cluster = await Cluster.start({ kind: 'quorate', size: 3 });
   onTestFinished(() => cluster.stop());
   const leader = await cluster.waitForLeader();
@@ -22,8 +22,16 @@ test.each(['a prefix', 'a lease'])('the keys of %s', { timeout: 120_000 }, async
   }
 
   let isDone = false;
-  const deleting =
-    what === 'a lease' ? client.lease.revoke(lease) : client.kv.delete(prefix('k'), { previous: true });
+  const parts = Array.from({ length: 10 }, (_, digit) => op.delete(prefix(`k${digit}`)));
+  const deleting = {
+    'a prefix': () => client.kv.delete(prefix('k'), { previous: true }),
+    'a lease': () => client.lease.revoke(lease),
+    'a txn': () =>
+      client.kv
+        .txn()
+        .do(op.put('first', ''), ...parts)
+        .commit(),
+  }[what]();
   const done = deleting.finally(() => {
     isDone = true;
   });
