@@ -1,13 +1,14 @@
 /** Two ways to count a range at a past revision without visiting all of its keys. */
 import { type ByteRange, compareBytes } from '../bytes.ts';
 import { KeyValueParts, readKeyValue } from '../format/key-value.ts';
+import type { Steps } from '../steps.ts';
 import { LogCursor } from './log-cursor.ts';
 import type { Remainder } from './page-counts.ts';
 import type { RecordVisitor } from './records.ts';
 import type { ReadView } from './view.ts';
 
 /** Yields between batches, and ends with the count, or with -1 if visiting the keys is cheaper. */
-export type PastCount = Generator<void, number>;
+export type PastCount = Steps<number>;
 
 const BATCH_KEYS = 256;
 /** Reading a record costs as much as visiting two keys, and one more for every so many bytes. */

@@ -13,6 +13,7 @@ import {
   type RangeOptions,
   type RangeResult,
   runToEnd,
+  type Steps,
 } from '@quorate/mvcc';
 import {
   EMPTY_BYTES,
@@ -74,10 +75,7 @@ export function rangePageOptions(request: RangeOperation, maxBytes?: number): Pa
 }
 
 /** Sorts and limits what the store returned. */
-export function* shapeRangeInSteps(
-  request: RangeOperation,
-  result: RangeResult,
-): Generator<void, RangeOutcome> {
+export function* shapeRangeInSteps(request: RangeOperation, result: RangeResult): Steps<RangeOutcome> {
   let { records } = result;
   const comparator = comparatorOf(request);
   if (comparator !== null) records = yield* sortInSteps(records, comparator);

@@ -2,9 +2,9 @@
  * Long computations as generators that yield every thousand items. The applier has its transaction run them;
  * the read path hands them to a `Slicer`, so that one large response does not block the event loop.
  */
-import type { SlicedWork } from '@quorate/mvcc';
+import type { SlicedWork, Steps } from '@quorate/mvcc';
 
-export function asSlicedWork<Result>(steps: Generator<void, Result>): SlicedWork<Result> {
+export function asSlicedWork<Result>(steps: Steps<Result>): SlicedWork<Result> {
   return {
     step(clockMs, deadlineMs) {
       let step = steps.next();
@@ -18,7 +18,7 @@ export function asSlicedWork<Result>(steps: Generator<void, Result>): SlicedWork
 const BATCH = 1024;
 
 /** Stable merge sort that yields between batches. */
-export function* sortInSteps<T>(items: readonly T[], compare: (a: T, b: T) => number): Generator<void, T[]> {
+export function* sortInSteps<T>(items: readonly T[], compare: (a: T, b: T) => number): Steps<T[]> {
   let from = yield* inBatches(items, (batch) => batch.sort(compare));
   for (let width = BATCH; width < from.length; width *= 2) {
     const merged: T[] = [];
@@ -39,7 +39,7 @@ export function* sortInSteps<T>(items: readonly T[], compare: (a: T, b: T) => nu
 }
 
 /** Applies `transform` to one batch of items per step and concatenates the results. */
-export function* inBatches<T>(items: readonly T[], transform: (batch: T[]) => T[]): Generator<void, T[]> {
+export function* inBatches<T>(items: readonly T[], transform: (batch: T[]) => T[]): Steps<T[]> {
   const results: T[] = [];
   for (let start = 0; start < items.length; start += BATCH) {
     results.push(...transform(items.slice(start, start + BATCH)));

@@ -8,7 +8,7 @@
  */
 
 import type { UnaryCall } from '@quorate/grpc-server';
-import { type RangePage, type RangeResult, Slicer, StoreReplacedError } from '@quorate/mvcc';
+import { type RangePage, type RangeResult, Slicer, type Steps, StoreReplacedError } from '@quorate/mvcc';
 import { services } from '@quorate/proto';
 import type {
   CompactOperation,
@@ -333,7 +333,7 @@ function* largeRange(header: ResponseHeader, operation: RangeOperation, result: 
 function answerInSlices(
   slicer: Slicer,
   call: UnaryCall,
-  steps: Generator<void, Uint8Array[]>,
+  steps: Steps<Uint8Array[]>,
   onSent?: () => void,
 ): void {
   const check = (): void => {

@@ -2,7 +2,7 @@
  * Encodes KV outcomes as responses. Records already hold their `mvccpb.KeyValue` bytes, so only tags, lengths
  * and headers are written here. Every encoder throws ResponseTooLargeError if the result would not fit.
  */
-import type { KeyRecord, RangePage } from '@quorate/mvcc';
+import type { KeyRecord, RangePage, Steps } from '@quorate/mvcc';
 import { sizeDelimited, sizeNumberField, WireWriter } from '@quorate/proto';
 import type {
   DeleteRangeOutcome,
@@ -104,10 +104,7 @@ export function rangeParts(
 }
 
 /** `rangeParts` for a large outcome; yields after each batch of records. */
-export function* encodeRangeParts(
-  header: ResponseHeader,
-  outcome: RangeOutcome,
-): Generator<void, Uint8Array[]> {
+export function* encodeRangeParts(header: ResponseHeader, outcome: RangeOutcome): Steps<Uint8Array[]> {
   const { batches, bytes } = yield* inResponseBatches(outcome.records);
   // Framed first, so that an oversized response is refused before any record is copied.
   const [head, tail] = rangeParts(header, { ...outcome, chunks: [], bytes }, outcome.more);
@@ -118,7 +115,7 @@ export function* encodeRangeParts(
 export function* encodeDeleteRangeParts(
   header: ResponseHeader,
   outcome: DeleteRangeOutcome,
-): Generator<void, Uint8Array[]> {
+): Steps<Uint8Array[]> {
   const head = encodeHeaderResponse(header, outcome.revision);
   checkResponseSize(head.length + sizeDeleteRange(outcome));
   return [head, ...(yield* deleteRangeBodyParts(outcome))];
@@ -131,16 +128,14 @@ export function isBestInParts(outcome: TxnOutcome): boolean {
 }
 
 /** A TxnResponse in parts, which include the chunks of its pages; yields after each batch of records. */
-export function* encodeTxnParts(header: ResponseHeader, outcome: TxnOutcome): Generator<void, Uint8Array[]> {
+export function* encodeTxnParts(header: ResponseHeader, outcome: TxnOutcome): Steps<Uint8Array[]> {
   const head = encodeHeaderResponse(header, outcome.revision);
   checkResponseSize(head.length + sizeTxn(outcome, []));
   return [head, ...(yield* txnBodyParts(outcome))];
 }
 
 /** `bytes` is what all of them take in a response. */
-function* inResponseBatches(
-  records: readonly KeyRecord[],
-): Generator<void, { batches: KeyRecord[][]; bytes: number }> {
+function* inResponseBatches(records: readonly KeyRecord[]): Steps<{ batches: KeyRecord[][]; bytes: number }> {
   const batches: KeyRecord[][] = [];
   let bytes = 0;
   for (let end = 0; end < records.length; ) {
@@ -157,7 +152,7 @@ function* inResponseBatches(
 function* encodeBatches(
   batches: readonly KeyRecord[][],
   encode: (batch: KeyRecord[]) => Uint8Array[],
-): Generator<void, Uint8Array[]> {
+): Steps<Uint8Array[]> {
   const parts: Uint8Array[] = [];
   for (const batch of batches) {
     parts.push(...encode(batch));
@@ -174,7 +169,7 @@ function encodeRangeBody(body: RangeBody): Uint8Array {
   return writeRange(new WireWriter(sizeRange(body)), body);
 }
 
-function* bodyParts(outcome: KvOutcome): Generator<void, Uint8Array[]> {
+function* bodyParts(outcome: KvOutcome): Steps<Uint8Array[]> {
   if (outcome.kind === 'range') return yield* rangeBodyParts(outcome);
   if (outcome.kind === 'delete-range') return yield* deleteRangeBodyParts(outcome);
   if (outcome.kind === 'txn') return yield* txnBodyParts(outcome);
@@ -182,20 +177,20 @@ function* bodyParts(outcome: KvOutcome): Generator<void, Uint8Array[]> {
   return outcome.previous === null ? [] : recordParts([outcome.previous]);
 }
 
-function* rangeBodyParts({ records, page, more, count }: RangeBody): Generator<void, Uint8Array[]> {
+function* rangeBodyParts({ records, page, more, count }: RangeBody): Steps<Uint8Array[]> {
   const { batches } = yield* inResponseBatches(records);
   const parts = yield* encodeBatches(batches, recordParts);
   return [...(page?.chunks ?? []), ...parts, encodeRangeBody({ records: [], more, count })];
 }
 
-function* deleteRangeBodyParts(outcome: DeleteRangeOutcome): Generator<void, Uint8Array[]> {
+function* deleteRangeBodyParts(outcome: DeleteRangeOutcome): Steps<Uint8Array[]> {
   const encode = (part: DeleteRangeOutcome) => writeDeleteRange(new WireWriter(sizeDeleteRange(part)), part);
   const { batches } = yield* inResponseBatches(outcome.previous);
   const parts = yield* encodeBatches(batches, (previous) => [encode({ ...outcome, deleted: 0, previous })]);
   return [encode({ ...outcome, previous: [] }), ...parts];
 }
 
-function* txnBodyParts({ succeeded, responses }: TxnOutcome): Generator<void, Uint8Array[]> {
+function* txnBodyParts({ succeeded, responses }: TxnOutcome): Steps<Uint8Array[]> {
   const fields: Uint8Array[][] = [succeeded ? [Uint8Array.of(0x10, 1)] : []];
   for (const response of responses) {
     const header = new WireWriter(sizeInnerHeader(response));
