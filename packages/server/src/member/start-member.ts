@@ -49,7 +49,7 @@ export interface ComponentFactories {
   readonly createMember: (config: MemberConfig, world: World, resources: MemberResources) => Member;
 }
 
-const DEFAULT_FACTORIES: ComponentFactories = {
+export const DEFAULT_FACTORIES: ComponentFactories = {
   openStore,
   createLessor: (options) => new Lessor(options),
   createNode: (config) => new RawNode(config),

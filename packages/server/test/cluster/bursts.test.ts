@@ -2,8 +2,7 @@
 import type { UnaryHandler } from '@quorate/grpc-server';
 import { StoreBusyError, TransactionSuspendedError } from '@quorate/mvcc';
 import { services } from '@quorate/proto';
-import { describe, expect, onTestFinished, test, vi } from 'vitest';
-import { WriteAheadLog } from '../../../wal/src/log.ts';
+import { describe, expect, test, vi } from 'vitest';
 import { DomainError } from '../../src/errors.ts';
 import type { Member } from '../../src/member/member.ts';
 import { TestUnaryCall } from '../support/calls.ts';
@@ -166,17 +165,11 @@ describe('large writes at a follower', () => {
 
   test("do not starve the leader's own when their appends overlap", async () => {
     const { cluster, leader, follower } = await ofThree();
-    const { append } = WriteAheadLog.prototype;
-    const slow = vi.spyOn(WriteAheadLog.prototype, 'append').mockImplementation(function (
-      this: WriteAheadLog,
-      batch,
-      done,
-    ) {
-      append.call(this, batch, (error) => cluster.env.setTimer(300, () => done(error)));
-    });
-    onTestFinished(() => slow.mockRestore());
+    const wal = cluster.host(cluster.nameOf(leader)).wal!;
+    const append = wal.append.bind(wal);
+    wal.append = (batch, synced) => append(batch, (error) => cluster.env.setTimer(300, () => synced(error)));
     const done = vi.fn();
-    for (let round = 0; round < 4; round++) {
+    for (let round = 0; round < 5; round++) {
       write(follower, 5);
       await cluster.pass(200);
       if (round === 1) leader.propose(put('own', 'v'), 0, NO_DEADLINE, done);

@@ -7,14 +7,15 @@
  */
 import { type MemoryBackend, memoryBackend } from '@quorate/mvcc';
 import { Random, SimDisk, SimEnv, SimNetwork } from '@quorate/testing';
+import type { Wal } from '@quorate/wal';
 import type { Operation } from '../../src/apply/operations.ts';
 import type { Outcome } from '../../src/apply/results.ts';
 import type { ResolveHost } from '../../src/cluster/peer-urls.ts';
 import type { Env } from '../../src/env.ts';
 import { type Failpoint, NO_FAILPOINTS } from '../../src/member/failpoints.ts';
-import type { Member } from '../../src/member/member.ts';
+import { Member } from '../../src/member/member.ts';
 import type { MemberConfig, RemoteCluster } from '../../src/member/member-config.ts';
-import { startMember } from '../../src/member/start-member.ts';
+import { DEFAULT_FACTORIES, startMember } from '../../src/member/start-member.ts';
 import { put } from './sim-member.ts';
 import { smallMember } from './small-member.ts';
 
@@ -49,6 +50,7 @@ export class Host {
   /** The id of the member that currently runs here. */
   id = 0n;
   failpoint: Failpoint = NO_FAILPOINTS;
+  wal: Wal | null = null;
   kill: () => void = () => {};
   /** The latency of each log write. */
   diskDelayMs = 0;
@@ -140,6 +142,13 @@ export class SimCluster {
         failpoint: (at) => host.failpoint(at),
         modeOf: () => null,
         inThread: { backend: host.backend, schedule: (flush) => host.write(env, flush) },
+      },
+      {
+        ...DEFAULT_FACTORIES,
+        createMember(memberConfig, world, resources) {
+          host.wal = resources.wal;
+          return new Member(memberConfig, world, resources);
+        },
       },
     );
     const member = await this.until(starting);

@@ -31,7 +31,7 @@ test('a directory that is removed over many turns goes with its expiry keys, in 
     }
     transaction.commit();
     const { events } = apply({ kind: 'v2-expire', nowMs: 500 }).events!;
-    return events.map(({ encoded }) => Buffer.from(encoded));
+    return events.filter(({ type }) => type === 'delete').map(({ encoded }) => Buffer.from(encoded));
   });
   expect(whole).toHaveLength(8);
   expect(suspended).toEqual(whole);
