@@ -9,6 +9,7 @@ import { ObserveCall, type ObserveOptions } from '../../src/services/election/ob
 import type { LeaderLossMonitor } from '../../src/services/leader-loss.ts';
 import { LockQueue } from '../../src/services/lock/lock-queue.ts';
 import { TestStreamCall, TestUnaryCall } from '../support/calls.ts';
+import { makeEvent } from '../support/memory-store.ts';
 
 function world() {
   const state = { records: [] as KeyRecord[], failure: null as Error | null, reads: 0 };
@@ -54,12 +55,8 @@ function world() {
     /** One revision that takes these keys away. */
     remove(...names: string[]) {
       state.records = state.records.filter(({ key }) => !names.includes(Buffer.from(key).toString()));
-      const events = names.map((name) => ({
-        type: 'delete',
-        key: Buffer.from(name),
-        record: { key: Buffer.from(name), createRevision: 0, tombstone: true },
-      }));
-      for (const listener of applied) listener({ revision: 10, events } as unknown as EventBatch);
+      const events = names.map((name) => makeEvent({ ...record(name, 0, ''), tombstone: true }));
+      for (const listener of applied) listener({ revision: 10, events });
     },
     /** Simulates installing a snapshot with these records. */
     replace(...records: KeyRecord[]) {

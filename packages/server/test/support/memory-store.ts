@@ -204,7 +204,7 @@ function makeRecord(
   return { ...fields, sub, tombstone, encoded: KeyValue.encode(fields) };
 }
 
-function makeEvent(record: KeyRecord): StoreEvent {
+export function makeEvent(record: KeyRecord): StoreEvent {
   const encoded = Event.encode({ type: record.tombstone ? 1 : 0, kv: record.encoded as never });
   return {
     type: record.tombstone ? 'delete' : 'put',
