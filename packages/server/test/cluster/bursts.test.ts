@@ -239,22 +239,28 @@ describe.each(['leader', 'follower'] as const)('sem-092 while the leader cannot 
   });
 });
 
-test('a lease outlasts a new leader that cannot apply yet', async () => {
-  const { cluster, leader, follower, other } = await ofThree();
-  await cluster.propose(leader, { kind: 'lease-grant', id: 7n, ttlSec: 2 });
-  await cluster.settled();
-  const busy = [follower, other].map(({ store }) =>
-    vi.spyOn(store, 'begin').mockImplementation(() => {
-      throw new StoreBusyError('preparing');
-    }),
-  );
-  await cluster.put(leader, 'k', 'v');
-  cluster.crash(cluster.nameOf(leader));
-  const next = await cluster.leader();
-  await cluster.pass(10_000);
-  for (const spy of busy) spy.mockRestore();
-  expect(await new KeepAlive(cluster, next).renew(7n)).toBe(2n);
-});
+test.each(['cannot apply yet', 'works through a long entry'])(
+  'a lease outlasts a new leader that %s',
+  async (how) => {
+    const { cluster, leader, follower, other } = await ofThree();
+    await cluster.propose(leader, { kind: 'lease-grant', id: 7n, ttlSec: 2 });
+    await cluster.settled();
+    const busy = [follower, other].map(({ store, env }) =>
+      vi.spyOn(store, 'begin').mockImplementation(() => {
+        if (how === 'cannot apply yet') throw new StoreBusyError('full');
+        // The next slice comes after some time, as if this one had taken it.
+        vi.spyOn(env, 'afterPoll').mockImplementationOnce((next) => void env.setTimer(5, next));
+        throw new TransactionSuspendedError();
+      }),
+    );
+    await cluster.put(leader, 'k', 'v');
+    cluster.crash(cluster.nameOf(leader));
+    const next = await cluster.leader();
+    await cluster.pass(10_000);
+    for (const spy of busy) spy.mockRestore();
+    expect(await new KeepAlive(cluster, next).renew(7n)).toBe(2n);
+  },
+);
 
 test('a renewal whose entry is refused for the load is tried again', async () => {
   const { cluster, leader } = await ofThree();
@@ -265,25 +271,6 @@ test('a renewal whose entry is refused for the load is tried again', async () =>
   );
   expect(await new KeepAlive(cluster, leader).renew(7n)).toBe(3600n);
   expect(propose).toHaveBeenCalledTimes(2);
-});
-
-test('a lease outlasts a new leader that works through a long entry', async () => {
-  const { cluster, leader, follower, other } = await ofThree();
-  await cluster.propose(leader, { kind: 'lease-grant', id: 7n, ttlSec: 2 });
-  await cluster.settled();
-  const spies = [follower, other].map(({ store, env }) =>
-    vi.spyOn(store, 'begin').mockImplementation(() => {
-      // The next slice comes after some time, as if this one had taken it.
-      vi.spyOn(env, 'afterPoll').mockImplementationOnce((next) => void env.setTimer(5, next));
-      throw new TransactionSuspendedError();
-    }),
-  );
-  await cluster.put(leader, 'k', 'v');
-  cluster.crash(cluster.nameOf(leader));
-  const next = await cluster.leader();
-  await cluster.pass(6_000);
-  for (const spy of spies) spy.mockRestore();
-  expect(await new KeepAlive(cluster, next).renew(7n)).toBe(2n);
 });
 
 test("a renewal that needs an entry does not hold up another client's while applying lags", async () => {
