@@ -14,6 +14,7 @@ import {
   connectivityState,
   credentials,
 } from '@grpc/grpc-js';
+import { HandshakeGuard } from './handshakes.ts';
 import type { Settings, TlsOptions } from './options.ts';
 
 /** How long finding out the reason of a failure may take. */
@@ -66,6 +67,7 @@ export class Endpoint {
   /** As the user wrote it. */
   readonly name: string;
   readonly channel: Client;
+  private readonly handshakes: HandshakeGuard;
 
   constructor(name: string, settings: Settings) {
     this.name = name;
@@ -86,7 +88,8 @@ export class Endpoint {
     }
     const address = secure ? expectedAddress(target, settings.tls?.serverName) : null;
     if (address !== null) options['grpc.ssl_target_name_override'] = NO_SERVER_NAME;
-    this.channel = new Client(target, channelCredentials(secure, settings.tls, address), options);
+    this.handshakes = new HandshakeGuard(channelCredentials(secure, settings.tls, address));
+    this.channel = new Client(target, this.handshakes, options);
   }
 
   /** Whether the channel is connected. Starts connecting if it is not. */
@@ -131,5 +134,6 @@ export class Endpoint {
 
   close(): void {
     this.channel.close();
+    this.handshakes.close();
   }
 }

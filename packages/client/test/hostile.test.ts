@@ -488,6 +488,31 @@ describe('case-71 hostile servers', () => {
   });
 });
 
+describe.each(['http', 'https'])('a handshake that hangs over %s', (scheme) => {
+  async function start() {
+    const greetings = new EventEmitter();
+    const endpoint = await rawServer((socket) => socket.once('data', () => greetings.emit('socket', socket)));
+    const client = connect(`${scheme}://${endpoint}`);
+    cleanups.push(() => client.close(), vi.useRealTimers);
+    client.kv.get('k', { timeoutMs: Number.POSITIVE_INFINITY }).catch(() => {});
+    return { client, nextSocket: async (): Promise<Socket> => (await once(greetings, 'socket'))[0] };
+  }
+
+  test('ends with the client', async () => {
+    const { client, nextSocket } = await start();
+    const socket = await nextSocket();
+    client.close();
+    await once(socket, 'close');
+  });
+
+  test('is given up for a new connection', async () => {
+    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'], shouldAdvanceTime: true });
+    const { nextSocket } = await start();
+    await nextSocket();
+    await Promise.all([nextSocket(), vi.advanceTimersByTimeAsync(20_000)]);
+  });
+});
+
 describe('large and unlimited', () => {
   test('a revision with more events than a call takes arguments', async () => {
     const events = Array.from({ length: 150_000 }, () => ({ kv: { modRevision: 1n } }));

@@ -1,0 +1,67 @@
+/**
+ * Ends handshakes that hang, as with a frozen server or a proxy that has lost its backend.
+ *
+ * grpc-js waits for them without limit, even after its channel is closed. The endpoint would never be dialled
+ * again, and the socket would keep the process alive.
+ */
+import type { Socket } from 'node:net';
+import { ChannelCredentials, type experimental } from '@grpc/grpc-js';
+
+/** For TLS and the server's first HTTP/2 frame together. etcd's Go client allows the same. */
+const HANDSHAKE_TIMEOUT_MS = 20_000;
+
+/** Wraps other credentials, because they are the only place where grpc-js shows its sockets. */
+export class HandshakeGuard extends ChannelCredentials {
+  private readonly inner: ChannelCredentials;
+  private readonly onClose = new Set<() => void>();
+  private closed = false;
+
+  constructor(inner: ChannelCredentials) {
+    super();
+    this.inner = inner;
+  }
+
+  close(): void {
+    this.closed = true;
+    for (const endIfSilent of this.onClose) endIfSilent();
+  }
+
+  override _isSecure(): boolean {
+    return this.inner._isSecure();
+  }
+
+  override _equals(other: ChannelCredentials): boolean {
+    return other === this;
+  }
+
+  override _createSecureConnector(
+    ...args: Parameters<ChannelCredentials['_createSecureConnector']>
+  ): experimental.SecureConnector {
+    const connector = this.inner._createSecureConnector(...args);
+    const connect = connector.connect.bind(connector);
+    connector.connect = (socket) => this.guard(socket, connect);
+    return connector;
+  }
+
+  private async guard(
+    socket: Socket,
+    connect: experimental.SecureConnector['connect'],
+  ): Promise<experimental.SecureConnectResult> {
+    // grpc-js destroys the socket of an attempt that fails.
+    if (this.closed) throw new Error('the client is closed');
+    let result: experimental.SecureConnectResult | undefined;
+    const endIfSilent = (): void => {
+      if (result !== undefined && result.socket.bytesRead > 0) return;
+      // Without an error, grpc-js would go on waiting. It may also have stopped listening for one.
+      (result?.socket ?? socket).on('error', () => {}).destroy(new Error('the handshake did not finish'));
+    };
+    const timer = setTimeout(endIfSilent, HANDSHAKE_TIMEOUT_MS).unref();
+    this.onClose.add(endIfSilent);
+    socket.once('close', () => {
+      clearTimeout(timer);
+      this.onClose.delete(endIfSilent);
+    });
+    result = await connect(socket);
+    return result;
+  }
+}
