@@ -12,6 +12,7 @@
  * - Everything ends at the call's deadline.
  */
 import { setMaxListeners } from 'node:events';
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { type ClientDuplexStream, type ClientReadableStream, Metadata } from '@grpc/grpc-js';
 import {
   type BidiStreamingMethod,
@@ -34,6 +35,8 @@ export type CallKind = 'read' | 'write';
 const NO_TOKEN: Token = { value: undefined };
 /** Node fires longer timers immediately. */
 export const MAX_TIMER_MS = 2 ** 31 - 1;
+/** Node takes some thousand unsent requests for a flood, and destroys the connection with all its calls. */
+const STARTS_PER_TURN = 128;
 
 export class RpcClient {
   readonly settings: Settings;
@@ -43,6 +46,8 @@ export class RpcClient {
   /** Ends the open calls. Not listeners of `closed`, whose list is searched for each new one. */
   private readonly onClose = new Set<() => void>();
   private next = 0;
+  private starts = 0;
+  private startTurn = Promise.resolve();
 
   constructor(settings: Settings) {
     this.settings = settings;
@@ -180,6 +185,7 @@ export class RpcClient {
     for (let attempt = 1; ; attempt++) {
       const endpoint = await this.pickEndpoint(deadline, options.signal);
       const token = withToken ? await this.token(deadline, options.signal) : NO_TOKEN;
+      await this.turnToStart();
       const metadata = this.metadata(options, token);
       this.throwIfAborted(options.signal);
       try {
@@ -192,6 +198,12 @@ export class RpcClient {
       }
       if (attempt % this.endpoints.length === 0) await this.pause(deadline, options.signal);
     }
+  }
+
+  /** Spreads a burst of calls over turns, in their order, so that the sockets are served in between. */
+  private turnToStart(): Promise<void> {
+    if (++this.starts % STARTS_PER_TURN === 0) this.startTurn = this.startTurn.then(() => nextTurn());
+    return this.startTurn;
   }
 
   private shouldRetry(error: ClientError, kind: CallKind): boolean {

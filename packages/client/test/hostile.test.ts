@@ -11,6 +11,7 @@ import {
 } from 'node:http2';
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
 import { setImmediate as turn } from 'node:timers/promises';
+import { Client as GrpcClient } from '@grpc/grpc-js';
 import {
   AuthenticateResponse,
   LeaseGrantResponse,
@@ -514,6 +515,22 @@ describe.each(['http', 'https'])('a handshake that hangs over %s', (scheme) => {
 });
 
 describe('large and unlimited', () => {
+  test('a burst of calls is started over several turns', async () => {
+    const endpoint = await grpcServer((stream) => {
+      stream.respond(HEADERS, { waitForTrailers: true });
+      stream.on('wantTrailers', () => stream.sendTrailers({ 'grpc-status': '0' }));
+      stream.end(frame(RangeResponse.encode({})));
+    });
+    await using client = connect(endpoint);
+    await client.kv.get('k');
+    using started = vi.spyOn(GrpcClient.prototype, 'makeUnaryRequest');
+    const calls = Array.from({ length: 600 }, () => client.kv.get('k'));
+    await turn();
+    const inFirstTurn = started.mock.calls.length;
+    await Promise.all(calls);
+    expect(inFirstTurn).toBeLessThan(300);
+  });
+
   test('a revision with more events than a call takes arguments', async () => {
     const events = Array.from({ length: 150_000 }, () => ({ kv: { modRevision: 1n } }));
     let streams = 0;
