@@ -68,6 +68,8 @@ export class Endpoint {
   readonly name: string;
   readonly channel: Client;
   private readonly handshakes: HandshakeGuard;
+  /** Shared by the calls that fail together. */
+  private pendingReason: Promise<string> | null = null;
 
   constructor(name: string, settings: Settings) {
     this.name = name;
@@ -120,7 +122,7 @@ export class Endpoint {
    * sends a health check, which is harmless if the channel has connected meanwhile.
    */
   failureReason(): Promise<string> {
-    return new Promise((resolve) => {
+    this.pendingReason ??= new Promise<string>((resolve) => {
       this.channel.makeUnaryRequest(
         '/grpc.health.v1.Health/Check',
         (bytes: Buffer) => bytes,
@@ -129,7 +131,10 @@ export class Endpoint {
         { deadline: Date.now() + FAILURE_REASON_MS },
         (error) => resolve(error?.details.replace(/\s+/g, ' ').trim() ?? ''),
       );
+    }).finally(() => {
+      this.pendingReason = null;
     });
+    return this.pendingReason;
   }
 
   close(): void {

@@ -45,6 +45,9 @@ export class RpcClient {
   private readonly closing = new AbortController();
   /** Ends the open calls. Not listeners of `closed`, whose list is searched for each new one. */
   private readonly onClose = new Set<() => void>();
+  /** Wakes the calls that wait for a connection. */
+  private readonly onConnected = new Set<() => void>();
+  private connecting = false;
   private next = 0;
   private starts = 0;
   private startTurn = Promise.resolve();
@@ -219,9 +222,7 @@ export class RpcClient {
       const order = this.endpointsFrom(this.next++);
       const ready = order.find((endpoint) => endpoint.isReady());
       if (ready) return ready;
-      const attemptEnd = Math.min(deadline, Date.now() + this.settings.connectTimeoutMs);
-      const first = await this.unlessAborted(firstReady(order, attemptEnd), signal);
-      if (first) return first;
+      await this.waitForConnection(deadline, signal);
       if (Date.now() >= deadline) {
         throw connectionFailed(
           await Promise.all(
@@ -232,8 +233,35 @@ export class RpcClient {
           ),
         );
       }
-      await this.pause(deadline, signal);
     }
+  }
+
+  /** Resolves when an endpoint has connected, or at the deadline. */
+  private async waitForConnection(deadline: number, signal: AbortSignal | undefined): Promise<void> {
+    const { promise, resolve } = deferred<void>();
+    const timer = setTimeout(resolve, delayUntil(deadline));
+    this.onConnected.add(resolve);
+    // It fails only when the client is closed, which ends the waiting calls too.
+    if (!this.connecting) this.connect().catch(() => {});
+    try {
+      await this.unlessAborted(promise, signal);
+    } finally {
+      clearTimeout(timer);
+      this.onConnected.delete(resolve);
+    }
+  }
+
+  /**
+   * One loop for all waiting calls. In an outage they pile up, and a loop for each would take a whole core.
+   */
+  private async connect(): Promise<void> {
+    this.connecting = true;
+    while (this.onConnected.size > 0) {
+      if (await firstReady(this.endpoints, Date.now() + this.settings.connectTimeoutMs)) break;
+      await this.pause(Number.POSITIVE_INFINITY);
+    }
+    this.connecting = false;
+    for (const wake of this.onConnected) wake();
   }
 
   private callOnce<Q, R>(
@@ -297,7 +325,7 @@ export class RpcClient {
     const timeout = deferred<never>();
     const timer = setTimeout(
       () => timeout.reject(localError('DEADLINE_EXCEEDED', `${name} did not finish in time`)),
-      Math.max(0, Math.min(deadline - Date.now(), MAX_TIMER_MS)),
+      delayUntil(deadline),
     );
     try {
       return await this.unlessAborted(Promise.race([work, timeout.promise]), signal);
@@ -386,6 +414,10 @@ async function firstReady(endpoints: readonly Endpoint[], attemptEnd: number): P
     throw new Error('not connected');
   });
   return Promise.any(attempts).catch(() => null);
+}
+
+function delayUntil(deadline: number): number {
+  return Math.max(0, Math.min(deadline - Date.now(), MAX_TIMER_MS));
 }
 
 /** The bytes as grpc-js wants them, without a copy. */

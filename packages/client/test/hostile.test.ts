@@ -21,6 +21,7 @@ import {
   WatchResponse,
 } from '@quorate/proto';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
+import { Endpoint } from '../src/endpoint.ts';
 import { ClientError, connect, openLeaseSession, type Watch } from '../src/index.ts';
 
 const unhandled: unknown[] = [];
@@ -515,6 +516,16 @@ describe.each(['http', 'https'])('a handshake that hangs over %s', (scheme) => {
 });
 
 describe('large and unlimited', () => {
+  test('calls that wait for a connection share the attempts to get one', async () => {
+    await using client = connect(await rawServer((socket) => socket.destroy()));
+    using attempts = vi.spyOn(Endpoint.prototype, 'ready');
+    const calls = Array.from({ length: 100 }, () =>
+      client.kv.get('k', { timeoutMs: 100 }).catch((error) => error.code),
+    );
+    expect(new Set(await Promise.all(calls))).toEqual(new Set(['CONNECTION_FAILED']));
+    expect(attempts.mock.calls.length).toBeLessThan(calls.length);
+  });
+
   test('a burst of calls is started over several turns', async () => {
     const endpoint = await grpcServer((stream) => {
       stream.respond(HEADERS, { waitForTrailers: true });
