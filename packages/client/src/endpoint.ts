@@ -21,6 +21,12 @@ import type { Settings, TlsOptions } from './options.ts';
 const FAILURE_REASON_MS = 50;
 
 /**
+ * What a server may send in one round trip. grpc-js never widens its default of 64 KiB, which is 2 MB/s at
+ * 30 ms. With much more, pings and lease renewals would wait long behind a large answer on a slow link.
+ */
+const WINDOW_BYTES = 1024 * 1024;
+
+/**
  * The TLS server name (SNI) that is sent to an IP address. grpc-js always sends one, by default the address,
  * which RFC 6066 forbids and Node warns about or refuses. The certificate is still checked for the address.
  */
@@ -83,6 +89,7 @@ export class Endpoint {
       'grpc.max_receive_message_length': settings.maxReceiveBytes,
       'grpc.initial_reconnect_backoff_ms': 100,
       'grpc.max_reconnect_backoff_ms': 2_000,
+      'grpc-node.flow_control_window': WINDOW_BYTES,
     };
     if (settings.tls?.serverName !== undefined) {
       options['grpc.ssl_target_name_override'] = settings.tls.serverName;

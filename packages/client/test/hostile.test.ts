@@ -516,6 +516,17 @@ describe.each(['http', 'https'])('a handshake that hangs over %s', (scheme) => {
 });
 
 describe('large and unlimited', () => {
+  test('a server may send 1 MiB in a round trip', async () => {
+    let windowBytes: number | undefined;
+    const endpoint = await grpcServer((stream) => {
+      windowBytes = stream.session?.remoteSettings.initialWindowSize;
+      stream.respond({ ...HEADERS, 'grpc-status': '9' }, { endStream: true });
+    });
+    await using client = connect(endpoint);
+    await expect(client.kv.get('k')).rejects.toThrow();
+    expect(windowBytes).toBe(2 ** 20);
+  });
+
   test('calls that wait for a connection share the attempts to get one', async () => {
     await using client = connect(await rawServer((socket) => socket.destroy()));
     using attempts = vi.spyOn(Endpoint.prototype, 'ready');
