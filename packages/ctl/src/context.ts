@@ -11,6 +11,8 @@ export interface Io {
   readonly env: NodeJS.ProcessEnv;
   stdout(bytes: string | Uint8Array): void;
   stderr(text: string): void;
+  /** Resolves once `stdout` has room for more. */
+  drained?(): Promise<void>;
   /** Interrupts long-running commands. Default: SIGINT and SIGTERM. */
   readonly interrupt?: AbortSignal;
   /** Programs that a command runs write to this process's own streams, not to `stdout` and `stderr` above. */

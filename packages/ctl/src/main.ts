@@ -16,13 +16,18 @@ process.stderr.on('error', () => {
   // There is nowhere to report this; the exit code still shows whether the command failed.
 });
 
+const flush = (): Promise<void> => new Promise((resolve) => process.stdout.write('', () => resolve()));
+
 process.exitCode = await run(rawArguments(process.argv.slice(2)), {
   stdin: process.stdin,
   env: process.env,
   inheritStdio: true,
   stdout: (bytes) => void process.stdout.write(bytes),
   stderr: (text) => void process.stderr.write(text),
+  drained: async () => {
+    if (process.stdout.writableNeedDrain) await flush();
+  },
 });
 // Flush and exit explicitly, because open standard input or an idle connection would keep the process alive.
-await new Promise<void>((resolve) => process.stdout.write('', () => resolve()));
+await flush();
 process.exit();

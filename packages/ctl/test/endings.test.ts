@@ -27,6 +27,24 @@ test('a closed pipe ends a command with the status of SIGPIPE', async () => {
   expect(await once(child, 'exit')).toEqual([141, null]);
 });
 
+test('a watch prints no more until its reader has caught up', async () => {
+  await using client = connect(server.endpoint);
+  const { revision } = (await client.kv.put('slow', 'value')).header;
+  const steps: string[] = [];
+  // The command fails, which ends the watch after one event.
+  await run(['--endpoints', server.endpoint, 'watch', 'slow', `--rev=${revision}`, '--', 'false'], {
+    stdin: Readable.from([]),
+    env: { PATH: process.env.PATH },
+    stdout: () => void steps.push('printed'),
+    stderr: () => void steps.push('went on'),
+    drained: async () => {
+      await client.kv.get('slow');
+      steps.push('drained');
+    },
+  });
+  expect(steps.slice(0, 3)).toEqual(['printed', 'drained', 'went on']);
+});
+
 describe('a command under a lock', () => {
   /** Resolves once the lock is held and a long command runs. */
   async function runLocked(ttlSec: number) {

@@ -90,6 +90,8 @@ async function follow(context: Context, client: Client, request: WatchRequest): 
     for await (const batch of watcher) {
       if (batch.events.length === 0) context.io.stdout(`progress notify: ${batch.header.revision}\n`);
       context.print(batchReport(batch, null));
+      // Node would buffer without limit for a slow pipe. The watch has a limit, and resumes from history.
+      await context.io.drained?.();
       for (const event of batch.events)
         await runCommand(context, request.command, batch.header.revision, event.type, event.kv);
     }
