@@ -248,7 +248,14 @@ class HttpRoutes {
       if (!RECIPE_PATH.test(request.url ?? '')) return next();
       const response = reply.hijack().raw;
       if (this.#access.isForgeable(request.headers)) return refuseForgeable(response);
-      api ??= import('./recipes/api.ts').then(({ RecipeApi }) => new RecipeApi(gateway, this.#recipeLimiter));
+      api ??= import('./recipes/api.ts').then(
+        ({ RecipeApi }) => new RecipeApi(gateway, this.#recipeLimiter),
+        (error: unknown) => {
+          // Let the next request retry.
+          api = undefined;
+          throw error;
+        },
+      );
       api
         .then((loaded) => loaded.handle(request, response))
         .catch((error: unknown) => {
