@@ -57,7 +57,7 @@ test('case-68 requests that wait for a place are bounded by their bytes; those r
   const running: UnaryCall[] = [];
   const { gateway, send } = gatewayTo((_request, call) => running.push(call));
   const value = Buffer.alloc(1_500_000).toString('base64');
-  const body = `{"success":[{"request_put":{"key":"YQ==","value":"${value}"}}]}`;
+  const body = `{"success":[{"request_put":{"key":"YQ==","value":"${value}","prev_kv":true}}]}`;
   const all: Response[] = [];
   // Eight run; 44 of 1.5 MB fit into 64 MiB.
   for (let count = 0; count < 60; count++) all.push(await send(body));
@@ -98,3 +98,38 @@ test.each([
     gateway.close();
   },
 );
+
+const LIST = '{"key":"YQ==","range_end":"Yg=="}';
+const LIST_TXN = `{"success":[{"request_range":${LIST}}]}`;
+
+test.each([
+  [Range, LIST, '{"key":"YQ=="}'],
+  [
+    Txn,
+    LIST_TXN,
+    '{"success":[{"request_put":{"key":"YQ=="}}],"failure":[{"request_range":{"key":"YQ=="}}]}',
+  ],
+])('single keys do not wait until a large list is read: $name', async (method, list, single) => {
+  const running: UnaryCall[] = [];
+  const { gateway, send } = gatewayTo((_request, call) => running.push(call), method);
+  await send(list);
+  running.pop()!.reply(new Uint8Array(40 * 1024 * 1024));
+  await send(list);
+  expect(running).toHaveLength(0);
+  await send(single);
+  expect(running).toHaveLength(1);
+  gateway.close();
+});
+
+test.each([
+  ['{"request_put":{"key":"YQ=="}}', 20],
+  [`{"request_delete_range":${LIST}}`, 20],
+  ['{"request_delete_range":{"key":"YQ==","prev_kv":true}}', 8],
+  [`{"request_txn":${LIST_TXN}}`, 8],
+])('only a transaction that returns records needs a place: %s', async (step, expected) => {
+  let started = 0;
+  const { gateway, send } = gatewayTo(() => started++);
+  for (let count = 0; count < 20; count++) await send(`{"failure":[${step}]}`);
+  expect(started).toBe(expected);
+  gateway.close();
+});

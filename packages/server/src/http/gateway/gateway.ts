@@ -63,17 +63,21 @@ export class Gateway {
   readonly routes: readonly GatewayRoute[] = GATEWAY_ROUTES;
   readonly maxBodyBytes: number;
   readonly #options: GatewayOptions;
-  /** Two limiters, so that requests stuck waiting for a quorum cannot block local reads. */
-  readonly #limiters: { readonly quorum: ResponseMemoryLimiter; readonly local: ResponseMemoryLimiter };
+  /**
+   * Apart, so that requests stuck waiting for a quorum cannot block local reads, nor the slow reader of a
+   * list those of single keys, such as a leader's lock.
+   */
+  readonly #limiters: Record<'quorum' | 'local', Record<'lists' | 'keys', ResponseMemoryLimiter>>;
   readonly #bodyBudget = new ByteBudget();
   /** For requests queued in a limiter. */
   readonly #queueBudget = new ByteBudget();
 
   constructor(options: GatewayOptions) {
     this.#options = options;
+    const limiter = () => new ResponseMemoryLimiter(options.env);
     this.#limiters = {
-      quorum: new ResponseMemoryLimiter(options.env),
-      local: new ResponseMemoryLimiter(options.env),
+      quorum: { lists: limiter(), keys: limiter() },
+      local: { lists: limiter(), keys: limiter() },
     };
     this.maxBodyBytes = Math.ceil((options.maxMessageBytes * 4) / 3) + BODY_SLACK_BYTES;
   }
@@ -126,8 +130,10 @@ export class Gateway {
   }
 
   close(): void {
-    this.#limiters.quorum.close();
-    this.#limiters.local.close();
+    for (const { lists, keys } of Object.values(this.#limiters)) {
+      lists.close();
+      keys.close();
+    }
   }
 
   #openResponseStream(method: MethodDescriptor, response: ServerResponse): GatewayStreamCall | null {
@@ -147,8 +153,7 @@ export class Gateway {
       if (message.length > maxMessageBytes) {
         sendError(response, Status.RESOURCE_EXHAUSTED, messageTooLargeText(message.length, maxMessageBytes));
       } else if (handler.kind === 'unary') {
-        const limiter = needsQuorum(method.path, fields) ? this.#limiters.quorum : this.#limiters.local;
-        this.#unary(method, handler, message, response, limiter);
+        this.#unary(method, handler, fields, message, response);
       } else {
         const call = this.#openResponseStream(method, response);
         call?.feed(Buffer.from(text.trim() === '' ? '{}' : text));
@@ -163,11 +168,14 @@ export class Gateway {
   #unary(
     method: MethodDescriptor,
     handler: UnaryHandler,
+    fields: Fields,
     message: Uint8Array,
     response: ServerResponse,
-    limiter: ResponseMemoryLimiter,
   ): void {
-    const mayBeLarge = method.path === Range.path || method.path === Txn.path;
+    const reads = readsOf(method.path, fields);
+    const mayBeLarge = reads.length > 0;
+    const { lists, keys } = this.#limiters[needsQuorum(method.path, fields) ? 'quorum' : 'local'];
+    const limiter = mayBeLarge && reads.every(isSingleKey) ? keys : lists;
     let holdsSlot = false;
     const call = new GatewayUnaryCall(
       this.#callOptions(method, response.req, 'unary'),
@@ -233,8 +241,26 @@ export class Gateway {
 /** Whether a Range or Txn has to wait for other members; mirrors `services/kv/kv.ts`. */
 function needsQuorum(path: string, request: Fields): boolean {
   if (path !== Txn.path) return path === Range.path && request.serializable !== true;
-  const steps = [request.success, request.failure].flatMap((list) => (list ?? []) as Fields[]);
-  return !steps.every(({ requestRange }) => (requestRange as Fields | undefined)?.serializable === true);
+  return !stepsOf(request).every(({ requestRange }) => requestRange?.serializable === true);
+}
+
+/** The operations of a Range or Txn whose answers contain records. */
+function readsOf(path: string, request: Fields): Fields[] {
+  if (path !== Txn.path) return path === Range.path ? [request] : [];
+  return stepsOf(request).flatMap(({ requestRange, requestPut, requestDeleteRange, requestTxn }) => {
+    if (requestTxn !== undefined) return readsOf(path, requestTxn);
+    if (requestRange !== undefined) return [requestRange];
+    const write = requestPut ?? requestDeleteRange;
+    return write?.prevKv === true ? [write] : [];
+  });
+}
+
+function stepsOf({ success, failure }: Fields): Record<string, Fields>[] {
+  return [success, failure].flatMap((list) => (list ?? []) as Record<string, Fields>[]);
+}
+
+function isSingleKey({ rangeEnd }: Fields): boolean {
+  return rangeEnd === undefined || (rangeEnd as Uint8Array).length === 0;
 }
 
 /** Writes lines or chunks to an HTTP response body. */

@@ -45,3 +45,16 @@ test('an excess is shed by disconnecting those that have stalled longest, and no
   limiter.shedExcess();
   expect(disconnected).toEqual(['stalled']);
 });
+
+test('while the held responses are within the limit, one range runs however large the last was', () => {
+  const limiter = new ResponseMemoryLimiter(new SimEnv(1));
+  const bytes = 20 * 1024 * 1024;
+  limiter.recordSize(bytes);
+  limiter.hold(bytes, () => {});
+  let started = 0;
+  for (let index = 0; index < 2; index++) limiter.enter(() => started++);
+  expect(started).toBe(1);
+  limiter.hold(bytes, () => {});
+  limiter.leave();
+  expect(started).toBe(1);
+});

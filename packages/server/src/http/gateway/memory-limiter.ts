@@ -113,8 +113,9 @@ export class ResponseMemoryLimiter {
 
   #hasRoom(): boolean {
     if (this.#running >= MAX_RUNNING) return false;
-    const expectedBytes = this.#heldBytes + (this.#running + 1) * this.#expectedBytes;
-    return expectedBytes < MAX_HELD_BYTES || (this.#running === 0 && this.#heldBytes === 0);
+    // The estimate alone must not stop all ranges: the next may be small, and a reader may take minutes.
+    const expectedBytes = this.#running === 0 ? 0 : (this.#running + 1) * this.#expectedBytes;
+    return this.#heldBytes + expectedBytes < MAX_HELD_BYTES;
   }
 
   /** Not re-entrant: a long queue of requests that finish synchronously would overflow the stack. */
