@@ -237,6 +237,23 @@ describe('discovery', () => {
     await stream.return();
   });
 
+  test('a poll lists again only after a change, even one that its watch misses', async () => {
+    const register = (id: string) => registry.register({ ...instance, name: 'quiet', id });
+    await register('a');
+    const range = vi.spyOn(client.kv, 'range');
+    onTestFinished(() => range.mockRestore());
+    for (const change of [() => register('a'), () => registry.deregister('quiet', 'a')]) {
+      const { version } = await registry.list('quiet');
+      range.mockClear();
+      let waits = 0;
+      const waitForChange = async () => {
+        if (++waits === 5) await change();
+      };
+      await new ServiceRegistry({ kv: client.kv, lease: client.lease, waitForChange }).poll('quiet', version);
+      expect({ waits, lists: range.mock.calls.length }).toEqual({ waits: 5, lists: 2 });
+    }
+  });
+
   test('checks decide who is listed', async () => {
     let code = 302;
     const target = await startTarget((path) => (path === '/slow' ? null : path === '/up' ? code : 200));

@@ -3,6 +3,8 @@
 import { createHash } from 'node:crypto';
 import { localError } from '../errors.ts';
 import { between, type KeyRange, prefix } from '../range.ts';
+import type { RangeResult } from '../response.ts';
+import { compare, op } from '../txn.ts';
 import {
   type AbortOptions,
   discard,
@@ -87,27 +89,35 @@ export class ServiceRegistry {
   }
 
   /** The passing instances of a service, ordered by id. The read is linearizable. */
-  async list(name: string, { tags = [], all = false }: InstanceFilter = {}): Promise<Listing> {
-    const { kvs, header } = await this.client.kv.range(listedRange(name));
-    const records = new Map(kvs.map((kv) => [kv.name, kv]));
-    const instances = kvs
-      .flatMap((kv) => {
-        const key = parseServiceKey(kv.name);
-        if (key?.kind !== 'instances') return [];
-        return toInstance(name, key.id, kv, records.get(serviceKey(name, 'health', key.id))) ?? [];
-      })
-      .filter((each) => (all || each.status === 'passing') && tags.every((tag) => each.tags.includes(tag)));
-    const version = createHash('sha256').update(JSON.stringify(instances)).digest('hex').slice(0, 24);
-    return { version, revision: header.revision, instances };
+  async list(name: string, filter: InstanceFilter = {}): Promise<Listing> {
+    return toListing(name, await this.client.kv.range(listedRange(name)), filter);
   }
 
   /** Like `list`, but waits until the list differs from `version` or the time runs out. */
   async poll(name: string, version: string, options: InstanceFilter & WaitOptions = {}): Promise<Listing> {
     const wait = new Wait(this.client, options);
+    const range = listedRange(name);
     for (;;) {
-      const listing = await this.list(name, options);
+      const records = await this.client.kv.range(range);
+      const listing = toListing(name, records, options);
       if (listing.version !== version || wait.isOver) return listing;
-      await wait.forChange(listedRange(name), listing.revision);
+      await this.whileUnchanged(range, records.count, listing.revision, wait);
+    }
+  }
+
+  /** Every waiter rechecks every few seconds, so that must not fetch and parse all the records. */
+  private async whileUnchanged(range: KeyRange, count: number, since: number, wait: Wait): Promise<void> {
+    for (let revision = since; ; ) {
+      await wait.forChange(range, revision);
+      if (wait.isOver) return;
+      // The comparison notices a put, and the count a delete.
+      const { responses, header } = await this.client.kv
+        .txn()
+        .if(compare.modRevision(range, '<', revision + 1))
+        .do(op.get(range, { countOnly: true }))
+        .commit();
+      if (responses[0]?.kind !== 'range' || responses[0].count !== count) return;
+      revision = header.revision;
     }
   }
 
@@ -125,6 +135,23 @@ export class ServiceRegistry {
       yield listing;
     }
   }
+}
+
+function toListing(
+  name: string,
+  { kvs, header }: RangeResult,
+  { tags = [], all = false }: InstanceFilter,
+): Listing {
+  const records = new Map(kvs.map((kv) => [kv.name, kv]));
+  const instances = kvs
+    .flatMap((kv) => {
+      const key = parseServiceKey(kv.name);
+      if (key?.kind !== 'instances') return [];
+      return toInstance(name, key.id, kv, records.get(serviceKey(name, 'health', key.id))) ?? [];
+    })
+    .filter((each) => (all || each.status === 'passing') && tags.every((tag) => each.tags.includes(tag)));
+  const version = createHash('sha256').update(JSON.stringify(instances)).digest('hex').slice(0, 24);
+  return { version, revision: header.revision, instances };
 }
 
 function instanceKey(name: string, id: string): string {
