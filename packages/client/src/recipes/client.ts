@@ -57,6 +57,17 @@ export class Wait {
   }
 }
 
+const MAX_BACK_OFF_MS = 1_000;
+
+/**
+ * Waits for a random time after a lost compare-and-swap. If all losers tried again at once, only one would
+ * win each round, and n callers would write n²/2 entries to the log. Doubling it would starve the unlucky.
+ */
+export function backOff(losses: number): Promise<void> {
+  const delayMs = Math.random() * Math.min(losses ** 2, MAX_BACK_OFF_MS);
+  return new Promise((resolve) => setTimeout(resolve, delayMs));
+}
+
 export function throwIfAborted(signal: AbortSignal | undefined): void {
   if (signal?.aborted) throw localError('CANCELLED', 'the call was cancelled', signal.reason);
 }

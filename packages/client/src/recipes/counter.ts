@@ -1,7 +1,7 @@
 import { localError } from '../errors.ts';
 import type { KeyValue } from '../response.ts';
 import { compare, op } from '../txn.ts';
-import { type AbortOptions, keysRead, type RecipeClient, throwIfAborted } from './client.ts';
+import { type AbortOptions, backOff, type RecipeClient, throwIfAborted } from './client.ts';
 import { Name } from './schemas.ts';
 import { validate } from './validation.ts';
 
@@ -25,8 +25,8 @@ export class Counter {
    */
   async add(delta = 1, options: AbortOptions = {}): Promise<number> {
     const { client, key } = this;
-    let current = await client.kv.get(key);
-    for (;;) {
+    for (let losses = 0; ; ) {
+      const current = await client.kv.get(key);
       throwIfAborted(options.signal);
       const sum = countOf(current) + delta;
       if (!Number.isSafeInteger(delta) || !Number.isSafeInteger(sum))
@@ -35,10 +35,9 @@ export class Counter {
         .txn()
         .if(compare.modRevision(key, '=', current?.modRevision ?? 0))
         .do(op.put(key, String(sum)))
-        .else(op.get(key))
         .commit();
       if (result.succeeded) return sum;
-      current = keysRead(result, 0)[0] ?? null;
+      await backOff(++losses);
     }
   }
 }

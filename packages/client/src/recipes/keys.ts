@@ -6,7 +6,7 @@ import type { KeyValue } from '../response.ts';
 import { compare, op, type Txn } from '../txn.ts';
 import {
   type AbortOptions,
-  keysRead,
+  backOff,
   type RecipeClient,
   type SessionOptions,
   throwIfAborted,
@@ -43,8 +43,8 @@ export async function createSequentialKey(
   options: SessionOptions & AbortOptions = {},
 ): Promise<CreatedKey> {
   const sequence = `${prefix}~sequence`;
-  let next = (await client.kv.get(sequence))?.version ?? 0;
-  for (;;) {
+  for (let losses = 0; ; ) {
+    const next = (await client.kv.get(sequence))?.version ?? 0;
     throwIfAborted(options.signal);
     if (next >= 10 ** DIGITS) throw localError('INVALID_ARGUMENT', 'the sequence is exhausted');
     const key = prefix + String(next).padStart(DIGITS, '0');
@@ -52,12 +52,11 @@ export async function createSequentialKey(
       .txn()
       .if(compare.version(sequence, '=', next))
       .do(op.txn(creation(client, key, value, options)), op.put(sequence, ''))
-      .else(op.get(sequence))
       .commit();
     const [created] = result.responses;
     if (created?.kind === 'txn' && created.succeeded) return { key, revision: result.header.revision };
     // Either a key of that name was written by other means, or another caller got the number.
-    next = result.succeeded ? next + 1 : (keysRead(result, 0)[0]?.version ?? 0);
+    if (!result.succeeded) await backOff(++losses);
   }
 }
 

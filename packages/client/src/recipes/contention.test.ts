@@ -1,0 +1,48 @@
+import { KeyValue, type TxnRequest } from '@quorate/proto';
+import { Random } from '@quorate/testing';
+import { afterEach, expect, test, vi } from 'vitest';
+import { Kv } from '../kv.ts';
+import type { RecipeClient } from './client.ts';
+import { Counter } from './counter.ts';
+import { createSequentialKey } from './keys.ts';
+
+afterEach(() => {
+  vi.useRealTimers();
+  vi.restoreAllMocks();
+});
+
+/** A store that is 1 ms away. Its one key has the number of writes as its value, version and revision. */
+function contendedKey() {
+  const counts = { attempts: 0, writes: 0 };
+  const header = { clusterId: 1n, memberId: 1n, revision: 1, raftTerm: 1n };
+  async function unary({ name }: { name: string }, { compare }: TxnRequest) {
+    await new Promise((resolve) => setTimeout(resolve, 1));
+    const { writes } = counts;
+    const fields = { value: Buffer.from(`${writes}`), version: writes, modRevision: writes };
+    const responseRange = { header, kvs: [KeyValue.decode(KeyValue.encode(fields))], count: 1 };
+    if (name === 'Range') return responseRange;
+    counts.attempts++;
+    if (Number(compare[0]!.version ?? compare[0]!.modRevision) !== writes)
+      return { header, succeeded: false, responses: [{ responseRange }] };
+    counts.writes++;
+    return {
+      header,
+      succeeded: true,
+      responses: [{ responseTxn: { header, succeeded: true, responses: [] } }],
+    };
+  }
+  return { client: { kv: new Kv({ unary } as never) } as RecipeClient, counts };
+}
+
+test.each([
+  ['a counter', (client: RecipeClient) => new Counter(client, 'c').add()],
+  ['a sequence', (client: RecipeClient) => createSequentialKey(client, 's', '')],
+])('each of a crowd at %s needs only a few attempts', async (_name, write) => {
+  vi.useFakeTimers();
+  const random = new Random(1);
+  vi.spyOn(Math, 'random').mockImplementation(() => random.int(1_000) / 1_000);
+  const { client, counts } = contendedKey();
+  await Promise.all([...Array.from({ length: 100 }, () => write(client)), vi.runAllTimersAsync()]);
+  expect(counts.writes).toBe(100);
+  expect(counts.attempts).toBeLessThan(1_500);
+});
