@@ -31,6 +31,7 @@ export class PrivateMemtables {
     [view.heads.active, this.#layer] = [this.#layer, view.heads.active];
     [view.revision, this.#revision] = [this.#revision, view.revision];
     this.#segment = view.records.replaceActive(this.#segment);
+    view.heads.reverted();
   }
 
   /** Call after each change. */

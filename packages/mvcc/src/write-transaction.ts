@@ -281,6 +281,7 @@ export class StoreTransaction implements WriteTransaction, WriteCounts {
     const { heads, records, rangeCache } = this.#view;
     for (const { key } of this.#events()) rangeCache.reverted(key);
     this.#host.undo.rollBack(heads.active);
+    if (this.changeCount > 0) heads.reverted();
     records.active.truncate(this.#firstRecord);
     this.#view.revision = this.revision - 1;
   }

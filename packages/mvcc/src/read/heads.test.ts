@@ -1,19 +1,26 @@
 /** Scans across long stretches of deleted keys, which the oldest run of the index still holds. */
 import fc from 'fast-check';
-import { expect, onTestFinished, test, vi } from 'vitest';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { Harness } from '../../test/model/harness.ts';
 import { put } from '../../test/snapshot/stores.ts';
 import { Run } from '../lsm/run.ts';
+import type { Store } from '../types.ts';
 
 const KEYS = 20_000;
+const LEASE = 7n;
 const name = (number: number): string => String(number).padStart(6, '0');
 const between = (low: number, high: number) => ({
   key: Buffer.from(name(low)),
   end: Buffer.from(name(high)),
 });
 
-function filled() {
-  const harness = new Harness({ blockKeys: 16, mergeSliceKeys: 1_500, headCacheEntries: 0 });
+function filled(lease = 0n) {
+  const harness = new Harness({
+    blockKeys: 16,
+    mergeSliceKeys: 1_500,
+    headCacheEntries: 0,
+    maxTransactionMs: 0,
+  });
   const { store } = harness;
   const flush = (): void => {
     store.flushHeads(() => {});
@@ -21,7 +28,11 @@ function filled() {
   };
   // Two runs of equal size are merged into one of many segments.
   for (const odd of [0, 1]) {
-    put(store, Object.fromEntries(Array.from({ length: KEYS / 2 }, (_, at) => [name(2 * at + odd), ''])));
+    put(
+      store,
+      Object.fromEntries(Array.from({ length: KEYS / 2 }, (_, at) => [name(2 * at + odd), ''])),
+      lease,
+    );
     flush();
   }
   const remove = (low: number, high: number): number => {
@@ -71,4 +82,43 @@ test('no key inside such a stretch is missed, whether flushed or not', () => {
     }),
     { numRuns: 6 },
   );
+});
+
+describe('the first keys of a lease', () => {
+  const firstOf = (store: Store): number[] =>
+    store.leaseKeys(LEASE, undefined, 2).map((key) => Number(Buffer.from(key).toString()));
+
+  test.each([false, true])('are found without passing its former ones again (flushed: %s)', (isFlushed) => {
+    const { store, flush, remove } = filled(LEASE);
+    remove(1, 6_000);
+    if (isFlushed) flush();
+    expect(firstOf(store)).toEqual([0, 6_000]);
+    remove(6_000, 6_001);
+    const steps = vi.spyOn(Run.prototype, 'next');
+    onTestFinished(() => steps.mockRestore());
+    expect(firstOf(store)).toEqual([0, 6_001]);
+    expect(steps.mock.calls.length).toBeLessThan(200);
+  });
+
+  test('include one that has come back', () => {
+    const { store, flush, remove } = filled(LEASE);
+    remove(1, 6_000);
+    put(store, { [name(3_000)]: '' }, LEASE);
+    expect(firstOf(store)).toEqual([0, 3_000]);
+    flush();
+    expect(firstOf(store)).toEqual([0, 3_000]);
+  });
+
+  test.each(['short', 'long'])('include those that an aborted %s transaction had deleted', (kind) => {
+    const { harness, store, remove } = filled(LEASE);
+    remove(1, 1_000);
+    const transaction =
+      kind === 'long'
+        ? harness.runLong((begun) => begun.deleteRangeInSteps(between(1_000, 2_000)))!
+        : harness.begin(store.appliedIndex + 1);
+    transaction.deleteRange(between(1_000, 3_000));
+    expect(firstOf(store)).toEqual([0, 3_000]);
+    transaction.abort();
+    expect(firstOf(store)).toEqual([0, 1_000]);
+  });
 });

@@ -7,7 +7,7 @@
  */
 import { assert } from '../assert.ts';
 import type { BackendReader } from '../backend/backend.ts';
-import { compareBytes, concat, EMPTY, isEmptyRange } from '../bytes.ts';
+import { compareBytes, concat, copyBytes, EMPTY, isEmptyRange, latin1 } from '../bytes.ts';
 import { type HeadEntry, readHeadEntry } from '../format/head-entry.ts';
 import { prefixEnd } from '../format/key-codec.ts';
 import { type Manifest, readManifest } from '../format/state.ts';
@@ -31,6 +31,8 @@ const CACHED_KEY_BYTES = 100;
 const MAX_SKIPPED = 2_048;
 /** After so many of them in a row, searching for the next live key is cheaper than stepping on. */
 const MIN_GAP_KEYS = 1_024;
+/** A stretch of a lease's former keys is remembered in steps of this many. */
+const LEASE_GAP_KEYS = 16;
 
 export class Heads {
   reader: BackendReader;
@@ -40,6 +42,11 @@ export class Heads {
   readonly #live = new LsmTree();
   readonly #deleted = new LsmTree();
   readonly #leased = new LsmTree();
+  /**
+   * Stretches of `#leased` whose keys are all removed or overridden, from an early key to a late one. The
+   * permission check of each put with a lease reads its first keys, and would pass all that a queue has lost.
+   */
+  readonly #leaseGaps = new Map<string, Uint8Array>();
   readonly #scratch = { active: new LayerScratch(), sealed: new LayerScratch() };
   readonly #cacheBytes: number;
 
@@ -55,6 +62,7 @@ export class Heads {
     this.#live.adopt(this.reader, trees.live);
     this.#deleted.adopt(this.reader, trees.deleted);
     this.#leased.adopt(this.reader, trees.leased);
+    this.#leaseGaps.clear();
     this.#live.cache(this.#cacheBytes);
   }
 
@@ -254,7 +262,7 @@ export class Heads {
         if (last !== null && compareBytes(key, last) >= 0) return false;
         return newer.some((above) => above.overrides(key)) || found.push(key) < limit;
       };
-      if (layer === 'runs') this.#scanStoredLease(lease, low, visit);
+      if (layer === 'runs') this.#scanStoredLease(lease, low, last, (key) => found.push(key) < limit);
       else {
         layer.scanLease(lease, low, visit);
         newer.push(layer);
@@ -264,15 +272,42 @@ export class Heads {
     return keys;
   }
 
-  #scanStoredLease(lease: bigint, low: Uint8Array, visit: (key: Uint8Array) => boolean): void {
+  /**
+   * Visits the lease's keys in the runs, except those that a layer overrides, from `low` to before `high`.
+   */
+  #scanStoredLease(
+    lease: bigint,
+    low: Uint8Array,
+    high: Uint8Array | null,
+    visit: (key: Uint8Array) => boolean,
+  ): void {
     const prefix = leasePrefix(lease);
-    mergeTrees(
-      this.reader,
-      [this.#leased.runs],
-      concat(prefix, low),
-      prefixEnd(prefix),
-      (entry) => !entry.present || visit(retain(entry.borrowKey(), prefix.length, entry.keyLength, null)),
-    );
+    const end = high === null ? prefixEnd(prefix) : concat(prefix, high);
+    let next: Uint8Array | undefined = concat(prefix, low);
+    let gapKeys = 0;
+    let gap = '';
+    const visitEntry = (entry: Entry): boolean => {
+      const key = entry.present ? retain(entry.borrowKey(), prefix.length, entry.keyLength, null) : null;
+      if (key !== null && !this.active.overrides(key) && !this.sealed?.overrides(key)) {
+        gapKeys = 0;
+        return visit(key);
+      }
+      if (++gapKeys === LEASE_GAP_KEYS) {
+        gap = latin1(entry.borrowKey());
+        next = this.#leaseGaps.get(gap);
+      } else if (gapKeys % LEASE_GAP_KEYS === 0) this.#leaseGaps.set(gap, copyBytes(entry.borrowKey()));
+      return next === undefined;
+    };
+    while (next !== undefined) {
+      const start = next;
+      next = undefined;
+      mergeTrees(this.reader, [this.#leased.runs], start, end, visitEntry);
+    }
+  }
+
+  /** Call when changes leave the active layer without a flush, which gives leases their former keys back. */
+  reverted(): void {
+    this.#leaseGaps.clear();
   }
 }
 
