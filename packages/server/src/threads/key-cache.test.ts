@@ -52,6 +52,17 @@ test('a large record is only noted', () => {
   expect([reader.state(Buffer.from('k')), read('k')]).toEqual(['too-large', null]);
 });
 
+test('such a note outlasts a change of its key, but not many later notes', () => {
+  const { writer, reader } = create();
+  const [key, record] = [Buffer.from('k'), Buffer.alloc(100_000)];
+  writer.add(key, record, 1);
+  writer.remove(key);
+  expect(reader.state(key)).toBe('too-large');
+  for (let i = 0; i < writer.memory.byteLength / 16_000; i++)
+    writer.add(Buffer.from(`${i}`.padEnd(1_000)), record, 2);
+  expect(reader.state(key)).toBe('missing');
+});
+
 test('a copy that the writer may have overwritten is discarded', () => {
   const { writer, reader } = create();
   writer.add(Buffer.from('k'), Buffer.from('v'), 1);

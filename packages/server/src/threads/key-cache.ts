@@ -13,7 +13,10 @@
 
 /** Longer keys must not be added. */
 export const MAX_KEY_BYTES = 1024;
-/** Of a larger record, only the fact that it is too large is kept. */
+/**
+ * Of a larger record, only a note that it is too large is kept. That outlasts changes of the key, or the next
+ * get would wait for a permit and then be confirmed again. Notes count as garbage, so that old ones go.
+ */
 const MAX_RECORD_BYTES = 8 * 1024;
 const TOO_LARGE = 0xffff;
 
@@ -114,6 +117,7 @@ export class KeyCacheWriter extends KeyCache {
   #liveBytes = 0;
   #evictions = 0;
 
+  /** Whether it holds no records. */
   get isEmpty(): boolean {
     return this.#liveBytes === 0;
   }
@@ -133,7 +137,7 @@ export class KeyCacheWriter extends KeyCache {
     if (recordBytes !== TOO_LARGE)
       Buffer.prototype.copy.call(record, this.bytes, entry + ENTRY_HEADER_BYTES + key.length);
     this.#usedBytes += size;
-    this.#liveBytes += size;
+    if (recordBytes !== TOO_LARGE) this.#liveBytes += size;
     this.touchedBytes = Math.max(this.touchedBytes, entry + size);
     const hash = hashOf(key);
     const slot = this.slotOf(hash) || this.#slotToFill(this.bucketOf(hash));
@@ -166,7 +170,7 @@ export class KeyCacheWriter extends KeyCache {
 
   #vacate(slot: number): void {
     const entry = this.words[slot + 1]!;
-    if (entry === 0) return;
+    if (entry === 0 || this.recordBytes(entry) === TOO_LARGE) return;
     Atomics.store(this.words, slot + 1, 0);
     this.#liveBytes -= entryBytes(this.keyBytes(entry), this.recordBytes(entry));
   }
