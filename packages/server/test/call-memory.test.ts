@@ -157,6 +157,14 @@ test('a delete of too many keys never reaches the log, and can be done in parts'
   expect((await ask(cluster, member, DeleteRange, first(4_000))).deleted).toBe(2_000n);
 });
 
+test('the keys of a delete are not measured if the whole store would fit', async () => {
+  await start(['a']);
+  for (let i = 0; i < 10; i++) await ask(cluster, member, Put, { key: keyOf(i) });
+  const keyBytes = vi.spyOn(member.store, 'keyBytes');
+  expect((await ask(cluster, member, DeleteRange, first(10))).deleted).toBe(10n);
+  expect(keyBytes).not.toHaveBeenCalled();
+});
+
 test('a delete of a few very long keys is refused too', async () => {
   await start(['a']);
   for (let i = 0; i < 5; i++) await ask(cluster, member, Put, { key: keyOf(i, 900_000) });

@@ -16,7 +16,7 @@ const KEY_COPIES = 8;
 /** Of a value that `ignore_value` keeps: read from the store, in the memtable, in its flush, and in LMDB. */
 const VALUE_COPIES = 4;
 
-type Sizes = Pick<Store, 'get' | 'rangeSync' | 'keyBytes'>;
+type Sizes = Pick<Store, 'get' | 'rangeSync' | 'keyBytes' | 'sizes'>;
 
 /** What a small request can make large. */
 interface Amplifiers {
@@ -52,6 +52,8 @@ function checkDeletes(
   let bytes = keys * BYTES_PER_KEY;
   // Only their length needs a walk, and no key is longer than a request.
   if (bytes + keys * KEY_COPIES * maxRequestBytes <= maxCallBytes) return;
+  // Nor are the keys of a range larger than the store.
+  if (bytes + ranges.length * KEY_COPIES * store.sizes().totalBytes <= maxCallBytes) return;
   for (const range of ranges) if (bytes <= maxCallBytes) bytes += KEY_COPIES * store.keyBytes(range);
   if (bytes > maxCallBytes) throw new WriteTooLargeError('delete', bytes, maxCallBytes);
 }
