@@ -63,6 +63,11 @@ interface OpenStream {
   readonly call: StreamCall;
 }
 
+interface MessageStream extends OpenStream, Pick<Caller, 'channel'> {
+  /** Since the last keep-alive timer. */
+  wasPinged: boolean;
+}
+
 const IGNORE_STREAM: StreamListener = { onMessage() {}, onHalfClose() {} };
 
 export class PeerHandlers {
@@ -73,7 +78,7 @@ export class PeerHandlers {
   readonly #context: TransportContext;
   readonly #peers: PeerDirectory;
   /** By peer and channel. */
-  readonly #streams = new Map<string, OpenStream & Pick<Caller, 'channel'>>();
+  readonly #streams = new Map<string, MessageStream>();
   readonly #snapshots = new Map<bigint, OpenStream & { readonly content: IncomingSnapshot }>();
   #keepAliveTimer: Timer;
 
@@ -125,8 +130,10 @@ export class PeerHandlers {
     return env.setTimer(limits.pingIntervalMs, () => {
       this.#keepAliveTimer = this.#armKeepAlive();
       for (const { call } of this.#snapshots.values()) showLife(call, frame(FrameKind.alive));
-      for (const { call, channel } of this.#streams.values()) {
-        if (channel === 'log') showLife(call, numberFrame(FrameKind.pong, 0));
+      for (const stream of this.#streams.values()) {
+        if (stream.channel === 'log' && !stream.wasPinged)
+          showLife(stream.call, numberFrame(FrameKind.pong, 0));
+        stream.wasPinged = false;
       }
     });
   }
@@ -137,7 +144,7 @@ export class PeerHandlers {
     const { from, channel } = caller;
     const key = `${from}/${channel}`;
     this.#streams.get(key)?.call.end(Status.ABORTED, 'replaced by a newer stream');
-    const open = { from, call, channel };
+    const open = { from, call, channel, wasPinged: false };
     this.#streams.set(key, open);
     const forget = (): void => {
       if (this.#streams.get(key) !== open) return;
@@ -164,7 +171,10 @@ export class PeerHandlers {
         for (const frame of frames) {
           if (this.#streams.get(key) !== open) return;
           if (frame.kind === FrameKind.message) deliver(frame.bytes);
-          else showLife(call, { ...frame, kind: FrameKind.pong });
+          else {
+            open.wasPinged = true;
+            showLife(call, { ...frame, kind: FrameKind.pong });
+          }
         }
       },
       onHalfClose: () => {
