@@ -54,6 +54,7 @@ var workloads = map[string]func(job, *meter){
 	"list-count":   onPods(countPast),
 	"list-txn":     onPods(listInTxn),
 	"list-stream":  onPods(streamAll),
+	"steady":       steady,
 	"put-and-read": putAndRead,
 	"fan-out":      fanOut,
 	"idle-watches": idleWatches,

@@ -8,6 +8,8 @@ const USUAL = { connections: 8, callers: 64, keys: 100 * K, valueBytes: 256, ite
 const LONE = { connections: 1, callers: 1 };
 /** Keys as Kubernetes has them, and over twice the data that the range cache holds. */
 const PODS = { keys: 50 * K, valueBytes: 1_500, callers: 8 };
+/** The everyday load of a small Kubernetes cluster. */
+const STEADY = { connections: 60, keys: 3 * K, valueBytes: 2_000, items: 50 };
 
 function go(name: string, workload: GoLoad['workload'], load: Partial<GoLoad> = {}, unit = 'calls'): Case {
   return { name, unit, kind: 'go', load: { ...USUAL, workload, ...load } };
@@ -41,6 +43,8 @@ export const goGroups: readonly Group[] = [
       go('lists: all pods in a transaction', 'list-txn', { ...PODS, callers: 1 }),
     ],
   },
+  alone(go('steady: 50 calls a second', 'steady', STEADY)),
+  alone(go('steady: 50 calls a second, three members', 'steady', STEADY), { members: 3 }),
   alone(go('clientv3: a queue, 8 clients', 'queue', { callers: 8 }, 'items')),
   alone(go('clientv3: /metrics', 'scrape', LONE)),
   {

@@ -29,6 +29,7 @@ export interface GoLoad {
     | 'list-count'
     | 'list-txn'
     | 'list-stream'
+    | 'steady'
     | 'put-and-read'
     | 'fan-out'
     | 'idle-watches'
@@ -40,7 +41,7 @@ export interface GoLoad {
   readonly callers: number;
   readonly keys: number;
   readonly valueBytes: number;
-  /** Number of watches, leases or new clients. */
+  /** Number of watches, leases, new clients, or calls a second. */
   readonly items: number;
 }
 

@@ -16,6 +16,7 @@ const GO_CASES = [
   'lists: a namespace of 250 pods',
   'lists: all keys without values',
   'lists: all pods as a stream',
+  'steady: 50 calls a second',
   'clientv3: a queue, 8 clients',
   'clientv3: /metrics',
   'large: a watched delete of 400k keys',
