@@ -126,10 +126,18 @@ test.each([
   [`{"request_delete_range":${LIST}}`, 20],
   ['{"request_delete_range":{"key":"YQ==","prev_kv":true}}', 8],
   [`{"request_txn":${LIST_TXN}}`, 8],
-])('only a transaction that returns records needs a place: %s', async (step, expected) => {
+])('a write needs a place only if it returns records: %s', async (step, expected) => {
   let started = 0;
   const { gateway, send } = gatewayTo(() => started++);
   for (let count = 0; count < 20; count++) await send(`{"failure":[${step}]}`);
   expect(started).toBe(expected);
+  gateway.close();
+});
+
+test('a transaction that only compares needs a place, since no limit on proposals covers it', async () => {
+  let started = 0;
+  const { gateway, send } = gatewayTo(() => started++);
+  for (let count = 0; count < 20; count++) await send(`{"compare":[${LIST}]}`);
+  expect(started).toBe(8);
   gateway.close();
 });

@@ -173,14 +173,15 @@ export class Gateway {
     response: ServerResponse,
   ): void {
     const reads = readsOf(method.path, fields);
-    const mayBeLarge = reads.length > 0;
+    // A Txn without operations is not proposed, so nothing else bounds how many scan for their compares.
+    const isLimited = reads.length > 0 || (method.path === Txn.path && stepsOf(fields).length === 0);
     const { lists, keys } = this.#limiters[needsQuorum(method.path, fields) ? 'quorum' : 'local'];
-    const limiter = mayBeLarge && reads.every(isSingleKey) ? keys : lists;
+    const limiter = reads.length > 0 && reads.every(isSingleKey) ? keys : lists;
     let holdsSlot = false;
     const call = new GatewayUnaryCall(
       this.#callOptions(method, response.req, 'unary'),
       (answer) => {
-        if (mayBeLarge) limiter.recordSize(answer.bytes);
+        if (isLimited) limiter.recordSize(answer.bytes);
         if (answer.status !== Status.OK) sendError(response, answer.status, answer.message);
         else this.#send(schemaOf(method.response.typeName), answer, response, limiter);
       },
@@ -191,7 +192,7 @@ export class Gateway {
     response.on('close', () => call.abandon());
     this.#options.observer?.messageReceived?.(method.path, message.length);
     if (!call.checkDeadline()) return;
-    if (!mayBeLarge) {
+    if (!isLimited) {
       handler.handle(message, call);
       return;
     }
