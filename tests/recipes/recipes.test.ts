@@ -254,6 +254,22 @@ describe('discovery', () => {
     }
   });
 
+  test('a poll lists again when a restore has taken the revision back', async () => {
+    const register = (port: number) => registry.register({ ...instance, name: 'restored', id: 'a', port });
+    await register(1);
+    using range = vi.spyOn(client.kv, 'range');
+    const { version } = await registry.list('restored');
+    const lost = await range.mock.results[0]!.value;
+    range.mockResolvedValueOnce({ ...lost, header: { ...lost.header, revision: 1_000_000 } });
+    await register(2);
+    const waitForChange = vi
+      .fn()
+      .mockResolvedValueOnce(undefined)
+      .mockRejectedValue(new Error('still waits'));
+    const waiter = new ServiceRegistry({ kv: client.kv, lease: client.lease, waitForChange });
+    expect((await waiter.poll('restored', version)).instances).toMatchObject([{ port: 2 }]);
+  });
+
   test('checks decide who is listed', async () => {
     let code = 302;
     const target = await startTarget((path) => (path === '/slow' ? null : path === '/up' ? code : 200));

@@ -117,6 +117,8 @@ export class ServiceRegistry {
         .do(op.get(range, { countOnly: true }))
         .commit();
       if (responses[0]?.kind !== 'range' || responses[0].count !== count) return;
+      // After a restore from a backup, an older revision does not show that a record is the same.
+      if (header.revision < revision) return;
       revision = header.revision;
     }
   }
