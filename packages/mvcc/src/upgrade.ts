@@ -11,7 +11,7 @@ import { FORMAT_1_TABLES, RUNS, STATE } from './format/tables.ts';
 import { LogCursor } from './read/log-cursor.ts';
 import { Records } from './read/records.ts';
 import { readHead } from './recovery.ts';
-import { IndexLoader, LOADED_HEADS } from './writer/index-loader.ts';
+import { IndexLoader } from './writer/index-loader.ts';
 
 const BATCH_RECORDS = 256;
 
@@ -54,6 +54,6 @@ function indexLog(reader: BackendReader, loader: IndexLoader, revision: number):
       },
     );
     for (const [key, head] of batch) heads.active.set(heads.touch(key), head);
-    if (ended || heads.active.dirtyCount >= LOADED_HEADS) loader.flush(revision);
+    if (ended || loader.needsFlush) loader.flush(revision);
   }
 }

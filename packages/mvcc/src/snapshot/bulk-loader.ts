@@ -18,7 +18,7 @@ import type { Heads } from '../read/heads.ts';
 import { Records } from '../read/records.ts';
 import type { Done } from '../types.ts';
 import { appendRecords, applyMeta } from '../writer/batches.ts';
-import { IndexLoader, LOADED_HEADS } from '../writer/index-loader.ts';
+import { IndexLoader } from '../writer/index-loader.ts';
 import type { SnapshotInfo, SnapshotRecord } from './types.ts';
 import { readUntrustedKeyValue } from './untrusted-record.ts';
 
@@ -99,7 +99,7 @@ export class BulkLoader {
     this.#main = main;
     this.#sub = sub;
     if (this.#records.active.bytes >= LOG_BYTES) this.#flushRecords();
-    if (this.#heads.active.dirtyCount >= LOADED_HEADS) this.#index.flush(main);
+    if (this.#index.needsFlush) this.#index.flush(main);
   }
 
   #checkTombstone(record: SnapshotRecord, before: HeadEntry | null): void {

@@ -9,7 +9,9 @@ import { encodeHeads } from './batches.ts';
 import { IndexWriter } from './index-writer.ts';
 
 /** Heads worth a flush. Nothing is replayed after a crash here, so only memory limits them. */
-export const LOADED_HEADS = 130_000;
+const LOADED_HEADS = 130_000;
+/** The same for long keys. A flush holds a few copies of each. */
+const LOADED_KEY_BYTES = 32 << 20;
 
 export class IndexLoader {
   /** The caller sets heads in its active layer. */
@@ -22,6 +24,11 @@ export class IndexLoader {
     this.heads.active.beginLoad(LOADED_HEADS);
     this.#writer = writer;
     this.#index = new IndexWriter(blockKeys);
+  }
+
+  get needsFlush(): boolean {
+    const { dirtyCount, keyBytes } = this.heads.active;
+    return dirtyCount >= LOADED_HEADS || keyBytes >= LOADED_KEY_BYTES;
   }
 
   flush(watermark: number): void {

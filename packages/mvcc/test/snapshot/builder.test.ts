@@ -6,6 +6,7 @@ import fc from 'fast-check';
 import { afterAll, describe, expect, test } from 'vitest';
 import { memoryBackend } from '../../src/backend/memory.ts';
 import { keyValueBytes, writeKeyValue } from '../../src/format/key-value.ts';
+import { readManifest } from '../../src/format/state.ts';
 import { buildStore } from '../../src/snapshot/store-builder.ts';
 import type { SnapshotRecord, StoreBuilder, StoreSnapshot } from '../../src/snapshot/types.ts';
 import { asked, compact, dump, open, put, remove, settled } from './stores.ts';
@@ -212,6 +213,23 @@ describe('buildStore', () => {
     }
     expect(await dump(stores[0]!)).toEqual(await dump(stores[1]!));
     await Promise.all(stores.map((store) => store.close()));
+  });
+
+  test('long keys go to the index before there are many of them', async () => {
+    const backend = memoryBackend();
+    const build = buildStore({ storage: { backend }, afterPoll });
+    const key = (created: number): string => `${created}`.padEnd(1 << 20, '.');
+    const add = (created: number, main: number, version: number): void =>
+      build.addRecords([
+        { main, sub: 0, tombstone: false, encoded: encoded(key(created), created, main, version) },
+      ]);
+    for (let main = 2; main < 60; main++) add(main, main, 1);
+    add(2, 60, 2);
+    await settled((done) => build.finish({ ...INFO, revision: 60 }, done));
+    expect(readManifest(backend.openReader()).trees.live.length).toBeGreaterThan(1);
+    const store = open({ backend });
+    expect([2, 3, 59].map((created) => store.get(Buffer.from(key(created)))?.version)).toEqual([2, 1, 1]);
+    await store.close();
   });
 
   test('an empty store', async () => {
