@@ -1,6 +1,7 @@
 /** Summarises a snapshot file with the same numbers as `etcdutl snapshot status`. */
 import { crc32c } from '@node-rs/crc32';
 import { checkFile } from '@quorate/bbolt';
+import { KeyMap } from '@quorate/mvcc';
 import { WireReader } from '@quorate/proto';
 import { badSource } from './errors.ts';
 import { withEtcdDatabase } from './etcd-format/etcd-database.ts';
@@ -29,7 +30,7 @@ export function snapshotStatus(path: string): Promise<SnapshotStatus> {
     const { file } = database;
     checkFile(file);
     const hash = new RunningHash();
-    const alive = new Set<string>();
+    const alive = new KeyMap<true>();
     let revision = 0;
     for (const name of file.bucketNames()) {
       hash.add(name);
@@ -44,7 +45,7 @@ export function snapshotStatus(path: string): Promise<SnapshotStatus> {
         const { record } = recordOfRow(row);
         const key = record === null ? '' : keyOf(record.encoded);
         if (found.tombstone) alive.delete(key);
-        else alive.add(key);
+        else alive.set(key, true);
       }
     }
     return {
