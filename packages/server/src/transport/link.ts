@@ -30,6 +30,8 @@ export interface LinkListener {
 
 /** On the log channel a ping may be queued behind many entries, and older members send no pongs unasked. */
 const LOG_TIMEOUT_FACTOR = 5;
+/** Unasked pongs wait behind nothing. Still above 1, since a new connection loses the proposals in flight. */
+const UNASKED_TIMEOUT_FACTOR = 2;
 
 export class Link {
   readonly #context: PeerContext;
@@ -45,6 +47,8 @@ export class Link {
   #attempts = 0;
   #openSinceMs: number | null = null;
   #lastPongMs = 0;
+  /** How long the open stream may go without a pong, as a multiple of `silenceMs`. */
+  #timeoutFactor = 1;
   /** The timestamp in the latest ping that was answered. */
   #lastAckedPingMs = 0;
   #flushScheduled = false;
@@ -142,6 +146,7 @@ export class Link {
     this.#openSinceMs = env.monotonicMs();
     this.#lastPongMs = this.#openSinceMs;
     this.#lastAckedPingMs = this.#openSinceMs;
+    this.#timeoutFactor = this.#channel === 'log' ? LOG_TIMEOUT_FACTOR : 1;
     this.#lastRefused = false;
     this.#armPing();
     this.#listener.onOpen(this.url);
@@ -153,6 +158,7 @@ export class Link {
     const { env, traffic } = this.#context;
     this.#lastPongMs = env.monotonicMs();
     const pingedMs = readNumber(frame);
+    if (this.#channel === 'log' && pingedMs === 0) this.#timeoutFactor = UNASKED_TIMEOUT_FACTOR;
     // The echoed timestamp is untrusted.
     if (this.#channel !== 'control' || !(pingedMs > this.#lastAckedPingMs && pingedMs <= this.#lastPongMs))
       return;
@@ -203,10 +209,7 @@ export class Link {
         // No pings were sent during such a pause, so it does not count against the peer.
         const lateMs = Math.max(0, nowMs - armedMs - 2 * limits.pingIntervalMs);
         this.#lastPongMs = Math.min(nowMs, this.#lastPongMs + lateMs);
-        if (
-          nowMs - this.#lastPongMs >=
-          limits.silenceMs * (this.#channel === 'log' ? LOG_TIMEOUT_FACTOR : 1)
-        ) {
+        if (nowMs - this.#lastPongMs >= limits.silenceMs * this.#timeoutFactor) {
           stream.end(new PeerError('PEER_TIMEOUT', 'no sign of life'));
           return;
         }

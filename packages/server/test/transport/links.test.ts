@@ -167,6 +167,34 @@ describe('a connection that fails', () => {
     expect(proxy.dialledCount).toBe(2);
   });
 
+  test('case-32 a log connection that dies alone is replaced before requests time out', async () => {
+    const env = new SimEnv();
+    const one = await keep(openPeer(1n, { env, limits: { silenceMs: 2_000 } }));
+    const two = await keep(openPeer(2n, { limits: { silenceMs: 20_000, pingIntervalMs: 1 } }));
+    const proxy = await keep(TcpProxy.open(portOf(two)));
+    let came = 0;
+    const reports: PeerReport[] = [];
+    one.onReport((report) => reports.push(report));
+    two.onMessage(() => came++);
+    two.onCall('echo', (_from, request, done) => done(null, request));
+    two.setPeers(new Map([[1n, ['http://127.0.0.1:1']]]));
+    one.setPeers(new Map([[2n, [proxy.url]]]));
+    one.send(2n, Buffer.alloc(10_000), 'append');
+    await until(() => came === 1 && one.connectedSince(2n) !== null);
+    const since = one.connectedSince(2n);
+    const log = [...proxy.accepted].find(({ bytesWritten }) => bytesWritten > 10_000)!;
+    const { bytesRead } = log;
+    // Some pongs have come unasked.
+    await until(() => log.bytesRead > bytesRead + 100);
+    log.pause();
+    for (let seconds = 0; seconds < 6; seconds++) {
+      await new Promise((resolve) => one.call(2n, 'echo', Buffer.from('q'), 2_000, resolve));
+      env.advance(1_000);
+    }
+    expect(reports).toEqual([{ to: 2n, what: 'unreachable' }]);
+    expect(one.connectedSince(2n)).toBe(since);
+  });
+
   test('a peer that hangs holds up nobody, and what waits for it is bounded and reported', async () => {
     const { one, two, proxy, reports } = await pair({
       silenceMs: 60_000,
