@@ -131,6 +131,9 @@ export class Driver {
   #mayCampaign = true;
   /** Whether messages to the leader were dropped since the last tick. */
   #hasLostToLeader = false;
+  /** The members to which messages were dropped since the commit index or the term last changed. */
+  readonly #unreached = new Set<NodeId>();
+  #silentTicksLeft = 0;
   /** Set while a snapshot is being installed. */
   #paused = false;
   #ended = false;
@@ -170,6 +173,10 @@ export class Driver {
   /** Identifies the oldest write to the WAL that is not durable yet; null if there is none. */
   get awaitedSync(): number | null {
     return this.#pending[0]?.sequence ?? null;
+  }
+
+  get unreached(): ReadonlySet<NodeId> {
+    return this.#unreached;
   }
 
   /** How often this member, as leader, sent heartbeats more than one interval late. */
@@ -272,6 +279,11 @@ export class Driver {
     return result;
   }
 
+  /** Sends nothing until another member leads, for at most `ticks`. To raft, that is a partition. */
+  fallSilent(ticks: number): void {
+    this.#silentTicksLeft = ticks;
+  }
+
   /** Stops turns, ticks and messages. Appends in flight still become durable. */
   end(): void {
     this.#ended = true;
@@ -354,6 +366,7 @@ export class Driver {
   #handleReady(ready: Ready): void {
     const { reads, failpoint } = this.#options;
     if (ready.hardState !== null) {
+      if (this.#unreached.size > 0) this.#unreached.clear();
       this.#term = ready.hardState.term;
       this.#committedIndex = Math.max(this.#committedIndex, ready.hardState.commit);
     }
@@ -375,6 +388,7 @@ export class Driver {
   #setSoftState(state: SoftState): void {
     const previous = this.#softState;
     this.#softState = state;
+    if (state.leader !== NONE) this.#silentTicksLeft = 0;
     if (state.leader !== previous.leader && previous.leader !== NONE) this.#options.reads.leaderChanged();
     this.#options.onSoftState(state, previous);
   }
@@ -462,7 +476,7 @@ export class Driver {
     failpoint(failpointName);
     for (const message of messages) {
       if (message.type === MessageType.snapshot) snapshots.send(message, network);
-      else
+      else if (this.#silentTicksLeft === 0)
         network.send(
           message.to,
           encodeMessageParts(message, SHARED_ENTRY_BYTES, Buffer.allocUnsafe),
@@ -524,6 +538,7 @@ export class Driver {
     const { node, snapshots } = this.#options;
     if (what === 'unreachable') {
       node.reportUnreachable(to);
+      this.#unreached.add(to);
       if (to === this.leader) this.#hasLostToLeader = true;
     } else {
       const outcome = what === 'snapshot-ok' ? 'delivered' : 'failed';
@@ -542,6 +557,7 @@ export class Driver {
         try {
           if (this.#slowTicksLeft % SLOW_TICK_FACTOR === 0) node.tick();
           if (this.#slowTicksLeft > 0) this.#slowTicksLeft--;
+          if (this.#silentTicksLeft > 0) this.#silentTicksLeft--;
           const nowMs = env.monotonicMs();
           if (this.role === 'leader' && nowMs - this.#lastTickMs > 2 * tickMs) this.#lateHeartbeatsTotal++;
           this.#lastTickMs = nowMs;

@@ -4,6 +4,7 @@
  * Syncs run on another thread, so such a leader goes on sending heartbeats and nobody would replace it. But
  * it takes no further proposal and applies no entry, which stops all writes, reads and lease renewals.
  * A leader whose store is slower than the others' falls behind without bound, and hands over too.
+ * One whose heartbeats arrive while its entries do not, as behind a wrong MTU, makes way (case 32).
  */
 import { NONE } from '@quorate/raft';
 import { formatId } from '../cluster/ids.ts';
@@ -18,6 +19,10 @@ const PATIENCE_PER_FOLLOWER_TICK = 4;
 const MAX_PATIENCE = 5;
 /** In election timeouts. */
 const BACKLOG_PATIENCE = 3;
+/** In election timeouts: enough for new connections to help. */
+const REPLICATION_PATIENCE = 3;
+/** In election timeouts: enough for the others to elect, even after a split vote. */
+const SILENCE = 5;
 
 export class StallGuard {
   readonly #member: Member;
@@ -29,6 +34,9 @@ export class StallGuard {
   #overrunTicks = 0;
   /** The backlog at the first of them. */
   #backlogBefore = 0;
+  /** The ticks for which the entry after `#cutOffIndex` has reached no quorum. */
+  #cutOffTicks = 0;
+  #cutOffIndex = 0;
 
   constructor(member: Member, driver: Driver) {
     this.#member = member;
@@ -39,6 +47,34 @@ export class StallGuard {
     const electionTicks = electionTicksOf(this.#member.config);
     this.#checkBacklog(electionTicks);
     this.#checkSync(electionTicks);
+    this.#checkReplication(electionTicks);
+  }
+
+  /** A transfer needs the entries to arrive, and after merely stepping down the longest log may win again. */
+  #checkReplication(electionTicks: number): void {
+    const { committedIndex } = this.#member;
+    if (committedIndex !== this.#cutOffIndex || !this.#areEntriesCutOff()) {
+      this.#cutOffIndex = committedIndex;
+      this.#cutOffTicks = 0;
+    } else if (++this.#cutOffTicks === REPLICATION_PATIENCE * electionTicks) {
+      this.#member.log('warn', 'entries do not reach the followers; giving up leadership', {
+        hint: 'heartbeats do, so check the MTU between the members',
+      });
+      this.#driver.fallSilent(SILENCE * electionTicks);
+    }
+  }
+
+  /** Only dropped messages count, since a new leader would not mend slow disks or slow links. */
+  #areEntriesCutOff(): boolean {
+    const { isLeader, memberId, committedIndex } = this.#member;
+    const { unreached } = this.#driver;
+    if (!isLeader || unreached.size === 0) return false;
+    const { progress, lastIndex } = this.#driver.status();
+    const voters = progress.filter(({ learner }) => !learner);
+    const reached = voters.filter(({ id }) => !unreached.has(id));
+    const electors = voters.filter(({ id, recentlyActive }) => id !== memberId && recentlyActive);
+    const half = voters.length / 2;
+    return committedIndex < lastIndex && reached.length <= half && electors.length > half;
   }
 
   /**

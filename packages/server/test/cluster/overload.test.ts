@@ -255,3 +255,39 @@ describe('load', () => {
     await cluster.eventually(() => leader.lessor.list().length === 0);
   });
 });
+
+describe('case-32 a leader whose heartbeats arrive, but not its entries', () => {
+  test.each([1, 2, 3, 4])('makes way, although its log is the longest (seed %i)', async (seed) => {
+    const { cluster, leader, followers } = await ofThree(seed);
+    const { term } = leader;
+    cluster.network.cutAppends.add(leader.memberId);
+    leader.propose(put('stuck', 'v'), 0, Number.POSITIVE_INFINITY, () => {});
+    await cluster.eventually(() => followers.some(({ isLeader }) => isLeader), 8_000);
+    await cluster.put(followers[0], 'k', 'v');
+    expect(leader.term).toBeGreaterThan(term);
+    cluster.network.cutAppends.clear();
+    expect(await cluster.get(leader, 'k')).toBe('v');
+  });
+
+  test('stays if new connections help', async () => {
+    const { cluster, leader } = await ofThree(3);
+    for (let round = 0; round < 5; round++) {
+      cluster.network.cutAppends.add(leader.memberId);
+      leader.propose(put('late', 'v'), 0, Number.POSITIVE_INFINITY, () => {});
+      await cluster.pass(2_000);
+      cluster.network.cutAppends.clear();
+      await cluster.pass(500);
+      expect(leader.isLeader).toBe(true);
+    }
+  });
+
+  test('stays and serves reads if the others are too few to elect', async () => {
+    const { cluster, leader, followers } = await ofThree(3);
+    await cluster.put(leader, 'k', 'v');
+    cluster.network.partition([leader.memberId, followers[0].memberId], [followers[1].memberId]);
+    cluster.network.cutAppends.add(leader.memberId);
+    leader.propose(put('stuck', 'v'), 0, Number.POSITIVE_INFINITY, () => {});
+    await cluster.pass(10_000);
+    expect(await cluster.get(leader, 'k')).toBe('v');
+  });
+});

@@ -98,6 +98,8 @@ export class SimNetwork {
     callsFailed: 0,
   };
   quality: LinkQuality = PERFECT_LINK;
+  /** Members whose `append` messages are cut off while the others pass, as behind a wrong MTU. */
+  readonly cutAppends = new Set<bigint>();
   readonly env: SimEnv;
   readonly random: Random;
   readonly #ports = new Map<bigint, Port>();
@@ -273,7 +275,7 @@ export class SimNetwork {
     }
     this.env.setTimer(atMs - nowMs, () => {
       const port = this.reach(from, to);
-      if (port === null) {
+      if (port === null || (kind === 'append' && this.cutAppends.has(from.id))) {
         this.tally.cut++;
         this.report(from, { to, what: 'unreachable' });
         return;
