@@ -7,6 +7,7 @@
  */
 import type { RolldownOptions } from 'rolldown';
 import { OUT_FOLDER } from '../../tsup.base.ts';
+import { privateMembersPlugin } from './build/private-members.ts';
 import { governedPlugin, programPlugin } from './build/program-plugin.ts';
 
 const SCRIPTS = {
@@ -32,6 +33,7 @@ export default Object.entries(SCRIPTS).map(
     // What a script shares with its lazy parts stays in the script.
     preserveEntrySignatures: false,
     plugins: [
+      privateMembersPlugin,
       plugin,
       name === 'mvcc/writer-worker' && governedPlugin(source, { servesClients: false }),
       name === 'server/connection-worker' && governedPlugin(source, { servesClients: true }),

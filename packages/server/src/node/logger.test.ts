@@ -61,6 +61,9 @@ describe('logger', () => {
         bytes: Buffer.from('hunter2'),
         error: new Error('https://u:a@hunter2@h failed'),
         circular,
+        instance: new (class Signer {
+          seed = 'hunter2';
+        })(),
       }),
     );
     expect(text).not.toContain('hunter2');

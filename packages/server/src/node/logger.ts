@@ -115,5 +115,8 @@ function sanitize(value: unknown, depth: number): unknown {
     // A wrapper often quotes its cause.
     return message.includes(cause) ? message : `${message}: ${cause}`;
   }
-  return Array.isArray(value) ? value.map((item) => sanitize(item, depth + 1)) : sanitizeFields(value, depth);
+  if (Array.isArray(value)) return value.map((item) => sanitize(item, depth + 1));
+  // An instance may lead to anything, and the executable's have no private fields (decision 0017).
+  const type = Object.getPrototypeOf(value)?.constructor ?? Object;
+  return type === Object ? sanitizeFields(value, depth) : `[${type.name}]`;
 }
