@@ -80,6 +80,8 @@ export interface DriverOptions {
   onSnapshot(snapshot: Snapshot, restartLog: (onDurable: () => void) => void): void;
   /** The leader or this member's role changed. */
   onSoftState(state: SoftState, previous: SoftState): void;
+  /** Messages to that member were dropped. */
+  onUnreachable?(id: NodeId): void;
   /** Called every `tickMs`. */
   onTick(nowMs: number): void;
   onFatal(error: Error): void;
@@ -131,8 +133,6 @@ export class Driver {
   #mayCampaign = true;
   /** Whether messages to the leader were dropped since the last tick. */
   #hasLostToLeader = false;
-  /** The members to which messages were dropped since the commit index or the term last changed. */
-  readonly #unreached = new Set<NodeId>();
   #silentTicksLeft = 0;
   /** Set while a snapshot is being installed. */
   #paused = false;
@@ -173,10 +173,6 @@ export class Driver {
   /** Identifies the oldest write to the WAL that is not durable yet; null if there is none. */
   get awaitedSync(): number | null {
     return this.#pending[0]?.sequence ?? null;
-  }
-
-  get unreached(): ReadonlySet<NodeId> {
-    return this.#unreached;
   }
 
   /** How often this member, as leader, sent heartbeats more than one interval late. */
@@ -366,7 +362,6 @@ export class Driver {
   #handleReady(ready: Ready): void {
     const { reads, failpoint } = this.#options;
     if (ready.hardState !== null) {
-      if (this.#unreached.size > 0) this.#unreached.clear();
       this.#term = ready.hardState.term;
       this.#committedIndex = Math.max(this.#committedIndex, ready.hardState.commit);
     }
@@ -538,7 +533,7 @@ export class Driver {
     const { node, snapshots } = this.#options;
     if (what === 'unreachable') {
       node.reportUnreachable(to);
-      this.#unreached.add(to);
+      this.#options.onUnreachable?.(to);
       if (to === this.leader) this.#hasLostToLeader = true;
     } else {
       const outcome = what === 'snapshot-ok' ? 'delivered' : 'failed';

@@ -6,7 +6,7 @@
  * A leader whose store is slower than the others' falls behind without bound, and hands over too.
  * One whose heartbeats arrive while its entries do not, as behind a wrong MTU, makes way (case 32).
  */
-import { NONE } from '@quorate/raft';
+import { NONE, type NodeId } from '@quorate/raft';
 import { formatId } from '../cluster/ids.ts';
 import type { Member } from '../member/member.ts';
 import { electionTicksOf } from '../member/member-config.ts';
@@ -34,9 +34,12 @@ export class StallGuard {
   #overrunTicks = 0;
   /** The backlog at the first of them. */
   #backlogBefore = 0;
-  /** The ticks for which the entry after `#cutOffIndex` has reached no quorum. */
+  /** As of the last tick. */
+  #committedIndex = 0;
+  /** The members to which messages were dropped while the entry after it has waited. */
+  readonly #unreached = new Set<NodeId>();
+  /** The ticks for which that has left it without a quorum. */
   #cutOffTicks = 0;
-  #cutOffIndex = 0;
 
   constructor(member: Member, driver: Driver) {
     this.#member = member;
@@ -50,13 +53,20 @@ export class StallGuard {
     this.#checkReplication(electionTicks);
   }
 
+  /** Only dropped messages count as a cut, since a new leader would not mend slow disks or slow links. */
+  noteUnreachable(id: NodeId): void {
+    this.#unreached.add(id);
+  }
+
   /** A transfer needs the entries to arrive, and after merely stepping down the longest log may win again. */
   #checkReplication(electionTicks: number): void {
-    const { committedIndex } = this.#member;
-    if (committedIndex !== this.#cutOffIndex || !this.#areEntriesCutOff()) {
-      this.#cutOffIndex = committedIndex;
-      this.#cutOffTicks = 0;
-    } else if (++this.#cutOffTicks === REPLICATION_PATIENCE * electionTicks) {
+    const { isLeader, committedIndex } = this.#member;
+    const isStuck = () =>
+      isLeader && committedIndex === this.#committedIndex && committedIndex < this.#driver.status().lastIndex;
+    if (this.#unreached.size > 0 && !isStuck()) this.#unreached.clear();
+    this.#committedIndex = committedIndex;
+    if (this.#unreached.size === 0 || !this.#isCutOffFromElectors()) this.#cutOffTicks = 0;
+    else if (++this.#cutOffTicks === REPLICATION_PATIENCE * electionTicks) {
       this.#member.log('warn', 'entries do not reach the followers; giving up leadership', {
         hint: 'heartbeats do, so check the MTU between the members',
       });
@@ -64,17 +74,13 @@ export class StallGuard {
     }
   }
 
-  /** Only dropped messages count, since a new leader would not mend slow disks or slow links. */
-  #areEntriesCutOff(): boolean {
-    const { isLeader, memberId, committedIndex } = this.#member;
-    const { unreached } = this.#driver;
-    if (!isLeader || unreached.size === 0) return false;
-    const { progress, lastIndex } = this.#driver.status();
-    const voters = progress.filter(({ learner }) => !learner);
-    const reached = voters.filter(({ id }) => !unreached.has(id));
+  /** Whether entries reach no quorum, while one that excludes this member answers heartbeats. */
+  #isCutOffFromElectors(): boolean {
+    const { memberId } = this.#member;
+    const voters = this.#driver.status().progress.filter(({ learner }) => !learner);
+    const reached = voters.filter(({ id }) => !this.#unreached.has(id));
     const electors = voters.filter(({ id, recentlyActive }) => id !== memberId && recentlyActive);
-    const half = voters.length / 2;
-    return committedIndex < lastIndex && reached.length <= half && electors.length > half;
+    return 2 * reached.length <= voters.length && 2 * electors.length > voters.length;
   }
 
   /**

@@ -239,6 +239,7 @@ export class Member {
       },
       onSoftState: (current, previous) => this.#onSoftState(current, previous),
       onLeaderAppend: (entries) => this.revocations.appended(entries),
+      onUnreachable: (id) => this.#stallGuard.noteUnreachable(id),
       onTick: (nowMs) => this.#onTick(nowMs),
       onFatal,
     });

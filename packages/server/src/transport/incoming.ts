@@ -68,6 +68,7 @@ interface MessageStream extends OpenStream, Pick<Caller, 'channel'> {
   wasPinged: boolean;
 }
 
+const UNASKED_PONG = numberFrame(FrameKind.pong, 0);
 const IGNORE_STREAM: StreamListener = { onMessage() {}, onHalfClose() {} };
 
 export class PeerHandlers {
@@ -131,8 +132,7 @@ export class PeerHandlers {
       this.#keepAliveTimer = this.#armKeepAlive();
       for (const { call } of this.#snapshots.values()) showLife(call, frame(FrameKind.alive));
       for (const stream of this.#streams.values()) {
-        if (stream.channel === 'log' && !stream.wasPinged)
-          showLife(stream.call, numberFrame(FrameKind.pong, 0));
+        if (stream.channel === 'log' && !stream.wasPinged) showLife(stream.call, UNASKED_PONG);
         stream.wasPinged = false;
       }
     });
@@ -152,6 +152,8 @@ export class PeerHandlers {
       this.#reportIfLastStream(from);
     };
     call.onCancel(forget);
+    // Tells the caller that it can count on them.
+    if (channel === 'log') showLife(call, UNASKED_PONG);
     this.#peers.onStreamOpened(from);
     const traffic = this.#peers.traffic(from);
     const deliver = (message: Uint8Array): void => {

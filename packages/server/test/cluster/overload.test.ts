@@ -281,6 +281,20 @@ describe('case-32 a leader whose heartbeats arrive, but not its entries', () => 
     }
   });
 
+  test('stays if the connections broke before, and now the disks are slow', async () => {
+    const { cluster, leader, followers } = await ofThree(3);
+    cluster.network.partition(
+      [leader.memberId],
+      followers.map(({ memberId }) => memberId),
+    );
+    await cluster.pass(300);
+    cluster.network.heal();
+    await cluster.pass(1_000);
+    for (const follower of followers) cluster.host(cluster.nameOf(follower)).diskDelayMs = 6_000;
+    await cluster.put(leader, 'k', 'v');
+    expect(leader.isLeader).toBe(true);
+  });
+
   test('stays and serves reads if the others are too few to elect', async () => {
     const { cluster, leader, followers } = await ofThree(3);
     await cluster.put(leader, 'k', 'v');

@@ -170,7 +170,7 @@ describe('a connection that fails', () => {
   test('case-32 a log connection that dies alone is replaced before requests time out', async () => {
     const env = new SimEnv();
     const one = await keep(openPeer(1n, { env, limits: { silenceMs: 2_000 } }));
-    const two = await keep(openPeer(2n, { limits: { silenceMs: 20_000, pingIntervalMs: 1 } }));
+    const two = await keep(openPeer(2n, { limits: { silenceMs: 200_000, pingIntervalMs: 50_000 } }));
     const proxy = await keep(TcpProxy.open(portOf(two)));
     let came = 0;
     const reports: PeerReport[] = [];
@@ -183,9 +183,6 @@ describe('a connection that fails', () => {
     await until(() => came === 1 && one.connectedSince(2n) !== null);
     const since = one.connectedSince(2n);
     const log = [...proxy.accepted].find(({ bytesWritten }) => bytesWritten > 10_000)!;
-    const { bytesRead } = log;
-    // Some pongs have come unasked.
-    await until(() => log.bytesRead > bytesRead + 100);
     log.pause();
     for (let seconds = 0; seconds < 6; seconds++) {
       await new Promise((resolve) => one.call(2n, 'echo', Buffer.from('q'), 2_000, resolve));
