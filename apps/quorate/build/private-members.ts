@@ -35,7 +35,7 @@ export function lowerPrivateMembers(source: string, path: string): string {
     ClassExpression: enter,
     'ClassDeclaration:exit': exit,
     'ClassExpression:exit': exit,
-    BinaryExpression({ left }) {
+    BinaryExpression({ left }: ESTree.BinaryExpression | ESTree.PrivateInExpression) {
       if (left.type === 'PrivateIdentifier') throw new Error(`${path}: use instanceof, not #${left.name} in`);
     },
     PropertyDefinition({ key, readonly, value, start }) {

@@ -4,7 +4,14 @@ import * as fc from 'fast-check';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { type CallMetadata, Connection } from '../../src/transport/connection.ts';
 import { fetchCluster } from '../../src/transport/fetch-cluster.ts';
-import { decodeFrames, encodeFrames, FrameKind, frame, readTexts } from '../../src/transport/frames.ts';
+import {
+  decodeFrames,
+  encodeFrames,
+  type Frame,
+  FrameKind,
+  frame,
+  readTexts,
+} from '../../src/transport/frames.ts';
 import { handshakeMetadata, Path } from '../../src/transport/handshake.ts';
 import { HostResolver } from '../../src/transport/host-resolver.ts';
 import type { PeerNetwork } from '../../src/transport/peer-network.ts';
@@ -63,6 +70,10 @@ function reach(): Connection {
   return connection;
 }
 
+/** They may come at any time on the log channel. */
+const isUnaskedPong = ({ kind, bytes }: Frame): boolean =>
+  kind === FrameKind.pong && Buffer.alloc(8).equals(bytes);
+
 /** Opens a stream, writes, and waits for its end. */
 function stream(
   path: string,
@@ -75,7 +86,7 @@ function stream(
     const call = reach().stream(path, metadata, {
       onMessage: (message) => {
         for (const part of decodeFrames(message)) {
-          kinds.push(part.kind);
+          if (!isUnaskedPong(part)) kinds.push(part.kind);
           if (part.kind === FrameKind.refusal) refusal = readTexts(part, 'code').code;
         }
       },
@@ -269,6 +280,7 @@ describe('callers of this cluster that are not known as members here yet', () =>
         const call = reach().stream(Path.messages, metadata, {
           onMessage: (message) => {
             const [first] = decodeFrames(message);
+            if (isUnaskedPong(first!)) return;
             if (first!.kind !== FrameKind.welcome) expect(readTexts(first!, 'code').code).toBe('PEER_BUSY');
             resolve({ welcome: first!.kind === FrameKind.welcome, cancel: () => call.cancel() });
           },
