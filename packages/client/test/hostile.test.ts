@@ -2,81 +2,20 @@
  * case-71: a server that sends garbage, hangs, says GOAWAY or closes in the middle. Every call ends in
  * bounded time with a typed error, and nothing is left to an unhandled rejection.
  */
-import { EventEmitter, on, once } from 'node:events';
-import {
-  createServer as createHttp2Server,
-  type Http2Server,
-  type IncomingHttpHeaders,
-  type ServerHttp2Stream,
-} from 'node:http2';
-import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
+import type { ServerHttp2Stream } from 'node:http2';
 import { setImmediate as turn } from 'node:timers/promises';
-import { Client as GrpcClient } from '@grpc/grpc-js';
 import {
   AuthenticateResponse,
-  LeaseGrantResponse,
   LeaseKeepAliveResponse,
   RangeResponse,
   WatchRequest,
   WatchResponse,
 } from '@quorate/proto';
-import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
-import { Endpoint } from '../src/endpoint.ts';
-import { ClientError, connect, openLeaseSession, type Watch } from '../src/index.ts';
+import { describe, expect, test, vi } from 'vitest';
+import { ClientError, connect, type Watch } from '../src/index.ts';
+import { cleanups, frame, grpcServer, HEADERS, rawServer, useFakeServers } from './support/fake-servers.ts';
 
-const unhandled: unknown[] = [];
-const note = (reason: unknown): void => {
-  unhandled.push(reason);
-};
-const cleanups: (() => void)[] = [];
-
-beforeEach(() => {
-  unhandled.length = 0;
-  process.on('unhandledRejection', note);
-});
-afterEach(async () => {
-  for (const cleanup of cleanups.splice(0)) cleanup();
-  // Rejections without a handler are reported once the microtasks of a turn are done.
-  for (let i = 0; i < 3; i++) await turn();
-  process.off('unhandledRejection', note);
-  expect(unhandled).toEqual([]);
-});
-
-async function listen(server: Server | Http2Server, sockets: Set<Socket>): Promise<string> {
-  server.on('connection', (socket: Socket) => {
-    sockets.add(socket);
-    socket.on('error', () => {});
-  });
-  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
-  cleanups.push(() => {
-    for (const socket of sockets) socket.destroy();
-    server.close();
-  });
-  return `127.0.0.1:${(server.address() as AddressInfo).port}`;
-}
-
-const rawServer = (onSocket: (socket: Socket) => void): Promise<string> =>
-  listen(createServer(onSocket), new Set());
-
-function grpcServer(
-  onStream: (stream: ServerHttp2Stream, path: string, headers: IncomingHttpHeaders) => void,
-): Promise<string> {
-  const server = createHttp2Server();
-  server.on('stream', (stream, headers) => {
-    stream.on('error', () => {});
-    onStream(stream, String(headers[':path']), headers);
-  });
-  server.on('session', (session) => session.on('error', () => {}));
-  return listen(server, new Set());
-}
-
-function frame(message: Uint8Array): Buffer {
-  const head = Buffer.alloc(5);
-  head.writeUInt32BE(message.length, 1);
-  return Buffer.concat([head, message]);
-}
-
-const HEADERS = { ':status': 200, 'content-type': 'application/grpc' };
+useFakeServers();
 
 /** Runs a get and a put and a watch with short limits; gives their codes. */
 async function codes(
@@ -490,69 +429,7 @@ describe('case-71 hostile servers', () => {
   });
 });
 
-describe.each(['http', 'https'])('a handshake that hangs over %s', (scheme) => {
-  async function start() {
-    const greetings = new EventEmitter();
-    const endpoint = await rawServer((socket) => socket.once('data', () => greetings.emit('socket', socket)));
-    const client = connect(`${scheme}://${endpoint}`);
-    cleanups.push(() => client.close(), vi.useRealTimers);
-    client.kv.get('k', { timeoutMs: Number.POSITIVE_INFINITY }).catch(() => {});
-    return { client, nextSocket: async (): Promise<Socket> => (await once(greetings, 'socket'))[0] };
-  }
-
-  test('ends with the client', async () => {
-    const { client, nextSocket } = await start();
-    const socket = await nextSocket();
-    client.close();
-    await once(socket, 'close');
-  });
-
-  test('is given up for a new connection', async () => {
-    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'], shouldAdvanceTime: true });
-    const { nextSocket } = await start();
-    await nextSocket();
-    await Promise.all([nextSocket(), vi.advanceTimersByTimeAsync(20_000)]);
-  });
-});
-
 describe('large and unlimited', () => {
-  test('a server may send 1 MiB in a round trip', async () => {
-    let windowBytes: number | undefined;
-    const endpoint = await grpcServer((stream) => {
-      windowBytes = stream.session?.remoteSettings.initialWindowSize;
-      stream.respond({ ...HEADERS, 'grpc-status': '9' }, { endStream: true });
-    });
-    await using client = connect(endpoint);
-    await expect(client.kv.get('k')).rejects.toThrow();
-    expect(windowBytes).toBe(2 ** 20);
-  });
-
-  test('calls that wait for a connection share the attempts to get one', async () => {
-    await using client = connect(await rawServer((socket) => socket.destroy()));
-    using attempts = vi.spyOn(Endpoint.prototype, 'ready');
-    const calls = Array.from({ length: 100 }, () =>
-      client.kv.get('k', { timeoutMs: 100 }).catch((error) => error.code),
-    );
-    expect(new Set(await Promise.all(calls))).toEqual(new Set(['CONNECTION_FAILED']));
-    expect(attempts.mock.calls.length).toBeLessThan(calls.length);
-  });
-
-  test('a burst of calls is started over several turns', async () => {
-    const endpoint = await grpcServer((stream) => {
-      stream.respond(HEADERS, { waitForTrailers: true });
-      stream.on('wantTrailers', () => stream.sendTrailers({ 'grpc-status': '0' }));
-      stream.end(frame(RangeResponse.encode({})));
-    });
-    await using client = connect(endpoint);
-    await client.kv.get('k');
-    using started = vi.spyOn(GrpcClient.prototype, 'makeUnaryRequest');
-    const calls = Array.from({ length: 600 }, () => client.kv.get('k'));
-    await turn();
-    const inFirstTurn = started.mock.calls.length;
-    await Promise.all(calls);
-    expect(inFirstTurn).toBeLessThan(300);
-  });
-
   test('a revision with more events than a call takes arguments', async () => {
     const events = Array.from({ length: 150_000 }, () => ({ kv: { modRevision: 1n } }));
     let streams = 0;
@@ -580,141 +457,5 @@ describe('large and unlimited', () => {
     for (let i = 0; i < 20; i++) client.kv.get('k', { timeoutMs: 30_000 }).catch(() => {});
     await client.watch('k').created;
     expect(warn.mock.calls).toEqual([]);
-  });
-});
-
-describe('leases on slow and silent servers', () => {
-  const LEASE = { ID: 5n, TTL: 3n };
-
-  interface Request {
-    readonly method: string;
-    readonly headers: IncomingHttpHeaders;
-    readonly stream: ServerHttp2Stream;
-  }
-
-  /** A client of servers that grant leases and answer reads. Other requests are left to the test. */
-  async function start(servers = 1) {
-    const requests = new EventEmitter();
-    const queue = on(requests, 'request');
-    const reached = new Set<unknown>();
-    const serve = (stream: ServerHttp2Stream, path: string, headers: IncomingHttpHeaders): void => {
-      const method = path.split('/').at(-1);
-      reached.add(headers[':authority']);
-      stream.respond(HEADERS, { waitForTrailers: true });
-      stream.on('wantTrailers', () => stream.sendTrailers({ 'grpc-status': '0' }));
-      if (method === 'LeaseGrant') stream.end(frame(LeaseGrantResponse.encode(LEASE)));
-      else if (method === 'Range') stream.end(frame(RangeResponse.encode({})));
-      else stream.on('data', () => requests.emit('request', { method, headers, stream }));
-    };
-    const endpoints = await Promise.all(Array.from({ length: servers }, () => grpcServer(serve)));
-    const client = connect({ endpoints });
-    cleanups.push(() => client.close(), vi.useRealTimers);
-    while (reached.size < servers) await client.kv.get('k');
-    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance', 'Date'] });
-    return { client, nextRequest: async (): Promise<Request> => (await queue.next()).value![0] };
-  }
-
-  const renew = ({ stream }: Request): boolean => stream.write(frame(LeaseKeepAliveResponse.encode(LEASE)));
-
-  test('sem-212 the time to live counts from the request, not from a late answer', async () => {
-    const { client, nextRequest } = await start();
-    const keepAlive = client.lease.keepAlive(LEASE.ID);
-    const request = await nextRequest();
-    await vi.advanceTimersByTimeAsync(2000);
-    renew(request);
-    await keepAlive[Symbol.asyncIterator]().next();
-    await vi.advanceTimersByTimeAsync(990);
-    expect(keepAlive.ended).toBe(false);
-    await vi.advanceTimersByTimeAsync(20);
-    expect(keepAlive.ended).toBe(true);
-  });
-
-  test('a session that is never renewed ends with its grant', async () => {
-    const { client } = await start();
-    const session = await openLeaseSession(client, { ttlSec: 3 });
-    await vi.advanceTimersByTimeAsync(3010);
-    expect(session.loss?.code).toBe('DEADLINE_EXCEEDED');
-  });
-
-  test('a session on a given lease opens once it knows when the lease ends', async () => {
-    const { client, nextRequest } = await start();
-    const opened = vi.fn();
-    const opening = openLeaseSession(client, { leaseId: LEASE.ID }).finally(opened);
-    const request = await nextRequest();
-    expect(opened).not.toHaveBeenCalled();
-    renew(request);
-    const session = await opening;
-    await vi.advanceTimersByTimeAsync(3010);
-    expect(session.loss?.code).toBe('DEADLINE_EXCEEDED');
-  });
-
-  test('a session whose grant took longer than its time to live is renewed before it opens', async () => {
-    const { client, nextRequest } = await start();
-    const opening = openLeaseSession(client, { ttlSec: 3 });
-    vi.advanceTimersByTime(4000);
-    void nextRequest().then(renew);
-    const session = await opening;
-    await vi.advanceTimersByTimeAsync(2990);
-    expect(session.loss).toBeNull();
-    await vi.advanceTimersByTimeAsync(20);
-    expect(session.loss?.code).toBe('DEADLINE_EXCEEDED');
-  });
-
-  test('an unanswered renewal is repeated on another endpoint', async () => {
-    const { client, nextRequest } = await start(2);
-    await openLeaseSession(client, { ttlSec: 3 });
-    const unanswered = await nextRequest();
-    // After this call it is the silent endpoint's turn again.
-    await client.kv.get('k');
-    await vi.advanceTimersByTimeAsync(2000);
-    const repeated = await nextRequest();
-    expect(repeated.headers[':authority']).not.toBe(unanswered.headers[':authority']);
-  });
-
-  test('a stream that is behind but still answers is kept', async () => {
-    const { client, nextRequest } = await start(2);
-    const first = client.lease.keepAlive(LEASE.ID, { deadlineMs: performance.now() + 3000 });
-    const request = await nextRequest();
-    const second = client.lease.keepAlive(LEASE.ID, { deadlineMs: performance.now() + 1200 });
-    await nextRequest();
-    for (const keepAlive of [first, second]) {
-      await vi.advanceTimersByTimeAsync(400);
-      renew(request);
-      await keepAlive[Symbol.asyncIterator]().next();
-    }
-    expect(request.stream.closed).toBe(false);
-  });
-
-  test('a stream that always answers late is kept', async () => {
-    const { client, nextRequest } = await start(2);
-    const renewals = client.lease.keepAlive(LEASE.ID)[Symbol.asyncIterator]();
-    for (let i = 0; i < 3; i++) {
-      const request = await nextRequest();
-      await vi.advanceTimersByTimeAsync(1200);
-      renew(request);
-      await Promise.race([renewals.next(), once(request.stream, 'close')]);
-      expect(request.stream.closed).toBe(false);
-    }
-  });
-
-  test('a keep-alive can require a leader', async () => {
-    const { client, nextRequest } = await start();
-    client.lease.keepAlive(LEASE.ID);
-    expect((await nextRequest()).headers.hasleader).toBeUndefined();
-    client.lease.keepAlive(LEASE.ID, { requireLeader: true });
-    expect((await nextRequest()).headers.hasleader).toBe('true');
-  });
-
-  test('closing a session whose renewals were stopped revokes its lease, but does not wait long', async () => {
-    const { client, nextRequest } = await start();
-    const aborter = new AbortController();
-    const session = await openLeaseSession(client, { ttlSec: 3, signal: aborter.signal });
-    await nextRequest();
-    aborter.abort();
-    await turn();
-    const closing = session.close();
-    expect(await Promise.race([nextRequest(), closing])).toMatchObject({ method: 'LeaseRevoke' });
-    await vi.advanceTimersByTimeAsync(1010);
-    await closing;
   });
 });

@@ -25,12 +25,31 @@ const portOf = (network: PeerNetwork) => Number(network.addresses[0]!.split(':')
 async function pair(limits = {}) {
   const one = await keep(openPeer(1n, { limits: { ...QUICK, ...limits } }));
   const two = await keep(openPeer(2n, { limits: { ...QUICK, ...limits } }));
+  return join(one, two, urlOf(one));
+}
+
+/** The sender's clock runs only when the test says so. Its log connection has carried 10,000 bytes. */
+async function steppedPair(receiverLimits: { silenceMs: number; pingIntervalMs: number }) {
+  const env = new SimEnv();
+  const silenceMs = 2_000;
+  const one = await keep(openPeer(1n, { env, limits: { silenceMs } }));
+  const two = await keep(openPeer(2n, { limits: receiverLimits }));
+  const joined = await join(one, two, 'http://127.0.0.1:1');
+  two.onCall('echo', (_from, request, done) => done(null, request));
+  one.send(2n, Buffer.alloc(10_000), 'append');
+  await until(() => joined.came.length === 1);
+  // The pong on the control link comes before this answer.
+  const echo = () => new Promise((resolve) => one.call(2n, 'echo', Buffer.from('q'), silenceMs, resolve));
+  return { ...joined, env, echo };
+}
+
+async function join(one: PeerNetwork, two: PeerNetwork, urlOfOne: string) {
   const proxy = await keep(TcpProxy.open(portOf(two)));
   const came: Buffer[] = [];
   const reports: PeerReport[] = [];
   two.onMessage((_, message) => came.push(Buffer.from(message)));
   one.onReport((report) => reports.push(report));
-  two.setPeers(new Map([[1n, [urlOf(one)]]]));
+  two.setPeers(new Map([[1n, [urlOfOne]]]));
   one.setPeers(new Map([[2n, [proxy.url]]]));
   await until(() => one.connectedSince(2n) !== null && proxy.dialledCount >= 2);
   return { one, two, proxy, came, reports };
@@ -140,52 +159,30 @@ describe('a connection that fails', () => {
   });
 
   test('case-32 a slow link: a message may take longer to cross than a ping may wait', async () => {
-    // The sender's clock runs only when the test says so, and the receiver's by itself.
-    const env = new SimEnv();
-    const silenceMs = 2_000;
-    const one = await keep(openPeer(1n, { env, limits: { silenceMs } }));
-    const two = await keep(openPeer(2n, { limits: { silenceMs: 20_000, pingIntervalMs: 1 } }));
-    const proxy = await keep(TcpProxy.open(portOf(two)));
-    let came = 0;
-    two.onMessage(() => came++);
-    two.onCall('echo', (_from, request, done) => done(null, request));
-    two.setPeers(new Map([[1n, ['http://127.0.0.1:1']]]));
-    one.setPeers(new Map([[2n, [proxy.url]]]));
-    one.send(2n, Buffer.alloc(10_000), 'append');
-    await until(() => came === 1 && one.connectedSince(2n) !== null);
+    const { env, one, proxy, came, echo } = await steppedPair({ silenceMs: 20_000, pingIntervalMs: 1 });
     const log = [...proxy.dialled].find(({ bytesRead }) => bytesRead > 10_000)!;
     log.pause();
     one.send(2n, Buffer.from('held up'), 'append');
     for (let seconds = 0; seconds < 15; seconds++) {
       env.advance(1_000);
       await new Promise((resolve) => setTimeout(resolve, 3));
-      // The pong on the control link comes before this answer.
-      await new Promise((resolve) => one.call(2n, 'echo', Buffer.from('q'), silenceMs, resolve));
+      await echo();
     }
     log.resume();
-    await until(() => came === 2);
+    await until(() => came.length === 2);
     expect(proxy.dialledCount).toBe(2);
   });
 
   test('case-32 a log connection that dies alone is replaced before requests time out', async () => {
-    const env = new SimEnv();
-    const one = await keep(openPeer(1n, { env, limits: { silenceMs: 2_000 } }));
-    const two = await keep(openPeer(2n, { limits: { silenceMs: 200_000, pingIntervalMs: 50_000 } }));
-    const proxy = await keep(TcpProxy.open(portOf(two)));
-    let came = 0;
-    const reports: PeerReport[] = [];
-    one.onReport((report) => reports.push(report));
-    two.onMessage(() => came++);
-    two.onCall('echo', (_from, request, done) => done(null, request));
-    two.setPeers(new Map([[1n, ['http://127.0.0.1:1']]]));
-    one.setPeers(new Map([[2n, [proxy.url]]]));
-    one.send(2n, Buffer.alloc(10_000), 'append');
-    await until(() => came === 1 && one.connectedSince(2n) !== null);
+    const { env, one, proxy, reports, echo } = await steppedPair({
+      silenceMs: 200_000,
+      pingIntervalMs: 50_000,
+    });
     const since = one.connectedSince(2n);
     const log = [...proxy.accepted].find(({ bytesWritten }) => bytesWritten > 10_000)!;
     log.pause();
     for (let seconds = 0; seconds < 6; seconds++) {
-      await new Promise((resolve) => one.call(2n, 'echo', Buffer.from('q'), 2_000, resolve));
+      await echo();
       env.advance(1_000);
     }
     expect(reports).toEqual([{ to: 2n, what: 'unreachable' }]);

@@ -1,0 +1,67 @@
+/** Servers that do only what a test tells them to. */
+import {
+  createServer as createHttp2Server,
+  type Http2Server,
+  type IncomingHttpHeaders,
+  type ServerHttp2Stream,
+} from 'node:http2';
+import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
+import { setImmediate as turn } from 'node:timers/promises';
+import { afterEach, beforeEach, expect } from 'vitest';
+
+const unhandled: unknown[] = [];
+const note = (reason: unknown): void => {
+  unhandled.push(reason);
+};
+export const cleanups: (() => void)[] = [];
+
+/** Runs `cleanups` after each test, and fails one that leaves a rejection unhandled. */
+export function useFakeServers(): void {
+  beforeEach(() => {
+    unhandled.length = 0;
+    process.on('unhandledRejection', note);
+  });
+  afterEach(async () => {
+    for (const cleanup of cleanups.splice(0)) cleanup();
+    // Rejections without a handler are reported once the microtasks of a turn are done.
+    for (let i = 0; i < 3; i++) await turn();
+    process.off('unhandledRejection', note);
+    expect(unhandled).toEqual([]);
+  });
+}
+
+async function listen(server: Server | Http2Server, sockets: Set<Socket>): Promise<string> {
+  server.on('connection', (socket: Socket) => {
+    sockets.add(socket);
+    socket.on('error', () => {});
+  });
+  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
+  cleanups.push(() => {
+    for (const socket of sockets) socket.destroy();
+    server.close();
+  });
+  return `127.0.0.1:${(server.address() as AddressInfo).port}`;
+}
+
+export const rawServer = (onSocket: (socket: Socket) => void): Promise<string> =>
+  listen(createServer(onSocket), new Set());
+
+export function grpcServer(
+  onStream: (stream: ServerHttp2Stream, path: string, headers: IncomingHttpHeaders) => void,
+): Promise<string> {
+  const server = createHttp2Server();
+  server.on('stream', (stream, headers) => {
+    stream.on('error', () => {});
+    onStream(stream, String(headers[':path']), headers);
+  });
+  server.on('session', (session) => session.on('error', () => {}));
+  return listen(server, new Set());
+}
+
+export function frame(message: Uint8Array): Buffer {
+  const head = Buffer.alloc(5);
+  head.writeUInt32BE(message.length, 1);
+  return Buffer.concat([head, message]);
+}
+
+export const HEADERS = { ':status': 200, 'content-type': 'application/grpc' };
