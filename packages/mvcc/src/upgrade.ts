@@ -53,7 +53,7 @@ function indexLog(reader: BackendReader, loader: IndexLoader, revision: number):
         return batch.push([frame.bytes.slice(parts.keyStart, parts.keyEnd), head]) < BATCH_RECORDS;
       },
     );
-    for (const [key, head] of batch) heads.active.set(heads.touch(key), head);
+    for (const [key, head] of batch) heads.active.set(loader.touch(key), head);
     if (ended || loader.needsFlush) loader.flush(revision);
   }
 }

@@ -20,13 +20,19 @@ const lineOf = (filter: Uint8Array, hash: number): number =>
 const nextProbe = (probe: number): number => Math.imul(probe, 0x9e3779b1);
 const maskOf = (probe: number): number => 1 << ((probe >>> 23) & 7);
 
+export function emptyFilter(expectedKeys: number): Uint8Array {
+  return new Uint8Array(Math.ceil(expectedKeys / KEYS_PER_LINE) * LINE_BYTES);
+}
+
+export function addToFilter(filter: Uint8Array, hash: number): void {
+  const line = lineOf(filter, hash);
+  for (let i = 0, probe = nextProbe(hash); i < PROBES; i++, probe = nextProbe(probe))
+    filter[line + (probe >>> 26)]! |= maskOf(probe);
+}
+
 export function buildFilter(hashes: readonly number[]): Uint8Array {
-  const filter = new Uint8Array(Math.ceil(hashes.length / KEYS_PER_LINE) * LINE_BYTES);
-  for (const hash of hashes) {
-    const line = lineOf(filter, hash);
-    for (let i = 0, probe = nextProbe(hash); i < PROBES; i++, probe = nextProbe(probe))
-      filter[line + (probe >>> 26)]! |= maskOf(probe);
-  }
+  const filter = emptyFilter(hashes.length);
+  for (const hash of hashes) addToFilter(filter, hash);
   return filter;
 }
 

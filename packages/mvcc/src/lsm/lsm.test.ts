@@ -27,7 +27,7 @@ function world() {
       { main: ++main, tombstone },
       tombstone ? {} : { version: 1, lease },
     );
-    loader.heads.active.set(loader.heads.touch(bytesOf(key)), head);
+    loader.heads.active.set(loader.touch(bytesOf(key)), head);
     model.set(key, head);
   };
   return { backend, heads: loader.heads, model, change, flush: () => loader.flush(main) };

@@ -136,9 +136,9 @@ export class Heads {
   }
 
   /** Finds or creates the key's entry in the active layer. Passing its `head`, if known, saves a lookup. */
-  touch(key: Uint8Array, head?: HeadEntry): number {
+  touch(key: Uint8Array, head?: HeadEntry | null): number {
     const entry = this.active.find(key);
-    return entry !== -1 ? entry : this.active.add(key, head ?? this.#below(key));
+    return entry !== -1 ? entry : this.active.add(key, head === undefined ? this.#below(key) : head);
   }
 
   #below(key: Uint8Array): HeadEntry | null {

@@ -80,7 +80,7 @@ export class BulkLoader {
     const wrong = readUntrustedKeyValue(record.encoded, parts);
     check(wrong === null, record, wrong!);
     const key = record.encoded.subarray(parts.keyStart, parts.keyEnd);
-    const entry = this.#heads.touch(key);
+    const entry = this.#index.touch(key);
     const before = this.#heads.active.head(entry);
     if (tombstone) this.#checkTombstone(record, before);
     else this.#checkPut(record, before);

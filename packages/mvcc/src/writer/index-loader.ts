@@ -2,6 +2,7 @@
 import type { BackendReader, BackendTransaction, BackendWriter } from '../backend/backend.ts';
 import { EMPTY } from '../bytes.ts';
 import type { Manifest } from '../format/state.ts';
+import { addToFilter, emptyFilter, filterHash, mayContain } from '../lsm/bloom-filter.ts';
 import { hasMergeWork } from '../lsm/merge-policy.ts';
 import { DEFAULT_LIMITS } from '../options.ts';
 import { Heads } from '../read/heads.ts';
@@ -12,18 +13,31 @@ import { IndexWriter } from './index-writer.ts';
 const LOADED_HEADS = 130_000;
 /** The same for long keys. A flush holds a few copies of each. */
 const LOADED_KEY_BYTES = 32 << 20;
+/** Takes 8 MB. With more keys, the filter saves fewer lookups. */
+const FILTERED_KEYS = 6_250_000;
 
 export class IndexLoader {
-  /** The caller sets heads in its active layer. */
+  /** The caller sets the heads of entries from `touch` in its active layer. */
   readonly heads: Heads;
   readonly #writer: BackendWriter;
   readonly #index: IndexWriter;
+  /** Most keys come only once. Without a filter, each would read a block of the oldest run to find nothing. */
+  readonly #seen = emptyFilter(FILTERED_KEYS);
 
+  /** The index must be empty. */
   constructor(reader: BackendReader, writer: BackendWriter, blockKeys: number) {
     this.heads = new Heads(reader, DEFAULT_LIMITS.headCacheBytes);
     this.heads.active.beginLoad(LOADED_HEADS);
     this.#writer = writer;
     this.#index = new IndexWriter(blockKeys);
+  }
+
+  /** Finds or creates the key's entry in the active layer. */
+  touch(key: Uint8Array): number {
+    const hash = filterHash(key, key.length);
+    if (mayContain(this.#seen, hash)) return this.heads.touch(key);
+    addToFilter(this.#seen, hash);
+    return this.heads.touch(key, null);
   }
 
   get needsFlush(): boolean {
