@@ -5,7 +5,7 @@
  * ignores the window is paused by HTTP/2 flow control.
  */
 import type { StreamCall } from '@quorate/grpc-server';
-import { encodeFrames, FrameKind, numberFrame } from './frames.ts';
+import { encodeFrames, type Frame, FrameKind, frame, numberFrame } from './frames.ts';
 import type { SnapshotContent } from './network.ts';
 
 type ChunkCallback = (error: Error | null, chunk: Uint8Array | null) => void;
@@ -31,6 +31,11 @@ export class IncomingSnapshot implements SnapshotContent {
 
   get isComplete(): boolean {
     return this.#complete;
+  }
+
+  /** Repeats the last acknowledgement while the member waits for a chunk: then only the link is slow. */
+  get signOfLife(): Frame {
+    return this.#reader === null ? frame(FrameKind.alive) : numberFrame(FrameKind.taken, this.#takenBytes);
   }
 
   add(chunk: Uint8Array): void {

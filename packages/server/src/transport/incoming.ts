@@ -130,7 +130,7 @@ export class PeerHandlers {
     const { env, limits } = this.#context;
     return env.setTimer(limits.pingIntervalMs, () => {
       this.#keepAliveTimer = this.#armKeepAlive();
-      for (const { call } of this.#snapshots.values()) showLife(call, frame(FrameKind.alive));
+      for (const { call, content } of this.#snapshots.values()) showLife(call, content.signOfLife);
       for (const stream of this.#streams.values()) {
         if (stream.channel === 'log' && !stream.wasPinged) showLife(stream.call, UNASKED_PONG);
         stream.wasPinged = false;

@@ -3,13 +3,13 @@
  *
  *     sender                               receiver
  *     message, chunk, chunk, ...  ──────▶
- *                                 ◀──────  taken N        (bytes of content it has taken)
+ *                                 ◀──────  taken N        (bytes so far; repeated while it waits)
  *     end                         ──────▶
  *                                 ◀──────  alive, ...     (it installs)
  *                                 ◀──────  success | failure
  *
  * Chunks are read only as fast as the window and the rate limit allow. The transfer fails after
- * `snapshotStallMs` without progress, which means acknowledged bytes or, after the last chunk, a keep-alive.
+ * `snapshotStallMs` without progress, which means an acknowledgement or, after the last chunk, a keep-alive.
  */
 import type { Timer } from '../env.ts';
 import type { Done } from '../errors.ts';
@@ -111,7 +111,9 @@ export class SnapshotSender {
         if (!(taken >= this.#takenBytes && taken <= this.#sentBytes)) {
           throw new PeerError('PEER_PROTOCOL', 'the peer took what was not sent');
         }
-        if (taken > this.#takenBytes) this.#progressMs = this.#context.env.monotonicMs();
+        // A repeated one counts if a chunk is under way. The receiver hangs up if no byte of it arrives.
+        if (this.#sentBytes > this.#takenBytes || this.#endSent)
+          this.#progressMs = this.#context.env.monotonicMs();
         this.#takenBytes = taken;
         this.#pull();
         return;

@@ -124,6 +124,18 @@ describe('a snapshot', () => {
     expect(outcome).toBeInstanceOf(Error);
   });
 
+  test('case-32 arrives over a link on which one chunk takes longer than a stall may', async () => {
+    const { one, two, proxy, reports } = await pair({
+      limits: { silenceMs: 20_000, snapshotStallMs: 1_000, snapshotWindowBytes: CHUNK_BYTES },
+    });
+    receive(two);
+    proxy.faults.bytesPerSec = 500_000;
+    const chunks = [Buffer.alloc(1_000_000)];
+    one.sendSnapshot(2n, Buffer.from('s'), { next: (done) => done(null, chunks.pop() ?? null), close() {} });
+    await until(() => reports.length === 1);
+    expect(reports).toEqual(['snapshot-ok']);
+  });
+
   test('that the receiver does not get on with fails', async () => {
     const { one, two, reports } = await pair({ limits: { snapshotStallMs: 300 } });
     const errors: (Error | null)[] = [];
