@@ -129,6 +129,7 @@ export class Peer {
       onOpen: (url) => {
         logger.log(`up ${cause}`, 'info', 'connected to a peer', { ...this.#logFields(), channel, url });
         logger.forget(`down ${cause}`);
+        if (channel === 'control') this.#snapshot?.cancelIfSilent();
       },
       onDown: (error, url, wasOpen) => {
         logger.forget(`up ${cause}`);

@@ -20,6 +20,9 @@ import type { PeerContext } from './options.ts';
 import { OutgoingStream } from './outgoing-stream.ts';
 import type { PeerTraffic } from './traffic.ts';
 
+/** In `silenceMs`. The receiver hangs up after as long a silence, so little is lost by giving up then. */
+const DEAD_FACTOR = 4;
+
 export class SnapshotSender {
   readonly #context: PeerContext;
   readonly #content: SnapshotContent;
@@ -36,6 +39,9 @@ export class SnapshotSender {
   #rateTimer: Timer | null = null;
   #progressMs: number;
   #stallTimer: Timer | null = null;
+  /** When the last frame arrived. */
+  #heardMs: number;
+  #silenceTimer: Timer | null = null;
 
   /** @param done called once, after `content` has been closed */
   constructor(context: PeerContext, url: string, message: Uint8Array, content: SnapshotContent, done: Done) {
@@ -44,6 +50,7 @@ export class SnapshotSender {
     this.#done = done;
     const { env, traffic } = context;
     this.#progressMs = env.monotonicMs();
+    this.#heardMs = this.#progressMs;
     this.#recordOutcome = traffic.snapshotsSent.begin(this.#progressMs);
     this.#stream = new OutgoingStream(context, url, 'snapshot', {
       onOpen: () => {
@@ -60,6 +67,21 @@ export class SnapshotSender {
 
   cancel(error: PeerError): void {
     this.#stream.end(error);
+  }
+
+  /**
+   * Used when the peer is reachable again. If it hung up meanwhile, TCP's backoff hides that for long. One
+   * that was only paused gets time to show life, since a new transfer starts from the beginning.
+   */
+  cancelIfSilent(): void {
+    const { env, limits } = this.#context;
+    this.#silenceTimer?.cancel();
+    this.#silenceTimer = env.setTimer(limits.silenceMs, () => {
+      env.afterPoll(() => {
+        if (env.monotonicMs() - this.#heardMs < DEAD_FACTOR * limits.silenceMs) return;
+        this.#stream.end(new PeerError('PEER_TIMEOUT', 'no sign of life'));
+      });
+    });
   }
 
   #pull(): void {
@@ -105,6 +127,7 @@ export class SnapshotSender {
   }
 
   #receive(received: Frame): void {
+    this.#heardMs = this.#context.env.monotonicMs();
     switch (received.kind) {
       case FrameKind.taken: {
         const taken = readNumber(received);
@@ -156,6 +179,7 @@ export class SnapshotSender {
     this.#ended = true;
     this.#rateTimer?.cancel();
     this.#stallTimer?.cancel();
+    this.#silenceTimer?.cancel();
     const { env, traffic } = this.#context;
     if (error !== null) traffic.sentFailures++;
     this.#recordOutcome(error === null, env.monotonicMs());
