@@ -316,6 +316,8 @@ class TransportServer implements GrpcServer, ConnectionHost {
   }
 
   stats(): ServerStats {
+    // A server without connections has no other occasion to learn the totals.
+    this.#sharedGauges?.sync();
     return { ...this.counters };
   }
 }

@@ -319,6 +319,8 @@ test('servers with shared gauges have one limit between them', async () => {
     (await once(open(second.session).end(framed(MiB)), 'response'))[0]['grpc-status'];
   open(first.session).write(framed(MiB).subarray(0, MiB));
   await until(() => first.server.stats().heldRequestBytes >= MiB - 5);
+  // Even a server without a connection reports the total.
+  expect(createGrpcServer(options).stats().heldRequestBytes).toBeGreaterThanOrEqual(MiB - 5);
   expect(await status()).toBe('14');
   first.session.destroy();
   await until(() => first.server.stats().connections === 0);
