@@ -1,5 +1,5 @@
 /** Process metrics. Those read from `/proc` exist only on Linux. */
-import { readdirSync, readFileSync } from 'node:fs';
+import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { probeDescriptors } from '../../node/descriptor-reserve.ts';
 import type { MetricsSink, MetricsSource } from './source.ts';
 
@@ -62,7 +62,8 @@ export function fdLimit(): number | null {
 
 function openFds(): number | null {
   try {
-    return readdirSync('/proc/self/fd').length;
+    // Since Linux 6.2 the size is the count. A listing blocks for over a millisecond per 1,000 connections.
+    return statSync('/proc/self/fd').size || readdirSync('/proc/self/fd').length;
   } catch {
     // No such folder on this system, or no descriptor left to open it with.
     return null;
