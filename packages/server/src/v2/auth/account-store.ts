@@ -1,4 +1,5 @@
 /** Keeps all v2 accounts in one key, so that a change and the checks before it are one compare-and-swap. */
+import { isDeepStrictEqual } from 'node:util';
 import type { TxnOperation } from '../../apply/operations.ts';
 import { DomainError } from '../../errors.ts';
 import type { Member } from '../../member/member.ts';
@@ -24,7 +25,12 @@ export class AccountStore {
     const record = storeOf(this.#member).get(AUTH_KEY);
     const revision = record?.modRevision ?? 0;
     if (revision !== this.#revision) {
-      this.#accounts = decodeAccounts(record === null ? null : textOf(record.value));
+      const accounts = decodeAccounts(record === null ? null : textOf(record.value));
+      // A verified password goes with its account object. With new ones, all users would queue for bcrypt.
+      for (const [name, account] of this.#accounts.users) {
+        if (isDeepStrictEqual(account, accounts.users.get(name))) accounts.users.set(name, account);
+      }
+      this.#accounts = accounts;
       this.#revision = revision;
     }
     return this.#accounts;
