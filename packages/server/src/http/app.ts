@@ -148,7 +148,7 @@ class HttpRoutes {
     this.#access = new Access(options.access);
     this.#health = new Health(options.member);
     this.#gateway = options.gateway && new Gateway(options.gateway);
-    this.#webSockets = this.#gateway && new WebSocketStreams(this.#gateway);
+    this.#webSockets = this.#gateway && new WebSocketStreams(this.#gateway, options.member.env);
     this.#recipeLimiter = new ResponseMemoryLimiter(options.member.env);
   }
 
