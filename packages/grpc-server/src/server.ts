@@ -20,10 +20,12 @@ import { TokenBucket } from './http2/flood-guard.ts';
 import { ProbePacer } from './http2/probe-pacer.ts';
 import type { RequestHead } from './http2/request-head.ts';
 import type { Stream, StreamConsumer } from './http2/stream.ts';
+import { InputBudget } from './input-budget.ts';
 import { defaultLimits, type Limits } from './limits.ts';
 import { readDirectly } from './node/direct-read.ts';
 import { nodeEnv } from './node/env.ts';
 import { identifyPeer, isTls, type PeerInfo } from './node/peer.ts';
+import { ReadPacer } from './node/read-pacer.ts';
 import { sniffProtocol } from './node/sniff.ts';
 import { SocketWire } from './node/socket-wire.ts';
 import {
@@ -68,6 +70,7 @@ class TransportServer implements GrpcServer, ConnectionHost {
   readonly #options: GrpcServerOptions;
   readonly #env: TransportEnv;
   readonly #sharedGauges: SharedGauges | undefined;
+  readonly #inputBudget: InputBudget;
   readonly #connections = new Set<Connection>();
   /** Sockets whose protocol is not known yet. */
   readonly #undecided = new Set<Socket>();
@@ -85,6 +88,7 @@ class TransportServer implements GrpcServer, ConnectionHost {
     this.observer = options.observer;
     this.#sharedGauges = options.sharedGauges && new SharedGauges(options.sharedGauges, this.counters);
     this.resets = new TokenBucket(this.limits.serverResets, this.#env.monotonicMs());
+    this.#inputBudget = new InputBudget(this.#env);
     this.probes = new ProbePacer(this.#env);
     this.deadlines = new DeadlineWheel(this.#env);
     this.reassemblyPool = new ReassemblyPool((callback) => this.#env.afterPoll(callback));
@@ -100,8 +104,9 @@ class TransportServer implements GrpcServer, ConnectionHost {
     socket.setNoDelay(true);
     // A socket error is always followed by 'close', which is where it is dealt with.
     socket.on('error', () => {});
+    const pacer = ReadPacer.attach(socket, this.#inputBudget);
     if (isTls(socket) && socket.alpnProtocol === 'h2') {
-      this.#serveHttp2(socket);
+      this.#serveHttp2(socket, pacer);
       return;
     }
     this.#undecided.add(socket);
@@ -113,7 +118,7 @@ class TransportServer implements GrpcServer, ConnectionHost {
     sniffProtocol(socket, (protocol, bytes) => {
       timer.cancel();
       this.#undecided.delete(socket);
-      if (protocol === 'h2') this.#serveHttp2(socket, bytes);
+      if (protocol === 'h2') this.#serveHttp2(socket, pacer, bytes);
       else if (protocol === 'http1') this.#handOver(socket, bytes);
     });
   }
@@ -129,7 +134,7 @@ class TransportServer implements GrpcServer, ConnectionHost {
     http.connection(socket);
   }
 
-  #serveHttp2(socket: Socket, bytes?: Buffer): void {
+  #serveHttp2(socket: Socket, pacer: ReadPacer, bytes?: Buffer): void {
     const connection = new Connection(
       this,
       new SocketWire(socket),
@@ -139,7 +144,7 @@ class TransportServer implements GrpcServer, ConnectionHost {
     this.#connections.add(connection);
     this.counters.connections++;
     this.counters.connectionsTotal++;
-    readDirectly(socket, (chunk) => {
+    readDirectly(socket, pacer, (chunk) => {
       this.#sharedGauges?.sync();
       connection.receive(chunk);
     });

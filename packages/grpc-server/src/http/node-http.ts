@@ -36,7 +36,8 @@ export function nodeHttpHandOver(given: Server | (() => Promise<Server>)): NodeH
         (server) => {
           if (socket.destroyed) return;
           server.emit('connection', socket);
-          socket.resume();
+          // Without a listener of ours, Node's parser would read past the stream and its `ReadPacer`.
+          socket.on('data', () => {}).resume();
         },
         () => socket.destroy(),
       );

@@ -7,6 +7,7 @@
  * chunks. A TLS socket puts what it has decrypted into the buffer.
  */
 import type { Socket } from 'node:net';
+import type { ReadPacer } from './read-pacer.ts';
 
 /** libuv reads up to 32 times in a row while the buffer comes back full, so a larger one lengthens stalls. */
 const READ_BYTES = 64 * 1024;
@@ -21,7 +22,7 @@ let memory: ArrayBuffer | undefined;
  * Calls `onChunk` with everything that `socket` reads from now on. Nothing may pause the socket.
  * @param onChunk its bytes are valid until it returns
  */
-export function readDirectly(socket: Socket, onChunk: (chunk: Buffer) => void): void {
+export function readDirectly(socket: Socket, pacer: ReadPacer, onChunk: (chunk: Buffer) => void): void {
   // The listener also starts the flow of data.
   socket.on('data', onChunk);
   const internals = socket as unknown as Internals;
@@ -32,11 +33,12 @@ export function readDirectly(socket: Socket, onChunk: (chunk: Buffer) => void): 
   const shared = memory;
   const buffer = new Uint8Array(shared);
   internals[bufferField] = buffer;
-  internals[callbackField] = (length: number): void => {
+  internals[callbackField] = (length: number): boolean => {
     const chunk = Buffer.from(shared, 0, length);
     // Preserve the order if the stream has buffered data.
-    if (socket.readableLength > 0) socket.push(Buffer.from(chunk));
-    else onChunk(chunk);
+    if (socket.readableLength > 0 || !pacer.admits(length)) return socket.push(Buffer.from(chunk));
+    onChunk(chunk);
+    return true;
   };
   handle.useUserBuffer(buffer);
 }

@@ -7,6 +7,7 @@
  */
 
 import type { MessagePort, Transferable } from 'node:worker_threads';
+import type { InputBudget } from '../input-budget.ts';
 import { isPinning } from '../unpinned.ts';
 import { Mailbox } from './mailbox.ts';
 import type { Kind } from './protocol.ts';
@@ -62,16 +63,21 @@ export class Channel<Sent extends object = never, Received = unknown> {
   #hasMail = false;
   #hasTakenInTurn = false;
 
-  /** @param port a `MessagePort` or a `Worker` */
+  /**
+   * @param port a `MessagePort` or a `Worker`
+   * @param budget spreads a backlog of received batches over turns
+   */
   constructor(
     port: Pick<MessagePort, 'postMessage'> & {
       on(event: 'message', listener: (message: Signal | Received) => void): unknown;
     },
     afterPoll: (callback: () => void) => void,
+    budget?: InputBudget,
   ) {
     this.#port = port;
     this.#afterPoll = afterPoll;
-    port.on('message', (message) => this.#receive(message));
+    const receive = (message: Signal | Received): void => this.#receive(message);
+    port.on('message', budget === undefined ? receive : paced(budget, receive));
   }
 
   /** Adds a record. @returns the offset in `batch` at which the caller must write the payload at once */
@@ -199,6 +205,24 @@ export class Channel<Sent extends object = never, Received = unknown> {
     }
     listener.onBatchEnd(batch);
   }
+}
+
+/**
+ * Passes messages on in order. Only batches use the budget, since the mailbox is taken once a turn anyway.
+ */
+function paced<Message>(
+  budget: InputBudget,
+  receive: (message: Message) => void,
+): (message: Message) => void {
+  const queue: Message[] = [];
+  const receiveNext = (): void => receive(queue.shift()!);
+  return (message) => {
+    if (queue.length === 0 && (!(message instanceof ArrayBuffer) || budget.hasTime())) receive(message);
+    else {
+      queue.push(message);
+      budget.wait(receiveNext);
+    }
+  };
 }
 
 /** A payload that outlasts the turn: a small one is copied, so that it does not pin a large batch. */

@@ -8,6 +8,8 @@ import type { Socket } from 'node:net';
 import { Duplex } from 'node:stream';
 import { type Handler, type HandlerTable, Status, type StreamCall, type StreamListener } from '../handler.ts';
 import type { HttpHandOver } from '../http/exchange.ts';
+import type { InputBudget } from '../input-budget.ts';
+import { ReadPacer } from '../node/read-pacer.ts';
 import {
   CREDIT_BYTES,
   type ExchangeJson,
@@ -19,10 +21,10 @@ import {
   toJson,
 } from './protocol.ts';
 
-/** To be added to a dispatcher's table. */
-export function httpHandlers(http: HttpHandOver): HandlerTable {
+/** To be added to a dispatcher's table. @param budget for parsing HTTP/1.x, which happens in this thread */
+export function httpHandlers(http: HttpHandOver, budget: InputBudget): HandlerTable {
   return new Map([
-    [HTTP_CONNECTION, tunnel<SocketJson>((call, head) => openConnection(http, call, head))],
+    [HTTP_CONNECTION, tunnel<SocketJson>((call, head) => openConnection(http, budget, call, head))],
     [HTTP_EXCHANGE, tunnel<ExchangeJson>((call, head) => openExchange(http, call, head))],
   ]);
 }
@@ -44,8 +46,14 @@ function tunnel<Head>(open: (call: StreamCall, head: Head) => StreamListener): H
   };
 }
 
-function openConnection(http: HttpHandOver, call: StreamCall, head: SocketJson): StreamListener {
+function openConnection(
+  http: HttpHandOver,
+  budget: InputBudget,
+  call: StreamCall,
+  head: SocketJson,
+): StreamListener {
   const socket = new TunnelSocket(call);
+  ReadPacer.attach(socket, budget);
   http.connection(asSocket(socket, head));
   return socket;
 }

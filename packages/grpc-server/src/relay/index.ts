@@ -5,6 +5,8 @@
  *
  * Read next: `protocol.ts`, `channel.ts`, `forwarder.ts`, `dispatcher.ts`.
  */
+
+export { InputBudget } from '../input-budget.ts';
 export { Backlog } from './backlog.ts';
 export { Channel } from './channel.ts';
 export { Dispatcher, type DispatcherOptions } from './dispatcher.ts';

@@ -15,11 +15,12 @@ import {
   Forwarder,
   forwardHttp,
   httpHandlers,
+  InputBudget,
   methodsOf,
 } from '../../src/relay/index.ts';
 
 export interface RelayOptions {
-  /** The transport's. */
+  /** For the transport and the input budgets. */
   readonly env?: TransportEnv;
   readonly http?: HttpHandOver;
   readonly limits?: Partial<Limits>;
@@ -28,11 +29,11 @@ export interface RelayOptions {
 
 export async function startRelay(table: HandlerTable, options: RelayOptions = {}) {
   const { env = nodeEnv, http, limits = {}, maxBacklogBytes = 2 ** 30 } = options;
-  const handlers = new Map([...table, ...(http ? httpHandlers(http) : [])]);
+  const handlers = new Map([...table, ...(http ? httpHandlers(http, new InputBudget(env)) : [])]);
   const { port1, port2 } = new MessageChannel();
   const backlog = new Backlog();
   const dispatcher = new Dispatcher({
-    channel: new Channel(port1, nodeEnv.afterPoll),
+    channel: new Channel(port1, nodeEnv.afterPoll, new InputBudget(env)),
     handlers,
     backlog,
     env: nodeEnv,

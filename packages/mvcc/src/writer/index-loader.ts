@@ -21,7 +21,9 @@ export class IndexLoader {
   readonly heads: Heads;
   readonly #writer: BackendWriter;
   readonly #index: IndexWriter;
-  /** Most keys come only once. Without a filter, each would read a block of the oldest run to find nothing. */
+  /**
+   * Most keys come only once. Without a filter, each would read a block of the oldest run to find nothing.
+   */
   readonly #seen = emptyFilter(FILTERED_KEYS);
 
   /** The index must be empty. */

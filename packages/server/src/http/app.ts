@@ -148,7 +148,7 @@ class HttpRoutes {
     this.#access = new Access(options.access);
     this.#health = new Health(options.member);
     this.#gateway = options.gateway && new Gateway(options.gateway);
-    this.#webSockets = this.#gateway && new WebSocketStreams(this.#gateway, options.member.env);
+    this.#webSockets = this.#gateway && new WebSocketStreams(this.#gateway);
     this.#recipeLimiter = new ResponseMemoryLimiter(options.member.env);
   }
 
@@ -185,8 +185,8 @@ class HttpRoutes {
     // Any method is accepted, as by Prometheus's Go handler.
     this.#app.all('/metrics', (_request, reply) => {
       reply.hijack();
-      registry.text().then(
-        (text) => send(reply.raw, 200, { 'Content-Type': registry.contentType }, text),
+      registry.scrape().then(
+        (body) => send(reply.raw, 200, { 'Content-Type': registry.contentType }, body),
         (error: Error) => send(reply.raw, 500, ERROR_TEXT, `${error.message}\n`),
       );
     });

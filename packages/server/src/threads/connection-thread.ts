@@ -1,7 +1,7 @@
 /** One connection thread, as the main thread sees it. Its program is `connection-worker.ts`. */
 import { Socket, type SocketConstructorOpts } from 'node:net';
 import type { Transferable, Worker } from 'node:worker_threads';
-import { Channel, Dispatcher, type DispatcherOptions } from '@quorate/grpc-server/relay';
+import { Channel, Dispatcher, type DispatcherOptions, InputBudget } from '@quorate/grpc-server/relay';
 import { startWorker } from '@quorate/mvcc';
 import type { Member } from '../member/member.ts';
 import type { Security } from '../tls/listen.ts';
@@ -44,7 +44,11 @@ export class ConnectionThread {
       workerData,
       resourceLimits: { maxYoungGenerationSizeMb: 12 },
     });
-    this.#channel = new Channel(this.#worker, (callback) => member.turnEnd.afterPoll(callback));
+    this.#channel = new Channel(
+      this.#worker,
+      (callback) => member.turnEnd.afterPoll(callback),
+      new InputBudget(member.env),
+    );
     this.#channel.onObject = (message) => this.#receive(message);
     const dispatcher = new Dispatcher({ ...dispatch, channel: this.#channel });
 

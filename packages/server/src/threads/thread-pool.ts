@@ -8,7 +8,7 @@
  */
 import type { Socket } from 'node:net';
 import { createSharedGauges, type HandlerTable, type HttpHandOver, type Limits } from '@quorate/grpc-server';
-import { Backlog, httpHandlers, methodsOf } from '@quorate/grpc-server/relay';
+import { Backlog, httpHandlers, InputBudget, methodsOf } from '@quorate/grpc-server/relay';
 import type { ServerConfig } from '../config/config.ts';
 import type { RequestMonitor } from '../diagnostics/request-monitor.ts';
 import type { MetricsSink, MetricsSource } from '../http/metrics/source.ts';
@@ -57,7 +57,7 @@ export class ThreadPool implements ConnectionTaker, MetricsSource {
     this.#handlers = new Map([
       ...requests.handlers,
       ...this.#permits.handlers,
-      ...(http ? httpHandlers(http) : []),
+      ...(http ? httpHandlers(http, new InputBudget(member.env)) : []),
     ]);
     member.auth.observers.add({ onChange: () => this.#broadcast(this.#cachedGetsSwitch()) });
     tls?.reloaded.add(() => this.#broadcast({ kind: 'credentials', credentials: tls.copyCredentials() }));

@@ -296,15 +296,15 @@ describe('metrics', () => {
         sink.histogram('etcd_network_peer_round_trip_time_seconds', seconds, { To: 'b' });
       },
     });
-    const text = await registry.text();
+    const text = await registry.scrape().then(String);
     expect(text).toContain('etcd_network_active_peers{Local="a",Remote="b\\"\\n\\\\"} 1\n');
     expect(text).toContain('etcd_network_peer_round_trip_time_seconds_bucket{To="b",le="0.1"} 2\n');
     expect(text).toContain('etcd_network_peer_round_trip_time_seconds_bucket{To="b",le="1"} 3\n');
     expect(text).toContain('etcd_network_peer_round_trip_time_seconds_bucket{To="b",le="+Inf"} 4\n');
     expect(text).toContain('etcd_network_peer_round_trip_time_seconds_count{To="b"} 4\n');
-    expect(await registry.text()).toBe(text.replace('{code="200"} 0', '{code="200"} 1'));
+    expect(await registry.scrape().then(String)).toBe(text.replace('{code="200"} 0', '{code="200"} 1'));
     sources.push({ collect: (sink) => sink.value('nobody_knows', 1) });
-    await expect(registry.text()).rejects.toThrow('not in the catalogue');
+    await expect(registry.scrape().then(String)).rejects.toThrow('not in the catalogue');
   });
 });
 

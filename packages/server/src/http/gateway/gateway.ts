@@ -319,7 +319,7 @@ export function send(
   response: ServerResponse,
   code: number,
   fields: OutgoingHttpHeaders,
-  body: string,
+  body: string | Buffer,
 ): void {
   if (response.headersSent || response.destroyed) return;
   closeUnlessRead(response);

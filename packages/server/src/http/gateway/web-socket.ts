@@ -9,7 +9,6 @@ import type { Duplex } from 'node:stream';
 import type { Status } from '@quorate/grpc-server';
 import type { MethodDescriptor } from '@quorate/proto';
 import { type RawData, type WebSocket, WebSocketServer } from 'ws';
-import type { Env } from '../../env.ts';
 import type { Gateway } from './gateway.ts';
 import { errorLine } from './status.ts';
 import type { LineSink } from './stream-call.ts';
@@ -24,17 +23,13 @@ const MAX_CHUNKS_PER_FRAME = 8_192;
 const CONTROL_FRAME_HEADER_BYTES = 6;
 /** Input that may be buffered during the closing handshake. */
 const MAX_BYTES_AFTER_CLOSE = 64 * 1024;
-/** Node would read 2 MiB from each socket in a turn, which can be 350,000 frames without any request. */
-const TURN_READ_BYTES = 16 * 1024;
 
 export class WebSocketStreams {
   readonly #gateway: Gateway;
-  readonly #env: Pick<Env, 'afterPoll'>;
   readonly #server: WebSocketServer;
 
-  constructor(gateway: Gateway, env: Pick<Env, 'afterPoll'>) {
+  constructor(gateway: Gateway) {
     this.#gateway = gateway;
-    this.#env = env;
     this.#server = new WebSocketServer({
       noServer: true,
       maxPayload: gateway.maxBodyBytes,
@@ -51,7 +46,7 @@ export class WebSocketStreams {
     this.#server.handleUpgrade(request, socket, head, (webSocket) => {
       // Always followed by 'close'.
       webSocket.on('error', () => {});
-      const sink = new WebSocketSink(webSocket, socket, this.#env);
+      const sink = new WebSocketSink(webSocket, socket);
       const call = this.#gateway.openStream(method, request, sink);
       if (call === null) return;
       const count = (bytes: number): void => call.setUpstreamBytes(sink.countReceived(bytes));
@@ -80,27 +75,15 @@ class WebSocketSink implements LineSink {
   readonly #connection: Duplex;
   /** Bytes of an unfinished message that `ws` buffers; it does not expose this number. */
   #unfinishedBytes = 0;
-  /** Since the connection last waited for a turn. */
-  #readBytes = 0;
-  #isPaused = false;
   #isEnded = false;
   /** What is unsent of the current line, which must arrive as one message. */
   #line = '';
   #unsentBytes = 0;
   #drainListener: (() => void) | null = null;
 
-  constructor(socket: WebSocket, connection: Duplex, env: Pick<Env, 'afterPoll'>) {
+  constructor(socket: WebSocket, connection: Duplex) {
     this.#socket = socket;
     this.#connection = connection;
-    connection.on('data', (part: Buffer) => {
-      this.#readBytes += part.length;
-      if (this.#readBytes < TURN_READ_BYTES) return;
-      socket.pause();
-      env.afterPoll(() => {
-        this.#readBytes = 0;
-        if (!this.#isPaused) socket.resume();
-      });
-    });
   }
 
   /** Adjusts the buffered byte count and returns it. `bytes` is negative for control frames. */
@@ -160,13 +143,11 @@ class WebSocketSink implements LineSink {
   }
 
   pause(): void {
-    this.#isPaused = true;
     this.#socket.pause();
   }
 
   resume(): void {
-    this.#isPaused = false;
-    if (this.#readBytes < TURN_READ_BYTES) this.#socket.resume();
+    this.#socket.resume();
   }
 }
 

@@ -19,7 +19,7 @@ test('refusals are counted by reason, and each reason is logged once a minute wi
     { 'remote-address': '10.0.0.2:7', reason: 'protocol', total: 1 },
     { 'remote-address': '10.0.0.4:7', reason: 'idleFrames', total: 7, 'held-back': 5 },
   ]);
-  const text = await new MetricsRegistry([refusals], nodeEnv(log)).text();
+  const text = await new MetricsRegistry([refusals], nodeEnv(log)).scrape().then(String);
   expect(text).toContain('quorate_grpc_refused_total{reason="idleFrames"} 7\n');
   expect(text).toContain('quorate_grpc_refused_total{reason="protocol"} 1\n');
 });

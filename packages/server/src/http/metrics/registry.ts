@@ -14,9 +14,9 @@ export class MetricsRegistry implements MetricsSink {
   #inFlight = 0;
   readonly #served = { 200: 0, 500: 0 };
   /** The rendering that began last. */
-  #current: Promise<string> | null = null;
+  #current: Promise<Buffer> | null = null;
   /** Shared by the scrapes that wait. It has not begun, so it will see all that happened before them. */
-  #next: Promise<string> | null = null;
+  #next: Promise<Buffer> | null = null;
 
   /** @param sources read at each scrape: more may be added later */
   constructor(sources: readonly MetricsSource[], env: Pick<Env, 'afterPoll'>) {
@@ -29,13 +29,14 @@ export class MetricsRegistry implements MetricsSink {
     return this.#registry.contentType;
   }
 
-  async text(): Promise<string> {
+  /** The text in UTF-8. Scrapes that share a rendering share its bytes. */
+  async scrape(): Promise<Buffer> {
     this.#inFlight++;
     try {
       this.#next ??= this.#renderNext();
-      const text = await this.#next;
+      const body = await this.#next;
       this.#served[200]++;
-      return text;
+      return body;
     } catch (error) {
       this.#served[500]++;
       throw error;
@@ -45,7 +46,7 @@ export class MetricsRegistry implements MetricsSink {
   }
 
   /** A rendering takes milliseconds, so other work gets a turn between two of them. */
-  async #renderNext(): Promise<string> {
+  async #renderNext(): Promise<Buffer> {
     await Promise.allSettled([this.#current]);
     await yieldToEventLoop(this.#env);
     this.#next = null;
@@ -53,7 +54,7 @@ export class MetricsRegistry implements MetricsSink {
     return this.#current;
   }
 
-  async #render(): Promise<string> {
+  async #render(): Promise<Buffer> {
     await Promise.all(this.#sources.map((source) => source.prepare?.()));
     for (const family of this.#families.values()) family.reset();
     this.value('promhttp_metric_handler_requests_in_flight', this.#inFlight);
@@ -61,7 +62,7 @@ export class MetricsRegistry implements MetricsSink {
       this.value('promhttp_metric_handler_requests_total', count, { code });
     }
     for (const source of this.#sources) source.collect(this);
-    return this.#registry.metrics();
+    return Buffer.from(await this.#registry.metrics());
   }
 
   value(name: string, value: number, labels: Labels = {}): void {
