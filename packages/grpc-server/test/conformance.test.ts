@@ -65,12 +65,12 @@ test.each(cases.map((each) => [each.name, each] as const))(`%s (seed ${seed})`, 
 });
 
 test('no connection, stream or held byte is left behind', async () => {
-  await new Promise((resolve) => setImmediate(resolve));
-  const { connections, streams, heldRequestBytes, queuedResponseBytes } = server.stats();
-  expect({ connections, streams, heldRequestBytes, queuedResponseBytes }).toEqual({
-    connections: 0,
-    streams: 0,
-    heldRequestBytes: 0,
-    queuedResponseBytes: 0,
-  });
+  await expect
+    .poll(() => server.stats())
+    .toMatchObject({
+      connections: 0,
+      streams: 0,
+      heldRequestBytes: 0,
+      queuedResponseBytes: 0,
+    });
 });
