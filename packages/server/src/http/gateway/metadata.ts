@@ -12,7 +12,7 @@ import { decodeBase64 } from '../json/decode.ts';
 
 const PREFIX = 'grpc-metadata-';
 
-const PERMANENT = new Set([
+const PERMANENT = [
   'accept',
   'accept-charset',
   'accept-language',
@@ -37,7 +37,8 @@ const PERMANENT = new Set([
   'user-agent',
   'via',
   'warning',
-]);
+];
+const METADATA_NAMES = new Map(PERMANENT.map((name) => [name, `grpcgateway-${name}`]));
 
 /** A malformed header. The message is sent to the client. */
 export class HeaderError extends Error {
@@ -47,10 +48,12 @@ export class HeaderError extends Error {
 /** @throws HeaderError for a binary value that is not base64 */
 export function metadataOf(headers: IncomingHttpHeaders): Metadata {
   const values = new Map<string, string | Uint8Array>();
-  for (const [name, value] of Object.entries(headers)) {
+  for (const name in headers) {
+    const value = headers[name];
     if (typeof value !== 'string') continue;
     if (name === 'authorization') values.set(name, value);
-    if (PERMANENT.has(name)) values.set(`grpcgateway-${name}`, value);
+    const renamed = METADATA_NAMES.get(name);
+    if (renamed !== undefined) values.set(renamed, value);
     else if (name.startsWith(PREFIX)) {
       const key = name.slice(PREFIX.length);
       // `grpc-` names are reserved for the transport.
