@@ -4,7 +4,8 @@
  * Replication to a removed member stops at once, so it may never see the entry that removed it. It is
  * notified by a call instead. If it is unreachable, it finds out from the handshake when it reconnects.
  */
-import type { Member, MemberResources } from '../member/member.ts';
+import type { Member } from '../member/member.ts';
+import type { MemberResources } from '../member/resources.ts';
 import type { MemberInfo, Members } from './members.ts';
 
 const REMOVED_CALL = 'member-removed';

@@ -10,7 +10,8 @@
  */
 import type { Proposals } from '../consensus/proposals.ts';
 import { DomainError, type Done } from '../errors.ts';
-import type { Member, MemberResources } from './member.ts';
+import type { Member } from './member.ts';
+import type { MemberResources } from './resources.ts';
 
 type Phase = 'starting' | 'serving' | 'stopping' | 'ended';
 

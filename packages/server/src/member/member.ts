@@ -16,15 +16,13 @@ import {
   EMPTY_CONF,
   type Entry,
   encodeConfChange,
-  type HardState,
   NONE,
-  type RaftConfig,
   type RawNode,
   type SnapshotMeta,
   type SoftState,
 } from '@quorate/raft';
 import type { Wal } from '@quorate/wal';
-import type { Applied, Applier, ReplicatedState } from '../apply/applier.ts';
+import type { Applied } from '../apply/applier.ts';
 import { ApplyLoop } from '../apply/apply-loop.ts';
 import type { Operation } from '../apply/operations.ts';
 import type { Caller } from '../auth/access.ts';
@@ -54,14 +52,12 @@ import { type Cancellable, DomainError, type Done } from '../errors.ts';
 import type { ActivityMetrics } from '../http/metrics/activity.ts';
 import type { Histogram } from '../http/metrics/histogram.ts';
 import { CorruptionCheck } from '../integrity/corruption-check.ts';
-import type { StateHash } from '../integrity/state-hash.ts';
 import { StateMonitor } from '../integrity/state-monitor.ts';
 import type { Lessor } from '../lease/lessor.ts';
 import { SnapshotInstaller } from '../snapshots/installer.ts';
 import { OutgoingSnapshots } from '../snapshots/outgoing.ts';
 import type { Network } from '../transport/network.ts';
 import type { Alarm } from './alarms.ts';
-import type { DataFolder } from './data-folder.ts';
 import type { Failpoint } from './failpoints.ts';
 import { MemberLifecycle } from './lifecycle.ts';
 import { Listeners } from './listeners.ts';
@@ -69,34 +65,16 @@ import {
   electionTicksOf,
   limitsOf,
   type MemberConfig,
-  type MemberIdentity,
   type MemberLimits,
   type World,
 } from './member-config.ts';
+import type { MemberResources } from './resources.ts';
 import { TurnEnd } from './turn-end.ts';
 import { WriteAdmission } from './write-admission.ts';
 
 const DEFAULT_SLOW_APPLY_MS = 100;
 /** The most that raft keeps in memory for a slow follower. The rest is read from the WAL. */
 const DEFAULT_TAIL_BYTES = 8 * 1024 * 1024;
-
-/** What `startMember` opened and recovered. The member takes ownership and closes it all when it ends. */
-export interface MemberResources {
-  readonly identity: MemberIdentity;
-  readonly folder: DataFolder;
-  readonly wal: Wal;
-  readonly hardState: HardState;
-  readonly state: ReplicatedState & { readonly leases: Lessor; readonly stateHash: StateHash };
-  readonly applier: Applier;
-  readonly network: Network;
-  /** Peers to connect to until the member list has been applied. */
-  readonly initialPeers: readonly MemberInfo[];
-  /** Members that are never contacted, although their forced removal has yet to be applied. */
-  readonly abandoned: ReadonlySet<bigint>;
-  readonly commitSeconds: Histogram;
-  readonly activity: ActivityMetrics;
-  readonly createNode: (config: RaftConfig) => RawNode;
-}
 
 export class Member {
   readonly config: MemberConfig;

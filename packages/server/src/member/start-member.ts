@@ -31,7 +31,7 @@ import { type DataFolder, DataFolderError, openDataFolder } from './data-folder.
 import { NO_FAILPOINTS } from './failpoints.ts';
 import { MemberRemovedError } from './lifecycle.ts';
 import { Listeners } from './listeners.ts';
-import { Member, type MemberResources } from './member.ts';
+import { Member } from './member.ts';
 import { limitsOf, type MemberConfig, type MemberIdentity, type World } from './member-config.ts';
 import {
   bootstrap,
@@ -40,6 +40,7 @@ import {
   finishInstall,
   forceSingleMember,
 } from './recovery.ts';
+import type { MemberResources } from './resources.ts';
 
 /** Lets the simulator substitute instrumented or deliberately broken components. */
 export interface ComponentFactories {
