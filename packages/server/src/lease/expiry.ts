@@ -68,7 +68,7 @@ export class Expiry {
   }
 
   /** Starts tracking `leases`, whose `expiryMs` must be set. */
-  start(leases: readonly Lease[]): void {
+  start(leases: Iterable<Lease>): void {
     this.stop();
     this.#running = true;
     for (const lease of leases) this.#heap.set(lease.slot, lease.expiryMs);

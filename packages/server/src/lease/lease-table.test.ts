@@ -1,6 +1,7 @@
 import fc from 'fast-check';
-import { expect, it } from 'vitest';
-import { HASH_KEY_BYTES, LeaseTable } from './lease-table.ts';
+import { expect, it, vi } from 'vitest';
+import { HASH_KEY_BYTES, Lease, LeaseTable } from './lease-table.ts';
+import { spreadExpiries } from './spread.ts';
 
 const record = (id: bigint, grantIndex = 1) => ({ id, ttlSec: 9e9, remainingSec: 7, grantIndex });
 const COLLIDING = new Uint8Array(HASH_KEY_BYTES);
@@ -43,4 +44,30 @@ it('a reference to a deleted lease does not reach the next one with its id and s
     0,
   ]);
   expect(() => old.ttlSec).toThrow('a deleted lease is not used');
+});
+
+function tableOf(expiriesMs: readonly number[]): LeaseTable {
+  const table = new LeaseTable(SPREADING);
+  for (const [id, expiryMs] of expiriesMs.entries()) table.add(record(BigInt(id))).expiryMs = expiryMs;
+  return table;
+}
+
+it('lists ids by expiry, and equal ones in the order of their slots', () => {
+  const anyTime = fc.oneof(fc.constantFrom(0, 1, Infinity), fc.double({ noNaN: true }));
+  fc.assert(
+    fc.property(fc.array(anyTime, { maxLength: 100, size: 'max' }), (times) => {
+      const expected = [...times.keys()].sort((one, other) => times[one]! - times[other]! || 0);
+      expect(tableOf(times).idsByExpiry()).toEqual(expected.map(BigInt));
+    }),
+  );
+});
+
+it('spreading reads each expiry once', () => {
+  const table = tableOf([12_500, 10_000, 10_900, 10_000, 10_200, 10_000]);
+  const leases = [...table.values()];
+  const reads = vi.spyOn(Lease.prototype, 'expiryMs', 'get');
+  spreadExpiries(table, [0, 1, 2, 3, 4, 5], 2);
+  expect(reads).toHaveBeenCalledTimes(leases.length);
+  reads.mockRestore();
+  expect(leases.map(({ expiryMs }) => expiryMs)).toEqual([12_500, 10_000, 12_000, 10_000, 11_000, 11_000]);
 });

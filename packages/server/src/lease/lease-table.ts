@@ -7,6 +7,7 @@
 import { regrown } from '@quorate/mvcc';
 import { assert } from './assert.ts';
 import type { LeaseRecord } from './lease.ts';
+import { rank } from './rank.ts';
 
 const ID = 0;
 const TTL = 8;
@@ -141,14 +142,17 @@ export class LeaseTable {
 
   /** The ids of all leases, the first to expire first. */
   idsByExpiry(): bigint[] {
-    const { view } = this.#rows;
-    const slots = Array.from(this.values(), ({ slot }) => slot);
-    const expiryMs = (slot: number): number => view.getFloat64(slot * ROW_BYTES + EXPIRY);
-    // Not their difference, which is allocated, and no number if both are Infinity.
-    slots.sort(
-      (one, other) => Number(expiryMs(one) > expiryMs(other)) - Number(expiryMs(one) < expiryMs(other)),
-    );
-    return slots.map((slot) => view.getBigInt64(slot * ROW_BYTES + ID));
+    const ids = new BigInt64Array(this.#size);
+    const times = new Float64Array(this.#size);
+    let count = 0;
+    for (const { id, expiryMs } of this.values()) {
+      ids[count] = id;
+      times[count++] = expiryMs;
+    }
+    const { places } = rank(times);
+    const ordered = new BigInt64Array(count);
+    for (let at = 0; at < count; at++) ordered[places[at]!] = ids[at]!;
+    return Array.from(ordered);
   }
 
   /** Adds a lease whose id is not in the table. */

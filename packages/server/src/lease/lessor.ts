@@ -278,13 +278,18 @@ export class Lessor {
     this.#leader = leader;
     this.#term = leader.term;
     const fromMs = this.#env.monotonicMs() + extendMs;
-    const leases = [...this.#leases.values()];
-    for (const lease of leases) lease.expiryMs = fromMs + lease.ttlSec * 1000;
-    this.#spread(leases);
-    this.#expiry.start(leases);
+    const slots: number[] = [];
+    let hasCheckpoints = false;
+    for (const lease of this.#leases.values()) {
+      lease.expiryMs = fromMs + lease.ttlSec * 1000;
+      slots.push(lease.slot);
+      hasCheckpoints ||= lease.remainingSec > 0;
+    }
+    this.#spread(slots);
+    this.#expiry.start(this.#leases.values());
     this.#termStartMs = fromMs;
     this.#caughtUp = false;
-    if (leases.some(({ remainingSec }) => remainingSec > 0)) this.#proposeBarrier();
+    if (hasCheckpoints) this.#proposeBarrier();
     this.#checkpoints?.start();
   }
 
@@ -306,10 +311,17 @@ export class Lessor {
     if (this.#caughtUp) return;
     this.#caughtUp = true;
     this.#barrierProposed = false;
-    const leases = [...this.#leases.values()].filter(({ remainingSec }) => remainingSec > 0);
-    for (const lease of leases) lease.expiryMs = this.#termStartMs + this.#restoredTtlSec(lease) * 1000;
-    this.#spread(leases);
-    for (const lease of leases) this.#expiry.set(lease, lease.expiryMs);
+    const slots: number[] = [];
+    for (const lease of this.#leases.values()) {
+      if (lease.remainingSec <= 0) continue;
+      lease.expiryMs = this.#termStartMs + this.#restoredTtlSec(lease) * 1000;
+      slots.push(lease.slot);
+    }
+    this.#spread(slots);
+    for (const slot of slots) {
+      const lease = this.#leases.at(slot);
+      this.#expiry.set(lease, lease.expiryMs);
+    }
   }
 
   /** The TTL that a lease gets under a new primary (sem-097, sem-100). */
@@ -317,8 +329,9 @@ export class Lessor {
     return remainingSec > 0 ? Math.min(ttlSec, Math.max(remainingSec, this.#minRemainingSec)) : ttlSec;
   }
 
-  #spread(leases: readonly Lease[]): void {
-    spreadExpiries(leases, Math.max(1, Math.floor(SPREAD_SHARE * this.#expiryLimits.maxRevokesPerSec)));
+  #spread(slots: readonly number[]): void {
+    const maxPerSec = Math.max(1, Math.floor(SPREAD_SHARE * this.#expiryLimits.maxRevokesPerSec));
+    spreadExpiries(this.#leases, slots, maxPerSec);
   }
 
   /** Stops tracking expiry and drops queued revocations. */

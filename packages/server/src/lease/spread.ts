@@ -7,14 +7,18 @@
  *   maxPerSec 2, expiries  10.0 10.0 10.0 10.2 10.9 12.5  (seconds)
  *                becomes   10.0 10.0 11.0 11.0 12.0 12.5
  */
-import type { Lease } from './lease-table.ts';
+import type { LeaseTable } from './lease-table.ts';
+import { rank } from './rank.ts';
 
-export function spreadExpiries(leases: readonly Lease[], maxPerSec: number): void {
-  if (leases.length <= maxPerSec) return;
-  const byExpiry = [...leases].sort((one, other) => one.expiryMs - other.expiryMs);
-  for (let index = maxPerSec; index < byExpiry.length; index++) {
-    const lease = byExpiry[index]!;
+/** @param slots of the leases to spread. Keeping a `Lease` for each would cost more than the sorting. */
+export function spreadExpiries(leases: LeaseTable, slots: readonly number[], maxPerSec: number): void {
+  if (slots.length <= maxPerSec) return;
+  const times = new Float64Array(slots.length);
+  for (let at = 0; at < slots.length; at++) times[at] = leases.at(slots[at]!).expiryMs;
+  const { sorted, places } = rank(times);
+  for (let place = maxPerSec; place < sorted.length; place++) {
     // Both arguments are non-decreasing, so the list stays sorted.
-    lease.expiryMs = Math.max(lease.expiryMs, byExpiry[index - maxPerSec]!.expiryMs + 1000);
+    sorted[place] = Math.max(sorted[place]!, sorted[place - maxPerSec]! + 1000);
   }
+  for (let at = 0; at < slots.length; at++) leases.at(slots[at]!).expiryMs = sorted[places[at]!]!;
 }
