@@ -60,12 +60,18 @@ function meets(state: AuthorizationState, grants: Grants, requirement: Requireme
     case 'write-lease':
       return coversLease(state, grants.writable, requirement.id);
     case 'read-all-leases':
-      return state.leases.list().every((id) => coversLease(state, grants.readable, id));
+      return coversAllLeases(state, grants.readable);
     case 'be-user':
       return grants.user?.name === requirement.name;
     case 'have-role':
       return grants.user?.roles.includes(requirement.name) ?? false;
   }
+}
+
+function coversAllLeases(state: AuthorizationState, ranges: KeyRanges): boolean {
+  if (ranges.covers(ALL_KEYS)) return true;
+  const scan = () => state.leases.list().every((id) => coversLease(state, ranges, id));
+  return state.coverage?.coversAll(ranges, scan) ?? scan();
 }
 
 function coversLease({ store, coverage }: AuthorizationState, ranges: KeyRanges, id: bigint): boolean {

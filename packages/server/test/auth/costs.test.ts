@@ -38,6 +38,23 @@ it("a put reads only a few of its lease's keys", async () => {
   expect(scans.mock.results.flatMap(({ value }) => value).length).toBeLessThan(10);
 });
 
+it('requests to list leases share one check until a key or a permission changes', async () => {
+  await cluster.root(Lease.LeaseGrant, { ID: 1, TTL: 60 });
+  await cluster.addUser('bob');
+  await cluster.root(KV.Put, { ...keys('a'), lease: 1 });
+  const list = (user: string) => cluster.as(user, Lease.LeaseLeases, {});
+  const scans = vi.spyOn(cluster.entry.store, 'leaseKeys');
+  for (let round = 0; round < 3; round++) {
+    await list('ann');
+    await expect(list('bob')).rejects.toThrow('permission denied');
+  }
+  expect(scans).toHaveBeenCalledTimes(2);
+  await cluster.root(KV.Put, { ...keys('x'), lease: 1 });
+  await expect(list('ann')).rejects.toThrow('permission denied');
+  await cluster.grant('ann', 'x', READWRITE);
+  await list('ann');
+});
+
 it('a denied request waits for its verdict in encoded form', async () => {
   const request = KV.Txn.request.encode({ compare: Array(20_000).fill(keys('x')) });
   const before = liveHeapBytes();
