@@ -2,7 +2,7 @@
  * The Lease service as its callers see it.
  */
 
-import { Status } from '@quorate/grpc-server';
+import { Status, type UnaryHandler } from '@quorate/grpc-server';
 import {
   LeaseGrantRequest,
   LeaseGrantResponse,
@@ -16,7 +16,7 @@ import {
   LeaseTimeToLiveResponse,
 } from '@quorate/proto';
 import fc from 'fast-check';
-import { beforeEach, describe, expect, it } from 'vitest';
+import { beforeEach, describe, expect, it, vi } from 'vitest';
 import { PendingRevocations } from '../../src/consensus/pending-revocations.ts';
 import { DomainError } from '../../src/errors.ts';
 import { ResponseHeader } from '../../src/services/header.ts';
@@ -190,6 +190,20 @@ describe('LeaseTimeToLive and LeaseLeases', () => {
     world.env.advance(9_000);
     expect(timeToLive(77n)).toMatchObject({ ID: 77n, TTL: 50n, grantedTTL: 60n, keys: [] });
     expect(timeToLive(77n, true).keys.map((key) => Buffer.from(key).toString())).toEqual(['a', 'b']);
+  });
+
+  it('a burst of requests for keys is spread over turns, and a lease that ends meanwhile is unknown', () => {
+    grant({ ID: 1n, TTL: 60n });
+    const scans = vi.spyOn(world.store, 'leaseKeys');
+    const startMs = world.env.monotonicMs();
+    vi.spyOn(world.env, 'monotonicMs').mockImplementation(() => startMs + 10 * scans.mock.calls.length);
+    const calls = [new TestUnaryCall('', {}), new TestUnaryCall('', {})];
+    const request = LeaseTimeToLiveRequest.encode({ ID: 1n, keys: true });
+    for (const unary of calls) (handler('LeaseTimeToLive') as UnaryHandler).handle(request, unary);
+    expect(scans).toHaveBeenCalledOnce();
+    vi.spyOn(world.lessor, 'exists').mockReturnValue(false);
+    world.env.advance(1);
+    expect(calls.map(({ response }) => LeaseTimeToLiveResponse.decode(response!).TTL)).toEqual([59n, -1n]);
   });
 
   it('sem-098 an unknown lease has TTL -1, granted TTL 0, and no error', () => {

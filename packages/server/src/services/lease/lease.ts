@@ -62,19 +62,27 @@ export function createLeaseService(member: LeaseServiceMember, header: ResponseH
       () => endIfAbandoned(call),
       (error, view) => {
         if (error !== null) fail(call, error);
-        else if (view === null || !request.keys || member.lessor.primary) {
-          call.reply(timeToLiveOf(request, view));
-        } else withKeys(request, call, view);
+        else if (view === null || !request.keys) call.reply(timeToLiveOf(request, view));
+        else if (member.lessor.primary) replyWithKeys(request, call, view);
+        else catchUpForKeys(request, call, view);
       },
     );
   }
 
   /** The leader supplies only the times; the keys are read locally after catching up. */
-  function withKeys(request: LeaseTimeToLiveRequest, call: UnaryCall, view: LeaseView): void {
+  function catchUpForKeys(request: LeaseTimeToLiveRequest, call: UnaryCall, view: LeaseView): void {
     member.confirmRead(call.deadlineMs, (error) => {
       if (error !== null) fail(call, error);
-      else call.reply(timeToLiveOf(request, member.lessor.exists(request.ID) ? view : null));
+      else replyWithKeys(request, call, view);
     });
+  }
+
+  function replyWithKeys(request: LeaseTimeToLiveRequest, call: UnaryCall, view: LeaseView): void {
+    whenAdmitted(
+      { member, scans, call },
+      (error) => fail(call, error),
+      () => call.reply(timeToLiveOf(request, member.lessor.exists(request.ID) ? view : null)),
+    );
   }
 
   /** An unknown lease is reported as TTL -1, not as an error (sem-098). */
