@@ -2,7 +2,7 @@
 import type { EventBatch, KeyRecord, Store } from '@quorate/mvcc';
 import { StoreReplacedError } from '@quorate/mvcc';
 import { KeyValue, LeaderRequest, LeaderResponse, services } from '@quorate/proto';
-import { describe, expect, test } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 import type { Member } from '../../src/member/member.ts';
 import { createElectionService } from '../../src/services/election/election.ts';
 import { ObserveCall, type ObserveOptions } from '../../src/services/election/observe.ts';
@@ -88,6 +88,23 @@ test('the next leader is told without another look through the candidates, howev
   remove('e/2');
   expect(told()).toEqual(['e/4', 'e/1', 'e/5']);
   expect(state.reads).toBe(1);
+});
+
+test('a new leader is read and encoded once for all observers', () => {
+  const { state, queue, header, observer, told, remove } = world();
+  state.records = [record('e/1', 2, 'one'), record('e/2', 3, 'two')];
+  new ObserveCall(new TestStreamCall('/observe', {}), Buffer.from('e/'), {
+    queue,
+    header,
+    onEnd() {},
+  }).begin();
+  observer.begin();
+  const reads = vi.spyOn(queue.member.store, 'get');
+  const encodings = vi.spyOn(header, 'encode');
+  remove('e/1');
+  expect(told()).toEqual(['one', 'two']);
+  expect(reads).toHaveBeenCalledOnce();
+  expect(encodings).toHaveBeenCalledOnce();
 });
 
 describe('a line of thousands is taken in over several turns', () => {

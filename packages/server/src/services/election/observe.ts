@@ -6,13 +6,13 @@
  */
 import { Buffer } from 'node:buffer';
 import type { StreamCall } from '@quorate/grpc-server';
-import type { KeyRecord } from '@quorate/mvcc';
 import { LeaderResponse } from '@quorate/proto';
 import type { WireStatus } from '../error-map.ts';
 import type { ResponseHeader } from '../header.ts';
 import { unknownStatus } from '../lock/errors.ts';
 import type { LockQueue } from '../lock/lock-queue.ts';
-import type { QueueIndex } from '../lock/queue-index.ts';
+import type { HeadNews, QueueIndex } from '../lock/queue-index.ts';
+import { writeParts } from '../streams.ts';
 
 export interface ObserveOptions {
   readonly queue: LockQueue;
@@ -47,7 +47,10 @@ export class ObserveCall {
         this.end(unknownStatus(error));
         return;
       }
-      this.#stopObserving = this.#index.observe(() => this.#checkLeader());
+      this.#stopObserving = this.#index.observe((news) => {
+        if (news === null) this.#checkLeader();
+        else if (this.#state === 'following') this.#send(news);
+      });
       this.#follow();
     });
   }
@@ -76,17 +79,20 @@ export class ObserveCall {
       if (this.#state !== 'following') return;
       const head = error === null ? this.#index.head() : null;
       if (error !== null) this.end(unknownStatus(error));
-      else if (head !== null) this.#send(head);
+      else if (head !== null) this.#send({ record: head });
     });
   }
 
-  #send({ key, modRevision, encoded }: KeyRecord): void {
+  #send(news: HeadNews): void {
+    const { key, modRevision, encoded } = news.record;
     const known = this.#leader;
     if (known !== null && known.modRevision >= modRevision && Buffer.compare(known.key, key) === 0) return;
-    this.#leader = { key: Uint8Array.from(key), modRevision };
+    news.identity ??= { key: Uint8Array.from(key), modRevision };
+    this.#leader = news.identity;
     const { header, queue } = this.#options;
     const { revision } = queue.member.store;
-    if (this.#call.write(LeaderResponse.encode({ header: header.encode(revision), kv: encoded }))) return;
+    news.response ??= LeaderResponse.encode({ header: header.encode(revision), kv: encoded });
+    if (writeParts(this.#call, [news.response])) return;
     this.#state = 'blocked';
     this.#call.onDrain(() => {
       if (this.#state === 'blocked') this.#follow();

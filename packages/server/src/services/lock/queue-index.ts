@@ -20,6 +20,17 @@ interface Link {
   newer: Link | null;
 }
 
+/** A head as all observers of one change see it, so that it is read and encoded once. */
+export interface HeadNews {
+  readonly record: KeyRecord;
+  /** The first observer that needs these fills them in. */
+  response?: Uint8Array;
+  identity?: Pick<KeyRecord, 'key' | 'modRevision'>;
+}
+
+/** Gets null if the queue is empty or has to be read again. */
+type Observer = (news: HeadNews | null) => void;
+
 type Ready = (error: Error | null) => void;
 
 /** Building this many links takes a few milliseconds. */
@@ -29,7 +40,7 @@ export class QueueIndex {
   readonly #member: Member;
   readonly #prefix: Uint8Array;
   readonly #links = new KeyMap<Link>();
-  readonly #observers = new Set<() => void>();
+  readonly #observers = new Set<Observer>();
   #oldest: Link | null = null;
   #newest: Link | null = null;
   #state: 'unread' | 'reading' | 'ready' = 'unread';
@@ -75,13 +86,16 @@ export class QueueIndex {
   }
 
   /** Calls `changed` whenever the head may have changed. Returns a function that unsubscribes. */
-  observe(changed: () => void): () => void {
+  observe(changed: Observer): () => void {
     this.#observers.add(changed);
     return () => this.#observers.delete(changed);
   }
 
   notifyObservers(): void {
-    for (const changed of this.#observers) changed();
+    if (this.#observers.size === 0) return;
+    const record = this.head();
+    const news = record && { record };
+    for (const changed of this.#observers) changed(news);
   }
 
   /** Records a change under the prefix and returns whether it affects the head. */
