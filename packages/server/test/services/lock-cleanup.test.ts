@@ -2,7 +2,7 @@
 import { services as rpc } from '@quorate/proto';
 import { beforeEach, describe, expect, test, vi } from 'vitest';
 import { DomainError } from '../../src/errors.ts';
-import type { Member } from '../../src/member/member.ts';
+import { Member } from '../../src/member/member.ts';
 import { TestUnaryCall } from '../support/calls.ts';
 import { handlersOf } from '../support/cluster-clients.ts';
 import { call } from '../support/direct-calls.ts';
@@ -118,6 +118,26 @@ describe('a deletion that fails', () => {
     waiting.cancel();
     settle();
     expect(isQueued(1n)).toBe(false);
+  });
+
+  test('for a whole queue at once takes one retry each', async () => {
+    const waiting = [waiter()];
+    for (let id = 3n; id < 10n; id++) {
+      await world.propose(member, { kind: 'lease-grant', id, ttlSec: 100 });
+      waiting.push(lock(id));
+    }
+    settle();
+    const propose = vi.spyOn(member, 'propose');
+    for (const one of waiting) {
+      propose.mockImplementationOnce(failWith('TOO_MANY_REQUESTS'));
+      one.cancel();
+    }
+    propose.mockClear().mockImplementation(() => {});
+    settle();
+    // The first retries go into one batch, and any later ones are lost.
+    for (const retry of propose.mock.calls) Member.prototype.propose.apply(member, retry);
+    settle();
+    expect([1n, 2n, 3n, 4n, 5n, 6n, 7n, 8n, 9n].filter(isQueued)).toEqual([2n]);
   });
 
   test('is not retried for ever', () => {

@@ -339,7 +339,7 @@ class Waiter {
       return;
     }
     const timer = this.#queue.member.env.setTimer(retry * RETRY_MS, () =>
-      this.#deleteIfWaiting(queueKey, (isSettled) => {
+      this.#deleteIfWaiting(queueKey, retry, (isSettled) => {
         if (isSettled) done();
         else this.#retryDelete(queueKey, retry + 1, done);
       }),
@@ -348,18 +348,20 @@ class Waiter {
   }
 
   /**
-   * Deletes the key only if its predecessor still exists. By the time of a retry the caller may have called
+   * Deletes the key only if an older one still exists. By the time of a retry the caller may have called
    * another member, so a key at the head may be held.
    */
-  #deleteIfWaiting(queueKey: QueueKey, done: (isSettled: boolean) => void): void {
+  #deleteIfWaiting(queueKey: QueueKey, retry: number, done: (isSettled: boolean) => void): void {
     this.#index.whenReady(() => {
       const ahead = this.#index.ahead(queueKey.key, queueKey.createRevision);
       if (ahead === null) {
         done(true);
         return;
       }
+      // The predecessor may be leaving too, and the head of a busy lock changes often. So they alternate.
+      const older = retry % 2 === 1 ? (this.#index.head() ?? ahead) : ahead;
       const txn = deletionOf(queueKey);
-      const compare = [...txn.compare, createdAt(ahead.key, BigInt(ahead.createRevision))];
+      const compare = [...txn.compare, createdAt(older.key, BigInt(older.createRevision))];
       this.#submit({ ...txn, compare }, 0, (error, outcome) =>
         done(error === null ? (outcome as TxnOutcome).succeeded : !isTransient(error)),
       );

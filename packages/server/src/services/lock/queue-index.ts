@@ -93,7 +93,7 @@ export class QueueIndex {
 
   notifyObservers(): void {
     if (this.#observers.size === 0) return;
-    const record = this.head();
+    const record = this.#state === 'ready' ? this.head() : null;
     const news = record && { record };
     for (const changed of this.#observers) changed(news);
   }
