@@ -93,6 +93,8 @@ export async function createHttpApp(options: HttpAppOptions): Promise<HttpApp> {
   limitPipelining(server, env);
   // A stream may be idle for days, so only TCP keep-alive detects a dead client.
   server.on('connection', (socket) => socket.setKeepAlive(true, KEEP_ALIVE_MS));
+  // Node 26 takes the body of a request that it upgrades, so `#withoutUpgrade` could not push that back.
+  Object.assign(server, { shouldUpgradeCallback: offersWebSocket });
   server.on('upgrade', (request: IncomingMessage, socket: Duplex, head: Buffer) => {
     // Node gives up the socket even if an earlier, pipelined request is still being answered on it.
     if (currentResponse(request.socket) === null) routes.upgrade(request, socket, head);
@@ -286,8 +288,7 @@ class HttpRoutes {
   /** Accepts WebSocket upgrades for streams. Other upgrade offers are ignored. */
   upgrade(request: IncomingMessage, socket: Duplex, head: Buffer): void {
     const path = normalizeUrl(request.url ?? '').replace(/\?.*$/s, '');
-    const isWebSocket = request.headers.upgrade?.toLowerCase() === 'websocket';
-    if (!isWebSocket) {
+    if (!offersWebSocket(request)) {
       this.#withoutUpgrade(request, socket, head);
       return;
     }
@@ -309,7 +310,8 @@ class HttpRoutes {
 
   /**
    * Serves a request whose upgrade offer (such as h2c) we ignore. Node has already detached its parser, so
-   * the request is pushed back without the offer and the socket is handed in as a new connection.
+   * the request is pushed back without the offer and the socket is handed in as a new connection. Only
+   * needed where Node has no `shouldUpgradeCallback` (before 22.21 and 24.9).
    */
   #withoutUpgrade(request: IncomingMessage, socket: Duplex, head: Buffer): void {
     const lines = [`${request.method} ${request.url} HTTP/1.1`];
@@ -414,6 +416,10 @@ class HttpRoutes {
       else send(reply.raw, 503, ERROR_TEXT, `${lines.join('')}\n`);
     });
   }
+}
+
+function offersWebSocket(request: IncomingMessage): boolean {
+  return request.headers.upgrade?.toLowerCase() === 'websocket';
 }
 
 function parameters(request: FastifyRequest): URLSearchParams {

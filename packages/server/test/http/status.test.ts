@@ -468,17 +468,33 @@ describe('listeners', () => {
     }
   });
 
+  test('a request that offers h2c keeps its body, whenever that arrives', async () => {
+    const port = await start();
+    const body = `{"key":"${b64('a')}"}`;
+    const head = [
+      'POST /v3/kv/put HTTP/1.1',
+      'Host: localhost',
+      'Connection: upgrade',
+      'Upgrade: h2c',
+      `Content-Length: ${body.length}`,
+    ].join('\r\n');
+    const raw = new RawSocket(port).send(`${head}\r\nExpect: 100-continue\r\n\r\n`);
+    await raw.until(({ received }) => received.includes('100 Continue'));
+    await raw.send(body).until(({ received }) => received.includes('"revision":"2"'));
+    await raw.send(`${head}\r\n\r\n${body}`).until(({ received }) => received.includes('"revision":"3"'));
+    raw.end();
+  });
+
   test.each([
-    ['h2c', 'GET /health HTTP/1.1'],
-    ['websocket', 'GET /health HTTP/1.1'],
+    'GET /health HTTP/1.1',
     // Node answers this one itself.
-    ['h2c', 'GET /health HTTP/1.1\r\nExpect: nothing'],
-  ])('an upgrade to %s behind an unanswered %j closes the connection', async (protocol, first) => {
+    'GET /health HTTP/1.1\r\nExpect: nothing',
+  ])('an upgrade behind an unanswered %j closes the connection', async (first) => {
     const port = await start();
     const upgrade = [
       'GET /v3/watch HTTP/1.1',
       'Connection: upgrade',
-      `Upgrade: ${protocol}`,
+      'Upgrade: websocket',
       'Sec-WebSocket-Version: 13',
       'Sec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==',
     ].join('\r\n');
