@@ -25,6 +25,7 @@ import { publint } from 'publint';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { complaints } from './compile.ts';
 import { canIsolate, codeBlocks, runIsolated, START_MEMBER } from './support/guide.ts';
+import { installNode } from './support/node.ts';
 
 const ROOT = new URL('..', import.meta.url).pathname;
 const BIN = join(ROOT, 'node_modules/.bin');
@@ -58,21 +59,6 @@ const QUIET_INSTALL = ['install', '--prefer-offline', '--no-audit', '--no-fund',
 function lowestNode(name: string): string {
   const { node } = manifestOf(installed(name)).engines;
   return process.env.QUORATE_CHECK_NODE ?? installNode(`${/\d+\.\d+/.exec(node)![0]}.0`);
-}
-
-function installNode(version: string): string {
-  const prefix = join(ROOT, 'node_modules/.quorate', `node-${version}`);
-  const node = join(prefix, 'node');
-  if (!existsSync(node)) {
-    mkdirSync(prefix, { recursive: true });
-    // Only the executable is unpacked, not the thousands of header files.
-    const script =
-      'tar -xzf "$(npm pack --silent "$0")" package/bin/node && mv package/bin/node . && rm *.tgz';
-    execFileSync('sh', ['-c', script, `node-${process.platform}-${process.arch}@${version}`], {
-      cwd: prefix,
-    });
-  }
-  return node;
 }
 
 const run = (name: string, ...words: string[]): string =>

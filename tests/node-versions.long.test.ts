@@ -1,0 +1,55 @@
+/**
+ * The transport relies on details of Node's sockets, so the executable is tried at both ends of its range.
+ */
+import { once } from 'node:events';
+import { request } from 'node:http';
+import { text } from 'node:stream/consumers';
+import { connect, prefix } from '@quorate/client';
+import { type ServerProcess, serverCommand, startQuorate } from '@quorate/testing';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { installNode } from './support/node.ts';
+
+describe.each([
+  { version: '22.12.0', threads: 0 },
+  { version: '26.15.1', threads: 0 },
+  { version: '26.15.1', threads: 2 },
+])('Node $version with $threads threads', ({ version, threads }) => {
+  let server: ServerProcess;
+  beforeAll(async () => {
+    const command = { ...serverCommand('quorate'), program: installNode(version) };
+    server = await startQuorate({ command, flags: [`--transport-threads=${threads}`] });
+  }, 300_000);
+  afterAll(() => server.stop());
+
+  test('takes bursts over gRPC and JSON, and gives all of them back', async () => {
+    await using client = connect({ endpoints: server.endpoint, callTimeoutMs: 60_000 });
+    const values = Array.from({ length: 40 }, (_, index) => `${index},`.repeat(100_000));
+    await Promise.all(
+      values.map((value, index) => {
+        const key = `burst/${100 + index}`;
+        if (index % 2 === 0) return client.kv.put(key, value);
+        const body = JSON.stringify({ key: btoa(key), value: btoa(value) });
+        return fetch(`http://${server.endpoint}/v3/kv/put`, { method: 'POST', body });
+      }),
+    );
+    const { kvs } = await client.kv.range(prefix('burst/'));
+    expect(values.filter((value, index) => kvs[index]?.text !== value).length).toBe(0);
+  });
+
+  test('serves a request that offers h2c and sends its body later', async () => {
+    const headers = { connection: 'upgrade', upgrade: 'h2c', expect: '100-continue' };
+    const put = request(`http://${server.endpoint}/v3/kv/put`, { method: 'POST', headers, agent: false });
+    await once(put, 'continue');
+    const [response] = await once(put.end(JSON.stringify({ key: btoa('a') })), 'response');
+    expect(await text(response)).toContain('"revision"');
+  });
+
+  test('watches over a WebSocket', async () => {
+    const socket = new WebSocket(`ws://${server.endpoint}/v3/watch`);
+    await once(socket, 'open');
+    socket.send(JSON.stringify({ create_request: { key: btoa('a') } }));
+    const [{ data }] = await once(socket, 'message');
+    socket.close();
+    expect(data).toContain('"created":true');
+  });
+});
