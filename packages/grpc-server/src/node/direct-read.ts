@@ -35,7 +35,7 @@ export function readDirectly(socket: Socket, pacer: ReadPacer, onChunk: (chunk: 
   internals[bufferField] = buffer;
   internals[callbackField] = (length: number): boolean => {
     const chunk = Buffer.from(shared, 0, length);
-    // Preserve the order if the stream has buffered data.
+    // Preserve the order if the stream has buffered data. The pacer holds what is pushed without its leave.
     if (socket.readableLength > 0 || !pacer.admits(length)) return socket.push(Buffer.from(chunk));
     onChunk(chunk);
     return true;

@@ -135,7 +135,10 @@ export class Heads {
     return entry !== -1 ? this.active.head(entry) : this.#below(key);
   }
 
-  /** Finds or creates the key's entry in the active layer. Passing its `head`, if known, saves a lookup. */
+  /**
+   * Finds or creates the key's entry in the active layer.
+   * @param head saves a lookup; null if the key is known to have none
+   */
   touch(key: Uint8Array, head?: HeadEntry | null): number {
     const entry = this.active.find(key);
     return entry !== -1 ? entry : this.active.add(key, head === undefined ? this.#below(key) : head);

@@ -311,7 +311,7 @@ class HttpRoutes {
   /**
    * Serves a request whose upgrade offer (such as h2c) we ignore. Node has already detached its parser, so
    * the request is pushed back without the offer and the socket is handed in as a new connection. Only
-   * needed where Node has no `shouldUpgradeCallback` (before 22.21 and 24.9).
+   * needed where Node has no `shouldUpgradeCallback`, as in 22.12.
    */
   #withoutUpgrade(request: IncomingMessage, socket: Duplex, head: Buffer): void {
     const lines = [`${request.method} ${request.url} HTTP/1.1`];
