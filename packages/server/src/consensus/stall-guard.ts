@@ -4,9 +4,8 @@
  * Syncs run on another thread, so such a leader goes on sending heartbeats and nobody would replace it. But
  * it takes no further proposal and applies no entry, which stops all writes, reads and lease renewals.
  * A leader whose store is slower than the others' falls behind without bound, and hands over too.
- * One whose heartbeats arrive while its entries do not, as behind a wrong MTU, makes way (case 32).
  */
-import { NONE, type NodeId } from '@quorate/raft';
+import { NONE } from '@quorate/raft';
 import { formatId } from '../cluster/ids.ts';
 import type { Member } from '../member/member.ts';
 import { electionTicksOf } from '../member/member-config.ts';
@@ -19,10 +18,6 @@ const PATIENCE_PER_FOLLOWER_TICK = 4;
 const MAX_PATIENCE = 5;
 /** In election timeouts. */
 const BACKLOG_PATIENCE = 3;
-/** In election timeouts: enough for new connections to help. */
-const REPLICATION_PATIENCE = 3;
-/** In election timeouts: enough for the others to elect, even after a split vote. */
-const SILENCE = 5;
 
 export class StallGuard {
   readonly #member: Member;
@@ -34,12 +29,6 @@ export class StallGuard {
   #overrunTicks = 0;
   /** The backlog at the first of them. */
   #backlogBefore = 0;
-  /** As of the last tick. */
-  #committedIndex = 0;
-  /** The members to which messages were dropped while the entry after it has waited. */
-  readonly #unreached = new Set<NodeId>();
-  /** The ticks for which that has left it without a quorum. */
-  #cutOffTicks = 0;
 
   constructor(member: Member, driver: Driver) {
     this.#member = member;
@@ -50,37 +39,6 @@ export class StallGuard {
     const electionTicks = electionTicksOf(this.#member.config);
     this.#checkBacklog(electionTicks);
     this.#checkSync(electionTicks);
-    this.#checkReplication(electionTicks);
-  }
-
-  /** Only dropped messages count as a cut, since a new leader would not mend slow disks or slow links. */
-  noteUnreachable(id: NodeId): void {
-    this.#unreached.add(id);
-  }
-
-  /** A transfer needs the entries to arrive, and after merely stepping down the longest log may win again. */
-  #checkReplication(electionTicks: number): void {
-    const { isLeader, committedIndex } = this.#member;
-    const isStuck = () =>
-      isLeader && committedIndex === this.#committedIndex && committedIndex < this.#driver.status().lastIndex;
-    if (this.#unreached.size > 0 && !isStuck()) this.#unreached.clear();
-    this.#committedIndex = committedIndex;
-    if (this.#unreached.size === 0 || !this.#isCutOffFromElectors()) this.#cutOffTicks = 0;
-    else if (++this.#cutOffTicks === REPLICATION_PATIENCE * electionTicks) {
-      this.#member.log('warn', 'entries do not reach the followers; giving up leadership', {
-        hint: 'heartbeats do, so check the MTU between the members',
-      });
-      this.#driver.fallSilent(SILENCE * electionTicks);
-    }
-  }
-
-  /** Whether entries reach no quorum, while one that excludes this member answers heartbeats. */
-  #isCutOffFromElectors(): boolean {
-    const { memberId } = this.#member;
-    const voters = this.#driver.status().progress.filter(({ learner }) => !learner);
-    const reached = voters.filter(({ id }) => !this.#unreached.has(id));
-    const electors = voters.filter(({ id, recentlyActive }) => id !== memberId && recentlyActive);
-    return 2 * reached.length <= voters.length && 2 * electors.length > voters.length;
   }
 
   /**

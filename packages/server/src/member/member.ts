@@ -43,6 +43,7 @@ import { LogRetention } from '../consensus/log-retention.ts';
 import { PendingRevocations } from '../consensus/pending-revocations.ts';
 import { type ProposalDone, Proposals } from '../consensus/proposals.ts';
 import { Reads, type Urgency } from '../consensus/reads.ts';
+import { ReplicationGuard } from '../consensus/replication-guard.ts';
 import { StallGuard } from '../consensus/stall-guard.ts';
 import { timeoutError } from '../consensus/timeout-reason.ts';
 import { WalStorage } from '../consensus/wal-storage.ts';
@@ -117,6 +118,7 @@ export class Member {
   readonly #installer: SnapshotInstaller;
   readonly #tickAdvance: ElectionTickAdvance | null;
   readonly #stallGuard: StallGuard;
+  readonly #replicationGuard: ReplicationGuard;
   readonly #peers: Peers;
   readonly #versionMonitor: VersionMonitor;
   readonly #stateMonitor: StateMonitor;
@@ -217,7 +219,7 @@ export class Member {
       },
       onSoftState: (current, previous) => this.#onSoftState(current, previous),
       onLeaderAppend: (entries) => this.revocations.appended(entries),
-      onUnreachable: (id) => this.#stallGuard.noteUnreachable(id),
+      onUnreachable: (id) => this.#replicationGuard.noteUnreachable(id),
       onTick: (nowMs) => this.#onTick(nowMs),
       onFatal,
     });
@@ -228,6 +230,7 @@ export class Member {
     this.#retention = new LogRetention(this, wal, snapshots, this.#confs, failpoint);
     this.#tickAdvance = config.advanceFirstElection ? new ElectionTickAdvance(this, node) : null;
     this.#stallGuard = new StallGuard(this, this.#driver);
+    this.#replicationGuard = new ReplicationGuard(this, this.#driver);
 
     this.#peers = new Peers(this, members, resources);
     this.#versionMonitor = new VersionMonitor(this, members, etcdApi.version, config.versionCheckMs);
@@ -555,6 +558,7 @@ export class Member {
   #onTick(nowMs: number): void {
     this.#tickAdvance?.tick(nowMs);
     this.#stallGuard.tick();
+    this.#replicationGuard.tick();
     // A new leader renews no lease before it has applied the entries of earlier terms.
     if (!this.#applyLoop.idle && this.store.appliedTerm < this.term)
       this.lessor.excuseStall(nowMs, nowMs + this.limits.electionTimeoutMs);

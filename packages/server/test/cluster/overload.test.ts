@@ -269,6 +269,32 @@ describe('case-32 a leader whose heartbeats arrive, but not its entries', () => 
     expect(await cluster.get(leader, 'k')).toBe('v');
   });
 
+  test('stays and serves reads if its predecessor failed too, and tries again much later', async () => {
+    const { cluster, leader, followers } = await ofThree(3);
+    const cutOff = (member: typeof leader): void => {
+      cluster.network.cutAppends.add(member.memberId);
+      member.propose(put('stuck', 'v'), 0, Number.POSITIVE_INFINITY, () => {});
+    };
+    cutOff(leader);
+    await cluster.eventually(() => followers.some(({ isLeader }) => isLeader), 8_000);
+    const second = followers.find(({ isLeader }) => isLeader)!;
+    await cluster.put(second, 'k', 'v');
+    const { term } = second;
+    cutOff(second);
+    await cluster.pass(60_000);
+    expect([second.isLeader, second.term]).toEqual([true, term]);
+    expect(await cluster.get(second, 'k')).toBe('v');
+    await cluster.eventually(() => !second.isLeader, 300_000);
+  });
+
+  test('makes way after its predecessor if it cannot even begin its term', async () => {
+    const { cluster, leader, followers } = await ofThree(3);
+    for (const { memberId } of [leader, ...followers]) cluster.network.cutAppends.add(memberId);
+    leader.propose(put('stuck', 'v'), 0, Number.POSITIVE_INFINITY, () => {});
+    const { term } = leader;
+    await cluster.eventually(() => leader.term > term + 4, 60_000);
+  });
+
   test('stays if new connections help', async () => {
     const { cluster, leader } = await ofThree(3);
     for (let round = 0; round < 5; round++) {
