@@ -1,4 +1,5 @@
 import { PassThrough } from 'node:stream';
+import { setImmediate } from 'node:timers/promises';
 import { SimEnv } from '@quorate/testing';
 import { expect, test } from 'vitest';
 import { BodyBuffer, ByteBudget, ObjectSplitter, readBody } from './body.ts';
@@ -73,6 +74,46 @@ test('unfinished bodies share a room; one that finds none is refused and gives b
   for (const body of bodies) body.end();
   await expect.poll(() => outcomes.length).toBe(30);
   expect(budget.take(64 * 1024 * 1024)).toBe(true);
+});
+
+/** Requests that declare their length and share a budget. */
+function uploads() {
+  const budget = new ByteBudget();
+  const env = new SimEnv(1, 0);
+  const outcomes: (string | number)[] = [];
+  function upload(bytes: number): PassThrough {
+    const body = Object.assign(new PassThrough(), { headers: { 'content-length': String(bytes) } });
+    readBody(body as never, bytes, budget, env as never, (problem, text) =>
+      outcomes.push(problem ?? text.length),
+    );
+    return body;
+  }
+  return { env, outcomes, upload };
+}
+
+test('a burst of large bodies takes turns, however long it lasts', async () => {
+  const { env, outcomes, upload } = uploads();
+  const content = Buffer.alloc(3_000_000, 32);
+  const bodies = Array.from({ length: 40 }, () => upload(content.length));
+  for (const body of bodies) body.write(content);
+  for (const body of bodies) {
+    await setImmediate();
+    env.advance(1_000);
+    body.end();
+  }
+  await expect.poll(() => outcomes).toEqual(bodies.map(() => content.length));
+});
+
+test('bodies that are declared and never sent delay large ones briefly, and small ones not at all', async () => {
+  const { env, outcomes, upload } = uploads();
+  const silent = Array.from({ length: 100 }, () => upload(3_000_000));
+  for (const body of silent.slice(50)) body.destroy();
+  await expect.poll(() => outcomes.length).toBe(50);
+  for (const bytes of [100_000, 100]) upload(bytes).end(Buffer.alloc(bytes));
+  await setImmediate();
+  expect(outcomes.slice(50)).toEqual([100]);
+  env.advance(5_000);
+  await expect.poll(() => outcomes.slice(50)).toEqual([100, 100_000]);
 });
 
 test.each([

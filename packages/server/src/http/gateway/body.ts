@@ -4,6 +4,7 @@ import type { IncomingMessage } from 'node:http';
 import { StringDecoder } from 'node:string_decoder';
 import type { Env } from '../../env.ts';
 import { JsonError, skipWhitespace } from '../json/syntax.ts';
+import { UploadQueue } from './upload-queue.ts';
 
 /** Time allowed for a body to arrive; the same as for a gRPC message. */
 const BODY_TIMEOUT_MS = 600_000;
@@ -21,6 +22,7 @@ const MAX_HELD_BYTES = 64 * 1024 * 1024;
 
 /** A memory budget shared by all connections. */
 export class ByteBudget {
+  readonly uploads = new UploadQueue();
   #heldBytes = 0;
 
   /** Reserves `bytes`. Returns false, reserving nothing, if they do not fit. */
@@ -91,6 +93,7 @@ export function readBody(
   let heldBytes = 0;
   const finish = (problem: BodyProblem | null): void => {
     budget.release(heldBytes);
+    leaveQueue();
     timer.cancel();
     request.off('data', onData);
     request.off('end', onEnd);
@@ -115,7 +118,9 @@ export function readBody(
   };
   const onEnd = (): void => finish(null);
   const onClose = (): void => finish('aborted');
-  request.on('data', onData);
+  const leaveQueue = budget.uploads.enter(Math.min(declared, maxBytes), env, () =>
+    request.on('data', onData),
+  );
   request.on('end', onEnd);
   request.on('close', onClose);
 }

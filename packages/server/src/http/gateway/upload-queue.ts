@@ -1,0 +1,58 @@
+/**
+ * Lets large bodies begin in turn. Read side by side, a burst of them would fill their budget before one has
+ * ended, and some would be refused.
+ *
+ * A declared length is only a claim, so it gets nobody refused, and a queue that does not move is let
+ * through.
+ */
+import type { Env, Timer } from '../../env.ts';
+
+/** Up to this, a body has been read from its socket anyway. */
+const SMALL_BYTES = 64 * 1024;
+const MAX_DECLARED_BYTES = 32 * 1024 * 1024;
+const STALL_MS = 5_000;
+
+export class UploadQueue {
+  /** Of the bodies that are being read. */
+  #declaredBytes = 0;
+  /** Oldest first. */
+  readonly #waiting = new Set<() => void>();
+  #stallTimer: Timer | null = null;
+
+  /**
+   * Calls `read` when it is the turn of a body of `bytes`.
+   * @returns a function to call once, when the body has ended or is given up
+   */
+  enter(bytes: number, env: Pick<Env, 'setTimer'>, read: () => void): () => void {
+    if (!(bytes > SMALL_BYTES)) {
+      read();
+      return () => {};
+    }
+    const begin = (): void => {
+      this.#waiting.delete(begin);
+      this.#declaredBytes += bytes;
+      this.#stopTimer();
+      read();
+    };
+    this.#waiting.add(begin);
+    this.#admit(env);
+    return () => {
+      if (!this.#waiting.delete(begin)) this.#declaredBytes -= bytes;
+      this.#admit(env);
+    };
+  }
+
+  #admit(env: Pick<Env, 'setTimer'>, maxBytes = MAX_DECLARED_BYTES): void {
+    for (const begin of this.#waiting) {
+      if (this.#declaredBytes >= maxBytes) break;
+      begin();
+    }
+    if (this.#waiting.size === 0) this.#stopTimer();
+    else this.#stallTimer ??= env.setTimer(STALL_MS, () => this.#admit(env, Number.POSITIVE_INFINITY));
+  }
+
+  #stopTimer(): void {
+    this.#stallTimer?.cancel();
+    this.#stallTimer = null;
+  }
+}
