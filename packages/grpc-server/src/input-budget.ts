@@ -7,6 +7,7 @@
 import type { TransportEnv } from './options.ts';
 
 const TURN_MS = 20;
+const SETTLED = Promise.resolve();
 
 type Loop = Pick<TransportEnv, 'monotonicMs' | 'afterPoll'>;
 
@@ -14,41 +15,48 @@ export class InputBudget {
   /** Counts the turns in which the budget was used. */
   turn = 0;
   readonly #loop: Loop;
-  /** Null until the budget's first use in a turn. */
-  #endMs: number | null = null;
-  #waiting = 0;
+  #isInUse = false;
+  #spentMs = 0;
+  /** Null unless input is being handled. */
+  #startedMs: number | null = null;
 
   constructor(loop: Loop) {
     this.#loop = loop;
   }
 
-  /** Whether more input may be handled now. The first call in a turn starts the clock. */
+  /**
+   * Whether more input may be handled now. If so, the rest of the running callback is charged, with what it
+   * leaves to promises. Other work is not, or a busy client port would throttle the links between members.
+   */
   hasTime(): boolean {
-    const nowMs = this.#loop.monotonicMs();
-    if (this.#endMs !== null) return nowMs < this.#endMs;
-    this.#endMs = nowMs + TURN_MS;
-    this.#loop.afterPoll(this.#renew);
+    if (this.#startedMs !== null) return this.#spentMs + this.#loop.monotonicMs() - this.#startedMs < TURN_MS;
+    if (this.#spentMs >= TURN_MS) return false;
+    if (!this.#isInUse) this.#loop.afterPoll(this.#renew);
+    this.#isInUse = true;
+    this.#startedMs = this.#loop.monotonicMs();
+    void SETTLED.then(this.#chargeAfterPromises);
     return true;
   }
 
   /** Calls `handle` once there is time again, after those that began to wait earlier. */
   wait(handle: () => void): void {
-    this.#waiting++;
     // A callback each, so that the work which one leaves to promises is done before the next reads the clock.
-    const attempt = (): void => {
-      if (!this.hasTime()) {
-        this.#loop.afterPoll(attempt);
-        return;
-      }
-      handle();
-      // Or other work would use up the next poll's time, and every read would have to wait from then on.
-      if (--this.#waiting === 0) this.#renew();
-    };
+    const attempt = (): void => (this.hasTime() ? handle() : this.#loop.afterPoll(attempt));
     this.#loop.afterPoll(attempt);
   }
 
+  /** A tick that a promise asks for runs when no other promise is left. */
+  readonly #chargeAfterPromises = (): void => process.nextTick(this.#charge);
+
+  readonly #charge = (): void => {
+    if (this.#startedMs !== null) this.#spentMs += this.#loop.monotonicMs() - this.#startedMs;
+    this.#startedMs = null;
+  };
+
   readonly #renew = (): void => {
-    this.#endMs = null;
+    this.#isInUse = false;
+    this.#spentMs = 0;
+    this.#startedMs = null;
     this.turn++;
   };
 }

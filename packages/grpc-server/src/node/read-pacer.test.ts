@@ -1,4 +1,5 @@
 import { Readable } from 'node:stream';
+import { setImmediate } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import { InputBudget } from '../input-budget.ts';
 import { ReadPacer } from './read-pacer.ts';
@@ -53,13 +54,18 @@ test('many small chunks count like a large one', () => {
   expect(Array.from({ length: 100 }, () => small.push(Buffer.alloc(1)))).toContain(false);
 });
 
-test('once nobody waits, other long work does not make the next read wait', () => {
-  const { socket, endTurn, clock } = world();
+test('the work that a chunk leaves to promises is charged, and other work is not', async () => {
+  const { socket, clock } = world();
   const one = socket('a');
-  expect([one.push(LARGE), one.push(LARGE)]).toEqual([true, false]);
-  endTurn();
+  const cheap = Buffer.from(LARGE);
+  one.push(cheap);
+  await setImmediate();
   clock.nowMs += 1_000;
-  expect(one.push(LARGE)).toBe(true);
+  expect(one.push(cheap)).toBe(true);
+  for (let step = 0; step < 5; step++) await null;
+  clock.nowMs += 1_000;
+  await setImmediate();
+  expect(one.push(cheap)).toBe(false);
 });
 
 test('a socket that closes while it waits gets nothing, and holds nobody up', () => {
