@@ -17,6 +17,7 @@ import {
   type UnaryCall,
 } from '../src/index.ts';
 import { CallerSlots } from '../src/relay/caller-slots.ts';
+import { Kind } from '../src/relay/protocol.ts';
 import { type RelayOptions, startRelay } from './support/relay.ts';
 
 const MiB = 1024 * 1024;
@@ -119,6 +120,23 @@ test('large responses are copied only as their client reads, and cancelled ones 
   }
   await until(() => server.stats().abandonedCalls === 0);
   expect(server.stats().queuedResponseBytes).toBe(0);
+});
+
+test('a large response crosses several MiB a turn, and no further once it is cancelled', async () => {
+  const response = Buffer.alloc(64 * MiB);
+  const { forwarder, settle, responseBytes } = await serve({
+    kind: 'unary',
+    handle: (_, call) => call.reply(response),
+  });
+  const sink = { reply: vi.fn(), fail: vi.fn() };
+  forwarder.call('/r.R/Call', Buffer.of(), sink);
+  let turns = 0;
+  for (; responseBytes() < 24 * MiB; turns++) await new Promise(setImmediate);
+  expect(turns).toBeLessThan(12);
+  forwarder.channel.write(Kind.CANCEL, 0);
+  await settle();
+  expect(sink.fail).toHaveBeenCalledOnce();
+  expect(responseBytes()).toBeLessThan(response.length);
 });
 
 test.each([

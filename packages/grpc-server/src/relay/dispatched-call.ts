@@ -29,6 +29,8 @@ export interface DispatchLink {
   readonly backlog: Backlog;
   /** Sends `part` unless this turn has done so already. @returns the value for a SHARED_PART record */
   share(part: Uint8Array): number;
+  /** Calls `sendPiece` until it returns false, over as many turns as that takes. */
+  sendRest(call: DispatchedUnary): void;
   observeEnd(call: DispatchedCall, status: Status): void;
   /** The call's last record has been written. */
   release(id: number): void;
@@ -133,6 +135,8 @@ export class DispatchedUnary extends DispatchedCall implements UnaryCall {
       this.#offered = parts.toReversed();
       this.#onSent = onSent;
       this.link.channel.write(Kind.OFFER, this.id, bytes);
+      // So that the PULL is here by the next turn.
+      if (bytes > PIECE_BYTES) this.link.channel.flush();
     } else {
       this.link.channel.writeParts(Kind.REPLY, this.id, parts, bytes);
       onSent?.();
@@ -148,11 +152,18 @@ export class DispatchedUnary extends DispatchedCall implements UnaryCall {
   override cancel(reason: CancelReason): void {
     if (this.#offered === null) super.cancel(reason);
     else this.sendEnd(Status.CANCELLED);
+    this.#offered = null;
   }
 
   /** Answers a PULL. */
   receive(): void {
-    const offered = this.#offered!;
+    if (this.sendPiece()) this.link.sendRest(this);
+  }
+
+  /** Returns whether there are more. */
+  sendPiece(): boolean {
+    const offered = this.#offered;
+    if (offered === null) return false;
     const piece: Uint8Array[] = [];
     let bytes = 0;
     while (offered.length > 0 && bytes < PIECE_BYTES) {
@@ -163,9 +174,10 @@ export class DispatchedUnary extends DispatchedCall implements UnaryCall {
       bytes += taken.length;
     }
     this.link.channel.writeParts(offered.length === 0 ? Kind.REPLY : Kind.PIECE, this.id, piece, bytes);
-    if (offered.length > 0) return;
+    if (offered.length > 0) return true;
     this.#onSent?.();
     this.link.release(this.id);
+    return false;
   }
 
   /** Records that the handler has finished. Returns whether its response should be sent. */

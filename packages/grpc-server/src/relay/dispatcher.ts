@@ -16,6 +16,9 @@ import {
 } from './dispatched-call.ts';
 import { type CallerJson, cost, fromJson, isPublic, Kind, TIMES_BYTES } from './protocol.ts';
 
+/** Of all large responses together, besides the first of each. Copying them takes some milliseconds. */
+const PIECES_PER_TURN = 8;
+
 export interface DispatcherOptions {
   readonly channel: RecordChannel;
   /** Names without a leading slash can be called by the forwarder's thread, and not by its clients. */
@@ -33,6 +36,8 @@ export class Dispatcher implements RecordListener, DispatchLink {
   readonly #methods: readonly { readonly path: string; readonly handler: Handler }[];
   readonly #callers = new Map<number, Caller>();
   readonly #calls: (DispatchedCall | null)[] = [];
+  /** Calls with more pieces to send. They alternate, so that a short response is not behind a long one. */
+  readonly #sending: DispatchedUnary[] = [];
   /** The parts sent in this turn, and their indexes in the forwarder's table. */
   #shared: Map<Uint8Array, number> | null = null;
   /** Of the current batch. The backlog is shared, so it is updated once for all its records. */
@@ -104,6 +109,20 @@ export class Dispatcher implements RecordListener, DispatchLink {
     }
     return index;
   }
+
+  sendRest(call: DispatchedUnary): void {
+    if (this.#sending.push(call) === 1) this.#options.env.afterPoll(this.#sendPieces);
+  }
+
+  readonly #sendPieces = (): void => {
+    const sending = this.#sending;
+    for (let count = 0; count < PIECES_PER_TURN && sending.length > 0; count++) {
+      const call = sending.shift()!;
+      if (call.sendPiece()) sending.push(call);
+    }
+    this.channel.flush();
+    if (sending.length > 0) this.#options.env.afterPoll(this.#sendPieces);
+  };
 
   onTurnEnd(): void {
     if (this.#shared !== null) this.channel.write(Kind.UNSHARE, 0);

@@ -83,7 +83,6 @@ export class ForwardedUnary extends ForwardedCall {
         break;
       case Kind.PIECE:
         this.#pieces!.push(payload);
-        this.send(Kind.PULL);
         break;
       default:
         super.receive(kind, value, payload);
