@@ -19,6 +19,8 @@ export interface GrpcServerOptions {
   readonly sharedGauges?: SharedArrayBuffer | undefined;
   /** Clock and timers; `nodeEnv` unless given. */
   readonly env?: TransportEnv;
+  /** The clock and the turns by which busy connections are read; those of `env` unless given. */
+  readonly inputLoop?: Pick<TransportEnv, 'monotonicMs' | 'afterPoll'>;
   /** Observes every call of a known method, for metrics. */
   readonly observer?: CallObserver;
   /** Called for every refusal, without rate limiting, so it should count rather than log. */

@@ -88,7 +88,7 @@ class TransportServer implements GrpcServer, ConnectionHost {
     this.observer = options.observer;
     this.#sharedGauges = options.sharedGauges && new SharedGauges(options.sharedGauges, this.counters);
     this.resets = new TokenBucket(this.limits.serverResets, this.#env.monotonicMs());
-    this.#inputBudget = new InputBudget(this.#env);
+    this.#inputBudget = new InputBudget(options.inputLoop ?? this.#env);
     this.probes = new ProbePacer(this.#env);
     this.deadlines = new DeadlineWheel(this.#env);
     this.reassemblyPool = new ReassemblyPool((callback) => this.#env.afterPoll(callback));

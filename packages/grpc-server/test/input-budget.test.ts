@@ -3,7 +3,13 @@ import { once } from 'node:events';
 import { createServer, request } from 'node:http';
 import { connect } from 'node:http2';
 import { expect, onTestFinished, test } from 'vitest';
-import { createGrpcServer, type HandlerTable, nodeEnv, nodeHttpHandOver } from '../src/index.ts';
+import {
+  createGrpcServer,
+  type Handler,
+  type HandlerTable,
+  nodeEnv,
+  nodeHttpHandOver,
+} from '../src/index.ts';
 import { startRelay } from './support/relay.ts';
 
 const KIB = 1024;
@@ -55,13 +61,13 @@ const CLIENT_OF = {
     await once(upload, 'continue');
     return upload.on('response', (response) => response.resume());
   },
-  async gRPC(port: number) {
+  async gRPC(port: number, path = '/test/Upload') {
     const session = connect(`http://${host}:${port}`);
     onTestFinished(() => session.destroy());
     await once(session, 'remoteSettings');
     return session.request({
       ':method': 'POST',
-      ':path': '/test/Upload',
+      ':path': path,
       'content-type': 'application/grpc',
     });
   },
@@ -78,4 +84,41 @@ test.each([
   await Promise.all(uploads.map((upload) => once(upload.end(BODY), 'response')));
   expect(bytes.total).toBe(CLIENTS * BODY.length);
   expect(bytes.mostInTurn).toBeLessThan(bytes.total / 5);
+});
+
+test('a flood waits in its sockets while the other thread is behind, and a light client passes', async () => {
+  const messages = 2_000;
+  let handled = 0;
+  let handledBeforeLight = 0;
+  const flood: Handler = {
+    kind: 'stream',
+    open: (call) => ({ onMessage: () => void handled++, onHalfClose: () => call.end() }),
+  };
+  const light: Handler = {
+    kind: 'unary',
+    handle(_, call) {
+      handledBeforeLight = handled;
+      call.reply(Buffer.of());
+    },
+  };
+  const handlers = new Map(Object.entries({ '/test/Upload': flood, '/test/Light': light }));
+  const { port, stop, stallHandlers } = await startRelay(handlers, {
+    env: { ...nodeEnv, monotonicMs: () => 1 },
+  });
+  onTestFinished(stop);
+  const uploads = await Promise.all(Array.from({ length: CLIENTS }, () => CLIENT_OF.gRPC(port)));
+  const lightCall = await CLIENT_OF.gRPC(port, '/test/Light');
+  const settle = async () => {
+    for (let turn = 0; turn < 100; turn++) await new Promise(setImmediate);
+  };
+
+  const resume = stallHandlers();
+  for (const upload of uploads) upload.end(Buffer.alloc(5 * messages));
+  await settle();
+  lightCall.end(Buffer.alloc(5));
+  await settle();
+  resume();
+  await Promise.all([lightCall, ...uploads].map((call) => once(call, 'response')));
+  expect(handled).toBe(CLIENTS * messages);
+  expect(handledBeforeLight).toBeLessThan(handled / 4);
 });

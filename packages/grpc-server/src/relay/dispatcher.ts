@@ -72,7 +72,14 @@ export class Dispatcher implements RecordListener, DispatchLink {
     if (kind === Kind.OPEN) this.#open(id, value, batch, start, end);
     else if (kind === Kind.CALLER) this.#callers.set(value, decodeCaller(batch.subarray(start, end)));
     else if (kind === Kind.CANCEL) this.#calls[id]?.cancel(value === 1 ? 'deadline' : 'cancelled');
+    else if (kind === Kind.MARK) this.#returnMark();
     else this.#calls[id]?.receive(kind, value, keep(batch, start, end));
+  }
+
+  /** At once, so that the forwarder reads more while this thread handles the rest. */
+  #returnMark(): void {
+    this.channel.write(Kind.MARK, 0);
+    this.channel.flush();
   }
 
   onBatchEnd(batch: Buffer): void {

@@ -4,7 +4,7 @@ import { RequestMetadata } from '../grpc/metadata.ts';
 import type { StreamCallImpl } from '../grpc/stream-call.ts';
 import type { UnaryCallImpl } from '../grpc/unary-call.ts';
 import { type CallContext, type Handler, type HandlerTable, Status } from '../handler.ts';
-import type { Refusal } from '../options.ts';
+import type { Refusal, TransportEnv } from '../options.ts';
 import type { Backlog } from './backlog.ts';
 import { BatchReclaimer, type BatchUser } from './batch-reclaimer.ts';
 import { type Caller, CallerSlots } from './caller-slots.ts';
@@ -17,6 +17,7 @@ import {
   type StreamSink,
   type UnarySink,
 } from './forwarded-call.ts';
+import { InputLoop } from './input-loop.ts';
 import { cost, isPublic, Kind, type Method, TIMES_BYTES } from './protocol.ts';
 
 export interface ForwarderOptions {
@@ -24,6 +25,7 @@ export interface ForwarderOptions {
   /** `methodsOf` the dispatcher's table. */
   readonly methods: readonly Method[];
   readonly backlog: Backlog;
+  readonly env: Pick<TransportEnv, 'monotonicMs' | 'afterPoll'>;
   /** Requests beyond this backlog fail with UNAVAILABLE. At most 2 GiB. */
   readonly maxBacklogBytes: number;
   readonly onRefusal?: (refusal: Refusal) => void;
@@ -37,6 +39,8 @@ const NO_BYTES = new Uint8Array(0);
 export class Forwarder implements RecordListener, ForwardingLink {
   /** For `createGrpcServer` only: these handlers rely on its calls. */
   readonly handlers: HandlerTable;
+  /** For the same server. */
+  readonly inputLoop: InputLoop;
   readonly channel: RecordChannel;
   readonly #options: ForwarderOptions;
   readonly #methodIndexes: ReadonlyMap<string, number>;
@@ -51,6 +55,7 @@ export class Forwarder implements RecordListener, ForwardingLink {
     this.#options = options;
     this.channel = channel;
     channel.listener = this;
+    this.inputLoop = new InputLoop(options.env, () => channel.write(Kind.MARK, 0));
     this.#methodIndexes = new Map(methods.map(([path], index) => [path, index]));
     this.handlers = new Map(
       methods.flatMap(([path, kind], index) => (isPublic(path) ? [[path, this.#handler(index, kind)]] : [])),
@@ -108,6 +113,7 @@ export class Forwarder implements RecordListener, ForwardingLink {
     channel.batch.writeDoubleLE(call?.startedMs ?? 0, at);
     channel.batch.writeDoubleLE(call?.deadlineMs ?? Number.POSITIVE_INFINITY, at + 8);
     channel.batch.set(request, at + TIMES_BYTES);
+    this.inputLoop.countRequest();
     if (call !== null) {
       call.observerData = forwarded;
       call.onCancel((reason) => forwarded.cancel(reason));
@@ -127,10 +133,12 @@ export class Forwarder implements RecordListener, ForwardingLink {
   writeCounted(kind: Kind, id: number, value: number, payload: Uint8Array): void {
     this.#options.backlog.add(cost(payload.length));
     this.channel.write(kind, id, value, payload);
+    this.inputLoop.countRequest();
   }
 
   onRecord(kind: Kind, id: number, value: number, batch: Buffer, start: number, end: number): void {
     if (kind === Kind.UNSHARE) this.#shared = [];
+    else if (kind === Kind.MARK) this.inputLoop.onMarkReturned();
     else if (kind === Kind.SHARED_PART) this.#deliver(Kind.PART, id, 0, this.#shared[value]!);
     else {
       const payload = keep(batch, start, end);

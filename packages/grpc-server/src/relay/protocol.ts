@@ -23,6 +23,8 @@ export const Kind = {
   MESSAGE: 5,
   /** Value: the `cost` of stream messages that have been consumed. */
   CREDIT: 6,
+  /** Belongs to no call. The dispatcher returns it, which shows how far it has read. */
+  MARK: 18,
 
   // To the forwarder.
   /** Payload of these two: encoded fields, as JSON. */

@@ -1,4 +1,5 @@
 /** A relay with both ends in this thread, over a real port. */
+import { getEventListeners } from 'node:events';
 import { MessageChannel } from 'node:worker_threads';
 import {
   createGrpcServer,
@@ -39,9 +40,10 @@ export async function startRelay(table: HandlerTable, options: RelayOptions = {}
     env: nodeEnv,
   });
   const channel = new Channel(port2, nodeEnv.afterPoll);
-  const forwarder = new Forwarder({ channel, methods: methodsOf(handlers), backlog, maxBacklogBytes });
+  const forwarder = new Forwarder({ channel, methods: methodsOf(handlers), backlog, env, maxBacklogBytes });
   const server = createGrpcServer({
     handlers: forwarder.handlers,
+    inputLoop: forwarder.inputLoop,
     env,
     limits,
     ...(http && { http: forwardHttp(forwarder) }),
@@ -63,6 +65,12 @@ export async function startRelay(table: HandlerTable, options: RelayOptions = {}
     batches,
     /** What has crossed from the handlers to the transport. */
     responseBytes: () => responseBytes,
+    /** As if their thread were busy, until the returned function is called. */
+    stallHandlers() {
+      const receive = getEventListeners(port1, 'message')[0] as (message: unknown) => void;
+      port1.off('message', receive);
+      return () => void port1.on('message', receive);
+    },
     async stop() {
       await server.close({ graceMs: 0 });
       dispatcher.close();

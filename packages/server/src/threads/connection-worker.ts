@@ -37,6 +37,7 @@ const forwarder = new Forwarder({
   channel,
   methods: data.methods,
   backlog: new Backlog(data.backlog),
+  env,
   maxBacklogBytes: data.limits.maxHeldRequestBytes ?? defaultLimits.maxHeldRequestBytes,
   onRefusal,
 });
@@ -59,6 +60,7 @@ const calls = new CallMetrics(handlers, data.extensiveMetrics, {
 });
 const transport = createGrpcServer({
   handlers,
+  inputLoop: forwarder.inputLoop,
   limits: data.limits,
   keepalive: data.keepalive,
   sharedGauges: data.sharedGauges,
