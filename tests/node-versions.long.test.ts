@@ -44,6 +44,13 @@ describe.each([
     expect(await text(response)).toContain('"revision"');
   });
 
+  test('streams JSON in chunks that the gateway frames itself', async () => {
+    const body = '{"ID":1}{"ID":2}';
+    const response = await fetch(`http://${server.endpoint}/v3/lease/keepalive`, { method: 'POST', body });
+    const lines = (await response.text()).trimEnd().split('\n');
+    expect(lines.map((line) => JSON.parse(line).result.ID)).toEqual(['1', '2']);
+  });
+
   test('watches over a WebSocket', async () => {
     const socket = new WebSocket(`ws://${server.endpoint}/v3/watch`);
     await once(socket, 'open');

@@ -60,6 +60,7 @@ export class ChunkQueue {
     return false;
   }
 
+  /** An empty chunk only lets other work have a turn. */
   push(chunks: Iterator<string, void>, bytes: number): void {
     if (this.#state === 'closed') return;
     this.#queue.push({ chunks, bytes });
@@ -115,7 +116,7 @@ export class ChunkQueue {
       this.#queuedBytes -= first.bytes;
       return true;
     }
-    if (this.#sink.write(step.value)) return true;
+    if (step.value === '' || this.#sink.write(step.value)) return true;
     this.#block();
     return false;
   }

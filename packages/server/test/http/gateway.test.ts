@@ -253,6 +253,29 @@ describe('streams', () => {
     socket.end();
   });
 
+  test.each([1, 20_000, 90_000])(
+    'watch: each line is one HTTP chunk, with values of %i bytes',
+    async (bytes) => {
+      const key = b64(`chunks/${bytes}`);
+      const value = b64('v'.repeat(bytes));
+      const socket = new RawSocket(port);
+      const request = JSON.stringify({ create_request: { key } }).repeat(3);
+      socket.send(
+        `POST /v3/watch HTTP/1.1\r\nHost: x\r\nContent-Length: ${request.length}\r\n\r\n${request}`,
+      );
+      await socket.until(({ received }) => received.split('"created"').length > 3);
+      await call(port, 'kv/put', { key, value });
+      await socket.until(({ received }) => received.split('}\n').length > 6 && received.endsWith('\r\n'));
+      socket.end();
+      const body = socket.received.split('\r\n\r\n')[1]!;
+      const values = [...body.matchAll(/(\w+)\r\n([^\r]*)\r\n/g)].map(([, size, chunk]) => {
+        expect(chunk).toHaveLength(Number.parseInt(size!, 16));
+        return JSON.parse(chunk!).result.events?.[0].kv.value;
+      });
+      expect(values).toEqual([undefined, undefined, undefined, value, value, value]);
+    },
+  );
+
   test('an error before the first answer has its HTTP status', async () => {
     expect(await ask(port, { path: '/v3/watch', body: 'abc' })).toMatchObject({
       status: 400,

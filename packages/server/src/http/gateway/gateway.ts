@@ -137,7 +137,9 @@ export class Gateway {
   }
 
   #openResponseStream(method: MethodDescriptor, response: ServerResponse): GatewayStreamCall | null {
-    const call = this.openStream(method, response.req, new ResponseSink(response));
+    const sink =
+      response.req.httpVersion === '1.1' ? new ChunkPerLineSink(response) : new ResponseSink(response);
+    const call = this.openStream(method, response.req, sink);
     response.on('close', () => call?.abandon());
     return call;
   }
@@ -312,6 +314,38 @@ class ResponseSink implements LineSink {
 
   resume(): void {
     this.#response.req.resume();
+  }
+}
+
+/**
+ * Makes each line one HTTP/1.1 chunk, as etcd does: clients such as OpenStack's etcd3gw parse chunks, not
+ * lines. Node's own framing would join the writes of a tick, and cannot spread a chunk over several.
+ */
+class ChunkPerLineSink extends ResponseSink {
+  readonly #response: ServerResponse;
+  #announcedBytes: number | null = null;
+  #isInLine = false;
+
+  constructor(response: ServerResponse) {
+    super(response);
+    this.#response = response;
+  }
+
+  announceLine(bytes: number): void {
+    this.#announcedBytes = bytes;
+  }
+
+  override write(text: string): boolean {
+    const head = this.#isInLine
+      ? ''
+      : `${(this.#announcedBytes ?? Buffer.byteLength(text)).toString(16)}\r\n`;
+    this.#announcedBytes = null;
+    this.#isInLine = !text.endsWith('\n');
+    // Only for this write, so that Node still sends the chunk that ends the body.
+    this.#response.chunkedEncoding = false;
+    const takesMore = super.write(`${head}${text}${this.#isInLine ? '' : '\r\n'}`);
+    this.#response.chunkedEncoding = true;
+    return takesMore;
   }
 }
 

@@ -24,6 +24,8 @@ import { errorLine } from './status.ts';
 export interface LineSink extends TextSink {
   /** Called once before any write, with the error if the stream fails before its first message. */
   begin(status: Status, hasMessages: boolean): void;
+  /** For a sink that must know the size of the next line, if that comes in several writes. */
+  announceLine?(bytes: number): void;
   /** Drops the connection. */
   abort(): void;
   pause(): void;
@@ -34,6 +36,8 @@ export const ENCODE_FAILED = 'an answer could not be written as JSON';
 
 /** Messages up to this size are turned into text at once. */
 const SMALL_BYTES = 16 * 1024;
+/** Messages up to this size, such as those of a snapshot, are written in one piece. */
+const UNSPLIT_BYTES = 48 * 1024;
 /** `write` signals backpressure at this many queued bytes. */
 const HIGH_WATER_BYTES = 256 * 1024;
 /** After this many requests, the stream lets other work have a turn. */
@@ -184,8 +188,25 @@ export class GatewayStreamCall extends GatewayCall implements StreamCall {
     if (this.#queue.isIdle && message.length <= SMALL_BYTES) {
       return this.#queue.writeNow(`{"result":${jsonText(message, this.#response)}}\n`);
     }
-    this.#queue.push(resultLine(unpinned(message), this.#response), message.length);
+    this.#queue.push(this.#lineOf(unpinned(message)), message.length);
     return this.#queue.queuedBytes < HIGH_WATER_BYTES;
+  }
+
+  *#lineOf(message: Uint8Array): Generator<string, void> {
+    if (message.length <= UNSPLIT_BYTES) {
+      yield [...resultLine(message, this.#response)].join('');
+      return;
+    }
+    if (this.#sink.announceLine !== undefined) {
+      // Converts twice, because keeping the text would take megabytes for each slow reader.
+      let bytes = 0;
+      for (const text of resultLine(message, this.#response)) {
+        bytes += Buffer.byteLength(text);
+        yield '';
+      }
+      this.#sink.announceLine(bytes);
+    }
+    yield* resultLine(message, this.#response);
   }
 
   get queuedBytes(): number {
