@@ -11,6 +11,8 @@ const EVENTS_PER_LOOKUP = 16;
 
 interface Waiting {
   readonly key: Uint8Array;
+  /** Its `keyText`, kept because very many waits may end in one turn. */
+  readonly name: string;
   readonly createRevision: number;
   readonly onDeleted: () => void;
 }
@@ -33,7 +35,7 @@ export class DeletionWatcher {
   wait(key: Uint8Array, createRevision: number, onDeleted: () => void): (() => void) | null {
     if (this.#isDeleted(key, createRevision)) return null;
     const name = keyText(key);
-    const waiting: Waiting = { key, createRevision, onDeleted };
+    const waiting: Waiting = { key, name, createRevision, onDeleted };
     const set = this.#waiting.get(name) ?? new Set();
     set.add(waiting);
     this.#waiting.set(name, set);
@@ -76,7 +78,7 @@ export class DeletionWatcher {
   }
 
   #remove(waiting: Waiting, set: Set<Waiting>): void {
-    const name = keyText(waiting.key);
+    const { name } = waiting;
     set.delete(waiting);
     if (set.size === 0 && this.#waiting.get(name) === set) this.#waiting.delete(name);
   }

@@ -32,6 +32,9 @@ const OWN_LEASE_TTL_SEC = 60;
 const RETRY_MS = 100;
 const MAX_DELETE_RETRIES = 10;
 
+/** Shared, because a connection that closes cancels all its calls in one turn. */
+const CANCELED = new DomainError('REQUEST_CANCELED');
+
 const TRANSIENT: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   'NO_LEADER',
   'LEADER_CHANGED',
@@ -98,7 +101,7 @@ export class LockQueue {
       done(error, head);
     });
     this.#open.add(waiter);
-    call.onCancel(() => waiter.leave(new DomainError('REQUEST_CANCELED')));
+    call.onCancel(() => waiter.leave(CANCELED));
     waiter.begin();
   }
 
