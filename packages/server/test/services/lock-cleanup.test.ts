@@ -140,6 +140,26 @@ describe('a deletion that fails', () => {
     expect([1n, 2n, 3n, 4n, 5n, 6n, 7n, 8n, 9n].filter(isQueued)).toEqual([2n]);
   });
 
+  test('keeps its retries while the deletions of other waiters overload the member', () => {
+    const refused = waiter();
+    const others = Array.from({ length: 1_000 }, (_, at) => {
+      const id = BigInt(3 + at);
+      member.propose({ kind: 'lease-grant', id, ttlSec: 100 }, 0, Number.POSITIVE_INFINITY, () => {});
+      return lock(id);
+    });
+    settle();
+    const propose = vi.spyOn(member, 'propose').mockImplementation(() => {});
+    for (const other of others) other.cancel();
+    const backlog = [...propose.mock.calls];
+    propose.mockImplementation(failWith('TOO_MANY_REQUESTS'));
+    refused.cancel();
+    settle();
+    propose.mockRestore();
+    for (const deletion of backlog) member.propose(...deletion);
+    settle();
+    expect(isQueued(1n)).toBe(false);
+  });
+
   test('is not retried for ever', () => {
     const waiting = waiter();
     vi.spyOn(member, 'propose').mockImplementation(failWith('TOO_MANY_REQUESTS'));

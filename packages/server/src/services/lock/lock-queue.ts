@@ -24,6 +24,7 @@ import { rangeOfKey } from '../kv/requests.ts';
 import { DeletionWatcher } from './deletion-watcher.ts';
 import { createdAt, deleteStep, putStep, queueKeyOf, queuePrefix, txnIf } from './operations.ts';
 import { type QueueIndex, QueueIndexes } from './queue-index.ts';
+import { RetryGate } from './retry-gate.ts';
 import { type SharedKey, SharedKeys } from './shared-keys.ts';
 
 /** TTL of the lease granted to a caller that brings none. It is never renewed (sem-200). */
@@ -80,6 +81,7 @@ export class LockQueue {
   readonly member: Member;
   readonly deletions: DeletionWatcher;
   readonly indexes: QueueIndexes;
+  readonly retries: RetryGate;
   readonly keys = new SharedKeys();
   readonly #open = new Set<Waiter>();
   #closed = false;
@@ -88,6 +90,7 @@ export class LockQueue {
     this.member = member;
     this.deletions = new DeletionWatcher(member);
     this.indexes = new QueueIndexes(member);
+    this.retries = new RetryGate(member.env);
   }
 
   /** Joins a queue and waits to reach its head. Calls `done` once, even after a cancellation. */
@@ -330,7 +333,7 @@ class Waiter {
   }
 
   #deleteKey(queueKey: QueueKey, done: () => void): void {
-    this.#submit(deletionOf(queueKey), 0, (error) => {
+    this.#submitDeletion(deletionOf(queueKey), (error) => {
       if (error !== null && isTransient(error)) this.#retryDelete(queueKey, 1, done);
       else done();
     });
@@ -341,12 +344,15 @@ class Waiter {
       done();
       return;
     }
-    const timer = this.#queue.member.env.setTimer(retry * RETRY_MS, () =>
+    const attempt = (): void => {
+      if (this.#ended) return;
       this.#deleteIfWaiting(queueKey, retry, (isSettled) => {
         if (isSettled) done();
         else this.#retryDelete(queueKey, retry + 1, done);
-      }),
-    );
+      });
+    };
+    const { member, retries } = this.#queue;
+    const timer = member.env.setTimer(retry * RETRY_MS, () => retries.whenOpen(attempt));
     this.#stopWaiting = () => timer.cancel();
   }
 
@@ -365,7 +371,7 @@ class Waiter {
       const older = retry % 2 === 1 ? (this.#index.head() ?? ahead) : ahead;
       const txn = deletionOf(queueKey);
       const compare = [...txn.compare, createdAt(older.key, BigInt(older.createRevision))];
-      this.#submit({ ...txn, compare }, 0, (error, outcome) =>
+      this.#submitDeletion({ ...txn, compare }, (error, outcome) =>
         done(error === null ? (outcome as TxnOutcome).succeeded : !isTransient(error)),
       );
     });
@@ -387,6 +393,14 @@ class Waiter {
       const next = error === null ? applied(outcome!) : () => this.leave(error);
       if (this.#gaveUp !== null) this.#cleanUp();
       else next();
+    });
+  }
+
+  #submitDeletion(txn: TxnOperation, done: (error: Error | null, outcome: Outcome | null) => void): void {
+    this.#queue.retries.beginDeletion();
+    this.#submit(txn, 0, (error, outcome) => {
+      this.#queue.retries.endDeletion();
+      done(error, outcome);
     });
   }
 
