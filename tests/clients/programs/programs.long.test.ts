@@ -8,7 +8,7 @@
 import { Resolver } from 'node:dns/promises';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { type Client, connect } from '@quorate/client';
 import { Cluster, freePorts, type ServerKind } from '@quorate/testing';
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
@@ -223,4 +223,17 @@ describe(`programs that live on ${KIND}`, () => {
       expect(readFileSync(count, 'utf8')).toBe('60');
     },
   );
+
+  it.skipIf(!hasTools(tooz))("OpenStack's etcd3gw watches a burst of small and large values", async () => {
+    const { program, args, env } = await tooz.prepare();
+    const address = cluster.members[0]!.endpoint.split(':');
+    const watcher = start(program, [join(dirname(args[0]!), 'watch.py'), ...address, 'burst/'], {
+      env: { ...process.env, ...env },
+    });
+    await client.kv.put('burst/first', 'v');
+    await eventually(() => expect(watcher.lines).toEqual(['1']));
+    const sizes = Array.from({ length: 400 }, (_, at) => (at % 40 === 0 ? 200_000 : at));
+    await Promise.all(sizes.map((size, at) => client.kv.put(`burst/${at}`, 'v'.repeat(size))));
+    await eventually(() => expect(watcher.lines.slice(1).sort()).toEqual(sizes.map(String).sort()));
+  });
 });
