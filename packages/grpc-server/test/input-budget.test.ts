@@ -2,6 +2,7 @@
 import { once } from 'node:events';
 import { createServer, request } from 'node:http';
 import { connect } from 'node:http2';
+import { PassThrough } from 'node:stream';
 import { expect, onTestFinished, test } from 'vitest';
 import {
   createGrpcServer,
@@ -121,4 +122,13 @@ test('a flood waits in its sockets while the other thread is behind, and a light
   await Promise.all([lightCall, ...uploads].map((call) => once(call, 'response')));
   expect(handled).toBe(CLIENTS * messages);
   expect(handledBeforeLight).toBeLessThan(handled / 4);
+});
+
+test('the first requests of an HTTP/1.1 connection are handled in the call that the budget admitted', () => {
+  let requests = 0;
+  const socket = new PassThrough().pause();
+  socket.unshift('GET / HTTP/1.1\r\nHost: x\r\n\r\n'.repeat(3));
+  nodeHttpHandOver(createServer(() => requests++)).connection(socket as never);
+  expect(requests).toBe(3);
+  socket.destroy();
 });

@@ -38,6 +38,8 @@ export function nodeHttpHandOver(given: Server | (() => Promise<Server>)): NodeH
           server.emit('connection', socket);
           // Without a listener of ours, Node's parser would read past the stream and its `ReadPacer`.
           socket.on('data', () => {}).resume();
+          // Now instead of in the next tick, so that the `InputBudget` sees the cost before it admits more.
+          socket.read();
         },
         () => socket.destroy(),
       );
