@@ -360,8 +360,11 @@ describe('WebSockets', () => {
     expect(JSON.parse(messages[2]!)).toMatchObject({ error: { code: 3 } });
   });
 
-  test('a long answer is one message in several frames, since a string could not hold the longest', async () => {
-    const keys = Array.from({ length: 40 }, (_, i) => b64(`long/${i}`));
+  test.each([
+    { events: 40, frames: 1 },
+    { events: 220, frames: 2 },
+  ])('an answer is one frame unless it is huge: $events events of 80 KB', async ({ events, frames }) => {
+    const keys = Array.from({ length: events }, (_, i) => b64(`long/${i}`));
     for (const key of keys) await call(port, 'kv/put', { key, value: 'A'.repeat(80_000) });
     const range = { key: b64('long/'), range_end: b64('long0') };
     const socket = await open('/v3/watch');
@@ -370,8 +373,8 @@ describe('WebSockets', () => {
     const send = vi.spyOn(WebSocket.prototype, 'send');
     const answer = once(socket, 'message');
     await call(port, 'kv/deleterange', range);
-    expect(JSON.parse(String((await answer)[0])).result.events).toHaveLength(40);
-    expect(send.mock.calls.length).toBeGreaterThan(2);
+    expect(JSON.parse(String((await answer)[0])).result.events).toHaveLength(events);
+    expect(send.mock.calls.length).toBe(frames);
     send.mockRestore();
     socket.terminate();
   });

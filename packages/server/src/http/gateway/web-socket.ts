@@ -15,8 +15,11 @@ import type { LineSink } from './stream-call.ts';
 
 /** `write` signals backpressure at this many unsent bytes. */
 const HIGH_WATER_BYTES = 256 * 1024;
-/** A longer message goes in several frames, so that it is never held as one string. */
-const FRAGMENT_CHARACTERS = 1024 * 1024;
+/**
+ * A longer message goes in several frames, to bound what a slow reader holds. etcd never splits one, and
+ * Vitastor drops the events of one that is split, so this is far above a batch of revisions.
+ */
+const FRAGMENT_BYTES = 16 * 1024 * 1024;
 /** Bounds the per-chunk overhead of a frame that arrives in tiny reads. */
 const MAX_CHUNKS_PER_FRAME = 8_192;
 /** Two header bytes and a four-byte mask. */
@@ -76,8 +79,9 @@ class WebSocketSink implements LineSink {
   /** Bytes of an unfinished message that `ws` buffers; it does not expose this number. */
   #unfinishedBytes = 0;
   #isEnded = false;
-  /** What is unsent of the current line, which must arrive as one message. */
-  #line = '';
+  /** What is unsent of the current line, which must arrive as one message. Kept off the heap. */
+  readonly #line: Buffer[] = [];
+  #lineBytes = 0;
   #unsentBytes = 0;
   #drainListener: (() => void) | null = null;
 
@@ -106,13 +110,15 @@ class WebSocketSink implements LineSink {
 
   write(text: string): boolean {
     const fin = text.endsWith('\n');
-    this.#line += fin ? text.slice(0, -1) : text;
-    if (!fin && this.#line.length < FRAGMENT_CHARACTERS) return true;
-    const fragment = this.#line;
+    const part = Buffer.from(fin ? text.slice(0, -1) : text);
+    this.#line.push(part);
+    this.#lineBytes += part.length;
+    if (!fin && this.#lineBytes < FRAGMENT_BYTES) return true;
+    const fragment = this.#line.length === 1 ? part : Buffer.concat(this.#line);
     const { length } = fragment;
-    this.#line = '';
+    this.#line.length = this.#lineBytes = 0;
     this.#unsentBytes += length;
-    this.#socket.send(fragment, { fin }, () => {
+    this.#socket.send(fragment, { fin, binary: false }, () => {
       this.#unsentBytes -= length;
       if (this.#unsentBytes >= HIGH_WATER_BYTES) return;
       const listener = this.#drainListener;
