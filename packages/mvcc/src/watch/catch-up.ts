@@ -32,8 +32,6 @@ interface PendingRound {
   readonly round: Round;
   /** Of the replay, when the round began. */
   readonly watchCount: number;
-  /** The store's revision at the last read. */
-  headerRevision: number;
   slices: number;
   /** The rest of the last read, if matching it ran out of time. */
   unmatched: ReturnType<WatchSource['readEvents']> | null;
@@ -167,8 +165,8 @@ export class CatchUp {
         if (!pending.complete) return;
         if (replay.cursor >= live.cursor && ++replay.arrivals > 1) this.#awaited = replay;
       }
-      const { round, headerRevision } = pending;
-      if (!round.deliver(delivery, headerRevision, replay.cursor, deadlineMs)) return;
+      // Not the store's revision: APISIX and Vitastor take a header to mean that they have all up to it.
+      if (!pending.round.deliver(delivery, replay.cursor - 1, replay.cursor, deadlineMs)) return;
       replay.pending = null;
     }
     if (replay.cursor >= live.cursor) this.#moveToLive(replay);
@@ -184,7 +182,6 @@ export class CatchUp {
     replay.pending = {
       round: new Round(source),
       watchCount: replay.members.size,
-      headerRevision: 0,
       slices: 0,
       unmatched: null,
       complete: false,
@@ -213,7 +210,6 @@ export class CatchUp {
       pending.complete = true;
       return;
     }
-    pending.headerRevision = source.revision;
     const { batches, next } =
       pending.unmatched ?? source.readEvents(replay.cursor, sliceBytes, replay.unfinished);
     let used = 0;

@@ -30,7 +30,7 @@ export interface WatchConsumer {
   /**
    * Delivers whole revisions in order: usually one, but several under load or while the watch catches up.
    * @param group shared by watches with the same events; only valid during this call
-   * @param headerRevision the last event's for a live watch, otherwise the store's when it was read
+   * @param headerRevision the last event's for a live watch, otherwise the last that was read for it
    */
   onEvents(watch: Watch, group: EventGroup, headerRevision: number): void;
   /** Everything through `revision` has been delivered to `watch`, or to the whole stream if it is null. */

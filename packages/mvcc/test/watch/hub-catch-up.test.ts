@@ -23,6 +23,14 @@ describe('catching up', () => {
     expect(client.eventsOf(0)).toEqual(Array.from({ length: 2_500 }, (_, i) => `put k@${i + 2} = ${i}`));
   });
 
+  it('a header never names a revision whose events are still to come', () => {
+    for (let i = 0; i < 5; i++) put('k', 'x'.repeat(600_000));
+    put('other', '');
+    open(watching('k', { startRevision: 2 }));
+    env.settle();
+    expect(client.received.map(({ revision }) => revision)).toEqual([3, 5, 7]);
+  });
+
   it('sem-116 how often the store is read for it does not show', () => {
     start({ sliceBytes: 1 });
     for (let i = 0; i < 8; i++) put('k', `${i}`);
