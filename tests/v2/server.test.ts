@@ -245,9 +245,8 @@ describe('with v3 authentication', () => {
     expect(await finish(outdated)).toMatchObject({ status: 200, body: '' });
   });
 
-  it('a member that stops ends its waits in good order', async () => {
+  it('a member that stops cuts its waits off, so that clients try another', async () => {
     const waiting = finish(await open(server, 'GET keys/none?wait=true', { auth: root }));
-    await server.end('SIGTERM');
-    expect(await waiting).toMatchObject({ status: 200, body: '' });
+    await Promise.all([expect(waiting).rejects.toThrow('aborted'), server.end('SIGTERM')]);
   });
 });

@@ -177,7 +177,8 @@ export class KeysEndpoint {
         response.end(line);
         return false;
       },
-      end: () => response.end(),
+      // python-etcd tries another member after a lost connection, but fails on an empty body.
+      end: () => (stream ? response.end() : response.destroy()),
     };
     response.on('drain', () => watcher.isPaused && this.#hub.resume(watcher));
     response.once('close', () => this.#hub.remove(watcher));
