@@ -99,6 +99,13 @@ describe('the tree', () => {
     expect(next).toBeGreaterThan(first);
   });
 
+  it('answers every one of many large overwrites at once', async () => {
+    const line = `PUT keys/crowded value=${'x'.repeat(1_000_000)}`;
+    await ask(server, line);
+    const statuses = await Promise.all(Array.from({ length: 50 }, () => status(line)));
+    expect(new Set(statuses)).toEqual(new Set([200]));
+  });
+
   it('refuses what is too long, too deep, too large or forged', async () => {
     const code = async (line: string) => (await ask(server, line)).json.errorCode;
     expect(await status(`PUT keys${'/d'.repeat(128)} dir=true`)).toBe(201);

@@ -36,8 +36,10 @@ export class KeysEndpoint {
   readonly #hub: WatchHub;
   readonly #stats: Stats;
   readonly #reads: ResponseMemoryLimiter;
-  /** Only holds answers. A write never waits for room, since it may be the refresh of a leader's TTL. */
+  /** Only holds answers. A small write never waits for room, since it may refresh a leader's TTL. */
   readonly #writes: ResponseMemoryLimiter;
+  /** These wait for room, or a few dozen at once would cut off each other's answers. */
+  readonly #largeWrites: ResponseMemoryLimiter;
   readonly #scheduler: WorkScheduler;
   /** All watchers of an event share its bytes. */
   readonly #lines = new WeakMap<V2Event, Uint8Array>();
@@ -49,10 +51,12 @@ export class KeysEndpoint {
     this.#stats = stats;
     this.#reads = new ResponseMemoryLimiter(member.env);
     this.#writes = new ResponseMemoryLimiter(member.env);
+    this.#largeWrites = new ResponseMemoryLimiter(member.env);
     this.#scheduler = new WorkScheduler(member.env);
     void member.stopped.then(() => {
       this.#reads.close();
       this.#writes.close();
+      this.#largeWrites.close();
     });
   }
 
@@ -67,10 +71,15 @@ export class KeysEndpoint {
     const call = { exchange, request, need, identity: await this.#guard.admit(exchange, need) };
     if (action === 'wait') this.#wait(call);
     else if (action === 'get') await this.#get(call);
-    else await this.#write(call, action);
+    else if (request.value.length <= SMALL_BYTES) await this.#write(call, action, this.#writes);
+    else await this.#largeWrites.run(() => this.#write(call, action, this.#largeWrites));
   }
 
-  async #write({ exchange, request, identity }: Call, action: WriteAction): Promise<void> {
+  async #write(
+    { exchange, request, identity }: Call,
+    action: WriteAction,
+    limiter: ResponseMemoryLimiter,
+  ): Promise<void> {
     if (exchange.cancelled) return;
     const { path, dir, recursive, refresh, prevIndex, ttlSec } = request;
     const storedBytes = Buffer.byteLength(JSON.stringify(request.value));
@@ -98,18 +107,30 @@ export class KeysEndpoint {
     this.#stats.count(action, !('error' in result));
     if ('error' in result) {
       const { status, headers, body } = new KeyError(result.error, result.cause, index);
-      this.#answerWrite(exchange, status, { ...JSON_TYPE, ...headers }, body);
+      this.#answerWrite(exchange, status, { ...JSON_TYPE, ...headers }, body, limiter);
     } else {
       const body = request.noValueOnSuccess && !isDeletion(action) ? { action: result.action } : result;
-      this.#answerWrite(exchange, result.prevNode === undefined ? 201 : 200, this.#headers(index), body);
+      this.#answerWrite(
+        exchange,
+        result.prevNode === undefined ? 201 : 200,
+        this.#headers(index),
+        body,
+        limiter,
+      );
     }
   }
 
   /** The answer may quote the previous value, so it can be large however small the request was. */
-  #answerWrite(exchange: Exchange, status: number, headers: Headers, body: object): void {
+  #answerWrite(
+    exchange: Exchange,
+    status: number,
+    headers: Headers,
+    body: object,
+    limiter: ResponseMemoryLimiter,
+  ): void {
     const json = `${JSON.stringify(body)}\n`;
-    this.#send(exchange, status, headers, escapedChunks(json), json.length, this.#writes);
-    this.#writes.shedExcess();
+    this.#send(exchange, status, headers, escapedChunks(json), json.length, limiter);
+    if (limiter === this.#writes) limiter.shedExcess();
   }
 
   async #get(call: Call): Promise<void> {
