@@ -91,6 +91,8 @@ export async function createHttpApp(options: HttpAppOptions): Promise<HttpApp> {
   await app.ready();
   const { server } = app;
   limitPipelining(server, env);
+  // etcd closes no idle connection, and a client cannot safely repeat a POST that meets a closed one.
+  server.keepAliveTimeout = 0;
   // A stream may be idle for days, so only TCP keep-alive detects a dead client.
   server.on('connection', (socket) => socket.setKeepAlive(true, KEEP_ALIVE_MS));
   // Node 26 takes the body of a request that it upgrades, so `#withoutUpgrade` could not push that back.

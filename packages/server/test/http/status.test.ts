@@ -468,6 +468,12 @@ describe('listeners', () => {
     }
   });
 
+  test('a connection may be idle for any time between two requests', async () => {
+    const { headers } = await ask(await start(), { path: '/version', headers: { connection: 'keep-alive' } });
+    expect(headers.connection).toBe('keep-alive');
+    expect(headers['keep-alive']).toBeUndefined();
+  });
+
   test('a request that offers h2c keeps its body, whenever that arrives', async () => {
     const port = await start();
     const body = `{"key":"${b64('a')}"}`;
