@@ -23,6 +23,7 @@ it('a request carries it in Authorization, and probes need none', async () => {
   const ways = [{ authorization: token }, { authorization: 'x' }, { cookie: `token=${token}` }];
   const answers = await Promise.all(ways.map((headers) => post('kv/range', { key: 'YQ==' }, headers)));
   expect(answers.map(({ status }) => status)).toEqual([200, 401, 400]);
+  expect(answers[1]!.headers.get('www-authenticate')).toBe('etcdserver: invalid auth token');
   expect((await fetch(`http://${server.endpoint}/health`)).status).toBe(200);
 });
 

@@ -386,7 +386,9 @@ function sendError(
   message: string,
   code = httpCodeOf(status),
 ): void {
-  send(response, code, JSON_TYPE, errorBody(status, message));
+  // HTTP demands a challenge with 401. etcd's is the message.
+  const challenge = status === Status.UNAUTHENTICATED && { 'Www-Authenticate': message };
+  send(response, code, { ...JSON_TYPE, ...challenge }, errorBody(status, message));
 }
 
 /** Closes the connection after responding if the request body is still arriving. */
