@@ -30,6 +30,8 @@ interface Call {
   readonly need: Need;
 }
 
+const isLarge = ({ value }: Call['request']): boolean => value.length > SMALL_BYTES;
+
 export class KeysEndpoint {
   readonly #member: Member;
   readonly #guard: Guard;
@@ -71,15 +73,12 @@ export class KeysEndpoint {
     const call = { exchange, request, need, identity: await this.#guard.admit(exchange, need) };
     if (action === 'wait') this.#wait(call);
     else if (action === 'get') await this.#get(call);
-    else if (request.value.length <= SMALL_BYTES) await this.#write(call, action, this.#writes);
-    else await this.#largeWrites.run(() => this.#write(call, action, this.#largeWrites));
+    else if (isLarge(request)) await this.#largeWrites.run(() => this.#write(call, action));
+    else await this.#write(call, action);
   }
 
-  async #write(
-    { exchange, request, identity }: Call,
-    action: WriteAction,
-    limiter: ResponseMemoryLimiter,
-  ): Promise<void> {
+  async #write(call: Call, action: WriteAction): Promise<void> {
+    const { exchange, request, identity } = call;
     if (exchange.cancelled) return;
     const { path, dir, recursive, refresh, prevIndex, ttlSec } = request;
     const storedBytes = Buffer.byteLength(JSON.stringify(request.value));
@@ -107,30 +106,19 @@ export class KeysEndpoint {
     this.#stats.count(action, !('error' in result));
     if ('error' in result) {
       const { status, headers, body } = new KeyError(result.error, result.cause, index);
-      this.#answerWrite(exchange, status, { ...JSON_TYPE, ...headers }, body, limiter);
+      this.#answerWrite(call, status, { ...JSON_TYPE, ...headers }, body);
     } else {
       const body = request.noValueOnSuccess && !isDeletion(action) ? { action: result.action } : result;
-      this.#answerWrite(
-        exchange,
-        result.prevNode === undefined ? 201 : 200,
-        this.#headers(index),
-        body,
-        limiter,
-      );
+      this.#answerWrite(call, result.prevNode === undefined ? 201 : 200, this.#headers(index), body);
     }
   }
 
   /** The answer may quote the previous value, so it can be large however small the request was. */
-  #answerWrite(
-    exchange: Exchange,
-    status: number,
-    headers: Headers,
-    body: object,
-    limiter: ResponseMemoryLimiter,
-  ): void {
+  #answerWrite({ exchange, request }: Call, status: number, headers: Headers, body: object): void {
+    const limiter = isLarge(request) ? this.#largeWrites : this.#writes;
     const json = `${JSON.stringify(body)}\n`;
     this.#send(exchange, status, headers, escapedChunks(json), json.length, limiter);
-    if (limiter === this.#writes) limiter.shedExcess();
+    this.#writes.shedExcess();
   }
 
   async #get(call: Call): Promise<void> {
