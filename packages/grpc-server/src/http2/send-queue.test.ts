@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import type { Counters } from '../stats.ts';
 import { ChunkPool } from './chunk-pool.ts';
 import { FrameWriter } from './frame-writer.ts';
@@ -25,3 +25,20 @@ test.each([
     expect(stream.queue.reduce((sum, { buffer }) => sum + buffer.byteLength, 0)).toBe(stream.queuedBytes);
   },
 );
+
+test('messages that had to wait share no DATA frame, and are split only by its size or the window', () => {
+  const writer = new FrameWriter(new ChunkPool());
+  const queue = new SendQueue(HOST, writer, { queuedResponseBytes: 0 } as Counters, 65_536);
+  const stream = new Stream({} as StreamHost, 1, 0, 0);
+  for (const length of [0, 10, 20_000, 10_000, 10_000]) queue.message(stream, 0, new Uint8Array(length));
+  queue.parts(stream, [new Uint8Array(10), new Uint8Array(3_000)], 3_010);
+  queue.parts(stream, [new Uint8Array(10), new Uint8Array(20)], 30);
+  const dataHeader = vi.spyOn(writer, 'dataHeader');
+  for (const windowBytes of [7, 60_000]) {
+    stream.sendWindow.increase(windowBytes);
+    queue.windowOpened(stream);
+    queue.fill();
+  }
+  const lengths = dataHeader.mock.calls.map(([, length]) => length);
+  expect(lengths).toEqual([5, 2, 13, 16_384, 3_621, 10_005, 10_005, 3_015, 35]);
+});

@@ -2,8 +2,11 @@
  * Schedules the outgoing data of one connection's streams.
  *
  * A message that fits the windows is framed at once. Otherwise it queues on its stream, and ready streams
- * send one frame each in round-robin order, so that a large response does not delay small ones. Framing
- * pauses while the socket is blocked or `WRITE_BYTES` of output are pending.
+ * send about a full frame each in round-robin order, so that a large response does not delay small ones.
+ * Framing pauses while the socket is blocked or `WRITE_BYTES` of output are pending.
+ *
+ * Two messages never share a DATA frame. gRPC allows it, but grpc-go never does it, and Erlang's eetcd
+ * decodes only one message for each frame.
  *
  * Invariants: a stream is in the ready list exactly when `isReady` is set, and the server's
  * `queuedResponseBytes` includes the bytes of all streams.
@@ -133,6 +136,7 @@ export class SendQueue implements StreamSender {
 
   /** As `message`, for a body without message framing. */
   bytes(stream: Stream, bytes: Uint8Array): boolean {
+    stream.messageLeft += bytes.length;
     return bytes.length === 0 ? true : this.#enqueue(stream, bytes);
   }
 
@@ -154,6 +158,7 @@ export class SendQueue implements StreamSender {
     stream.queuedBytes = 0;
     stream.queue = [];
     stream.queueOffset = 0;
+    stream.messageLeft = 0;
     stream.onSent = undefined;
     stream.sendEnd = 'none';
     stream.stalledSinceMs = 0;
@@ -167,7 +172,7 @@ export class SendQueue implements StreamSender {
       // The stream was closed while in the ready list.
       if (stream.queuedBytes === 0) continue;
       // SETTINGS may have shut its window meanwhile (RFC 9113 §6.9.2).
-      if (stream.sendWindow.available > 0) this.#sendFrame(stream);
+      if (stream.sendWindow.available > 0) this.#sendTurn(stream);
       if (stream.queuedBytes > 0) this.#schedule(stream);
       else if (stream.sendEnd !== 'none') {
         // END_STREAM may already have gone out with the last frame.
@@ -200,19 +205,39 @@ export class SendQueue implements StreamSender {
     return false;
   }
 
-  /** One frame of the stream's queue, gathered from as many chunks as it takes. */
-  #sendFrame(stream: Stream): void {
-    const length = Math.min(
-      stream.queuedBytes,
-      this.#writer.maxFrameBytes,
-      stream.sendWindow.available,
-      this.window.available,
-    );
+  /** A stream's turn: one full frame, or about as many bytes in smaller ones. */
+  #sendTurn(stream: Stream): void {
+    const { queue } = stream;
+    const { maxFrameBytes } = this.#writer;
+    const allowed = Math.min(stream.queuedBytes, stream.sendWindow.available, this.window.available);
+    let sent = 0;
+    let chunkIndex = 0;
+    while (sent < allowed && sent < maxFrameBytes) {
+      stream.messageLeft ||= prefixedLength(queue[chunkIndex]!);
+      const length = Math.min(stream.messageLeft, maxFrameBytes, allowed - sent);
+      chunkIndex = this.#sendFrame(stream, chunkIndex, length);
+      sent += length;
+    }
+    // Setting `length` would be a call into V8's runtime.
+    if (chunkIndex === queue.length) stream.queue = [];
+    else if (chunkIndex > 0) queue.splice(0, chunkIndex);
+    stream.stalledSinceMs = 0;
+    this.#uncount(stream, sent);
+    if (stream.queuedBytes > 0) return;
+    if (stream.onSent !== undefined) {
+      this.#writer.afterWrite(stream.onSent);
+      stream.onSent = undefined;
+    }
+    if (stream.sendEnd === 'data') this.#host.sentEnd(stream);
+  }
+
+  /** Gathers one frame from as many chunks as it takes. @returns the first chunk with bytes left */
+  #sendFrame(stream: Stream, firstChunk: number, length: number): number {
     const isLast = length === stream.queuedBytes && stream.sendEnd === 'data';
     this.#writer.dataHeader(stream.id, length, isLast);
     const queue = stream.queue;
     let left = length;
-    let chunkIndex = 0;
+    let chunkIndex = firstChunk;
     while (left > 0) {
       const chunk = queue[chunkIndex]!;
       const take = Math.min(left, chunk.length - stream.queueOffset);
@@ -224,18 +249,10 @@ export class SendQueue implements StreamSender {
         stream.queueOffset = 0;
       }
     }
-    // Setting `length` would be a call into V8's runtime.
-    if (chunkIndex === queue.length) stream.queue = [];
-    else if (chunkIndex > 0) queue.splice(0, chunkIndex);
     stream.queuedBytes -= length;
-    stream.stalledSinceMs = 0;
-    this.#uncount(stream, length);
+    stream.messageLeft -= length;
     this.#consumed(stream, length);
-    if (stream.queuedBytes === 0 && stream.onSent !== undefined) {
-      this.#writer.afterWrite(stream.onSent);
-      stream.onSent = undefined;
-    }
-    if (isLast) this.#host.sentEnd(stream);
+    return chunkIndex;
   }
 
   #writeEnd(stream: Stream): void {
@@ -285,6 +302,11 @@ export class SendQueue implements StreamSender {
     stream.isReady = false;
     return stream;
   }
+}
+
+/** The size of a queued message with its prefix, which is always whole in its first chunk. */
+function prefixedLength(chunk: Uint8Array): number {
+  return MESSAGE_PREFIX_BYTES + chunk[1]! * 2 ** 24 + ((chunk[2]! << 16) | (chunk[3]! << 8) | chunk[4]!);
 }
 
 function writePrefix(out: Buffer, compressed: number, length: number): void {

@@ -89,6 +89,8 @@ export class Stream {
   /** Bytes of the queue's first chunk that have been sent. */
   queueOffset = 0;
   queuedBytes = 0;
+  /** Unsent bytes of the queued message that has been begun, or of a body without messages. */
+  messageLeft = 0;
   /** To be called once the whole queue has been written. */
   onSent: (() => void) | undefined;
   sendEnd: SendEnd = 'none';
