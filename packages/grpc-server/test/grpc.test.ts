@@ -46,6 +46,10 @@ async function status(bytes: Buffer): Promise<[code: string | undefined, text: s
   return [fields.get('grpc-status'), fields.get('grpc-message')];
 }
 
+test('a call that succeeds has an empty grpc-message, as from grpc-go', async () => {
+  expect(await status(call(1, '/test.Test/Echo'))).toEqual(['0', '']);
+});
+
 test.each([
   [
     'a length of 0xFFFFFFFF',

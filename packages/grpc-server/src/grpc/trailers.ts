@@ -14,7 +14,11 @@ const contentType: FieldPair = ['content-type', 'application/grpc'];
 
 export const recurringFields: readonly (readonly FieldPair[])[] = [
   [[':status', '200'], contentType],
-  [['grpc-status', '0']],
+  // The message is optional, but grpc-go always sends it, and Erlang's eetcd waits for exactly these fields.
+  [
+    ['grpc-status', '0'],
+    ['grpc-message', ''],
+  ],
   [[':status', '200'], contentType, ['grpc-encoding', 'gzip']],
 ];
 
@@ -49,9 +53,10 @@ function cachedBlock(key: string, fields: () => FieldPair[]): Buffer {
 }
 
 function statusFields(status: Status, message: string): FieldPair[] {
-  const fields: FieldPair[] = [['grpc-status', String(status)]];
-  if (message !== '') fields.push(['grpc-message', percentEncode(message.slice(0, MAX_MESSAGE_CHARACTERS))]);
-  return fields;
+  return [
+    ['grpc-status', String(status)],
+    ['grpc-message', percentEncode(message.slice(0, MAX_MESSAGE_CHARACTERS))],
+  ];
 }
 
 /** Response headers with custom metadata. */

@@ -5,9 +5,9 @@
  * stable after the first response, and both blocks become tiny constants:
  *
  *     first headers   88 5f 0b ...   :status 200; content-type literal, added (it becomes index 62)
- *     first trailers  40 88 ...      grpc-status literal, added (62; content-type moves to 63)
- *     later headers   88 bf          :status 200; index 63
- *     later trailers  be             index 62
+ *     first trailers  40 88 ...      grpc-status and grpc-message literals, added (63 and 62)
+ *     later headers   88 c0          :status 200; index 64, where content-type has moved
+ *     later trailers  bf be          indices 63 and 62
  *
  * Other fields are literals without indexing, which can be encoded once for all connections.
  */
