@@ -165,7 +165,7 @@ export class CatchUp {
         if (!pending.complete) return;
         if (replay.cursor >= live.cursor && ++replay.arrivals > 1) this.#awaited = replay;
       }
-      // Not the store's revision: APISIX and Vitastor take a header to mean that they have all up to it.
+      // Not the store's revision: many clients take the header for their position, and would skip the rest.
       if (!pending.round.deliver(delivery, replay.cursor - 1, replay.cursor, deadlineMs)) return;
       replay.pending = null;
     }
