@@ -73,6 +73,12 @@ describe('data folder', () => {
     expect(() => open(path)).toThrow(/etcd server/);
   });
 
+  test('etcd cannot begin an empty store in it, even if an earlier release made it', () => {
+    writeFileSync(join(base, 'format'), `${DATA_FORMAT}\n`);
+    open(base).folder.release();
+    expect(() => mkdirSync(join(base, 'member', 'snap'), { recursive: true })).toThrow('ENOTDIR');
+  });
+
   test('a folder that a restore did not finish is refused', () => {
     const path = join(base, 'half');
     mkdirSync(path);

@@ -4,6 +4,7 @@
  *     DIR/            mode 0700; an existing folder with a looser mode causes a warning
  *       lock          held by the process that uses the folder
  *       format        the folder's format version, as a decimal number
+ *       member        an empty file that keeps etcd out
  *       wal/          the log (unless --wal-dir is given); its metadata holds the cluster and member ids
  *       store/        the key-value store
  *       snapshot/     temporary snapshot files, `outgoing-N.tmp`; deleted at start-up
@@ -17,6 +18,7 @@ import type { Logger } from '../env.ts';
 
 /** This file exists while an offline tool is filling the folder. */
 export const RESTORE_MARKER = 'restoring';
+export const ETCD_GUARD_FILE = 'member';
 export const SPOOL_FOLDER = 'backup-spool';
 export const STORE_FOLDER = 'store';
 
@@ -102,6 +104,7 @@ export function openDataFolder(
     foundFormat = disk.exists(`${directory}/${FORMAT_FILE}`) ? readFormat(disk, directory) : 1;
     // The store upgrades itself when it is opened. From here on, older releases must keep out.
     if (foundFormat < DATA_FORMAT && !options.keepFormat) writeFormat(disk, directory, DATA_FORMAT);
+    if (!options.keepFormat) keepEtcdOut(disk, directory);
   } catch (error) {
     lock.release();
     throw error;
@@ -112,6 +115,17 @@ export function openDataFolder(
     foundFormat,
     release: () => lock.release(),
   };
+}
+
+/**
+ * Takes the name of etcd's own subfolder. etcd ignores our files, so if a deployment tool put it back in our
+ * place, it would serve an empty store to the same clients.
+ */
+function keepEtcdOut(disk: Disk, directory: string): void {
+  const path = `${directory}/${ETCD_GUARD_FILE}`;
+  if (disk.exists(path)) return;
+  disk.open(path, 'create').close();
+  disk.syncDirectory(directory);
 }
 
 function readFormat(disk: Disk, directory: string): number {

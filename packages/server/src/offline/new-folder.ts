@@ -13,7 +13,13 @@ import type { InitialCluster } from '../cluster/bootstrap.ts';
 import { encodeLogMetadata } from '../cluster/log-metadata.ts';
 import { unstartedMember, writeInitialMembers } from '../cluster/members.ts';
 import { completion } from '../errors.ts';
-import { type DataFolder, FORMAT_FILE, openDataFolder, RESTORE_MARKER } from '../member/data-folder.ts';
+import {
+  type DataFolder,
+  ETCD_GUARD_FILE,
+  FORMAT_FILE,
+  openDataFolder,
+  RESTORE_MARKER,
+} from '../member/data-folder.ts';
 import { OfflineError } from './errors.ts';
 import { createStore, OFFLINE_ENV } from './files.ts';
 
@@ -76,7 +82,9 @@ export async function fillFolder<T>(target: NewFolder, fill: (folder: DataFolder
     return result;
   } catch (error) {
     folder.release();
-    const files = [FORMAT_FILE, RESTORE_MARKER, 'lock'].map((name) => `${dataDirectory}/${name}`);
+    const files = [FORMAT_FILE, ETCD_GUARD_FILE, RESTORE_MARKER, 'lock'].map(
+      (name) => `${dataDirectory}/${name}`,
+    );
     for (const path of [folder.storeDirectory, folder.walDirectory, ...files])
       rmSync(path, { recursive: true, force: true });
     if (!existed) removeEmpty(dataDirectory);

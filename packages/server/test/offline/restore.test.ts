@@ -237,7 +237,7 @@ describe('restore', () => {
         return { index: 1, term: 1 };
       },
     });
-    expect(readdirSync(dataDirectory).sort()).toEqual(['format', 'lock', 'store', 'wal']);
+    expect(readdirSync(dataDirectory).sort()).toEqual(['format', 'lock', 'member', 'store', 'wal']);
   });
 
   test('a bump that leaves too few revisions for the years to come is refused', async () => {
