@@ -11,7 +11,7 @@ import { linkRecord } from './memtable/link-record.ts';
 import type { UndoLog } from './memtable/undo-log.ts';
 import type { StoreLimits, WriteCounts } from './options.ts';
 import type { PrivateMemtables } from './private-memtables.ts';
-import type { HeadScan } from './read/heads.ts';
+import { type HeadScan, LIVE_ONLY } from './read/heads.ts';
 import { beginRange, readAtOnce } from './read/range-read.ts';
 import { upperBound } from './read/range-scan.ts';
 import { StoredEvent } from './read/stored-event.ts';
@@ -144,7 +144,7 @@ export class StoreTransaction implements WriteTransaction, WriteCounts {
     if (isEmptyRange(range.key, high)) return 0;
     const before = this.deletedKeys;
     for (let at: Uint8Array | null = range.key; at !== null; ) {
-      const { items, next }: HeadScan = heads.scan(at, high, false, this.#host.limits.deleteStepKeys);
+      const { items, next }: HeadScan = heads.scan(at, high, LIVE_ONLY, this.#host.limits.deleteStepKeys);
       // Most deletes end with their first scan, and need no count.
       if (at === range.key && next !== null) this.#expectDeletes(heads.count(at, high));
       at = next;
@@ -200,7 +200,7 @@ export class StoreTransaction implements WriteTransaction, WriteCounts {
     fields.sub = this.changeCount;
     if (chained !== null) linkRecord(fields, chained, records);
     records.active.append(fields);
-    layer.set(entry, fields);
+    layer.set(entry, fields.asHeadAfter(before));
     if (this.#private === null) this.#view.rangeCache.changed(key, fields.main, fields.sub);
     else this.#private.noteChange();
     this.#view.revision = this.revision;

@@ -132,7 +132,7 @@ function logOf(backend: ReturnType<typeof memoryBackend>): string {
 
 function tombstonesOf(backend: ReturnType<typeof memoryBackend>): string {
   const keys: string[] = [];
-  const { items } = new Heads(backend.openReader(), 0).scan(EMPTY, null, true, 100);
+  const { items } = new Heads(backend.openReader(), 0).scan(EMPTY, null, 0, 100);
   for (const { key, head } of items) if (head.tombstone) keys.push(Buffer.from(key).toString());
   return keys.join(' ');
 }

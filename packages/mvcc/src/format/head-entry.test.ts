@@ -38,6 +38,7 @@ describe('head entry', () => {
       first,
       later,
       { ...first, tombstone: true, createRevision: 0, version: 0 },
+      { ...later, tombstone: true, version: 0, depth: 1 },
       largest,
       { ...later, lease: 7n, recreated: true },
     ]) {

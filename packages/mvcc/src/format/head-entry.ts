@@ -12,7 +12,7 @@ import { readVarint, readVarint64, varintEnd, writeVarint, writeVarint64 } from 
 export interface HeadEntry {
   main: number;
   sub: number;
-  /** 0 for a tombstone. */
+  /** For a tombstone, that of the key which it deleted, or 0 if that is not known. */
   createRevision: number;
   version: number;
   lease: bigint;
@@ -30,7 +30,7 @@ const JUMP = 2;
 const RECREATED = 4;
 const TOMBSTONE = 8;
 const SUB = 16;
-/** The key is live and this is not its first version. */
+/** The key was created before this record, at a known revision. */
 const UPDATED = 32;
 /** The depth is not `version - 1`. */
 const DEPTH = 64;
@@ -46,7 +46,7 @@ export function writeHeadEntry(target: Uint8Array, offset: number, entry: HeadEn
   if (entry.recreated) flags |= RECREATED;
   if (entry.tombstone) flags |= TOMBSTONE;
   if (entry.sub !== 0) flags |= SUB;
-  if (entry.version > 1) flags |= UPDATED;
+  if (entry.tombstone ? entry.createRevision !== 0 : entry.version > 1) flags |= UPDATED;
   if (entry.depth !== entry.version - 1) flags |= DEPTH;
   if (entry.jumpSub !== 0) flags |= JUMP_SUB;
   target[offset] = flags;

@@ -55,6 +55,12 @@ export class RecordFields implements HeadEntry {
     this.version = parts.version;
     this.lease = parts.lease;
   }
+
+  /** Turns a record that has been written into its key's head, which for a tombstone holds more. */
+  asHeadAfter(previous: HeadEntry | null): HeadEntry {
+    if (this.tombstone && previous !== null) this.createRevision = previous.createRevision;
+    return this;
+  }
 }
 
 export function recordBytes(fields: RecordFields): number {

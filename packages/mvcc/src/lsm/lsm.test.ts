@@ -6,7 +6,7 @@ import { RecordFields } from '../format/log-record.ts';
 import { readPointerMain } from '../format/revision.ts';
 import { readManifest } from '../format/state.ts';
 import { RUNS } from '../format/tables.ts';
-import { Heads } from '../read/heads.ts';
+import { Heads, LIVE_ONLY } from '../read/heads.ts';
 import { IndexLoader } from '../writer/index-loader.ts';
 import { buildFilter, filterHash, mayContain } from './bloom-filter.ts';
 import { ROW_BYTES } from './rows.ts';
@@ -57,10 +57,10 @@ test(`gets, scans, counts and leases agree with a map through merges at every le
       expect(heads.lookup(bytesOf(low))?.main).toBe(model.get(low)?.main);
       const inside = live.filter((key) => key >= low && key < high);
       expect(heads.count(bytesOf(low), bytesOf(high))).toBe(inside.length);
-      const { items } = heads.scan(bytesOf(low), bytesOf(high), false, 5);
+      const { items } = heads.scan(bytesOf(low), bytesOf(high), LIVE_ONLY, 5);
       expect(items.map(({ key }) => latin1(key))).toEqual(inside.slice(0, 5));
     }
-    const scanned = heads.scan(EMPTY, null, true, 10_000).items.map(({ head }) => head.main);
+    const scanned = heads.scan(EMPTY, null, 0, 10_000).items.map(({ head }) => head.main);
     expect(scanned.join()).toBe(all.map((key) => model.get(key)!.main).join());
     for (const lease of LEASES.slice(2))
       expect(heads.leaseKeys(lease).map(latin1).join()).toBe(
@@ -106,9 +106,9 @@ test('a scan yields among many deletion markers, and they vanish once they outwe
   changeAll(0, 10_000, false);
   changeAll(0, 3_000, true);
   const heads = new Heads(backend.openReader(), 0);
-  const { items, next } = heads.scan(EMPTY, null, false, 1);
+  const { items, next } = heads.scan(EMPTY, null, LIVE_ONLY, 1);
   expect(items).toEqual([]);
-  expect(latin1(heads.scan(next!, null, false, 1).items[0]!.key)).toBe('13000');
+  expect(latin1(heads.scan(next!, null, LIVE_ONLY, 1).items[0]!.key)).toBe('13000');
   changeAll(3_000, 4_000, true);
   expect(readManifest(backend.openReader()).trees.live).toMatchObject([{ entries: 6_000 }]);
 });

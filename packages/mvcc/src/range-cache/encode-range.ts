@@ -1,6 +1,7 @@
 /** Builds range cache entries: from the store, or from an older entry and the changes since. */
 import { compareBytes, equalBytes } from '../bytes.ts';
 import { readVarint, varintEnd } from '../format/varint.ts';
+import { LIVE_ONLY } from '../read/heads.ts';
 import type { Records } from '../read/records.ts';
 import { recordFromFrame, type StoredRecord } from '../read/stored-record.ts';
 import type { ReadView } from '../read/view.ts';
@@ -38,7 +39,7 @@ export function encodeRange(
   let count = 0;
   let since = isForPast ? 0 : view.revision;
   let visited = 0;
-  const end = view.heads.walk(from, to, isForPast, (head) => {
+  const end = view.heads.walk(from, to, isForPast ? 0 : LIVE_ONLY, (head) => {
     if (isEnough(count) || page.bytes >= MAX_BYTES || ++visited > MAX_VISITED) return false;
     since = Math.max(since, head.main);
     if (view.peekVersion(head, view.revision, take)) count++;

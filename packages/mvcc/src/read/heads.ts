@@ -25,6 +25,9 @@ export interface HeadItem {
   readonly head: HeadEntry;
 }
 
+/** The `deletedAfter` of a walk that wants no deleted key. */
+export const LIVE_ONLY = Number.POSITIVE_INFINITY;
+
 /** Longer keys count as several towards the size of the cache. */
 const CACHED_KEY_BYTES = 100;
 /** Deleted keys that one walk passes before it lets the caller yield. */
@@ -161,28 +164,29 @@ export class Heads {
 
   /**
    * Visits the heads in `[low, high)`. It stops at one that `visit` refuses, or after many deleted keys.
-   * @param deleted include deleted keys
+   * @param deletedAfter the keys that were deleted after this revision are visited too
    * @param visit must not write or start another walk. The entry lends the key during the call.
    * @returns the key to resume from, or null at the end of the range
    */
   walk(
     low: Uint8Array,
     high: Uint8Array | null,
-    deleted: boolean,
+    deletedAfter: number,
     visit: (head: HeadEntry, entry: Entry) => boolean,
   ): Uint8Array | null {
+    const deleted = deletedAfter !== LIVE_ONLY;
     const trees = [
       [new LayerSource(this.active, this.#scratch.active, deleted)],
       this.sealed === null ? [] : [new LayerSource(this.sealed, this.#scratch.sealed, deleted)],
       this.#live.runs,
-      deleted ? this.#deleted.runs : [],
+      deleted ? this.#deleted.runs.filter(({ info }) => info.maxRevision! > deletedAfter) : [],
     ];
     let next: Uint8Array | null = null;
     let skipped = 0;
     let gapKeys = 0;
     mergeTrees(this.reader, trees, low, high, (entry) => {
       const head = entry.present ? readHeadEntry(entry.bytes, entry.valueStart) : null;
-      const isSkipped = head === null || (head.tombstone && !deleted);
+      const isSkipped = head === null || (head.tombstone && head.main <= deletedAfter);
       gapKeys = isSkipped && !deleted ? gapKeys + 1 : 0;
       if (isSkipped ? ++skipped <= MAX_SKIPPED && gapKeys < MIN_GAP_KEYS : visit(head, entry)) return true;
       next = retainCopy(entry.borrowKey());
@@ -216,7 +220,7 @@ export class Heads {
   keyBytes(low: Uint8Array, high: Uint8Array | null): number {
     let bytes = 0;
     for (let at = isEmptyRange(low, high) ? null : low; at !== null; ) {
-      at = this.walk(at, high, false, (_, { keyLength }) => {
+      at = this.walk(at, high, LIVE_ONLY, (_, { keyLength }) => {
         bytes += keyLength;
         return true;
       });
@@ -225,9 +229,9 @@ export class Heads {
   }
 
   /** Collects up to `max` heads of a `walk`, with their keys. */
-  scan(low: Uint8Array, high: Uint8Array | null, deleted: boolean, max: number): HeadScan {
+  scan(low: Uint8Array, high: Uint8Array | null, deletedAfter: number, max: number): HeadScan {
     const items: HeadItem[] = [];
-    const next = this.walk(low, high, deleted, (head, entry) => {
+    const next = this.walk(low, high, deletedAfter, (head, entry) => {
       if (items.length === max) return false;
       items.push({ key: retainCopy(entry.borrowKey()), head });
       return true;

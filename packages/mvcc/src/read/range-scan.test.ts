@@ -1,9 +1,10 @@
-import { describe, expect, test, vi } from 'vitest';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { Harness, TINY } from '../../test/model/harness.ts';
 import { compact, put } from '../../test/snapshot/stores.ts';
 import type { BackendReader } from '../backend/backend.ts';
 import type { MvccStore } from '../store.ts';
 import { CompactedError, type KeyRecord, ReadTooLargeError } from '../types.ts';
+import { Records } from './records.ts';
 
 const KEYS = 1_000;
 
@@ -57,6 +58,39 @@ test.each([{ filter: () => false }, { rankBy: () => 0 }])(
     expect(scannedBytes).toBeGreaterThan(3_000_000);
   },
 );
+
+describe.each(['in memory', 'in the index'])('keys that were deleted since, %s', (where) => {
+  const all = { key: Buffer.of(0), end: Buffer.of(0), limit: 0 };
+
+  /** Revision 2 has one key, 3 has all of them, and 4 none. */
+  function emptied() {
+    const headEntries = where === 'in memory' ? 10 * KEYS : KEYS;
+    const harness = new Harness({ ...TINY, headEntries, headLagRecords: headEntries, headPartEntries: KEYS });
+    const { store } = harness;
+    put(store, { first: 'x' });
+    put(store, Object.fromEntries(Array.from({ length: KEYS }, (_, key) => [key, 'x'])));
+    const transaction = harness.begin(store.appliedIndex + 1);
+    transaction.deleteRange(all);
+    transaction.commit();
+    harness.settle();
+    const peek = vi.spyOn(Records.prototype, 'peek');
+    onTestFinished(() => peek.mockRestore());
+    return { store, peek };
+  }
+
+  test('are counted without reading a record', () => {
+    const { store, peek } = emptied();
+    expect(store.rangeSync({ ...all, revision: 3, countOnly: true }).count).toBe(KEYS + 1);
+    expect(peek).not.toHaveBeenCalled();
+  });
+
+  test.each([2, 3])('cost a list at revision %i one record for each that it returns', (revision) => {
+    const { store, peek } = emptied();
+    const { records } = store.rangeSync({ ...all, revision });
+    expect(records).toHaveLength(revision === 2 ? 1 : KEYS + 1);
+    expect(peek).toHaveBeenCalledTimes(records.length);
+  });
+});
 
 describe('values that a read leaves out take no memory', () => {
   const all = { key: Buffer.of(0), end: Buffer.of(0), limit: 0, revision: 2 };

@@ -9,11 +9,12 @@ import type { BackendReader } from '../backend/backend.ts';
 import type { HeadEntry } from '../format/head-entry.ts';
 import { RecordHeader, readRecordHeader } from '../format/log-record.ts';
 import { readApplied } from '../format/state.ts';
+import type { Entry } from '../lsm/block.ts';
 import { MetaLayers } from '../memtable/meta-layer.ts';
 import type { StoreLimits } from '../options.ts';
 import { RangeCache } from '../range-cache/range-cache.ts';
 import { CompactedError, FutureRevisionError } from '../types.ts';
-import { Heads } from './heads.ts';
+import { Heads, LIVE_ONLY } from './heads.ts';
 import { PageCounts } from './page-counts.ts';
 import { Records } from './records.ts';
 import { lazyRecord, recordFromFrame, recordFromHead, type StoredRecord } from './stored-record.ts';
@@ -62,6 +63,17 @@ export class ReadView {
     if (revision < this.compactRevision) throw new CompactedError('the revision was compacted');
   }
 
+  /** `Heads.walk` over the keys that are live, or were deleted after `revision`. */
+  walkSince(
+    revision: number,
+    low: Uint8Array,
+    high: Uint8Array | null,
+    visit: (head: HeadEntry, entry: Entry) => boolean,
+  ): Uint8Array | null {
+    const needsDeleted = revision < Math.min(this.revision, this.deleteRevision);
+    return this.heads.walk(low, high, needsDeleted ? revision : LIVE_ONLY, visit);
+  }
+
   /**
    * The record at `revision` of the key with this head, or null if the key did not exist then.
    * @param isValueWanted saves a second lookup of a past record. Otherwise its bytes load on demand, too.
@@ -75,10 +87,11 @@ export class ReadView {
     return record.tombstone ? null : record;
   }
 
-  /** Like `versionAt`, but reads no record unless the key has been deleted since. */
+  /** Like `versionAt`, but as a rule reads no record unless the key has been created again since. */
   existsAt(head: HeadEntry, revision: number): boolean {
     if (head.main <= revision) return !head.tombstone;
-    return (!head.tombstone && head.createRevision <= revision) || this.peekVersion(head, revision, () => {});
+    if (head.createRevision !== 0 && head.createRevision <= revision) return true;
+    return this.peekVersion(head, revision, () => {});
   }
 
   /** Like `versionAt`, but lends the `KeyValue` bytes to `visit`. Returns whether the key existed. */
@@ -101,8 +114,11 @@ export class ReadView {
 
   /** Follows the chain to the newest record at or below `revision`, which may be a tombstone or removed. */
   #olderVersion(head: HeadEntry, revision: number): { main: number; sub: number } | null {
-    if (!head.tombstone && !head.recreated && head.createRevision > revision) return null;
-    let { main, sub } = head;
+    if (!head.recreated && head.createRevision > revision) return null;
+    // The jump of a key's second record can only lead to its first.
+    const jumps = head.jumpMain > revision || (head.depth === 1 && head.jumpMain !== 0);
+    let main = jumps ? head.jumpMain : head.main;
+    let sub = jumps ? head.jumpSub : head.sub;
     while (main > revision) {
       const frame = this.records.peek(main, sub);
       if (frame === null) return null;

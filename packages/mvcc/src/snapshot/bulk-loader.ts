@@ -95,7 +95,7 @@ export class BulkLoader {
     }
     if (tombstone) this.#firstTombstone = Math.min(this.#firstTombstone, main);
     this.#records.active.append(fields);
-    this.#heads.active.set(entry, fields);
+    this.#heads.active.set(entry, fields.asHeadAfter(before));
     this.#main = main;
     this.#sub = sub;
     if (this.#records.active.bytes >= LOG_BYTES) this.#flushRecords();

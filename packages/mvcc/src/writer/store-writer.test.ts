@@ -9,7 +9,7 @@ import { INITIAL_APPLIED, readManifest } from '../format/state.ts';
 import { metaTable } from '../format/tables.ts';
 import { HeadLayer } from '../memtable/head-layer.ts';
 import { MetaLogs } from '../memtable/meta-log.ts';
-import { Heads } from '../read/heads.ts';
+import { Heads, LIVE_ONLY } from '../read/heads.ts';
 import { encodeHeads } from './batches.ts';
 import type { WriterJob } from './jobs.ts';
 import { inlineWriter } from './port.ts';
@@ -36,7 +36,7 @@ test('a copy that missed flushes and merge steps ends up with the runs that read
   const known = readManifest(backend.openReader());
   endCopy();
   expect(readManifest(backend.openReader())).toEqual(known);
-  expect(new Heads(backend.openReader(), 0).scan(EMPTY, null, false, 100).items).toHaveLength(10);
+  expect(new Heads(backend.openReader(), 0).scan(EMPTY, null, LIVE_ONLY, 100).items).toHaveLength(10);
 });
 
 test('the index is that of the old file after a copy that could not be brought up to date', () => {
