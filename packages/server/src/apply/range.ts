@@ -41,9 +41,9 @@ export function keyText(key: Uint8Array): string {
 }
 
 export function rangeOptions(request: RangeOperation, maxBytes?: number): RangeOptions {
-  const isSorted = !request.countOnly && comparatorOf(request) !== null;
-  const rankBy = isSorted && request.limit <= MAX_RANKED ? rankOf(request) : undefined;
-  const limit = request.limit <= 0 || (isSorted && rankBy === undefined) ? 0 : request.limit + 1;
+  const sorts = !request.countOnly && isSorted(request);
+  const rankBy = sorts && request.limit <= MAX_RANKED ? rankOf(request) : undefined;
+  const limit = request.limit <= 0 || (sorts && rankBy === undefined) ? 0 : request.limit + 1;
   const { key, end } = keyRange(request.key, request.rangeEnd);
   return {
     key,
@@ -61,12 +61,7 @@ export function rangeOptions(request: RangeOperation, maxBytes?: number): RangeO
 
 /** Whether the response is all records in key order, which the store can return already encoded. */
 export function isPage(request: RangeOperation): boolean {
-  return (
-    request.rangeEnd.length > 0 &&
-    !request.countOnly &&
-    comparatorOf(request) === null &&
-    !isFiltered(request)
-  );
+  return request.rangeEnd.length > 0 && !request.countOnly && !isSorted(request) && !isFiltered(request);
 }
 
 export function rangePageOptions(request: RangeOperation, maxBytes?: number): PageOptions {
@@ -77,8 +72,7 @@ export function rangePageOptions(request: RangeOperation, maxBytes?: number): Pa
 /** Sorts and limits what the store returned. */
 export function* shapeRangeInSteps(request: RangeOperation, result: RangeResult): Steps<RangeOutcome> {
   let { records } = result;
-  const comparator = comparatorOf(request);
-  if (comparator !== null) records = yield* sortInSteps(records, comparator);
+  if (isSorted(request)) records = yield* sortRecords(request, records);
   const more = request.limit > 0 && records.length > request.limit;
   if (more) records = records.slice(0, request.limit);
   if (request.keysOnly && request.sortTarget === SortTarget.VALUE)
@@ -128,16 +122,27 @@ function passesFilters(request: RangeOperation, record: KeyRecord): boolean {
   return true;
 }
 
-/** Returns null if key order is wanted. Ties stay in key order even when descending (sem-026). */
-function comparatorOf(request: RangeOperation): ((a: KeyRecord, b: KeyRecord) => number) | null {
-  const descending = request.sortOrder === SortOrder.DESCEND;
-  if (!descending && request.sortTarget === SortTarget.KEY) return null;
-  const compare = comparators[request.sortTarget];
-  if (compare === undefined) return null;
-  return descending ? (a, b) => compare(b, a) : compare;
+/** Whether the order is another than that of the keys. */
+function isSorted({ sortTarget, sortOrder }: RangeOperation): boolean {
+  if (sortTarget === SortTarget.KEY) return sortOrder === SortOrder.DESCEND;
+  return sortTarget === SortTarget.VALUE || sortTarget in ranks;
 }
 
-/** The order of `comparatorOf` as a number, if the index alone can tell it. */
+/** Takes them in key order, in which ties stay even when descending (sem-026). */
+function* sortRecords(request: RangeOperation, records: readonly KeyRecord[]): Steps<KeyRecord[]> {
+  if (request.sortTarget === SortTarget.KEY) return records.toReversed();
+  const rank = rankOf(request);
+  if (rank !== undefined) return yield* sortInSteps(records, (a, b) => rank(a, 0) - rank(b, 0));
+  const sign = request.sortOrder === SortOrder.DESCEND ? -1 : 1;
+  // A record decodes its value anew each time.
+  const pairs = yield* inBatches(records, (batch) =>
+    batch.map((record) => ({ record, value: record.value })),
+  );
+  const sorted = yield* sortInSteps(pairs, (a, b) => sign * Buffer.compare(a.value, b.value));
+  return sorted.map(({ record }) => record);
+}
+
+/** The order as a number, if the index alone can tell it. */
 function rankOf({ sortTarget, sortOrder }: RangeOperation): RangeOptions['rankBy'] {
   const rank = ranks[sortTarget];
   return rank && sortOrder === SortOrder.DESCEND ? (record, position) => -rank(record, position) : rank;
@@ -148,12 +153,4 @@ const ranks: Readonly<Record<number, RangeOptions['rankBy']>> = {
   [SortTarget.VERSION]: (record) => record.version,
   [SortTarget.CREATE]: (record) => record.createRevision,
   [SortTarget.MOD]: (record) => record.modRevision,
-};
-
-const comparators: Readonly<Record<number, (a: KeyRecord, b: KeyRecord) => number>> = {
-  [SortTarget.KEY]: (a, b) => Buffer.compare(a.key, b.key),
-  [SortTarget.VERSION]: (a, b) => a.version - b.version,
-  [SortTarget.CREATE]: (a, b) => a.createRevision - b.createRevision,
-  [SortTarget.MOD]: (a, b) => a.modRevision - b.modRevision,
-  [SortTarget.VALUE]: (a, b) => Buffer.compare(a.value, b.value),
 };

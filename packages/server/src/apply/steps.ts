@@ -39,8 +39,11 @@ export function* sortInSteps<T>(items: readonly T[], compare: (a: T, b: T) => nu
 }
 
 /** Applies `transform` to one batch of items per step and concatenates the results. */
-export function* inBatches<T>(items: readonly T[], transform: (batch: T[]) => T[]): Steps<T[]> {
-  const results: T[] = [];
+export function* inBatches<T, Result>(
+  items: readonly T[],
+  transform: (batch: T[]) => Result[],
+): Steps<Result[]> {
+  const results: Result[] = [];
   for (let start = 0; start < items.length; start += BATCH) {
     results.push(...transform(items.slice(start, start + BATCH)));
     yield;
