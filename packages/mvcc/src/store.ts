@@ -13,8 +13,9 @@ import { PageRead } from './range-cache/page-read.ts';
 import { ChildrenRead } from './read/children-read.ts';
 import { readEvents } from './read/events.ts';
 import { hashKv } from './read/hash.ts';
+import { readEventsOf } from './read/range-events.ts';
 import { beginRange, readAtOnce } from './read/range-read.ts';
-import { upperBound } from './read/range-scan.ts';
+import { OVERDUE_MS, upperBound } from './read/range-scan.ts';
 import { type SlicedWork, Slicer } from './read/sliced.ts';
 import { TableHash } from './read/table-hash.ts';
 import { ReadView } from './read/view.ts';
@@ -281,6 +282,11 @@ export class MvccStore implements Store {
       () => this.#options.monotonicMs() >= deadlineMs,
       unfinished,
     );
+  }
+
+  readEventsOf(ranges: Iterable<KeyRange>, from: number, maxCost: number): readonly EventBatch[] | null {
+    const overdueMs = this.#options.monotonicMs() + OVERDUE_MS;
+    return readEventsOf(this.#view, ranges, from, maxCost, () => this.#options.monotonicMs() >= overdueMs);
   }
 
   getMeta(table: string, key: Uint8Array): Uint8Array | null {

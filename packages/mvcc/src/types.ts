@@ -314,6 +314,13 @@ export interface Store {
     maxBytes: number,
     unfinished?: UnfinishedRevision,
   ): { batches: readonly EventBatch[]; next: number };
+  /**
+   * All events of these keys from revision `from` on, found through the index instead of by a scan.
+   * @param maxCost the most work to do, in records that `readEvents` would read in the same time
+   * @returns null if that is not enough, or if the disk is slow
+   * @throws CompactedError unless `from` is above the compact revision
+   */
+  readEventsOf(ranges: Iterable<KeyRange>, from: number, maxCost: number): readonly EventBatch[] | null;
 
   /** Reads a committed row of a meta table. */
   getMeta(table: string, key: Uint8Array): Uint8Array | null;

@@ -1,6 +1,25 @@
-import { expect, test } from 'vitest';
-import { Harness } from '../../test/model/harness.ts';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { Harness, TINY } from '../../test/model/harness.ts';
 import { put } from '../../test/snapshot/stores.ts';
+import { Records } from './records.ts';
+
+test('a search of the index gives up at its cost, and on a slow disk', () => {
+  const harness = new Harness({ ...TINY, flushBytes: 1 << 20, headLagRecords: 1_000 });
+  const { store } = harness;
+  for (let version = 0; version < 100; version++) put(store, { key: '' });
+  const search = (maxCost: number) =>
+    store.readEventsOf([{ key: Buffer.from('key'), end: null }], 2, maxCost);
+  expect(search(1_000)).toHaveLength(100);
+  expect(search(100)).toBeNull();
+  const peek = Records.prototype.peek;
+  const slow = vi.spyOn(Records.prototype, 'peek').mockImplementation(function (this: Records, ...at) {
+    harness.nowMs += 5;
+    return peek.apply(this, at);
+  });
+  onTestFinished(() => slow.mockRestore());
+  expect(search(1_000)).toBeNull();
+  expect(slow.mock.calls.length).toBeLessThan(10);
+});
 
 test('a revision larger than one read is given whole by a later one', () => {
   const { store } = new Harness();

@@ -12,8 +12,8 @@ const BATCH_COST = 1 << 20;
 const HEAD_COST = 2 << 10;
 const LOOKUP_COST = 6 << 10;
 /** A record that is not in the page cache takes a thousand times as long, so an overdue batch ends early. */
-const LOOKUPS_PER_CHECK = 8;
-const OVERDUE_MS = 10;
+export const LOOKUPS_PER_CHECK = 8;
+export const OVERDUE_MS = 10;
 
 /** The exclusive upper bound of a request's range, or null if it has none. */
 export function upperBound({ key, end }: KeyRange): Uint8Array | null {

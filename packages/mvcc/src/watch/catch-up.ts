@@ -6,6 +6,8 @@
  * turns, the most advanced first, so a client that missed a second does not wait for one that missed a day. A
  * turn can span several slices, so that the number of responses does not depend on read speed.
  *
+ * A replay whose keys have changed little asks the index for just their events, which takes it to the end.
+ *
  * When a replay reaches the live cursor, its watches move to the live set in batches. No event is skipped,
  * because a watch moves with the replay's cursor as its position, and the live cursor is not past that.
  * Under steady writes the cursor would escape during each delivery, so the second time it halts.
@@ -27,6 +29,10 @@ const MAX_ROUND_SLICES = 16;
 const MOVES_PER_SLICE = 2_000;
 /** Fewer watches cost few passes over the history, and quiet ones should get ahead of a compaction. */
 const MIN_PARKED_TOGETHER = 64;
+/** For one search of the index (see `Store.readEventsOf`): a few milliseconds. */
+const MAX_SEARCH_COST = 8_192;
+
+type Read = ReturnType<WatchSource['readEvents']>;
 
 interface PendingRound {
   readonly round: Round;
@@ -34,7 +40,7 @@ interface PendingRound {
   readonly watchCount: number;
   slices: number;
   /** The rest of the last read, if matching it ran out of time. */
-  unmatched: ReturnType<WatchSource['readEvents']> | null;
+  unmatched: Read | null;
   /** Reading has ended and delivery has begun. */
   complete: boolean;
 }
@@ -53,6 +59,8 @@ class Replay implements WatchFeed {
   arrivals = 0;
   /** The latest position at which a watch has joined. */
   newestPosition = 0;
+  /** The index is not searched again before the cursor is here. */
+  searchFrom = 0;
 
   constructor(cursor: number, randomInt: (bound: number) => number) {
     this.cursor = cursor;
@@ -210,8 +218,9 @@ export class CatchUp {
       pending.complete = true;
       return;
     }
+    const found = pending.unmatched === null ? this.#search(replay) : null;
     const { batches, next } =
-      pending.unmatched ?? source.readEvents(replay.cursor, sliceBytes, replay.unfinished);
+      pending.unmatched ?? found ?? source.readEvents(replay.cursor, sliceBytes, replay.unfinished);
     let used = 0;
     // Whether the round is full depends on the previous records, so they are read before each revision.
     while (used < batches.length) {
@@ -222,11 +231,27 @@ export class CatchUp {
     }
     replay.advanceTo(round.partial === null ? (batches[used]?.revision ?? next) : round.partial.revision + 1);
     const goesOn = round.partial !== null || (used < batches.length && !round.isFull);
-    pending.unmatched = goesOn ? { batches: batches.slice(used), next } : null;
+    // What a search has found beyond the cursor would lack the events of a watch that joins meanwhile.
+    if (found !== null)
+      pending.unmatched = round.partial && { batches: [round.partial], next: replay.cursor };
+    else pending.unmatched = goesOn ? { batches: batches.slice(used), next } : null;
     if (pending.unmatched !== null) return;
     pending.slices += 1;
     pending.complete =
       round.isEmpty || round.isFull || pending.slices === MAX_ROUND_SLICES || replay.cursor > source.revision;
+  }
+
+  /** The rest of the history of the replay's keys, if the index finds it sooner than a scan would. */
+  #search(replay: Replay): Read | null {
+    const { source } = this.#options;
+    const { cursor, matcher, unfinished } = replay;
+    if (cursor < replay.searchFrom || cursor <= source.compactRevision || unfinished.events.length > 0)
+      return null;
+    const next = source.revision + 1;
+    const batches = source.readEventsOf(matcher.ranges(), cursor, Math.min(next - cursor, MAX_SEARCH_COST));
+    // So the failed searches of a replay are few, however long the history is.
+    if (batches === null) replay.searchFrom = (cursor + next) / 2;
+    return batches && { batches, next };
   }
 
   /** Ends watches below the compact revision. A watch exactly at it is still served (sem-111). */

@@ -69,6 +69,7 @@ describe('matcher', () => {
       revision: 1,
       compactRevision: -1,
       readEvents: () => ({ batches: [], next: 2 }),
+      readEventsOf: () => null,
       getAt: () => null,
     },
     { monotonicMs: () => 0, setTimer: () => ({ cancel() {} }), afterPoll() {}, randomInt: () => 0 },

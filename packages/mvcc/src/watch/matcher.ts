@@ -4,7 +4,9 @@
  */
 
 import { assert } from '../assert.ts';
+import { fromLatin1 } from '../bytes.ts';
 import { KeyMap } from '../key-map.ts';
+import type { KeyRange } from '../types.ts';
 import { type Interval, IntervalTree } from './interval-tree.ts';
 import type { Watch } from './watch.ts';
 
@@ -71,6 +73,13 @@ export class Matcher {
     const single = this.#singles.get(key);
     if (single !== undefined) hits.push(single);
     this.#tree.stab(key, hits);
+  }
+
+  /** The distinct keys and ranges that are watched. */
+  *ranges(): Iterable<KeyRange> {
+    for (const { low } of this.#singles.values()) yield { key: fromLatin1(low), end: null };
+    for (const { low, high } of this.#ranges.values())
+      yield { key: fromLatin1(low), end: fromLatin1(high ?? '\0') };
   }
 
   /** Visits every watch; `visit` must not change the matcher. */

@@ -4,7 +4,10 @@ import type { EventGroup } from './event-group.ts';
 import type { Watch } from './watch.ts';
 
 /** The part of a store that watches read. */
-export type WatchSource = Pick<Store, 'revision' | 'compactRevision' | 'readEvents' | 'getAt'>;
+export type WatchSource = Pick<
+  Store,
+  'revision' | 'compactRevision' | 'readEvents' | 'readEventsOf' | 'getAt'
+>;
 
 /** Clock, scheduling and randomness. The server's `Env` implements this. */
 export interface WatchRuntime {

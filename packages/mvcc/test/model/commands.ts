@@ -351,6 +351,47 @@ export class Events extends Step {
   }
 }
 
+/** The events of some ranges, which may overlap, through the index. */
+export class EventsOf extends Step {
+  readonly ranges: readonly (readonly [key: string, end: string | null])[];
+  readonly back: number;
+  readonly maxCost: number;
+  constructor(ranges: EventsOf['ranges'], back: number, maxCost: number) {
+    super();
+    this.ranges = ranges;
+    this.back = back;
+    this.maxCost = maxCost;
+  }
+
+  apply(harness: Harness): void {
+    const from = Math.max(1, revisionOf(harness, this.back));
+    const ranges = this.ranges.map(([key, end]) => ({
+      key: bytesOf(key),
+      end: end === null ? null : bytesOf(end),
+    }));
+    const read = () => harness.store.readEventsOf(ranges, from, this.maxCost);
+    if (from <= harness.model.compactRevision) {
+      expect(read).toThrow('compacted');
+      return;
+    }
+    const batches = read();
+    if (batches === null && Number.isFinite(this.maxCost)) return;
+    const wanted = harness.model
+      .events(from)
+      .filter(({ key }) => this.ranges.some((range) => inRange(key, ...range)));
+    expect(batches!.map(({ revision, events }) => [revision, events.map(describeEvent)])).toEqual(
+      [...Map.groupBy(wanted, ({ main }) => main)].map(([main, events]) => [
+        main,
+        events.map(describeModelEvent),
+      ]),
+    );
+  }
+
+  override toString(): string {
+    return `events of ${this.ranges.map((range) => rangeText(...range))} from -${this.back}, cost ${this.maxCost}`;
+  }
+}
+
 export class Compact extends Step {
   readonly back: number;
   constructor(back: number) {
@@ -582,6 +623,13 @@ export function arbitraryCommands(longKeys: boolean, crashes = true): fc.Arbitra
     fc.tuple(fc.constantFrom(1, 2, 3), back).map((parts) => new List(...parts)),
     fc.tuple(key, back).map((parts) => new GetAt(...parts)),
     fc.tuple(back, fc.constantFrom(1, 200, 100_000)).map((parts) => new Events(...parts)),
+    fc
+      .tuple(
+        fc.array(fc.tuple(key, maybeEnd), { maxLength: 3 }),
+        back,
+        fc.constantFrom(30, Number.POSITIVE_INFINITY),
+      )
+      .map((parts) => new EventsOf(...parts)),
     back.map((n) => new Compact(n)),
     back.map((n) => new Hash(n)),
     fc.constant(new Leases()),

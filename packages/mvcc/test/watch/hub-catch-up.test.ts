@@ -166,6 +166,41 @@ describe('catching up', () => {
   });
 });
 
+describe('a search of the index', () => {
+  it('serves a quiet watch without a read of the history', () => {
+    store.maxSearchedRevisions = 10;
+    for (let i = 0; i < 5_000; i++) put(i % 2_000 === 0 ? 'quiet' : 'busy');
+    open(watching('quiet', { startRevision: 3 }));
+    env.settle();
+    put('quiet');
+    env.settle();
+    expect(client.eventsOf(0)).toEqual([2_002, 4_002, 5_002].map((at) => `put quiet@${at} = v`));
+    expect(store.readCount).toBe(0);
+  });
+
+  it('that fails is repeated only when half of the way is done', () => {
+    store.maxBatchesPerRead = 1;
+    for (let i = 0; i < 1_000; i++) put('busy');
+    open(watching('busy', { startRevision: 2 }));
+    env.settle();
+    expect(client.eventsOf(0)).toHaveLength(1_000);
+    expect(store.searchCount).toBeLessThan(12);
+  });
+
+  it('hides nothing from a watch that joins while the result is being matched', () => {
+    start({ sliceMs: 0, sliceEvents: 1 });
+    store.maxSearchedRevisions = 10;
+    apply({ put: 'a1' }, { put: 'a2' }, { put: 'a3' });
+    put('b');
+    put('a1');
+    open(prefix('a', { startRevision: 2 }));
+    env.turn();
+    open(watching('b', { startRevision: 3 }));
+    env.settle();
+    expect([client.eventsOf(0).length, client.eventsOf(1)]).toEqual([4, ['put b@3 = v']]);
+  });
+});
+
 describe('a burst', () => {
   it('of large values waits in the store, not in memory; of small ones it is delivered as it came', () => {
     open(watching('k'));

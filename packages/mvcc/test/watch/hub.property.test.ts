@@ -85,6 +85,7 @@ const world = fc.record({
   seed: fc.integer(),
   sliceBytes: fc.constantFrom(1, 50, 400, 100_000),
   costPerLookMs: fc.constantFrom(0, 0.1, 1),
+  maxSearchedRevisions: fc.constantFrom(0, 3, 1_000),
   crowd: fc.constantFrom(0, 0, 0, 0, 0, 0, 0, 17),
   steps: fc.array(step, { minLength: 10, maxLength: 120 }),
 });
@@ -93,6 +94,7 @@ interface Script {
   readonly seed: number;
   readonly sliceBytes: number;
   readonly costPerLookMs: number;
+  readonly maxSearchedRevisions: number;
   /** So many more watchers share one range from the start, so that rounds are collected and held back. */
   readonly crowd: number;
   readonly steps: readonly Step[];
@@ -102,6 +104,7 @@ function play(script: Script, open: (env: SimEnv) => WatchedStore): Watcher[] {
   const env = new SimEnv(script.seed);
   env.costPerLookMs = script.costPerLookMs;
   const store = open(env);
+  store.model.maxSearchedRevisions = script.maxSearchedRevisions;
   const hub = new WatchHub(store, env, {
     sliceBytes: script.sliceBytes,
     sliceMs: 2,

@@ -4,6 +4,7 @@ import {
   CompactedError,
   type EventBatch,
   FutureRevisionError,
+  type KeyRange,
   type KeyRecord,
   type StoreEvent,
   type WatchSource,
@@ -40,6 +41,9 @@ export class ModelStore implements WatchedStore {
   readCount = 0;
   /** Most revisions that one read gives, so that small histories take many slices. */
   maxBatchesPerRead = 1_000_000;
+  /** A search of the index fails if it would give more revisions than this, and always with 0. */
+  maxSearchedRevisions = 0;
+  searchCount = 0;
   readonly history: EventBatch[] = [];
   readonly #versions = new Map<string, KeyRecord[]>();
 
@@ -95,6 +99,21 @@ export class ModelStore implements WatchedStore {
     return { batches, next: this.revision + 1 };
   }
 
+  readEventsOf(ranges: Iterable<KeyRange>, from: number): readonly EventBatch[] | null {
+    this.searchCount += 1;
+    if (from <= this.compactRevision) throw new CompactedError();
+    if (this.maxSearchedRevisions === 0) return null;
+    const wanted = [...ranges];
+    const found = this.history
+      .slice(Math.max(0, from - 2))
+      .map(({ revision, events }) => ({
+        revision,
+        events: events.filter(({ key }) => wanted.some((range) => holds(range, key))),
+      }))
+      .filter(({ events }) => events.length > 0);
+    return found.length <= this.maxSearchedRevisions ? found : null;
+  }
+
   getAt(key: Uint8Array, revision: number): KeyRecord | null {
     if (revision > this.revision) throw new FutureRevisionError();
     if (revision < this.compactRevision) throw new CompactedError();
@@ -102,6 +121,11 @@ export class ModelStore implements WatchedStore {
     const record = versions.findLast((version) => version.modRevision <= revision);
     return record === undefined || record.tombstone ? null : record;
   }
+}
+
+function holds({ key: low, end }: KeyRange, key: Uint8Array): boolean {
+  if (end === null) return Buffer.compare(key, low) === 0;
+  return Buffer.compare(key, low) >= 0 && (Buffer.of(0).equals(end) || Buffer.compare(key, end) < 0);
 }
 
 function makeRecord(

@@ -4,6 +4,7 @@
  */
 import {
   type EventBatch,
+  type KeyRange,
   type MvccStore,
   memoryBackend,
   openStore,
@@ -129,6 +130,11 @@ export class RealStore implements WatchedStore {
 
   readEvents(...given: Parameters<MvccStore['readEvents']>): ReturnType<MvccStore['readEvents']> {
     return this.#store.readEvents(...given);
+  }
+
+  /** With far more allowance, or these short histories would hardly ever be searched. */
+  readEventsOf(ranges: Iterable<KeyRange>, from: number, maxCost: number): readonly EventBatch[] | null {
+    return this.#store.readEventsOf(ranges, from, 10 * maxCost);
   }
 
   getAt(key: Uint8Array, revision: number): ReturnType<MvccStore['getAt']> {

@@ -22,6 +22,7 @@ type Needed = Pick<
   | 'compactRevision'
   | 'appliedIndex'
   | 'readEvents'
+  | 'readEventsOf'
   | 'getAt'
   | 'get'
   | 'getMeta'
@@ -86,6 +87,10 @@ export class MemoryStore implements Needed {
       batches.push(batch);
     }
     return { batches, next: this.revision + 1 };
+  }
+
+  readEventsOf(): null {
+    return null;
   }
 
   getMeta(table: string, key: Uint8Array): Uint8Array | null {

@@ -313,12 +313,14 @@ function override<S extends Store>(store: S, methods: Partial<Store>): S {
 }
 
 function dropLastCaughtUp<S extends Store>(store: S): S {
+  const readEventsOf = store.readEventsOf.bind(store);
   const readEvents = store.readEvents.bind(store);
   return override(store, {
     readEvents: (from, maxBytes) => {
       const { batches, next } = readEvents(from, maxBytes);
       return { batches: next > store.revision ? batches.slice(0, -1) : batches, next };
     },
+    readEventsOf: (...given) => readEventsOf(...given)?.slice(0, -1) ?? null,
   });
 }
 
