@@ -81,8 +81,9 @@ function uploads() {
   const budget = new ByteBudget();
   const env = new SimEnv(1, 0);
   const outcomes: (string | number)[] = [];
-  function upload(bytes: number): PassThrough {
-    const body = Object.assign(new PassThrough(), { headers: { 'content-length': String(bytes) } });
+  function upload(bytes: number, httpVersionMajor = 1): PassThrough {
+    const headers = { 'content-length': String(bytes) };
+    const body = Object.assign(new PassThrough(), { headers, httpVersionMajor });
     readBody(body as never, bytes, budget, env as never, (problem, text) =>
       outcomes.push(problem ?? text.length),
     );
@@ -114,6 +115,23 @@ test('bodies that are declared and never sent delay large ones briefly, and smal
   expect(outcomes.slice(50)).toEqual([100]);
   env.advance(5_000);
   await expect.poll(() => outcomes.slice(50)).toEqual([100, 100_000]);
+});
+
+test('unfinished HTTP/2 bodies count against the budget, however long the queue is', async () => {
+  const { outcomes, upload } = uploads();
+  for (let count = 0; count < 20; count++) upload(3_000_000);
+  const content = Buffer.alloc(256 * 1024);
+  for (let count = 0; count < 260; count++) upload(3_000_000, 2).write(content);
+  await setImmediate();
+  expect(outcomes).toEqual(Array(4).fill('over-budget'));
+});
+
+test('a complete HTTP/2 body does not wait, since its request could be cancelled unnoticed', async () => {
+  const { outcomes, upload } = uploads();
+  for (let count = 0; count < 20; count++) upload(3_000_000);
+  upload(100_000, 2).end(Buffer.alloc(100_000));
+  await setImmediate();
+  expect(outcomes).toEqual([100_000]);
 });
 
 test.each([

@@ -118,9 +118,9 @@ export function readBody(
   };
   const onEnd = (): void => finish(null);
   const onClose = (): void => finish('aborted');
-  const leaveQueue = budget.uploads.enter(Math.min(declared, maxBytes), env, () =>
-    request.on('data', onData),
-  );
+  // HTTP/2 never waits: a stream's window would fill our memory outside the budget, not the kernel's.
+  const claimedBytes = request.httpVersionMajor === 2 ? 0 : Math.min(declared, maxBytes);
+  const leaveQueue = budget.uploads.enter(claimedBytes, env, () => request.on('data', onData));
   request.on('end', onEnd);
   request.on('close', onClose);
 }
