@@ -117,6 +117,16 @@ test('bodies that are declared and never sent delay large ones briefly, and smal
   await expect.poll(() => outcomes.slice(50)).toEqual([100, 100_000]);
 });
 
+test('only so many bodies wait; further ones count against the budget', async () => {
+  const { outcomes, upload } = uploads();
+  for (let count = 0; count < 12; count++) upload(3_000_000);
+  const content = Buffer.alloc(128 * 1024);
+  const [waiting, inBudget] = [256, 512];
+  for (let count = 0; count < waiting + inBudget + 4; count++) upload(3_000_000).write(content);
+  await setImmediate();
+  expect(outcomes).toEqual(Array(4).fill('over-budget'));
+});
+
 test('unfinished HTTP/2 bodies count against the budget, however long the queue is', async () => {
   const { outcomes, upload } = uploads();
   for (let count = 0; count < 20; count++) upload(3_000_000);

@@ -10,6 +10,8 @@ import type { Env, Timer } from '../../env.ts';
 /** Up to this, a body has been read from its socket anyway. */
 const SMALL_BYTES = 64 * 1024;
 const MAX_DECLARED_BYTES = 32 * 1024 * 1024;
+/** A body that waits holds the first reads from its socket, which are in no budget. */
+const MAX_WAITING = 256;
 const STALL_MS = 5_000;
 
 export class UploadQueue {
@@ -24,7 +26,7 @@ export class UploadQueue {
    * @returns a function to call once, when the body has ended or is given up
    */
   enter(bytes: number, env: Pick<Env, 'setTimer'>, read: () => void): () => void {
-    if (!(bytes > SMALL_BYTES)) {
+    if (!(bytes > SMALL_BYTES) || this.#waiting.size >= MAX_WAITING) {
       read();
       return () => {};
     }
