@@ -117,6 +117,20 @@ test('bodies that are declared and never sent delay large ones briefly, and smal
   await expect.poll(() => outcomes.slice(50)).toEqual([100, 100_000]);
 });
 
+test.each([12, 100])('the claims of %i silent bodies are written off, and only once', async (count) => {
+  const { env, outcomes, upload } = uploads();
+  const silent = Array.from({ length: count }, () => upload(3_000_000));
+  env.advance(5_000);
+  upload(100_000).end(Buffer.alloc(100_000));
+  await setImmediate();
+  expect(outcomes).toEqual([100_000]);
+
+  for (const body of silent) body.destroy();
+  await setImmediate();
+  const burst = Array.from({ length: 20 }, () => upload(3_000_000));
+  expect(burst.filter((body) => body.readableFlowing)).toHaveLength(12);
+});
+
 test('only so many bodies wait; further ones count against the budget', async () => {
   const { outcomes, upload } = uploads();
   for (let count = 0; count < 12; count++) upload(3_000_000);

@@ -2,8 +2,8 @@
  * Lets large bodies begin in turn. Read side by side, a burst of them would fill their budget before one has
  * ended, and some would be refused.
  *
- * A declared length is only a claim, so it gets nobody refused, and a queue that does not move is let
- * through.
+ * A declared length is only a claim, so it gets nobody refused. A full queue that does not move is let
+ * through, and all its claims are written off.
  */
 import type { Env, Timer } from '../../env.ts';
 
@@ -15,7 +15,9 @@ const MAX_WAITING = 256;
 const STALL_MS = 5_000;
 
 export class UploadQueue {
-  /** Of the bodies that are being read. */
+  /** The bodies that are being read and whose claims count. */
+  readonly #reading = new Set<() => void>();
+  /** The sum of those claims. */
   #declaredBytes = 0;
   /** Oldest first. */
   readonly #waiting = new Set<() => void>();
@@ -32,6 +34,7 @@ export class UploadQueue {
     }
     const begin = (): void => {
       this.#waiting.delete(begin);
+      this.#reading.add(begin);
       this.#declaredBytes += bytes;
       this.#stopTimer();
       read();
@@ -39,18 +42,26 @@ export class UploadQueue {
     this.#waiting.add(begin);
     this.#admit(env);
     return () => {
-      if (!this.#waiting.delete(begin)) this.#declaredBytes -= bytes;
+      this.#waiting.delete(begin);
+      if (this.#reading.delete(begin)) this.#declaredBytes -= bytes;
       this.#admit(env);
     };
   }
 
-  #admit(env: Pick<Env, 'setTimer'>, maxBytes = MAX_DECLARED_BYTES): void {
+  #admit(env: Pick<Env, 'setTimer'>): void {
     for (const begin of this.#waiting) {
-      if (this.#declaredBytes >= maxBytes) break;
+      if (this.#declaredBytes >= MAX_DECLARED_BYTES) break;
       begin();
     }
-    if (this.#waiting.size === 0) this.#stopTimer();
-    else this.#stallTimer ??= env.setTimer(STALL_MS, () => this.#admit(env, Number.POSITIVE_INFINITY));
+    if (this.#declaredBytes < MAX_DECLARED_BYTES) this.#stopTimer();
+    else this.#stallTimer ??= env.setTimer(STALL_MS, () => this.#writeOff());
+  }
+
+  #writeOff(): void {
+    this.#stallTimer = null;
+    for (const begin of this.#waiting) begin();
+    this.#reading.clear();
+    this.#declaredBytes = 0;
   }
 
   #stopTimer(): void {
