@@ -1,7 +1,7 @@
 import { chmodSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { nodeDisk } from '@quorate/wal';
+import { join, relative } from 'node:path';
+import { DiskError, nodeDisk } from '@quorate/wal';
 import { afterEach, describe, expect, test } from 'vitest';
 import type { Logger } from '../env.ts';
 import { DATA_FORMAT, DataFolderError, openDataFolder } from './data-folder.ts';
@@ -12,15 +12,10 @@ afterEach(() => {
   mkdirSync(base);
 });
 
-function open(directory: string) {
+function open(directory: string, walDirectory: string | null = null, disk = nodeDisk) {
   const warnings: string[] = [];
   const log: Logger = { log: (level, message) => void (level === 'warn' && warnings.push(message)) };
-  const folder = openDataFolder(
-    { directory, walDirectory: null },
-    nodeDisk,
-    (path) => statSync(path).mode,
-    log,
-  );
+  const folder = openDataFolder({ directory, walDirectory }, disk, (path) => statSync(path).mode, log);
   return { folder, warnings };
 }
 
@@ -77,6 +72,27 @@ describe('data folder', () => {
     writeFileSync(join(base, 'format'), `${DATA_FORMAT}\n`);
     open(base).folder.release();
     expect(() => mkdirSync(join(base, 'member', 'snap'), { recursive: true })).toThrow('ENOTDIR');
+  });
+
+  test.each(['new', 'guarded'])('a %s one can have its log in member/wal, and keeps etcd out', (state) => {
+    if (state === 'guarded') open(base).folder.release();
+    const wal = relative('.', join(base, 'member', 'wal'));
+    open(base, wal).folder.release();
+    nodeDisk.makeDirectory(wal);
+    open(base, wal).folder.release();
+    // As the offline tools open it.
+    open(base).folder.release();
+    expect(() => mkdirSync(join(base, 'member', 'snap'), { recursive: true })).toThrow('EEXIST');
+  });
+
+  test('a log that is mounted on member/wal is used even if member is not ours to write', () => {
+    const wal = join(base, 'member', 'wal');
+    mkdirSync(wal, { recursive: true });
+    const denying: typeof nodeDisk.open = (path, mode) => {
+      if (path.endsWith('/snap')) throw new DiskError({ code: 'EACCES', operation: 'open', path });
+      return nodeDisk.open(path, mode);
+    };
+    open(base, wal, { ...nodeDisk, open: denying }).folder.release();
   });
 
   test('a folder that a restore did not finish is refused', () => {

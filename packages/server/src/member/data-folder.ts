@@ -4,7 +4,7 @@
  *     DIR/            mode 0700; an existing folder with a looser mode causes a warning
  *       lock          held by the process that uses the folder
  *       format        the folder's format version, as a decimal number
- *       member        an empty file that keeps etcd out
+ *       member        an empty file that keeps etcd out; `member/snap` if --wal-dir is in `member/`
  *       wal/          the log (unless --wal-dir is given); its metadata holds the cluster and member ids
  *       store/        the key-value store
  *       snapshot/     temporary snapshot files, `outgoing-N.tmp`; deleted at start-up
@@ -13,6 +13,7 @@
  *
  * A second process gets a `DataFolderError` at once (case 26). An etcd data folder is refused as well.
  */
+import { resolve, sep } from 'node:path';
 import { type Disk, DiskError } from '@quorate/wal';
 import type { Logger } from '../env.ts';
 
@@ -76,7 +77,7 @@ export function openDataFolder(
   log: Logger,
 ): DataFolder {
   const { directory } = options;
-  if (disk.exists(`${directory}/member/snap`)) {
+  if (disk.exists(`${directory}/member/snap`) && !isFile(disk, `${directory}/member/snap`)) {
     throw new DataFolderError(
       'made-by-etcd',
       `${directory} is the data folder of an etcd server: choose another`,
@@ -104,7 +105,7 @@ export function openDataFolder(
     foundFormat = disk.exists(`${directory}/${FORMAT_FILE}`) ? readFormat(disk, directory) : 1;
     // The store upgrades itself when it is opened. From here on, older releases must keep out.
     if (foundFormat < DATA_FORMAT && !options.keepFormat) writeFormat(disk, directory, DATA_FORMAT);
-    if (!options.keepFormat) keepEtcdOut(disk, directory);
+    if (!options.keepFormat) keepEtcdOut(disk, options);
   } catch (error) {
     lock.release();
     throw error;
@@ -121,11 +122,36 @@ export function openDataFolder(
  * Takes the name of etcd's own subfolder. etcd ignores our files, so if a deployment tool put it back in our
  * place, it would serve an empty store to the same clients.
  */
-function keepEtcdOut(disk: Disk, directory: string): void {
-  const path = `${directory}/${ETCD_GUARD_FILE}`;
-  if (disk.exists(path)) return;
-  disk.open(path, 'create').close();
+function keepEtcdOut(disk: Disk, { directory, walDirectory }: DataFolderOptions): void {
+  const member = `${directory}/${ETCD_GUARD_FILE}`;
+  if (walDirectory === null || !(resolve(walDirectory) + sep).startsWith(resolve(member) + sep)) {
+    createEmptyFile(disk, directory, ETCD_GUARD_FILE);
+    return;
+  }
+  // Our log needs `member` as a folder, so take the name that etcd needs next.
+  if (isFile(disk, member)) disk.remove(member);
+  disk.makeDirectory(member);
+  try {
+    createEmptyFile(disk, member, 'snap');
+  } catch (error) {
+    // The parent of a mount point may belong to root. Then etcd cannot write there either.
+    if (!(error instanceof DiskError && error.code === 'EACCES')) throw error;
+  }
+}
+
+function createEmptyFile(disk: Disk, directory: string, name: string): void {
+  if (disk.exists(`${directory}/${name}`)) return;
+  disk.open(`${directory}/${name}`, 'create').close();
   disk.syncDirectory(directory);
+}
+
+function isFile(disk: Disk, path: string): boolean {
+  try {
+    disk.list(path);
+    return false;
+  } catch (error) {
+    return error instanceof DiskError && error.code === 'ENOTDIR';
+  }
 }
 
 function readFormat(disk: Disk, directory: string): number {

@@ -240,6 +240,13 @@ describe('restore', () => {
     expect(readdirSync(dataDirectory).sort()).toEqual(['format', 'lock', 'member', 'store', 'wal']);
   });
 
+  test('the log can be where etcd has it', async () => {
+    const given = options();
+    const walDirectory = join(given.dataDirectory, 'member', 'wal');
+    await restoreSnapshot({ ...given, walDirectory });
+    expect(readdirSync(walDirectory)).not.toEqual([]);
+  });
+
   test('a bump that leaves too few revisions for the years to come is refused', async () => {
     const given = options({ bumpRevision: 8e12, markCompacted: true });
     await expect(restoreSnapshot(given)).rejects.toThrow(/--bump-revision is at most 4398046/);
