@@ -54,6 +54,21 @@ export class ResponseMemoryLimiter {
     } else this.#waiting.push(start);
   }
 
+  /** Like `enter`, but gives up after `timeoutMs`. @returns whether it entered */
+  enterWithin(timeoutMs: number): Promise<boolean> {
+    return new Promise((resolve) => {
+      const start = (): void => {
+        timer.cancel();
+        resolve(true);
+      };
+      const timer = this.#env.setTimer(timeoutMs, () => {
+        this.#waiting.splice(this.#waiting.indexOf(start), 1);
+        resolve(false);
+      });
+      this.enter(start);
+    });
+  }
+
   leave(): void {
     this.#running--;
     this.#admit();

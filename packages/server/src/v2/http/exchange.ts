@@ -75,6 +75,7 @@ export class Exchange implements Visitor {
 
   release(): void {
     this.#limits.budget.release(this.#heldBytes);
+    this.#heldBytes = 0;
   }
 
   send(status: number, headers: Headers, body = ''): void {

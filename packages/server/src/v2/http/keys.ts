@@ -1,12 +1,13 @@
 /** `/v2/keys`: reads and waits are served from this member's store, writes go through the log. */
 import { DomainError } from '../../errors.ts';
 import { chunksOf } from '../../http/chunk-queue.ts';
+import { ByteBudget } from '../../http/gateway/body.ts';
 import { SMALL_BYTES, sendChunks } from '../../http/gateway/gateway.ts';
 import { ResponseMemoryLimiter } from '../../http/gateway/memory-limiter.ts';
 import { WorkScheduler } from '../../http/work-scheduler.ts';
 import type { Member } from '../../member/member.ts';
 import { callerOf, type Guard, type Identity, type Need } from '../auth/guard.ts';
-import { KeyError } from '../errors.ts';
+import { HttpError, KeyError } from '../errors.ts';
 import { confirmRead, propose, storeOf } from '../member-calls.ts';
 import { readBounds } from '../store/history.ts';
 import { findNode, MAX_VALUE_BYTES } from '../store/layout.ts';
@@ -30,6 +31,11 @@ interface Call {
   readonly need: Need;
 }
 
+/** Longer than the limiter bears with a stalled reader, so that a write outlasts one. */
+const LARGE_WRITE_WAIT_MS = 15_000;
+
+const tooManyLargeWrites = (): HttpError => new HttpError(429, 'too many large writes are under way');
+
 const isLarge = ({ value }: Call['request']): boolean => value.length > SMALL_BYTES;
 
 export class KeysEndpoint {
@@ -42,6 +48,8 @@ export class KeysEndpoint {
   readonly #writes: ResponseMemoryLimiter;
   /** These wait for room, or a few dozen at once would cut off each other's answers. */
   readonly #largeWrites: ResponseMemoryLimiter;
+  /** Apart from the budget of all bodies, which small writes need meanwhile. */
+  readonly #largeBodies = new ByteBudget();
   readonly #scheduler: WorkScheduler;
   /** All watchers of an event share its bytes. */
   readonly #lines = new WeakMap<V2Event, Uint8Array>();
@@ -66,15 +74,27 @@ export class KeysEndpoint {
     const { method, mediaType } = exchange;
     const hasForm =
       (method === 'PUT' || method === 'POST') && mediaType === 'application/x-www-form-urlencoded';
-    const request = parseKeyRequest(method, urlPath, hasForm ? `${await exchange.body()}&${query}` : query);
+    const body = hasForm ? await exchange.body() : '';
+    const request = parseKeyRequest(method, urlPath, hasForm ? `${body}&${query}` : query);
     const { action, path, recursive } = request;
     const kind = action === 'get' || action === 'wait' ? 'read' : 'write';
     const need: Need = { kind, path, urlPath: urlPath || '/', recursive };
     const call = { exchange, request, need, identity: await this.#guard.admit(exchange, need) };
     if (action === 'wait') this.#wait(call);
     else if (action === 'get') await this.#get(call);
-    else if (isLarge(request)) await this.#largeWrites.run(() => this.#write(call, action));
+    else if (isLarge(request)) await this.#writeLarge(call, action, body.length + query.length);
     else await this.#write(call, action);
+  }
+
+  async #writeLarge(call: Call, action: WriteAction, bytes: number): Promise<void> {
+    if (!this.#largeBodies.take(bytes)) throw tooManyLargeWrites();
+    call.exchange.release();
+    try {
+      if (!(await this.#largeWrites.enterWithin(LARGE_WRITE_WAIT_MS))) throw tooManyLargeWrites();
+      await this.#write(call, action).finally(() => this.#largeWrites.leave());
+    } finally {
+      this.#largeBodies.release(bytes);
+    }
   }
 
   async #write(call: Call, action: WriteAction): Promise<void> {
