@@ -5,7 +5,7 @@
  * so a write-only load sorts in batches, and a read sorts only the leaves it touches.
  *
  * Each entry changes the number of live keys by a delta of -1, 0 or 1. Leaves store the sum of their deltas,
- * so the delta of a range takes time linear in the number of leaves.
+ * so the delta of a range takes time linear in the number of its leaves.
  */
 import type { KeyArena } from './key-arena.ts';
 import { radixSort } from './radix-sort.ts';
@@ -135,23 +135,23 @@ export class SortedEntries {
     return { low: below < 0 ? null : leaf.entries[from]!, high: high ?? null };
   }
 
-  /** Sum of deltas in `[low, high)`; null: no bound. */
+  /** Sum of deltas in `[low, high)`, which must not be inverted; null: no bound. */
   deltaBetween(low: Uint8Array, high: Uint8Array | null): number {
-    return this.#deltaBelow(high) - this.#deltaBelow(low);
+    const leaves = this.#leaves;
+    const first = this.#separators.leafOf(low);
+    const start = this.#lowerBound(this.#ordered(first), low);
+    const last = high === null ? leaves.length - 1 : this.#separators.leafOf(high);
+    const end = high === null ? leaves[last]!.count : this.#lowerBound(this.#ordered(last), high);
+    if (first === last) return this.#deltaIn(leaves[first]!, start, end);
+    let sum = this.#deltaIn(leaves[first]!, start, leaves[first]!.count);
+    for (let i = first + 1; i < last; i++) sum += leaves[i]!.delta;
+    return sum + this.#deltaIn(leaves[last]!, 0, end);
   }
 
-  #deltaBelow(bound: Uint8Array | null): number {
-    const last = bound === null ? this.#leaves.length : this.#separators.leafOf(bound);
-    let sum = 0;
-    for (let i = 0; i < last; i++) sum += this.#leaves[i]!.delta;
-    if (bound !== null) {
-      const leaf = this.#ordered(last);
-      const end = this.#lowerBound(leaf, bound);
-      // From the nearer end.
-      if (end <= leaf.count / 2) return sum + this.#sumOf(leaf, 0, end);
-      return sum + leaf.delta - this.#sumOf(leaf, end, leaf.count);
-    }
-    return sum;
+  /** Sums that part of the leaf or the rest, whichever is shorter. */
+  #deltaIn(leaf: Leaf, from: number, to: number): number {
+    if (2 * (to - from) <= leaf.count) return this.#sumOf(leaf, from, to);
+    return leaf.delta - this.#sumOf(leaf, 0, from) - this.#sumOf(leaf, to, leaf.count);
   }
 
   #sumOf(leaf: Leaf, from: number, to: number): number {
