@@ -49,6 +49,12 @@ func expectKeys(response *clientv3.GetResponse, count int) {
 	}
 }
 
+func expectCount(response *clientv3.GetResponse, count int) {
+	if int(response.Count) != count {
+		log.Fatalf("expected a count of %d, got %d", count, response.Count)
+	}
+}
+
 func (j job) value() string {
 	bytes := make([]byte, j.ValueBytes)
 	must(cryptorand.Read(bytes))

@@ -61,10 +61,7 @@ func listInTxn(client *clientv3.Client, keys int, _ string) {
 
 // countPast counts at the revision that created the last key.
 func countPast(client *clientv3.Client, keys int, _ string) {
-	response := must(client.Get(ctx, pods, clientv3.WithPrefix(), clientv3.WithCountOnly(), clientv3.WithRev(int64(keys)+1)))
-	if int(response.Count) != keys {
-		log.Fatalf("expected a count of %d, got %d", keys, response.Count)
-	}
+	expectCount(must(client.Get(ctx, pods, clientv3.WithPrefix(), clientv3.WithCountOnly(), clientv3.WithRev(int64(keys)+1))), keys)
 }
 
 func streamAll(client *clientv3.Client, keys int, _ string) {

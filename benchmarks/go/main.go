@@ -54,6 +54,8 @@ var workloads = map[string]func(job, *meter){
 	"list-count":   onPods(countPast),
 	"list-txn":     onPods(listInTxn),
 	"list-stream":  onPods(streamAll),
+	"resume":       closedLoop(resumeWatch),
+	"count-gone":   countDeleted,
 	"steady":       steady,
 	"put-and-read": putAndRead,
 	"fan-out":      fanOut,

@@ -43,6 +43,21 @@ export const goGroups: readonly Group[] = [
       go('lists: all pods in a transaction', 'list-txn', { ...PODS, callers: 1 }),
     ],
   },
+  {
+    name: 'history: 100k keys',
+    fill: { keys: 100 * K },
+    cases: [
+      go('history: a watch of one key resumes, 4 clients', 'resume', { callers: 4 }),
+      go('history: a watch of one key resumes, 64 clients', 'resume'),
+      go('history: the count before a delete', 'count-gone', LONE),
+    ],
+  },
+  alone(
+    go('history: the count of keys created 20 times', 'count-gone', { keys: 2 * K, items: 19, callers: 8 }),
+    {
+      fill: { keys: 2 * K },
+    },
+  ),
   alone(go('steady: 50 calls a second', 'steady', STEADY)),
   alone(go('steady: 50 calls a second, three members', 'steady', STEADY), { members: 3 }),
   alone(go('clientv3: a queue, 8 clients', 'queue', { callers: 8 }, 'items')),

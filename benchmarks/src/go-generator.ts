@@ -29,6 +29,8 @@ export interface GoLoad {
     | 'list-count'
     | 'list-txn'
     | 'list-stream'
+    | 'resume'
+    | 'count-gone'
     | 'steady'
     | 'put-and-read'
     | 'fan-out'
@@ -41,7 +43,7 @@ export interface GoLoad {
   readonly callers: number;
   readonly keys: number;
   readonly valueBytes: number;
-  /** Number of watches, leases, new clients, or calls a second. */
+  /** Number of watches, leases, new clients, calls a second, or times that keys are created again. */
   readonly items: number;
 }
 

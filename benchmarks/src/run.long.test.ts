@@ -16,6 +16,8 @@ const GO_CASES = [
   'lists: a namespace of 250 pods',
   'lists: all keys without values',
   'lists: all pods as a stream',
+  'history: a watch of one key resumes, 4 clients',
+  'history: the count of keys created 20 times',
   'steady: 50 calls a second',
   'clientv3: a queue, 8 clients',
   'clientv3: /metrics',

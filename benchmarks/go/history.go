@@ -1,0 +1,35 @@
+package main
+
+import (
+	"context"
+	"log"
+	"math/rand/v2"
+
+	clientv3 "go.etcd.io/etcd/client/v3"
+)
+
+// resumeWatch watches one key from the start of the history, until its event arrives.
+func resumeWatch(client *clientv3.Client, keys int, _ string) {
+	watching, cancel := context.WithCancel(ctx)
+	defer cancel()
+	response := <-client.Watch(watching, key(rand.IntN(keys)), clientv3.WithRev(1))
+	check(response.Err())
+	if len(response.Events) != 1 {
+		log.Fatalf("expected one event, got %d", len(response.Events))
+	}
+}
+
+// countDeleted deletes the job's keys and creates them again, Items times, and then deletes them for good.
+// Its calls count them as they were at first.
+func countDeleted(j job, m *meter) {
+	client := j.connect(0)
+	deleteKeys := func() int64 { return must(client.Delete(ctx, prefix, clientv3.WithPrefix())).Header.Revision }
+	before := deleteKeys() - 1
+	for range j.Items {
+		j.forEach(j.Keys, func(i int) { must(client.Put(ctx, key(i), "")) })
+		deleteKeys()
+	}
+	closedLoop(func(client *clientv3.Client, keys int, _ string) {
+		expectCount(must(client.Get(ctx, prefix, clientv3.WithPrefix(), clientv3.WithCountOnly(), clientv3.WithRev(before))), keys)
+	})(j, m)
+}
