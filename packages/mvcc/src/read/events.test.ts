@@ -21,6 +21,15 @@ test('a search of the index gives up at its cost, and on a slow disk', () => {
   expect(slow.mock.calls.length).toBeLessThan(10);
 });
 
+test('quiet keys cost a search by their length', () => {
+  const { store } = new Harness({ ...TINY, headEntries: 100, headLagRecords: 1_000 });
+  for (const name of ['a', 'b'.repeat(10_000)])
+    put(store, Object.fromEntries(Array.from({ length: 20 }, (_, key) => [name + key, ''])));
+  const search = (key: string, end: string) =>
+    store.readEventsOf([{ key: Buffer.from(key), end: Buffer.from(end) }], store.revision + 1, 100);
+  expect([search('a', 'b'), search('b', 'c')]).toEqual([[], null]);
+});
+
 test('a revision larger than one read is given whole by a later one', () => {
   const { store } = new Harness();
   put(store, { first: '' });

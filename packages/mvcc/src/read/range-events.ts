@@ -5,6 +5,7 @@
 import type { ByteRange } from '../bytes.ts';
 import type { HeadEntry } from '../format/head-entry.ts';
 import { RecordHeader, readRecordHeader } from '../format/log-record.ts';
+import type { Entry } from '../lsm/block.ts';
 import { CompactedError, type EventBatch, type KeyRange, type StoreEvent } from '../types.ts';
 import { LOOKUPS_PER_CHECK, upperBound } from './range-scan.ts';
 import { StoredEvent } from './stored-event.ts';
@@ -65,13 +66,14 @@ class ChangeSearch {
   addRange({ low, high }: ByteRange): boolean {
     if (!this.#mayLookUp(SEEK_COST)) return false;
     if (STEP_COST * this.#view.heads.count(low, high) > this.#costLeft) return false;
-    const visit = (head: HeadEntry): boolean => {
-      this.#costLeft -= STEP_COST;
+    const visit = (head: HeadEntry, { keyLength }: Entry): boolean => {
+      this.#costLeft -= STEP_COST + keyLength / BYTES_PER_COST;
       return this.#costLeft >= 0 && this.#addChain(head);
     };
     for (let at: Uint8Array | null = low; this.#costLeft >= 0; this.#costLeft -= SKIP_COST) {
       at = this.#view.walkSince(this.#from - 1, at, high, visit);
       if (at === null) return true;
+      if (this.#isOverdue()) break;
     }
     return false;
   }
