@@ -10,6 +10,7 @@ test('a search of the index gives up at its cost, and on a slow disk', () => {
   const search = (maxCost: number) =>
     store.readEventsOf([{ key: Buffer.from('key'), end: null }], 2, maxCost);
   expect(search(1_000)).toHaveLength(100);
+  expect(store.readEventsOf([{ key: Buffer.from('key'), end: null }], 0, 1_000)).toHaveLength(100);
   expect(search(100)).toBeNull();
   const peek = Records.prototype.peek;
   const slow = vi.spyOn(Records.prototype, 'peek').mockImplementation(function (this: Records, ...at) {

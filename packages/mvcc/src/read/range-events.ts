@@ -30,7 +30,8 @@ export function readEventsOf(
 ): EventBatch[] | null {
   // At the compact revision, removal may already have cut a chain.
   if (from <= view.compactRevision) throw new CompactedError('the revision was compacted');
-  const search = new ChangeSearch(view, from, maxCost, isOverdue);
+  // Revision 0 is where chains end.
+  const search = new ChangeSearch(view, Math.max(1, from), maxCost, isOverdue);
   for (const range of ranges) {
     const isWithinCost =
       range.end === null
