@@ -17,7 +17,6 @@ import { BufferedCrc } from '../format/crc.ts';
 import { KeyValueParts, readKeyValue } from '../format/key-value.ts';
 import { writeUint64 } from '../format/revision.ts';
 import type { HashResult } from '../types.ts';
-import { LIVE_ONLY } from './heads.ts';
 import { LogCursor } from './log-cursor.ts';
 import { RevisionMap } from './revision-map.ts';
 import type { SlicedWork } from './sliced.ts';
@@ -95,7 +94,7 @@ class HashAttempt {
 
   /** Finds out whether any key is live at the hashed revision. Returns false if it ran out of time. */
   #findAlive(outOfTime: () => boolean): boolean {
-    const deletedAfter = this.#revision === this.#view.revision ? LIVE_ONLY : this.#revision;
+    const deletedAfter = this.#view.deletedAfter(this.#revision);
     while (this.#aliveFrom !== null) {
       const { items, next } = this.#view.heads.scan(this.#aliveFrom, null, deletedAfter, 64);
       this.#anyAlive = items.some(({ head }) => this.#view.versionAt(head, this.#revision) !== null);

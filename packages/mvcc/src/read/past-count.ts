@@ -38,7 +38,7 @@ function* fromEarlierPage(view: ReadView, low: Uint8Array, revision: number, ear
   let { left } = earlier;
   for (let at: Uint8Array | null = earlier.low; at !== null; ) {
     let visited = 0;
-    at = view.walkSince(revision, at, low, (head) => {
+    at = view.heads.walk(at, low, view.deletedAfter(revision), (head) => {
       if (++visited > BATCH_KEYS) return false;
       if (view.existsAt(head, revision)) left--;
       return true;

@@ -72,7 +72,7 @@ class ChangeSearch {
       return this.#costLeft >= 0 && this.#addChain(head);
     };
     for (let at: Uint8Array | null = low; this.#costLeft >= 0; this.#costLeft -= SKIP_COST) {
-      at = this.#view.walkSince(this.#from - 1, at, high, visit);
+      at = this.#view.heads.walk(at, high, this.#view.deletedAfter(this.#from - 1), visit);
       if (at === null) return true;
       if (this.#isOverdue()) break;
     }

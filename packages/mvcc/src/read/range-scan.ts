@@ -105,11 +105,11 @@ export abstract class RangeScan<T> {
 
   /** Takes and counts one batch of `[at, high)`. Returns the key to resume from, or null at `high`. */
   protected scanBatch(at: Uint8Array, high: Uint8Array | null): Uint8Array | null {
-    const { records } = this.view;
+    const { heads, records } = this.view;
     let visited = 0;
     let nextCheck = LOOKUPS_PER_CHECK;
     records.peekedCount = records.peekedBytes = 0;
-    const next = this.view.walkSince(this.revision, at, high, (head, entry) => {
+    const next = heads.walk(at, high, this.view.deletedAfter(this.revision), (head, entry) => {
       const cost = HEAD_COST * visited++ + LOOKUP_COST * records.peekedCount + records.peekedBytes;
       if (this.isComplete || cost >= BATCH_COST) return false;
       if (records.peekedCount >= nextCheck) {

@@ -9,7 +9,6 @@ import type { BackendReader } from '../backend/backend.ts';
 import type { HeadEntry } from '../format/head-entry.ts';
 import { RecordHeader, readRecordHeader } from '../format/log-record.ts';
 import { readApplied } from '../format/state.ts';
-import type { Entry } from '../lsm/block.ts';
 import { MetaLayers } from '../memtable/meta-layer.ts';
 import type { StoreLimits } from '../options.ts';
 import { RangeCache } from '../range-cache/range-cache.ts';
@@ -63,15 +62,9 @@ export class ReadView {
     if (revision < this.compactRevision) throw new CompactedError('the revision was compacted');
   }
 
-  /** `Heads.walk` over the keys that are live, or were deleted after `revision`. */
-  walkSince(
-    revision: number,
-    low: Uint8Array,
-    high: Uint8Array | null,
-    visit: (head: HeadEntry, entry: Entry) => boolean,
-  ): Uint8Array | null {
-    const needsDeleted = revision < Math.min(this.revision, this.deleteRevision);
-    return this.heads.walk(low, high, needsDeleted ? revision : LIVE_ONLY, visit);
+  /** The `deletedAfter` with which `Heads.walk` finds every key that has existed since `revision`. */
+  deletedAfter(revision: number): number {
+    return revision < Math.min(this.revision, this.deleteRevision) ? revision : LIVE_ONLY;
   }
 
   /**
