@@ -83,7 +83,7 @@ function uploads() {
   const outcomes: (string | number)[] = [];
   function upload(bytes: number, httpVersionMajor = 1): PassThrough {
     const headers = { 'content-length': String(bytes) };
-    const body = Object.assign(new PassThrough(), { headers, httpVersionMajor });
+    const body = Object.assign(new PassThrough(), { headers, httpVersionMajor, socket: { writable: true } });
     readBody(body as never, bytes, budget, env as never, (problem, text) =>
       outcomes.push(problem ?? text.length),
     );
@@ -102,6 +102,8 @@ test('a burst of large bodies takes turns, however long it lasts', async () => {
     env.advance(1_000);
     body.end();
   }
+  await setImmediate();
+  env.advance(1_000);
   await expect.poll(() => outcomes).toEqual(bodies.map(() => content.length));
 });
 
@@ -114,6 +116,8 @@ test('bodies that are declared and never sent delay large ones briefly, and smal
   await setImmediate();
   expect(outcomes.slice(50)).toEqual([100]);
   env.advance(5_000);
+  await setImmediate();
+  env.advance(100);
   await expect.poll(() => outcomes.slice(50)).toEqual([100, 100_000]);
 });
 

@@ -9,6 +9,11 @@ import { UploadQueue } from './upload-queue.ts';
 /** Time allowed for a body to arrive; the same as for a gRPC message. */
 const BODY_TIMEOUT_MS = 600_000;
 
+/** The client of a body that has waited this long for its turn may have given up. */
+const LONG_WAIT_MS = 1_000;
+/** Its close is queued behind the body, and is given this long to show once that has been read. */
+const CLOSE_NOTICE_MS = 100;
+
 /** How much of an oversized body is discarded so that its sender can still read the error. */
 const MAX_DROPPED_BYTES = 32 * 1024 * 1024;
 
@@ -89,7 +94,7 @@ export function readBody(
   }
   const body = new BodyBuffer();
   let droppedBytes = 0;
-  const timer = env.setTimer(BODY_TIMEOUT_MS, () => finish('timeout'));
+  let timer = env.setTimer(BODY_TIMEOUT_MS, () => finish('timeout'));
   let heldBytes = 0;
   const finish = (problem: BodyProblem | null): void => {
     budget.release(heldBytes);
@@ -116,11 +121,25 @@ export function readBody(
       body.add(part);
     }
   };
-  const onEnd = (): void => finish(null);
+  const enteredMs = env.monotonicMs();
+  let waitedMs = 0;
+  const read = (): void => {
+    waitedMs = env.monotonicMs() - enteredMs;
+    request.on('data', onData);
+  };
+  const onEnd = (): void => {
+    if (waitedMs < LONG_WAIT_MS) finish(null);
+    else {
+      // A request also closes after its end, so from here on only the socket tells.
+      request.off('close', onClose);
+      timer.cancel();
+      timer = env.setTimer(CLOSE_NOTICE_MS, () => finish(request.socket.writable ? null : 'aborted'));
+    }
+  };
   const onClose = (): void => finish('aborted');
   // HTTP/2 never waits: a stream's window would fill our memory outside the budget, not the kernel's.
   const claimedBytes = request.httpVersionMajor === 2 ? 0 : Math.min(declared, maxBytes);
-  const leaveQueue = budget.uploads.enter(claimedBytes, env, () => request.on('data', onData));
+  const leaveQueue = budget.uploads.enter(claimedBytes, env, read);
   request.on('end', onEnd);
   request.on('close', onClose);
 }
