@@ -136,6 +136,7 @@ export const DISK_CONTRACT: readonly DiskContractCase[] = [
       for (const name of ['b', 'c', 'a']) disk.open(`${directory}/${name}`, 'create').close();
       assert.deepEqual(disk.list(directory), ['a', 'b', 'c']);
       assert.deepEqual(disk.list(`${directory}/none`), []);
+      failsWith('ENOTDIR', () => disk.list(`${directory}/a`));
       assert.equal(disk.exists(`${directory}/a`), true);
       assert.equal(disk.exists(`${directory}/none`), false);
     },

@@ -30,7 +30,7 @@ export interface Disk {
   open(path: string, mode: 'create' | 'write' | 'read'): DiskFile;
   /** Creates `path` and its parents, mode 0700; nothing happens when it exists. */
   makeDirectory(path: string): void;
-  /** Names in `path`, sorted; empty when the directory does not exist. */
+  /** Names in `path`, sorted; empty when the directory does not exist. Throws ENOTDIR for a file. */
   list(path: string): string[];
   exists(path: string): boolean;
   /** Atomically replaces `to`. */

@@ -188,6 +188,7 @@ export class SimDisk implements Disk {
   }
 
   list(path: string): string[] {
+    if (this.#visible.has(path)) throw new DiskError({ code: 'ENOTDIR', operation: 'list', path });
     const names: string[] = [];
     for (const file of this.#visible.keys()) if (parentOf(file) === path) names.push(nameOf(file));
     for (const folder of this.#folders) if (parentOf(folder) === path) names.push(nameOf(folder));
