@@ -1,4 +1,13 @@
-import { chmodSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import {
+  chmodSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
 import { DiskError, nodeDisk } from '@quorate/wal';
@@ -81,6 +90,27 @@ describe('data folder', () => {
     nodeDisk.makeDirectory(wal);
     open(base, wal).folder.release();
     // As the offline tools open it.
+    open(base).folder.release();
+    expect(() => mkdirSync(join(base, 'member', 'snap'), { recursive: true })).toThrow('EEXIST');
+  });
+
+  test.each([
+    ['new', 'data', 'member/wal'],
+    ['new', 'data/member', 'wal'],
+    ['guarded', 'data', 'member/wal'],
+    ['guarded', 'data/member', 'wal'],
+  ])('a %s one can have its log behind a link to %s', (state, target, rest) => {
+    const data = join(base, 'data');
+    if (state === 'guarded') open(data).folder.release();
+    symlinkSync(target, join(base, 'link'));
+    const wal = join(base, 'link', rest);
+    open(data, wal).folder.release();
+    nodeDisk.makeDirectory(wal);
+    expect(() => mkdirSync(join(data, 'member', 'snap'), { recursive: true })).toThrow('EEXIST');
+  });
+
+  test('etcd is kept out if member is left as a folder, such as the parent of a mount point', () => {
+    mkdirSync(join(base, 'member', 'wal'), { recursive: true });
     open(base).folder.release();
     expect(() => mkdirSync(join(base, 'member', 'snap'), { recursive: true })).toThrow('EEXIST');
   });

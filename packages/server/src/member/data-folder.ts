@@ -4,7 +4,7 @@
  *     DIR/            mode 0700; an existing folder with a looser mode causes a warning
  *       lock          held by the process that uses the folder
  *       format        the folder's format version, as a decimal number
- *       member        an empty file that keeps etcd out; `member/snap` if --wal-dir is in `member/`
+ *       member        an empty file that keeps etcd out; `member/snap` if `member` has to be a folder
  *       wal/          the log (unless --wal-dir is given); its metadata holds the cluster and member ids
  *       store/        the key-value store
  *       snapshot/     temporary snapshot files, `outgoing-N.tmp`; deleted at start-up
@@ -13,7 +13,6 @@
  *
  * A second process gets a `DataFolderError` at once (case 26). An etcd data folder is refused as well.
  */
-import { resolve, sep } from 'node:path';
 import { type Disk, DiskError } from '@quorate/wal';
 import type { Logger } from '../env.ts';
 
@@ -124,18 +123,32 @@ export function openDataFolder(
  */
 function keepEtcdOut(disk: Disk, { directory, walDirectory }: DataFolderOptions): void {
   const member = `${directory}/${ETCD_GUARD_FILE}`;
-  if (walDirectory === null || !(resolve(walDirectory) + sep).startsWith(resolve(member) + sep)) {
-    createEmptyFile(disk, directory, ETCD_GUARD_FILE);
-    return;
+  if (walDirectory !== null && isPathBlocked(disk, walDirectory)) {
+    if (isFile(disk, member)) disk.remove(member);
+    disk.makeDirectory(member);
   }
-  // Our log needs `member` as a folder, so take the name that etcd needs next.
-  if (isFile(disk, member)) disk.remove(member);
-  disk.makeDirectory(member);
+  createEmptyFile(disk, directory, ETCD_GUARD_FILE);
+  if (isFile(disk, member)) return;
+  // It holds our log or a mount point, so take the name that etcd needs next.
   try {
     createEmptyFile(disk, member, 'snap');
   } catch (error) {
     // The parent of a mount point may belong to root. Then etcd cannot write there either.
     if (!(error instanceof DiskError && error.code === 'EACCES')) throw error;
+  }
+}
+
+/**
+ * Tries to create a folder, since its path does not tell where links lead.
+ * @returns whether a file or a link to nothing is in the way, either of which may be `member`
+ */
+function isPathBlocked(disk: Disk, path: string): boolean {
+  try {
+    disk.makeDirectory(path);
+    return false;
+  } catch (error) {
+    // Whatever remains wrong is reported when the log is opened.
+    return error instanceof DiskError && ['ENOTDIR', 'ENOENT'].includes(error.code);
   }
 }
 
