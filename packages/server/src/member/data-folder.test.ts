@@ -125,6 +125,18 @@ describe('data folder', () => {
     open(base, wal, { ...nodeDisk, open: denying }).folder.release();
   });
 
+  test('a folder that got only the member file of another is refused, instead of starting empty', () => {
+    writeFileSync(join(base, 'member'), '');
+    expect(() => open(base)).toThrow('move the whole data folder');
+  });
+
+  test('a volume that is mounted on member gets a warning, since the data is not on it', () => {
+    mkdirSync(join(base, 'data', 'member'), { recursive: true, mode: 0o700 });
+    const { folder, warnings } = open(join(base, 'data'));
+    folder.release();
+    expect(warnings).toEqual([expect.stringContaining('not in its member folder')]);
+  });
+
   test('a folder that a restore did not finish is refused', () => {
     const path = join(base, 'half');
     mkdirSync(path);

@@ -88,6 +88,14 @@ export function openDataFolder(
       `a restore into ${directory} did not come to its end: remove the folder and restore again`,
     );
   }
+  // Recipes for etcd restore into one folder and then move `member` to another. We write `format` before it.
+  const has = (name: string): boolean => disk.exists(`${directory}/${name}`);
+  if (isFile(disk, `${directory}/${ETCD_GUARD_FILE}`) && !has(FORMAT_FILE) && !has(STORE_FOLDER)) {
+    throw new DataFolderError(
+      'inconsistent',
+      `${directory}/${ETCD_GUARD_FILE} holds no data, unlike etcd's: move the whole data folder that it came from`,
+    );
+  }
   const existed = disk.exists(directory);
   disk.makeDirectory(directory);
   const mode = existed ? modeOf(directory) : null;
@@ -104,7 +112,7 @@ export function openDataFolder(
     foundFormat = disk.exists(`${directory}/${FORMAT_FILE}`) ? readFormat(disk, directory) : 1;
     // The store upgrades itself when it is opened. From here on, older releases must keep out.
     if (foundFormat < DATA_FORMAT && !options.keepFormat) writeFormat(disk, directory, DATA_FORMAT);
-    if (!options.keepFormat) keepEtcdOut(disk, options);
+    if (!options.keepFormat) keepEtcdOut(disk, options, log);
   } catch (error) {
     lock.release();
     throw error;
@@ -121,7 +129,7 @@ export function openDataFolder(
  * Takes the name of etcd's own subfolder. etcd ignores our files, so if a deployment tool put it back in our
  * place, it would serve an empty store to the same clients.
  */
-function keepEtcdOut(disk: Disk, { directory, walDirectory }: DataFolderOptions): void {
+function keepEtcdOut(disk: Disk, { directory, walDirectory }: DataFolderOptions, log: Logger): void {
   const member = `${directory}/${ETCD_GUARD_FILE}`;
   if (walDirectory !== null && isPathBlocked(disk, walDirectory)) {
     if (isFile(disk, member)) disk.remove(member);
@@ -129,6 +137,11 @@ function keepEtcdOut(disk: Disk, { directory, walDirectory }: DataFolderOptions)
   }
   createEmptyFile(disk, directory, ETCD_GUARD_FILE);
   if (isFile(disk, member)) return;
+  if (walDirectory === null) {
+    log.log('warn', 'data is kept in the data folder itself, not in its member folder: check your mounts', {
+      folder: directory,
+    });
+  }
   // It holds our log or a mount point, so take the name that etcd needs next.
   try {
     createEmptyFile(disk, member, 'snap');
