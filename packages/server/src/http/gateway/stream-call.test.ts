@@ -1,9 +1,10 @@
 import { setImmediate } from 'node:timers/promises';
 import { Status } from '@quorate/grpc-server';
-import { services } from '@quorate/proto';
+import { schemaOf, services, WatchResponse } from '@quorate/proto';
 import { SimEnv } from '@quorate/testing';
-import { expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import type { Env } from '../../env.ts';
+import { jsonText } from '../json/encode.ts';
 import { WorkScheduler } from '../work-scheduler.ts';
 import { ByteBudget } from './body.ts';
 import { GatewayStreamCall, type LineSink } from './stream-call.ts';
@@ -138,4 +139,30 @@ test('a response that waits for its reader keeps no larger buffer alive', async 
   gc!();
   expect(slabs.map((slab) => slab.deref())).toEqual([undefined, undefined, undefined]);
   expect(call.queuedBytes).toBeGreaterThan(0);
+});
+
+describe('a large response in parts', () => {
+  const header = WatchResponse.encode({ header: { revision: 5 } });
+  const events = WatchResponse.encode({
+    events: [{ kv: { key: Buffer.of(1), value: Buffer.alloc(200_000, 7) } }],
+  });
+  const message = Buffer.concat([header, events]);
+
+  test.each([0, 1, header.length, header.length + 4, 100_000])(
+    'is the same if it is cut at byte %i',
+    (at) => {
+      const { call, seen, settle } = streams(new ByteBudget())();
+      call.writeParts([message.subarray(0, at), message.subarray(at)]);
+      settle();
+      expect(seen.text).toBe(`{"result":${jsonText(message, schemaOf(WatchResponse.typeName))}}\n`);
+    },
+  );
+
+  test('is not copied for each watcher that does not read', () => {
+    const open = streams(new ByteBudget(), false);
+    const watchers = Array.from({ length: 500 }, open);
+    const before = process.memoryUsage().arrayBuffers;
+    for (const { call } of watchers) call.writeParts([header, events]);
+    expect(process.memoryUsage().arrayBuffers - before).toBeLessThan(50 * events.length);
+  });
 });

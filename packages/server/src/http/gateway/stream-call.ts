@@ -9,8 +9,7 @@ import {
   type StreamListener,
   unpinned,
 } from '@quorate/grpc-server';
-import type { MethodDescriptor } from '@quorate/proto';
-import { type MessageSchema, schemaOf } from '@quorate/proto';
+import { type MessageSchema, type MethodDescriptor, schemaOf, WireReader } from '@quorate/proto';
 import { ChunkQueue, type TextSink } from '../chunk-queue.ts';
 import { decodeJson } from '../json/decode.ts';
 import { jsonChunks, jsonText } from '../json/encode.ts';
@@ -182,31 +181,45 @@ export class GatewayStreamCall extends GatewayCall implements StreamCall {
   }
 
   write(message: Uint8Array): boolean {
+    return this.#send([message], message.length);
+  }
+
+  /** A large message stays in its parts if it can, so that the watchers of an event do not copy it each. */
+  writeParts(parts: readonly Uint8Array[]): boolean {
+    const bytes = parts.reduce((sum, part) => sum + part.length, 0);
+    return this.#send(
+      bytes > SMALL_BYTES && parts.every(isWholeFields) ? parts : [Buffer.concat(parts)],
+      bytes,
+    );
+  }
+
+  /** @param parts only one, if the message is small */
+  #send(parts: readonly Uint8Array[], bytes: number): boolean {
     if (this.isEnded) return true;
     this.#begin(Status.OK, true);
-    this.observer?.messageSent?.(this.path, message.length);
-    if (this.#queue.isIdle && message.length <= SMALL_BYTES) {
-      return this.#queue.writeNow(`{"result":${jsonText(message, this.#response)}}\n`);
+    this.observer?.messageSent?.(this.path, bytes);
+    if (this.#queue.isIdle && bytes <= SMALL_BYTES) {
+      return this.#queue.writeNow(`{"result":${jsonText(parts[0]!, this.#response)}}\n`);
     }
-    this.#queue.push(this.#lineOf(unpinned(message)), message.length);
+    this.#queue.push(this.#lineOf(parts.map(unpinned), bytes), bytes);
     return this.#queue.queuedBytes < HIGH_WATER_BYTES;
   }
 
-  *#lineOf(message: Uint8Array): Generator<string, void> {
-    if (message.length <= UNSPLIT_BYTES) {
-      yield [...resultLine(message, this.#response)].join('');
+  *#lineOf(parts: readonly Uint8Array[], messageBytes: number): Generator<string, void> {
+    if (messageBytes <= UNSPLIT_BYTES) {
+      yield [...resultLine(parts, this.#response)].join('');
       return;
     }
     if (this.#sink.announceLine !== undefined) {
       // Converts twice, because keeping the text would take megabytes for each slow reader.
       let bytes = 0;
-      for (const text of resultLine(message, this.#response)) {
+      for (const text of resultLine(parts, this.#response)) {
         bytes += Buffer.byteLength(text);
         yield '';
       }
       this.#sink.announceLine(bytes);
     }
-    yield* resultLine(message, this.#response);
+    yield* resultLine(parts, this.#response);
   }
 
   get queuedBytes(): number {
@@ -253,8 +266,18 @@ export class GatewayStreamCall extends GatewayCall implements StreamCall {
   }
 }
 
-function* resultLine(message: Uint8Array, schema: MessageSchema): Generator<string, void> {
+function* resultLine(parts: readonly Uint8Array[], schema: MessageSchema): Generator<string, void> {
   yield '{"result":';
-  yield* jsonChunks([message], schema);
+  yield* jsonChunks(parts, schema);
   yield '}\n';
+}
+
+function isWholeFields(part: Uint8Array): boolean {
+  const reader = new WireReader(part);
+  try {
+    while (reader.more) reader.skip(reader.tag('response'));
+    return true;
+  } catch {
+    return false;
+  }
 }

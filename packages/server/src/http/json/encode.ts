@@ -13,6 +13,8 @@ import { MAX_JSON_DEPTH } from './syntax.ts';
 
 /** Target length of a chunk. Nested messages of fewer bytes are converted in one step. */
 const CHUNK_CHARACTERS = 16 * 1024;
+/** A multiple of three, so that only the last chunk of a value is padded. */
+const BASE64_CHUNK_BYTES = 48 * 1024;
 const HOT_RESPONSES = new Set(
   ['Range', 'Put', 'DeleteRange', 'Txn', 'Watch'].map((name) => `etcdserverpb.${name}Response`),
 );
@@ -35,7 +37,7 @@ export function* jsonChunks(
 ): Generator<string, void> {
   if (depthLeft === 0) throw new RangeError('a response is nested too deeply');
   if ([...schema.byNumber.values()].every((field) => field.schema === null)) {
-    yield new Transcoder(parts.length === 1 ? parts[0]! : Buffer.concat(parts)).message(schema, depthLeft);
+    yield* flatChunks(parts.length === 1 ? parts[0]! : Buffer.concat(parts), schema);
     return;
   }
   const text = new ObjectText();
@@ -45,10 +47,7 @@ export function* jsonChunks(
     while (reader.more) {
       const field = text.nextField(reader, schema);
       if (field === null) throw new RangeError('a response has an unexpected field');
-      const start = reader.position;
-      const isLarge = field.schema !== null && (content !== null || reader.length() > CHUNK_CHARACTERS);
-      reader.position = start;
-      if (isLarge) {
+      if (field.schema !== null && (content !== null || peekLength(reader) > CHUNK_CHARACTERS)) {
         text.add(field, '');
         yield text.take();
         yield* jsonChunks(content ?? [reader.bytes()], field.schema, depthLeft - 1);
@@ -58,6 +57,49 @@ export function* jsonChunks(
     }
   }
   yield text.finish();
+}
+
+/**
+ * The same for a message that contains none, such as a record. A large value is cut into chunks too, because
+ * V8 maps and unmaps memory for each very long string, which costs more than the conversion.
+ */
+function* flatChunks(bytes: Uint8Array, schema: MessageSchema): Generator<string, void> {
+  if (!isInOrder(bytes, schema)) {
+    yield viaCodec(bytes, schema);
+    return;
+  }
+  const transcoder = new Transcoder(bytes);
+  const { reader } = transcoder;
+  const text = new ObjectText();
+  while (reader.more) {
+    const field = text.nextField(reader, schema)!;
+    if (field.type === 'bytes' && peekLength(reader) > BASE64_CHUNK_BYTES) {
+      text.add(field, '"');
+      for (let left = reader.length(); left > 0; left -= BASE64_CHUNK_BYTES)
+        yield text.take() + transcoder.string('base64', Math.min(left, BASE64_CHUNK_BYTES));
+      text.append('"');
+    } else text.add(field, transcoder.value(field, 0));
+  }
+  yield text.finish();
+}
+
+function isInOrder(bytes: Uint8Array, schema: MessageSchema): boolean {
+  const reader = new WireReader(bytes);
+  const text = new ObjectText();
+  while (reader.more) {
+    const start = reader.position;
+    if (text.nextField(reader, schema) === null) return false;
+    reader.position = start;
+    reader.skip(reader.tag(schema.typeName));
+  }
+  return true;
+}
+
+function peekLength(reader: WireReader): number {
+  const start = reader.position;
+  const length = reader.length();
+  reader.position = start;
+  return length;
 }
 
 /** Groups a part that is only a tag and a length with the parts that it announces. */
@@ -113,6 +155,11 @@ class ObjectText {
     this.#text += value;
   }
 
+  /** Continues the last value. */
+  append(text: string): void {
+    this.#text += text;
+  }
+
   take(): string {
     const text = this.#text;
     this.#text = '';
@@ -163,8 +210,8 @@ class Transcoder {
     const start = reader.position;
     const number = type === 'bytes' || type === 'string' ? reader.length() : reader.int64();
     if (number === 0 && field.label === 'single' && field.oneof === null) return null;
-    if (type === 'bytes') return `"${this.#string('base64', number)}"`;
-    if (type === 'string') return JSON.stringify(this.#string('utf8', number));
+    if (type === 'bytes') return `"${this.string('base64', number)}"`;
+    if (type === 'string') return JSON.stringify(this.string('utf8', number));
     if (type === 'bool') return String(number !== 0);
     if (type !== 'int64' && type !== 'uint64') return JSON.stringify(field.enumNames?.get(number) ?? number);
     if (number >= 0 && number < Number.MAX_SAFE_INTEGER) return `"${number}"`;
@@ -172,7 +219,8 @@ class Transcoder {
     return `"${type === 'int64' ? reader.int64Exact() : reader.uint64Exact()}"`;
   }
 
-  #string(encoding: BufferEncoding, length: number): string {
+  /** Converts the next `length` bytes. */
+  string(encoding: BufferEncoding, length: number): string {
     const start = this.reader.position;
     this.reader.position += length;
     return this.#bytes.toString(encoding, start, start + length);

@@ -1,4 +1,5 @@
 /** The JSON codec: both directions against the generated codecs, and what must be refused. */
+import { randomBytes } from 'node:crypto';
 import * as proto from '@quorate/proto';
 import { type Codec, type MessageSchema, messageFields, methods, schemaOf } from '@quorate/proto';
 import fc from 'fast-check';
@@ -117,6 +118,15 @@ describe('on the way out', () => {
     expect(Math.max(...parts.map(({ length }) => length))).toBeLessThan(40_000);
     expect(parts.length).toBeGreaterThan(20);
     expect(JSON.parse(parts.join('')).responses[0].response_range.kvs).toHaveLength(20_000);
+  });
+
+  test.each([49_151, 49_152, 49_153, 98_304, 1_000_000])('so do a key and a value of %i bytes', (bytes) => {
+    const content = randomBytes(bytes);
+    const record = proto.KeyValue.encode({ key: content, version: 2, value: content, lease: 7n });
+    const response = proto.RangeResponse.encode({ kvs: [record, record], count: 2 });
+    const parts = [...jsonChunks([response], schemaOf(KV))];
+    expect(parts.join('')).toBe(jsonText(response, schemaOf(KV)));
+    expect(Math.max(...parts.map(({ length }) => length))).toBeLessThan(140_000);
   });
 
   test('a stored record may have its fields in any order; a streamed response may not', () => {
