@@ -165,6 +165,14 @@ test('the keys of a delete are not measured if the whole store would fit', async
   expect(keyBytes).not.toHaveBeenCalled();
 });
 
+test('nor are the ranges of a txn counted one by one', async () => {
+  await start(['a']);
+  for (let i = 0; i < 10; i++) await ask(cluster, member, Put, { key: keyOf(i) });
+  const rangeSync = vi.spyOn(member.store, 'rangeSync');
+  await ask(cluster, member, Txn, { success: Array(100).fill({ requestDeleteRange: first(10) }) });
+  expect(rangeSync).toHaveBeenCalledOnce();
+});
+
 test('a delete of a few very long keys is refused too', async () => {
   await start(['a']);
   for (let i = 0; i < 5; i++) await ask(cluster, member, Put, { key: keyOf(i, 900_000) });

@@ -16,6 +16,8 @@ const KEY_COPIES = 8;
 /** Of a value that `ignore_value` keeps: read from the store, in the memtable, in its flush, and in LMDB. */
 const VALUE_COPIES = 4;
 
+const ALL_KEYS: KeyRange = { key: Uint8Array.of(0), end: Uint8Array.of(0) };
+
 type Sizes = Pick<Store, 'get' | 'rangeSync' | 'keyBytes' | 'sizes'>;
 
 /** What a small request can make large. */
@@ -37,7 +39,7 @@ export class WriteTooLargeError extends Error {
 /** @throws WriteTooLargeError, and what reading the store does */
 export function checkWriteSize(store: Sizes, step: TxnStep, limits: MemberLimits): void {
   const { deletedRanges, rewrittenKeys } = amplifiersOf(step, { deletedRanges: [], rewrittenKeys: [] });
-  checkDeletes(store, deletedRanges, limits);
+  if (deletedRanges.length > 0) checkDeletes(store, deletedRanges, limits);
   checkRewrites(store, rewrittenKeys, limits);
 }
 
@@ -46,14 +48,17 @@ function checkDeletes(
   ranges: KeyRange[],
   { maxCallBytes, maxRequestBytes }: MemberLimits,
 ): void {
-  let keys = 0;
-  for (const range of ranges)
-    keys += store.rangeSync({ ...range, revision: 0, limit: 0, countOnly: true }).count;
+  const count = (range: KeyRange): number =>
+    store.rangeSync({ ...range, revision: 0, limit: 0, countOnly: true }).count;
+  const storeKeyBytes = KEY_COPIES * store.sizes().totalBytes;
+  // A key is deleted only once. So if all of them would fit, one count does for any number of ranges.
+  if (ranges.length > 1 && count(ALL_KEYS) * BYTES_PER_KEY + storeKeyBytes <= maxCallBytes) return;
+  const keys = ranges.reduce((sum, range) => sum + count(range), 0);
   let bytes = keys * BYTES_PER_KEY;
   // Only their length needs a walk, and no key is longer than a request.
   if (bytes + keys * KEY_COPIES * maxRequestBytes <= maxCallBytes) return;
   // Nor are the keys of a range larger than the store.
-  if (bytes + ranges.length * KEY_COPIES * store.sizes().totalBytes <= maxCallBytes) return;
+  if (bytes + ranges.length * storeKeyBytes <= maxCallBytes) return;
   for (const range of ranges) if (bytes <= maxCallBytes) bytes += KEY_COPIES * store.keyBytes(range);
   if (bytes > maxCallBytes) throw new WriteTooLargeError('delete', bytes, maxCallBytes);
 }
