@@ -15,7 +15,7 @@ export function identifyPeer(socket: Socket | TLSSocket): PeerInfo {
   const host = remoteAddress.includes(':') ? `[${remoteAddress}]` : remoteAddress;
   return {
     address: remoteAddress === '' ? 'local' : `${host}:${socket.remotePort ?? 0}`,
-    commonName: isTls(socket) && socket.authorized ? commonNameIn(socket.getPeerCertificate()) : '',
+    commonName: commonNameOf(socket),
     socket,
   };
 }
@@ -27,6 +27,20 @@ export function remoteAddressOf(socket: Socket): string | undefined {
 
 export function isTls(socket: Socket | TLSSocket): socket is TLSSocket {
   return 'encrypted' in socket;
+}
+
+/** Reading a certificate costs more than most requests, and that of a connection never changes. */
+const commonNames = new WeakMap<Socket, string>();
+
+/**
+ * The common name of the caller's verified certificate. Empty if there is none.
+ * @param certificate the socket's own, if it has been read already
+ */
+export function commonNameOf(socket: Socket | TLSSocket, certificate?: PeerCertificate): string {
+  if (!isTls(socket) || !socket.authorized) return '';
+  const name = commonNames.get(socket) ?? commonNameIn(certificate ?? socket.getPeerCertificate());
+  commonNames.set(socket, name);
+  return name;
 }
 
 /** Empty if there is none. Of several, as in `CN=Users,CN=ann`, the last one counts, as it does in Go. */

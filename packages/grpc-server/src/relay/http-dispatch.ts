@@ -2,7 +2,7 @@
  * Hands the tunnels of `http-forward.ts` to an `HttpHandOver`.
  *
  * The real socket is in the other thread. Its stand-in has what `node:http` needs, the remote address, and
- * with TLS `encrypted`, `authorized` and the subject of `getPeerCertificate()`.
+ * with TLS `encrypted`, `authorized` and the common name of `getPeerCertificate()`.
  */
 import type { Socket } from 'node:net';
 import { Duplex } from 'node:stream';
@@ -92,7 +92,7 @@ function asSocket(stream: TunnelSocket, { tls, ...address }: SocketJson): Socket
   const secure = tls && {
     encrypted: true,
     authorized: tls.authorized,
-    getPeerCertificate: () => ({ subject: tls.subject }),
+    getPeerCertificate: () => ({ subject: { CN: tls.commonName } }),
   };
   return Object.assign(stream, address, secure) as Duplex as Socket;
 }

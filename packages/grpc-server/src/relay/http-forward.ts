@@ -2,7 +2,7 @@
 import type { Socket } from 'node:net';
 import { Status } from '../handler.ts';
 import type { HttpExchange, HttpExchangeListener, HttpHandOver } from '../http/exchange.ts';
-import { isTls } from '../node/peer.ts';
+import { commonNameOf, isTls } from '../node/peer.ts';
 import type { Forwarder } from './forwarder.ts';
 import {
   type ExchangeJson,
@@ -90,17 +90,8 @@ function forwardExchange(forwarder: Forwarder, exchange: HttpExchange): HttpExch
   };
 }
 
-/** Reading a certificate costs more than most requests, and that of a connection never changes. */
-const descriptions = new WeakMap<Socket, SocketJson>();
-
 function describe(socket: Socket): SocketJson {
-  let description = descriptions.get(socket);
-  if (description === undefined) {
-    const authorized = isTls(socket) && socket.authorized;
-    const subject = authorized ? socket.getPeerCertificate()?.subject : undefined;
-    const { remoteAddress, remotePort } = socket;
-    description = { remoteAddress, remotePort, tls: isTls(socket) ? { authorized, subject } : null };
-    descriptions.set(socket, description);
-  }
-  return description;
+  const { remoteAddress, remotePort } = socket;
+  const tls = isTls(socket) ? { authorized: socket.authorized, commonName: commonNameOf(socket) } : null;
+  return { remoteAddress, remotePort, tls };
 }

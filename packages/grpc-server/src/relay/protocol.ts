@@ -93,7 +93,7 @@ export interface SocketJson {
   readonly remoteAddress: string | undefined;
   readonly remotePort: number | undefined;
   /** Null without TLS. The subject is that of a verified client certificate. */
-  readonly tls: { readonly authorized: boolean; readonly subject: object | undefined } | null;
+  readonly tls: { readonly authorized: boolean; readonly commonName: string } | null;
 }
 
 export interface ExchangeJson {

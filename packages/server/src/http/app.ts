@@ -6,11 +6,11 @@
  */
 import type { IncomingMessage, Server, ServerResponse } from 'node:http';
 import type { Duplex } from 'node:stream';
+import { commonNameOf } from '@quorate/grpc-server';
 import { etcdApi } from '@quorate/proto';
 import { type FastifyInstance, type FastifyReply, type FastifyRequest, fastify } from 'fastify';
 import { yieldToEventLoop } from '../env.ts';
 import type { Member } from '../member/member.ts';
-import { commonNameOf } from '../tls/common-name.ts';
 import type { V2Api } from '../v2/api.ts';
 import { Access, type AccessRules, hostRefusal } from './access.ts';
 import { cleanPath, normalizeUrl, redirectPage } from './clean-path.ts';

@@ -179,7 +179,7 @@ export class TlsEndpoint implements MetricsSource {
     if (socket === null || socket.destroyed || !needsCertificate) return socket;
     await this.#verifications.waitForTurn();
     if (socket.destroyed) return null;
-    const peer = verifyClient(socket);
+    const peer = verifyClient(socket, this.#config.crlFile !== null);
     this.#policy.admit(socket, peer);
     if (!this.#config.verifiesCallerAddress || !isTcp) return socket;
     if (address !== undefined && (await this.#addressCheck.matches(new X509Certificate(peer.raw), address)))

@@ -8,6 +8,7 @@
  */
 import type { Socket } from 'node:net';
 import { type DetailedPeerCertificate, type SecureContext, TLSSocket } from 'node:tls';
+import { commonNameOf } from '@quorate/grpc-server';
 import { TlsRefusal } from './policy.ts';
 
 interface Internals {
@@ -63,13 +64,16 @@ export function handshake(
 /**
  * The client's certificate, if it leads to a trusted CA. Marks the socket as `authorized`, which is what lets
  * its common name reach the services.
+ * @param withIssuers whether to read its `issuerCertificate`s too, each of which costs as much again
  * @throws TlsRefusal
  */
-export function verifyClient(socket: TLSSocket): DetailedPeerCertificate {
+export function verifyClient(socket: TLSSocket, withIssuers: boolean): DetailedPeerCertificate {
   const error = (socket as TLSSocket & Internals).ssl.verifyError();
   if (error !== null) throw new TlsRefusal('untrusted', error.code ?? error.message);
-  const peer = socket.getPeerCertificate(true);
+  const peer = socket.getPeerCertificate(withIssuers) as DetailedPeerCertificate;
   if (peer.raw === undefined) throw new TlsRefusal('untrusted', 'no certificate was presented');
   socket.authorized = true;
+  // Spares the transport another reading.
+  commonNameOf(socket, peer);
   return peer;
 }

@@ -4,6 +4,7 @@
  * Loaded only when the flag is set. Read next: `http/keys.ts`, `store/layout.ts`, `auth/guard.ts`.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
+import { commonNameOf } from '@quorate/grpc-server';
 import type { Denial } from '../auth/authorize.ts';
 import type { Passwords } from '../auth/passwords.ts';
 import { formatId } from '../cluster/ids.ts';
@@ -12,7 +13,6 @@ import { cleanPath } from '../http/clean-path.ts';
 import { ByteBudget } from '../http/gateway/body.ts';
 import type { Member } from '../member/member.ts';
 import { statusOfError } from '../services/error-map.ts';
-import { commonNameOf } from '../tls/common-name.ts';
 import { AccountStore } from './auth/account-store.ts';
 import { Guard } from './auth/guard.ts';
 import { HttpError, KeyError, unauthorized } from './errors.ts';
