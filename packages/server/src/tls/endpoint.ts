@@ -21,7 +21,7 @@ import { ThrottledLog } from '../transport/throttled-log.ts';
 import { CallerAddressCheck, type Resolver, systemResolver } from './caller-address.ts';
 import { coversHost } from './certificates.ts';
 import { type CredentialSource, Credentials, type CredentialsCopy } from './credentials.ts';
-import { handshake, verifyClient } from './handshake.ts';
+import { handshake, verifyClient, whenFlushed } from './handshake.ts';
 import { CertificatePolicy, TlsRefusal, type TlsRefusalReason } from './policy.ts';
 
 const LOG_INTERVAL_MS = 60_000;
@@ -118,7 +118,10 @@ export class TlsEndpoint implements MetricsSource {
         // Or else a long queue would only begin handshakes that have no time left to end.
         deadline.cancel();
         deadline = this.#env.setTimer(Math.max(0, leftMs), expire);
-        socket = await this.#secure(raw, address);
+        const secured = await this.#secure(raw, address);
+        // HTTP/2 need not wait, since it closes a socket as soon as its input ends.
+        if (secured !== null && secured.alpnProtocol !== 'h2') await whenFlushed(secured, this.#env);
+        socket = secured;
       }
       if (socket === null || socket.destroyed || raw.destroyed) return;
       deadline.cancel();

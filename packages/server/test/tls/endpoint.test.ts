@@ -52,6 +52,8 @@ async function open(flags: Flags = {}, options: Partial<TlsEndpointOptions> = {}
       allowsPlainText,
     );
   const listener = createServer(accept).listen({ host: '127.0.0.1', port: 0, backlog: 4_096 });
+  const accepted: Socket[] = [];
+  listener.on('connection', (raw) => accepted.push(raw));
   await once(listener, 'listening');
   onTestFinished(() => {
     listener.close();
@@ -65,6 +67,7 @@ async function open(flags: Flags = {}, options: Partial<TlsEndpointOptions> = {}
     port,
     address,
     clock,
+    accepted,
     received,
     dialTo,
     reaches: (other: { port: number }, host?: string) => isServed(dialTo(other, host)),
@@ -281,6 +284,26 @@ describe('GHSA-6vch CVE-2026-73500 case-67 deadlines', () => {
       expect(metric('refused_total', 'timeout')).toBe(2);
     },
   );
+
+  test('a connection that is reset right after its first request is closed', async () => {
+    const { port, address, accepted } = await open({}, { handshakeTimeoutMs: 1_000 });
+    const raw = connect(port, '127.0.0.1').on('error', () => {});
+    const unsent: Buffer[] = [];
+    const link = new Duplex({
+      read() {},
+      write(bytes: Buffer, _encoding, done) {
+        if (raw.bytesRead === 0) raw.write(bytes);
+        else unsent.push(bytes);
+        done();
+      },
+    });
+    raw.on('data', (bytes) => link.push(bytes)).on('close', () => link.destroy());
+    await new Promise((resolve) => dial(address, own, { socket: link }).write('request', resolve));
+    // In one turn, so that the server reads the end of the handshake when it can no longer write.
+    raw.write(Buffer.concat(unsent));
+    raw.resetAndDestroy();
+    await expect.poll(() => accepted[0]!.destroyed).toBe(true);
+  });
 });
 
 test('handshakes that arrive together are spread over turns', async () => {
