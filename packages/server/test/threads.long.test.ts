@@ -1,7 +1,10 @@
 /** A whole server with connection threads. `QUORATE_TEST_THREADS=2` runs any other suite with them too. */
 import { execFileSync } from 'node:child_process';
+import { channel } from 'node:diagnostics_channel';
 import { once } from 'node:events';
 import { connect as connectTcp } from 'node:net';
+import type { Duplex } from 'node:stream';
+import { buffer } from 'node:stream/consumers';
 import type { Worker } from 'node:worker_threads';
 import { connect } from '@quorate/client';
 import { findProgram, startQuorate, type TestCertificate } from '@quorate/testing';
@@ -147,6 +150,23 @@ test('sem-034 gets are confirmed again as soon as the only member has company', 
   const added = await call(port, 'cluster/member/add', { peerURLs: ['http://127.0.0.1:1'], isLearner: true });
   expect(added.status).toBe(200);
   expect(await confirmationsOfFiveGets()).toBe(5);
+});
+
+test('a stop waits for the bytes of an HTTP answer that a thread still holds', async () => {
+  const { server, port } = await start();
+  const responses = channel('http.server.response.finish');
+  const { promise: answered, resolve } = Promise.withResolvers<unknown>();
+  responses.subscribe(resolve);
+  onTestFinished(() => void responses.unsubscribe(resolve));
+  const socket = connectTcp(port, '127.0.0.1').pause();
+  socket.write('GET /version HTTP/1.1\r\nHost: a\r\n\r\n');
+  const { socket: tunnel } = (await answered) as { socket: Duplex };
+  // Passes the tunnel's window, since how much the kernel takes is not known.
+  const tail = Buffer.alloc(16 * 1024 * 1024);
+  tunnel._writev!([{ chunk: tail, encoding: 'binary' }], () => {});
+  void server.stop();
+  await server.member.stopped;
+  expect((await buffer(socket)).length).toBeGreaterThan(tail.length);
 });
 
 test('a thread that dies ends the member', async () => {

@@ -19,15 +19,23 @@ const KEEP_ALIVE_MS = 30_000;
 /** How long a client may leave the last bytes of an ended tunnel unread. */
 const LINGER_MS = 30_000;
 
+export interface ForwardedHttp extends HttpHandOver {
+  /** Resolves when the HTTP/1.x connections that were ended so far have sent their last bytes, and closed. */
+  whenFlushed(): Promise<unknown>;
+}
+
 /** The dispatcher's table must include `httpHandlers`. */
-export function forwardHttp(forwarder: Forwarder): HttpHandOver {
+export function forwardHttp(forwarder: Forwarder): ForwardedHttp {
+  const lingering = new Set<Socket>();
   return {
-    connection: (socket) => forwardConnection(forwarder, socket),
+    whenFlushed: () =>
+      Promise.all([...lingering].map((socket) => new Promise((resolve) => socket.once('close', resolve)))),
+    connection: (socket) => forwardConnection(forwarder, socket, lingering),
     exchange: (exchange) => forwardExchange(forwarder, exchange),
   };
 }
 
-function forwardConnection(forwarder: Forwarder, socket: Socket): void {
+function forwardConnection(forwarder: Forwarder, socket: Socket, lingering: Set<Socket>): void {
   const tunnel = forwarder.openStream(HTTP_CONNECTION, {
     write: (bytes) => socket.write(bytes),
     onDrain: (listener) => socket.once('drain', listener),
@@ -35,7 +43,9 @@ function forwardConnection(forwarder: Forwarder, socket: Socket): void {
     resume: () => socket.resume(),
     end(status) {
       if (status !== Status.OK) socket.destroy();
-      else socket.setTimeout(LINGER_MS, () => socket.destroy()).destroySoon();
+      if (socket.destroyed) return;
+      lingering.add(socket);
+      socket.setTimeout(LINGER_MS, () => socket.destroy()).destroySoon();
     },
   });
   tunnel.onMessage(toJson(describe(socket)));
@@ -44,7 +54,10 @@ function forwardConnection(forwarder: Forwarder, socket: Socket): void {
   socket.setKeepAlive(true, KEEP_ALIVE_MS);
   socket.on('data', (bytes: Buffer) => tunnel.onMessage(bytes));
   socket.on('end', () => tunnel.onHalfClose());
-  socket.on('close', () => tunnel.cancel());
+  socket.on('close', () => {
+    lingering.delete(socket);
+    tunnel.cancel();
+  });
   socket.resume();
 }
 

@@ -7,7 +7,7 @@ import type { Member } from '../member/member.ts';
 import type { Security } from '../tls/listen.ts';
 import type { Command, FromThread, Sample, ThreadData, ToThread } from './protocol.ts';
 
-/** How long a thread that does not respond may delay a scrape or a shutdown. */
+/** How long a thread that does not respond may delay a scrape or a shutdown. So may a slow HTTP client. */
 const PATIENCE_MS = 2_000;
 
 interface SocketInternals {
@@ -71,7 +71,8 @@ export class ConnectionThread {
       dispatcher.close();
       for (const done of this.#commands.values()) done();
     });
-    void this.#run({ kind: 'ping' }, PATIENCE_MS);
+    // Any answer shows that it has started.
+    void this.#run({ kind: 'flush' }, PATIENCE_MS);
   }
 
   get connections(): number {
@@ -110,7 +111,7 @@ export class ConnectionThread {
   /** Lets the thread write the responses that it has been sent, and ends it. */
   async terminate(): Promise<void> {
     this.#isTerminating = true;
-    await this.#run({ kind: 'ping' }, PATIENCE_MS);
+    await this.#run({ kind: 'flush' }, PATIENCE_MS);
     await this.#worker.terminate();
   }
 

@@ -58,6 +58,7 @@ const calls = new CallMetrics(handlers, data.extensiveMetrics, {
     if (!Forwarder.hasForwarded(call)) requests.callEnded(path, status, elapsedMs, call);
   },
 });
+const http = forwardHttp(forwarder);
 const transport = createGrpcServer({
   handlers,
   inputLoop: forwarder.inputLoop,
@@ -66,7 +67,7 @@ const transport = createGrpcServer({
   sharedGauges: data.sharedGauges,
   observer: calls,
   onRefusal,
-  ...(data.servesHttp ? { http: forwardHttp(forwarder) } : {}),
+  ...(data.servesHttp ? { http } : {}),
 });
 const credentials = data.tls && new MirroredCredentials(data.tls.credentials);
 const tls = data.tls && new TlsEndpoint(data.tls.config, credentials!, { env });
@@ -85,9 +86,9 @@ channel.onObject = (message) => {
     case 'collect':
       channel.post({ kind: 'done', id: message.id, samples: collect() });
       break;
-    case 'ping':
+    case 'flush':
       // After the poll, so that the responses that came before this message are written first.
-      env.afterPoll(() => channel.post({ kind: 'done', id: message.id }));
+      env.afterPoll(() => void http.whenFlushed().then(() => channel.post({ kind: 'done', id: message.id })));
       break;
     case 'close':
       void transport.close(message).then(() => channel.post({ kind: 'done', id: message.id }));

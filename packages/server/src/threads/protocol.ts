@@ -29,7 +29,7 @@ export interface ThreadData {
 
 /** Each is answered by a `done` with the same id. */
 export type Command =
-  | { readonly kind: 'ping' }
+  | { readonly kind: 'flush' }
   | { readonly kind: 'collect' }
   | { readonly kind: 'close'; readonly graceMs: number };
 
