@@ -78,8 +78,8 @@ export interface UnaryCall extends CallContext {
    * Like `reply`, but sends the parts without joining them. Not every transport supports it.
    * @param parts each is whole fields, or just the tag and length of a message that the next parts make up.
    *   They may be shared but must not change.
-   * @param onSent says that the parts' memory may be reused. It is called at most once, perhaps never, and
-   *   must not throw.
+   * @param onSent says that the parts' memory may be reused, through new views: a transport may recognise a
+   *   part that it has sent before. It is called at most once, perhaps never, and must not throw.
    */
   replyParts?(parts: readonly Uint8Array[], onSent?: () => void): void;
   fail(status: Status, message: string): void;

@@ -1,4 +1,5 @@
 /** What the relay adds to the handler contract: identities, bounds on memory, and HTTP. */
+import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { type ClientHttp2Session, connect, constants } from 'node:http2';
@@ -120,6 +121,24 @@ test('large responses are copied only as their client reads, and cancelled ones 
   }
   await until(() => server.stats().abandonedCalls === 0);
   expect(server.stats().queuedResponseBytes).toBe(0);
+});
+
+test('what many large responses have in common crosses only a few times', async () => {
+  const common = [1.5 * MiB, 2_000, 700_000].map((bytes) => randomBytes(bytes));
+  const responses = Array.from({ length: 40 }, (_, index) => [
+    randomBytes(10),
+    ...common.slice(0, 2),
+    randomBytes(index * 100),
+    common[2]!,
+  ]);
+  const { port, responseBytes } = await serve({
+    kind: 'unary',
+    handle: (request, call) => call.replyParts!(responses[request.length]!),
+  });
+  const bodies = await Promise.all(responses.map((_, index) => buffer(open(dial(port)).end(framed(index)))));
+  for (const [index, body] of bodies.entries())
+    expect(body.subarray(5).equals(Buffer.concat(responses[index]!))).toBe(true);
+  expect(responseBytes()).toBeLessThan(20 * bodies[0]!.length);
 });
 
 test('a large response crosses several MiB a turn, and no further once it is cancelled', async () => {

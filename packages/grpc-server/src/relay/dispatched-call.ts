@@ -13,6 +13,7 @@ import { unpinned } from '../unpinned.ts';
 import type { Backlog } from './backlog.ts';
 import type { Caller } from './caller-slots.ts';
 import type { RecordChannel } from './channel.ts';
+import type { HotParts } from './hot-parts.ts';
 import { CREDIT_BYTES, cost, Kind, toJson, totalBytes, WINDOW_BYTES } from './protocol.ts';
 
 type CancelReason = 'cancelled' | 'deadline';
@@ -27,6 +28,7 @@ const MIN_SHARED_BYTES = 1024;
 export interface DispatchLink {
   readonly channel: RecordChannel;
   readonly backlog: Backlog;
+  readonly hotParts: HotParts;
   /** Sends `part` unless this turn has done so already. @returns the value for a SHARED_PART record */
   share(part: Uint8Array): number;
   /** Calls `sendPiece` until it returns false, over as many turns as that takes. */
@@ -164,16 +166,23 @@ export class DispatchedUnary extends DispatchedCall implements UnaryCall {
   sendPiece(): boolean {
     const offered = this.#offered;
     if (offered === null) return false;
-    const piece: Uint8Array[] = [];
-    let bytes = 0;
-    while (offered.length > 0 && bytes < PIECE_BYTES) {
+    const { channel, hotParts } = this.link;
+    let piece: Uint8Array[] = [];
+    for (let copiedBytes = 0; offered.length > 0 && copiedBytes < PIECE_BYTES; ) {
       const part = offered.pop()!;
-      const taken = part.subarray(0, PIECE_BYTES - bytes);
-      if (taken.length < part.length) offered.push(part.subarray(taken.length));
-      piece.push(taken);
-      bytes += taken.length;
+      const roomBytes = PIECE_BYTES - copiedBytes;
+      if (!hotParts.has(part)) copiedBytes += part.length;
+      const keptId = hotParts.use(part);
+      if (keptId === null) {
+        piece.push(part.subarray(0, roomBytes));
+        if (part.length > roomBytes) offered.push(part.subarray(roomBytes));
+      } else {
+        if (piece.length > 0) channel.writeParts(Kind.PIECE, this.id, piece, totalBytes(piece));
+        piece = [];
+        channel.write(Kind.KEPT_PIECE, this.id, keptId);
+      }
     }
-    this.link.channel.writeParts(offered.length === 0 ? Kind.REPLY : Kind.PIECE, this.id, piece, bytes);
+    channel.writeParts(offered.length === 0 ? Kind.REPLY : Kind.PIECE, this.id, piece, totalBytes(piece));
     if (offered.length > 0) return true;
     this.#onSent?.();
     this.link.release(this.id);

@@ -14,6 +14,7 @@ import {
   DispatchedUnary,
   type DispatchLink,
 } from './dispatched-call.ts';
+import { HotParts } from './hot-parts.ts';
 import { type CallerJson, cost, fromJson, isPublic, Kind, TIMES_BYTES } from './protocol.ts';
 
 /** Of all large responses together, besides the first of each. Copying them takes some milliseconds. */
@@ -24,7 +25,7 @@ export interface DispatcherOptions {
   /** Names without a leading slash can be called by the forwarder's thread, and not by its clients. */
   readonly handlers: HandlerTable;
   readonly backlog: Backlog;
-  readonly env: Pick<TransportEnv, 'monotonicMs' | 'afterPoll'>;
+  readonly env: Pick<TransportEnv, 'monotonicMs' | 'afterPoll' | 'setTimer'>;
   /** Sees the end of each client's call, with the `observerData` that its handler set. */
   readonly observer?: Pick<CallObserver, 'callEnded'>;
 }
@@ -32,6 +33,7 @@ export interface DispatcherOptions {
 export class Dispatcher implements RecordListener, DispatchLink {
   readonly channel: RecordChannel;
   readonly backlog: Backlog;
+  readonly hotParts: HotParts;
   readonly #options: DispatcherOptions;
   readonly #methods: readonly { readonly path: string; readonly handler: Handler }[];
   readonly #callers = new Map<number, Caller>();
@@ -51,6 +53,7 @@ export class Dispatcher implements RecordListener, DispatchLink {
     this.#options = options;
     this.channel = options.channel;
     this.backlog = options.backlog;
+    this.hotParts = new HotParts(options.channel, options.env);
     this.#methods = [...options.handlers].map(([path, handler]) => ({ path, handler }));
     this.#reclaimer = new ChunkReclaimer((callback) => options.env.afterPoll(callback));
     this.channel.listener = this;
@@ -59,6 +62,7 @@ export class Dispatcher implements RecordListener, DispatchLink {
   /** Cancels every call, because the forwarder is gone. */
   close(): void {
     for (const call of this.#calls) call?.cancel('cancelled');
+    this.hotParts.close();
   }
 
   onBatchStart(view: DataView): void {

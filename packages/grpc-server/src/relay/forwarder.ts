@@ -49,6 +49,8 @@ export class Forwarder implements RecordListener, ForwardingLink {
   readonly #freeIds: number[] = [];
   readonly #reclaimer = new BatchReclaimer();
   #shared: Buffer[] = [];
+  /** Copies, so that their batches can be freed. */
+  readonly #kept = new Map<number, Buffer>();
 
   constructor(options: ForwarderOptions) {
     const { channel, methods } = options;
@@ -140,6 +142,9 @@ export class Forwarder implements RecordListener, ForwardingLink {
     if (kind === Kind.UNSHARE) this.#shared = [];
     else if (kind === Kind.MARK) this.inputLoop.onMarkReturned();
     else if (kind === Kind.SHARED_PART) this.#deliver(Kind.PART, id, 0, this.#shared[value]!);
+    else if (kind === Kind.KEEP) this.#kept.set(value, Buffer.copyBytesFrom(batch, start, end - start));
+    else if (kind === Kind.KEPT_PIECE) this.#deliver(Kind.PIECE, id, 0, this.#kept.get(value)!);
+    else if (kind === Kind.FORGET) this.#kept.delete(value);
     else {
       const payload = keep(batch, start, end);
       this.#reclaimer.lend(batch, payload, kind === Kind.SHARE ? UNKNOWN_USERS : this.#calls[id]!);

@@ -49,6 +49,11 @@ export const Kind = {
   SHARED_PART: 16,
   /** The stream is paused, and one more of its requests is being held. */
   HELD: 17,
+  /** Stores the payload under the value, for the pieces of many responses (`hot-parts.ts`). */
+  KEEP: 19,
+  /** A PIECE whose payload is stored under the value. */
+  KEPT_PIECE: 20,
+  FORGET: 21,
 } as const;
 export type Kind = (typeof Kind)[keyof typeof Kind];
 
@@ -92,7 +97,7 @@ export const HTTP_EXCHANGE = 'http-exchange';
 export interface SocketJson {
   readonly remoteAddress: string | undefined;
   readonly remotePort: number | undefined;
-  /** Null without TLS. The subject is that of a verified client certificate. */
+  /** Null without TLS. The name is that of a verified client certificate, or empty. */
   readonly tls: { readonly authorized: boolean; readonly commonName: string } | null;
 }
 
