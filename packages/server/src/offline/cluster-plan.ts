@@ -58,14 +58,20 @@ export async function planCluster(
   try {
     await checkAdvertised(plan.name, own.peerUrls, advertised, firstAddress);
     const cluster = initialCluster(plan.name, plan.initialCluster, plan.initialClusterToken);
-    const digest = createHash('sha256')
-      .update([cluster.clusterId, ...origin].join('/'))
-      .digest();
-    return { ...cluster, clusterId: decodeId(digest) };
+    return { ...cluster, clusterId: mixedId(cluster.clusterId, origin) };
   } catch (error) {
     if (error instanceof BootstrapError) throw new OfflineError('bad-flags', error.message, { cause: error });
     throw error;
   }
+}
+
+/** A cluster id that depends on `origin` too. */
+export function mixedId(clusterId: bigint, origin: readonly (string | number | bigint)[]): bigint {
+  return decodeId(
+    createHash('sha256')
+      .update([clusterId, ...origin].join('/'))
+      .digest(),
+  );
 }
 
 function checkedUrl(flag: string, text: string): string {

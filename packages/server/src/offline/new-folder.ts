@@ -35,6 +35,8 @@ export interface FolderContents {
   fill(builder: StoreBuilder): SnapshotInfo | Promise<SnapshotInfo>;
   /** Applies further entries to the finished store, and returns the position of the last. */
   continue?(storeDirectory: string): Promise<{ readonly index: number; readonly term: number }>;
+  /** Replaces the planned cluster id, if that depends on what `fill` finds. */
+  clusterId?(): bigint;
   /** Upper bound of what will be stored. */
   readonly sizeBytes: number;
 }
@@ -54,7 +56,8 @@ export function makeFolder(
     });
     const last = await contents.continue?.(folder.storeDirectory);
     const info = last === undefined ? built : { ...built, appliedIndex: last.index, appliedTerm: last.term };
-    await writeLog(folder.walDirectory, cluster, conf, info);
+    const clusterId = contents.clusterId?.() ?? cluster.clusterId;
+    await writeLog(folder.walDirectory, { ...cluster, clusterId }, conf, info);
     return info;
   });
 }

@@ -27,6 +27,38 @@ async function addSegments(rig: Rig, count: number): Promise<void> {
   }
 }
 
+/** Copies files of a stream to that of another member. Returns the name of the latter. */
+async function copyToOtherMember(rig: Rig, name: string, except = ''): Promise<string> {
+  const other = name.replace(/-.*-/, '-f-');
+  for (const { path } of await rig.storage.list(name)) {
+    if (path === except) continue;
+    const builder = new FileBuilder();
+    builder.records(await readRecords(rig.storage, path));
+    await rig.storage.put(path.replace(name, other), builder.finish(path.replace(name, other)));
+  }
+  return other;
+}
+
+/** Two members whose logs part after revision 2, as when one that lags behind is forced to go on alone. */
+async function withFork(ownPuts: number): Promise<{ rig: Rig; own: string; other: string }> {
+  const rig = await withSegments(1);
+  await rig.stop();
+  cpSync(rig.folder, `${rig.folder}.copy`, { recursive: true });
+  await rig.start();
+  for (const key of ['abandoned', 'abandoned too']) await rig.put(key);
+  await rig.caughtUp();
+  await rig.stop();
+  const own = (await rig.stream()).name;
+  const other = await copyToOtherMember(rig, own);
+  renameSync(`${rig.source.location}/${other}`, `${rig.folder}.copy/backup/${other}`);
+  rmSync(rig.folder, { recursive: true });
+  renameSync(`${rig.folder}.copy`, rig.folder);
+  await rig.start();
+  await addSegments(rig, ownPuts);
+  await rig.stop();
+  return { rig, own, other };
+}
+
 describe('restoring', () => {
   test('each time gives the state of then, and each revision the last state that had it', async () => {
     const rig = await withSegments(0);
@@ -68,6 +100,37 @@ describe('restoring', () => {
     await expect(rig.restore()).rejects.toThrow(`replaying ${path} does not give the state`);
     expect((await rig.restore(revision(2), { skipHashCheck: true })).state.keys.join()).toContain('KEY0');
   });
+
+  test.each([1, 2, 3])('streams that part ways are not mixed, if one goes on for %i puts', async (puts) => {
+    const { rig } = await withFork(puts);
+    for (const target of [{ kind: 'latest' } as const, revision(3), time(rig.timeMs)])
+      await expect(rig.restore(target)).rejects.toThrow('may hold different histories');
+  });
+
+  test('a stream that is only behind another is no different history', async () => {
+    const rig = await withSegments(2);
+    await rig.stop();
+    const { name, segments } = await rig.stream();
+    await copyToOtherMember(rig, name, segments.at(-1)!.path);
+    expect((await rig.restore()).revision).toBe(3);
+  });
+
+  test('members that get the same revision of different histories refuse each other', async () => {
+    const { rig, own, other } = await withFork(2);
+    const idFrom = async (stream: string) => (await rig.restore(revision(3), { stream })).clusterId;
+    expect(await idFrom(own)).not.toBe(await idFrom(other));
+  });
+
+  test('the cluster id does not depend on the snapshot that a restore begins with', async () => {
+    const rig = await withSegments(2);
+    await rig.nextSnapshot();
+    await addSegments(rig, 1);
+    await rig.stop();
+    const ids = async () => [(await rig.restore()).clusterId, (await rig.restore(revision(3))).clusterId];
+    const fromNewest = await ids();
+    await rig.storage.remove((await rig.stream()).snapshots[1]!.path);
+    expect(await ids()).toEqual(fromNewest);
+  });
 });
 
 describe('damage', () => {
@@ -90,13 +153,7 @@ describe('damage', () => {
     const rig = await withSegments(2);
     await rig.stop();
     const { name, segments } = await rig.stream();
-    const other = name.replace(/-.*-/, '-f-');
-    for (const { path } of await rig.storage.list(name)) {
-      if (path === segments.at(-1)!.path) continue;
-      const builder = new FileBuilder();
-      builder.records(await readRecords(rig.storage, path));
-      await rig.storage.put(path.replace(name, other), builder.finish(path.replace(name, other)));
-    }
+    const other = await copyToOtherMember(rig, name, segments.at(-1)!.path);
     rig.flipBit(segments.at(-1)!.path);
     await expect(rig.restore()).rejects.toThrow(`choose with --stream: ${other}`);
     expect((await rig.restore({ kind: 'latest' }, { stream: other })).revision).toBe(2);

@@ -1,5 +1,6 @@
 /** Turns "this revision" or "this time" into a place in the log, and finds the chains that lead there. */
-import { type Chain, chainFrom, type Stream } from '../../backup/catalog.ts';
+import type { Entry } from '@quorate/raft';
+import { type Chain, chainFrom, type Segment, type Stream } from '../../backup/catalog.ts';
 import { BackupFileError, readSegment } from '../../backup/format.ts';
 import type { BackupStorage } from '../../backup/storage.ts';
 import { OfflineError } from '../errors.ts';
@@ -35,7 +36,7 @@ export async function planRestore(
   target: RestoreTarget,
   warn: (message: string) => void,
 ): Promise<RestorePlan> {
-  checkSingleHistory(streams);
+  await checkSingleHistory(storage, streams);
   const all = streams
     .flatMap((stream) => stream.snapshots.map((snapshot) => chainFrom(stream, snapshot)))
     .sort((a, b) => b.snapshot.index - a.snapshot.index);
@@ -72,18 +73,53 @@ function endOf({ segments, snapshots }: Stream): { index: number; timeMs: number
 }
 
 /** Log indexes can be compared between streams only if they come from the same life of the same cluster. */
-function checkSingleHistory(streams: readonly Stream[]): void {
+async function checkSingleHistory(storage: BackupStorage, streams: readonly Stream[]): Promise<void> {
   const distinct = (field: number): number => new Set(streams.map(({ name }) => name.split('-')[field])).size;
   const ends = streams.map(endOf);
   const wentBack = ends.some((a) =>
     ends.some((b) => a.index < b.index && a.timeMs > b.timeMs + MAX_FOLLOWER_DELAY_MS),
   );
-  if (distinct(0) === 1 && distinct(1) === streams.length && !wentBack) return;
+  const looksAlike = distinct(0) === 1 && distinct(1) === streams.length && !wentBack;
+  if (looksAlike && !(await haveParted(storage, streams))) return;
   const names = streams.map(({ name }) => name).join(', ');
   throw new OfflineError(
     'bad-flags',
     `the streams may hold different histories; choose with --stream: ${names}`,
   );
+}
+
+/**
+ * Whether a stream ends with another entry than some other stream has at that index. Names and times do not
+ * show a fork if `--force-new-cluster` was given to a member that was not backing up at that start.
+ */
+async function haveParted(storage: BackupStorage, streams: readonly Stream[]): Promise<boolean> {
+  for (const stream of streams) {
+    const last = stream.segments.at(-1);
+    if (last === undefined) continue;
+    const { index } = last;
+    const others = streams.flatMap((other) =>
+      other === stream
+        ? []
+        : other.segments.filter((each) => each.firstIndex <= index && index <= each.index),
+    );
+    const own = others.length === 0 ? undefined : await entryAt(storage, last, index);
+    if (own === undefined) continue;
+    for (const segment of others) {
+      const theirs = (await entryAt(storage, segment, index)) ?? own;
+      if (theirs.term !== own.term || Buffer.compare(theirs.data, own.data) !== 0) return true;
+    }
+  }
+  return false;
+}
+
+/** Undefined if the file cannot be read. The replay reports that, if it needs the file. */
+async function entryAt(storage: BackupStorage, segment: Segment, index: number): Promise<Entry | undefined> {
+  try {
+    return (await readSegment(storage, segment)).entries[index - segment.firstIndex];
+  } catch (error) {
+    if (error instanceof BackupFileError) return undefined;
+    throw error;
+  }
 }
 
 /**

@@ -31,7 +31,7 @@ export class ReplayStore extends MvccStore {
 
 /**
  * @param store an empty store
- * @returns the last recorded time that the replay passed
+ * @returns the last recorded time that the replay passed, and the hash of the history up to its end
  * @throws BackupFileError; OfflineError if the result differs from the member's
  */
 export async function replayChain(
@@ -39,7 +39,7 @@ export async function replayChain(
   chain: Chain,
   store: ReplayStore,
   { limit, skipHashCheck }: { readonly limit: ReplayLimit; readonly skipHashCheck: boolean },
-): Promise<number> {
+): Promise<{ readonly timeMs: number; readonly hash: bigint }> {
   const sink = store.receiveSnapshot();
   const write = promisify(sink.write.bind(sink));
   for (const path of chain.snapshot.partPaths) {
@@ -58,7 +58,7 @@ export async function replayChain(
       apply(entries.slice(store.appliedIndex + 1 - firstIndex, index + 1 - firstIndex));
     for (const mark of marks) {
       if (mark.index < store.appliedIndex || mark.index > lastIndex) continue;
-      if (!(await applyUpTo(mark.index))) return timeMs;
+      if (!(await applyUpTo(mark.index))) return { timeMs, hash: stateHash.now.hash };
       if (!skipHashCheck && stateHash.now.hash !== mark.stateHash) {
         throw new OfflineError(
           'bad-source',
@@ -70,7 +70,7 @@ export async function replayChain(
     }
     if (!(await applyUpTo(lastIndex))) break;
   }
-  return timeMs;
+  return { timeMs, hash: stateHash.now.hash };
 }
 
 async function* readLog(storage: BackupStorage, chain: Chain, lastIndex: number) {

@@ -10,7 +10,7 @@ import { BackupFileError } from '../../backup/format.ts';
 import type { BackupStorage } from '../../backup/storage.ts';
 import type { InitialCluster } from '../../cluster/bootstrap.ts';
 import { Alarms } from '../../member/alarms.ts';
-import { planCluster } from '../cluster-plan.ts';
+import { mixedId, planCluster } from '../cluster-plan.ts';
 import { OfflineError } from '../errors.ts';
 import { OFFLINE_ENV } from '../files.ts';
 import { makeFolder } from '../new-folder.ts';
@@ -87,7 +87,7 @@ async function restoreChain(
   const { segments } = chain;
   const last = segments.findIndex(({ index, revision }) => index >= limit.index || revision > limit.revision);
   const sizeBytes = chain.snapshot.bytes + totalBytes(last < 0 ? segments : segments.slice(0, last + 1));
-  let timeMs = 0;
+  let replayed = { timeMs: 0, hash: 0n };
   const fill = async (builder: StoreBuilder): Promise<SnapshotInfo> => {
     const { monotonicMs, afterPoll } = OFFLINE_ENV;
     const mapSizeBytes = mapSizeFor(sizeBytes);
@@ -99,7 +99,7 @@ async function restoreChain(
       inThread: true,
     });
     try {
-      timeMs = await replayChain(storage, chain, store, { limit, skipHashCheck: options.skipHashCheck });
+      replayed = await replayChain(storage, chain, store, { limit, skipHashCheck: options.skipHashCheck });
       if (new Alarms(store).corrupt) options.warn('the cluster had a CORRUPT alarm at that point');
       await copyState(store, builder);
       // Indexes continue from the old log, because leases are identified by the index of their grant.
@@ -109,9 +109,11 @@ async function restoreChain(
       await store.close().finally(() => rmSync(directory, { recursive: true, force: true }));
     }
   };
-  const { revision } = await makeFolder(options, cluster, { sizeBytes, fill });
-  const { clusterId, memberId } = cluster;
-  return { clusterId, memberId, revision, stream: chain.stream.name, timeMs };
+  // After a fork, the same target means other data in another stream.
+  const clusterId = (): bigint => mixedId(cluster.clusterId, [replayed.hash]);
+  const { revision } = await makeFolder(options, cluster, { sizeBytes, fill, clusterId });
+  const { memberId } = cluster;
+  return { clusterId: clusterId(), memberId, revision, stream: chain.stream.name, timeMs: replayed.timeMs };
 }
 
 async function copyState(store: Store, builder: StoreBuilder): Promise<void> {
