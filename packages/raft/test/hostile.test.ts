@@ -124,6 +124,7 @@ describe('what no correct peer sends', () => {
     const follower = nodeOf('follower').node('1').raw;
     const beyond = { type: MessageType.heartbeat, from: 2n, to: 1n, term, commit: 99 } as const;
     expect(() => follower.step(makeMessage(beyond))).toThrow(InvariantError);
+    expect(() => follower.step(makeMessage(beyond))).toThrow('has lost entries that it acknowledged');
   });
 });
 

@@ -3,6 +3,7 @@
  * guarantee nothing and are sent at once.
  */
 import { canonicalConf, checkConf } from '../confchange/conf.ts';
+import { assert } from '../errors.ts';
 import { restoreConf } from '../membership.ts';
 import { type Message, MessageType } from '../message.ts';
 import type { Raft } from '../raft.ts';
@@ -45,6 +46,12 @@ export function handleAppend(raft: Raft, message: Message): void {
 
 /** A heartbeat names a commit index only as far as the leader knows this log to agree. */
 export function handleHeartbeat(raft: Raft, message: Message): void {
+  assert(
+    message.commit <= raft.log.lastIndex,
+    'this node has lost entries that it acknowledged: were its files replaced by older ones?',
+    message.commit,
+    raft.log.lastIndex,
+  );
   raft.log.maybeCommit(message.commit);
   const answer = {
     type: MessageType.heartbeatResponse,
