@@ -21,3 +21,12 @@ test('a member of a restored cluster does not start with an empty folder', async
 test('a cluster that does not list the member is no obstacle', async () => {
   expect(await bootstrapCluster(FLAGS, restoredWith('old'))).toEqual(initialCluster('a', MEMBERS, 'token'));
 });
+
+test('a member that was added to a running cluster does not begin one of its own', async () => {
+  const { clusterId, members } = initialCluster('b', MEMBERS.slice(1), 'token');
+  const started = members.map((member) => ({ ...unstartedMember(member), clientUrls: ['http://x:2379'] }));
+  const added = unstartedMember({ id: 7n, peerUrls: ['http://a:2380'] });
+  await expect(
+    bootstrapCluster(FLAGS, async () => ({ clusterId, members: [...started, added] })),
+  ).rejects.toThrow('--initial-cluster-state=existing');
+});

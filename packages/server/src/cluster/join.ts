@@ -41,11 +41,14 @@ export async function bootstrapCluster(
   const member = `member ${formatId(cluster.memberId)}`;
   const ids = running.members.map(({ id }) => id);
   if (running.clusterId !== cluster.clusterId) {
-    if (!ids.includes(cluster.memberId)) return cluster;
     // The id of a restored or migrated cluster does not follow from the flags, but those of its members do.
-    throw new BootstrapError(
-      `${member} has no data, but belongs to a running cluster that began with other data or members`,
-    );
+    if (ids.includes(cluster.memberId)) {
+      throw new BootstrapError(
+        `${member} has no data, but belongs to a running cluster that began with other data or members`,
+      );
+    }
+    await checkNotAwaited(flags, running);
+    return cluster;
   }
   if (hasStarted(running, cluster.memberId))
     throw new BootstrapError(`${member} has already been bootstrapped`);
@@ -56,6 +59,21 @@ export async function bootstrapCluster(
     );
   }
   return cluster;
+}
+
+/**
+ * Catches a forgotten `--initial-cluster-state=existing` after `member add`. The member would write another
+ * cluster's id to its folder, and answer serializable reads from an empty store.
+ */
+async function checkNotAwaited(flags: Flags, running: RemoteCluster): Promise<void> {
+  const own = flags.initialCluster.find(({ name }) => name === flags.name)!;
+  const awaited = await memberAt(running, own.peerUrls, undefined);
+  if (awaited === undefined || hasStarted(running, awaited.id)) return;
+  if (!running.members.some(({ id }) => hasStarted(running, id))) return;
+  throw new BootstrapError(
+    `the running cluster ${formatId(running.clusterId)} awaits a member at these peer URLs: ` +
+      'to join it, set --initial-cluster-state=existing',
+  );
 }
 
 /**
