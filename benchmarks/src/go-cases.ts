@@ -131,6 +131,15 @@ export const goGroups: readonly Group[] = [
   alone(go('large: 500 clients get the same 1000 kB', 'get', { callers: 500, keys: 1, valueBytes: M }), {
     fill: { keys: 1, valueBytes: M },
   }),
+  ...[0, 2].map((threads) => {
+    const valueBytes = 10 * K;
+    const name = `large: 400 connections list the same 1 MB, ${threads} threads`;
+    const ourFlags = [`--transport-threads=${threads}`];
+    return alone(go(name, 'range', { keys: 101, valueBytes, callers: 400, connections: 400 }), {
+      fill: { keys: K, valueBytes },
+      ourFlags,
+    });
+  }),
   ...['large: a delete of 400k keys', 'large: a watched delete of 400k keys'].map((name, watchers) =>
     alone(go(name, 'delete', { keys: 400 * K, items: watchers }, 'keys'), { fill: { keys: 400 * K } }),
   ),
