@@ -123,23 +123,34 @@ test('large responses are copied only as their client reads, and cancelled ones 
   expect(server.stats().queuedResponseBytes).toBe(0);
 });
 
-test('what many large responses have in common crosses only a few times', async () => {
-  const common = [1.5 * MiB, 2_000, 700_000].map((bytes) => randomBytes(bytes));
-  const responses = Array.from({ length: 40 }, (_, index) => [
-    randomBytes(10),
-    ...common.slice(0, 2),
-    randomBytes(index * 100),
-    common[2]!,
-  ]);
-  const { port, responseBytes } = await serve({
-    kind: 'unary',
-    handle: (request, call) => call.replyParts!(responses[request.length]!),
-  });
-  const bodies = await Promise.all(responses.map((_, index) => buffer(open(dial(port)).end(framed(index)))));
-  for (const [index, body] of bodies.entries())
-    expect(body.subarray(5).equals(Buffer.concat(responses[index]!))).toBe(true);
-  expect(responseBytes()).toBeLessThan(20 * bodies[0]!.length);
-});
+test.each([
+  { callers: 8, least: 8, most: 9 },
+  { callers: 80, least: 1, most: 40 },
+])(
+  'what $callers large responses have in common crosses $least to $most times',
+  async ({ callers, least, most }) => {
+    const common = [1.5 * MiB, 2_000, 700_000].map((bytes) => randomBytes(bytes));
+    const responses = Array.from({ length: callers }, (_, index) => [
+      randomBytes(10),
+      ...common.slice(0, 2),
+      randomBytes(index * 50),
+      common[2]!,
+    ]);
+    const replies: (() => void)[] = [];
+    const { port, responseBytes } = await serve({
+      kind: 'unary',
+      handle: ({ length }, call) => void replies.push(() => call.replyParts!(responses[length]!)),
+    });
+    const bodies = responses.map((_, index) => buffer(open(dial(port)).end(framed(index))));
+    await until(() => replies.length === callers);
+    for (const reply of replies) reply();
+    for (const [index, body] of (await Promise.all(bodies)).entries())
+      expect(body.subarray(5).equals(Buffer.concat(responses[index]!))).toBe(true);
+    const crossed = responseBytes() / Buffer.concat(common).length;
+    expect(crossed).toBeGreaterThan(least);
+    expect(crossed).toBeLessThan(most);
+  },
+);
 
 test('a large response crosses several MiB a turn, and no further once it is cancelled', async () => {
   const response = Buffer.alloc(64 * MiB);

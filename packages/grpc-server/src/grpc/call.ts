@@ -84,6 +84,11 @@ export abstract class Call implements CallContext, DeadlineEntry {
     this.stream.reserve(responseBytes);
   }
 
+  /** The responses of all calls that are queued or reserved. */
+  get serverQueuedBytes(): number {
+    return this.environment.counters.queuedResponseBytes;
+  }
+
   /** See `StreamHost.defer`. */
   defer(start: () => void): void {
     this.stream.connection.defer(this.stream, start);

@@ -121,6 +121,8 @@ export class DispatchedUnary extends DispatchedCall implements UnaryCall {
   /** What is left of an offered response, last part first. */
   #offered: Uint8Array[] | null = null;
   #onSent: (() => void) | undefined;
+  /** Null if all parts are copied. */
+  #hotParts: HotParts | null = null;
 
   reply(response: Uint8Array): void {
     if (response.length > MAX_PUSHED_BYTES) this.replyParts([response]);
@@ -158,7 +160,8 @@ export class DispatchedUnary extends DispatchedCall implements UnaryCall {
   }
 
   /** Answers a PULL. */
-  receive(): void {
+  receive(_kind: Kind, value: number): void {
+    this.#hotParts = value === 1 ? this.link.hotParts : null;
     if (this.sendPiece()) this.link.sendRest(this);
   }
 
@@ -166,13 +169,13 @@ export class DispatchedUnary extends DispatchedCall implements UnaryCall {
   sendPiece(): boolean {
     const offered = this.#offered;
     if (offered === null) return false;
-    const { channel, hotParts } = this.link;
+    const { channel } = this.link;
     let piece: Uint8Array[] = [];
     for (let copiedBytes = 0; offered.length > 0 && copiedBytes < PIECE_BYTES; ) {
       const part = offered.pop()!;
       const roomBytes = PIECE_BYTES - copiedBytes;
-      if (!hotParts.has(part)) copiedBytes += part.length;
-      const keptId = hotParts.use(part);
+      if (!this.#hotParts?.has(part)) copiedBytes += part.length;
+      const keptId = this.#hotParts?.use(part) ?? null;
       if (keptId === null) {
         piece.push(part.subarray(0, roomBytes));
         if (part.length > roomBytes) offered.push(part.subarray(roomBytes));

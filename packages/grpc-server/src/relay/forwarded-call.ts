@@ -53,6 +53,9 @@ export abstract class ForwardedCall {
   }
 }
 
+/** With fewer waiting bytes, copies that are freed at once take less memory than parts that are kept. */
+const CROWDED_BYTES = 32 * 1024 * 1024;
+
 const offers = new WeakMap<StreamHost, OfferQueue>();
 
 export class ForwardedUnary extends ForwardedCall {
@@ -124,7 +127,7 @@ export class ForwardedUnary extends ForwardedCall {
 
   #pull(connection: StreamHost): void {
     if (!this.isOpen) return;
-    if (connection.admitsCalls) this.send(Kind.PULL);
+    if (connection.admitsCalls) this.send(Kind.PULL, Number(this.call!.serverQueuedBytes >= CROWDED_BYTES));
     else this.call?.defer(() => this.#pull(connection));
   }
 }

@@ -21,10 +21,10 @@ function start() {
   return { kept, timers, use, endPeriod: () => timers.shift()!() };
 }
 
-test('a part is kept from its fourth use on, and an equal one is not taken for it', () => {
+test('a part is kept from its second use on, and an equal one is not taken for it', () => {
   const { use, kept } = start();
-  expect(use(new Uint8Array(5_000), 6)).toEqual([null, null, null, 0, 0, 0]);
-  expect(use(new Uint8Array(5_000), 4)).toEqual([null, null, null, 1]);
+  expect(use(new Uint8Array(5_000), 3)).toEqual([null, 0, 0]);
+  expect(use(new Uint8Array(5_000), 2)).toEqual([null, 1]);
   expect(kept.size).toBe(2);
 });
 
@@ -32,7 +32,7 @@ test('uses that are far apart do not add up', () => {
   const { use, kept, endPeriod } = start();
   const part = new Uint8Array(5_000);
   for (let period = 0; period < 5; period++) {
-    use(part, 3);
+    use(part, 1);
     endPeriod();
   }
   expect(kept.size).toBe(0);

@@ -9,9 +9,7 @@ import type { RecordChannel } from './channel.ts';
 import { Kind } from './protocol.ts';
 
 /** A kept part is forgotten after a whole period without use. */
-const PERIOD_MS = 1_000;
-/** A part is kept from this use in a period on. A copy is freed at once, and a kept part only as garbage. */
-const HOT_USES = 4;
+const PERIOD_MS = 250;
 /** A smaller part is cheaper to copy again than to look up. */
 const MIN_PART_BYTES = 1024;
 /** A part crosses in one piece. */
@@ -29,8 +27,8 @@ export class HotParts {
   readonly #channel: Pick<RecordChannel, 'write'>;
   readonly #env: Pick<TransportEnv, 'setTimer'>;
   readonly #kept = new Map<Uint8Array, KeptPart>();
-  /** Of the other parts, in this period. */
-  #uses = new WeakMap<Uint8Array, number>();
+  /** The parts that were copied in this period. */
+  #seen = new WeakSet<Uint8Array>();
   #keptBytes = 0;
   #nextId = 0;
   #timer: { cancel(): void } | null = null;
@@ -45,7 +43,7 @@ export class HotParts {
   }
 
   /**
-   * Counts a use of the part, and sends it to be kept if that makes it hot.
+   * Notes a use of the part. At the second in a period, it is sent to be kept.
    * @returns the value for a KEPT_PIECE record; null if the caller has to copy the part
    */
   use(part: Uint8Array): number | null {
@@ -56,9 +54,9 @@ export class HotParts {
       kept.isUsed = true;
       return kept.id;
     }
-    const uses = (this.#uses.get(part) ?? 0) + 1;
-    this.#uses.set(part, uses);
-    return uses < HOT_USES || this.#keptBytes + part.length > MAX_KEPT_BYTES ? null : this.#keep(part);
+    if (this.#seen.has(part) && this.#keptBytes + part.length <= MAX_KEPT_BYTES) return this.#keep(part);
+    this.#seen.add(part);
+    return null;
   }
 
   close(): void {
@@ -75,7 +73,7 @@ export class HotParts {
   }
 
   readonly #endPeriod = (): void => {
-    this.#uses = new WeakMap();
+    this.#seen = new WeakSet();
     for (const [part, kept] of this.#kept) {
       if (kept.isUsed) kept.isUsed = false;
       else {

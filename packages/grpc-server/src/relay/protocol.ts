@@ -16,7 +16,7 @@ export const Kind = {
   HALF_CLOSE: 2,
   /** Value: 1 if the deadline passed. */
   CANCEL: 3,
-  /** Asks for an offered response, which then comes in pieces. */
+  /** Asks for an offered response, which then comes in pieces. Value: 1 if hot parts should be kept. */
   PULL: 4,
 
   // Both ways.

@@ -48,3 +48,14 @@ test(`a search in an encoded range finds what a look at each key would (seed ${s
     { seed, numRuns: 400 },
   );
 });
+
+test('a large slice is the same view each time, and no other slice is', () => {
+  const { encoded, records } = encodedOf([1, 2, 3, 4].map((byte) => Buffer.alloc(10_000, byte)));
+  expect(encoded.slice(1, 3)).toBe(encoded.slice(1, 3));
+  for (const [first, end] of [
+    [1, 4],
+    [2, 4],
+    [1, 3],
+  ] as const)
+    expect(Buffer.concat(records.slice(first, end)).equals(encoded.slice(first, end))).toBe(true);
+});

@@ -14,6 +14,7 @@ import { consume } from '../prefetch.ts';
 
 /** Estimated memory overhead per instance. */
 const OBJECT_BYTES = 400;
+const LARGE_SLICE_BYTES = 64 << 10;
 const WORD_BYTES = 4;
 const WORDS_PER_CACHE_LINE = 16;
 
@@ -26,6 +27,7 @@ export class EncodedRange {
   readonly #prefix: string;
   /** The second result of `#keyStart`. */
   #keyEnd = 0;
+  #lastSlice: { readonly first: number; readonly end: number; readonly bytes: Uint8Array } | null = null;
 
   /** @param start the offset of each record, followed by the length of `bytes` */
   constructor(bytes: Uint8Array, start: ArrayLike<number>) {
@@ -70,10 +72,16 @@ export class EncodedRange {
     return low;
   }
 
-  /** Records `[first, end)` as they go on the wire. */
+  /**
+   * Records `[first, end)` as they go on the wire. Those who ask for the same large slice in a row get the
+   * same view, which tells a transport that they can share it.
+   */
   slice(first: number, end: number): Uint8Array {
     if (end - first === this.count) return this.#bytes;
-    return this.#bytes.subarray(this.#index[2 * first]!, this.#index[2 * end]!);
+    if (this.#lastSlice?.first === first && this.#lastSlice.end === end) return this.#lastSlice.bytes;
+    const bytes = this.#bytes.subarray(this.#index[2 * first]!, this.#index[2 * end]!);
+    if (bytes.length >= LARGE_SLICE_BYTES) this.#lastSlice = { first, end, bytes };
+    return bytes;
   }
 
   key(index: number): Uint8Array {
