@@ -315,6 +315,15 @@ describe.each(kinds)('on %s', (kind) => {
     expect(range.mock.calls.map(([, options]) => options?.requireLeader)).toEqual([true, true, true]);
   });
 
+  test('waiters and observers read again when a member does not answer', async () => {
+    await using mine = await session();
+    const silence = localError('DEADLINE_EXCEEDED', 'the member is frozen');
+    const range = vi.spyOn(client.kv, 'range').mockRejectedValueOnce(silence);
+    await campaign(mine, 'frozen', 'a');
+    range.mockRejectedValueOnce(silence);
+    expect((await observe(client, 'frozen').next()).value).toMatchObject({ text: 'a' });
+  });
+
   test('leaders follow each other, and observers hear all of it', async () => {
     const seen: string[] = [];
     const aborter = new AbortController();

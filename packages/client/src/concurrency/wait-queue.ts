@@ -147,7 +147,10 @@ async function waitForDeletion(
   for await (const _ of eventsAfter(client, key, revision, { without: 'puts', signal })) return;
 }
 
-/** Reads from a member that has a leader, and waits for one. A partitioned member would time out. */
+/**
+ * Reads from a member that has a leader, and waits for one. A partitioned member would time out. A frozen one
+ * does so until a ping ends its connection, so the read is then repeated on the next.
+ */
 export async function readWithLeader<T>(
   read: (options: CallOptions) => Promise<T>,
   signal: AbortSignal | undefined,
@@ -156,8 +159,9 @@ export async function readWithLeader<T>(
     try {
       return await read({ requireLeader: true, ...(signal && { signal }) });
     } catch (error) {
-      // No pause is needed: a read makes many attempts, with pauses, before it fails.
-      if (!(error instanceof ClientError && error.code === 'NO_LEADER')) throw error;
+      // No pause is needed: the read has made many attempts, with pauses, or has used up its time.
+      const code = error instanceof ClientError ? error.code : null;
+      if (code !== 'NO_LEADER' && code !== 'DEADLINE_EXCEEDED') throw error;
     }
   }
 }
