@@ -3,7 +3,8 @@ import { spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, beforeEach, expect, test } from 'vitest';
+import type { Worker } from 'node:worker_threads';
+import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest';
 import { startQuorate } from '../src/index.ts';
 
 const home = process.cwd();
@@ -43,6 +44,17 @@ test('relative paths keep their meaning when the host changes its working folder
   expect(await server.stopped).toBe(null);
   expect(readdirSync('.')).toEqual([]);
   expect(readdirSync('..')).toEqual(expect.arrayContaining(['data', 'wal']));
+});
+
+test('no thread is left when `stop` has finished', async () => {
+  const threads: Worker[] = [];
+  const note = (thread: Worker) => threads.push(thread);
+  process.on('worker', note);
+  onTestFinished(() => void process.off('worker', note));
+  const server = await startQuorate({ dataDir: 'data', flags: { 'transport-threads': 1 } });
+  await server.stop();
+  // The id of a thread that has ended is -1.
+  expect(new Set(threads.map(({ threadId }) => threadId))).toEqual(new Set([-1]));
 });
 
 test.each(['config-file', 'log-outputs', 'log-level'])('%s, a flag of the executable, is refused', (name) =>

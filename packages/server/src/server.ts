@@ -338,6 +338,8 @@ class RunningServer implements Server {
     await this.#closeTransport;
     await this.#backup?.stop();
     await this.member.stop();
+    // Connection threads and the export of traces end after the member.
+    await this.stopped;
   }
 }
 
