@@ -34,6 +34,7 @@ export interface QuorateOptions {
    * and the flags of the executable's logger are refused.
    */
   readonly flags?: Readonly<Record<string, string | number | boolean>>;
+  /** Errors that it throws are ignored. */
   readonly log?: Logger;
 }
 
@@ -79,8 +80,21 @@ export async function startQuorate(options: QuorateOptions): Promise<Quorate> {
   for (const [name, value] of Object.entries(options.flags ?? {})) texts[name] = String(value);
   if (!texts['data-dir']) throw new TypeError('dataDir must name a folder');
   const given = new Map(Object.entries(texts).map(([name, text]) => [name, parseFlag(name, text)]));
-  const server = await startServer(resolveConfig(new Settings(given)), nodeWorld(log));
+  const server = await startServer(resolveConfig(new Settings(given)), nodeWorld(ignoringErrors(log)));
   return { addresses: server.addresses, stop: () => server.stop(), stopped: server.stopped };
+}
+
+/** The server logs in the middle of its work, which an error would leave half done. */
+function ignoringErrors(logger: Logger): Logger {
+  return {
+    log(level, message, fields) {
+      try {
+        logger.log(level, message, fields);
+      } catch {
+        // As in the executable, the line is lost.
+      }
+    },
+  };
 }
 
 function parseFlag(name: string, text: string): FlagValue {

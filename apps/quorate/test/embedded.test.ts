@@ -57,6 +57,15 @@ test('no thread is left when `stop` has finished', async () => {
   expect(new Set(threads.map(({ threadId }) => threadId))).toEqual(new Set([-1]));
 });
 
+test('a logger that throws keeps the server neither from starting nor from stopping', async () => {
+  const log = () => {
+    throw new Error('the log is closed');
+  };
+  const server = await startQuorate({ dataDir: 'data', log: { log } });
+  await server.stop();
+  expect(await server.stopped).toBe(null);
+});
+
 test.each(['config-file', 'log-outputs', 'log-level'])('%s, a flag of the executable, is refused', (name) =>
   expect(startQuorate({ dataDir: 'data', flags: { [name]: 'info' } })).rejects.toThrow(
     new TypeError(`the flag "${name}" applies only to the executable, not to an embedded server`),
