@@ -4,11 +4,11 @@
  */
 import { gzipSync } from 'node:zlib';
 import fc from 'fast-check';
-import { afterAll, beforeEach, describe, expect, test } from 'vitest';
+import { afterAll, beforeEach, describe, expect, onTestFinished, test } from 'vitest';
 import { parseTimeout } from '../src/grpc/deadline.ts';
 import { percentEncode } from '../src/grpc/trailers.ts';
 import { ErrorCode, FrameType } from '../src/http2/frame.ts';
-import { createGrpcServer } from '../src/index.ts';
+import { createGrpcServer, type Handler, Status } from '../src/index.ts';
 import { testHandlers } from './support/handlers.ts';
 import {
   call,
@@ -210,6 +210,25 @@ test('a deadline cancels the call: the handler hears of it, the caller gets DEAD
   await peer.ping();
   expect(peer.answer(1)!.body.length).toBe(0);
   expect(server.stats()).toMatchObject({ abandonedCalls: 0 });
+});
+
+test('an answer from a cancel listener is dropped too, and the call ends once', async () => {
+  const ends: Status[] = [];
+  const giveUp: Handler = {
+    kind: 'unary',
+    handle: (_request, held) => held.onCancel(() => held.fail(Status.CANCELLED, 'given up')),
+  };
+  const observed = createGrpcServer({
+    handlers: new Map([['/test.Test/GiveUp', giveUp]]),
+    observer: { callEnded: (_path, code) => ends.push(code) },
+  });
+  onTestFinished(() => observed.close({ graceMs: 0 }));
+  peer = new RawPeer(observed);
+  peer.send(preface);
+  const head = headers(1, grpcFields('/test.Test/GiveUp', [['grpc-timeout', '20m']]));
+  expect(await status(join(head, data(1, message('x'), true)))).toEqual(['4', 'context deadline exceeded']);
+  expect(ends).toEqual([Status.DEADLINE_EXCEEDED]);
+  expect(observed.stats().abandonedCalls).toBe(0);
 });
 
 test('the limit counts the message: 2 MiB pass', async () => {

@@ -244,9 +244,10 @@ export abstract class Call implements CallContext, DeadlineEntry {
     this.cancelled = true;
     this.#cancelReason = reason;
     this.markEnded(status);
+    // Before the listeners, so that an answer from one of them is dropped like any late answer.
+    this.dispose();
     const listeners = this.#cancelListeners;
     this.#cancelListeners = undefined;
     if (listeners !== undefined) for (const listener of listeners) listener(reason);
-    this.dispose();
   }
 }
