@@ -1,7 +1,7 @@
 /** The ways in which a token reaches the built program over HTTP. */
 import { once } from 'node:events';
 import { type ServerProcess, startQuorate } from '@quorate/testing';
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { WebSocket } from 'ws';
 
 let server: ServerProcess;
@@ -42,4 +42,15 @@ it('a WebSocket carries it in a header, as a subprotocol, or in a cookie of our 
   expect(await mayWatch({}, ['Bearer', token])).toBe(true);
   expect(await mayWatch({ cookie, origin: `http://${server.endpoint}` })).toBe(true);
   expect(await mayWatch({ cookie, origin: 'http://elsewhere.example' })).toBe(false);
+});
+
+it('a WebSocket that is refused for its token closes at once', async () => {
+  const headers = { authorization: 'x.1' };
+  const socket = new WebSocket(`ws://${server.endpoint}/v3/lease/keepalive`, { headers });
+  onTestFinished(() => socket.terminate());
+  await once(socket, 'open');
+  // The stream is paused while the member checks that it has not missed a login.
+  socket.send('{"ID":1}');
+  expect(String((await once(socket, 'message'))[0])).toContain('invalid auth token');
+  await expect.poll(() => socket.readyState, { timeout: 5_000 }).toBe(WebSocket.CLOSED);
 });

@@ -135,6 +135,8 @@ class WebSocketSink implements LineSink {
   end(): void {
     this.#isEnded = true;
     this.#socket.close(1000);
+    // A stream may end while it is paused, and the client's close frame still has to be read.
+    this.#socket.resume();
     this.#closeIfOverLimit();
   }
 
