@@ -265,7 +265,8 @@ class TransportServer implements GrpcServer, ConnectionHost {
             ALPNProtocols: this.#options.http === undefined ? ['h2'] : ['h2', 'http/1.1'],
             ...tls,
           });
-    listener.on(tls === undefined ? 'connection' : 'secureConnection', accept);
+    if (tls === undefined) listener.on('connection', accept);
+    else listener.on('secureConnection', (socket: TLSSocket) => this.#acceptWhenFlushed(socket, accept));
     // Node reports a handshake that timed out, but leaves its socket open.
     listener.on('tlsClientError', (_error: Error, socket: Socket) => socket.destroy());
     await new Promise<void>((resolve, reject) => {
@@ -286,6 +287,32 @@ class TransportServer implements GrpcServer, ConnectionHost {
       port: typeof address === 'object' && address !== null ? address.port : 0,
       close: () => this.#closeListener(listener),
     };
+  }
+
+  /**
+   * In TLS 1.3 the server has the last word. If the client has reset the connection by then, Node reports no
+   * error, and a later write may never end. `node:http` would wait for that before it closes the socket.
+   */
+  #acceptWhenFlushed(socket: TLSSocket, accept: (socket: Socket) => void): void {
+    // HTTP/2 closes a socket as soon as its input ends.
+    if (socket.alpnProtocol === 'h2') {
+      accept(socket);
+      return;
+    }
+    this.#undecided.add(socket);
+    const timer = this.#env.setTimer(this.limits.handshakeTimeoutMs, () => socket.destroy());
+    const stopWaiting = (): void => {
+      timer.cancel();
+      this.#undecided.delete(socket);
+    };
+    socket.on('error', () => {}).once('close', stopWaiting);
+    // Not now, in the middle of OpenSSL's handshake, which an empty write would enter again.
+    this.#env.afterPoll(() =>
+      socket.write('', () => {
+        stopWaiting();
+        if (!socket.destroyed) accept(socket);
+      }),
+    );
   }
 
   /** Does not wait for Node's callback, which only fires when all connections have closed. */

@@ -3,16 +3,19 @@
  * curl. A program that is not installed skips its test and says so.
  */
 import { execFile, execFileSync } from 'node:child_process';
+import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { connect } from 'node:http2';
+import { type Socket, connect as tcpConnect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { Duplex } from 'node:stream';
 import { connect as tlsConnect } from 'node:tls';
 import { promisify } from 'node:util';
 import { findEtcd } from '@quorate/testing/child';
 import fc from 'fast-check';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { createGrpcServer, type GrpcServer, type Handler, nodeHttpHandOver } from '../src/index.ts';
 import { testHandlers } from './support/handlers.ts';
 
@@ -393,3 +396,36 @@ testWith(
 async function curlOrFail(url: string): Promise<string> {
   return (await run('curl', ['-sSf', '-m', '10', url])).stdout;
 }
+
+testWith(hasOpenssl, 'openssl', 'TLS: a connection that is reset with its first request closes', async () => {
+  const late = createServer((_request, response) => setImmediate(() => response.end()));
+  const http = nodeHttpHandOver(late);
+  const secure = createGrpcServer({ handlers: new Map(), http, limits: { handshakeTimeoutMs: 1_000 } });
+  const accepted: Socket[] = [];
+  const onAccepted = (message: unknown) => accepted.push((message as { socket: Socket }).socket);
+  subscribe('net.server.socket', onAccepted);
+  onTestFinished(async () => {
+    unsubscribe('net.server.socket', onAccepted);
+    await secure.close({ graceMs: 0 });
+    late.close();
+  });
+  const tls = { key: readFileSync(join(folder, 'key.pem')), cert: readFileSync(join(folder, 'cert.pem')) };
+  const listening = await secure.listen({ host: '127.0.0.1', tls });
+  const raw = tcpConnect(listening.port, '127.0.0.1').on('error', () => {});
+  const unsent: Buffer[] = [];
+  const link = new Duplex({
+    read() {},
+    write(bytes: Buffer, _encoding, done) {
+      if (raw.bytesRead === 0) raw.write(bytes);
+      else unsent.push(bytes);
+      done();
+    },
+  });
+  raw.on('data', (bytes) => link.push(bytes)).on('close', () => link.destroy());
+  const client = tlsConnect({ socket: link, rejectUnauthorized: false }).on('error', () => {});
+  await new Promise((resolve) => client.write('GET / HTTP/1.1\r\nHost: x\r\n\r\n', resolve));
+  // In one turn, so that the server reads the end of the handshake when it can no longer write.
+  raw.write(Buffer.concat(unsent));
+  raw.resetAndDestroy();
+  await expect.poll(() => accepted[0]!.destroyed, { timeout: 5_000 }).toBe(true);
+});
