@@ -24,6 +24,7 @@ import { InputBudget } from './input-budget.ts';
 import { defaultLimits, type Limits } from './limits.ts';
 import { readDirectly } from './node/direct-read.ts';
 import { nodeEnv } from './node/env.ts';
+import { afterHandshake } from './node/handshake-end.ts';
 import { identifyPeer, isTls, type PeerInfo } from './node/peer.ts';
 import { ReadPacer } from './node/read-pacer.ts';
 import { sniffProtocol } from './node/sniff.ts';
@@ -289,16 +290,7 @@ class TransportServer implements GrpcServer, ConnectionHost {
     };
   }
 
-  /**
-   * In TLS 1.3 the server has the last word. If the client has reset the connection by then, Node reports no
-   * error, and a later write may never end. `node:http` would wait for that before it closes the socket.
-   */
   #acceptWhenFlushed(socket: TLSSocket, accept: (socket: Socket) => void): void {
-    // HTTP/2 closes a socket as soon as its input ends.
-    if (socket.alpnProtocol === 'h2') {
-      accept(socket);
-      return;
-    }
     this.#undecided.add(socket);
     const timer = this.#env.setTimer(this.limits.handshakeTimeoutMs, () => socket.destroy());
     const stopWaiting = (): void => {
@@ -306,13 +298,10 @@ class TransportServer implements GrpcServer, ConnectionHost {
       this.#undecided.delete(socket);
     };
     socket.on('error', () => {}).once('close', stopWaiting);
-    // Not now, in the middle of OpenSSL's handshake, which an empty write would enter again.
-    this.#env.afterPoll(() =>
-      socket.write('', () => {
-        stopWaiting();
-        if (!socket.destroyed) accept(socket);
-      }),
-    );
+    afterHandshake(socket, this.#env, () => {
+      stopWaiting();
+      if (!socket.destroyed) accept(socket);
+    });
   }
 
   /** Does not wait for Node's callback, which only fires when all connections have closed. */

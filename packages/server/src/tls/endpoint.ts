@@ -10,7 +10,7 @@ import { X509Certificate } from 'node:crypto';
 import { isIP, type Socket } from 'node:net';
 import { dirname } from 'node:path';
 import { type ConnectionOptions, connect, type DetailedPeerCertificate, type TLSSocket } from 'node:tls';
-import { defaultLimits, remoteAddressOf } from '@quorate/grpc-server';
+import { afterHandshake, defaultLimits, remoteAddressOf } from '@quorate/grpc-server';
 import type { Disk } from '@quorate/wal';
 import type { TlsConfig } from '../config/tls.ts';
 import type { Env } from '../env.ts';
@@ -21,7 +21,7 @@ import { ThrottledLog } from '../transport/throttled-log.ts';
 import { CallerAddressCheck, type Resolver, systemResolver } from './caller-address.ts';
 import { coversHost } from './certificates.ts';
 import { type CredentialSource, Credentials, type CredentialsCopy } from './credentials.ts';
-import { handshake, verifyClient, whenFlushed } from './handshake.ts';
+import { handshake, verifyClient } from './handshake.ts';
 import { CertificatePolicy, TlsRefusal, type TlsRefusalReason } from './policy.ts';
 
 const LOG_INTERVAL_MS = 60_000;
@@ -119,8 +119,7 @@ export class TlsEndpoint implements MetricsSource {
         deadline.cancel();
         deadline = this.#env.setTimer(Math.max(0, leftMs), expire);
         const secured = await this.#secure(raw, address);
-        // HTTP/2 need not wait, since it closes a socket as soon as its input ends.
-        if (secured !== null && secured.alpnProtocol !== 'h2') await whenFlushed(secured, this.#env);
+        if (secured !== null) await new Promise<void>((done) => afterHandshake(secured, this.#env, done));
         socket = secured;
       }
       if (socket === null || socket.destroyed || raw.destroyed) return;

@@ -9,7 +9,6 @@
 import type { Socket } from 'node:net';
 import { type DetailedPeerCertificate, type SecureContext, TLSSocket } from 'node:tls';
 import { commonNameOf } from '@quorate/grpc-server';
-import { type Env, yieldToEventLoop } from '../env.ts';
 import { TlsRefusal } from './policy.ts';
 
 interface Internals {
@@ -60,18 +59,6 @@ export function handshake(
       (socket as TLSSocket & Internals).ssl.receive(unread.subarray(at, at + PIECE_BYTES));
     }
   });
-}
-
-/**
- * Resolves once the handshake's last records have been written or have failed, but perhaps never.
- *
- * In TLS 1.3 the server has the last word. If the client has reset the connection by then, Node reports no
- * error, and no later write ever ends. `node:http` would wait for that before it closes the socket.
- */
-export async function whenFlushed(socket: TLSSocket, env: Pick<Env, 'afterPoll'>): Promise<void> {
-  // Promises also run in the middle of OpenSSL's handshake, which an empty write would enter again.
-  await yieldToEventLoop(env);
-  await new Promise((resolve) => socket.write('', resolve));
 }
 
 /**
