@@ -32,6 +32,11 @@ export interface Limits {
   readonly connectionWindowBytes: number;
   /** Server-wide bytes of incomplete or undelivered requests. A stream that would exceed it fails. */
   readonly maxHeldRequestBytes: number;
+  /**
+   * Bytes of unary requests longer than `streamWindowBytes` that are received and handled at a time. Further
+   * ones wait for their windows. Must be positive. `sharedGauges` does not cover it.
+   */
+  readonly concurrentUploadBytes: number;
   /** Response bytes queued on one stream at which `write` starts to answer false. */
   readonly streamHighWaterBytes: number;
   /**
@@ -87,6 +92,7 @@ export const defaultLimits: Limits = {
   streamWindowBytes: 256 * KiB,
   connectionWindowBytes: 4 * MiB,
   maxHeldRequestBytes: 256 * MiB,
+  concurrentUploadBytes: 32 * MiB,
   streamHighWaterBytes: 256 * KiB,
   connectionQueueBytes: 32 * MiB,
   serverQueueBytes: 256 * MiB,

@@ -11,6 +11,7 @@ import { isGrpcContentType, readGrpcRequest } from './grpc/request.ts';
 import { StreamCallImpl } from './grpc/stream-call.ts';
 import { recurringFields, trailersOnly } from './grpc/trailers.ts';
 import { UnaryCallImpl } from './grpc/unary-call.ts';
+import { UploadScheduler } from './grpc/upload-scheduler.ts';
 import { Status } from './handler.ts';
 import { encodeLiteral } from './hpack/encoder.ts';
 import { Http2Exchange } from './http/http2-exchange.ts';
@@ -67,6 +68,7 @@ class TransportServer implements GrpcServer, ConnectionHost {
   readonly probes: ProbePacer;
   readonly deadlines: DeadlineWheel;
   readonly reassemblyPool: ReassemblyPool;
+  readonly uploads: UploadScheduler;
   readonly observer: GrpcServerOptions['observer'];
   readonly #options: GrpcServerOptions;
   readonly #env: TransportEnv;
@@ -93,6 +95,7 @@ class TransportServer implements GrpcServer, ConnectionHost {
     this.probes = new ProbePacer(this.#env);
     this.deadlines = new DeadlineWheel(this.#env);
     this.reassemblyPool = new ReassemblyPool((callback) => this.#env.afterPoll(callback));
+    this.uploads = new UploadScheduler(this.limits.concurrentUploadBytes, () => this.monotonicMs());
   }
 
   // ── Connections ──────────────────────────────────────────────────────────────────────────────────────────
@@ -197,6 +200,7 @@ class TransportServer implements GrpcServer, ConnectionHost {
     this.#sharedGauges?.sync();
     const nowMs = this.#env.monotonicMs();
     for (const connection of this.#connections) connection.tick(nowMs);
+    this.uploads.tick(nowMs);
     this.reassemblyPool.trim();
     if (this.counters.queuedResponseBytes > this.limits.serverQueueBytes) this.#resetStalledStreams(nowMs);
     // Abandoned calls outlive their connections, and the other servers have to learn of their end.

@@ -153,7 +153,7 @@ async function serve(config: ServerConfig, world: World, tls: ServerTls): Promis
         requests: diagnostics.requests,
         http: front.handOver,
         tls: tls.client,
-        limits: transportLimits(config),
+        limits: transportLimits(config, plan.count),
       });
     const transport = createGrpcServer({
       handlers: diagnostics.requests.handlers,
@@ -425,11 +425,21 @@ function httpConfig(config: ServerConfig): Omit<HttpFrontConfig, 'transport' | '
   };
 }
 
-function transportLimits(config: ServerConfig): Partial<Limits> {
+/**
+ * Each waiting upload holds a window, so a low memory limit gets a smaller one. A put of 64 KiB still fits.
+ */
+const TIGHT_WINDOW_BYTES = 72 * 1024;
+
+/** @param threads that each have a transport with these limits */
+function transportLimits(config: ServerConfig, threads = 1): Partial<Limits> {
   const { maxConcurrentStreams, memory } = config;
+  const isTight = memory.requestBytes < defaultLimits.maxHeldRequestBytes;
+  const uploadBytes = Math.min(defaultLimits.concurrentUploadBytes, memory.requestBytes / 4);
   return {
     maxRequestMessageBytes: config.maxRequestBytes + GRPC_OVERHEAD_BYTES,
     maxHeldRequestBytes: Math.min(defaultLimits.maxHeldRequestBytes, memory.requestBytes),
+    streamWindowBytes: isTight ? TIGHT_WINDOW_BYTES : defaultLimits.streamWindowBytes,
+    concurrentUploadBytes: Math.ceil(uploadBytes / threads),
     serverQueueBytes: Math.min(defaultLimits.serverQueueBytes, memory.responseBytes),
     connectionQueueBytes: Math.min(defaultLimits.connectionQueueBytes, Math.floor(memory.responseBytes / 2)),
     maxConcurrentStreams,

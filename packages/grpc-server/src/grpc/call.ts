@@ -19,6 +19,7 @@ import { encodeFields, type RequestMetadata } from './metadata.ts';
 import type { ReassemblyPool } from './reassembly-pool.ts';
 import type { GrpcRequest } from './request.ts';
 import { Block, headWith, trailers, trailersOnly, trailersOnlyWith, trailersWith } from './trailers.ts';
+import type { UploadScheduler } from './upload-scheduler.ts';
 
 /** A message may inflate to this multiple of its size free of charge. Text and JSON stay well below it. */
 const FREE_INFLATION = 32;
@@ -29,6 +30,7 @@ export interface CallEnvironment {
   readonly counters: Counters;
   readonly deadlines: DeadlineWheel;
   readonly reassemblyPool: ReassemblyPool;
+  readonly uploads: UploadScheduler;
   readonly observer: CallObserver | undefined;
   refused(reason: RefusalReason, peer: PeerInfo): void;
 }

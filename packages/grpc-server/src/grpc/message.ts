@@ -24,6 +24,8 @@ export class MessageReader {
   compressed = false;
   /** Whether the last message is in a reassembly buffer rather than in the fed bytes. */
   owned = false;
+  /** No room is reserved beyond this much of a message, because no more can arrive yet. */
+  expectedBytes = Number.POSITIVE_INFINITY;
   readonly #maxMessageBytes: number;
   readonly #maxHeldBytes: number;
   readonly #counters: Counters;
@@ -132,8 +134,9 @@ export class MessageReader {
     const total = held + end - start;
     if (!this.#isOwned || this.#end + end - start > this.#bytes.length) {
       const claimed = held >= MESSAGE_PREFIX_BYTES ? MESSAGE_PREFIX_BYTES + this.#length() : total;
+      const expected = Math.min(claimed, this.expectedBytes);
       // Messages pile up while the handler is paused. Without room to spare, each frame would copy them all.
-      const wanted = claimed < total ? total + (total >>> 1) : Math.min(claimed, GROWTH * total);
+      const wanted = expected < total ? total + (total >>> 1) : Math.min(expected, GROWTH * total);
       const freed = this.#isOwned ? this.#bytes.length : 0;
       if (this.#counters.heldRequestBytes + wanted - freed > this.#maxHeldBytes) {
         // Others may be to blame, and clients resume their streams only after this status.

@@ -12,6 +12,7 @@ import { Call, type CallEnvironment } from './call.ts';
 import { GrpcError } from './errors.ts';
 import { compress, MessageReader } from './message.ts';
 import type { GrpcRequest } from './request.ts';
+import type { Upload } from './upload-scheduler.ts';
 
 type Phase = 'receiving' | 'running' | 'abandoned' | 'answered';
 
@@ -22,6 +23,8 @@ export class UnaryCallImpl extends Call implements UnaryCall, StreamConsumer {
   readonly #handler: UnaryHandler;
   #phase: Phase = 'receiving';
   #reader: MessageReader | undefined = undefined;
+  /** Of a request that is longer than the stream's window. */
+  #upload: Upload | undefined = undefined;
 
   constructor(handler: UnaryHandler, stream: Stream, request: GrpcRequest, environment: CallEnvironment) {
     super(stream, request, environment);
@@ -66,7 +69,7 @@ export class UnaryCallImpl extends Call implements UnaryCall, StreamConsumer {
     if (!endStream) {
       reader.check();
       reader.keep();
-      this.stream.replenishWindow(reader.held, reader.needed);
+      this.#askForRest(reader);
       return;
     }
     if (reader.held === 0) throw new GrpcError(Status.UNIMPLEMENTED, 'a unary call has no request message');
@@ -78,6 +81,34 @@ export class UnaryCallImpl extends Call implements UnaryCall, StreamConsumer {
     reader.check();
     reader.keep();
     this.defer(() => this.guarded(() => this.#runFrom(reader)));
+  }
+
+  #askForRest(reader: MessageReader): void {
+    const { limits, uploads } = this.environment;
+    const { held, needed } = reader;
+    if (needed > 0 && held + needed > limits.streamWindowBytes) this.#upload ??= this.#beginUpload(reader);
+    const isWaiting = held + needed > reader.expectedBytes;
+    // A place in line costs half a window, so that nobody fills it with mere claims.
+    if (isWaiting && (uploads.hasRoom || 2 * held >= limits.streamWindowBytes)) uploads.add(this.#upload!);
+    else this.stream.replenishWindow(held, isWaiting ? 0 : needed);
+  }
+
+  #beginUpload(reader: MessageReader): Upload {
+    reader.expectedBytes = this.environment.limits.streamWindowBytes;
+    return {
+      connection: this.connection,
+      bytes: reader.held + reader.needed,
+      start: () => {
+        reader.expectedBytes = Number.POSITIVE_INFINITY;
+        this.stream.replenishWindow(reader.held, reader.needed);
+      },
+    };
+  }
+
+  /** The request takes no more memory, here or in the handler. */
+  #markAnswered(): void {
+    this.#phase = 'answered';
+    if (this.#upload !== undefined) this.environment.uploads.remove(this.#upload);
   }
 
   #runFrom(reader: MessageReader): void {
@@ -138,7 +169,7 @@ export class UnaryCallImpl extends Call implements UnaryCall, StreamConsumer {
   #claimResponse(): boolean {
     const phase = this.#phase;
     if (phase === 'receiving' || phase === 'answered') return false;
-    this.#phase = 'answered';
+    this.#markAnswered();
     if (phase === 'running') return true;
     this.environment.counters.abandonedCalls--;
     this.stream.release();
@@ -153,7 +184,7 @@ export class UnaryCallImpl extends Call implements UnaryCall, StreamConsumer {
       this.#phase = 'abandoned';
       this.environment.counters.abandonedCalls++;
     } else if (this.#phase === 'receiving') {
-      this.#phase = 'answered';
+      this.#markAnswered();
       this.stream.release();
     }
   }

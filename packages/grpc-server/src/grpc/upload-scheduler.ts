@@ -1,0 +1,70 @@
+/**
+ * Lets unary requests that are longer than a stream's window take turns. The others stay with their clients,
+ * held back by flow control, so that a burst neither fills the memory nor has to be refused.
+ *
+ * Connections are served round-robin, and the requests of each in order. A turn ends with its handler, or
+ * else after a time, so that a stalled client or handler cannot stop the line.
+ */
+
+const MAX_TURN_MS = 1_000;
+
+export interface Upload {
+  readonly connection: object;
+  /** The length that the request declares. */
+  readonly bytes: number;
+  /** Its turn has come. */
+  start(): void;
+}
+
+export class UploadScheduler {
+  readonly #maxBytes: number;
+  readonly #monotonicMs: () => number;
+  /** When each turn began. */
+  readonly #running = new Map<Upload, number>();
+  #runningBytes = 0;
+  /** By connection, the next one first. */
+  readonly #waiting = new Map<object, Set<Upload>>();
+
+  /** @param maxBytes no turn begins while the running ones have this much together */
+  constructor(maxBytes: number, monotonicMs: () => number) {
+    this.#maxBytes = maxBytes;
+    this.#monotonicMs = monotonicMs;
+  }
+
+  get hasRoom(): boolean {
+    return this.#runningBytes < this.#maxBytes;
+  }
+
+  /** Starts the upload now or later. One that is waiting already keeps its place. */
+  add(upload: Upload): void {
+    const line = this.#waiting.get(upload.connection) ?? new Set();
+    this.#waiting.set(upload.connection, line.add(upload));
+    this.#startWaiting();
+  }
+
+  /** Ends its turn or its wait, if any. */
+  remove(upload: Upload): void {
+    if (this.#running.delete(upload)) this.#runningBytes -= upload.bytes;
+    const line = this.#waiting.get(upload.connection);
+    if (line?.delete(upload) && line.size === 0) this.#waiting.delete(upload.connection);
+    this.#startWaiting();
+  }
+
+  /** Ends the turns that have lasted too long. Their requests go on, but count no more. */
+  tick(nowMs: number): void {
+    for (const [upload, sinceMs] of this.#running) if (nowMs - sinceMs >= MAX_TURN_MS) this.remove(upload);
+  }
+
+  #startWaiting(): void {
+    while (this.hasRoom && this.#waiting.size > 0) {
+      const [connection, line] = this.#waiting.entries().next().value!;
+      const upload = line.values().next().value!;
+      line.delete(upload);
+      this.#waiting.delete(connection);
+      if (line.size > 0) this.#waiting.set(connection, line);
+      this.#running.set(upload, this.#monotonicMs());
+      this.#runningBytes += upload.bytes;
+      upload.start();
+    }
+  }
+}
