@@ -37,6 +37,8 @@ const MIN_CHILDREN = 2;
 export class TreeWriter {
   readonly #output: PageOutput;
   readonly #levels: Level[] = [{ elements: [], bytes: 0 }];
+  /** Every page is encoded here. A buffer for each would make as much garbage as the file is large. */
+  #scratch = NOTHING;
 
   constructor(output: PageOutput) {
     this.#output = output;
@@ -52,7 +54,7 @@ export class TreeWriter {
     const [leaf] = this.#levels as [Level];
     const bytes = PAGE_HEADER_BYTES + leaf.bytes;
     const plain = this.#levels.length === 1 && leaf.elements.every(({ tag }) => tag === 0);
-    return plain && bytes <= maxBytes ? encodePage(0, leaf, PageFlag.leaf, bytes, 1) : null;
+    return plain && bytes <= maxBytes ? encodePage(0, leaf, PageFlag.leaf, new Uint8Array(bytes), 1) : null;
   }
 
   /** Writes what is left. @returns the root's page id */
@@ -91,7 +93,9 @@ export class TreeWriter {
     const { pageBytes, nextId } = this.#output;
     const pages = Math.ceil((PAGE_HEADER_BYTES + level.bytes) / pageBytes);
     const flags = height === 0 ? PageFlag.leaf : PageFlag.branch;
-    this.#output.append(encodePage(nextId, level, flags, pages * pageBytes, pages));
+    const bytes = pages * pageBytes;
+    if (bytes > this.#scratch.length) this.#scratch = new Uint8Array(bytes);
+    this.#output.append(encodePage(nextId, level, flags, this.#scratch.subarray(0, bytes), pages));
     level.elements = [];
     level.bytes = 0;
     return nextId;
@@ -113,9 +117,8 @@ function pop(level: Level): Element {
   return element;
 }
 
-function encodePage(id: number, level: Level, flags: number, bytes: number, pages: number): Uint8Array {
+function encodePage(id: number, level: Level, flags: number, page: Uint8Array, pages: number): Uint8Array {
   const { elements } = level;
-  const page = new Uint8Array(bytes);
   const into = view(page);
   writeUint64(into, 0, id);
   into.setUint16(8, flags, true);
@@ -139,5 +142,5 @@ function encodePage(id: number, level: Level, flags: number, bytes: number, page
     data += key.length + value.length;
     at += ELEMENT_BYTES;
   }
-  return page;
+  return page.fill(0, data);
 }
