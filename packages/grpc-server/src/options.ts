@@ -128,6 +128,11 @@ export interface GrpcServer {
    */
   close(options?: { readonly graceMs?: number }): Promise<void>;
   stats(): ServerStats;
+  /**
+   * Whether more than `serverQueueBytes` of responses are unread. Handlers that are already running should
+   * then put off large ones.
+   */
+  isCongested(): boolean;
 }
 
 /** Counters since the start (`...Total`) and gauges. */

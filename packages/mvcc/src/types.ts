@@ -133,6 +133,18 @@ export interface PageOptions extends KeyRange {
    * Default: no limit.
    */
   readonly maxBytes?: number | undefined;
+  /** Paces a read of several keys, beyond its first 64 KiB. */
+  readonly throttle?: ReadThrottle | undefined;
+}
+
+/** Back-pressure from whoever takes the results of reads. */
+export interface ReadThrottle {
+  /** By how much results may grow now. Infinity if nothing holds them back; at 0 or less they wait. */
+  allowedBytes(): number;
+  /** A result has grown by this much. */
+  spend(bytes: number): void;
+  /** Calls `retry` once, in a later turn, when more may be allowed. */
+  wait(retry: () => void): void;
 }
 
 /** The records of a range in wire format. */

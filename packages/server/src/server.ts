@@ -123,6 +123,8 @@ async function serve(config: ServerConfig, world: World, tls: ServerTls): Promis
       hasher: bcryptHasher(bcryptCost),
       clientCertAuth: config.clientCertAuth,
       snapshotFiles,
+      // No call arrives before the transport exists.
+      isCongested: (): boolean => transport.isCongested(),
       stopServingOnDefragment: config.stopServingOnDefragment,
       wouldCopyFillDisk: (folder, otherCopies) => wouldCopyFillDisk(member, folder, otherCopies),
     });

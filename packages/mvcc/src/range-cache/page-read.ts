@@ -61,7 +61,7 @@ export class PageRead extends RangeScan<RangePage> {
 
   #readSpans(): void {
     for (let spans = 0; spans < CACHED_SPANS_PER_BATCH && !this.isComplete; spans++) {
-      if (!this.#readSpan(this.at!)) return;
+      if (!this.#readSpan(this.at!) || this.#page.bytes >= this.roomBytes) return;
     }
   }
 

@@ -6,10 +6,9 @@
  * room for small ones (the dynamic thresholds of Choudhury and Hahne, for the buffers of packet switches).
  */
 
-/**
- * A read's first slice may take this much anyway, so a burst can leave nothing free. Below it, none waits.
- */
-const SMALL_BYTES = 1 << 20;
+/** A burst of large reads can leave nothing free. Up to this size, others then draw on a reserve. */
+const MEDIUM_BYTES = 1 << 20;
+const RESERVE_BYTES = 32 << 20;
 
 export class MemoryShares {
   readonly #sharedBytes: number;
@@ -22,11 +21,13 @@ export class MemoryShares {
     this.#sharedBytes = sharedBytes;
   }
 
-  mayGrow(job: object): boolean {
-    const bytes = this.#heldBy(job);
-    if (bytes < SMALL_BYTES) return true;
+  /** How much the job may hold now. */
+  shareOf(job: object): number {
+    if (this.#totalBytes === 0) return Number.POSITIVE_INFINITY;
     const [oldest, oldestBytes] = this.#held.entries().next().value!;
-    return job === oldest || bytes < this.#sharedBytes - (this.#totalBytes - oldestBytes);
+    if (job === oldest) return Number.POSITIVE_INFINITY;
+    const freeBytes = this.#sharedBytes - (this.#totalBytes - oldestBytes);
+    return Math.max(freeBytes, Math.min(MEDIUM_BYTES, freeBytes + RESERVE_BYTES));
   }
 
   /** @param bytes 0 once the job has ended */

@@ -2,7 +2,13 @@
 import { isEmptyRange, successor } from '../bytes.ts';
 import type { HeadEntry } from '../format/head-entry.ts';
 import type { Entry } from '../lsm/block.ts';
-import { CompactedError, type KeyRange, type PageOptions, ReadTooLargeError } from '../types.ts';
+import {
+  CompactedError,
+  type KeyRange,
+  type PageOptions,
+  type ReadThrottle,
+  ReadTooLargeError,
+} from '../types.ts';
 import type { Remainder } from './page-counts.ts';
 import { countPast, type PastCount } from './past-count.ts';
 import type { ReadView } from './view.ts';
@@ -11,6 +17,8 @@ import type { ReadView } from './view.ts';
 const BATCH_COST = 1 << 20;
 const HEAD_COST = 2 << 10;
 const LOOKUP_COST = 6 << 10;
+/** However little room is left, since a filter may keep none of it. */
+const MIN_BATCH_BYTES = 16 << 10;
 /** A record that is not in the page cache takes a thousand times as long, so an overdue batch ends early. */
 export const LOOKUPS_PER_CHECK = 8;
 export const OVERDUE_MS = 10;
@@ -24,7 +32,10 @@ export function upperBound({ key, end }: KeyRange): Uint8Array | null {
 export abstract class RangeScan<T> {
   /** The memory of the result so far. */
   heldBytes = 0;
+  readonly throttle: ReadThrottle | undefined;
   readonly #maxBytes: number | undefined;
+  /** That of the current step. */
+  protected roomBytes = Number.POSITIVE_INFINITY;
   protected readonly view: ReadView;
   /** Store revision when the read began. */
   protected readonly now: number;
@@ -48,6 +59,7 @@ export abstract class RangeScan<T> {
   /** @throws CompactedError, FutureRevisionError */
   constructor(view: ReadView, options: PageOptions) {
     this.#maxBytes = options.maxBytes;
+    this.throttle = options.throttle;
     this.view = view;
     this.now = view.revision;
     this.revision = options.revision <= 0 ? view.revision : options.revision;
@@ -59,10 +71,9 @@ export abstract class RangeScan<T> {
   }
 
   /**
-   * Reads until `deadlineMs`. Returns null if there is more to do. Throws if compaction overtook the read,
-   * or if it is too large.
+   * See `SlicedWork.step`. Throws if compaction overtook the read, or if it is too large.
    */
-  step(clockMs: () => number, deadlineMs: number): T | null {
+  step(clockMs: () => number, deadlineMs: number, roomBytes = Number.POSITIVE_INFINITY): T | null {
     if (this.revision < this.view.compactRevision) throw new CompactedError('a compaction passed the read');
     while (this.#pastCount !== null) {
       const { done, value } = this.#pastCount.next();
@@ -72,11 +83,12 @@ export abstract class RangeScan<T> {
       } else if (clockMs() >= deadlineMs) return null;
     }
     this.#clockMs = clockMs;
+    this.roomBytes = roomBytes;
     this.#overdueMs = deadlineMs + OVERDUE_MS;
     while (!this.isComplete) {
       this.readBatch(this.at!);
       this.checkSize();
-      if (!this.isComplete && clockMs() >= deadlineMs) return null;
+      if (!this.isComplete && (this.heldBytes >= roomBytes || clockMs() >= deadlineMs)) return null;
     }
     return this.result(this.knownCount === -1 ? this.counted : this.knownCount);
   }
@@ -106,12 +118,13 @@ export abstract class RangeScan<T> {
   /** Takes and counts one batch of `[at, high)`. Returns the key to resume from, or null at `high`. */
   protected scanBatch(at: Uint8Array, high: Uint8Array | null): Uint8Array | null {
     const { heads, records } = this.view;
+    const maxPeekedBytes = Math.max(MIN_BATCH_BYTES, this.roomBytes - this.heldBytes);
     let visited = 0;
     let nextCheck = LOOKUPS_PER_CHECK;
     records.peekedCount = records.peekedBytes = 0;
     const next = heads.walk(at, high, this.view.deletedAfter(this.revision), (head, entry) => {
       const cost = HEAD_COST * visited++ + LOOKUP_COST * records.peekedCount + records.peekedBytes;
-      if (this.isComplete || cost >= BATCH_COST) return false;
+      if (this.isComplete || cost >= BATCH_COST || records.peekedBytes >= maxPeekedBytes) return false;
       if (records.peekedCount >= nextCheck) {
         if (this.isOverdue) return false;
         nextCheck = records.peekedCount + LOOKUPS_PER_CHECK;

@@ -31,15 +31,16 @@ export class RankedRead extends RangeScan<RangeResult> {
   }
 
   /** A record stays in the log for as long as the read's revision is readable, which each step checks. */
-  override step(clockMs: () => number, deadlineMs: number): RangeResult | null {
-    const result = super.step(clockMs, deadlineMs);
+  override step(clockMs: () => number, deadlineMs: number, roomBytes?: number): RangeResult | null {
+    const result = super.step(clockMs, deadlineMs, roomBytes);
     if (result === null) return null;
     for (const { record } of this.#candidates.slice(this.#records.length)) {
       const kept = this.#options.keysOnly === true ? record.loadWithoutValue() : record.load();
       this.#records.push(kept);
       this.heldBytes += heldBytesOf(kept);
       this.checkSize();
-      if (this.#records.length < this.#candidates.length && clockMs() >= deadlineMs) return null;
+      const mustYield = this.heldBytes >= this.roomBytes || clockMs() >= deadlineMs;
+      if (mustYield && this.#records.length < this.#candidates.length) return null;
     }
     return result;
   }

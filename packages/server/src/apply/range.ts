@@ -12,6 +12,7 @@ import {
   type PageOptions,
   type RangeOptions,
   type RangeResult,
+  type ReadThrottle,
   runToEnd,
   type Steps,
 } from '@quorate/mvcc';
@@ -40,7 +41,11 @@ export function keyText(key: Uint8Array): string {
   return Buffer.from(key.buffer, key.byteOffset, key.length).toString('latin1');
 }
 
-export function rangeOptions(request: RangeOperation, maxBytes?: number): RangeOptions {
+export function rangeOptions(
+  request: RangeOperation,
+  maxBytes?: number,
+  throttle?: ReadThrottle,
+): RangeOptions {
   const sorts = !request.countOnly && isSorted(request);
   const rankBy = sorts && request.limit <= MAX_RANKED ? rankOf(request) : undefined;
   const limit = request.limit <= 0 || (sorts && rankBy === undefined) ? 0 : request.limit + 1;
@@ -53,6 +58,7 @@ export function rangeOptions(request: RangeOperation, maxBytes?: number): RangeO
     filter: !request.countOnly && isFiltered(request) ? passesFilters.bind(null, request) : undefined,
     rankBy,
     maxBytes,
+    throttle,
     countOnly: request.countOnly,
     // Values that decide the order must be read, and are dropped afterwards.
     keysOnly: request.keysOnly && request.sortTarget !== SortTarget.VALUE,
@@ -64,9 +70,14 @@ export function isPage(request: RangeOperation): boolean {
   return request.rangeEnd.length > 0 && !request.countOnly && !isSorted(request) && !isFiltered(request);
 }
 
-export function rangePageOptions(request: RangeOperation, maxBytes?: number): PageOptions {
+export function rangePageOptions(
+  request: RangeOperation,
+  maxBytes?: number,
+  throttle?: ReadThrottle,
+): PageOptions {
   const { key, end } = keyRange(request.key, request.rangeEnd);
-  return { key, end, revision: request.revision, limit: request.limit, keysOnly: request.keysOnly, maxBytes };
+  const { revision, limit, keysOnly } = request;
+  return { key, end, revision, limit, keysOnly, maxBytes, throttle };
 }
 
 /** Sorts and limits what the store returned. */

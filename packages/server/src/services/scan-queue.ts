@@ -4,7 +4,7 @@
  * A long read yields by itself. But a thousand short ones that are confirmed together, as when clients list
  * again after an election, would hold the heartbeats back and cause the next election.
  */
-import type { TurnClock } from '@quorate/mvcc';
+import type { ReadThrottle, TurnClock } from '@quorate/mvcc';
 import { type Cancellable, DomainError } from '../errors.ts';
 import type { Member } from '../member/member.ts';
 
@@ -53,6 +53,7 @@ export class ScanQueue {
 export interface ReadContext {
   readonly member: Pick<Member, 'store' | 'ended' | 'limits'>;
   readonly scans: ScanQueue;
+  readonly throttle?: ReadThrottle;
   readonly call: Cancellable;
 }
 

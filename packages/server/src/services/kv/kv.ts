@@ -41,6 +41,7 @@ import {
   decodeRangeRequest,
   decodeTxnRequest,
 } from './requests.ts';
+import { admitValue, ResponseThrottle } from './response-throttle.ts';
 import {
   encodeDeleteRangeParts,
   encodeDeleteRangeResponse,
@@ -70,10 +71,12 @@ interface Reader {
   readonly header: ResponseHeader;
   readonly slicer: Slicer;
   readonly scans: ScanQueue;
+  readonly throttle: ResponseThrottle;
   readonly values: SharedValues;
 }
 
-export function kvHandlers(member: Member, header: ResponseHeader): Route[] {
+/** @param isCongested see `ServiceOptions` */
+export function kvHandlers(member: Member, header: ResponseHeader, isCongested = () => false): Route[] {
   const { limits, env } = member;
   const slicer = new Slicer({
     monotonicMs: () => env.monotonicMs(),
@@ -84,7 +87,8 @@ export function kvHandlers(member: Member, header: ResponseHeader): Route[] {
   // Each may wait for the disk, and they lack the slices of `confirmRead`. They still overtake lists.
   const localGets = new ScanQueue(env);
   const waiting = new WaitingKeys(member.store);
-  const reader: Reader = { member, header, slicer, scans, values: new SharedValues(env) };
+  const throttle = new ResponseThrottle(env, isCongested);
+  const reader: Reader = { member, header, slicer, scans, throttle, values: new SharedValues(env) };
 
   function propose<Kind extends Outcome['kind']>(
     operation: Operation,
@@ -161,7 +165,7 @@ export function kvHandlers(member: Member, header: ResponseHeader): Route[] {
 
   function readOnlyTxn(operation: TxnOperation, call: UnaryCall): void {
     const read = (): void =>
-      readTxn({ member, scans, call }, operation, (error, outcome) => {
+      readTxn({ member, scans, throttle, call }, operation, (error, outcome) => {
         if (error !== null) fail(call, error);
         else answerTxn(call, outcome!);
       });
@@ -194,7 +198,7 @@ export function kvHandlers(member: Member, header: ResponseHeader): Route[] {
 
   return [
     [KV.Range.path, unaryMethod(member, (bytes) => decodeRangeRequest(copy(bytes)), range)],
-    [KV.RangeStream.path, rangeStreamMethod(member, header, scans)],
+    [KV.RangeStream.path, rangeStreamMethod(member, header, scans, throttle)],
     [
       KV.Put.path,
       unaryMethod(member, decodePutRequest, (operation, call, encodedBytes) => {
@@ -278,7 +282,7 @@ function startRange(reader: Reader, operation: RangeOperation, call: UnaryCall):
  * Answers from the local store. If a snapshot replaces the store meanwhile, reads the newer state instead.
  */
 function readRange(reader: Reader, operation: RangeOperation, call: UnaryCall): void {
-  const { member, header } = reader;
+  const { member, header, throttle } = reader;
   if (endIfAbandoned(call)) return;
   if (member.ended) {
     refuse(call, 'SERVER_STOPPED');
@@ -286,7 +290,7 @@ function readRange(reader: Reader, operation: RangeOperation, call: UnaryCall): 
   }
   if (isPage(operation)) {
     member.store.rangePage(
-      rangePageOptions(operation, member.limits.maxCallBytes),
+      rangePageOptions(operation, member.limits.maxCallBytes, throttle),
       (error, page) => {
         if (error instanceof StoreReplacedError) readRange(reader, operation, call);
         else if (error !== null) fail(call, error);
@@ -297,7 +301,7 @@ function readRange(reader: Reader, operation: RangeOperation, call: UnaryCall): 
     return;
   }
   member.store.range(
-    rangeOptions(operation, Math.floor(member.limits.maxCallBytes / COPIES_OF_RECORDS)),
+    rangeOptions(operation, Math.floor(member.limits.maxCallBytes / COPIES_OF_RECORDS), throttle),
     (error, result) => {
       if (error instanceof StoreReplacedError) readRange(reader, operation, call);
       else if (error !== null) fail(call, error);
@@ -307,12 +311,8 @@ function readRange(reader: Reader, operation: RangeOperation, call: UnaryCall): 
   );
 }
 
-function answerRange(
-  { header, slicer, values }: Reader,
-  operation: RangeOperation,
-  result: RangeResult,
-  call: UnaryCall,
-): void {
+function answerRange(reader: Reader, operation: RangeOperation, result: RangeResult, call: UnaryCall): void {
+  const { header, slicer, values } = reader;
   const { records } = result;
   const isOneValue = records.length === 1 && !operation.keysOnly;
   const joined = isOneValue ? values.join(records[0]!) : null;
@@ -320,7 +320,12 @@ function answerRange(
   if (joined !== null) records[0]!.release?.();
   if (joined === null && fitsOneBatch(records)) {
     call.reply(encodeRangeResponse(header, shapeRange(operation, result)));
-  } else if (isOneValue) {
+    return;
+  }
+  // A later state is as linearizable as the one that was confirmed.
+  const readAgain = (): void => readRange(reader, operation, call);
+  if (joined === null && !admitValue({ ...reader, call }, operation, result, readAgain)) return;
+  if (isOneValue) {
     const { record, release } = joined ?? values.offer(records[0]!);
     answerInSlices(slicer, call, largeRange(header, operation, { ...result, records: [record] }), release);
   } else answerInSlices(slicer, call, largeRange(header, operation, result), releaseLarge(records));

@@ -6,14 +6,14 @@
  * chunks gives the response of a plain Range.
  */
 import type { StreamCall, StreamHandler } from '@quorate/grpc-server';
-import { ReadTooLargeError, successor } from '@quorate/mvcc';
+import { type ReadThrottle, ReadTooLargeError, successor } from '@quorate/mvcc';
 import { sizeDelimited } from '@quorate/proto';
 import type { RangeOperation } from '../../apply/operations.ts';
 import type { RangeOutcome } from '../../apply/results.ts';
 import type { Member } from '../../member/member.ts';
 import { checkCall } from '../guard.ts';
 import type { ResponseHeader } from '../header.ts';
-import type { ScanQueue } from '../scan-queue.ts';
+import type { ReadContext, ScanQueue } from '../scan-queue.ts';
 import { failStream, IGNORE, singleRequest, writeParts } from '../streams.ts';
 import { readOutcome } from './read-outcome.ts';
 import { decodeRangeRequest } from './requests.ts';
@@ -22,7 +22,12 @@ import { checkRangeStream } from './validate.ts';
 
 const FIRST_CHUNK_KEYS = 10;
 
-export function rangeStreamMethod(member: Member, header: ResponseHeader, scans: ScanQueue): StreamHandler {
+export function rangeStreamMethod(
+  member: Member,
+  header: ResponseHeader,
+  scans: ScanQueue,
+  throttle: ReadThrottle,
+): StreamHandler {
   return {
     kind: 'stream',
     open(call) {
@@ -32,7 +37,7 @@ export function rangeStreamMethod(member: Member, header: ResponseHeader, scans:
         return IGNORE;
       }
       return singleRequest(call, decodeRangeRequest, (range) =>
-        streamRange(member, header, scans, range, call),
+        streamRange(member, header, { member, scans, throttle, call }, range, call),
       );
     },
   };
@@ -41,11 +46,10 @@ export function rangeStreamMethod(member: Member, header: ResponseHeader, scans:
 function streamRange(
   member: Member,
   header: ResponseHeader,
-  scans: ScanQueue,
+  context: ReadContext,
   range: RangeOperation,
   call: StreamCall,
 ): void {
-  const context = { member, scans, call };
   let chunkKeys = FIRST_CHUNK_KEYS;
   let keysLeft = range.limit > 0 ? range.limit : Number.MAX_SAFE_INTEGER;
   /** The first read fixes the revision and the count for the whole stream. */

@@ -5,6 +5,7 @@ import { isPage, rangeOptions, rangePageOptions, shapeRange } from '../../apply/
 import type { RangeBudget } from '../../apply/range-budget.ts';
 import type { RangeOutcome } from '../../apply/results.ts';
 import { type ReadContext, whenAdmitted } from '../scan-queue.ts';
+import { admitValue } from './response-throttle.ts';
 
 /**
  * For a stream. Well below the 2 GiB that a message may have, so that a larger chunk is read again in parts.
@@ -24,15 +25,17 @@ export function readOutcome(
 }
 
 function readNow(
-  { member: { store, limits }, call }: ReadContext,
+  context: ReadContext,
   range: RangeOperation,
   budget: RangeBudget | null,
   done: OutcomeDone,
 ): void {
+  const { member, throttle, call } = context;
+  const { store, limits } = member;
   const maxBytes = budget?.leftBytes ?? Math.min(limits.maxCallBytes, MAX_CHUNK_BYTES);
   if (isPage(range)) {
     store.rangePage(
-      rangePageOptions(range, maxBytes),
+      rangePageOptions(range, maxBytes, throttle),
       (error, page) => {
         if (page === null) return done(error, null);
         budget?.chargePage(page);
@@ -43,9 +46,11 @@ function readNow(
     );
   } else {
     store.range(
-      rangeOptions(range, maxBytes),
+      rangeOptions(range, maxBytes, throttle),
       (error, result) => {
         if (result === null) return done(error, null);
+        const readAgain = () => whenAdmitted(context, done, () => readNow(context, range, budget, done));
+        if (!admitValue(context, range, result, readAgain)) return;
         budget?.charge(result);
         done(null, shapeRange(range, result));
       },
