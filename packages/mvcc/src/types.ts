@@ -99,10 +99,12 @@ export interface RangeOptions extends PageOptions {
   readonly filter?: ((record: KeyRecord) => boolean) | undefined;
   /**
    * Makes the limit keep the records of the lowest finite rank, instead of the first. Ties go to the smaller
-   * key. `position` is the number of keys before this one in the range.
+   * key. `position` is the number of keys before this one in the range. Values rank as unsigned bytes.
    */
-  readonly rankBy?: ((record: KeyRecord, position: number) => number) | undefined;
+  readonly rankBy?: Rank | 'lowest-value' | 'highest-value' | undefined;
 }
+
+export type Rank = (record: KeyRecord, position: number) => number;
 
 export interface RangeResult {
   /** In key order. */

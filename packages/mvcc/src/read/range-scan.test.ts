@@ -161,3 +161,33 @@ test.each(['range', 'rangePage'] as const)(
     expect(harness.nowMs - startedMs).toBeGreaterThan(500);
   },
 );
+
+test.each(['lowest-value', 'highest-value'] as const)(
+  'a limit keeps the keys of the %s, and holds few others',
+  (rankBy) => {
+    const harness = new Harness({ ...TINY, headEntries: 2 * KEYS, headPartEntries: KEYS });
+    const sign = rankBy === 'lowest-value' ? 1 : -1;
+    // Values repeat, some are empty, and some are prefixes of others.
+    const states = [7, 11].map((step) =>
+      Array.from(
+        { length: KEYS },
+        (_, at) => [`${KEYS + at}`, `${(at * step) % 97}`.repeat(50 * (at % 5))] as const,
+      ),
+    );
+    for (const rows of states) {
+      put(harness.store, Object.fromEntries(rows));
+      harness.settle();
+    }
+    for (const [at, rows] of states.entries()) {
+      const sorted = rows.toSorted(([, a], [, b]) => sign * Buffer.compare(Buffer.from(a), Buffer.from(b)));
+      for (const limit of [1, 5, 40]) {
+        const range = { key: Buffer.of(0), end: Buffer.of(0), revision: 2 + at, limit, maxBytes: 50_000 };
+        const { records, count } = harness.store.rangeSync({ ...range, rankBy });
+        expect(records.map(({ key, value }) => [`${Buffer.from(key)}`, `${Buffer.from(value)}`])).toEqual(
+          sorted.slice(0, limit).sort(),
+        );
+        expect(count).toBe(KEYS);
+      }
+    }
+  },
+);

@@ -1,4 +1,8 @@
-/** A range read with `rankBy`. It chooses from the heads alone, and then loads only the chosen records. */
+/**
+ * A range read with `rankBy`. It chooses first, and then loads only the chosen records. Unless their values
+ * decide, the heads are enough for that.
+ */
+import { compareBytes, copyBytes, EMPTY } from '../bytes.ts';
 import type { HeadEntry } from '../format/head-entry.ts';
 import type { RangeOptions, RangeResult } from '../types.ts';
 import { RangeScan } from './range-scan.ts';
@@ -13,15 +17,18 @@ const CANDIDATE_BYTES = 128;
 interface Candidate {
   readonly record: StoredRecord;
   readonly rank: number;
+  /** Empty unless it decides. */
+  readonly value: Uint8Array;
   readonly position: number;
 }
 
 export class RankedRead extends RangeScan<RangeResult> {
   readonly #options: RangeOptions;
   readonly #wanted: number;
-  #candidates: Candidate[] = [];
-  /** Enough records have this rank or a lower one. */
-  #cutoff = Number.POSITIVE_INFINITY;
+  readonly #candidates: Candidate[] = [];
+  #candidateBytes = 0;
+  /** Enough records rank like this one or better. */
+  #cutoff: Candidate | undefined;
   readonly #records: StoredRecord[] = [];
 
   constructor(view: ReadView, options: RangeOptions) {
@@ -48,7 +55,7 @@ export class RankedRead extends RangeScan<RangeResult> {
   protected readBatch(at: Uint8Array): void {
     this.at = this.scanBatch(at, this.high);
     // Once the scan has ended, `step` counts the chosen records instead.
-    this.heldBytes = this.at === null ? 0 : CANDIDATE_BYTES * this.#candidates.length;
+    this.heldBytes = this.at === null ? 0 : this.#candidateBytes;
     if (this.at !== null) return;
     this.#prune();
     this.#candidates.sort((a, b) => a.position - b.position);
@@ -59,17 +66,28 @@ export class RankedRead extends RangeScan<RangeResult> {
     if (record === null) return false;
     const { filter, rankBy } = this.#options;
     const position = this.counted;
-    const rank = rankBy!(record, position);
-    if (rank >= this.#cutoff || filter?.(record) === false) return true;
-    if (this.#candidates.push({ record, rank, position }) >= Math.max(MIN_SORTED, 2 * this.#wanted))
+    const rank = typeof rankBy === 'function' ? rankBy(record, position) : 0;
+    if (filter?.(record) === false) return true;
+    const lent = typeof rankBy === 'function' ? EMPTY : record.peekValue();
+    if (this.#cutoff !== undefined && this.#compare(rank, lent, this.#cutoff) >= 0) return true;
+    const value = lent.length === 0 ? EMPTY : copyBytes(lent);
+    this.#candidateBytes += CANDIDATE_BYTES + value.length;
+    if (this.#candidates.push({ record, rank, value, position }) >= Math.max(MIN_SORTED, 2 * this.#wanted))
       this.#prune();
     return true;
   }
 
+  #compare(rank: number, value: Uint8Array, other: Candidate): number {
+    if (this.#options.rankBy === 'highest-value') return compareBytes(other.value, value);
+    return rank - other.rank || compareBytes(value, other.value);
+  }
+
   #prune(): void {
     // The sort is stable, so equal ranks stay in key order.
-    this.#candidates = this.#candidates.sort((a, b) => a.rank - b.rank).slice(0, this.#wanted);
-    this.#cutoff = this.#candidates[this.#wanted - 1]?.rank ?? this.#cutoff;
+    this.#candidates.sort((a, b) => this.#compare(a.rank, a.value, b));
+    for (const { value } of this.#candidates.splice(this.#wanted))
+      this.#candidateBytes -= CANDIDATE_BYTES + value.length;
+    this.#cutoff = this.#candidates[this.#wanted - 1];
   }
 
   protected result(count: number): RangeResult {

@@ -2,7 +2,7 @@
  * Range semantics, shared by reads and txns: `rangeOptions` says what to read from the store, and
  * `shapeRange` sorts and limits the result.
  *
- * The store filters, and picks the first few records of any order but that of values. It reads one extra
+ * The store filters, and picks the first few records of any order. It reads one extra
  * record to determine `more` (sem-025, sem-027). A sort target without an order sorts
  * ascending, before the limit is applied; etcd differs (`docs/compatibility.md`).
  */
@@ -12,6 +12,7 @@ import {
   type PageOptions,
   type RangeOptions,
   type RangeResult,
+  type Rank,
   type ReadThrottle,
   runToEnd,
   type Steps,
@@ -143,7 +144,7 @@ function isSorted({ sortTarget, sortOrder }: RangeOperation): boolean {
 function* sortRecords(request: RangeOperation, records: readonly KeyRecord[]): Steps<KeyRecord[]> {
   if (request.sortTarget === SortTarget.KEY) return records.toReversed();
   const rank = rankOf(request);
-  if (rank !== undefined) return yield* sortInSteps(records, (a, b) => rank(a, 0) - rank(b, 0));
+  if (typeof rank === 'function') return yield* sortInSteps(records, (a, b) => rank(a, 0) - rank(b, 0));
   const sign = request.sortOrder === SortOrder.DESCEND ? -1 : 1;
   // A record decodes its value anew each time.
   const pairs = yield* inBatches(records, (batch) =>
@@ -153,13 +154,14 @@ function* sortRecords(request: RangeOperation, records: readonly KeyRecord[]): S
   return sorted.map(({ record }) => record);
 }
 
-/** The order as a number, if the index alone can tell it. */
 function rankOf({ sortTarget, sortOrder }: RangeOperation): RangeOptions['rankBy'] {
+  if (sortTarget === SortTarget.VALUE)
+    return sortOrder === SortOrder.DESCEND ? 'highest-value' : 'lowest-value';
   const rank = ranks[sortTarget];
   return rank && sortOrder === SortOrder.DESCEND ? (record, position) => -rank(record, position) : rank;
 }
 
-const ranks: Readonly<Record<number, RangeOptions['rankBy']>> = {
+const ranks: Readonly<Record<number, Rank>> = {
   [SortTarget.KEY]: (_, position) => position + 1,
   [SortTarget.VERSION]: (record) => record.version,
   [SortTarget.CREATE]: (record) => record.createRevision,
