@@ -56,12 +56,12 @@ test('the next request is asked for when the handler of the last has ended', asy
   expect(await started(peer)).toEqual([1, 3, 5]);
 });
 
-test('a waiting request holds no more than its window', async () => {
+test.each([10, 400])('a waiting request that began with %i bytes holds only its window', async (bytes) => {
   const peer = connect();
   await begin(peer, [1], 10);
   const before = server.stats().heldRequestBytes;
-  await begin(peer, [3], 10);
-  peer.send(data(3, request.subarray(10, WINDOW_BYTES)));
+  await begin(peer, [3], bytes);
+  peer.send(data(3, request.subarray(bytes, WINDOW_BYTES)));
   await peer.ping();
   expect(server.stats().heldRequestBytes - before).toBe(WINDOW_BYTES);
 });

@@ -68,8 +68,9 @@ export class UnaryCallImpl extends Call implements UnaryCall, StreamConsumer {
       throw new GrpcError(Status.UNIMPLEMENTED, 'a unary call has more than one request message');
     if (!endStream) {
       reader.check();
-      reader.keep();
+      // This comes first, because it bounds the buffer.
       this.#askForRest(reader);
+      reader.keep();
       return;
     }
     if (reader.held === 0) throw new GrpcError(Status.UNIMPLEMENTED, 'a unary call has no request message');
