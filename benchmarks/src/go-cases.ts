@@ -41,6 +41,7 @@ export const goGroups: readonly Group[] = [
       go('lists: the count at an old revision', 'list-count', { ...PODS, callers: 1 }),
       go('lists: all pods as a stream', 'list-stream', { ...PODS, callers: 1 }),
       go('lists: all pods in a transaction', 'list-txn', { ...PODS, callers: 1 }),
+      go('lists: the first ten pods by value', 'list-lowest', { ...PODS, callers: 1 }),
     ],
   },
   {
@@ -130,6 +131,10 @@ export const goGroups: readonly Group[] = [
   })),
   alone(go('large: 500 clients get the same 1000 kB', 'get', { callers: 500, keys: 1, valueBytes: M }), {
     fill: { keys: 1, valueBytes: M },
+  }),
+  alone(go('large: 400 clients put 1000 kB', 'put', { callers: 400, keys: 50, valueBytes: M })),
+  alone(go('large: 400 clients get different 1000 kB', 'get', { callers: 400, keys: 400, valueBytes: M }), {
+    fill: { keys: 400, valueBytes: M },
   }),
   ...[0, 2].map((threads) => {
     const valueBytes = 10 * K;

@@ -25,6 +25,7 @@ export interface GoLoad {
     | 'delete-txn'
     | 'list'
     | 'list-oldest'
+    | 'list-lowest'
     | 'list-keys'
     | 'list-count'
     | 'list-txn'
