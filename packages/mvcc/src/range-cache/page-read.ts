@@ -52,7 +52,7 @@ export class PageRead extends RangeScan<RangePage> {
   protected readBatch(at: Uint8Array): void {
     if (this.#keysOnly) this.#copy(at, this.high);
     else this.#readSpans();
-    this.heldBytes = this.#page.bytes;
+    this.heldBytes = this.#page.bytes - this.sharedBytes;
   }
 
   discard(): void {
@@ -61,7 +61,9 @@ export class PageRead extends RangeScan<RangePage> {
 
   #readSpans(): void {
     for (let spans = 0; spans < CACHED_SPANS_PER_BATCH && !this.isComplete; spans++) {
-      if (!this.#readSpan(this.at!) || this.#page.bytes >= this.roomBytes) return;
+      const before = this.#page.bytes;
+      if (!this.#readSpan(this.at!)) return;
+      this.sharedBytes += this.#page.bytes - before;
     }
   }
 

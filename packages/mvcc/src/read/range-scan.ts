@@ -32,6 +32,8 @@ export function upperBound({ key, end }: KeyRange): Uint8Array | null {
 export abstract class RangeScan<T> {
   /** The memory of the result so far. */
   heldBytes = 0;
+  /** What it has of the cache besides. That counts towards its size, but takes no further memory. */
+  protected sharedBytes = 0;
   readonly throttle: ReadThrottle | undefined;
   readonly #maxBytes: number | undefined;
   /** That of the current step. */
@@ -94,8 +96,9 @@ export abstract class RangeScan<T> {
   }
 
   protected checkSize(): void {
-    if (this.#maxBytes !== undefined && this.heldBytes > this.#maxBytes)
-      throw new ReadTooLargeError(this.heldBytes, this.#maxBytes);
+    const bytes = this.heldBytes + this.sharedBytes;
+    if (this.#maxBytes !== undefined && bytes > this.#maxBytes)
+      throw new ReadTooLargeError(bytes, this.#maxBytes);
   }
 
   /** Whether the slice has taken far longer than it should. */

@@ -38,8 +38,8 @@ async function passPeriods(count: number): Promise<void> {
   }
 }
 
-beforeEach(async () => {
-  running = await runMember();
+async function start(rangeCacheBytes: number): Promise<void> {
+  running = await runMember({ storeLimits: { rangeCacheBytes } });
   isCongested = true;
   throttled = createServices(running.member, { isCongested: () => isCongested });
   const put = (key: string, bytes: number) =>
@@ -55,7 +55,7 @@ beforeEach(async () => {
     timers.push(fire);
     return { cancel() {} };
   });
-});
+}
 
 afterEach(async () => {
   vi.restoreAllMocks();
@@ -71,6 +71,7 @@ describe.each([
   ['gets in a txn', Txn, Txn.request.encode({ success: [{ requestRange: get }] })],
   ['lists in a txn', Txn, Txn.request.encode({ success: [{ requestRange: list }] })],
 ])('large %s', (_, method, request) => {
+  beforeEach(() => start(0));
   const crowd = () => Array.from({ length: 10 }, () => send(method, request));
   const answered = (calls: TestUnaryCall[]) => calls.filter(({ response }) => response !== null);
 
@@ -106,4 +107,13 @@ describe.each([
     expect(calls.map(({ failure }) => failure?.status)).toEqual(calls.map(() => 1));
     expect(timers).toEqual([]);
   });
+});
+
+test('a cached list takes no memory, and does not wait', async () => {
+  await start(10 * BYTES);
+  for (isCongested of [false, false, false, false, true]) {
+    const call = send(Range, Range.request.encode(list));
+    await settle();
+    expect(call.response?.length).toBeGreaterThan(BYTES);
+  }
 });
