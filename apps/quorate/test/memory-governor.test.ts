@@ -158,3 +158,11 @@ test('many bytes of puts count as churn, although full collections are rare', ()
   expect(calls.retain).toHaveBeenLastCalledWith(1 * MIB);
   expect(makeGarbage(1)).toBe(12);
 });
+
+test('under a small memory limit, freed memory is returned even while it is reused quickly', () => {
+  const { calls, makeGarbage, tick } = simulate(56 * MIB);
+  makeGarbage(1000);
+  tick(1);
+  expect(calls.retain).toHaveBeenLastCalledWith(32 * MIB);
+  expect(calls.trim).toHaveBeenCalled();
+});

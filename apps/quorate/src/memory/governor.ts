@@ -133,7 +133,12 @@ export class MemoryGovernor {
     if (utilization > BUSY_ABOVE) this.#wasBusy = true;
     if (this.#wasBusy && this.#idleTicks === IDLE_TICKS) this.#rest();
     if (this.#idleTicks <= IDLE_TICKS) this.#mayHaveFreed = true;
-    if (!this.#mayHaveFreed || nowMs < this.#churnsUntilMs) return;
+    if (nowMs < this.#churnsUntilMs) {
+      // Each thread's arena stays at its own peak, and a small memory limit has no room for their sum.
+      if (this.#options.maxHeadroomBytes < MAX_HEADROOM_BYTES) this.#options.allocator?.trim();
+      return;
+    }
+    if (!this.#mayHaveFreed) return;
     this.#mayHaveFreed = false;
     this.#options.allocator?.retain(RETAINED_BYTES[threadUtilization > BUSY_ABOVE ? 'relaying' : 'calm']);
     this.#options.allocator?.trim();
