@@ -38,7 +38,7 @@ test("once its page is written a row is its owner's again: branches keep copies 
       return nextId;
     },
     append(page) {
-      pages.push(page);
+      pages.push(page.slice());
       nextId += page.length / pageBytes;
       const isLeaf = new DataView(page.buffer).getUint16(8, true) === 2;
       const count = new DataView(page.buffer).getUint16(10, true);
