@@ -10,6 +10,7 @@ import { Flusher } from './flush/flusher.ts';
 import { metaTable } from './format/tables.ts';
 import { DEFAULT_LIMITS, mapSizeFor, type StoreLimits, type StoreOptions } from './options.ts';
 import { PageRead } from './range-cache/page-read.ts';
+import { SelectionRead } from './range-cache/selection-read.ts';
 import { ChildrenRead } from './read/children-read.ts';
 import { readEvents } from './read/events.ts';
 import { hashKv } from './read/hash.ts';
@@ -40,6 +41,8 @@ import {
   type RangeResult,
   ReadCancelledError,
   type RowVisitor,
+  type Selection,
+  type SelectionOptions,
   type Store,
   StoreBusyError,
   StoreClosedError,
@@ -206,6 +209,10 @@ export class MvccStore implements Store {
 
   rangePage(options: PageOptions, done: Callback<RangePage>, caller?: Cancellable): void {
     this.#scan(options.revision, () => new PageRead(this.#view, options), done, caller);
+  }
+
+  select(options: SelectionOptions, done: Callback<Selection>, caller?: Cancellable): void {
+    this.#scan(options.revision, () => new SelectionRead(this.#view, options), done, caller);
   }
 
   children(parent: Uint8Array, done: Callback<readonly KeyRecord[]>): void {

@@ -170,6 +170,19 @@ export interface RangePage {
   readonly revision: number;
 }
 
+/** The whole range is scanned, whatever the limit. */
+export interface SelectionOptions extends Omit<PageOptions, 'keysOnly'>, Pick<RangeOptions, 'filter'> {
+  /**
+   * The lowest rank comes first, and ties are in key order. The rules of `rankBy` hold. Default: key order.
+   */
+  readonly orderBy?: Rank | undefined;
+}
+
+export interface Selection extends Omit<RangePage, 'lastKey'> {
+  /** Whether the limit has left out records that pass the filter. */
+  readonly more: boolean;
+}
+
 /** The result has grown beyond `PageOptions.maxBytes`. */
 export class ReadTooLargeError extends Error {
   override readonly name = 'ReadTooLargeError';
@@ -300,6 +313,8 @@ export interface Store {
   range(options: RangeOptions, done: Callback<RangeResult>, caller?: Cancellable): void;
   /** Like `range`, but returns response bytes. Much cheaper if the records need no inspection. */
   rangePage(options: PageOptions, done: Callback<RangePage>, caller?: Cancellable): void;
+  /** Like `rangePage`, with a filter or another order. It does not use the range cache. */
+  select(options: SelectionOptions, done: Callback<Selection>, caller?: Cancellable): void;
   /**
    * The current keys one level below `parent`, whose last byte is the delimiter: for `a/`, the key `a/b/`,
    * but not `a/b` or `a/b/c/`. Deeper keys cost next to nothing. Yields like `range`, and fails with

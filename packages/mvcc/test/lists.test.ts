@@ -19,7 +19,7 @@ const keyOf = (n: number): string => `${'/pods'.repeat(14)}/${n.toString(3)}`;
 const rowOf = ({ key, value }: KeyRecord): string => `${latin1(key)}=${latin1(value)}`;
 const numbers = (length: number): number[] => Array.from({ length }, (_, n) => n);
 
-function rowsOf({ chunks }: RangePage): string[] {
+function rowsOf({ chunks }: Pick<RangePage, 'chunks'>): string[] {
   const bytes = Buffer.concat(chunks);
   const parts = new KeyValueParts();
   const rows: string[] = [];
@@ -287,20 +287,26 @@ test.each<Partial<StoreLimits>>([
     const rank = (mod: number, position: number) => [mod, -mod, -position][round % 3]!;
     const leastMod = random(2) * random(revision);
     const all = world.expected(options);
-    const wanted = all
+    const ordered = all
       .map((item, position) => ({ ...item, position }))
       .filter(({ mod }) => mod >= leastMod)
-      .sort((a, b) => rank(a.mod, a.position) - rank(b.mod, b.position))
-      .slice(0, options.limit || undefined)
-      .sort((a, b) => a.position - b.position);
-    const { records, count } = store.rangeSync({
-      ...options,
-      filter: ({ modRevision }) => modRevision >= leastMod,
-      rankBy: ({ modRevision }, position) => rank(modRevision, position),
-    });
+      .sort((a, b) => rank(a.mod, a.position) - rank(b.mod, b.position));
+    const wanted = ordered.slice(0, options.limit || undefined).sort((a, b) => a.position - b.position);
+    const filter = ({ modRevision }: KeyRecord) => modRevision >= leastMod;
+    const rankBy = ({ modRevision }: KeyRecord, position: number) => rank(modRevision, position);
+    const { records, count } = store.rangeSync({ ...options, filter, rankBy });
     expect([count, ...records.map(rowOf)].join('\n')).toBe(
       [all.length, ...wanted.map(({ row }) => row)].join('\n'),
     );
+
+    if (options.keysOnly) continue;
+    let selected: unknown[] | undefined;
+    store.select({ ...options, filter, orderBy: rankBy }, (_, page) => {
+      selected = [page!.count, page!.more, ...rowsOf(page!)];
+    });
+    for (let turn = 0; selected === undefined && turn < 10_000; turn++) world.turn(1);
+    const rows = ordered.slice(0, wanted.length).map(({ row }) => row);
+    expect(selected).toEqual([all.length, wanted.length < ordered.length, ...rows]);
   }
 });
 

@@ -1,7 +1,8 @@
-/** The state and the loop shared by `RangeRead`, `RankedRead` and `PageRead`. */
+/** The state and the loop shared by `RangeRead`, `RankedRead`, `SelectionRead` and `PageRead`. */
 import { isEmptyRange, successor } from '../bytes.ts';
 import type { HeadEntry } from '../format/head-entry.ts';
 import type { Entry } from '../lsm/block.ts';
+import type { Steps } from '../steps.ts';
 import {
   CompactedError,
   type KeyRange,
@@ -54,6 +55,8 @@ export abstract class RangeScan<T> {
   protected at: Uint8Array | null;
   /** Runs before the scan, and gives `knownCount`. */
   #pastCount: PastCount | null = null;
+  /** Completes the result. Records stay in the log while the revision is readable, which each step checks. */
+  protected afterScan: Steps<void> | null = null;
   protected scannedBytes = 0;
   #clockMs!: () => number;
   #overdueMs = Number.POSITIVE_INFINITY;
@@ -91,6 +94,12 @@ export abstract class RangeScan<T> {
       this.readBatch(this.at!);
       this.checkSize();
       if (!this.isComplete && (this.heldBytes >= roomBytes || clockMs() >= deadlineMs)) return null;
+    }
+    while (this.afterScan !== null) {
+      const { done } = this.afterScan.next();
+      this.checkSize();
+      if (done) this.afterScan = null;
+      else if (this.heldBytes >= roomBytes || clockMs() >= deadlineMs) return null;
     }
     return this.result(this.knownCount === -1 ? this.counted : this.knownCount);
   }

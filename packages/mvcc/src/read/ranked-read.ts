@@ -4,6 +4,7 @@
  */
 import { compareBytes, copyBytes, EMPTY } from '../bytes.ts';
 import type { HeadEntry } from '../format/head-entry.ts';
+import type { Steps } from '../steps.ts';
 import type { RangeOptions, RangeResult } from '../types.ts';
 import { RangeScan } from './range-scan.ts';
 import { heldBytesOf, type StoredRecord } from './stored-record.ts';
@@ -25,6 +26,7 @@ interface Candidate {
 export class RankedRead extends RangeScan<RangeResult> {
   readonly #options: RangeOptions;
   readonly #wanted: number;
+  readonly #valueSign: number;
   readonly #candidates: Candidate[] = [];
   #candidateBytes = 0;
   /** Enough records rank like this one or better. */
@@ -35,26 +37,21 @@ export class RankedRead extends RangeScan<RangeResult> {
     super(view, { ...options, limit: 0 });
     this.#options = options;
     this.#wanted = options.limit;
+    this.#valueSign = options.rankBy === 'highest-value' ? -1 : 1;
+    this.afterScan = this.#loadChosen();
   }
 
-  /** A record stays in the log for as long as the read's revision is readable, which each step checks. */
-  override step(clockMs: () => number, deadlineMs: number, roomBytes?: number): RangeResult | null {
-    const result = super.step(clockMs, deadlineMs, roomBytes);
-    if (result === null) return null;
-    for (const { record } of this.#candidates.slice(this.#records.length)) {
+  *#loadChosen(): Steps<void> {
+    for (const { record } of this.#candidates) {
       const kept = this.#options.keysOnly === true ? record.loadWithoutValue() : record.load();
-      this.#records.push(kept);
       this.heldBytes += heldBytesOf(kept);
-      this.checkSize();
-      const mustYield = this.heldBytes >= this.roomBytes || clockMs() >= deadlineMs;
-      if (mustYield && this.#records.length < this.#candidates.length) return null;
+      if (this.#records.push(kept) < this.#candidates.length) yield;
     }
-    return result;
   }
 
   protected readBatch(at: Uint8Array): void {
     this.at = this.scanBatch(at, this.high);
-    // Once the scan has ended, `step` counts the chosen records instead.
+    // Once the scan has ended, the chosen records count instead.
     this.heldBytes = this.at === null ? 0 : this.#candidateBytes;
     if (this.at !== null) return;
     this.#prune();
@@ -78,15 +75,14 @@ export class RankedRead extends RangeScan<RangeResult> {
   }
 
   #compare(rank: number, value: Uint8Array, other: Candidate): number {
-    if (this.#options.rankBy === 'highest-value') return compareBytes(other.value, value);
-    return rank - other.rank || compareBytes(value, other.value);
+    return rank - other.rank || this.#valueSign * compareBytes(value, other.value);
   }
 
   #prune(): void {
     // The sort is stable, so equal ranks stay in key order.
     this.#candidates.sort((a, b) => this.#compare(a.rank, a.value, b));
-    for (const { value } of this.#candidates.splice(this.#wanted))
-      this.#candidateBytes -= CANDIDATE_BYTES + value.length;
+    while (this.#candidates.length > this.#wanted)
+      this.#candidateBytes -= CANDIDATE_BYTES + this.#candidates.pop()!.value.length;
     this.#cutoff = this.#candidates[this.#wanted - 1];
   }
 

@@ -7,6 +7,7 @@
  * ascending, before the limit is applied; etcd differs (`docs/compatibility.md`).
  */
 import {
+  inBatches,
   type KeyRange,
   type KeyRecord,
   type PageOptions,
@@ -15,7 +16,9 @@ import {
   type Rank,
   type ReadThrottle,
   runToEnd,
+  type SelectionOptions,
   type Steps,
+  sortInSteps,
 } from '@quorate/mvcc';
 import {
   EMPTY_BYTES,
@@ -25,7 +28,6 @@ import {
 } from '@quorate/proto';
 import type { RangeOperation } from './operations.ts';
 import type { RangeOutcome } from './results.ts';
-import { inBatches, sortInSteps } from './steps.ts';
 
 /** The store sorts its candidates without yielding. With a higher limit, all records are sorted in steps. */
 const MAX_RANKED = 1_000;
@@ -79,6 +81,19 @@ export function rangePageOptions(
   const { key, end } = keyRange(request.key, request.rangeEnd);
   const { revision, limit, keysOnly } = request;
   return { key, end, revision, limit, keysOnly, maxBytes, throttle };
+}
+
+/** Null unless the response may have many whole records, which the store can choose, sort and encode. */
+export function selectionOptions(
+  request: RangeOperation,
+  maxBytes: number,
+  throttle?: ReadThrottle,
+): SelectionOptions | null {
+  if (request.rangeEnd.length === 0 || request.countOnly || request.keysOnly) return null;
+  const { key, end, revision, limit, filter } = rangeOptions(request);
+  const orderBy = isSorted(request) ? rankOf(request) : undefined;
+  if (limit > 0 || typeof orderBy === 'string') return null;
+  return { key, end, revision, limit: request.limit, filter, orderBy, maxBytes, throttle };
 }
 
 /** Sorts and limits what the store returned. */

@@ -1,11 +1,11 @@
 import type { KeyRecord, RangeResult } from '@quorate/mvcc';
-import { runToEnd, Slicer } from '@quorate/mvcc';
+import { runToEnd, Slicer, sortInSteps } from '@quorate/mvcc';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { Env } from '../env.ts';
 import type { RangeOperation } from './operations.ts';
 import { shapeRange, shapeRangeInSteps } from './range.ts';
-import { asSlicedWork, sortInSteps } from './steps.ts';
+import { asSlicedWork } from './steps.ts';
 
 /** A clock that advances one millisecond on each read. */
 function env(): { env: Env; turns: (() => void)[] } {

@@ -22,6 +22,7 @@ import {
   isPage,
   rangeOptions,
   rangePageOptions,
+  selectionOptions,
   shapeRange,
   shapeRangeInSteps,
 } from '../../apply/range.ts';
@@ -278,9 +279,7 @@ function startRange(reader: Reader, operation: RangeOperation, call: UnaryCall):
   else reader.scans.run(() => readRange(reader, operation, call));
 }
 
-/**
- * Answers from the local store. If a snapshot replaces the store meanwhile, reads the newer state instead.
- */
+/** Answers from the local store. */
 function readRange(reader: Reader, operation: RangeOperation, call: UnaryCall): void {
   const { member, header, throttle } = reader;
   if (endIfAbandoned(call)) return;
@@ -288,27 +287,45 @@ function readRange(reader: Reader, operation: RangeOperation, call: UnaryCall): 
     refuse(call, 'SERVER_STOPPED');
     return;
   }
+  const { store, limits } = member;
   if (isPage(operation)) {
-    member.store.rangePage(
-      rangePageOptions(operation, member.limits.maxCallBytes, throttle),
+    store.rangePage(
+      rangePageOptions(operation, limits.maxCallBytes, throttle),
       (error, page) => {
-        if (error instanceof StoreReplacedError) readRange(reader, operation, call);
-        else if (error !== null) fail(call, error);
+        if (error !== null) retryOrFail(reader, operation, call, error);
         else answer(call, () => rangeParts(header, page!, page!.count > page!.records), page!.release);
       },
       call,
     );
     return;
   }
-  member.store.range(
-    rangeOptions(operation, Math.floor(member.limits.maxCallBytes / COPIES_OF_RECORDS), throttle),
+  const maxBytes = Math.floor(limits.maxCallBytes / COPIES_OF_RECORDS);
+  const selection = selectionOptions(operation, maxBytes, throttle);
+  if (selection !== null) {
+    store.select(
+      selection,
+      (error, page) => {
+        if (error !== null) retryOrFail(reader, operation, call, error);
+        else answer(call, () => rangeParts(header, page!, page!.more), page!.release);
+      },
+      call,
+    );
+    return;
+  }
+  store.range(
+    rangeOptions(operation, maxBytes, throttle),
     (error, result) => {
-      if (error instanceof StoreReplacedError) readRange(reader, operation, call);
-      else if (error !== null) fail(call, error);
+      if (error !== null) retryOrFail(reader, operation, call, error);
       else answerRange(reader, operation, result!, call);
     },
     call,
   );
+}
+
+/** If a snapshot has replaced the store meanwhile, reads the newer state instead. */
+function retryOrFail(reader: Reader, operation: RangeOperation, call: UnaryCall, error: Error): void {
+  if (error instanceof StoreReplacedError) readRange(reader, operation, call);
+  else fail(call, error);
 }
 
 function answerRange(reader: Reader, operation: RangeOperation, result: RangeResult, call: UnaryCall): void {
