@@ -8,6 +8,8 @@
 export interface BatchUser {
   /** Whether every payload that it has received so far is out of use. */
   readonly hasSentAll: boolean;
+  /** Collects its batches, if it will `tryFree` them itself, however late it is done. */
+  readonly loans?: Loan[] | null;
 }
 
 /** Smaller batches are cheaper to leave to the garbage collector. */
@@ -15,29 +17,45 @@ const MIN_BYTES = 16 * 1024;
 /** So is one that is still in use after this many further batches. */
 const MAX_CHECKS = 32;
 
+/** A batch, and those who have views of it. */
+export class Loan {
+  /** Null while its records are being handed out, and once it is freed. */
+  batch: Buffer | null = null;
+  readonly users: BatchUser[] = [];
+  checks = 0;
+
+  tryFree(): void {
+    if (this.batch === null || !this.users.every((user) => user.hasSentAll)) return;
+    (this.batch.buffer as ArrayBuffer).transfer(0);
+    this.batch = null;
+  }
+}
+
 export class BatchReclaimer {
-  #waiting: { readonly batch: Buffer; readonly users: readonly BatchUser[]; checks: number }[] = [];
-  #users: BatchUser[] = [];
+  #waiting: Loan[] = [];
+  #current = new Loan();
 
   /** Notes that `user` got `payload`, which may be a view of the current batch. */
   lend(batch: Buffer, payload: Buffer, user: BatchUser): void {
-    if (batch.length >= MIN_BYTES && payload.buffer === batch.buffer) this.#users.push(user);
+    if (batch.length < MIN_BYTES || payload.buffer !== batch.buffer) return;
+    this.#current.users.push(user);
+    user.loans?.push(this.#current);
   }
 
   /** Takes the current batch after its last record. */
   add(batch: Buffer): void {
     if (batch.length < MIN_BYTES) return;
-    this.#waiting.push({ batch, users: this.#users, checks: 0 });
-    this.#users = [];
+    this.#current.batch = batch;
+    this.#waiting.push(this.#current);
+    this.#current = new Loan();
   }
 
   /** Frees the batches that are out of use. Call it before a batch gives the connections more to send. */
   sweep(): void {
     if (this.#waiting.length === 0) return;
-    this.#waiting = this.#waiting.filter((entry) => {
-      if (!entry.users.every((user) => user.hasSentAll)) return ++entry.checks < MAX_CHECKS;
-      (entry.batch.buffer as ArrayBuffer).transfer(0);
-      return false;
+    this.#waiting = this.#waiting.filter((loan) => {
+      loan.tryFree();
+      return loan.batch !== null && ++loan.checks < MAX_CHECKS;
     });
   }
 }

@@ -2,6 +2,7 @@
 import type { Call } from '../grpc/call.ts';
 import { Status, type StreamCall, type StreamListener, type UnaryCall } from '../handler.ts';
 import type { StreamHost } from '../http2/stream.ts';
+import type { Loan } from './batch-reclaimer.ts';
 import type { RecordChannel } from './channel.ts';
 import { OfferQueue } from './offer-queue.ts';
 import { CREDIT_BYTES, cost, fromJson, Kind, totalBytes, WINDOW_BYTES } from './protocol.ts';
@@ -62,6 +63,9 @@ export class ForwardedUnary extends ForwardedCall {
   readonly #sink: UnarySink;
   /** Null unless the response was offered. */
   #pieces: Uint8Array[] | null = null;
+  /** The batches of those pieces. */
+  loans: Loan[] | null = null;
+  #isSent = false;
   #dequeue: (() => void) | null = null;
 
   constructor(link: ForwardingLink, call: Call | null, sink: UnarySink) {
@@ -93,7 +97,7 @@ export class ForwardedUnary extends ForwardedCall {
   }
 
   override get hasSentAll(): boolean {
-    return this.#pieces === null && super.hasSentAll;
+    return this.#isSent || (this.#pieces === null && super.hasSentAll);
   }
 
   override cancel(reason?: 'cancelled' | 'deadline'): void {
@@ -102,12 +106,19 @@ export class ForwardedUnary extends ForwardedCall {
   }
 
   #replyInPieces(pieces: Uint8Array[]): void {
+    const loans = this.loans!;
+    // A connection with many large responses never has sent all.
+    const onSent = (): void => {
+      this.#isSent = true;
+      for (const loan of loans) loan.tryFree();
+    };
     if (this.#sink.replyParts === undefined) this.#sink.reply(Buffer.concat(pieces));
-    else this.#sink.replyParts(pieces);
+    else this.#sink.replyParts(pieces, onSent);
   }
 
   #joinQueue(bytes: number): void {
     this.#pieces = [];
+    this.loans = [];
     if (this.call === null) {
       this.send(Kind.PULL);
       return;
@@ -120,7 +131,7 @@ export class ForwardedUnary extends ForwardedCall {
 
   #leaveQueue(): void {
     if (this.#pieces === null || this.call === null) return;
-    this.#pieces = null;
+    this.#pieces = this.loans = null;
     this.call.reserve(0);
     this.#dequeue!();
   }
