@@ -60,3 +60,16 @@ test("once its page is written a row is its owner's again: branches keep copies 
   const file = new BoltFile(bytesSource(Buffer.concat([...metas, new Uint8Array(pageBytes), ...pages])));
   expect([...file.root.entries()].map(({ key }) => Buffer.from(key).toString())).toEqual(names);
 });
+
+test('nothing of one page is left in the tail of the next', () => {
+  const pages: Uint8Array[] = [];
+  const tree = new TreeWriter({
+    pageBytes: 1_024,
+    nextId: 3,
+    append: (page) => void pages.push(page.slice()),
+  });
+  tree.add(Buffer.from('a'), Buffer.alloc(980, 0xff), 0);
+  tree.add(Buffer.from('b'), Buffer.alloc(100), 0);
+  tree.finish();
+  expect(pages.map((page) => page.includes(0xff))).toEqual([true, false, false]);
+});
