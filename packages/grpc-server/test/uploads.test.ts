@@ -100,3 +100,10 @@ test('a mere claim starts at once if there is room, but gets no place in line', 
   cancel(peer, 1);
   expect(await started(peer)).toEqual([1, 5]);
 });
+
+test('one connection leaves half of the room to others', async () => {
+  start({ streamWindowBytes: WINDOW_BYTES, concurrentUploadBytes: 4 * request.length }, { minTimeMs: 0 });
+  const peers = [connect(), connect(), connect(), connect()];
+  for (const peer of peers) await begin(peer, [1, 3, 5]);
+  expect(await Promise.all(peers.map(started))).toEqual([[1, 3], [1], [1], []]);
+});

@@ -90,7 +90,8 @@ export class UnaryCallImpl extends Call implements UnaryCall, StreamConsumer {
     if (needed > 0 && held + needed > limits.streamWindowBytes) this.#upload ??= this.#beginUpload(reader);
     const isWaiting = held + needed > reader.expectedBytes;
     // A place in line costs half a window, so that nobody fills it with mere claims.
-    if (isWaiting && (uploads.hasRoom || 2 * held >= limits.streamWindowBytes)) uploads.add(this.#upload!);
+    if (isWaiting && (uploads.hasRoomFor(this.connection) || 2 * held >= limits.streamWindowBytes))
+      uploads.add(this.#upload!);
     else this.stream.replenishWindow(held, isWaiting ? 0 : needed);
   }
 

@@ -3,7 +3,8 @@
  * held back by flow control, so that a burst neither fills the memory nor has to be refused.
  *
  * Connections are served round-robin, and the requests of each in order. A turn ends with its handler, or
- * else after a time, so that a stalled client or handler cannot stop the line.
+ * else after a time, so that a stalled client or handler cannot stop the line. Half of the room is only for
+ * connections that have no turn yet, so that a few slow ones delay nobody else.
  */
 
 const MAX_TURN_MS = 1_000;
@@ -22,6 +23,8 @@ export class UploadScheduler {
   /** When each turn began. */
   readonly #running = new Map<Upload, number>();
   #runningBytes = 0;
+  /** The number of running turns, by connection. */
+  readonly #turns = new WeakMap<object, number>();
   /** By connection, the next one first. */
   readonly #waiting = new Map<object, Set<Upload>>();
 
@@ -31,8 +34,8 @@ export class UploadScheduler {
     this.#monotonicMs = monotonicMs;
   }
 
-  get hasRoom(): boolean {
-    return this.#runningBytes < this.#maxBytes;
+  hasRoomFor(connection: object): boolean {
+    return this.#runningBytes < (this.#turns.get(connection) ? this.#maxBytes / 2 : this.#maxBytes);
   }
 
   /** Starts the upload now or later. One that is waiting already keeps its place. */
@@ -44,7 +47,7 @@ export class UploadScheduler {
 
   /** Ends its turn or its wait, if any. */
   remove(upload: Upload): void {
-    if (this.#running.delete(upload)) this.#runningBytes -= upload.bytes;
+    if (this.#running.delete(upload)) this.#count(upload, -1);
     const line = this.#waiting.get(upload.connection);
     if (line?.delete(upload) && line.size === 0) this.#waiting.delete(upload.connection);
     this.#startWaiting();
@@ -55,15 +58,22 @@ export class UploadScheduler {
     for (const [upload, sinceMs] of this.#running) if (nowMs - sinceMs >= MAX_TURN_MS) this.remove(upload);
   }
 
+  #count({ connection, bytes }: Upload, change: 1 | -1): void {
+    this.#runningBytes += change * bytes;
+    this.#turns.set(connection, (this.#turns.get(connection) ?? 0) + change);
+  }
+
   #startWaiting(): void {
-    while (this.hasRoom && this.#waiting.size > 0) {
-      const [connection, line] = this.#waiting.entries().next().value!;
+    // A connection that goes to the back of the map is visited again.
+    for (const [connection, line] of this.#waiting) {
+      if (this.#runningBytes >= this.#maxBytes) return;
+      if (!this.hasRoomFor(connection)) continue;
       const upload = line.values().next().value!;
       line.delete(upload);
       this.#waiting.delete(connection);
       if (line.size > 0) this.#waiting.set(connection, line);
       this.#running.set(upload, this.#monotonicMs());
-      this.#runningBytes += upload.bytes;
+      this.#count(upload, 1);
       upload.start();
     }
   }
