@@ -129,10 +129,10 @@ export interface GrpcServer {
   close(options?: { readonly graceMs?: number }): Promise<void>;
   stats(): ServerStats;
   /**
-   * Whether more than `serverQueueBytes` of responses are unread. Handlers that are already running should
-   * then put off large ones.
+   * By how much the unread responses exceed `serverQueueBytes`, or 0. While they do, handlers that are
+   * already running should put off large ones.
    */
-  isCongested(): boolean;
+  excessResponseBytes(): number;
 }
 
 /** Counters since the start (`...Total`) and gauges. */

@@ -202,7 +202,7 @@ class TransportServer implements GrpcServer, ConnectionHost {
     for (const connection of this.#connections) connection.tick(nowMs);
     this.uploads.tick(nowMs);
     this.reassemblyPool.trim();
-    if (this.isCongested()) this.#resetStalledStreams(nowMs);
+    if (this.excessResponseBytes() > 0) this.#resetStalledStreams(nowMs);
     // Abandoned calls outlive their connections, and the other servers have to learn of their end.
     const hasMoreToShare = this.#sharedGauges !== undefined && this.counters.abandonedCalls > 0;
     if (this.#connections.size > 0 || hasMoreToShare || this.reassemblyPool.keptBytes > 0)
@@ -340,9 +340,9 @@ class TransportServer implements GrpcServer, ConnectionHost {
     this.probes.close();
   }
 
-  isCongested(): boolean {
+  excessResponseBytes(): number {
     this.#sharedGauges?.sync();
-    return this.counters.queuedResponseBytes > this.limits.serverQueueBytes;
+    return Math.max(0, this.counters.queuedResponseBytes - this.limits.serverQueueBytes);
   }
 
   stats(): ServerStats {

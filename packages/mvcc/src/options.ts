@@ -75,7 +75,9 @@ export interface StoreLimits {
   readonly rangeCacheBytes: number;
   /** Maximum keys per range cache entry. Where long reads meet no writes, it is eight times that. */
   readonly encodedRangeKeys: number;
-  /** Memory for the results of unfinished ranges, besides the oldest. Those that would take more wait. */
+  /**
+   * Memory for the results of unfinished large ranges, besides the oldest. Those that would take more wait.
+   */
   readonly concurrentReadBytes: number;
   /** How long a read may run before it yields. */
   readonly sliceMs: number;

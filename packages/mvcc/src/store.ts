@@ -192,7 +192,7 @@ export class MvccStore implements Store {
 
   range(options: RangeOptions, done: Callback<RangeResult>, caller?: Cancellable): void {
     if (options.end === null) this.#oneKey(options, done);
-    else this.#scan(options.revision, () => beginRange(this.#view, options, this.#view.pages), done, caller);
+    else this.#scan(options, () => beginRange(this.#view, options, this.#view.pages), done, caller);
   }
 
   #oneKey(options: RangeOptions, done: Callback<RangeResult>): void {
@@ -208,11 +208,11 @@ export class MvccStore implements Store {
   }
 
   rangePage(options: PageOptions, done: Callback<RangePage>, caller?: Cancellable): void {
-    this.#scan(options.revision, () => new PageRead(this.#view, options), done, caller);
+    this.#scan(options, () => new PageRead(this.#view, options), done, caller);
   }
 
   select(options: SelectionOptions, done: Callback<Selection>, caller?: Cancellable): void {
-    this.#scan(options.revision, () => new SelectionRead(this.#view, options), done, caller);
+    this.#scan(options, () => new SelectionRead(this.#view, options), done, caller);
   }
 
   children(parent: Uint8Array, done: Callback<readonly KeyRecord[]>): void {
@@ -221,18 +221,20 @@ export class MvccStore implements Store {
 
   /** A read that names no revision starts again if a compaction passes the one it began at. */
   #scan<T>(
-    revision: number,
+    options: Pick<PageOptions, 'revision' | 'throttle'>,
     begin: () => SlicedWork<T>,
     done: Callback<T>,
     caller?: Cancellable,
     attempt = 1,
   ): void {
-    this.#slicer.run(begin, this.#validityCheck(caller), (error, result) => {
-      const mayRestart = revision <= 0 && attempt < MAX_READ_ATTEMPTS;
-      if (mayRestart && error instanceof CompactedError)
-        this.#scan(revision, begin, done, caller, attempt + 1);
+    const isLast = attempt === MAX_READ_ATTEMPTS;
+    const onEnd: Callback<T> = (error, result) => {
+      if (!isLast && options.revision <= 0 && error instanceof CompactedError)
+        this.#scan(options, begin, done, caller, attempt + 1);
       else done(error, result);
-    });
+    };
+    // The throttle must not be what makes it fail.
+    this.#slicer.run(begin, this.#validityCheck(caller), onEnd, isLast ? undefined : options.throttle);
   }
 
   /** `rangePage` without yielding, for tests. */
@@ -314,7 +316,7 @@ export class MvccStore implements Store {
 
   hashKv(revision: number, done: Callback<HashResult>, caller?: Cancellable): void {
     this.#scan(
-      revision,
+      { revision },
       () => hashKv(this.#view, revision, () => this.#flusher.removalFinished),
       done,
       caller,

@@ -145,7 +145,7 @@ export interface ReadThrottle {
   allowedBytes(): number;
   /** A result has grown by this much. */
   spend(bytes: number): void;
-  /** Calls `retry` once, in a later turn, when more may be allowed. */
+  /** Calls `retry` once, in a later turn, when more may be allowed. Each may work for a slice. */
   wait(retry: () => void): void;
 }
 

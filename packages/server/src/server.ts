@@ -124,7 +124,7 @@ async function serve(config: ServerConfig, world: World, tls: ServerTls): Promis
       clientCertAuth: config.clientCertAuth,
       snapshotFiles,
       // No call arrives before the transport exists.
-      isCongested: (): boolean => transport.isCongested(),
+      excessResponseBytes: (): number => transport.excessResponseBytes(),
       stopServingOnDefragment: config.stopServingOnDefragment,
       wouldCopyFillDisk: (folder, otherCopies) => wouldCopyFillDisk(member, folder, otherCopies),
     });

@@ -32,6 +32,13 @@ export class SelectionRead extends RangeScan<Selection> {
     this.afterScan = this.#sortAndCopy();
   }
 
+  override expectedBytes(): number {
+    if (this.taken === 0) return super.expectedBytes();
+    const { limit } = this.#options;
+    const wanted = limit > 0 ? Math.min(limit, this.#chosen.length) : this.#chosen.length;
+    return (this.#page.bytes * wanted) / this.taken;
+  }
+
   discard(): void {
     this.#page.release?.();
   }

@@ -6,10 +6,6 @@
  * room for small ones (the dynamic thresholds of Choudhury and Hahne, for the buffers of packet switches).
  */
 
-/** A burst of large reads can leave nothing free. Up to this size, others then draw on a reserve. */
-const MEDIUM_BYTES = 1 << 20;
-const RESERVE_BYTES = 32 << 20;
-
 export class MemoryShares {
   readonly #sharedBytes: number;
   /** Oldest first. */
@@ -26,8 +22,7 @@ export class MemoryShares {
     if (this.#totalBytes === 0) return Number.POSITIVE_INFINITY;
     const [oldest, oldestBytes] = this.#held.entries().next().value!;
     if (job === oldest) return Number.POSITIVE_INFINITY;
-    const freeBytes = this.#sharedBytes - (this.#totalBytes - oldestBytes);
-    return Math.max(freeBytes, Math.min(MEDIUM_BYTES, freeBytes + RESERVE_BYTES));
+    return this.#sharedBytes - (this.#totalBytes - oldestBytes);
   }
 
   /** @param bytes 0 once the job has ended */

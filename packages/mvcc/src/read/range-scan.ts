@@ -3,13 +3,7 @@ import { isEmptyRange, successor } from '../bytes.ts';
 import type { HeadEntry } from '../format/head-entry.ts';
 import type { Entry } from '../lsm/block.ts';
 import type { Steps } from '../steps.ts';
-import {
-  CompactedError,
-  type KeyRange,
-  type PageOptions,
-  type ReadThrottle,
-  ReadTooLargeError,
-} from '../types.ts';
+import { CompactedError, type KeyRange, type PageOptions, ReadTooLargeError } from '../types.ts';
 import type { Remainder } from './page-counts.ts';
 import { countPast, type PastCount } from './past-count.ts';
 import type { ReadView } from './view.ts';
@@ -35,7 +29,6 @@ export abstract class RangeScan<T> {
   heldBytes = 0;
   /** What it has of the cache besides. That counts towards its size, but takes no further memory. */
   protected sharedBytes = 0;
-  readonly throttle: ReadThrottle | undefined;
   readonly #maxBytes: number | undefined;
   /** That of the current step. */
   protected roomBytes = Number.POSITIVE_INFINITY;
@@ -58,13 +51,14 @@ export abstract class RangeScan<T> {
   /** Completes the result. Records stay in the log while the revision is readable, which each step checks. */
   protected afterScan: Steps<void> | null = null;
   protected scannedBytes = 0;
+  /** The keys that the range has at present, once `expectedBytes` has asked. */
+  #presentCount: number | undefined;
   #clockMs!: () => number;
   #overdueMs = Number.POSITIVE_INFINITY;
 
   /** @throws CompactedError, FutureRevisionError */
   constructor(view: ReadView, options: PageOptions) {
     this.#maxBytes = options.maxBytes;
-    this.throttle = options.throttle;
     this.view = view;
     this.now = view.revision;
     this.revision = options.revision <= 0 ? view.revision : options.revision;
@@ -102,6 +96,12 @@ export abstract class RangeScan<T> {
       else if (this.heldBytes >= roomBytes || clockMs() >= deadlineMs) return null;
     }
     return this.result(this.knownCount === -1 ? this.counted : this.knownCount);
+  }
+
+  /** Assumes that the keys to come are like those so far. */
+  expectedBytes(): number {
+    this.#presentCount ??= this.view.heads.count(this.low, this.high);
+    return (this.heldBytes * Math.min(this.limit, this.#presentCount)) / Math.max(1, this.counted);
   }
 
   protected checkSize(): void {

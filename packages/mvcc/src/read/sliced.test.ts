@@ -99,44 +99,51 @@ test.each([
   },
 );
 
-test('a crowd of medium reads is not all in memory at once, and a small one passes it', () => {
-  const afterPoll: (() => void)[] = [];
-  const slicer = new Slicer({
-    monotonicMs: () => 0,
-    afterPoll: (callback) => afterPoll.push(callback),
-    sliceMs: 2,
-    sharedBytes: 8 << 20,
-  });
-  const stepBytes = 32 << 10;
-  const ended: number[] = [];
-  let totalBytes = 0;
-  let peakBytes = 0;
-  function read(steps: number): void {
-    const work = {
-      heldBytes: 0,
-      step() {
-        totalBytes += stepBytes;
-        peakBytes = Math.max(peakBytes, totalBytes);
-        work.heldBytes += stepBytes;
-        return work.heldBytes === steps * stepBytes || null;
-      },
-    };
-    const end = (): void => {
-      totalBytes -= work.heldBytes;
-      ended.push(steps);
-    };
-    slicer.run(
-      () => work,
-      () => {},
-      end,
-    );
-  }
+test.each([
+  { crowdSteps: 31, passingSteps: 2 },
+  { crowdSteps: 40, passingSteps: 8 },
+])(
+  'a crowd of $crowdSteps steps each is not all in memory at once, and a read of $passingSteps passes it',
+  ({ crowdSteps, passingSteps }) => {
+    const afterPoll: (() => void)[] = [];
+    const slicer = new Slicer({
+      monotonicMs: () => 0,
+      afterPoll: (callback) => afterPoll.push(callback),
+      sliceMs: 2,
+      sharedBytes: 8 << 20,
+    });
+    const stepBytes = 32 << 10;
+    const ended: number[] = [];
+    let totalBytes = 0;
+    let peakBytes = 0;
+    function read(steps: number): void {
+      const work = {
+        heldBytes: 0,
+        expectedBytes: () => steps * stepBytes,
+        step() {
+          totalBytes += stepBytes;
+          peakBytes = Math.max(peakBytes, totalBytes);
+          work.heldBytes += stepBytes;
+          return work.heldBytes === steps * stepBytes || null;
+        },
+      };
+      const end = (): void => {
+        totalBytes -= work.heldBytes;
+        ended.push(steps);
+      };
+      slicer.run(
+        () => work,
+        () => {},
+        end,
+      );
+    }
 
-  for (let count = 0; count < 400; count++) read(32);
-  for (let turn = 0; turn < 400 * 32; turn++) {
-    if (turn === 10) read(2);
-    for (const callback of afterPoll.splice(0)) callback();
-  }
-  expect([ended[0], ended.length]).toEqual([2, 401]);
-  expect(peakBytes).toBeLessThan(42 << 20);
-});
+    for (let count = 0; count < 400; count++) read(crowdSteps);
+    for (let turn = 0; turn < 400 * crowdSteps; turn++) {
+      if (turn === 10) read(passingSteps);
+      for (const callback of afterPoll.splice(0)) callback();
+    }
+    expect([ended[0], ended.length]).toEqual([passingSteps, 401]);
+    expect(peakBytes).toBeLessThan(34 << 20);
+  },
+);

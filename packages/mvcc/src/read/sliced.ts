@@ -14,8 +14,8 @@ export interface SlicedWork<T> {
   step(clockMs: () => number, deadlineMs: number, roomBytes?: number): T | null;
   /** The memory that it keeps between steps, if that grows. */
   readonly heldBytes?: number;
-  /** Paces that growth. */
-  readonly throttle?: ReadThrottle | undefined;
+  /** A guess at what that will be in the end. */
+  expectedBytes?(): number;
   /** Frees that memory after a failure. */
   discard?(): void;
 }
@@ -34,55 +34,73 @@ const SLICES_PER_TURN = 4;
 const CROWDED_SHARE = 0.05;
 /** A job that holds less never waits for memory. */
 const SMALL_BYTES = 64 << 10;
+/** Jobs that will stay below this size have memory of their own, and do not wait behind large ones. */
+const MEDIUM_BYTES = 1 << 20;
+const MEDIUM_SHARED_BYTES = 32 << 20;
 
 /** Runs jobs round-robin. */
 export class Slicer {
   readonly #options: SlicerOptions;
   readonly #waiting: RoundRobin;
-  readonly #memory: MemoryShares;
+  readonly #medium = new MemoryShares(MEDIUM_SHARED_BYTES);
+  readonly #large: MemoryShares;
 
   constructor(options: SlicerOptions) {
     this.#options = options;
     this.#waiting = new RoundRobin(options, SLICES_PER_TURN * options.sliceMs);
-    this.#memory = new MemoryShares(options.sharedBytes ?? Number.POSITIVE_INFINITY);
+    this.#large = new MemoryShares(options.sharedBytes ?? Number.POSITIVE_INFINITY);
   }
 
   /**
    * @param check called before each slice; throws to cancel the work, as when the store was closed
    * @param done called exactly once, synchronously if one slice is enough
+   * @param throttle paces the growth of `heldBytes`
    */
   run<T>(
     begin: () => SlicedWork<T>,
     check: () => void,
     done: (error: Error | null, result: T | null) => void,
+    throttle?: ReadThrottle,
   ): void {
     const { sliceMs } = this.#options;
     let work: SlicedWork<T> | null = null;
+    /** Null before its first slice. */
+    let memory: MemoryShares | null = null;
     const slice = (lengthMs = sliceMs): void => {
       let result: T | null = null;
       try {
         check();
         work ??= begin();
-        result = this.#step(work, lengthMs);
+        result = this.#step(work, lengthMs, this.#shareOf(work, memory), throttle);
       } catch (error) {
-        if (work !== null) this.#memory.set(work, 0);
+        if (work !== null) memory?.set(work, 0);
         work?.discard?.();
         done(error as Error, null);
         return;
       }
-      this.#memory.set(work, result === null ? (work.heldBytes ?? 0) : 0);
-      if (result !== null) done(null, result);
-      else this.#resumeLater(work, slice);
+      if (result === null) {
+        memory = this.#account(work, memory);
+        this.#resumeLater(work, slice, throttle);
+      } else {
+        memory?.set(work, 0);
+        done(null, result);
+      }
     };
     slice(this.#waiting.size < SLICES_PER_TURN ? sliceMs : CROWDED_SHARE * sliceMs);
   }
 
+  #shareOf(work: SlicedWork<unknown>, memory: MemoryShares | null): number {
+    if (memory !== null && (work.heldBytes ?? 0) >= SMALL_BYTES) return memory.shareOf(work);
+    // It is too early to tell its kind.
+    return Math.min(this.#medium.shareOf(work), this.#large.shareOf(work));
+  }
+
   /** Does nothing if the job has no room to grow. */
-  #step<T>(work: SlicedWork<T>, lengthMs: number): T | null {
+  #step<T>(work: SlicedWork<T>, lengthMs: number, shareBytes: number, throttle?: ReadThrottle): T | null {
     const { monotonicMs } = this.#options;
-    const { heldBytes = 0, throttle } = work;
+    const { heldBytes = 0 } = work;
     const pacedBytes = heldBytes + (throttle?.allowedBytes() ?? Number.POSITIVE_INFINITY);
-    const roomBytes = Math.max(SMALL_BYTES, Math.min(pacedBytes, this.#memory.shareOf(work)));
+    const roomBytes = Math.max(SMALL_BYTES, Math.min(pacedBytes, shareBytes));
     if (heldBytes >= roomBytes) return null;
     const result = work.step(monotonicMs, monotonicMs() + lengthMs, roomBytes);
     const grownBytes = (work.heldBytes ?? 0) - Math.max(heldBytes, SMALL_BYTES);
@@ -91,15 +109,25 @@ export class Slicer {
     return result;
   }
 
-  #resumeLater({ heldBytes = 0, throttle }: SlicedWork<unknown>, slice: () => void): void {
-    // As a new task, so that a lone job gets one slice in a turn.
-    const enqueue = (): void =>
+  /** Counts an unfinished job's memory, and returns where. One that has seemed large stays so. */
+  #account(work: SlicedWork<unknown>, former: MemoryShares | null): MemoryShares {
+    const { heldBytes = 0 } = work;
+    const expectedBytes = heldBytes < SMALL_BYTES ? 0 : Math.max(heldBytes, work.expectedBytes?.() ?? 0);
+    const memory = former === this.#large || expectedBytes >= MEDIUM_BYTES ? this.#large : this.#medium;
+    if (memory !== former) former?.set(work, 0);
+    memory.set(work, heldBytes);
+    return memory;
+  }
+
+  #resumeLater({ heldBytes = 0 }: SlicedWork<unknown>, slice: () => void, throttle?: ReadThrottle): void {
+    if (throttle !== undefined && heldBytes >= SMALL_BYTES && throttle.allowedBytes() <= 0)
+      throttle.wait(slice);
+    else {
+      // As a new task, so that a lone job gets one slice in a turn.
       this.#waiting.add(() => {
         slice();
         return false;
       });
-    if (throttle !== undefined && heldBytes >= SMALL_BYTES && throttle.allowedBytes() <= 0)
-      throttle.wait(enqueue);
-    else enqueue();
+    }
   }
 }

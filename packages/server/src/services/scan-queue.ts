@@ -57,15 +57,16 @@ export interface ReadContext {
   readonly call: Cancellable;
 }
 
-/** Runs `read` when it is its turn, unless the caller has gone or the member has ended by then. */
-export function whenAdmitted(
-  { member, scans, call }: ReadContext,
-  fail: (error: Error, result: null) => void,
-  read: () => void,
-): void {
-  scans.run(() => {
-    if (call.cancelled) fail(new DomainError('REQUEST_CANCELED'), null);
-    else if (member.ended) fail(new DomainError('SERVER_STOPPED'), null);
-    else read();
-  });
+type Fail = (error: Error, result: null) => void;
+
+/** Runs `read` when it is its turn, `unlessGone` by then. */
+export function whenAdmitted(context: ReadContext, fail: Fail, read: () => void): void {
+  context.scans.run(() => unlessGone(context, fail, read));
+}
+
+/** Runs `read`, unless the caller has gone or the member has ended. */
+export function unlessGone({ member, call }: ReadContext, fail: Fail, read: () => void): void {
+  if (call.cancelled) fail(new DomainError('REQUEST_CANCELED'), null);
+  else if (member.ended) fail(new DomainError('SERVER_STOPPED'), null);
+  else read();
 }

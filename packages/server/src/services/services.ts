@@ -47,8 +47,8 @@ export interface ServiceOptions {
   readonly stopServingOnDefragment?: boolean;
   /** If it says so, a defragmentation or a snapshot is refused. Default: never. */
   readonly wouldCopyFillDisk?: (folder: string, otherCopies: number) => boolean;
-  /** Whether the transport holds too many unread responses, which slows large reads. Default: never. */
-  readonly isCongested?: () => boolean;
+  /** That of the transport. An excess slows large reads. Default: none. */
+  readonly excessResponseBytes?: () => number;
   /** Default: simple tokens. */
   readonly tokens?: TokenProvider;
   /** Default: bcrypt. */
@@ -79,7 +79,7 @@ export function createServices(member: Member, options: ServiceOptions = {}): Se
   return {
     handlers: guarded(authenticator, [
       ...authHandlers(member, header, passwords, tokens),
-      ...kvHandlers(member, header, options.isCongested),
+      ...kvHandlers(member, header, options.excessResponseBytes),
       ...watch.handlers,
       ...lease.handlers,
       ...clusterHandlers(member, header),

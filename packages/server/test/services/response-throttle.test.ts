@@ -14,7 +14,9 @@ const list = { key: Buffer.from('list/'), rangeEnd: Buffer.from('list0'), serial
 
 let running: RunningMember;
 let throttled: Services;
-let isCongested: boolean;
+let excessBytes: number;
+/** How fast the excess grows in a period. */
+let growthBytes: number;
 let timers: (() => void)[];
 
 function send({ path }: { path: string }, request: Uint8Array): TestUnaryCall {
@@ -33,15 +35,22 @@ async function settle(): Promise<void> {
 async function passPeriods(count: number): Promise<void> {
   await settle();
   for (let period = 0; period < count; period++) {
+    excessBytes += growthBytes;
     for (const fire of timers.splice(0)) fire();
     await settle();
   }
 }
 
+/** Lets the backlog be tolerated, and then grow beyond that. */
+async function useUpTolerance(): Promise<void> {
+  for (let count = 0; count < 10; count++) send(Range, Range.request.encode(get));
+  await passPeriods(11);
+}
+
 async function start(rangeCacheBytes: number): Promise<void> {
   running = await runMember({ storeLimits: { rangeCacheBytes } });
-  isCongested = true;
-  throttled = createServices(running.member, { isCongested: () => isCongested });
+  excessBytes = growthBytes = 100 * BYTES;
+  throttled = createServices(running.member, { excessResponseBytes: () => excessBytes });
   const put = (key: string, bytes: number) =>
     send(Put, Put.request.encode({ key: Buffer.from(key), value: Buffer.alloc(bytes, key) }));
   for (let key = 0; key < 100; key++) put(`list/${key}`, BYTES / 100);
@@ -84,7 +93,7 @@ describe.each([
     ].map((range) => send(Range, Range.request.encode(range)));
     await settle();
     expect([answered(calls).length, answered(small).length]).toEqual([0, 3]);
-    isCongested = false;
+    excessBytes = growthBytes = 0;
     const unhindered = send(method, request);
     await passPeriods(1);
     expect(unhindered.response!.length).toBeGreaterThan(BYTES);
@@ -92,11 +101,31 @@ describe.each([
   });
 
   test('go on slowly if they never are', async () => {
+    await useUpTolerance();
     const calls = crowd();
     await passPeriods(10);
     expect(answered(calls).length).toBeLessThanOrEqual(4);
-    await passPeriods(40);
+    await passPeriods(50);
     expect(answered(calls)).toHaveLength(calls.length);
+  });
+
+  test('run at full speed beside a backlog that stays as it is', async () => {
+    growthBytes = 0;
+    const calls = crowd();
+    await passPeriods(10);
+    expect(answered(calls)).toHaveLength(calls.length);
+  });
+
+  test('take turns with a stream of large gets', async () => {
+    await useUpTolerance();
+    const sendGet = () => send(Range, Range.request.encode(get));
+    let rivals = [sendGet(), sendGet()];
+    const call = send(method, request);
+    for (let period = 0; period < 80 && call.response === null; period++) {
+      await passPeriods(1);
+      rivals = rivals.map((rival) => (rival.response === null ? rival : sendGet()));
+    }
+    expect(answered([call])).toHaveLength(1);
   });
 
   test('end when their callers go', async () => {
@@ -111,7 +140,7 @@ describe.each([
 
 test('a cached list takes no memory, and does not wait', async () => {
   await start(10 * BYTES);
-  for (isCongested of [false, false, false, false, true]) {
+  for (excessBytes of [0, 0, 0, 0, BYTES]) {
     const call = send(Range, Range.request.encode(list));
     await settle();
     expect(call.response?.length).toBeGreaterThan(BYTES);

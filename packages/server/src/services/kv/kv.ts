@@ -76,8 +76,8 @@ interface Reader {
   readonly values: SharedValues;
 }
 
-/** @param isCongested see `ServiceOptions` */
-export function kvHandlers(member: Member, header: ResponseHeader, isCongested = () => false): Route[] {
+/** @param excessBytes see `GrpcServer.excessResponseBytes` */
+export function kvHandlers(member: Member, header: ResponseHeader, excessBytes = () => 0): Route[] {
   const { limits, env } = member;
   const slicer = new Slicer({
     monotonicMs: () => env.monotonicMs(),
@@ -88,7 +88,7 @@ export function kvHandlers(member: Member, header: ResponseHeader, isCongested =
   // Each may wait for the disk, and they lack the slices of `confirmRead`. They still overtake lists.
   const localGets = new ScanQueue(env);
   const waiting = new WaitingKeys(member.store);
-  const throttle = new ResponseThrottle(env, isCongested);
+  const throttle = new ResponseThrottle(env, excessBytes);
   const reader: Reader = { member, header, slicer, scans, throttle, values: new SharedValues(env) };
 
   function propose<Kind extends Outcome['kind']>(

@@ -4,7 +4,7 @@ import type { RangeOperation } from '../../apply/operations.ts';
 import { isPage, rangeOptions, rangePageOptions, shapeRange } from '../../apply/range.ts';
 import type { RangeBudget } from '../../apply/range-budget.ts';
 import type { RangeOutcome } from '../../apply/results.ts';
-import { type ReadContext, whenAdmitted } from '../scan-queue.ts';
+import { type ReadContext, unlessGone, whenAdmitted } from '../scan-queue.ts';
 import { admitValue } from './response-throttle.ts';
 
 /**
@@ -49,7 +49,7 @@ function readNow(
       rangeOptions(range, maxBytes, throttle),
       (error, result) => {
         if (result === null) return done(error, null);
-        const readAgain = () => whenAdmitted(context, done, () => readNow(context, range, budget, done));
+        const readAgain = () => unlessGone(context, done, () => readNow(context, range, budget, done));
         if (!admitValue(context, range, result, readAgain)) return;
         budget?.charge(result);
         done(null, shapeRange(range, result));

@@ -2,30 +2,45 @@
  * Slows large reads down while the transport holds too many unread responses.
  *
  * The transport checks its queues when a request arrives. But a burst is admitted before any of it is
- * answered, and the store is faster than the network. Reads never stop altogether, because the unread
- * responses may be those of other clients.
+ * answered, and the store is faster than the network.
+ *
+ * The unread responses may be those of other clients. So reads go on slowly, in turns, and a backlog that
+ * stays is tolerated after a while, with some room on top for clients that do read.
  */
 import type { RangeResult, ReadThrottle } from '@quorate/mvcc';
 import type { RangeOperation } from '../../apply/operations.ts';
 import type { Env } from '../../env.ts';
-import type { ReadContext } from '../scan-queue.ts';
+import { type ReadContext, ScanQueue } from '../scan-queue.ts';
 
 const PERIOD_MS = 10;
 /** About 25 MB a second. */
 const BYTES_PER_PERIOD = 256 * 1024;
+const PERIODS_TO_TOLERATE = 10;
+const HEADROOM_BYTES = 16 * 1024 * 1024;
 /** A smaller value never waits. */
 const LARGE_VALUE_BYTES = 64 * 1024;
 
+type Clock = Pick<Env, 'setTimer' | 'monotonicMs' | 'afterPoll'>;
+
 export class ResponseThrottle implements ReadThrottle {
-  readonly #env: Pick<Env, 'setTimer'>;
-  readonly #isCongested: () => boolean;
+  readonly #clock: Clock;
+  readonly #excessBytes: () => number;
+  readonly #wakeUps: ScanQueue;
   readonly #waiting: (() => void)[] = [];
+  /** Those that had their turn in this period, and come last in the next. */
+  readonly #served: (() => void)[] = [];
+  #isServing = false;
   /** Negative after a large record. */
   #creditBytes = 0;
+  #toleratedBytes = 0;
+  /** In which reads have waited, since there was last no excess. */
+  #periods = 0;
 
-  constructor(env: Pick<Env, 'setTimer'>, isCongested: () => boolean) {
-    this.#env = env;
-    this.#isCongested = isCongested;
+  /** @param excessBytes see `GrpcServer.excessResponseBytes` */
+  constructor(clock: Clock, excessBytes: () => number) {
+    this.#clock = clock;
+    this.#excessBytes = excessBytes;
+    this.#wakeUps = new ScanQueue(clock);
   }
 
   allowedBytes(): number {
@@ -37,11 +52,31 @@ export class ResponseThrottle implements ReadThrottle {
   }
 
   wait(retry: () => void): void {
-    if (this.#waiting.push(retry) > 1) return;
-    this.#env.setTimer(PERIOD_MS, () => {
-      this.#creditBytes = Math.min(this.#creditBytes, 0) + BYTES_PER_PERIOD;
-      for (const waiter of this.#waiting.splice(0)) waiter();
-    });
+    if (this.#waiting.length + this.#served.length === 0)
+      this.#clock.setTimer(PERIOD_MS, () => this.#beginPeriod());
+    (this.#isServing ? this.#served : this.#waiting).push(retry);
+  }
+
+  /** Also lowers the tolerance as the backlog drains. */
+  #isCongested(): boolean {
+    const excessBytes = this.#excessBytes();
+    if (excessBytes === 0) this.#toleratedBytes = this.#periods = 0;
+    else this.#toleratedBytes = Math.min(this.#toleratedBytes, excessBytes + HEADROOM_BYTES);
+    return excessBytes > this.#toleratedBytes;
+  }
+
+  #beginPeriod(): void {
+    this.#creditBytes = Math.min(this.#creditBytes, 0) + BYTES_PER_PERIOD;
+    // Only once, or a crowd that fills whatever room there is would raise it without end.
+    if (++this.#periods === PERIODS_TO_TOLERATE) this.#toleratedBytes = this.#excessBytes() + HEADROOM_BYTES;
+    // All of them, so that those whose callers have gone end.
+    for (const retry of [...this.#waiting.splice(0), ...this.#served.splice(0)]) {
+      this.#wakeUps.run(() => {
+        this.#isServing = this.allowedBytes() > 0;
+        retry();
+        this.#isServing = false;
+      });
+    }
   }
 }
 
@@ -51,7 +86,7 @@ export class ResponseThrottle implements ReadThrottle {
  *   or the member has gone.
  */
 export function admitValue(
-  { member, scans, throttle, call }: ReadContext,
+  { member, throttle, call }: ReadContext,
   { rangeEnd }: RangeOperation,
   { records: [record] }: RangeResult,
   readAgain: () => void,
@@ -63,11 +98,10 @@ export function admitValue(
     return true;
   }
   record.release?.();
-  const retry = (): void =>
-    scans.run(() => {
-      if (throttle.allowedBytes() > 0 || call.cancelled || member.ended) readAgain();
-      else throttle.wait(retry);
-    });
+  const retry = (): void => {
+    if (throttle.allowedBytes() > 0 || call.cancelled || member.ended) readAgain();
+    else throttle.wait(retry);
+  };
   throttle.wait(retry);
   return false;
 }
