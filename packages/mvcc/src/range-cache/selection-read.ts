@@ -12,6 +12,8 @@ import { PageBuilder } from './page-builder.ts';
 
 /** A `Chosen`, and its places in the lists of the sort. */
 const CHOSEN_BYTES = 80;
+/** Until the first record has been read. */
+const GUESSED_RECORD_BYTES = 256;
 
 interface Chosen {
   readonly main: number;
@@ -33,7 +35,8 @@ export class SelectionRead extends RangeScan<Selection> {
   }
 
   override expectedBytes(): number {
-    if (this.taken === 0) return super.expectedBytes();
+    if (this.taken === 0)
+      return (super.expectedBytes() * (CHOSEN_BYTES + GUESSED_RECORD_BYTES)) / CHOSEN_BYTES;
     const { limit } = this.#options;
     const wanted = limit > 0 ? Math.min(limit, this.#chosen.length) : this.#chosen.length;
     return (this.#page.bytes * wanted) / this.taken;

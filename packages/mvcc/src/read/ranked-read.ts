@@ -27,8 +27,7 @@ export class RankedRead extends RangeScan<RangeResult> {
   readonly #options: RangeOptions;
   readonly #wanted: number;
   readonly #valueSign: number;
-  readonly #candidates: Candidate[] = [];
-  #candidateBytes = 0;
+  #candidates: Candidate[] = [];
   /** Enough records rank like this one or better. */
   #cutoff: Candidate | undefined;
   readonly #records: StoredRecord[] = [];
@@ -52,7 +51,10 @@ export class RankedRead extends RangeScan<RangeResult> {
   protected readBatch(at: Uint8Array): void {
     this.at = this.scanBatch(at, this.high);
     // Once the scan has ended, the chosen records count instead.
-    this.heldBytes = this.at === null ? 0 : this.#candidateBytes;
+    this.heldBytes =
+      this.at === null
+        ? 0
+        : this.#candidates.reduce((sum, { value }) => sum + CANDIDATE_BYTES + value.length, 0);
     if (this.at !== null) return;
     this.#prune();
     this.#candidates.sort((a, b) => a.position - b.position);
@@ -63,26 +65,27 @@ export class RankedRead extends RangeScan<RangeResult> {
     if (record === null) return false;
     const { filter, rankBy } = this.#options;
     const position = this.counted;
-    const rank = typeof rankBy === 'function' ? rankBy(record, position) : 0;
     if (filter?.(record) === false) return true;
-    const lent = typeof rankBy === 'function' ? EMPTY : record.peekValue();
-    if (this.#cutoff !== undefined && this.#compare(rank, lent, this.#cutoff) >= 0) return true;
-    const value = lent.length === 0 ? EMPTY : copyBytes(lent);
-    this.#candidateBytes += CANDIDATE_BYTES + value.length;
+    const cutoff = this.#cutoff;
+    let rank = 0;
+    let value: Uint8Array = EMPTY;
+    if (typeof rankBy === 'function') {
+      rank = rankBy(record, position);
+      if (cutoff !== undefined && rank >= cutoff.rank) return true;
+    } else {
+      const lent = record.peekValue();
+      if (cutoff !== undefined && this.#valueSign * compareBytes(lent, cutoff.value) >= 0) return true;
+      value = copyBytes(lent);
+    }
     if (this.#candidates.push({ record, rank, value, position }) >= Math.max(MIN_SORTED, 2 * this.#wanted))
       this.#prune();
     return true;
   }
 
-  #compare(rank: number, value: Uint8Array, other: Candidate): number {
-    return rank - other.rank || this.#valueSign * compareBytes(value, other.value);
-  }
-
   #prune(): void {
     // The sort is stable, so equal ranks stay in key order.
-    this.#candidates.sort((a, b) => this.#compare(a.rank, a.value, b));
-    while (this.#candidates.length > this.#wanted)
-      this.#candidateBytes -= CANDIDATE_BYTES + this.#candidates.pop()!.value.length;
+    this.#candidates.sort((a, b) => a.rank - b.rank || this.#valueSign * compareBytes(a.value, b.value));
+    this.#candidates = this.#candidates.slice(0, this.#wanted);
     this.#cutoff = this.#candidates[this.#wanted - 1];
   }
 

@@ -147,3 +147,25 @@ test.each([
     expect(peakBytes).toBeLessThan(34 << 20);
   },
 );
+
+test('while large reads have no room, one that seems medium grows only a little in each slice', () => {
+  const afterPoll: (() => void)[] = [];
+  const slicer = new Slicer({
+    monotonicMs: () => 0,
+    afterPoll: (next) => afterPoll.push(next),
+    sliceMs: 2,
+    sharedBytes: 0,
+  });
+  const large = { heldBytes: 10 << 20, step: () => null };
+  const greedy = {
+    heldBytes: 0,
+    step(_clockMs: unknown, _deadlineMs: number, roomBytes = 0) {
+      this.heldBytes = roomBytes;
+      return null;
+    },
+  };
+  const ignore = () => {};
+  for (const work of [large, greedy]) slicer.run(() => work, ignore, ignore);
+  afterPoll.shift()!();
+  expect(greedy.heldBytes).toBe(128 << 10);
+});

@@ -90,9 +90,10 @@ export class Slicer {
   }
 
   #shareOf(work: SlicedWork<unknown>, memory: MemoryShares | null): number {
-    if (memory !== null && (work.heldBytes ?? 0) >= SMALL_BYTES) return memory.shareOf(work);
-    // It is too early to tell its kind.
-    return Math.min(this.#medium.shareOf(work), this.#large.shareOf(work));
+    const largeBytes = this.#large.shareOf(work);
+    if (memory === this.#large) return largeBytes;
+    // It may yet turn out large. So while those have no room, it is judged again after each small gain.
+    return Math.min(this.#medium.shareOf(work), Math.max(largeBytes, (work.heldBytes ?? 0) + SMALL_BYTES));
   }
 
   /** Does nothing if the job has no room to grow. */

@@ -19,7 +19,8 @@ const (
 	connections = 40
 	callers     = 400
 	largeBytes  = 1_000_000
-	listedBytes = 5_000
+	listedBytes = 1_000
+	itemsEach   = 5
 )
 
 func main() {
@@ -39,14 +40,17 @@ func main() {
 
 	burst(func(client *clientv3.Client, name string) {
 		must(client.Put(ctx, "large/"+name, valueOf("large/"+name, largeBytes)))
-		must(client.Put(ctx, "items/"+name, valueOf("items/"+name, listedBytes)))
+		for i := range itemsEach {
+			key := fmt.Sprint("items/", name, i)
+			must(client.Put(ctx, key, valueOf(key, listedBytes)))
+		}
 	})
 	burst(func(client *clientv3.Client, name string) {
 		expect(must(client.Get(ctx, "large/"+name)), 1, largeBytes)
 	})
 	burst(func(client *clientv3.Client, _ string) {
 		order := clientv3.WithSort(clientv3.SortByModRevision, clientv3.SortDescend)
-		expect(must(client.Get(ctx, "items/", clientv3.WithPrefix(), order)), callers, listedBytes)
+		expect(must(client.Get(ctx, "items/", clientv3.WithPrefix(), order)), callers*itemsEach, listedBytes)
 	})
 }
 
