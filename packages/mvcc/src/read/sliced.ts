@@ -72,16 +72,15 @@ export class Slicer {
         check();
         work ??= begin();
         result = this.#step(work, lengthMs, this.#shareOf(work, memory), throttle);
+        if (result === null) memory = this.#account(work, memory);
       } catch (error) {
         if (work !== null) memory?.set(work, 0);
         work?.discard?.();
         done(error as Error, null);
         return;
       }
-      if (result === null) {
-        memory = this.#account(work, memory);
-        this.#resumeLater(work, slice, throttle);
-      } else {
+      if (result === null) this.#resumeLater(work, slice, throttle);
+      else {
         memory?.set(work, 0);
         done(null, result);
       }

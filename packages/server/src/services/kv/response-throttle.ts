@@ -33,7 +33,7 @@ export class ResponseThrottle implements ReadThrottle {
   /** Negative after a large record. */
   #creditBytes = 0;
   #toleratedBytes = 0;
-  /** In which reads have waited, since there was last no excess. */
+  /** The periods in which reads have waited since the excess began. */
   #periods = 0;
 
   /** @param excessBytes see `GrpcServer.excessResponseBytes` */
