@@ -1,3 +1,7 @@
+import { execFileSync } from 'node:child_process';
+import { mkdtempSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { inheritedOptions } from './start-worker.ts';
 
@@ -20,4 +24,16 @@ test("it inherits the preloads of Yarn's Plug'n'Play", () => {
   expect(inheritedOptions(`--require ${JSON.stringify(script)} --experimental-loader ${loader}`, [])).toEqual(
     ['--require', script, '--experimental-loader', loader],
   );
+});
+
+test('a thread starts after the working folder has been deleted', () => {
+  const program = `
+    import { rmdirSync } from 'node:fs';
+    const file = new URL(process.argv[1]);
+    const { startWorker } = await import(file);
+    rmdirSync(process.cwd());
+    startWorker(file, {}).on('exit', (code) => console.log('exit ' + code));`;
+  const args = ['--input-type=module', '-e', program, new URL('./start-worker.ts', import.meta.url).href];
+  const cwd = mkdtempSync(join(tmpdir(), 'quorate-deleted-'));
+  expect(execFileSync(process.execPath, args, { cwd, encoding: 'utf8' })).toBe('exit 0\n');
 });

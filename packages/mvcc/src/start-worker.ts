@@ -16,9 +16,16 @@ const INHERITED = [
   /^--(no-warnings|disable-warning|enable-source-maps|cpu-prof|heap-prof)\b/,
 ];
 
+/**
+ * A thread dies at its start if the working folder has been deleted, because Node's first call of
+ * `process.cwd` throws. With any preload, that call is made where Node expects the error.
+ */
+const EMPTY_PRELOAD = ['--require', 'node:path'];
+
 export function startWorker(file: URL, options: WorkerOptions): Worker {
   const { NODE_OPTIONS = '', ...env } = process.env;
-  return new Worker(file, { ...options, env, execArgv: inheritedOptions(NODE_OPTIONS, process.execArgv) });
+  const execArgv = [...EMPTY_PRELOAD, ...inheritedOptions(NODE_OPTIONS, process.execArgv)];
+  return new Worker(file, { ...options, env, execArgv });
 }
 
 export function inheritedOptions(nodeOptions: string, execArgv: readonly string[]): string[] {
