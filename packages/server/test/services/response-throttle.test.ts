@@ -116,6 +116,21 @@ describe.each([
     expect(answered(calls)).toHaveLength(calls.length);
   });
 
+  test.each([
+    { count: 4, isCrowd: false },
+    { count: 30, isCrowd: true },
+  ])('pass a backlog that grew long ago, unless they are a crowd: $count', async ({ count, isCrowd }) => {
+    await useUpTolerance();
+    growthBytes = 0;
+    const { env } = running.member;
+    const { monotonicMs } = env;
+    vi.spyOn(env, 'monotonicMs').mockImplementation(() => monotonicMs() + 10_000);
+    const calls = Array.from({ length: count }, () => send(method, request));
+    await passPeriods(1);
+    if (isCrowd) expect(answered(calls).length).toBeLessThanOrEqual(1);
+    else expect(answered(calls)).toHaveLength(count);
+  });
+
   test('take turns with a stream of large gets', async () => {
     await useUpTolerance();
     const sendGet = () => send(Range, Range.request.encode(get));
