@@ -82,7 +82,7 @@ export class BoltWriter {
   }
 
   /**
-   * Key and value must not change until `finish`.
+   * Key and value must not change until their bucket ends, or later puts into it have filled a page.
    * @throws RangeError when `key` does not come after the one before, or is too long
    */
   put(key: Uint8Array, value: Uint8Array): void {

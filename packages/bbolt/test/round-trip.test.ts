@@ -35,6 +35,30 @@ const file = fc.dictionary(key, bucket, { maxKeys: 6, noNullPrototype: true });
 const pageBytes = fc.constantFrom(512, 1024, 4096, 16_384);
 
 describe('round trip', () => {
+  test('a key and its value may be overwritten once later puts have filled a page', () => {
+    fc.assert(
+      fc.property(fc.array(value, { size: 'medium' }), pageBytes, (values, bytes) => {
+        const rows = values.map((text, at) => [`k${1_000 + at}`, text] as const);
+        const sink = new MemorySink();
+        const writer = new BoltWriter(sink, { pageBytes: bytes });
+        const lent: { row: Buffer; untilBytes: number }[] = [];
+        let putBytes = 0;
+        writer.beginBucket(Buffer.from('b'));
+        for (const [name, text] of rows) {
+          const row = Buffer.from(name + text);
+          writer.put(row.subarray(0, name.length), row.subarray(name.length));
+          putBytes += row.length;
+          lent.push({ row, untilBytes: putBytes + bytes });
+          while (lent[0]!.untilBytes <= putBytes) lent.shift()!.row.fill(0xff);
+        }
+        writer.endBucket();
+        for (const { row } of lent) row.fill(0xff);
+        writer.finish();
+        expect(sink.bytes.equals(writeTree({ b: Object.fromEntries(rows) }, bytes))).toBe(true);
+      }),
+    );
+  });
+
   test('any tree of buckets reads back as it was written, and every page has one owner', () => {
     fc.assert(
       fc.property(file, pageBytes, (tree, bytes) => {

@@ -12,8 +12,10 @@ const FILE_NAME = /^outgoing-\d+\.tmp$/;
 
 export interface SnapshotFile {
   readonly sizeBytes: number;
-  /** The next bytes, at most `maxBytes`; empty at the end. One call at a time. */
-  next(maxBytes: number, done: (error: Error | null, bytes: Uint8Array) => void): void;
+  /**
+   * The next bytes, at most `maxBytes` and in a buffer of their own; empty at the end. One call at a time.
+   */
+  next(maxBytes: number, done: (error: Error | null, bytes: Uint8Array<ArrayBuffer>) => void): void;
 }
 
 export interface SnapshotJob {

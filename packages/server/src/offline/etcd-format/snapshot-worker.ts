@@ -10,7 +10,7 @@ import { unpackRows } from './packed-rows.ts';
 
 export type ToWorker =
   | { readonly kind: 'bucket'; readonly name: string }
-  | { readonly kind: 'rows'; readonly packed: Uint8Array }
+  | { readonly kind: 'rows'; readonly packed: Uint8Array<ArrayBuffer> }
   | { readonly kind: 'finish' };
 
 export type FromWorker =
@@ -20,15 +20,25 @@ export type FromWorker =
 
 /** Left to itself, the kernel writes gigabytes at once, and the WAL's syncs wait behind them. */
 const SYNC_BYTES = 4 * 1024 * 1024;
+const PAGE_BYTES = 4096;
 
 const { path, isLarge } = workerData as { readonly path: string; readonly isLarge: boolean };
 const port = parentPort!;
 const answer = (message: FromWorker): void => port.postMessage(message);
 
 const file = createFile(path);
-const writer = new BoltWriter(file);
+const writer = new BoltWriter(file, { pageBytes: PAGE_BYTES });
 let inBucket = false;
 let unsyncedBytes = 0;
+/** The last batch, whose end is still in the writer's open page. */
+let lent: ArrayBuffer | null = null;
+
+function putRows(packed: Uint8Array<ArrayBuffer>): void {
+  unpackRows(packed, (key, value) => writer.put(key, value));
+  // Large values make few objects, so 60 MiB of batches would pile up between garbage collections.
+  if (packed.length >= PAGE_BYTES) lent?.transfer(0);
+  lent = packed.buffer;
+}
 
 function take(message: ToWorker): void {
   switch (message.kind) {
@@ -38,7 +48,7 @@ function take(message: ToWorker): void {
       writer.beginBucket(Buffer.from(message.name));
       return;
     case 'rows':
-      unpackRows(message.packed, (key, value) => writer.put(key, value));
+      putRows(message.packed);
       answer({ kind: 'taken' });
       unsyncedBytes += message.packed.length;
       if (isLarge && unsyncedBytes >= SYNC_BYTES) {

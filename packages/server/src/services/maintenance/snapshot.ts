@@ -126,23 +126,32 @@ class SnapshotStream {
         return;
       }
       this.#hash.update(bytes);
-      let hasRoom = true;
-      for (let at = 0; at < bytes.length; at += BLOB_BYTES) {
-        const blob = bytes.subarray(at, at + BLOB_BYTES);
-        this.#remaining -= blob.length;
-        hasRoom = this.#send(blob);
-      }
-      if (hasRoom) this.#next(file);
+      if (this.#sendBlobs(bytes)) this.#next(file);
       else this.#call.onDrain(() => this.#next(file));
     });
   }
 
+  /** Frees `bytes` once they are sent. Returns whether the stream has room for more. */
+  #sendBlobs(bytes: Uint8Array<ArrayBuffer>): boolean {
+    let unsentBlobs = Math.ceil(bytes.length / BLOB_BYTES);
+    const onSent = (): void => {
+      if (--unsentBlobs === 0) bytes.buffer.transfer(0);
+    };
+    let hasRoom = true;
+    for (let at = 0; at < bytes.length; at += BLOB_BYTES) {
+      const blob = bytes.subarray(at, at + BLOB_BYTES);
+      this.#remaining -= blob.length;
+      hasRoom = this.#send(blob, onSent);
+    }
+    return hasRoom;
+  }
+
   /** Sends a `SnapshotResponse`. Its codec would copy the blob three times. */
-  #send(blob: Uint8Array): boolean {
+  #send(blob: Uint8Array, onSent?: () => void): boolean {
     const head = new WireWriter(sizeNumberField(this.#remaining) + 1 + sizeVarint(blob.length));
     head.numberField(0x10, this.#remaining);
     head.beginDelimited(0x1a, blob.length);
-    return writeParts(this.#call, [head.buffer, blob, this.#version]);
+    return writeParts(this.#call, [head.buffer, blob, this.#version], onSent);
   }
 
   #end(isComplete: boolean): void {
