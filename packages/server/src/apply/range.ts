@@ -28,6 +28,7 @@ import {
 } from '@quorate/proto';
 import type { RangeOperation } from './operations.ts';
 import type { RangeOutcome } from './results.ts';
+import { sortByValue } from './sort-by-value.ts';
 
 /** The store sorts its candidates without yielding. With a higher limit, all records are sorted in steps. */
 const MAX_RANKED = 1_000;
@@ -160,13 +161,7 @@ function* sortRecords(request: RangeOperation, records: readonly KeyRecord[]): S
   if (request.sortTarget === SortTarget.KEY) return records.toReversed();
   const rank = rankOf(request);
   if (typeof rank === 'function') return yield* sortInSteps(records, (a, b) => rank(a, 0) - rank(b, 0));
-  const sign = request.sortOrder === SortOrder.DESCEND ? -1 : 1;
-  // A record decodes its value anew each time.
-  const pairs = yield* inBatches(records, (batch) =>
-    batch.map((record) => ({ record, value: record.value })),
-  );
-  const sorted = yield* sortInSteps(pairs, (a, b) => sign * Buffer.compare(a.value, b.value));
-  return sorted.map(({ record }) => record);
+  return yield* sortByValue(records, request.sortOrder === SortOrder.DESCEND ? -1 : 1);
 }
 
 function rankOf({ sortTarget, sortOrder }: RangeOperation): RangeOptions['rankBy'] {
