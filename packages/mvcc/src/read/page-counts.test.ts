@@ -163,3 +163,16 @@ test('bounds of any length are not kept, and the bounds that are kept are copies
   high.fill(0);
   expect(counts.find(7, bytes('k\0'), bytes('z'))?.left).toBe(4);
 });
+
+test('a count gives up on the log as soon as its first transactions show that it is too long', () => {
+  const keys = numberedKeys(8_000);
+  const { store, turns } = storeOfKeys(...keys);
+  const { revision } = store;
+  for (let at = 0; at < keys.length; at += 100) put(store, ...keys.slice(at, at + 100));
+  const { result, turnCount } = inTurns<RangeResult>(turns, (done) =>
+    store.range({ key: bytes('k'), end: bytes('l'), revision, limit: 0, countOnly: true }, done),
+  );
+  expect(result.count).toBe(8_000);
+  // The keys take 16 turns, and the whole budget for the log would take 63.
+  expect(turnCount).toBeLessThan(30);
+});

@@ -14,6 +14,8 @@ const BATCH_KEYS = 256;
 /** Reading a record costs as much as visiting two keys, and one more for every so many bytes. */
 const RECORD_COST = 2;
 const BYTES_PER_COST = 2 << 10;
+/** This share of the budget is spent before the log's whole cost is judged by its beginning. */
+const SAMPLE_SHARE = 1 / 8;
 
 const parts = new KeyValueParts();
 
@@ -56,11 +58,13 @@ function* fromLog(
   now: number,
   current: number,
 ): PastCount {
-  let budget = current;
+  const budget = current;
   if (RECORD_COST * (now - revision) > budget) return -1;
+  let cost = 0;
+  let isWorthIt = true;
   let count = current;
   const log = new LogCursor(view.records, revision + 1, now);
-  const takeBack: RecordVisitor = (_main, _sub, { bytes, start, end }) => {
+  const takeBack: RecordVisitor = (main, _sub, { bytes, start, end }) => {
     const { tombstone, keyValueStart } = log.header;
     readKeyValue(bytes, keyValueStart, end, parts);
     if (tombstone || parts.version === 1) {
@@ -68,11 +72,13 @@ function* fromLog(
       if (compareBytes(low, key) <= 0 && (high === null || compareBytes(key, high) < 0))
         count += tombstone ? 1 : -1;
     }
-    budget -= RECORD_COST + (end - start) / BYTES_PER_COST;
-    return budget >= 0;
+    cost += RECORD_COST + (end - start) / BYTES_PER_COST;
+    const expectedCost = (cost * (now - revision)) / (main - revision);
+    isWorthIt = cost <= SAMPLE_SHARE * budget || expectedCost <= budget;
+    return isWorthIt;
   };
   while (!log.scan(() => true, takeBack)) {
-    if (budget < 0) return -1;
+    if (!isWorthIt) return -1;
     yield;
   }
   return count;
