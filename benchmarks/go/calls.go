@@ -39,6 +39,14 @@ func compareAndPut(client *clientv3.Client, keys int, value string) {
 	must(client.Txn(ctx).If(exists).Then(clientv3.OpPut(k, value)).Else(clientv3.OpGet(k)).Commit())
 }
 
+// conflict is an update that has lost a race, and gets the present value instead.
+func conflict(client *clientv3.Client, keys int, _ string) {
+	k := key(rand.IntN(keys))
+	unchanged := clientv3.Compare(clientv3.ModRevision(k), "=", 1)
+	response := must(client.Txn(ctx).If(unchanged).Then(clientv3.OpDelete(k)).Else(clientv3.OpGet(k)).Commit())
+	expectKeys((*clientv3.GetResponse)(response.Responses[0].GetResponseRange()), 1)
+}
+
 func mixed(client *clientv3.Client, keys int, value string) {
 	[]call{put, get}[rand.IntN(2)](client, keys, value)
 }

@@ -39,6 +39,7 @@ var workloads = map[string]func(job, *meter){
 	"get":          closedLoop(get),
 	"timed-get":    closedLoop(timedGet),
 	"txn":          closedLoop(compareAndPut),
+	"conflict":     closedLoop(conflict),
 	"range":        closedLoop(rangeOf100),
 	"mixed":        closedLoop(mixed),
 	"queue":        closedLoop(useQueue),

@@ -132,6 +132,9 @@ export const goGroups: readonly Group[] = [
   alone(go('large: 500 clients get the same 1000 kB', 'get', { callers: 500, keys: 1, valueBytes: M }), {
     fill: { keys: 1, valueBytes: M },
   }),
+  alone(go('large: conflicts that return 1000 kB', 'conflict', { callers: 16, keys: 50, valueBytes: M }), {
+    fill: { keys: 50, valueBytes: M },
+  }),
   alone(go('large: 400 clients put 1000 kB', 'put', { callers: 400, keys: 50, valueBytes: M })),
   alone(go('large: 400 clients get different 1000 kB', 'get', { callers: 400, keys: 400, valueBytes: M }), {
     fill: { keys: 400, valueBytes: M },

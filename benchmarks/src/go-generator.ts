@@ -23,6 +23,7 @@ export interface GoLoad {
     | 'delete'
     | 'delete-prev'
     | 'delete-txn'
+    | 'conflict'
     | 'list'
     | 'list-oldest'
     | 'list-lowest'

@@ -44,9 +44,11 @@ export interface KeyRecord {
    * access must happen in the event loop turn that returned the record.
    */
   readonly encoded: Uint8Array;
+  /** Like `value`, without loading a lazy record. The bytes are valid until the next call on the store. */
+  peekValue?(): Uint8Array;
   /**
-   * Frees the bytes of a large record now instead of at a garbage collection. Only for a record from `range`,
-   * and nothing may use it afterwards.
+   * Frees the bytes of a large record now instead of at a garbage collection. Nothing may use it afterwards,
+   * so this is not for the record of an event, which all watches share.
    */
   release?(): void;
 }

@@ -72,7 +72,6 @@ export class StoredRecord implements KeyRecord {
     return recordWithoutValue(frame.bytes.subarray(parts.keyStart, parts.keyEnd), this);
   }
 
-  /** Like `value`, without loading the record. Valid until the next read. */
   peekValue(): Uint8Array {
     if (this.#source === null) return this.value;
     const frame = this.#source.frame(this.modRevision, this.sub);

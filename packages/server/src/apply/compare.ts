@@ -56,7 +56,7 @@ function signOf(compare: Compare, record: KeyRecord | null): number {
     case Target.LEASE:
       return difference(record?.lease ?? 0n, compare.number);
     case Target.VALUE:
-      return record === null ? 0 : Buffer.compare(record.value, compare.value);
+      return record === null ? 0 : Buffer.compare(record.peekValue?.() ?? record.value, compare.value);
     default:
       return 0;
   }

@@ -16,15 +16,15 @@ export interface Leases {
  */
 export function applyPut(transaction: WriteTransaction, put: PutOperation): PutOutcome {
   let { value, lease } = put;
+  const present = put.prevKv || put.ignoreValue || put.ignoreLease ? transaction.get(put.key) : null;
   if (put.ignoreValue || put.ignoreLease) {
-    const present = transaction.get(put.key);
     if (present === null) throw new DomainError('KEY_NOT_FOUND');
     if (put.ignoreValue) value = present.value;
     if (put.ignoreLease) lease = present.lease;
   }
-  const previous = put.prevKv ? transaction.get(put.key) : null;
   transaction.put(put.key, value, lease);
-  return { kind: 'put', revision: transaction.revision, previous };
+  if (!put.prevKv) present?.release?.();
+  return { kind: 'put', revision: transaction.revision, previous: put.prevKv ? present : null };
 }
 
 /** @param budget null if nobody waits for the answer */

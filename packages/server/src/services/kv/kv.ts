@@ -8,7 +8,7 @@
  */
 
 import type { UnaryCall } from '@quorate/grpc-server';
-import { type RangePage, type RangeResult, Slicer, type Steps, StoreReplacedError } from '@quorate/mvcc';
+import { type RangeResult, Slicer, type Steps, StoreReplacedError } from '@quorate/mvcc';
 import { services } from '@quorate/proto';
 import type {
   CompactOperation,
@@ -44,18 +44,19 @@ import {
 } from './requests.ts';
 import { admitValue, ResponseThrottle } from './response-throttle.ts';
 import {
-  encodeDeleteRangeParts,
   encodeDeleteRangeResponse,
   encodeHeaderResponse,
+  encodeOutcomeParts,
   encodePutResponse,
   encodeRangeParts,
   encodeRangeResponse,
-  encodeTxnParts,
   encodeTxnResponse,
   fitsOneBatch,
   isBestInParts,
   rangeParts,
   releaseLarge,
+  releaseOutcome,
+  type WriteOutcome,
 } from './responses.ts';
 import { SharedValues } from './shared-values.ts';
 import { checkDeleteRange, checkPut, checkRange, checkTxn } from './validate.ts';
@@ -108,22 +109,16 @@ export function kvHandlers(member: Member, header: ResponseHeader, excessBytes =
   }
 
   function answerPut(call: UnaryCall, outcome: PutOutcome): void {
-    answer(call, () => encodePutResponse(header, outcome));
+    if (outcome.previous === null) call.reply(encodePutResponse(header, outcome));
+    else answerOutcome(reader, call, outcome, encodePutResponse);
   }
 
   function answerDelete(call: UnaryCall, outcome: DeleteRangeOutcome): void {
-    if (outcome.previous.length <= 1 || fitsOneBatch(outcome.previous))
-      answer(call, () => encodeDeleteRangeResponse(header, outcome));
-    else answerInSlices(slicer, call, encodeDeleteRangeParts(header, outcome));
+    answerOutcome(reader, call, outcome, encodeDeleteRangeResponse);
   }
 
   function answerTxn(call: UnaryCall, outcome: TxnOutcome): void {
-    const release = releasePages(outcome);
-    if (isBestInParts(outcome)) answerInSlices(slicer, call, encodeTxnParts(header, outcome), release);
-    else {
-      answer(call, () => encodeTxnResponse(header, outcome));
-      release?.();
-    }
+    answerOutcome(reader, call, outcome, encodeTxnResponse);
   }
 
   /** Fails the call if it returns false. */
@@ -246,17 +241,19 @@ function atCurrentRevision(txn: TxnOperation): TxnOperation {
   return { ...txn, success: txn.success.map(corrected), failure: txn.failure.map(corrected) };
 }
 
-/**
- * Returns what frees a txn's pages, and does not hold on to its records meanwhile. Only a read-only txn has
- * pages, and it is never nested.
- */
-function releasePages({ responses }: TxnOutcome): (() => void) | undefined {
-  const pages: RangePage[] = [];
-  for (const step of responses) if (step.kind === 'range' && step.page !== undefined) pages.push(step.page);
-  if (pages.length === 0) return undefined;
-  return () => {
-    for (const page of pages) page.release?.();
-  };
+/** @param encode for an outcome that is best sent as one message */
+function answerOutcome<Written extends WriteOutcome>(
+  { header, slicer }: Reader,
+  call: UnaryCall,
+  outcome: Written,
+  encode: (header: ResponseHeader, outcome: Written) => Uint8Array,
+): void {
+  const release = releaseOutcome(outcome);
+  if (isBestInParts(outcome)) answerInSlices(slicer, call, encodeOutcomeParts(header, outcome), release);
+  else {
+    answer(call, () => encode(header, outcome));
+    release?.();
+  }
 }
 
 /** Replies with the result of `encode`, or fails the call if it throws. */

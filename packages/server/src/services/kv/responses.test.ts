@@ -19,13 +19,12 @@ import type { RangeOutcome, TxnOutcome } from '../../apply/results.ts';
 import { jsonChunks, jsonText } from '../../http/json/encode.ts';
 import { ResponseHeader } from '../header.ts';
 import {
-  encodeDeleteRangeParts,
   encodeDeleteRangeResponse,
   encodeHeaderResponse,
+  encodeOutcomeParts,
   encodePutResponse,
   encodeRangeParts,
   encodeRangeResponse,
-  encodeTxnParts,
   encodeTxnResponse,
   isBestInParts,
   rangeStreamParts,
@@ -212,7 +211,7 @@ describe('hand-written encoders give the bytes of the generated ones', () => {
     const previous = fc.sample(record, 1_200);
     const outcome = { kind: 'delete-range', revision: 9, deleted: previous.length, previous } as const;
     const header = headerOf([1n, 2n, 3]);
-    const parts = runToEnd(encodeDeleteRangeParts(header, outcome));
+    const parts = runToEnd(encodeOutcomeParts(header, outcome));
     expect(parts).toHaveLength(5);
     equalBytes(Buffer.concat(parts), encodeDeleteRangeResponse(header, outcome));
   });
@@ -234,7 +233,7 @@ describe('hand-written encoders give the bytes of the generated ones', () => {
     fc.assert(
       fc.property(identity, txnOutcome, (id, outcome) => {
         const whole = encodeTxnResponse(headerOf(id), outcome);
-        const parts = runToEnd(encodeTxnParts(headerOf(id), outcome));
+        const parts = runToEnd(encodeOutcomeParts(headerOf(id), outcome));
         equalBytes(Buffer.concat(parts), whole);
         expect([...jsonChunks(parts, schema)].join('')).toBe(jsonText(whole, schema));
       }),

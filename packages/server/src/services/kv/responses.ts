@@ -21,6 +21,12 @@ const SHARED_RECORD_BYTES = 32 * 1024;
 /** Each response within a txn makes some tiny parts, whose objects no queue counts. */
 const MAX_PARTED_OPS = 512;
 
+const NO_RECORDS: readonly KeyRecord[] = [];
+
+/** A read-only txn's outcome has the same form. */
+export type WriteOutcome = Exclude<KvOutcome, RangeOutcome>;
+type Releasable = Pick<RangePage, 'release'>;
+
 /** Tags of the oneof in `ResponseOp`. */
 const OP_TAGS = { range: 0x0a, put: 0x12, 'delete-range': 0x1a, txn: 0x22 } as const;
 
@@ -68,19 +74,47 @@ export function fitsOneBatch(records: readonly KeyRecord[]): boolean {
  * collection after another. Small ones are copied into the response, and must not be held that long.
  */
 export function releaseLarge(records: readonly KeyRecord[]): (() => void) | undefined {
-  if (records.length > BATCH_RECORDS || !areLarge(records)) return undefined;
+  return areLent(records) ? releaseAll(records) : undefined;
+}
+
+/** Like `releaseLarge`, for all pages and records of an outcome. */
+export function releaseOutcome(outcome: KvOutcome): (() => void) | undefined {
+  const lent = collectLent(outcome, []);
+  return lent.length === 0 ? undefined : releaseAll(lent);
+}
+
+function collectLent(outcome: KvOutcome, lent: Releasable[]): Releasable[] {
+  if (outcome.kind === 'txn') for (const response of outcome.responses) collectLent(response, lent);
+  else if (outcome.kind === 'range' && outcome.page !== undefined) lent.push(outcome.page);
+  else if (areLent(recordsOf(outcome))) lent.push(...recordsOf(outcome));
+  return lent;
+}
+
+function releaseAll(lent: readonly Releasable[]): () => void {
   return () => {
-    for (const record of records) record.release?.();
+    for (const holder of lent) holder.release?.();
   };
+}
+
+function recordsOf(outcome: Exclude<KvOutcome, TxnOutcome>): readonly KeyRecord[] {
+  if (outcome.kind === 'put') return outcome.previous === null ? NO_RECORDS : [outcome.previous];
+  return outcome.kind === 'range' ? outcome.records : outcome.previous;
+}
+
+function areLent(records: readonly KeyRecord[]): boolean {
+  return records.length <= BATCH_RECORDS && areLarge(records);
 }
 
 function areLarge(records: readonly KeyRecord[]): boolean {
   return sizeRecords(records) > records.length * SHARED_RECORD_BYTES;
 }
 
-function recordParts(records: readonly KeyRecord[]): Uint8Array[] {
-  if (!areLarge(records)) return [encodeRangeBody({ records, more: false, count: 0 })];
-  return records.flatMap(({ encoded }) => fieldParts(0x12, [encoded]));
+/** `records` as a repeated field. */
+function recordParts(tag: number, records: readonly KeyRecord[]): Uint8Array[] {
+  if (areLarge(records)) return records.flatMap(({ encoded }) => fieldParts(tag, [encoded]));
+  const writer = new WireWriter(sizeRecords(records));
+  for (const { encoded } of records) writer.delimited(tag, encoded);
+  return [writer.buffer];
 }
 
 /** A length-delimited field around `content`, which is not copied. */
@@ -108,30 +142,23 @@ export function* encodeRangeParts(header: ResponseHeader, outcome: RangeOutcome)
   const { batches, bytes } = yield* inResponseBatches(outcome.records);
   // Framed first, so that an oversized response is refused before any record is copied.
   const [head, tail] = rangeParts(header, { ...outcome, chunks: [], bytes }, outcome.more);
-  return [head!, ...(yield* encodeBatches(batches, recordParts)), tail!];
+  return [head!, ...(yield* encodeBatches(0x12, batches)), tail!];
 }
 
-/** A DeleteRangeResponse with many previous records, in parts; yields after each batch of them. */
-export function* encodeDeleteRangeParts(
-  header: ResponseHeader,
-  outcome: DeleteRangeOutcome,
-): Steps<Uint8Array[]> {
-  const head = encodeHeaderResponse(header, outcome.revision);
-  checkResponseSize(head.length + sizeDeleteRange(outcome));
-  return [head, ...(yield* deleteRangeBodyParts(outcome))];
-}
-
-/** Whether `encodeTxnParts` suits it better than `encodeTxnResponse`. */
-export function isBestInParts(outcome: TxnOutcome): boolean {
+/** Whether `encodeOutcomeParts` suits it better than one message. */
+export function isBestInParts(outcome: WriteOutcome): boolean {
+  if (outcome.kind !== 'txn') return !fitsOneBatch(recordsOf(outcome));
   const sizes: number[] = [];
-  return sizeTxn(outcome, sizes) > BATCH_BYTES && sizes.length <= MAX_PARTED_OPS;
+  const bytes = sizeTxn(outcome, sizes);
+  if (sizes.length === 0 || sizes.length > MAX_PARTED_OPS) return false;
+  return bytes > Math.min(BATCH_BYTES, sizes.length * SHARED_RECORD_BYTES);
 }
 
-/** A TxnResponse in parts, which include the chunks of its pages; yields after each batch of records. */
-export function* encodeTxnParts(header: ResponseHeader, outcome: TxnOutcome): Steps<Uint8Array[]> {
+/** A response in parts, which include its pages and large records; yields after each batch of records. */
+export function* encodeOutcomeParts(header: ResponseHeader, outcome: WriteOutcome): Steps<Uint8Array[]> {
   const head = encodeHeaderResponse(header, outcome.revision);
-  checkResponseSize(head.length + sizeTxn(outcome, []));
-  return [head, ...(yield* txnBodyParts(outcome))];
+  checkResponseSize(head.length + sizeBody(outcome, []));
+  return [head, ...(yield* bodyParts(outcome))];
 }
 
 /** `bytes` is what all of them take in a response. */
@@ -149,13 +176,10 @@ function* inResponseBatches(records: readonly KeyRecord[]): Steps<{ batches: Key
   return { batches, bytes };
 }
 
-function* encodeBatches(
-  batches: readonly KeyRecord[][],
-  encode: (batch: KeyRecord[]) => Uint8Array[],
-): Steps<Uint8Array[]> {
+function* encodeBatches(tag: number, batches: readonly KeyRecord[][]): Steps<Uint8Array[]> {
   const parts: Uint8Array[] = [];
   for (const batch of batches) {
-    parts.push(...encode(batch));
+    parts.push(...recordParts(tag, batch));
     yield;
   }
   return parts;
@@ -173,21 +197,20 @@ function* bodyParts(outcome: KvOutcome): Steps<Uint8Array[]> {
   if (outcome.kind === 'range') return yield* rangeBodyParts(outcome);
   if (outcome.kind === 'delete-range') return yield* deleteRangeBodyParts(outcome);
   if (outcome.kind === 'txn') return yield* txnBodyParts(outcome);
-  // `prev_kv` has the same field number as a range's `kvs`.
-  return outcome.previous === null ? [] : recordParts([outcome.previous]);
+  return outcome.previous === null ? [] : recordParts(0x12, [outcome.previous]);
 }
 
 function* rangeBodyParts({ records, page, more, count }: RangeBody): Steps<Uint8Array[]> {
   const { batches } = yield* inResponseBatches(records);
-  const parts = yield* encodeBatches(batches, recordParts);
+  const parts = yield* encodeBatches(0x12, batches);
   return [...(page?.chunks ?? []), ...parts, encodeRangeBody({ records: [], more, count })];
 }
 
 function* deleteRangeBodyParts(outcome: DeleteRangeOutcome): Steps<Uint8Array[]> {
-  const encode = (part: DeleteRangeOutcome) => writeDeleteRange(new WireWriter(sizeDeleteRange(part)), part);
+  const count = { ...outcome, previous: NO_RECORDS };
   const { batches } = yield* inResponseBatches(outcome.previous);
-  const parts = yield* encodeBatches(batches, (previous) => [encode({ ...outcome, deleted: 0, previous })]);
-  return [encode({ ...outcome, previous: [] }), ...parts];
+  const parts = yield* encodeBatches(0x1a, batches);
+  return [writeDeleteRange(new WireWriter(sizeDeleteRange(count)), count), ...parts];
 }
 
 function* txnBodyParts({ succeeded, responses }: TxnOutcome): Steps<Uint8Array[]> {
@@ -254,16 +277,18 @@ function writeInnerHeader(writer: WireWriter, response: KvOutcome): void {
   writer.numberField(0x18, revision);
 }
 
+function sizeBody(outcome: KvOutcome, sizes: number[]): number {
+  if (outcome.kind === 'range') return sizeRange(outcome);
+  if (outcome.kind === 'put') return sizePut(outcome);
+  return outcome.kind === 'txn' ? sizeTxn(outcome, sizes) : sizeDeleteRange(outcome);
+}
+
 /** @param sizes receives the size of every nested response in writing order, so each is measured only once */
 function sizeTxn(outcome: TxnOutcome, sizes: number[]): number {
   let total = outcome.succeeded ? 2 : 0;
   for (const response of outcome.responses) {
     const slot = sizes.push(0) - 1;
-    let size = sizeInnerHeader(response);
-    if (response.kind === 'range') size += sizeRange(response);
-    else if (response.kind === 'put') size += sizePut(response);
-    else if (response.kind === 'delete-range') size += sizeDeleteRange(response);
-    else size += sizeTxn(response, sizes);
+    const size = sizeInnerHeader(response) + sizeBody(response, sizes);
     sizes[slot] = size;
     total += sizeDelimited(sizeDelimited(size));
   }
