@@ -47,8 +47,8 @@ async function useUpTolerance(): Promise<void> {
   await passPeriods(11);
 }
 
-async function start(rangeCacheBytes: number): Promise<void> {
-  running = await runMember({ storeLimits: { rangeCacheBytes } });
+async function start(rangeCacheBytes: number, memoryBytes = 4_000 * BYTES): Promise<void> {
+  running = await runMember({ memoryBytes, storeLimits: { rangeCacheBytes } });
   excessBytes = growthBytes = 100 * BYTES;
   throttled = createServices(running.member, { excessResponseBytes: () => excessBytes });
   const put = (key: string, bytes: number) =>
@@ -116,21 +116,6 @@ describe.each([
     expect(answered(calls)).toHaveLength(calls.length);
   });
 
-  test.each([
-    { count: 4, isCrowd: false },
-    { count: 30, isCrowd: true },
-  ])('pass a backlog that grew long ago, unless they are a crowd: $count', async ({ count, isCrowd }) => {
-    await useUpTolerance();
-    growthBytes = 0;
-    const { env } = running.member;
-    const { monotonicMs } = env;
-    vi.spyOn(env, 'monotonicMs').mockImplementation(() => monotonicMs() + 10_000);
-    const calls = Array.from({ length: count }, () => send(method, request));
-    await passPeriods(1);
-    if (isCrowd) expect(answered(calls).length).toBeLessThanOrEqual(1);
-    else expect(answered(calls)).toHaveLength(count);
-  });
-
   test('take turns with a stream of large gets', async () => {
     await useUpTolerance();
     const sendGet = () => send(Range, Range.request.encode(get));
@@ -161,3 +146,24 @@ test('a cached list takes no memory, and does not wait', async () => {
     expect(call.response?.length).toBeGreaterThan(BYTES);
   }
 });
+
+test.each([
+  { memoryMb: 4_000, excessMb: 200, passes: true },
+  { memoryMb: 4_000, excessMb: 300, passes: false },
+  { memoryMb: 512, excessMb: 50, passes: false },
+])(
+  'a backlog that has grown is tolerated if there is memory for it: %o',
+  async ({ memoryMb, excessMb, passes }) => {
+    await start(0, memoryMb * BYTES);
+    excessBytes = BYTES;
+    growthBytes = 0;
+    await useUpTolerance();
+    excessBytes = excessMb * BYTES;
+    const { env } = running.member;
+    const { monotonicMs } = env;
+    vi.spyOn(env, 'monotonicMs').mockImplementation(() => monotonicMs() + 20_000);
+    const call = send(Range, Range.request.encode(list));
+    await passPeriods(1);
+    expect(call.response !== null).toBe(passes);
+  },
+);

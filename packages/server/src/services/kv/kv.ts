@@ -89,7 +89,7 @@ export function kvHandlers(member: Member, header: ResponseHeader, excessBytes =
   // Each may wait for the disk, and they lack the slices of `confirmRead`. They still overtake lists.
   const localGets = new ScanQueue(env);
   const waiting = new WaitingKeys(member.store);
-  const throttle = new ResponseThrottle(env, excessBytes);
+  const throttle = new ResponseThrottle(env, excessBytes, limits.maxCallBytes);
   const reader: Reader = { member, header, slicer, scans, throttle, values: new SharedValues(env) };
 
   function propose<Kind extends Outcome['kind']>(

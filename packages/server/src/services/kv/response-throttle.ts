@@ -5,9 +5,10 @@
  * answered, and the store is faster than the network.
  *
  * The unread responses may be those of other clients. So reads go on slowly, in turns, and a backlog that
- * stays is tolerated after a while, with some room on top for clients that do read. While only a few reads
- * wait, the tolerance follows a growing backlog at the same slow rate.
+ * stays is tolerated after a while, with some room on top for clients that do read. If the member has memory
+ * to spare, the tolerance slowly follows a backlog that grows further.
  */
+import { defaultLimits } from '@quorate/grpc-server';
 import type { RangeResult, ReadThrottle } from '@quorate/mvcc';
 import type { RangeOperation } from '../../apply/operations.ts';
 import type { Env } from '../../env.ts';
@@ -18,8 +19,6 @@ const PERIOD_MS = 10;
 const BYTES_PER_PERIOD = 256 * 1024;
 const PERIODS_TO_TOLERATE = 10;
 const HEADROOM_BYTES = 16 * 1024 * 1024;
-/** Holding back fewer reads than this saves little memory. */
-const CROWD_READS = 16;
 /** A smaller value never waits. */
 const LARGE_VALUE_BYTES = 64 * 1024;
 
@@ -28,11 +27,12 @@ type Clock = Pick<Env, 'setTimer' | 'monotonicMs' | 'afterPoll'>;
 export class ResponseThrottle implements ReadThrottle {
   readonly #clock: Clock;
   readonly #excessBytes: () => number;
+  /** The excess for which the member has memory. */
+  readonly #spareBytes: number;
   readonly #wakeUps: ScanQueue;
   readonly #waiting: (() => void)[] = [];
   /** Those that had their turn in this period, and come last in the next. */
   readonly #served: (() => void)[] = [];
-  #wakingCount = 0;
   #isServing = false;
   /** Negative after a large record. */
   #creditBytes = 0;
@@ -42,8 +42,13 @@ export class ResponseThrottle implements ReadThrottle {
   /** When the last of them began. */
   #periodMs = 0;
 
-  /** @param excessBytes see `GrpcServer.excessResponseBytes` */
-  constructor(clock: Clock, excessBytes: () => number) {
+  /**
+   * @param excessBytes see `GrpcServer.excessResponseBytes`
+   * @param maxCallBytes see `MemberLimits`. Half of it is the responses' share of the memory.
+   */
+  constructor(clock: Clock, excessBytes: () => number, maxCallBytes: number) {
+    const { serverQueueBytes } = defaultLimits;
+    this.#spareBytes = Math.min(Math.max(0, maxCallBytes / 2 - serverQueueBytes), serverQueueBytes);
     this.#clock = clock;
     this.#excessBytes = excessBytes;
     this.#wakeUps = new ScanQueue(clock);
@@ -63,11 +68,6 @@ export class ResponseThrottle implements ReadThrottle {
     (this.#isServing ? this.#served : this.#waiting).push(retry);
   }
 
-  /** Includes those that are being woken, which takes a crowd many turns. */
-  get #readCount(): number {
-    return this.#waiting.length + this.#served.length + this.#wakingCount;
-  }
-
   /** Also lowers the tolerance as the backlog drains. */
   #isCongested(): boolean {
     const excessBytes = this.#excessBytes();
@@ -76,12 +76,14 @@ export class ResponseThrottle implements ReadThrottle {
     return excessBytes > this.#toleratedBytes;
   }
 
-  /** A crowd gets more room only once. It fills whatever there is, and would raise it without end. */
   #raiseTolerance(): void {
     const nowMs = this.#clock.monotonicMs();
+    // Only once, or a crowd that fills whatever room there is would raise it without end.
     if (++this.#periods === PERIODS_TO_TOLERATE) this.#toleratedBytes = this.#excessBytes() + HEADROOM_BYTES;
-    else if (this.#periods > PERIODS_TO_TOLERATE && this.#readCount < CROWD_READS)
-      this.#toleratedBytes += (BYTES_PER_PERIOD * (nowMs - this.#periodMs)) / PERIOD_MS;
+    else if (this.#periods > PERIODS_TO_TOLERATE && this.#toleratedBytes < this.#spareBytes) {
+      const gainedBytes = (BYTES_PER_PERIOD * (nowMs - this.#periodMs)) / PERIOD_MS;
+      this.#toleratedBytes = Math.min(this.#toleratedBytes + gainedBytes, this.#spareBytes);
+    }
     this.#periodMs = nowMs;
   }
 
@@ -90,9 +92,7 @@ export class ResponseThrottle implements ReadThrottle {
     this.#raiseTolerance();
     // All of them, so that those whose callers have gone end.
     for (const retry of [...this.#waiting.splice(0), ...this.#served.splice(0)]) {
-      this.#wakingCount++;
       this.#wakeUps.run(() => {
-        this.#wakingCount--;
         this.#isServing = this.allowedBytes() > 0;
         retry();
         this.#isServing = false;
