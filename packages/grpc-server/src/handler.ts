@@ -98,7 +98,7 @@ export interface StreamCall extends CallContext {
   /**
    * Like `write`, but sends one message's parts without joining them. Not every transport supports it.
    * @param parts they may be shared but must not change
-   * @param onSent as for `UnaryCall.replyParts`
+   * @param onSent as for `UnaryCall.replyParts`. It covers the stream's earlier messages too.
    */
   writeParts?(parts: readonly Uint8Array[], onSent?: () => void): boolean;
   /** Bytes queued and not yet taken by the socket. */

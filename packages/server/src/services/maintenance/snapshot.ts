@@ -133,15 +133,12 @@ class SnapshotStream {
 
   /** Frees `bytes` once they are sent. Returns whether the stream has room for more. */
   #sendBlobs(bytes: Uint8Array<ArrayBuffer>): boolean {
-    let unsentBlobs = Math.ceil(bytes.length / BLOB_BYTES);
-    const onSent = (): void => {
-      if (--unsentBlobs === 0) bytes.buffer.transfer(0);
-    };
+    const free = (): void => void bytes.buffer.transfer(0);
     let hasRoom = true;
     for (let at = 0; at < bytes.length; at += BLOB_BYTES) {
       const blob = bytes.subarray(at, at + BLOB_BYTES);
       this.#remaining -= blob.length;
-      hasRoom = this.#send(blob, onSent);
+      hasRoom = this.#send(blob, at + BLOB_BYTES < bytes.length ? undefined : free);
     }
     return hasRoom;
   }
