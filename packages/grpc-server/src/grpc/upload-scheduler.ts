@@ -4,10 +4,12 @@
  *
  * Connections are served round-robin, and the requests of each in order. A turn ends with its handler, or
  * else after a time, so that a stalled client or handler cannot stop the line. Half of the room is only for
- * connections that have no turn yet, so that a few slow ones delay nobody else.
+ * connections that have no turn yet, and half of that for those whose last turn was not slow. So slow
+ * connections do not delay the others for long.
  */
 
 const MAX_TURN_MS = 1_000;
+const SLOW_TURN_MS = 250;
 
 export interface Upload {
   readonly connection: object;
@@ -25,6 +27,8 @@ export class UploadScheduler {
   #runningBytes = 0;
   /** The number of running turns, by connection. */
   readonly #turns = new WeakMap<object, number>();
+  /** The connections whose last turn was slow. */
+  readonly #slow = new WeakSet<object>();
   /** By connection, the next one first. */
   readonly #waiting = new Map<object, Set<Upload>>();
 
@@ -35,7 +39,8 @@ export class UploadScheduler {
   }
 
   hasRoomFor(connection: object): boolean {
-    return this.#runningBytes < (this.#turns.get(connection) ? this.#maxBytes / 2 : this.#maxBytes);
+    if (this.#turns.get(connection)) return this.#runningBytes < this.#maxBytes / 2;
+    return this.#runningBytes < (this.#slow.has(connection) ? 0.75 : 1) * this.#maxBytes;
   }
 
   /** Starts the upload now or later. One that is waiting already keeps its place. */
@@ -47,7 +52,7 @@ export class UploadScheduler {
 
   /** Ends its turn or its wait, if any. */
   remove(upload: Upload): void {
-    if (this.#running.delete(upload)) this.#count(upload, -1);
+    this.#endTurn(upload);
     const line = this.#waiting.get(upload.connection);
     if (line?.delete(upload) && line.size === 0) this.#waiting.delete(upload.connection);
     this.#startWaiting();
@@ -56,6 +61,15 @@ export class UploadScheduler {
   /** Ends the turns that have lasted too long. Their requests go on, but count no more. */
   tick(nowMs: number): void {
     for (const [upload, sinceMs] of this.#running) if (nowMs - sinceMs >= MAX_TURN_MS) this.remove(upload);
+  }
+
+  #endTurn(upload: Upload): void {
+    const sinceMs = this.#running.get(upload);
+    if (sinceMs === undefined) return;
+    this.#running.delete(upload);
+    this.#count(upload, -1);
+    if (this.#monotonicMs() - sinceMs >= SLOW_TURN_MS) this.#slow.add(upload.connection);
+    else this.#slow.delete(upload.connection);
   }
 
   #count({ connection, bytes }: Upload, change: 1 | -1): void {

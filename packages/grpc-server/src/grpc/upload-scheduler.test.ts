@@ -1,0 +1,26 @@
+import { expect, test, vi } from 'vitest';
+import { UploadScheduler } from './upload-scheduler.ts';
+
+test('any number of slow connections leave room for others, until they are quick again', () => {
+  let nowMs = 0;
+  const scheduler = new UploadScheduler(8, () => nowMs);
+  const add = (connection: object) => {
+    const upload = { connection, bytes: 1, start: vi.fn() };
+    scheduler.add(upload);
+    return upload;
+  };
+  const connections = Array.from({ length: 20 }, () => ({}));
+  /** Gives each connection a turn. Returns how many began at once. */
+  const round = (turnMs: number): number => {
+    const uploads = connections.map(add);
+    const started = uploads.filter(({ start }) => start.mock.calls.length > 0).length;
+    expect(scheduler.hasRoomFor({})).toBe(started < 8);
+    for (const upload of uploads) {
+      expect(upload.start).toHaveBeenCalledOnce();
+      nowMs += turnMs;
+      scheduler.remove(upload);
+    }
+    return started;
+  };
+  expect([round(500), round(1), round(1)]).toEqual([8, 6, 8]);
+});
