@@ -31,6 +31,8 @@ const MOVES_PER_SLICE = 2_000;
 const MIN_PARKED_TOGETHER = 64;
 /** For one search of the index (see `Store.readEventsOf`): a few milliseconds. */
 const MAX_SEARCH_COST = 8_192;
+/** The size of a round while memory is short. */
+const SMALL_ROUND_BYTES = 128 << 10;
 
 type Read = ReturnType<WatchSource['readEvents']>;
 
@@ -96,6 +98,7 @@ export interface CatchUpOptions {
   readonly sliceMs: number;
   readonly sliceBytes: number;
   readonly sliceEvents: number;
+  readonly isShortOfMemory: () => boolean;
   readonly onCompacted: (watch: Watch) => void;
 }
 
@@ -183,12 +186,12 @@ export class CatchUp {
 
   /** Starts a round, unless the replay is empty or up to date. */
   #begin(replay: Replay): void {
-    const { source } = this.#options;
+    const { source, isShortOfMemory } = this.#options;
     replay.hasBegun = true;
     if (replay.cursor < source.compactRevision) this.#passCompaction(replay);
     if (replay.members.size === 0 || replay.cursor > source.revision) return;
     replay.pending = {
-      round: new Round(source),
+      round: new Round(source, isShortOfMemory() ? SMALL_ROUND_BYTES : undefined),
       watchCount: replay.members.size,
       slices: 0,
       unmatched: null,
@@ -219,8 +222,9 @@ export class CatchUp {
       return;
     }
     const found = pending.unmatched === null ? this.#search(replay) : null;
+    const maxBytes = Math.min(sliceBytes, round.maxEventBytes);
     const { batches, next } =
-      pending.unmatched ?? found ?? source.readEvents(replay.cursor, sliceBytes, replay.unfinished);
+      pending.unmatched ?? found ?? source.readEvents(replay.cursor, maxBytes, replay.unfinished);
     let used = 0;
     // Whether the round is full depends on the previous records, so they are read before each revision.
     while (used < batches.length) {

@@ -48,7 +48,7 @@ export class WatchHub {
   #eventsDelivered = 0;
 
   constructor(source: WatchSource, runtime: WatchRuntime, options: WatchHubOptions = {}) {
-    const { progressIntervalMs, sliceMs, sliceBytes, sliceEvents, maxPreviousBytes } = {
+    const { progressIntervalMs, sliceMs, sliceBytes, sliceEvents, maxPreviousBytes, isShortOfMemory } = {
       ...WATCH_DEFAULTS,
       ...options,
     };
@@ -82,6 +82,7 @@ export class WatchHub {
       sliceMs,
       sliceBytes,
       sliceEvents,
+      isShortOfMemory,
       onCompacted: (watch) => this.#endCompacted(watch),
     });
     this.#host = {

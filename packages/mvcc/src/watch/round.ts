@@ -49,6 +49,7 @@ interface Enrolment extends Record<StoreEvent['type'], number> {
 }
 
 export class Round {
+  readonly maxEventBytes: number;
   /** The crowded ranges that have matched; null if there are none. */
   crowded: Set<WatchEntry> | null = null;
   /** Whether any other range has matched. */
@@ -80,7 +81,9 @@ export class Round {
   #wholeBytes = 0;
   #totalBytes = 0;
 
-  constructor(source: WatchSource) {
+  /** @param maxEventBytes a further limit, on the events and their previous records */
+  constructor(source: WatchSource, maxEventBytes = Number.POSITIVE_INFINITY) {
+    this.maxEventBytes = maxEventBytes;
     this.#previous = new PreviousRecords(source);
     this.#withPrevious = EventGroup.root(this.#events, this.#previous);
   }
@@ -96,6 +99,7 @@ export class Round {
       this.#isOversized ||
       this.#revisions >= MAX_REVISIONS ||
       this.#matches >= MAX_MATCHES ||
+      this.#eventBytes >= this.maxEventBytes ||
       this.#wholeBytes >= MAX_WHOLE_BYTES ||
       this.#totalBytes >= MAX_BYTES
     );
@@ -240,7 +244,7 @@ export class Round {
       // The watch, or its whole stream, may have ended since it was matched.
       if (group !== null && !watch.stream.closed) {
         const { consumer } = watch.stream;
-        if (consumer.isFull()) {
+        if (consumer.isFull(watch)) {
           watch.next = Math.max(watch.next, group.firstRevision);
           delivery.park(watch);
         } else {

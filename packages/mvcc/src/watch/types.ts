@@ -28,8 +28,9 @@ export interface WatchRuntime {
 export interface WatchConsumer {
   /**
    * Backpressure, checked before each `onEvents`. After returning true, call `WatchStream.resume` on drain.
+   * @param watch the one that has events, if any
    */
-  isFull(): boolean;
+  isFull(watch?: Watch): boolean;
   /**
    * Delivers whole revisions in order: usually one, but several under load or while the watch catches up.
    * @param group shared by watches with the same events; only valid during this call
@@ -73,6 +74,8 @@ export interface WatchHubOptions {
   readonly sliceMs?: number;
   /** Event bytes per catch-up read. A response may combine several reads. */
   readonly sliceBytes?: number;
+  /** While it returns true, watches catch up in small responses, since many of those may be unread. */
+  readonly isShortOfMemory?: () => boolean;
   /** Events of one revision that are matched between two looks at the clock. */
   readonly sliceEvents?: number;
   /**
@@ -91,6 +94,7 @@ export const WATCH_DEFAULTS = {
   sliceMs: 2,
   /** About what one time slice can read. */
   sliceBytes: 512 * 1024,
+  isShortOfMemory: (): boolean => false,
   sliceEvents: 512,
   maxPreviousBytes: Number.POSITIVE_INFINITY,
 } as const satisfies WatchHubOptions;

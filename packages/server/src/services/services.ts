@@ -47,7 +47,7 @@ export interface ServiceOptions {
   readonly stopServingOnDefragment?: boolean;
   /** If it says so, a defragmentation or a snapshot is refused. Default: never. */
   readonly wouldCopyFillDisk?: (folder: string, otherCopies: number) => boolean;
-  /** That of the transport. An excess slows large reads. Default: none. */
+  /** That of the transport. An excess slows large reads, and watches that catch up. Default: none. */
   readonly excessResponseBytes?: () => number;
   /** Default: simple tokens. */
   readonly tokens?: TokenProvider;
@@ -63,7 +63,7 @@ export function createServices(member: Member, options: ServiceOptions = {}): Se
   const passwords = new Passwords(options.hasher ?? bcryptHasher(DEFAULT_AUTH.bcryptCost), member.env);
   const authenticator = new Authenticator(member, tokens, options.clientCertAuth ?? false);
   const header = new ResponseHeader(member.clusterId, member.memberId, member);
-  const watch = createWatchService(member, header);
+  const watch = createWatchService(member, header, options.excessResponseBytes);
   const lease = createLeaseService(member, header);
   const queue = new LockQueue(member);
   const leaderLoss = new LeaderLossMonitor(member);

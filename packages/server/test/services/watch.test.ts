@@ -365,3 +365,39 @@ describe('streams that insist on a leader', () => {
     });
   });
 });
+
+describe('while the unread responses of all calls exceed their bound', () => {
+  const EVENTS = 300;
+  const putAll = (): void => {
+    for (let count = 0; count < EVENTS; count++) world.store.put('k', 'v'.repeat(5_000));
+  };
+  beforeEach(() => {
+    world.excessResponseBytes = 1;
+  });
+
+  it.each([false, true])(
+    'a slow watch catches up in small steps and misses nothing; prevKv: %s',
+    (prevKv) => {
+      putAll();
+      caller.create('k', { startRevision: 1, prevKv });
+      for (let step = 0; step < 30; step++) {
+        caller.call.stall();
+        world.env.settle();
+        expect(caller.call.queuedBytes).toBeLessThan(200_000);
+        caller.call.drain();
+      }
+      const revisions = caller
+        .read()
+        .flatMap(({ events }) => events.map(({ kv }) => Number(kv!.modRevision)));
+      expect(revisions).toEqual(Array.from({ length: EVENTS }, (_, at) => at + 2));
+    },
+  );
+
+  it('a live watch keeps its whole queue, whose bytes others may share', () => {
+    caller.create('k');
+    caller.call.stall();
+    putAll();
+    world.env.settle();
+    expect(world.service.stats()).toMatchObject({ eventsDelivered: EVENTS, slowWatches: 0 });
+  });
+});

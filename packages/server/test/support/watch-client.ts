@@ -35,6 +35,7 @@ export class WatchWorld {
   readonly store = new MemoryStore();
   readonly service: WatchService;
   leader = 1n;
+  excessResponseBytes = 0;
   #onLeaderChange: (leader: bigint) => void = () => {};
 
   constructor(options: { limits?: Partial<MemberLimits> } = {}) {
@@ -57,6 +58,7 @@ export class WatchWorld {
         },
       },
       new ResponseHeader(11n, 22n, { term: 3 }),
+      () => this.excessResponseBytes,
     );
   }
 

@@ -48,6 +48,8 @@ export interface WatchCallOptions {
   readonly member: Pick<Member, 'store' | 'limits'>;
   readonly header: ResponseHeader;
   readonly hub: WatchHub;
+  /** Whether the unread responses of all calls exceed their bound. */
+  readonly isShortOfMemory: () => boolean;
   /** Called once, when the call has ended for whatever reason. */
   readonly onEnd: (ended: WatchCall) => void;
 }
@@ -106,11 +108,12 @@ export class WatchCall implements WatchConsumer, StreamListener {
   /** A client may half-close and keep receiving events. */
   onHalfClose(): void {}
 
-  isFull(): boolean {
-    return (
-      this.#blocked &&
-      (this.#queuedMessages >= MAX_QUEUED_MESSAGES || this.#call.queuedBytes >= MAX_QUEUED_BYTES)
-    );
+  isFull(watch?: Watch): boolean {
+    if (!this.#blocked) return false;
+    if (this.#queuedMessages >= MAX_QUEUED_MESSAGES || this.#call.queuedBytes >= MAX_QUEUED_BYTES)
+      return true;
+    // Live watches share their events' bytes, so parking them early would take more memory, not less.
+    return watch?.state === 'catching-up' && this.#options.isShortOfMemory();
   }
 
   onEvents(watch: Watch, group: EventGroup, headerRevision: number): void {

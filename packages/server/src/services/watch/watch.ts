@@ -37,7 +37,12 @@ export type WatchMember = Pick<
   | 'onLeaderChange'
 >;
 
-export function createWatchService(member: WatchMember, header: ResponseHeader): WatchService {
+/** @param excessBytes see `GrpcServer.excessResponseBytes` */
+export function createWatchService(
+  member: WatchMember,
+  header: ResponseHeader,
+  excessBytes = () => 0,
+): WatchService {
   const { env, turnEnd } = member;
   const runtime = {
     monotonicMs: () => env.monotonicMs(),
@@ -46,7 +51,9 @@ export function createWatchService(member: WatchMember, header: ResponseHeader):
     randomInt: (bound: number) => env.randomInt(bound),
   };
   const log = new ThrottledLog(env, LOG_INTERVAL_MS);
+  const isShortOfMemory = (): boolean => excessBytes() > 0;
   const hub = new WatchHub(member.store, runtime, {
+    isShortOfMemory,
     progressIntervalMs: Math.max(MIN_PROGRESS_INTERVAL_MS, member.limits.watchProgressIntervalMs),
     maxPreviousBytes: member.limits.maxCallBytes / COPIES_OF_RECORDS,
     onOversized: (revision) =>
@@ -66,6 +73,7 @@ export function createWatchService(member: WatchMember, header: ResponseHeader):
       member,
       header,
       hub,
+      isShortOfMemory,
       onEnd: (ended) => open.remove(ended),
     });
     if (call.cancelled) return IGNORE;
