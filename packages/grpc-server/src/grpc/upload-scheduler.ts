@@ -4,12 +4,13 @@
  *
  * Connections are served round-robin, and the requests of each in order. A turn ends with its handler, or
  * else after a time, so that a stalled client or handler cannot stop the line. Half of the room is only for
- * connections that have no turn yet, and half of that for those whose last turn was not slow. So slow
+ * connections that have no turn yet, and those whose last turn was slow can take only three quarters. So slow
  * connections do not delay the others for long.
  */
 
 const MAX_TURN_MS = 1_000;
 const SLOW_TURN_MS = 250;
+const SLOW_SHARE = 0.75;
 
 export interface Upload {
   readonly connection: object;
@@ -19,12 +20,19 @@ export interface Upload {
   start(): void;
 }
 
+interface Turn {
+  readonly sinceMs: number;
+  /** Whether its connection counted as slow when it began. */
+  readonly isSlow: boolean;
+}
+
 export class UploadScheduler {
   readonly #maxBytes: number;
   readonly #monotonicMs: () => number;
-  /** When each turn began. */
-  readonly #running = new Map<Upload, number>();
+  readonly #running = new Map<Upload, Turn>();
   #runningBytes = 0;
+  /** The part of those that slow connections have. */
+  #slowBytes = 0;
   /** The number of running turns, by connection. */
   readonly #turns = new WeakMap<object, number>();
   /** The connections whose last turn was slow. */
@@ -39,8 +47,8 @@ export class UploadScheduler {
   }
 
   hasRoomFor(connection: object): boolean {
-    if (this.#turns.get(connection)) return this.#runningBytes < this.#maxBytes / 2;
-    return this.#runningBytes < (this.#slow.has(connection) ? 0.75 : 1) * this.#maxBytes;
+    if (this.#slow.has(connection) && this.#slowBytes >= SLOW_SHARE * this.#maxBytes) return false;
+    return this.#runningBytes < (this.#turns.get(connection) ? this.#maxBytes / 2 : this.#maxBytes);
   }
 
   /** Starts the upload now or later. One that is waiting already keeps its place. */
@@ -60,20 +68,29 @@ export class UploadScheduler {
 
   /** Ends the turns that have lasted too long. Their requests go on, but count no more. */
   tick(nowMs: number): void {
-    for (const [upload, sinceMs] of this.#running) if (nowMs - sinceMs >= MAX_TURN_MS) this.remove(upload);
+    for (const [upload, { sinceMs }] of this.#running)
+      if (nowMs - sinceMs >= MAX_TURN_MS) this.remove(upload);
+  }
+
+  #beginTurn(upload: Upload): void {
+    const turn = { sinceMs: this.#monotonicMs(), isSlow: this.#slow.has(upload.connection) };
+    this.#running.set(upload, turn);
+    this.#count(upload, turn, 1);
+    upload.start();
   }
 
   #endTurn(upload: Upload): void {
-    const sinceMs = this.#running.get(upload);
-    if (sinceMs === undefined) return;
+    const turn = this.#running.get(upload);
+    if (turn === undefined) return;
     this.#running.delete(upload);
-    this.#count(upload, -1);
-    if (this.#monotonicMs() - sinceMs >= SLOW_TURN_MS) this.#slow.add(upload.connection);
+    this.#count(upload, turn, -1);
+    if (this.#monotonicMs() - turn.sinceMs >= SLOW_TURN_MS) this.#slow.add(upload.connection);
     else this.#slow.delete(upload.connection);
   }
 
-  #count({ connection, bytes }: Upload, change: 1 | -1): void {
+  #count({ connection, bytes }: Upload, { isSlow }: Turn, change: 1 | -1): void {
     this.#runningBytes += change * bytes;
+    if (isSlow) this.#slowBytes += change * bytes;
     this.#turns.set(connection, (this.#turns.get(connection) ?? 0) + change);
   }
 
@@ -86,9 +103,7 @@ export class UploadScheduler {
       line.delete(upload);
       this.#waiting.delete(connection);
       if (line.size > 0) this.#waiting.set(connection, line);
-      this.#running.set(upload, this.#monotonicMs());
-      this.#count(upload, 1);
-      upload.start();
+      this.#beginTurn(upload);
     }
   }
 }
