@@ -69,6 +69,12 @@ class Replay implements WatchFeed {
     this.matcher = new Matcher(randomInt);
   }
 
+  /** In small rounds, it might never catch up with the writers. */
+  get hasQuickConsumer(): boolean {
+    for (const { stream } of this.members) if (stream.consumer.isQuick) return true;
+    return false;
+  }
+
   advanceTo(revision: number): void {
     assert(revision >= this.cursor, 'a walk moves towards the head', revision, this.cursor);
     this.cursor = revision;
@@ -191,7 +197,7 @@ export class CatchUp {
     if (replay.cursor < source.compactRevision) this.#passCompaction(replay);
     if (replay.members.size === 0 || replay.cursor > source.revision) return;
     replay.pending = {
-      round: new Round(source, isShortOfMemory() ? SMALL_ROUND_BYTES : undefined),
+      round: new Round(source, isShortOfMemory() && !replay.hasQuickConsumer ? SMALL_ROUND_BYTES : undefined),
       watchCount: replay.members.size,
       slices: 0,
       unmatched: null,

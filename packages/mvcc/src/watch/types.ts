@@ -26,6 +26,8 @@ export interface WatchRuntime {
  * `WatchStream.create`, so a caller can announce a watch before its first event.
  */
 export interface WatchConsumer {
+  /** Whether it is known to read quickly. Its responses then stay large while memory is short. */
+  readonly isQuick?: boolean;
   /**
    * Backpressure, checked before each `onEvents`. After returning true, call `WatchStream.resume` on drain.
    * @param watch the one that has events, if any

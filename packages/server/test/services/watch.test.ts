@@ -393,6 +393,21 @@ describe('while the unread responses of all calls exceed their bound', () => {
     },
   );
 
+  it('a client that has read quickly gets large responses, until it is slow', () => {
+    for (let count = 0; count < 4; count++) putAll();
+    caller.create('k', { startRevision: 1 });
+    const sizes = () => caller.read().map(({ events }) => events.length);
+    expect(Math.max(...sizes())).toBeGreaterThan(200);
+    caller.call.stall();
+    caller.create('k', { startRevision: 1 });
+    world.env.settle();
+    expect(caller.call.queuedBytes).toBeGreaterThan(2e6);
+    world.env.advance(5_000);
+    caller.call.drain();
+    caller.call.take();
+    expect(sizes()[0]).toBeLessThan(30);
+  });
+
   it('a live watch keeps its whole queue, whose bytes others may share', () => {
     caller.create('k');
     caller.call.stall();

@@ -22,6 +22,7 @@ import { accessOfWatch } from '../auth/policy.ts';
 import { statusOfCode, statusOfError, type WireStatus } from '../error-map.ts';
 import type { ResponseHeader } from '../header.ts';
 import { writeParts } from '../streams.ts';
+import { ReaderSpeed } from './reader-speed.ts';
 import { decodeWatchRequest, type WatchCreate } from './watch-request.ts';
 import {
   type ControlResponse,
@@ -45,7 +46,7 @@ const REFUSAL_REASONS: Readonly<Record<WatchRefusal, string>> = {
 };
 
 export interface WatchCallOptions {
-  readonly member: Pick<Member, 'store' | 'limits'>;
+  readonly member: Pick<Member, 'env' | 'store' | 'limits'>;
   readonly header: ResponseHeader;
   readonly hub: WatchHub;
   /** Whether the unread responses of all calls exceed their bound. */
@@ -59,6 +60,7 @@ export class WatchCall implements WatchConsumer, StreamListener {
   readonly #options: WatchCallOptions;
   readonly #stream: WatchStream;
   readonly #fragmentBytes: number;
+  readonly #speed: ReaderSpeed;
   #ended = false;
   /** `write` signalled backpressure and the queue has not drained since. */
   #blocked = false;
@@ -69,6 +71,7 @@ export class WatchCall implements WatchConsumer, StreamListener {
   constructor(call: StreamCall, options: WatchCallOptions) {
     this.#call = call;
     this.#options = options;
+    this.#speed = new ReaderSpeed(options.member.env);
     this.#stream = options.hub.openStream(this);
     this.#fragmentBytes = options.member.limits.maxRequestBytes + limits.grpcOverheadBytes;
     if (call instanceof AuthorizedStream) call.onPermissionsChanged = () => this.#cancelForbidden();
@@ -108,12 +111,16 @@ export class WatchCall implements WatchConsumer, StreamListener {
   /** A client may half-close and keep receiving events. */
   onHalfClose(): void {}
 
+  get isQuick(): boolean {
+    return this.#speed.isQuick;
+  }
+
   isFull(watch?: Watch): boolean {
     if (!this.#blocked) return false;
     if (this.#queuedMessages >= MAX_QUEUED_MESSAGES || this.#call.queuedBytes >= MAX_QUEUED_BYTES)
       return true;
     // Live watches share their events' bytes, so parking them early would take more memory, not less.
-    return watch?.state === 'catching-up' && this.#options.isShortOfMemory();
+    return watch?.state === 'catching-up' && !this.isQuick && this.#options.isShortOfMemory();
   }
 
   onEvents(watch: Watch, group: EventGroup, headerRevision: number): void {
@@ -208,18 +215,21 @@ export class WatchCall implements WatchConsumer, StreamListener {
   }
 
   #write(parts: readonly Uint8Array[]): void {
+    for (const { length } of parts) this.#speed.written(length);
     const hasRoom = writeParts(this.#call, parts);
     if (this.#blocked) {
       this.#queuedMessages += 1;
     } else if (!hasRoom) {
       this.#blocked = true;
       this.#queuedMessages = 1;
+      this.#speed.blocked(this.#call.queuedBytes);
       this.#call.onDrain(() => this.#drained());
     }
   }
 
   #drained(): void {
     this.#blocked = false;
+    this.#speed.drained();
     if (this.#ended) return;
     if (this.#paused) {
       this.#paused = false;
