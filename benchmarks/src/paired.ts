@@ -22,6 +22,7 @@ const CLOSED_WORKLOADS = [
   'get',
   'timed-get',
   'txn',
+  'conflict',
   'range',
   'mixed',
   'fan-out',

@@ -26,7 +26,7 @@ import {
   shapeRange,
   shapeRangeInSteps,
 } from '../../apply/range.ts';
-import type { DeleteRangeOutcome, Outcome, PutOutcome, TxnOutcome } from '../../apply/results.ts';
+import type { DeleteRangeOutcome, KvOutcome, Outcome, PutOutcome, TxnOutcome } from '../../apply/results.ts';
 import { asSlicedWork } from '../../apply/steps.ts';
 import { DomainError } from '../../errors.ts';
 import type { Member } from '../../member/member.ts';
@@ -109,7 +109,7 @@ export function kvHandlers(member: Member, header: ResponseHeader, excessBytes =
   }
 
   function answerPut(call: UnaryCall, outcome: PutOutcome): void {
-    if (outcome.previous === null) call.reply(encodePutResponse(header, outcome));
+    if (isBarePut(outcome)) call.reply(encodePutResponse(header, outcome));
     else answerOutcome(reader, call, outcome, encodePutResponse);
   }
 
@@ -118,7 +118,8 @@ export function kvHandlers(member: Member, header: ResponseHeader, excessBytes =
   }
 
   function answerTxn(call: UnaryCall, outcome: TxnOutcome): void {
-    answerOutcome(reader, call, outcome, encodeTxnResponse);
+    if (outcome.responses.every(isBarePut)) call.reply(encodeTxnResponse(header, outcome));
+    else answerOutcome(reader, call, outcome, encodeTxnResponse);
   }
 
   /** Fails the call if it returns false. */
@@ -239,6 +240,11 @@ function atCurrentRevision(txn: TxnOperation): TxnOperation {
     return step.kind === 'txn' ? atCurrentRevision(step) : step;
   };
   return { ...txn, success: txn.success.map(corrected), failure: txn.failure.map(corrected) };
+}
+
+/** The most frequent outcome, which has no record to measure or to free. */
+function isBarePut(outcome: KvOutcome): boolean {
+  return outcome.kind === 'put' && outcome.previous === null;
 }
 
 /** @param encode for an outcome that is best sent as one message */
