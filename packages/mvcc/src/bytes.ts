@@ -29,6 +29,14 @@ export function equalBytes(a: Uint8Array, b: Uint8Array): boolean {
   return a.length === b.length && compareBytes(a, b) === 0;
 }
 
+/** The number of leading bytes in which `a` and `b` agree, up to `maxLength`. */
+export function commonPrefixLength(a: Uint8Array, b: Uint8Array, maxLength = a.length): number {
+  const end = Math.min(a.length, b.length, maxLength);
+  let length = 0;
+  while (length < end && a[length] === b[length]) length++;
+  return length;
+}
+
 /** The smallest byte string greater than `key`. */
 export function successor(key: Uint8Array): Uint8Array {
   const next = new Uint8Array(key.length + 1);

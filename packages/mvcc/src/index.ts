@@ -1,6 +1,6 @@
 export * from './backend/backend.ts';
 export { type MemoryBackend, memoryBackend } from './backend/memory.ts';
-export { regrown, successor } from './bytes.ts';
+export { commonPrefixLength, freeBuffer, regrown, successor } from './bytes.ts';
 export { MVCC_FAILPOINTS, type MvccFailpoint } from './failpoints.ts';
 export { MAX_REVISION } from './format/revision.ts';
 export { KeyMap } from './key-map.ts';

@@ -8,7 +8,7 @@
  * A word is the four key bytes after the common prefix. Searches use the words, which are contiguous in
  * memory, and compare full keys only on ties. Reading a subrange takes two searches and no copy.
  */
-import { latin1 } from '../bytes.ts';
+import { commonPrefixLength, latin1 } from '../bytes.ts';
 import { readVarint, varintEnd } from '../format/varint.ts';
 import { consume } from '../prefetch.ts';
 
@@ -120,10 +120,7 @@ export class EncodedRange {
 }
 
 function commonPrefix(a: Uint8Array, b: Uint8Array): string {
-  const shorter = Math.min(a.length, b.length);
-  let common = 0;
-  while (common < shorter && a[common] === b[common]) common++;
-  return latin1(a.subarray(0, common));
+  return latin1(a.subarray(0, commonPrefixLength(a, b)));
 }
 
 /** Four bytes starting at `at`, big-endian and zero-padded. */

@@ -2,7 +2,7 @@
  * Sorts by value with abbreviated keys: a number made of the first bytes in which the values differ decides
  * most comparisons. Comparing the values themselves is a call into Node and two cache misses.
  */
-import { inBatches, type KeyRecord, type Steps, sortInSteps } from '@quorate/mvcc';
+import { commonPrefixLength, inBatches, type KeyRecord, type Steps, sortInSteps } from '@quorate/mvcc';
 
 /** The most that a double holds exactly. */
 const ABBREVIATION_BYTES = 6;
@@ -16,7 +16,7 @@ export function* sortByValue<Item extends Pick<KeyRecord, 'value'>>(
 ): Steps<Item[]> {
   const first = items[0]?.value;
   if (first === undefined) return [];
-  let sharedBytes = Math.min(first.length, MAX_SKIPPED_BYTES);
+  let sharedBytes = MAX_SKIPPED_BYTES;
   const rows = yield* inBatches(items, (batch) =>
     batch.map((item) => {
       // A record decodes its value anew each time.
@@ -33,12 +33,6 @@ export function* sortByValue<Item extends Pick<KeyRecord, 'value'>>(
     (a, b) => sign * (a.key - b.key || Buffer.compare(a.value, b.value)),
   );
   return sorted.map(({ item }) => item);
-}
-
-function commonPrefixLength(a: Uint8Array, b: Uint8Array, maxLength: number): number {
-  let length = 0;
-  while (length < maxLength && a[length] === b[length]) length++;
-  return length;
 }
 
 /** A short value is padded with zeros, which can make a tie but never the wrong order. */

@@ -15,7 +15,7 @@ export interface SnapshotFile {
   /**
    * The next bytes, at most `maxBytes` and in a buffer of their own; empty at the end. One call at a time.
    */
-  next(maxBytes: number, done: (error: Error | null, bytes: Uint8Array<ArrayBuffer>) => void): void;
+  next(maxBytes: number, done: (error: Error | null, bytes: Uint8Array) => void): void;
 }
 
 export interface SnapshotJob {

@@ -6,6 +6,7 @@
  */
 import { createHash } from 'node:crypto';
 import type { StreamCall } from '@quorate/grpc-server';
+import { freeBuffer } from '@quorate/mvcc';
 import { etcdApi, SnapshotResponse, services, sizeNumberField, sizeVarint, WireWriter } from '@quorate/proto';
 import { DomainError, NoRoomForCopyError } from '../../errors.ts';
 import type { Member } from '../../member/member.ts';
@@ -132,8 +133,8 @@ class SnapshotStream {
   }
 
   /** Frees `bytes` once they are sent. Returns whether the stream has room for more. */
-  #sendBlobs(bytes: Uint8Array<ArrayBuffer>): boolean {
-    const free = (): void => void bytes.buffer.transfer(0);
+  #sendBlobs(bytes: Uint8Array): boolean {
+    const free = (): void => freeBuffer(bytes.buffer);
     let hasRoom = true;
     for (let at = 0; at < bytes.length; at += BLOB_BYTES) {
       const blob = bytes.subarray(at, at + BLOB_BYTES);
