@@ -13,6 +13,7 @@ function simulate(maxHeadroomBytes = Number.POSITIVE_INFINITY) {
     footprintMib: 40,
     youngMib: 1,
     youngGrows: true,
+    youngBuffersMib: 0,
     putMib: 0,
   };
   const calls = { compact: vi.fn(), dropCaches: vi.fn(), trim: vi.fn(), retain: vi.fn() };
@@ -26,6 +27,9 @@ function simulate(maxHeadroomBytes = Number.POSITIVE_INFINITY) {
       youngBytes: () => state.youngMib * MIB,
       setYoungGrowth(isAllowed) {
         state.youngGrows = isAllowed;
+      },
+      setYoungBuffers(bytes) {
+        state.youngBuffersMib = bytes / MIB;
       },
       compact: calls.compact,
     },
@@ -54,6 +58,25 @@ function simulate(maxHeadroomBytes = Number.POSITIVE_INFINITY) {
 test('the headroom follows the rate of garbage up and down, within its bounds', () => {
   expect([1, 50, 1000, 50, 1].map(simulate().makeGarbage)).toEqual([12, 40, 96, 40, 12]);
   expect(simulate(24 * MIB).makeGarbage(1000)).toBe(24);
+});
+
+test('buffers are scavenged before they use up the headroom', () => {
+  const { state, makeGarbage } = simulate();
+  expect(state.youngBuffersMib).toBe(8);
+  const limits = [50, 1000, 1].map((mibPerSec) => {
+    makeGarbage(mibPerSec);
+    return state.youngBuffersMib;
+  });
+  expect(limits).toEqual([20, 32, 8]);
+});
+
+test('the buffers of large puts get as long to die as the budget allows', () => {
+  const { state, tick } = simulate(48 * MIB);
+  state.putMib += 100;
+  tick(1);
+  expect(state.youngBuffersMib).toBe(24);
+  tick(1);
+  expect(state.youngBuffersMib).toBe(8);
 });
 
 test('the young generation doubles only when scavenges stay costly, within the budget', () => {

@@ -7,6 +7,7 @@ import { glibcAllocator } from './allocator.ts';
 import { type Heap, MemoryGovernor } from './governor.ts';
 import { compactHeap, heapFootprintBytes, tickWithUtilization } from './own-heap.ts';
 import type { ThreadHeaps } from './thread-heaps.ts';
+import { youngBuffersFlag } from './young-buffers.ts';
 import type { YoungGrowth } from './young-growth.ts';
 
 type GcEntry = PerformanceEntry & { readonly detail: { readonly kind: number } };
@@ -19,6 +20,10 @@ function v8Heap(youngGrowth: YoungGrowth, threads: ThreadHeaps, server: Server):
     youngBytes: () =>
       getHeapSpaceStatistics().find(({ space_name }) => space_name === 'new_space')?.space_size ?? 0,
     setYoungGrowth: (isAllowed) => youngGrowth.set(isAllowed),
+    setYoungBuffers(bytes) {
+      const flag = youngBuffersFlag(bytes, process.versions.v8);
+      if (flag !== null) setFlagsFromString(flag);
+    },
     compact() {
       compactHeap();
       threads.compact();

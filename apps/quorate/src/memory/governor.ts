@@ -6,6 +6,7 @@
  * freed memory goes back to the system every tick. Once the member is idle, caches and garbage go too.
  *
  * The young generation stays small unless collecting it takes too long, as with many or large requests.
+ * It is also collected when new buffers take half of the headroom, which is far cheaper than using that up.
  */
 import type { Allocator } from './allocator.ts';
 
@@ -27,6 +28,8 @@ const MIN_YOUNG_BYTES = 8 * MIB;
 const MAX_SCAVENGE_SHARE = 0.05;
 /** That must last for this many ticks in a row. A short burst is not worth the memory. */
 const COSTLY_TICKS = 4;
+/** New buffers between two scavenges. With too few, those in flight survive into the old generation. */
+const YOUNG_BUFFER_BYTES = { min: 8 * MIB, max: 32 * MIB };
 
 /** Shares of the time that was spent working. */
 const IDLE_BELOW = 0.05;
@@ -46,6 +49,8 @@ export interface Heap {
   youngBytes(): number;
   /** Whether V8 may double it. */
   setYoungGrowth(isAllowed: boolean): void;
+  /** Sets how many bytes of new buffers start a scavenge, in every thread. */
+  setYoungBuffers(bytes: number): void;
   /** Starts incremental collections that also shrink those heaps. */
   compact(): void;
 }
@@ -69,6 +74,7 @@ export class MemoryGovernor {
   #putBytes: number;
   #putGarbageBytesPerMs = 0;
   #youngLimitBytes = MIN_YOUNG_BYTES;
+  #youngBufferBytes = 0;
   #costlyTicks = 0;
   /** The duration of each scavenge since the last tick. */
   #scavengesMs: number[] = [];
@@ -128,6 +134,7 @@ export class MemoryGovernor {
     const utilization = Math.max(mainUtilization, threadUtilization);
     this.#notePuts(nowMs);
     this.#planYoung(nowMs);
+    this.#planYoungBuffers();
     if (this.#mayHaveFreed) this.#noteFootprint();
     this.#idleTicks = utilization < IDLE_BELOW ? this.#idleTicks + 1 : 0;
     if (utilization > BUSY_ABOVE) this.#wasBusy = true;
@@ -167,6 +174,15 @@ export class MemoryGovernor {
     this.#tickedMs = nowMs;
   }
 
+  #planYoungBuffers(): void {
+    const { heap, maxHeadroomBytes } = this.#options;
+    // The buffers of large puts wait for the disk, so an early scavenge would free few of them.
+    const roomBytes = this.#putGarbageBytesPerMs > 0 ? maxHeadroomBytes : this.#headroomBytes;
+    const bytes = Math.max(YOUNG_BUFFER_BYTES.min, Math.min(roomBytes / 2, YOUNG_BUFFER_BYTES.max));
+    if (bytes !== this.#youngBufferBytes) heap.setYoungBuffers(bytes);
+    this.#youngBufferBytes = bytes;
+  }
+
   #planHeadroom(garbageBytesPerMs: number): void {
     const { heap, maxHeadroomBytes } = this.#options;
     const liveBytes = heap.usedBytes();
@@ -177,6 +193,7 @@ export class MemoryGovernor {
       Math.min(wanted, MAX_HEADROOM_BYTES, maxHeadroomBytes),
     );
     heap.setGrowth(Math.round((100 * this.#nextHeadroomBytes) / liveBytes));
+    this.#planYoungBuffers();
   }
 
   #rest(): void {
