@@ -4,7 +4,7 @@ import { PassThrough } from 'node:stream';
 import type { UnaryCall } from '@quorate/grpc-server';
 import { schemaOf, services } from '@quorate/proto';
 import { SimEnv } from '@quorate/testing';
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import type { Env } from '../../env.ts';
 import { decodeJson } from '../json/decode.ts';
 import { WorkScheduler } from '../work-scheduler.ts';
@@ -141,3 +141,20 @@ test('a transaction that only compares needs a place, since no limit on proposal
   expect(started).toBe(8);
   gateway.close();
 });
+
+test.each([
+  [100, 1],
+  [100_000, 0],
+])(
+  'an answer of %i bytes is released once it has become text, or its client has gone',
+  async (size, atOnce) => {
+    const release = vi.fn();
+    const answer = Range.response.encode({ kvs: [{ value: Buffer.alloc(size) }] });
+    const { gateway, send } = gatewayTo((_request, call) => call.replyParts!([answer], release), Range);
+    const response = await send('{}');
+    expect(release).toHaveBeenCalledTimes(atOnce);
+    response.emit('close');
+    expect(release).toHaveBeenCalledOnce();
+    gateway.close();
+  },
+);

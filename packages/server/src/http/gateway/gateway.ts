@@ -24,7 +24,7 @@ import {
 import type { Env } from '../../env.ts';
 import { ChunkQueue } from '../chunk-queue.ts';
 import { decodeJson, type Fields } from '../json/decode.ts';
-import { jsonChunks, jsonText } from '../json/encode.ts';
+import { encodingOf, jsonChunks, jsonText } from '../json/encode.ts';
 import { JsonError } from '../json/syntax.ts';
 import type { WorkScheduler } from '../work-scheduler.ts';
 import { type BodyProblem, ByteBudget, readBody } from './body.ts';
@@ -218,7 +218,7 @@ export class Gateway {
     response: ServerResponse,
     limiter: ResponseMemoryLimiter,
   ) {
-    const { parts, bytes } = answer;
+    const { parts, bytes, release } = answer;
     const headers = { ...RESPONSE_HEADERS, ...answer.headers };
     if (bytes <= SMALL_BYTES) {
       try {
@@ -227,10 +227,19 @@ export class Gateway {
         // This runs inside the handler's `reply`, which must not throw.
         sendError(response, Status.INTERNAL, ENCODE_FAILED);
       }
+      release?.();
       return;
     }
     response.writeHead(200, headers);
-    sendChunks(response, jsonChunks(parts, schema), bytes, limiter, this.#options.scheduler);
+    sendChunks(
+      response,
+      jsonChunks(parts, schema),
+      bytes,
+      limiter,
+      this.#options.scheduler,
+      encodingOf(schema),
+    );
+    if (release !== undefined) response.once('close', release);
   }
 
   #callOptions(method: MethodDescriptor, request: IncomingMessage, kind: 'unary' | 'stream'): CallOptions {
@@ -270,10 +279,16 @@ function isSingleKey({ rangeEnd }: Fields): boolean {
 class ResponseSink implements LineSink {
   readonly #response: ServerResponse;
   readonly #held: BufferedResponse | null;
+  readonly #encoding: BufferEncoding;
 
-  constructor(response: ServerResponse, held: BufferedResponse | null = null) {
+  constructor(
+    response: ServerResponse,
+    held: BufferedResponse | null = null,
+    encoding: BufferEncoding = 'utf8',
+  ) {
     this.#response = response;
     this.#held = held;
+    this.#encoding = encoding;
   }
 
   begin(status: Status, hasMessages: boolean): void {
@@ -288,7 +303,7 @@ class ResponseSink implements LineSink {
   }
 
   write(text: string): boolean {
-    const takesMore = this.#response.write(text);
+    const takesMore = this.#response.write(text, this.#encoding);
     if (!takesMore) this.#held?.blocked();
     return takesMore;
   }
@@ -368,10 +383,11 @@ export function sendChunks(
   bytes: number,
   limiter: ResponseMemoryLimiter,
   scheduler: WorkScheduler,
+  encoding?: BufferEncoding,
 ): void {
   const disconnect = () => response.destroy();
   const held = limiter.hold(bytes, disconnect);
-  const queue = new ChunkQueue(scheduler, new ResponseSink(response, held), disconnect);
+  const queue = new ChunkQueue(scheduler, new ResponseSink(response, held, encoding), disconnect);
   response.on('close', () => {
     queue.close();
     held.release();

@@ -158,6 +158,14 @@ describe('a large response in parts', () => {
     },
   );
 
+  test('is the same if an announced field ends within a part', () => {
+    const { call, seen, settle } = streams(new ByteBudget())();
+    const twice = Buffer.concat([events, events]);
+    call.writeParts([twice.subarray(0, 4), twice.subarray(4)]);
+    settle();
+    expect(seen.text).toBe(`{"result":${jsonText(twice, schemaOf(WatchResponse.typeName))}}\n`);
+  });
+
   test('is not copied for each watcher that does not read', () => {
     const open = streams(new ByteBudget(), false);
     const watchers = Array.from({ length: 500 }, open);

@@ -9,10 +9,10 @@ import {
   type StreamListener,
   unpinned,
 } from '@quorate/grpc-server';
-import { type MessageSchema, type MethodDescriptor, schemaOf, WireReader } from '@quorate/proto';
+import { type MessageSchema, type MethodDescriptor, schemaOf } from '@quorate/proto';
 import { ChunkQueue, type TextSink } from '../chunk-queue.ts';
 import { decodeJson } from '../json/decode.ts';
-import { jsonChunks, jsonText } from '../json/encode.ts';
+import { isSplitAtFields, jsonChunks, jsonText } from '../json/encode.ts';
 import { JsonError } from '../json/syntax.ts';
 import type { WorkScheduler } from '../work-scheduler.ts';
 import { type ByteBudget, ObjectSplitter } from './body.ts';
@@ -187,10 +187,7 @@ export class GatewayStreamCall extends GatewayCall implements StreamCall {
   /** A large message stays in its parts if it can, so that the watchers of an event do not copy it each. */
   writeParts(parts: readonly Uint8Array[]): boolean {
     const bytes = parts.reduce((sum, part) => sum + part.length, 0);
-    return this.#send(
-      bytes > SMALL_BYTES && parts.every(isWholeFields) ? parts : [Buffer.concat(parts)],
-      bytes,
-    );
+    return this.#send(bytes > SMALL_BYTES && isSplitAtFields(parts) ? parts : [Buffer.concat(parts)], bytes);
   }
 
   /** @param parts only one, if the message is small */
@@ -270,14 +267,4 @@ function* resultLine(parts: readonly Uint8Array[], schema: MessageSchema): Gener
   yield '{"result":';
   yield* jsonChunks(parts, schema);
   yield '}\n';
-}
-
-function isWholeFields(part: Uint8Array): boolean {
-  const reader = new WireReader(part);
-  try {
-    while (reader.more) reader.skip(reader.tag('response'));
-    return true;
-  } catch {
-    return false;
-  }
 }

@@ -9,6 +9,8 @@ export interface UnaryAnswer {
   readonly parts: readonly Uint8Array[];
   /** Total size of `parts`. */
   readonly bytes: number;
+  /** To be called once `parts` are out of use. */
+  readonly release?: (() => void) | undefined;
   readonly headers: Readonly<Record<string, string>>;
 }
 
@@ -29,13 +31,20 @@ export class GatewayUnaryCall extends GatewayCall implements UnaryCall {
   }
 
   /** The parts are not joined, since copying a large response would block the event loop. */
-  replyParts(parts: readonly Uint8Array[]): void {
+  replyParts(parts: readonly Uint8Array[], release?: () => void): void {
     this.#endHandler(() => {
       if (!this.markEnded(Status.OK)) return;
       let bytes = 0;
       for (const part of parts) bytes += part.length;
       this.observer?.messageSent?.(this.path, bytes);
-      this.#onAnswer({ status: Status.OK, message: '', parts, bytes, headers: this.responseHeaders });
+      this.#onAnswer({
+        status: Status.OK,
+        message: '',
+        parts,
+        bytes,
+        release,
+        headers: this.responseHeaders,
+      });
     });
   }
 

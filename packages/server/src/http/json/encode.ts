@@ -15,9 +15,18 @@ import { MAX_JSON_DEPTH } from './syntax.ts';
 const CHUNK_CHARACTERS = 16 * 1024;
 /** A multiple of three, so that only the last chunk of a value is padded. */
 const BASE64_CHUNK_BYTES = 48 * 1024;
-const HOT_RESPONSES = new Set(
-  ['Range', 'Put', 'DeleteRange', 'Txn', 'Watch'].map((name) => `etcdserverpb.${name}Response`),
+/** They have no string fields, so their text is ASCII. */
+const KV_RESPONSES = new Set(
+  ['Range', 'Put', 'DeleteRange', 'Txn'].map((name) => `etcdserverpb.${name}Response`),
 );
+const HOT_RESPONSES = new Set([...KV_RESPONSES, 'etcdserverpb.WatchResponse']);
+
+/**
+ * The cheapest way to write a message's text as UTF-8. Node takes longer to measure UTF-8 than to copy it.
+ */
+export function encodingOf({ typeName }: MessageSchema): BufferEncoding {
+  return KV_RESPONSES.has(typeName) ? 'latin1' : 'utf8';
+}
 
 /** Converts a small message in one step. */
 export function jsonText(bytes: Uint8Array, schema: MessageSchema): string {
@@ -102,6 +111,20 @@ function peekLength(reader: WireReader): number {
   return length;
 }
 
+/** Whether a message is split as `jsonChunks` needs it. */
+export function isSplitAtFields(parts: readonly Uint8Array[]): boolean {
+  try {
+    for (const { part, content } of withContent(parts)) {
+      const reader = new WireReader(part);
+      if (content === null) while (reader.more) reader.skip(reader.tag('response'));
+      else if (!isSplitAtFields(content)) return false;
+    }
+    return true;
+  } catch {
+    return false;
+  }
+}
+
 /** Groups a part that is only a tag and a length with the parts that it announces. */
 function* withContent(
   parts: readonly Uint8Array[],
@@ -109,7 +132,9 @@ function* withContent(
   for (let at = 0; at < parts.length; ) {
     const part = parts[at++]!;
     const first = at;
-    for (let left = announcedBytes(part); left > 0; ) left -= parts[at++]!.length;
+    let left = announcedBytes(part);
+    while (left > 0 && at < parts.length) left -= parts[at++]!.length;
+    if (left !== 0) throw new RangeError('a field does not end with a part');
     yield { part, content: at > first ? parts.slice(first, at) : null };
   }
 }
