@@ -77,6 +77,8 @@ export class EventGroup {
   readonly size: number;
   /** Revision of the first event. */
   readonly firstRevision: number;
+  /** A hint that several watches get it. Those of different ranges may share it without this. */
+  isShared = false;
 
   private constructor(
     list: readonly StoreEvent[],

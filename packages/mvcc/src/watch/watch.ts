@@ -76,7 +76,9 @@ export class Watch {
     if (cohort === null) return null;
     this.cohort = null;
     cohort.size--;
-    return cohort.group();
+    const group = cohort.group();
+    if (cohort.size > 0) group.isShared = true;
+    return group;
   }
 
   wants({ type }: StoreEvent): boolean {

@@ -2,9 +2,10 @@
  * Hand-written watch codecs against the generated ones, and against bytes that nobody should send.
  */
 import { type EventGroup, EventGroup as Group } from '@quorate/mvcc';
-import { WatchCreateRequest, WatchRequest, WatchResponse, WireError } from '@quorate/proto';
+import { Event, schemaOf, WatchCreateRequest, WatchRequest, WatchResponse, WireError } from '@quorate/proto';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { isSplitAtFields, jsonChunks, jsonText } from '../../src/http/json/encode.ts';
 import { ResponseHeader } from '../../src/services/header.ts';
 import { decodeWatchRequest } from '../../src/services/watch/watch-request.ts';
 import {
@@ -227,6 +228,62 @@ describe('WatchResponse', () => {
     expect(encodeEventsResponse(header, 5, 2, group).at(-1)).toBe(message.at(-1));
     expect(decodeParts(encodeEventsResponse(header, 5, 2, group)).watchId).toBe(5n);
     expect(decodeParts(encodeEventsResponse(header, 0, 3, group)).header?.revision).toBe(3n);
+  });
+
+  describe('large records', () => {
+    const storeOf = (sizes: readonly number[]) =>
+      storeWith(
+        sizes.map((size, at) => ({ key: 'k', value: `${at}`.repeat(size), lease: 0n, gone: size === 0 })),
+      );
+    const isLent = (group: EventGroup) =>
+      encodeEventsResponse(header, 1, 9, group).includes(group.events()[0]!.encoded);
+
+    it.each([
+      [5_000, false, false],
+      [10_000, false, true],
+      [10_000, true, false],
+      [40_000, true, true],
+    ])('of %i bytes, for several watches: %s, are lent: %s', (size, isShared, expected) => {
+      const group = groupOf(storeOf([size]), false);
+      const event = group.events()[0]!;
+      Object.assign(event, { encoded: new Uint8Array(event.encoded) });
+      group.isShared = isShared;
+      expect(isLent(group)).toBe(expected);
+    });
+
+    it('are copied out of a much larger buffer', () => {
+      const group = groupOf(storeOf([40_000]), false);
+      const event = group.events()[0]!;
+      Object.assign(event, {
+        encoded: Buffer.concat([event.encoded], 200_000).subarray(0, event.encoded.length),
+      });
+      expect(isLent(group)).toBe(false);
+    });
+
+    it('give the same events in one response, in fragments and as JSON', () => {
+      const sizes = fc.array(fc.constantFrom(0, 1, 9_000, 70_000), { maxLength: 6 });
+      const schema = schemaOf(WatchResponse.typeName);
+      fc.assert(
+        fc.property(sizes, fc.boolean(), (rest, withPrevious) => {
+          const group = groupOf(storeOf([70_000, ...rest]), withPrevious);
+          const events = group.events().map((event) => {
+            const prevKv = group.previousOf(event);
+            return { ...Event.decode(event.encoded), ...(prevKv && { prevKv }) };
+          });
+          const whole = encodeEventsResponse(header, 1, 9, group);
+          for (const messages of [[whole], encodeFragments(header, 1, 9, group, 100_000)]) {
+            const sent = WatchResponse.encode({
+              events: messages.flatMap((parts) => decodeParts(parts).events),
+            });
+            expect(Buffer.compare(sent, WatchResponse.encode({ events }))).toBe(0);
+            for (const parts of messages) {
+              expect(isSplitAtFields(parts)).toBe(true);
+              expect([...jsonChunks(parts, schema)].join('')).toBe(jsonText(Buffer.concat(parts), schema));
+            }
+          }
+        }),
+      );
+    });
   });
 
   describe('two events that just fit in a fragment of watch 1', () => {

@@ -12,12 +12,11 @@ import type {
   TxnOutcome,
 } from '../../apply/results.ts';
 import { checkResponseSize, type ResponseHeader } from '../header.ts';
+import { fieldParts, SHARED_RECORD_BYTES } from '../parts.ts';
 
 /** A batch within both limits is encoded in well under a millisecond. */
 const BATCH_RECORDS = 512;
 const BATCH_BYTES = 256 * 1024;
-/** Records of this mean size are sent without a copy. */
-const SHARED_RECORD_BYTES = 32 * 1024;
 /** Each response within a txn makes some tiny parts, whose objects no queue counts. */
 const MAX_PARTED_OPS = 512;
 
@@ -115,14 +114,6 @@ function recordParts(tag: number, records: readonly KeyRecord[]): Uint8Array[] {
   const writer = new WireWriter(sizeRecords(records));
   for (const { encoded } of records) writer.delimited(tag, encoded);
   return [writer.buffer];
-}
-
-/** A length-delimited field around `content`, which is not copied. */
-function fieldParts(tag: number, content: readonly Uint8Array[]): Uint8Array[] {
-  const bytes = content.reduce((sum, part) => sum + part.length, 0);
-  const head = new WireWriter(sizeDelimited(bytes) - bytes);
-  head.beginDelimited(tag, bytes);
-  return [head.buffer, ...content.filter((part) => part.length > 0)];
 }
 
 /** A RangeResponse around records that are already encoded, in parts that are sent without being joined. */

@@ -2,12 +2,14 @@
  * Hand-written encoders of `WatchResponse`.
  *
  * A response with events has three parts: header, watch id and events. The first and last are encoded once
- * for all watches that receive the same group, and the transport takes them by reference.
+ * for all watches that receive the same group, and the transport takes them by reference. Large records
+ * are not copied into the events, but are further parts.
  */
 import type { EventGroup, StoreEvent, WatchId } from '@quorate/mvcc';
 import { sizeBigintField, sizeDelimited, sizeNumberField, WireWriter } from '@quorate/proto';
 import type { ResponseHeader } from '../header.ts';
 import { checkResponseSize } from '../header.ts';
+import { fieldParts, SHARED_RECORD_BYTES } from '../parts.ts';
 
 const WATCH_ID = 0x10;
 const CREATED = 0x18;
@@ -20,6 +22,8 @@ const EVENT_PREV_KV = 0x1a;
 
 /** Tag and value of a boolean field that is set. */
 const FLAG_BYTES = 2;
+/** A copy is made once, but parts cost each watcher time. So for a lone one they pay from a smaller size. */
+const LONE_RECORD_BYTES = 8 * 1024;
 
 const EMPTY = new Uint8Array(0);
 
@@ -65,9 +69,9 @@ function encodeId(watchId: WatchId): Uint8Array {
 interface SharedFields {
   readonly bytes: number;
   /** Null until a response has all the events. */
-  events: Uint8Array | null;
+  events: Uint8Array[] | null;
   /** The events of each fragment, by the room that header and watch id leave for them. */
-  fragments: Map<number, Uint8Array[]> | null;
+  fragments: Map<number, Uint8Array[][]> | null;
   /** The header field for `revision`. */
   header: Uint8Array;
   revision: number;
@@ -95,8 +99,10 @@ export function encodeEventsResponse(
   }
   const id = idField(watchId);
   checkResponseSize(shared.header.length + id.length + shared.bytes);
-  shared.events ??= encodeEvents(group, group.events(), shared.bytes);
-  return [shared.header, id, shared.events];
+  shared.events ??= eventParts(group, group.events(), shared.bytes);
+  const { events } = shared;
+  // This runs for each watcher, and spreading is slow.
+  return events.length === 1 ? [shared.header, id, events[0]!] : [shared.header, id, ...events];
 }
 
 /**
@@ -120,14 +126,14 @@ export function encodeFragments(
     const isLast = index === payloads.length - 1;
     const head = begin(header, revision, watchId, isLast ? 0 : FLAG_BYTES);
     if (!isLast) head.numberField(FRAGMENT, 1);
-    return [head.buffer, payload];
+    return [head.buffer, ...payload];
   });
 }
 
 /** Encodes the events in pieces that are under `maxBytes` or have only one event. */
-function splitEvents(group: EventGroup, maxBytes: number): Uint8Array[] {
+function splitEvents(group: EventGroup, maxBytes: number): Uint8Array[][] {
   const events = group.events();
-  const payloads: Uint8Array[] = [];
+  const payloads: Uint8Array[][] = [];
   let from = 0;
   while (from < events.length) {
     let to = from;
@@ -136,7 +142,7 @@ function splitEvents(group: EventGroup, maxBytes: number): Uint8Array[] {
       bytes += sizeDelimited(eventBytes(group, events[to]!));
       to += 1;
     } while (to < events.length && bytes + sizeDelimited(eventBytes(group, events[to]!)) < maxBytes);
-    payloads.push(encodeEvents(group, events.slice(from, to), bytes));
+    payloads.push(eventParts(group, events.slice(from, to), bytes));
     from = to;
   }
   return payloads;
@@ -150,6 +156,22 @@ function eventBytes(group: EventGroup, event: StoreEvent): number {
 
 function sizeEvents(group: EventGroup, events: readonly StoreEvent[]): number {
   return events.reduce((sum, event) => sum + sizeDelimited(eventBytes(group, event)), 0);
+}
+
+/** @param bytes their size in the response */
+function eventParts(group: EventGroup, events: readonly StoreEvent[], bytes: number): Uint8Array[] {
+  const maxCopiedBytes = group.isShared ? SHARED_RECORD_BYTES : LONE_RECORD_BYTES;
+  if (bytes <= events.length * maxCopiedBytes) return [encodeEvents(group, events, bytes)];
+  return events.flatMap((event) => {
+    const previous = group.previousOf(event);
+    const previousParts = previous === null ? [] : fieldParts(EVENT_PREV_KV, [standalone(previous.encoded)]);
+    return fieldParts(EVENTS, [standalone(event.encoded), ...previousParts]);
+  });
+}
+
+/** Copies a record that would keep much else in memory for as long as a slow watcher likes. */
+function standalone(record: Uint8Array): Uint8Array {
+  return 2 * record.length > record.buffer.byteLength ? record : Buffer.from(record);
 }
 
 function encodeEvents(group: EventGroup, events: readonly StoreEvent[], bytes: number): Uint8Array {

@@ -1,0 +1,13 @@
+/** Builds responses in parts, around bytes that are sent without a copy. See `UnaryCall.replyParts`. */
+import { sizeDelimited, WireWriter } from '@quorate/proto';
+
+/** Smaller records are cheaper to copy into a response. */
+export const SHARED_RECORD_BYTES = 32 * 1024;
+
+/** A length-delimited field around `content`, which is not copied. */
+export function fieldParts(tag: number, content: readonly Uint8Array[]): Uint8Array[] {
+  const bytes = content.reduce((sum, part) => sum + part.length, 0);
+  const head = new WireWriter(sizeDelimited(bytes) - bytes);
+  head.beginDelimited(tag, bytes);
+  return [head.buffer, ...content.filter((part) => part.length > 0)];
+}
