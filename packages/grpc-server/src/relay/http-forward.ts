@@ -37,7 +37,8 @@ export function forwardHttp(forwarder: Forwarder): ForwardedHttp {
 
 function forwardConnection(forwarder: Forwarder, socket: Socket, lingering: Set<Socket>): void {
   const tunnel = forwarder.openStream(HTTP_CONNECTION, {
-    write: (bytes) => socket.write(bytes),
+    // Bytes that wait for a slow client would keep their batch alive, and so those of other clients.
+    write: (bytes) => socket.write(socket.writableLength > 0 ? Buffer.from(bytes) : bytes),
     onDrain: (listener) => socket.once('drain', listener),
     pause: () => socket.pause(),
     resume: () => socket.resume(),

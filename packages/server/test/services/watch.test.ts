@@ -416,3 +416,37 @@ describe('while the unread responses of all calls exceed their bound', () => {
     expect(world.service.stats()).toMatchObject({ eventsDelivered: EVENTS, slowWatches: 0 });
   });
 });
+
+describe('the queues of watches that catch up, which the transport may not count', () => {
+  const BOUND_BYTES = 5e6;
+  beforeEach(() => {
+    world = new WatchWorld({ limits: { maxCallBytes: 2 * BOUND_BYTES } });
+    for (let count = 0; count < 1_000; count++) world.store.put('k', 'v'.repeat(5_000));
+  });
+
+  function openStalled(wasQuick = false) {
+    const slow = world.open();
+    if (wasQuick) {
+      slow.create('k', { startRevision: 1 });
+      slow.read();
+    }
+    slow.call.stall();
+    slow.create('k', { startRevision: 1 });
+    world.env.settle();
+    return slow.call;
+  }
+
+  it.each([false, true])('stay short once their sum exceeds the bound; were quick: %s', (wasQuick) => {
+    const queued = Array.from({ length: 5 }, () => openStalled(wasQuick).queuedBytes);
+    expect(queued[0]).toBeGreaterThan(2e6);
+    expect(queued[4]).toBeLessThan(200_000);
+  });
+
+  it.each(['drain', 'cancel'] as const)('count no more after a %s', (action) => {
+    for (let count = 0; count < 5; count++) {
+      const call = openStalled();
+      expect(call.queuedBytes).toBeGreaterThan(2e6);
+      call[action]();
+    }
+  });
+});

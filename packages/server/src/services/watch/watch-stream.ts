@@ -23,6 +23,7 @@ import { statusOfCode, statusOfError, type WireStatus } from '../error-map.ts';
 import type { ResponseHeader } from '../header.ts';
 import { writeParts } from '../streams.ts';
 import { ReaderSpeed } from './reader-speed.ts';
+import type { QueuedReplay, ReplayBacklog } from './replay-backlog.ts';
 import { decodeWatchRequest, type WatchCreate } from './watch-request.ts';
 import {
   type ControlResponse,
@@ -49,8 +50,7 @@ export interface WatchCallOptions {
   readonly member: Pick<Member, 'env' | 'store' | 'limits'>;
   readonly header: ResponseHeader;
   readonly hub: WatchHub;
-  /** Whether the unread responses of all calls exceed their bound. */
-  readonly isShortOfMemory: () => boolean;
+  readonly backlog: ReplayBacklog;
   /** Called once, when the call has ended for whatever reason. */
   readonly onEnd: (ended: WatchCall) => void;
 }
@@ -66,6 +66,8 @@ export class WatchCall implements WatchConsumer, StreamListener {
   #blocked = false;
   /** Messages queued since then. */
   #queuedMessages = 0;
+  /** This call's part of the backlog. It stays until the queue has drained. */
+  #queuedReplay: QueuedReplay | null = null;
   #paused = false;
 
   constructor(call: StreamCall, options: WatchCallOptions) {
@@ -112,7 +114,7 @@ export class WatchCall implements WatchConsumer, StreamListener {
   onHalfClose(): void {}
 
   get isQuick(): boolean {
-    return this.#speed.isQuick;
+    return this.#speed.isQuick && this.#options.backlog.trustsQuickClients;
   }
 
   isFull(watch?: Watch): boolean {
@@ -120,7 +122,7 @@ export class WatchCall implements WatchConsumer, StreamListener {
     if (this.#queuedMessages >= MAX_QUEUED_MESSAGES || this.#call.queuedBytes >= MAX_QUEUED_BYTES)
       return true;
     // Live watches share their events' bytes, so parking them early would take more memory, not less.
-    return watch?.state === 'catching-up' && !this.isQuick && this.#options.isShortOfMemory();
+    return watch?.state === 'catching-up' && !this.isQuick && this.#options.backlog.isShortOfMemory;
   }
 
   onEvents(watch: Watch, group: EventGroup, headerRevision: number): void {
@@ -135,6 +137,8 @@ export class WatchCall implements WatchConsumer, StreamListener {
     } catch (error) {
       this.end(statusOfError(error as Error));
     }
+    if (this.#blocked && !this.#ended && watch.state === 'catching-up')
+      this.#setBacklog({ bytes: this.#call.queuedBytes, isQuick: this.isQuick });
   }
 
   onProgress(watch: Watch | null, revision: number): void {
@@ -151,6 +155,7 @@ export class WatchCall implements WatchConsumer, StreamListener {
   end({ status, message }: WireStatus): void {
     if (this.#ended) return;
     this.#ended = true;
+    this.#setBacklog(null);
     this.#stream.close();
     this.#call.end(status, message);
     this.#options.onEnd(this);
@@ -227,8 +232,14 @@ export class WatchCall implements WatchConsumer, StreamListener {
     }
   }
 
+  #setBacklog(queued: QueuedReplay | null): void {
+    this.#options.backlog.replace(this.#queuedReplay, queued);
+    this.#queuedReplay = queued;
+  }
+
   #drained(): void {
     this.#blocked = false;
+    this.#setBacklog(null);
     this.#speed.drained();
     if (this.#ended) return;
     if (this.#paused) {

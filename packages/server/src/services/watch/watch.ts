@@ -11,6 +11,7 @@ import type { ResponseHeader } from '../header.ts';
 import { LeaderLossMonitor } from '../leader-loss.ts';
 import { IGNORE, OpenCalls } from '../streams.ts';
 import type { Service } from '../unary.ts';
+import { ReplayBacklog } from './replay-backlog.ts';
 import { WatchCall } from './watch-stream.ts';
 
 export const WATCH_PATH = '/etcdserverpb.Watch/Watch';
@@ -51,9 +52,9 @@ export function createWatchService(
     randomInt: (bound: number) => env.randomInt(bound),
   };
   const log = new ThrottledLog(env, LOG_INTERVAL_MS);
-  const isShortOfMemory = (): boolean => excessBytes() > 0;
+  const backlog = new ReplayBacklog(excessBytes, member.limits.maxCallBytes);
   const hub = new WatchHub(member.store, runtime, {
-    isShortOfMemory,
+    isShortOfMemory: () => backlog.isShortOfMemory,
     progressIntervalMs: Math.max(MIN_PROGRESS_INTERVAL_MS, member.limits.watchProgressIntervalMs),
     maxPreviousBytes: member.limits.maxCallBytes / COPIES_OF_RECORDS,
     onOversized: (revision) =>
@@ -73,7 +74,7 @@ export function createWatchService(
       member,
       header,
       hub,
-      isShortOfMemory,
+      backlog,
       onEnd: (ended) => open.remove(ended),
     });
     if (call.cancelled) return IGNORE;
