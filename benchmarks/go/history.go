@@ -19,6 +19,13 @@ func resumeWatch(client *clientv3.Client, keys int, _ string) {
 	}
 }
 
+// replayHistory watches all keys from the start of the history, until each one's event has arrived.
+func replayHistory(client *clientv3.Client, keys int, _ string) {
+	watching, cancel := context.WithCancel(ctx)
+	defer cancel()
+	receiveEvents(client.Watch(watching, prefix, clientv3.WithPrefix(), clientv3.WithRev(1)), keys)
+}
+
 // countDeleted deletes the job's keys and creates them again, Items times, and then deletes them for good.
 // Its calls count them as they were at first.
 func countDeleted(j job, m *meter) {

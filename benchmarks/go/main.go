@@ -57,6 +57,7 @@ var workloads = map[string]func(job, *meter){
 	"list-txn":     onPods(listInTxn),
 	"list-stream":  onPods(streamAll),
 	"resume":       closedLoop(resumeWatch),
+	"replay":       closedLoop(replayHistory),
 	"count-gone":   countDeleted,
 	"steady":       steady,
 	"put-and-read": putAndRead,

@@ -21,21 +21,22 @@ func watch(client *clientv3.Client, key string, options ...clientv3.OpOption) cl
 	return responses
 }
 
+func receiveEvents(responses clientv3.WatchChan, count int) {
+	for response := range responses {
+		check(response.Err())
+		if count -= len(response.Events); count <= 0 {
+			return
+		}
+	}
+	log.Fatal("a watch ended")
+}
+
 // awaitEvents creates the job's watchers. Each is done when it has received `count` events.
 func (j job) awaitEvents(clients []*clientv3.Client, count int) *sync.WaitGroup {
 	var watchers sync.WaitGroup
 	j.forEach(j.Items, func(i int) {
 		responses := watch(clients[i%len(clients)], prefix, clientv3.WithPrefix())
-		watchers.Go(func() {
-			left := count
-			for response := range responses {
-				check(response.Err())
-				if left -= len(response.Events); left <= 0 {
-					return
-				}
-			}
-			log.Fatal("a watch ended")
-		})
+		watchers.Go(func() { receiveEvents(responses, count) })
 	})
 	return &watchers
 }

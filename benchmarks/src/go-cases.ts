@@ -135,6 +135,35 @@ export const goGroups: readonly Group[] = [
   alone(go('large: conflicts that return 1000 kB', 'conflict', { callers: 16, keys: 50, valueBytes: M }), {
     fill: { keys: 50, valueBytes: M },
   }),
+  ...[10, 100].flatMap((kB) => {
+    const fill = { keys: (20 * K) / kB, valueBytes: kB * K };
+    return [
+      alone(go(`events: a watch catches up on 20 MB in values of ${kB} kB`, 'replay', { ...LONE, ...fill }), {
+        fill,
+      }),
+      alone(
+        go(
+          `events: 3 watchers of values of ${kB} kB`,
+          'fan-out',
+          { ...fill, items: 3, callers: 8 },
+          'events',
+        ),
+      ),
+    ];
+  }),
+  ...[0, 2].flatMap((threads) =>
+    [10, 40].map((kB) =>
+      alone(
+        go(
+          `events: 100 watchers of values of ${kB} kB, ${threads} threads`,
+          'fan-out',
+          { keys: K, valueBytes: kB * K, items: 100, callers: 8 },
+          'events',
+        ),
+        { ourFlags: [`--transport-threads=${threads}`] },
+      ),
+    ),
+  ),
   alone(go('large: 400 clients put 1000 kB', 'put', { callers: 400, keys: 50, valueBytes: M })),
   alone(go('large: 400 clients get different 1000 kB', 'get', { callers: 400, keys: 400, valueBytes: M }), {
     fill: { keys: 400, valueBytes: M },

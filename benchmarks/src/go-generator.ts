@@ -32,6 +32,7 @@ export interface GoLoad {
     | 'list-txn'
     | 'list-stream'
     | 'resume'
+    | 'replay'
     | 'count-gone'
     | 'steady'
     | 'put-and-read'

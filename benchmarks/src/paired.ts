@@ -26,6 +26,7 @@ const CLOSED_WORKLOADS = [
   'range',
   'mixed',
   'fan-out',
+  'replay',
   'queue',
   'scrape',
   'lock',
