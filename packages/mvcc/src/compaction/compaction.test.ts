@@ -136,3 +136,26 @@ function tombstonesOf(backend: ReturnType<typeof memoryBackend>): string {
   for (const { key, head } of items) if (head.tombstone) keys.push(Buffer.from(key).toString());
   return keys.join(' ');
 }
+
+test.each([
+  [100, [5]],
+  [150_000, [0, 0, 2, 2, 1]],
+])('six versions of %i bytes are removed in slices of %j', async (bytes, expected) => {
+  const slices: number[] = [];
+  const store = openStore({
+    storage: { backend: memoryBackend() },
+    monotonicMs: () => 0,
+    afterPoll: setImmediate,
+    limits: { removeSliceRecords: 10 },
+    onCompaction: ({ records }) => slices.push(records),
+  });
+  for (let index = 1; index <= 7; index++) {
+    const transaction = store.begin(index, 1);
+    if (index < 7) transaction.put(Uint8Array.of(1), new Uint8Array(bytes), 0n);
+    else transaction.compact(store.revision);
+    transaction.commit();
+  }
+  await new Promise((resolve) => store.whenCompacted(store.revision, resolve));
+  await store.close();
+  expect(slices).toEqual(expected);
+});

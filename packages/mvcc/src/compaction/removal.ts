@@ -25,6 +25,12 @@ import { RevisionSorter } from './revision-sorter.ts';
 
 /** Records scanned per pass. The marks take about 13 MB, or twice that if every record is a tombstone. */
 export const PASS_RECORDS = 1 << 20;
+/** Reading a record copies it, while flushes wait. So it counts once more for each so many bytes. */
+const BYTES_PER_STEP = 32 << 10;
+
+function extraSteps(recordBytes: number): number {
+  return Math.floor(recordBytes / BYTES_PER_STEP);
+}
 
 export class RemovalPass {
   /** Records deleted so far. A marked record may be gone already, and is then not counted. */
@@ -62,19 +68,20 @@ export class RemovalPass {
   mark(transaction: Pick<BackendTransaction, 'scanLog'>, max: number): void {
     const { target } = this;
     const from = this.#next!;
-    const end = Math.min(this.#passRecords, this.#scanned + max);
+    let work = 0;
     const header = new RecordHeader();
     this.#next = null;
     transaction.scanLog(
       { low: revisionKey(from.main, from.sub), high: revisionKey(target + 1, 0) },
-      (keys, keyStart, values) => {
+      (keys, keyStart, values, valueBytes) => {
         const main = readMain(keys, keyStart);
         const sub = readSub(keys, keyStart);
-        if (this.#scanned === end) {
+        if (work >= max || this.#scanned === this.#passRecords) {
           this.#next = { main, sub };
           return false;
         }
         this.#scanned++;
+        work += 1 + extraSteps(valueBytes);
         readRecordHeader(values, 0, header);
         if (header.previousMain !== 0 && header.previousMain < target) {
           this.#garbage.add(header.previousMain, header.previousSub);
@@ -96,6 +103,7 @@ export class RemovalPass {
       const value = transaction.get(LOG, key);
       if (value === undefined) continue;
       this.deleted++;
+      work += extraSteps(value.length);
       repacker.noteRemoved(value.length);
       transaction.remove(LOG, key);
       if (!repacker.isDue) continue;
