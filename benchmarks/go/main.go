@@ -59,6 +59,7 @@ var workloads = map[string]func(job, *meter){
 	"resume":       closedLoop(resumeWatch),
 	"replay":       closedLoop(replayHistory),
 	"count-gone":   countDeleted,
+	"aged":         putIntoAged,
 	"steady":       steady,
 	"put-and-read": putAndRead,
 	"fan-out":      fanOut,

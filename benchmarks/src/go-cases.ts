@@ -59,6 +59,13 @@ export const goGroups: readonly Group[] = [
       fill: { keys: 2 * K },
     },
   ),
+  alone(
+    go('history: puts of about 6 kB after six compactions', 'aged', {
+      connections: 1,
+      valueBytes: 6 * K,
+      items: 6,
+    }),
+  ),
   alone(go('steady: 50 calls a second', 'steady', STEADY)),
   alone(go('steady: 50 calls a second, three members', 'steady', STEADY), { members: 3 }),
   alone(go('clientv3: a queue, 8 clients', 'queue', { callers: 8 }, 'items')),

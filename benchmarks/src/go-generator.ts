@@ -34,6 +34,7 @@ export interface GoLoad {
     | 'resume'
     | 'replay'
     | 'count-gone'
+    | 'aged'
     | 'steady'
     | 'put-and-read'
     | 'fan-out'
@@ -46,7 +47,7 @@ export interface GoLoad {
   readonly callers: number;
   readonly keys: number;
   readonly valueBytes: number;
-  /** Number of watches, leases, new clients, calls a second, or times that keys are created again. */
+  /** Number of watches, leases, new clients, calls a second, rounds, or times that keys are created again. */
   readonly items: number;
 }
 

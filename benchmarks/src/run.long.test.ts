@@ -18,6 +18,7 @@ const GO_CASES = [
   'lists: all pods as a stream',
   'history: a watch of one key resumes, 4 clients',
   'history: the count of keys created 20 times',
+  'history: puts of about 6 kB after six compactions',
   'steady: 50 calls a second',
   'clientv3: a queue, 8 clients',
   'clientv3: /metrics',

@@ -4,21 +4,17 @@
  *   node --conditions=@quorate/source packages/mvcc/bench/removal.ts [KEYS] [OVERWRITES]
  */
 import { performance } from 'node:perf_hooks';
-import { benchStore, nextRandom, podKey, promised, putMany, writtenBytes } from './support.ts';
+import { benchStore, compactTo, nextRandom, podKey, promised, putMany, writtenBytes } from './support.ts';
 
 const keys = Number(process.argv[2] ?? 100_000);
 const puts = Number(process.argv[3] ?? 100_000);
 const store = benchStore();
 await putMany(store, keys + puts, (i) => podKey(i < keys ? i : nextRandom(keys)));
 await promised((done) => store.flushHeads(done));
-const target = store.revision;
 const bytesBefore = writtenBytes();
 const cpuBefore = process.cpuUsage();
 const beganMs = performance.now();
-const transaction = store.begin(store.appliedIndex + 1, 1);
-transaction.compact(target);
-transaction.commit();
-await promised((done) => store.whenCompacted(target, done));
+await compactTo(store, store.revision);
 const { user, system } = process.cpuUsage(cpuBefore);
 console.log(
   JSON.stringify({

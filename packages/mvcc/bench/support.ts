@@ -74,3 +74,11 @@ export async function putMany(
   }
   return totals;
 }
+
+/** Resolves when the records are removed. */
+export function compactTo(store: Store, revision: number): Promise<void> {
+  const transaction = store.begin(store.appliedIndex + 1, 1);
+  transaction.compact(revision);
+  transaction.commit();
+  return promised((done) => store.whenCompacted(revision, done));
+}

@@ -81,12 +81,18 @@ export interface StoreLimits {
   readonly concurrentReadBytes: number;
   /** How long a read may run before it yields. */
   readonly sliceMs: number;
-  /** Records scanned, deleted or moved per slice of physical removal. */
+  /** Records scanned, deleted or moved per slice of physical removal. Large ones count several times. */
   readonly removeSliceRecords: number;
   /** Records scanned per removal pass (`compaction/removal.ts`), at most 2^20. */
   readonly removePassRecords: number;
   /** Bytes of records that removal rewrites at a time to close holes (`compaction/repacker.ts`). */
   readonly repackBytes: number;
+  /**
+   * How much of its list of free pages LMDB searches, at about two entries for each hole; 0 for its default
+   * of 50,000. A commit takes time with the square of it. But holes beyond it may stay unused, so a store
+   * with a short list needs a defragmentation now and then (docs/decisions/0018-free-list.md).
+   */
+  readonly freeListEntries: number;
   /** Maximum keys per block of the index. */
   readonly blockKeys: number;
   /**
@@ -135,6 +141,7 @@ export const DEFAULT_LIMITS: StoreLimits = {
   removeSliceRecords: 2_000,
   removePassRecords: PASS_RECORDS,
   repackBytes: 512 << 10,
+  freeListEntries: 0,
   blockKeys: 512,
   maxTransactionMs: Number.POSITIVE_INFINITY,
   deleteStepKeys: 256,

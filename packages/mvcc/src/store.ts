@@ -5,7 +5,7 @@
 
 import { assert } from './assert.ts';
 import type { Backend } from './backend/backend.ts';
-import { lmdbBackend, reopenLmdbBackend } from './backend/lmdb/backend.ts';
+import { type LmdbOptions, lmdbBackend, reopenLmdbBackend } from './backend/lmdb/backend.ts';
 import { Flusher } from './flush/flusher.ts';
 import { metaTable } from './format/tables.ts';
 import { DEFAULT_LIMITS, mapSizeFor, type StoreLimits, type StoreOptions } from './options.ts';
@@ -90,7 +90,7 @@ export class MvccStore implements Store {
     this.#options = options;
     this.limits = { ...DEFAULT_LIMITS, ...options.limits };
     this.#mapSizeBytes = options.mapSizeBytes ?? mapSizeFor(0);
-    const { storage, monotonicMs, afterPoll, memoryBytes } = options;
+    const { storage, monotonicMs, afterPoll } = options;
     const { sliceMs, concurrentReadBytes } = this.limits;
     this.#slicer = new Slicer({ monotonicMs, afterPoll, sliceMs, sharedBytes: concurrentReadBytes });
     this.#slot = new TransactionSlot({
@@ -100,9 +100,7 @@ export class MvccStore implements Store {
       onCommit: (transaction) => this.#onCommit(transaction),
     });
     const backend =
-      'backend' in storage
-        ? storage.backend
-        : lmdbBackend({ directory: storage.directory, mapSizeBytes: this.#mapSizeBytes, memoryBytes });
+      'backend' in storage ? storage.backend : lmdbBackend(this.#lmdbOptions(storage.directory));
     const reader = backend.openReader();
     upgradeFormat(backend, reader, this.limits.blockKeys);
     checkFormat(reader);
@@ -112,11 +110,17 @@ export class MvccStore implements Store {
     if (!options.quietStart) this.#flusher.advance();
   }
 
+  #lmdbOptions(directory: string): LmdbOptions {
+    const { memoryBytes } = this.#options;
+    const { freeListEntries } = this.limits;
+    return { directory, mapSizeBytes: this.#mapSizeBytes, memoryBytes, freeListEntries };
+  }
+
   /** Opens the current generation of the database. */
   #reopenBackend(): Backend {
-    const { storage, memoryBytes } = this.#options;
+    const { storage } = this.#options;
     if ('backend' in storage) return storage.backend;
-    return reopenLmdbBackend({ directory: storage.directory, mapSizeBytes: this.#mapSizeBytes, memoryBytes });
+    return reopenLmdbBackend(this.#lmdbOptions(storage.directory));
   }
 
   /** Rebuilds the unflushed heads of a newly opened database and creates its flusher. */
@@ -133,10 +137,10 @@ export class MvccStore implements Store {
   }
 
   #startWriter(backend: Backend): WriterPort {
-    const { storage, inThread, failpoint, afterPoll, memoryBytes } = this.#options;
+    const { storage, inThread, failpoint, afterPoll } = this.#options;
     const { blockKeys } = this.limits;
     if ('directory' in storage && inThread !== true) {
-      const data = { directory: storage.directory, mapSizeBytes: this.#mapSizeBytes, memoryBytes, blockKeys };
+      const data = { ...this.#lmdbOptions(storage.directory), blockKeys };
       return lazyWriter(() => threadedWriter(data, failpoint, (error) => this.#flusher.fail(error)));
     }
     return inlineWriter({ backend, blockKeys, failpoint: failpoint ?? (() => {}) }, afterPoll);

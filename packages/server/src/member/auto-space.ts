@@ -33,6 +33,13 @@ const MIN_GAIN_SHARE = 0.05;
 /** After a rewrite, wait this many times its duration: at most a tenth of the time is spent rewriting. */
 const COOLDOWN_FACTOR = 9;
 const RETRY_MS = 60_000;
+/** Measured in docs/decisions/0018-free-list.md. */
+const SHORT_FREE_LIST_ENTRIES = 10_000;
+
+/** See `StoreLimits.freeListEntries`. The holes that a short list overlooks come back only by a rewrite. */
+export function freeListEntriesFor({ defragment }: AutoSpacePolicy): number {
+  return defragment ? SHORT_FREE_LIST_ENTRIES : 0;
+}
 
 export class AutoSpace {
   readonly #member: Member;

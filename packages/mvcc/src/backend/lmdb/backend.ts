@@ -31,14 +31,13 @@ import {
   storeFiles,
   syncPath,
 } from './folder.ts';
-import { type LmdbFile, openFile } from './open.ts';
+import { type FileOptions, type LmdbFile, openFile } from './open.ts';
 import { PageLoader } from './page-loader.ts';
 import { LmdbReader } from './reader.ts';
 import { lmdbWriter } from './writer.ts';
 
-export interface LmdbOptions {
+export interface LmdbOptions extends FileOptions {
   readonly directory: string;
-  readonly mapSizeBytes: number;
   /** See `StoreOptions`. */
   readonly memoryBytes?: number | undefined;
 }
@@ -92,8 +91,8 @@ class LmdbBackend implements Backend {
   }
 
   #open(path: string): [LmdbFile, PageLoader | null] {
-    const { mapSizeBytes, memoryBytes } = this.#options;
-    const opened = openFile(path, mapSizeBytes);
+    const { memoryBytes } = this.#options;
+    const opened = openFile(path, this.#options);
     try {
       return [opened, memoryBytes === undefined ? null : new PageLoader(path, memoryBytes)];
     } catch (error) {
@@ -106,8 +105,7 @@ class LmdbBackend implements Backend {
     const next = this.#generation + 1;
     const path = join(this.#options.directory, `${fileName(next)}.tmp`);
     removeFiles(path);
-    const { mapSizeBytes } = this.#options;
-    const to = openFile(path, mapSizeBytes, true);
+    const to = openFile(path, this.#options, true);
     let from: [LmdbFile, PageLoader | null];
     try {
       from = this.#open(this.#path);
@@ -132,11 +130,11 @@ class LmdbBackend implements Backend {
   }
 
   createStaging(name: string): StagingDatabase {
-    const { directory, mapSizeBytes } = this.#options;
+    const { directory } = this.#options;
     const path = stagingPath(directory, name);
     removeFiles(path);
     // With synced transactions, since gigabytes at once would keep the disk from the WAL for seconds.
-    const opened = openFile(path, mapSizeBytes);
+    const opened = openFile(path, this.#options);
     let closed: Promise<void> | null = null;
     const reader = new LmdbReader(opened);
     const close = (): Promise<void> => {

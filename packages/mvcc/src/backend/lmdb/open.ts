@@ -34,7 +34,17 @@ export interface LmdbFile {
   readonly log: Database<null, number>;
 }
 
-export function openFile(path: string, mapSizeBytes: number, noSync = false): LmdbFile {
+export interface FileOptions {
+  readonly mapSizeBytes: number;
+  /** See `StoreLimits`. Of several threads, the first to open the file decides. */
+  readonly freeListEntries?: number;
+}
+
+export function openFile(
+  path: string,
+  { mapSizeBytes, freeListEntries = 0 }: FileOptions,
+  noSync = false,
+): LmdbFile {
   let root: LmdbFile['root'] | undefined;
   try {
     const exists = existsSync(path);
@@ -47,6 +57,11 @@ export function openFile(path: string, mapSizeBytes: number, noSync = false): Lm
       maxDbs: TABLE_NAMES.length + FORMAT_1_TABLES.length + 1,
       overlappingSync: false,
       noSync,
+      // Equal, so that a full list is dropped at the commit. Its useless holes would keep all others out.
+      ...(freeListEntries > 0 && {
+        maxFreeSpaceToLoad: freeListEntries,
+        maxFreeSpaceToRetain: freeListEntries,
+      }),
       keyEncoding: 'binary',
       encoding: 'binary',
     } as Parameters<typeof open>[0]) as RootDatabase<Uint8Array, Uint8Array>;

@@ -1,0 +1,102 @@
+/** A short free list takes LMDB's allocator along paths that are rare by default. No page may go astray. */
+import { closeSync, mkdtempSync, openSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import { revisionKey } from '../../format/revision.ts';
+import { LOG } from '../../format/tables.ts';
+import { openFile } from './open.ts';
+import * as pages from './pages.ts';
+import { lmdbWriter } from './writer.ts';
+
+const PAGE_HEADER_BYTES = 24;
+const META_PAGES = 2;
+const KEYS = 3_000;
+
+/** For each page, how often a tree or the free list has it. */
+function countOwners(path: string): Uint8Array {
+  const fd = openSync(path, 'r');
+  const { pageBytes, lastPage, freeListRoot, tablesRoot } = pages.readCurrentMeta(fd)!;
+  const file = readFileSync(fd);
+  closeSync(fd);
+  const owners = new Uint8Array(lastPage + 1).fill(1, 0, META_PAGES);
+
+  function own(first: number, count = 1): Buffer {
+    for (let page = first; page < first + count; page++) owners[page]!++;
+    return file.subarray(first * pageBytes);
+  }
+
+  /** A length and then page numbers. A negative one counts the run at the next, and 0 is a gap. */
+  function ownFree(list: Buffer): void {
+    const word = (at: number) => Number(list.readBigInt64LE(8 * at));
+    for (let at = 1; at <= word(0); at++) {
+      const entry = word(at);
+      if (entry > 0) own(entry);
+      else if (entry < 0) own(word(++at), -entry);
+    }
+  }
+
+  function walk(root: bigint, visit?: (value: Buffer) => void): void {
+    if (root === pages.NO_PAGE) return;
+    const page = own(Number(root));
+    for (let index = 0; index < pages.nodeCount(page); index++) {
+      const node = pages.nodeAt(page, index);
+      const flags = pages.nodeFlags(page, node);
+      if (pages.pageFlags(page) & pages.BRANCH) walk(BigInt(pages.childOf(page, node)), visit);
+      else if (flags & pages.SUB_TABLE) walk(pages.rootOf(page, node));
+      else if (flags & pages.LARGE_VALUE) {
+        const { first, count } = pages.extentOf(page, node);
+        const value = own(first, count).subarray(PAGE_HEADER_BYTES);
+        visit?.(value);
+      } else visit?.(page.subarray(pages.keyEnd(page, node)));
+    }
+  }
+
+  walk(tablesRoot);
+  walk(freeListRoot, ownFree);
+  return owners;
+}
+
+/** Overwrites random keys, and removes the old records in bursts, as compactions do. Returns the file. */
+function age(freeListEntries: number, seed: number): string {
+  const directory = mkdtempSync(join(tmpdir(), 'free-list-'));
+  const file = openFile(join(directory, 'store'), { mapSizeBytes: 2 ** 30, freeListEntries }, true);
+  const writer = lmdbWriter(file, directory);
+  onTestFinished(() => {
+    writer.close();
+    rmSync(directory, { recursive: true });
+  });
+  let state = seed;
+  const random = (bound: number): number => {
+    state = (48_271 * state) % (2 ** 31 - 1);
+    return state % bound;
+  };
+  const value = new Uint8Array(100_000);
+  const heads: number[] = [];
+  const garbage: number[] = [];
+  for (let revision = 1; revision < 8 * KEYS; ) {
+    writer.write((transaction) => {
+      for (let left = random(100); left >= 0; left--) {
+        const key = random(KEYS);
+        if (heads[key] !== undefined) garbage.push(heads[key]);
+        heads[key] = revision;
+        const bytes = 1 + random(random(100) === 0 ? value.length : 9_000);
+        transaction.append(LOG, revisionKey(revision++, 0), value.subarray(0, bytes));
+      }
+    });
+    if (garbage.length < KEYS / 2) continue;
+    writer.write((transaction) => {
+      for (const old of garbage.splice(0)) transaction.remove(LOG, revisionKey(old, 0));
+    });
+  }
+  return file.path;
+}
+
+test.each([1, 2, 3])('each page is used or free exactly once, with a short list too; seed %i', (seed) => {
+  const usual = countOwners(age(0, seed));
+  const short = countOwners(age(100, seed));
+  expect(new Set([...usual, ...short])).toEqual(new Set([1]));
+  // The binding does not document the setting, and would ignore one that it has dropped.
+  expect(short.length).not.toBe(usual.length);
+  expect(short.length).toBeLessThan(1.25 * usual.length);
+});
