@@ -149,12 +149,16 @@ test.each([
     limits: { removeSliceRecords: 10 },
     onCompaction: ({ records }) => slices.push(records),
   });
-  for (let index = 1; index <= 7; index++) {
+  for (let index = 1; index <= 6; index++) {
     const transaction = store.begin(index, 1);
-    if (index < 7) transaction.put(Uint8Array.of(1), new Uint8Array(bytes), 0n);
-    else transaction.compact(store.revision);
+    transaction.put(Uint8Array.of(1), new Uint8Array(bytes), 0n);
     transaction.commit();
   }
+  // Or there would first be an empty removal, up to the heads that are flushed.
+  await new Promise((resolve) => store.flushHeads(resolve));
+  const compaction = store.begin(7, 1);
+  compaction.compact(store.revision);
+  compaction.commit();
   await new Promise((resolve) => store.whenCompacted(store.revision, resolve));
   await store.close();
   expect(slices).toEqual(expected);
