@@ -38,6 +38,13 @@ it('sem-116 queued revisions share a response, whose header names the last of th
   expect(new Set(client.groups).size).toBe(1);
 });
 
+it("a crowd's group is marked as shared, and a lone watch's is not", () => {
+  open(prefix('lone'));
+  putAndSettle('k');
+  putAndSettle('lone');
+  expect([...new Set(client.groups)].map(({ isShared }) => isShared)).toEqual([true, false]);
+});
+
 it('changes at a moderate rate are never delayed', () => {
   for (let count = 1; count <= 20; count++) {
     putAndSettle('k');

@@ -436,8 +436,12 @@ describe('the queues of watches that catch up, which the transport may not count
     return slow.call;
   }
 
-  it.each([false, true])('stay short once their sum exceeds the bound; were quick: %s', (wasQuick) => {
-    const queued = Array.from({ length: 5 }, () => openStalled(wasQuick).queuedBytes);
+  it('do not hold a quick client back, however many of them were quick too', () => {
+    for (let count = 0; count < 5; count++) expect(openStalled(true).queuedBytes).toBeGreaterThan(2e6);
+  });
+
+  it('stay short once their sum exceeds the bound', () => {
+    const queued = Array.from({ length: 5 }, () => openStalled().queuedBytes);
     expect(queued[0]).toBeGreaterThan(2e6);
     expect(queued[4]).toBeLessThan(200_000);
   });

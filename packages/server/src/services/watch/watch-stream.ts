@@ -23,7 +23,7 @@ import { statusOfCode, statusOfError, type WireStatus } from '../error-map.ts';
 import type { ResponseHeader } from '../header.ts';
 import { writeParts } from '../streams.ts';
 import { ReaderSpeed } from './reader-speed.ts';
-import type { QueuedReplay, ReplayBacklog } from './replay-backlog.ts';
+import type { ReplayBacklog } from './replay-backlog.ts';
 import { decodeWatchRequest, type WatchCreate } from './watch-request.ts';
 import {
   type ControlResponse,
@@ -67,7 +67,7 @@ export class WatchCall implements WatchConsumer, StreamListener {
   /** Messages queued since then. */
   #queuedMessages = 0;
   /** This call's part of the backlog. It stays until the queue has drained. */
-  #queuedReplay: QueuedReplay | null = null;
+  #backlogBytes = 0;
   #paused = false;
 
   constructor(call: StreamCall, options: WatchCallOptions) {
@@ -114,7 +114,7 @@ export class WatchCall implements WatchConsumer, StreamListener {
   onHalfClose(): void {}
 
   get isQuick(): boolean {
-    return this.#speed.isQuick && this.#options.backlog.trustsQuickClients;
+    return this.#speed.isQuick;
   }
 
   isFull(watch?: Watch): boolean {
@@ -138,7 +138,7 @@ export class WatchCall implements WatchConsumer, StreamListener {
       this.end(statusOfError(error as Error));
     }
     if (this.#blocked && !this.#ended && watch.state === 'catching-up')
-      this.#setBacklog({ bytes: this.#call.queuedBytes, isQuick: this.isQuick });
+      this.#setBacklog(this.#call.queuedBytes);
   }
 
   onProgress(watch: Watch | null, revision: number): void {
@@ -155,7 +155,7 @@ export class WatchCall implements WatchConsumer, StreamListener {
   end({ status, message }: WireStatus): void {
     if (this.#ended) return;
     this.#ended = true;
-    this.#setBacklog(null);
+    this.#setBacklog(0);
     this.#stream.close();
     this.#call.end(status, message);
     this.#options.onEnd(this);
@@ -232,14 +232,14 @@ export class WatchCall implements WatchConsumer, StreamListener {
     }
   }
 
-  #setBacklog(queued: QueuedReplay | null): void {
-    this.#options.backlog.replace(this.#queuedReplay, queued);
-    this.#queuedReplay = queued;
+  #setBacklog(bytes: number): void {
+    this.#options.backlog.add(bytes - this.#backlogBytes);
+    this.#backlogBytes = bytes;
   }
 
   #drained(): void {
     this.#blocked = false;
-    this.#setBacklog(null);
+    this.#setBacklog(0);
     this.#speed.drained();
     if (this.#ended) return;
     if (this.#paused) {
