@@ -93,6 +93,8 @@ export interface StoreLimits {
    * with a short list needs a defragmentation now and then (docs/decisions/0018-free-list.md).
    */
   readonly freeListEntries: number;
+  /** A file that has this size when it is opened, defragmented or installed gets that default. */
+  readonly freeListBelowBytes: number;
   /** Maximum keys per block of the index. */
   readonly blockKeys: number;
   /**
@@ -142,6 +144,7 @@ export const DEFAULT_LIMITS: StoreLimits = {
   removePassRecords: PASS_RECORDS,
   repackBytes: 512 << 10,
   freeListEntries: 0,
+  freeListBelowBytes: Number.POSITIVE_INFINITY,
   blockKeys: 512,
   maxTransactionMs: Number.POSITIVE_INFINITY,
   deleteStepKeys: 256,

@@ -112,8 +112,8 @@ export class MvccStore implements Store {
 
   #lmdbOptions(directory: string): LmdbOptions {
     const { memoryBytes } = this.#options;
-    const { freeListEntries } = this.limits;
-    return { directory, mapSizeBytes: this.#mapSizeBytes, memoryBytes, freeListEntries };
+    const { freeListEntries, freeListBelowBytes } = this.limits;
+    return { directory, mapSizeBytes: this.#mapSizeBytes, memoryBytes, freeListEntries, freeListBelowBytes };
   }
 
   /** Opens the current generation of the database. */

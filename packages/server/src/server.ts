@@ -26,7 +26,7 @@ import { memoryMetrics } from './http/metrics/memory.ts';
 import { RefusalMetrics } from './http/metrics/refusals.ts';
 import { serviceMetrics, trafficMetrics } from './http/metrics/server.ts';
 import { startAutoCompaction } from './member/auto-compaction.ts';
-import { AutoSpace, freeListEntriesFor } from './member/auto-space.ts';
+import { AutoSpace, freeListLimits } from './member/auto-space.ts';
 import { SPOOL_FOLDER, STORE_FOLDER } from './member/data-folder.ts';
 import { whenJoined } from './member/joined.ts';
 import type { Member } from './member/member.ts';
@@ -387,7 +387,7 @@ function memberConfig(config: ServerConfig, world: World): MemberConfig {
       rangeCacheBytes: Math.min(DEFAULT_LIMITS.rangeCacheBytes, config.memory.rangeCacheBytes),
       concurrentReadBytes: Math.min(DEFAULT_LIMITS.concurrentReadBytes, config.memory.readBytes),
       maxTransactionMs: MAX_TRANSACTION_MS,
-      freeListEntries: freeListEntriesFor(config.autoSpace),
+      ...freeListLimits(config.autoSpace, config.quotaBytes),
     },
     maxTxnOps: config.maxTxnOps,
     quotaBytes: config.quotaBytes,

@@ -2,7 +2,7 @@ import { SimEnv } from '@quorate/testing';
 import { expect, test, vi } from 'vitest';
 import { MaintenanceMetrics } from '../services/maintenance/maintenance-metrics.ts';
 import { type Alarm, AlarmKind } from './alarms.ts';
-import { AutoSpace } from './auto-space.ts';
+import { AutoSpace, freeListLimits } from './auto-space.ts';
 import type { Member } from './member.ts';
 
 const MIB = 1024 * 1024;
@@ -59,6 +59,26 @@ test.each([
   env.advance(seconds * 1000);
   expect(defragment).toHaveBeenCalledTimes(times);
   expect(metrics.defragmenting).toBe(times);
+});
+
+test('a file that has grown towards the quota is rewritten once, to get the full free list', () => {
+  const { env, sizes, defragment } = setUp(700, 700);
+  defragment.mockImplementation((done) => done(null));
+  Object.assign(sizes, { totalBytes: 950 * MIB, inUseBytes: 945 * MIB });
+  env.advance(10_000);
+  expect(defragment).not.toHaveBeenCalled();
+  sizes.inUseBytes = 920 * MIB;
+  env.advance(600_000);
+  expect(defragment).toHaveBeenCalledOnce();
+});
+
+test.each([
+  [true, 1_000, 800],
+  [true, 0, 0.8 * 2 ** 31],
+  [true, -1, Number.POSITIVE_INFINITY],
+  [false, 1_000, undefined],
+])('with --auto-defrag=%s and a quota of %i, the free list is short below %s', (defragment, quota, bytes) => {
+  expect(freeListLimits({ defragment, disarm: true }, quota).freeListBelowBytes).toBe(bytes);
 });
 
 test('a failed defragmentation is retried after a minute', () => {

@@ -4,6 +4,8 @@
  * The store reuses free pages by itself, so its file is rewritten only when much of it has stayed free for a
  * while, or when free pages are what keeps it near the quota. Reads and writes continue meanwhile.
  */
+import type { StoreLimits } from '@quorate/mvcc';
+import { limits as protocolLimits } from '@quorate/proto';
 import { NONE } from '@quorate/raft';
 import type { Timer } from '../env.ts';
 import { NoRoomForCopyError } from '../errors.ts';
@@ -35,10 +37,22 @@ const COOLDOWN_FACTOR = 9;
 const RETRY_MS = 60_000;
 /** Measured in docs/decisions/0018-free-list.md. */
 const SHORT_FREE_LIST_ENTRIES = 10_000;
+/** A file that is opened with this share of the quota needs all its holes, and gets the full list. */
+const FULL_LIST_SHARE = 0.8;
+/** The same with a margin, since the store's size includes what is not in the file yet. */
+const SURELY_FULL_LIST_SHARE = 0.85;
 
-/** See `StoreLimits.freeListEntries`. The holes that a short list overlooks come back only by a rewrite. */
-export function freeListEntriesFor({ defragment }: AutoSpacePolicy): number {
-  return defragment ? SHORT_FREE_LIST_ENTRIES : 0;
+/**
+ * A short free list is faster, but the holes that it overlooks come back only by a rewrite.
+ * @param quotaBytes as configured: 0 for the default, negative for none
+ */
+export function freeListLimits({ defragment }: AutoSpacePolicy, quotaBytes: number): Partial<StoreLimits> {
+  if (!defragment) return {};
+  const freeListBelowBytes =
+    quotaBytes < 0
+      ? Number.POSITIVE_INFINITY
+      : FULL_LIST_SHARE * (quotaBytes || protocolLimits.defaultQuotaBytes);
+  return { freeListEntries: SHORT_FREE_LIST_ENTRIES, freeListBelowBytes };
 }
 
 export class AutoSpace {
@@ -55,6 +69,7 @@ export class AutoSpace {
   #freeSinceMs: number | null = null;
   #nextDefragmentMs = 0;
   #isDisarming = false;
+  #mayHaveShortList = false;
 
   constructor(
     member: Member,
@@ -68,6 +83,7 @@ export class AutoSpace {
     this.#hasRoomForCopy = hasRoomForCopy;
     member.onLeaderChange(() => this.#findAlarmsAtStart());
     this.#findAlarmsAtStart();
+    this.#noteSize(member.store.sizes().totalBytes);
     if (policy.defragment || policy.disarm) this.#schedule();
   }
 
@@ -90,16 +106,23 @@ export class AutoSpace {
     return quotaBytes <= 0 || bytes < ROOM_SHARE * quotaBytes;
   }
 
+  #noteSize(totalBytes: number): void {
+    this.#mayHaveShortList ||= totalBytes < SURELY_FULL_LIST_SHARE * this.#member.limits.quotaBytes;
+  }
+
   #shouldDefragment(): boolean {
     const { env, store, limits, memberId } = this.#member;
     const nowMs = env.monotonicMs();
     const { totalBytes, inUseBytes } = store.sizes();
+    this.#noteSize(totalBytes);
     const freeBytes = totalBytes - inUseBytes;
     const isMostlyUsed = freeBytes < Math.max(MIN_FREE_BYTES, MIN_FREE_SHARE * totalBytes);
     this.#freeSinceMs = isMostlyUsed ? null : (this.#freeSinceMs ?? nowMs);
     if (nowMs < this.#nextDefragmentMs) return false;
     const rank = this.#member.members().filter(({ id }) => id < memberId).length;
     if (this.#freeSinceMs !== null && nowMs - this.#freeSinceMs >= (1 + rank) * FREE_FOR_MS) return true;
+    // However little it gains, since only a new file can get the full list.
+    if (this.#mayHaveShortList && !this.#hasRoom(totalBytes) && freeBytes >= MIN_FREE_BYTES) return true;
     const wouldMakeRoom = !this.#hasRoom(totalBytes) && this.#hasRoom(inUseBytes);
     return (
       wouldMakeRoom && (freeBytes >= MIN_GAIN_SHARE * limits.quotaBytes || this.#alarmed().includes(memberId))
@@ -135,6 +158,8 @@ export class AutoSpace {
       const helped = error === null && toBytes < fromBytes;
       this.#nextDefragmentMs = nowMs + Math.max(COOLDOWN_FACTOR * (nowMs - startMs), helped ? 0 : RETRY_MS);
       this.#freeSinceMs = null;
+      if (error === null) this.#mayHaveShortList = false;
+      this.#noteSize(toBytes);
       if (error !== null)
         member.log('warn', 'automatic defragmentation failed and will be retried', { error });
       else member.log('info', 'defragmented automatically', { 'from-bytes': fromBytes, 'to-bytes': toBytes });

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { revisionKey } from '../../format/revision.ts';
 import { LOG } from '../../format/tables.ts';
-import { openFile } from './open.ts';
+import { type FileOptions, openFile } from './open.ts';
 import * as pages from './pages.ts';
 import { lmdbWriter } from './writer.ts';
 
@@ -58,9 +58,9 @@ function countOwners(path: string): Uint8Array {
 }
 
 /** Overwrites random keys, and removes the old records in bursts, as compactions do. Returns the file. */
-function age(freeListEntries: number, seed: number): string {
+function age(options: Partial<FileOptions>, seed: number): string {
   const directory = mkdtempSync(join(tmpdir(), 'free-list-'));
-  const file = openFile(join(directory, 'store'), { mapSizeBytes: 2 ** 30, freeListEntries }, true);
+  const file = openFile(join(directory, 'store'), { mapSizeBytes: 2 ** 30, ...options }, true);
   const writer = lmdbWriter(file, directory);
   onTestFinished(() => {
     writer.close();
@@ -93,10 +93,15 @@ function age(freeListEntries: number, seed: number): string {
 }
 
 test.each([1, 2, 3])('each page is used or free exactly once, with a short list too; seed %i', (seed) => {
-  const usual = countOwners(age(0, seed));
-  const short = countOwners(age(100, seed));
+  const usual = countOwners(age({}, seed));
+  const short = countOwners(age({ freeListEntries: 100 }, seed));
   expect(new Set([...usual, ...short])).toEqual(new Set([1]));
   // The binding does not document the setting, and would ignore one that it has dropped.
   expect(short.length).not.toBe(usual.length);
   expect(short.length).toBeLessThan(1.25 * usual.length);
+});
+
+test('a file that is too large for a short list gets the usual one', () => {
+  const limited = age({ freeListEntries: 100, freeListBelowBytes: 0 }, 1);
+  expect(countOwners(limited).length).toBe(countOwners(age({}, 1)).length);
 });

@@ -1,5 +1,5 @@
 /** Opens a file with all tables, ready to be read and written as bytes. */
-import { existsSync } from 'node:fs';
+import { existsSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { type Database, open, type RootDatabase } from 'lmdb';
 import { FORMAT_1_TABLES, LOG, TABLE_NAMES } from '../../format/tables.ts';
@@ -38,13 +38,20 @@ export interface FileOptions {
   readonly mapSizeBytes: number;
   /** See `StoreLimits`. Of several threads, the first to open the file decides. */
   readonly freeListEntries?: number;
+  readonly freeListBelowBytes?: number;
 }
 
-export function openFile(
-  path: string,
-  { mapSizeBytes, freeListEntries = 0 }: FileOptions,
-  noSync = false,
-): LmdbFile {
+function freeListOptions(
+  { freeListEntries = 0, freeListBelowBytes = Number.POSITIVE_INFINITY }: FileOptions,
+  fileBytes: number,
+): object {
+  if (freeListEntries === 0 || fileBytes >= freeListBelowBytes) return {};
+  // Equal, so that a full list is dropped at the commit. Its useless holes would keep all others out.
+  return { maxFreeSpaceToLoad: freeListEntries, maxFreeSpaceToRetain: freeListEntries };
+}
+
+export function openFile(path: string, options: FileOptions, noSync = false): LmdbFile {
+  const { mapSizeBytes } = options;
   let root: LmdbFile['root'] | undefined;
   try {
     const exists = existsSync(path);
@@ -57,11 +64,7 @@ export function openFile(
       maxDbs: TABLE_NAMES.length + FORMAT_1_TABLES.length + 1,
       overlappingSync: false,
       noSync,
-      // Equal, so that a full list is dropped at the commit. Its useless holes would keep all others out.
-      ...(freeListEntries > 0 && {
-        maxFreeSpaceToLoad: freeListEntries,
-        maxFreeSpaceToRetain: freeListEntries,
-      }),
+      ...freeListOptions(options, exists ? statSync(path).size : 0),
       keyEncoding: 'binary',
       encoding: 'binary',
     } as Parameters<typeof open>[0]) as RootDatabase<Uint8Array, Uint8Array>;
