@@ -251,6 +251,11 @@ describe('WatchResponse', () => {
       expect(isLent(group)).toBe(expected);
     });
 
+    it('are joined if they are very many', () => {
+      const group = groupOf(storeOf(Array(600).fill(10_000)), false);
+      expect(encodeEventsResponse(header, 1, 9, group)).toHaveLength(3);
+    });
+
     it('are copied out of a much larger buffer', () => {
       const group = groupOf(storeOf([40_000]), false);
       const event = group.events()[0]!;

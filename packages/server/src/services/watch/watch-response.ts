@@ -24,6 +24,8 @@ const EVENT_PREV_KV = 0x1a;
 const FLAG_BYTES = 2;
 /** A copy is made once, but parts cost each watcher time. So for a lone one they pay from a smaller size. */
 const LONE_RECORD_BYTES = 8 * 1024;
+/** A send queue moves its remaining parts after each frame, so they must be few. */
+const MAX_PARTED_EVENTS = 512;
 
 const EMPTY = new Uint8Array(0);
 
@@ -161,7 +163,8 @@ function sizeEvents(group: EventGroup, events: readonly StoreEvent[]): number {
 /** @param bytes their size in the response */
 function eventParts(group: EventGroup, events: readonly StoreEvent[], bytes: number): Uint8Array[] {
   const maxCopiedBytes = group.isShared ? SHARED_RECORD_BYTES : LONE_RECORD_BYTES;
-  if (bytes <= events.length * maxCopiedBytes) return [encodeEvents(group, events, bytes)];
+  if (events.length > MAX_PARTED_EVENTS || bytes <= events.length * maxCopiedBytes)
+    return [encodeEvents(group, events, bytes)];
   return events.flatMap((event) => {
     const previous = group.previousOf(event);
     const previousParts = previous === null ? [] : fieldParts(EVENT_PREV_KV, [standalone(previous.encoded)]);
