@@ -71,7 +71,6 @@ export class MvccStore implements Store {
   readonly #options: StoreOptions;
   /** The configured limits, with defaults filled in. */
   readonly limits: StoreLimits;
-  readonly #mapSizeBytes: number;
   readonly #port: WriterPort;
   readonly #slicer: Slicer;
   /** These two are recreated when a snapshot is installed. */
@@ -89,7 +88,6 @@ export class MvccStore implements Store {
   constructor(options: StoreOptions) {
     this.#options = options;
     this.limits = { ...DEFAULT_LIMITS, ...options.limits };
-    this.#mapSizeBytes = options.mapSizeBytes ?? mapSizeFor(0);
     const { storage, monotonicMs, afterPoll } = options;
     const { sliceMs, concurrentReadBytes } = this.limits;
     this.#slicer = new Slicer({ monotonicMs, afterPoll, sliceMs, sharedBytes: concurrentReadBytes });
@@ -111,9 +109,9 @@ export class MvccStore implements Store {
   }
 
   #lmdbOptions(directory: string): LmdbOptions {
-    const { memoryBytes } = this.#options;
+    const { mapSizeBytes = mapSizeFor(0), memoryBytes } = this.#options;
     const { freeListEntries, freeListBelowBytes } = this.limits;
-    return { directory, mapSizeBytes: this.#mapSizeBytes, memoryBytes, freeListEntries, freeListBelowBytes };
+    return { directory, mapSizeBytes, memoryBytes, freeListEntries, freeListBelowBytes };
   }
 
   /** Opens the current generation of the database. */
@@ -426,11 +424,10 @@ export class MvccStore implements Store {
     this.#sink?.abort();
     const { storage, inThread, afterPoll, failpoint } = this.#options;
     const { blockKeys } = this.limits;
-    const mapSizeBytes = this.#mapSizeBytes;
     const name = `receive${++this.#sinks}`;
     const port =
       'directory' in storage && inThread !== true
-        ? threadedReceiver({ directory: storage.directory, mapSizeBytes, blockKeys, name })
+        ? threadedReceiver({ ...this.#lmdbOptions(storage.directory), blockKeys, name })
         : inlineReceiver(this.#reopenBackend(), name, blockKeys, afterPoll);
     this.#sink = new StoreSink(name, port, () => failpoint?.('mvccAfterReceive'));
     return this.#sink;

@@ -1,7 +1,7 @@
 /** The output of `quorate config print`: every flag, where its value comes from, and the value in force. */
 
-import { limits } from '@quorate/proto';
 import { isSecretName, REDACTED, redactUrls } from '../diagnostics/redact.ts';
+import { effectiveQuotaBytes } from '../member/quota.ts';
 import { planThreads, thisMachine } from '../node/thread-plan.ts';
 import type { ServerConfig } from './config.ts';
 import { FEATURE_GATES, type GateName } from './feature-gates.ts';
@@ -42,7 +42,7 @@ function effectiveValues(config: ServerConfig): Partial<Record<FlagName, FlagVal
     ),
     'initial-cluster-token': config.discovery === null ? config.clusterToken : REDACTED,
     'initial-advertise-peer-urls': config.advertisedPeerUrls ?? config.peerUrls,
-    'quota-backend-bytes': config.quotaBytes || limits.defaultQuotaBytes,
+    'quota-backend-bytes': effectiveQuotaBytes(config.quotaBytes),
     'snapshot-count': config.snapshotCount,
     'snapshot-catchup-entries': config.snapshotCatchUpEntries,
     'max-concurrent-streams': config.maxConcurrentStreams,

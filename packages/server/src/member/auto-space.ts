@@ -2,16 +2,17 @@
  * Replaces the operator's `defrag` and `alarm disarm`.
  *
  * The store reuses free pages by itself, so its file is rewritten only when much of it has stayed free for a
- * while, or when free pages are what keeps it near the quota. Reads and writes continue meanwhile.
+ * while, or when free pages are what keeps it near the quota. One that grows towards the quota is also
+ * rewritten once, to get the full free list. Reads and writes continue meanwhile.
  */
 import type { StoreLimits } from '@quorate/mvcc';
-import { limits as protocolLimits } from '@quorate/proto';
 import { NONE } from '@quorate/raft';
 import type { Timer } from '../env.ts';
 import { NoRoomForCopyError } from '../errors.ts';
 import type { MaintenanceMetrics } from '../services/maintenance/maintenance-metrics.ts';
 import { AlarmAction, AlarmKind } from './alarms.ts';
 import type { Member } from './member.ts';
+import { effectiveQuotaBytes } from './quota.ts';
 
 export interface AutoSpacePolicy {
   readonly defragment: boolean;
@@ -49,9 +50,7 @@ const SURELY_FULL_LIST_SHARE = 0.85;
 export function freeListLimits({ defragment }: AutoSpacePolicy, quotaBytes: number): Partial<StoreLimits> {
   if (!defragment) return {};
   const freeListBelowBytes =
-    quotaBytes < 0
-      ? Number.POSITIVE_INFINITY
-      : FULL_LIST_SHARE * (quotaBytes || protocolLimits.defaultQuotaBytes);
+    quotaBytes < 0 ? Number.POSITIVE_INFINITY : FULL_LIST_SHARE * effectiveQuotaBytes(quotaBytes);
   return { freeListEntries: SHORT_FREE_LIST_ENTRIES, freeListBelowBytes };
 }
 

@@ -5,7 +5,6 @@
  * touches the machine: `../node/world.ts` is the real one, and a simulation passes its own.
  */
 import type { Backend, StoreLimits } from '@quorate/mvcc';
-import { limits as protocolLimits } from '@quorate/proto';
 import type { Disk } from '@quorate/wal';
 import type { InitialMember } from '../cluster/bootstrap.ts';
 import type { MemberInfo } from '../cluster/members.ts';
@@ -17,6 +16,7 @@ import type { CorruptionCheckOptions } from '../integrity/corruption-check.ts';
 import type { LeaseCheckpoints } from '../lease/lessor.ts';
 import type { Network } from '../transport/network.ts';
 import type { Failpoint } from './failpoints.ts';
+import { effectiveQuotaBytes } from './quota.ts';
 
 export interface MemberConfig {
   readonly name: string;
@@ -109,7 +109,7 @@ export function limitsOf(config: MemberConfig): MemberLimits {
     maxRequestBytes: config.maxRequestBytes,
     maxTxnOps: config.maxTxnOps,
     maxCallBytes: callBytesOf(config.memoryBytes ?? Number.POSITIVE_INFINITY, config.maxRequestBytes),
-    quotaBytes: config.quotaBytes === 0 ? protocolLimits.defaultQuotaBytes : config.quotaBytes,
+    quotaBytes: effectiveQuotaBytes(config.quotaBytes),
     requestTimeoutMs: 5000 + 2 * electionTicks * config.heartbeatMs,
     electionTimeoutMs: config.electionMs,
     minLeaseTtlSec: Math.ceil((1.5 * config.electionMs) / 1000),

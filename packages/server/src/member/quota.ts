@@ -5,6 +5,7 @@
  * branch for a txn. Deletes and compactions are free, so that a full member can be emptied.
  */
 
+import { limits } from '@quorate/proto';
 import type { Operation, TxnStep } from '../apply/operations.ts';
 import { isDeletion } from '../v2/store/operations.ts';
 
@@ -12,6 +13,11 @@ const PUT_BYTES = 256;
 const LEASE_BYTES = 64;
 /** The size is cached because every write needs it. etcd's is equally stale, by one backend batch. */
 const SIZE_MAX_AGE_MS = 100;
+
+/** @param configuredBytes 0 for the default. A negative one, which means no quota, stays. */
+export function effectiveQuotaBytes(configuredBytes: number): number {
+  return configuredBytes === 0 ? limits.defaultQuotaBytes : configuredBytes;
+}
 
 export function costBytes(operation: Operation | TxnStep): number {
   switch (operation.kind) {

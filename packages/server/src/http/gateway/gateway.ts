@@ -239,6 +239,7 @@ export class Gateway {
       this.#options.scheduler,
       encodingOf(schema),
     );
+    // After the listener of `sendChunks`, which stops reading the parts.
     if (release !== undefined) response.once('close', release);
   }
 

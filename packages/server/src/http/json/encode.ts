@@ -116,6 +116,7 @@ export function isSplitAtFields(parts: readonly Uint8Array[]): boolean {
   try {
     for (const { part, content } of withContent(parts)) {
       const reader = new WireReader(part);
+      // Skipping over the protobuf fields is the check: it throws if the last one is cut off.
       if (content === null) while (reader.more) reader.skip(reader.tag('response'));
       else if (!isSplitAtFields(content)) return false;
     }
