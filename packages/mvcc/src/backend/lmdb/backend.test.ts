@@ -12,6 +12,7 @@ import { join } from 'node:path';
 import { expect, test, vi } from 'vitest';
 import { backendContract } from '../backend.contract.ts';
 import { lmdbBackend } from './backend.ts';
+import { openFile } from './open.ts';
 
 const mapSizeBytes = 2 ** 30;
 
@@ -33,6 +34,21 @@ function filled(directory: string): void {
   });
   writer.close();
 }
+
+test('nothing keeps a closed file in memory', async () => {
+  const { directory, destroy } = withDirectory();
+  const openAndClose = async () => {
+    const { root, tables, log } = openFile(join(directory, 'once.mdb'), { mapSizeBytes });
+    await root.close();
+    return [root, log, ...Object.values(tables)].map((table) => new WeakRef(table));
+  };
+  const tables = await openAndClose();
+  destroy();
+  await vi.waitFor(() => {
+    gc!();
+    expect(tables.filter((table) => table.deref() !== undefined).length).toBe(0);
+  }, 5_000);
+});
 
 test('case-23 a file shorter than its meta page says is refused, not mapped (it would kill the process)', () => {
   const { directory, destroy } = withDirectory();

@@ -10,6 +10,7 @@ import { openError } from './errors.ts';
 import { syncPath } from './folder.ts';
 import { reserveLockFile } from './lock-file.ts';
 import { KEY_IN_PLACE, VALUE_IN_PLACE } from './log-scan.ts';
+import { unregister } from './registry.ts';
 
 /** Scans return views into the buffers that lmdb-js reuses: copying would cost more than the scan. */
 const KEY_VIEWS = {
@@ -78,5 +79,7 @@ export function openFile(path: string, options: FileOptions, noSync = false): Lm
   } catch (error) {
     void root?.close();
     throw openError(error, path, mapSizeBytes);
+  } finally {
+    unregister(path);
   }
 }
