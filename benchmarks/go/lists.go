@@ -50,6 +50,11 @@ func oldestInNamespace(client *clientv3.Client, keys int, _ string) {
 	expectKeys(must(client.Get(ctx, namespace(rand.IntN(namespaces(keys))), clientv3.WithFirstCreate()...)), 1)
 }
 
+// lastPod asks what the writer of sequential keys asks before each one.
+func lastPod(client *clientv3.Client, _ int, _ string) {
+	expectKeys(must(client.Get(ctx, pods, clientv3.WithLastKey()...)), 1)
+}
+
 func lowestValues(client *clientv3.Client, _ int, _ string) {
 	order := clientv3.WithSort(clientv3.SortByValue, clientv3.SortAscend)
 	expectKeys(must(client.Get(ctx, pods, clientv3.WithPrefix(), order, clientv3.WithLimit(10))), 10)

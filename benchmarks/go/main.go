@@ -51,6 +51,7 @@ var workloads = map[string]func(job, *meter){
 	"delete-txn":   deleteAll(deleteInTxn),
 	"list":         onPods(listNamespace),
 	"list-oldest":  onPods(oldestInNamespace),
+	"list-last":    onPods(lastPod),
 	"list-lowest":  onPods(lowestValues),
 	"list-keys":    onPods(listKeys),
 	"list-count":   onPods(countPast),

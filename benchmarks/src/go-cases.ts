@@ -37,6 +37,7 @@ export const goGroups: readonly Group[] = [
     cases: [
       go('lists: a namespace of 250 pods', 'list', PODS),
       go('lists: the oldest pod of a namespace', 'list-oldest', PODS),
+      go('lists: the last of all pods', 'list-last', PODS),
       go('lists: all keys without values', 'list-keys', { ...PODS, callers: 1 }),
       go('lists: the count at an old revision', 'list-count', { ...PODS, callers: 1 }),
       go('lists: all pods as a stream', 'list-stream', { ...PODS, callers: 1 }),

@@ -26,6 +26,7 @@ export interface GoLoad {
     | 'conflict'
     | 'list'
     | 'list-oldest'
+    | 'list-last'
     | 'list-lowest'
     | 'list-keys'
     | 'list-count'

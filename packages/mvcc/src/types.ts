@@ -102,8 +102,9 @@ export interface RangeOptions extends PageOptions {
   /**
    * Makes the limit keep the records of the lowest finite rank, instead of the first. Ties go to the smaller
    * key. `position` is the number of keys before this one in the range. Values rank as unsigned bytes.
+   * `highest-key` visits only the end of the range, at the current revision and without a filter.
    */
-  readonly rankBy?: Rank | 'lowest-value' | 'highest-value' | undefined;
+  readonly rankBy?: Rank | 'highest-key' | 'lowest-value' | 'highest-value' | undefined;
 }
 
 export type Rank = (record: KeyRecord, position: number) => number;

@@ -4,6 +4,7 @@
  *
  * Fences and filters stay in memory once they are needed, at about 1.5 bytes per key.
  */
+import { lastIndexWhere } from '../bisect.ts';
 import { compareBytes, copyBytes, EMPTY } from '../bytes.ts';
 import type { RunInfo } from '../format/state.ts';
 import { BlockCursor, BlockWriter, Entry, findRestart, restartCount, restartKey } from './block.ts';
@@ -134,11 +135,5 @@ export class Run implements MergeSource {
 }
 
 function lastRestart(block: Uint8Array, holds: (key: Uint8Array) => boolean): number {
-  let low = 0;
-  for (let high = restartCount(block); low + 1 < high; ) {
-    const middle = (low + high) >>> 1;
-    if (holds(restartKey(block, middle))) low = middle;
-    else high = middle;
-  }
-  return low;
+  return lastIndexWhere(restartCount(block), (at) => holds(restartKey(block, at)));
 }

@@ -298,6 +298,11 @@ export class HeadLayer {
     return { low: low === null ? null : this.key(low), high: high === null ? null : this.key(high) };
   }
 
+  /** See `SortedEntries.lastFence`. */
+  lastFence(holds: (key: Uint8Array) => boolean): Uint8Array {
+    return this.#sorted().lastFence(holds);
+  }
+
   /** What this layer adds to the number of live keys in `[low, high)`. */
   deltaBetween(low: Uint8Array, high: Uint8Array | null): number {
     return this.#sorted().deltaBetween(low, high);

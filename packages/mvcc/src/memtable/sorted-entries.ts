@@ -7,6 +7,8 @@
  * Each entry changes the number of live keys by a delta of -1, 0 or 1. Leaves store the sum of their deltas,
  * so the delta of a range takes time linear in the number of its leaves.
  */
+import { lastIndexWhere } from '../bisect.ts';
+import { EMPTY } from '../bytes.ts';
 import type { KeyArena } from './key-arena.ts';
 import { radixSort } from './radix-sort.ts';
 import { Separators } from './separators.ts';
@@ -133,6 +135,12 @@ export class SortedEntries {
     const next = from + width;
     const high = next < leaf.count ? leaf.entries[next] : this.#leaves[leafIndex + 1]?.entries[0];
     return { low: below < 0 ? null : leaf.entries[from]!, high: high ?? null };
+  }
+
+  /** Like `Run.lastFence`. A leaf's fence is its first key, and that of the first leaf is empty. */
+  lastFence(holds: (key: Uint8Array) => boolean): Uint8Array {
+    const fence = (at: number) => (at === 0 ? EMPTY : this.#keys.key(this.#leaves[at]!.entries[0]!));
+    return fence(lastIndexWhere(this.#leaves.length, (at) => holds(fence(at))));
   }
 
   /** Sum of deltas in `[low, high)`, which must not be inverted; null: no bound. */

@@ -1,10 +1,11 @@
-/** Scans across long stretches of deleted keys, which the oldest run of the index still holds. */
+/** Scans that skip keys: deleted ones, which the oldest run of the index still holds, or all but the last. */
 import fc from 'fast-check';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { Harness } from '../../test/model/harness.ts';
 import { put } from '../../test/snapshot/stores.ts';
 import { Run } from '../lsm/run.ts';
-import type { Store } from '../types.ts';
+import type { KeyRecord, RangeOptions, Store } from '../types.ts';
+import { ReadView } from './view.ts';
 
 const KEYS = 20_000;
 const LEASE = 7n;
@@ -82,6 +83,58 @@ test('no key inside such a stretch is missed, whether flushed or not', () => {
     }),
     { numRuns: 6 },
   );
+});
+
+describe('the last keys of a range', () => {
+  function lastOf(store: Store, options: RangeOptions) {
+    const { records, count } = store.rangeSync({ rankBy: 'highest-key', ...options });
+    return { count, keys: records.map(({ key }) => Number(Buffer.from(key).toString())) };
+  }
+  const putFrom = (store: Harness['store'], low: number, length: number) =>
+    put(store, Object.fromEntries(Array.from({ length }, (_, at) => [name(low + at), ''])));
+
+  test.each([0, 5_000])('are found without visiting the others, of which %i are unflushed', (added) => {
+    const { store } = filled();
+    putFrom(store, KEYS, added);
+    const visits = vi.spyOn(ReadView.prototype, 'versionAt');
+    onTestFinished(() => visits.mockRestore());
+    const count = KEYS + added;
+    expect(lastOf(store, { ...between(0, 2 * KEYS), limit: 2, revision: 0 })).toEqual({
+      count,
+      keys: [count - 2, count - 1],
+    });
+    expect(visits.mock.calls.length).toBeLessThan(600);
+  });
+
+  test('are those that a scan of the whole range finds', () => {
+    const place = fc.noBias(fc.nat(KEYS + 2_000));
+    const length = fc.noBias(fc.integer({ min: 1, max: 2_000 }));
+    const step = fc.record({ at: place, length, isDelete: fc.boolean(), turns: fc.nat(6), low: place });
+    fc.assert(
+      fc.property(fc.array(step, { minLength: 6 }), (steps) => {
+        const { harness, store, remove } = filled();
+        for (const { at, length, isDelete, turns, low } of steps) {
+          store.flushHeads(() => {});
+          harness.turn(turns);
+          if (isDelete) remove(at, at + length);
+          else putFrom(store, at, length);
+          for (const variant of [
+            {},
+            { limit: length },
+            { key: Buffer.from(name(low)) },
+            { revision: store.revision - 1 },
+            { filter: ({ version }: KeyRecord) => version > 1 },
+          ]) {
+            const options = { ...between(0, at + length), limit: 2, revision: 0, ...variant };
+            expect(lastOf(store, options)).toEqual(
+              lastOf(store, { ...options, rankBy: (_, position) => -position }),
+            );
+          }
+        }
+      }),
+      { numRuns: 3 },
+    );
+  });
 });
 
 describe('the first keys of a lease', () => {

@@ -202,17 +202,31 @@ export class Heads {
    */
   #skipGap(low: Uint8Array, high: Uint8Array | null): Uint8Array | null {
     if (this.count(low, high) === 0) return null;
+    return this.#search(low, high, (key) => this.count(low, key) === 0);
+  }
+
+  /** Finds a key shortly before the last `keys` live ones of `[low, high)`. */
+  beforeLast(low: Uint8Array, high: Uint8Array | null, keys: number): Uint8Array {
+    return this.#search(low, high, (key) => this.count(key, high) >= keys);
+  }
+
+  /**
+   * The last fence of any run or layer in `[low, high)` for which `holds` is true, or else `low`. It must be
+   * true up to some key, and false from there on.
+   */
+  #search(low: Uint8Array, high: Uint8Array | null, holds: (key: Uint8Array) => boolean): Uint8Array {
     let start = low;
     let beyond = high;
-    const isInGap = (key: Uint8Array): boolean => {
+    const narrow = (key: Uint8Array): boolean => {
       if (compareBytes(key, start) <= 0) return true;
       if (beyond !== null && compareBytes(key, beyond) >= 0) return false;
-      const isEmpty = this.count(start, key) === 0;
-      if (isEmpty) start = key;
+      const isEarly = holds(key);
+      if (isEarly) start = key;
       else beyond = key;
-      return isEmpty;
+      return isEarly;
     };
-    for (const run of this.#live.runs.toReversed()) isInGap(run.lastFence(isInGap));
+    for (const source of [...this.#live.runs.toReversed(), this.sealed, this.active])
+      if (source !== null) narrow(source.lastFence(narrow));
     return retainCopy(start);
   }
 

@@ -38,6 +38,15 @@ export class RankedRead extends RangeScan<RangeResult> {
     this.#wanted = options.limit;
     this.#valueSign = options.rankBy === 'highest-value' ? -1 : 1;
     this.afterScan = this.#loadChosen();
+    // The index can count only the keys of the present.
+    if (options.rankBy === 'highest-key' && options.filter === undefined && this.revision === this.now)
+      this.#skipToLastKeys();
+  }
+
+  #skipToLastKeys(): void {
+    if (this.at === null) return;
+    this.at = this.view.heads.beforeLast(this.low, this.high, this.#wanted);
+    this.counted = this.view.heads.count(this.low, this.at);
   }
 
   *#loadChosen(): Steps<void> {
@@ -69,7 +78,8 @@ export class RankedRead extends RangeScan<RangeResult> {
     const cutoff = this.#cutoff;
     let rank = 0;
     let value: Uint8Array = EMPTY;
-    if (typeof rankBy === 'function') {
+    if (rankBy === 'highest-key') rank = -position;
+    else if (typeof rankBy === 'function') {
       rank = rankBy(record, position);
       if (cutoff !== undefined && rank >= cutoff.rank) return true;
     } else {

@@ -51,7 +51,7 @@ export function rangeOptions(
   throttle?: ReadThrottle,
 ): RangeOptions {
   const sorts = !request.countOnly && isSorted(request);
-  const rankBy = sorts && request.limit <= MAX_RANKED ? rankOf(request) : undefined;
+  const rankBy = sorts && request.limit <= MAX_RANKED ? limitRankOf(request) : undefined;
   const limit = request.limit <= 0 || (sorts && rankBy === undefined) ? 0 : request.limit + 1;
   const { key, end } = keyRange(request.key, request.rangeEnd);
   return {
@@ -162,6 +162,11 @@ function* sortRecords(request: RangeOperation, records: readonly KeyRecord[]): S
   const rank = rankOf(request);
   if (typeof rank === 'function') return yield* sortInSteps(records, (a, b) => rank(a, 0) - rank(b, 0));
   return yield* sortByValue(records, request.sortOrder === SortOrder.DESCEND ? -1 : 1);
+}
+
+/** The store finds the last keys without visiting the others. */
+function limitRankOf(request: RangeOperation): RangeOptions['rankBy'] {
+  return request.sortTarget === SortTarget.KEY ? 'highest-key' : rankOf(request);
 }
 
 function rankOf({ sortTarget, sortOrder }: RangeOperation): RangeOptions['rankBy'] {
