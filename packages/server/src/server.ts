@@ -36,7 +36,7 @@ import { defragmentAtStartup } from './member/startup-defragment.ts';
 import { bcryptHasher } from './node/bcrypt.ts';
 import { DescriptorReserve } from './node/descriptor-reserve.ts';
 import { DiscoveryClient } from './node/discovery-client.ts';
-import { hasRoomForCopy, wouldCopyFillDisk } from './node/disk-space.ts';
+import { copyableBytes, hasRoomForCopy, wouldCopyFillDisk } from './node/disk-space.ts';
 import { warmPageCache } from './node/page-cache.ts';
 import { planThreads, thisMachine } from './node/thread-plan.ts';
 import { SnapshotFiles } from './offline/etcd-format/snapshot-files.ts';
@@ -99,7 +99,8 @@ export async function startServer(config: ServerConfig, world: World): Promise<S
 
 async function serve(config: ServerConfig, world: World, tls: ServerTls): Promise<Server> {
   const peers = peerWorld(config, world, tls.peer);
-  const member = await startMember(memberConfig(config, peers), peers);
+  const copyable = copyableBytes(config.dataDir);
+  const member = await startMember(memberConfig(config, peers, copyable), peers);
   // What is open so far; the newest closes first.
   const opened: (() => unknown)[] = [() => member.stop()];
   try {
@@ -130,8 +131,8 @@ async function serve(config: ServerConfig, world: World, tls: ServerTls): Promis
     });
     opened.push(() => services.close());
     await defragmentAtStartup(member, config.startupDefragmentBytes, () => wouldCopyFillDisk(member));
-    const hasRoom = () => hasRoomForCopy(member);
-    const space = new AutoSpace(member, config.autoSpace, hasRoom, services.maintenanceMetrics);
+    const disk = { copyableBytes: copyable, hasRoomForCopy: () => hasRoomForCopy(member) };
+    const space = new AutoSpace(member, config.autoSpace, disk, services.maintenanceMetrics);
     void member.stopped.then(() => space.stop());
     const diagnostics = await startDiagnostics(member, services.handlers, config);
     const refusals = new RefusalMetrics(env);
@@ -345,7 +346,7 @@ class RunningServer implements Server {
   }
 }
 
-function memberConfig(config: ServerConfig, world: World): MemberConfig {
+function memberConfig(config: ServerConfig, world: World, copyable: number): MemberConfig {
   const { discoverySrv, name, peerUrls, advertiseClientUrls, listenClientUrls } = config;
   return {
     name,
@@ -387,7 +388,7 @@ function memberConfig(config: ServerConfig, world: World): MemberConfig {
       rangeCacheBytes: Math.min(DEFAULT_LIMITS.rangeCacheBytes, config.memory.rangeCacheBytes),
       concurrentReadBytes: Math.min(DEFAULT_LIMITS.concurrentReadBytes, config.memory.readBytes),
       maxTransactionMs: MAX_TRANSACTION_MS,
-      ...freeListLimits(config.autoSpace, config.quotaBytes),
+      ...freeListLimits(config.autoSpace, config.quotaBytes, copyable),
     },
     maxTxnOps: config.maxTxnOps,
     quotaBytes: config.quotaBytes,

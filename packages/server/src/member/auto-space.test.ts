@@ -12,7 +12,7 @@ const noSpace = (memberId: bigint): Alarm => ({ memberId, alarm: AlarmKind.noSpa
 function setUp(
   totalMib: number,
   inUseMib: number,
-  { on = true, hasRoom = true, alarms = [] as Alarm[], ids = [1n, 2n], leader = 1n } = {},
+  { on = true, hasRoom = true, alarms = [] as Alarm[], ids = [1n, 2n], leader = 1n, copyableMib = 1e6 } = {},
 ) {
   const env = new SimEnv();
   const sizes = { totalBytes: totalMib * MIB, inUseBytes: inUseMib * MIB };
@@ -37,7 +37,8 @@ function setUp(
     },
   };
   const metrics = new MaintenanceMetrics(env);
-  new AutoSpace(member as unknown as Member, { defragment: on, disarm: on }, () => hasRoom, metrics);
+  const disk = { copyableBytes: copyableMib * MIB, hasRoomForCopy: () => hasRoom };
+  new AutoSpace(member as unknown as Member, { defragment: on, disarm: on }, disk, metrics);
   return { env, sizes, member, defragment, metrics };
 }
 
@@ -53,6 +54,7 @@ test.each([
   ['free pages keep it near the quota', 950, 850, 1, {}, 1],
   ['little would be gained', 930, 890, 100, {}, 0],
   ['that little ends an alarm', 930, 890, 1, { alarms: [noSpace(1n)] }, 1],
+  ['it was opened with the full list on a small disk', 400, 400, 100, { copyableMib: 300 }, 0],
   ['it is really full', 1000, 920, 100, {}, 0],
 ])('defragmenting when %s', (_name, totalMib, inUseMib, seconds, options, times) => {
   const { env, defragment, metrics } = setUp(totalMib, inUseMib, options);
@@ -72,14 +74,28 @@ test('a file that has grown towards the quota is rewritten once, to get the full
   expect(defragment).toHaveBeenCalledOnce();
 });
 
-test.each([
-  [true, 1_000, 800],
-  [true, 0, 0.8 * 2 ** 31],
-  [true, -1, Number.POSITIVE_INFINITY],
-  [false, 1_000, undefined],
-])('with --auto-defrag=%s and a quota of %i, the free list is short below %s', (defragment, quota, bytes) => {
-  expect(freeListLimits({ defragment, disarm: true }, quota).freeListBelowBytes).toBe(bytes);
+test('so is one without holes, while its disk still has room for the copy', () => {
+  const { env, sizes, defragment } = setUp(200, 200, { copyableMib: 400 });
+  defragment.mockImplementation((done) => done(null));
+  env.advance(10_000);
+  expect(defragment).not.toHaveBeenCalled();
+  Object.assign(sizes, { totalBytes: 370 * MIB, inUseBytes: 370 * MIB });
+  env.advance(600_000);
+  expect(defragment).toHaveBeenCalledOnce();
 });
+
+test.each([
+  [true, 1_000, 1e12, 800],
+  [true, 1_000, 500, 400],
+  [true, 0, 1e12, 0.8 * 2 ** 31],
+  [true, -1, 1e12, 8e11],
+  [false, 1_000, 1e12, undefined],
+])(
+  'with --auto-defrag=%s, a quota of %i and room to copy %i, the free list is short below %s',
+  (defragment, quota, copyable, bytes) => {
+    expect(freeListLimits({ defragment, disarm: true }, quota, copyable).freeListBelowBytes).toBe(bytes);
+  },
+);
 
 test('a failed defragmentation is retried after a minute', () => {
   const { env, defragment } = setUp(950, 100);

@@ -2,8 +2,9 @@
  * Replaces the operator's `defrag` and `alarm disarm`.
  *
  * The store reuses free pages by itself, so its file is rewritten only when much of it has stayed free for a
- * while, or when free pages are what keeps it near the quota. One that grows towards the quota is also
- * rewritten once, to get the full free list. Reads and writes continue meanwhile.
+ * while, or when free pages are what keeps it near the quota. One that grows towards the quota, or
+ * towards the size that its disk can copy, is also rewritten once, to get the full free list. Reads and
+ * writes continue meanwhile.
  */
 import type { StoreLimits } from '@quorate/mvcc';
 import { NONE } from '@quorate/raft';
@@ -17,6 +18,12 @@ import { effectiveQuotaBytes } from './quota.ts';
 export interface AutoSpacePolicy {
   readonly defragment: boolean;
   readonly disarm: boolean;
+}
+
+interface DiskRoom {
+  /** The size up to which the store can be copied, as estimated at the start. */
+  readonly copyableBytes: number;
+  hasRoomForCopy(): boolean;
 }
 
 type DefragmentMetrics = Pick<MaintenanceMetrics, 'defragment'>;
@@ -38,26 +45,34 @@ const COOLDOWN_FACTOR = 9;
 const RETRY_MS = 60_000;
 /** Measured in docs/decisions/0018-free-list.md. */
 const SHORT_FREE_LIST_ENTRIES = 10_000;
-/** A file that is opened with this share of the quota needs all its holes, and gets the full list. */
+/** A file that is opened with this share of `ceilingBytes` needs all its holes, and gets the full list. */
 const FULL_LIST_SHARE = 0.8;
 /** The same with a margin, since the store's size includes what is not in the file yet. */
 const SURELY_FULL_LIST_SHARE = 0.85;
 
 /**
- * A short free list is faster, but the holes that it overlooks come back only by a rewrite.
+ * The size beyond which a rewrite cannot be relied on.
  * @param quotaBytes as configured: 0 for the default, negative for none
  */
-export function freeListLimits({ defragment }: AutoSpacePolicy, quotaBytes: number): Partial<StoreLimits> {
+function ceilingBytes(quotaBytes: number, copyableBytes: number): number {
+  return quotaBytes < 0 ? copyableBytes : Math.min(copyableBytes, effectiveQuotaBytes(quotaBytes));
+}
+
+/** A short free list is faster, but the holes that it overlooks come back only by a rewrite. */
+export function freeListLimits(
+  { defragment }: AutoSpacePolicy,
+  quotaBytes: number,
+  copyableBytes: number,
+): Partial<StoreLimits> {
   if (!defragment) return {};
-  const freeListBelowBytes =
-    quotaBytes < 0 ? Number.POSITIVE_INFINITY : FULL_LIST_SHARE * effectiveQuotaBytes(quotaBytes);
+  const freeListBelowBytes = FULL_LIST_SHARE * ceilingBytes(quotaBytes, copyableBytes);
   return { freeListEntries: SHORT_FREE_LIST_ENTRIES, freeListBelowBytes };
 }
 
 export class AutoSpace {
   readonly #member: Member;
   readonly #policy: AutoSpacePolicy;
-  readonly #hasRoomForCopy: () => boolean;
+  readonly #disk: DiskRoom;
   readonly #metrics: DefragmentMetrics;
   /**
    * Whose NOSPACE has lasted since start-up; null until the member has caught up. After a restore these are
@@ -70,16 +85,11 @@ export class AutoSpace {
   #isDisarming = false;
   #mayHaveShortList = false;
 
-  constructor(
-    member: Member,
-    policy: AutoSpacePolicy,
-    hasRoomForCopy: () => boolean,
-    metrics: DefragmentMetrics,
-  ) {
+  constructor(member: Member, policy: AutoSpacePolicy, disk: DiskRoom, metrics: DefragmentMetrics) {
     this.#metrics = metrics;
     this.#member = member;
     this.#policy = policy;
-    this.#hasRoomForCopy = hasRoomForCopy;
+    this.#disk = disk;
     member.onLeaderChange(() => this.#findAlarmsAtStart());
     this.#findAlarmsAtStart();
     this.#noteSize(member.store.sizes().totalBytes);
@@ -106,7 +116,8 @@ export class AutoSpace {
   }
 
   #noteSize(totalBytes: number): void {
-    this.#mayHaveShortList ||= totalBytes < SURELY_FULL_LIST_SHARE * this.#member.limits.quotaBytes;
+    const ceiling = ceilingBytes(this.#member.limits.quotaBytes, this.#disk.copyableBytes);
+    this.#mayHaveShortList ||= totalBytes < SURELY_FULL_LIST_SHARE * ceiling;
   }
 
   #shouldDefragment(): boolean {
@@ -122,6 +133,8 @@ export class AutoSpace {
     if (this.#freeSinceMs !== null && nowMs - this.#freeSinceMs >= (1 + rank) * FREE_FOR_MS) return true;
     // However little it gains, since only a new file can get the full list.
     if (this.#mayHaveShortList && !this.#hasRoom(totalBytes) && freeBytes >= MIN_FREE_BYTES) return true;
+    // Even without holes: by the time there are some, the copy may no longer fit.
+    if (this.#mayHaveShortList && totalBytes >= ROOM_SHARE * this.#disk.copyableBytes) return true;
     const wouldMakeRoom = !this.#hasRoom(totalBytes) && this.#hasRoom(inUseBytes);
     return (
       wouldMakeRoom && (freeBytes >= MIN_GAIN_SHARE * limits.quotaBytes || this.#alarmed().includes(memberId))
@@ -164,7 +177,7 @@ export class AutoSpace {
       else member.log('info', 'defragmented automatically', { 'from-bytes': fromBytes, 'to-bytes': toBytes });
     };
     this.#nextDefragmentMs = Number.POSITIVE_INFINITY;
-    if (!this.#hasRoomForCopy()) done(new NoRoomForCopyError());
+    if (!this.#disk.hasRoomForCopy()) done(new NoRoomForCopyError());
     else store.defragment(done);
   }
 
