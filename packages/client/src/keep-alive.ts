@@ -13,6 +13,7 @@ import {
   services,
 } from '@quorate/proto';
 import { toCount } from './bytes.ts';
+import { cancelCall } from './cancel-call.ts';
 import { deferred } from './deferred.ts';
 import type { Endpoint } from './endpoint.ts';
 import { asClientError, ClientError, fromServiceError, localError } from './errors.ts';
@@ -249,7 +250,7 @@ export class KeepAliveHub {
     while (this.leases.size > 0 && !this.rpc.closed.aborted) {
       try {
         const stream = await this.rpc.openBidi(METHOD, { requireLeader: this.requireLeader }, endpoint);
-        if (this.leases.size === 0) stream.call.cancel();
+        if (this.leases.size === 0) cancelCall(stream.call);
         else this.attach(stream);
         break;
       } catch (thrown) {
@@ -334,7 +335,7 @@ export class KeepAliveHub {
     if (this.stream === stream) this.stream = null;
     stream.call.removeAllListeners();
     stream.call.on('error', () => {});
-    stream.call.cancel();
+    cancelCall(stream.call);
   }
 
   private failAll(error: ClientError): void {

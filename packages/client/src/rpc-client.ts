@@ -23,6 +23,7 @@ import {
   services,
   type UnaryMethod,
 } from '@quorate/proto';
+import { cancelCall } from './cancel-call.ts';
 import { deferred } from './deferred.ts';
 import { Endpoint } from './endpoint.ts';
 import { ClientError, connectionFailed, fromServiceError, localError } from './errors.ts';
@@ -279,7 +280,7 @@ export class RpcClient {
         settle();
       };
       const abort = (): void => {
-        call.cancel();
+        cancelCall(call);
         done(() => reject(this.abortError(signal)));
       };
       const call = endpoint.channel.makeUnaryRequest(

@@ -1,6 +1,7 @@
 /** A stream of answers to one request, as an async generator with the server's errors typed. */
 import type { ServiceError } from '@grpc/grpc-js';
 import type { Init, ServerStreamingMethod } from '@quorate/proto';
+import { cancelCall } from './cancel-call.ts';
 import { asClientError, ClientError, fromServiceError } from './errors.ts';
 import { type CallOptions, defaults } from './options.ts';
 import type { RpcClient, ServerStreamCall } from './rpc-client.ts';
@@ -33,7 +34,7 @@ async function* readResponses<R>(
   { call, decode }: ServerStreamCall<R>,
   options: CallOptions,
 ): AsyncGenerator<R, void, void> {
-  const abort = (): void => call.cancel();
+  const abort = (): void => cancelCall(call);
   options.signal?.addEventListener('abort', abort, { once: true });
   rpc.closed.addEventListener('abort', abort, { once: true });
   // The loop below reports errors. This listener swallows the one caused by the final `cancel`.
@@ -48,7 +49,7 @@ async function* readResponses<R>(
   } finally {
     options.signal?.removeEventListener('abort', abort);
     rpc.closed.removeEventListener('abort', abort);
-    call.cancel();
+    cancelCall(call);
   }
 }
 

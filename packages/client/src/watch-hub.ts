@@ -19,6 +19,7 @@ import {
   type WatchResponse,
   watchCancelCodeOf,
 } from '@quorate/proto';
+import { cancelCall } from './cancel-call.ts';
 import {
   asClientError,
   type ClientError,
@@ -113,7 +114,7 @@ export class WatchHub implements WatchOwner {
     while (this.watches.size > 0 && !this.rpc.closed.aborted) {
       try {
         const bidi = await this.rpc.openBidi(METHOD, { requireLeader: this.requireLeader });
-        if (this.watches.size === 0) bidi.call.cancel();
+        if (this.watches.size === 0) cancelCall(bidi.call);
         else this.attach(bidi);
         break;
       } catch (thrown) {
@@ -269,7 +270,7 @@ export class WatchHub implements WatchOwner {
     stream.bidi.call.removeAllListeners();
     // Cancelling emits one more error, which would be thrown without a listener.
     stream.bidi.call.on('error', () => {});
-    stream.bidi.call.cancel();
+    cancelCall(stream.bidi.call);
   }
 
   private failAll(error: ClientError): void {

@@ -6,7 +6,7 @@ import { Client as GrpcClient } from '@grpc/grpc-js';
 import { RangeResponse } from '@quorate/proto';
 import { describe, expect, test, vi } from 'vitest';
 import { Endpoint } from '../src/endpoint.ts';
-import { connect } from '../src/index.ts';
+import { type Client, connect } from '../src/index.ts';
 import { cleanups, frame, grpcServer, HEADERS, rawServer, useFakeServers } from './support/fake-servers.ts';
 
 useFakeServers();
@@ -71,4 +71,23 @@ test('a burst of calls is started over several turns', async () => {
   const inFirstTurn = started.mock.calls.length;
   await Promise.all(calls);
   expect(inFirstTurn).toBeLessThan(300);
+});
+
+test.each<[string, (client: Client) => void]>([
+  ['a keep-alive', (client) => client.lease.keepAlive(1n).stop()],
+  ['a watch', (client) => client.watch('k').cancel()],
+])('%s that is ended at once leaves no stream open', async (_name, startAndEnd) => {
+  let open = 0;
+  const endpoint = await grpcServer((stream, path) => {
+    open++;
+    stream.resume().on('close', () => open--);
+    if (path.endsWith('/Range')) stream.respond({ ...HEADERS, 'grpc-status': '9' }, { endStream: true });
+  });
+  await using client = connect(endpoint);
+  const roundTrip = () => expect(client.kv.get('k')).rejects.toThrow();
+  await roundTrip();
+  startAndEnd(client);
+  await turn();
+  await roundTrip();
+  await expect.poll(() => open, { timeout: 5_000 }).toBe(0);
 });
