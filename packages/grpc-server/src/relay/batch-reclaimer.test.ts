@@ -1,3 +1,4 @@
+import { setImmediate as turn } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import { BatchReclaimer, type Loan } from './batch-reclaimer.ts';
 
@@ -33,4 +34,25 @@ test('a batch is not freed while it is being read, nor twice', () => {
   reclaimer.sweep();
   expect(batch.length).toBe(0);
   expect(finishers[0]).not.toThrow();
+});
+
+test('a batch with an unknown user is neither freed nor kept', async () => {
+  const lendToUnknown = () => {
+    const { reclaimer, batch, finishers } = lent(1);
+    reclaimer.lend(batch, batch.subarray(1), null);
+    reclaimer.add(batch);
+    finishers[0]!();
+    reclaimer.sweep();
+    expect(batch.length).toBe(100_000);
+    return { reclaimer, weak: new WeakRef(batch) };
+  };
+  const { reclaimer, weak } = lendToUnknown();
+  await turn();
+  gc!();
+  expect(weak.deref()?.length).toBeUndefined();
+
+  const next = Buffer.alloc(100_000);
+  reclaimer.add(next);
+  reclaimer.sweep();
+  expect(next.length).toBe(0);
 });

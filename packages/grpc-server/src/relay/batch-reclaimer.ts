@@ -33,20 +33,29 @@ export class Loan {
 
 export class BatchReclaimer {
   #waiting: Loan[] = [];
-  #current = new Loan();
+  /** Null once the current batch has a user that is unknown. */
+  #current: Loan | null = new Loan();
 
-  /** Notes that `user` got `payload`, which may be a view of the current batch. */
-  lend(batch: Buffer, payload: Buffer, user: BatchUser): void {
+  /**
+   * Notes that `user` got `payload`, which may be a view of the current batch.
+   * @param user null if it cannot tell when it is done. Waiting would only keep the batch from the collector.
+   */
+  lend(batch: Buffer, payload: Buffer, user: BatchUser | null): void {
     if (batch.length < MIN_BYTES || payload.buffer !== batch.buffer) return;
-    this.#current.users.push(user);
-    user.loans?.push(this.#current);
+    if (user === null) this.#current = null;
+    else if (this.#current !== null) {
+      this.#current.users.push(user);
+      user.loans?.push(this.#current);
+    }
   }
 
   /** Takes the current batch after its last record. */
   add(batch: Buffer): void {
     if (batch.length < MIN_BYTES) return;
-    this.#current.batch = batch;
-    this.#waiting.push(this.#current);
+    if (this.#current !== null) {
+      this.#current.batch = batch;
+      this.#waiting.push(this.#current);
+    }
     this.#current = new Loan();
   }
 

@@ -6,7 +6,7 @@ import type { UnaryCallImpl } from '../grpc/unary-call.ts';
 import { type CallContext, type Handler, type HandlerTable, Status } from '../handler.ts';
 import type { Refusal, TransportEnv } from '../options.ts';
 import type { Backlog } from './backlog.ts';
-import { BatchReclaimer, type BatchUser } from './batch-reclaimer.ts';
+import { BatchReclaimer } from './batch-reclaimer.ts';
 import { type Caller, CallerSlots } from './caller-slots.ts';
 import { keep, type RecordChannel, type RecordListener } from './channel.ts';
 import {
@@ -32,8 +32,6 @@ export interface ForwarderOptions {
 }
 
 const THIS_THREAD: Caller = { peer: '', peerCommonName: '', metadata: new RequestMetadata([]) };
-/** Stands for the many streams that may hold a shared part. */
-const UNKNOWN_USERS: BatchUser = { hasSentAll: false };
 const NO_BYTES = new Uint8Array(0);
 
 export class Forwarder implements RecordListener, ForwardingLink {
@@ -147,7 +145,9 @@ export class Forwarder implements RecordListener, ForwardingLink {
     else if (kind === Kind.FORGET) this.#kept.delete(value);
     else {
       const payload = keep(batch, start, end);
-      this.#reclaimer.lend(batch, payload, kind === Kind.SHARE ? UNKNOWN_USERS : this.#calls[id]!);
+      // Any stream may hold a shared part, and this thread's own calls have no connection to ask.
+      const isKnown = kind !== Kind.SHARE && this.#calls[id]!.call !== null;
+      this.#reclaimer.lend(batch, payload, isKnown ? this.#calls[id]! : null);
       if (kind === Kind.SHARE) this.#shared.push(payload);
       else this.#deliver(kind, id, value, payload);
     }
