@@ -95,6 +95,9 @@ export interface StoreLimits {
   readonly freeListEntries: number;
   /** A file that has this size when it is opened, defragmented or installed gets that default. */
   readonly freeListBelowBytes: number;
+  /** So does one whose disk then lacks room for this many copies of it, plus `freeListDiskBytes`. */
+  readonly freeListDiskCopies: number;
+  readonly freeListDiskBytes: number;
   /** Maximum keys per block of the index. */
   readonly blockKeys: number;
   /**
@@ -145,6 +148,8 @@ export const DEFAULT_LIMITS: StoreLimits = {
   repackBytes: 512 << 10,
   freeListEntries: 0,
   freeListBelowBytes: Number.POSITIVE_INFINITY,
+  freeListDiskCopies: 0,
+  freeListDiskBytes: 0,
   blockKeys: 512,
   maxTransactionMs: Number.POSITIVE_INFINITY,
   deleteStepKeys: 256,

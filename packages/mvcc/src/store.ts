@@ -110,8 +110,7 @@ export class MvccStore implements Store {
 
   #lmdbOptions(directory: string): LmdbOptions {
     const { mapSizeBytes = mapSizeFor(0), memoryBytes } = this.#options;
-    const { freeListEntries, freeListBelowBytes } = this.limits;
-    return { directory, mapSizeBytes, memoryBytes, freeListEntries, freeListBelowBytes };
+    return { ...this.limits, directory, mapSizeBytes, memoryBytes };
   }
 
   /** Opens the current generation of the database. */
@@ -354,6 +353,10 @@ export class MvccStore implements Store {
         return stats.usedBytes + waiting;
       },
     };
+  }
+
+  get hasShortFreeList(): boolean {
+    return this.#view.reader.stats().hasShortFreeList === true;
   }
 
   prepare(): void {

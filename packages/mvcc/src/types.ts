@@ -373,6 +373,8 @@ export interface Store {
 
   /** Database sizes. Read the result in the same turn, since it is computed lazily. */
   sizes(): { totalBytes: number; inUseBytes: number };
+  /** Whether the current file was opened with `StoreLimits.freeListEntries`. */
+  readonly hasShortFreeList: boolean;
   /**
    * Starts the writer thread now instead of lazily, when file descriptors might have run out. Ends a
    * `quietStart`.

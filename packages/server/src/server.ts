@@ -36,7 +36,7 @@ import { defragmentAtStartup } from './member/startup-defragment.ts';
 import { bcryptHasher } from './node/bcrypt.ts';
 import { DescriptorReserve } from './node/descriptor-reserve.ts';
 import { DiscoveryClient } from './node/discovery-client.ts';
-import { copyableBytes, hasRoomForCopy, wouldCopyFillDisk } from './node/disk-space.ts';
+import { FREE_LIST_DISK_LIMITS, hasRoomForCopy, isDiskTight, wouldCopyFillDisk } from './node/disk-space.ts';
 import { warmPageCache } from './node/page-cache.ts';
 import { planThreads, thisMachine } from './node/thread-plan.ts';
 import { SnapshotFiles } from './offline/etcd-format/snapshot-files.ts';
@@ -99,8 +99,7 @@ export async function startServer(config: ServerConfig, world: World): Promise<S
 
 async function serve(config: ServerConfig, world: World, tls: ServerTls): Promise<Server> {
   const peers = peerWorld(config, world, tls.peer);
-  const copyable = copyableBytes(config.dataDir);
-  const member = await startMember(memberConfig(config, peers, copyable), peers);
+  const member = await startMember(memberConfig(config, peers), peers);
   // What is open so far; the newest closes first.
   const opened: (() => unknown)[] = [() => member.stop()];
   try {
@@ -131,7 +130,7 @@ async function serve(config: ServerConfig, world: World, tls: ServerTls): Promis
     });
     opened.push(() => services.close());
     await defragmentAtStartup(member, config.startupDefragmentBytes, () => wouldCopyFillDisk(member));
-    const disk = { copyableBytes: copyable, hasRoomForCopy: () => hasRoomForCopy(member) };
+    const disk = { hasRoomForCopy: () => hasRoomForCopy(member), isTight: () => isDiskTight(member) };
     const space = new AutoSpace(member, config.autoSpace, disk, services.maintenanceMetrics);
     void member.stopped.then(() => space.stop());
     const diagnostics = await startDiagnostics(member, services.handlers, config);
@@ -346,7 +345,7 @@ class RunningServer implements Server {
   }
 }
 
-function memberConfig(config: ServerConfig, world: World, copyable: number): MemberConfig {
+function memberConfig(config: ServerConfig, world: World): MemberConfig {
   const { discoverySrv, name, peerUrls, advertiseClientUrls, listenClientUrls } = config;
   return {
     name,
@@ -388,7 +387,8 @@ function memberConfig(config: ServerConfig, world: World, copyable: number): Mem
       rangeCacheBytes: Math.min(DEFAULT_LIMITS.rangeCacheBytes, config.memory.rangeCacheBytes),
       concurrentReadBytes: Math.min(DEFAULT_LIMITS.concurrentReadBytes, config.memory.readBytes),
       maxTransactionMs: MAX_TRANSACTION_MS,
-      ...freeListLimits(config.autoSpace, config.quotaBytes, copyable),
+      ...freeListLimits(config.autoSpace, config.quotaBytes),
+      ...FREE_LIST_DISK_LIMITS,
     },
     maxTxnOps: config.maxTxnOps,
     quotaBytes: config.quotaBytes,

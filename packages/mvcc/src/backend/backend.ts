@@ -36,6 +36,8 @@ export interface BackendStats {
   readonly fileBytes: number;
   /** Bytes of pages in use; the rest of the file is free for reuse. */
   readonly usedBytes: number;
+  /** See `Store`. */
+  readonly hasShortFreeList?: boolean;
 }
 
 /** A write transaction. It sees its own changes. */

@@ -12,7 +12,15 @@ const noSpace = (memberId: bigint): Alarm => ({ memberId, alarm: AlarmKind.noSpa
 function setUp(
   totalMib: number,
   inUseMib: number,
-  { on = true, hasRoom = true, alarms = [] as Alarm[], ids = [1n, 2n], leader = 1n, copyableMib = 1e6 } = {},
+  {
+    on = true,
+    hasRoom = true,
+    alarms = [] as Alarm[],
+    ids = [1n, 2n],
+    leader = 1n,
+    isTight = false,
+    isShort = false,
+  } = {},
 ) {
   const env = new SimEnv();
   const sizes = { totalBytes: totalMib * MIB, inUseBytes: inUseMib * MIB };
@@ -26,7 +34,7 @@ function setUp(
     confirmRead: vi.fn<Member['confirmRead']>((_deadlineMs, done) => done(null)),
     hasExceededQuota: false,
     limits: { quotaBytes: 1000 * MIB },
-    store: { sizes: () => sizes, defragment },
+    store: { sizes: () => sizes, defragment, hasShortFreeList: isShort },
     log() {},
     alarms: () => alarms,
     members: () => ids.map((id) => ({ id })),
@@ -37,7 +45,7 @@ function setUp(
     },
   };
   const metrics = new MaintenanceMetrics(env);
-  const disk = { copyableBytes: copyableMib * MIB, hasRoomForCopy: () => hasRoom };
+  const disk = { hasRoomForCopy: () => hasRoom, isTight: () => isTight };
   new AutoSpace(member as unknown as Member, { defragment: on, disarm: on }, disk, metrics);
   return { env, sizes, member, defragment, metrics };
 }
@@ -54,7 +62,10 @@ test.each([
   ['free pages keep it near the quota', 950, 850, 1, {}, 1],
   ['little would be gained', 930, 890, 100, {}, 0],
   ['that little ends an alarm', 930, 890, 1, { alarms: [noSpace(1n)] }, 1],
-  ['it was opened with the full list on a small disk', 400, 400, 100, { copyableMib: 300 }, 0],
+  ['a short free list has grown it to near the quota', 950, 920, 1, { isShort: true }, 1],
+  ['it is near the quota without holes', 950, 945, 100, { isShort: true }, 0],
+  ['the disk gets too tight for a short free list', 400, 400, 1, { isShort: true, isTight: true }, 1],
+  ['it has the full list already', 400, 400, 100, { isTight: true }, 0],
   ['it is really full', 1000, 920, 100, {}, 0],
 ])('defragmenting when %s', (_name, totalMib, inUseMib, seconds, options, times) => {
   const { env, defragment, metrics } = setUp(totalMib, inUseMib, options);
@@ -63,39 +74,21 @@ test.each([
   expect(metrics.defragmenting).toBe(times);
 });
 
-test('a file that has grown towards the quota is rewritten once, to get the full free list', () => {
-  const { env, sizes, defragment } = setUp(700, 700);
-  defragment.mockImplementation((done) => done(null));
-  Object.assign(sizes, { totalBytes: 950 * MIB, inUseBytes: 945 * MIB });
-  env.advance(10_000);
-  expect(defragment).not.toHaveBeenCalled();
-  sizes.inUseBytes = 920 * MIB;
-  env.advance(600_000);
-  expect(defragment).toHaveBeenCalledOnce();
-});
-
-test('so is one without holes, while its disk still has room for the copy', () => {
-  const { env, sizes, defragment } = setUp(200, 200, { copyableMib: 400 });
-  defragment.mockImplementation((done) => done(null));
-  env.advance(10_000);
-  expect(defragment).not.toHaveBeenCalled();
-  Object.assign(sizes, { totalBytes: 370 * MIB, inUseBytes: 370 * MIB });
-  env.advance(600_000);
-  expect(defragment).toHaveBeenCalledOnce();
+test('a file without holes causes no warnings when others have filled its disk', () => {
+  const { env, member } = setUp(400, 400, { isShort: true, isTight: true, hasRoom: false });
+  const log = vi.spyOn(member, 'log');
+  env.advance(100_000);
+  expect(log).not.toHaveBeenCalled();
 });
 
 test.each([
-  [true, 1_000, 1e12, 800],
-  [true, 1_000, 500, 400],
-  [true, 0, 1e12, 0.8 * 2 ** 31],
-  [true, -1, 1e12, 8e11],
-  [false, 1_000, 1e12, undefined],
-])(
-  'with --auto-defrag=%s, a quota of %i and room to copy %i, the free list is short below %s',
-  (defragment, quota, copyable, bytes) => {
-    expect(freeListLimits({ defragment, disarm: true }, quota, copyable).freeListBelowBytes).toBe(bytes);
-  },
-);
+  [true, 1_000, 800],
+  [true, 0, 0.8 * 2 ** 31],
+  [true, -1, Number.POSITIVE_INFINITY],
+  [false, 1_000, undefined],
+])('with --auto-defrag=%s and a quota of %i, the free list is short below %s', (defragment, quota, bytes) => {
+  expect(freeListLimits({ defragment, disarm: true }, quota).freeListBelowBytes).toBe(bytes);
+});
 
 test('a failed defragmentation is retried after a minute', () => {
   const { env, defragment } = setUp(950, 100);

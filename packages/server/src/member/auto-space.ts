@@ -3,8 +3,8 @@
  *
  * The store reuses free pages by itself, so its file is rewritten only when much of it has stayed free for a
  * while, or when free pages are what keeps it near the quota. One that grows towards the quota, or
- * towards the size that its disk can copy, is also rewritten once, to get the full free list. Reads and
- * writes continue meanwhile.
+ * whose disk gets tight, is also rewritten once, to get the full free list. Reads and writes continue
+ * meanwhile.
  */
 import type { StoreLimits } from '@quorate/mvcc';
 import { NONE } from '@quorate/raft';
@@ -21,9 +21,9 @@ export interface AutoSpacePolicy {
 }
 
 interface DiskRoom {
-  /** The size up to which the store can be copied, as estimated at the start. */
-  readonly copyableBytes: number;
   hasRoomForCopy(): boolean;
+  /** Whether that room is running out. */
+  isTight(): boolean;
 }
 
 type DefragmentMetrics = Pick<MaintenanceMetrics, 'defragment'>;
@@ -45,27 +45,17 @@ const COOLDOWN_FACTOR = 9;
 const RETRY_MS = 60_000;
 /** Measured in docs/decisions/0018-free-list.md. */
 const SHORT_FREE_LIST_ENTRIES = 10_000;
-/** A file that is opened with this share of `ceilingBytes` needs all its holes, and gets the full list. */
+/** A file that is opened with this share of the quota needs all its holes, and gets the full list. */
 const FULL_LIST_SHARE = 0.8;
-/** The same with a margin, since the store's size includes what is not in the file yet. */
-const SURELY_FULL_LIST_SHARE = 0.85;
 
 /**
- * The size beyond which a rewrite cannot be relied on.
+ * A short free list is faster, but the holes that it overlooks come back only by a rewrite.
  * @param quotaBytes as configured: 0 for the default, negative for none
  */
-function ceilingBytes(quotaBytes: number, copyableBytes: number): number {
-  return quotaBytes < 0 ? copyableBytes : Math.min(copyableBytes, effectiveQuotaBytes(quotaBytes));
-}
-
-/** A short free list is faster, but the holes that it overlooks come back only by a rewrite. */
-export function freeListLimits(
-  { defragment }: AutoSpacePolicy,
-  quotaBytes: number,
-  copyableBytes: number,
-): Partial<StoreLimits> {
+export function freeListLimits({ defragment }: AutoSpacePolicy, quotaBytes: number): Partial<StoreLimits> {
   if (!defragment) return {};
-  const freeListBelowBytes = FULL_LIST_SHARE * ceilingBytes(quotaBytes, copyableBytes);
+  const freeListBelowBytes =
+    quotaBytes < 0 ? Number.POSITIVE_INFINITY : FULL_LIST_SHARE * effectiveQuotaBytes(quotaBytes);
   return { freeListEntries: SHORT_FREE_LIST_ENTRIES, freeListBelowBytes };
 }
 
@@ -83,7 +73,6 @@ export class AutoSpace {
   #freeSinceMs: number | null = null;
   #nextDefragmentMs = 0;
   #isDisarming = false;
-  #mayHaveShortList = false;
 
   constructor(member: Member, policy: AutoSpacePolicy, disk: DiskRoom, metrics: DefragmentMetrics) {
     this.#metrics = metrics;
@@ -92,7 +81,6 @@ export class AutoSpace {
     this.#disk = disk;
     member.onLeaderChange(() => this.#findAlarmsAtStart());
     this.#findAlarmsAtStart();
-    this.#noteSize(member.store.sizes().totalBytes);
     if (policy.defragment || policy.disarm) this.#schedule();
   }
 
@@ -115,26 +103,25 @@ export class AutoSpace {
     return quotaBytes <= 0 || bytes < ROOM_SHARE * quotaBytes;
   }
 
-  #noteSize(totalBytes: number): void {
-    const ceiling = ceilingBytes(this.#member.limits.quotaBytes, this.#disk.copyableBytes);
-    this.#mayHaveShortList ||= totalBytes < SURELY_FULL_LIST_SHARE * ceiling;
+  /** Only a new file can get it, so that is worth a rewrite that gains little. */
+  #needsFullList(totalBytes: number, freeBytes: number): boolean {
+    if (!this.#member.store.hasShortFreeList || totalBytes < MIN_FREE_BYTES) return false;
+    if (!this.#hasRoom(totalBytes) && freeBytes >= MIN_FREE_BYTES) return true;
+    // Even without holes: by the time there are some, the copy may no longer fit.
+    return this.#disk.isTight() && this.#disk.hasRoomForCopy();
   }
 
   #shouldDefragment(): boolean {
     const { env, store, limits, memberId } = this.#member;
     const nowMs = env.monotonicMs();
     const { totalBytes, inUseBytes } = store.sizes();
-    this.#noteSize(totalBytes);
     const freeBytes = totalBytes - inUseBytes;
     const isMostlyUsed = freeBytes < Math.max(MIN_FREE_BYTES, MIN_FREE_SHARE * totalBytes);
     this.#freeSinceMs = isMostlyUsed ? null : (this.#freeSinceMs ?? nowMs);
     if (nowMs < this.#nextDefragmentMs) return false;
     const rank = this.#member.members().filter(({ id }) => id < memberId).length;
     if (this.#freeSinceMs !== null && nowMs - this.#freeSinceMs >= (1 + rank) * FREE_FOR_MS) return true;
-    // However little it gains, since only a new file can get the full list.
-    if (this.#mayHaveShortList && !this.#hasRoom(totalBytes) && freeBytes >= MIN_FREE_BYTES) return true;
-    // Even without holes: by the time there are some, the copy may no longer fit.
-    if (this.#mayHaveShortList && totalBytes >= ROOM_SHARE * this.#disk.copyableBytes) return true;
+    if (this.#needsFullList(totalBytes, freeBytes)) return true;
     const wouldMakeRoom = !this.#hasRoom(totalBytes) && this.#hasRoom(inUseBytes);
     return (
       wouldMakeRoom && (freeBytes >= MIN_GAIN_SHARE * limits.quotaBytes || this.#alarmed().includes(memberId))
@@ -170,8 +157,6 @@ export class AutoSpace {
       const helped = error === null && toBytes < fromBytes;
       this.#nextDefragmentMs = nowMs + Math.max(COOLDOWN_FACTOR * (nowMs - startMs), helped ? 0 : RETRY_MS);
       this.#freeSinceMs = null;
-      if (error === null) this.#mayHaveShortList = false;
-      this.#noteSize(toBytes);
       if (error !== null)
         member.log('warn', 'automatic defragmentation failed and will be retried', { error });
       else member.log('info', 'defragmented automatically', { 'from-bytes': fromBytes, 'to-bytes': toBytes });

@@ -6,8 +6,6 @@ import type { Member } from '../member/member.ts';
 const RESERVE_BYTES = 256 * 1024 * 1024;
 /** The same for a copy that was asked for, perhaps because the disk is nearly full. */
 const COPY_MARGIN = 1.25;
-/** The store, its two copies, and as much again for the log. */
-const DISK_SHARES = 4;
 
 /**
  * Whether background work may write a copy of the store to the data folder. A full disk ends the member, so
@@ -17,14 +15,15 @@ export function hasRoomForCopy(member: Member): boolean {
   return (freeBytes(member.config.dataDirectory) ?? 0) >= 2 * member.store.sizes().inUseBytes + RESERVE_BYTES;
 }
 
-/**
- * The size up to which a store in `folder` will pass `hasRoomForCopy`, unless others fill the disk.
- * It is 0 on a disk so small that the log alone might take the room.
- */
-export function copyableBytes(folder: string): number {
-  const bytes = ((freeBytes(folder) ?? 0) - RESERVE_BYTES) / DISK_SHARES;
-  return bytes < RESERVE_BYTES ? 0 : bytes;
+/** Whether `hasRoomForCopy` may soon be false. The margin is for the growth of the store and of its log. */
+export function isDiskTight(member: Member): boolean {
+  return (
+    (freeBytes(member.config.dataDirectory) ?? 0) < 3 * (member.store.sizes().totalBytes + RESERVE_BYTES)
+  );
 }
+
+/** A short free list takes more room than that, so a file that is rewritten on a tight disk loses it. */
+export const FREE_LIST_DISK_LIMITS = { freeListDiskCopies: 3.25, freeListDiskBytes: 4 * RESERVE_BYTES };
 
 /**
  * Whether a copy of the store in `folder` would fill its disk. Not even an operator's request may do that.
@@ -41,9 +40,8 @@ export function wouldCopyFillDisk(
 
 /** Null if the file system does not say. A folder that is yet to be made will be on its parent's disk. */
 function freeBytes(folder: string): number | null {
-  if (!existsSync(folder) && dirname(folder) !== folder) return freeBytes(dirname(folder));
   try {
-    const { bavail, bsize } = statfsSync(folder);
+    const { bavail, bsize } = statfsSync(existsSync(folder) ? folder : dirname(folder));
     return bavail * bsize;
   } catch {
     return null;

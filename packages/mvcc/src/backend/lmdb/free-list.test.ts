@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { revisionKey } from '../../format/revision.ts';
 import { LOG } from '../../format/tables.ts';
+import { lmdbBackend } from './backend.ts';
 import { type FileOptions, openFile } from './open.ts';
 import * as pages from './pages.ts';
 import { lmdbWriter } from './writer.ts';
@@ -104,4 +105,18 @@ test.each([1, 2, 3])('each page is used or free exactly once, with a short list 
 test('a file that is too large for a short list gets the usual one', () => {
   const limited = age({ freeListEntries: 100, freeListBelowBytes: 0 }, 1);
   expect(countOwners(limited).length).toBe(countOwners(age({}, 1)).length);
+});
+
+test.each([
+  [{ freeListDiskCopies: 1, freeListDiskBytes: 1 }, true],
+  [{ freeListDiskCopies: 2 ** 50 }, false],
+  [{ freeListDiskBytes: 2 ** 62 }, false],
+])('with the need of disk room %j, the list is short: %s', (room, isShort) => {
+  const directory = mkdtempSync(join(tmpdir(), 'free-list-'));
+  onTestFinished(() => rmSync(directory, { recursive: true }));
+  const backend = lmdbBackend({ directory, mapSizeBytes: 2 ** 30, freeListEntries: 100, ...room });
+  backend.openWriter().close();
+  const reader = backend.openReader();
+  expect(reader.stats().hasShortFreeList).toBe(isShort);
+  reader.close();
 });

@@ -8,6 +8,7 @@ import { type Table, writeBytes } from './access.ts';
 import { checkLmdbFile } from './check-file.ts';
 import { openError } from './errors.ts';
 import { syncPath } from './folder.ts';
+import { type FreeListOptions, shortFreeList } from './free-list.ts';
 import { reserveLockFile } from './lock-file.ts';
 import { KEY_IN_PLACE, VALUE_IN_PLACE } from './log-scan.ts';
 import { unregister } from './registry.ts';
@@ -33,22 +34,11 @@ export interface LmdbFile {
   readonly tables: Tables;
   /** A second handle to `log`, with the decoders of `scanLog`. */
   readonly log: Database<null, number>;
+  readonly hasShortFreeList: boolean;
 }
 
-export interface FileOptions {
+export interface FileOptions extends FreeListOptions {
   readonly mapSizeBytes: number;
-  /** See `StoreLimits`. Of several threads, the first to open the file decides. */
-  readonly freeListEntries?: number;
-  readonly freeListBelowBytes?: number;
-}
-
-function freeListOptions(
-  { freeListEntries = 0, freeListBelowBytes = Number.POSITIVE_INFINITY }: FileOptions,
-  fileBytes: number,
-): object {
-  if (freeListEntries === 0 || fileBytes >= freeListBelowBytes) return {};
-  // Equal, so that a full list is dropped at the commit. Its useless holes would keep all others out.
-  return { maxFreeSpaceToLoad: freeListEntries, maxFreeSpaceToRetain: freeListEntries };
 }
 
 export function openFile(path: string, options: FileOptions, noSync = false): LmdbFile {
@@ -58,6 +48,7 @@ export function openFile(path: string, options: FileOptions, noSync = false): Lm
     const exists = existsSync(path);
     if (exists) checkLmdbFile(path);
     reserveLockFile(`${path}-lock`);
+    const shortList = shortFreeList(path, exists ? statSync(path).size : 0, options);
     root = open<Uint8Array, Uint8Array>({
       path,
       noSubdir: true,
@@ -65,7 +56,7 @@ export function openFile(path: string, options: FileOptions, noSync = false): Lm
       maxDbs: TABLE_NAMES.length + FORMAT_1_TABLES.length + 1,
       overlappingSync: false,
       noSync,
-      ...freeListOptions(options, exists ? statSync(path).size : 0),
+      ...shortList,
       keyEncoding: 'binary',
       encoding: 'binary',
     } as Parameters<typeof open>[0]) as RootDatabase<Uint8Array, Uint8Array>;
@@ -75,7 +66,13 @@ export function openFile(path: string, options: FileOptions, noSync = false): Lm
     }
     const log = root.openDB({ name: LOG, keyEncoder: KEY_IN_PLACE, encoder: VALUE_IN_PLACE } as never);
     if (!exists) syncPath(dirname(path));
-    return { path, root, tables, log: log as unknown as Database<null, number> };
+    return {
+      path,
+      root,
+      tables,
+      log: log as unknown as Database<null, number>,
+      hasShortFreeList: shortList !== null,
+    };
   } catch (error) {
     void root?.close();
     throw openError(error, path, mapSizeBytes);

@@ -89,7 +89,7 @@ export class LmdbReader implements BackendReader {
 const META_PAGES = 2;
 
 /** Computes sizes from the trees' page counts in constant time. `usedBytes` costs more, so it is lazy. */
-function statsOf({ root, tables }: LmdbFile): BackendStats {
+function statsOf({ root, tables, hasShortFreeList }: LmdbFile): BackendStats {
   const whole = root.getStats() as unknown as NativeStat;
   const usedPages = (): number =>
     TABLE_NAMES.reduce(
@@ -99,6 +99,7 @@ function statsOf({ root, tables }: LmdbFile): BackendStats {
   let used: number | undefined;
   return {
     fileBytes: (whole.lastPageNumber! + 1) * whole.pageSize,
+    hasShortFreeList,
     get usedBytes() {
       used ??= usedPages();
       return used * whole.pageSize;
