@@ -103,7 +103,7 @@ export class AutoSpace {
     return quotaBytes <= 0 || bytes < ROOM_SHARE * quotaBytes;
   }
 
-  /** Only a new file can get it, so that is worth a rewrite that gains little. */
+  /** Only a new file can get the full list, so that is worth a rewrite that gains little. */
   #needsFullList(totalBytes: number, freeBytes: number): boolean {
     if (!this.#member.store.hasShortFreeList || totalBytes < MIN_FREE_BYTES) return false;
     if (!this.#hasRoom(totalBytes) && freeBytes >= MIN_FREE_BYTES) return true;

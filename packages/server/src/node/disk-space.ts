@@ -6,6 +6,15 @@ import type { Member } from '../member/member.ts';
 const RESERVE_BYTES = 256 * 1024 * 1024;
 /** The same for a copy that was asked for, perhaps because the disk is nearly full. */
 const COPY_MARGIN = 1.25;
+/** More than `hasRoomForCopy` asks for, since the store and its log grow between two checks. */
+const TIGHT_COPIES = 3;
+const TIGHT_RESERVE_BYTES = 3 * RESERVE_BYTES;
+
+/** A short free list asks for more still, or a file on a tight disk would be rewritten again and again. */
+export const FREE_LIST_DISK_LIMITS = {
+  freeListDiskCopies: TIGHT_COPIES + 0.25,
+  freeListDiskBytes: TIGHT_RESERVE_BYTES + RESERVE_BYTES,
+};
 
 /**
  * Whether background work may write a copy of the store to the data folder. A full disk ends the member, so
@@ -15,15 +24,11 @@ export function hasRoomForCopy(member: Member): boolean {
   return (freeBytes(member.config.dataDirectory) ?? 0) >= 2 * member.store.sizes().inUseBytes + RESERVE_BYTES;
 }
 
-/** Whether `hasRoomForCopy` may soon be false. The margin is for the growth of the store and of its log. */
+/** Whether `hasRoomForCopy` may soon be false. */
 export function isDiskTight(member: Member): boolean {
-  return (
-    (freeBytes(member.config.dataDirectory) ?? 0) < 3 * (member.store.sizes().totalBytes + RESERVE_BYTES)
-  );
+  const neededBytes = TIGHT_COPIES * member.store.sizes().totalBytes + TIGHT_RESERVE_BYTES;
+  return (freeBytes(member.config.dataDirectory) ?? 0) < neededBytes;
 }
-
-/** A short free list takes more room than that, so a file that is rewritten on a tight disk loses it. */
-export const FREE_LIST_DISK_LIMITS = { freeListDiskCopies: 3.25, freeListDiskBytes: 4 * RESERVE_BYTES };
 
 /**
  * Whether a copy of the store in `folder` would fill its disk. Not even an operator's request may do that.
