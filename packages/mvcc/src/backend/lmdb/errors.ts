@@ -1,12 +1,11 @@
-import { statfsSync } from 'node:fs';
 import { constants } from 'node:os';
 import { BackendError } from '../backend.ts';
+import { freeDiskBytes } from './folder.ts';
 
 /** LMDB reports a short write as EIO. This turns it into ENOSPC if the disk is in fact full. */
 export function detectFullDisk(error: BackendError, directory: string): BackendError {
   if (error.code !== 'EIO') return error;
-  const { bavail, bsize } = statfsSync(directory);
-  if (bavail * bsize > NEARLY_FULL_BYTES) return error;
+  if (freeDiskBytes(directory) > NEARLY_FULL_BYTES) return error;
   return new BackendError('ENOSPC', `${directory}: the disk is full`, { cause: error });
 }
 

@@ -1,9 +1,25 @@
 /** File names and durable directory operations in the store's folder. */
-import { close, closeSync, existsSync, fsyncSync, mkdirSync, openSync, readdirSync, rmSync } from 'node:fs';
+import {
+  close,
+  closeSync,
+  existsSync,
+  fsyncSync,
+  mkdirSync,
+  openSync,
+  readdirSync,
+  rmSync,
+  statfsSync,
+} from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 
 /** Matches whole names, so that an operator's `store-000001.mdb.bak` is never taken for a leftover. */
 const STORE_FILE = /^(store-\d{6}\.(mdb|tmp)|fresh-\w+\.tmp)(-lock)?$/;
+
+/** @throws if the file system does not say */
+export function freeDiskBytes(directory: string): number {
+  const { bavail, bsize } = statfsSync(directory);
+  return bavail * bsize;
+}
 
 /** Whether the folder holds a store. */
 export function hasStore(directory: string): boolean {

@@ -1,6 +1,6 @@
 /** Chooses between a short free list and the full one, which only opening a file can do. */
-import { statfsSync } from 'node:fs';
 import { dirname } from 'node:path';
+import { freeDiskBytes } from './folder.ts';
 
 /** See `StoreLimits`. Of several threads, the first to open the file decides. */
 export interface FreeListOptions {
@@ -19,16 +19,15 @@ export function shortFreeList(path: string, fileBytes: number, options: FreeList
     freeListDiskBytes = 0,
   } = options;
   if (freeListEntries === 0 || fileBytes >= freeListBelowBytes) return null;
-  if (freeDiskBytes(dirname(path)) < freeListDiskCopies * fileBytes + freeListDiskBytes) return null;
+  if (knownFreeBytes(dirname(path)) < freeListDiskCopies * fileBytes + freeListDiskBytes) return null;
   // Equal, so that a full list is dropped at the commit. Its useless holes would keep all others out.
   return { maxFreeSpaceToLoad: freeListEntries, maxFreeSpaceToRetain: freeListEntries };
 }
 
 /** 0 if the file system does not say. */
-function freeDiskBytes(directory: string): number {
+function knownFreeBytes(directory: string): number {
   try {
-    const { bavail, bsize } = statfsSync(directory);
-    return bavail * bsize;
+    return freeDiskBytes(directory);
   } catch {
     return 0;
   }
