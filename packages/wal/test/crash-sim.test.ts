@@ -148,6 +148,7 @@ class History {
     for (let i = 0; i < 3; i++) {
       const copy = this.disk.copy(new Random(this.#random.uint32(), 'image'));
       copy.crash();
+      this.#totals.torn += copy.tally.tornWrites;
       this.#check(openWalInline({ directory: '/d/wal', metadata, segmentBytes: 8192, disk: copy }));
       this.#totals.images++;
     }

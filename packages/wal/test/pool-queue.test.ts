@@ -27,8 +27,10 @@ async function setUp(segmentBytes = 1 << 20, seed = 0) {
   const clock = { nowMs: 0, frameMs: 0 };
   const timers: (() => void)[] = [];
   const pooled: (() => string)[] = [];
+  const writes: [start: number, end: number][] = [];
   const pool: IoPool = {
     start(call, done) {
+      if (call.kind === 'write') writes.push([call.offset, call.offset + call.data.length]);
       pooled.push(() => {
         done(callBlocking(disk, call));
         return call.kind;
@@ -62,7 +64,7 @@ async function setUp(segmentBytes = 1 << 20, seed = 0) {
     return drain();
   };
   const warmUp = (): string[][] => Array.from({ length: IN_ROW }, () => append(10, true));
-  return { disk, options, queue, seen, clock, timers, pooled, submit, drain, append, warmUp };
+  return { disk, options, queue, seen, clock, timers, pooled, writes, submit, drain, append, warmUp };
 }
 
 it('case-22 a power loss after any mixture of direct and pooled calls keeps what was acknowledged', async () => {
@@ -113,12 +115,33 @@ it('large frames and work on segments never block the caller', async () => {
   const { queue, append, warmUp, drain } = await setUp();
   warmUp();
   expect(append(127 * 1024, true)).toEqual([]);
-  expect(append(128 * 1024, true)).toEqual(['write', 'sync']);
+  expect(append(133 * 1024, true)).toEqual(['write', 'sync']);
   const calls = Array.from({ length: 8 }, () => append(100 * 1024, true));
   expect(calls).toContainEqual(['create', 'sync directory', 'preallocate', 'sync']);
   expect(calls.at(-1)).toEqual(['write', 'sync', 'rename', 'sync directory', 'sync']);
   queue.release(2);
   expect(drain()).toEqual(['rename', 'sync directory']);
+});
+
+it('an append waits for the release of one segment, however many are due', async () => {
+  const { disk, queue, append, submit, drain } = await setUp(SEGMENT_BYTES);
+  for (let n = 0; n < 40; n++) append(SEGMENT_BYTES / 2, false);
+  queue.release(Number.MAX_SAFE_INTEGER);
+  submit(10, false);
+  expect(drain().slice(1, 4)).toEqual(['sync directory', 'sync', 'remove']);
+  expect(disk.list(DIRECTORY).filter((name) => name.endsWith('.wal'))).toHaveLength(1);
+});
+
+it('the first write into a page fills it, so that the page need not be read', async () => {
+  const { append, writes } = await setUp();
+  for (const bytes of [10, 3_300, 10, 2_700, 10]) append(bytes, false);
+  expect(writes).toEqual([
+    [512, 1024],
+    [1024, 8192],
+    [4608, 5120],
+    [5120, 8192],
+    [8192, 12_288],
+  ]);
 });
 
 it('a quiet log prepares its next segment, gives way to an append, and then needs no timer', async () => {

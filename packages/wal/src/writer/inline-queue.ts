@@ -42,10 +42,18 @@ export class InlineQueue implements WriteQueue {
   }
 
   pump(): void {
-    if (this.#ended || this.#running) return;
+    while (this.#canFlush) this.#flush();
+  }
+
+  get #canFlush(): boolean {
+    const hasWork = this.#waiting.length > 0 || this.#writer.canRelease(this.#releaseBelow);
+    return hasWork && !this.#ended && !this.#running;
+  }
+
+  #flush(): void {
     this.#running = true;
     try {
-      while (!this.#ended && (this.#waiting.length > 0 || this.#releaseBelow > 0)) this.#flush();
+      this.#writeGroup();
     } finally {
       this.#running = false;
     }
@@ -62,15 +70,13 @@ export class InlineQueue implements WriteQueue {
   }
 
   /** Reports outside the `try`, so that an exception from a callback is not mistaken for a failed write. */
-  #flush(): void {
+  #writeGroup(): void {
     const group = this.#waiting;
-    const below = this.#releaseBelow;
     this.#waiting = [];
-    this.#releaseBelow = 0;
     const frames: WrittenFrame[] = [];
     let failure: { readonly cause: unknown } | null = null;
     try {
-      const task = this.#writer.flush(group, below, (frame) => frames.push(frame));
+      const task = this.#writer.flush(group, this.#releaseBelow, (frame) => frames.push(frame));
       runBlocking(this.#disk, task);
     } catch (cause) {
       failure = { cause };
@@ -85,7 +91,9 @@ export class InlineQueue implements WriteQueue {
     this.#scheduled = true;
     this.#schedule(() => {
       this.#scheduled = false;
-      this.pump();
+      // One group only, or what its callbacks append would take no time in a simulation.
+      if (this.#canFlush) this.#flush();
+      if (this.#canFlush) this.#wake();
     });
   }
 }

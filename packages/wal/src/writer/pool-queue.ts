@@ -22,8 +22,8 @@ export interface IoPool {
   setTimer(delayMs: number, callback: () => void): void;
 }
 
-/** 128 KiB plus stamps. At this size, writing takes a fifth of the time of a sync. */
-const MAX_DIRECT_BYTES = 129 * 1024;
+/** 128 KiB plus stamps and padding. At this size, writing takes a fifth of the time of a sync. */
+const MAX_DIRECT_BYTES = 133 * 1024;
 /** Ten times a typical write and sync, but still too short for clients to notice. */
 const FAST_FRAME_MS = 3;
 /**
@@ -85,7 +85,7 @@ export class PoolQueue implements WriteQueue {
   }
 
   get #hasWork(): boolean {
-    return this.#waiting.length > 0 || this.#releaseBelow > 0;
+    return this.#waiting.length > 0 || this.#writer.canRelease(this.#releaseBelow);
   }
 
   #flush(): DiskTask {
@@ -97,7 +97,6 @@ export class PoolQueue implements WriteQueue {
       queueMicrotask(() => this.#events.written([frame]));
     });
     this.#waiting = [];
-    this.#releaseBelow = 0;
     return task;
   }
 

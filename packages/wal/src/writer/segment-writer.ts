@@ -94,15 +94,18 @@ export class SegmentWriter {
 
   /**
    * Writes the batches in order, in as few frames as possible, and calls `onFrame` as each becomes durable.
-   * Then releases the segments below `releaseBelow`, and prepares the next one if that is due.
+   * Then releases segments below `releaseBelow`, and prepares the next one if that is due. Appends wait for
+   * each release, so it releases only one more than it has started: repeat it while `canRelease`.
    */
   *flush(batches: readonly Batch[], releaseBelow: number, onFrame: (frame: WrittenFrame) => void): DiskTask {
+    const segmentCount = this.#segments.length;
     for (let start = 0; start < batches.length; ) {
       const frame = yield* this.#writeFrame(batches, start);
       onFrame(frame);
       start += frame.batchCount;
     }
-    if (releaseBelow > 0) yield* this.#release(releaseBelow);
+    while (this.canRelease(releaseBelow) && this.#segments.length >= segmentCount)
+      yield* this.#releaseOldest();
     if (this.#spares.needsSpare) yield* this.prepareStep(false);
   }
 
@@ -115,8 +118,9 @@ export class SegmentWriter {
     if (state.offset + bytes > this.#capacity) yield* this.#makeRoom(bytes);
     const file = this.#file;
     assert(file !== null, 'a log frame is written into a segment');
-    const data = this.#encode(FrameKind.log, group, (content) => fillGroup(content, group, batches, start));
     const { offset } = state;
+    const fill = (content: Buffer): void => fillGroup(content, group, batches, start);
+    const data = this.#encode(FrameKind.log, group, fill, paddingBytes(offset, offset + bytes));
     this.#failpoint('walBeforeWrite');
     yield { kind: 'write', file, data, offset, isFrame: true };
     this.#failpoint('walBeforeSync');
@@ -137,10 +141,12 @@ export class SegmentWriter {
     kind: FrameKind,
     shape: Pick<FrameHeader, 'flags' | 'firstIndex' | 'entryCount'> & { readonly contentBytes: number },
     fill: (content: Buffer) => void,
+    padding = 0,
   ): Buffer {
     const { flags, firstIndex, entryCount, contentBytes } = shape;
     const state = this.#state;
-    const blocks = this.#allocate(frameBytes(contentBytes));
+    const bytes = frameBytes(contentBytes);
+    const blocks = this.#allocate(bytes + padding);
     const content = blocks.subarray(CONTENT_AT, CONTENT_AT + contentBytes);
     fill(content);
     const sequence = state.sequence++;
@@ -153,7 +159,7 @@ export class SegmentWriter {
       previous: state.chain,
     });
     stampBlocks(blocks, contentBytes, stampOf(this.#segment, sequence));
-    return blocks;
+    return padding > 0 ? blocks.fill(0, bytes) : blocks;
   }
 
   #allocate(bytes: number): Buffer {
@@ -216,24 +222,24 @@ export class SegmentWriter {
     return this.#encode(FrameKind.segmentHeader, shape, (content) => content.set(header));
   }
 
-  /**
-   * Removes or recycles segments below `segment`, oldest first and syncing each, so a crash leaves no gap.
-   */
-  *#release(segment: number): DiskTask {
+  /** Whether a segment below this number is left. The newest is always kept. */
+  canRelease(below: number): boolean {
+    return this.#segments.length > 1 && this.#segments[0]! < below;
+  }
+
+  /** Removes or recycles a segment. Each is synced before the next, so that a crash leaves no gap. */
+  *#releaseOldest(): DiskTask {
     const { directory, noSync } = this.#options;
-    if (this.#segments[0]! >= segment) return;
     this.#failpoint('walBeforeRelease');
-    while (this.#segments.length > 1 && this.#segments[0]! < segment) {
-      const number = this.#segments.shift()!;
-      const path = joinPath(directory, segmentName(number));
-      const reused = this.#spares.hasRoom && this.#sizeOf(path) === this.#spares.segmentBytes;
-      const sparePath = this.#spares.freePath(number);
-      yield reused ? { kind: 'rename', path, to: sparePath } : { kind: 'remove', path };
-      this.#failpoint('walBeforeReleaseDirectorySync');
-      if (!noSync) yield { kind: 'sync directory', path: directory };
-      // Only after the sync: if a crash undid the rename, the segment would reappear with new contents.
-      if (reused) this.#spares.adopt(sparePath);
-    }
+    const number = this.#segments.shift()!;
+    const path = joinPath(directory, segmentName(number));
+    const reused = this.#spares.hasRoom && this.#sizeOf(path) === this.#spares.segmentBytes;
+    const sparePath = this.#spares.freePath(number);
+    yield reused ? { kind: 'rename', path, to: sparePath } : { kind: 'remove', path };
+    this.#failpoint('walBeforeReleaseDirectorySync');
+    if (!noSync) yield { kind: 'sync directory', path: directory };
+    // Only after the sync: if a crash undid the rename, the segment would reappear with new contents.
+    if (reused) this.#spares.adopt(sparePath);
     this.#failpoint('walAfterRelease');
   }
 
@@ -285,6 +291,14 @@ export class SegmentWriter {
 /** A frame's size on disk. */
 function frameBytes(contentBytes: number): number {
   return blockCount(contentBytes) * BLOCK_BYTES;
+}
+
+/**
+ * How many zeros complete the last page that a write begins. The kernel must read a page that is not cached
+ * before it can change a part of it, and a spare's pages are among the first that it evicts.
+ */
+function paddingBytes(start: number, end: number): number {
+  return end > roundUp(start, ALLOCATION_BYTES) ? roundUp(end, ALLOCATION_BYTES) - end : 0;
 }
 
 function roundUp(bytes: number, unit: number): number {
