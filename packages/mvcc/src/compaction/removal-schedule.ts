@@ -7,7 +7,10 @@ import type { Done } from '../types.ts';
 
 /** Under write load, removal pauses after each slice for this multiple of the slice's duration. */
 const PAUSE_FACTOR = 2;
-const MAX_PAUSE_MS = 100;
+/** A slice takes a second of a disk with few IOPS, and the log's syncs queue behind it. */
+const MAX_PAUSE_MS = 2_000;
+/** While a client waits for the removal, or the file grows. */
+const MAX_SHORT_PAUSE_MS = 100;
 /** A removal that has been running this long is no longer throttled. */
 const MAX_THROTTLE_MS = 60_000;
 /** Nor is one that has removed fewer than this many records for each revision written meanwhile. */
@@ -89,7 +92,7 @@ export class RemovalSchedule {
         if (result.finished) this.#end(target);
       }
       const givesWay = load.appliedIndex() > appliedBefore && !load.isAwaited() && !this.#isBehind;
-      const pauseMs = givesWay ? tookMs * PAUSE_FACTOR : 0;
+      const pauseMs = givesWay ? Math.min(tookMs * PAUSE_FACTOR, this.#maxPauseMs) : 0;
       this.#afterPause(pauseMs, () => {
         this.#running = false;
         this.#options.advance();
@@ -98,15 +101,22 @@ export class RemovalSchedule {
   }
 
   get #isBehind(): boolean {
-    const { revision, heads, reader } = this.#options.view;
+    const { revision, heads } = this.#options.view;
     if (this.#removed >= MIN_PACE * (revision - this.#fromRevision)) return false;
     const isSparse = revision - this.finished <= SPARSE_SHARE * heads.count(EMPTY, null);
-    return !isSparse || reader.stats().fileBytes > MAX_GROWTH * this.#fromBytes;
+    return !isSparse || this.#hasGrown;
+  }
+
+  get #hasGrown(): boolean {
+    return this.#options.view.reader.stats().fileBytes > MAX_GROWTH * this.#fromBytes;
+  }
+
+  get #maxPauseMs(): number {
+    return this.waiting.length > 0 || this.#hasGrown ? MAX_SHORT_PAUSE_MS : MAX_PAUSE_MS;
   }
 
   /** Throttling ends eventually, or garbage could pile up faster than it is removed. */
-  #afterPause(wantedMs: number, then: () => void): void {
-    const pauseMs = Math.min(wantedMs, MAX_PAUSE_MS);
+  #afterPause(pauseMs: number, then: () => void): void {
     const throttled = this.#fromMs !== -1 && this.#options.monotonicMs() - this.#fromMs < MAX_THROTTLE_MS;
     if (pauseMs < 1 || !throttled || this.#stopped || this.#options.setTimer === undefined) then();
     else {
