@@ -51,6 +51,11 @@ export class LogRetention {
     this.#releasedIndex = Math.max(this.#releasedIndex, index);
   }
 
+  /** Call it once the log has restarted. The segments before that point are of no use to anybody. */
+  releaseReplaced(): void {
+    this.#wal.release(this.#wal.firstIndex() - 1);
+  }
+
   tick(nowMs: number, driver: Driver): void {
     const conf = this.#confs.current;
     if (conf === null) return;

@@ -668,6 +668,7 @@ export class Member {
 
   #onSnapshotInstalled({ index }: SnapshotMeta): void {
     this.log('info', 'installed a snapshot', { index, revision: this.store.revision });
+    this.#retention.releaseReplaced();
     this.#peers.update();
     this.#storeReplacedListeners.emit();
     if (this.#state.members.isRemoved(this.memberId)) this.#lifecycle.leave();

@@ -47,3 +47,23 @@ test.each([
   expect(await needsSnapshot('follower', stored, 40, maxCatchUpBytes)).toBe(true);
   expect(await needsSnapshot('leader', stored, 40, maxCatchUpBytes)).toBe(true);
 });
+
+test('a follower deletes the log that a snapshot has replaced', async () => {
+  const cluster = new SimCluster(1, ['a', 'b', 'c'], {
+    snapshotCatchUpEntries: 30,
+    walSegmentBytes: 16 * 1024,
+  });
+  await cluster.bootstrap();
+  const leader = await cluster.leader();
+  const follower = cluster.host(cluster.nameOf(cluster.others(leader)[0]!));
+  for (let n = 0; n < 30; n++) await cluster.put(leader, `old ${n}`, VALUE);
+  expect(follower.wal!.segments().length).toBeGreaterThan(5);
+  cluster.crash(follower.name);
+  for (let n = 0; n < 60; n++) await cluster.put(leader, `new ${n}`, VALUE);
+  await cluster.pass(2_000);
+  await cluster.start(follower.name);
+  await cluster.settled();
+  expect(follower.wal!.segments()).toHaveLength(1);
+  cluster.crash(follower.name);
+  expect(await cluster.get(await cluster.start(follower.name), 'new 59')).toBe(VALUE);
+});
