@@ -7,7 +7,12 @@ import { warmPageCache } from './page-cache.ts';
 const MIB = 1024 * 1024;
 
 /** @param onRest runs in the pause before the third chunk; false stops the reading */
-async function warm(fileBytes: number, onRest: (path: string) => unknown = () => {}, readMs = 0) {
+async function warm(
+  fileBytes: number,
+  onRest: (path: string) => unknown = () => {},
+  readMs = 0,
+  countPageFaults = () => 0,
+) {
   const directory = mkdtempSync(join(tmpdir(), 'page-cache-'));
   onTestFinished(() => rmSync(directory, { recursive: true }));
   const path = join(directory, 'store-000003.mdb');
@@ -16,15 +21,21 @@ async function warm(fileBytes: number, onRest: (path: string) => unknown = () =>
   const stop = new AbortController();
   const seen = { restsMs: [] as number[], logged: [] as unknown[] };
   let nowMs = 0;
-  await warmPageCache(directory, 20 * MIB, stop.signal, {
-    monotonicMs: () => (nowMs += readMs),
-    log: { log: (level, _message, fields) => seen.logged.push({ level, ...fields }) },
-    setTimer(delayMs, callback) {
-      const count = seen.restsMs.push(delayMs);
-      setImmediate(() => (count === 3 && onRest(path) === false ? stop.abort() : callback()));
-      return { cancel() {} };
+  await warmPageCache(
+    directory,
+    20 * MIB,
+    stop.signal,
+    {
+      monotonicMs: () => (nowMs += readMs),
+      log: { log: (level, _message, fields) => seen.logged.push({ level, ...fields }) },
+      setTimer(delayMs, callback) {
+        const count = seen.restsMs.push(delayMs);
+        setImmediate(() => (count === 3 && onRest(path) === false ? stop.abort() : callback()));
+        return { cancel() {} };
+      },
     },
-  });
+    countPageFaults,
+  );
   return seen;
 }
 
@@ -34,6 +45,14 @@ test('reads the whole file, and rests longer on a slow disk', async () => {
     logged: [{ level: 'info', bytes: 16 * MIB + 1 }],
   });
   expect((await warm(16 * MIB, undefined, 50)).restsMs.at(-1)).toBe(100);
+});
+
+test('hurries when the member begins to wait for pages', async () => {
+  const pageFaults = [5, 5, 5, 6];
+  expect(await warm(16 * MIB, undefined, 0, () => pageFaults.shift()!)).toEqual({
+    restsMs: [1000, 20, 20],
+    logged: [{ level: 'info', bytes: 16 * MIB }],
+  });
 });
 
 test.each([15, 21])('leaves a file of %d MiB alone', async (mib) => {

@@ -5,7 +5,8 @@
  * After a reboot, the first large list would do so for all of them, perhaps days later and on the leader.
  * etcd reads its whole file before it serves.
  */
-import { open, readdir, stat } from 'node:fs/promises';
+import { close, openSync, readv } from 'node:fs';
+import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Env } from '../env.ts';
 import { sleep } from '../sleep.ts';
@@ -19,6 +20,11 @@ const DELAY_MS = 1_000;
 const MIN_REST_MS = 20;
 /** A slow disk is used for a third of the time. */
 const REST_PER_READ = 2;
+/**
+ * While the member waits for pages, so many chunks are read at once, without rest. Its turns are long then,
+ * and each read has to wait for one.
+ */
+const URGENT_CHUNKS = 32;
 
 /**
  * Never fails: the store works without it.
@@ -29,6 +35,7 @@ export async function warmPageCache(
   roomBytes: number,
   signal: AbortSignal,
   env: Pick<Env, 'monotonicMs' | 'setTimer' | 'log'>,
+  countPageFaults = () => process.resourceUsage().majorPageFault,
 ): Promise<void> {
   await sleep(env, DELAY_MS, signal);
   if (signal.aborted) return;
@@ -40,10 +47,17 @@ export async function warmPageCache(
     if (size < MIN_FILE_BYTES || size > roomBytes) return;
     const buffer = Buffer.allocUnsafeSlow(CHUNK_BYTES);
     let bytes = 0;
-    for (let position = 0; position < size; position += CHUNK_BYTES) {
+    let pageFaults = countPageFaults();
+    for (let position = 0; position < size; ) {
       const startedMs = env.monotonicMs();
-      bytes += await readChunk(path, position, buffer);
-      await sleep(env, Math.max(MIN_REST_MS, REST_PER_READ * (env.monotonicMs() - startedMs)), signal);
+      const pageFaultsBefore = pageFaults;
+      pageFaults = countPageFaults();
+      const isUrgent = pageFaults > pageFaultsBefore;
+      const chunks = Array<Buffer>(isUrgent ? URGENT_CHUNKS : 1).fill(buffer);
+      bytes += await readChunks(path, position, chunks);
+      position += chunks.length * CHUNK_BYTES;
+      if (!isUrgent)
+        await sleep(env, Math.max(MIN_REST_MS, REST_PER_READ * (env.monotonicMs() - startedMs)), signal);
       if (signal.aborted) return;
     }
     env.log.log('info', 'read the store into the page cache', { bytes });
@@ -55,11 +69,13 @@ export async function warmPageCache(
 }
 
 /** Opens the file each time, so that a deleted one gives its space back at once. */
-async function readChunk(path: string, position: number, buffer: Buffer): Promise<number> {
-  const file = await open(path);
-  try {
-    return (await file.read({ buffer, position })).bytesRead;
-  } finally {
-    await file.close();
-  }
+function readChunks(path: string, position: number, chunks: Buffer[]): Promise<number> {
+  return new Promise((resolve, reject) => {
+    const descriptor = openSync(path, 'r');
+    readv(descriptor, chunks, position, (error, bytes) => {
+      close(descriptor, () => {});
+      if (error === null) resolve(bytes);
+      else reject(error);
+    });
+  });
 }
