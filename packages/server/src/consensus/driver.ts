@@ -20,7 +20,7 @@
  *     a membership change is saved at once, since the only member to learn it from may be about to exit.
  *
  * Proposals that arrive during a leader's append wait and form the next one (group commit).
- * Read next: `proposal-batcher.ts`, `../apply/apply-loop.ts`.
+ * Read next: `proposal-batcher.ts`, `commit-delay.ts`, `../apply/apply-loop.ts`.
  */
 import {
   ConfChangeError,
@@ -49,10 +49,12 @@ import type { Failpoint } from '../member/failpoints.ts';
 import type { TurnEnd } from '../member/turn-end.ts';
 import type { OutgoingSnapshots } from '../snapshots/outgoing.ts';
 import type { MessageKind, Network, PeerReport } from '../transport/network.ts';
+import { CommitDelay } from './commit-delay.ts';
 import { ConfigChanges } from './config-changes.ts';
 import { ProposalBatcher } from './proposal-batcher.ts';
 import type { Proposals } from './proposals.ts';
 import type { Reads } from './reads.ts';
+import { RecentMinimum } from './recent-minimum.ts';
 import type { WalStorage } from './wal-storage.ts';
 
 export interface DriverOptions {
@@ -101,6 +103,8 @@ interface PendingReady {
 const SMALL_BATCH_ENTRIES = 8;
 /** Entries of this size go to the followers' sockets without a copy. */
 const SHARED_ENTRY_BYTES = 8 * 1024;
+const SHORT_SYNC_MS = 1;
+const RECENT_READ_MS = 100;
 const SLOW_SYNC_MS = 1000;
 /** An election timeout has five ticks at least, so these heartbeats satisfy a member at full speed too. */
 const SLOW_TICK_FACTOR = 3;
@@ -111,6 +115,8 @@ export class Driver {
   readonly syncSeconds = new Histogram(exponentialBuckets(0.001, 2, 14));
   readonly #options: DriverOptions;
   readonly #batcher: ProposalBatcher;
+  readonly #commitDelay: CommitDelay;
+  readonly #fastestSync = new RecentMinimum();
   readonly #changes: ConfigChanges;
   readonly #pending: PendingReady[] = [];
   readonly #recoveredCommit: number;
@@ -142,6 +148,7 @@ export class Driver {
     const { node, proposals, env, storage, snapshots } = options;
     this.#options = options;
     this.#batcher = new ProposalBatcher(env, proposals, () => this.#turn());
+    this.#commitDelay = new CommitDelay(env, () => this.scheduleTurn());
     this.#changes = new ConfigChanges(node, proposals, env);
     const status = node.status();
     this.#term = status.hardState.term;
@@ -198,6 +205,7 @@ export class Driver {
   /** Queues a proposal that is already registered in `Proposals`. */
   propose(sequence: number): void {
     this.#batcher.add(sequence);
+    this.#commitDelay.arrived(1);
     if (!this.#holdsProposals()) this.#batcher.collect();
   }
 
@@ -206,7 +214,7 @@ export class Driver {
    * its appends are paced by the leader, and may overlap without end.
    */
   #holdsProposals(): boolean {
-    return this.#appendsInFlight > 0 && this.role === 'leader';
+    return (this.#appendsInFlight > 0 || this.#commitDelay.isHolding) && this.role === 'leader';
   }
 
   /** Queues a configuration change that is already registered in `Proposals`. */
@@ -285,6 +293,7 @@ export class Driver {
     this.#ended = true;
     this.#tick?.cancel();
     this.#nextRound?.cancel();
+    this.#commitDelay.cancel();
     this.#options.snapshots.close();
   }
 
@@ -416,25 +425,37 @@ export class Driver {
     const { wal, failpoint, env, turnEnd, proposals, reads } = this.#options;
     // If nothing else waits for this thread (no outgoing message, other proposal or read), the WAL may
     // sync on it directly and save the hand-off to the thread pool.
-    const mayBlock =
+    const isAlone =
       snapshot === null && messages.length === 0 && proposals.size <= entries.length && reads.size === 0;
+    const mayBlock = isAlone && this.#isBlockingHarmless(entries);
     failpoint('raftBeforeSave');
     this.#appendsInFlight++;
     const hardState = this.#unsavedHardState;
     this.#unsavedHardState = null;
     const batch = { entries, hardState, mustSync: true, snapshotMarker: snapshot?.meta ?? null, mayBlock };
-    const flushAtOnce = mayBlock && entries.length <= SMALL_BATCH_ENTRIES;
+    const flushAtOnce = isAlone && entries.length <= SMALL_BATCH_ENTRIES;
     const startedMs = env.monotonicMs();
     wal.append(batch, (error) => {
-      this.#observeSync(env.monotonicMs() - startedMs);
+      this.#observeSync(startedMs, env.monotonicMs());
       this.#appendsInFlight--;
+      if (this.role === 'leader' && !this.#ended)
+        this.#commitDelay.begin(entries, this.#batcher.count, this.#fastestSync.ms);
       if (error !== null) this.#fail(error);
       else if (flushAtOnce) turnEnd.runAndFlush(() => this.#onDurable(pending, then));
       else this.#onDurable(pending, then);
     });
   }
 
-  #observeSync(elapsedMs: number): void {
+  /** Requests that arrive during a blocking sync wait for it, so a long one is only for a lone client. */
+  #isBlockingHarmless(entries: readonly Entry[]): boolean {
+    const { env, reads } = this.#options;
+    if (this.#fastestSync.ms < SHORT_SYNC_MS) return true;
+    return entries.length === 1 && env.monotonicMs() - reads.newestStartedMs > RECENT_READ_MS;
+  }
+
+  #observeSync(startedMs: number, endedMs: number): void {
+    const elapsedMs = endedMs - startedMs;
+    this.#fastestSync.observe(startedMs, endedMs);
     this.syncSeconds.observe(elapsedMs / 1000);
     if (elapsedMs <= SLOW_SYNC_MS) return;
     const hint = 'put --wal-dir on an SSD that nothing else writes to';
@@ -502,6 +523,7 @@ export class Driver {
   #queueForwarded(message: Message): void {
     this.#lastForwarder = message.from;
     this.#batcher.forwarded.add(message);
+    this.#commitDelay.arrived(message.entries.length);
     if (this.#batcher.isForwardedFull && this.#appendsInFlight < MAX_OVERLAPPING_APPENDS) {
       // A full batch gains nothing from waiting for the append. Appends may then overlap without end, so
       // the local proposals go with it.

@@ -42,6 +42,11 @@ export class ProposalBatcher {
     return this.#isCollecting;
   }
 
+  /** Of the local and forwarded proposals that wait. */
+  get count(): number {
+    return this.#local.length + this.forwarded.count;
+  }
+
   /** Whether the forwarded proposals fill a batch that raft may have room for. */
   get isForwardedFull(): boolean {
     return this.forwarded.bytes > MAX_BATCH_BYTES && !this.forwarded.isBlocked;
@@ -109,7 +114,7 @@ export class ProposalBatcher {
 
   #poll(round: number, countBefore: number): void {
     this.#env.afterPoll(() => {
-      const count = this.#local.length + this.forwarded.count;
+      const { count } = this;
       const hasConcurrentWriters = this.#proposals.size + this.forwarded.count > 1;
       if (round < MAX_POLLS && count > countBefore && hasConcurrentWriters) {
         this.#poll(round + 1, count);

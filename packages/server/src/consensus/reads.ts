@@ -39,6 +39,8 @@ const SLICE_MS = 20;
 const READS_PER_CLOCK_READ = 16;
 
 export class Reads {
+  /** When the latest read began, which may have been answered since. */
+  newestStartedMs = Number.NEGATIVE_INFINITY;
   readonly #clock: Pick<Env, 'monotonicMs'>;
   readonly #retryMs: number;
   #waiting: Read[] = [];
@@ -94,6 +96,7 @@ export class Reads {
       caughtUpMs: null,
     };
     this.#waiting.push(read);
+    this.newestStartedMs = startedMs;
     return read;
   }
 

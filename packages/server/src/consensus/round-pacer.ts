@@ -5,27 +5,23 @@
  * every member. So rounds overlap if the members are far apart, but not if they are merely busy. The fastest
  * recent round tells the two apart, as the minimum round-trip time does in TCP's congestion control.
  */
+import { RecentMinimum } from './recent-minimum.ts';
 
 const ROUNDS_PER_TRIP = 4;
 /** A faster round consists mostly of the members' own work. */
 const MIN_TRIP_MS = 1;
-/** How fast a minimum is forgotten, in case the route has changed: 1 ms a minute. */
-const FORGET_RATE = 1 / 60_000;
 
 export class RoundPacer {
-  #fastestMs = Number.POSITIVE_INFINITY;
+  readonly #fastest = new RecentMinimum();
   #latestMs = Number.POSITIVE_INFINITY;
-  #observedMs = 0;
 
   /** The time between the starts of overlapping rounds; infinite if they should not overlap. */
   get gapMs(): number {
-    return this.#fastestMs < MIN_TRIP_MS ? Number.POSITIVE_INFINITY : this.#latestMs / ROUNDS_PER_TRIP;
+    return this.#fastest.ms < MIN_TRIP_MS ? Number.POSITIVE_INFINITY : this.#latestMs / ROUNDS_PER_TRIP;
   }
 
   observe(sentMs: number, answeredMs: number): void {
-    const agedMs = this.#fastestMs + FORGET_RATE * (answeredMs - this.#observedMs);
+    this.#fastest.observe(sentMs, answeredMs);
     this.#latestMs = answeredMs - sentMs;
-    this.#fastestMs = Math.min(agedMs, this.#latestMs);
-    this.#observedMs = answeredMs;
   }
 }
