@@ -132,6 +132,17 @@ it('an append waits for the release of one segment, however many are due', async
   expect(disk.list(DIRECTORY).filter((name) => name.endsWith('.wal'))).toHaveLength(1);
 });
 
+it('releases keep up with groups that each fill several segments', async () => {
+  const { disk, queue, seen, submit, pooled } = await setUp(SEGMENT_BYTES);
+  queue.release(Number.MAX_SAFE_INTEGER);
+  for (let round = 0; round < 6; round++) {
+    const submitted = seen.sizes.length;
+    for (let n = 0; n < 3; n++) submit(5 << 20, false);
+    while (seen.acknowledged <= submitted) await pooled.shift()!();
+  }
+  expect(disk.list(DIRECTORY).filter((name) => name.endsWith('.wal')).length).toBeLessThan(5);
+});
+
 it('the first write into a page fills it, so that the page need not be read', async () => {
   const { append, writes } = await setUp();
   for (const bytes of [10, 3_300, 10, 2_700, 10]) append(bytes, false);

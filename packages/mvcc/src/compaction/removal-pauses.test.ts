@@ -4,35 +4,58 @@ import { DEFAULT_LIMITS } from '../options.ts';
 import type { ReadView } from '../read/view.ts';
 import { RemovalSchedule } from './removal-schedule.ts';
 
-test.each([
-  ['a fast disk', { sliceMs: 10 }, 20],
-  ['a slow disk', { sliceMs: 600 }, 1200],
-  ['a disk that hung', { sliceMs: 20_000 }, 2000],
-  ['a slow disk, while a client waits', { sliceMs: 600, isPhysical: true }, 100],
-  ['a slow disk, while the file grows', { sliceMs: 600, grows: true }, 100],
-])('the pause that removal leaves to writers on %s', (_, slice, pauseMs) => {
-  const state = { nowMs: 0, appliedIndex: 0, fileBytes: 1000 };
-  const pausesMs: number[] = [];
+/** Runs one slice beside a writer. `finishPause` returns how long the pause after it has lasted. */
+function runSlice(sliceMs: number) {
+  const state = { nowMs: 0, appliedIndex: 0, fileBytes: 1000, isAwaited: false };
+  const timers: [delayMs: number, callback: () => void][] = [];
   const reader = { get() {}, refresh() {}, stats: () => state };
+  let resumedMs = Number.NaN;
   const context: FlushContext = {
     view: { revision: 10, reader } as unknown as ReadView,
     limits: DEFAULT_LIMITS,
     monotonicMs: () => state.nowMs,
     afterPoll() {},
-    advance() {},
-    setTimer(delayMs) {
-      pausesMs.push(delayMs);
+    advance() {
+      resumedMs = state.nowMs;
+    },
+    setTimer(delayMs, callback) {
+      timers.push([delayMs, callback]);
       return { cancel() {} };
     },
     submit(_job, done) {
-      state.nowMs += slice.sliceMs;
+      state.nowMs += sliceMs;
       state.appliedIndex++;
-      if ('grows' in slice) state.fileBytes *= 2;
       done({ kind: 'removed', finished: false, records: 1000 });
     },
   };
   const schedule = new RemovalSchedule(context);
-  if ('isPhysical' in slice) schedule.waiting.push({ revision: 5, done() {} });
-  schedule.advance(5, 5, { appliedIndex: () => state.appliedIndex, isAwaited: () => false });
-  expect(pausesMs).toEqual([pauseMs]);
+  schedule.advance(5, 5, { appliedIndex: () => state.appliedIndex, isAwaited: () => state.isAwaited });
+  const finishPause = (): number => {
+    for (const [delayMs, callback] of timers) {
+      state.nowMs += delayMs;
+      callback();
+    }
+    return resumedMs - sliceMs;
+  };
+  return { state, schedule, finishPause };
+}
+
+test.each([
+  [10, 20],
+  [620, 1240],
+  [20_000, 2000],
+])('after a slice of %d ms, removal leaves the disk to writers for %d ms', (sliceMs, pauseMs) => {
+  expect(runSlice(sliceMs).finishPause()).toBe(pauseMs);
+});
+
+test.each([{ isAwaited: true }, { fileBytes: 2000 }])('a long pause ends early on %o', (change) => {
+  const { state, finishPause } = runSlice(620);
+  Object.assign(state, change);
+  expect(finishPause()).toBe(100);
+});
+
+test('a long pause ends early for a physical compaction', () => {
+  const { schedule, finishPause } = runSlice(620);
+  schedule.waiting.push({ revision: 5, done() {} });
+  expect(finishPause()).toBe(100);
 });

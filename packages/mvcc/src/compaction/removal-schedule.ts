@@ -9,8 +9,8 @@ import type { Done } from '../types.ts';
 const PAUSE_FACTOR = 2;
 /** A slice takes a second of a disk with few IOPS, and the log's syncs queue behind it. */
 const MAX_PAUSE_MS = 2_000;
-/** While a client waits for the removal, or the file grows. */
-const MAX_SHORT_PAUSE_MS = 100;
+/** A pause ends after such a step if a client waits for the removal, or the file has grown. */
+const PAUSE_STEP_MS = 100;
 /** A removal that has been running this long is no longer throttled. */
 const MAX_THROTTLE_MS = 60_000;
 /** Nor is one that has removed fewer than this many records for each revision written meanwhile. */
@@ -92,8 +92,8 @@ export class RemovalSchedule {
         if (result.finished) this.#end(target);
       }
       const givesWay = load.appliedIndex() > appliedBefore && !load.isAwaited() && !this.#isBehind;
-      const pauseMs = givesWay ? Math.min(tookMs * PAUSE_FACTOR, this.#maxPauseMs) : 0;
-      this.#afterPause(pauseMs, () => {
+      const pauseMs = givesWay ? Math.min(tookMs * PAUSE_FACTOR, MAX_PAUSE_MS) : 0;
+      this.#afterPause(pauseMs, load, () => {
         this.#running = false;
         this.#options.advance();
       });
@@ -111,18 +111,15 @@ export class RemovalSchedule {
     return this.#options.view.reader.stats().fileBytes > MAX_GROWTH * this.#fromBytes;
   }
 
-  get #maxPauseMs(): number {
-    return this.waiting.length > 0 || this.#hasGrown ? MAX_SHORT_PAUSE_MS : MAX_PAUSE_MS;
-  }
-
   /** Throttling ends eventually, or garbage could pile up faster than it is removed. */
-  #afterPause(pauseMs: number, then: () => void): void {
+  #afterPause(pauseMs: number, load: ForegroundLoad, then: () => void): void {
     const throttled = this.#fromMs !== -1 && this.#options.monotonicMs() - this.#fromMs < MAX_THROTTLE_MS;
     if (pauseMs < 1 || !throttled || this.#stopped || this.#options.setTimer === undefined) then();
     else {
-      this.#timer = this.#options.setTimer(pauseMs, () => {
+      this.#timer = this.#options.setTimer(Math.min(pauseMs, PAUSE_STEP_MS), () => {
         this.#timer = null;
-        then();
+        const isUrgent = this.waiting.length > 0 || load.isAwaited() || this.#hasGrown;
+        this.#afterPause(isUrgent ? 0 : pauseMs - PAUSE_STEP_MS, load, then);
       });
     }
   }

@@ -103,7 +103,9 @@ interface PendingReady {
 const SMALL_BATCH_ENTRIES = 8;
 /** Entries of this size go to the followers' sockets without a copy. */
 const SHARED_ENTRY_BYTES = 8 * 1024;
+/** A sync below this may block the main thread even if other clients are about. */
 const SHORT_SYNC_MS = 1;
+/** For so long after a read by another client, more are expected. */
 const RECENT_READ_MS = 100;
 const SLOW_SYNC_MS = 1000;
 /** An election timeout has five ticks at least, so these heartbeats satisfy a member at full speed too. */
@@ -121,6 +123,8 @@ export class Driver {
   readonly #pending: PendingReady[] = [];
   readonly #recoveredCommit: number;
   #appendsInFlight = 0;
+  /** When a read last coincided with an append, as those of a lone client never do. */
+  #concurrentReadMs = Number.NEGATIVE_INFINITY;
   #lastForwarder = NONE;
   /** A hard state in which only the commit index changed. It is saved with the next append. */
   #unsavedHardState: HardState | null = null;
@@ -332,7 +336,9 @@ export class Driver {
   /** Starts a round of reads if one is due, and handles all that raft has ready. */
   #runRaft(): void {
     const { node, reads, env } = this.#options;
-    reads.startRound(env.monotonicMs(), (context) => node.readIndex(context).accepted);
+    const nowMs = env.monotonicMs();
+    if (this.#appendsInFlight > 0 && reads.hasWaiting) this.#concurrentReadMs = nowMs;
+    reads.startRound(nowMs, (context) => node.readIndex(context).accepted);
     do {
       while (!this.#ended && !this.#paused && node.hasReady()) this.#handleReady(node.ready());
     } while (this.#maybeCampaign());
@@ -435,6 +441,7 @@ export class Driver {
     const batch = { entries, hardState, mustSync: true, snapshotMarker: snapshot?.meta ?? null, mayBlock };
     const flushAtOnce = isAlone && entries.length <= SMALL_BATCH_ENTRIES;
     const startedMs = env.monotonicMs();
+    if (reads.size > 0) this.#concurrentReadMs = startedMs;
     wal.append(batch, (error) => {
       this.#observeSync(startedMs, env.monotonicMs());
       this.#appendsInFlight--;
@@ -448,9 +455,8 @@ export class Driver {
 
   /** Requests that arrive during a blocking sync wait for it, so a long one is only for a lone client. */
   #isBlockingHarmless(entries: readonly Entry[]): boolean {
-    const { env, reads } = this.#options;
     if (this.#fastestSync.ms < SHORT_SYNC_MS) return true;
-    return entries.length === 1 && env.monotonicMs() - reads.newestStartedMs > RECENT_READ_MS;
+    return entries.length === 1 && this.#options.env.monotonicMs() - this.#concurrentReadMs > RECENT_READ_MS;
   }
 
   #observeSync(startedMs: number, endedMs: number): void {

@@ -39,8 +39,6 @@ const SLICE_MS = 20;
 const READS_PER_CLOCK_READ = 16;
 
 export class Reads {
-  /** When the latest read began, which may have been answered since. */
-  newestStartedMs = Number.NEGATIVE_INFINITY;
   readonly #clock: Pick<Env, 'monotonicMs'>;
   readonly #retryMs: number;
   #waiting: Read[] = [];
@@ -96,7 +94,6 @@ export class Reads {
       caughtUpMs: null,
     };
     this.#waiting.push(read);
-    this.newestStartedMs = startedMs;
     return read;
   }
 

@@ -47,8 +47,8 @@ test('reads the whole file, and rests longer on a slow disk', async () => {
   expect((await warm(16 * MIB, undefined, 50)).restsMs.at(-1)).toBe(100);
 });
 
-test('hurries when the member begins to wait for pages', async () => {
-  const pageFaults = [5, 5, 5, 6];
+test('hurries when the member waits for many pages, but not for a few', async () => {
+  const pageFaults = [5, 5, 8, 12, 99];
   expect(await warm(16 * MIB, undefined, 0, () => pageFaults.shift()!)).toEqual({
     restsMs: [1000, 20, 20],
     logged: [{ level: 'info', bytes: 16 * MIB }],

@@ -21,10 +21,11 @@ const MIN_REST_MS = 20;
 /** A slow disk is used for a third of the time. */
 const REST_PER_READ = 2;
 /**
- * While the member waits for pages, so many chunks are read at once, without rest. Its turns are long then,
- * and each read has to wait for one.
+ * After so many page faults in one round, the member is mostly waiting for pages. Its turns are long then,
+ * and each read has to wait for one. So the next has a chunk for each fault, and no rest.
  */
-const URGENT_CHUNKS = 32;
+const URGENT_FAULTS = 4;
+const MAX_CHUNKS = 32;
 
 /**
  * Never fails: the store works without it.
@@ -50,10 +51,10 @@ export async function warmPageCache(
     let pageFaults = countPageFaults();
     for (let position = 0; position < size; ) {
       const startedMs = env.monotonicMs();
-      const pageFaultsBefore = pageFaults;
-      pageFaults = countPageFaults();
-      const isUrgent = pageFaults > pageFaultsBefore;
-      const chunks = Array<Buffer>(isUrgent ? URGENT_CHUNKS : 1).fill(buffer);
+      const newFaults = countPageFaults() - pageFaults;
+      pageFaults += newFaults;
+      const isUrgent = newFaults >= URGENT_FAULTS;
+      const chunks = Array<Buffer>(isUrgent ? Math.min(newFaults, MAX_CHUNKS) : 1).fill(buffer);
       bytes += await readChunks(path, position, chunks);
       position += chunks.length * CHUNK_BYTES;
       if (!isUrgent)

@@ -1,5 +1,5 @@
-/** How many syncs a write waits for when the disk is slow (`commit-delay.ts`), in virtual time. */
-import { expect, test } from 'vitest';
+/** What writes and reads wait for when the disk is slow, in virtual time. */
+import { expect, test, vi } from 'vitest';
 import type { Member } from '../../src/member/member.ts';
 import { SimCluster } from '../support/sim-cluster.ts';
 import { put } from '../support/sim-member.ts';
@@ -48,4 +48,20 @@ test('clients that write again at once share a sync, at the leader and at a foll
 test('a write is not held for long if the others do not return', async () => {
   const { cluster, leader } = await start(['a']);
   expect(await meanLatencyMs(cluster, leader, 2, 1)).toBeLessThan(2 * SYNC_MS);
+});
+
+test('a slow sync may block the main thread only while no other client reads', async () => {
+  const { cluster, leader } = await start(['a']);
+  const append = vi.spyOn(cluster.host('a').wal!, 'append');
+  const mayPutBlock = async () => {
+    await cluster.put(leader, 'key', 'value');
+    return append.mock.lastCall![0].mayBlock;
+  };
+  await cluster.get(leader, 'key');
+  expect(await mayPutBlock()).toBe(true);
+  cluster.env.setTimer(SYNC_MS / 2, () => leader.confirmRead(Number.POSITIVE_INFINITY, () => {}));
+  await mayPutBlock();
+  expect(await mayPutBlock()).toBe(false);
+  await cluster.pass(200);
+  expect(await mayPutBlock()).toBe(true);
 });
