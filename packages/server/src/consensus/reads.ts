@@ -175,11 +175,14 @@ export class Reads {
   /** Runs ready reads for one slice. A round can hold thousands, which must not hold up the heartbeats. */
   release(): void {
     const endMs = this.#clock.monotonicMs() + SLICE_MS;
-    for (let count = 1; this.hasReady; count++) {
+    // The clock is read often at first, since each read of a cold store waits for the disk.
+    for (let count = 1, checkAt = 1; this.hasReady; count++) {
       const { reads } = this.#ready[0]!;
       if (reads.length === 1) this.#ready.shift();
       reads.pop()!.done(null);
-      if (count % READS_PER_CLOCK_READ === 0 && this.#clock.monotonicMs() >= endMs) return;
+      if (count < checkAt) continue;
+      if (this.#clock.monotonicMs() >= endMs) return;
+      checkAt += Math.min(checkAt, READS_PER_CLOCK_READ);
     }
   }
 
