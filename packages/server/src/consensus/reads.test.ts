@@ -186,7 +186,7 @@ test('reads that each wait for the disk end their slice after a few', () => {
   let nowMs = 0;
   const reads = new Reads({ monotonicMs: () => nowMs });
   for (let n = 0; n < 64; n++) reads.add(Number.POSITIVE_INFINITY, () => (nowMs += 15));
-  const contexts: Parameters<Reads['confirmed']>[0][] = [];
+  const contexts: bigint[] = [];
   reads.startRound(0, (context) => contexts.push(context) > 0);
   reads.confirmed(contexts[0]!, 1);
   reads.applied(1);
