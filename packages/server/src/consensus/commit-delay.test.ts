@@ -22,7 +22,7 @@ function setUp() {
     }
     return held;
   };
-  return { delay, begin, run };
+  return { env, delay, begin, run };
 }
 
 test('holds until nearly all clients have returned', () => {
@@ -51,6 +51,13 @@ test.each([4.5, 100])(
     expect(run(1000, 1)).toBeGreaterThanOrEqual(800);
   },
 );
+
+test('holds only briefly, however slow the disk is', () => {
+  const { env, delay, begin } = setUp();
+  expect(begin({ syncMs: 3_000 })).toBe(true);
+  env.advance(25);
+  expect(delay.isHolding).toBe(false);
+});
 
 test('goes on after a few misses, but not after many', () => {
   const { run } = setUp();

@@ -20,6 +20,8 @@ const MAX_BATCH_BYTES = 256 * 1024;
 /** A wait pays if this share of the clients returns within that share of a sync. */
 const RETURNING_SHARE = 0.9;
 const WAIT_SHARE = 2 / 3;
+/** On a disk that takes seconds, a wait in vain must not push writes past their deadlines. */
+const MAX_WAIT_MS = 20;
 /** A wait that pays earns one credit, and any other costs this many. */
 const MISS_COST = 3;
 const MAX_CREDIT = 5 * MISS_COST;
@@ -58,7 +60,7 @@ export class CommitDelay {
       return;
     }
     if (synced.reduce((bytes, { data }) => bytes + data.length, 0) > MAX_BATCH_BYTES) return;
-    const waitMs = WAIT_SHARE * syncMs;
+    const waitMs = Math.min(WAIT_SHARE * syncMs, MAX_WAIT_MS);
     this.#awaitedProposals = Math.ceil(RETURNING_SHARE * synced.length);
     this.#deadlineMs = this.#env.monotonicMs() + waitMs;
     // Node's timers may fire a millisecond early.

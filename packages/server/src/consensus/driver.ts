@@ -214,8 +214,8 @@ export class Driver {
   }
 
   /**
-   * A leader's proposals wait for its append, whose completion starts the next turn. A follower's must not:
-   * its appends are paced by the leader, and may overlap without end.
+   * A leader's proposals wait for its append and its commit delay, whose ends start the next turn. A
+   * follower's must not: its appends are paced by the leader, and may overlap without end.
    */
   #holdsProposals(): boolean {
     return (this.#appendsInFlight > 0 || this.#commitDelay.isHolding) && this.role === 'leader';

@@ -16,7 +16,7 @@ const CHUNK_BYTES = 1024 * 1024;
 const MIN_FILE_BYTES = 16 * CHUNK_BYTES;
 /** The replay and the first requests come first. */
 const DELAY_MS = 1_000;
-/** About 50 MB a second at most, since the log may share the disk's bandwidth. */
+/** About 50 MB a second unless it is urgent, since the log may share the disk's bandwidth. */
 const MIN_REST_MS = 20;
 /** A slow disk is used for a third of the time. */
 const REST_PER_READ = 2;

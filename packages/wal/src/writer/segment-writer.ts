@@ -136,7 +136,10 @@ export class SegmentWriter {
     return { segment: this.#segment, offset, bytes, batchCount: group.batchCount };
   }
 
-  /** The sealed and stamped blocks of the next frame, valid until the next call. `fill` writes the body. */
+  /**
+   * The sealed and stamped blocks of the next frame and `padding` zeros, valid until the next call. `fill`
+   * writes the body.
+   */
   #encode(
     kind: FrameKind,
     shape: Pick<FrameHeader, 'flags' | 'firstIndex' | 'entryCount'> & { readonly contentBytes: number },
