@@ -90,10 +90,14 @@ export class BoltBucket {
   /** Iterates in key order, optionally starting at `from`. */
   *entries(from?: Uint8Array): Generator<BoltEntry> {
     const cursor = this.cursor();
-    for (let more = from === undefined ? cursor.first() : cursor.seek(from); more; more = cursor.next()) {
-      const { isBucket } = cursor;
-      yield { key: cursor.key, value: isBucket ? NOTHING : cursor.value, isBucket };
-    }
+    for (let more = from === undefined ? cursor.first() : cursor.seek(from); more; more = cursor.next())
+      yield entryAt(cursor);
+  }
+
+  /** Like `entries`, and faster for a large bucket: each entry is valid only during its visit. */
+  scan(visit: (entry: BoltEntry) => void): void {
+    const cursor = new BoltCursor(this.#pages.borrowed(), this.#root);
+    for (let more = cursor.first(); more; more = cursor.next()) visit(entryAt(cursor));
   }
 
   #find(key: Uint8Array): BoltCursor | null {
@@ -103,3 +107,8 @@ export class BoltBucket {
 }
 
 const NOTHING = new Uint8Array(0);
+
+function entryAt(cursor: BoltCursor): BoltEntry {
+  const { isBucket } = cursor;
+  return { key: cursor.key, value: isBucket ? NOTHING : cursor.value, isBucket };
+}

@@ -3,9 +3,11 @@
  * Ordinary reads only validate the pages that they touch.
  */
 import type { BoltBucket } from './bucket.ts';
+import { BoltCursor } from './cursor.ts';
 import { damaged } from './errors.ts';
 import type { BoltFile } from './file.ts';
-import { MAX_DEPTH, NO_FREELIST, PAGE_HEADER_BYTES, PageFlag, readUint64, view } from './format.ts';
+import { NO_FREELIST, PAGE_HEADER_BYTES, PageFlag, readUint64, view } from './format.ts';
+import type { Page } from './page.ts';
 
 export interface BoltContents {
   /** Pages below the high-water mark. */
@@ -84,8 +86,20 @@ class PageChecker {
   }
 
   bucket(bucket: BoltBucket): void {
-    if (bucket.rootPageId !== 0) this.#tree(bucket.rootPageId);
-    const cursor = bucket.cursor();
+    const { meta } = this.#file;
+    const pages = this.#file.pages.borrowed();
+    // Before its keys are compared with its parent's, so that a shared page is reported as such.
+    const claimed = (page: Page): Page => {
+      this.claim(page.id, Math.ceil(page.bytes.length / meta.pageBytes));
+      return page;
+    };
+    const cursor =
+      bucket.rootPageId === 0
+        ? bucket.cursor()
+        : new BoltCursor(
+            { meta, page: (id) => claimed(pages.page(id)) },
+            claimed(this.#file.pages.page(bucket.rootPageId)),
+          );
     for (let more = cursor.first(); more; more = cursor.next()) {
       if (!cursor.isBucket) {
         this.entryCount++;
@@ -94,15 +108,5 @@ class PageChecker {
       this.bucketCount++;
       this.bucket(bucket.open(cursor));
     }
-  }
-
-  /** Claims a tree's pages before its keys are read, so that a shared page is reported as such. */
-  #tree(id: number, depth = 0): void {
-    if (depth === MAX_DEPTH) throw damaged(id, `the tree is deeper than ${MAX_DEPTH} pages`);
-    const page = this.#file.pages.page(id);
-    const owned = Math.ceil(page.bytes.length / this.#file.meta.pageBytes);
-    this.claim(id, owned);
-    if (page.isLeaf) return;
-    for (let index = 0; index < page.count; index++) this.#tree(page.child(index)!, depth + 1);
   }
 }

@@ -5,9 +5,9 @@
  * still share overflow pages, so iteration also fails once it has read more bytes than the file has.
  */
 import { damaged } from './errors.ts';
-import { compareKeys, MAX_DEPTH } from './format.ts';
+import { MAX_DEPTH } from './format.ts';
 import type { Page } from './page.ts';
-import type { PageStore } from './page-store.ts';
+import type { Pages } from './page-store.ts';
 
 interface Level {
   readonly page: Page;
@@ -17,14 +17,14 @@ interface Level {
 }
 
 export class BoltCursor {
-  readonly #pages: PageStore;
+  readonly #pages: Pages;
   readonly #root: Page;
   readonly #stack: Level[] = [];
   /** Bytes of all pages entered since the walk began. */
   #walkedBytes = 0;
 
   /** Get cursors from `BoltBucket.cursor`. */
-  constructor(pages: PageStore, root: Page) {
+  constructor(pages: Pages, root: Page) {
     this.#pages = pages;
     this.#root = root;
   }
@@ -44,7 +44,7 @@ export class BoltCursor {
       const at = page.lowerBound(key);
       if (page.isLeaf) return at;
       // The child that may hold `key` is the last one that begins at or before it.
-      return at < page.count && compareKeys(page.key(at), key) === 0 ? at : Math.max(0, at - 1);
+      return at < page.count && page.compareKey(at, key) === 0 ? at : Math.max(0, at - 1);
     });
   }
 
@@ -123,9 +123,9 @@ export class BoltCursor {
     if (this.#walkedBytes > this.#pages.meta.highWater * this.#pages.meta.pageBytes)
       throw damaged(page.id, 'the pages up to it overlap: they are larger than the file');
     if (low !== null && page.count === 0) throw damaged(page.id, 'an empty leaf inside a tree');
-    if (low !== null && compareKeys(page.key(0), low) < 0)
+    if (low !== null && page.compareKey(0, low) < 0)
       throw damaged(page.id, 'its first key is below the one that leads to it');
-    if (high !== null && compareKeys(page.key(page.count - 1), high) >= 0)
+    if (high !== null && page.compareKey(page.count - 1, high) >= 0)
       throw damaged(page.id, 'its last key is not below the next page of its parent');
     this.#stack.push({ page, index: choose(page), high });
   }

@@ -62,5 +62,22 @@ export function fnv64a(bytes: Uint8Array): bigint {
 }
 
 export function compareKeys(a: Uint8Array, b: Uint8Array): number {
-  return Buffer.compare(a, b);
+  return compareParts(a, 0, a.length, b, 0, b.length);
+}
+
+/** Compares keys where they lie. Most are so short that views and a native call would cost more. */
+export function compareParts(
+  a: Uint8Array,
+  aStart: number,
+  aBytes: number,
+  b: Uint8Array,
+  bStart: number,
+  bBytes: number,
+): number {
+  const shorter = Math.min(aBytes, bBytes);
+  for (let i = 0; i < shorter; i++) {
+    const difference = a[aStart + i]! - b[bStart + i]!;
+    if (difference !== 0) return difference;
+  }
+  return aBytes - bBytes;
 }

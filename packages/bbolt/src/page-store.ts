@@ -3,10 +3,13 @@
  * views, so keeping one retains its page even after eviction.
  */
 import { BoltError, damaged } from './errors.ts';
-import { PAGE_HEADER_BYTES } from './format.ts';
+import { PAGE_HEADER_BYTES, PageFlag } from './format.ts';
 import type { Meta } from './meta.ts';
 import { checkPage, type Page, type PageHeader, readHeader } from './page.ts';
 import type { BoltSource } from './source.ts';
+
+/** Where a cursor gets its pages. */
+export type Pages = Pick<PageStore, 'meta' | 'page'>;
 
 export class PageStore {
   readonly meta: Meta;
@@ -35,21 +38,41 @@ export class PageStore {
     return page;
   }
 
+  /** The same pages without the cache, for one pass. A leaf is valid only until the next page is read. */
+  borrowed(): Pages {
+    const { meta } = this;
+    const read = this.#source.createBorrower?.();
+    if (read === undefined) return this;
+    const source = { size: this.#source.size, read };
+    return {
+      meta,
+      page: (id) => {
+        const { header, bytes } = this.raw(id, source);
+        return checkPage(
+          id,
+          header,
+          header.flags === PageFlag.leaf ? bytes : new Uint8Array(bytes),
+          meta.highWater,
+        );
+      },
+    };
+  }
+
   /** A page of any kind with its overflow. @throws BoltError */
-  raw(id: number): { header: PageHeader; bytes: Uint8Array } {
+  raw(id: number, source = this.#source): { header: PageHeader; bytes: Uint8Array } {
     const { pageBytes, highWater } = this.meta;
     if (id < 2 || id >= highWater) throw damaged(id, `outside [2, ${highWater})`);
-    const first = this.#read(id, pageBytes);
+    const first = this.#read(source, id, pageBytes);
     const header = readHeader(first);
     if (header.id !== id) throw damaged(id, `says that it is page ${header.id ?? 'beyond 2^53'}`);
     if (header.overflow === 0) return { header, bytes: first };
     if (id + header.overflow >= highWater)
       throw damaged(id, `its ${header.overflow} overflow pages end outside [2, ${highWater})`);
-    return { header, bytes: this.#read(id, (1 + header.overflow) * pageBytes) };
+    return { header, bytes: this.#read(source, id, (1 + header.overflow) * pageBytes) };
   }
 
-  #read(id: number, length: number): Uint8Array {
-    const bytes = this.#source.read(id * this.meta.pageBytes, length);
+  #read(source: BoltSource, id: number, length: number): Uint8Array {
+    const bytes = source.read(id * this.meta.pageBytes, length);
     if (bytes.length !== length || length < PAGE_HEADER_BYTES)
       throw new BoltError('damaged', id, 'the file ends inside it');
     return bytes;

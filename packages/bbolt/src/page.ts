@@ -14,7 +14,7 @@
 import { damaged } from './errors.ts';
 import {
   BUCKET_ELEMENT,
-  compareKeys,
+  compareParts,
   ELEMENT_BYTES,
   PAGE_HEADER_BYTES,
   PageFlag,
@@ -88,13 +88,18 @@ export class Page {
     return this.isLeaf ? this.#view.getUint32(elementAt(index) + 12, true) : 0;
   }
 
+  /** Below 0 when the element's key is less than `key`. */
+  compareKey(index: number, key: Uint8Array): number {
+    return compareParts(this.bytes, this.keyStart(index), this.keyBytes(index), key, 0, key.length);
+  }
+
   /** The first element whose key is not below `key`; `count` when there is none. */
   lowerBound(key: Uint8Array): number {
     let low = 0;
     let high = this.count;
     while (low < high) {
       const middle = (low + high) >>> 1;
-      if (compareKeys(this.key(middle), key) < 0) low = middle + 1;
+      if (this.compareKey(middle, key) < 0) low = middle + 1;
       else high = middle;
     }
     return low;
@@ -127,17 +132,24 @@ export function checkPage(
   let free = elementAt(count);
   if (free > bytes.length) throw damaged(at, `${count} elements do not fit in ${bytes.length} bytes`);
   const page = new Page(id, isLeaf, count, bytes);
-  let previous: Uint8Array | null = null;
   for (let index = 0; index < count; index++) {
     const start = page.keyStart(index);
     const end = start + page.keyBytes(index) + page.valueBytes(index);
     if (start < free) throw damaged(at, `element ${index} overlaps what is before it`);
     if (end > bytes.length) throw damaged(at, `element ${index} ends outside the page`);
     free = end;
-    const key = page.key(index);
-    if (previous !== null && compareKeys(previous, key) >= 0)
+    if (
+      index > 0 &&
+      compareParts(
+        bytes,
+        page.keyStart(index - 1),
+        page.keyBytes(index - 1),
+        bytes,
+        start,
+        page.keyBytes(index),
+      ) >= 0
+    )
       throw damaged(at, `the key of element ${index} is not above the one before it`);
-    previous = key;
     if (isLeaf) continue;
     const child = page.child(index);
     if (child === null || child < 2 || child >= highWater)

@@ -4,6 +4,8 @@ export interface BoltSource {
   readonly size: number;
   /** Reads `length` bytes at `offset`, fewer only at the end. The result must never change afterwards. */
   read(offset: number, length: number): Uint8Array;
+  /** Makes a function like `read` that reuses one buffer: each result is valid until its next call. */
+  createBorrower?(): BoltSource['read'];
 }
 
 /** Bytes in memory as a source. */

@@ -13,7 +13,6 @@
 import {
   BUCKET_ELEMENT,
   BUCKET_HEADER_BYTES,
-  compareKeys,
   DEFAULT_PAGE_BYTES,
   MAX_KEY_BYTES,
   MAX_NESTING,
@@ -27,7 +26,7 @@ import {
 import { encodeMetaPage } from './meta.ts';
 import { type PageOutput, TreeWriter } from './tree-writer.ts';
 
-/** Random-access output. */
+/** Gets the trees' pages in order, and at last the file's header: one write, of all pages before them. */
 export interface BoltSink {
   /** Writes all of `bytes`, which may be used again afterwards. */
   write(bytes: Uint8Array, offset: number): void;
@@ -38,6 +37,11 @@ export interface BoltSink {
 export interface BoltWriterOptions {
   /** A power of two. Default 4096; bbolt itself takes the system's page size. */
   readonly pageBytes?: number;
+  /**
+   * Writes nothing but the header, and does not read values. A second writer that gets the same input can
+   * then send the file from its start.
+   */
+  readonly headerOnly?: boolean;
 }
 
 const FREELIST_PAGE = 2;
@@ -50,7 +54,6 @@ interface OpenBucket {
   readonly name: Uint8Array;
   readonly sequence: number;
   readonly tree: TreeWriter;
-  lastKey: Uint8Array | null;
 }
 
 export class BoltWriter {
@@ -64,8 +67,8 @@ export class BoltWriter {
     if (pageBytes < MIN_PAGE_BYTES || pageBytes > MAX_PAGE_BYTES || (pageBytes & (pageBytes - 1)) !== 0)
       throw new RangeError(`a page cannot have ${pageBytes} bytes`);
     this.#sink = sink;
-    this.#output = new BufferedPages(sink, pageBytes);
-    this.#open.push({ name: NO_KEY, sequence: 0, tree: new TreeWriter(this.#output), lastKey: null });
+    this.#output = new BufferedPages(sink, pageBytes, options.headerOnly ?? false);
+    this.#open.push({ name: NO_KEY, sequence: 0, tree: new TreeWriter(this.#output) });
   }
 
   /** Bytes written so far. */
@@ -78,11 +81,11 @@ export class BoltWriter {
     if (this.#open.length > MAX_NESTING)
       throw new RangeError(`buckets are nested more than ${MAX_NESTING} deep`);
     this.#step(name);
-    this.#open.push({ name, sequence, tree: new TreeWriter(this.#output), lastKey: null });
+    this.#open.push({ name: new Uint8Array(name), sequence, tree: new TreeWriter(this.#output) });
   }
 
   /**
-   * Key and value must not change until their bucket ends, or later puts into it have filled a page.
+   * Copies key and value, so their memory may be used again at once.
    * @throws RangeError when `key` does not come after the one before, or is too long
    */
   put(key: Uint8Array, value: Uint8Array): void {
@@ -114,11 +117,11 @@ export class BoltWriter {
     const { pageBytes } = this.#output;
     this.#output.flush();
     this.#sink.truncate(highWater * pageBytes);
-    this.#sink.write(freelistPage(pageBytes), FREELIST_PAGE * pageBytes);
-    for (const transactionId of [TRANSACTION, TRANSACTION - 1]) {
-      const meta = { pageBytes, rootPageId, rootSequence: 0, freelistPageId: FREELIST_PAGE, highWater };
-      this.#sink.write(encodeMetaPage({ ...meta, transactionId }), (transactionId % 2) * pageBytes);
-    }
+    const meta = { pageBytes, rootPageId, rootSequence: 0, freelistPageId: FREELIST_PAGE, highWater };
+    const metas = [TRANSACTION, TRANSACTION - 1].map((transactionId) =>
+      encodeMetaPage({ ...meta, transactionId }),
+    );
+    this.#sink.write(Buffer.concat([...metas, freelistPage(pageBytes)]), 0);
     return highWater * pageBytes;
   }
 
@@ -126,9 +129,7 @@ export class BoltWriter {
     const bucket = this.#open.at(-1)!;
     if (key.length === 0 || key.length > MAX_KEY_BYTES)
       throw new RangeError(`a key has 1 to ${MAX_KEY_BYTES} bytes, not ${key.length}`);
-    if (bucket.lastKey !== null && compareKeys(bucket.lastKey, key) >= 0)
-      throw new RangeError('keys must ascend within a bucket');
-    bucket.lastKey = key;
+    if (!bucket.tree.precedes(key)) throw new RangeError('keys must ascend within a bucket');
     return bucket;
   }
 }
@@ -141,17 +142,19 @@ function freelistPage(pageBytes: number): Uint8Array {
   return page;
 }
 
-const BUFFER_BYTES = 1024 * 1024;
+const BUFFER_BYTES = 256 * 1024;
 
-/** Batches pages into writes of about a megabyte. */
+/** Batches pages into larger writes. */
 class BufferedPages implements PageOutput {
   readonly pageBytes: number;
+  readonly countsOnly: boolean;
   readonly #sink: BoltSink;
   readonly #buffer = Buffer.allocUnsafeSlow(BUFFER_BYTES);
   #used = 0;
   #nextId = FIRST_TREE_PAGE;
 
-  constructor(sink: BoltSink, pageBytes: number) {
+  constructor(sink: BoltSink, pageBytes: number, countsOnly: boolean) {
+    this.countsOnly = countsOnly;
     this.#sink = sink;
     this.pageBytes = pageBytes;
   }
@@ -161,6 +164,11 @@ class BufferedPages implements PageOutput {
   }
 
   append(page: Uint8Array): void {
+    if (!this.countsOnly) this.#write(page);
+    this.#nextId += page.length / this.pageBytes;
+  }
+
+  #write(page: Uint8Array): void {
     if (this.#used + page.length > BUFFER_BYTES) this.flush();
     if (page.length > BUFFER_BYTES) {
       this.#sink.write(page, this.#nextId * this.pageBytes);
@@ -168,7 +176,6 @@ class BufferedPages implements PageOutput {
       this.#buffer.set(page, this.#used);
       this.#used += page.length;
     }
-    this.#nextId += page.length / this.pageBytes;
   }
 
   flush(): void {

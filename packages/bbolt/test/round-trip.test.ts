@@ -6,7 +6,15 @@ import { join } from 'node:path';
 import { findEtcd } from '@quorate/testing';
 import fc from 'fast-check';
 import { afterAll, describe, expect, test } from 'vitest';
-import { BoltFile, BoltWriter, bytesSource, checkFile } from '../src/index.ts';
+import {
+  type BoltBucket,
+  type BoltEntry,
+  BoltFile,
+  BoltWriter,
+  bytesSource,
+  checkFile,
+  openFile,
+} from '../src/index.ts';
 import { MemorySink, readTree, type Tree, writeTree } from './support.ts';
 
 const scale = Number(process.env.QUORATE_TEST_SCALE ?? 1);
@@ -35,27 +43,36 @@ const file = fc.dictionary(key, bucket, { maxKeys: 6, noNullPrototype: true });
 const pageBytes = fc.constantFrom(512, 1024, 4096, 16_384);
 
 describe('round trip', () => {
-  test('a key and its value may be overwritten once later puts have filled a page', () => {
+  test('the header alone is that of the whole file', () => {
     fc.assert(
-      fc.property(fc.array(value, { size: 'medium' }), pageBytes, (values, bytes) => {
-        const rows = values.map((text, at) => [`k${1_000 + at}`, text] as const);
-        const sink = new MemorySink();
-        const writer = new BoltWriter(sink, { pageBytes: bytes });
-        const lent: { row: Buffer; untilBytes: number }[] = [];
-        let putBytes = 0;
-        writer.beginBucket(Buffer.from('b'));
-        for (const [name, text] of rows) {
-          const row = Buffer.from(name + text);
-          writer.put(row.subarray(0, name.length), row.subarray(name.length));
-          putBytes += row.length;
-          lent.push({ row, untilBytes: putBytes + bytes });
-          while (lent[0]!.untilBytes <= putBytes) lent.shift()!.row.fill(0xff);
-        }
-        writer.endBucket();
-        for (const { row } of lent) row.fill(0xff);
-        writer.finish();
-        expect(sink.bytes.equals(writeTree({ b: Object.fromEntries(rows) }, bytes))).toBe(true);
+      fc.property(file, pageBytes, (tree, bytes) => {
+        const whole = writeTree(tree, bytes);
+        expect(writeTree(tree, bytes, true).equals(whole.fill(0, 3 * bytes))).toBe(true);
       }),
+    );
+  });
+
+  test('a scan of a real file lends what its entries are, also inside another scan', () => {
+    const path = join(folder, 'scanned.db');
+    const textOf = ({ key, value, isBucket }: BoltEntry) => [key.join(), value.join(), isBucket];
+    fc.assert(
+      fc.property(file, pageBytes, (tree, bytes) => {
+        writeFileSync(path, writeTree(tree, bytes));
+        const source = openFile(path);
+        const compare = (bucket: BoltBucket): void => {
+          const scanned: unknown[] = [];
+          bucket.scan((entry) => {
+            if (entry.isBucket) compare(bucket.bucket(entry.key)!);
+            scanned.push(textOf(entry));
+          });
+          expect(scanned).toEqual([...bucket.entries()].map(textOf));
+        };
+        const opened = new BoltFile(source);
+        compare(opened.root);
+        checkFile(opened);
+        source.close();
+      }),
+      { numRuns: 30 * scale },
     );
   });
 

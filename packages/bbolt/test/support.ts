@@ -3,6 +3,7 @@ import {
   type BoltBucket,
   BoltFile,
   type BoltSink,
+  type BoltSource,
   BoltWriter,
   bytesSource,
   checkFile,
@@ -35,17 +36,21 @@ export class MemorySink implements BoltSink {
 const bytesOf = (text: string): Buffer => Buffer.from(text, 'latin1');
 const textOf = (bytes: Uint8Array): string => Buffer.from(bytes).toString('latin1');
 
-export function writeTree(tree: Tree, pageBytes = 4096): Buffer {
+/** Overwrites each argument of the writer as soon as that is allowed. */
+export function writeTree(tree: Tree, pageBytes = 4096, headerOnly = false): Buffer {
   const sink = new MemorySink();
-  const writer = new BoltWriter(sink, { pageBytes });
+  const writer = new BoltWriter(sink, { pageBytes, headerOnly });
   const write = (level: Tree): void => {
     for (const key of Object.keys(level).sort((a, b) => Buffer.compare(bytesOf(a), bytesOf(b)))) {
       const value = level[key]!;
+      const row = bytesOf(typeof value === 'string' ? key + value : key);
       if (typeof value === 'string') {
-        writer.put(bytesOf(key), bytesOf(value));
+        writer.put(row.subarray(0, key.length), row.subarray(key.length));
+        row.fill(0xff);
         continue;
       }
-      writer.beginBucket(bytesOf(key));
+      writer.beginBucket(row);
+      row.fill(0xff);
       write(value);
       writer.endBucket();
     }
@@ -67,9 +72,24 @@ export function readTree(bytes: Uint8Array): Tree {
   return read(new BoltFile(bytesSource(bytes)).root);
 }
 
+/** Overwrites what it has lent at the next read. */
+function lendingSource(bytes: Uint8Array): BoltSource {
+  return {
+    ...bytesSource(bytes),
+    createBorrower() {
+      let lent = new Uint8Array(0);
+      return (offset, length) => {
+        lent.fill(0xff);
+        lent = new Uint8Array(bytes.subarray(offset, offset + length));
+        return lent;
+      };
+    },
+  };
+}
+
 /** Reads the whole file through every read method. */
 export function readEverything(bytes: Uint8Array): void {
-  const file = new BoltFile(bytesSource(bytes), { cacheBytes: 64 * 1024 });
+  const file = new BoltFile(lendingSource(bytes), { cacheBytes: 64 * 1024 });
   const walk = (bucket: BoltBucket): void => {
     for (const { key, value } of bucket.entries()) void (key.length + value.length);
     for (const probe of ['', 'm', '\xff\xff']) bucket.cursor().seek(bytesOf(probe));

@@ -4,7 +4,7 @@ import { withReadAhead } from '../read-ahead.ts';
 import type { BoltSource } from '../source.ts';
 import type { BoltSink } from '../writer.ts';
 
-export interface BoltFileHandle extends BoltSource {
+export interface BoltFileHandle extends Required<BoltSource> {
   close(): void;
 }
 
@@ -16,19 +16,29 @@ export interface BoltFileHandle extends BoltSource {
 export function openFile(path: string, sizeBytes?: number): BoltFileHandle {
   const descriptor = openSync(path, 'r');
   const size = Math.min(fstatSync(descriptor).size, sizeBytes ?? Number.POSITIVE_INFINITY);
-  return {
-    size,
-    read: withReadAhead((offset, length) => {
+  const readerOf = (bufferOf: (bytes: number) => ArrayBufferLike): BoltSource['read'] =>
+    withReadAhead((offset, length) => {
       const wanted = Math.max(0, Math.min(length, size - offset));
-      const bytes = Buffer.allocUnsafeSlow(wanted);
+      // Views of a `Buffer` cost several times as much.
+      const bytes = new Uint8Array(bufferOf(wanted), 0, wanted);
       let filled = 0;
       while (filled < wanted) {
         const count = readSync(descriptor, bytes, filled, wanted - filled, offset + filled);
-        if (count === 0) break;
+        if (count === 0) return bytes.subarray(0, filled);
         filled += count;
       }
-      return bytes.subarray(0, filled);
-    }),
+      return bytes;
+    });
+  return {
+    size,
+    read: readerOf((bytes) => Buffer.allocUnsafeSlow(bytes).buffer),
+    createBorrower() {
+      let buffer = new ArrayBuffer(0);
+      return readerOf((bytes) => {
+        if (bytes > buffer.byteLength) buffer = new ArrayBuffer(bytes);
+        return buffer;
+      });
+    },
     close: () => closeSync(descriptor),
   };
 }
