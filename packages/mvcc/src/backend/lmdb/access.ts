@@ -72,6 +72,7 @@ export function resetReads(root: Table): void {
 /** What `getStats` returns. */
 export interface NativeStat {
   pageSize: number;
+  entryCount: number;
   treeBranchPageCount: number;
   treeLeafPageCount: number;
   overflowPages: number;

@@ -3,6 +3,7 @@ import { close, fstatSync, fsyncSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
+import { promisify } from 'node:util';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { EMPTY } from '../../bytes.ts';
 import { RecordFields } from '../../format/log-record.ts';
@@ -12,12 +13,14 @@ import { MetaLogs } from '../../memtable/meta-log.ts';
 import { RecordSegment } from '../../memtable/record-segment.ts';
 import type { WriterJob } from '../../writer/jobs.ts';
 import { StoreWriter } from '../../writer/store-writer.ts';
+import { appendTo } from './access.ts';
 import { lmdbBackend, reopenLmdbBackend } from './backend.ts';
 
 vi.mock('node:fs', async (original) => {
   const fs = await original<typeof import('node:fs')>();
   return { ...fs, close: vi.fn(fs.close), fsyncSync: vi.fn(fs.fsyncSync) };
 });
+vi.mock('./access.ts', { spy: true });
 
 const MIB = new Uint8Array(1 << 20);
 
@@ -50,6 +53,7 @@ function open() {
         state: { ...INITIAL_APPLIED, revision },
       });
     },
+    run: promisify(writer.run.bind(writer)),
     async defragment(betweenSlices = (): void => {}): Promise<void> {
       const done = vi.fn();
       writer.run({ kind: 'defragment' }, done);
@@ -107,4 +111,14 @@ test('the last reader of the old file leaves freeing it to the thread pool', asy
   );
   reader.close();
   expect(await links).toBe(0);
+});
+
+test('a copy that lacks a row does not replace the original', async () => {
+  const store = open();
+  store.append(3);
+  vi.mocked(appendTo).mockReturnValueOnce(true);
+  await expect(store.run({ kind: 'defragment' })).rejects.toThrow('found 2 of the 3 rows of table log');
+  vi.mocked(appendTo).mockReturnValueOnce(true);
+  await expect(store.run({ kind: 'defragment' })).rejects.toThrow('of the 3 rows');
+  await store.defragment();
 });

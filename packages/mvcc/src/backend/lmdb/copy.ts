@@ -40,6 +40,8 @@ export function copyFile(
 ): () => void {
   const tables: TableName[] = [LOG, ...TABLE_NAMES.filter((name) => name !== LOG)];
   const startBytes = logBytes(from);
+  /** As of the commit in which `log` ended. */
+  const expectedRows = new Map<TableName, number>();
   let transaction = from.root.useReadTransaction();
   let cancelled = false;
   let copiedBytes = 0;
@@ -54,8 +56,9 @@ export function copyFile(
     loader?.refresh();
     const passed = loader?.beginScan(name, after ?? EMPTY);
     for (const { key, value } of from.tables[name]!.getRange(range as never)) {
+      // The binding builds a write in its buffer for keys, and leaves that for values alone.
       after = copyBytes(key);
-      if (!appendTo(to.tables[name]!, after, copyBytes(value))) {
+      if (!appendTo(to.tables[name]!, after, value)) {
         throw new BackendError('CORRUPTED', `table ${name} is out of order`);
       }
       passed?.(after);
@@ -65,10 +68,23 @@ export function copyFile(
     return true;
   }
 
+  function endTable(name: TableName): void {
+    if (name === LOG)
+      for (const table of TABLE_NAMES) expectedRows.set(table, statOf(from, table).entryCount);
+    // The copy is about to replace the original, so a scan that ended early must not pass for complete.
+    const { entryCount } = statOf(to, name);
+    if (entryCount !== expectedRows.get(name))
+      throw new BackendError(
+        'CORRUPTED',
+        `found ${entryCount} of the ${expectedRows.get(name)} rows of table ${name}`,
+      );
+    if (name === LOG) onCaughtUp();
+  }
+
   function copySlice(): void {
     if (to.root.transactionSync(() => copyRows(tables[0]!))) {
       after = null;
-      if (tables.shift() === LOG) onCaughtUp();
+      endTable(tables.shift()!);
     }
     if (copiedBytes - syncedBytes < SYNC_BYTES) return;
     syncPath(to.path);
@@ -113,7 +129,11 @@ export function copyFile(
   };
 }
 
-function logBytes({ tables }: LmdbFile): number {
-  const stat = tables[LOG]!.getStats() as NativeStat;
+function statOf({ tables }: LmdbFile, name: TableName): NativeStat {
+  return tables[name]!.getStats() as NativeStat;
+}
+
+function logBytes(file: LmdbFile): number {
+  const stat = statOf(file, LOG);
   return pagesOf(stat) * stat.pageSize;
 }
