@@ -4,6 +4,7 @@ export { commonPrefixLength, freeBuffer, regrown, successor } from './bytes.ts';
 export { MVCC_FAILPOINTS, type MvccFailpoint } from './failpoints.ts';
 export { MAX_REVISION } from './format/revision.ts';
 export { KeyMap } from './key-map.ts';
+export { KeySet } from './key-set.ts';
 export type { CompactionProgress, WriteCounts } from './options.ts';
 export { DEFAULT_LIMITS, mapSizeFor, type StoreLimits, type StoreOptions } from './options.ts';
 export { RoundRobin, type TurnClock } from './read/round-robin.ts';

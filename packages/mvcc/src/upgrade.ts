@@ -26,7 +26,7 @@ export function upgradeFormat(backend: Backend, reader: BackendReader, blockKeys
       writeManifest(transaction, emptyManifest());
     });
     reader.refresh();
-    indexLog(reader, new IndexLoader(reader, writer, blockKeys), applied.revision);
+    indexLog(reader, new IndexLoader(reader, writer, { blockKeys }), applied.revision);
     writer.write((transaction) => {
       for (const table of FORMAT_1_TABLES) transaction.clear(table);
       for (const row of ['heads', 'progress']) transaction.remove(STATE, Buffer.from(row));

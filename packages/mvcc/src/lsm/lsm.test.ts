@@ -18,7 +18,7 @@ const LEASES = [0n, 0n, 1n, 255n, -1n, 1n << 40n];
 
 function world() {
   const backend = memoryBackend();
-  const loader = new IndexLoader(backend.openReader(), backend.openWriter(), 512);
+  const loader = new IndexLoader(backend.openReader(), backend.openWriter(), { blockKeys: 512 });
   const model = new Map<string, RecordFields>();
   let main = 1;
   const change = (key: string, tombstone: boolean, lease = 0n): void => {

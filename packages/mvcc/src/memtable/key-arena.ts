@@ -110,7 +110,7 @@ export class KeyArena {
 
   #add(source: Uint8Array, start: number, end: number, hash: number): number {
     const length = end - start;
-    if (this.#chunk.length - this.#used < length) {
+    if (this.#chunk.length - this.#used < length || this.#count === 0) {
       this.#chunk = new Uint8Array(Math.max(CHUNK_BYTES, length));
       this.#chunks.push(this.#chunk);
       this.#words.push(new DataView(this.#chunk.buffer));

@@ -18,7 +18,7 @@ import type { Heads } from '../read/heads.ts';
 import { Records } from '../read/records.ts';
 import type { Done } from '../types.ts';
 import { appendRecords, applyMeta } from '../writer/batches.ts';
-import { IndexLoader } from '../writer/index-loader.ts';
+import { IndexLoader, type LoadOptions } from '../writer/index-loader.ts';
 import type { SnapshotInfo, SnapshotRecord } from './types.ts';
 import { readUntrustedKeyValue } from './untrusted-record.ts';
 
@@ -52,9 +52,9 @@ export class BulkLoader {
   #firstRepeated = NEVER;
   #firstTombstone = NEVER;
 
-  constructor(database: StagingDatabase, blockKeys: number) {
+  constructor(database: StagingDatabase, options: LoadOptions) {
     this.#database = database;
-    this.#index = new IndexLoader(database.reader, database.writer, blockKeys);
+    this.#index = new IndexLoader(database.reader, database.writer, options);
     this.#heads = this.#index.heads;
     this.#records = new Records(database.reader, 0);
   }

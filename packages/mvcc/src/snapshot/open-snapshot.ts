@@ -68,14 +68,19 @@ export class SnapshotReader implements SlicedWork<OpenSnapshot> {
   #rowFrom: Uint8Array = EMPTY;
   readonly #superseded = new RevisionMap();
   readonly #pointers: LogCursor;
-  readonly #records: LogCursor;
+  #records: LogCursor;
   #closed = false;
 
   constructor(context: SnapshotContext) {
     this.#context = context;
     const { view, pin } = context;
     this.#pointers = LogCursor.afterRemoval(view.records, pin.removalFinished, pin.info.compactRevision);
-    this.#records = new LogCursor(view.records, 0, pin.info.revision);
+    this.#records = this.#allRecords();
+  }
+
+  #allRecords(): LogCursor {
+    const { view, pin } = this.#context;
+    return new LogCursor(view.records, 0, pin.info.revision);
   }
 
   step(clockMs: () => number, deadlineMs: number): OpenSnapshot | null {
@@ -95,6 +100,9 @@ export class SnapshotReader implements SlicedWork<OpenSnapshot> {
       scanMeta: (table, visit) => scanRows(this.#blocks, table, visit),
       readRecords: (maxBytes) => this.#readRecords(maxBytes),
       visitRecords: (maxBytes, visit) => this.#visitRecords(maxBytes, visit),
+      rewind: () => {
+        this.#records = this.#allRecords();
+      },
       check: () => this.#check(),
       close: () => {
         this.#closed = true;

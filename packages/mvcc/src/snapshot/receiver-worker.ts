@@ -7,12 +7,12 @@ import { BulkLoader } from './bulk-loader.ts';
 import { ChunkReceiver } from './receiver.ts';
 import type { FromReceiver, ReceiverData, ToReceiver } from './sink.ts';
 
-const { directory, mapSizeBytes, blockKeys, name, exitLock } = workerData as ReceiverData;
+const { directory, mapSizeBytes, blockKeys, memoryBytes, name, exitLock } = workerData as ReceiverData;
 useExitLock(exitLock);
 const port = parentPort!;
 const receiver = withExitLock(() => {
   const database = reopenLmdbBackend({ directory, mapSizeBytes }).createStaging(name);
-  return new ChunkReceiver(new BulkLoader(database, blockKeys));
+  return new ChunkReceiver(new BulkLoader(database, { blockKeys, memoryBytes }));
 });
 
 const say = (message: FromReceiver): void => port.postMessage(message);

@@ -9,6 +9,7 @@ import { createExitLock, type ExitLock, removeExitLock, terminateWhenIdle } from
 import { removeStaging } from '../backend/lmdb/backend.ts';
 import { startWorker } from '../start-worker.ts';
 import type { Callback, Done } from '../types.ts';
+import type { LoadOptions } from '../writer/index-loader.ts';
 import { BulkLoader, InvalidRecordError } from './bulk-loader.ts';
 import { CorruptSnapshotError } from './chunks.ts';
 import { ChunkReceiver } from './receiver.ts';
@@ -94,7 +95,7 @@ export function inlineReceiver(
     send(chunk, done) {
       const answer: Callback<SnapshotInfo> = (error, info) => afterPoll(() => done(error, info));
       try {
-        receiver ??= new ChunkReceiver(new BulkLoader(backend.createStaging(name), blockKeys));
+        receiver ??= new ChunkReceiver(new BulkLoader(backend.createStaging(name), { blockKeys }));
         receiver.receive(chunk, answer);
       } catch (error) {
         answer(error as Error, null);
@@ -104,10 +105,9 @@ export function inlineReceiver(
   };
 }
 
-export interface ReceiverData {
+export interface ReceiverData extends LoadOptions {
   readonly directory: string;
   readonly mapSizeBytes: number;
-  readonly blockKeys: number;
   readonly name: string;
   readonly exitLock: ExitLock;
 }

@@ -6,6 +6,7 @@ import { lmdbBackend } from '../backend/lmdb/backend.ts';
 import { hasStore } from '../backend/lmdb/folder.ts';
 import { DEFAULT_LIMITS, mapSizeFor, type StoreOptions } from '../options.ts';
 import type { Done } from '../types.ts';
+import type { LoadOptions } from '../writer/index-loader.ts';
 import { BulkLoader } from './bulk-loader.ts';
 import type { SnapshotInfo, SnapshotRecord, StoreBuilder } from './types.ts';
 
@@ -15,18 +16,20 @@ export interface BuildOptions {
   /** Runs `callback` in a later event loop turn. */
   readonly afterPoll: (callback: () => void) => void;
   readonly mapSizeBytes?: number;
+  /** The memory that the process may use. A long history loads faster with more. */
+  readonly memoryBytes?: number;
   readonly limits?: { readonly blockKeys?: number };
 }
 
 /** @throws BackendError with code EXISTS when the folder holds a store */
 export function buildStore(options: BuildOptions): StoreBuilder {
-  const { storage } = options;
-  const blockKeys = options.limits?.blockKeys ?? DEFAULT_LIMITS.blockKeys;
-  if ('backend' in storage) return new LocalBuilder(storage.backend, blockKeys, options.afterPoll);
+  const { storage, memoryBytes } = options;
+  const load = { blockKeys: options.limits?.blockKeys ?? DEFAULT_LIMITS.blockKeys, memoryBytes };
+  if ('backend' in storage) return new LocalBuilder(storage.backend, load, options.afterPoll);
   const { directory } = storage;
   if (hasStore(directory)) throw new BackendError('EXISTS', `${directory} holds a store already`);
   const backend = lmdbBackend({ directory, mapSizeBytes: options.mapSizeBytes ?? mapSizeFor(0) });
-  return new LocalBuilder(backend, blockKeys, options.afterPoll);
+  return new LocalBuilder(backend, load, options.afterPoll);
 }
 
 const NAME = 'build';
@@ -37,9 +40,9 @@ class LocalBuilder implements StoreBuilder {
   readonly #afterPoll: (callback: () => void) => void;
   #state: 'open' | 'finishing' | 'over' = 'open';
 
-  constructor(backend: Backend, blockKeys: number, afterPoll: (callback: () => void) => void) {
+  constructor(backend: Backend, load: LoadOptions, afterPoll: (callback: () => void) => void) {
     this.#backend = backend;
-    this.#loader = new BulkLoader(backend.createStaging(NAME), blockKeys);
+    this.#loader = new BulkLoader(backend.createStaging(NAME), load);
     this.#afterPoll = afterPoll;
   }
 

@@ -42,6 +42,8 @@ export interface StoreSnapshot extends SnapshotInfo {
    * @returns whether it has reached the end
    */
   visitRecords(maxBytes: number, visit: (record: SnapshotRecord) => void): boolean;
+  /** Goes back to the first record. The same records follow again. */
+  rewind(): void;
   /** Lets physical removal continue. Idempotent. */
   close(): void;
 }
@@ -49,7 +51,7 @@ export interface StoreSnapshot extends SnapshotInfo {
 /** Builds a store in a folder that has none. It is valid only after `finish`; `abort` removes it. */
 export interface StoreBuilder {
   putMeta(table: string, key: Uint8Array, value: Uint8Array): void;
-  /** Takes records in revision order. An invalid one aborts the builder and throws `InvalidRecordError`. */
+  /** Copies records in revision order. An invalid one aborts the builder and throws `InvalidRecordError`. */
   addRecords(records: readonly SnapshotRecord[]): void;
   /** Builds the indexes, syncs and closes. Calls `done` asynchronously. */
   finish(info: SnapshotInfo, done: Done): void;

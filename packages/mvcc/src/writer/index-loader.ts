@@ -9,12 +9,24 @@ import { Heads } from '../read/heads.ts';
 import { encodeHeads } from './batches.ts';
 import { IndexWriter } from './index-writer.ts';
 
-/** Heads worth a flush. Nothing is replayed after a crash here, so only memory limits them. */
+/** New keys worth a flush. Nothing is replayed after a crash here, so only memory limits them. */
 const LOADED_HEADS = 130_000;
-/** The same for long keys. A flush holds a few copies of each. */
+/**
+ * Keys that come back after their flush may stay in addition, since each flush would cost them another
+ * search. Two layers with one head for so many bytes of memory take under a tenth of it.
+ */
+const MEMORY_BYTES_PER_HEAD = 4_096;
+const MAX_HEADS = 4 * LOADED_HEADS;
+/** The limit for long keys. A flush holds a few copies of each. */
 const LOADED_KEY_BYTES = 32 << 20;
 /** Takes 8 MB. With more keys, the filter saves fewer lookups. */
 const FILTERED_KEYS = 6_250_000;
+
+export interface LoadOptions {
+  readonly blockKeys: number;
+  /** The memory that the process may use. Default: little. */
+  readonly memoryBytes?: number | undefined;
+}
 
 export class IndexLoader {
   /** The caller sets the heads of entries from `touch` in its active layer. */
@@ -25,9 +37,13 @@ export class IndexLoader {
    * Most keys come only once. Without a filter, each would read a block of the oldest run to find nothing.
    */
   readonly #seen = emptyFilter(FILTERED_KEYS);
+  readonly #maxHeads: number;
+  /** Since the last flush. */
+  #newKeys = 0;
 
   /** The index must be empty. */
-  constructor(reader: BackendReader, writer: BackendWriter, blockKeys: number) {
+  constructor(reader: BackendReader, writer: BackendWriter, { blockKeys, memoryBytes = 0 }: LoadOptions) {
+    this.#maxHeads = Math.max(LOADED_HEADS, Math.min(memoryBytes / MEMORY_BYTES_PER_HEAD, MAX_HEADS));
     this.heads = new Heads(reader, DEFAULT_LIMITS.headCacheBytes);
     this.heads.active.beginLoad(LOADED_HEADS);
     this.#writer = writer;
@@ -39,12 +55,13 @@ export class IndexLoader {
     const hash = filterHash(key, key.length);
     if (mayContain(this.#seen, hash)) return this.heads.touch(key);
     addToFilter(this.#seen, hash);
-    return this.heads.touch(key, null);
+    this.#newKeys++;
+    return this.heads.active.add(key, null);
   }
 
   get needsFlush(): boolean {
     const { dirtyCount, keyBytes } = this.heads.active;
-    return dirtyCount >= LOADED_HEADS || keyBytes >= LOADED_KEY_BYTES;
+    return this.#newKeys >= LOADED_HEADS || dirtyCount >= this.#maxHeads || keyBytes >= LOADED_KEY_BYTES;
   }
 
   flush(watermark: number): void {
@@ -55,6 +72,7 @@ export class IndexLoader {
       manifest = this.#write((transaction) => this.#index.merge(transaction, DEFAULT_LIMITS.mergeSliceKeys));
     this.heads.adopt(manifest);
     this.heads.endFlush();
+    this.#newKeys = 0;
     this.heads.active.beginLoad(LOADED_HEADS);
   }
 

@@ -34,6 +34,7 @@ import {
 import { type FileOptions, type LmdbFile, openFile } from './open.ts';
 import { PageLoader } from './page-loader.ts';
 import { LmdbReader } from './reader.ts';
+import { createStaging } from './staging.ts';
 import { lmdbWriter } from './writer.ts';
 
 export interface LmdbOptions extends FileOptions {
@@ -130,37 +131,7 @@ class LmdbBackend implements Backend {
   }
 
   createStaging(name: string): StagingDatabase {
-    const { directory } = this.#options;
-    const path = stagingPath(directory, name);
-    removeFiles(path);
-    // With synced transactions, since gigabytes at once would keep the disk from the WAL for seconds.
-    const opened = openFile(path, this.#options);
-    let closed: Promise<void> | null = null;
-    const reader = new LmdbReader(opened);
-    const close = (): Promise<void> => {
-      // Ends the reader's transaction, whose timer would otherwise fire on a closed file.
-      if (closed === null) reader.refresh();
-      closed ??= opened.root.close();
-      return closed;
-    };
-    const seal = async (): Promise<void> => {
-      await close();
-      syncPath(path);
-      syncPath(directory);
-      rmSync(`${path}-lock`, { force: true });
-    };
-    return {
-      reader,
-      writer: lmdbWriter(opened, directory),
-      seal: (done) =>
-        void seal()
-          .then(() => null, backendError)
-          .then(done),
-      discard: () => {
-        void close();
-        removeFiles(path);
-      },
-    };
+    return createStaging(stagingPath(this.#options.directory, name), this.#options);
   }
 
   adoptStaging(name: string, visit: (step: AdoptStep) => void): Backend {
