@@ -16,7 +16,6 @@ const SCRIPTS = {
   'mvcc/writer-worker': '../../packages/mvcc/src/writer/writer-worker.ts',
   'mvcc/receiver-worker': '../../packages/mvcc/src/snapshot/receiver-worker.ts',
   'server/connection-worker': '../../packages/server/src/threads/connection-worker.ts',
-  'server/snapshot-worker': '../../packages/server/src/offline/etcd-format/snapshot-worker.ts',
 };
 const NATIVE = ['lmdb', '@node-rs/crc32', 'koffi'];
 

@@ -8,6 +8,5 @@ export default {
     offline: 'src/offline/index.ts',
     testing: 'src/testing.ts',
     'connection-worker': 'src/threads/connection-worker.ts',
-    'snapshot-worker': 'src/offline/etcd-format/snapshot-worker.ts',
   },
 };

@@ -1,5 +1,5 @@
 /**
- * Writes a snapshot file of a store while writes go on: how long it takes, and how long the longest turn is.
+ * Encodes a snapshot file while writes go on: how long it takes, and how long the longest turn is.
  *
  *     node --conditions=@quorate/source packages/server/bench/snapshot.ts [keys] [value bytes]
  */
@@ -10,6 +10,7 @@ import { monitorEventLoopDelay } from 'node:perf_hooks';
 import { openStore, StoreBusyError } from '@quorate/mvcc';
 import { nodeEnv } from '../src/node/env.ts';
 import { SnapshotFiles } from '../src/offline/etcd-format/snapshot-files.ts';
+import { SnapshotDownload } from '../src/services/maintenance/snapshot-download.ts';
 
 const [keys = 1_000_000, valueBytes = 256] = process.argv.slice(2).map(Number);
 const folder = mkdtempSync(join(tmpdir(), 'quorate-bench-'));
@@ -66,20 +67,18 @@ async function underLoad(name: string, work: () => Promise<void>): Promise<void>
 }
 
 await underLoad('nothing else', () => new Promise((resolve) => setTimeout(resolve, 3000)));
-const files = new SnapshotFiles(join(folder, 'snapshot'), nodeEnv({ log() {} }));
-await underLoad(
-  `snapshot of ${keys} keys of ${valueBytes} B`,
-  () =>
-    new Promise((resolve, reject) => {
-      const job = files.create(store, (error, file) => {
-        if (error !== null) reject(error);
-        else {
-          console.log(`${(file!.sizeBytes / 2 ** 20).toFixed(0)} MiB`);
-          job.close();
-          resolve();
-        }
-      });
-    }),
-);
+const download = new SnapshotDownload({
+  store,
+  env: nodeEnv({ log() {} }),
+  files: new SnapshotFiles(join(folder, 'snapshot')),
+  hasRoom: () => true,
+  cachedBytes: Number.POSITIVE_INFINITY,
+  client: {
+    begin: (bytes) => console.log(`${(bytes / 2 ** 20).toFixed(0)} MiB`),
+    send: () => true,
+    onDrain() {},
+  },
+});
+await underLoad(`snapshot of ${keys} keys of ${valueBytes} B`, () => download.run());
 await store.close();
 rmSync(folder, { recursive: true, force: true });

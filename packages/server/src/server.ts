@@ -112,7 +112,7 @@ async function serve(config: ServerConfig, world: World, tls: ServerTls): Promis
       compaction.stop();
       descriptors.stop();
     });
-    const snapshotFiles = new SnapshotFiles(`${config.dataDir}/snapshot`, env);
+    const snapshotFiles = new SnapshotFiles(`${config.dataDir}/snapshot`);
     const { jwt, simpleTokenTtlMs, bcryptCost } = config.auth;
     const tokens =
       jwt === null

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { BoltFile, bytesSource, checkFile } from '@quorate/bbolt';
 import { services as rpc, SnapshotRequest, SnapshotResponse } from '@quorate/proto';
-import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test, vi } from 'vitest';
 import { SnapshotFiles } from '../src/offline/etcd-format/snapshot-files.ts';
 import { hashFile } from '../src/offline/index.ts';
 import { createServices } from '../src/services/services.ts';
@@ -27,7 +27,7 @@ beforeAll(async () => {
 });
 beforeEach(() => {
   services = createServices(running.member, {
-    snapshotFiles: new SnapshotFiles(join(folder, 'images'), running.member.env),
+    snapshotFiles: new SnapshotFiles(join(folder, 'images')),
   });
 });
 afterEach(() => services.close());
@@ -127,7 +127,7 @@ describe('Snapshot', () => {
     // sem-192: blobs are whole pages, so that a saved file is known by its size.
     expect(file.length % 4096).toBe(0);
     expect((file.length + trailer.length) % 512).toBe(32);
-    expect(readdirSync(join(folder, 'images'))).toEqual([]);
+    expect(existsSync(join(folder, 'images'))).toBe(false);
   });
 
   test('case-51 a snapshot taken while writes go on is the state at one revision', async () => {
@@ -150,7 +150,7 @@ describe('Snapshot', () => {
     expect(online).toMatchObject({ hash, hashRevision: BigInt(hashRevision) });
   });
 
-  test('a caller that goes away takes its file along, and removal goes on', async () => {
+  test('when a caller goes away, removal goes on', async () => {
     for (let i = 0; i < 50; i++) await put(`key-${i}`, Buffer.alloc(10_000, i));
     const stages = ['before the file', 'while it is sent'] as const;
     for (const stage of stages) {
@@ -193,8 +193,6 @@ describe('Snapshot', () => {
       });
       await cancelled;
     }
-    const images = join(folder, 'images');
-    await expect.poll(() => (existsSync(images) ? readdirSync(images) : [])).toEqual([]);
     // Nothing holds back the removal of what a compaction left over.
     await call(services.handlers, KV.Compact, {
       revision: BigInt(running.member.store.revision),
@@ -207,14 +205,14 @@ describe('Snapshot', () => {
     mkdirSync(images);
     writeFileSync(join(images, 'outgoing-1.tmp'), 'half an image');
     writeFileSync(join(images, '1.db'), 'a backup');
-    new SnapshotFiles(images, running.member.env);
+    new SnapshotFiles(images);
     expect(readdirSync(images)).toEqual(['1.db']);
   });
 
   test("a file in the folder's place neither prevents the start nor is removed", () => {
     const backup = join(folder, 'backup');
     writeFileSync(backup, 'a backup');
-    new SnapshotFiles(backup, running.member.env);
+    new SnapshotFiles(backup);
     expect(existsSync(backup)).toBe(true);
   });
 
@@ -237,31 +235,52 @@ describe('Snapshot', () => {
 describe('case-18 a disk with room for one copy', () => {
   const REFUSED = { message: 'the disk has no room for a copy of the database' };
   const defragment = () => callBytes(services.handlers, Defragment.path, new Uint8Array(0));
-  let askedFolders: string[];
+  let asked: [folder: string, otherCopies: number][];
+  let files: SnapshotFiles;
 
+  beforeAll(async () => {
+    await running.stop();
+    // A store that is larger than the memory is spooled at once.
+    running = await runMember({ memoryBytes: 1 });
+  });
   beforeEach(() => {
-    askedFolders = [];
+    asked = [];
+    files = new SnapshotFiles(join(folder, 'images'));
     services.close();
     services = createServices(running.member, {
-      snapshotFiles: new SnapshotFiles(join(folder, 'images'), running.member.env),
+      snapshotFiles: files,
       wouldCopyFillDisk(target, otherCopies) {
-        askedFolders.push(target);
+        asked.push([target, otherCopies]);
         return otherCopies > 0;
       },
     });
   });
 
-  test('a snapshot is refused until the one before it is written', async () => {
-    expect(await Promise.all([snapshot(), snapshot()])).toMatchObject([{ status: 0 }, REFUSED]);
+  test('of two snapshots, one is spooled and the other sent directly', async () => {
+    const create = vi.spyOn(files, 'create');
+    expect(await Promise.all([snapshot(), snapshot()])).toMatchObject([{ status: 0 }, { status: 0 }]);
+    expect(asked).toEqual([
+      [files.folder, 0],
+      [files.folder, 1],
+    ]);
+    expect(create).toHaveBeenCalledOnce();
+  });
+
+  test('a snapshot is sent directly during a defragmentation', async () => {
+    const began = vi.spyOn(running.member.store, 'defragment').mockImplementationOnce(() => {});
+    const defragmented = defragment();
+    await expect.poll(() => began).toHaveBeenCalled();
+    const create = vi.spyOn(files, 'create');
     expect(await snapshot()).toMatchObject({ status: 0 });
+    expect(create).not.toHaveBeenCalled();
+    began.mock.calls[0]![0](null);
+    await defragmented;
   });
 
-  test('a snapshot is refused during a defragmentation', async () => {
-    expect(await Promise.all([defragment(), snapshot()])).toMatchObject([{ status: 0 }, REFUSED]);
-  });
-
-  test('a defragmentation is refused while a snapshot is written; each asks about its own folder', async () => {
-    expect(await Promise.all([snapshot(), defragment()])).toMatchObject([{ status: 0 }, REFUSED]);
-    expect(askedFolders).toEqual([join(folder, 'images'), running.member.config.dataDirectory]);
+  test('a defragmentation is refused while a spool is written, and asks about its own folder', async () => {
+    const spool = await files.create(0, async () => expect(await defragment()).toMatchObject(REFUSED));
+    expect(asked).toEqual([[running.member.config.dataDirectory, 1]]);
+    expect(await defragment()).toMatchObject({ status: 0 });
+    spool.close();
   });
 });

@@ -67,7 +67,12 @@ export async function createStore(
   fill: (builder: StoreBuilder) => SnapshotInfo | Promise<SnapshotInfo>,
 ): Promise<SnapshotInfo> {
   const { afterPoll } = OFFLINE_ENV;
-  const builder = buildStore({ storage: { directory }, afterPoll, mapSizeBytes: mapSizeFor(sizeBytes) });
+  const builder = buildStore({
+    storage: { directory },
+    afterPoll,
+    mapSizeBytes: mapSizeFor(sizeBytes),
+    memoryBytes: process.availableMemory(),
+  });
   try {
     const info = await fill(builder);
     await completion((done) => builder.finish(info, done));

@@ -1,7 +1,7 @@
 /** Summarises a snapshot file with the same numbers as `etcdutl snapshot status`. */
 import { crc32c } from '@node-rs/crc32';
 import { checkFile } from '@quorate/bbolt';
-import { KeyMap } from '@quorate/mvcc';
+import { KeySet } from '@quorate/mvcc';
 import { WireReader } from '@quorate/proto';
 import { badSource } from './errors.ts';
 import { withEtcdDatabase } from './etcd-format/etcd-database.ts';
@@ -30,23 +30,23 @@ export function snapshotStatus(path: string): Promise<SnapshotStatus> {
     const { file } = database;
     checkFile(file);
     const hash = new RunningHash();
-    const alive = new KeyMap<true>();
+    const alive = new KeySet();
     let revision = 0;
     for (const name of file.bucketNames()) {
       hash.add(name);
       const isKeys = Buffer.from(name).toString() === Bucket.key;
-      for (const row of file.bucket(name)!.entries()) {
+      file.bucket(name)!.scan((row) => {
         hash.add(row.key);
         hash.add(row.value);
-        if (!isKeys) continue;
+        if (!isKeys) return;
         const found = decodeRevisionKey(row.key);
         if (found === null) throw badSource(`${path} is damaged: a key is no revision`);
         revision = found.main;
         const { record } = recordOfRow(row);
-        const key = record === null ? '' : keyOf(record.encoded);
+        const key = record === null ? row.value : keyOf(record.encoded);
         if (found.tombstone) alive.delete(key);
-        else alive.set(key, true);
-      }
+        else alive.add(key);
+      });
     }
     return {
       hash: hash.value(),
@@ -58,11 +58,11 @@ export function snapshotStatus(path: string): Promise<SnapshotStatus> {
   });
 }
 
-/** The key in `KeyValue` bytes, as text of one character per byte. */
-function keyOf(encoded: Uint8Array): string {
+/** The key in `KeyValue` bytes. */
+function keyOf(encoded: Uint8Array): Uint8Array {
   const reader = new WireReader(encoded);
   reader.tag('KeyValue');
-  return Buffer.from(reader.bytes()).toString('latin1');
+  return reader.bytes();
 }
 
 /** A CRC-32C that buffers small inputs, because the native calls dominate the cost. */

@@ -14,7 +14,8 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { openStore, type Store } from '@quorate/mvcc';
+import { promisify } from 'node:util';
+import { openStore, runToEnd, type Store } from '@quorate/mvcc';
 import { User } from '@quorate/proto';
 import { Random } from '@quorate/testing';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
@@ -22,7 +23,7 @@ import { initialCluster } from '../../src/cluster/bootstrap.ts';
 import { leaseRow } from '../../src/lease/lease.ts';
 import { nodeEnv } from '../../src/node/env.ts';
 import { encodeRevisionKey, encodeUint64 } from '../../src/offline/etcd-format/schema.ts';
-import { SnapshotFiles } from '../../src/offline/etcd-format/snapshot-files.ts';
+import { SnapshotEncoder } from '../../src/offline/etcd-format/snapshot-encoder.ts';
 import {
   hashFile,
   OfflineError,
@@ -53,19 +54,11 @@ function withTrailer(file: Uint8Array): Buffer {
 
 /** The store's image as a file. */
 async function imageOf(source: Store): Promise<Buffer> {
-  const images = new SnapshotFiles(join(folder, `images-${made++}`), env);
-  let job = { close(): void {} };
-  const file = await new Promise<{
-    sizeBytes: number;
-    next: (max: number, done: (error: Error | null, bytes: Uint8Array) => void) => void;
-  }>((resolve, reject) => {
-    job = images.create(source, (error, opened) => (opened === null ? reject(error) : resolve(opened)));
-  });
-  const bytes = await new Promise<Uint8Array>((resolve, reject) =>
-    file.next(file.sizeBytes, (error, read) => (error ? reject(error) : resolve(read))),
-  );
-  job.close();
-  return Buffer.from(bytes);
+  const opened = (await promisify(source.openSnapshot.bind(source))())!;
+  const encoder = new SnapshotEncoder(opened);
+  const chunks = [...encoder.encode(runToEnd(encoder.measure()))];
+  opened.close();
+  return Buffer.concat(chunks.filter((chunk) => chunk !== undefined));
 }
 
 function options(change: Partial<RestoreOptions> = {}): RestoreOptions {

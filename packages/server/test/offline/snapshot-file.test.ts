@@ -45,7 +45,7 @@ const restore = (snapshotPath: string) =>
     peerUrls: ['http://localhost:2380'],
   });
 
-test('large records are taken in a few mebibytes at a time, small ones by the thousand', async () => {
+test('records of any size are handed over intact, although they share a buffer', async () => {
   const mib = 1 << 20;
   const large: Rows = Array.from({ length: 24 }, (_, i) => [
     encodeRevisionKey(i + 2, 0, false),
@@ -55,22 +55,16 @@ test('large records are taken in a few mebibytes at a time, small ones by the th
     encodeRevisionKey(i + 100, 0, false),
     keyValue(5, 16_384),
   ]);
-  const batches: { count: number; bytes: number }[] = [];
+  const rows = [...large, ...small];
+  let count = 0;
   const builder = {
     putMeta: () => {},
     addRecords: (records: readonly SnapshotRecord[]) => {
-      batches.push({
-        count: records.length,
-        bytes: records.reduce((sum, { encoded }) => sum + encoded.length, 0),
-      });
+      for (const { encoded } of records) expect(Buffer.compare(encoded, rows[count++]![1])).toBe(0);
     },
   } as unknown as StoreBuilder;
-  await withEtcdDatabase(image({ key: [...large, ...small] }), (from) => from.copyTo(builder));
-  expect(batches.reduce((sum, { count }) => sum + count, 0)).toBe(2_524);
-  for (const { count, bytes } of batches) {
-    expect(count).toBeLessThanOrEqual(1_000);
-    expect(bytes).toBeLessThan(6 * mib);
-  }
+  await withEtcdDatabase(image({ key: rows }), (from) => from.copyTo(builder));
+  expect(count).toBe(rows.length);
 });
 
 describe('damaged rows are refused with the file, by status and by restore', () => {

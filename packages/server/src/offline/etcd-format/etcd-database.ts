@@ -26,11 +26,9 @@ import {
 
 const TRAILER_BYTES = 32;
 const SECTOR_BYTES = 512;
-const READ_BYTES = 1024 * 1024;
+const READ_BYTES = 256 * 1024;
 /** Pages are read once and in order. A larger cache would only keep them until a full collection. */
 const CACHE_BYTES = 64 * 1024;
-const BATCH_RECORDS = 1_000;
-const BATCH_BYTES = 4 * 1024 * 1024;
 
 export class EtcdDatabase {
   readonly path: string;
@@ -120,19 +118,11 @@ export class EtcdDatabase {
     for (const { value } of this.file.bucket(Bucket.authRoles)?.entries() ?? []) Role.decode(value);
     for (const name of VERBATIM_TABLES) table(name, name, (row) => row);
     let newest = 1;
-    let records = [];
-    let bytes = 0;
-    for (const row of this.file.bucket(Bucket.key)!.entries()) {
+    this.file.bucket(Bucket.key)!.scan((row) => {
       const { main, record } = recordOfRow(row);
       newest = Math.max(newest, main);
-      if (record !== null) records.push(record);
-      bytes += row.value.length;
-      if (records.length < BATCH_RECORDS && bytes < BATCH_BYTES) continue;
-      builder.addRecords(records);
-      records = [];
-      bytes = 0;
-    }
-    builder.addRecords(records);
+      if (record !== null) builder.addRecords([record]);
+    });
     return Math.max(newest, this.compactRevision);
   }
 }
@@ -142,9 +132,9 @@ export function digestOf(path: string): Buffer {
   const source = openWithoutTrailer(path);
   try {
     const { size } = source;
+    const read = source.createBorrower();
     const hash = createHash('sha256');
-    for (let at = 0; at < size; at += READ_BYTES)
-      hash.update(source.read(at, Math.min(READ_BYTES, size - at)));
+    for (let at = 0; at < size; at += READ_BYTES) hash.update(read(at, Math.min(READ_BYTES, size - at)));
     return hash.digest();
   } finally {
     source.close();

@@ -6,14 +6,18 @@
  */
 import type { SnapshotRecord } from '@quorate/mvcc';
 import { sizeNumberField, WireReader, WireWriter } from '@quorate/proto';
-import { decodeRevisionKey, encodeRevisionKey, type Row } from './schema.ts';
+import { decodeRevisionKey, encodeRevisionKey, type Row, setRevision } from './schema.ts';
 
 const KEY_TAG = 0x0a;
 const MOD_REVISION_TAG = 0x18;
 
+const PUT_KEY = encodeRevisionKey(0, 0, false);
+const TOMBSTONE_KEY = encodeRevisionKey(0, 0, true);
+
+/** The row's key is valid until the next call. */
 export function rowOfRecord(record: SnapshotRecord): Row {
   const { main, sub, tombstone, encoded } = record;
-  const key = encodeRevisionKey(main, sub, tombstone);
+  const key = setRevision(tombstone ? TOMBSTONE_KEY : PUT_KEY, main, sub);
   return { key, value: tombstone ? encoded.subarray(0, keyFieldEnd(encoded)) : encoded };
 }
 

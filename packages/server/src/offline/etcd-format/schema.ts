@@ -51,13 +51,16 @@ const TWO_32 = 2 ** 32;
 
 /** 8 bytes main, "_", 8 bytes sub, big-endian; "t" behind it marks a tombstone (sem-184). */
 export function encodeRevisionKey(main: number, sub: number, tombstone: boolean): Uint8Array {
-  const key = Buffer.allocUnsafe(REVISION_KEY_BYTES + (tombstone ? 1 : 0));
-  key.writeUInt32BE(Math.floor(main / TWO_32), 0);
-  key.writeUInt32BE(main % TWO_32, 4);
+  const key = new Uint8Array(REVISION_KEY_BYTES + (tombstone ? 1 : 0));
   key[8] = 0x5f;
-  key.writeUInt32BE(Math.floor(sub / TWO_32), 9);
-  key.writeUInt32BE(sub % TWO_32, 13);
   if (tombstone) key[REVISION_KEY_BYTES] = TOMBSTONE_MARK;
+  return setRevision(key, main, sub);
+}
+
+/** Changes a key from `encodeRevisionKey` in place. */
+export function setRevision(key: Uint8Array, main: number, sub: number): Uint8Array {
+  writeNumber(key, 0, main);
+  writeNumber(key, 9, sub);
   return key;
 }
 
@@ -72,10 +75,25 @@ export function decodeRevisionKey(key: Uint8Array): RevisionKey | null {
   const tombstone = key.length === REVISION_KEY_BYTES + 1;
   if (key.length !== REVISION_KEY_BYTES && !tombstone) return null;
   if (key[8] !== 0x5f || (tombstone && key[REVISION_KEY_BYTES] !== TOMBSTONE_MARK)) return null;
-  const from = new DataView(key.buffer, key.byteOffset, key.length);
-  const main = from.getUint32(0) * TWO_32 + from.getUint32(4);
-  const sub = from.getUint32(9) * TWO_32 + from.getUint32(13);
+  const main = readNumber(key, 0);
+  const sub = readNumber(key, 9);
   return Number.isSafeInteger(main) && Number.isSafeInteger(sub) ? { main, sub, tombstone } : null;
+}
+
+/** Eight bytes, big-endian. A `DataView` for each key would cost more than the key. */
+function writeNumber(bytes: Uint8Array, at: number, value: number): void {
+  const high = Math.floor(value / TWO_32);
+  for (let i = 0; i < 4; i++) {
+    bytes[at + 3 - i] = high >>> (8 * i);
+    bytes[at + 7 - i] = value >>> (8 * i);
+  }
+}
+
+/** Rounding cannot make a number that is too large safe. */
+function readNumber(bytes: Uint8Array, at: number): number {
+  let value = 0;
+  for (let i = at; i < at + 8; i++) value = value * 256 + bytes[i]!;
+  return value;
 }
 
 export function encodeUint64(value: number | bigint): Uint8Array {

@@ -1,107 +1,89 @@
 /**
- * Creates temporary snapshot files in the data folder, one per reader. Those that a crash left behind are
+ * Creates temporary files in the data folder, for snapshots being sent. Those that a crash left behind are
  * deleted at start-up. Nothing else is, because an operator may keep backups in the same folder.
  */
-import { mkdirSync, readdirSync, rmSync } from 'node:fs';
-import { type FileHandle, open, rm, unlink } from 'node:fs/promises';
+import { readdirSync, rmSync } from 'node:fs';
+import { type FileHandle, mkdir, open, unlink } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { Store } from '@quorate/mvcc';
-import { type SchedulerEnv, SnapshotFileWriter } from './snapshot-writer.ts';
 
 const FILE_NAME = /^outgoing-\d+\.tmp$/;
-
-export interface SnapshotFile {
-  readonly sizeBytes: number;
-  /**
-   * The next bytes, at most `maxBytes` and in a buffer of their own; empty at the end. One call at a time.
-   */
-  next(maxBytes: number, done: (error: Error | null, bytes: Uint8Array) => void): void;
-}
-
-export interface SnapshotJob {
-  /** Cancels the work, releases the store's snapshot and deletes the file. Idempotent. */
-  close(): void;
-}
+/** A smaller file is usually deleted before the kernel has written any of it. */
+const LARGE_BYTES = 512 * 1024 * 1024;
+/** Left to itself, the kernel writes gigabytes at once, and the WAL's syncs wait behind them. */
+const SYNC_BYTES = 4 * 1024 * 1024;
 
 export class SnapshotFiles {
   readonly folder: string;
-  readonly #env: SchedulerEnv;
-  readonly #unfinishedPaths = new Set<string>();
+  #unfinishedCount = 0;
   #fileCount = 0;
 
-  constructor(folder: string, env: SchedulerEnv) {
+  constructor(folder: string) {
     this.folder = folder;
-    this.#env = env;
     for (const name of leftoversIn(folder)) rmSync(join(folder, name), { force: true });
   }
 
   /** How many files are still being written, and so have yet to take all their space. */
   get unfinishedCount(): number {
-    return this.#unfinishedPaths.size;
+    return this.#unfinishedCount;
   }
 
-  /**
-   * Writes the store's current state to a file.
-   * @param done called when the file is complete and open for reading; never after `close`
-   */
-  create(store: Store, done: (error: Error | null, file: SnapshotFile | null) => void): SnapshotJob {
+  /** Makes a file and has it filled. If that fails, the file is gone. */
+  async create(expectedBytes: number, fill: (file: SnapshotFile) => Promise<void>): Promise<SnapshotFile> {
     const path = join(this.folder, `outgoing-${++this.#fileCount}.tmp`);
-    this.#unfinishedPaths.add(path);
-    let closed = false;
-    let release = (): void => {};
-    const finish: typeof done = (error, file) => {
-      this.#unfinishedPaths.delete(path);
-      if (closed) release();
-      else done(error, file);
-    };
-    const reopen = async (sizeBytes: number): Promise<SnapshotFile> => {
-      const handle = await open(path, 'r');
-      // A read-only file has nothing to lose if closing fails.
-      release = () => void handle.close().catch(() => {});
-      // The bytes stay readable through the handle, and the space is freed when it closes.
+    let file: SnapshotFile | undefined;
+    this.#unfinishedCount++;
+    try {
+      await mkdir(this.folder, { recursive: true, mode: 0o700 });
+      file = new SnapshotFile(await open(path, 'wx+', 0o600), expectedBytes >= LARGE_BYTES);
+      // It stays usable through the handle, and its space is freed when that closes.
       await unlink(path);
-      return readerOf(handle, sizeBytes, () => closed);
-    };
-    store.openSnapshot((error, snapshot) => {
-      let expectedBytes: number;
-      try {
-        if (snapshot === null || closed) throw error ?? new Error('the snapshot was cancelled');
-        expectedBytes = store.sizes().inUseBytes;
-        mkdirSync(this.folder, { recursive: true, mode: 0o700 });
-      } catch (failure) {
-        snapshot?.close();
-        finish(failure as Error, null);
-        return;
-      }
-      const options = {
-        snapshot,
-        path,
-        expectedBytes,
-        appliedIndex: () => store.appliedIndex,
-        env: this.#env,
-      };
-      const writer = new SnapshotFileWriter(options, (failure, sizeBytes) => {
-        snapshot.close();
-        if (failure !== null) finish(failure, null);
-        else
-          reopen(sizeBytes).then(
-            (file) => finish(null, file),
-            (cause) => finish(cause, null),
-          );
-      });
-      release = () => {
-        snapshot.close();
-        void writer.cancel().then(() => rm(path, { force: true }));
-      };
-    });
-    return {
-      close: () => {
-        if (closed) return;
-        closed = true;
-        this.#unfinishedPaths.delete(path);
-        release();
-      },
-    };
+      await fill(file);
+      return file;
+    } catch (error) {
+      file?.close();
+      throw error;
+    } finally {
+      this.#unfinishedCount--;
+    }
+  }
+}
+
+/** Is written, and then read once. It takes one call at a time, apart from `close`. */
+export class SnapshotFile {
+  readonly #handle: FileHandle;
+  readonly #isLarge: boolean;
+  #sizeBytes = 0;
+  #syncedBytes = 0;
+  #readBytes = 0;
+
+  constructor(handle: FileHandle, isLarge: boolean) {
+    this.#handle = handle;
+    this.#isLarge = isLarge;
+  }
+
+  /** @param offset default: the end */
+  async write(bytes: Uint8Array, offset = this.#sizeBytes): Promise<void> {
+    for (let at = 0; at < bytes.length; )
+      at += (await this.#handle.write(bytes, at, bytes.length - at, offset + at)).bytesWritten;
+    this.#sizeBytes = Math.max(this.#sizeBytes, offset + bytes.length);
+    if (!this.#isLarge || this.#sizeBytes - this.#syncedBytes < SYNC_BYTES) return;
+    this.#syncedBytes = this.#sizeBytes;
+    await this.#handle.datasync();
+  }
+
+  /** The next bytes, in a buffer of their own; null at the end. */
+  async read(maxBytes: number): Promise<Uint8Array | null> {
+    if (this.#readBytes === this.#sizeBytes) return null;
+    const bytes = Buffer.allocUnsafeSlow(Math.min(maxBytes, this.#sizeBytes - this.#readBytes));
+    const { bytesRead } = await this.#handle.read(bytes, 0, bytes.length, this.#readBytes);
+    if (bytesRead < bytes.length) throw new Error('the snapshot file was cut short');
+    this.#readBytes += bytesRead;
+    return bytes;
+  }
+
+  close(): void {
+    // A deleted file has nothing to lose if closing fails.
+    this.#handle.close().catch(() => {});
   }
 }
 
@@ -112,20 +94,4 @@ function leftoversIn(path: string): string[] {
     // The folder is made on first use, which also reports what is wrong with it.
     return [];
   }
-}
-
-function readerOf(handle: FileHandle, sizeBytes: number, isClosed: () => boolean): SnapshotFile {
-  let offset = 0;
-  return {
-    sizeBytes,
-    async next(maxBytes, done) {
-      const bytes = Buffer.allocUnsafeSlow(Math.min(maxBytes, sizeBytes - offset));
-      const error = await handle.read(bytes, 0, bytes.length, offset).then(
-        ({ bytesRead }) => (bytesRead < bytes.length ? new Error('the snapshot file was cut short') : null),
-        (failure: Error) => failure,
-      );
-      offset += bytes.length;
-      if (!isClosed()) done(error, bytes);
-    },
-  };
 }

@@ -1,28 +1,26 @@
 /**
  * Maintenance.Snapshot: streams the state at one log index as a bbolt file for etcd's tools (sem-191..193).
  *
- * The file is written to disk first, so a slow client does not hold up writes. It is sent in blobs followed
- * by its SHA-256, and deleted when the call ends.
+ * It is sent in blobs, followed by its SHA-256.
  */
 import { createHash } from 'node:crypto';
 import type { StreamCall } from '@quorate/grpc-server';
 import { freeBuffer } from '@quorate/mvcc';
 import { etcdApi, SnapshotResponse, services, sizeNumberField, sizeVarint, WireWriter } from '@quorate/proto';
-import { DomainError, NoRoomForCopyError } from '../../errors.ts';
+import { DomainError } from '../../errors.ts';
 import type { Member } from '../../member/member.ts';
-import type { SnapshotFile, SnapshotFiles } from '../../offline/etcd-format/snapshot-files.ts';
+import type { SnapshotFiles } from '../../offline/etcd-format/snapshot-files.ts';
 import { checkCall } from '../guard.ts';
 import { failStream, singleRequest, writeParts } from '../streams.ts';
 import type { Service } from '../unary.ts';
 import type { MaintenanceMetrics } from './maintenance-metrics.ts';
+import { SnapshotDownload } from './snapshot-download.ts';
 
 const BLOB_BYTES = 32 * 1024;
-/** Blobs read, hashed and sent per turn. */
-const SLICE_BLOBS = 16;
-/** Each download needs disk space for a full copy of the store. */
+/** Each download takes a slice of every turn, and may need disk space for a full copy of the store. */
 const MAX_CONCURRENT = 4;
 
-/** @param wouldCopyFillDisk asked before each download, since a write that finds the disk full is fatal */
+/** @param wouldCopyFillDisk asked before a download is spooled */
 export function createSnapshotService(
   member: Member,
   snapshotFiles: SnapshotFiles,
@@ -39,7 +37,7 @@ export function createSnapshotService(
   const refusalOf = (call: StreamCall) => {
     if (closed || member.ended) return 'SERVER_STOPPED';
     if (running.size >= MAX_CONCURRENT) return 'TOO_MANY_REQUESTS';
-    return checkCall(call, member) ?? (hasRoom() ? null : new NoRoomForCopyError());
+    return checkCall(call, member);
   };
   function start(call: StreamCall): void {
     const refusal = refusalOf(call);
@@ -48,7 +46,7 @@ export function createSnapshotService(
       return;
     }
     const onSent = maintenanceMetrics.snapshot();
-    const stream = new SnapshotStream(member, snapshotFiles, call, (isComplete) => {
+    const stream = new SnapshotStream(member, snapshotFiles, hasRoom, call, (isComplete) => {
       running.delete(stream);
       if (isComplete) onSent();
     });
@@ -68,42 +66,52 @@ export function createSnapshotService(
 
 class SnapshotStream {
   readonly #member: Member;
-  readonly #snapshotFiles: SnapshotFiles;
+  readonly #download: SnapshotDownload;
   readonly #call: StreamCall;
   readonly #onEnd: (isComplete: boolean) => void;
   readonly #hash = createHash('sha256');
   readonly #version = SnapshotResponse.encode({ version: etcdApi.storageVersion });
-  #release = (): void => {};
   #ended = false;
   #remaining = 0;
 
   constructor(
     member: Member,
-    snapshotFiles: SnapshotFiles,
+    files: SnapshotFiles,
+    hasRoom: () => boolean,
     call: StreamCall,
     onEnd: (isComplete: boolean) => void,
   ) {
     this.#member = member;
-    this.#snapshotFiles = snapshotFiles;
     this.#call = call;
     this.#onEnd = onEnd;
+    const { store, env, config } = member;
+    this.#download = new SnapshotDownload({
+      store,
+      env,
+      files,
+      hasRoom,
+      cachedBytes: (config.memoryBytes ?? Number.POSITIVE_INFINITY) / 2,
+      client: {
+        begin: (bytes) => {
+          env.log.log('info', 'sending snapshot', { bytes, to: call.peer });
+          this.#remaining = bytes;
+        },
+        send: (chunk) => this.#sendBlobs(chunk),
+        onDrain: (listener) => call.onDrain(listener),
+      },
+    });
   }
 
   start(): void {
     this.#call.onCancel(() => this.#end(false));
     if (this.#ended) return;
-    const { store, env } = this.#member;
-    const job = this.#snapshotFiles.create(store, (error, file) => {
-      if (file === null) {
-        env.log.log('warn', 'snapshot failed', { error });
-        this.fail(error ?? new Error('no image'));
-        return;
-      }
-      env.log.log('info', 'sending snapshot', { bytes: file.sizeBytes, to: this.#call.peer });
-      this.#remaining = file.sizeBytes;
-      this.#next(file);
-    });
-    this.#release = () => job.close();
+    this.#download.run().then(
+      () => this.#finish(),
+      (error: Error) => {
+        if (!this.#ended) this.#member.env.log.log('warn', 'snapshot failed', { error });
+        this.fail(error);
+      },
+    );
   }
 
   fail(error: Error): void {
@@ -112,29 +120,17 @@ class SnapshotStream {
     this.#end(false);
   }
 
-  #next(file: SnapshotFile): void {
+  #finish(): void {
     if (this.#ended) return;
-    if (this.#remaining === 0) {
-      this.#send(this.#hash.digest());
-      this.#call.end();
-      this.#end(true);
-      return;
-    }
-    file.next(SLICE_BLOBS * BLOB_BYTES, (error, bytes) => {
-      if (this.#ended) return;
-      if (error !== null) {
-        this.fail(error);
-        return;
-      }
-      this.#hash.update(bytes);
-      if (this.#sendBlobs(bytes)) this.#next(file);
-      else this.#call.onDrain(() => this.#next(file));
-    });
+    this.#send(this.#hash.digest());
+    this.#call.end();
+    this.#end(true);
   }
 
   /** Frees `bytes` once they are sent. Returns whether the stream has room for more. */
   #sendBlobs(bytes: Uint8Array): boolean {
     const free = (): void => freeBuffer(bytes.buffer);
+    this.#hash.update(bytes);
     let hasRoom = true;
     for (let at = 0; at < bytes.length; at += BLOB_BYTES) {
       const blob = bytes.subarray(at, at + BLOB_BYTES);
@@ -155,7 +151,7 @@ class SnapshotStream {
   #end(isComplete: boolean): void {
     if (this.#ended) return;
     this.#ended = true;
-    this.#release();
+    this.#download.cancel();
     this.#onEnd(isComplete);
   }
 }

@@ -1,0 +1,200 @@
+/** Which way a snapshot takes to its client. The snapshot service's tests cover the file's content. */
+import { createHash } from 'node:crypto';
+import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { setImmediate } from 'node:timers/promises';
+import { promisify } from 'node:util';
+import { BoltFile, bytesSource, checkFile } from '@quorate/bbolt';
+import { openStore, runToEnd, type Store } from '@quorate/mvcc';
+import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { NoRoomForCopyError } from '../../errors.ts';
+import { nodeEnv } from '../../node/env.ts';
+import { SnapshotEncoder } from '../../offline/etcd-format/snapshot-encoder.ts';
+import { SnapshotFile, SnapshotFiles } from '../../offline/etcd-format/snapshot-files.ts';
+import { type DownloadOptions, SnapshotDownload } from './snapshot-download.ts';
+
+const real = nodeEnv({ log() {} });
+
+let folder: string;
+let store: Store;
+/** The digest of what an undisturbed client gets. */
+let expected: string;
+
+function putAll(): void {
+  const transaction = store.begin(store.appliedIndex + 1, 1);
+  for (let i = 0; i < 32; i++)
+    transaction.put(Buffer.from(`key-${i}`), Buffer.alloc(i * 5_000, i + store.revision), 0n);
+  transaction.commit();
+}
+
+/** Replaces every record, and resolves once the former ones are removed. */
+function compactAll(): Promise<void> {
+  putAll();
+  const transaction = store.begin(store.appliedIndex + 1, 1);
+  transaction.compact(store.revision);
+  transaction.commit();
+  return promisify(store.whenCompacted.bind(store))(store.compactRevision);
+}
+
+/** A download whose waits last until `advance` ends them. A paused client takes one chunk. */
+function start(isPaused: boolean, change: Partial<DownloadOptions> = {}) {
+  const files = new SnapshotFiles(join(folder, 'spool'));
+  const chunks: Uint8Array[] = [];
+  const rests: number[] = [];
+  let nowMs = 0;
+  let toldBytes = 0;
+  let endWait: (() => void) | null = null;
+  let drain = (): void => {};
+  const download = new SnapshotDownload({
+    store,
+    files,
+    hasRoom: () => true,
+    cachedBytes: Number.POSITIVE_INFINITY,
+    env: {
+      ...real,
+      monotonicMs: () => nowMs,
+      setTimer(delayMs, callback) {
+        if (delayMs >= 100) {
+          endWait = callback;
+          return { cancel() {} };
+        }
+        rests.push(delayMs);
+        return real.setTimer(0, callback);
+      },
+    },
+    client: {
+      begin(bytes) {
+        toldBytes = bytes;
+      },
+      send(chunk) {
+        chunks.push(chunk);
+        return !isPaused;
+      },
+      onDrain(listener) {
+        drain = listener;
+      },
+    },
+    ...change,
+  });
+  const spools = vi.spyOn(files, 'create');
+  const outcome = download.run().then(
+    () => null,
+    (error: Error) => error,
+  );
+  return {
+    download,
+    files,
+    chunks,
+    rests,
+    spools,
+    outcome,
+    async advance(ms: number): Promise<void> {
+      const end = await vi.waitUntil(() => endWait, { timeout: 20_000, interval: 5 });
+      endWait = null;
+      nowMs += ms;
+      end();
+      await setImmediate();
+    },
+    /** Takes the rest. @returns the file's digest */
+    async finish(): Promise<string> {
+      isPaused = false;
+      drain();
+      expect(await outcome).toBeNull();
+      const file = Buffer.concat(chunks);
+      expect(file.length).toBe(toldBytes);
+      checkFile(new BoltFile(bytesSource(file)));
+      return createHash('sha256').update(file).digest('hex');
+    },
+  };
+}
+
+beforeEach(async () => {
+  folder = mkdtempSync(join(tmpdir(), 'quorate-snapshot-download-'));
+  store = openStore({ storage: { directory: folder }, ...real, limits: { recordCacheBytes: 0 } });
+  putAll();
+  expected = await start(false).finish();
+});
+afterEach(async () => {
+  vi.restoreAllMocks();
+  await store.close();
+  rmSync(folder, { recursive: true, force: true });
+});
+
+test('while others write, a rest follows each slice; otherwise none does', async () => {
+  const quiet = start(false);
+  await quiet.finish();
+  expect(quiet.rests).toEqual([]);
+  let index = 1;
+  vi.spyOn(store, 'appliedIndex', 'get').mockImplementation(() => ++index);
+  const busy = start(false);
+  await busy.finish();
+  expect(busy.rests.length).toBeGreaterThanOrEqual(busy.chunks.length);
+});
+
+test('a quick client needs no file, whatever happens to the store meanwhile', async () => {
+  const client = start(true);
+  await client.advance(0);
+  const removed = compactAll();
+  await promisify(store.defragment.bind(store))();
+  await client.advance(1_000);
+  expect(await client.finish()).toBe(expected);
+  expect(client.spools).not.toHaveBeenCalled();
+  await removed;
+});
+
+test('a slow client is spooled once it holds up a compaction', async () => {
+  const close = vi.spyOn(SnapshotFile.prototype, 'close');
+  const client = start(true);
+  await client.advance(3_000);
+  expect(client.spools).not.toHaveBeenCalled();
+  await Promise.all([compactAll(), client.advance(0)]);
+  expect(client.chunks).toHaveLength(1);
+  expect(readdirSync(client.files.folder)).toEqual([]);
+  expect(await client.finish()).toBe(expected);
+  expect(close).toHaveBeenCalledOnce();
+});
+
+test('a stalled client is spooled before that, and takes its file along when it goes', async () => {
+  const close = vi.spyOn(SnapshotFile.prototype, 'close');
+  const client = start(true);
+  await client.advance(5_000);
+  await compactAll();
+  client.download.cancel();
+  expect(await client.outcome).toBeInstanceOf(Error);
+  expect(client.chunks).toHaveLength(1);
+  expect(close).toHaveBeenCalledOnce();
+});
+
+test('case-18 without room, a stalled client is served until it holds up a compaction', async () => {
+  const [early, late] = [start(true, { hasRoom: () => false }), start(true, { hasRoom: () => false })];
+  await Promise.all([early.advance(60_000), late.advance(60_000)]);
+  expect(await early.finish()).toBe(expected);
+  await Promise.all([compactAll(), late.advance(0)]);
+  expect(await late.outcome).toBeInstanceOf(NoRoomForCopyError);
+});
+
+test.each([true, false])('a store larger than the cache is spooled if there is room: %s', async (hasRoom) => {
+  const client = start(false, { cachedBytes: 0, hasRoom: () => hasRoom });
+  expect(await client.finish()).toBe(expected);
+  expect(client.spools).toHaveBeenCalledTimes(Number(hasRoom));
+});
+
+test('a spool that cannot be written ends the download, and leaves nothing open', async () => {
+  const close = vi.spyOn(SnapshotFile.prototype, 'close');
+  vi.spyOn(SnapshotFile.prototype, 'write').mockRejectedValue(new Error('ENOSPC'));
+  const client = start(false, { cachedBytes: 0 });
+  expect(await client.outcome).toEqual(new Error('ENOSPC'));
+  expect(close).toHaveBeenCalledOnce();
+  expect(client.files.unfinishedCount).toBe(0);
+  await compactAll();
+});
+
+test('a file that does not fit its header is not finished', async () => {
+  const snapshot = (await promisify(store.openSnapshot.bind(store))())!;
+  const encoder = new SnapshotEncoder(snapshot);
+  const layout = runToEnd(encoder.measure());
+  vi.spyOn(snapshot, 'visitRecords').mockReturnValue(true);
+  expect(() => [...encoder.encode(layout)]).toThrow('has changed');
+  snapshot.close();
+});

@@ -1,0 +1,190 @@
+/**
+ * Passes a snapshot file to one client, as fast as that takes it (decision 0019).
+ *
+ * The bytes come straight from an open snapshot of the store. That keeps later compactions from freeing
+ * space, so a slow client's rest is spooled to a temporary file, and the snapshot closed.
+ */
+import { promisify } from 'node:util';
+import { freeBuffer, type Store, type StoreSnapshot } from '@quorate/mvcc';
+import type { Env } from '../../env.ts';
+import { NoRoomForCopyError } from '../../errors.ts';
+import {
+  CHUNK_BYTES,
+  type FileChunks,
+  type FileLayout,
+  SnapshotEncoder,
+} from '../../offline/etcd-format/snapshot-encoder.ts';
+import type { SnapshotFile, SnapshotFiles } from '../../offline/etcd-format/snapshot-files.ts';
+
+/** Writers keep four fifths of the time. See "Snapshots beside puts" in docs/performance/reads.md. */
+const PAUSE_MS = 7;
+/** How often a wait for the client is reconsidered. */
+const CHECK_MS = 250;
+/** A client that has been waited for so long in all may not hold up a compaction. */
+const SLOW_MS = 2_000;
+/** One that takes nothing for so long is not left until then. */
+const STALLED_MS = 5_000;
+
+export interface DownloadOptions {
+  readonly store: Pick<Store, 'openSnapshot' | 'appliedIndex' | 'compactRevision' | 'sizes'>;
+  readonly env: Pick<Env, 'afterPoll' | 'setTimer' | 'monotonicMs' | 'log'>;
+  readonly files: SnapshotFiles;
+  /** Whether the disk can take a temporary file. A write that finds it full is fatal. */
+  readonly hasRoom: () => boolean;
+  /** A larger store would come from the disk in both passes, so it is spooled in one. */
+  readonly cachedBytes: number;
+  readonly client: DownloadClient;
+}
+
+export interface DownloadClient {
+  begin(sizeBytes: number): void;
+  /** Takes over the chunk's buffer. Returns whether it has room for more. */
+  send(chunk: Uint8Array): boolean;
+  onDrain(listener: () => void): void;
+}
+
+export class SnapshotDownload {
+  readonly #options: DownloadOptions;
+  #spool: SnapshotFile | null = null;
+  #seenIndex: number;
+  #waitedMs = 0;
+  #isClientFull = false;
+  #isCancelled = false;
+  /** Ends the wait for the client early. */
+  #wake = (): void => {};
+
+  constructor(options: DownloadOptions) {
+    this.#options = options;
+    this.#seenIndex = options.store.appliedIndex;
+  }
+
+  /** Resolves when the whole file has been passed on. Either way, it leaves nothing open. */
+  async run(): Promise<void> {
+    const { store } = this.#options;
+    const snapshot = (await promisify(store.openSnapshot.bind(store))())!;
+    try {
+      await this.#drain(snapshot).finally(() => snapshot.close());
+      if (this.#spool !== null) await this.#sendSpool(this.#spool);
+    } finally {
+      this.#spool?.close();
+    }
+  }
+
+  /** Makes `run` fail soon. Nothing more is sent. */
+  cancel(): void {
+    this.#isCancelled = true;
+    this.#wake();
+  }
+
+  /** Moves all of the snapshot to the client or the spool. */
+  async #drain(snapshot: StoreSnapshot): Promise<void> {
+    const { store, client, cachedBytes, hasRoom } = this.#options;
+    this.#checkCancelled();
+    const encoder = new SnapshotEncoder(snapshot);
+    if (store.sizes().inUseBytes > cachedBytes && hasRoom()) {
+      await this.#fillSpool(encoder.encode(null), async (file, { header, sizeBytes }) => {
+        await file.write(header, 0);
+        client.begin(sizeBytes);
+      });
+      return;
+    }
+    const layout = await this.#runToEnd(encoder.measure());
+    client.begin(layout.sizeBytes);
+    const chunks = encoder.encode(layout);
+    for (let step = chunks.next(); !step.done; step = chunks.next()) {
+      if (step.value !== undefined) this.#send(step.value);
+      await this.#pause();
+      if (!(await this.#keepsUp(snapshot))) return this.#fillSpool(chunks);
+    }
+  }
+
+  /**
+   * Waits until the client has room, or returns false if the rest is to be spooled.
+   * @throws NoRoomForCopyError if it would have to be
+   */
+  async #keepsUp(snapshot: StoreSnapshot): Promise<boolean> {
+    const { store, hasRoom } = this.#options;
+    const stalledAtMs = this.#waitedMs + STALLED_MS;
+    while (this.#isClientFull) {
+      const holdsUp = this.#waitedMs >= SLOW_MS && store.compactRevision > snapshot.compactRevision;
+      if ((holdsUp || this.#waitedMs >= stalledAtMs) && hasRoom()) return false;
+      if (holdsUp) throw new NoRoomForCopyError();
+      await this.#waitForClient();
+    }
+    return true;
+  }
+
+  async #fillSpool(
+    chunks: FileChunks,
+    finish?: (file: SnapshotFile, layout: FileLayout) => Promise<void>,
+  ): Promise<void> {
+    const { store, files, env } = this.#options;
+    env.log.log('info', 'spooling a snapshot', { folder: files.folder });
+    this.#spool = await files.create(store.sizes().inUseBytes, async (file) => {
+      const layout = await this.#runToEnd(chunks, async (chunk) => {
+        if (chunk === undefined) return;
+        await file.write(chunk);
+        freeBuffer(chunk.buffer);
+      });
+      await finish?.(file, layout);
+    });
+  }
+
+  async #sendSpool(spool: SnapshotFile): Promise<void> {
+    for (;;) {
+      while (this.#isClientFull) await this.#waitForClient();
+      const chunk = await spool.read(CHUNK_BYTES);
+      if (chunk === null) return;
+      this.#send(chunk);
+    }
+  }
+
+  #send(chunk: Uint8Array): void {
+    const { client } = this.#options;
+    this.#checkCancelled();
+    if (client.send(chunk)) return;
+    this.#isClientFull = true;
+    client.onDrain(() => {
+      this.#isClientFull = false;
+      this.#wake();
+    });
+  }
+
+  async #runToEnd<Item, Result>(
+    steps: Iterator<Item, Result, void>,
+    take?: (item: Item) => Promise<void>,
+  ): Promise<Result> {
+    for (;;) {
+      const step = steps.next();
+      if (step.done) return step.value;
+      await Promise.all([take?.(step.value), this.#pause()]);
+    }
+  }
+
+  /** Ends the turn. While clients are writing it also rests, to keep their latency low. */
+  async #pause(): Promise<void> {
+    const { store, env } = this.#options;
+    const isQuiet = store.appliedIndex === this.#seenIndex;
+    this.#seenIndex = store.appliedIndex;
+    await new Promise<void>((resolve) =>
+      isQuiet ? env.afterPoll(resolve) : env.setTimer(PAUSE_MS, resolve),
+    );
+    this.#checkCancelled();
+  }
+
+  async #waitForClient(): Promise<void> {
+    const { env } = this.#options;
+    const beganMs = env.monotonicMs();
+    const timer = env.setTimer(CHECK_MS, () => this.#wake());
+    await new Promise<void>((resolve) => {
+      this.#wake = resolve;
+    });
+    timer.cancel();
+    this.#waitedMs += env.monotonicMs() - beganMs;
+    this.#checkCancelled();
+  }
+
+  #checkCancelled(): void {
+    if (this.#isCancelled) throw new Error('the snapshot was cancelled');
+  }
+}
