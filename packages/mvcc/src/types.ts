@@ -387,7 +387,7 @@ export interface Store {
   whenCompacted(revision: number, done: Done): void;
   /**
    * Rewrites the file without free pages while reads and writes go on. It first waits for the removal of
-   * compacted records, unless an open snapshot holds that up.
+   * compacted records, unless that is held up by an open snapshot which is not marked as brief.
    */
   defragment(done: Done): void;
   /** Flushes, then opens a snapshot of the current state. Calls `done` asynchronously. */

@@ -8,6 +8,7 @@ import { services as rpc, SnapshotRequest, SnapshotResponse } from '@quorate/pro
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test, vi } from 'vitest';
 import { SnapshotFiles } from '../src/offline/etcd-format/snapshot-files.ts';
 import { hashFile } from '../src/offline/index.ts';
+import { SnapshotDownload } from '../src/services/maintenance/snapshot-download.ts';
 import { createServices } from '../src/services/services.ts';
 import { call, callBytes, callStream, type StreamAnswer } from './support/direct-calls.ts';
 import { type RunningMember, runMember } from './support/running-member.ts';
@@ -152,6 +153,7 @@ describe('Snapshot', () => {
 
   test('when a caller goes away, removal goes on', async () => {
     for (let i = 0; i < 50; i++) await put(`key-${i}`, Buffer.alloc(10_000, i));
+    vi.spyOn(SnapshotDownload.prototype, 'run');
     const stages = ['before the file', 'while it is sent'] as const;
     for (const stage of stages) {
       let messages = 0;
@@ -191,7 +193,8 @@ describe('Snapshot', () => {
           resolve();
         }
       });
-      await cancelled;
+      const ran = vi.mocked(SnapshotDownload.prototype.run).mock.results.at(-1)!.value;
+      await Promise.all([cancelled, expect(ran).rejects.toThrow('cancelled')]);
     }
     // Nothing holds back the removal of what a compaction left over.
     await call(services.handlers, KV.Compact, {

@@ -150,8 +150,7 @@ export class Flusher {
   }
 
   /** Takes the waiters whose compaction has been removed, or all of them while removal is held up. */
-  #takeReady<T extends { compactRevision: number }>(waiting: T[]): T[] {
-    const isHeldUp = this.#pins.size > 0 || this.#defragmentRunning;
+  #takeReady<T extends { compactRevision: number }>(waiting: T[], isHeldUp: boolean): T[] {
     return takeWhere(waiting, ({ compactRevision }) => isHeldUp || compactRevision <= this.#removal.finished);
   }
 
@@ -256,7 +255,8 @@ export class Flusher {
   }
 
   #answerPins(): void {
-    for (const { done } of this.#takeReady(this.#waitingPins))
+    const isHeldUp = this.#pins.size > 0 || this.#defragmentRunning;
+    for (const { done } of this.#takeReady(this.#waitingPins, isHeldUp))
       this.flush((error) => this.#takePin(error, done));
   }
 
@@ -282,6 +282,7 @@ export class Flusher {
     const pin: SnapshotPin = {
       info: { appliedIndex: index, appliedTerm: term, revision, compactRevision },
       removalFinished: this.#removal.finished,
+      isBrief: false,
       rowsCopied: () => {
         if (this.#copyingPins.delete(pin)) this.advance();
       },
@@ -323,7 +324,8 @@ export class Flusher {
   }
 
   #startDefragment(): void {
-    const waiting = this.#takeReady(this.#waitingDefragments);
+    const isHeldUp = [...this.#pins].some(({ isBrief }) => !isBrief);
+    const waiting = this.#takeReady(this.#waitingDefragments, isHeldUp);
     if (waiting.length === 0) return;
     this.#defragmentRunning = true;
     const end = (error: Error | null): void => {

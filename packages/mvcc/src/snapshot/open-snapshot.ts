@@ -6,23 +6,24 @@
  * still on disk are found through their successors' pointers, as in `../read/hash.ts`.
  */
 
-import { copyBytes, EMPTY, latin1 } from '../bytes.ts';
+import { copyBytes, EMPTY, equalBytes, fromLatin1, latin1 } from '../bytes.ts';
 import { META, metaTable } from '../format/tables.ts';
 import { LogCursor } from '../read/log-cursor.ts';
 import { retain } from '../read/retain.ts';
 import { RevisionMap } from '../read/revision-map.ts';
 import type { SlicedWork } from '../read/sliced.ts';
 import type { ReadView } from '../read/view.ts';
-import type { RowVisitor } from '../types.ts';
 import { FrameReader, FrameWriter } from '../writer/jobs.ts';
 import { CHUNK_HEADER_BYTES } from './chunks.ts';
-import type { SnapshotInfo, SnapshotRecord, StoreSnapshot } from './types.ts';
+import type { MetaRow, SnapshotInfo, SnapshotRecord, StoreSnapshot } from './types.ts';
 
 /** Protects an open snapshot's data from flushes and removal. */
 export interface SnapshotPin {
   readonly info: SnapshotInfo;
   /** The revision up to which removal had finished when the snapshot was opened. */
   readonly removalFinished: number;
+  /** See `StoreSnapshot.markBrief`. */
+  isBrief: boolean;
   /** Allows the meta tables to be flushed again. */
   rowsCopied(): void;
   /** Allows removal to continue. Idempotent. */
@@ -46,6 +47,7 @@ const ROWS_PER_CLOCK_CHECK = 64;
 export interface RowBlock {
   readonly bytes: Uint8Array;
   readonly rows: number;
+  readonly tables: ReadonlySet<string>;
 }
 
 export interface OpenSnapshot extends StoreSnapshot {
@@ -62,6 +64,7 @@ export class SnapshotReader implements SlicedWork<OpenSnapshot> {
   readonly #blocks: RowBlock[] = [];
   readonly #tables: string[] = [];
   #block = newBlock();
+  #blockTables = new Set<string>();
   #rows = 0;
   /** Where copying resumes; null when all tables are copied. */
   #tableFrom: Uint8Array | null = EMPTY;
@@ -97,11 +100,14 @@ export class SnapshotReader implements SlicedWork<OpenSnapshot> {
       info,
       metaTables: this.#tables,
       blocks: this.#blocks,
-      scanMeta: (table, visit) => scanRows(this.#blocks, table, visit),
+      metaRows: (table) => rowsOf(this.#blocks, table),
       readRecords: (maxBytes) => this.#readRecords(maxBytes),
       visitRecords: (maxBytes, visit) => this.#visitRecords(maxBytes, visit),
       rewind: () => {
         this.#records = this.#allRecords();
+      },
+      markBrief: () => {
+        this.#context.pin.isBrief = true;
       },
       check: () => this.#check(),
       close: () => {
@@ -136,6 +142,7 @@ export class SnapshotReader implements SlicedWork<OpenSnapshot> {
         untilClockCheck = ROWS_PER_CLOCK_CHECK;
       }
       this.#addRow(name!, key, value);
+      this.#blockTables.add(table);
       return true;
     });
     if (this.#tables[this.#tables.length - 1] !== table) this.#tables.push(table);
@@ -154,7 +161,8 @@ export class SnapshotReader implements SlicedWork<OpenSnapshot> {
   }
 
   #endBlock(): void {
-    this.#blocks.push({ bytes: this.#block.finish().slice(), rows: this.#rows });
+    this.#blocks.push({ bytes: this.#block.finish().slice(), rows: this.#rows, tables: this.#blockTables });
+    this.#blockTables = new Set();
     this.#block = newBlock();
     this.#rows = 0;
   }
@@ -207,12 +215,14 @@ function newBlock(): FrameWriter {
   return block;
 }
 
-function scanRows(blocks: readonly RowBlock[], table: string, visit: RowVisitor): void {
-  for (const { bytes } of blocks) {
+function* rowsOf(blocks: readonly RowBlock[], table: string): Generator<MetaRow> {
+  const wanted = fromLatin1(table);
+  for (const { bytes, tables } of blocks) {
+    if (!tables.has(table)) continue;
     const frames = new FrameReader(bytes.subarray(CHUNK_HEADER_BYTES));
     while (!frames.ended) {
       const [name, key, value] = [frames.frame(), frames.frame(), frames.frame()];
-      if (latin1(name) === table && !visit(key, value)) return;
+      if (equalBytes(name, wanted)) yield { key, value };
     }
   }
 }

@@ -8,7 +8,7 @@
  *   SnapshotSource  encodes a snapshot as checksummed chunks, on the sending member
  *   SnapshotSink    builds a store from those chunks, on the receiving member
  */
-import type { Callback, Done, RowVisitor } from '../types.ts';
+import type { Callback, Done } from '../types.ts';
 
 /** One record of the log: a put or a tombstone. */
 export interface SnapshotRecord {
@@ -17,6 +17,11 @@ export interface SnapshotRecord {
   readonly tombstone: boolean;
   /** `mvccpb.KeyValue` bytes as they go on the wire; for a tombstone key and mod revision alone. */
   readonly encoded: Uint8Array;
+}
+
+export interface MetaRow {
+  readonly key: Uint8Array;
+  readonly value: Uint8Array;
 }
 
 /** Identifies the state in a snapshot. */
@@ -30,8 +35,8 @@ export interface SnapshotInfo {
 }
 
 export interface StoreSnapshot extends SnapshotInfo {
-  /** Visits the rows of a meta table as of `appliedIndex`, in key order. */
-  scanMeta(table: string, visit: RowVisitor): void;
+  /** The rows of a meta table as of `appliedIndex`, in key order. */
+  metaRows(table: string): Iterable<MetaRow>;
   /** Names of the non-empty meta tables. */
   readonly metaTables: readonly string[];
   /** The next records in revision order, up to about `maxBytes` or 2 ms; empty at the end. Safe to keep. */
@@ -44,6 +49,8 @@ export interface StoreSnapshot extends SnapshotInfo {
   visitRecords(maxBytes: number, visit: (record: SnapshotRecord) => void): boolean;
   /** Goes back to the first record. The same records follow again. */
   rewind(): void;
+  /** Promises to close it soon after any later compaction, so that a defragmentation may wait for that. */
+  markBrief(): void;
   /** Lets physical removal continue. Idempotent. */
   close(): void;
 }

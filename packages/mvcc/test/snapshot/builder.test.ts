@@ -174,10 +174,9 @@ describe('buildStore', () => {
     const where = { directory: join(directory, 'built') };
     const build = buildStore({ storage: where, afterPoll });
     for (const table of snapshot.metaTables) {
-      snapshot.scanMeta(table, (key, value) => {
+      for (const { key, value } of snapshot.metaRows(table)) {
         build.putMeta(table, key, value);
-        return true;
-      });
+      }
     }
     for (let records = snapshot.readRecords(500); records.length > 0; records = snapshot.readRecords(500)) {
       build.addRecords(records);

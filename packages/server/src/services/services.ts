@@ -45,7 +45,7 @@ export interface ServiceOptions {
   readonly snapshotFiles?: SnapshotFiles;
   /** Health says NOT_SERVING while this member is being defragmented. Default false. */
   readonly stopServingOnDefragment?: boolean;
-  /** If it says so, a defragmentation or a snapshot is refused. Default: never. */
+  /** If it says so, a defragmentation is refused, and a snapshot is not spooled. Default: never. */
   readonly wouldCopyFillDisk?: (folder: string, otherCopies: number) => boolean;
   /** That of the transport. An excess slows large reads, and watches that catch up. Default: none. */
   readonly excessResponseBytes?: () => number;

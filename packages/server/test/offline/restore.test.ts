@@ -23,7 +23,7 @@ import { initialCluster } from '../../src/cluster/bootstrap.ts';
 import { leaseRow } from '../../src/lease/lease.ts';
 import { nodeEnv } from '../../src/node/env.ts';
 import { encodeRevisionKey, encodeUint64 } from '../../src/offline/etcd-format/schema.ts';
-import { SnapshotEncoder } from '../../src/offline/etcd-format/snapshot-encoder.ts';
+import { encodeFile, measureFile } from '../../src/offline/etcd-format/snapshot-encoder.ts';
 import {
   hashFile,
   OfflineError,
@@ -55,8 +55,7 @@ function withTrailer(file: Uint8Array): Buffer {
 /** The store's image as a file. */
 async function imageOf(source: Store): Promise<Buffer> {
   const opened = (await promisify(source.openSnapshot.bind(source))())!;
-  const encoder = new SnapshotEncoder(opened);
-  const chunks = [...encoder.encode(runToEnd(encoder.measure()))];
+  const chunks = [...encodeFile(opened, runToEnd(measureFile(opened)))];
   opened.close();
   return Buffer.concat(chunks.filter((chunk) => chunk !== undefined));
 }

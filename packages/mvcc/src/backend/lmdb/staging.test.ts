@@ -1,4 +1,4 @@
-import { fdatasync, fdatasyncSync, mkdtempSync, rmSync } from 'node:fs';
+import { closeSync, fdatasync, fdatasyncSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
@@ -8,7 +8,12 @@ import { createStaging } from './staging.ts';
 
 vi.mock('node:fs', async (original) => {
   const fs = await original<typeof import('node:fs')>();
-  return { ...fs, fdatasync: vi.fn(fs.fdatasync), fdatasyncSync: vi.fn(fs.fdatasyncSync) };
+  return {
+    ...fs,
+    closeSync: vi.fn(fs.closeSync),
+    fdatasync: vi.fn(fs.fdatasync),
+    fdatasyncSync: vi.fn(fs.fdatasyncSync),
+  };
 });
 
 function open() {
@@ -42,3 +47,12 @@ test.each(['write', 'seal'] as const)(
     await expect(staging[next]()).rejects.toMatchObject({ name: 'BackendError', code: 'EIO' });
   },
 );
+
+test('sealing closes both descriptors', async () => {
+  const staging = open();
+  await staging.write();
+  const descriptors = [fdatasync, fdatasyncSync].map((sync) => [vi.mocked(sync).mock.calls[0]![0]]);
+  vi.mocked(closeSync).mockClear();
+  await staging.seal();
+  await expect.poll(() => vi.mocked(closeSync).mock.calls).toEqual(expect.arrayContaining(descriptors));
+});

@@ -121,10 +121,9 @@ async function copyState(store: Store, builder: StoreBuilder): Promise<void> {
   try {
     for (const table of snapshot.metaTables) {
       if (OLD_CLUSTER_TABLES.has(table)) continue;
-      snapshot.scanMeta(table, (key, value) => {
+      for (const { key, value } of snapshot.metaRows(table)) {
         builder.putMeta(table, key, value);
-        return true;
-      });
+      }
     }
     for (;;) {
       const records = snapshot.readRecords(COPY_BYTES);

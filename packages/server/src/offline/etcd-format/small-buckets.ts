@@ -20,42 +20,41 @@ import {
 
 export interface SmallBucket {
   readonly name: string;
-  /** In key order. */
-  readonly rows: readonly Row[];
+  /** In key order, and only once. There may be too many leases to keep an object for each. */
+  readonly rows: Iterable<Row>;
 }
+
+type Translation = (key: Uint8Array, value: Uint8Array) => Row;
 
 /** In order of name; the bucket of keys goes between `cluster` and `lease`. */
 export function smallBuckets(snapshot: StoreSnapshot): SmallBucket[] {
-  const table = (name: string, translate: (key: Uint8Array, value: Uint8Array) => Row): Row[] => {
-    const rows: Row[] = [];
-    snapshot.scanMeta(name, (key, value) => {
-      rows.push(translate(key, value));
-      return true;
-    });
-    return rows;
-  };
+  function* table(name: string, translate: Translation): Generator<Row> {
+    for (const { key, value } of snapshot.metaRows(name)) yield translate(key, value);
+  }
   const buckets: SmallBucket[] = [
-    { name: Bucket.alarm, rows: table(ALARMS_TABLE, alarmRow) },
+    { name: Bucket.alarm, rows: sorted(table(ALARMS_TABLE, alarmRow)) },
     // No cluster version: a restored cluster decides its own, and ours would lock out older servers.
     { name: Bucket.cluster, rows: [] },
     { name: Bucket.lease, rows: table(LEASES_TABLE, leaseRowOfEtcd) },
-    { name: Bucket.members, rows: table('members', memberRow) },
-    { name: Bucket.membersRemoved, rows: table('members_removed', removedMemberRow) },
-    { name: Bucket.meta, rows: metaRows(snapshot) },
-    ...VERBATIM_TABLES.map((name) => ({ name, rows: table(name, (key, value) => ({ key, value })) })),
+    { name: Bucket.members, rows: sorted(table('members', memberRow)) },
+    { name: Bucket.membersRemoved, rows: sorted(table('members_removed', removedMemberRow)) },
+    { name: Bucket.meta, rows: sorted(metaRows(snapshot)) },
+    ...VERBATIM_TABLES.map((name) => ({ name, rows: snapshot.metaRows(name) })),
   ];
-  return buckets
-    .map(({ name, rows }) => ({ name, rows: rows.toSorted((a, b) => Buffer.compare(a.key, b.key)) }))
-    .toSorted((a, b) => (a.name < b.name ? -1 : 1));
+  return buckets.toSorted((a, b) => (a.name < b.name ? -1 : 1));
+}
+
+/** For the few rows whose keys differ from ours. */
+function sorted(rows: Iterable<Row>): Row[] {
+  return [...rows].sort((a, b) => Buffer.compare(a.key, b.key));
 }
 
 function metaRows(snapshot: StoreSnapshot): Row[] {
   const rows: Row[] = [];
   const add = (name: string, value: Uint8Array): void => void rows.push({ key: Buffer.from(name), value });
-  snapshot.scanMeta('cluster', (key, value) => {
+  for (const { key, value } of snapshot.metaRows('cluster')) {
     if (Buffer.from(key).toString() === 'conf') add(MetaKey.confState, encodeConfState(decodeConf(value)));
-    return true;
-  });
+  }
   add(MetaKey.consistentIndex, encodeUint64(snapshot.appliedIndex));
   add(MetaKey.term, encodeUint64(snapshot.appliedTerm));
   add(MetaKey.storageVersion, Buffer.from(etcdApi.storageVersion));

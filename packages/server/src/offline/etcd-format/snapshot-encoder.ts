@@ -1,7 +1,7 @@
 /**
  * Encodes a snapshot of the store as a bbolt file in etcd's schema, a few milliseconds at a time.
  *
- * The file's header names its last pages. To send it from its start, `measure` therefore goes over the
+ * The file's header names its last pages. To send it from its start, `measureFile` therefore goes over the
  * snapshot once without keeping anything. The same records give the same pages the second time.
  */
 import { type BoltSink, BoltWriter } from '@quorate/bbolt';
@@ -23,64 +23,56 @@ export interface FileLayout {
 /** The bytes of a file, each chunk in a buffer of its own. A time slice that filled none yields nothing. */
 export type FileChunks = Generator<Uint8Array | undefined, FileLayout, void>;
 
-export class SnapshotEncoder {
-  readonly #snapshot: StoreSnapshot;
-  readonly #buckets: readonly SmallBucket[];
+/** Like `encodeFile`, it needs the snapshot's records to itself until it has ended. */
+export function measureFile(snapshot: StoreSnapshot): Steps<FileLayout> {
+  return write(snapshot, null);
+}
 
-  /** @param snapshot closed by its owner. Only one pass may read it at a time. */
-  constructor(snapshot: StoreSnapshot) {
-    this.#snapshot = snapshot;
-    this.#buckets = smallBuckets(snapshot);
+/** @param measured without it, zeros stand in for the header */
+export function* encodeFile(snapshot: StoreSnapshot, measured: FileLayout | null): FileChunks {
+  const chunks = new Chunker();
+  const steps = write(snapshot, (pages, offset) => {
+    if (chunks.totalBytes === 0) chunks.add(measured?.header ?? new Uint8Array(offset));
+    chunks.add(pages);
+  });
+  let step = steps.next();
+  for (; !step.done; step = steps.next()) {
+    do yield chunks.full.shift();
+    while (chunks.full.length > 0);
   }
+  if (measured !== null && Buffer.compare(measured.header, step.value.header) !== 0)
+    throw new Error('the snapshot has changed since it was measured');
+  yield* chunks.finish();
+  return step.value;
+}
 
-  measure(): Steps<FileLayout> {
-    return this.#write(null);
-  }
-
-  /** @param measured without it, zeros stand in for the header */
-  *encode(measured: FileLayout | null): FileChunks {
-    const chunks = new Chunker();
-    const steps = this.#write((pages, offset) => {
-      if (chunks.totalBytes === 0) chunks.add(measured?.header ?? new Uint8Array(offset));
-      chunks.add(pages);
-    });
-    let step = steps.next();
-    for (; !step.done; step = steps.next()) {
-      do yield chunks.full.shift();
-      while (chunks.full.length > 0);
-    }
-    if (measured !== null && Buffer.compare(measured.header, step.value.header) !== 0)
-      throw new Error('the snapshot has changed since it was measured');
-    yield* chunks.finish();
-    return step.value;
-  }
-
-  *#write(onPages: BoltSink['write'] | null): Steps<FileLayout> {
-    let header = new Uint8Array(0);
-    const sink: BoltSink = {
-      write(bytes, offset) {
-        if (offset === 0) header = new Uint8Array(bytes);
-        else onPages?.(bytes, offset);
-      },
-      truncate() {},
-    };
-    const headerOnly = onPages === null;
-    const writer = new BoltWriter(sink, { headerOnly });
-    const sliceBytes = headerOnly ? Number.POSITIVE_INFINITY : CHUNK_BYTES;
-    for (const bucket of this.#buckets) if (bucket.name < Bucket.key) yield* writeBucket(writer, bucket);
-    yield* writeRecords(writer, this.#snapshot, sliceBytes);
-    for (const bucket of this.#buckets) if (bucket.name > Bucket.key) yield* writeBucket(writer, bucket);
-    const sizeBytes = writer.finish();
-    return { header, sizeBytes };
-  }
+function* write(snapshot: StoreSnapshot, onPages: BoltSink['write'] | null): Steps<FileLayout> {
+  let header = new Uint8Array(0);
+  const sink: BoltSink = {
+    write(bytes, offset) {
+      if (offset === 0) header = new Uint8Array(bytes);
+      else onPages?.(bytes, offset);
+    },
+    truncate() {},
+  };
+  const headerOnly = onPages === null;
+  const writer = new BoltWriter(sink, { headerOnly });
+  const sliceBytes = headerOnly ? Number.POSITIVE_INFINITY : CHUNK_BYTES;
+  const buckets = smallBuckets(snapshot);
+  for (const bucket of buckets) if (bucket.name < Bucket.key) yield* writeBucket(writer, bucket);
+  yield* writeRecords(writer, snapshot, sliceBytes);
+  for (const bucket of buckets) if (bucket.name > Bucket.key) yield* writeBucket(writer, bucket);
+  const sizeBytes = writer.finish();
+  return { header, sizeBytes };
 }
 
 function* writeBucket(writer: BoltWriter, { name, rows }: SmallBucket): Steps<void> {
   writer.beginBucket(Buffer.from(name));
   let sliceStart = writer.size;
-  for (const [index, { key, value }] of rows.entries()) {
+  let count = 0;
+  for (const { key, value } of rows) {
     writer.put(key, value);
-    if ((index + 1) % SLICE_ROWS !== 0 && writer.size - sliceStart < CHUNK_BYTES) continue;
+    if (++count % SLICE_ROWS !== 0 && writer.size - sliceStart < CHUNK_BYTES) continue;
     sliceStart = writer.size;
     yield;
   }

@@ -10,7 +10,7 @@ import { openStore, runToEnd, type Store } from '@quorate/mvcc';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { NoRoomForCopyError } from '../../errors.ts';
 import { nodeEnv } from '../../node/env.ts';
-import { SnapshotEncoder } from '../../offline/etcd-format/snapshot-encoder.ts';
+import { encodeFile, measureFile } from '../../offline/etcd-format/snapshot-encoder.ts';
 import { SnapshotFile, SnapshotFiles } from '../../offline/etcd-format/snapshot-files.ts';
 import { type DownloadOptions, SnapshotDownload } from './snapshot-download.ts';
 
@@ -121,22 +121,34 @@ afterEach(async () => {
   rmSync(folder, { recursive: true, force: true });
 });
 
-test('while others write, a rest follows each slice; otherwise none does', async () => {
-  const quiet = start(false);
-  await quiet.finish();
-  expect(quiet.rests).toEqual([]);
+test.each([
+  [0, []],
+  [1, [3]],
+  [100, [7]],
+])('after %i writes of others, a slice is followed by rests of %j ms', async (writes, rests) => {
   let index = 1;
-  vi.spyOn(store, 'appliedIndex', 'get').mockImplementation(() => ++index);
-  const busy = start(false);
-  await busy.finish();
-  expect(busy.rests.length).toBeGreaterThanOrEqual(busy.chunks.length);
+  vi.spyOn(store, 'appliedIndex', 'get').mockImplementation(() => (index += writes));
+  const client = start(false);
+  await client.finish();
+  expect([...new Set(client.rests)]).toEqual(rests);
+});
+
+test('a defragmentation waits until a slow client is spooled, and frees what was compacted', async () => {
+  const client = start(true);
+  await client.advance(0);
+  const { totalBytes } = store.sizes();
+  const removed = compactAll();
+  const defragmented = promisify(store.defragment.bind(store))();
+  await Promise.all([removed, defragmented, client.advance(2_000)]);
+  expect(store.sizes().totalBytes).toBeLessThan(1.5 * totalBytes);
+  expect(await client.finish()).toBe(expected);
 });
 
 test('a quick client needs no file, whatever happens to the store meanwhile', async () => {
   const client = start(true);
   await client.advance(0);
-  const removed = compactAll();
   await promisify(store.defragment.bind(store))();
+  const removed = compactAll();
   await client.advance(1_000);
   expect(await client.finish()).toBe(expected);
   expect(client.spools).not.toHaveBeenCalled();
@@ -192,9 +204,8 @@ test('a spool that cannot be written ends the download, and leaves nothing open'
 
 test('a file that does not fit its header is not finished', async () => {
   const snapshot = (await promisify(store.openSnapshot.bind(store))())!;
-  const encoder = new SnapshotEncoder(snapshot);
-  const layout = runToEnd(encoder.measure());
+  const layout = runToEnd(measureFile(snapshot));
   vi.spyOn(snapshot, 'visitRecords').mockReturnValue(true);
-  expect(() => [...encoder.encode(layout)]).toThrow('has changed');
+  expect(() => [...encodeFile(snapshot, layout)]).toThrow('has changed');
   snapshot.close();
 });

@@ -10,14 +10,17 @@ import type { Env } from '../../env.ts';
 import { NoRoomForCopyError } from '../../errors.ts';
 import {
   CHUNK_BYTES,
+  encodeFile,
   type FileChunks,
   type FileLayout,
-  SnapshotEncoder,
+  measureFile,
 } from '../../offline/etcd-format/snapshot-encoder.ts';
 import type { SnapshotFile, SnapshotFiles } from '../../offline/etcd-format/snapshot-files.ts';
 
-/** Writers keep four fifths of the time. See "Snapshots beside puts" in docs/performance/reads.md. */
-const PAUSE_MS = 7;
+/** Busy writers keep four fifths of the time. See "Snapshots beside puts" in docs/performance/reads.md. */
+const MAX_REST_MS = 7;
+/** Writers that use a rest earn a longer one, and occasional ones cost little. */
+const REST_MS_PER_ENTRY = 3;
 /** How often a wait for the client is reconsidered. */
 const CHECK_MS = 250;
 /** A client that has been waited for so long in all may not hold up a compaction. */
@@ -62,6 +65,7 @@ export class SnapshotDownload {
   async run(): Promise<void> {
     const { store } = this.#options;
     const snapshot = (await promisify(store.openSnapshot.bind(store))())!;
+    snapshot.markBrief();
     try {
       await this.#drain(snapshot).finally(() => snapshot.close());
       if (this.#spool !== null) await this.#sendSpool(this.#spool);
@@ -80,17 +84,16 @@ export class SnapshotDownload {
   async #drain(snapshot: StoreSnapshot): Promise<void> {
     const { store, client, cachedBytes, hasRoom } = this.#options;
     this.#checkCancelled();
-    const encoder = new SnapshotEncoder(snapshot);
     if (store.sizes().inUseBytes > cachedBytes && hasRoom()) {
-      await this.#fillSpool(encoder.encode(null), async (file, { header, sizeBytes }) => {
+      await this.#fillSpool(encodeFile(snapshot, null), async (file, { header, sizeBytes }) => {
         await file.write(header, 0);
         client.begin(sizeBytes);
       });
       return;
     }
-    const layout = await this.#runToEnd(encoder.measure());
+    const layout = await this.#runToEnd(measureFile(snapshot));
     client.begin(layout.sizeBytes);
-    const chunks = encoder.encode(layout);
+    const chunks = encodeFile(snapshot, layout);
     for (let step = chunks.next(); !step.done; step = chunks.next()) {
       if (step.value !== undefined) this.#send(step.value);
       await this.#pause();
@@ -164,10 +167,10 @@ export class SnapshotDownload {
   /** Ends the turn. While clients are writing it also rests, to keep their latency low. */
   async #pause(): Promise<void> {
     const { store, env } = this.#options;
-    const isQuiet = store.appliedIndex === this.#seenIndex;
+    const restMs = Math.min(REST_MS_PER_ENTRY * (store.appliedIndex - this.#seenIndex), MAX_REST_MS);
     this.#seenIndex = store.appliedIndex;
     await new Promise<void>((resolve) =>
-      isQuiet ? env.afterPoll(resolve) : env.setTimer(PAUSE_MS, resolve),
+      restMs === 0 ? env.afterPoll(resolve) : env.setTimer(restMs, resolve),
     );
     this.#checkCancelled();
   }
