@@ -72,6 +72,7 @@ const download = new SnapshotDownload({
   env: nodeEnv({ log() {} }),
   files: new SnapshotFiles(join(folder, 'snapshot')),
   hasRoom: () => true,
+  isDefragmenting: () => false,
   cachedBytes: Number.POSITIVE_INFINITY,
   client: {
     begin: (bytes) => console.log(`${(bytes / 2 ** 20).toFixed(0)} MiB`),

@@ -324,7 +324,10 @@ export class Flusher {
   }
 
   #startDefragment(): void {
-    const isHeldUp = [...this.#pins].some(({ isBrief }) => !isBrief);
+    const { compactRevision } = this.#options.view;
+    const isHeldUp = [...this.#pins].some(
+      (pin) => !pin.isBrief && pin.info.compactRevision < compactRevision,
+    );
     const waiting = this.#takeReady(this.#waitingDefragments, isHeldUp);
     if (waiting.length === 0) return;
     this.#defragmentRunning = true;

@@ -49,7 +49,7 @@ export interface StoreSnapshot extends SnapshotInfo {
   visitRecords(maxBytes: number, visit: (record: SnapshotRecord) => void): boolean;
   /** Goes back to the first record. The same records follow again. */
   rewind(): void;
-  /** Promises to close it soon after any later compaction, so that a defragmentation may wait for that. */
+  /** Promises that a slow reader will not keep it open after a compaction. A defragmentation then waits. */
   markBrief(): void;
   /** Lets physical removal continue. Idempotent. */
   close(): void;

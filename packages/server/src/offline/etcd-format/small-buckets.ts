@@ -38,7 +38,7 @@ export function smallBuckets(snapshot: StoreSnapshot): SmallBucket[] {
     { name: Bucket.lease, rows: table(LEASES_TABLE, leaseRowOfEtcd) },
     { name: Bucket.members, rows: sorted(table('members', memberRow)) },
     { name: Bucket.membersRemoved, rows: sorted(table('members_removed', removedMemberRow)) },
-    { name: Bucket.meta, rows: sorted(metaRows(snapshot)) },
+    { name: Bucket.meta, rows: sorted(metaBucketRows(snapshot)) },
     ...VERBATIM_TABLES.map((name) => ({ name, rows: snapshot.metaRows(name) })),
   ];
   return buckets.toSorted((a, b) => (a.name < b.name ? -1 : 1));
@@ -49,7 +49,7 @@ function sorted(rows: Iterable<Row>): Row[] {
   return [...rows].sort((a, b) => Buffer.compare(a.key, b.key));
 }
 
-function metaRows(snapshot: StoreSnapshot): Row[] {
+function metaBucketRows(snapshot: StoreSnapshot): Row[] {
   const rows: Row[] = [];
   const add = (name: string, value: Uint8Array): void => void rows.push({ key: Buffer.from(name), value });
   for (const { key, value } of snapshot.metaRows('cluster')) {

@@ -50,6 +50,7 @@ function start(isPaused: boolean, change: Partial<DownloadOptions> = {}) {
     store,
     files,
     hasRoom: () => true,
+    isDefragmenting: () => false,
     cachedBytes: Number.POSITIVE_INFINITY,
     env: {
       ...real,
@@ -134,12 +135,15 @@ test.each([
 });
 
 test('a defragmentation waits until a slow client is spooled, and frees what was compacted', async () => {
-  const client = start(true);
+  const client = start(true, { isDefragmenting: () => true });
   await client.advance(0);
   const { totalBytes } = store.sizes();
   const removed = compactAll();
   const defragmented = promisify(store.defragment.bind(store))();
+  // A later download holds nothing up, so it must not end the wait.
+  await start(false).finish();
   await Promise.all([removed, defragmented, client.advance(2_000)]);
+  expect(client.rests).toEqual([]);
   expect(store.sizes().totalBytes).toBeLessThan(1.5 * totalBytes);
   expect(await client.finish()).toBe(expected);
 });

@@ -34,6 +34,8 @@ export interface DownloadOptions {
   readonly files: SnapshotFiles;
   /** Whether the disk can take a temporary file. A write that finds it full is fatal. */
   readonly hasRoom: () => boolean;
+  /** Whether a defragmentation runs or waits. */
+  readonly isDefragmenting: () => boolean;
   /** A larger store would come from the disk in both passes, so it is spooled in one. */
   readonly cachedBytes: number;
   readonly client: DownloadClient;
@@ -50,6 +52,8 @@ export class SnapshotDownload {
   readonly #options: DownloadOptions;
   #spool: SnapshotFile | null = null;
   #seenIndex: number;
+  /** That of the snapshot. */
+  #compactRevision = -1;
   #waitedMs = 0;
   #isClientFull = false;
   #isCancelled = false;
@@ -66,6 +70,7 @@ export class SnapshotDownload {
     const { store } = this.#options;
     const snapshot = (await promisify(store.openSnapshot.bind(store))())!;
     snapshot.markBrief();
+    this.#compactRevision = snapshot.compactRevision;
     try {
       await this.#drain(snapshot).finally(() => snapshot.close());
       if (this.#spool !== null) await this.#sendSpool(this.#spool);
@@ -97,7 +102,7 @@ export class SnapshotDownload {
     for (let step = chunks.next(); !step.done; step = chunks.next()) {
       if (step.value !== undefined) this.#send(step.value);
       await this.#pause();
-      if (!(await this.#keepsUp(snapshot))) return this.#fillSpool(chunks);
+      if (!(await this.#keepsUp())) return this.#fillSpool(chunks);
     }
   }
 
@@ -105,16 +110,20 @@ export class SnapshotDownload {
    * Waits until the client has room, or returns false if the rest is to be spooled.
    * @throws NoRoomForCopyError if it would have to be
    */
-  async #keepsUp(snapshot: StoreSnapshot): Promise<boolean> {
-    const { store, hasRoom } = this.#options;
+  async #keepsUp(): Promise<boolean> {
+    const { hasRoom } = this.#options;
     const stalledAtMs = this.#waitedMs + STALLED_MS;
     while (this.#isClientFull) {
-      const holdsUp = this.#waitedMs >= SLOW_MS && store.compactRevision > snapshot.compactRevision;
+      const holdsUp = this.#waitedMs >= SLOW_MS && this.#delaysRemoval;
       if ((holdsUp || this.#waitedMs >= stalledAtMs) && hasRoom()) return false;
       if (holdsUp) throw new NoRoomForCopyError();
       await this.#waitForClient();
     }
     return true;
+  }
+
+  get #delaysRemoval(): boolean {
+    return this.#options.store.compactRevision > this.#compactRevision;
   }
 
   async #fillSpool(
@@ -164,10 +173,11 @@ export class SnapshotDownload {
     }
   }
 
-  /** Ends the turn. While clients are writing it also rests, to keep their latency low. */
+  /** Ends the turn. It also rests for the sake of writers, unless a defragmentation waits for it. */
   async #pause(): Promise<void> {
-    const { store, env } = this.#options;
-    const restMs = Math.min(REST_MS_PER_ENTRY * (store.appliedIndex - this.#seenIndex), MAX_REST_MS);
+    const { store, env, isDefragmenting } = this.#options;
+    const entries = this.#delaysRemoval && isDefragmenting() ? 0 : store.appliedIndex - this.#seenIndex;
+    const restMs = Math.min(REST_MS_PER_ENTRY * entries, MAX_REST_MS);
     this.#seenIndex = store.appliedIndex;
     await new Promise<void>((resolve) =>
       restMs === 0 ? env.afterPoll(resolve) : env.setTimer(restMs, resolve),

@@ -14,7 +14,7 @@ import { checkCall } from '../guard.ts';
 import { failStream, singleRequest, writeParts } from '../streams.ts';
 import type { Service } from '../unary.ts';
 import type { MaintenanceMetrics } from './maintenance-metrics.ts';
-import { SnapshotDownload } from './snapshot-download.ts';
+import { type DownloadOptions, SnapshotDownload } from './snapshot-download.ts';
 
 const BLOB_BYTES = 32 * 1024;
 /** Each download takes a slice of every turn, and may need disk space for a full copy of the store. */
@@ -29,9 +29,10 @@ export function createSnapshotService(
 ): Service {
   const running = new Set<SnapshotStream>();
   let closed = false;
+  const isDefragmenting = () => maintenanceMetrics.defragmenting > 0;
   const hasRoom = () => {
     // Defragmentations run one at a time.
-    const otherCopies = snapshotFiles.unfinishedCount + Math.min(maintenanceMetrics.defragmenting, 1);
+    const otherCopies = snapshotFiles.unfinishedCount + Number(isDefragmenting());
     return !wouldCopyFillDisk(snapshotFiles.folder, otherCopies);
   };
   const refusalOf = (call: StreamCall) => {
@@ -46,10 +47,15 @@ export function createSnapshotService(
       return;
     }
     const onSent = maintenanceMetrics.snapshot();
-    const stream = new SnapshotStream(member, snapshotFiles, hasRoom, call, (isComplete) => {
-      running.delete(stream);
-      if (isComplete) onSent();
-    });
+    const stream = new SnapshotStream(
+      member,
+      { files: snapshotFiles, hasRoom, isDefragmenting },
+      call,
+      (isComplete) => {
+        running.delete(stream);
+        if (isComplete) onSent();
+      },
+    );
     running.add(stream);
     stream.start();
   }
@@ -76,8 +82,7 @@ class SnapshotStream {
 
   constructor(
     member: Member,
-    files: SnapshotFiles,
-    hasRoom: () => boolean,
+    disk: Pick<DownloadOptions, 'files' | 'hasRoom' | 'isDefragmenting'>,
     call: StreamCall,
     onEnd: (isComplete: boolean) => void,
   ) {
@@ -88,8 +93,7 @@ class SnapshotStream {
     this.#download = new SnapshotDownload({
       store,
       env,
-      files,
-      hasRoom,
+      ...disk,
       cachedBytes: (config.memoryBytes ?? Number.POSITIVE_INFINITY) / 2,
       client: {
         begin: (bytes) => {
