@@ -81,6 +81,15 @@ async function hashOf(server: ServerProcess): Promise<number> {
   return JSON.parse(await ask(server, 'endpoint', 'hashkv', '--write-out=json'))[0].HashKV.hash;
 }
 
+function loggedAtMs(server: ServerProcess, message: RegExp): number {
+  const line = server
+    .output()
+    .split('\n')
+    .find((text) => message.test(text));
+  if (line === undefined) throw new Error(`the server has not logged ${message}`);
+  return Date.parse(JSON.parse(line).ts);
+}
+
 /** @returns the hash of its history */
 async function saveOriginal(): Promise<number> {
   const keys = Number(values.keys);
@@ -107,10 +116,11 @@ async function saveOriginal(): Promise<number> {
 }
 
 async function measure({ server: command, tool, seconds }: Contender): Promise<void> {
+  const record = (step: string, ms: number) => seconds.set(step, [...(seconds.get(step) ?? []), ms / 1_000]);
   async function timed<Result>(step: string, work: () => Promise<Result>): Promise<Result> {
     const beganMs = performance.now();
     const result = await work();
-    seconds.set(step, [...(seconds.get(step) ?? []), (performance.now() - beganMs) / 1_000]);
+    record(step, performance.now() - beganMs);
     return result;
   }
   const own = mkdtempSync(join(folder, 'run-'));
@@ -141,7 +151,10 @@ async function measure({ server: command, tool, seconds }: Contender): Promise<v
   await timed('snapshot save', () => ask(first, 'snapshot', 'save', join(own, 'saved.db')));
   await timed('defrag', () => ask(first, 'defrag'));
   await ask(first, 'member', 'add', 'b', `--peer-urls=${b}`);
-  const second = await timed('a new member, until it serves', () => start('b'));
+  const second = await start('b');
+  // From the logs, because etcd may wait for several seconds more until it serves.
+  const began = loggedAtMs(second, /receiving (a|database) snapshot/);
+  record('a new member takes a snapshot in', loggedAtMs(second, /(installed a|applied) snapshot/) - began);
   equal(await hashOf(second), originalHash);
   await Promise.all([first.stop(), second.stop()]);
   rmSync(own, { recursive: true });
