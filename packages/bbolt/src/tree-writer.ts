@@ -30,7 +30,6 @@ export class TreeWriter {
   /** Every page is encoded here. A buffer for each would make as much garbage as the file is large. */
   #scratch = NOTHING;
   #scratchView = view(NOTHING);
-  #hasBuckets = false;
 
   constructor(output: PageOutput) {
     this.#output = output;
@@ -44,14 +43,14 @@ export class TreeWriter {
 
   /** Copies key and value. @param flags `BUCKET_ELEMENT` or 0 */
   add(key: Uint8Array, value: Uint8Array, flags: number): void {
-    this.#hasBuckets ||= flags !== 0;
     this.#add(0, key, value, flags);
   }
 
   /** Encodes the tree inline if it is one leaf of at most `maxBytes` with no buckets. Otherwise null. */
   inlinePage(maxBytes: number): Uint8Array | null {
     const leaf = this.#levels[0]!;
-    if (this.#levels.length > 1 || this.#hasBuckets || leaf.bytes > maxBytes) return null;
+    if (this.#levels.length > 1 || leaf.bytes > maxBytes) return null;
+    for (let index = 0; index < leaf.count; index++) if (leaf.tag(index) !== 0) return null;
     const page = new Uint8Array(leaf.bytes);
     leaf.encode(page, view(page), 0, 0);
     return page;

@@ -2,6 +2,7 @@ export * from './backend/backend.ts';
 export { type MemoryBackend, memoryBackend } from './backend/memory.ts';
 export { commonPrefixLength, freeBuffer, regrown, successor } from './bytes.ts';
 export { MVCC_FAILPOINTS, type MvccFailpoint } from './failpoints.ts';
+export { BufferedCrc } from './format/crc.ts';
 export { MAX_REVISION } from './format/revision.ts';
 export { KeyMap } from './key-map.ts';
 export { KeySet } from './key-set.ts';

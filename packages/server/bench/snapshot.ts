@@ -9,8 +9,8 @@ import { join } from 'node:path';
 import { monitorEventLoopDelay } from 'node:perf_hooks';
 import { openStore, StoreBusyError } from '@quorate/mvcc';
 import { nodeEnv } from '../src/node/env.ts';
-import { SnapshotFiles } from '../src/offline/etcd-format/snapshot-files.ts';
 import { SnapshotDownload } from '../src/services/maintenance/snapshot-download.ts';
+import { SnapshotFiles } from '../src/services/maintenance/snapshot-files.ts';
 
 const [keys = 1_000_000, valueBytes = 256] = process.argv.slice(2).map(Number);
 const folder = mkdtempSync(join(tmpdir(), 'quorate-bench-'));

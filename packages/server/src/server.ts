@@ -39,7 +39,7 @@ import { DiscoveryClient } from './node/discovery-client.ts';
 import { FREE_LIST_DISK_LIMITS, hasRoomForCopy, isDiskTight, wouldCopyFillDisk } from './node/disk-space.ts';
 import { warmPageCache } from './node/page-cache.ts';
 import { planThreads, thisMachine } from './node/thread-plan.ts';
-import { SnapshotFiles } from './offline/etcd-format/snapshot-files.ts';
+import { SnapshotFiles } from './services/maintenance/snapshot-files.ts';
 import { createServices, type Services } from './services/services.ts';
 import type { ThreadPool } from './threads/thread-pool.ts';
 import type { TlsEndpoint } from './tls/endpoint.ts';

@@ -110,6 +110,7 @@ export class KeyArena {
 
   #add(source: Uint8Array, start: number, end: number, hash: number): number {
     const length = end - start;
+    // Even an empty key needs a chunk to lie in.
     if (this.#chunk.length - this.#used < length || this.#count === 0) {
       this.#chunk = new Uint8Array(Math.max(CHUNK_BYTES, length));
       this.#chunks.push(this.#chunk);

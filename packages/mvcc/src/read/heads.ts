@@ -140,11 +140,11 @@ export class Heads {
 
   /**
    * Finds or creates the key's entry in the active layer.
-   * @param head saves a lookup; null if the key is known to have none
+   * @param head saves a lookup
    */
-  touch(key: Uint8Array, head?: HeadEntry | null): number {
+  touch(key: Uint8Array, head?: HeadEntry): number {
     const entry = this.active.find(key);
-    return entry !== -1 ? entry : this.active.add(key, head === undefined ? this.#below(key) : head);
+    return entry !== -1 ? entry : this.active.add(key, head ?? this.#below(key));
   }
 
   #below(key: Uint8Array): HeadEntry | null {

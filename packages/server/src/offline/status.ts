@@ -1,7 +1,6 @@
 /** Summarises a snapshot file with the same numbers as `etcdutl snapshot status`. */
-import { crc32c } from '@node-rs/crc32';
 import { checkFile } from '@quorate/bbolt';
-import { KeySet } from '@quorate/mvcc';
+import { BufferedCrc, KeySet } from '@quorate/mvcc';
 import { WireReader } from '@quorate/proto';
 import { badSource } from './errors.ts';
 import { withEtcdDatabase } from './etcd-format/etcd-database.ts';
@@ -19,8 +18,6 @@ export interface SnapshotStatus {
   readonly version: string;
 }
 
-const BUFFER_BYTES = 64 * 1024;
-
 /**
  * Verifies every page.
  * @throws OfflineError naming the first damaged one
@@ -29,15 +26,15 @@ export function snapshotStatus(path: string): Promise<SnapshotStatus> {
   return withEtcdDatabase(path, (database) => {
     const { file } = database;
     checkFile(file);
-    const hash = new RunningHash();
+    const hash = new BufferedCrc('');
     const alive = new KeySet();
     let revision = 0;
     for (const name of file.bucketNames()) {
-      hash.add(name);
+      hash.update(name);
       const isKeys = Buffer.from(name).toString() === Bucket.key;
       file.bucket(name)!.scan((row) => {
-        hash.add(row.key);
-        hash.add(row.value);
+        hash.update(row.key);
+        hash.update(row.value);
         if (!isKeys) return;
         const found = decodeRevisionKey(row.key);
         if (found === null) throw badSource(`${path} is damaged: a key is no revision`);
@@ -49,7 +46,7 @@ export function snapshotStatus(path: string): Promise<SnapshotStatus> {
       });
     }
     return {
-      hash: hash.value(),
+      hash: hash.digest(),
       revision,
       totalKey: alive.size,
       totalSize: file.usedBytes,
@@ -63,31 +60,4 @@ function keyOf(encoded: Uint8Array): Uint8Array {
   const reader = new WireReader(encoded);
   reader.tag('KeyValue');
   return reader.bytes();
-}
-
-/** A CRC-32C that buffers small inputs, because the native calls dominate the cost. */
-class RunningHash {
-  readonly #buffer = Buffer.allocUnsafeSlow(BUFFER_BYTES);
-  #used = 0;
-  #crc = 0;
-
-  add(bytes: Uint8Array): void {
-    if (this.#used + bytes.length > BUFFER_BYTES) this.#flush();
-    if (bytes.length > BUFFER_BYTES) {
-      this.#crc = crc32c(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length), this.#crc);
-      return;
-    }
-    this.#buffer.set(bytes, this.#used);
-    this.#used += bytes.length;
-  }
-
-  value(): number {
-    this.#flush();
-    return this.#crc >>> 0;
-  }
-
-  #flush(): void {
-    if (this.#used > 0) this.#crc = crc32c(this.#buffer.subarray(0, this.#used), this.#crc);
-    this.#used = 0;
-  }
 }

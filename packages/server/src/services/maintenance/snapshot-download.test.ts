@@ -11,8 +11,8 @@ import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { NoRoomForCopyError } from '../../errors.ts';
 import { nodeEnv } from '../../node/env.ts';
 import { encodeFile, measureFile } from '../../offline/etcd-format/snapshot-encoder.ts';
-import { SnapshotFile, SnapshotFiles } from '../../offline/etcd-format/snapshot-files.ts';
 import { type DownloadOptions, SnapshotDownload } from './snapshot-download.ts';
+import { SnapshotFile, SnapshotFiles } from './snapshot-files.ts';
 
 const real = nodeEnv({ log() {} });
 

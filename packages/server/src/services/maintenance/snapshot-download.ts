@@ -15,7 +15,7 @@ import {
   type FileLayout,
   measureFile,
 } from '../../offline/etcd-format/snapshot-encoder.ts';
-import type { SnapshotFile, SnapshotFiles } from '../../offline/etcd-format/snapshot-files.ts';
+import type { SnapshotFile, SnapshotFiles } from './snapshot-files.ts';
 
 /** Busy writers keep four fifths of the time. See "Snapshots beside puts" in docs/performance/reads.md. */
 const MAX_REST_MS = 7;

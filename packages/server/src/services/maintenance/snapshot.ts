@@ -9,12 +9,12 @@ import { freeBuffer } from '@quorate/mvcc';
 import { etcdApi, SnapshotResponse, services, sizeNumberField, sizeVarint, WireWriter } from '@quorate/proto';
 import { DomainError } from '../../errors.ts';
 import type { Member } from '../../member/member.ts';
-import type { SnapshotFiles } from '../../offline/etcd-format/snapshot-files.ts';
 import { checkCall } from '../guard.ts';
 import { failStream, singleRequest, writeParts } from '../streams.ts';
 import type { Service } from '../unary.ts';
 import type { MaintenanceMetrics } from './maintenance-metrics.ts';
 import { type DownloadOptions, SnapshotDownload } from './snapshot-download.ts';
+import type { SnapshotFiles } from './snapshot-files.ts';
 
 const BLOB_BYTES = 32 * 1024;
 /** Each download takes a slice of every turn, and may need disk space for a full copy of the store. */
