@@ -4,6 +4,7 @@ import { expect, test, vi } from 'vitest';
 import type { ConnectionHost } from '../src/http2/connection.ts';
 import { ErrorCode, FrameType } from '../src/http2/frame.ts';
 import { BANDWIDTH_PROBE, BULK_BYTES, PROBE_INTERVAL_MS, TRICKLE_MS } from '../src/http2/probe-pacer.ts';
+import { Setting } from '../src/http2/settings.ts';
 import {
   advance,
   attacker,
@@ -15,7 +16,17 @@ import {
   skip,
   start,
 } from './support/attacked-server.ts';
-import { call, data, frame, grpcFields, headers, message, uint32 } from './support/raw-peer.ts';
+import {
+  call,
+  data,
+  frame,
+  grpcFields,
+  headers,
+  message,
+  setting,
+  settings,
+  uint32,
+} from './support/raw-peer.ts';
 
 test('keepalive: pings closer than the minimum are struck, three times', async () => {
   const peer = attacker();
@@ -72,6 +83,25 @@ test("grpc-go's bandwidth probes are all acknowledged, those in quick succession
   await echoHalfBulk();
   advance(PROBE_INTERVAL_MS);
   expect(await acknowledgedAfter(probe)).toBe(7);
+  peer.end();
+});
+
+test.each([
+  ['is answered at once if responses wait behind a window that has not grown', 5_000, 10_000, 3],
+  ['waits if no response does', 5_000, 100, 2],
+  ['waits if the window has grown', 12_000, 15_000, 2],
+])('a bandwidth probe %s', async (_name, windowBytes, responseBytes, acknowledged) => {
+  const peer = attacker();
+  const probe = frame(FrameType.PING, 0, 0, BANDWIDTH_PROBE);
+  peer.send(Buffer.concat([probe, probe, call(1, '/test.Test/Echo', Buffer.alloc(10_000))]));
+  await peer.answered(1);
+  advance(PROBE_INTERVAL_MS);
+  peer.send(settings(setting(Setting.INITIAL_WINDOW_SIZE, windowBytes)));
+  peer.send(call(3, '/test.Test/Echo', Buffer.alloc(responseBytes)));
+  await peer.until(() => peer.find(FrameType.DATA, 3));
+  peer.send(probe);
+  await peer.ping();
+  expect(peer.frames.filter(({ payload }) => payload.equals(BANDWIDTH_PROBE))).toHaveLength(acknowledged);
   peer.end();
 });
 

@@ -564,6 +564,7 @@ export class Connection implements ReceiverHost, StreamHost {
   receivedSettings(settings: PeerSettings): void {
     this.#encoder.setPeerTableSize(settings.headerTableBytes);
     this.#writer.maxFrameBytes = settings.maxFrameBytes;
+    this.#probes.windowBytes = settings.initialWindowBytes;
     this.#writer.settingsAck();
     this.#countControlFrame(9);
   }
@@ -578,7 +579,7 @@ export class Connection implements ReceiverHost, StreamHost {
       this.closeForAbuse('too_many_pings', 'keepalive');
       return;
     }
-    if (BANDWIDTH_PROBE.equals(opaque)) this.#probes.received(this.nowMs);
+    if (BANDWIDTH_PROBE.equals(opaque)) this.#probes.received(this.nowMs, this.sender.queuedBytes > 0);
     else this.#acknowledgePing(opaque);
   }
 

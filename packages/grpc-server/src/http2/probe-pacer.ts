@@ -9,8 +9,14 @@
  *
  * A connection with a trickle of small responses, such as watch events, has no use for a larger window. Its
  * probe is postponed for longer, but only until it starts to send in bulk.
+ *
+ * The client enlarges its window only at a new record of bandwidth. A late acknowledgement shows it an
+ * average, which may never beat an earlier burst. So probes do not wait while responses are held up behind a
+ * window that has failed to grow.
  */
+
 import type { TransportEnv } from '../options.ts';
+import { DEFAULT_WINDOW_BYTES } from './flow-control.ts';
 
 /** The fixed payload by which grpc-go recognises its probe. */
 export const BANDWIDTH_PROBE = Buffer.from([2, 4, 16, 16, 9, 14, 7, 7]);
@@ -31,32 +37,39 @@ interface ProbeHost {
 
 /** Decides how long each probe of one connection waits. */
 export class ConnectionProbes implements ProbedConnection {
+  /** The client's window for a new stream. */
+  windowBytes = DEFAULT_WINDOW_BYTES;
   readonly #host: ProbeHost;
   readonly #sendAcknowledgement: () => void;
   #acknowledgedMs = Number.NEGATIVE_INFINITY;
-  /** Output since then, counted up to `BULK_BYTES`. */
+  /** Output since then. */
   #sentBytes = 0;
+  /** The most that any probe has covered. A client that follows its probes has twice this window. */
+  #mostSentBytes = 0;
 
   constructor(host: ProbeHost, sendAcknowledgement: () => void) {
     this.#host = host;
     this.#sendAcknowledgement = sendAcknowledgement;
   }
 
-  received(nowMs: number): void {
+  /** @param isBacklogged whether responses wait to be sent */
+  received(nowMs: number, isBacklogged: boolean): void {
     const sinceMs = nowMs - this.#acknowledgedMs;
-    if (sinceMs < PROBE_INTERVAL_MS) this.#host.probes.delay(this);
+    if (isBacklogged && this.windowBytes < this.#mostSentBytes) this.acknowledgeProbe();
+    else if (sinceMs < PROBE_INTERVAL_MS) this.#host.probes.delay(this);
     else if (sinceMs < TRICKLE_MS && this.#sentBytes < BULK_BYTES) this.#host.probes.postpone(this);
     else this.acknowledgeProbe();
   }
 
   sent(bytes: number): void {
-    if (this.#sentBytes >= BULK_BYTES) return;
+    const wasTrickle = this.#sentBytes < BULK_BYTES;
     this.#sentBytes += bytes;
-    if (this.#sentBytes >= BULK_BYTES) this.#host.probes.expedite(this);
+    if (wasTrickle && this.#sentBytes >= BULK_BYTES) this.#host.probes.expedite(this);
   }
 
   acknowledgeProbe(): void {
     this.#acknowledgedMs = this.#host.monotonicMs();
+    this.#mostSentBytes = Math.max(this.#mostSentBytes, this.#sentBytes);
     this.#sentBytes = 0;
     this.#sendAcknowledgement();
   }
