@@ -68,6 +68,11 @@ var workloads = map[string]func(job, *meter){
 	"leases":       leases,
 	"connections":  connections,
 	"reconnect":    reconnect,
+
+	"get-beside-scans": beside(scanValues, get),
+	"put-beside-scans": beside(scanValues, put),
+	"get-beside-saves": beside(saveSnapshot, get),
+	"put-beside-saves": beside(saveSnapshot, put),
 }
 
 var ctx = context.Background()

@@ -46,6 +46,17 @@ export const goGroups: readonly Group[] = [
     ],
   },
   {
+    name: 'beside: 100k keys',
+    fill: { keys: 100 * K },
+    cases: [
+      go('beside a scan: get, 1 client', 'get-beside-scans', { ...LONE, items: 1 }),
+      go('beside 8 scans: get, 1 client', 'get-beside-scans', { ...LONE, items: 8 }),
+      go('beside a save: get, 1 client', 'get-beside-saves', { ...LONE, items: 1 }),
+      go('beside 3 saves: put, 1 client', 'put-beside-saves', { ...LONE, items: 3 }),
+      go('beside 8 scans: put, 64 clients', 'put-beside-scans', { items: 8 }),
+    ],
+  },
+  {
     name: 'history: 100k keys',
     fill: { keys: 100 * K },
     cases: [

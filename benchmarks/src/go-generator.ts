@@ -42,7 +42,8 @@ export interface GoLoad {
     | 'idle-watches'
     | 'leases'
     | 'connections'
-    | 'reconnect';
+    | 'reconnect'
+    | `${'get' | 'put'}-beside-${'scans' | 'saves'}`;
   readonly connections: number;
   /** Concurrent calls, over all connections. */
   readonly callers: number;

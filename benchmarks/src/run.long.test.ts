@@ -19,6 +19,8 @@ const GO_CASES = [
   'history: a watch of one key resumes, 4 clients',
   'history: the count of keys created 20 times',
   'history: puts of about 6 kB after six compactions',
+  'beside a scan: get, 1 client',
+  'beside 3 saves: put, 1 client',
   'steady: 50 calls a second',
   'clientv3: a queue, 8 clients',
   'clientv3: /metrics',
