@@ -1,5 +1,12 @@
 export * from './backend/backend.ts';
 export { type MemoryBackend, memoryBackend } from './backend/memory.ts';
+export {
+  allowedMs,
+  type Background,
+  BackgroundScheduler,
+  inBackground,
+  type TurnClock,
+} from './background.ts';
 export { commonPrefixLength, freeBuffer, regrown, successor } from './bytes.ts';
 export { MVCC_FAILPOINTS, type MvccFailpoint } from './failpoints.ts';
 export { BufferedCrc } from './format/crc.ts';
@@ -8,7 +15,7 @@ export { KeyMap } from './key-map.ts';
 export { KeySet } from './key-set.ts';
 export type { CompactionProgress, WriteCounts } from './options.ts';
 export { DEFAULT_LIMITS, mapSizeFor, type StoreLimits, type StoreOptions } from './options.ts';
-export { RoundRobin, type TurnClock } from './read/round-robin.ts';
+export { RoundRobin } from './read/round-robin.ts';
 export { type SlicedWork, Slicer, type SlicerOptions } from './read/sliced.ts';
 export { heldBytesOf } from './read/stored-record.ts';
 export { InvalidRecordError } from './snapshot/bulk-loader.ts';

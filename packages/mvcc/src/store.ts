@@ -6,6 +6,7 @@
 import { assert } from './assert.ts';
 import type { Backend } from './backend/backend.ts';
 import { type LmdbOptions, lmdbBackend, reopenLmdbBackend } from './backend/lmdb/backend.ts';
+import { allowedMs } from './background.ts';
 import { Flusher } from './flush/flusher.ts';
 import { metaTable } from './format/tables.ts';
 import { DEFAULT_LIMITS, mapSizeFor, type StoreLimits, type StoreOptions } from './options.ts';
@@ -88,9 +89,15 @@ export class MvccStore implements Store {
   constructor(options: StoreOptions) {
     this.#options = options;
     this.limits = { ...DEFAULT_LIMITS, ...options.limits };
-    const { storage, monotonicMs, afterPoll } = options;
+    const { storage, monotonicMs, afterPoll, background } = options;
     const { sliceMs, concurrentReadBytes } = this.limits;
-    this.#slicer = new Slicer({ monotonicMs, afterPoll, sliceMs, sharedBytes: concurrentReadBytes });
+    this.#slicer = new Slicer({
+      monotonicMs,
+      afterPoll,
+      background,
+      sliceMs,
+      sharedBytes: concurrentReadBytes,
+    });
     this.#slot = new TransactionSlot({
       limits: this.limits,
       monotonicMs,
@@ -284,7 +291,7 @@ export class MvccStore implements Store {
     maxBytes: number,
     unfinished?: UnfinishedRevision,
   ): { batches: readonly EventBatch[]; next: number } {
-    const deadlineMs = this.#options.monotonicMs() + this.limits.sliceMs;
+    const deadlineMs = this.#options.monotonicMs() + allowedMs(this.#options, this.limits.sliceMs);
     return readEvents(
       this.#view,
       from,
@@ -384,8 +391,8 @@ export class MvccStore implements Store {
     this.#flusher.whenCompacted(revision, done);
   }
 
-  defragment(done: Done): void {
-    this.#flusher.defragment(done);
+  defragment(done: Done, beforeCopy = (): Error | null => null): void {
+    this.#flusher.defragment(done, beforeCopy);
   }
 
   flush(done: Done): void {
@@ -399,14 +406,14 @@ export class MvccStore implements Store {
 
   openSnapshotSource(done: Callback<SnapshotSource>): void {
     this.openSnapshot((error, snapshot) => {
-      done(error, snapshot === null ? null : chunkSource(snapshot, this.#options.afterPoll));
+      done(error, snapshot === null ? null : chunkSource(snapshot, this.#options));
     });
   }
 
   openSnapshot(done: Callback<OpenSnapshot>): void {
     const { afterPoll, monotonicMs } = this.#options;
     const view = this.#view;
-    const { sliceMs } = this.limits;
+    const sliceMs = (): number => allowedMs(this.#options, this.limits.sliceMs);
     const check = this.#validityCheck();
     this.#flusher.openPin((error, pin) => {
       if (error !== null || pin === null) {

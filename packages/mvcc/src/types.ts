@@ -388,8 +388,9 @@ export interface Store {
   /**
    * Rewrites the file without free pages while reads and writes go on. It first waits for the removal of
    * compacted records, unless that is held up by an open snapshot which is not marked as brief.
+   * @param beforeCopy called after that wait. If it returns an error, the call fails with it.
    */
-  defragment(done: Done): void;
+  defragment(done: Done, beforeCopy?: () => Error | null): void;
   /** Flushes, then opens a snapshot of the current state. Calls `done` asynchronously. */
   openSnapshot(done: Callback<StoreSnapshot>): void;
   /** Like `openSnapshot`, as chunks to send to another member. */

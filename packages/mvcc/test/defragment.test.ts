@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { memoryBackend } from '../src/backend/memory.ts';
 import type { MvccFailpoint } from '../src/failpoints.ts';
 import type { StoreSnapshot } from '../src/snapshot/types.ts';
@@ -55,6 +55,17 @@ function compacted(): Harness {
   compact(store, store.revision);
   return harness;
 }
+
+test('a caller can refuse the copy after the wait for removal, which does not affect another', () => {
+  const harness = compacted();
+  const refusal = new Error('no room');
+  const [refuse, first, second] = [vi.fn(() => refusal), vi.fn(), vi.fn()];
+  harness.store.defragment(first, refuse);
+  harness.store.defragment(second);
+  expect(refuse).not.toHaveBeenCalled();
+  harness.settle();
+  expect([first.mock.calls, second.mock.calls]).toEqual([[[refusal]], [[null]]]);
+});
 
 test('a snapshot that is open across a defragmentation has no deleted key, however far removal was', () => {
   for (let turns = 0; turns < 40; turns++) {

@@ -5,6 +5,8 @@
  * exactly. The real one is `node/env.ts`; `@quorate/testing` has one with virtual time. Both pass
  * `env.contract.ts`.
  */
+import type { Background } from '@quorate/mvcc';
+
 export interface Env {
   /** Fractional milliseconds, unaffected by wall-clock jumps. All durations and deadlines use it. */
   monotonicMs(): number;
@@ -14,6 +16,8 @@ export interface Env {
   setTimer(delayMs: number, callback: () => void): Timer;
   /** Runs `callback` after the event loop has polled the sockets, like `setImmediate`. */
   afterPoll(callback: () => void): void;
+  /** Runs long jobs so that they give way to `afterPoll`. Without it, they take a slice in every turn. */
+  readonly background?: Background | undefined;
   /** Uniform integer in `[0, bound)`, `bound <= 2^32`. Not for secrets. */
   randomInt(bound: number): number;
   /** Cryptographically secure bytes, for ids and tokens. */
@@ -33,7 +37,7 @@ export interface Logger {
 }
 
 /** Resolves after `delayMs` on the clock of `env`. */
-export function sleep(env: Env, delayMs: number): Promise<void> {
+export function sleep(env: Pick<Env, 'setTimer'>, delayMs: number): Promise<void> {
   return new Promise((resolve) => env.setTimer(delayMs, resolve));
 }
 

@@ -50,7 +50,8 @@ export class Flusher {
   /** Those still copying the meta tables, which must not be flushed to meanwhile. */
   readonly #copyingPins = new Set<SnapshotPin>();
   #flushAll = false;
-  readonly #waitingDefragments: { compactRevision: number; done: Done }[] = [];
+  readonly #waitingDefragments: { compactRevision: number; done: Done; beforeCopy: () => Error | null }[] =
+    [];
   #defragmentRunning = false;
   readonly #waitingFlush: { index: number; done: Done }[] = [];
   readonly #waitHeads: (() => void)[] = [];
@@ -308,17 +309,21 @@ export class Flusher {
   handOver(next: Flusher): void {
     for (const { done } of this.#waitingFlush.splice(0)) done(null);
     for (const { revision, done } of this.#removal.waiting.splice(0)) next.whenCompacted(revision, done);
-    for (const { done } of this.#waitingDefragments.splice(0)) next.defragment(done);
+    for (const { done, beforeCopy } of this.#waitingDefragments.splice(0)) next.defragment(done, beforeCopy);
     for (const { done } of this.#waitingPins.splice(0)) done(replaced(), null);
     for (const again of this.#waitHeads.splice(0)) again();
   }
 
   /** Pending removal finishes first, so that the space of a compaction just before is given back. */
-  defragment(done: Done): void {
+  defragment(done: Done, beforeCopy: () => Error | null): void {
     if (this.#failed !== null) done(this.#failed);
     else if (this.#closing) done(closed());
     else {
-      this.#waitingDefragments.push({ compactRevision: this.#options.view.compactRevision, done });
+      this.#waitingDefragments.push({
+        compactRevision: this.#options.view.compactRevision,
+        done,
+        beforeCopy,
+      });
       this.advance();
     }
   }
@@ -328,7 +333,11 @@ export class Flusher {
     const isHeldUp = [...this.#pins].some(
       (pin) => !pin.isBrief && pin.info.compactRevision < compactRevision,
     );
-    const waiting = this.#takeReady(this.#waitingDefragments, isHeldUp);
+    const waiting = this.#takeReady(this.#waitingDefragments, isHeldUp).filter(({ done, beforeCopy }) => {
+      const refusal = beforeCopy();
+      if (refusal !== null) this.#options.afterPoll(() => done(refusal));
+      return refusal === null;
+    });
     if (waiting.length === 0) return;
     this.#defragmentRunning = true;
     const end = (error: Error | null): void => {

@@ -1,10 +1,5 @@
-/** Runs tasks in turn within one shared budget per event loop turn, however many there are. */
-
-export interface TurnClock {
-  monotonicMs(): number;
-  /** Runs `callback` in a later event loop turn, after pending I/O. */
-  afterPoll(callback: () => void): void;
-}
+/** Runs tasks in the background, within one shared budget per event loop turn, however many there are. */
+import { allowedMs, inBackground, type TurnClock } from '../background.ts';
 
 export class RoundRobin {
   readonly #clock: TurnClock;
@@ -35,7 +30,7 @@ export class RoundRobin {
   #schedule(): void {
     if (this.#isScheduled || this.#tasks.length === 0) return;
     this.#isScheduled = true;
-    this.#clock.afterPoll(() => {
+    inBackground(this.#clock, () => {
       this.#isScheduled = false;
       this.#runTurn();
       this.#schedule();
@@ -43,7 +38,7 @@ export class RoundRobin {
   }
 
   #runTurn(): void {
-    const endMs = this.#clock.monotonicMs() + this.#turnMs;
+    const endMs = this.#clock.monotonicMs() + allowedMs(this.#clock, this.#turnMs);
     for (let left = this.#tasks.length; left > 0; ) {
       const task = this.#tasks.shift()!;
       if (task()) this.#tasks.push(task);

@@ -2,6 +2,7 @@
  * Runs long work in slices of about `sliceMs`, yielding to the event loop in between. No read transaction is
  * kept across slices: each one reads the newest data, at the revision that the work started with.
  */
+import { allowedMs, type Background } from '../background.ts';
 import type { ReadThrottle } from '../types.ts';
 import { MemoryShares } from './memory-shares.ts';
 import { RoundRobin } from './round-robin.ts';
@@ -23,6 +24,7 @@ export interface SlicedWork<T> {
 export interface SlicerOptions {
   readonly monotonicMs: () => number;
   readonly afterPoll: (callback: () => void) => void;
+  readonly background?: Background | undefined;
   readonly sliceMs: number;
   /** See `StoreLimits.concurrentReadBytes`. Default: no limit. */
   readonly sharedBytes?: number;
@@ -102,7 +104,7 @@ export class Slicer {
     const pacedBytes = heldBytes + (throttle?.allowedBytes() ?? Number.POSITIVE_INFINITY);
     const roomBytes = Math.max(SMALL_BYTES, Math.min(pacedBytes, shareBytes));
     if (heldBytes >= roomBytes) return null;
-    const result = work.step(monotonicMs, monotonicMs() + lengthMs, roomBytes);
+    const result = work.step(monotonicMs, monotonicMs() + allowedMs(this.#options, lengthMs), roomBytes);
     const grownBytes = (work.heldBytes ?? 0) - Math.max(heldBytes, SMALL_BYTES);
     // Overshooting the free part makes no debt, or a steady stream of small reads would starve the others.
     if (grownBytes > 0 && roomBytes > SMALL_BYTES) throttle?.spend(grownBytes);

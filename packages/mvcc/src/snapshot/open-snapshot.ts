@@ -34,7 +34,8 @@ export interface SnapshotContext {
   readonly view: ReadView;
   readonly pin: SnapshotPin;
   readonly monotonicMs: () => number;
-  readonly sliceMs: number;
+  /** How long a slice may take that begins now. */
+  readonly sliceMs: () => number;
   /** @throws when the store was closed or replaced */
   readonly check: () => void;
 }
@@ -195,7 +196,7 @@ export class SnapshotReader implements SlicedWork<OpenSnapshot> {
   #visitRecords(maxBytes: number, visit: (record: SnapshotRecord) => void): boolean {
     this.#check();
     const { pin, monotonicMs, sliceMs } = this.#context;
-    const deadlineMs = monotonicMs() + sliceMs;
+    const deadlineMs = monotonicMs() + sliceMs();
     let bytes = 0;
     const outOfTime = (): boolean => monotonicMs() >= deadlineMs;
     return this.#records.scan(outOfTime, (main, sub, frame) => {

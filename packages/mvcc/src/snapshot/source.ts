@@ -1,5 +1,6 @@
 /** Encodes an open snapshot as chunks (`chunks.ts`): begin, meta rows, records, end. */
 
+import { inBackground, type TurnClock } from '../background.ts';
 import { EMPTY, grown } from '../bytes.ts';
 import { crcOver } from '../format/crc.ts';
 import { writeRevisionKey, writeUint32 } from '../format/revision.ts';
@@ -15,15 +16,16 @@ import {
   writeInfo,
 } from './chunks.ts';
 import { BLOCK_BYTES, type OpenSnapshot } from './open-snapshot.ts';
-import type { SnapshotSource } from './types.ts';
+import type { SnapshotRecord, SnapshotSource } from './types.ts';
 
 /** Per-record overhead in a chunk: flags, revision and length. */
 export const RECORD_FRAME_BYTES = 17;
+/** Leaves room in a block for the record that crosses it. */
+const FULL_BYTES = BLOCK_BYTES - (16 << 10);
+/** A chunk is sent after so many slices, or the receiver could take a sparse log for a stall. */
+const MAX_CHUNK_SLICES = 8;
 
-export function chunkSource(
-  snapshot: OpenSnapshot,
-  afterPoll: (callback: () => void) => void,
-): SnapshotSource {
+export function chunkSource(snapshot: OpenSnapshot, clock: TurnClock): SnapshotSource {
   const chunks = encodeChunks(snapshot);
   // The stream cannot resume after an error, so every later call fails too.
   let failed: Error | null = null;
@@ -35,13 +37,17 @@ export function chunkSource(
       failed = error as Error;
       snapshot.close();
     }
-    if (chunk === EMPTY) afterPoll(() => next(done));
+    if (chunk === EMPTY) inBackground(clock, () => next(done));
     else done(failed, chunk);
   };
-  return { info: snapshot.info, next: (done) => afterPoll(() => next(done)), close: () => snapshot.close() };
+  return {
+    info: snapshot.info,
+    next: (done) => inBackground(clock, () => next(done)),
+    close: () => snapshot.close(),
+  };
 }
 
-/** Yields `EMPTY` after a time slice that found nothing to send. */
+/** Yields `EMPTY` after a time slice that has not completed a chunk. */
 function* encodeChunks(snapshot: OpenSnapshot): Generator<Uint8Array, undefined> {
   const totals = { rows: 0, records: 0, crc: 0 };
   let sequence = 0;
@@ -57,7 +63,7 @@ function* encodeChunks(snapshot: OpenSnapshot): Generator<Uint8Array, undefined>
     yield sealed(block.bytes.slice(), CHUNK_META);
   }
   for (;;) {
-    const { chunk, records, hasEnded } = packRecords(snapshot);
+    const { chunk, records, hasEnded } = yield* packRecords(snapshot);
     totals.records += records;
     if (records > 0) yield sealed(chunk, CHUNK_RECORDS);
     else if (hasEnded) break;
@@ -67,11 +73,13 @@ function* encodeChunks(snapshot: OpenSnapshot): Generator<Uint8Array, undefined>
 }
 
 /** `{ flags 1 (1: tombstone), main 8, sub 4, length 4, KeyValue }*`, with room for the header in front. */
-function packRecords(snapshot: OpenSnapshot): { chunk: Uint8Array; records: number; hasEnded: boolean } {
+function* packRecords(
+  snapshot: OpenSnapshot,
+): Generator<Uint8Array, { chunk: Uint8Array; records: number; hasEnded: boolean }> {
   let chunk = new Uint8Array(BLOCK_BYTES);
   let records = 0;
   let end = CHUNK_HEADER_BYTES;
-  const hasEnded = snapshot.visitRecords(BLOCK_BYTES - (16 << 10), ({ main, sub, tombstone, encoded }) => {
+  const pack = ({ main, sub, tombstone, encoded }: SnapshotRecord): void => {
     const at = end;
     end += RECORD_FRAME_BYTES + encoded.length;
     if (end > chunk.length) chunk = grown(chunk, end + BLOCK_BYTES);
@@ -80,6 +88,11 @@ function packRecords(snapshot: OpenSnapshot): { chunk: Uint8Array; records: numb
     writeUint32(chunk, at + 13, encoded.length);
     chunk.set(encoded, at + RECORD_FRAME_BYTES);
     records++;
-  });
-  return { chunk: new Uint8Array(chunk.buffer.transfer(end)), records, hasEnded };
+  };
+  for (let slices = 1; ; slices++) {
+    const hasEnded = snapshot.visitRecords(FULL_BYTES - end, pack);
+    if (hasEnded || end >= FULL_BYTES || slices === MAX_CHUNK_SLICES)
+      return { chunk: new Uint8Array(chunk.buffer.transfer(end)), records, hasEnded };
+    yield EMPTY;
+  }
 }

@@ -14,6 +14,7 @@
  */
 
 import { assert } from '../assert.ts';
+import { allowedMs } from '../background.ts';
 import type { UnfinishedRevision } from '../types.ts';
 import type { LiveSet } from './live.ts';
 import { Matcher } from './matcher.ts';
@@ -40,6 +41,7 @@ interface PendingRound {
   readonly round: Round;
   /** Of the replay, when the round began. */
   readonly watchCount: number;
+  /** A short one counts as a fraction. */
   slices: number;
   /** The rest of the last read, if matching it ran out of time. */
   unmatched: Read | null;
@@ -126,6 +128,11 @@ export class CatchUp {
     return this.#replays.length === 0;
   }
 
+  /** Whether the live watches wait for a replay. */
+  get haltsLive(): boolean {
+    return this.#awaited !== null;
+  }
+
   /** Adds a watch at position `watch.next`. */
   add(watch: Watch): void {
     let best: Replay | null = null;
@@ -173,7 +180,7 @@ export class CatchUp {
 
   #advance(replay: Replay): void {
     const { delivery, runtime, live, sliceMs } = this.#options;
-    const deadlineMs = runtime.monotonicMs() + sliceMs;
+    const deadlineMs = runtime.monotonicMs() + allowedMs(runtime, sliceMs);
     if (replay.pending === null && replay !== this.#awaited) this.#begin(replay);
     const { pending } = replay;
     if (pending !== null) {
@@ -220,7 +227,7 @@ export class CatchUp {
 
   /** Reads and matches the replay's next events. */
   #read(replay: Replay, pending: PendingRound, deadlineMs: number): void {
-    const { source, delivery, sliceBytes, sliceEvents } = this.#options;
+    const { source, runtime, delivery, sliceMs, sliceBytes, sliceEvents } = this.#options;
     const { round } = pending;
     if (replay.cursor < source.compactRevision && round.partial === null) {
       // Compaction overtook the replay. Deliver what was found; the next turn ends the affected watches.
@@ -246,9 +253,9 @@ export class CatchUp {
       pending.unmatched = round.partial && { batches: [round.partial], next: replay.cursor };
     else pending.unmatched = goesOn ? { batches: batches.slice(used), next } : null;
     if (pending.unmatched !== null) return;
-    pending.slices += 1;
+    pending.slices += allowedMs(runtime, sliceMs) / sliceMs;
     pending.complete =
-      round.isEmpty || round.isFull || pending.slices === MAX_ROUND_SLICES || replay.cursor > source.revision;
+      round.isEmpty || round.isFull || pending.slices >= MAX_ROUND_SLICES || replay.cursor > source.revision;
   }
 
   /** The rest of the history of the replay's keys, if the index finds it sooner than a scan would. */

@@ -12,6 +12,7 @@
  */
 
 import { assert } from '../assert.ts';
+import type { Background } from '../background.ts';
 import type { EventBatch } from '../types.ts';
 import { CatchUp } from './catch-up.ts';
 import { LiveSet } from './live.ts';
@@ -44,6 +45,7 @@ export class WatchHub {
   /** Set while the live set holds a round back. */
   #wakeUp: { readonly dueMs: number; readonly timer: { cancel(): void } } | null = null;
   #scheduled = false;
+  #isCatchUpScheduled = false;
   #closed = false;
   #eventsDelivered = 0;
 
@@ -156,11 +158,30 @@ export class WatchHub {
   #schedule(): void {
     if (this.#scheduled || this.#closed) return;
     this.#scheduled = true;
-    this.#runtime.afterPoll(() => this.#turn());
+    this.#runtime.afterPoll(() => {
+      this.#scheduled = false;
+      this.#turn(this.#background === undefined);
+    });
   }
 
-  #turn(): void {
-    this.#scheduled = false;
+  /** Where the catching up runs, unless it shares the turns of the live watches. */
+  get #background(): Background | undefined {
+    return this.#catchUp.haltsLive ? undefined : this.#runtime.background;
+  }
+
+  #scheduleCatchUp(): void {
+    const background = this.#background;
+    if (background === undefined) this.#schedule();
+    else if (!this.#isCatchUpScheduled) {
+      this.#isCatchUpScheduled = true;
+      background.add(() => {
+        this.#isCatchUpScheduled = false;
+        this.#turn(true);
+      });
+    }
+  }
+
+  #turn(catchesUp: boolean): void {
     if (this.#closed) return;
     const deadlineMs = this.#runtime.monotonicMs() + this.#sliceMs;
     // A progress notification follows all earlier events, and a client's read may be waiting for it.
@@ -168,10 +189,11 @@ export class WatchHub {
     const dueMs = this.#live.run(deadlineMs, mayHold, (watch) => this.#endCompacted(watch));
     this.#wakeAt(dueMs);
     if (this.#live.current) this.#reportProgress(this.#source.revision);
-    this.#catchUp.runSlice();
+    if (catchesUp) this.#catchUp.runSlice();
     this.#forgetSome();
     const hasLiveWork = dueMs === null && !this.#live.current;
-    if (hasLiveWork || !this.#catchUp.idle || this.#leaving.length > 0) this.#schedule();
+    if (hasLiveWork || this.#leaving.length > 0) this.#schedule();
+    if (!this.#catchUp.idle) this.#scheduleCatchUp();
   }
 
   #wakeAt(dueMs: number | null): void {

@@ -1,4 +1,5 @@
 /** The watch hub's dependencies and public types. Read next: `hub.ts`. */
+import type { Background } from '../background.ts';
 import type { Store } from '../types.ts';
 import type { EventGroup } from './event-group.ts';
 import type { Watch } from './watch.ts';
@@ -17,6 +18,8 @@ export interface WatchRuntime {
   setTimer(delayMs: number, callback: () => void): { cancel(): void };
   /** Runs `callback` soon, after the events that are waiting now have been handled. */
   afterPoll(callback: () => void): void;
+  /** Runs the catching up. Without it, that takes a full slice in every turn. */
+  readonly background?: Background | undefined;
   /** Uniform integer in `[0, bound)`. */
   randomInt(bound: number): number;
 }

@@ -6,7 +6,7 @@
  * Invariant: each watcher's recording passes the watch checkers of `@quorate/testing`, and no event is
  * missing once all have drained. A violation prints the script and its seed.
  */
-import { WatchHub } from '@quorate/mvcc';
+import { BackgroundScheduler, WatchHub, type WatchRuntime } from '@quorate/mvcc';
 import { checkWatch, SimEnv, WatchHistory } from '@quorate/testing';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
@@ -100,12 +100,23 @@ interface Script {
   readonly steps: readonly Step[];
 }
 
+function withBackground(env: SimEnv): WatchRuntime {
+  const background = new BackgroundScheduler(env);
+  return {
+    background,
+    afterPoll: (callback) => background.afterPoll(callback),
+    monotonicMs: () => env.monotonicMs(),
+    setTimer: (delayMs, callback) => env.setTimer(delayMs, callback),
+    randomInt: (bound) => env.randomInt(bound),
+  };
+}
+
 function play(script: Script, open: (env: SimEnv) => WatchedStore): Watcher[] {
   const env = new SimEnv(script.seed);
   env.costPerLookMs = script.costPerLookMs;
   const store = open(env);
   store.model.maxSearchedRevisions = script.maxSearchedRevisions;
-  const hub = new WatchHub(store, env, {
+  const hub = new WatchHub(store, script.seed % 2 === 0 ? withBackground(env) : env, {
     sliceBytes: script.sliceBytes,
     sliceMs: 2,
     sliceEvents: 1,

@@ -47,7 +47,7 @@ function setUp(
   const metrics = new MaintenanceMetrics(env);
   const disk = { hasRoomForCopy: () => hasRoom, isTight: () => isTight };
   new AutoSpace(member as unknown as Member, { defragment: on, disarm: on }, disk, metrics);
-  return { env, sizes, member, defragment, metrics };
+  return { env, sizes, member, defragment, metrics, disk };
 }
 
 test.each([
@@ -88,6 +88,18 @@ test.each([
   [false, 1_000, undefined],
 ])('with --auto-defrag=%s and a quota of %i, the free list is short below %s', (defragment, quota, bytes) => {
   expect(freeListLimits({ defragment, disarm: true }, quota).freeListBelowBytes).toBe(bytes);
+});
+
+test('a wait for the store does not lengthen the cooldown, and is followed by another look at the disk', () => {
+  const { env, sizes, defragment, disk } = setUp(950, 100);
+  env.advance(100_000);
+  const [done, beforeCopy] = defragment.mock.calls[0]!;
+  expect(beforeCopy!()).toBeNull();
+  sizes.totalBytes -= MIB;
+  done(null);
+  env.advance(1_000);
+  disk.hasRoomForCopy = () => false;
+  expect(defragment.mock.calls[1]![1]!()).toBeInstanceOf(Error);
 });
 
 test('a failed defragmentation is retried after a minute', () => {

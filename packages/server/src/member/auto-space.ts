@@ -146,7 +146,7 @@ export class AutoSpace {
   #defragment(): void {
     const member = this.#member;
     const { env, store } = member;
-    const startMs = env.monotonicMs();
+    let startMs = env.monotonicMs();
     const fromBytes = store.sizes().totalBytes;
     const endTiming = this.#metrics.defragment();
     const done = (error: Error | null): void => {
@@ -162,8 +162,13 @@ export class AutoSpace {
       else member.log('info', 'defragmented automatically', { 'from-bytes': fromBytes, 'to-bytes': toBytes });
     };
     this.#nextDefragmentMs = Number.POSITIVE_INFINITY;
+    // The store may wait for a download first. That is no work, and the disk may fill meanwhile.
+    const beforeCopy = (): Error | null => {
+      startMs = env.monotonicMs();
+      return this.#disk.hasRoomForCopy() ? null : new NoRoomForCopyError();
+    };
     if (!this.#disk.hasRoomForCopy()) done(new NoRoomForCopyError());
-    else store.defragment(done);
+    else store.defragment(done, beforeCopy);
   }
 
   /** Only a member knows its own size, so each clears its own alarm. The leader acts for former members. */

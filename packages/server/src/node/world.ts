@@ -1,5 +1,7 @@
 /** The production `World`: Node's clocks, files and threads. */
+
 import { statSync } from 'node:fs';
+import { BackgroundScheduler } from '@quorate/mvcc';
 import { nodeDisk } from '@quorate/wal';
 import type { Logger } from '../env.ts';
 import { failpointsFrom } from '../member/failpoints.ts';
@@ -14,8 +16,12 @@ export function nodeWorld(log: Logger, network: Network = NO_PEERS): World {
   const failpoint = failpointsFrom(process.env, processActions);
   const env = nodeEnv(log);
   const accepts = new AcceptShare(env);
+  const background = new BackgroundScheduler({
+    ...env,
+    afterPoll: (callback) => accepts.afterPoll(callback),
+  });
   return {
-    env: { ...env, afterPoll: (callback) => accepts.afterPoll(callback) },
+    env: { ...env, afterPoll: (callback) => background.afterPoll(callback), background },
     onAccepted: () => accepts.accepted(),
     disk: nodeDisk,
     network,

@@ -8,6 +8,7 @@ import { TestUnaryCall } from '../support/calls.ts';
 test('err-ErrGRPCCanceled a range whose caller goes while the read is being confirmed', () => {
   let confirmed: (error: null) => void = () => {};
   const member = {
+    env: {},
     limits: {},
     leader: 1n,
     ended: false,

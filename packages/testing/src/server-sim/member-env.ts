@@ -6,6 +6,7 @@
  * during a pause, drops it after a crash, and has the invariants checked afterwards. Its clocks are the
  * simulation's, with an offset and a drift (`rate`).
  */
+import { BackgroundScheduler } from '@quorate/mvcc';
 import type { Env, Timer } from '@quorate/server';
 import type { SimEnv } from '../sim/env.ts';
 import { Random } from '../sim/random.ts';
@@ -30,6 +31,10 @@ export interface MemberEnvHost {
 
 export class MemberEnv implements Env {
   readonly log: Env['log'];
+  readonly background = new BackgroundScheduler({
+    monotonicMs: () => this.monotonicMs(),
+    afterPoll: (callback) => this.#world.afterPoll(() => this.run(callback)),
+  });
   readonly #world: SimEnv;
   readonly #clock: ClockOf;
   readonly #random: Random;
@@ -69,7 +74,7 @@ export class MemberEnv implements Env {
   }
 
   afterPoll(callback: () => void): void {
-    this.#world.afterPoll(() => this.run(callback));
+    this.background.afterPoll(callback);
   }
 
   randomInt(bound: number): number {

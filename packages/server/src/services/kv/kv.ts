@@ -83,6 +83,7 @@ export function kvHandlers(member: Member, header: ResponseHeader, excessBytes =
   const slicer = new Slicer({
     monotonicMs: () => env.monotonicMs(),
     afterPoll: (callback) => env.afterPoll(callback),
+    background: env.background,
     sliceMs: SLICE_MS,
   });
   const scans = new ScanQueue(env);

@@ -5,8 +5,9 @@
  * adapts towards `--max-request-bytes`. Only the last has the header, `more` and `count`, so merging the
  * chunks gives the response of a plain Range.
  */
+
 import type { StreamCall, StreamHandler } from '@quorate/grpc-server';
-import { type ReadThrottle, ReadTooLargeError, successor } from '@quorate/mvcc';
+import { inBackground, type ReadThrottle, ReadTooLargeError, successor } from '@quorate/mvcc';
 import { sizeDelimited } from '@quorate/proto';
 import type { RangeOperation } from '../../apply/operations.ts';
 import type { RangeOutcome } from '../../apply/results.ts';
@@ -89,9 +90,9 @@ function streamRange(
     if (bytes < targetBytes / 2) chunkKeys *= 2;
     else if (bytes > targetBytes * 2) chunkKeys = Math.max(1, Math.floor(chunkKeys / 2));
     const nextKey = successor(page.lastKey);
-    if (writeParts(call, rangeStreamParts(null, { ...chunk, more: false, count: 0 }), page.release))
-      member.env.afterPoll(() => readChunk(nextKey));
-    else call.onDrain(() => readChunk(nextKey));
+    const goOn = (): void => inBackground(member.env, () => readChunk(nextKey));
+    if (writeParts(call, rangeStreamParts(null, { ...chunk, more: false, count: 0 }), page.release)) goOn();
+    else call.onDrain(goOn);
   }
 
   const start = (error: Error | null) => (error === null ? readChunk(range.key) : failStream(call, error));

@@ -106,8 +106,10 @@ export function maintenanceHandlers(
   }
 
   function defragment(_request: unknown, call: UnaryCall): void {
-    if (wouldCopyFillDisk()) {
-      fail(call, new NoRoomForCopyError());
+    const checkRoom = (): Error | null => (wouldCopyFillDisk() ? new NoRoomForCopyError() : null);
+    const refusal = checkRoom();
+    if (refusal !== null) {
+      fail(call, refusal);
       return;
     }
     const ended = onDefragment();
@@ -116,7 +118,7 @@ export function maintenanceHandlers(
       if (error !== null) fail(call, error);
       // etcd sends this response without a header (sem-003).
       else call.reply(DefragmentResponse.encode({}));
-    });
+    }, checkRoom);
   }
 
   function moveLeader({ targetID }: MoveLeaderRequest, call: UnaryCall): void {

@@ -69,6 +69,8 @@ function start(isPaused: boolean, change: Partial<DownloadOptions> = {}) {
         toldBytes = bytes;
       },
       send(chunk) {
+        // Enough work for a rest.
+        nowMs += 2;
         chunks.push(chunk);
         return !isPaused;
       },

@@ -5,8 +5,8 @@
  * space, so a slow client's rest is spooled to a temporary file, and the snapshot closed.
  */
 import { promisify } from 'node:util';
-import { freeBuffer, type Store, type StoreSnapshot } from '@quorate/mvcc';
-import type { Env } from '../../env.ts';
+import { freeBuffer, inBackground, type Store, type StoreSnapshot } from '@quorate/mvcc';
+import { type Env, sleep } from '../../env.ts';
 import { NoRoomForCopyError } from '../../errors.ts';
 import {
   CHUNK_BYTES,
@@ -17,6 +17,8 @@ import {
 } from '../../offline/etcd-format/snapshot-encoder.ts';
 import type { SnapshotFile, SnapshotFiles } from './snapshot-files.ts';
 
+/** A rest may follow so much work. */
+const WORK_MS = 1.5;
 /** Busy writers keep four fifths of the time. See "Snapshots beside puts" in docs/performance/reads.md. */
 const MAX_REST_MS = 7;
 /** Writers that use a rest earn a longer one, and occasional ones cost little. */
@@ -30,7 +32,7 @@ const STALLED_MS = 5_000;
 
 export interface DownloadOptions {
   readonly store: Pick<Store, 'openSnapshot' | 'appliedIndex' | 'compactRevision' | 'sizes'>;
-  readonly env: Pick<Env, 'afterPoll' | 'setTimer' | 'monotonicMs' | 'log'>;
+  readonly env: Pick<Env, 'afterPoll' | 'background' | 'setTimer' | 'monotonicMs' | 'log'>;
   readonly files: SnapshotFiles;
   /** Whether the disk can take a temporary file. A write that finds it full is fatal. */
   readonly hasRoom: () => boolean;
@@ -55,6 +57,8 @@ export class SnapshotDownload {
   /** That of the snapshot. */
   #compactRevision = -1;
   #waitedMs = 0;
+  /** Since the last chance of a rest. */
+  #workedMs = 0;
   #isClientFull = false;
   #isCancelled = false;
   /** Ends the wait for the client early. */
@@ -99,9 +103,9 @@ export class SnapshotDownload {
     const layout = await this.#runToEnd(measureFile(snapshot));
     client.begin(layout.sizeBytes);
     const chunks = encodeFile(snapshot, layout);
-    for (let step = chunks.next(); !step.done; step = chunks.next()) {
-      if (step.value !== undefined) this.#send(step.value);
-      await this.#pause();
+    for (let step = await this.#next(chunks); !step.done; step = await this.#next(chunks)) {
+      const chunk = step.value;
+      if (chunk !== undefined) await this.#slice(() => this.#send(chunk));
       if (!(await this.#keepsUp())) return this.#fillSpool(chunks);
     }
   }
@@ -147,13 +151,12 @@ export class SnapshotDownload {
       while (this.#isClientFull) await this.#waitForClient();
       const chunk = await spool.read(CHUNK_BYTES);
       if (chunk === null) return;
-      this.#send(chunk);
+      await this.#slice(() => this.#send(chunk));
     }
   }
 
   #send(chunk: Uint8Array): void {
     const { client } = this.#options;
-    this.#checkCancelled();
     if (client.send(chunk)) return;
     this.#isClientFull = true;
     client.onDrain(() => {
@@ -167,22 +170,41 @@ export class SnapshotDownload {
     take?: (item: Item) => Promise<void>,
   ): Promise<Result> {
     for (;;) {
-      const step = steps.next();
+      const step = await this.#next(steps);
       if (step.done) return step.value;
-      await Promise.all([take?.(step.value), this.#pause()]);
+      await take?.(step.value);
     }
   }
 
-  /** Ends the turn. It also rests for the sake of writers, unless a defragmentation waits for it. */
-  async #pause(): Promise<void> {
+  async #next<Item, Result>(steps: Iterator<Item, Result, void>): Promise<IteratorResult<Item, Result>> {
+    if (this.#workedMs >= WORK_MS) await this.#rest();
+    return this.#slice(() => steps.next());
+  }
+
+  /** Runs `work` inside the callback, since what follows an `await` is no longer part of the slice. */
+  #slice<Result>(work: () => Result): Promise<Result> {
+    const { env } = this.#options;
+    return new Promise((resolve, reject) => {
+      inBackground(env, () => {
+        const beganMs = env.monotonicMs();
+        try {
+          this.#checkCancelled();
+          resolve(work());
+        } catch (error) {
+          reject(error);
+        }
+        this.#workedMs += env.monotonicMs() - beganMs;
+      });
+    });
+  }
+
+  /** Rests for the sake of writers, unless a defragmentation waits for it. */
+  async #rest(): Promise<void> {
     const { store, env, isDefragmenting } = this.#options;
     const entries = this.#delaysRemoval && isDefragmenting() ? 0 : store.appliedIndex - this.#seenIndex;
-    const restMs = Math.min(REST_MS_PER_ENTRY * entries, MAX_REST_MS);
     this.#seenIndex = store.appliedIndex;
-    await new Promise<void>((resolve) =>
-      restMs === 0 ? env.afterPoll(resolve) : env.setTimer(restMs, resolve),
-    );
-    this.#checkCancelled();
+    this.#workedMs = 0;
+    if (entries > 0) await sleep(env, Math.min(REST_MS_PER_ENTRY * entries, MAX_REST_MS));
   }
 
   async #waitForClient(): Promise<void> {
