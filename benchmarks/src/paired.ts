@@ -27,6 +27,7 @@ const CLOSED_WORKLOADS = [
   'mixed',
   'fan-out',
   'replay',
+  'resume',
   'queue',
   'scrape',
   'lock',
@@ -50,7 +51,8 @@ for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => 
 
 /** Any other load would pile up while its server is stopped. */
 function isClosedLoop(one: Case): boolean {
-  if (one.kind === 'go') return CLOSED_WORKLOADS.includes(one.load.workload);
+  if (one.kind === 'go')
+    return CLOSED_WORKLOADS.includes(one.load.workload) || /^list|-beside-/.test(one.load.workload);
   return one.kind === 'closed' || one.kind === 'keep-alive';
 }
 

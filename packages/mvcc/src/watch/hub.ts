@@ -4,8 +4,8 @@
  * `live.ts` feeds watches that keep up and `catch-up.ts` those that are behind. `round.ts` matches events
  * (using `matcher.ts`) and delivers them. `stream.ts` holds one client's watches.
  *
- * `publish` only queues a batch. Delivery runs in later turns, with one time slice for live watches and one
- * for catching up, so writes are answered first and watches cannot stall the event loop.
+ * `publish` only queues a batch. Delivery runs in later turns, a time slice at a time, so writes are
+ * answered first and watches cannot stall the event loop. Catching up runs in the background.
  *
  * Each watch gets every event exactly once and in order, a revision is never split across `onEvents` calls,
  * and a progress notification for a revision follows all events up to it.
@@ -46,6 +46,8 @@ export class WatchHub {
   #wakeUp: { readonly dueMs: number; readonly timer: { cancel(): void } } | null = null;
   #scheduled = false;
   #isCatchUpScheduled = false;
+  /** Most need only one slice, so that one does not wait in the background. */
+  #hasNewReplay = false;
   #closed = false;
   #eventsDelivered = 0;
 
@@ -91,7 +93,10 @@ export class WatchHub {
       progressIntervalMs,
       source,
       runtime,
-      place: (watch) => this.#place(watch),
+      place: (watch, origin) => {
+        this.#place(watch);
+        this.#hasNewReplay ||= origin === 'created' && watch.state === 'catching-up';
+      },
       wantProgress: (stream) => {
         this.#progressWanted.add(stream);
         this.#schedule();
@@ -160,7 +165,9 @@ export class WatchHub {
     this.#scheduled = true;
     this.#runtime.afterPoll(() => {
       this.#scheduled = false;
-      this.#turn(this.#background === undefined);
+      const catchesUp = this.#hasNewReplay || this.#background === undefined;
+      this.#hasNewReplay = false;
+      this.#turn(catchesUp);
     });
   }
 

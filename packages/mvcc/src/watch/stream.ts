@@ -27,7 +27,7 @@ export interface StreamHost {
   readonly runtime: WatchRuntime;
   readonly progressIntervalMs: number;
   /** Adds a watch to the feed that fits its position. */
-  place(watch: Watch): void;
+  place(watch: Watch, origin: 'created' | 'resumed'): void;
   /** Calls `stream.reportProgress` as live delivery goes on. */
   wantProgress(stream: WatchStream): void;
   /** Removes a closed stream's watches from their feeds, in batches. */
@@ -87,7 +87,7 @@ export class WatchStream {
     const next = options.startRevision === 0 ? this.#host.source.revision + 1 : options.startRevision;
     const watch = new Watch(this, id, options, next);
     this.#watches.set(id, watch);
-    this.#host.place(watch);
+    this.#host.place(watch, 'created');
     if (watch.progressNotify) this.#startTicker();
     return watch;
   }
@@ -126,7 +126,7 @@ export class WatchStream {
     if (this.#parked.size === 0) return;
     const parked = [...this.#parked];
     this.#parked.clear();
-    for (const watch of parked) this.#host.place(watch);
+    for (const watch of parked) this.#host.place(watch, 'resumed');
   }
 
   /**
