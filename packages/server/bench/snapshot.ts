@@ -7,7 +7,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { monitorEventLoopDelay } from 'node:perf_hooks';
-import { openStore, StoreBusyError } from '@quorate/mvcc';
+import { openStore, RoundRobin, StoreBusyError } from '@quorate/mvcc';
 import { nodeEnv } from '../src/node/env.ts';
 import { SnapshotDownload } from '../src/services/maintenance/snapshot-download.ts';
 import { SnapshotFiles } from '../src/services/maintenance/snapshot-files.ts';
@@ -67,10 +67,12 @@ async function underLoad(name: string, work: () => Promise<void>): Promise<void>
 }
 
 await underLoad('nothing else', () => new Promise((resolve) => setTimeout(resolve, 3000)));
+const env = nodeEnv({ log() {} });
 const download = new SnapshotDownload({
   store,
-  env: nodeEnv({ log() {} }),
+  env,
   files: new SnapshotFiles(join(folder, 'snapshot')),
+  turns: new RoundRobin(env, 2),
   hasRoom: () => true,
   isDefragmenting: () => false,
   cachedBytes: Number.POSITIVE_INFINITY,

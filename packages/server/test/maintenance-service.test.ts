@@ -264,14 +264,18 @@ describe('Defragment', () => {
     expect((await call(handlers(), KV.Range, { key: text('same') })).count).toBe(1n);
   });
 
-  test('case-18 is refused if its copy would fill the disk', async () => {
-    running = await runMember();
-    const services = createServices(running.member, { wouldCopyFillDisk: () => true });
-    expect(await callBytes(services.handlers, Defragment.path, new Uint8Array(0))).toMatchObject({
-      message: 'the disk has no room for a copy of the database',
-    });
-    services.close();
-  });
+  test.each([0, 1])(
+    'case-18 is refused if its copy would fill the disk, after %i checks found room',
+    async (passes) => {
+      let checks = 0;
+      running = await runMember();
+      const services = createServices(running.member, { wouldCopyFillDisk: () => checks++ >= passes });
+      expect(await callBytes(services.handlers, Defragment.path, new Uint8Array(0))).toMatchObject({
+        message: 'the disk has no room for a copy of the database',
+      });
+      services.close();
+    },
+  );
 });
 
 describe('MemberList', () => {

@@ -18,6 +18,7 @@ import { allowedMs } from '../background.ts';
 import type { UnfinishedRevision } from '../types.ts';
 import type { LiveSet } from './live.ts';
 import { Matcher } from './matcher.ts';
+import { ReplayPace } from './replay-pace.ts';
 import { type Delivery, Round } from './round.ts';
 import type { WatchRuntime, WatchSource } from './types.ts';
 import type { Watch, WatchFeed } from './watch.ts';
@@ -112,6 +113,7 @@ export interface CatchUpOptions {
 
 export class CatchUp {
   readonly #options: CatchUpOptions;
+  readonly #pace = new ReplayPace();
   #replays: Replay[] = [];
   /** Replays still waiting for their turn in this cycle. */
   #turns: Replay[] = [];
@@ -128,9 +130,9 @@ export class CatchUp {
     return this.#replays.length === 0;
   }
 
-  /** Whether the live watches wait for a replay. */
-  get haltsLive(): boolean {
-    return this.#awaited !== null;
+  /** Whether the live watches wait for a replay, or writers outpace the replays. */
+  get isUrgent(): boolean {
+    return this.#awaited !== null || this.#pace.isOutpaced;
   }
 
   /** Adds a watch at position `watch.next`. */
@@ -173,7 +175,8 @@ export class CatchUp {
     const replay = this.#awaited ?? this.#nextTurn();
     if (replay === null) return;
     this.#advance(replay);
-    const { live } = this.#options;
+    const { live, runtime, source } = this.#options;
+    this.#pace.update(runtime.monotonicMs(), source.revision, this.#replays.length);
     if (replay.members.size === 0 || replay.cursor < live.cursor) this.#awaited = null;
     live.haltAt = this.#awaited?.cursor ?? Number.POSITIVE_INFINITY;
   }
@@ -246,7 +249,10 @@ export class CatchUp {
       if (round.partial === null) used += 1;
       else if (delivery.monotonicMs() >= deadlineMs) break;
     }
-    replay.advanceTo(round.partial === null ? (batches[used]?.revision ?? next) : round.partial.revision + 1);
+    const cursor = round.partial === null ? (batches[used]?.revision ?? next) : round.partial.revision + 1;
+    // The leap of a search says nothing about the other replays.
+    if (found === null) this.#pace.addScanned(cursor - replay.cursor);
+    replay.advanceTo(cursor);
     const goesOn = round.partial !== null || (used < batches.length && !round.isFull);
     // What a search has found beyond the cursor would lack the events of a watch that joins meanwhile.
     if (found !== null)

@@ -173,7 +173,7 @@ export class WatchHub {
 
   /** Where the catching up runs, unless it shares the turns of the live watches. */
   get #background(): Background | undefined {
-    return this.#catchUp.haltsLive ? undefined : this.#runtime.background;
+    return this.#catchUp.isUrgent ? undefined : this.#runtime.background;
   }
 
   #scheduleCatchUp(): void {

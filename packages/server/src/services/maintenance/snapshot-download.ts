@@ -5,7 +5,7 @@
  * space, so a slow client's rest is spooled to a temporary file, and the snapshot closed.
  */
 import { promisify } from 'node:util';
-import { freeBuffer, inBackground, type Store, type StoreSnapshot } from '@quorate/mvcc';
+import { freeBuffer, type RoundRobin, type Store, type StoreSnapshot } from '@quorate/mvcc';
 import { type Env, sleep } from '../../env.ts';
 import { NoRoomForCopyError } from '../../errors.ts';
 import {
@@ -32,7 +32,9 @@ const STALLED_MS = 5_000;
 
 export interface DownloadOptions {
   readonly store: Pick<Store, 'openSnapshot' | 'appliedIndex' | 'compactRevision' | 'sizes'>;
-  readonly env: Pick<Env, 'afterPoll' | 'background' | 'setTimer' | 'monotonicMs' | 'log'>;
+  readonly env: Pick<Env, 'setTimer' | 'monotonicMs' | 'log'>;
+  /** Shared by all downloads, so that they count as one job in the background. */
+  readonly turns: RoundRobin;
   readonly files: SnapshotFiles;
   /** Whether the disk can take a temporary file. A write that finds it full is fatal. */
   readonly hasRoom: () => boolean;
@@ -103,9 +105,12 @@ export class SnapshotDownload {
     const layout = await this.#runToEnd(measureFile(snapshot));
     client.begin(layout.sizeBytes);
     const chunks = encodeFile(snapshot, layout);
-    for (let step = await this.#next(chunks); !step.done; step = await this.#next(chunks)) {
-      const chunk = step.value;
-      if (chunk !== undefined) await this.#slice(() => this.#send(chunk));
+    const sendNext = (): boolean => {
+      const { done, value } = chunks.next();
+      if (!done && value !== undefined) this.#send(value);
+      return !done;
+    };
+    while (await this.#slice(sendNext)) {
       if (!(await this.#keepsUp())) return this.#fillSpool(chunks);
     }
   }
@@ -151,12 +156,13 @@ export class SnapshotDownload {
       while (this.#isClientFull) await this.#waitForClient();
       const chunk = await spool.read(CHUNK_BYTES);
       if (chunk === null) return;
-      await this.#slice(() => this.#send(chunk));
+      this.#send(chunk);
     }
   }
 
   #send(chunk: Uint8Array): void {
     const { client } = this.#options;
+    this.#checkCancelled();
     if (client.send(chunk)) return;
     this.#isClientFull = true;
     client.onDrain(() => {
@@ -169,23 +175,18 @@ export class SnapshotDownload {
     steps: Iterator<Item, Result, void>,
     take?: (item: Item) => Promise<void>,
   ): Promise<Result> {
-    for (;;) {
-      const step = await this.#next(steps);
-      if (step.done) return step.value;
-      await take?.(step.value);
-    }
-  }
-
-  async #next<Item, Result>(steps: Iterator<Item, Result, void>): Promise<IteratorResult<Item, Result>> {
-    if (this.#workedMs >= WORK_MS) await this.#rest();
-    return this.#slice(() => steps.next());
+    const next = () => this.#slice(() => steps.next());
+    let step = await next();
+    while (!step.done) [step] = await Promise.all([next(), take?.(step.value)]);
+    return step.value;
   }
 
   /** Runs `work` inside the callback, since what follows an `await` is no longer part of the slice. */
-  #slice<Result>(work: () => Result): Promise<Result> {
-    const { env } = this.#options;
+  async #slice<Result>(work: () => Result): Promise<Result> {
+    const { env, turns } = this.#options;
+    if (this.#workedMs >= WORK_MS) await this.#rest();
     return new Promise((resolve, reject) => {
-      inBackground(env, () => {
+      turns.add(() => {
         const beganMs = env.monotonicMs();
         try {
           this.#checkCancelled();
@@ -194,6 +195,7 @@ export class SnapshotDownload {
           reject(error);
         }
         this.#workedMs += env.monotonicMs() - beganMs;
+        return false;
       });
     });
   }

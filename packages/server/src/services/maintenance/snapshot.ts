@@ -5,7 +5,7 @@
  */
 import { createHash } from 'node:crypto';
 import type { StreamCall } from '@quorate/grpc-server';
-import { freeBuffer } from '@quorate/mvcc';
+import { freeBuffer, RoundRobin } from '@quorate/mvcc';
 import { etcdApi, SnapshotResponse, services, sizeNumberField, sizeVarint, WireWriter } from '@quorate/proto';
 import { DomainError } from '../../errors.ts';
 import type { Member } from '../../member/member.ts';
@@ -17,8 +17,10 @@ import { type DownloadOptions, SnapshotDownload } from './snapshot-download.ts';
 import type { SnapshotFiles } from './snapshot-files.ts';
 
 const BLOB_BYTES = 32 * 1024;
-/** Each download takes a slice of every turn, and may need disk space for a full copy of the store. */
+/** Each download takes time from the others, and may need disk space for a full copy of the store. */
 const MAX_CONCURRENT = 4;
+/** A full slice for each. */
+const TURN_MS = 2 * MAX_CONCURRENT;
 
 /** @param wouldCopyFillDisk asked before a download is spooled */
 export function createSnapshotService(
@@ -28,6 +30,7 @@ export function createSnapshotService(
   wouldCopyFillDisk: (folder: string, otherCopies: number) => boolean,
 ): Service {
   const running = new Set<SnapshotStream>();
+  const turns = new RoundRobin(member.env, TURN_MS);
   let closed = false;
   const isDefragmenting = () => maintenanceMetrics.defragmenting > 0;
   const hasRoom = () => {
@@ -49,7 +52,7 @@ export function createSnapshotService(
     const onSent = maintenanceMetrics.snapshot();
     const stream = new SnapshotStream(
       member,
-      { files: snapshotFiles, hasRoom, isDefragmenting },
+      { turns, files: snapshotFiles, hasRoom, isDefragmenting },
       call,
       (isComplete) => {
         running.delete(stream);
@@ -82,7 +85,7 @@ class SnapshotStream {
 
   constructor(
     member: Member,
-    disk: Pick<DownloadOptions, 'files' | 'hasRoom' | 'isDefragmenting'>,
+    shared: Pick<DownloadOptions, 'turns' | 'files' | 'hasRoom' | 'isDefragmenting'>,
     call: StreamCall,
     onEnd: (isComplete: boolean) => void,
   ) {
@@ -93,7 +96,7 @@ class SnapshotStream {
     this.#download = new SnapshotDownload({
       store,
       env,
-      ...disk,
+      ...shared,
       cachedBytes: (config.memoryBytes ?? Number.POSITIVE_INFINITY) / 2,
       client: {
         begin: (bytes) => {

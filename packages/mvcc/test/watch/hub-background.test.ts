@@ -1,0 +1,80 @@
+/** Which part of catching up waits in the background. There, slices run only when the test says so. */
+import { beforeEach, expect, test } from 'vitest';
+import { client, env, hub, open, put, start, store } from './hub-stage.ts';
+import { watching } from './recorder.ts';
+
+const slices: (() => void)[] = [];
+const background = { sliceMs: Number.POSITIVE_INFINITY, add: (slice: () => void) => slices.push(slice) };
+
+beforeEach(() => {
+  // Each slice reads one revision.
+  start({ sliceBytes: 1 });
+  slices.length = 0;
+  Object.assign(env, { background });
+});
+
+function write(revisions: number): void {
+  for (let i = 0; i < revisions; i++) put('k');
+}
+
+function watchBehind(revisions: number): void {
+  write(revisions);
+  open(watching('k', { startRevision: 2 }));
+  env.settle();
+}
+
+function runSlices(count: number): void {
+  background.sliceMs = 0.25;
+  for (let i = 0; i < count; i++) slices.shift()?.();
+  background.sliceMs = Number.POSITIVE_INFINITY;
+}
+
+test('a new watch that needs one slice does not wait', () => {
+  watchBehind(1);
+  expect(client.eventsOf(0)).toHaveLength(1);
+});
+
+test('a longer replay waits, and live watches do not', () => {
+  watchBehind(100);
+  open(watching('k', { id: 1 }));
+  write(1);
+  env.settle();
+  expect(client.received.map(({ id }) => id)).toEqual([1]);
+});
+
+test('short slices do not make more responses', () => {
+  watchBehind(100);
+  runSlices(100);
+  expect(client.received.map(({ events }) => events.length)).toEqual([100]);
+});
+
+test.each([
+  [2, 1],
+  [10, 0],
+])(
+  'when %i revisions are written for 20 that are replayed, %i watches stay in the background',
+  (written, left) => {
+    watchBehind(1_000);
+    for (let period = 0; period < 3; period++) {
+      write(written);
+      runSlices(20);
+      env.advance(50);
+    }
+    expect(hub.stats().slowWatches).toBe(left);
+    runSlices(2_000);
+    expect(client.eventsOf(0)).toHaveLength(store.revision - 1);
+  },
+);
+
+test.each([
+  [500, 0],
+  [2_000, 1],
+])('%i ms after a replay was outpaced, %i new ones wait', (pauseMs, left) => {
+  watchBehind(100);
+  write(100);
+  env.advance(50);
+  runSlices(1);
+  env.advance(pauseMs);
+  watchBehind(100);
+  expect(hub.stats().slowWatches).toBe(left);
+});
