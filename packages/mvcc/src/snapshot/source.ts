@@ -22,7 +22,7 @@ import type { SnapshotRecord, SnapshotSource } from './types.ts';
 export const RECORD_FRAME_BYTES = 17;
 /** Leaves room in a block for the record that crosses it. */
 const FULL_BYTES = BLOCK_BYTES - (16 << 10);
-/** A chunk is sent after so many slices, or the receiver could take a sparse log for a stall. */
+/** A record waits for at most so many slices, or the receiver could take a sparse log for a stall. */
 const MAX_CHUNK_SLICES = 8;
 
 export function chunkSource(snapshot: OpenSnapshot, clock: TurnClock): SnapshotSource {

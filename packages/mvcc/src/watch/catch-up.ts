@@ -176,7 +176,7 @@ export class CatchUp {
     if (replay === null) return;
     this.#advance(replay);
     const { live, runtime, source } = this.#options;
-    this.#pace.update(runtime.monotonicMs(), source.revision, this.#replays.length);
+    this.#pace.update(runtime.monotonicMs(), source.revision, this.#replays);
     if (replay.members.size === 0 || replay.cursor < live.cursor) this.#awaited = null;
     live.haltAt = this.#awaited?.cursor ?? Number.POSITIVE_INFINITY;
   }

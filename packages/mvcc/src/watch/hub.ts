@@ -46,7 +46,7 @@ export class WatchHub {
   #wakeUp: { readonly dueMs: number; readonly timer: { cancel(): void } } | null = null;
   #scheduled = false;
   #isCatchUpScheduled = false;
-  /** Most need only one slice, so that one does not wait in the background. */
+  /** Most need only one slice and have no other before them, so the next slice is in the foreground. */
   #hasNewReplay = false;
   #closed = false;
   #eventsDelivered = 0;
