@@ -259,7 +259,7 @@ export class CatchUp {
       pending.unmatched = round.partial && { batches: [round.partial], next: replay.cursor };
     else pending.unmatched = goesOn ? { batches: batches.slice(used), next } : null;
     if (pending.unmatched !== null) return;
-    pending.slices += allowedMs(runtime, sliceMs) / sliceMs;
+    pending.slices += sliceMs > 0 ? allowedMs(runtime, sliceMs) / sliceMs : 1;
     pending.complete =
       round.isEmpty || round.isFull || pending.slices >= MAX_ROUND_SLICES || replay.cursor > source.revision;
   }

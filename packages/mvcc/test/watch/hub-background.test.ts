@@ -42,6 +42,12 @@ test('a longer replay waits, and live watches do not', () => {
   expect(client.received.map(({ id }) => id)).toEqual([1]);
 });
 
+test('a round also ends if slices are given no time at all', () => {
+  start({ sliceBytes: 1, sliceMs: 0 });
+  watchBehind(20);
+  expect(client.received.map(({ events }) => events.length)).toEqual([16, 4]);
+});
+
 test('short slices do not make more responses', () => {
   watchBehind(100);
   runSlices(100);
