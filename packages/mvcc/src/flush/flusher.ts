@@ -33,6 +33,12 @@ export interface FlushOptions extends StoreOptions {
   readonly reopen: () => BackendReader;
 }
 
+interface WaitingDefragment {
+  readonly compactRevision: number;
+  readonly done: Done;
+  readonly beforeCopy: () => Error | null;
+}
+
 export class Flusher {
   readonly #options: FlushOptions;
   appliedIndex: number;
@@ -50,8 +56,7 @@ export class Flusher {
   /** Those still copying the meta tables, which must not be flushed to meanwhile. */
   readonly #copyingPins = new Set<SnapshotPin>();
   #flushAll = false;
-  readonly #waitingDefragments: { compactRevision: number; done: Done; beforeCopy: () => Error | null }[] =
-    [];
+  readonly #waitingDefragments: WaitingDefragment[] = [];
   #defragmentRunning = false;
   readonly #waitingFlush: { index: number; done: Done }[] = [];
   readonly #waitHeads: (() => void)[] = [];

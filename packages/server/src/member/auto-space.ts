@@ -167,7 +167,8 @@ export class AutoSpace {
       startMs = env.monotonicMs();
       return this.#disk.hasRoomForCopy() ? null : new NoRoomForCopyError();
     };
-    if (!this.#disk.hasRoomForCopy()) done(new NoRoomForCopyError());
+    const refusal = beforeCopy();
+    if (refusal !== null) done(refusal);
     else store.defragment(done, beforeCopy);
   }
 
