@@ -89,6 +89,7 @@ export const goGroups: readonly Group[] = [
     cases: [
       go('cluster: get at a follower, 1 client', 'get', LONE),
       go('cluster: get, 64 clients', 'get'),
+      go('cluster: put at a follower, 1 client', 'put', LONE),
       go('cluster: put, 64 clients', 'put'),
       go('cluster: gets and puts, 64 clients', 'mixed'),
       go('cluster: renewal at a follower, 1 client', 'renew', LONE),
@@ -102,10 +103,12 @@ export const goGroups: readonly Group[] = [
     fill: { keys: 100 * K },
     cases: [
       go('apart: get, 64 clients', 'get'),
+      go('apart: put at a follower, 1 client', 'put', LONE),
       go('apart: put, 64 clients', 'put'),
       go('apart: gets and puts, 64 clients', 'mixed'),
       go('apart: renewal at a follower, 1 client', 'renew', LONE),
       go('apart: renewal, 64 clients', 'renew'),
+      go('apart: one lock, 32 clients', 'lock', { callers: 32 }, 'turns'),
     ],
   },
   // As most clients in production call.

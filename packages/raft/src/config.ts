@@ -61,6 +61,11 @@ export interface RaftConfig {
   readonly maxPendingReads?: number;
   /** Whether a follower forwards proposals to the leader. Default true. */
   readonly forwardProposals?: boolean;
+  /**
+   * A follower that is a quorum with the leader commits an entry once both have it on disk, a round trip
+   * before the leader could tell it. It takes effect between the nodes that set it. Default false.
+   */
+  readonly earlyCommit?: boolean;
 }
 
 /** `RaftConfig` with every default filled in. */
@@ -83,6 +88,7 @@ export const DEFAULTS = {
   maxApplyingBytes: 16 * MIB,
   maxPendingReads: 65_536,
   forwardProposals: true,
+  earlyCommit: false,
 } as const;
 
 /** Fills in defaults. @throws RangeError for a configuration that cannot work, naming the field. */

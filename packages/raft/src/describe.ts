@@ -6,6 +6,7 @@ import { decodeConfChange } from './confchange/codec.ts';
 import { CodecError } from './errors.ts';
 import { type Message, MessageType } from './message.ts';
 import type { Ready } from './ready.ts';
+import { announcedIndex, isUnanswered } from './replication/append-context.ts';
 import type { Status } from './status.ts';
 import { type ConfState, type Entry, EntryType, NONE, type NodeId, type Snapshot } from './types.ts';
 
@@ -67,7 +68,11 @@ function describeContext({ type, context }: Message): string {
   if (type === MessageType.vote || type === MessageType.preVote) return 'transfer';
   if (type === MessageType.heartbeat || type === MessageType.heartbeatResponse) return `round=${context}`;
   if (type === MessageType.transferLeader) return `to=${context}`;
-  if (type === MessageType.append) return 'unanswered';
+  if (type === MessageType.appendResponse) return 'early';
+  if (type === MessageType.append) {
+    const durable = announcedIndex(context) > 0 ? `durable=${announcedIndex(context)}` : '';
+    return `${durable} ${isUnanswered(context) ? 'unanswered' : ''}`.trim();
+  }
   return `read=${context}`;
 }
 

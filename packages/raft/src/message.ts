@@ -35,12 +35,18 @@ export interface Message {
   readonly from: NodeId;
   readonly to: NodeId;
   readonly term: number;
-  /** append: the index before `entries`. vote: the candidate's last index. Responses: the index answered. */
+  /**
+   * append: the index before `entries`. vote: the candidate's last index. heartbeatResponse: with early
+   * commit, the last durable index. Other responses: the index answered.
+   */
   readonly index: number;
   /** Term of the entry at `index`. */
   readonly logTerm: number;
   readonly entries: readonly Entry[];
-  /** Sender's commit index; on a heartbeat never above what the receiver is known to have. */
+  /**
+   * Sender's commit index; on a heartbeat never above what the receiver is known to have. A readIndexResponse
+   * has it only if `index` is above it, which makes the answer provisional.
+   */
   readonly commit: number;
   readonly reject: boolean;
   /** In a rejected append: the highest index that may match. `logTerm` is its term, or 0 if unknown. */
@@ -53,7 +59,8 @@ export interface Message {
    * - vote and preVote: 1 if the election is part of a transfer
    * - transferLeader: the target
    * - propose: a sequence number for deduplication, or 0 for none
-   * - append: 1 if it only carries a commit index and needs no response (`replication/commit-only.ts`)
+   * - append: see `replication/append-context.ts`
+   * - appendResponse: 1 if the sender commits early (`replication/early-commit.ts`)
    */
   readonly context: bigint;
 }

@@ -72,6 +72,8 @@ export class Raft {
   confScannedTo: number;
   /** Leader: there may be something to send to followers. */
   replicationDue = false;
+  /** Follower: up to here, its log agrees with what the leader has announced as durable. */
+  announced = 0;
   /** Follower: proposals to forward with the next `Ready`. */
   forwarding: Entry[] = [];
   /** Follower: sequence number of the last forwarded message. */
@@ -125,6 +127,16 @@ export class Raft {
     return votersOutgoing.length === 0 && voters.length === 1 && voters[0] === this.id;
   }
 
+  /** Whether this node and `other` are a quorum, as any two of three voters are. */
+  isQuorumWith(other: NodeId): boolean {
+    return this.rules.reached(this.conf, (id) => (id === this.id || id === other ? 1 : 0)) === 1;
+  }
+
+  /** Until it commits an entry in its own term, a leader's commit index may be stale (thesis §6.4). */
+  get hasCommittedInTerm(): boolean {
+    return this.log.termOrUnknown(this.log.committed) === this.term;
+  }
+
   /** Whether a leader's lease may depend on this node not voting. */
   get leaseBlocksVote(): boolean {
     return this.rules.leaseBlocksVote(this.leaseVoteBlockTicks) && !this.isSoleVoter;
@@ -152,6 +164,7 @@ export class Raft {
     this.removedAtIndex = 0;
     this.pendingConfIndex = 0;
     this.replicationDue = false;
+    this.announced = 0;
     this.tracker.resetVotes();
     this.tracker.resetProgress(this.log.lastIndex + 1);
     this.reads.reset();

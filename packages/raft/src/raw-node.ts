@@ -23,6 +23,7 @@ import { Raft } from './raft.ts';
 import { readIndexFor, requestRead } from './read-index.ts';
 import type { Ready } from './ready.ts';
 import { ReadyBuilder } from './ready-builder.ts';
+import { maybeCommitEarly } from './replication/early-commit.ts';
 import { advanceOwnMatch } from './replication/leader.ts';
 import { reportSnapshot, reportUnreachable } from './replication/reports.ts';
 import type { ProposeResult, ReadIndexResult, TransferResult } from './results.ts';
@@ -154,7 +155,7 @@ export class RawNode {
    * The read index for a request that a peer has passed on by the host's own means. It needs no round if this
    * leader and the peer are a quorum (thesis §6.4).
    * @param term the peer's term at some time after the request began
-   * @returns null if the request needs `readIndex`
+   * @returns null if the request needs `readIndex`. With `earlyCommit`, the index may be uncommitted.
    */
   readIndexFor(from: NodeId, term: number): number | null {
     return readIndexFor(this.#raft, from, term);
@@ -214,6 +215,7 @@ export class RawNode {
       if (write.ownVoteTerm > 0) ownVotePersisted(raft, write.ownVoteTerm);
     }
     if (raft.leading) advanceOwnMatch(raft);
+    else maybeCommitEarly(raft);
   }
 
   /**

@@ -7,10 +7,15 @@
  * 4. The requesting node applies up to that index, then reads.
  *
  * A valid lease replaces step 3, and so may the request itself (`confirmsItself`).
+ *
+ * With early commit, step 2 records what any node may have committed. The read waits until that is committed
+ * here, or until the followers have reported that they hold less.
+ *
  * Read next: `reads/leader-reads.ts`.
  */
 import { type Message, MessageType } from './message.ts';
 import type { Raft } from './raft.ts';
+import { commitBound, settledRound } from './replication/early-commit.ts';
 import { broadcastHeartbeat } from './replication/leader.ts';
 import type { ReadIndexResult } from './results.ts';
 import { NONE, type NodeId } from './types.ts';
@@ -36,28 +41,39 @@ export function receiveReadRequest(raft: Raft, message: Message): void {
 
 /** Handles the leader's response to a forwarded read. */
 export function receiveReadAnswer(raft: Raft, message: Message): void {
-  const context = raft.forwardedReads.take(message.context);
-  if (context !== undefined) raft.readStates.push({ context, index: message.index });
+  const isProvisional = message.commit > 0;
+  if (isProvisional) raft.forwardedReads.holdUntil(message.context, message.index);
+  else {
+    const context = raft.forwardedReads.take(message.context);
+    if (context !== undefined) raft.readStates.push({ context, index: message.index });
+  }
 }
 
 /** The index for a read that `from` passed on in `term`, or null if it takes a round. */
 export function readIndexFor(raft: Raft, from: NodeId, term: number): number | null {
   const isConfirmed =
-    raft.leading && term === raft.term && committedInTerm(raft) && confirmsItself(raft, from);
-  return isConfirmed ? raft.log.committed : null;
+    raft.leading && term === raft.term && raft.hasCommittedInTerm && confirmsItself(raft, from);
+  return isConfirmed ? commitBound(raft) : null;
 }
 
 function leaderRead(raft: Raft, from: NodeId, context: bigint): void {
   const { log, reads, rules } = raft;
-  if (rules.readNeedsTermCommit() && !committedInTerm(raft)) {
+  if (rules.readNeedsTermCommit() && !raft.hasCommittedInTerm) {
     reads.addEarly(from, context);
     return;
   }
-  const index = log.committed;
+  const index = commitBound(raft);
   const leased = raft.config.readOnly === 'lease' && reads.leaseHeld;
-  if (leased || confirmsItself(raft, from) || !rules.readNeedsQuorum())
+  const isConfirmed = leased || confirmsItself(raft, from) || !rules.readNeedsQuorum();
+  if (isConfirmed && index === log.committed) {
     answer(raft, { from, context, index });
-  else reads.add({ from, context, index, round: rules.nextReadRound(reads.round) });
+    return;
+  }
+  // A follower that can commit the index by itself gets it now, and a lower one later if that fails.
+  const isAnswered = isConfirmed && raft.tracker.progress.get(from)?.announced === index;
+  if (isAnswered)
+    raft.send(from, { type: MessageType.readIndexResponse, context, index, commit: log.committed });
+  reads.add({ from, context, index, round: rules.nextReadRound(reads.round), isAnswered });
 }
 
 /**
@@ -68,17 +84,12 @@ function leaderRead(raft: Raft, from: NodeId, context: bigint): void {
  * holds however late the request arrives, which is also why it must not extend a lease.
  */
 function confirmsItself(raft: Raft, from: NodeId): boolean {
-  return raft.rules.reached(raft.conf, (id) => (id === raft.id || id === from ? 1 : 0)) === 1;
-}
-
-/** Until it commits an entry in its own term, a leader's commit index may be stale (thesis §6.4). */
-function committedInTerm(raft: Raft): boolean {
-  return raft.log.termOrUnknown(raft.log.committed) === raft.term;
+  return raft.isQuorumWith(from);
 }
 
 /** Starts the reads that were waiting for the first commit of this term. */
 export function startEarlyReads(raft: Raft): void {
-  if (raft.reads.count === 0 || !committedInTerm(raft)) return;
+  if (raft.reads.count === 0 || !raft.hasCommittedInTerm) return;
   for (const { from, context } of raft.reads.takeEarly()) leaderRead(raft, from, context);
 }
 
@@ -95,7 +106,11 @@ export function startRound(raft: Raft): void {
 /** Serves the reads whose round a quorum has answered. */
 export function confirmRounds(raft: Raft): void {
   const round = raft.rules.reached(raft.conf, raft.tracker.answeredRound);
-  for (const read of raft.reads.confirmed(round)) answer(raft, read);
+  const { committed } = raft.log;
+  for (const read of raft.reads.confirmed(round, committed, settledRound(raft))) {
+    if (read.index > committed) answer(raft, { ...read, index: committed });
+    else if (!read.isAnswered) answer(raft, read);
+  }
 }
 
 function answer(raft: Raft, read: { from: NodeId; context: bigint; index: number }): void {

@@ -35,6 +35,10 @@ export interface Rules {
   mayRestore(snapshotIndex: number, committed: number): boolean;
   /** A follower only commits entries known to match the leader's log (thesis §3.5). */
   followerCommit(leaderCommit: number, lastMatched: number): number;
+  /** A follower commits early only what is durable both on the leader and here. */
+  earlyCommit(announced: number, persisted: number): number;
+  /** A read must see what a follower may have committed early. */
+  commitBound(committed: number, announced: number): number;
   /** Both halves of a joint configuration decide on commitment (thesis §4.3). */
   reached(conf: ConfState, reached: (id: NodeId) => number): number;
   /** Both halves of a joint configuration decide elections (thesis §4.3). */
@@ -71,6 +75,8 @@ export const SOUND_RULES: Rules = {
   mayTruncate: (index, committed) => index > committed,
   mayRestore: (snapshotIndex, committed) => snapshotIndex > committed,
   followerCommit: (leaderCommit, lastMatched) => Math.min(leaderCommit, lastMatched),
+  earlyCommit: (announced, persisted) => Math.min(announced, persisted),
+  commitBound: (committed, announced) => Math.max(committed, announced),
   reached: jointReached,
   elected: jointVote,
   answersBeforePersisting: () => false,

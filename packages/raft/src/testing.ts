@@ -100,6 +100,16 @@ export const MUTANTS: readonly Mutant[] = [
     rules: { followerCommit: (leaderCommit) => leaderCommit },
   },
   {
+    name: 'follower commits early what is not on its disk',
+    breaks: 'committed entries are not durable on a quorum',
+    rules: { earlyCommit: (announced) => announced },
+  },
+  {
+    name: 'reads ignore what followers have committed early',
+    breaks: 'stale reads from the current leader',
+    rules: { commitBound: (committed) => committed },
+  },
+  {
     name: 'ignores the outgoing majority when committing',
     breaks: 'leader completeness during a joint change',
     rules: { reached: (conf, reached) => majorityReached(conf.voters, reached) },

@@ -5,6 +5,7 @@
  * before a restart are ignored. With the host's context as the id, they could serve a newer read stale data.
  */
 import type { ResolvedConfig } from '../config.ts';
+import type { ReadState } from '../ready.ts';
 
 export class ForwardedReads {
   readonly #maxPending: number;
@@ -13,6 +14,8 @@ export class ForwardedReads {
   #counter = 0n;
   #tick = 0;
   #waiting = new Map<bigint, { context: bigint; since: number }>();
+  /** Provisional answers, whose index may never be committed, in order of arrival. */
+  #held: { wireId: bigint; index: number }[] = [];
   #dropped: bigint[] = [];
 
   /** @param incarnation 32 random bits that identify this run of the node */
@@ -45,6 +48,20 @@ export class ForwardedReads {
     return read?.context;
   }
 
+  /** Records a provisional answer. The read goes on waiting, and may still be taken or dropped. */
+  holdUntil(wireId: bigint, index: number): void {
+    if (this.#waiting.has(wireId)) this.#held.push({ wireId, index });
+  }
+
+  /** Moves the provisional answers whose index is `committed` to `answers`. */
+  release(committed: number, answers: ReadState[]): void {
+    while (this.#held.length > 0 && this.#held[0]!.index <= committed) {
+      const { wireId, index } = this.#held.shift()!;
+      const context = this.take(wireId);
+      if (context !== undefined) answers.push({ context, index });
+    }
+  }
+
   /** Drops reads older than an election timeout, whose request or response was presumably lost. */
   tick(): void {
     this.#tick += 1;
@@ -53,12 +70,14 @@ export class ForwardedReads {
       this.#waiting.delete(wireId);
       this.#dropped.push(read.context);
     }
+    this.#held = this.#held.filter(({ wireId }) => this.#waiting.has(wireId));
   }
 
   /** The leader these were sent to is no longer the leader. */
   dropAll(): void {
     for (const { context } of this.#waiting.values()) this.#dropped.push(context);
     this.#waiting.clear();
+    this.#held = [];
   }
 
   /** Adds a read lost elsewhere to those reported to the host. */

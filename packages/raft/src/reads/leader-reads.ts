@@ -18,10 +18,12 @@ export interface PendingRead {
   readonly from: NodeId;
   /** The requester's id for the read. */
   readonly context: bigint;
-  /** Commit index when the read arrived. */
+  /** What any node may have committed when the read arrived. */
   readonly index: number;
   /** The round that has to be confirmed. */
   readonly round: number;
+  /** The requester has `index` as a provisional answer, so the next regular round is soon enough. */
+  readonly isAnswered: boolean;
 }
 
 export class LeaderReads {
@@ -87,7 +89,7 @@ export class LeaderReads {
 
   add(read: PendingRead): void {
     this.#pending.push(read);
-    this.roundWanted = true;
+    if (!read.isAnswered) this.roundWanted = true;
   }
 
   /** Records that the heartbeats of `round` are being sent. */
@@ -99,8 +101,11 @@ export class LeaderReads {
       this.#sentAt.shift();
   }
 
-  /** A quorum has answered `round`. Returns the reads this serves, in order of arrival. */
-  confirmed(round: number): readonly PendingRead[] {
+  /**
+   * A quorum has answered `round`. Returns the reads this serves, in order of arrival.
+   * @param settledRound reads of later rounds are served only if their index is `committed`
+   */
+  confirmed(round: number, committed: number, settledRound: number): readonly PendingRead[] {
     for (const sent of this.#sentAt) {
       // The lease is measured from the start of the tick in which the round was sent, which is conservative.
       if (sent.round > round) break;
@@ -108,7 +113,10 @@ export class LeaderReads {
         this.#leaseUntil = Math.max(this.#leaseUntil, sent.tick + this.#leaseTicks);
     }
     let count = 0;
-    while (count < this.#pending.length && this.#pending[count]!.round <= round) count += 1;
+    for (const read of this.#pending) {
+      if (read.round > round || (read.index > committed && read.round > settledRound)) break;
+      count += 1;
+    }
     return count === 0 ? [] : this.#pending.splice(0, count);
   }
 

@@ -7,7 +7,8 @@ import { assert } from '../errors.ts';
 import { restoreConf } from '../membership.ts';
 import { type Message, MessageType } from '../message.ts';
 import type { Raft } from '../raft.ts';
-import { NO_RESPONSE } from './commit-only.ts';
+import { announcedIndex, isUnanswered } from './append-context.ts';
+import { COMMITS_EARLY } from './early-commit.ts';
 
 /**
  * Accepts entries that follow one this log holds; otherwise refuses with a hint.
@@ -18,16 +19,15 @@ import { NO_RESPONSE } from './commit-only.ts';
  */
 export function handleAppend(raft: Raft, message: Message): void {
   const { log } = raft;
-  const type = MessageType.appendResponse;
   if (message.index < log.committed) {
     // An old message: everything up to the commit index agrees with any leader's log.
-    raft.sendAfterPersist(message.from, { type, index: log.committed, commit: log.committed });
+    acknowledge(raft, message, log.committed);
     return;
   }
   if (!log.matches(message.index, message.logTerm)) {
     const hint = log.findConflict(Math.min(message.index, log.lastIndex), message.logTerm);
     raft.send(message.from, {
-      type,
+      type: MessageType.appendResponse,
       index: message.index,
       reject: true,
       rejectHint: hint.index,
@@ -40,8 +40,18 @@ export function handleAppend(raft: Raft, message: Message): void {
   raft.persistence.truncateAfter(cut);
   const lastMatched = message.index + message.entries.length;
   log.maybeCommit(raft.rules.followerCommit(message.commit, lastMatched));
-  if (message.entries.length === 0 && message.context === NO_RESPONSE) return;
-  raft.sendAfterPersist(message.from, { type, index: lastMatched, commit: log.committed });
+  raft.announced = Math.max(raft.announced, Math.min(announcedIndex(message.context), lastMatched));
+  if (message.entries.length > 0 || !isUnanswered(message.context)) acknowledge(raft, message, lastMatched);
+}
+
+function acknowledge(raft: Raft, { from }: Message, index: number): void {
+  const context = raft.config.earlyCommit ? COMMITS_EARLY : 0n;
+  raft.sendAfterPersist(from, {
+    type: MessageType.appendResponse,
+    index,
+    commit: raft.log.committed,
+    context,
+  });
 }
 
 /** A heartbeat names a commit index only as far as the leader knows this log to agree. */
@@ -53,8 +63,12 @@ export function handleHeartbeat(raft: Raft, message: Message): void {
     raft.log.lastIndex,
   );
   raft.log.maybeCommit(message.commit);
+  // Bounds what this node has committed early. Its commit index would not do, since a restart may lower that.
+  const index = raft.config.earlyCommit ? raft.log.persisted : 0;
   const answer = {
     type: MessageType.heartbeatResponse,
+    index,
+    logTerm: Math.max(0, raft.log.termOrUnknown(index)),
     context: message.context,
     commit: raft.log.committed,
   };
@@ -63,18 +77,13 @@ export function handleHeartbeat(raft: Raft, message: Message): void {
   const leased = raft.config.readOnly === 'lease';
   if (leased) raft.leaseVoteBlockTicks = raft.config.electionTicks;
   if (leased && raft.durableTerm === 0) raft.sendAfterPersist(message.from, answer);
-  // Otherwise the response says nothing about the log and need not wait.
+  // Otherwise the response promises nothing that is not durable, and need not wait.
   else raft.send(message.from, answer);
 }
 
 export function handleSnapshot(raft: Raft, message: Message): void {
   const restored = message.snapshot !== null && restore(raft, message.snapshot);
-  const index = restored ? raft.log.lastIndex : raft.log.committed;
-  raft.sendAfterPersist(message.from, {
-    type: MessageType.appendResponse,
-    index,
-    commit: raft.log.committed,
-  });
+  acknowledge(raft, message, restored ? raft.log.lastIndex : raft.log.committed);
 }
 
 /** Restores a snapshot unless the log already covers it. Returns whether the log was replaced. */

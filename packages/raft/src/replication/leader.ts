@@ -7,11 +7,12 @@
 import { completeTransfer } from '../leader-transfer.ts';
 import { type Message, MessageType } from '../message.ts';
 import type { Raft } from '../raft.ts';
-import { startEarlyReads } from '../read-index.ts';
+import { confirmRounds, startEarlyReads } from '../read-index.ts';
 import { CompactedError, StorageUnavailableError } from '../storage.ts';
 import type { Progress } from '../tracker/progress.ts';
 import type { Entry, NodeId } from '../types.ts';
-import { NO_RESPONSE } from './commit-only.ts';
+import { appendContext } from './append-context.ts';
+import { COMMITS_EARLY, indexToAnnounce } from './early-commit.ts';
 
 /** Updates the leader's own progress, and sends each follower as much as its progress allows. */
 export function sendAppends(raft: Raft): void {
@@ -32,7 +33,9 @@ function sendAppend(raft: Raft, to: NodeId, progress: Progress): boolean {
   if (progress.state === 'snapshot') return false;
   const open = !progress.paused;
   const withEntries = open && progress.next <= log.lastIndex;
-  const hasNewCommit = open && Math.min(log.committed, progress.next - 1) > progress.sentCommit;
+  const durable = indexToAnnounce(raft, to, progress);
+  const committable = Math.max(log.committed, durable);
+  const hasNewCommit = open && Math.min(committable, progress.next - 1) > progress.sentCommit;
   if (!withEntries && !hasNewCommit && !progress.appendWanted) return false;
   const previous = progress.next - 1;
   let logTerm: number;
@@ -49,20 +52,21 @@ function sendAppend(raft: Raft, to: NodeId, progress: Progress): boolean {
   const commitOnly = entries.length === 0 && !progress.appendWanted && progress.state === 'replicate';
   // A leader that may be removed needs the response, to learn the follower's commit index (`maybeStepDown`).
   const mayBeRemoved = raft.removedAtIndex > 0 || raft.pendingConfIndex > log.applied;
-  const context = commitOnly && !mayBeRemoved ? NO_RESPONSE : 0n;
+  const last = previous + entries.length;
+  const announced = Math.min(durable, last);
   raft.send(to, {
     type: MessageType.append,
     index: previous,
     logTerm,
     entries,
     commit: log.committed,
-    context,
+    context: appendContext(commitOnly && !mayBeRemoved, announced),
   });
   let bytes = 0;
   for (const entry of entries) bytes += entry.data.byteLength;
-  const last = previous + entries.length;
   progress.sent(entries.length, last, bytes);
-  progress.sentCommit = Math.max(progress.sentCommit, Math.min(log.committed, last));
+  progress.sentCommit = Math.max(progress.sentCommit, Math.min(committable, last));
+  progress.announced = Math.max(progress.announced, announced);
   return entries.length > 0 && progress.state === 'replicate';
 }
 
@@ -101,6 +105,13 @@ export function handleAppendResponse(raft: Raft, message: Message, progress: Pro
     raft.replicationDue = true;
     return;
   }
+  progress.commitsEarly = raft.config.earlyCommit && message.context === COMMITS_EARLY;
+  acknowledge(raft, message, progress);
+}
+
+/** The follower's log is durable up to `message.index`, and agrees with this one. */
+function acknowledge(raft: Raft, message: Message, progress: Progress): void {
+  const { log } = raft;
   // An index beyond our log cannot be a response to this leader.
   if (message.index > log.lastIndex) return;
   const advanced = progress.maybeAdvance(message.index);
@@ -124,7 +135,12 @@ export function handleAppendResponse(raft: Raft, message: Message, progress: Pro
 export function handleHeartbeatResponse(raft: Raft, message: Message, progress: Progress): void {
   progress.recentlyActive = true;
   const round = Number(message.context);
-  if (round <= raft.reads.round) progress.ackedRound = Math.max(progress.ackedRound, round);
+  // An entry of this term came from this leader, so the logs agree up to it.
+  if (message.logTerm === raft.term && message.index > progress.match) acknowledge(raft, message, progress);
+  if (round <= raft.reads.round) {
+    progress.ackedRound = Math.max(progress.ackedRound, round);
+    if (message.logTerm > 0) progress.reportedRound = Math.max(progress.reportedRound, round);
+  }
   // Alive but behind: perhaps the last append was lost. An append without entries finds out. Once a tick is
   // enough: every round of reads is a heartbeat, and under writes a follower is always a little behind.
   if (progress.state === 'probe' || (progress.match < raft.log.lastIndex && !progress.lossChecked)) {
@@ -143,6 +159,7 @@ export function maybeCommit(raft: Raft): boolean {
   log.maybeCommit(index);
   raft.replicationDue = true;
   startEarlyReads(raft);
+  if (raft.reads.count > 0) confirmRounds(raft);
   return true;
 }
 
@@ -150,5 +167,7 @@ export function maybeCommit(raft: Raft): boolean {
 export function advanceOwnMatch(raft: Raft): void {
   const own = raft.tracker.progress.get(raft.id);
   if (own === undefined) return;
-  if (own.maybeAdvance(raft.rules.ownMatch(raft.log.persisted, raft.log.lastIndex))) maybeCommit(raft);
+  if (!own.maybeAdvance(raft.rules.ownMatch(raft.log.persisted, raft.log.lastIndex))) return;
+  maybeCommit(raft);
+  if (raft.config.earlyCommit) raft.replicationDue = true;
 }

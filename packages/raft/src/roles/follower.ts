@@ -3,6 +3,7 @@ import { campaign, promotable } from '../election.ts';
 import { type Message, MessageType } from '../message.ts';
 import type { Raft } from '../raft.ts';
 import { receiveReadAnswer } from '../read-index.ts';
+import { maybeCommitEarly } from '../replication/early-commit.ts';
 import { handleAppend, handleHeartbeat, handleSnapshot } from '../replication/follower.ts';
 import { NONE, type NodeId } from '../types.ts';
 
@@ -39,6 +40,7 @@ export function stepFollower(raft: Raft, message: Message): void {
       break;
     default:
   }
+  maybeCommitEarly(raft);
 }
 
 /**

@@ -79,8 +79,7 @@ export function tickLeader(raft: Raft): void {
   raft.heartbeatElapsed += 1;
   raft.electionElapsed += 1;
   for (const [id, progress] of raft.tracker.progress) {
-    progress.lossChecked = false;
-    if (id !== raft.id) progress.silentTicks += 1;
+    if (id !== raft.id) progress.tick(raft.log.lastIndex);
   }
   // Retries reads for which storage was unavailable.
   raft.replicationDue = true;

@@ -38,19 +38,45 @@ export class Progress {
   appendWanted = false;
   /** Whether a heartbeat response has caused such an append since the last tick. */
   lossChecked = false;
-  /** Highest commit index this follower was told; never more than it was sent entries for. */
+  /** Highest index that it was told is committed, or that was announced; never more than it was sent. */
   sentCommit = 0;
   /** Highest commit index that the follower has reported. */
   knownCommit = 0;
   /** Highest read round it has answered (thesis §6.4). */
   ackedRound = 0;
+  /** Whether it understands announcements (`../replication/early-commit.ts`). */
+  commitsEarly = false;
+  /** Highest index announced to it. Never decreases within a term. */
+  announced = 0;
+  /** Highest round in which it has said how far its log is durable. */
+  reportedRound = 0;
   learner: boolean;
   readonly inflights: Inflights;
+  /** The leader's last index at some tick, and the ticks for which its acknowledgement has been awaited. */
+  #awaitedIndex = 0;
+  #awaitedTicks = 0;
+  #lastAwaitedTicks = 0;
 
   constructor(start: { next: number; learner: boolean; inflights: Inflights }) {
     this.next = start.next;
     this.learner = start.learner;
     this.inflights = start.inflights;
+  }
+
+  /** About how many ticks it takes to acknowledge an entry, or to say anything. */
+  get lagTicks(): number {
+    return Math.max(this.silentTicks, this.#awaitedTicks, this.#lastAwaitedTicks);
+  }
+
+  /** @param lastIndex the leader's */
+  tick(lastIndex: number): void {
+    this.lossChecked = false;
+    this.silentTicks += 1;
+    this.#awaitedTicks += 1;
+    if (this.match < this.#awaitedIndex) return;
+    this.#lastAwaitedTicks = this.#awaitedTicks;
+    this.#awaitedTicks = 0;
+    this.#awaitedIndex = lastIndex;
   }
 
   becomeProbe(): void {

@@ -65,7 +65,9 @@ class Schedule {
     };
     for (const id of [...voters, 6n, 7n]) {
       const conf = voters.includes(id) ? { ...EMPTY_CONF, voters } : EMPTY_CONF;
-      this.#nodes.set(id, new ScenarioNode(id, conf, options, rules));
+      // Every other schedule, and in some of those not on all nodes, as during an upgrade.
+      const earlyCommit = seed % 2 === 0 && id !== BigInt(seed % 7);
+      this.#nodes.set(id, new ScenarioNode(id, conf, { ...options, earlyCommit }, rules));
     }
   }
 
@@ -192,10 +194,8 @@ class Schedule {
     for (const node of nodes) {
       if (!node.running) continue;
       const status = node.raw.status();
-      if (status.role === 'leader') {
-        leaders.push(`${node.id}@${status.hardState.term}`);
-        this.#durable(node);
-      }
+      if (status.role === 'leader') leaders.push(`${node.id}@${status.hardState.term}`);
+      this.#durable(node);
       this.#commits = Math.max(this.#commits, status.hardState.commit);
       const seen = this.#seenAnswers.get(node.id) ?? 0;
       for (const { context, index } of node.answered.slice(seen)) {
@@ -213,7 +213,7 @@ class Schedule {
     this.#lastLeaders = now;
   }
 
-  /** What a leader calls committed is on the disks of a quorum of its configuration. */
+  /** What a node is the first to call committed is on the disks of a quorum of its configuration. */
   #durable(node: ScenarioNode): void {
     const { conf, hardState } = node.raw.status();
     // The event may have applied a change right after committing under the configuration before it.

@@ -14,7 +14,8 @@
  *
  *   - Term, vote and entries before the vote or append response that promises them.
  *   - An entry on a quorum before it is committed, and so before it is applied and answered. A leader counts
- *     its own copy only after step 3: between 2b and 3 is where a write waits for the disk.
+ *     its own copy only after step 3: between 2b and 3 is where a write waits for the disk. Among three
+ *     voters it then tells the followers, which commit what they hold too (decision 0021).
  *   - A snapshot in the store before the WAL restarts after it (`../snapshots/installer.ts`).
  *   - The commit index before nothing: it can be learned again, so it is saved with the next append. That of
  *     a membership change is saved at once, since the only member to learn it from may be about to exit.
@@ -232,10 +233,9 @@ export class Driver {
     return this.#options.node.status();
   }
 
-  /** Whether a read that `peer` passed on in `term` may be served at once. */
-  mayReadFor(peer: NodeId, term: number): boolean {
-    const index = this.#ended ? null : this.#options.node.readIndexFor(peer, term);
-    return index !== null && index <= this.#appliedIndex;
+  /** See `RawNode.readIndexFor`. */
+  readIndexFor(peer: NodeId, term: number): number | null {
+    return this.#ended ? null : this.#options.node.readIndexFor(peer, term);
   }
 
   /** Gives raft a peer's message and schedules a turn. */

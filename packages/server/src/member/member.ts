@@ -170,6 +170,7 @@ export class Member {
       electionTicks: electionTicksOf(config),
       heartbeatTicks: 1,
       preVote: config.preVote,
+      earlyCommit: true,
       maxTailBytes: config.raftTailBytes ?? DEFAULT_TAIL_BYTES,
     });
     this.#storage = storage;
@@ -369,9 +370,9 @@ export class Member {
     this.#driver.scheduleTurn();
   }
 
-  /** Whether a read that `peer` passed on in `term` is linearizable now, without `confirmRead`. */
-  mayReadFor(peer: bigint, term: number): boolean {
-    return this.#driver.mayReadFor(peer, term);
+  /** What a read that `peer` passed on in `term` must see at most; null if it needs `confirmRead`. */
+  readIndexFor(peer: bigint, term: number): number | null {
+    return this.#driver.readIndexFor(peer, term);
   }
 
   /** Raises CORRUPT for a member. A failure is ignored, because the next check raises the alarm again. */

@@ -5,6 +5,7 @@ import type { Member } from '../../src/member/member.ts';
 import { withTerm } from '../../src/services/lease/leader-calls.ts';
 import { ask, handlersOf, KeepAlive } from '../support/cluster-clients.ts';
 import { SimCluster } from '../support/sim-cluster.ts';
+import { put } from '../support/sim-member.ts';
 
 const TRIP_MS = 80;
 const ID = 7n;
@@ -56,6 +57,34 @@ test.each([
   expect(await tripsOf(() => ask(cluster, follower, LeaseTimeToLive, { ID }))).toBeCloseTo(trips, 1);
 });
 
+test.each([
+  { size: 3, trips: 1 },
+  { size: 5, trips: 2 },
+])('a put at a follower of $size takes $trips', async ({ size, trips }) => {
+  const { cluster, follower, tripsOf } = await farApart(size);
+  expect(await tripsOf(() => cluster.put(follower, 'k', 'v'))).toBeCloseTo(trips, 0);
+});
+
+test('every member then reads it, although the leader has had no acknowledgement yet', async () => {
+  const { cluster, leader, follower } = await farApart(3);
+  for (const member of cluster.running) {
+    await cluster.put(follower, 'k', cluster.nameOf(member));
+    expect(leader.committedIndex).toBeLessThan(follower.appliedIndex);
+    expect(await cluster.get(member, 'k')).toBe(cluster.nameOf(member));
+  }
+});
+
+test('reads and renewals take one round trip beside constant writes too', async () => {
+  const { cluster, leader, follower, read, tripsOf } = await farApart(3);
+  for (let atMs = 0; atMs < 10 * TRIP_MS; atMs += 5)
+    cluster.env.setTimer(atMs, () => leader.propose(put('k', 'v'), 0, Number.POSITIVE_INFINITY, () => {}));
+  await cluster.pass(2 * TRIP_MS);
+  for (const member of [leader, follower]) {
+    expect(await tripsOf(() => read(member))).toBeLessThan(1.2);
+    expect(await tripsOf(() => new KeepAlive(cluster, member).renew(ID))).toBeLessThan(1.2);
+  }
+});
+
 test('a caller in another term, or of an older release, does not confirm the leader', async () => {
   const { leader, callLeader, tripsOf } = await farApart(3);
   for (const term of [leader.term - 1, leader.term + 1])
@@ -66,21 +95,20 @@ test('a caller in another term, or of an older release, does not confirm the lea
   expect(await tripsOf(() => callLeader('lease-renew', ID_BYTES))).toBeCloseTo(2, 1);
 });
 
-test('nor does a leader answer at once while it has not applied what is committed', async () => {
-  const { cluster, leader, follower } = await farApart(3);
-  expect(leader.mayReadFor(follower.memberId, leader.term)).toBe(true);
+test('nor does a leader answer at once while it has not applied the end of the lease', async () => {
+  const { cluster, leader, follower, callLeader } = await farApart(3);
   cluster.host(cluster.nameOf(leader)).stalled = true;
   await cluster.propose(follower, { kind: 'lease-revoke', id: ID });
   expect(leader.lessor.exists(ID)).toBe(true);
-  expect(leader.mayReadFor(follower.memberId, leader.term)).toBe(false);
+  await expect(callLeader('lease-time-to-live-in-term', withTerm(leader.term, ID_BYTES))).rejects.toThrow();
 });
 
 test('nor a new leader before its first commit', async () => {
   const { cluster, leader, follower } = await farApart(3);
   leader.cluster.moveLeader(follower.memberId, Number.POSITIVE_INFINITY, () => {});
   await cluster.eventually(() => follower.isLeader);
-  expect(follower.mayReadFor(leader.memberId, follower.term)).toBe(false);
-  await cluster.eventually(() => follower.mayReadFor(leader.memberId, follower.term));
+  expect(follower.readIndexFor(leader.memberId, follower.term)).toBeNull();
+  await cluster.eventually(() => follower.readIndexFor(leader.memberId, follower.term) !== null);
 });
 
 test('lease calls of a wrong length are refused', async () => {

@@ -325,9 +325,22 @@ describe('case-32 a leader whose heartbeats arrive, but not its entries', () => 
     const { cluster, leader, followers } = await ofThree(3);
     await cluster.put(leader, 'k', 'v');
     cluster.network.partition([leader.memberId, followers[0].memberId], [followers[1].memberId]);
+    await cluster.pass(200);
     cluster.network.cutAppends.add(leader.memberId);
     leader.propose(put('stuck', 'v'), 0, Number.POSITIVE_INFINITY, () => {});
     await cluster.pass(10_000);
     expect(await cluster.get(leader, 'k')).toBe('v');
+  });
+
+  test('serves no reads while a follower that has just vanished may have committed the entry', async () => {
+    const { cluster, leader, followers } = await ofThree(3);
+    await cluster.put(leader, 'k', 'old');
+    cluster.network.partition([leader.memberId, followers[0].memberId], [followers[1].memberId]);
+    cluster.network.cutAppends.add(leader.memberId);
+    leader.propose(put('k', 'new'), 0, Number.POSITIVE_INFINITY, () => {});
+    await cluster.pass(1_000);
+    await expect(cluster.get(leader, 'k')).rejects.toThrow('REQUEST_TIMED_OUT');
+    cluster.network.cutAppends.clear();
+    expect(await cluster.get(leader, 'k')).toBe('new');
   });
 });

@@ -51,7 +51,7 @@ beforeEach(() => {
       memberId: 22n,
       term: 3,
       network: NO_PEERS,
-      mayReadFor: () => false,
+      readIndexFor: () => null,
       revocations: new PendingRevocations(),
       store: world.store as never,
       lessor: world.lessor,

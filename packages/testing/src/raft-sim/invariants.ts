@@ -58,6 +58,7 @@ export class Invariants {
   readonly #requests = new Map<number, number>();
   /** Every configuration that any node has had in force. */
   readonly #everyConf: ConfState[] = [];
+  #highestCommitIndex = 0;
   highestCommitted = 0;
   highestApplied = 0;
 
@@ -142,6 +143,26 @@ export class Invariants {
         );
       }
     }
+  }
+
+  /**
+   * A follower that is the first to commit `index` must have it on its disk, and so must its leader.
+   * @returns whether this was such an early commit
+   */
+  committed(id: bigint, term: number, index: number, nodes: ReadonlyMap<bigint, Observed>): boolean {
+    if (index <= this.#highestCommitIndex) return false;
+    this.#highestCommitIndex = index;
+    const leader = this.#leaders.get(term);
+    if (leader === undefined || leader === id) return false;
+    for (const holder of [id, leader]) {
+      const held = nodes.get(holder)?.durableTerm(index);
+      if (held === term || held === 'snapshot') continue;
+      throw new Violation(
+        'committed is durable on a quorum',
+        `${id} committed ${index}, which ${holder} lacks`,
+      );
+    }
+    return true;
   }
 
   /**

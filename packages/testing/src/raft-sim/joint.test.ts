@@ -50,6 +50,7 @@ function schedule(
     host: PLAIN_HOST,
     raft: {
       preVote: true,
+      earlyCommit: true,
       checkQuorum: true,
       readOnly: 'safe',
       maxInflightMessages: 64,

@@ -72,6 +72,7 @@ export interface Schedule {
   readonly raft: {
     readonly preVote: boolean;
     readonly checkQuorum: boolean;
+    readonly earlyCommit: boolean;
     readonly readOnly: 'safe' | 'lease';
     readonly maxInflightMessages: number;
     readonly maxInflightBytes: number;
@@ -133,6 +134,7 @@ function drawBaseSchedule(seed: string): Schedule {
     raft: {
       preVote: random.chance(0.75),
       checkQuorum: lease || random.chance(0.75),
+      earlyCommit: new Random(seed, 'early commit').chance(0.75),
       readOnly: lease ? 'lease' : 'safe',
       maxInflightMessages: small ? random.between(1, 4) : 64,
       maxInflightBytes: small ? random.pick([64, 1024]) : 1_000_000,

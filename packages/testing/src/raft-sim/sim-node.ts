@@ -297,6 +297,10 @@ export class SimNode implements Observed {
         invariants.committedByLeader(this.id, this.#commit, this.conf, this.#host.nodes);
       }
       if (this.leading) this.#host.moment(this, 'commits');
+      if (invariants.committed(this.id, this.#term, this.#commit, this.#host.nodes)) {
+        this.#host.count('early commits');
+        this.#host.moment(this, 'commits-early');
+      }
     }
     for (const message of ready.messages) this.#host.send(message);
     if (

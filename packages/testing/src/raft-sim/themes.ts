@@ -11,6 +11,7 @@
  *     'divided-change'  only the new members learn that a configuration is committed
  *     'leases'          leaders are deposed without noticing, under constant reads
  *     'late-machines'   snapshots overtake state machines with membership changes pending
+ *     'early-commits'   a follower commits before its leader, and then crashes or is cut off
  *
  * Themes use a separate random stream, so they do not change a seed's base schedule.
  */
@@ -33,7 +34,8 @@ export function applyTheme(base: Schedule): Schedule {
   switch (random.weighted(WEIGHTS)) {
     case 'base':
       if (base.raft.readOnly === 'lease') return random.chance(0.5) ? leases(base, random) : base;
-      return random.chance(0.1) ? lateMachines(base, random) : base;
+      if (random.chance(0.1)) return lateMachines(base, random);
+      return random.chance(0.1) ? earlyCommits(base, random) : base;
     case 'duels':
       return duels(base, random);
     case 'short-reigns':
@@ -338,6 +340,34 @@ function lateMachines(base: Schedule, random: Random): Schedule {
     host: { ...base.host, applyMs, unreadable: 0, reportsLoss: true },
     raft: { ...base.raft, maxTailBytes: 1 },
     actions: merged(requestsOf(base, members), actions),
+  };
+}
+
+/**
+ * Acknowledgements are lost or late, so that constant reads meet entries which only a follower has applied.
+ */
+function earlyCommits(base: Schedule, random: Random): Schedule {
+  const members = 3;
+  const durationMs = 3000;
+  const trigger = { kind: 'trigger', on: 'commits-early', withinMs: 0, allies: 0 } as const;
+  const actions = [
+    at(0, { ...trigger, strike: 'crash', chance: 0.3, forMs: 1 }),
+    at(0, { ...trigger, strike: 'part', chance: 0.05, forMs: 50 }),
+    at(0, { ...trigger, strike: 'eclipse', chance: 0.02, forMs: 400 }),
+  ];
+  for (let atMs = 200; atMs < durationMs; atMs += random.between(2, 8)) {
+    const node = random.int(members);
+    actions.push(at(atMs, random.chance(0.3) ? { kind: 'propose', node, bytes: 8 } : { kind: 'read', node }));
+  }
+  return {
+    ...base,
+    ...cluster(members, members),
+    durationMs,
+    diskLatencyMs: random.pick([1, 5, 20]),
+    network: { ...base.network, loss: random.pick([0, 0.1]), slow: 0.3, slowMs: 50 },
+    host: PLAIN_HOST,
+    raft: { ...base.raft, earlyCommit: true },
+    actions,
   };
 }
 

@@ -4,16 +4,17 @@
  * Randomly timed faults rarely hit the few milliseconds in which a missing rule matters, such as between a
  * commit and its announcement. A trigger is an ordinary action in the schedule, so shrinking can remove it.
  *
- *     'leads'     a node has won an election and not announced it yet
- *     'commits'   a leader has raised its commit index and not announced it yet
- *     'voted'     a node's vote is durable and in flight
- *     'reshapes'  a leader has committed a configuration change and not announced it yet
+ *     'leads'          a node has won an election and not announced it yet
+ *     'commits'        a leader has raised its commit index and not announced it yet
+ *     'commits-early'  a follower has committed what its leader does not know to be committed
+ *     'voted'          a node's vote is durable and in flight
+ *     'reshapes'       a leader has committed a configuration change and not announced it yet
  *
  * Read next: `themes.ts` combines triggers, and `simulation.ts` injects their faults.
  */
 import type { Random } from '../sim/random.ts';
 
-export type TriggerEvent = 'leads' | 'commits' | 'voted' | 'reshapes';
+export type TriggerEvent = 'leads' | 'commits' | 'commits-early' | 'voted' | 'reshapes';
 
 export interface Trigger {
   readonly kind: 'trigger';

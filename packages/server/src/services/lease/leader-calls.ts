@@ -24,7 +24,7 @@ const TERM_BYTES = 8;
 /** How long finished renewals wait for those of their call that need a log entry. */
 const STRAGGLER_WAIT_MS = 250;
 
-export type CalledMember = PrimaryMember & Pick<Member, 'network' | 'mayReadFor'>;
+export type CalledMember = PrimaryMember & Pick<Member, 'network' | 'readIndexFor'>;
 
 type AnswerDone = (error: Error | null, response: Uint8Array | null) => void;
 /** Whether what the lessor knows of a lease is up to date. */
@@ -45,7 +45,7 @@ export function serveLeaderCalls(member: CalledMember): void {
 }
 
 function serve(member: CalledMember, method: string, maxIds: number, answer: Answer): void {
-  const handle = (request: Uint8Array, isConfirmed: boolean, done: AnswerDone): void => {
+  const handle = (request: Uint8Array, readIndex: number | null, done: AnswerDone): void => {
     const count = request.length / ID_BYTES;
     if (!Number.isInteger(count) || count < 1 || count > maxIds) {
       done(new Error(`${method} takes 1 to ${maxIds} ids of 8 bytes`), null);
@@ -57,13 +57,20 @@ function serve(member: CalledMember, method: string, maxIds: number, answer: Ans
       if (error !== null && !onlyLags) done(error, null);
       else answer(member, ids, done, (id) => !onlyLags || outlivesBacklog(member, id));
     };
-    if (isConfirmed) respond(null);
+    const isCurrent =
+      readIndex !== null &&
+      (readIndex <= member.appliedIndex || idsOf(ids).every((id) => outlivesBacklog(member, id)));
+    if (isCurrent) respond(null);
     else confirmPrimary(member, method === RENEW ? idsOf(ids) : null, respond);
   };
-  member.network.onCall(method, (_from, request, done) => handle(request, false, done));
+  member.network.onCall(method, (_from, request, done) => handle(request, null, done));
   member.network.onCall(method + IN_TERM, (from, request, done) => {
     const term = request.length < TERM_BYTES ? 0 : Number(bufferOf(request).readBigInt64BE(0));
-    handle(request.subarray(TERM_BYTES), member.lessor.primary && member.mayReadFor(from, term), done);
+    handle(
+      request.subarray(TERM_BYTES),
+      member.lessor.primary ? member.readIndexFor(from, term) : null,
+      done,
+    );
   });
 }
 
