@@ -112,6 +112,7 @@ export function describeReady(ready: Ready): string {
   }
   for (const message of ready.messagesAfterPersist) lines.push(`then send ${describeMessage(message)}`);
   if (ready.committedEntries.length > 0) lines.push(`apply ${describeEntries(ready.committedEntries)}`);
+  for (const context of ready.unsettledReads) lines.push(`read ${context} is confirmed, but not settled`);
   for (const read of ready.readStates) lines.push(`answer read ${read.context} at ${read.index}`);
   for (const context of ready.droppedReads) lines.push(`give up read ${context}`);
   return lines.length === 0 ? 'nothing to do' : lines.join('\n');

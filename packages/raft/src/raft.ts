@@ -32,6 +32,7 @@ export class Raft {
   readonly forwardedReads: ForwardedReads;
   /** Answers for the host, to go out with the next `Ready`. */
   readStates: ReadState[] = [];
+  unsettledReads: bigint[] = [];
 
   /** Never decreases. Changed only by `enterTerm`. */
   term: number;

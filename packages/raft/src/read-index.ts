@@ -8,13 +8,14 @@
  *
  * A valid lease replaces step 3, and so may the request itself (`confirmsItself`).
  *
- * With early commit, step 2 records what any node may have committed. The read waits until that is committed
- * here, or until the followers have reported that they hold less.
+ * With early commit, step 2 records what any node may have committed. The read is *settled* once that is
+ * committed here, or the followers have reported that they hold less.
  *
  * Read next: `reads/leader-reads.ts`.
  */
 import { type Message, MessageType } from './message.ts';
 import type { Raft } from './raft.ts';
+import type { PendingRead } from './reads/leader-reads.ts';
 import { commitBound, settledRound } from './replication/early-commit.ts';
 import { broadcastHeartbeat } from './replication/leader.ts';
 import type { ReadIndexResult } from './results.ts';
@@ -69,7 +70,8 @@ function leaderRead(raft: Raft, from: NodeId, context: bigint): void {
     answer(raft, { from, context, index });
     return;
   }
-  // A follower that can commit the index by itself gets it now, and a lower one later if that fails.
+  // A follower that can commit the index by itself gets it now. If disks are slow, the round brings a lower
+  // one.
   const isAnswered = isConfirmed && raft.tracker.progress.get(from)?.announced === index;
   if (isAnswered)
     raft.send(from, { type: MessageType.readIndexResponse, context, index, commit: log.committed });
@@ -106,11 +108,29 @@ export function startRound(raft: Raft): void {
 /** Serves the reads whose round a quorum has answered. */
 export function confirmRounds(raft: Raft): void {
   const round = raft.rules.reached(raft.conf, raft.tracker.answeredRound);
-  const { committed } = raft.log;
-  for (const read of raft.reads.confirmed(round, committed, settledRound(raft))) {
-    if (read.index > committed) answer(raft, { ...read, index: committed });
-    else if (!read.isAnswered) answer(raft, read);
+  settleReads(raft);
+  for (const read of raft.reads.confirmed(round)) {
+    if (isSettled(raft, read)) answerSettled(raft, read);
+    else {
+      raft.reads.addUnsettled(read);
+      if (read.from === raft.id) raft.unsettledReads.push(read.context);
+    }
   }
+}
+
+/** Serves the confirmed reads for which the commit index is now known to be high enough. */
+export function settleReads(raft: Raft): void {
+  for (const read of raft.reads.takeSettled((each) => isSettled(raft, each))) answerSettled(raft, read);
+}
+
+function isSettled(raft: Raft, { index, round }: PendingRead): boolean {
+  return index <= raft.log.committed || round <= settledRound(raft);
+}
+
+function answerSettled(raft: Raft, read: PendingRead): void {
+  const { committed } = raft.log;
+  if (read.index > committed) answer(raft, { ...read, index: committed });
+  else if (!read.isAnswered) answer(raft, read);
 }
 
 function answer(raft: Raft, read: { from: NodeId; context: bigint; index: number }): void {

@@ -35,6 +35,7 @@ export class ReadyBuilder {
       raft.log.hasUnpersisted ||
       raft.ownVotePending ||
       raft.readStates.length > 0 ||
+      raft.unsettledReads.length > 0 ||
       raft.forwardedReads.hasDropped ||
       this.#softStateChanged() ||
       this.#hardStateChanged() ||
@@ -76,8 +77,9 @@ export class ReadyBuilder {
     }
     const committedEntries = this.#takeCommitted();
     const { messages, messagesAfterPersist } = raft.outbox.take();
-    const readStates = raft.readStates;
+    const { readStates, unsettledReads } = raft;
     raft.readStates = [];
+    raft.unsettledReads = [];
     return {
       sequence,
       softState,
@@ -89,6 +91,7 @@ export class ReadyBuilder {
       messagesAfterPersist,
       committedEntries,
       readStates,
+      unsettledReads,
       droppedReads: raft.forwardedReads.takeDropped(),
     };
   }

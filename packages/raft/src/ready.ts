@@ -50,6 +50,12 @@ export interface Ready {
   readonly committedEntries: readonly Entry[];
   readonly readStates: readonly ReadState[];
   /**
+   * With `earlyCommit`: contexts of a leader's reads for which a quorum has confirmed it, while their index
+   * is yet to come. That is enough for an answer which no entry of its log can change. A host may ignore
+   * them.
+   */
+  readonly unsettledReads: readonly bigint[];
+  /**
    * Contexts of accepted reads that will not be answered: leadership moved, or the answer is overdue. Ask
    * again with a new context.
    */

@@ -34,7 +34,7 @@ function snapshot(index: number, term: number, conf = TRIO): Snapshot {
 /** Node 1 after a few entries of term 1, as a follower of 2 or as the leader. */
 function nodeOf(role: 'follower' | 'leader' | 'candidate'): World {
   const world = new World();
-  world.run(`cluster 3${role === 'candidate' ? ' preVote=off' : ''}`);
+  world.run(`cluster 3 earlyCommit=on${role === 'candidate' ? ' preVote=off' : ''}`);
   world.run(role === 'leader' ? 'elect 1' : 'elect 2');
   world.run(`propose ${role === 'leader' ? 1 : 2} x`);
   world.run('quiet stabilize');

@@ -22,7 +22,7 @@ export interface PendingRead {
   readonly index: number;
   /** The round that has to be confirmed. */
   readonly round: number;
-  /** The requester has `index` as a provisional answer, so the next regular round is soon enough. */
+  /** The requester has `index` as a provisional answer already. */
   readonly isAnswered: boolean;
 }
 
@@ -30,6 +30,8 @@ export class LeaderReads {
   readonly #maxPending: number;
   readonly #leaseTicks: number;
   #pending: PendingRead[] = [];
+  /** Confirmed reads whose index a follower may have committed early. They never keep new ones out. */
+  #unsettled: PendingRead[] = [];
   /** Reads that came before an entry of this term was committed: their index is not known yet. */
   #early: { from: NodeId; context: bigint }[] = [];
   #round = 0;
@@ -53,15 +55,16 @@ export class LeaderReads {
   }
 
   get count(): number {
-    return this.#pending.length + this.#early.length;
+    return this.#pending.length + this.#unsettled.length + this.#early.length;
   }
 
   get full(): boolean {
-    return this.count >= this.#maxPending;
+    return this.count - this.#unsettled.length >= this.#maxPending;
   }
 
   reset(): void {
     this.#pending = [];
+    this.#unsettled = [];
     this.#early = [];
     this.#round = 0;
     this.#sentAt = [];
@@ -74,7 +77,9 @@ export class LeaderReads {
 
   /** The contexts of the pending reads from `id`, for reporting them as dropped. */
   contextsOf(id: NodeId): bigint[] {
-    return [...this.#early, ...this.#pending].filter((read) => read.from === id).map((read) => read.context);
+    return [...this.#early, ...this.#unsettled, ...this.#pending]
+      .filter((read) => read.from === id)
+      .map((read) => read.context);
   }
 
   addEarly(from: NodeId, context: bigint): void {
@@ -89,7 +94,7 @@ export class LeaderReads {
 
   add(read: PendingRead): void {
     this.#pending.push(read);
-    if (!read.isAnswered) this.roundWanted = true;
+    this.roundWanted = true;
   }
 
   /** Records that the heartbeats of `round` are being sent. */
@@ -101,11 +106,8 @@ export class LeaderReads {
       this.#sentAt.shift();
   }
 
-  /**
-   * A quorum has answered `round`. Returns the reads this serves, in order of arrival.
-   * @param settledRound reads of later rounds are served only if their index is `committed`
-   */
-  confirmed(round: number, committed: number, settledRound: number): readonly PendingRead[] {
+  /** A quorum has answered `round`. Returns the reads this confirms, in order of arrival. */
+  confirmed(round: number): readonly PendingRead[] {
     for (const sent of this.#sentAt) {
       // The lease is measured from the start of the tick in which the round was sent, which is conservative.
       if (sent.round > round) break;
@@ -113,11 +115,20 @@ export class LeaderReads {
         this.#leaseUntil = Math.max(this.#leaseUntil, sent.tick + this.#leaseTicks);
     }
     let count = 0;
-    for (const read of this.#pending) {
-      if (read.round > round || (read.index > committed && read.round > settledRound)) break;
-      count += 1;
-    }
+    while (count < this.#pending.length && this.#pending[count]!.round <= round) count += 1;
     return count === 0 ? [] : this.#pending.splice(0, count);
+  }
+
+  /** Beyond the limit, the oldest is forgotten like a lost message. */
+  addUnsettled(read: PendingRead): void {
+    if (this.#unsettled.push(read) > this.#maxPending) this.#unsettled.shift();
+  }
+
+  /** Takes unsettled reads from the oldest on, while they pass the test. */
+  takeSettled(isSettled: (read: PendingRead) => boolean): readonly PendingRead[] {
+    let count = 0;
+    while (count < this.#unsettled.length && isSettled(this.#unsettled[count]!)) count += 1;
+    return count === 0 ? [] : this.#unsettled.splice(0, count);
   }
 
   tick(): void {

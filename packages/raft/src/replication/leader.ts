@@ -7,7 +7,7 @@
 import { completeTransfer } from '../leader-transfer.ts';
 import { type Message, MessageType } from '../message.ts';
 import type { Raft } from '../raft.ts';
-import { confirmRounds, startEarlyReads } from '../read-index.ts';
+import { settleReads, startEarlyReads } from '../read-index.ts';
 import { CompactedError, StorageUnavailableError } from '../storage.ts';
 import type { Progress } from '../tracker/progress.ts';
 import type { Entry, NodeId } from '../types.ts';
@@ -159,7 +159,7 @@ export function maybeCommit(raft: Raft): boolean {
   log.maybeCommit(index);
   raft.replicationDue = true;
   startEarlyReads(raft);
-  if (raft.reads.count > 0) confirmRounds(raft);
+  settleReads(raft);
   return true;
 }
 

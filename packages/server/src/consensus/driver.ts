@@ -390,6 +390,7 @@ export class Driver {
       this.#options.onCommitted(ready.committedEntries);
     }
     for (const context of ready.droppedReads) reads.dropped(context);
+    for (const context of ready.unsettledReads) reads.unsettled(context);
     for (const { context, index } of ready.readStates) reads.confirmed(context, index);
     if (ready.readStates.length > 0) reads.applied(this.#appliedIndex);
     failpoint('raftBeforeAdvance');

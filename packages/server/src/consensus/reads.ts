@@ -44,6 +44,8 @@ export class Reads {
   #waiting: Read[] = [];
   /** Oldest first. */
   readonly #inFlight: { context: bigint; sentMs: number; reads: Read[] }[] = [];
+  /** How many of those, from the oldest on, lack only their index. They do not hold up further rounds. */
+  #unsettledCount = 0;
   /** Confirmed rounds that wait for the apply loop, in index order. */
   readonly #applying: { index: number; reads: Read[] }[] = [];
   /** Rounds that are applied, oldest first. None is empty, and each has its oldest read last. */
@@ -99,9 +101,9 @@ export class Reads {
 
   /** When the waiting reads get a round if no answer comes before; infinite if they must wait for one. */
   get nextRoundMs(): number {
-    const { length } = this.#inFlight;
-    if (!this.hasWaiting || length === 0 || length === MAX_IN_FLIGHT) return Number.POSITIVE_INFINITY;
-    return this.#inFlight[length - 1]!.sentMs + this.#pacer.gapMs;
+    const unanswered = this.#inFlight.length - this.#unsettledCount;
+    if (!this.hasWaiting || unanswered === 0 || unanswered === MAX_IN_FLIGHT) return Number.POSITIVE_INFINITY;
+    return this.#inFlight.at(-1)!.sentMs + this.#pacer.gapMs;
   }
 
   /** Whether some reads have no round yet. */
@@ -115,7 +117,8 @@ export class Reads {
       this.#requeue();
       this.#slowRoundsTotal++;
     }
-    if (!this.hasWaiting || (this.#inFlight.length > 0 && nowMs < this.nextRoundMs)) return;
+    if (!this.hasWaiting || (this.#inFlight.length > this.#unsettledCount && nowMs < this.nextRoundMs))
+      return;
     const context = ++this.#contexts;
     if (!readIndex(context)) return;
     this.#inFlight.push({ context, sentMs: nowMs, reads: this.#waiting });
@@ -124,21 +127,37 @@ export class Reads {
 
   /** Records raft's read index, which serves earlier rounds too. Answers to abandoned rounds are ignored. */
   confirmed(context: bigint, index: number): void {
-    const round = this.#inFlight.find((each) => each.context === context);
-    if (round === undefined) return;
-    const nowMs = this.#clock.monotonicMs();
-    this.#pacer.observe(round.sentMs, nowMs);
+    const count = this.#countUpTo(context);
+    const satisfied = this.#confirmLeader(count, index > this.#appliedIndex);
+    for (const { reads } of this.#inFlight.splice(0, count)) {
+      if (reads.length > 0) this.#applying.push({ index, reads });
+    }
+    this.#unsettledCount -= count;
+    for (const read of satisfied) read.done(null);
+  }
+
+  /** Records that a round has confirmed this leader, but that its index depends on what followers hold. */
+  unsettled(context: bigint): void {
+    for (const read of this.#confirmLeader(this.#countUpTo(context), true)) read.done(null);
+  }
+
+  /** The number of rounds in flight up to this one; 0 if it was abandoned. */
+  #countUpTo(context: bigint): number {
+    return this.#inFlight.findIndex((round) => round.context === context) + 1;
+  }
+
+  /** Marks the oldest `count` rounds as answered, and takes the reads that need not wait for a backlog. */
+  #confirmLeader(count: number, hasBacklog: boolean): Read[] {
     const satisfied: Read[] = [];
-    while (this.#inFlight.includes(round)) {
-      const { reads } = this.#inFlight.shift()!;
-      for (const read of reads) read.confirmedMs = nowMs;
-      const waiting = index > this.#appliedIndex ? takeSatisfied(reads, satisfied) : reads;
-      if (waiting.length > 0) this.#applying.push({ index, reads: waiting });
+    const nowMs = this.#clock.monotonicMs();
+    if (count > this.#unsettledCount) this.#pacer.observe(this.#inFlight[count - 1]!.sentMs, nowMs);
+    while (this.#unsettledCount < count) {
+      const round = this.#inFlight[this.#unsettledCount++]!;
+      for (const read of round.reads) read.confirmedMs = nowMs;
+      if (hasBacklog) round.reads = takeSatisfied(round.reads, satisfied);
     }
-    for (const read of satisfied) {
-      read.caughtUpMs = nowMs;
-      read.done(null);
-    }
+    for (const read of satisfied) read.caughtUpMs = nowMs;
+    return satisfied;
   }
 
   /** Raft has given up a round, so its reads need another. */
@@ -148,7 +167,7 @@ export class Reads {
 
   leaderChanged(): void {
     this.#pacer = new RoundPacer();
-    const reads = takeReads(this.#inFlight);
+    const reads = this.#takeInFlight();
     this.#failedTotal += reads.length;
     for (const read of reads) read.done(new DomainError('LEADER_CHANGED'));
   }
@@ -204,14 +223,23 @@ export class Reads {
   }
 
   failAll(error: Error): void {
-    const all = [...[this.#ready, this.#applying, this.#inFlight].flatMap(takeReads), ...this.#waiting];
+    const all = [
+      ...[this.#ready, this.#applying].flatMap(takeReads),
+      ...this.#takeInFlight(),
+      ...this.#waiting,
+    ];
     this.#waiting = [];
     for (const read of all) read.done(error);
   }
 
   /** Abandons all rounds in flight, so that reads still end in the order in which they came. */
   #requeue(): void {
-    this.#waiting = [...takeReads(this.#inFlight), ...this.#waiting];
+    this.#waiting = [...this.#takeInFlight(), ...this.#waiting];
+  }
+
+  #takeInFlight(): Read[] {
+    this.#unsettledCount = 0;
+    return takeReads(this.#inFlight);
   }
 }
 

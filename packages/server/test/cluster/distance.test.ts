@@ -2,7 +2,7 @@
 import { services } from '@quorate/proto';
 import { expect, test } from 'vitest';
 import type { Member } from '../../src/member/member.ts';
-import { withTerm } from '../../src/services/lease/leader-calls.ts';
+import { RETRY_LATER, withTerm } from '../../src/services/lease/leader-calls.ts';
 import { ask, handlersOf, KeepAlive } from '../support/cluster-clients.ts';
 import { SimCluster } from '../support/sim-cluster.ts';
 import { put } from '../support/sim-member.ts';
@@ -26,8 +26,10 @@ async function farApart(size: number, tripMs = TRIP_MS) {
     follower,
     read: (member: Member) => cluster.ask((done) => member.confirmRead(Number.POSITIVE_INFINITY, done)),
     callLeader: (method: string, request: Uint8Array) =>
-      cluster.ask((done) =>
-        follower.network.call(leader.memberId, method, request, 1000, (error) => done(error)),
+      cluster.ask<Uint8Array>((done) =>
+        follower.network.call(leader.memberId, method, request, 3000, (error, answer) =>
+          done(error, answer!),
+        ),
       ),
     async tripsOf(call: () => Promise<unknown>): Promise<number> {
       const startedMs = cluster.env.monotonicMs();
@@ -103,12 +105,39 @@ test('nor does a leader answer at once while it has not applied the end of the l
   await expect(callLeader('lease-time-to-live-in-term', withTerm(leader.term, ID_BYTES))).rejects.toThrow();
 });
 
+test('nor while only a follower knows that the end is committed', async () => {
+  const { cluster, leader, follower, callLeader } = await farApart(3);
+  const other = cluster.others(leader)[1]!;
+  await cluster.propose(leader, { kind: 'lease-grant', id: 8n, ttlSec: 60 });
+  await cluster.pass(500);
+  cluster.host(cluster.nameOf(follower)).stalled = true;
+  cluster.env.setTimer(0.75 * TRIP_MS, () => cluster.network.cut(other.memberId, leader.memberId));
+  await cluster.propose(other, { kind: 'lease-revoke', id: ID });
+  const both = Buffer.concat([ID_BYTES, ID_BYTES.with(7, 8)]);
+  const ttls = Buffer.from(await callLeader('lease-renew-in-term', withTerm(leader.term, both)));
+  expect([ttls.readBigInt64BE(0), ttls.readBigInt64BE(8)]).toEqual([BigInt(RETRY_LATER), 60n]);
+});
+
 test('nor a new leader before its first commit', async () => {
   const { cluster, leader, follower } = await farApart(3);
   leader.cluster.moveLeader(follower.memberId, Number.POSITIVE_INFINITY, () => {});
   await cluster.eventually(() => follower.isLeader);
   expect(follower.readIndexFor(leader.memberId, follower.term)).toBeNull();
   await cluster.eventually(() => follower.readIndexFor(leader.memberId, follower.term) !== null);
+});
+
+test('leases are renewed while reads wait for a follower that has vanished with an announcement', async () => {
+  const { cluster, leader, follower, read, tripsOf } = await farApart(3);
+  const other = cluster.others(leader)[1]!;
+  cluster.host(cluster.nameOf(follower)).stalled = true;
+  cluster.network.cut(other.memberId, leader.memberId);
+  leader.propose(put('k', 'v'), 0, Number.POSITIVE_INFINITY, () => {});
+  await cluster.pass(TRIP_MS);
+  await expect(read(leader)).rejects.toThrow('REQUEST_TIMED_OUT');
+  for (const member of [leader, leader, leader, follower]) {
+    const renew = async () => expect(await new KeepAlive(cluster, member).renew(ID)).toBe(60n);
+    expect(await tripsOf(renew)).toBeLessThan(1.3);
+  }
 });
 
 test('lease calls of a wrong length are refused', async () => {

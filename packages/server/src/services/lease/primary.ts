@@ -43,7 +43,10 @@ export function confirmPrimary(
   const onRead = (error: Error | null): void => {
     if (error instanceof DomainError && error.code === 'SERVER_STOPPED') done(error);
     else if (!member.lessor.primary) done(new DomainError('NOT_PRIMARY_LESSOR'));
-    else if (error !== null && member.appliedIndex < member.committedIndex)
+    else if (
+      error instanceof ApplyLagError ||
+      (error !== null && member.appliedIndex < member.committedIndex)
+    )
       done(
         new DomainError('TIMEOUT_WAIT_APPLIED_INDEX'),
         renewedIds !== null && error instanceof ApplyLagError,
