@@ -112,7 +112,8 @@ export function confirmRounds(raft: Raft): void {
   for (const read of raft.reads.confirmed(round)) {
     if (isSettled(raft, read)) answerSettled(raft, read);
     else {
-      raft.reads.addUnsettled(read);
+      const evicted = raft.reads.addUnsettled(read);
+      if (evicted?.from === raft.id) raft.forwardedReads.noteDropped([evicted.context]);
       if (read.from === raft.id) raft.unsettledReads.push(read.context);
     }
   }

@@ -119,9 +119,9 @@ export class LeaderReads {
     return count === 0 ? [] : this.#pending.splice(0, count);
   }
 
-  /** Beyond the limit, the oldest is forgotten like a lost message. */
-  addUnsettled(read: PendingRead): void {
-    if (this.#unsettled.push(read) > this.#maxPending) this.#unsettled.shift();
+  /** @returns the oldest one, if it had to make room */
+  addUnsettled(read: PendingRead): PendingRead | undefined {
+    return this.#unsettled.push(read) > this.#maxPending ? this.#unsettled.shift() : undefined;
   }
 
   /** Takes unsettled reads from the oldest on, while they pass the test. */

@@ -38,6 +38,34 @@ describe('rounds of reads', () => {
     expect(reads.size).toBe(0);
   });
 
+  test('an unsettled round serves only renewals, and lets the next one start', () => {
+    const { reads, add, ask, asked, ended } = world();
+    let isGranted = false;
+    add('get');
+    reads.add(FOREVER, () => ended.push('old lease'), 0, { ignoresBacklog: () => true });
+    reads.add(FOREVER, () => ended.push('new lease'), 0, { ignoresBacklog: () => isGranted });
+    ask();
+    reads.unsettled(1n);
+    expect(ended).toEqual(['old lease']);
+    add('later get');
+    ask();
+    expect(asked).toEqual([1n, 2n]);
+    isGranted = true;
+    reads.confirmed(1n, 5);
+    expect(ended).toEqual(['old lease', 'new lease']);
+    reads.applied(5);
+    expect(ended.slice(2)).toEqual(['get: ok']);
+  });
+
+  test('an unsettled round that has served all its reads is not retried', () => {
+    const { reads, ask } = world();
+    reads.add(FOREVER, () => {}, 0, { ignoresBacklog: () => true });
+    ask();
+    reads.unsettled(1n);
+    ask(READ_RETRY_MS);
+    expect(reads.slowRoundsTotal).toBe(0);
+  });
+
   test('a read that comes during a round waits for the next: the answer under way is too old for it', () => {
     const { reads, add, ask, asked, ended } = world();
     add('a');

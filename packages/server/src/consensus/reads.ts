@@ -46,7 +46,7 @@ export class Reads {
   readonly #inFlight: { context: bigint; sentMs: number; reads: Read[] }[] = [];
   /** How many of those, from the oldest on, lack only their index. They do not hold up further rounds. */
   #unsettledCount = 0;
-  /** Confirmed rounds that wait for the apply loop, in index order. */
+  /** Confirmed rounds that wait for the apply loop, oldest first. */
   readonly #applying: { index: number; reads: Read[] }[] = [];
   /** Rounds that are applied, oldest first. None is empty, and each has its oldest read last. */
   readonly #ready: { reads: Read[] }[] = [];
@@ -127,42 +127,57 @@ export class Reads {
 
   /** Records raft's read index, which serves earlier rounds too. Answers to abandoned rounds are ignored. */
   confirmed(context: bigint, index: number): void {
-    const count = this.#countUpTo(context);
-    const satisfied = this.#confirmLeader(count, index > this.#appliedIndex);
+    const count = this.#markAnswered(context);
+    const satisfied: Read[] = [];
     for (const { reads } of this.#inFlight.splice(0, count)) {
-      if (reads.length > 0) this.#applying.push({ index, reads });
+      const waiting = index > this.#appliedIndex ? takeSatisfied(reads, satisfied) : reads;
+      if (waiting.length > 0) this.#applying.push({ index, reads: waiting });
     }
     this.#unsettledCount -= count;
-    for (const read of satisfied) read.done(null);
+    this.#endSatisfied(satisfied);
   }
 
   /** Records that a round has confirmed this leader, but that its index depends on what followers hold. */
   unsettled(context: bigint): void {
-    for (const read of this.#confirmLeader(this.#countUpTo(context), true)) read.done(null);
-  }
-
-  /** The number of rounds in flight up to this one; 0 if it was abandoned. */
-  #countUpTo(context: bigint): number {
-    return this.#inFlight.findIndex((round) => round.context === context) + 1;
-  }
-
-  /** Marks the oldest `count` rounds as answered, and takes the reads that need not wait for a backlog. */
-  #confirmLeader(count: number, hasBacklog: boolean): Read[] {
     const satisfied: Read[] = [];
+    const first = this.#unsettledCount;
+    for (const round of this.#inFlight.slice(first, this.#markAnswered(context)))
+      round.reads = takeSatisfied(round.reads, satisfied);
+    // An empty round would cause a retry, which abandons the later ones too.
+    while (this.#unsettledCount > 0 && this.#inFlight[0]!.reads.length === 0) {
+      this.#inFlight.shift();
+      this.#unsettledCount--;
+    }
+    this.#endSatisfied(satisfied);
+  }
+
+  /** Notes that the leader is confirmed for the rounds up to this one, and returns their number. */
+  #markAnswered(context: bigint): number {
+    const count = this.#countUpTo(context);
     const nowMs = this.#clock.monotonicMs();
     if (count > this.#unsettledCount) this.#pacer.observe(this.#inFlight[count - 1]!.sentMs, nowMs);
-    while (this.#unsettledCount < count) {
-      const round = this.#inFlight[this.#unsettledCount++]!;
-      for (const read of round.reads) read.confirmedMs = nowMs;
-      if (hasBacklog) round.reads = takeSatisfied(round.reads, satisfied);
+    for (; this.#unsettledCount < count; this.#unsettledCount++) {
+      for (const read of this.#inFlight[this.#unsettledCount]!.reads) read.confirmedMs = nowMs;
     }
-    for (const read of satisfied) read.caughtUpMs = nowMs;
-    return satisfied;
+    return count;
+  }
+
+  /** The number of rounds in flight up to this one; 0 if it was abandoned, as thousands may have been. */
+  #countUpTo(context: bigint): number {
+    const at = this.#inFlight.findIndex((round) => round.context >= context);
+    return at >= 0 && this.#inFlight[at]!.context === context ? at + 1 : 0;
+  }
+
+  #endSatisfied(reads: readonly Read[]): void {
+    for (const read of reads) {
+      read.caughtUpMs = read.confirmedMs;
+      read.done(null);
+    }
   }
 
   /** Raft has given up a round, so its reads need another. */
   dropped(context: bigint): void {
-    if (this.#inFlight.some((round) => round.context === context)) this.#requeue();
+    if (this.#countUpTo(context) > 0) this.#requeue();
   }
 
   leaderChanged(): void {
