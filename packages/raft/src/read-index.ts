@@ -70,8 +70,7 @@ function leaderRead(raft: Raft, from: NodeId, context: bigint): void {
     answer(raft, { from, context, index });
     return;
   }
-  // A follower that can commit the index by itself gets it now. If disks are slow, the round brings a lower
-  // one.
+  // A follower that can commit the index by itself gets it now. The round may bring a lower one.
   const isAnswered = isConfirmed && raft.tracker.progress.get(from)?.announced === index;
   if (isAnswered)
     raft.send(from, { type: MessageType.readIndexResponse, context, index, commit: log.committed });

@@ -51,8 +51,7 @@ export interface Ready {
   readonly readStates: readonly ReadState[];
   /**
    * With `earlyCommit`: contexts of a leader's reads for which a quorum has confirmed it, while their index
-   * is yet to come. That is enough for an answer which no entry of its log can change. A host may ignore
-   * them.
+   * is yet to come. That suffices for an answer which no entry of its log can change. Optional to use.
    */
   readonly unsettledReads: readonly bigint[];
   /**

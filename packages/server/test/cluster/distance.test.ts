@@ -126,7 +126,7 @@ test('nor a new leader before its first commit', async () => {
   await cluster.eventually(() => follower.readIndexFor(leader.memberId, follower.term) !== null);
 });
 
-test('leases are renewed while reads wait for a follower that has vanished with an announcement', async () => {
+test('leases are renewed while reads wait for a follower that has vanished', async () => {
   const { cluster, leader, follower, read, tripsOf } = await farApart(3);
   const other = cluster.others(leader)[1]!;
   cluster.host(cluster.nameOf(follower)).stalled = true;

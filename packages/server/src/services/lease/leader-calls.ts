@@ -57,10 +57,10 @@ function serve(member: CalledMember, method: string, maxIds: number, answer: Ans
       if (error !== null && !onlyLags) done(error, null);
       else answer(member, ids, done, (id) => !onlyLags || outlivesBacklog(member, id));
     };
-    const isCurrent =
+    const needsNoRound =
       readIndex !== null &&
       (readIndex <= member.appliedIndex || idsOf(ids).every((id) => outlivesBacklog(member, id)));
-    if (isCurrent) respond(null);
+    if (needsNoRound) respond(null);
     else confirmPrimary(member, method === RENEW ? idsOf(ids) : null, respond);
   };
   member.network.onCall(method, (_from, request, done) => handle(request, null, done));
