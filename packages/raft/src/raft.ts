@@ -128,7 +128,7 @@ export class Raft {
     return votersOutgoing.length === 0 && voters.length === 1 && voters[0] === this.id;
   }
 
-  /** Whether this node and `other` are a quorum, as any two of three voters are. */
+  /** Whether this node and `other` are a quorum. Two of three voters always are. */
   isQuorumWith(other: NodeId): boolean {
     return this.rules.reached(this.conf, (id) => (id === this.id || id === other ? 1 : 0)) === 1;
   }
