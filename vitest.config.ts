@@ -11,39 +11,69 @@ const conditions = ['@quorate/source', 'node', 'import', 'module', 'default'];
 // ones.
 const long = process.env.QUORATE_LONG === '1';
 
+/** Random tests that only compute. The quick run does a fifth of their work, and the long run all of it. */
+const SAMPLED = [
+  'packages/mvcc/test/snapshot/model.test.ts',
+  'packages/mvcc/test/store.model.test.ts',
+  'packages/mvcc/test/watch/hub.property.test.ts',
+  'packages/testing/src/checkers/property.test.ts',
+  'packages/wal/test/crash-sim.test.ts',
+  'packages/wal/test/fuzz.test.ts',
+];
+const sampleScale = Number(process.env.QUORATE_TEST_SCALE ?? 1) / 5;
+
 const top = import.meta.dirname;
 const files = globSync(
   ['{packages,apps,examples}/*/{src,test}', 'benchmarks/src', 'tests'].map((root) => `${root}/**/*.test.ts`),
   { cwd: top, exclude: ['**/node_modules'] },
-).filter((file) => file.endsWith('.long.test.ts') === long);
+).filter((file) => file.endsWith('.long.test.ts') === long || SAMPLED.includes(file));
 
 const isSimulated = (file: string) => /^packages\/(raft|testing\/src\/\w+-sim)\//.test(file);
 
-const NEEDS_OWN_PROCESS = /vi\.(mock|stub|useFakeTimers)|memoryUsage|probeDescriptors|\bgc\b/;
+const contains = (file: string, pattern: RegExp) => pattern.test(readFileSync(join(top, file), 'utf8'));
+
+const CHANGES_PROCESS =
+  /vi\.(stub|useFakeTimers)|process\.(on|once|chdir|umask)\(|process\.env\.\w+ = |failpoint/i;
+const MEASURES_PROCESS = /(memory|cpu|resource)Usage|getActiveResources|probeDescriptors|\/proc\/self|\bgc\b/;
+
 /**
- * Most unit tests take less time than loading their modules, so they share a process unless they mock it or
- * measure it. Larger tests run slower in a process that has run others.
+ * The files of a group share a process, which loads and optimises their modules only once. Larger groups
+ * are slower again. A helper that registers hooks when it is imported cannot be used in one.
  */
-function canShare(file: string): boolean {
-  if (!file.includes('/src/') || file.includes('-sim/')) return false;
-  return !NEEDS_OWN_PROCESS.test(readFileSync(join(top, file), 'utf8'));
+const SHARED = [
+  { name: 'member', paths: /server\/test\/(auth|cluster|services)\/|\/server-sim\// },
+  { name: 'raft', paths: /^packages\/raft\/|\/raft-sim\// },
+  { name: 'store', paths: /^packages\/mvcc\// },
+  { name: 'unit', paths: /\/src\/|^packages\/proto\// },
+];
+
+function projectOf(file: string): string {
+  if (SAMPLED.includes(file)) return long ? 'simulated' : 'sampled';
+  if (long && isSimulated(file)) return 'simulated';
+  if (contains(file, /vi\.(mock|doMock|resetModules)\(/)) return 'mocking';
+  if (long) return 'real';
+  if (contains(file, CHANGES_PROCESS) || contains(file, MEASURES_PROCESS)) return 'alone';
+  return SHARED.find(({ paths }) => paths.test(file))?.name ?? 'alone';
 }
 
-const PROJECTS = long
-  ? [
-      { name: 'real', include: files.filter((file) => !isSimulated(file)), testTimeout: 900_000 },
-      {
-        name: 'simulated',
-        include: files.filter(isSimulated),
-        setupFiles: ['tests/support/low-priority.ts'],
-        // They get only the time that is left over, so one may last as long as all other tests together.
-        testTimeout: 4 * 3_600_000,
-      },
-    ]
-  : [
-      { name: 'shared', include: files.filter(canShare), isolate: false },
-      { name: 'alone', include: files.filter((file) => !canShare(file)) },
-    ];
+/** Node loads the modules itself. Vite's runner makes a getter of each import, which only mocks need. */
+const NATIVE = { experimental: { viteModuleRunner: false, nodeLoader: false } };
+
+const PROJECTS = [
+  ...SHARED.map(({ name }) => ({ name, ...NATIVE, isolate: false })),
+  { name: 'sampled', ...NATIVE, env: { QUORATE_TEST_SCALE: `${sampleScale}` }, testTimeout: 1_200_000 },
+  { name: 'alone', ...NATIVE },
+  { name: 'mocking' },
+  { name: 'real', ...NATIVE },
+  {
+    name: 'simulated',
+    ...NATIVE,
+    setupFiles: ['tests/support/low-priority.ts'],
+    // They get only the time that is left over, so one may last as long as all other tests together.
+    testTimeout: 4 * 3_600_000,
+  },
+];
+const filesByProject = Object.groupBy(files, projectOf);
 
 /** Started last, one of these would keep the other worker idle for minutes. */
 const EARLY = /server-sim\.long|\/nemesis\/.*\.long|\/kubernetes\.long/;
@@ -62,7 +92,10 @@ export default defineConfig({
   resolve: { conditions },
   ssr: { resolve: { conditions, externalConditions: conditions } },
   test: {
-    projects: PROJECTS.map((test) => ({ extends: true, test })),
+    projects: PROJECTS.map((test) => ({
+      extends: true,
+      test: { ...test, include: filesByProject[test.name] ?? [] },
+    })),
     setupFiles: ['tests/support/setup.ts'],
     globalSetup: ['tests/reference/global-setup.ts'],
     // The default of --transport-threads for every server that a test starts, whatever the machine.
@@ -70,7 +103,7 @@ export default defineConfig({
     pool: 'forks',
     execArgv: ['--conditions=@quorate/source', '--expose-gc'],
     // Bounds for a machine that is ten times slower than ours: no test is judged by its time.
-    testTimeout: 120_000,
+    testTimeout: long ? 900_000 : 120_000,
     hookTimeout: 60_000,
     expect: { poll: { timeout: 30_000 } },
     // The first line of a failure is all that a cut log may keep, so it should say what was found.

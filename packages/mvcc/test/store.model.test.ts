@@ -11,16 +11,15 @@ import { arbitraryCommands } from './model/commands.ts';
 import { Harness, TINY } from './model/harness.ts';
 
 const seed = Number(process.env.MVCC_SEED ?? 20261121);
-const numRuns = Number(process.env.MVCC_RUNS ?? 150);
+const scale = Number(process.env.QUORATE_TEST_SCALE ?? 1);
+const numRuns = Number(process.env.MVCC_RUNS ?? Math.ceil(150 * scale));
 
 for (const [name, longKeys, maxTransactionMs] of [
   ['short keys', false, Number.POSITIVE_INFINITY],
   ['some keys over 1,900 bytes', true, 0],
   ['long transactions', false, 0],
 ] as const) {
-  test(`sem-019..076: the store answers as the model does (${name}, seed ${seed}, ${numRuns} runs)`, {
-    timeout: 600_000,
-  }, () => {
+  test(`sem-019..076: the store answers as the model does (${name}, seed ${seed}, ${numRuns} runs)`, () => {
     let cached = 0;
     let resumptions = 0;
     fc.assert(

@@ -218,7 +218,7 @@ class History {
 }
 
 describe('case-22 simulated power loss', () => {
-  it(`${HISTORIES} histories end in a state between acknowledged and appended`, { timeout: 600_000 }, () => {
+  it(`${HISTORIES} histories end in a state between acknowledged and appended`, () => {
     const totals = noTotals();
     for (let seed = 1; seed <= HISTORIES; seed++) new History(seed, totals).run(300);
     // Guard against a vacuous pass: every kind of fault must have occurred.

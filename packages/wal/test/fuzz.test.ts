@@ -56,9 +56,7 @@ readLog(diskWith(files), DIRECTORY, {
 });
 
 describe('case-14 lying and garbled input', () => {
-  it(`${MUTATIONS} mutated frame bodies are decoded or refused, within their own size`, {
-    timeout: 1_200_000,
-  }, () => {
+  it(`${MUTATIONS} mutated frame bodies are decoded or refused, within their own size`, () => {
     const random = new Random('fuzz', 'bodies');
     const marker = encodeMarker(snapshotAt(5, 2));
     let decoded = 0;
@@ -96,9 +94,7 @@ describe('case-14 lying and garbled input', () => {
   });
 
   const logs = Math.ceil(5_000 * SCALE);
-  it(`${logs} mutated logs with right checksums are read or refused, never reading beyond their files`, {
-    timeout: 1_200_000,
-  }, () => {
+  it(`${logs} mutated logs with right checksums are read or refused, never reading beyond their files`, () => {
     const random = new Random('fuzz', 'logs');
     const kinds = new Map<string, number>();
     const names = [...files.keys()].filter((name) => name.endsWith('.wal'));

@@ -16,7 +16,8 @@ import { describeModel, describeRecord, Harness, TINY } from '../model/harness.t
 import { bytesOf, type ModelStore, textOf } from '../model/model-store.ts';
 
 const seed = Number(process.env.MVCC_SEED ?? 20261121);
-const numRuns = Number(process.env.MVCC_RUNS ?? 40);
+const scale = Number(process.env.QUORATE_TEST_SCALE ?? 1);
+const numRuns = Number(process.env.MVCC_RUNS ?? Math.ceil(40 * scale));
 
 /** Calls the harness's store, and runs turns until it answers. */
 function answer<T>(harness: Harness, ask: (done: (error: Error | null, result: T) => void) => void): T {
@@ -109,9 +110,7 @@ function expectModel(harness: Harness, store: MvccStore, model: ModelStore): voi
 
 for (const longKeys of [false, true]) {
   const name = longKeys ? 'some keys over 1,900 bytes' : 'short keys';
-  test(`a snapshot of a random history is the model's state (${name}, seed ${seed}, ${numRuns} runs)`, {
-    timeout: 120_000,
-  }, () => {
+  test(`a snapshot of a random history is the model's state (${name}, seed ${seed}, ${numRuns} runs)`, () => {
     const commands = (crashes: boolean) =>
       fc.commands(arbitraryCommands(longKeys, crashes), { maxCommands: 60, size: '+1' });
     fc.assert(

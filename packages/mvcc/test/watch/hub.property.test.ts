@@ -14,8 +14,7 @@ import { type Change, ModelStore, type WatchedStore } from './model-store.ts';
 import { RealStore } from './real-store.ts';
 import { observed, Watcher } from './watcher.ts';
 
-/** `WATCH_EFFORT=10` runs ten times as many scripts. */
-const EFFORT = Number(process.env.WATCH_EFFORT ?? 1);
+const scale = Number(process.env.QUORATE_TEST_SCALE ?? 1);
 
 const KEYS = ['a', 'b', 'ba', 'c', 'd'];
 const key = fc.constantFrom(...KEYS);
@@ -211,14 +210,14 @@ describe('any history, any watchers', () => {
   it('case-48 case-58 case-59 case-60 case-61 every watcher sees exactly its part of history', () => {
     fc.assert(
       fc.property(world, (script) => void play(script, () => new ModelStore())),
-      { numRuns: 500 * EFFORT },
+      { numRuns: Math.ceil(500 * scale) },
     );
   });
 
   it('case-48 case-58 case-59 case-60 case-61 the same on the real store, flushing, compacting and forgetting meanwhile', () => {
     fc.assert(
       fc.property(world, (script) => void play(script, (env) => new RealStore(env))),
-      { numRuns: 150 * EFFORT },
+      { numRuns: Math.ceil(150 * scale) },
     );
   });
 

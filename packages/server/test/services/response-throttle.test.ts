@@ -48,7 +48,12 @@ async function useUpTolerance(): Promise<void> {
 }
 
 async function start(rangeCacheBytes: number, memoryBytes = 4_000 * BYTES): Promise<void> {
-  running = await runMember({ memoryBytes, storeLimits: { rangeCacheBytes } });
+  // The store's thread would take longer to start than a test takes.
+  const inThread = { backend: null, schedule: setImmediate };
+  running = await runMember({ memoryBytes, storeLimits: { rangeCacheBytes } }, (world) => ({
+    ...world,
+    inThread,
+  }));
   excessBytes = growthBytes = 100 * BYTES;
   throttled = createServices(running.member, { excessResponseBytes: () => excessBytes });
   const put = (key: string, bytes: number) =>
