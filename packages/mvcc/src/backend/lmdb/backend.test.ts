@@ -9,6 +9,7 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import * as lmdb from 'lmdb';
 import { expect, test, vi } from 'vitest';
 import { backendContract } from '../backend.contract.ts';
 import { lmdbBackend } from './backend.ts';
@@ -231,5 +232,29 @@ test('a get never sees an older state than a scan before it', async () => {
   expect(reader.get('runs', key)).toBeDefined();
   reader.close();
   writer.close();
+  destroy();
+});
+
+test('reads fail instead of giving old bytes while the binding copies values elsewhere', async () => {
+  const { nativeAddon } = lmdb as unknown as {
+    nativeAddon: { globalBuffer: Buffer; setGlobalBuffer(buffer: Buffer): void };
+  };
+  const { directory, destroy } = withDirectory();
+  filled(directory);
+  const reader = lmdbBackend({ directory, mapSizeBytes }).openReader();
+  const key = Buffer.from('key 1');
+  expect(reader.get('runs', key)).toHaveLength(500);
+  await new Promise(setImmediate);
+  const elsewhere = Buffer.alloc(4_096, 1);
+  nativeAddon.setGlobalBuffer(elsewhere);
+  try {
+    expect(() => reader.get('runs', key)).toThrow(/loaded only once/);
+    expect(() => reader.scan('runs', { low: key, high: null }, () => false)).toThrow(/loaded only once/);
+  } finally {
+    nativeAddon.setGlobalBuffer(nativeAddon.globalBuffer);
+  }
+  expect(elsewhere[0]).toBe(0);
+  expect(reader.get('runs', key)).toHaveLength(500);
+  reader.close();
   destroy();
 });

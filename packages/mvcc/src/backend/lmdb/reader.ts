@@ -4,6 +4,7 @@ import { getFrom, type NativeStat, pagesOf, type ReadTransaction, resetReads, sc
 import { scanLog } from './log-scan.ts';
 import type { LmdbFile } from './open.ts';
 import type { PageLoader } from './page-loader.ts';
+import { checkValueBuffer } from './value-buffer.ts';
 
 /** How long gets share a read transaction. Kept short, since it stops the writer from reusing freed pages. */
 const HOLD_MS = 100;
@@ -39,12 +40,17 @@ export class LmdbReader implements BackendReader {
   /** Returns undefined for the binding's implicit transaction. */
   #snapshot(wanted: 'held' | 'binding'): ReadTransaction | undefined {
     if (this.#source === null) {
-      this.#source = wanted;
       // The binding's may be the newer one, and a later turn must not go back in time.
       if (wanted === 'binding') this.#releaseHeld();
+      checkValueBuffer(this.#opened.root, this.#transactionOf(wanted));
+      this.#source = wanted;
       queueMicrotask(this.#endTurn);
     }
-    return this.#source === 'held' ? (this.#held ?? this.#hold()) : undefined;
+    return this.#transactionOf(this.#source);
+  }
+
+  #transactionOf(source: 'held' | 'binding'): ReadTransaction | undefined {
+    return source === 'held' ? (this.#held ?? this.#hold()) : undefined;
   }
 
   #hold(): ReadTransaction {
