@@ -141,10 +141,29 @@ describe('the range cache', () => {
     expect(world.fillCache().store.rangeCache.count).toBe(divided);
   });
 
-  test('reads little for a short read', () => {
+  test.each([
+    { limit: 1, misses: 13 },
+    { limit: 10, misses: 5 },
+    { limit: 32, misses: 2 },
+  ])('builds one entry after $misses reads of $limit', ({ limit, misses }) => {
     const world = new World();
-    const reads = numbers(4).map(() => world.list({ limit: 3 }));
-    expect(reads).toEqual([3, 3, 64, 0]);
+    const reads = numbers(misses + 2).map(() => world.list({ limit }));
+    expect(reads).toEqual([...numbers(misses).fill(limit), 64, 0]);
+  });
+
+  test('builds none for short reads between writes', () => {
+    const world = new World();
+    for (let round = 0; round < 10; round++) {
+      world.write([0]);
+      expect(numbers(5).map(() => world.list({ limit: 2 }))).toEqual([2, 2, 2, 2, 2]);
+    }
+  });
+
+  test('reaches a short read at the end of a large span one entry at a time', () => {
+    const world = new World({ headEntries: 100, headCacheEntries: 0 });
+    const key = Buffer.from(world.expected(ALL)[200]!.key);
+    const reads = numbers(100).map(() => world.list({ key, limit: 1 }));
+    expect([Math.max(...reads), reads.at(-1)]).toEqual([64 + 1, 0]);
   });
 
   test('lets a list read only what has changed since the last', () => {

@@ -149,14 +149,24 @@ export function restartKey(block: Uint8Array, restart: number): Uint8Array {
   return block.subarray(varintEnd, varintEnd + length);
 }
 
-/** The last restart whose key is at most `key`, or 0 if there is none. */
-export function findRestart(block: Uint8Array, key: Uint8Array): number {
+/**
+ * What a search knows: the lengths of the prefixes that its key shares with a bound below and one above. All
+ * keys between those share the shorter prefix, which needs no comparing.
+ */
+export class Bracket {
+  sharedLow = 0;
+  sharedHigh = 0;
+}
+
+/**
+ * The last restart whose key is at most `key`, or 0 if there is none.
+ * @param bracket holds all keys of the block, and is narrowed to those from that restart to the next
+ */
+export function findRestart(block: Uint8Array, key: Uint8Array, bracket: Bracket): number {
   const restarts = restartsOf(block);
   let low = 1;
   let high = restartCount(block);
-  // Bytes that `key` shares with both bounds need no comparing.
-  let sharedLow = 0;
-  let sharedHigh = 0;
+  let { sharedLow, sharedHigh } = bracket;
   while (low < high) {
     const middle = (low + high) >>> 1;
     const length = readVarint(block, readInt32(block, restarts + RESTART_BYTES * middle) + 1);
@@ -172,6 +182,8 @@ export function findRestart(block: Uint8Array, key: Uint8Array): number {
       sharedHigh = at;
     }
   }
+  bracket.sharedLow = sharedLow;
+  bracket.sharedHigh = sharedHigh;
   return low - 1;
 }
 
@@ -201,16 +213,17 @@ export class BlockCursor extends Entry {
   }
 
   /** Moves in front of the first entry whose key is at least `key`. */
-  seek(key: Uint8Array): void {
-    this.find(key);
+  seek(key: Uint8Array, bracket = new Bracket()): void {
+    this.find(key, bracket);
     // That entry shares with `key` all that it shares with its predecessor.
     this.setKey(key);
   }
 
   /** Returns whether the block has `key`, and loads its state and value if so. Builds no keys on the way. */
-  find(key: Uint8Array): boolean {
+  find(key: Uint8Array, bracket = new Bracket()): boolean {
     const { bytes } = this;
-    const restart = this.#end + RESTART_BYTES * findRestart(bytes, key);
+    const restart = this.#end + RESTART_BYTES * findRestart(bytes, key, bracket);
+    const known = Math.min(bracket.sharedLow, bracket.sharedHigh);
     this.deltaBefore = readInt32(bytes, restart + 4);
     let matched = 0;
     for (this.#next = readInt32(bytes, restart); this.#next < this.#end; this.#next = this.valueEnd) {
@@ -222,6 +235,7 @@ export class BlockCursor extends Entry {
       this.#readValue(start + length);
       if (shared === matched) {
         const shorter = Math.min(length, key.length);
+        matched = Math.max(matched, known);
         while (matched < shorter && bytes[start + matched] === key[matched]) matched++;
         const order = matched < shorter ? bytes[start + matched]! - key[matched]! : length - key.length;
         if (order >= 0) return order === 0;

@@ -120,3 +120,16 @@ test('a filter passes all of its keys and few others, and its bits never change'
   expect(hashes.slice(10_000).filter((hash) => mayContain(filter, hash)).length).toBeLessThan(150);
   expect(filterHash(filter, filter.length)).toMatchInlineSnapshot(`360266058`);
 });
+
+test('cached blocks count as memory once, until they are dropped', () => {
+  const { backend, change, flush } = world();
+  for (let n = 0; n < 2_000; n++) change(keyOf(n), false);
+  flush();
+  const reader = backend.openReader();
+  const heads = new Heads(reader, 1 << 20);
+  const uncached = heads.bytes;
+  for (let n = 0; n < 2_000; n++) heads.count(bytesOf(keyOf(n)), null);
+  expect(heads.bytes - uncached).toBe(readManifest(reader).trees.live[0]!.bytes);
+  heads.releaseMemory();
+  expect(heads.bytes).toBe(uncached);
+});

@@ -7,7 +7,7 @@
 import { lastIndexWhere } from '../bisect.ts';
 import { compareBytes, copyBytes, EMPTY } from '../bytes.ts';
 import type { RunInfo } from '../format/state.ts';
-import { BlockCursor, BlockWriter, Entry, findRestart, restartCount, restartKey } from './block.ts';
+import { BlockCursor, BlockWriter, Bracket, Entry, findRestart, restartCount, restartKey } from './block.ts';
 import { mayContain } from './bloom-filter.ts';
 import type { MergeSource } from './merge.ts';
 import { Part, ROW_BYTES, type RowReader, readPart, readRow } from './rows.ts';
@@ -29,6 +29,7 @@ export class Run implements MergeSource {
   readonly #segments: Segment[] = [];
   /** A block with the first key of each segment. */
   readonly #directory: Uint8Array;
+  #cachedBytes = 0;
   #scanSegment = 0;
   #scanBlock = 0;
   #scanBuffer = EMPTY;
@@ -48,41 +49,47 @@ export class Run implements MergeSource {
 
   /** Memory of the loaded fences, filters and blocks. */
   get bytes(): number {
-    const parts = this.#segments.flatMap(({ fences, filter, blocks }) => [fences, filter, ...(blocks ?? [])]);
-    return parts.reduce((sum, part) => sum + (part?.length ?? 0), 0);
+    return this.#segments.reduce(
+      (sum, { fences, filter }) => sum + fences.length + (filter?.length ?? 0),
+      this.#cachedBytes,
+    );
   }
 
   /** Chooses whether blocks stay in memory after a read. */
   setCached(cached: boolean): void {
+    if (!cached) this.#cachedBytes = 0;
     for (const segment of this.#segments)
       segment.blocks = cached ? (segment.blocks ?? new Array(restartCount(segment.fences))) : null;
   }
 
   /** The state and value of `key`, valid until the next read. @param hash its `filterHash` */
   find(reader: RowReader, key: Uint8Array, hash: number): Entry | null {
-    const at = findRestart(this.#directory, key);
+    const bracket = new Bracket();
+    const at = findRestart(this.#directory, key, bracket);
     const segment = this.#segments[at]!;
     if (this.info.filtered) {
       segment.filter ??= readPart(reader, this.info.id, at, Part.filter);
       if (!mayContain(segment.filter, hash)) return null;
     }
-    probe.open(this.#block(reader, at, findRestart(segment.fences, key)));
-    return probe.find(key) ? probe : null;
+    probe.open(this.#block(reader, at, findRestart(segment.fences, key, bracket)));
+    return probe.find(key, bracket) ? probe : null;
   }
 
   /** What the run adds to the number of keys below `key`. */
   deltaBelow(reader: RowReader, key: Uint8Array): number {
-    const at = findRestart(this.#directory, key);
-    probe.open(this.#block(reader, at, findRestart(this.#segments[at]!.fences, key)));
-    probe.find(key);
+    const bracket = new Bracket();
+    const at = findRestart(this.#directory, key, bracket);
+    probe.open(this.#block(reader, at, findRestart(this.#segments[at]!.fences, key, bracket)));
+    probe.find(key, bracket);
     return probe.deltaBefore;
   }
 
   /** The fences on both sides of `key`. Null means unbounded. */
   around(key: Uint8Array): { low: Uint8Array | null; high: Uint8Array | null } {
-    const at = findRestart(this.#directory, key);
+    const bracket = new Bracket();
+    const at = findRestart(this.#directory, key, bracket);
     const { fences } = this.#segments[at]!;
-    const block = findRestart(fences, key);
+    const block = findRestart(fences, key, bracket);
     const low = restartKey(fences, block);
     if (compareBytes(key, low) < 0) return { low: null, high: low };
     if (block + 1 < restartCount(fences)) return { low, high: restartKey(fences, block + 1) };
@@ -97,9 +104,10 @@ export class Run implements MergeSource {
 
   /** Starts a scan in front of the first key that is at least `key`. */
   seek(reader: RowReader, key: Uint8Array): void {
-    const at = findRestart(this.#directory, key);
-    this.#scan(reader, at, findRestart(this.#segments[at]!.fences, key));
-    this.cursor.seek(key);
+    const bracket = new Bracket();
+    const at = findRestart(this.#directory, key, bracket);
+    this.#scan(reader, at, findRestart(this.#segments[at]!.fences, key, bracket));
+    this.cursor.seek(key, bracket);
   }
 
   /** Moves `cursor` to the next entry. Returns false at the end. */
@@ -129,7 +137,10 @@ export class Run implements MergeSource {
   #block(reader: RowReader, segment: number, block: number): Uint8Array {
     const { blocks } = this.#segments[segment]!;
     if (blocks === null) return readRow(reader, this.info.id, segment, Part.block, block);
-    blocks[block] ??= copyBytes(readRow(reader, this.info.id, segment, Part.block, block));
+    if (blocks[block] === undefined) {
+      blocks[block] = copyBytes(readRow(reader, this.info.id, segment, Part.block, block));
+      this.#cachedBytes += blocks[block].length;
+    }
     return blocks[block];
   }
 }

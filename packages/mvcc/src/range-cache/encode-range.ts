@@ -10,7 +10,7 @@ import { PageBuilder } from './page-builder.ts';
 import type { PagePool } from './page-pool.ts';
 
 /** An entry ends with the record that exceeds this size. */
-const MAX_BYTES = 256 << 10;
+export const MAX_ENTRY_BYTES = 256 << 10;
 /** Bounds the work, since a span may hold any number of deleted keys. */
 const MAX_VISITED = 2_048;
 /** An entry that patches have made this many times too large is built anew, which splits its span. */
@@ -40,7 +40,7 @@ export function encodeRange(
   let since = isForPast ? 0 : view.revision;
   let visited = 0;
   const end = view.heads.walk(from, to, isForPast ? 0 : LIVE_ONLY, (head) => {
-    if (isEnough(count) || page.bytes >= MAX_BYTES || ++visited > MAX_VISITED) return false;
+    if (isEnough(count) || page.bytes >= MAX_ENTRY_BYTES || ++visited > MAX_VISITED) return false;
     since = Math.max(since, head.main);
     if (view.peekVersion(head, view.revision, take)) count++;
     return true;
@@ -70,7 +70,7 @@ export function patchRange(
     kept = at < old.count && equalBytes(old.key(at), key) ? at + 1 : at;
   }
   page.share(old.slice(kept, old.count));
-  if (page.bytes > MAX_GROWTH * MAX_BYTES) return null;
+  if (page.bytes > MAX_GROWTH * MAX_ENTRY_BYTES) return null;
   const patched = toEntry(page);
   return patched.count > MAX_GROWTH * maxKeys ? null : patched;
 }
@@ -83,7 +83,7 @@ function readPatches(changes: readonly Change[], records: Records) {
     const frame = records.peek(main, sub);
     if (frame === null) return null;
     bytes += frame.end - frame.start;
-    if (bytes > MAX_BYTES) return null;
+    if (bytes > MAX_ENTRY_BYTES) return null;
     const record = recordFromFrame(frame, sub);
     patches.push({ key: record.key, record });
   }

@@ -81,6 +81,7 @@ export class PageRead extends RangeScan<RangePage> {
     const encoded = rangeCache.entryAt(span, this.revision, this.view.records);
     if (encoded === null) this.#copy(at, this.#least(rangeCache.to(index)));
     else this.#readCached(encoded, at, index);
+    rangeCache.recordLength(span, this.counted, this.#page.bytes);
     if (this.taken >= LIST_SHARE * rangeCache.maxKeys) rangeCache.recordList(span);
     return encoded !== null && encoded === cached;
   }

@@ -130,6 +130,25 @@ test('what nobody reads any more loses its place after a while', () => {
   expect(reads).toBeGreaterThan(10);
 });
 
+test('a read of one large record counts in full', () => {
+  const rangeCache = new RangeCache(1 << 20, 256, 5);
+  cacheable(rangeCache, 'a', 'b');
+  rangeCache.recordLength(rangeCache.span(1), 1, 200_000);
+  expect(read(rangeCache, 'a', 3)).toBe(true);
+});
+
+test('short reads take longer to wear down the count of an encoded range', () => {
+  const readsToReplace = (keys: number): number => {
+    const rangeCache = new RangeCache(encodedOf('a').size, 256, 5);
+    for (const key of ['a', 'b']) cacheable(rangeCache, key, `${key}z`);
+    read(rangeCache, 'a', 500);
+    rangeCache.store(rangeCache.find(bytes('a')), encodedOf('a'), null, 5);
+    rangeCache.recordLength(rangeCache.span(rangeCache.find(bytes('b'))), keys, 0);
+    return Array.from({ length: 1_000 }).findIndex(() => read(rangeCache, 'b', 1));
+  };
+  expect(readsToReplace(1)).toBeGreaterThan(6 * readsToReplace(256));
+});
+
 test('an encoded range that is larger than all may be is not kept', () => {
   const rangeCache = new RangeCache(1000, 256, 5);
   cacheable(rangeCache, 'a', 'b');

@@ -14,6 +14,8 @@
  * - A span is unchanged at every revision from `changedAt` on.
  * - A span is cached after `READS_BEFORE_CACHING` reads. A write resets the count, so write-heavy spans never
  *   are, unless it is one of the first few after a list: patching costs the next list less than a miss.
+ * - A short read counts as a fraction of one, so that an entry is built only after the misses have cost
+ *   about as much.
  * - Large entries suit long reads, and small ones writes. So a long read makes a span *wide*, unless writes
  *   have been seen there. The first write divides its entry for good.
  * - Eviction is roughly LRU, but a new entry is admitted only if it has over twice the reads of the one it
@@ -23,20 +25,24 @@
 import { assert } from '../assert.ts';
 import { compareBytes } from '../bytes.ts';
 import type { Records } from '../read/records.ts';
-import { type Change, divideRange, patchRange } from './encode-range.ts';
+import { type Change, divideRange, MAX_ENTRY_BYTES, patchRange } from './encode-range.ts';
 import type { EncodedRange } from './encoded-range.ts';
 import { type LruLinks, LruList } from './lru-list.ts';
 import { PagePool } from './page-pool.ts';
 import { SpanBounds } from './span-bounds.ts';
 
-const READS_BEFORE_CACHING = 3;
-const MAX_READS = 1 << 10;
+/** Reads are counted in these parts of one. A read of half an entry or more has the full weight. */
+const FULL_WEIGHT = 32;
+/** That of a read which finds nothing. */
+const SEEK_WEIGHT = 4;
+const READS_BEFORE_CACHING = 3 * FULL_WEIGHT;
+const MAX_READS = 1024 * FULL_WEIGHT;
 /** Each span costs about 200 bytes, and every put searches the list. */
 const MAX_SPANS = 1 << 14;
 /** After this many writes without a range read, uncached spans are merged to make that search short. */
 const MERGE_AFTER_WRITES = 1 << 14;
 /** After this many rejected admissions, the read count of the LRU entry is halved. */
-const AGE_AFTER_REFUSALS = 16;
+const AGE_AFTER_REFUSALS = 16 * FULL_WEIGHT;
 /** The writes that a span tolerates after a list. */
 const MAX_CHANGES = 32;
 /** A patch copies the whole entry, which short reads do not repay. So it counts as this many writes. */
@@ -52,7 +58,10 @@ export interface Span extends LruLinks<Span> {
   /** Whether a write has hit it, or a span that it came from, while that was cacheable. */
   isWritten: boolean;
   changedAt: number;
+  /** The sum of their weights. */
   reads: number;
+  /** That of the last read. It stands for the next one, whose length is not known in advance. */
+  readWeight: number;
   /** How many more writes leave `reads` and `encoded` in place. */
   tolerance: number;
   encoded: EncodedRange | null;
@@ -61,14 +70,18 @@ export interface Span extends LruLinks<Span> {
   changes: Change[] | null;
 }
 
-/** A gap that inherits what is known about writes. */
-function newSpan({ changedAt, isWritten }: Pick<Span, 'changedAt' | 'isWritten'>, reads = 0): Span {
+/** A gap that inherits what is known about writes and the length of reads. */
+function newSpan(
+  { changedAt, isWritten, readWeight }: Pick<Span, 'changedAt' | 'isWritten' | 'readWeight'>,
+  reads = 0,
+): Span {
   return {
     cacheable: false,
     isWide: false,
     isWritten,
     changedAt,
     reads,
+    readWeight,
     tolerance: 0,
     encoded: null,
     encodedAt: 0,
@@ -96,7 +109,7 @@ export class RangeCache {
   constructor(maxBytes: number, maxKeys: number, revision: number) {
     this.maxKeys = maxKeys;
     this.#maxBytes = maxBytes;
-    this.#spans = [newSpan({ changedAt: revision, isWritten: false })];
+    this.#spans = [newSpan({ changedAt: revision, isWritten: false, readWeight: FULL_WEIGHT })];
   }
 
   /** Memory used by all entries. */
@@ -184,6 +197,12 @@ export class RangeCache {
     span.tolerance = MAX_CHANGES - (span.changes?.length ?? 0);
   }
 
+  /** Notes how many keys and bytes a read has passed so far, this span included. */
+  recordLength(span: Span, keys: number, bytes: number): void {
+    const entries = keys / this.maxKeys + bytes / MAX_ENTRY_BYTES;
+    span.readWeight = Math.min(FULL_WEIGHT, SEEK_WEIGHT + 2 * FULL_WEIGHT * entries) | 0;
+  }
+
   /** The span's records at `revision`, or null if the cache does not have them. Entries only move forward. */
   entryAt(span: Span, revision: number, records: Records): EncodedRange | null {
     const { encoded, changes } = span;
@@ -201,7 +220,7 @@ export class RangeCache {
   /** Counts a read. Returns whether the span should be cached now. */
   recordRead(span: Span): boolean {
     this.#writesSinceRead = 0;
-    if (span.reads < MAX_READS) span.reads++;
+    if (span.reads < MAX_READS) span.reads += span.readWeight;
     if (span.encoded !== null) {
       span.isReferenced = true;
       return false;
@@ -238,7 +257,9 @@ export class RangeCache {
   store(index: number, encoded: EncodedRange, end: Uint8Array | null, since: number): void {
     const span = this.#spans[index]!;
     assert(span.encoded === null, 'a span has one encoded range');
-    if (end !== null) this.#insert(index + 1, end, newSpan(span, span.reads));
+    // Short reads have paid for one entry, and not for the rest of the span too.
+    const reads = span.readWeight === FULL_WEIGHT ? span.reads : 0;
+    if (end !== null) this.#insert(index + 1, end, newSpan(span, reads));
     span.changedAt = Math.min(span.changedAt, since);
     span.isWide = encoded.count > this.maxKeys;
     this.#keep(span, encoded, span.changedAt);
@@ -285,7 +306,11 @@ export class RangeCache {
     if (this.#bytes + usual <= this.#maxBytes) return true;
     const victim = this.#lru.findVictim()!;
     if (span.reads > 2 * victim.reads) return true;
-    if (++this.#refusals % AGE_AFTER_REFUSALS === 0) victim.reads >>>= 1;
+    this.#refusals += span.readWeight;
+    if (this.#refusals >= AGE_AFTER_REFUSALS) {
+      this.#refusals = 0;
+      victim.reads >>>= 1;
+    }
     return false;
   }
 
@@ -329,7 +354,7 @@ export class RangeCache {
       this.clear();
       const changedAt = spans.reduce((newest, span) => Math.max(newest, span.changedAt), 0);
       bounds = new SpanBounds();
-      spans.splice(0, spans.length, newSpan({ changedAt, isWritten: true }));
+      spans.splice(0, spans.length, newSpan({ changedAt, isWritten: true, readWeight: FULL_WEIGHT }));
     }
     this.#bounds = bounds;
     this.#spans = spans;
