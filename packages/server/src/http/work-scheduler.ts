@@ -1,8 +1,8 @@
 /**
- * Runs JSON encoding tasks round-robin in one shared time slice per event loop turn, so that a hundred large
+ * Runs encoding tasks round-robin in one shared time slice per event loop turn, so that a hundred large
  * responses delay other work no more than a single one does.
  */
-import { RoundRobin, type TurnClock } from '@quorate/mvcc';
+import { RoundRobin, type Steps, type TurnClock } from '@quorate/mvcc';
 
 const SLICE_MS = 4;
 
@@ -10,5 +10,20 @@ const SLICE_MS = 4;
 export class WorkScheduler extends RoundRobin {
   constructor(env: TurnClock) {
     super(env, SLICE_MS);
+  }
+
+  /** Runs `steps` as one task. Rejects with what they throw. */
+  run(steps: Steps<void>): Promise<void> {
+    return new Promise((resolve, reject) => {
+      this.add(() => {
+        try {
+          if (!steps.next().done) return true;
+          resolve();
+        } catch (error) {
+          reject(error);
+        }
+        return false;
+      });
+    });
   }
 }

@@ -287,7 +287,7 @@ describe('metrics', () => {
   test('parts may add sources; a name that is not in the catalogue is a mistake of ours', async () => {
     http = { stop: async () => {} } as HttpServer;
     const sources: MetricsSource[] = [];
-    const registry = new MetricsRegistry(sources, { afterPoll: setImmediate });
+    const registry = new MetricsRegistry(sources, { afterPoll: setImmediate, monotonicMs: () => 0 });
     const seconds = new Histogram([0.1, 1]);
     for (const value of [0.05, 0.1, 0.5, 7]) seconds.observe(value);
     sources.push({

@@ -28,7 +28,10 @@ const trafficOf = (network: PeerNetwork) => [...network.traffic()][0]![1];
 
 /** Values by name and labels, as `/metrics` has them. */
 async function scrape(network: PeerNetwork): Promise<ReadonlyMap<string, number>> {
-  const text = await new MetricsRegistry([peerMetrics(() => network)], { afterPoll: setImmediate })
+  const text = await new MetricsRegistry([peerMetrics(() => network)], {
+    afterPoll: setImmediate,
+    monotonicMs: () => 0,
+  })
     .scrape()
     .then(String);
   const lines = text.split('\n').filter((line) => line !== '' && !line.startsWith('#'));

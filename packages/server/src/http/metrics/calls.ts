@@ -34,6 +34,8 @@ const MAX_VERSIONS = 16;
 
 interface Row {
   readonly labels: Labels;
+  /** `labels` with each of the `CODES`, from the first scrape on. */
+  codeLabels: readonly Labels[] | null;
   started: number;
   received: number;
   sent: number;
@@ -70,6 +72,7 @@ export class CallMetrics implements CallObserver, MetricsSource {
         const type = handler.kind === 'unary' ? 'unary' : isServerStream ? 'server_stream' : 'bidi_stream';
         const row: Row = {
           labels: { grpc_type: type, grpc_service: service, grpc_method: method },
+          codeLabels: null,
           started: 0,
           received: 0,
           sent: 0,
@@ -109,13 +112,14 @@ export class CallMetrics implements CallObserver, MetricsSource {
     const { Range, Txn } = services['etcdserverpb.KV'];
     sink.value('etcd_mvcc_range_total', this.#rows.get(Range.path)?.started ?? 0);
     sink.value('etcd_mvcc_txn_total', this.#rows.get(Txn.path)?.started ?? 0);
-    for (const { labels, started, received, sent, handled, seconds } of this.#rows.values()) {
+    for (const row of this.#rows.values()) {
+      const { labels, started, received, sent, handled, seconds } = row;
       sink.value('grpc_server_started_total', started, labels);
       sink.value('grpc_server_msg_received_total', received, labels);
       sink.value('grpc_server_msg_sent_total', sent, labels);
-      for (const [code, name] of CODES.entries()) {
-        sink.value('grpc_server_handled_total', handled[code]!, { ...labels, grpc_code: name });
-      }
+      row.codeLabels ??= CODES.map((name) => ({ ...labels, grpc_code: name }));
+      for (let code = 0; code < CODES.length; code++)
+        sink.value('grpc_server_handled_total', handled[code]!, row.codeLabels[code]);
       if (seconds !== null) sink.histogram('grpc_server_handling_seconds', seconds, labels);
     }
     for (const { version, unary, stream } of this.#versions.values()) {

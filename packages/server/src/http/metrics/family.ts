@@ -1,40 +1,49 @@
 /**
- * The series of one metric, in the form that prom-client's registry takes.
+ * The series of one metric, and their text.
  *
- * A scrape blocks the member, and formatting labels is most of it. prom-client remembers the text of each
- * `sharedLabels` object, so a series keeps its samples for as long as every scrape reports it.
+ * A scrape blocks the member, and is too rare for its code to be optimised. Few of its lines differ from
+ * those of the last one, so prom-client is asked to format only these.
  */
+import { type Metric, Registry } from 'prom-client';
 import type { MetricInfo } from './catalogue.ts';
 import type { HistogramSnapshot } from './histogram.ts';
 import type { Labels } from './source.ts';
 
+/** The first three fields are prom-client's. It remembers the text of each `sharedLabels` object. */
 interface Sample {
   readonly metricName: string;
   readonly sharedLabels: Labels;
   value: number;
+  /** The value in `line`; NaN at first. */
+  formattedValue: number;
+  line: string;
 }
 
 interface Series {
   readonly samples: readonly Sample[];
-  isReported: boolean;
+  /** The last scrape that has reported it. */
+  scrape: number;
 }
 
-export class MetricFamily {
-  readonly name: string;
-  readonly #info: MetricInfo;
-  readonly #series = new Map<string, Series>();
+/** `# HELP` and `# TYPE`. */
+const HEAD_LINES = 2;
 
-  constructor(info: MetricInfo) {
-    this.name = info.name;
-    this.#info = info;
+export class MetricFamily {
+  readonly #registry = new Registry();
+  readonly #name: string;
+  readonly #series = new Map<string, Series>();
+  #scrape = 0;
+  #changed: Sample[] = [];
+  #text: Buffer | null = null;
+
+  constructor({ name, type, help }: MetricInfo) {
+    this.#name = name;
+    const metric = { name, get: () => ({ name, type, help, values: this.#changed }) };
+    this.#registry.registerMetric(metric as unknown as Metric);
   }
 
-  /** Begins a scrape. */
-  reset(): void {
-    for (const series of this.#series.values()) {
-      series.isReported = false;
-      for (const sample of series.samples) sample.value = 0;
-    }
+  beginScrape(): void {
+    this.#scrape++;
   }
 
   addValue(value: number, labels: Labels): void {
@@ -52,27 +61,57 @@ export class MetricFamily {
     samples.at(-1)!.value += total;
   }
 
-  /** Ends a scrape. prom-client calls it. */
-  get() {
-    const values: Sample[] = [];
-    for (const [id, { samples, isReported }] of this.#series) {
-      if (isReported) values.push(...samples);
-      else this.#series.delete(id);
+  endScrape(): void {
+    const { size } = this.#series;
+    this.#changed = [];
+    this.#series.forEach(({ samples, scrape }, id) => {
+      if (scrape !== this.#scrape) this.#series.delete(id);
+      else
+        for (const sample of samples) if (sample.value !== sample.formattedValue) this.#changed.push(sample);
+    });
+    if (this.#changed.length > 0 || this.#series.size < size) this.#text = null;
+  }
+
+  /** The last result of `format`, unless a scrape has changed something since. */
+  get text(): Buffer | null {
+    return this.#text;
+  }
+
+  /** The text in UTF-8, which ends with an empty line. */
+  async format(): Promise<Buffer> {
+    const lines = (await this.#registry.getSingleMetricAsString(this.#name)).split('\n');
+    for (const [at, line] of lines.splice(HEAD_LINES).entries()) {
+      const sample = this.#changed[at]!;
+      sample.line = line;
+      sample.formattedValue = sample.value;
     }
-    const { name, type, help } = this.#info;
-    return { name, type, help, values };
+    for (const { samples } of this.#series.values()) for (const { line } of samples) lines.push(line);
+    this.#text = Buffer.from(`${lines.join('\n')}\n\n`);
+    return this.#text;
   }
 
   #report(labels: Labels, bounds: readonly number[] | null): readonly Sample[] {
-    const id = JSON.stringify(labels);
+    const id = idOf(labels);
     let series = this.#series.get(id);
     if (series === undefined) {
-      series = { samples: samplesOf(this.name, labels, bounds), isReported: true };
+      series = { samples: samplesOf(this.#name, labels, bounds), scrape: this.#scrape };
       this.#series.set(id, series);
     }
-    series.isReported = true;
+    if (series.scrape !== this.#scrape) for (const sample of series.samples) sample.value = 0;
+    series.scrape = this.#scrape;
     return series.samples;
   }
+}
+
+const ids = new WeakMap<Labels, string>();
+
+function idOf(labels: Labels): string {
+  let id = ids.get(labels);
+  if (id === undefined) {
+    id = JSON.stringify(labels);
+    ids.set(labels, id);
+  }
+  return id;
 }
 
 /** @param bounds null unless it is a histogram */
@@ -81,6 +120,8 @@ function samplesOf(name: string, labels: Labels, bounds: readonly number[] | nul
     metricName: name + suffix,
     sharedLabels: { ...labels, ...more },
     value: 0,
+    formattedValue: Number.NaN,
+    line: '',
   });
   if (bounds === null) return [sample('')];
   const buckets = [...bounds, '+Inf'].map((bound) => sample('_bucket', { le: String(bound) }));

@@ -11,12 +11,13 @@ export function processMetrics(startedMs: number): MetricsSource {
       sink.value('process_cpu_seconds_total', (user + system) / 1e6);
       sink.value('process_start_time_seconds', startedMs / 1000);
       sink.value('process_resident_memory_bytes', process.memoryUsage.rss());
-      const virtual = /^VmSize:\s+(\d+) kB$/m.exec(readProc('status'))?.[1];
+      const status = readProc('status');
+      const virtual = /^VmSize:\s+(\d+) kB$/m.exec(status)?.[1];
       if (virtual !== undefined) sink.value('process_virtual_memory_bytes', Number(virtual) * 1024);
       const space = /^Max address space\s+(\S+)/m.exec(readProc('limits'))?.[1];
       if (space !== undefined) sink.value('process_virtual_memory_max_bytes', Number(space) || 2 ** 64);
       collectNetwork(sink);
-      collectRuntime(sink);
+      collectRuntime(sink, status);
       const used = openFds();
       if (used !== null) {
         sink.value('process_open_fds', used);
@@ -40,7 +41,8 @@ function collectNetwork(sink: MetricsSink): void {
   sink.value('process_network_transmit_bytes_total', Number(values[names.indexOf('OutOctets')] ?? 0));
 }
 
-function collectRuntime(sink: MetricsSink): void {
+/** @param status the text of `/proc/self/status` */
+function collectRuntime(sink: MetricsSink, status: string): void {
   const v8 = process.getBuiltinModule('node:v8');
   const heap = v8.getHeapStatistics();
   sink.value('quorate_node_version', 1, { node_version: process.version });
@@ -49,7 +51,7 @@ function collectRuntime(sink: MetricsSink): void {
   for (const { space_name: space, physical_space_size: bytes } of v8.getHeapSpaceStatistics())
     sink.value('quorate_heap_space_bytes', bytes, { space });
   sink.value('quorate_external_memory_bytes', heap.external_memory);
-  const anonymous = /^RssAnon:\s+(\d+) kB$/m.exec(readProc('status'))?.[1];
+  const anonymous = /^RssAnon:\s+(\d+) kB$/m.exec(status)?.[1];
   if (anonymous !== undefined) sink.value('quorate_anonymous_memory_bytes', Number(anonymous) * 1024);
   sink.value('quorate_event_loop_busy_seconds_total', performance.eventLoopUtilization().active / 1000);
 }

@@ -1,8 +1,9 @@
+import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { MetricsRegistry } from './registry.ts';
 import type { MetricsSink } from './source.ts';
 
-const env = { afterPoll: setImmediate };
+const env = { afterPoll: setImmediate, monotonicMs: () => 0 };
 
 test('scrapes that arrive together share one rendering', async () => {
   let renderings = 0;
@@ -45,4 +46,44 @@ test('a scrape has the sum of its own reports, and nothing of an earlier one', a
   expect(await scrape()).toEqual(['{consumer="a"} 10', '{consumer="b\\""} 5']);
   consumers = ['a'];
   expect(await scrape()).toEqual(['{consumer="a"} 5']);
+});
+
+test('the lines of a scrape are those that a new registry would format', async () => {
+  const consumer = fc.constantFrom('a', 'b\n', 'ü"');
+  const reports = fc.array(fc.tuple(consumer, fc.constantFrom(0, 1, Number.NaN)), { maxLength: 3 });
+  const linesOf = async (registry: MetricsRegistry) =>
+    `${await registry.scrape()}`
+      .split('\n')
+      .filter((line) => !line.startsWith('promhttp_'))
+      .sort();
+  let reported: [string, number][] = [];
+  const collect = (sink: MetricsSink) => {
+    for (const [consumer, bytes] of reported) sink.value('quorate_memory_bytes', bytes, { consumer });
+  };
+  const registry = new MetricsRegistry([{ collect }], env);
+  for (reported of fc.sample(reports, { numRuns: 100, seed: 1 }))
+    expect(await linesOf(registry)).toEqual(await linesOf(new MetricsRegistry([{ collect }], env)));
+});
+
+test('other work gets a turn between slow sources', async () => {
+  let nowMs = 0;
+  const seen: string[] = [];
+  const collect = () => {
+    nowMs += 10;
+    seen.push('source');
+    setImmediate(() => seen.push('other'));
+  };
+  await new MetricsRegistry([{ collect }, { collect }], { ...env, monotonicMs: () => nowMs }).scrape();
+  expect(seen).toEqual(['source', 'other', 'source', 'other']);
+});
+
+test('a source that throws fails one scrape, and leaves nothing for the next', async () => {
+  let scrapes = 0;
+  const collect = (sink: MetricsSink) => {
+    sink.value('quorate_leases', 5);
+    if (++scrapes === 1) throw new Error('broken');
+  };
+  const registry = new MetricsRegistry([{ collect }], env);
+  await expect(registry.scrape()).rejects.toThrow('broken');
+  expect(`${await registry.scrape()}`).toContain('\nquorate_leases 5\n');
 });

@@ -1,15 +1,20 @@
 /** Renders `/metrics`. prom-client only formats the text: values are read from the sources at scrape time. */
-import { type Metric, Registry } from 'prom-client';
-import { type Env, yieldToEventLoop } from '../../env.ts';
+import type { Steps, TurnClock } from '@quorate/mvcc';
+import { prometheusContentType } from 'prom-client';
+import { yieldToEventLoop } from '../../env.ts';
+import { WorkScheduler } from '../work-scheduler.ts';
 import { METRICS } from './catalogue.ts';
 import { MetricFamily } from './family.ts';
 import type { HistogramSnapshot } from './histogram.ts';
 import type { Labels, MetricsSink, MetricsSource } from './source.ts';
 
+const NO_LABELS: Labels = {};
+
 export class MetricsRegistry implements MetricsSink {
-  readonly #registry = new Registry();
+  readonly contentType: string = prometheusContentType;
   readonly #sources: readonly MetricsSource[];
-  readonly #env: Pick<Env, 'afterPoll'>;
+  readonly #env: TurnClock;
+  readonly #scheduler: WorkScheduler;
   readonly #families = new Map(METRICS.map((info) => [info.name, new MetricFamily(info)]));
   #inFlight = 0;
   readonly #served = { 200: 0, 500: 0 };
@@ -19,14 +24,10 @@ export class MetricsRegistry implements MetricsSink {
   #next: Promise<Buffer> | null = null;
 
   /** @param sources read at each scrape: more may be added later */
-  constructor(sources: readonly MetricsSource[], env: Pick<Env, 'afterPoll'>) {
+  constructor(sources: readonly MetricsSource[], env: TurnClock) {
     this.#sources = sources;
     this.#env = env;
-    for (const family of this.#families.values()) this.#registry.registerMetric(family as unknown as Metric);
-  }
-
-  get contentType(): string {
-    return this.#registry.contentType;
+    this.#scheduler = new WorkScheduler(env);
   }
 
   /** The text in UTF-8. Scrapes that share a rendering share its bytes. */
@@ -45,7 +46,7 @@ export class MetricsRegistry implements MetricsSink {
     }
   }
 
-  /** A rendering takes milliseconds, so other work gets a turn between two of them. */
+  /** The scrapes of one turn share it. */
   async #renderNext(): Promise<Buffer> {
     await Promise.allSettled([this.#current]);
     await yieldToEventLoop(this.#env);
@@ -56,20 +57,34 @@ export class MetricsRegistry implements MetricsSink {
 
   async #render(): Promise<Buffer> {
     await Promise.all(this.#sources.map((source) => source.prepare?.()));
-    for (const family of this.#families.values()) family.reset();
+    const texts: Buffer[] = [];
+    await this.#scheduler.run(this.#collect());
+    for (const family of this.#families.values()) texts.push(family.text ?? (await family.format()));
+    // No empty line follows the last family.
+    return Buffer.concat(texts).subarray(0, -1);
+  }
+
+  /** The values of one source are of the same moment. */
+  *#collect(): Steps<void> {
+    for (const family of this.#families.values()) family.beginScrape();
     this.value('promhttp_metric_handler_requests_in_flight', this.#inFlight);
     for (const [code, count] of Object.entries(this.#served)) {
       this.value('promhttp_metric_handler_requests_total', count, { code });
     }
-    for (const source of this.#sources) source.collect(this);
-    return Buffer.from(await this.#registry.metrics());
+    for (const source of this.#sources) {
+      source.collect(this);
+      yield;
+    }
+    for (const family of this.#families.values()) family.endScrape();
+    // Formatting follows the last step at once.
+    yield;
   }
 
-  value(name: string, value: number, labels: Labels = {}): void {
+  value(name: string, value: number, labels = NO_LABELS): void {
     this.#family(name).addValue(value, labels);
   }
 
-  histogram(name: string, histogram: HistogramSnapshot, labels: Labels = {}): void {
+  histogram(name: string, histogram: HistogramSnapshot, labels = NO_LABELS): void {
     this.#family(name).addHistogram(histogram, labels);
   }
 

@@ -1,6 +1,7 @@
 /** Metrics are pulled: a component keeps plain counters and reports them once per scrape. */
 import type { HistogramSnapshot } from './histogram.ts';
 
+/** Never changed. It is cheaper to report the same object each time. */
 export type Labels = Readonly<Record<string, string>>;
 
 /** A series that is reported more than once, as by several threads, gets the sum. */
