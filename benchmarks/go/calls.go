@@ -28,9 +28,20 @@ func timedGet(client *clientv3.Client, keys int, _ string) {
 	expectKeys(must(client.Get(timed, key(rand.IntN(keys)))), 1)
 }
 
-func rangeOf100(client *clientv3.Client, keys int, _ string) {
-	from := rand.IntN(keys - 100)
-	expectKeys(must(client.Get(ctx, key(from), clientv3.WithRange(key(from+100)))), 100)
+func rangeOf(length int) call {
+	return func(client *clientv3.Client, keys int, _ string) {
+		from := rand.IntN(keys - length)
+		expectKeys(must(client.Get(ctx, key(from), clientv3.WithRange(key(from+length)))), length)
+	}
+}
+
+// shortRanges is three ranges of two keys for each put.
+func shortRanges(client *clientv3.Client, keys int, value string) {
+	if rand.IntN(4) == 0 {
+		put(client, keys, value)
+	} else {
+		rangeOf(2)(client, keys, value)
+	}
 }
 
 func compareAndPut(client *clientv3.Client, keys int, value string) {
@@ -94,7 +105,7 @@ func putAndRead(j job, m *meter) {
 	m.begin()
 	repeat(j.Keys, func(client *clientv3.Client, i int) { must(client.Put(ctx, key(i), value)) })
 	repeat(j.Keys, func(client *clientv3.Client, _ int) { get(client, j.Keys, value) })
-	repeat(j.Keys/10, func(client *clientv3.Client, _ int) { rangeOf100(client, j.Keys, value) })
+	repeat(j.Keys/10, func(client *clientv3.Client, _ int) { rangeOf(100)(client, j.Keys, value) })
 	if j.Items > 0 {
 		watchers := j.awaitEvents(clients, j.Keys/20)
 		repeat(j.Keys/20, func(client *clientv3.Client, i int) { must(client.Put(ctx, key(20*i), value)) })

@@ -40,7 +40,8 @@ var workloads = map[string]func(job, *meter){
 	"timed-get":    closedLoop(timedGet),
 	"txn":          closedLoop(compareAndPut),
 	"conflict":     closedLoop(conflict),
-	"range":        closedLoop(rangeOf100),
+	"range":        closedLoop(rangeOf(100)),
+	"short-ranges": closedLoop(shortRanges),
 	"mixed":        closedLoop(mixed),
 	"queue":        closedLoop(useQueue),
 	"scrape":       closedLoop(scrape),
@@ -69,10 +70,11 @@ var workloads = map[string]func(job, *meter){
 	"connections":  connections,
 	"reconnect":    reconnect,
 
-	"get-beside-scans": beside(scanValues, get),
-	"put-beside-scans": beside(scanValues, put),
-	"get-beside-saves": beside(saveSnapshot, get),
-	"put-beside-saves": beside(saveSnapshot, put),
+	"get-beside-scans":   beside(scanValues, get),
+	"put-beside-scans":   beside(scanValues, put),
+	"get-beside-saves":   beside(saveSnapshot, get),
+	"put-beside-saves":   beside(saveSnapshot, put),
+	"get-beside-scrapes": beside(scrape, get),
 }
 
 var ctx = context.Background()

@@ -32,6 +32,7 @@ export const goGroups: readonly Group[] = [
       go('clientv3: txn, compare and put, 64 clients', 'txn'),
     ],
   },
+  alone(go('clientv3: short ranges and puts', 'short-ranges'), { fill: { keys: 100 * K } }),
   {
     name: 'lists: 50k pods that change',
     cases: [
@@ -52,6 +53,7 @@ export const goGroups: readonly Group[] = [
       go('beside a scan: get, 1 client', 'get-beside-scans', { ...LONE, items: 1 }),
       go('beside 8 scans: get, 1 client', 'get-beside-scans', { ...LONE, items: 8 }),
       go('beside a save: get, 1 client', 'get-beside-saves', { ...LONE, items: 1 }),
+      go('beside scrapes: get, 1 client', 'get-beside-scrapes', { ...LONE, items: 1 }),
       go('beside 3 saves: put, 1 client', 'put-beside-saves', { ...LONE, items: 3 }),
       go('beside 8 scans: put, 64 clients', 'put-beside-scans', { items: 8 }),
     ],

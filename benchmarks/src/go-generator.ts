@@ -15,6 +15,7 @@ export interface GoLoad {
     | 'timed-get'
     | 'txn'
     | 'range'
+    | 'short-ranges'
     | 'mixed'
     | 'queue'
     | 'scrape'
@@ -43,6 +44,7 @@ export interface GoLoad {
     | 'leases'
     | 'connections'
     | 'reconnect'
+    | 'get-beside-scrapes'
     | `${'get' | 'put'}-beside-${'scans' | 'saves'}`;
   readonly connections: number;
   /** Concurrent calls, over all connections. */

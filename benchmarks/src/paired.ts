@@ -21,6 +21,7 @@ const CLOSED_WORKLOADS = [
   'put',
   'get',
   'timed-get',
+  'short-ranges',
   'txn',
   'conflict',
   'range',
