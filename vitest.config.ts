@@ -16,7 +16,6 @@ const SAMPLED = [
   'packages/mvcc/test/snapshot/model.test.ts',
   'packages/mvcc/test/store.model.test.ts',
   'packages/mvcc/test/watch/hub.property.test.ts',
-  'packages/testing/src/checkers/property.test.ts',
   'packages/wal/test/crash-sim.test.ts',
   'packages/wal/test/fuzz.test.ts',
 ];
@@ -32,6 +31,8 @@ const isSimulated = (file: string) => /^packages\/(raft|testing\/src\/\w+-sim)\/
 
 const contains = (file: string, pattern: RegExp) => pattern.test(readFileSync(join(top, file), 'utf8'));
 
+/** Mocks of modules, and a dependency that gives Vitest its TypeScript source. */
+const NEEDS_VITE = /vi\.(mock|doMock|resetModules)\(|@arethetypeswrong/;
 const CHANGES_PROCESS =
   /vi\.(stub|useFakeTimers)|process\.(on|once|chdir|umask)\(|process\.env\.\w+ = |failpoint/i;
 const MEASURES_PROCESS = /(memory|cpu|resource)Usage|getActiveResources|probeDescriptors|\/proc\/self|\bgc\b/;
@@ -50,20 +51,20 @@ const SHARED = [
 function projectOf(file: string): string {
   if (SAMPLED.includes(file)) return long ? 'simulated' : 'sampled';
   if (long && isSimulated(file)) return 'simulated';
-  if (contains(file, /vi\.(mock|doMock|resetModules)\(/)) return 'mocking';
+  if (contains(file, NEEDS_VITE)) return 'vite';
   if (long) return 'real';
   if (contains(file, CHANGES_PROCESS) || contains(file, MEASURES_PROCESS)) return 'alone';
   return SHARED.find(({ paths }) => paths.test(file))?.name ?? 'alone';
 }
 
-/** Node loads the modules itself. Vite's runner makes a getter of each import, which only mocks need. */
+/** Node loads the modules itself. Vite's runner makes a getter of each import, which is slower. */
 const NATIVE = { experimental: { viteModuleRunner: false, nodeLoader: false } };
 
 const PROJECTS = [
   ...SHARED.map(({ name }) => ({ name, ...NATIVE, isolate: false })),
   { name: 'sampled', ...NATIVE, env: { QUORATE_TEST_SCALE: `${sampleScale}` }, testTimeout: 1_200_000 },
   { name: 'alone', ...NATIVE },
-  { name: 'mocking' },
+  { name: 'vite' },
   { name: 'real', ...NATIVE },
   {
     name: 'simulated',
