@@ -151,6 +151,12 @@ describe('the range cache', () => {
     expect(reads).toEqual([...numbers(misses).fill(limit), 64, 0]);
   });
 
+  test('builds one at the third short read if the span has few other keys', () => {
+    const world = new World();
+    world.write([], numbers(KEYS).slice(5));
+    expect(numbers(4).map(() => world.list())).toEqual([5, 5, 5, 0]);
+  });
+
   test('builds none for short reads between writes', () => {
     const world = new World();
     for (let round = 0; round < 10; round++) {

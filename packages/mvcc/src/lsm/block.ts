@@ -213,14 +213,14 @@ export class BlockCursor extends Entry {
   }
 
   /** Moves in front of the first entry whose key is at least `key`. */
-  seek(key: Uint8Array, bracket = new Bracket()): void {
+  seek(key: Uint8Array, bracket: Bracket): void {
     this.find(key, bracket);
     // That entry shares with `key` all that it shares with its predecessor.
     this.setKey(key);
   }
 
   /** Returns whether the block has `key`, and loads its state and value if so. Builds no keys on the way. */
-  find(key: Uint8Array, bracket = new Bracket()): boolean {
+  find(key: Uint8Array, bracket: Bracket): boolean {
     const { bytes } = this;
     const restart = this.#end + RESTART_BYTES * findRestart(bytes, key, bracket);
     const known = Math.min(bracket.sharedLow, bracket.sharedHigh);

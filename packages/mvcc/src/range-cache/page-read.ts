@@ -112,7 +112,9 @@ export class PageRead extends RangeScan<RangePage> {
     const isWide = !rangeCache.span(index).isWritten && this.#isLong();
     const { low, high } = heads.around(at, isWide);
     rangeCache.split(index, low ?? EMPTY, high, isWide);
-    return rangeCache.find(at);
+    const found = rangeCache.find(at);
+    rangeCache.span(found).keys = heads.count(rangeCache.from(found), rangeCache.to(found));
+    return found;
   }
 
   /**

@@ -25,6 +25,7 @@ function read(rangeCache: RangeCache, key: string, times: number): boolean {
 
 function cacheable(rangeCache: RangeCache, low: string, high: string): void {
   rangeCache.split(rangeCache.find(bytes(low)), bytes(low), bytes(high));
+  rangeCache.span(rangeCache.find(bytes(low))).keys = rangeCache.maxKeys;
 }
 
 function boundaries(rangeCache: RangeCache): string[] {
@@ -144,7 +145,7 @@ test('short reads take longer to wear down the count of an encoded range', () =>
     read(rangeCache, 'a', 500);
     rangeCache.store(rangeCache.find(bytes('a')), encodedOf('a'), null, 5);
     rangeCache.recordLength(rangeCache.span(rangeCache.find(bytes('b'))), keys, 0);
-    return Array.from({ length: 1_000 }).findIndex(() => read(rangeCache, 'b', 1));
+    return Array.from({ length: 5_000 }).findIndex(() => read(rangeCache, 'b', 1));
   };
   expect(readsToReplace(1)).toBeGreaterThan(6 * readsToReplace(256));
 });

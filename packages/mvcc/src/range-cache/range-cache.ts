@@ -31,18 +31,18 @@ import { type LruLinks, LruList } from './lru-list.ts';
 import { PagePool } from './page-pool.ts';
 import { SpanBounds } from './span-bounds.ts';
 
-/** Reads are counted in these parts of one. A read of half an entry or more has the full weight. */
+/** The weight of a read that costs half as much as building the span's entry, or more. */
 const FULL_WEIGHT = 32;
-/** That of a read which finds nothing. */
-const SEEK_WEIGHT = 4;
-const READS_BEFORE_CACHING = 3 * FULL_WEIGHT;
-const MAX_READS = 1024 * FULL_WEIGHT;
+/** Finding the start of a range costs as much as reading this many keys. */
+const SEEK_KEYS = 4;
+const READS_BEFORE_CACHING = 3;
+const MAX_READS = 1 << 10;
 /** Each span costs about 200 bytes, and every put searches the list. */
 const MAX_SPANS = 1 << 14;
 /** After this many writes without a range read, uncached spans are merged to make that search short. */
 const MERGE_AFTER_WRITES = 1 << 14;
 /** After this many rejected admissions, the read count of the LRU entry is halved. */
-const AGE_AFTER_REFUSALS = 16 * FULL_WEIGHT;
+const AGE_AFTER_REFUSALS = 16;
 /** The writes that a span tolerates after a list. */
 const MAX_CHANGES = 32;
 /** A patch copies the whole entry, which short reads do not repay. So it counts as this many writes. */
@@ -58,10 +58,12 @@ export interface Span extends LruLinks<Span> {
   /** Whether a write has hit it, or a span that it came from, while that was cacheable. */
   isWritten: boolean;
   changedAt: number;
-  /** The sum of their weights. */
+  /** The total weight of its recent reads. */
   reads: number;
-  /** That of the last read. It stands for the next one, whose length is not known in advance. */
+  /** The weight of its last read. It stands for the next one, whose length is not known in advance. */
   readWeight: number;
+  /** How many keys it had when it was cut out or cached, which tells what an entry would cost. */
+  keys: number;
   /** How many more writes leave `reads` and `encoded` in place. */
   tolerance: number;
   encoded: EncodedRange | null;
@@ -82,6 +84,7 @@ function newSpan(
     changedAt,
     reads,
     readWeight,
+    keys: 0,
     tolerance: 0,
     encoded: null,
     encodedAt: 0,
@@ -102,7 +105,7 @@ export class RangeCache {
   /** The cached spans. */
   readonly #lru = new LruList<Span>();
   #bytes = 0;
-  #refusals = 0;
+  #refusedWeight = 0;
   #writesSinceRead = 0;
 
   /** @param revision the store's current revision; earlier changes are unknown */
@@ -199,8 +202,9 @@ export class RangeCache {
 
   /** Notes how many keys and bytes a read has passed so far, this span included. */
   recordLength(span: Span, keys: number, bytes: number): void {
-    const entries = keys / this.maxKeys + bytes / MAX_ENTRY_BYTES;
-    span.readWeight = Math.min(FULL_WEIGHT, SEEK_WEIGHT + 2 * FULL_WEIGHT * entries) | 0;
+    const entryKeys = Math.min(span.keys, this.maxKeys);
+    const share = (SEEK_KEYS + keys) / (SEEK_KEYS + entryKeys) + bytes / MAX_ENTRY_BYTES;
+    span.readWeight = Math.ceil(FULL_WEIGHT * Math.min(1, 2 * share));
   }
 
   /** The span's records at `revision`, or null if the cache does not have them. Entries only move forward. */
@@ -220,12 +224,12 @@ export class RangeCache {
   /** Counts a read. Returns whether the span should be cached now. */
   recordRead(span: Span): boolean {
     this.#writesSinceRead = 0;
-    if (span.reads < MAX_READS) span.reads += span.readWeight;
+    if (span.reads < MAX_READS * FULL_WEIGHT) span.reads += span.readWeight;
     if (span.encoded !== null) {
       span.isReferenced = true;
       return false;
     }
-    return span.reads >= READS_BEFORE_CACHING && span.cacheable && this.#admits(span);
+    return span.reads >= READS_BEFORE_CACHING * FULL_WEIGHT && span.cacheable && this.#admits(span);
   }
 
   /**
@@ -288,6 +292,7 @@ export class RangeCache {
     while (this.#bytes + encoded.size > this.#maxBytes) this.#drop(this.#lru.findVictim()!);
     span.encoded = encoded;
     span.encodedAt = encodedAt;
+    span.keys = encoded.count;
     this.#bytes += encoded.size;
     this.#lru.add(span);
     return true;
@@ -306,9 +311,9 @@ export class RangeCache {
     if (this.#bytes + usual <= this.#maxBytes) return true;
     const victim = this.#lru.findVictim()!;
     if (span.reads > 2 * victim.reads) return true;
-    this.#refusals += span.readWeight;
-    if (this.#refusals >= AGE_AFTER_REFUSALS) {
-      this.#refusals = 0;
+    this.#refusedWeight += span.readWeight;
+    if (this.#refusedWeight >= AGE_AFTER_REFUSALS * FULL_WEIGHT) {
+      this.#refusedWeight = 0;
       victim.reads >>>= 1;
     }
     return false;

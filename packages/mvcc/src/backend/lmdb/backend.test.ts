@@ -248,13 +248,29 @@ test('reads fail instead of giving old bytes while the binding copies values els
   const elsewhere = Buffer.alloc(4_096, 1);
   nativeAddon.setGlobalBuffer(elsewhere);
   try {
-    expect(() => reader.get('runs', key)).toThrow(/loaded only once/);
-    expect(() => reader.scan('runs', { low: key, high: null }, () => false)).toThrow(/loaded only once/);
+    expect(() => reader.get('runs', key)).toThrow(/loaded twice/);
+    expect(() => reader.scan('runs', { low: key, high: null }, () => false)).toThrow(/loaded twice/);
   } finally {
     nativeAddon.setGlobalBuffer(nativeAddon.globalBuffer);
   }
   expect(elsewhere[0]).toBe(0);
   expect(reader.get('runs', key)).toHaveLength(500);
   reader.close();
+  destroy();
+});
+
+test("a key that one reader lends can be another's first get", () => {
+  const { directory, destroy } = withDirectory();
+  filled(directory);
+  const backend = lmdbBackend({ directory, mapSizeBytes });
+  const [one, other] = [backend.openReader(), backend.openReader()];
+  let length: number | undefined;
+  one.scan('runs', { low: Buffer.from('key 1'), high: null }, (key) => {
+    length = other.get('runs', key)?.length;
+    return false;
+  });
+  expect(length).toBe(500);
+  one.close();
+  other.close();
   destroy();
 });

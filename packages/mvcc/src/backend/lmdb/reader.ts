@@ -4,7 +4,7 @@ import { getFrom, type NativeStat, pagesOf, type ReadTransaction, resetReads, sc
 import { scanLog } from './log-scan.ts';
 import type { LmdbFile } from './open.ts';
 import type { PageLoader } from './page-loader.ts';
-import { checkValueBuffer } from './value-buffer.ts';
+import { checkValueBuffer, expireValueBufferCheck } from './value-buffer.ts';
 
 /** How long gets share a read transaction. Kept short, since it stops the writer from reusing freed pages. */
 const HOLD_MS = 100;
@@ -24,6 +24,7 @@ export class LmdbReader implements BackendReader {
   #stats: BackendStats | null = null;
   readonly #endTurn = (): void => {
     this.#source = null;
+    expireValueBufferCheck();
   };
 
   constructor(opened: LmdbFile, loader: PageLoader | null = null, onClosed = (): void => {}) {

@@ -2,7 +2,7 @@
  * lmdb-js copies each value into one buffer for the thread. If the program around an embedded store loads the
  * same addon again, the copies go to a new buffer, and we would take old bytes for the answer.
  */
-import { assert } from '../../assert.ts';
+import { InvariantError } from '../../assert.ts';
 import { LOG } from '../../format/tables.ts';
 import { getFrom, type ReadTransaction, type Table } from './access.ts';
 
@@ -10,11 +10,22 @@ import { getFrom, type ReadTransaction, type Table } from './access.ts';
 const KNOWN_KEY = new TextEncoder().encode(`${LOG}\0`);
 
 let known: Uint8Array | undefined;
+let isChecked = false;
 
-/** Like every read, it overwrites what the last one has lent. @throws InvariantError */
+/**
+ * Checks once in a turn, however many readers ask: a later check would overwrite what a read has lent.
+ * @throws InvariantError, so that the member stops
+ */
 export function checkValueBuffer(root: Table, snapshot: ReadTransaction | undefined): void {
+  if (isChecked) return;
   known ??= getFrom(root, KNOWN_KEY, snapshot)!;
   known[0] = 1;
   known = getFrom(root, KNOWN_KEY, snapshot)!;
-  assert(known[0] === 0, "lmdb's native addon is loaded only once in a thread");
+  if (known[0] !== 0) throw new InvariantError("lmdb's native addon was loaded twice in this thread");
+  isChecked = true;
+}
+
+/** Call it at the end of a turn with a check. */
+export function expireValueBufferCheck(): void {
+  isChecked = false;
 }

@@ -28,13 +28,16 @@ interface Series {
 /** `# HELP` and `# TYPE`. */
 const HEAD_LINES = 2;
 
+/** A text from `Buffer.from` would keep a whole slab of Node's pool alive. */
+const encoder = new TextEncoder();
+
 export class MetricFamily {
   readonly #registry = new Registry();
   readonly #name: string;
   readonly #series = new Map<string, Series>();
   #scrape = 0;
   #changed: Sample[] = [];
-  #text: Buffer | null = null;
+  #text: Uint8Array | null = null;
 
   constructor({ name, type, help }: MetricInfo) {
     this.#name = name;
@@ -73,12 +76,12 @@ export class MetricFamily {
   }
 
   /** The last result of `format`, unless a scrape has changed something since. */
-  get text(): Buffer | null {
+  get text(): Uint8Array | null {
     return this.#text;
   }
 
   /** The text in UTF-8, which ends with an empty line. */
-  async format(): Promise<Buffer> {
+  async format(): Promise<Uint8Array> {
     const lines = (await this.#registry.getSingleMetricAsString(this.#name)).split('\n');
     for (const [at, line] of lines.splice(HEAD_LINES).entries()) {
       const sample = this.#changed[at]!;
@@ -86,7 +89,7 @@ export class MetricFamily {
       sample.formattedValue = sample.value;
     }
     for (const { samples } of this.#series.values()) for (const { line } of samples) lines.push(line);
-    this.#text = Buffer.from(`${lines.join('\n')}\n\n`);
+    this.#text = encoder.encode(`${lines.join('\n')}\n\n`);
     return this.#text;
   }
 

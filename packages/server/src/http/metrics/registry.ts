@@ -46,7 +46,7 @@ export class MetricsRegistry implements MetricsSink {
     }
   }
 
-  /** The scrapes of one turn share it. */
+  /** Waits a turn, so that scrapes which arrive together share the rendering. */
   async #renderNext(): Promise<Buffer> {
     await Promise.allSettled([this.#current]);
     await yieldToEventLoop(this.#env);
@@ -57,8 +57,8 @@ export class MetricsRegistry implements MetricsSink {
 
   async #render(): Promise<Buffer> {
     await Promise.all(this.#sources.map((source) => source.prepare?.()));
-    const texts: Buffer[] = [];
     await this.#scheduler.run(this.#collect());
+    const texts: Uint8Array[] = [];
     for (const family of this.#families.values()) texts.push(family.text ?? (await family.format()));
     // No empty line follows the last family.
     return Buffer.concat(texts).subarray(0, -1);
@@ -76,7 +76,7 @@ export class MetricsRegistry implements MetricsSink {
       yield;
     }
     for (const family of this.#families.values()) family.endScrape();
-    // Formatting follows the last step at once.
+    // Otherwise formatting would follow in the same slice.
     yield;
   }
 
