@@ -1,4 +1,4 @@
-/** A bug in this package. It is never caught: the member logs it and stops. */
+/** A bug in this package, or a broken binding. It is never caught: the member logs it and stops. */
 export class InvariantError extends Error {
   override readonly name = 'InvariantError';
 }

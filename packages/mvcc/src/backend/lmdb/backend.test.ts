@@ -10,7 +10,7 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import * as lmdb from 'lmdb';
-import { expect, test, vi } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { backendContract } from '../backend.contract.ts';
 import { lmdbBackend } from './backend.ts';
 import { openFile } from './open.ts';
@@ -34,6 +34,13 @@ function filled(directory: string): void {
     for (let i = 0; i < 2_000; i++) tx.put('runs', Buffer.from(`key ${i}`), new Uint8Array(500));
   });
   writer.close();
+}
+
+function filledBackend() {
+  const { directory, destroy } = withDirectory();
+  onTestFinished(destroy);
+  filled(directory);
+  return lmdbBackend({ directory, mapSizeBytes });
 }
 
 test('nothing keeps a closed file in memory', async () => {
@@ -186,9 +193,7 @@ test('sizes: pages freed by removals are not in use, and the file keeps them', (
 });
 
 test('gets share a snapshot for a while, with one timer for all of them, and then see what is newer', () => {
-  const { directory, destroy } = withDirectory();
-  filled(directory);
-  const backend = lmdbBackend({ directory, mapSizeBytes });
+  const backend = filledBackend();
   const reader = backend.openReader();
   const writer = backend.openWriter();
   const key = Buffer.from('key 1');
@@ -212,7 +217,6 @@ test('gets share a snapshot for a while, with one timer for all of them, and the
   }
   writer.close();
   reader.close();
-  destroy();
 });
 
 test('a get never sees an older state than a scan before it', async () => {
@@ -239,9 +243,7 @@ test('reads fail instead of giving old bytes while the binding copies values els
   const { nativeAddon } = lmdb as unknown as {
     nativeAddon: { globalBuffer: Buffer; setGlobalBuffer(buffer: Buffer): void };
   };
-  const { directory, destroy } = withDirectory();
-  filled(directory);
-  const reader = lmdbBackend({ directory, mapSizeBytes }).openReader();
+  const reader = filledBackend().openReader();
   const key = Buffer.from('key 1');
   expect(reader.get('runs', key)).toHaveLength(500);
   await new Promise(setImmediate);
@@ -256,13 +258,10 @@ test('reads fail instead of giving old bytes while the binding copies values els
   expect(elsewhere[0]).toBe(0);
   expect(reader.get('runs', key)).toHaveLength(500);
   reader.close();
-  destroy();
 });
 
 test("a key that one reader lends can be another's first get", () => {
-  const { directory, destroy } = withDirectory();
-  filled(directory);
-  const backend = lmdbBackend({ directory, mapSizeBytes });
+  const backend = filledBackend();
   const [one, other] = [backend.openReader(), backend.openReader()];
   let length: number | undefined;
   one.scan('runs', { low: Buffer.from('key 1'), high: null }, (key) => {
@@ -272,5 +271,4 @@ test("a key that one reader lends can be another's first get", () => {
   expect(length).toBe(500);
   one.close();
   other.close();
-  destroy();
 });

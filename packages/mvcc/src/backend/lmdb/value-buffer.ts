@@ -19,6 +19,7 @@ let isChecked = false;
 export function checkValueBuffer(root: Table, snapshot: ReadTransaction | undefined): void {
   if (isChecked) return;
   known ??= getFrom(root, KNOWN_KEY, snapshot)!;
+  // The next get undoes this only if it still copies into our buffer.
   known[0] = 1;
   known = getFrom(root, KNOWN_KEY, snapshot)!;
   if (known[0] !== 0) throw new InvariantError("lmdb's native addon was loaded twice in this thread");

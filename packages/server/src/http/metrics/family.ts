@@ -1,7 +1,7 @@
 /**
  * The series of one metric, and their text.
  *
- * A scrape blocks the member, and is too rare for its code to be optimised. Few of its lines differ from
+ * Formatting blocks the member, and is too rare for its code to be optimised. Few of its lines differ from
  * those of the last one, so prom-client is asked to format only these.
  */
 import { type Metric, Registry } from 'prom-client';
