@@ -1,5 +1,5 @@
 import { globSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { defineConfig } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 
@@ -21,6 +21,18 @@ const SAMPLED = [
 ];
 const sampleScale = Number(process.env.QUORATE_TEST_SCALE ?? 1) / 5;
 
+/** These take ten seconds or so each. Like those that need Go, `npm test` runs them only if asked to. */
+const SLOW = [
+  'packages/mvcc/src/read/heads.test.ts',
+  'packages/mvcc/test/snapshot/builder.test.ts',
+  'packages/server/test/call-memory.test.ts',
+  'packages/server/test/services/response-throttle.test.ts',
+  'packages/server/test/tls/listeners.test.ts',
+  'packages/server/test/transport/snapshots.test.ts',
+  'packages/wal/test/every-call-fails.test.ts',
+  'tests/v2/server.test.ts',
+];
+
 const top = import.meta.dirname;
 const files = globSync(
   ['{packages,apps,examples}/*/{src,test}', 'benchmarks/src', 'tests'].map((root) => `${root}/**/*.test.ts`),
@@ -29,7 +41,22 @@ const files = globSync(
 
 const isSimulated = (file: string) => /^packages\/(raft|testing\/src\/\w+-sim)\//.test(file);
 
-const contains = (file: string, pattern: RegExp) => pattern.test(readFileSync(join(top, file), 'utf8'));
+const read = (file: string) => readFileSync(join(top, file), 'utf8');
+const contains = (file: string, pattern: RegExp) => pattern.test(read(file));
+
+/** Whether a test, or any helper of it, uses etcd or another Go program. Building those takes minutes. */
+function needsGo(test: string): boolean {
+  const sources = new Set([test]);
+  for (const source of sources) {
+    const text = read(source);
+    if (/\b(findEtcd|findGo|buildGo)\(/.test(text)) return true;
+    for (const [, path] of text.matchAll(/^(?:import .*|\}) from '(\..*\.ts)';$/gm)) {
+      const imported = join(dirname(source), path!);
+      if (!imported.includes('/src/')) sources.add(imported);
+    }
+  }
+  return false;
+}
 
 /** Mocks of modules, and a dependency that gives Vitest its TypeScript source. */
 const NEEDS_VITE = /vi\.(mock|doMock|resetModules)\(|@arethetypeswrong/;
@@ -51,6 +78,7 @@ const SHARED = [
 function projectOf(file: string): string {
   if (SAMPLED.includes(file)) return long ? 'simulated' : 'sampled';
   if (long && isSimulated(file)) return 'simulated';
+  if (!long && (SLOW.includes(file) || needsGo(file))) return 'slow';
   if (contains(file, NEEDS_VITE)) return 'vite';
   if (long) return 'real';
   if (contains(file, CHANGES_PROCESS) || contains(file, MEASURES_PROCESS)) return 'alone';
@@ -60,10 +88,13 @@ function projectOf(file: string): string {
 /** Node loads the modules itself. Vite's runner makes a getter of each import, which is slower. */
 const NATIVE = { experimental: { viteModuleRunner: false, nodeLoader: false } };
 
+const BUILD_ETCD = ['tests/reference/global-setup.ts'];
+
 const PROJECTS = [
   ...SHARED.map(({ name }) => ({ name, ...NATIVE, isolate: false })),
   { name: 'sampled', ...NATIVE, env: { QUORATE_TEST_SCALE: `${sampleScale}` }, testTimeout: 1_200_000 },
   { name: 'alone', ...NATIVE },
+  { name: 'slow', ...NATIVE, globalSetup: BUILD_ETCD },
   { name: 'vite' },
   { name: 'real', ...NATIVE },
   {
@@ -98,7 +129,7 @@ export default defineConfig({
       test: { ...test, include: filesByProject[test.name] ?? [] },
     })),
     setupFiles: ['tests/support/setup.ts'],
-    globalSetup: ['tests/reference/global-setup.ts'],
+    globalSetup: long ? BUILD_ETCD : [],
     // The default of --transport-threads for every server that a test starts, whatever the machine.
     env: { QUORATE_TEST_THREADS: process.env.QUORATE_TEST_THREADS ?? '0' },
     pool: 'forks',

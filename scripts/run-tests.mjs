@@ -1,5 +1,7 @@
 // Runs vitest and closes with one line that machines and people can read: `N passed, N failed, N skipped`.
 //
+// Without arguments, it leaves out the project `slow` of vitest.config.ts.
+//
 // With QUORATE_LONG=1 the long runs (*.long.test.ts: simulation, faults, crash images at full size) are run
 // instead of the quick tests. QUORATE_TEST_SCALE multiplies the work of every randomised or long test; 1 is
 // what CI runs.
@@ -13,10 +15,11 @@ const root = join(dirname(fileURLToPath(import.meta.url)), '..');
 const bin = join(root, 'node_modules', '.bin');
 const scratch = mkdtempSync(join(tmpdir(), 'quorate-tests-'));
 const report = join(scratch, 'report.json');
+const selection = process.argv.length > 2 ? process.argv.slice(2) : ['--project=!slow'];
 
 const { status } = spawnSync(
   join(bin, 'vitest'),
-  ['run', '--reporter=default', '--reporter=json', `--outputFile.json=${report}`, ...process.argv.slice(2)],
+  ['run', '--reporter=default', '--reporter=json', `--outputFile.json=${report}`, ...selection],
   {
     cwd: root,
     stdio: ['ignore', 1, 2],

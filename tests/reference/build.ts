@@ -1,8 +1,8 @@
 /**
  * The real etcd, in the release that we are measured against, built from its published modules.
  *
- * `node tests/reference/build.ts` prints the folder with `etcd`, `etcdctl` and `etcdutl`. `npm test` does the
- * same before it starts and hands the folder on as `QUORATE_ETCD_FOLDER`; `findEtcd` of `@quorate/testing`
+ * `node tests/reference/build.ts` prints the folder with `etcd`, `etcdctl` and `etcdutl`. Vitest does the
+ * same when needed and hands the folder on as `QUORATE_ETCD_FOLDER`; `findEtcd` of `@quorate/testing`
  * looks there.
  */
 import { buildGo } from '../support/go.ts';

@@ -1,4 +1,4 @@
-/** Before any test: builds the real etcd once and tells every test process where it is. */
+/** Before slow and long tests: builds the real etcd once and tells every test process where it is. */
 import { buildReference } from './build.ts';
 
 export default async function setup(): Promise<void> {
