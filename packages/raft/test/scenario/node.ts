@@ -133,7 +133,7 @@ export class ScenarioNode {
     if (ready.snapshot !== null) this.#install(ready.snapshot);
     for (const entry of ready.committedEntries) {
       if (entry.type === EntryType.confChange) this.#applyConf(entry);
-      else if (entry.data.length > 0) this.applied.push(String.fromCharCode(...entry.data));
+      else if (entry.data.length > 0) this.applied.push(new TextDecoder().decode(entry.data));
       this.appliedIndex = entry.index;
     }
     if (ready.snapshot !== null || ready.committedEntries.length > 0) this.raw.applied(this.appliedIndex);
