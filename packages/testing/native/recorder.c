@@ -98,7 +98,15 @@ static void put(int kind, int flags, uint64_t inode, int64_t offset, uint64_t le
   errno = keep;
 }
 
-static int tracked(int fd) { return fd >= 0 && fd < MAX_FD && table[fd].tracked; }
+/* libuv closes files with a bare system call, so the number may belong to a socket or a pipe by now. */
+static int tracked(int fd) {
+  if (fd < 0 || fd >= MAX_FD || !table[fd].tracked) return 0;
+  struct stat st;
+  int keep = errno;
+  int same = fstat(fd, &st) == 0 && st.st_ino == table[fd].inode && (S_ISREG(st.st_mode) || S_ISDIR(st.st_mode));
+  errno = keep;
+  return same;
+}
 
 static int fails(const char *call, int fd, const char *path) {
   if (!fault_errno || strcmp(call, fault_call)) return 0;
