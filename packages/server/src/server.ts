@@ -17,7 +17,7 @@ import { BootstrapError } from './cluster/bootstrap.ts';
 import { discoverCluster } from './cluster/discovery.ts';
 import { discoverBySrv } from './cluster/srv-discovery.ts';
 import { awaitsPort, withBoundPort } from './config/advertise.ts';
-import { maxCatchUpBytes, type ServerConfig } from './config/config.ts';
+import { maxCatchUpBytes, maxFollowerLogBytes, type ServerConfig } from './config/config.ts';
 import type { DiscoveryConfig } from './config/discovery.ts';
 import { type Diagnostics, startDiagnostics } from './diagnostics/diagnostics.ts';
 import { sleep } from './env.ts';
@@ -126,7 +126,7 @@ async function serve(config: ServerConfig, world: World, tls: ServerTls): Promis
       // No call arrives before the transport exists.
       excessResponseBytes: (): number => transport.excessResponseBytes(),
       stopServingOnDefragment: config.stopServingOnDefragment,
-      wouldCopyFillDisk: (folder, otherCopies) => wouldCopyFillDisk(member, folder, otherCopies),
+      wouldCopyFillDisk: (...copy) => wouldCopyFillDisk(member, ...copy),
     });
     opened.push(() => services.close());
     await defragmentAtStartup(member, config.startupDefragmentBytes, () => wouldCopyFillDisk(member));
@@ -380,6 +380,7 @@ function memberConfig(config: ServerConfig, world: World): MemberConfig {
     snapshotCount: config.snapshotCount,
     snapshotCatchUpEntries: config.snapshotCatchUpEntries,
     maxCatchUpBytes: maxCatchUpBytes(config),
+    maxFollowerLogBytes: maxFollowerLogBytes(config),
     maxLogBacklogBytes: config.backup?.maxBacklogBytes,
     maxRequestBytes: config.maxRequestBytes,
     maxProposalBytes: config.memory.proposalBytes,

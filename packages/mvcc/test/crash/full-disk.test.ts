@@ -6,7 +6,11 @@ import { mkdtempSync, readdirSync, readlinkSync, rmSync, writeFileSync } from 'n
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { performance } from 'node:perf_hooks';
+import { promisify } from 'node:util';
 import { afterAll, describe, expect, test } from 'vitest';
+import { lmdbBackend } from '../../src/backend/lmdb/backend.ts';
+import { freeDiskBytes } from '../../src/backend/lmdb/folder.ts';
+import { LOG } from '../../src/format/tables.ts';
 import { type MvccStore, openStore } from '../../src/store.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'mvcc-full-'));
@@ -104,6 +108,31 @@ describe.skipIf(!mounted)(`full disk${mounted ? '' : ': may not mount here'}`, (
     for (let turns = 0; opened() > 0 && turns < 1_000; turns++) await new Promise((go) => setImmediate(go));
     expect(opened()).toBe(0);
     await store.close();
+  });
+
+  test('case-18 a copy leaves room for the writes beside it, and without any takes what there is', async () => {
+    const folder = join(directory, 'busy');
+    const backend = lmdbBackend({ directory: folder, mapSizeBytes: 1 << 30 });
+    const writer = backend.openWriter();
+    let rows = 0;
+    const append = (megabytes: number): void =>
+      writer.write((transaction) => {
+        for (let i = 0; i < megabytes; i++)
+          transaction.put(LOG, Uint8Array.of(++rows), new Uint8Array(1_000_000));
+      });
+    const copy = () => promisify(backend.copyCompact.bind(backend))(() => {});
+    append(8);
+    const junk = join(directory, 'junk');
+    writeFileSync(junk, new Uint8Array(freeDiskBytes(directory)! - 14_000_000));
+    const beside = copy();
+    append(2);
+    await expect(beside).rejects.toThrow('the writes beside it');
+    (await copy())!.discard();
+    append(2);
+    await expect(copy()).rejects.toMatchObject({ code: 'ENOSPC' });
+    expect(readdirSync(folder).filter((name) => name.includes('.tmp'))).toEqual([]);
+    writer.close();
+    rmSync(junk);
   });
 });
 

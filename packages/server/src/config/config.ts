@@ -279,3 +279,8 @@ function transportThreads(settings: Settings): number | 'auto' {
 export function maxCatchUpBytes(config: { readonly snapshotCatchUpEntries: number }): number | undefined {
   return config.snapshotCatchUpEntries < DEFAULT_CATCH_UP_ENTRIES ? undefined : MAX_CATCH_UP_BYTES;
 }
+
+/** See `MemberConfig.maxFollowerLogBytes`. Whoever raises --snapshot-catchup-entries wants all of them. */
+export function maxFollowerLogBytes(config: { readonly snapshotCatchUpEntries: number }): number | undefined {
+  return config.snapshotCatchUpEntries > DEFAULT_CATCH_UP_ENTRIES ? undefined : MAX_CATCH_UP_BYTES;
+}

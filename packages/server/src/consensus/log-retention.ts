@@ -1,6 +1,6 @@
 /**
  * Decides which WAL segments can be deleted: those whose entries are durable in the store and that no
- * follower or backup still needs.
+ * follower or backup still needs. Those needs give way when the disk fills up, since a full one is fatal.
  *
  * A snapshot marker is written every `snapshotCount` entries. It records where the log may begin, so that a
  * store that is too old for its log can be detected (case 25).
@@ -8,13 +8,21 @@
 import type { ConfState } from '@quorate/raft';
 import type { Wal } from '@quorate/wal';
 import type { ConfHistory } from '../cluster/conf-history.ts';
-import type { Failpoint } from '../member/failpoints.ts';
+import { walDirectoryOf } from '../member/data-folder.ts';
 import type { Member } from '../member/member.ts';
+import type { World } from '../member/member-config.ts';
 import type { OutgoingSnapshots } from '../snapshots/outgoing.ts';
 import type { Driver } from './driver.ts';
 
 /** Applying an entry costs about as much as replaying this many further bytes. */
 const ENTRY_COST_BYTES = 128;
+/** With less free space than this, the log that is only kept for others shrinks. */
+const DISK_RESERVE_BYTES = 256 * 1024 * 1024;
+/** But not below this, or healthy followers would need snapshots. */
+const MIN_KEPT_SEGMENTS = 3;
+const WARNING_INTERVAL_MS = 60_000;
+
+type RetentionWorld = Pick<World, 'failpoint' | 'freeDiskBytes'>;
 
 export class LogRetention {
   /** The first entry that the backup still needs. Until the backup has found out, it needs all. */
@@ -23,22 +31,23 @@ export class LogRetention {
   readonly #wal: Wal;
   readonly #snapshots: OutgoingSnapshots;
   readonly #confs: ConfHistory;
-  readonly #failpoint: Failpoint;
+  readonly #world: RetentionWorld;
   #releasedIndex = 0;
   #markerIndex: number;
+  #warnedMs = Number.NEGATIVE_INFINITY;
 
   constructor(
     member: Member,
     wal: Wal,
     snapshots: OutgoingSnapshots,
     confs: ConfHistory,
-    failpoint: Failpoint,
+    world: RetentionWorld,
   ) {
     this.#member = member;
     this.#wal = wal;
     this.#snapshots = snapshots;
     this.#confs = confs;
-    this.#failpoint = failpoint;
+    this.#world = world;
     this.#markerIndex = member.store.durableIndex;
   }
 
@@ -68,15 +77,19 @@ export class LogRetention {
     this.#confs.forgetBefore(durableIndex);
     this.#maybeWriteMarker(durableIndex, conf);
     // A leader knows what each follower needs. A follower assumes the worst, as it may be the next leader.
-    let neededAfter = alone || progress.length > 0 ? Number.POSITIVE_INFINITY : 0;
+    let neededAfter =
+      alone || progress.length > 0
+        ? Number.POSITIVE_INFINITY
+        : this.#releasableBeyond(config.maxFollowerLogBytes);
     for (const { id, match } of progress) if (id !== memberId) neededAfter = Math.min(neededAfter, match);
     // A dead follower must not hold on to the log forever.
     neededAfter = Math.max(neededAfter, keptIndex);
     for (const { match } of progress)
       if (match < neededAfter) neededAfter = Math.min(neededAfter, this.#releasableForFollower(match));
-    const upTo = Math.min(durableIndex, neededAfter, this.#snapshots.heldIndex, this.#releasableForBackup());
+    neededAfter = Math.min(neededAfter, this.#snapshots.heldIndex, this.#releasableForBackup());
+    const upTo = neededAfter >= durableIndex ? durableIndex : this.#makeRoom(neededAfter, nowMs);
     if (upTo <= this.#releasedIndex) return;
-    this.#failpoint('beforeLogRelease');
+    this.#world.failpoint('beforeLogRelease');
     this.#releasedIndex = upTo;
     this.#wal.release(upTo);
   }
@@ -105,13 +118,41 @@ export class LogRetention {
    * An unreachable backup must not fill the disk, so the oldest segments go once its backlog is too large.
    */
   #releasableForBackup(): number {
-    let budgetBytes = this.#member.config.maxLogBacklogBytes;
-    if (budgetBytes === undefined) return Number.POSITIVE_INFINITY;
+    const { maxLogBacklogBytes } = this.#member.config;
+    if (maxLogBacklogBytes === undefined) return Number.POSITIVE_INFINITY;
+    return Math.max(this.backupIndex - 1, this.#releasableBeyond(maxLogBacklogBytes));
+  }
+
+  /** The last index of the segments that have more than `budgetBytes` after them, or 0. */
+  #releasableBeyond(budgetBytes = Number.POSITIVE_INFINITY): number {
+    let laterBytes = 0;
     for (const { usedBytes, maxIndex } of this.#wal.segments().toReversed()) {
-      if (budgetBytes < 0) return Math.max(maxIndex, this.backupIndex - 1);
-      budgetBytes -= usedBytes;
+      if (laterBytes > budgetBytes) return maxIndex;
+      laterBytes += usedBytes;
     }
-    return this.backupIndex - 1;
+    return 0;
+  }
+
+  /** Raises `index` by as many segments as the disk is short of its reserve, if the store has them. */
+  #makeRoom(index: number, nowMs: number): number {
+    const { config, store } = this.#member;
+    const old = this.#wal.segments().slice(0, -MIN_KEPT_SEGMENTS);
+    if (old.length === 0) return index;
+    const freeBytes = this.#world.freeDiskBytes?.(walDirectoryOf(config.dataDirectory, config.walDirectory));
+    let missingBytes = DISK_RESERVE_BYTES - (freeBytes ?? Number.POSITIVE_INFINITY);
+    let raised = index;
+    for (const { usedBytes, maxIndex } of old) {
+      if (missingBytes <= 0 || maxIndex > store.durableIndex) break;
+      missingBytes -= usedBytes;
+      raised = Math.max(raised, maxIndex);
+    }
+    if (raised > index && nowMs - this.#warnedMs >= WARNING_INTERVAL_MS) {
+      this.#warnedMs = nowMs;
+      this.#member.log('warn', 'the disk is nearly full, so less of the log is kept', {
+        'free-bytes': freeBytes,
+      });
+    }
+    return raised;
   }
 
   #maybeWriteMarker(index: number, conf: ConfState): void {

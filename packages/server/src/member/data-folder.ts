@@ -64,6 +64,11 @@ export interface DataFolderOptions {
   readonly keepFormat?: boolean;
 }
 
+/** Where the log is: in `--wal-dir` if that is given, or else inside the data folder. */
+export function walDirectoryOf(directory: string, walDirectory: string | null): string {
+  return walDirectory ?? `${directory}/wal`;
+}
+
 /**
  * Creates the folder if necessary, locks it and checks its format.
  * @param modeOf returns a folder's permission bits, or null on a platform without them
@@ -118,7 +123,7 @@ export function openDataFolder(
     throw error;
   }
   return {
-    walDirectory: options.walDirectory ?? `${directory}/wal`,
+    walDirectory: walDirectoryOf(directory, options.walDirectory),
     storeDirectory: `${directory}/${STORE_FOLDER}`,
     foundFormat,
     release: () => lock.release(),

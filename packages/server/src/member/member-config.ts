@@ -51,6 +51,8 @@ export interface MemberConfig {
   readonly snapshotCatchUpEntries: number;
   /** Up to how much log a leader keeps more entries than that, to save a snapshot. Undefined: it does not. */
   readonly maxCatchUpBytes?: number | undefined;
+  /** How much log a follower keeps at most, in case it becomes leader. Undefined: no limit in bytes. */
+  readonly maxFollowerLogBytes?: number | undefined;
   /** How much log is kept for a backup that has not read it yet. Undefined: there is no backup. */
   readonly maxLogBacklogBytes?: number | undefined;
   /** Lowers the total size of pending writes at which further ones are refused. */
@@ -177,6 +179,8 @@ export interface World {
   readonly failpoint: Failpoint;
   /** A folder's permission bits, or null on a platform without them. */
   readonly modeOf: (path: string) => number | null;
+  /** The free space on a folder's disk, or null if that is unknown. */
+  readonly freeDiskBytes?: (folder: string) => number | null;
   /** Told of each new connection of a client. */
   readonly onAccepted?: () => void;
   /** All code is in memory or in an open file, so that a dynamic import needs no file descriptor. */

@@ -228,7 +228,7 @@ export class Member {
     this.#installer = new SnapshotInstaller(this, this.#driver, world);
     this.#installer.storeReplaced.add((meta) => this.#reloadState(meta));
     this.#installer.installed.add((meta) => this.#onSnapshotInstalled(meta));
-    this.#retention = new LogRetention(this, wal, snapshots, this.#confs, failpoint);
+    this.#retention = new LogRetention(this, wal, snapshots, this.#confs, world);
     this.#tickAdvance = config.advanceFirstElection ? new ElectionTickAdvance(this, node) : null;
     this.#stallGuard = new StallGuard(this, this.#driver);
     this.#replicationGuard = new ReplicationGuard(this, this.#driver);

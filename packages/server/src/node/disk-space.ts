@@ -21,30 +21,34 @@ export const FREE_LIST_DISK_LIMITS = {
  * there must be room for two copies: a defragmentation and a backup can run at the same time.
  */
 export function hasRoomForCopy(member: Member): boolean {
-  return (freeBytes(member.config.dataDirectory) ?? 0) >= 2 * member.store.sizes().inUseBytes + RESERVE_BYTES;
+  return (
+    (freeDiskBytes(member.config.dataDirectory) ?? 0) >= 2 * member.store.sizes().inUseBytes + RESERVE_BYTES
+  );
 }
 
 /** Whether `hasRoomForCopy` may soon be false. */
 export function isDiskTight(member: Member): boolean {
   const neededBytes = TIGHT_COPIES * member.store.sizes().totalBytes + TIGHT_RESERVE_BYTES;
-  return (freeBytes(member.config.dataDirectory) ?? 0) < neededBytes;
+  return (freeDiskBytes(member.config.dataDirectory) ?? 0) < neededBytes;
 }
 
 /**
  * Whether a copy of the store in `folder` would fill its disk. Not even an operator's request may do that.
  * @param otherCopies those still being written. Each counts in full, whichever disk it is on.
+ * @param reserveBytes what must stay free besides
  */
 export function wouldCopyFillDisk(
   member: Member,
   folder = member.config.dataDirectory,
   otherCopies = 0,
+  reserveBytes = 0,
 ): boolean {
-  const neededBytes = (1 + otherCopies) * member.store.sizes().inUseBytes * COPY_MARGIN;
-  return (freeBytes(folder) ?? Number.POSITIVE_INFINITY) < neededBytes;
+  const neededBytes = (1 + otherCopies) * member.store.sizes().inUseBytes * COPY_MARGIN + reserveBytes;
+  return (freeDiskBytes(folder) ?? Number.POSITIVE_INFINITY) < neededBytes;
 }
 
 /** Null if the file system does not say. A folder that is yet to be made will be on its parent's disk. */
-function freeBytes(folder: string): number | null {
+export function freeDiskBytes(folder: string): number | null {
   try {
     const { bavail, bsize } = statfsSync(existsSync(folder) ? folder : dirname(folder));
     return bavail * bsize;

@@ -8,6 +8,7 @@ import { failpointsFrom } from '../member/failpoints.ts';
 import type { World } from '../member/member-config.ts';
 import { type Network, NO_PEERS } from '../transport/network.ts';
 import { AcceptShare } from './accept-share.ts';
+import { freeDiskBytes } from './disk-space.ts';
 import { nodeEnv } from './env.ts';
 import { processActions } from './failpoint-actions.ts';
 
@@ -27,6 +28,7 @@ export function nodeWorld(log: Logger, network: Network = NO_PEERS): World {
     network,
     failpoint,
     modeOf: process.platform === 'win32' ? () => null : (path) => statSync(path).mode & 0o777,
+    freeDiskBytes,
     inThread: null,
   };
 }

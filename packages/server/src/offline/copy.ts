@@ -2,7 +2,7 @@
 import { copyFile, open, readdir } from 'node:fs/promises';
 import { nodeDisk, readWalMetadata } from '@quorate/wal';
 import { decodeLogMetadata, isLogMetadata } from '../cluster/log-metadata.ts';
-import { writeFormat } from '../member/data-folder.ts';
+import { walDirectoryOf, writeFormat } from '../member/data-folder.ts';
 import { readIntent, writeIntent } from '../snapshots/install-intent.ts';
 import { OfflineError } from './errors.ts';
 import { lockFolder } from './files.ts';
@@ -29,7 +29,7 @@ export async function copyFolder(source: NewFolder, target: NewFolder): Promise<
 
 /** Works on a running member, too. @throws OfflineError if there is no log */
 export function clusterIdOf({ dataDirectory, walDirectory }: NewFolder): bigint {
-  const directory = walDirectory ?? `${dataDirectory}/wal`;
+  const directory = walDirectoryOf(dataDirectory, walDirectory);
   const metadata = readWalMetadata(directory);
   if (metadata === null || !isLogMetadata(metadata))
     throw new OfflineError('not-found', `there is no log in ${directory}`);

@@ -46,7 +46,7 @@ export interface ServiceOptions {
   /** Health says NOT_SERVING while this member is being defragmented. Default false. */
   readonly stopServingOnDefragment?: boolean;
   /** If it says so, a defragmentation is refused, and a snapshot is not spooled. Default: never. */
-  readonly wouldCopyFillDisk?: (folder: string, otherCopies: number) => boolean;
+  readonly wouldCopyFillDisk?: (folder: string, otherCopies: number, reserveBytes?: number) => boolean;
   /** That of the transport. An excess slows large reads, and watches that catch up. Default: none. */
   readonly excessResponseBytes?: () => number;
   /** Default: simple tokens. */

@@ -54,6 +54,7 @@ export class Host {
   kill: () => void = () => {};
   /** The latency of each log write. */
   diskDelayMs = 0;
+  freeDiskBytes: () => number | null = () => null;
   #stalled = false;
   #held: (() => void)[] = [];
 
@@ -141,6 +142,7 @@ export class SimCluster {
         ...(this.resolveHost === undefined ? {} : { resolveHost: this.resolveHost }),
         failpoint: (at) => host.failpoint(at),
         modeOf: () => null,
+        freeDiskBytes: () => host.freeDiskBytes(),
         inThread: { backend: host.backend, schedule: (flush) => host.write(env, flush) },
       },
       {

@@ -20,7 +20,7 @@ import type {
   StagingDatabase,
 } from '../backend.ts';
 import { copyFile } from './copy.ts';
-import { backendError } from './errors.ts';
+import { backendError, detectFullDisk } from './errors.ts';
 import {
   fileName,
   holdFile,
@@ -106,12 +106,13 @@ class LmdbBackend implements Backend {
     const next = this.#generation + 1;
     const path = join(this.#options.directory, `${fileName(next)}.tmp`);
     removeFiles(path);
-    const to = openFile(path, this.#options, true);
+    let to: LmdbFile | undefined;
     let from: [LmdbFile, PageLoader | null];
     try {
+      to = openFile(path, this.#options, true);
       from = this.#open(this.#path);
     } catch (error) {
-      void to.root.close();
+      void to?.root.close();
       removeFiles(path);
       throw error;
     }
@@ -124,8 +125,9 @@ class LmdbBackend implements Backend {
     return copyFile(...from, to, onCaughtUp, (error) => {
       if (error === null) done(null, copy);
       else {
+        const failure = detectFullDisk(backendError(error), this.#options.directory);
         removeFiles(path);
-        done(backendError(error), null);
+        done(failure, null);
       }
     });
   }

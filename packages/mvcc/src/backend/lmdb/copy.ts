@@ -5,12 +5,13 @@
  * `log` is nearly all of the file, and only grows meanwhile. So it comes first, and each of its slices reads
  * the newest commit. The other tables are read from the commit in which its end was reached.
  */
+import { dirname } from 'node:path';
 import { copyBytes, EMPTY } from '../../bytes.ts';
 import { LOG, TABLE_NAMES } from '../../format/tables.ts';
 import { BackendError, type TableName } from '../backend.ts';
 import { deferWithExitLock, withExitLock } from '../exit-lock.ts';
 import { appendTo, type NativeStat, pagesOf, resetReads } from './access.ts';
-import { syncPath } from './folder.ts';
+import { freeDiskBytes, syncPath } from './folder.ts';
 import type { LmdbFile } from './open.ts';
 import type { PageLoader } from './page-loader.ts';
 
@@ -25,6 +26,11 @@ const FREE_GROWTH_BYTES = 64 << 20;
  * Each further byte waits until so many are copied. The copy then ends before `log` has grown by an eighth.
  */
 const MIN_PACE = 9;
+/**
+ * A write that finds the disk full is fatal, so the copy gives up first. It leaves writes twice as much as
+ * they have added since it began, up to this. Without writes it may take all: it is how room is made.
+ */
+const MAX_RESERVE_BYTES = 96 << 20;
 
 /**
  * See `Backend.copyCompact`.
@@ -46,6 +52,7 @@ export function copyFile(
   let cancelled = false;
   let copiedBytes = 0;
   let syncedBytes = 0;
+  let grownBytes = 0;
   let after: Uint8Array | null = null;
 
   /** @returns whether the table has ended */
@@ -82,6 +89,9 @@ export function copyFile(
   }
 
   function copySlice(): void {
+    const reserveBytes = Math.min(2 * grownBytes, MAX_RESERVE_BYTES);
+    if ((freeDiskBytes(dirname(to.path)) ?? reserveBytes) < reserveBytes)
+      throw new BackendError('ENOSPC', 'the disk has no space for both the copy and the writes beside it');
     if (to.root.transactionSync(() => copyRows(tables[0]!))) {
       after = null;
       endTable(tables.shift()!);
@@ -96,7 +106,8 @@ export function copyFile(
     const newest = from.root.useReadTransaction();
     transaction.done();
     transaction = newest;
-    const dueBytes = MIN_PACE * (logBytes(from) - startBytes - FREE_GROWTH_BYTES);
+    grownBytes = logBytes(from) - startBytes;
+    const dueBytes = MIN_PACE * (grownBytes - FREE_GROWTH_BYTES);
     do copySlice();
     while (tables[0] === LOG && copiedBytes < dueBytes);
   }

@@ -5,7 +5,7 @@ import { freeDiskBytes } from './folder.ts';
 /** LMDB reports a short write as EIO. This turns it into ENOSPC if the disk is in fact full. */
 export function detectFullDisk(error: BackendError, directory: string): BackendError {
   if (error.code !== 'EIO') return error;
-  if (freeDiskBytes(directory) > NEARLY_FULL_BYTES) return error;
+  if ((freeDiskBytes(directory) ?? Number.POSITIVE_INFINITY) > NEARLY_FULL_BYTES) return error;
   return new BackendError('ENOSPC', `${directory}: the disk is full`, { cause: error });
 }
 

@@ -15,10 +15,14 @@ import { dirname, join, resolve } from 'node:path';
 /** Matches whole names, so that an operator's `store-000001.mdb.bak` is never taken for a leftover. */
 const STORE_FILE = /^(store-\d{6}\.(mdb|tmp)|fresh-\w+\.tmp)(-lock)?$/;
 
-/** @throws if the file system does not say */
-export function freeDiskBytes(directory: string): number {
-  const { bavail, bsize } = statfsSync(directory);
-  return bavail * bsize;
+/** Null if the file system does not say. */
+export function freeDiskBytes(directory: string): number | null {
+  try {
+    const { bavail, bsize } = statfsSync(directory);
+    return bavail * bsize;
+  } catch {
+    return null;
+  }
 }
 
 /** Whether the folder holds a store. */

@@ -19,16 +19,7 @@ export function shortFreeList(path: string, fileBytes: number, options: FreeList
     freeListDiskBytes = 0,
   } = options;
   if (freeListEntries === 0 || fileBytes >= freeListBelowBytes) return null;
-  if (knownFreeBytes(dirname(path)) < freeListDiskCopies * fileBytes + freeListDiskBytes) return null;
+  if ((freeDiskBytes(dirname(path)) ?? 0) < freeListDiskCopies * fileBytes + freeListDiskBytes) return null;
   // Equal, so that a full list is dropped at the commit. Its useless holes would keep all others out.
   return { maxFreeSpaceToLoad: freeListEntries, maxFreeSpaceToRetain: freeListEntries };
-}
-
-/** 0 if the file system does not say. */
-function knownFreeBytes(directory: string): number {
-  try {
-    return freeDiskBytes(directory);
-  } catch {
-    return 0;
-  }
 }

@@ -216,3 +216,24 @@ test('a file that does not fit its header is not finished', async () => {
   expect(() => [...encodeFile(snapshot, layout)]).toThrow('has changed');
   snapshot.close();
 });
+
+test.each(['write', 'read'] as const)(
+  'a spool gives way if the disk gets low after its first %s',
+  async (step) => {
+    const steps = vi.spyOn(SnapshotFile.prototype, step);
+    const close = vi.spyOn(SnapshotFile.prototype, 'close');
+    const client = start(false, { cachedBytes: 0 });
+    vi.spyOn(client.files, 'isDiskLow').mockImplementation(async () => steps.mock.calls.length > 0);
+    expect(await client.outcome).toBeInstanceOf(NoRoomForCopyError);
+    expect(steps).toHaveBeenCalledOnce();
+    expect(close).toHaveBeenCalledOnce();
+  },
+);
+
+test('so does the spool of a frozen client', async () => {
+  const client = start(true, { cachedBytes: 0 });
+  await client.advance(60_000);
+  vi.spyOn(client.files, 'isDiskLow').mockResolvedValue(true);
+  await client.advance(0);
+  expect(await client.outcome).toBeInstanceOf(NoRoomForCopyError);
+});

@@ -144,7 +144,7 @@ export class SnapshotDownload {
     this.#spool = await files.create(store.sizes().inUseBytes, async (file) => {
       const layout = await this.#runToEnd(chunks, async (chunk) => {
         if (chunk === undefined) return;
-        await file.write(chunk);
+        await Promise.all([file.write(chunk), this.#checkDisk()]);
         freeBuffer(chunk.buffer);
       });
       await finish?.(file, layout);
@@ -153,8 +153,8 @@ export class SnapshotDownload {
 
   async #sendSpool(spool: SnapshotFile): Promise<void> {
     for (;;) {
-      while (this.#isClientFull) await this.#waitForClient();
-      const chunk = await spool.read(CHUNK_BYTES);
+      while (this.#isClientFull) await Promise.all([this.#waitForClient(), this.#checkDisk()]);
+      const [chunk] = await Promise.all([spool.read(CHUNK_BYTES), this.#checkDisk()]);
       if (chunk === null) return;
       this.#send(chunk);
     }
@@ -219,6 +219,10 @@ export class SnapshotDownload {
     timer.cancel();
     this.#waitedMs += env.monotonicMs() - beganMs;
     this.#checkCancelled();
+  }
+
+  async #checkDisk(): Promise<void> {
+    if (await this.#options.files.isDiskLow()) throw new NoRoomForCopyError();
   }
 
   #checkCancelled(): void {

@@ -3,7 +3,7 @@
  * deleted at start-up. Nothing else is, because an operator may keep backups in the same folder.
  */
 import { readdirSync, rmSync } from 'node:fs';
-import { type FileHandle, mkdir, open, unlink } from 'node:fs/promises';
+import { type FileHandle, mkdir, open, statfs, unlink } from 'node:fs/promises';
 import { join } from 'node:path';
 
 const FILE_NAME = /^outgoing-\d+\.tmp$/;
@@ -11,6 +11,8 @@ const FILE_NAME = /^outgoing-\d+\.tmp$/;
 const LARGE_BYTES = 512 * 1024 * 1024;
 /** Left to itself, the kernel writes gigabytes at once, and the WAL's syncs wait behind them. */
 const SYNC_BYTES = 4 * 1024 * 1024;
+/** The files leave this much of the disk to writes, which must not use it up between two checks. */
+export const DISK_RESERVE_BYTES = 128 * 1024 * 1024;
 
 export class SnapshotFiles {
   readonly folder: string;
@@ -25,6 +27,12 @@ export class SnapshotFiles {
   /** How many files are still being written, and so have yet to take all their space. */
   get unfinishedCount(): number {
     return this.#unfinishedCount;
+  }
+
+  /** Whether writes need the files' space back. False if the file system does not say. */
+  async isDiskLow(): Promise<boolean> {
+    const disk = await statfs(this.folder).catch(() => null);
+    return disk !== null && disk.bavail * disk.bsize < DISK_RESERVE_BYTES;
   }
 
   /** Makes a file and has it filled. If that fails, the file is gone. */
