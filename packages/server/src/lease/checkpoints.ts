@@ -3,7 +3,8 @@
  * and a lease of several hours might never expire (sem-101).
  *
  * Every few seconds the primary proposes checkpoints for the leases that have used up another fiftieth of
- * their TTL. So a lease costs up to fifty small writes per TTL, plus one per renewal.
+ * their TTL. So a lease costs up to fifty small writes per TTL, and fewer among many. A renewal has to clear
+ * the checkpoint with another write, so a lease that is kept alive gets none until its renewal is overdue.
  *
  * A checkpoint never goes below the time a client needs to reconnect and renew. Shorter leases, which most
  * sessions use, are never checkpointed, and renewing them writes nothing to the log.
@@ -34,6 +35,12 @@ export const CHECKPOINT_LIMITS: CheckpointLimits = {
 
 const CHECKPOINTS_PER_LEASE = 50;
 const MAX_PER_PROPOSAL = 1_000;
+/** Clients renew after a third or a half of the TTL. */
+const OVERDUE_SHARE = 0.6;
+/** The pause after a sweep grows with its checkpoints, up to etcd's interval. */
+const PAUSE_MS_PER_CHECKPOINT = 2;
+const MAX_PAUSE_MS = 300_000;
+const MAX_PROPOSAL_NUMBER = 2 ** 32 - 1;
 
 export class Checkpoints {
   readonly #env: Env;
@@ -57,11 +64,13 @@ export class Checkpoints {
     this.#propose = propose;
   }
 
-  start(): void {
+  /** @param written the checkpoints of the last sweep */
+  start(written = 0): void {
     this.stop();
     const epoch = this.#epoch;
-    this.#timer = this.#env.setTimer(this.#limits.intervalMs, () =>
-      this.#sweep(this.#leases.values(), epoch),
+    const pauseMs = Math.min(PAUSE_MS_PER_CHECKPOINT * written, MAX_PAUSE_MS);
+    this.#timer = this.#env.setTimer(Math.max(this.#limits.intervalMs, pauseMs), () =>
+      this.#sweep(this.#leases.values(), epoch, 0),
     );
   }
 
@@ -72,11 +81,11 @@ export class Checkpoints {
   }
 
   /** Proposes one batch at a time. A failure ends the sweep, and the next one makes up for it. */
-  #sweep(rest: Iterator<Lease>, epoch: number): void {
+  #sweep(rest: Iterator<Lease>, epoch: number, written: number): void {
     if (epoch !== this.#epoch) return;
     const checkpoints: Checkpoint[] = [];
     const nowMs = this.#env.monotonicMs();
-    const number = ++this.#proposed;
+    const number = (this.#proposed++ % MAX_PROPOSAL_NUMBER) + 1;
     while (checkpoints.length < MAX_PER_PROPOSAL) {
       const { done, value: lease } = rest.next();
       if (done) break;
@@ -87,19 +96,19 @@ export class Checkpoints {
       checkpoints.push({ lease, remainingTtlSec });
     }
     if (checkpoints.length === 0) {
-      this.start();
+      this.start(written);
       return;
     }
     this.#propose(checkpoints, (error) => {
       if (epoch !== this.#epoch) return;
       // A failed proposal may still be committed later, so it stays marked as pending.
       if (error !== null) {
-        this.start();
+        this.start(written);
         return;
       }
       for (const { lease } of checkpoints)
         if (lease.exists && lease.pendingCheckpoint === number) lease.pendingCheckpoint = 0;
-      this.#sweep(rest, epoch);
+      this.#sweep(rest, epoch, written + checkpoints.length);
     });
   }
 
@@ -107,6 +116,7 @@ export class Checkpoints {
   #due(lease: Lease, nowMs: number): number | null {
     const { minRemainingMs, minElapsedMs } = this.#limits;
     if (lease.expiryMs <= nowMs) return null;
+    if (lease.isRenewed && lease.expiryMs - nowMs > (1 - OVERDUE_SHARE) * lease.ttlSec * 1000) return null;
     // Rounded up: a lease may live longer than promised, never shorter.
     const remainingTtlSec = Math.ceil(Math.max(lease.expiryMs - nowMs, minRemainingMs) / 1000);
     const knownSec = lease.remainingSec > 0 ? lease.remainingSec : lease.ttlSec;

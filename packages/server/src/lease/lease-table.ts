@@ -15,6 +15,7 @@ const REMAINING = 16;
 const GRANT_INDEX = 24;
 const EXPIRY = 32;
 const PENDING_CHECKPOINT = 40;
+const IS_RENEWED = 44;
 /** Odd while the slot is in use. It rises at every change of that, which exposes a stale `Lease`. */
 const GENERATION = 48;
 /** The next slot in the same bucket, or in the list of free slots. */
@@ -75,13 +76,22 @@ export class Lease implements LeaseRecord {
     this.#rows.view.setFloat64(this.#offset() + EXPIRY, value);
   }
 
-  /** Number of the primary's checkpoint proposal that may still be in flight, or 0. */
+  /** Number of the primary's checkpoint proposal that may still be in flight, or 0. It has 32 bits. */
   get pendingCheckpoint(): number {
-    return this.#integer(PENDING_CHECKPOINT);
+    return this.#rows.view.getUint32(this.#offset() + PENDING_CHECKPOINT);
   }
 
   set pendingCheckpoint(value: number) {
-    this.#rows.view.setFloat64(this.#offset() + PENDING_CHECKPOINT, value);
+    this.#rows.view.setUint32(this.#offset() + PENDING_CHECKPOINT, value);
+  }
+
+  /** Whether this primary has renewed it in its term. */
+  get isRenewed(): boolean {
+    return this.#rows.view.getUint8(this.#offset() + IS_RENEWED) !== 0;
+  }
+
+  set isRenewed(value: boolean) {
+    this.#rows.view.setUint8(this.#offset() + IS_RENEWED, Number(value));
   }
 
   #integer(field: number): number {
@@ -169,6 +179,7 @@ export class LeaseTable {
     lease.remainingSec = remainingSec;
     lease.expiryMs = Number.POSITIVE_INFINITY;
     lease.pendingCheckpoint = 0;
+    lease.isRenewed = false;
     return lease;
   }
 

@@ -248,6 +248,7 @@ export class Lessor {
   #restartTtl(lease: Lease, done: Renewed): void {
     this.#expiry.set(lease, this.#env.monotonicMs() + lease.ttlSec * 1000);
     if (this.#excused.size > 0) this.#excused.delete(lease.id);
+    lease.isRenewed = true;
     if (this.#mayHaveRemainder(lease)) {
       this.#clearCheckpoint(lease, done);
       return;
@@ -282,6 +283,7 @@ export class Lessor {
     let hasCheckpoints = false;
     for (const lease of this.#leases.values()) {
       lease.expiryMs = fromMs + lease.ttlSec * 1000;
+      lease.isRenewed = false;
       slots.push(lease.slot);
       hasCheckpoints ||= lease.remainingSec > 0;
     }

@@ -385,6 +385,34 @@ describe('checkpoints', () => {
     expect(passedMs).toBeGreaterThanOrEqual(3_400_000);
   });
 
+  it('a lease that is kept alive writes nothing until a renewal is overdue', () => {
+    world.grant(1n, 1_000);
+    world.env.advance(10);
+    world.renew(1n);
+    for (let i = 0; i < 3; i++) {
+      world.env.advance(500_000);
+      expect(world.renew(1n).answer).toBe(1_000);
+    }
+    world.env.advance(610_000);
+    expect(written().filter(([, , remaining]) => remaining > 0)).toEqual([[2_105, 1n, 396]]);
+  });
+
+  it('case-56 that holds for one term, so changes of leader do not keep an abandoned lease', () => {
+    world.grant(1n, 1_000);
+    world.renew(1n);
+    world.env.advance(100_000);
+    world.lessor.demote();
+    world.promote(0);
+    world.env.advance(21_000);
+    expect(written().at(-1)).toEqual([120, 1n, 980]);
+  });
+
+  it('many leases are written down at 500 a second', () => {
+    for (let id = 1n; id <= 10_000n; id++) world.grant(id, 200);
+    world.env.advance(46_000);
+    expect(new Set(written().map(([second]) => second))).toEqual(new Set([5, 25, 45]));
+  });
+
   it('sem-101 renewing clears the remainder before it is promised', () => {
     world.grant(1n, 1_000);
     world.env.advance(300_100);
