@@ -15,6 +15,8 @@ interface Interval {
 
 export class KeyRanges {
   readonly #intervals: Interval[] = [];
+  /** The results of `includes`, which each stream of a user asks for. */
+  readonly #included = new WeakMap<KeyRanges, boolean>();
 
   /** The union of `ranges`: those that overlap or touch are merged (sem-141). */
   constructor(ranges: readonly WireRange[]) {
@@ -31,6 +33,18 @@ export class KeyRanges {
   covers({ key, rangeEnd }: WireRange): boolean {
     const interval = this.intervalOf(key);
     return interval !== null && (rangeEnd.length === 0 || reaches(interval.end, endOf(rangeEnd)));
+  }
+
+  /** Whether every key of `other` is in this set. */
+  includes(other: KeyRanges): boolean {
+    const isIncluded =
+      this.#included.get(other) ??
+      other.#intervals.every(({ start, end }) => {
+        const interval = this.intervalOf(start);
+        return interval !== null && reaches(interval.end, end);
+      });
+    this.#included.set(other, isIncluded);
+    return isIncluded;
   }
 
   /** The widest interval of the set around `key`, or null if the key is not in the set. */

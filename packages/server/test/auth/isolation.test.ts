@@ -41,6 +41,12 @@ it('sem-141 a union of ranges covers what a look at every key says (GHSA-xg4h)',
     return new KeyRanges(granted.map(keys)).covers(keys(asked)) === expected;
   });
   fc.assert(property, { numRuns: 5_000 });
+  const union = fc.array(range, { maxLength: 4 }).map((ranges) => new KeyRanges(ranges.map(keys)));
+  const inclusion = fc.property(union, union, (outer, inner) => {
+    const expected = everyKey.map(keys).every((key) => outer.covers(key) || !inner.covers(key));
+    return outer.includes(inner) === expected;
+  });
+  fc.assert(inclusion, { numRuns: 2_000 });
 });
 
 it('a permission with an empty key, which old releases of etcd stored, grants nothing', () => {

@@ -3,8 +3,9 @@
  */
 import { services } from '@quorate/proto';
 import { Random } from '@quorate/testing';
-import { beforeEach, describe, expect, it } from 'vitest';
+import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { Member } from '../../src/member/member.ts';
+import { AuthorizedStream } from '../../src/services/auth/authorized-stream.ts';
 import { Auth, KV, keys, Lease, READ, READWRITE, SecuredCluster, Watch } from './secured-cluster.ts';
 
 const SHORT_LOG = { snapshotCount: 20, snapshotCatchUpEntries: 10, walSegmentBytes: 16 * 1024 };
@@ -130,6 +131,42 @@ describe('open streams', () => {
       { watchId: 1n, events: [{}] },
     ]);
     expect([observer.messages, observer.ended?.message]).toEqual([[], 'etcdserver: permission denied']);
+  });
+
+  it('a grant does not check each watch again', async () => {
+    watch('ann', 'a1', 'a2', 'a3');
+    await cluster.pass(200);
+    await cluster.grant('ann', 'y', READ);
+    await cluster.pass(200);
+    const check = vi.spyOn(AuthorizedStream.prototype, 'check');
+    onTestFinished(() => check.mockRestore());
+    await cluster.grant('ann', 'z', READ);
+    await cluster.pass(200);
+    expect(check).toHaveBeenCalledOnce();
+  });
+
+  it.each([
+    [
+      'the end of its range',
+      'a..c',
+      () => cluster.grant('ann', 'b..c', READ),
+      () => cluster.revoke('ann', 'b..c'),
+    ],
+    ['all of its range', 'y', () => cluster.grant('ann', 'y', READ), () => cluster.revoke('ann', 'y')],
+    [
+      'the role root',
+      'y',
+      () => cluster.root(Auth.UserGrantRole, { user: 'ann', role: 'root' }),
+      () => cluster.root(Auth.UserRevokeRole, { name: 'ann', role: 'root' }),
+    ],
+  ])('sem-128 a watch that has seen a grant ends when it loses %s', async (_, range, give, take) => {
+    await give();
+    const stream = watch('ann', range);
+    await cluster.pass(200);
+    await cluster.grant('ann', 'z', READ);
+    await take();
+    await cluster.pass(200);
+    expect(stream.read().map(({ cancelReason }) => cancelReason)).toEqual(['', DENIED]);
   });
 
   it('case-62 outlive their token but not their user, whose lease then expires as ever', async () => {

@@ -27,8 +27,8 @@ export class AuthorizedStream
   extends AuthorizedCall<StreamCall>
   implements StreamCall, StreamListener, AuthObserver
 {
-  /** Set by a service that holds several permissions on one stream, to `check` each of them again. */
-  onPermissionsChanged: (() => void) | null = null;
+  /** Set by a service that holds several permissions to read on one stream, to `check` each of them again. */
+  onPermissionsReduced: (() => void) | null = null;
   readonly #admission: Admission;
   readonly #rule: Rule;
   readonly #service: StreamListener;
@@ -88,7 +88,7 @@ export class AuthorizedStream
       return;
     }
     const grants = auth.grantsOf(this.caller!.user);
-    if (grants !== this.#checkedGrants) this.onPermissionsChanged?.();
+    if (mayReadLess(grants, this.#checkedGrants)) this.onPermissionsReduced?.();
     this.#checkedGrants = grants;
   }
 
@@ -192,4 +192,10 @@ export class AuthorizedStream
     this.#isEnded = true;
     this.#admission.authenticator.member.auth.observers.delete(this);
   }
+}
+
+/** @param before null if unknown */
+function mayReadLess(now: Grants, before: Grants | null): boolean {
+  if (now === before || now.isRoot) return false;
+  return before === null || before.isRoot || !now.readable.includes(before.readable);
 }

@@ -76,7 +76,7 @@ export class WatchCall implements WatchConsumer, StreamListener {
     this.#speed = new ReaderSpeed(options.member.env);
     this.#stream = options.hub.openStream(this);
     this.#fragmentBytes = options.member.limits.maxRequestBytes + limits.grpcOverheadBytes;
-    if (call instanceof AuthorizedStream) call.onPermissionsChanged = () => this.#cancelForbidden();
+    if (call instanceof AuthorizedStream) call.onPermissionsReduced = () => this.#cancelForbidden();
     call.onCancel(() => this.end(statusOfCode('WATCH_CANCELED')));
   }
 
