@@ -2,7 +2,7 @@
 
 import { EMPTY } from '../bytes.ts';
 import { type Manifest, readManifest } from '../format/state.ts';
-import { hasMergeWork } from '../lsm/merge-policy.ts';
+import { hasMergeWork, planPurge } from '../lsm/merge-policy.ts';
 import type { HeadLayer } from '../memtable/head-layer.ts';
 import { encodeHeads } from '../writer/batches.ts';
 import type { WriterJob } from '../writer/jobs.ts';
@@ -14,6 +14,8 @@ const MAX_RUNS = 48;
  * A flush walks the whole layer. So one that also serves as a cache waits until this share of it is dirty.
  */
 const MIN_DIRTY_SHARE = 1 / 3;
+/** Reads pass so many deleted keys for each entry that a purge rewrites, so it costs less than they did. */
+const WASTE_PER_ENTRY = 16;
 
 interface FrozenHeads {
   readonly layer: HeadLayer;
@@ -37,12 +39,16 @@ export class HeadFlush {
   #releasing = false;
   /** The compact revision at which the current manifest was found to need no merge. */
   #settledAt: number | null = null;
+  #wastedKeys = 0;
+  /** A purge is wanted once the heads up to this revision are flushed. */
+  #purgeAfter: number | null = null;
 
   /** @param replayed records that startup found beyond the watermark */
   constructor(options: FlushContext, replayed: number) {
     this.#options = options;
     this.#manifest = readManifest(options.view.reader);
     this.#lagRecords = replayed;
+    options.view.heads.onWaste = (keys) => this.#addWaste(keys);
   }
 
   /** Main revision up to which heads are on disk. */
@@ -94,6 +100,23 @@ export class HeadFlush {
     this.#lagBytes += bytes;
   }
 
+  #addWaste(keys: number): void {
+    if (this.#purgeAfter !== null || this.#manifest.merge !== null) return;
+    const { view, limits, afterPoll, advance } = this.#options;
+    const entries = this.#manifest.trees.live.reduce((sum, run) => sum + run.entries, limits.headEntries);
+    this.#wastedKeys += keys;
+    if (this.#wastedKeys < WASTE_PER_ENTRY * entries) return;
+    this.#wastedKeys = 0;
+    this.#purgeAfter = view.revision;
+    this.#settledAt = null;
+    // Not from inside a read, which may belong to a transaction.
+    afterPoll(advance);
+  }
+
+  get #purgeAwaitsFlush(): boolean {
+    return this.#purgeAfter !== null && this.#purgeAfter > this.watermark && !this.isComplete;
+  }
+
   /**
    * @param wanted flush even if the size thresholds have not been reached
    * @param compactRevision the durable one
@@ -102,7 +125,7 @@ export class HeadFlush {
     if (!this.#merging && this.#settledAt !== compactRevision) this.#merge(compactRevision);
     const { view, limits } = this.#options;
     if (this.#frozen === null) {
-      if (!this.isDue && !(wanted && this.#lagRecords > 0)) return;
+      if (!this.isDue && !((wanted || this.#purgeAwaitsFlush) && this.#lagRecords > 0)) return;
       const layer = view.heads.beginFlush(limits.headCacheEntries);
       this.#frozen = { layer, watermark: view.revision, parts: [], next: EMPTY, busy: false };
       this.#lagRecords = this.#lagBytes = 0;
@@ -141,10 +164,13 @@ export class HeadFlush {
 
   /** One step at a time, because a step deletes the runs that the one before it replaced. */
   #merge(compactRevision: number): void {
-    this.#merging = hasMergeWork(this.#manifest, compactRevision);
+    const isPurgeDue = this.#purgeAfter !== null && !this.#purgeAwaitsFlush && this.#manifest.merge === null;
+    if (isPurgeDue) this.#purgeAfter = null;
+    const beginsPurge = isPurgeDue && planPurge(this.#manifest) !== null;
+    this.#merging = beginsPurge || hasMergeWork(this.#manifest, compactRevision);
     if (!this.#merging) this.#settledAt = compactRevision;
     else
-      this.#submit({ kind: 'merge', maxKeys: this.#options.limits.mergeSliceKeys }, () => {
+      this.#submit({ kind: 'merge', maxKeys: this.#options.limits.mergeSliceKeys, beginsPurge }, () => {
         this.#merging = false;
       });
   }

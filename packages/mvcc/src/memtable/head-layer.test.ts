@@ -152,3 +152,8 @@ test('keys made to collide while a layer is loaded', () => {
   );
   check(changes.slice(0, 500), changes.slice(500), 0);
 });
+
+test('long keys that differ only in the middle have different hashes', () => {
+  const keys = Array.from({ length: 100 }, (_, byte) => new Uint8Array(1_000).with(500, byte));
+  expect(new Set(keys.map((key) => hashKey(key, 0, key.length))).size).toBe(100);
+});

@@ -9,7 +9,6 @@ import { consume } from '../prefetch.ts';
 
 const CHUNK_BYTES = 64 << 10;
 const MAX_PROBES = 32;
-const SAMPLE_BYTES = 96;
 const NONE = 0;
 export const UNKNOWN = -2;
 
@@ -270,13 +269,9 @@ export function keyWord(bytes: Uint8Array, start: number, end: number, from: num
   return word;
 }
 
-/** Long keys are sampled at both ends. The hash is never stored, so it may change between releases. */
+/** The hash is never stored, so it may change between releases. */
 export function hashKey(source: Uint8Array, start: number, end: number): number {
-  const length = end - start;
-  let hash = Math.imul(length, 0x9e3779b1);
-  const isSampled = length > 2 * SAMPLE_BYTES;
-  if (isSampled) hash = mix(hash, source, start, start + SAMPLE_BYTES);
-  hash = mix(hash, source, isSampled ? end - SAMPLE_BYTES : start, end);
+  let hash = mix(Math.imul(end - start, 0x9e3779b1), source, start, end);
   hash ^= hash >>> 15;
   hash = Math.imul(hash, 0x85ebca6b);
   hash ^= hash >>> 13;

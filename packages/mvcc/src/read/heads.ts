@@ -41,6 +41,8 @@ export class Heads {
   reader: BackendReader;
   active = new HeadLayer();
   sealed: HeadLayer | null = null;
+  /** Told by how many the deleted keys in a walk of the present outnumbered the live ones. */
+  onWaste: (keys: number) => void = () => {};
   #recent: HeadLayer | null = null;
   readonly #live = new LsmTree();
   readonly #deleted = new LsmTree();
@@ -182,22 +184,25 @@ export class Heads {
       deleted ? this.#deleted.runs.filter(({ info }) => info.maxRevision! > deletedAfter) : [],
     ];
     let next: Uint8Array | null = null;
+    let seen = 0;
     let skipped = 0;
     let gapKeys = 0;
     mergeTrees(this.reader, trees, low, high, (entry) => {
       const head = entry.present ? readHeadEntry(entry.bytes, entry.valueStart) : null;
       const isSkipped = head === null || (head.tombstone && head.main <= deletedAfter);
+      seen++;
       gapKeys = isSkipped && !deleted ? gapKeys + 1 : 0;
       if (isSkipped ? ++skipped <= MAX_SKIPPED && gapKeys < MIN_GAP_KEYS : visit(head, entry)) return true;
       next = retainCopy(entry.borrowKey());
       return false;
     });
+    if (!deleted && 2 * skipped > seen) this.onWaste(2 * skipped - seen);
     return gapKeys < MIN_GAP_KEYS ? next : this.#skipGap(next!, high);
   }
 
   /**
    * Finds a key shortly before the first live one in `[low, high)`, or null if there is none. Deleted keys
-   * stay in the oldest run until a third of the store has changed, and a queue's reader would pass them each
+   * stay in the oldest run until all runs are merged, and a queue's reader would pass them each
    * time.
    */
   #skipGap(low: Uint8Array, high: Uint8Array | null): Uint8Array | null {

@@ -17,7 +17,7 @@ import {
 import { leasePrefix } from '../format/tables.ts';
 import { BlockCursor, Entry } from '../lsm/block.ts';
 import { mergeTrees } from '../lsm/merge.ts';
-import { planMerge } from '../lsm/merge-policy.ts';
+import { type MergePlan, planMerge, planPurge } from '../lsm/merge-policy.ts';
 import { removeRows } from '../lsm/rows.ts';
 import { emptyRun, SegmentWriter } from '../lsm/segment-writer.ts';
 import { LsmTree } from '../lsm/tree.ts';
@@ -78,14 +78,17 @@ export class IndexWriter {
    * Does one step of merging, over at most `maxKeys` keys. It may delete the runs that the previous step
    * replaced, so readers must have adopted that step's manifest.
    */
-  merge(transaction: BackendTransaction, maxKeys: number): Manifest {
+  merge(transaction: BackendTransaction, maxKeys: number, beginsPurge = false): Manifest {
     const manifest = this.#load(transaction);
     for (let rows = REMOVE_SLICE_ROWS; rows > 0 && manifest.obsolete.length > 0; ) {
       rows -= removeRows(transaction, manifest.obsolete[0]!, rows);
       if (rows > 0) manifest.obsolete.shift();
     }
     const { compactRevision } = readApplied(transaction);
-    manifest.merge ??= beginMerge(manifest, compactRevision);
+    manifest.merge ??= beginMerge(
+      manifest,
+      beginsPurge ? planPurge(manifest) : planMerge(manifest, compactRevision),
+    );
     const { merge } = manifest;
     if (merge !== null && this.#mergeSlice(transaction, merge, compactRevision, maxKeys)) {
       const { tree, inputs, output } = merge;
@@ -146,8 +149,7 @@ export class IndexWriter {
   }
 }
 
-function beginMerge(manifest: Manifest, compactRevision: number): Merge | null {
-  const plan = planMerge(manifest, compactRevision);
+function beginMerge(manifest: Manifest, plan: MergePlan | null): Merge | null {
   if (plan === null) return null;
   const { tree, inputs, level } = plan;
   const output = newRun(manifest, tree, level, inputs.at(-1) === manifest.trees[tree].at(-1));

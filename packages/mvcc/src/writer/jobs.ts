@@ -9,8 +9,8 @@ export type WriterJob =
   | { kind: 'log'; records: Uint8Array; meta: PackedMeta; state: AppliedState }
   /** The heads up to revision `watermark`, as blocks in key order. */
   | { kind: 'heads'; parts: readonly Uint8Array[]; watermark: number }
-  /** One step of merging runs of the index. */
-  | { kind: 'merge'; maxKeys: number }
+  /** One step of merging runs of the index. It can begin a purge only if no merge is under way. */
+  | { kind: 'merge'; maxKeys: number; beginsPurge?: boolean }
   /** One slice of physical removal up to the compact revision `target`. */
   | { kind: 'remove'; target: number; maxRecords: number; passRecords: number; repackBytes: number }
   /** Rewrites the file without free pages. */
