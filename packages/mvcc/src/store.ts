@@ -286,6 +286,11 @@ export class MvccStore implements Store {
     return this.#view.get(key, revision);
   }
 
+  getBefore({ modRevision, sub }: KeyRecord): KeyRecord | null {
+    this.#view.checkReadable(modRevision - 1);
+    return this.#view.versionBefore(modRevision, sub);
+  }
+
   readEvents(
     from: number,
     maxBytes: number,

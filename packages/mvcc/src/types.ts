@@ -332,6 +332,11 @@ export interface Store {
   get(key: Uint8Array): KeyRecord | null;
   /** The record of `key` at `revision`, if any. Throws `CompactedError` or `FutureRevisionError`. */
   getAt(key: Uint8Array, revision: number): KeyRecord | null;
+  /**
+   * `getAt(record.key, record.modRevision - 1)` for a record of this store, at a cost that does not grow with
+   * the key's later changes.
+   */
+  getBefore(record: KeyRecord): KeyRecord | null;
 
   /**
    * Reads whole revisions starting at `from`: at least one if available, up to about `maxBytes` or 2 ms.

@@ -73,7 +73,15 @@ export class ReadView {
    */
   versionAt(head: HeadEntry, revision: number, isValueWanted = false): StoredRecord | null {
     if (head.main <= revision) return head.tombstone ? null : recordFromHead(head, this.records);
-    const at = this.#olderVersion(head, revision);
+    return this.#liveRecord(this.#olderVersion(head, revision), isValueWanted);
+  }
+
+  /** The version of a record's key at the revision before it, which must be readable. */
+  versionBefore(main: number, sub: number): StoredRecord | null {
+    return this.#liveRecord(this.#followChain(main, sub, main - 1), true);
+  }
+
+  #liveRecord(at: { main: number; sub: number } | null, isValueWanted: boolean): StoredRecord | null {
     const frame = at === null ? null : this.records.peek(at.main, at.sub);
     if (at === null || frame === null) return null;
     const record = isValueWanted ? recordFromFrame(frame, at.sub) : lazyRecord(frame, at.sub, this.records);
@@ -110,8 +118,12 @@ export class ReadView {
     if (!head.recreated && head.createRevision > revision) return null;
     // The jump of a key's second record can only lead to its first.
     const jumps = head.jumpMain > revision || (head.depth === 1 && head.jumpMain !== 0);
-    let main = jumps ? head.jumpMain : head.main;
-    let sub = jumps ? head.jumpSub : head.sub;
+    return this.#followChain(jumps ? head.jumpMain : head.main, jumps ? head.jumpSub : head.sub, revision);
+  }
+
+  #followChain(fromMain: number, fromSub: number, revision: number): { main: number; sub: number } | null {
+    let main = fromMain;
+    let sub = fromSub;
     while (main > revision) {
       const frame = this.records.peek(main, sub);
       if (frame === null) return null;

@@ -52,7 +52,7 @@ export class PreviousRecords {
     if (event.type === 'put' && record.createRevision === record.modRevision) return null;
     if (record.modRevision - 1 < this.#source.compactRevision) return null;
     try {
-      const previous = this.#source.getAt(record.key, record.modRevision - 1);
+      const previous = this.#source.getBefore(record);
       // Accessing `encoded` loads the lazy bytes, which must happen in this turn.
       return previous === null || previous.encoded.length === 0 ? null : previous;
     } catch (error) {

@@ -190,10 +190,13 @@ export class WatchHub {
 
   #turn(catchesUp: boolean): void {
     if (this.#closed) return;
-    const deadlineMs = this.#runtime.monotonicMs() + this.#sliceMs;
+    const { lag } = this.#live;
+    const beganMs = this.#runtime.monotonicMs();
+    const deadlineMs = beganMs + lag.slices * this.#sliceMs;
     // A progress notification follows all earlier events, and a client's read may be waiting for it.
     const mayHold = this.#progressWanted.size === 0;
     const dueMs = this.#live.run(deadlineMs, mayHold, (watch) => this.#endCompacted(watch));
+    lag.update(beganMs, this.#live.cursor, this.#source.revision);
     this.#wakeAt(dueMs);
     if (this.#live.current) this.#reportProgress(this.#source.revision);
     if (catchesUp) this.#catchUp.runSlice();

@@ -2,7 +2,8 @@
  * The watches that are up to date. They share one cursor and get one response per revision (sem-116).
  *
  * The exception is a round that matches a crowded range. It stays open for the revisions that are already
- * queued and, while it concerns nobody else, for those that arrive until it is due (`pacer.ts`).
+ * queued and, while it concerns nobody else, for those that arrive until it is due (`pacer.ts`). While
+ * delivery lags (`delivery-lag.ts`), any round takes those that are queued, which is cheaper for both ends.
  *
  * Published batches queue here until the hub's next turn. If delivery falls behind, the queue stops growing
  * and later revisions are read back from the store, so slow delivery never blocks writes.
@@ -10,6 +11,7 @@
 
 import { assert } from '../assert.ts';
 import type { EventBatch, UnfinishedRevision } from '../types.ts';
+import { DeliveryLag } from './delivery-lag.ts';
 import { Matcher } from './matcher.ts';
 import { Pacer } from './pacer.ts';
 import { type Delivery, Round } from './round.ts';
@@ -24,6 +26,7 @@ const READ_BYTES = 512 * 1024;
 export class LiveSet implements WatchFeed {
   /** The cursor waits at this revision, for watches that are about to join there. */
   haltAt = Number.POSITIVE_INFINITY;
+  readonly lag = new DeliveryLag();
   readonly #source: WatchSource;
   readonly #delivery: Delivery;
   readonly #onDelivered: (revision: number) => void;
@@ -120,11 +123,13 @@ export class LiveSet implements WatchFeed {
       const nowMs = delivery.monotonicMs();
       const isLate = nowMs >= deadlineMs;
       if (round?.partial === null) {
+        const { crowded } = round;
+        const takesMore = crowded !== null || this.lag.isBehind;
         // Previous records are read now: they may fill the round, or be compacted while it stays open.
-        if (round.crowded === null || !round.prefetch(delivery, deadlineMs) || round.isFull) {
+        if (!takesMore || !round.prefetch(delivery, deadlineMs) || round.isFull) {
           this.#seal(round, nowMs);
         } else if (isDrained || isLate) {
-          const dueMs = mayHold && !round.hasUncrowded ? this.#pacer.dueMs(round.crowded) : nowMs;
+          const dueMs = crowded && mayHold && !round.hasUncrowded ? this.#pacer.dueMs(crowded) : nowMs;
           if (dueMs <= nowMs) this.#seal(round, nowMs);
           else if (isDrained) return dueMs;
         }

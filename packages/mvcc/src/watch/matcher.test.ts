@@ -70,7 +70,7 @@ describe('matcher', () => {
       compactRevision: -1,
       readEvents: () => ({ batches: [], next: 2 }),
       readEventsOf: () => null,
-      getAt: () => null,
+      getBefore: () => null,
     },
     { monotonicMs: () => 0, setTimer: () => ({ cancel() {} }), afterPoll() {}, randomInt: () => 0 },
   ).openStream({ isFull: () => false, onEvents() {}, onProgress() {}, onCompacted() {} });

@@ -7,7 +7,7 @@ import type { Watch } from './watch.ts';
 /** The part of a store that watches read. */
 export type WatchSource = Pick<
   Store,
-  'revision' | 'compactRevision' | 'readEvents' | 'readEventsOf' | 'getAt'
+  'revision' | 'compactRevision' | 'readEvents' | 'readEventsOf' | 'getBefore'
 >;
 
 /** Clock, scheduling and randomness. The server's `Env` implements this. */
@@ -75,7 +75,7 @@ export type WatchRefusal = 'EMPTY_RANGE' | 'DUPLICATE_ID' | 'COMPACTED';
 export interface WatchHubOptions {
   /** Interval between progress notifications for idle watches. Up to 10 % of jitter is added. */
   readonly progressIntervalMs?: number;
-  /** Time per turn for live delivery, and again for catching up. */
+  /** Time per turn for live delivery, and again for catching up. The former grows while it lags. */
   readonly sliceMs?: number;
   /** Event bytes per catch-up read. A response may combine several reads. */
   readonly sliceBytes?: number;

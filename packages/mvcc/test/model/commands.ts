@@ -305,6 +305,11 @@ export class GetAt extends Step {
     if (!expectRefused(harness, revision, error)) {
       harness.expectRecord(record, harness.model.at(this.key, revision));
     }
+    if (record !== null && record.modRevision > harness.store.compactRevision)
+      harness.expectRecord(
+        harness.store.getBefore(record),
+        harness.model.at(this.key, record.modRevision - 1),
+      );
     harness.expectRecord(
       harness.store.get(bytesOf(this.key)),
       harness.model.at(this.key, harness.model.revision),

@@ -228,12 +228,12 @@ describe('a huge revision', () => {
     env.settle();
     client.received.length = 0;
     env.costPerLookMs = 0.5;
-    const getAt = store.getAt.bind(store);
+    const getBefore = store.getBefore.bind(store);
     let reads = 0;
     let most = 0;
-    store.getAt = (key, revision) => {
+    store.getBefore = (record) => {
       reads += 1;
-      return getAt(key, revision);
+      return getBefore(record);
     };
     apply(...keys.map((key) => ({ put: key, value: 'new' })));
     for (let i = 0; client.received.length < 2 && i < 10_000; i++) {

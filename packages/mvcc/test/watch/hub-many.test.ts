@@ -46,8 +46,8 @@ describe('many', () => {
       write(100);
     }
     env.settle();
-    expect(client.received.map((entry) => entry.revision)).toEqual(
-      Array.from({ length: written }, (_, index) => index + 2),
+    expect(client.eventsOf(0)).toEqual(
+      Array.from({ length: written }, (_, index) => `put k${index}@${index + 2} = v`),
     );
   });
 

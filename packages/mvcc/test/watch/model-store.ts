@@ -114,7 +114,8 @@ export class ModelStore implements WatchedStore {
     return found.length <= this.maxSearchedRevisions ? found : null;
   }
 
-  getAt(key: Uint8Array, revision: number): KeyRecord | null {
+  getBefore({ key, modRevision }: KeyRecord): KeyRecord | null {
+    const revision = modRevision - 1;
     if (revision > this.revision) throw new FutureRevisionError();
     if (revision < this.compactRevision) throw new CompactedError();
     const versions = this.#versions.get(Buffer.from(key).toString('latin1')) ?? [];

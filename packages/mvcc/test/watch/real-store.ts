@@ -5,6 +5,7 @@
 import {
   type EventBatch,
   type KeyRange,
+  type KeyRecord,
   type MvccStore,
   memoryBackend,
   openStore,
@@ -137,8 +138,8 @@ export class RealStore implements WatchedStore {
     return this.#store.readEventsOf(ranges, from, 10 * maxCost);
   }
 
-  getAt(key: Uint8Array, revision: number): ReturnType<MvccStore['getAt']> {
-    return this.#store.getAt(key, revision);
+  getBefore(record: KeyRecord): KeyRecord | null {
+    return this.#store.getBefore(record);
   }
 
   #begin(store = this.#store): WriteTransaction {

@@ -24,6 +24,7 @@ type Needed = Pick<
   | 'readEvents'
   | 'readEventsOf'
   | 'getAt'
+  | 'getBefore'
   | 'get'
   | 'getMeta'
   | 'scanMeta'
@@ -75,6 +76,10 @@ export class MemoryStore implements Needed {
     if (revision < this.compactRevision) throw new CompactedError();
     const record = this.#versions.get(name(key))?.findLast((version) => version.modRevision <= revision);
     return record === undefined || record.tombstone ? null : record;
+  }
+
+  getBefore({ key, modRevision }: KeyRecord): KeyRecord | null {
+    return this.getAt(key, modRevision - 1);
   }
 
   readEvents(from: number, maxBytes: number): { batches: readonly EventBatch[]; next: number } {
