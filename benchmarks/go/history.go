@@ -40,3 +40,17 @@ func countDeleted(j job, m *meter) {
 		expectCount(must(client.Get(ctx, prefix, clientv3.WithPrefix(), clientv3.WithCountOnly(), clientv3.WithRev(before))), keys)
 	})(j, m)
 }
+
+// listSurvivors deletes the job's keys except every 500th, and compacts. Its calls list the keys that are left.
+func listSurvivors(j job, m *meter) {
+	const step = 500
+	client := j.connect(0)
+	var revision int64
+	for i := 0; i < j.Keys; i += step {
+		revision = must(client.Delete(ctx, key(i+1), clientv3.WithRange(key(i+step)))).Header.Revision
+	}
+	must(client.Compact(ctx, revision, clientv3.WithCompactPhysical()))
+	closedLoop(func(client *clientv3.Client, keys int, _ string) {
+		expectKeys(must(client.Get(ctx, key(0), clientv3.WithRange(key(keys)), clientv3.WithKeysOnly())), keys/step)
+	})(j, m)
+}

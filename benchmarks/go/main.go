@@ -67,6 +67,8 @@ var workloads = map[string]func(job, *meter){
 	"fan-out":      fanOut,
 	"idle-watches": idleWatches,
 	"leases":       leases,
+	"flood":        flood,
+	"survivors":    listSurvivors,
 	"connections":  connections,
 	"reconnect":    reconnect,
 

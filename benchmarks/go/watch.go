@@ -3,6 +3,7 @@ package main
 import (
 	"encoding/binary"
 	"log"
+	"math/rand/v2"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -58,8 +59,7 @@ func fanOut(j job, m *meter) {
 					}
 					revision = event.Kv.ModRevision
 				}
-				sent := time.Duration(binary.BigEndian.Uint64(response.Events[0].Kv.Value))
-				m.record(len(response.Events), time.Since(epoch)-sent)
+				m.record(len(response.Events), delayOf(response, epoch))
 				events.Add(int64(len(response.Events)))
 			}
 			log.Fatal("a watch ended")
@@ -71,10 +71,46 @@ func fanOut(j job, m *meter) {
 				for next := puts.Add(1); next-events.Load()/int64(j.Items) > maxLagPuts; {
 					time.Sleep(time.Millisecond)
 				}
-				now := binary.BigEndian.AppendUint64(nil, uint64(time.Since(epoch)))
-				put(clients[i%len(clients)], j.Keys, string(now)+padding)
+				put(clients[i%len(clients)], j.Keys, stamp(epoch)+padding)
 			}
 		}()
 	}
 	m.observe(j)
+}
+
+// flood counts the events that one watcher receives with their previous values, while callers that do not wait for it
+// put a hundred keys at a time.
+func flood(j job, m *meter) {
+	clients, padding, epoch := j.connectAll(), j.value()[8:], time.Now()
+	responses := watch(j.connect(0), prefix, clientv3.WithPrefix(), clientv3.WithPrevKV())
+	go func() {
+		for response := range responses {
+			check(response.Err())
+			m.record(len(response.Events), delayOf(response, epoch))
+		}
+		log.Fatal("a watch ended")
+	}()
+	for i := range j.Callers {
+		go func() {
+			puts := make([]clientv3.Op, 100)
+			for {
+				from, value := rand.IntN(j.Keys-len(puts)), stamp(epoch)+padding
+				for n := range puts {
+					puts[n] = clientv3.OpPut(key(from+n), value)
+				}
+				must(clients[i%len(clients)].Txn(ctx).Then(puts...).Commit())
+			}
+		}()
+	}
+	m.observe(j)
+}
+
+// stamp is the time since epoch, in the eight bytes with which a value begins.
+func stamp(epoch time.Time) string {
+	return string(binary.BigEndian.AppendUint64(nil, uint64(time.Since(epoch))))
+}
+
+// delayOf is the time since the stamp of the oldest event.
+func delayOf(response clientv3.WatchResponse, epoch time.Time) time.Duration {
+	return time.Since(epoch) - time.Duration(binary.BigEndian.Uint64(response.Events[0].Kv.Value))
 }

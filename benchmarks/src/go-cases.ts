@@ -139,6 +139,10 @@ export const goGroups: readonly Group[] = [
   },
   alone(go('clientv3: 100 watchers of a prefix', 'fan-out', { items: 100, callers: 8 }, 'events')),
   alone(go('clientv3: 1,000 watchers of a prefix', 'fan-out', { items: K, callers: 8 }, 'events')),
+  alone(go('events: previous values beside bulk writers', 'flood', { keys: K, callers: 16 }, 'events')),
+  alone(go('history: the survivors of 60k keys', 'survivors', { keys: 60 * K, callers: 4 }), {
+    fill: { keys: 300 * K },
+  }),
   alone(go('clientv3: memory, 40,000 puts and reads', 'put-and-read', { keys: 40 * K }), { hasFloor: true }),
   alone(go('clientv3: memory, the same and then 1,000 watchers', 'put-and-read', { keys: 40 * K, items: K })),
   alone(go('clientv3: memory, 10,000 keys under full load', 'mixed', { keys: 10 * K, callers: 256 }), {

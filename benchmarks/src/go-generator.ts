@@ -42,6 +42,8 @@ export interface GoLoad {
     | 'fan-out'
     | 'idle-watches'
     | 'leases'
+    | 'flood'
+    | 'survivors'
     | 'connections'
     | 'reconnect'
     | 'get-beside-scrapes'
