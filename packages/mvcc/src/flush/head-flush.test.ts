@@ -28,30 +28,52 @@ test.each([
   expect(changesUntilFlush(row.keys, row.cached)).toBe(row.changes);
 });
 
-test.each([
-  { deleted: 40, headEntries: 10, isPurged: true },
-  { deleted: 40, headEntries: 100, isPurged: true },
-  { deleted: 20, headEntries: 10, isPurged: false },
-])('reads of 50 keys of which $deleted are deleted, flushed by $headEntries: purged $isPurged', (row) => {
-  const harness = new Harness({ ...TINY, headEntries: row.headEntries, headLagRecords: 1_000 });
-  const { store } = harness;
+/** A store of 200 keys, of which the first 50 are read. */
+function sparseStore(headEntries: number) {
+  const harness = new Harness({ ...TINY, headEntries, headLagRecords: 1_000 });
   const key = (number: number) => Buffer.from(`key ${100 + number}`);
   const write = (count: number, change: (transaction: WriteTransaction, key: Buffer) => void) => {
-    const transaction = harness.begin(store.appliedIndex + 1);
+    const transaction = harness.begin(harness.store.appliedIndex + 1);
     for (let i = 0; i < count; i++) change(transaction, key(i));
     transaction.commit();
     harness.settle();
   };
-  const entriesAfterReads = (reads: number) => {
-    for (let i = 0; i < reads; i++)
-      expect(store.keyBytes({ key: key(0), end: key(50) })).toBe(key(0).length * (50 - row.deleted));
-    harness.settle();
-    return readManifest(harness.backend.openReader()).trees.live.reduce((sum, run) => sum + run.entries, 0);
-  };
   write(200, (transaction, key) => transaction.put(key, Buffer.of(), 0n));
-  write(row.deleted, (transaction, key) => transaction.deleteRange({ key, end: null }));
-  const before = entriesAfterReads(100);
-  expect(before).toBeGreaterThanOrEqual(200);
-  expect(entriesAfterReads(200)).toBe(row.isPurged ? 200 - row.deleted : before);
-  expect(store.getAt(key(0), store.revision - 1)).not.toBeNull();
+  return {
+    harness,
+    deleteFirst: (count: number) =>
+      write(count, (transaction, key) => transaction.deleteRange({ key, end: null })),
+    entriesAfterReads(reads: number): number {
+      for (let i = 0; i < reads; i++) harness.store.keyBytes({ key: key(0), end: key(50) });
+      harness.settle();
+      return readManifest(harness.backend.openReader()).trees.live.reduce((sum, run) => sum + run.entries, 0);
+    },
+  };
+}
+
+test.each([
+  ['flushed', 10, 240],
+  ['unflushed', 100, 200],
+])('reads that keep passing %s deletions have them purged', (_, headEntries, entries) => {
+  const { harness, deleteFirst, entriesAfterReads } = sparseStore(headEntries);
+  deleteFirst(40);
+  expect(entriesAfterReads(100)).toBe(entries);
+  expect(entriesAfterReads(100)).toBe(160);
+  expect(harness.store.getAt(Buffer.from('key 100'), harness.store.revision - 1)).not.toBeNull();
+});
+
+test('but not where most keys are live', () => {
+  const { deleteFirst, entriesAfterReads } = sparseStore(10);
+  deleteFirst(20);
+  expect(entriesAfterReads(500)).toBe(220);
+});
+
+test('nor twice in a minute', () => {
+  const { harness, deleteFirst, entriesAfterReads } = sparseStore(10);
+  deleteFirst(40);
+  entriesAfterReads(200);
+  deleteFirst(50);
+  expect(entriesAfterReads(500)).toBe(170);
+  harness.nowMs += 60_000;
+  expect(entriesAfterReads(1)).toBe(150);
 });

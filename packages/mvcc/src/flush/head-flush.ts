@@ -16,6 +16,8 @@ const MAX_RUNS = 48;
 const MIN_DIRTY_SHARE = 1 / 3;
 /** Reads pass so many deleted keys for each entry that a purge rewrites, so it costs less than they did. */
 const WASTE_PER_ENTRY = 16;
+/** A queue leaves deleted keys again at once, and would have the index rewritten all the time. */
+const PURGE_INTERVAL_MS = 60_000;
 
 interface FrozenHeads {
   readonly layer: HeadLayer;
@@ -40,6 +42,7 @@ export class HeadFlush {
   /** The compact revision at which the current manifest was found to need no merge. */
   #settledAt: number | null = null;
   #wastedKeys = 0;
+  #purgedMs = Number.NEGATIVE_INFINITY;
   /** A purge is wanted once the heads up to this revision are flushed. */
   #purgeAfter: number | null = null;
 
@@ -102,10 +105,12 @@ export class HeadFlush {
 
   #addWaste(keys: number): void {
     if (this.#purgeAfter !== null || this.#manifest.merge !== null) return;
-    const { view, limits, afterPoll, advance } = this.#options;
+    const { view, limits, afterPoll, advance, monotonicMs } = this.#options;
     const entries = this.#manifest.trees.live.reduce((sum, run) => sum + run.entries, limits.headEntries);
     this.#wastedKeys += keys;
-    if (this.#wastedKeys < WASTE_PER_ENTRY * entries) return;
+    if (this.#wastedKeys < WASTE_PER_ENTRY * entries || monotonicMs() < this.#purgedMs + PURGE_INTERVAL_MS)
+      return;
+    this.#purgedMs = monotonicMs();
     this.#wastedKeys = 0;
     this.#purgeAfter = view.revision;
     this.#settledAt = null;

@@ -3,7 +3,8 @@
  *
  * The exception is a round that matches a crowded range. It stays open for the revisions that are already
  * queued and, while it concerns nobody else, for those that arrive until it is due (`pacer.ts`). While
- * delivery lags (`delivery-lag.ts`), any round takes those that are queued, which is cheaper for both ends.
+ * delivery lags (`delivery-lag.ts`), any small round takes those that are queued, which is cheaper for both
+ * ends.
  *
  * Published batches queue here until the hub's next turn. If delivery falls behind, the queue stops growing
  * and later revisions are read back from the store, so slow delivery never blocks writes.
@@ -124,9 +125,7 @@ export class LiveSet implements WatchFeed {
       const isLate = nowMs >= deadlineMs;
       if (round?.partial === null) {
         const { crowded } = round;
-        const takesMore = crowded !== null || this.lag.isBehind;
-        // Previous records are read now: they may fill the round, or be compacted while it stays open.
-        if (!takesMore || !round.prefetch(delivery, deadlineMs) || round.isFull) {
+        if (!this.#takesMore(round, deadlineMs)) {
           this.#seal(round, nowMs);
         } else if (isDrained || isLate) {
           const dueMs = crowded && mayHold && !round.hasUncrowded ? this.#pacer.dueMs(crowded) : nowMs;
@@ -136,6 +135,14 @@ export class LiveSet implements WatchFeed {
       }
       if (isLate) return null;
     }
+  }
+
+  #takesMore(round: Round, deadlineMs: number): boolean {
+    if (round.crowded === null && !this.lag.isBehind) return false;
+    // Previous records are read now: they may fill the round, or be compacted while it stays open.
+    if (!round.prefetch(this.#delivery, deadlineMs) || round.isFull) return false;
+    // More would save few watches little, and the next revision may be nearly all that a client accepts.
+    return round.crowded !== null || !round.isLarge;
   }
 
   /** Adds the next revision to the round, or a part of a large one. @returns false if nothing waited */

@@ -93,6 +93,10 @@ export class Round {
     return this.#touched.length === 0;
   }
 
+  get isLarge(): boolean {
+    return this.#eventBytes >= LARGE_BYTES;
+  }
+
   /** Whether a response size limit has been reached. */
   get isFull(): boolean {
     return (
@@ -237,7 +241,7 @@ export class Round {
     if (this.#isOversized) this.#shedHeaviest(delivery);
     if (!this.prefetch(delivery, deadlineMs)) return false;
     const touched = this.#touched;
-    const isLarge = this.#eventBytes >= LARGE_BYTES;
+    const { isLarge } = this;
     while (this.#position < touched.length) {
       const watch = touched[this.#position++]!;
       const group = watch.takeEvents();

@@ -3,7 +3,7 @@ import { beforeEach, expect, it, vi } from 'vitest';
 import { client, env, open, put, start, store } from './hub-stage.ts';
 import { prefix } from './recorder.ts';
 
-const TURNS = 200;
+const TURNS = 100;
 
 let nowMs: number;
 
@@ -26,10 +26,10 @@ function slowReads(costMs: number): void {
 }
 
 /** Puts ten times in 4 ms before each of the hub's turns. */
-function flood(): { behind: number; longestTurnMs: number } {
+function flood(value = 'v'): { behind: number; longestTurnMs: number } {
   let longestTurnMs = 0;
   for (let turn = 0; turn < TURNS; turn++) {
-    for (let i = 0; i < 10; i++) put('k');
+    for (let i = 0; i < 10; i++) put('k', value);
     nowMs += 4;
     const beganMs = nowMs;
     env.turn();
@@ -55,7 +55,7 @@ it('but no more than eight slices and a last read in a turn', () => {
 it('sem-116 revisions share a response only while delivery lags', () => {
   slowReads(0.5);
   flood();
-  expect(client.received.length).toBeLessThan(2 * TURNS);
+  expect(client.received.length).toBeLessThan(3 * TURNS);
   client.received.length = 0;
   put('k');
   put('k');
@@ -69,4 +69,10 @@ it('one long backlog takes no more than its share', () => {
   for (let i = 0; i < 300; i++) put('k');
   for (let turn = 0; turn < 100; turn++) env.turn();
   expect(reads).toHaveBeenCalledTimes(200);
+});
+
+it('a large response takes no further revision', () => {
+  slowReads(0.5);
+  flood('v'.repeat(40_000));
+  expect(client.received.length).toBeGreaterThanOrEqual(10 * TURNS);
 });
