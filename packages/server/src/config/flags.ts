@@ -53,7 +53,7 @@ const GROUPS = {
     'wal-dir': used('string', '', 'Folder for the log alone, when it should be elsewhere.'),
     'snapshot-count': used('uint', '10000', 'Entries between two snapshot markers in the log.'),
     'snapshot-catchup-entries': used('uint', '5000',
-      'Entries kept in the log for members that lag behind. From 5000 on, a leader may keep 256 MiB.'),
+      'Entries kept for members that lag behind. At 5000, up to 256 MiB on followers; more on a leader.'),
     'heartbeat-interval': used('uint', '100', 'Milliseconds between heartbeats of the leader.'),
     'election-timeout': used('uint', '1000',
       'Milliseconds without a leader before an election; at least 5 heartbeats.'),

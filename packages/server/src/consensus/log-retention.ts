@@ -16,9 +16,11 @@ import type { Driver } from './driver.ts';
 
 /** Applying an entry costs about as much as replaying this many further bytes. */
 const ENTRY_COST_BYTES = 128;
-/** With less free space than this, the log that is only kept for others shrinks. */
+/** With less free space than this, the log that is kept to save a snapshot shrinks. */
 const DISK_RESERVE_BYTES = 256 * 1024 * 1024;
-/** But not below this, or healthy followers would need snapshots. */
+/** The same for the log that a backup, or a follower after its snapshot, cannot do without. */
+const LAST_RESERVE_BYTES = 64 * 1024 * 1024;
+/** So many stay in any case, or healthy followers would need snapshots. */
 const MIN_KEPT_SEGMENTS = 3;
 const WARNING_INTERVAL_MS = 60_000;
 
@@ -86,9 +88,13 @@ export class LogRetention {
     neededAfter = Math.max(neededAfter, keptIndex);
     for (const { match } of progress)
       if (match < neededAfter) neededAfter = Math.min(neededAfter, this.#releasableForFollower(match));
-    neededAfter = Math.min(neededAfter, this.#snapshots.heldIndex, this.#releasableForBackup());
-    const upTo = neededAfter >= durableIndex ? durableIndex : this.#makeRoom(neededAfter, nowMs);
+    const heldIndex = Math.min(this.#snapshots.heldIndex, this.#releasableForBackup());
+    const upTo = Math.min(
+      this.#makeRoom(neededAfter, DISK_RESERVE_BYTES),
+      this.#makeRoom(heldIndex, LAST_RESERVE_BYTES),
+    );
     if (upTo <= this.#releasedIndex) return;
+    if (upTo > Math.min(neededAfter, heldIndex)) this.#noteShortage(upTo, nowMs);
     this.#world.failpoint('beforeLogRelease');
     this.#releasedIndex = upTo;
     this.#wal.release(upTo);
@@ -133,26 +139,30 @@ export class LogRetention {
     return 0;
   }
 
-  /** Raises `index` by as many segments as the disk is short of its reserve, if the store has them. */
-  #makeRoom(index: number, nowMs: number): number {
+  /**
+   * Raises `index` by as many segments as the disk is short of the reserve. Never above the durable index.
+   */
+  #makeRoom(index: number, reserveBytes: number): number {
     const { config, store } = this.#member;
+    if (index >= store.durableIndex) return store.durableIndex;
     const old = this.#wal.segments().slice(0, -MIN_KEPT_SEGMENTS);
     if (old.length === 0) return index;
     const freeBytes = this.#world.freeDiskBytes?.(walDirectoryOf(config.dataDirectory, config.walDirectory));
-    let missingBytes = DISK_RESERVE_BYTES - (freeBytes ?? Number.POSITIVE_INFINITY);
+    let missingBytes = reserveBytes - (freeBytes ?? Number.POSITIVE_INFINITY);
     let raised = index;
     for (const { usedBytes, maxIndex } of old) {
       if (missingBytes <= 0 || maxIndex > store.durableIndex) break;
       missingBytes -= usedBytes;
       raised = Math.max(raised, maxIndex);
     }
-    if (raised > index && nowMs - this.#warnedMs >= WARNING_INTERVAL_MS) {
-      this.#warnedMs = nowMs;
-      this.#member.log('warn', 'the disk is nearly full, so less of the log is kept', {
-        'free-bytes': freeBytes,
-      });
-    }
     return raised;
+  }
+
+  #noteShortage(releasedIndex: number, nowMs: number): void {
+    this.#snapshots.logLost(releasedIndex);
+    if (nowMs - this.#warnedMs < WARNING_INTERVAL_MS) return;
+    this.#warnedMs = nowMs;
+    this.#member.log('warn', 'the disk is nearly full, so less of the log is kept', { index: releasedIndex });
   }
 
   #maybeWriteMarker(index: number, conf: ConfState): void {

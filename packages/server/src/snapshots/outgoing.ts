@@ -7,7 +7,8 @@
  *     opening ──▶ ready ──take──▶ taken ──send──▶ in transfer ──▶ closed
  *
  * Only `MAX_OPEN` are open at a time, because an open snapshot blocks compaction. The log after its index
- * is retained until the follower has caught up with the writes of the meantime, or stops gaining on them.
+ * is retained until the follower has caught up with the writes of the meantime, or stops gaining on them, or
+ * the disk is almost full.
  *
  * Each follower gets one transfer at a time. Raft may request another when the follower is silent, but
  * overlapping transfers could abort each other forever. So the second is dropped, and the first one's outcome
@@ -44,6 +45,8 @@ const PROMPT_RETRIES = 3;
 const MAX_RETRY_MS = 15_000;
 /** Failures are forgotten if no retry follows for this long: their follower has probably gone. */
 const FORGET_FAILURES_MS = 60_000;
+/** After a snapshot was in vain for lack of room, the next would probably be too. */
+const SHORTAGE_PAUSE_MS = 30_000;
 
 interface OpenSnapshot {
   readonly source: SnapshotSource;
@@ -78,6 +81,7 @@ export class OutgoingSnapshots {
   /** Failed transfers since the last one that succeeded, or the last long pause. */
   #failures = 0;
   #notBeforeMs = Number.NEGATIVE_INFINITY;
+  #pausedUntilMs = Number.NEGATIVE_INFINITY;
   #closed = false;
 
   constructor(store: Pick<Store, 'openSnapshotSource'>, env: Env, confs: ConfHistory) {
@@ -197,6 +201,15 @@ export class OutgoingSnapshots {
     return held;
   }
 
+  /** Gives up on the followers that needed entries up to `index`, for which the disk had no room. */
+  logLost(index: number): void {
+    for (const [to, delivery] of this.#deliveries) {
+      if (delivery.index >= index) continue;
+      this.#deliveries.delete(to);
+      this.#pausedUntilMs = this.#env.monotonicMs() + SHORTAGE_PAUSE_MS;
+    }
+  }
+
   close(): void {
     this.#closed = true;
     if (this.#ready !== null) this.#release(this.#ready);
@@ -206,8 +219,8 @@ export class OutgoingSnapshots {
   }
 
   #maybeOpen(): void {
-    const nowMs = this.#env.monotonicMs();
-    if (this.#opening || this.#closed || this.#openCount >= MAX_OPEN || nowMs < this.#notBeforeMs) return;
+    const isEarly = this.#env.monotonicMs() < Math.max(this.#notBeforeMs, this.#pausedUntilMs);
+    if (this.#opening || this.#closed || this.#openCount >= MAX_OPEN || isEarly) return;
     this.#opening = true;
     this.#openCount++;
     this.#store.openSnapshotSource((error, source) => {

@@ -1,7 +1,9 @@
 /** How much log a member keeps for others. */
 import { expect, test, vi } from 'vitest';
+import { maxFollowerLogBytes } from '../../src/config/config.ts';
 import type { MemberConfig } from '../../src/member/member-config.ts';
 import { SimCluster } from '../support/sim-cluster.ts';
+import { put } from '../support/sim-member.ts';
 
 const VALUE = 'v'.repeat(4_000);
 
@@ -101,10 +103,10 @@ test('a follower keeps fewer entries if they are large', async () => {
 });
 
 test.each([
-  ['an absent member', {}],
-  ['a backup', { snapshotCatchUpEntries: 1, maxLogBacklogBytes: 1 << 30 }],
-])('the log for %s leaves 256 MiB of the disk free', async (_, config) => {
-  expect(await keptKb(config, (256 << 20) + 200_000)).toEqual([between(180, 200), between(180, 200)]);
+  ['an absent member', 256, {}],
+  ['a backup', 64, { snapshotCatchUpEntries: 1, maxLogBacklogBytes: 1 << 30 }],
+])('the log for %s leaves %i MiB of the disk free', async (_, mib, config) => {
+  expect(await keptKb(config, (mib << 20) + 200_000)).toEqual([between(180, 200), between(180, 200)]);
 });
 
 test('a few segments stay, however full the disk is', async () => {
@@ -122,4 +124,38 @@ test('so does all that the store has not flushed', async () => {
   for (let n = 0; n < 100; n++) await cluster.put(leader, `key ${n}`, VALUE);
   await cluster.pass(2_000);
   expect(host.wal!.firstIndex()).toEqual(between(25, 31));
+});
+
+test.each([
+  { freeMib: 250, catchesUp: true },
+  { freeMib: 60, catchesUp: false },
+])('with $freeMib MiB free, a busy leader does not send snapshot after snapshot', async (row) => {
+  const cluster = new SimCluster(1, ['a', 'b', 'c'], {
+    walSegmentBytes: 16 * 1024,
+    snapshotCatchUpEntries: 100,
+  });
+  await cluster.bootstrap();
+  const leader = await cluster.leader();
+  const away = cluster.nameOf(cluster.others(leader)[0]!);
+  cluster.host(cluster.nameOf(leader)).freeDiskBytes = () => row.freeMib << 20;
+  cluster.crash(away);
+  for (let n = 0; n < 400; n++) await cluster.put(leader, `key ${n}`, VALUE);
+  await cluster.pass(2_000);
+  cluster.network.quality = { delayMs: 100, jitterMs: 0, loss: 0, repeat: 0 };
+  const back = await cluster.start(away);
+  for (let n = 0; n < 200; n++) {
+    leader.propose(put('key', VALUE), 0, Number.POSITIVE_INFINITY, () => {});
+    await cluster.pass(50);
+  }
+  expect(cluster.network.tally.snapshots).toBe(1);
+  expect(leader.appliedIndex - back.appliedIndex < 10).toBe(row.catchesUp);
+  await cluster.pass(35_000);
+  expect(back.appliedIndex).toBe(leader.appliedIndex);
+});
+
+test('a follower has a limit in bytes unless the flag is raised', () => {
+  const limits = [10, 5_000, 5_001].map((snapshotCatchUpEntries) =>
+    maxFollowerLogBytes({ snapshotCatchUpEntries }),
+  );
+  expect(limits).toEqual([256 << 20, 256 << 20, undefined]);
 });

@@ -237,3 +237,13 @@ test('so does the spool of a frozen client', async () => {
   await client.advance(0);
   expect(await client.outcome).toBeInstanceOf(NoRoomForCopyError);
 });
+
+test.runIf(process.platform === 'linux')(
+  'a disk is low only if it says so, as that of /proc does',
+  async () => {
+    const verdicts = ['/proc', folder, join(folder, 'missing')].map((path) =>
+      new SnapshotFiles(path).isDiskLow(),
+    );
+    expect(await Promise.all(verdicts)).toEqual([true, false, false]);
+  },
+);
