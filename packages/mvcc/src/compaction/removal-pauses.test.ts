@@ -5,13 +5,13 @@ import type { ReadView } from '../read/view.ts';
 import { RemovalSchedule } from './removal-schedule.ts';
 
 /** Runs one slice beside a writer. `finishPause` returns how long the pause after it has lasted. */
-function runSlice(sliceMs: number) {
+function runSlice(sliceMs: number, written = 1, keys = 0) {
   const state = { nowMs: 0, appliedIndex: 0, fileBytes: 1000, isAwaited: false };
   const timers: [delayMs: number, callback: () => void][] = [];
   const reader = { get() {}, refresh() {}, stats: () => state };
   let resumedMs = Number.NaN;
   const context: FlushContext = {
-    view: { revision: 10, reader } as unknown as ReadView,
+    view: { revision: 10, reader, heads: { count: () => keys } } as unknown as ReadView,
     limits: DEFAULT_LIMITS,
     monotonicMs: () => state.nowMs,
     afterPoll() {},
@@ -25,6 +25,8 @@ function runSlice(sliceMs: number) {
     submit(_job, done) {
       state.nowMs += sliceMs;
       state.appliedIndex++;
+      context.view.revision++;
+      schedule.addWritten(written);
       done({ kind: 'removed', finished: false, records: 1000 });
     },
   };
@@ -58,4 +60,12 @@ test('a long pause ends early for a physical compaction', () => {
   const { schedule, finishPause } = runSlice(620);
   schedule.waiting.push({ revision: 5, done() {} });
   expect(finishPause()).toBe(100);
+});
+
+test.each([
+  { written: 500, keys: 10_000, pauseMs: 20 },
+  { written: 501, keys: 10_000, pauseMs: 0 },
+  { written: 501, keys: 100_000, pauseMs: 20 },
+])('beside one revision of $written records among $keys keys, it pauses for $pauseMs ms', (row) => {
+  expect(runSlice(10, row.written, row.keys).finishPause()).toBe(row.pauseMs);
 });

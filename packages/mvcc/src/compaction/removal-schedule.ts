@@ -13,14 +13,14 @@ const MAX_PAUSE_MS = 2_000;
 const PAUSE_STEP_MS = 100;
 /** A removal that has been running this long is no longer throttled. */
 const MAX_THROTTLE_MS = 60_000;
-/** Nor is one that has removed fewer than this many records for each revision written meanwhile. */
+/** Nor is one that has removed fewer than this many records for each one written meanwhile. */
 const MIN_PACE = 2;
 /**
- * It may fall behind, though, while there are fewer revisions of history than this share of the keys. Garbage
+ * It may fall behind, though, while there are fewer records of history than this share of the keys. Garbage
  * that is so sparse takes little room, and removing it rewrites a page for each record.
  */
 const SPARSE_SHARE = 1 / 4;
-/** Few revisions can still be many bytes, so that ends once the file has grown by this factor. */
+/** Few records can still be many bytes, so that ends once the file has grown by this factor. */
 const MAX_GROWTH = 1.125;
 
 export interface ForegroundLoad {
@@ -42,6 +42,8 @@ export class RemovalSchedule {
   #fromRevision = 0;
   #fromBytes = 0;
   #removed = 0;
+  /** The records that clients have written since then. */
+  #written = 0;
   #timer: { cancel(): void } | null = null;
   #stopped = false;
   /** Each is called once everything superseded at or below its revision is gone. */
@@ -52,6 +54,10 @@ export class RemovalSchedule {
     const { finished, target } = readRemoval(options.view.reader);
     this.finished = finished;
     this.#target = target;
+  }
+
+  addWritten(records: number): void {
+    this.#written += records;
   }
 
   /**
@@ -77,7 +83,7 @@ export class RemovalSchedule {
       this.#fromMs = fromMs;
       this.#fromRevision = view.revision;
       this.#fromBytes = view.reader.stats().fileBytes;
-      this.#removed = 0;
+      this.#removed = this.#written = 0;
     }
     const appliedBefore = load.appliedIndex();
     this.#options.submit({ kind: 'remove', target, maxRecords, passRecords, repackBytes }, (result) => {
@@ -102,8 +108,10 @@ export class RemovalSchedule {
 
   get #isBehind(): boolean {
     const { revision, heads } = this.#options.view;
-    if (this.#removed >= MIN_PACE * (revision - this.#fromRevision)) return false;
-    const isSparse = revision - this.finished <= SPARSE_SHARE * heads.count(EMPTY, null);
+    if (this.#removed >= MIN_PACE * this.#written) return false;
+    const recordsPerRevision = this.#written / (revision - this.#fromRevision);
+    const isSparse =
+      recordsPerRevision * (revision - this.finished) <= SPARSE_SHARE * heads.count(EMPTY, null);
     return !isSparse || this.#hasGrown;
   }
 

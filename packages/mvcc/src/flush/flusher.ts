@@ -106,6 +106,7 @@ export class Flusher {
     this.appliedIndex = index;
     this.appliedTerm = term;
     this.#heads.addLag(records, bytes);
+    this.#removal.addWritten(records);
     if (!this.#dirty) {
       this.#dirty = true;
       this.#oldestMs = this.#options.monotonicMs();
