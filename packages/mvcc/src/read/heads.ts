@@ -202,8 +202,7 @@ export class Heads {
 
   /**
    * Finds a key shortly before the first live one in `[low, high)`, or null if there is none. Deleted keys
-   * stay in the oldest run until all runs are merged, and a queue's reader would pass them each
-   * time.
+   * stay in the oldest run until all runs are merged, and a queue's reader would pass them each time.
    */
   #skipGap(low: Uint8Array, high: Uint8Array | null): Uint8Array | null {
     if (this.count(low, high) === 0) return null;

@@ -35,6 +35,9 @@ const MIN_PARKED_TOGETHER = 64;
 const MAX_SEARCH_COST = 8_192;
 /** The size of a round while memory is short. */
 const SMALL_ROUND_BYTES = 128 << 10;
+/** Outpaced replays get this multiple of the time that all else takes, up to so many slices at once. */
+const OUTPACED_SHARE = 1.5;
+const MAX_RUN_SLICES = 16;
 
 type Read = ReturnType<WatchSource['readEvents']>;
 
@@ -121,6 +124,8 @@ export class CatchUp {
   #last: Replay | null = null;
   /** The replay for which the live cursor halts. It keeps its turn until all its watches have moved. */
   #awaited: Replay | null = null;
+  /** When the last run ended, if it left replays that are outpaced. */
+  #pausedMs: number | null = null;
 
   constructor(options: CatchUpOptions) {
     this.#options = options;
@@ -169,8 +174,22 @@ export class CatchUp {
     return position - cursor <= NEARBY_REVISIONS || magnitude(position) === magnitude(cursor);
   }
 
-  /** Runs one slice of one replay. */
-  runSlice(): void {
+  /** Runs one slice, or more if that is what it takes to gain on the writers. */
+  run(): void {
+    if (this.idle) return;
+    const { runtime, sliceMs } = this.#options;
+    const beganMs = runtime.monotonicMs();
+    const owedMs = Math.min(
+      OUTPACED_SHARE * (beganMs - (this.#pausedMs ?? beganMs)),
+      MAX_RUN_SLICES * sliceMs,
+    );
+    let slices = 0;
+    do this.#runSlice();
+    while (++slices < MAX_RUN_SLICES && runtime.monotonicMs() < beganMs + owedMs);
+    this.#pausedMs = this.#pace.isOutpaced && !this.idle ? runtime.monotonicMs() : null;
+  }
+
+  #runSlice(): void {
     if (this.idle) return;
     const replay = this.#awaited ?? this.#nextTurn();
     if (replay === null) return;

@@ -199,7 +199,7 @@ export class WatchHub {
     lag.update(beganMs, this.#live.cursor, this.#source.revision);
     this.#wakeAt(dueMs);
     if (this.#live.current) this.#reportProgress(this.#source.revision);
-    if (catchesUp) this.#catchUp.runSlice();
+    if (catchesUp) this.#catchUp.run();
     this.#forgetSome();
     const hasLiveWork = dueMs === null && !this.#live.current;
     if (hasLiveWork || this.#leaving.length > 0) this.#schedule();

@@ -75,7 +75,7 @@ export type WatchRefusal = 'EMPTY_RANGE' | 'DUPLICATE_ID' | 'COMPACTED';
 export interface WatchHubOptions {
   /** Interval between progress notifications for idle watches. Up to 10 % of jitter is added. */
   readonly progressIntervalMs?: number;
-  /** Time per turn for live delivery, and again for catching up. The former grows while it lags. */
+  /** Time per turn for live delivery, and again for catching up. Either grows while writers outpace it. */
   readonly sliceMs?: number;
   /** Event bytes per catch-up read. A response may combine several reads. */
   readonly sliceBytes?: number;

@@ -1,6 +1,6 @@
-/** Live watches beside writers that would outpace them. */
+/** Watches beside writers that would outpace them. */
 import { beforeEach, expect, it, vi } from 'vitest';
-import { client, env, open, put, start, store } from './hub-stage.ts';
+import { client, env, hub, open, put, start, store } from './hub-stage.ts';
 import { prefix } from './recorder.ts';
 
 const TURNS = 100;
@@ -26,7 +26,7 @@ function slowReads(costMs: number): void {
 }
 
 /** Puts ten times in 4 ms before each of the hub's turns. */
-function flood(value = 'v'): { behind: number; longestTurnMs: number } {
+function flood(value = 'v'): { behind: number; slowWatches: number; longestTurnMs: number } {
   let longestTurnMs = 0;
   for (let turn = 0; turn < TURNS; turn++) {
     for (let i = 0; i < 10; i++) put('k', value);
@@ -36,10 +36,11 @@ function flood(value = 'v'): { behind: number; longestTurnMs: number } {
     longestTurnMs = Math.max(longestTurnMs, nowMs - beganMs);
   }
   const behind = store.revision - client.received.at(-1)!.revision;
+  const { slowWatches } = hub.stats();
   env.settle();
   const revisions = client.eventsOf(0).map((event) => Number(/@(\d+)/.exec(event)![1]));
-  expect(revisions).toEqual(Array.from({ length: 10 * TURNS + 1 }, (_, i) => 2 + i));
-  return { behind, longestTurnMs };
+  expect(revisions).toEqual(Array.from({ length: store.revision - 1 }, (_, i) => 2 + i));
+  return { behind, slowWatches, longestTurnMs };
 }
 
 it('delivery gets the time that it needs to keep up', () => {
@@ -75,4 +76,13 @@ it('a large response takes no further revision', () => {
   slowReads(0.5);
   flood('v'.repeat(40_000));
   expect(client.received.length).toBeGreaterThanOrEqual(10 * TURNS);
+});
+
+it('a watch that resumes gains on the writers', () => {
+  start({ sliceBytes: 1 });
+  env.monotonicMs = () => nowMs;
+  for (let i = 0; i < 100; i++) put('k');
+  open(prefix('k', { withPrevious: true, startRevision: 2 }));
+  slowReads(0.25);
+  expect(flood().slowWatches).toBe(0);
 });
