@@ -64,8 +64,12 @@ export class Checkpoints {
     this.#propose = propose;
   }
 
+  start(): void {
+    this.#scheduleSweep(0);
+  }
+
   /** @param written the checkpoints of the last sweep */
-  start(written = 0): void {
+  #scheduleSweep(written: number): void {
     this.stop();
     const epoch = this.#epoch;
     const pauseMs = Math.min(PAUSE_MS_PER_CHECKPOINT * written, MAX_PAUSE_MS);
@@ -96,14 +100,14 @@ export class Checkpoints {
       checkpoints.push({ lease, remainingTtlSec });
     }
     if (checkpoints.length === 0) {
-      this.start(written);
+      this.#scheduleSweep(written);
       return;
     }
     this.#propose(checkpoints, (error) => {
       if (epoch !== this.#epoch) return;
       // A failed proposal may still be committed later, so it stays marked as pending.
       if (error !== null) {
-        this.start(written);
+        this.#scheduleSweep(written);
         return;
       }
       for (const { lease } of checkpoints)

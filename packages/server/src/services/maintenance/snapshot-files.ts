@@ -12,7 +12,7 @@ const LARGE_BYTES = 512 * 1024 * 1024;
 /** Left to itself, the kernel writes gigabytes at once, and the WAL's syncs wait behind them. */
 const SYNC_BYTES = 4 * 1024 * 1024;
 /** The files leave this much of the disk to writes, which must not use it up between two checks. */
-export const DISK_RESERVE_BYTES = 128 * 1024 * 1024;
+export const SPOOL_RESERVE_BYTES = 128 * 1024 * 1024;
 
 export class SnapshotFiles {
   readonly folder: string;
@@ -31,8 +31,9 @@ export class SnapshotFiles {
 
   /** Whether writes need the files' space back. False if the file system does not say. */
   async isDiskLow(): Promise<boolean> {
+    // Not `freeDiskBytes`, which blocks: this folder may be on another disk, and that may hang.
     const disk = await statfs(this.folder).catch(() => null);
-    return disk !== null && disk.bavail * disk.bsize < DISK_RESERVE_BYTES;
+    return disk !== null && disk.bavail * disk.bsize < SPOOL_RESERVE_BYTES;
   }
 
   /** Makes a file and has it filled. If that fails, the file is gone. */

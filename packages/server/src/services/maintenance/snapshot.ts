@@ -14,7 +14,7 @@ import { failStream, singleRequest, writeParts } from '../streams.ts';
 import type { Service } from '../unary.ts';
 import type { MaintenanceMetrics } from './maintenance-metrics.ts';
 import { type DownloadOptions, SnapshotDownload } from './snapshot-download.ts';
-import { DISK_RESERVE_BYTES, type SnapshotFiles } from './snapshot-files.ts';
+import { type SnapshotFiles, SPOOL_RESERVE_BYTES } from './snapshot-files.ts';
 
 const BLOB_BYTES = 32 * 1024;
 /** Each download takes time from the others, and may need disk space for a full copy of the store. */
@@ -36,7 +36,7 @@ export function createSnapshotService(
   const hasRoom = () => {
     // Defragmentations run one at a time.
     const otherCopies = snapshotFiles.unfinishedCount + Number(isDefragmenting());
-    return !wouldCopyFillDisk(snapshotFiles.folder, otherCopies, DISK_RESERVE_BYTES);
+    return !wouldCopyFillDisk(snapshotFiles.folder, otherCopies, SPOOL_RESERVE_BYTES);
   };
   const refusalOf = (call: StreamCall) => {
     if (closed || member.ended) return 'SERVER_STOPPED';
