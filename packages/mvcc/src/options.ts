@@ -85,6 +85,8 @@ export interface StoreLimits {
   readonly concurrentReadBytes: number;
   /** How long a read may run before it yields. */
   readonly sliceMs: number;
+  /** How long a read may go on after a compaction has passed it. Removal waits for it meanwhile. */
+  readonly overtakenReadMs: number;
   /** Records scanned, deleted or moved per slice of physical removal. Large ones count several times. */
   readonly removeSliceRecords: number;
   /** Records scanned per removal pass (`compaction/removal.ts`), at most 2^20. */
@@ -147,6 +149,7 @@ export const DEFAULT_LIMITS: StoreLimits = {
   encodedRangeKeys: 64,
   concurrentReadBytes: 256 << 20,
   sliceMs: 2,
+  overtakenReadMs: 10_000,
   removeSliceRecords: 2_000,
   removePassRecords: PASS_RECORDS,
   repackBytes: 512 << 10,

@@ -14,11 +14,12 @@ import { PageRead } from './range-cache/page-read.ts';
 import { SelectionRead } from './range-cache/selection-read.ts';
 import { ChildrenRead } from './read/children-read.ts';
 import { readEvents } from './read/events.ts';
-import { hashKv } from './read/hash.ts';
+import { HistoryHash } from './read/hash.ts';
+import type { HistoryPin, HistoryRead } from './read/history-pins.ts';
 import { readEventsOf } from './read/range-events.ts';
 import { beginRange, readAtOnce } from './read/range-read.ts';
 import { OVERDUE_MS, upperBound } from './read/range-scan.ts';
-import { type SlicedWork, Slicer } from './read/sliced.ts';
+import { Slicer } from './read/sliced.ts';
 import { TableHash } from './read/table-hash.ts';
 import { ReadView } from './read/view.ts';
 import { checkFormat, replayLogTail } from './recovery.ts';
@@ -57,7 +58,7 @@ import type { StoreTransaction } from './write-transaction.ts';
 import { lazyWriter } from './writer/lazy-writer.ts';
 import { inlineWriter, threadedWriter, type WriterPort } from './writer/port.ts';
 
-/** Under constant compactions a long read fails in the end, which is better than no answer. */
+/** Under constant compactions a very long read fails in the end, which is better than no answer. */
 const MAX_READ_ATTEMPTS = 3;
 
 /**
@@ -224,25 +225,48 @@ export class MvccStore implements Store {
   }
 
   children(parent: Uint8Array, done: Callback<readonly KeyRecord[]>): void {
-    this.#sliced(() => new ChildrenRead(this.#view, parent), done);
+    this.#scan({ revision: this.revision }, () => new ChildrenRead(this.#view, parent), done);
   }
 
-  /** A read that names no revision starts again if a compaction passes the one it began at. */
+  /** A read that has held up a compaction for too long starts again, if its revision allows. */
   #scan<T>(
-    options: Pick<PageOptions, 'revision' | 'throttle'>,
-    begin: () => SlicedWork<T>,
+    { revision, throttle }: Pick<PageOptions, 'revision' | 'throttle'>,
+    begin: () => HistoryRead<T>,
     done: Callback<T>,
     caller?: Cancellable,
     attempt = 1,
   ): void {
     const isLast = attempt === MAX_READ_ATTEMPTS;
+    const view = this.#view;
+    let unfinished = null as HistoryRead<T> | null;
+    let pin: HistoryPin | null = null;
+    const check = (): void => {
+      this.#checkValid(view, caller);
+      if (pin !== null) this.#checkPin(pin);
+    };
     const onEnd: Callback<T> = (error, result) => {
-      if (!isLast && options.revision <= 0 && error instanceof CompactedError)
-        this.#scan(options, begin, done, caller, attempt + 1);
+      unfinished = null;
+      if (pin !== null) this.#unpin(view, pin);
+      if (!isLast && error instanceof CompactedError && (revision <= 0 || revision >= view.compactRevision))
+        this.#scan({ revision, throttle }, begin, done, caller, attempt + 1);
       else done(error, result);
     };
     // The throttle must not be what makes it fail.
-    this.#slicer.run(begin, this.#validityCheck(caller), onEnd, isLast ? undefined : options.throttle);
+    this.#slicer.run(() => (unfinished = begin()), check, onEnd, isLast ? undefined : throttle);
+    if (unfinished !== null) pin = view.pins.pin(unfinished.oldestRevision);
+  }
+
+  #checkPin(pin: HistoryPin): void {
+    if (pin.revision >= this.compactRevision) return;
+    const nowMs = this.#options.monotonicMs();
+    pin.overtakenMs ??= nowMs;
+    if (nowMs - pin.overtakenMs >= this.limits.overtakenReadMs)
+      throw new CompactedError('a compaction passed the read');
+  }
+
+  #unpin(view: ReadView, pin: HistoryPin): void {
+    view.pins.release(pin);
+    if (pin.revision < view.compactRevision) this.#options.afterPoll(() => this.#flusher.advance());
   }
 
   /** `rangePage` without yielding, for tests. */
@@ -258,19 +282,11 @@ export class MvccStore implements Store {
     return this.#view.heads.keyBytes(range.key, upperBound(range));
   }
 
-  #sliced<T>(begin: () => SlicedWork<T>, done: Callback<T>, caller?: Cancellable): void {
-    this.#slicer.run(begin, this.#validityCheck(caller), done);
-  }
-
-  /** Returns a function that throws once the store is closed or replaced, or the caller has gone. */
-  #validityCheck(caller?: Cancellable): () => void {
-    const view = this.#view;
-    return () => {
-      this.#checkOpen();
-      if (caller?.cancelled) throw new ReadCancelledError('nobody waits for the read');
-      if (this.#view !== view)
-        throw new StoreReplacedError('the state was replaced by that of another member');
-    };
+  /** Throws once the store is closed or replaced, or the caller has gone. */
+  #checkValid(view: ReadView, caller?: Cancellable): void {
+    this.#checkOpen();
+    if (caller?.cancelled) throw new ReadCancelledError('nobody waits for the read');
+    if (this.#view !== view) throw new StoreReplacedError('the state was replaced by that of another member');
   }
 
   #checkOpen(): void {
@@ -330,7 +346,7 @@ export class MvccStore implements Store {
   hashKv(revision: number, done: Callback<HashResult>, caller?: Cancellable): void {
     this.#scan(
       { revision },
-      () => hashKv(this.#view, revision, () => this.#flusher.removalFinished),
+      () => new HistoryHash(this.#view, revision, this.#flusher.removalFinished),
       done,
       caller,
     );
@@ -340,12 +356,13 @@ export class MvccStore implements Store {
     this.flush((error) => {
       const row = this.#options.flushRow?.() ?? null;
       const rowKey = row === null ? null : metaTable(row.table).tableKey(row.key);
+      const view = this.#view;
       if (error !== null) done(error, 0);
       else
-        this.#sliced(
-          () => new TableHash(this.#view, rowKey),
+        this.#slicer.run(
+          () => new TableHash(view, rowKey),
+          () => this.#checkValid(view, caller),
           (failure, hash) => done(failure, hash ?? 0),
-          caller,
         );
     });
   }
@@ -419,7 +436,7 @@ export class MvccStore implements Store {
     const { afterPoll, monotonicMs } = this.#options;
     const view = this.#view;
     const sliceMs = (): number => allowedMs(this.#options, this.limits.sliceMs);
-    const check = this.#validityCheck();
+    const check = (): void => this.#checkValid(view);
     this.#flusher.openPin((error, pin) => {
       if (error !== null || pin === null) {
         afterPoll(() => done(error, null));

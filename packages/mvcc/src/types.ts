@@ -309,8 +309,8 @@ export interface Store {
 
   /**
    * Reads a range at a fixed revision. Small ranges complete synchronously; large ones yield every 2 ms.
-   * Fails with `FutureRevisionError` or `CompactedError`, the latter also if compaction overtakes the read.
-   * A read of the current revision is first started again, twice at most.
+   * Fails with `FutureRevisionError` or `CompactedError`, the latter also if it outlasts a compaction by
+   * `overtakenReadMs`. A read of the current revision is first started again, twice at most.
    * @param caller once it is cancelled, a read that has yielded fails with `ReadCancelledError`
    */
   range(options: RangeOptions, done: Callback<RangeResult>, caller?: Cancellable): void;
@@ -320,8 +320,8 @@ export interface Store {
   select(options: SelectionOptions, done: Callback<Selection>, caller?: Cancellable): void;
   /**
    * The current keys one level below `parent`, whose last byte is the delimiter: for `a/`, the key `a/b/`,
-   * but not `a/b` or `a/b/c/`. Deeper keys cost next to nothing. Yields like `range`, and fails with
-   * `CompactedError` if compaction overtakes it, or with `RangeError` if `parent` is empty or ends in 0xff.
+   * but not `a/b` or `a/b/c/`. Deeper keys cost next to nothing. Yields and fails like a `range` that
+   * names its revision, or with `RangeError` if `parent` is empty or ends in 0xff.
    */
   children(parent: Uint8Array, done: Callback<readonly KeyRecord[]>): void;
   /** `range` without yielding, for the applier and tests. */

@@ -190,15 +190,15 @@ export class StoreTransaction implements WriteTransaction, WriteCounts {
   }
 
   #append(key: Uint8Array, entry: number, before: HeadEntry | null, fields: RecordFields): void {
-    const { heads, records, compactRevision } = this.#view;
+    const { heads, records, pins, compactRevision } = this.#view;
     const layer = heads.active;
     if (this.#private === null) this.#host.undo.note(layer, entry, before);
-    // A tombstone below the compact revision may already be removed, so start a new chain.
-    const chained = before !== null && !(before.tombstone && before.main < compactRevision) ? before : null;
+    // A compacted tombstone may already be removed, so start a new chain.
+    const isForgotten = before?.tombstone && before.main < pins.keptRevision(compactRevision);
     fields.key = key;
     fields.main = this.revision;
     fields.sub = this.changeCount;
-    if (chained !== null) linkRecord(fields, chained, records);
+    if (before !== null && !isForgotten) linkRecord(fields, before, records);
     records.active.append(fields);
     layer.set(entry, fields.asHeadAfter(before));
     if (this.#private === null) this.#view.rangeCache.changed(key, fields.main, fields.sub);

@@ -9,7 +9,7 @@ import { LOG } from '../src/format/tables.ts';
 import { readVarint, varintEnd } from '../src/format/varint.ts';
 import type { StoreLimits } from '../src/options.ts';
 import { type MvccStore, openStore } from '../src/store.ts';
-import { CompactedError, type KeyRecord, type PageOptions, type RangePage } from '../src/types.ts';
+import type { KeyRecord, PageOptions, RangePage } from '../src/types.ts';
 
 const KEYS = 400;
 const ALL = { key: Buffer.of(0), end: Buffer.of(0), revision: 0, limit: 0 };
@@ -250,14 +250,14 @@ describe('the index alone answers', () => {
   });
 });
 
-test('a ranked read fails if compaction overtakes it while it loads its records', () => {
+test('a ranked read goes on if compaction overtakes it while it loads its records', () => {
   const world = new World({ sliceMs: 0 });
   const errors: unknown[] = [];
   world.store.range({ ...ALL, revision: 2, limit: 50, rankBy: () => 0 }, (error) => errors.push(error));
   world.write(numbers(KEYS));
   world.compact(3);
   world.turn();
-  expect(errors).toEqual([expect.any(CompactedError)]);
+  expect(errors).toEqual([null]);
 });
 
 test('reads in slices keep their revision while other lists patch the cache', () => {

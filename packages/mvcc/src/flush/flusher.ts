@@ -144,7 +144,7 @@ export class Flusher {
   advance(): void {
     if (this.#failed !== null || this.#closing || this.#replaced) return;
     this.#hasAdvanced = true;
-    const { compactRevision } = this.#durable;
+    const compactRevision = this.#keptRevision;
     const removalNeedsHeads = compactRevision > Math.max(this.#removal.finished, this.#heads.watermark);
     this.#heads.advance(this.#flushAll || removalNeedsHeads, compactRevision);
     this.#advanceLog();
@@ -154,6 +154,11 @@ export class Flusher {
       this.#advanceRemoval(compactRevision);
     }
     if (this.#waitingPins.length > 0) this.#answerPins();
+  }
+
+  /** The durable compact revision, as far as unfinished reads let it take effect. */
+  get #keptRevision(): number {
+    return this.#options.view.pins.keptRevision(this.#durable.compactRevision);
   }
 
   /** Takes the waiters whose compaction has been removed, or all of them while removal is held up. */
@@ -262,7 +267,8 @@ export class Flusher {
   }
 
   #answerPins(): void {
-    const isHeldUp = this.#pins.size > 0 || this.#defragmentRunning;
+    const isHeldUp =
+      this.#pins.size > 0 || this.#defragmentRunning || this.#keptRevision < this.#durable.compactRevision;
     for (const { done } of this.#takeReady(this.#waitingPins, isHeldUp))
       this.flush((error) => this.#takePin(error, done));
   }

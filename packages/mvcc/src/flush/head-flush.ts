@@ -124,7 +124,7 @@ export class HeadFlush {
 
   /**
    * @param wanted flush even if the size thresholds have not been reached
-   * @param compactRevision the durable one
+   * @param compactRevision a durable one, below which no read needs history
    */
   advance(wanted: boolean, compactRevision: number): void {
     if (!this.#merging && this.#settledAt !== compactRevision) this.#merge(compactRevision);
@@ -175,9 +175,12 @@ export class HeadFlush {
     this.#merging = beginsPurge || hasMergeWork(this.#manifest, compactRevision);
     if (!this.#merging) this.#settledAt = compactRevision;
     else
-      this.#submit({ kind: 'merge', maxKeys: this.#options.limits.mergeSliceKeys, beginsPurge }, () => {
-        this.#merging = false;
-      });
+      this.#submit(
+        { kind: 'merge', maxKeys: this.#options.limits.mergeSliceKeys, compactRevision, beginsPurge },
+        () => {
+          this.#merging = false;
+        },
+      );
   }
 
   /** The manifest comes with the reply. The one on disk may already include heads that are still frozen. */

@@ -5,7 +5,13 @@ import { compact, put } from '../../test/snapshot/stores.ts';
 import { CompactedError } from '../types.ts';
 
 function holding(keys: readonly string[]) {
-  const harness = new Harness({ ...TINY, sliceMs: 0, headEntries: 50_000, headPartEntries: 25_000 });
+  const harness = new Harness({
+    ...TINY,
+    sliceMs: 0,
+    overtakenReadMs: 0,
+    headEntries: 50_000,
+    headPartEntries: 25_000,
+  });
   const { store } = harness;
   const write = (some: readonly string[], value: string) =>
     put(store, Object.fromEntries(some.map((key) => [key, value])));
@@ -52,7 +58,7 @@ test('takes one turn for a subtree, however large', () => {
   expect(answer.found).toEqual(['/a/=old', '/b/=old']);
 });
 
-test('fails when a compaction overtakes it', () => {
+test('does not start again when it outlasts a compaction for too long', () => {
   const { harness, store, write, list } = holding(below('/', 1_000));
   const answer = list('/');
   write(['/a/'], 'new');

@@ -33,12 +33,13 @@ test('sem-185 the hash at a negative revision is that of no record, also when th
   for (const revision of [-1, -2, -5, Number.MIN_SAFE_INTEGER]) expect(hashAt(revision)).toBe(none);
 });
 
-test('a hash that names no revision starts again when a compaction passes the one it began at', () => {
+test.each([0, 1_001])('a hash at %i starts again if it holds up a compaction for too long', (revision) => {
   const turns: (() => void)[] = [];
   let nowMs = 0;
   const store = openStore({
     storage: { backend: memoryBackend() },
     monotonicMs: () => nowMs++,
+    limits: { overtakenReadMs: 0 },
     afterPoll: (callback) => turns.push(callback),
   });
   const apply = (write: (transaction: WriteTransaction) => void): void => {
@@ -51,9 +52,8 @@ test('a hash that names no revision starts again when a compaction passes the on
   for (let n = 0; n < 1_000; n++) put(`k${n}`);
 
   const done = vi.fn();
-  store.hashKv(0, done);
-  put('later');
+  store.hashKv(revision, done);
   apply((transaction) => transaction.compact(store.revision));
   while (done.mock.calls.length === 0) turns.shift()!();
-  expect(done).toHaveBeenCalledWith(null, expect.objectContaining({ hashRevision: store.revision }));
+  expect(done).toHaveBeenCalledWith(null, expect.objectContaining({ compactRevision: 1_001 }));
 });

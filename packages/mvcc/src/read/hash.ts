@@ -17,39 +17,16 @@ import { BufferedCrc } from '../format/crc.ts';
 import { KeyValueParts, readKeyValue } from '../format/key-value.ts';
 import { writeUint64 } from '../format/revision.ts';
 import type { HashResult } from '../types.ts';
+import type { HistoryRead } from './history-pins.ts';
 import { LogCursor } from './log-cursor.ts';
 import { RevisionMap } from './revision-map.ts';
-import type { SlicedWork } from './sliced.ts';
 import type { ReadView } from './view.ts';
 
 const REVISION_BYTES = 17;
 
-/**
- * @param removalFinished the compact revision whose physical removal is complete
- * @throws CompactedError, FutureRevisionError
- */
-export function hashKv(
-  view: ReadView,
-  wanted: number,
-  removalFinished: () => number,
-): SlicedWork<HashResult> {
-  // For a negative revision etcd returns the hash of an empty history.
-  const revision = wanted === 0 ? view.revision : wanted;
-  let attempt: HashAttempt | null = null;
-  return {
-    step(clockMs, deadlineMs) {
-      // A compaction changes the set of hashed records, so it restarts the work.
-      if (attempt?.compactRevision !== view.compactRevision) {
-        if (revision > 0) view.checkReadable(revision);
-        attempt = new HashAttempt(view, revision, removalFinished());
-      }
-      return attempt.step(() => clockMs() >= deadlineMs);
-    },
-  };
-}
-
-class HashAttempt {
-  readonly compactRevision: number;
+export class HistoryHash implements HistoryRead<HashResult> {
+  /** The compact revision when it began. */
+  readonly oldestRevision: number;
   readonly #view: ReadView;
   readonly #revision: number;
   readonly #pointers: LogCursor;
@@ -62,16 +39,24 @@ class HashAttempt {
   /** Each record's two numbers replace the dots. */
   readonly #revisionKey = new TextEncoder().encode('........_........t');
 
-  constructor(view: ReadView, revision: number, removalFinished: number) {
-    this.compactRevision = view.compactRevision;
+  /**
+   * @param removalFinished the compact revision whose physical removal is complete
+   * @throws CompactedError, FutureRevisionError
+   */
+  constructor(view: ReadView, wanted: number, removalFinished: number) {
+    const revision = wanted === 0 ? view.revision : wanted;
+    // For a negative revision etcd returns the hash of an empty history.
+    if (revision > 0) view.checkReadable(revision);
+    this.oldestRevision = view.compactRevision;
     this.#view = view;
     this.#revision = revision;
     this.#pointers = LogCursor.afterRemoval(view.records, removalFinished, revision);
     this.#records = new LogCursor(view.records, 0, revision);
   }
 
-  step(outOfTime: () => boolean): HashResult | null {
-    const { compactRevision } = this;
+  step(clockMs: () => number, deadlineMs: number): HashResult | null {
+    const outOfTime = (): boolean => clockMs() >= deadlineMs;
+    const compactRevision = this.oldestRevision;
     if (compactRevision >= 0 && !(this.#findSuperseded(outOfTime) && this.#findAlive(outOfTime))) return null;
     const ended = this.#records.scan(outOfTime, (main, sub, frame) => {
       if (main > compactRevision || this.#kept(main, sub)) this.#add(main, sub, frame.bytes, frame.end);
@@ -85,8 +70,8 @@ class HashAttempt {
   #findSuperseded(outOfTime: () => boolean): boolean {
     return this.#pointers.scan(outOfTime, (main) => {
       const { previousMain, previousSub } = this.#pointers.header;
-      if (previousMain !== 0 && previousMain <= this.compactRevision) {
-        this.#superseded.add(previousMain, previousSub, main > this.compactRevision);
+      if (previousMain !== 0 && previousMain <= this.oldestRevision) {
+        this.#superseded.add(previousMain, previousSub, main > this.oldestRevision);
       }
       return true;
     });

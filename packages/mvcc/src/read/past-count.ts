@@ -20,7 +20,7 @@ const SAMPLE_SHARE = 1 / 8;
 const parts = new KeyValueParts();
 
 /**
- * The revision must stay readable until the count ends.
+ * The revision must stay pinned until the count ends.
  * @param earlier what a previous page of the same list has counted
  */
 export function countPast(

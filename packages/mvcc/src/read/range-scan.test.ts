@@ -8,10 +8,16 @@ import { Records } from './records.ts';
 
 const KEYS = 1_000;
 
-describe.each(['range', 'rangePage', 'select'] as const)('sem-032 %s', (method) => {
+describe.each(['range', 'rangePage', 'select'] as const)('sem-032 %s without time to spare', (method) => {
   /** Reads all keys. Before each of the first `compactions` turns, it adds a key and compacts. */
   function overtaken(revision: number, compactions: number): Error | number | undefined {
-    const harness = new Harness({ ...TINY, sliceMs: 0, headEntries: 2 * KEYS, headPartEntries: KEYS });
+    const harness = new Harness({
+      ...TINY,
+      sliceMs: 0,
+      overtakenReadMs: 0,
+      headEntries: 2 * KEYS,
+      headPartEntries: KEYS,
+    });
     const { store } = harness;
     put(store, Object.fromEntries(Array.from({ length: KEYS }, (_, key) => [key, 'x'])));
     let answer: Error | number | undefined;

@@ -3,7 +3,7 @@ import { isEmptyRange, successor } from '../bytes.ts';
 import type { HeadEntry } from '../format/head-entry.ts';
 import type { Entry } from '../lsm/block.ts';
 import type { Steps } from '../steps.ts';
-import { CompactedError, type KeyRange, type PageOptions, ReadTooLargeError } from '../types.ts';
+import { type KeyRange, type PageOptions, ReadTooLargeError } from '../types.ts';
 import type { Remainder } from './page-counts.ts';
 import { countPast, type PastCount } from './past-count.ts';
 import type { ReadView } from './view.ts';
@@ -48,7 +48,7 @@ export abstract class RangeScan<T> {
   protected at: Uint8Array | null;
   /** Runs before the scan, and gives `knownCount`. */
   #pastCount: PastCount | null = null;
-  /** Completes the result. Records stay in the log while the revision is readable, which each step checks. */
+  /** Completes the result. Records stay in the log while the revision is pinned. */
   protected afterScan: Steps<void> | null = null;
   protected scannedBytes = 0;
   /** The keys that the range has at present, once `expectedBytes` has asked. */
@@ -69,11 +69,12 @@ export abstract class RangeScan<T> {
     this.limit = options.limit > 0 ? options.limit : Number.MAX_SAFE_INTEGER;
   }
 
-  /**
-   * See `SlicedWork.step`. Throws if compaction overtook the read, or if it is too large.
-   */
+  get oldestRevision(): number {
+    return this.revision;
+  }
+
+  /** See `SlicedWork.step`. Throws if the read is too large. */
   step(clockMs: () => number, deadlineMs: number, roomBytes = Number.POSITIVE_INFINITY): T | null {
-    if (this.revision < this.view.compactRevision) throw new CompactedError('a compaction passed the read');
     while (this.#pastCount !== null) {
       const { done, value } = this.#pastCount.next();
       if (done) {

@@ -14,6 +14,7 @@ import type { StoreLimits } from '../options.ts';
 import { RangeCache } from '../range-cache/range-cache.ts';
 import { CompactedError, FutureRevisionError } from '../types.ts';
 import { Heads, LIVE_ONLY } from './heads.ts';
+import { HistoryPins } from './history-pins.ts';
 import { PageCounts } from './page-counts.ts';
 import { Records } from './records.ts';
 import { lazyRecord, recordFromFrame, recordFromHead, type StoredRecord } from './stored-record.ts';
@@ -26,6 +27,7 @@ export class ReadView {
   readonly records: Records;
   readonly meta: MetaLayers;
   readonly pages = new PageCounts();
+  readonly pins = new HistoryPins();
   /** Newest main revision, including the writes of an open transaction. */
   revision: number;
   compactRevision: number;

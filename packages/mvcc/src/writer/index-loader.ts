@@ -69,7 +69,9 @@ export class IndexLoader {
     let manifest = this.#write((transaction) => this.#index.flush(transaction, [block], watermark));
     // Compacted tombstones are left to the running store.
     while (hasMergeWork(manifest, -1))
-      manifest = this.#write((transaction) => this.#index.merge(transaction, DEFAULT_LIMITS.mergeSliceKeys));
+      manifest = this.#write((transaction) =>
+        this.#index.merge(transaction, { maxKeys: DEFAULT_LIMITS.mergeSliceKeys }),
+      );
     this.heads.adopt(manifest);
     this.heads.endFlush();
     this.#newKeys = 0;

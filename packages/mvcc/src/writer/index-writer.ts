@@ -1,6 +1,6 @@
 /**
- * Writes the three trees of the index (`format/tables.ts`). Each step depends only on what the transaction
- * holds, so a merge resumes after a crash, and replaying the steps on a copy of the file gives the same runs.
+ * Writes the three trees of the index (`format/tables.ts`). Each step depends only on its job and the
+ * file, so a merge resumes after a crash, and replaying the steps on a copy of the file gives the same runs.
  */
 import type { BackendTransaction } from '../backend/backend.ts';
 import { readHeadEntry } from '../format/head-entry.ts';
@@ -8,7 +8,6 @@ import {
   type Manifest,
   type Merge,
   type RunInfo,
-  readApplied,
   readManifest,
   TREE_NAMES,
   type TreeName,
@@ -22,6 +21,7 @@ import { removeRows } from '../lsm/rows.ts';
 import { emptyRun, SegmentWriter } from '../lsm/segment-writer.ts';
 import { LsmTree } from '../lsm/tree.ts';
 import { retainCopy } from '../read/retain.ts';
+import type { MergeStep } from './jobs.ts';
 
 /** Bounds the dirty pages of a merge step when keys are long. */
 const MERGE_SLICE_BYTES = 1 << 20;
@@ -78,13 +78,15 @@ export class IndexWriter {
    * Does one step of merging, over at most `maxKeys` keys. It may delete the runs that the previous step
    * replaced, so readers must have adopted that step's manifest.
    */
-  merge(transaction: BackendTransaction, maxKeys: number, beginsPurge = false): Manifest {
+  merge(
+    transaction: BackendTransaction,
+    { maxKeys, compactRevision = -1, beginsPurge }: MergeStep,
+  ): Manifest {
     const manifest = this.#load(transaction);
     for (let rows = REMOVE_SLICE_ROWS; rows > 0 && manifest.obsolete.length > 0; ) {
       rows -= removeRows(transaction, manifest.obsolete[0]!, rows);
       if (rows > 0) manifest.obsolete.shift();
     }
-    const { compactRevision } = readApplied(transaction);
     manifest.merge ??= beginMerge(
       manifest,
       beginsPurge ? planPurge(manifest) : planMerge(manifest, compactRevision),

@@ -4,13 +4,21 @@ import { grown } from '../bytes.ts';
 import { readUint32, writeUint32 } from '../format/revision.ts';
 import type { AppliedState, Manifest } from '../format/state.ts';
 
+/** One step of merging runs of the index. */
+export interface MergeStep {
+  readonly maxKeys: number;
+  /** Tombstones below it are dropped. Default: none are. */
+  readonly compactRevision?: number;
+  /** Has no effect while a merge is under way. */
+  readonly beginsPurge?: boolean;
+}
+
 export type WriterJob =
   /** Records, meta changes and the applied state, all in one transaction. */
   | { kind: 'log'; records: Uint8Array; meta: PackedMeta; state: AppliedState }
   /** The heads up to revision `watermark`, as blocks in key order. */
   | { kind: 'heads'; parts: readonly Uint8Array[]; watermark: number }
-  /** One step of merging runs of the index. It can begin a purge only if no merge is under way. */
-  | { kind: 'merge'; maxKeys: number; beginsPurge?: boolean }
+  | ({ kind: 'merge' } & MergeStep)
   /** One slice of physical removal up to the compact revision `target`. */
   | { kind: 'remove'; target: number; maxRecords: number; passRecords: number; repackBytes: number }
   /** Rewrites the file without free pages. */

@@ -155,7 +155,7 @@ export class StoreWriter {
     write((transaction) => {
       manifest = isFlush
         ? this.#index.flush(transaction, job.parts, job.watermark)
-        : this.#index.merge(transaction, job.maxKeys, job.beginsPurge);
+        : this.#index.merge(transaction, job);
       this.#options.failpoint(isFlush ? 'mvccBeforeHeadCommit' : 'mvccBeforeMergeCommit');
     });
     this.#options.failpoint(isFlush ? 'mvccAfterHeadCommit' : 'mvccAfterMergeCommit');

@@ -232,20 +232,24 @@ export class LongRead extends Step {
   apply(harness: Harness): void {
     const revision = revisionOf(harness, this.back);
     const wanted = harness.model.range(this.key, this.end, revision);
+    const isReadable = revision >= harness.model.compactRevision && revision <= harness.model.revision;
+    // A compaction after this point may let the read end.
+    const isAnswered = (error: Error | null): boolean =>
+      (isReadable && error === null) || !expectRefused(harness, revision, error);
     const read = { name: this.toString(), done: false };
     harness.reads.push(read);
     const options = { key: bytesOf(this.key), end: bytesOf(this.end), revision, limit: this.limit };
     harness.store.range(options, (error, result) => {
       expect(read.done).toBe(false);
       read.done = true;
-      if (!expectRefused(harness, revision, error)) harness.expectRange(result!, wanted, this.limit);
+      if (isAnswered(error)) harness.expectRange(result!, wanted, this.limit);
     });
     const page = { name: `${this.toString()} as bytes`, done: false };
     harness.reads.push(page);
     harness.store.rangePage(options, (error, result) => {
       expect(page.done).toBe(false);
       page.done = true;
-      if (!expectRefused(harness, revision, error)) harness.expectPage(result!, wanted, this.limit);
+      if (isAnswered(error)) harness.expectPage(result!, wanted, this.limit);
     });
   }
 

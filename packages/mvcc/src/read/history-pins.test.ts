@@ -1,0 +1,129 @@
+import { describe, expect, test, vi } from 'vitest';
+import { Harness, TINY } from '../../test/model/harness.ts';
+import { compact, put } from '../../test/snapshot/stores.ts';
+import { CompactedError, type ReadThrottle } from '../types.ts';
+
+const KEYS = 3_000;
+const ALL = { key: Buffer.of(0), end: Buffer.of(0), limit: 0, revision: 2 };
+const LIMITS = {
+  ...TINY,
+  sliceMs: 0,
+  headPartEntries: KEYS,
+  mergeSliceKeys: KEYS,
+  removeSliceRecords: 4 * KEYS,
+  removePassRecords: 4 * KEYS,
+  repackBytes: 1 << 20,
+  blockKeys: 64,
+};
+
+class World extends Harness {
+  #resume = (): void => {};
+  #allowedBytes = 0;
+  /** Holds a read after its first records, until `finishRead`. */
+  readonly throttle: ReadThrottle = {
+    allowedBytes: () => this.#allowedBytes,
+    spend: () => {},
+    wait: (retry) => {
+      this.#resume = retry;
+    },
+  };
+
+  constructor() {
+    super(LIMITS);
+    this.write(KEYS);
+    this.settle();
+  }
+
+  write(count: number): void {
+    const value = `${this.store.revision}`.repeat(100);
+    put(this.store, Object.fromEntries(Array.from({ length: count }, (_, key) => [key, value])));
+  }
+
+  /** Deletes everything, compacts the tombstones away, and creates a third of the keys again. */
+  overtake(): void {
+    const deleting = this.begin(this.store.appliedIndex + 1);
+    deleting.deleteRange(ALL);
+    deleting.commit();
+    this.settle();
+    this.write(1);
+    compact(this.store, this.store.revision);
+    this.settle();
+    this.write(KEYS / 3);
+    this.settle();
+  }
+
+  /** Lets the read look at the store and the clock. */
+  wakeRead(): void {
+    this.#resume();
+    this.settle();
+  }
+
+  finishRead(): void {
+    this.#allowedBytes = Number.POSITIVE_INFINITY;
+    this.wakeRead();
+  }
+}
+
+describe('a read that a compaction overtakes', () => {
+  function overtaken() {
+    const world = new World();
+    const caller = { cancelled: false };
+    const [read, removed] = [vi.fn(), vi.fn()];
+    const expected = Buffer.concat(world.store.rangePageSync(ALL).chunks);
+    world.store.releaseMemory();
+    world.store.rangePage({ ...ALL, throttle: world.throttle }, read, caller);
+    world.overtake();
+    world.store.whenCompacted(world.store.compactRevision, removed);
+    world.wakeRead();
+    expect([...read.mock.calls, ...removed.mock.calls]).toEqual([]);
+    return { world, caller, read, removed, expected };
+  }
+
+  test('sem-032 ends at its revision, and then the history goes', () => {
+    const { world, read, removed, expected } = overtaken();
+    world.finishRead();
+    expect(read).toHaveBeenCalledWith(null, expect.objectContaining({ records: KEYS }));
+    expect(Buffer.concat(read.mock.calls[0]![1].chunks).equals(expected)).toBe(true);
+    expect(removed).toHaveBeenCalledWith(null);
+  });
+
+  test('sem-074 does not keep its revision readable for others', () => {
+    expect(() => overtaken().world.store.rangeSync(ALL)).toThrow(CompactedError);
+  });
+
+  test('lets the history go with its caller', () => {
+    const { world, caller, removed } = overtaken();
+    caller.cancelled = true;
+    world.wakeRead();
+    expect(removed).toHaveBeenCalledWith(null);
+  });
+
+  test('fails after ten seconds', () => {
+    const { world, read, removed } = overtaken();
+    world.nowMs += 10_000;
+    world.wakeRead();
+    expect(read).toHaveBeenCalledWith(expect.any(CompactedError), null);
+    expect(removed).toHaveBeenCalledWith(null);
+  });
+
+  test('does not delay a snapshot', () => {
+    const { world } = overtaken();
+    const opened = vi.fn();
+    world.store.openSnapshot(opened);
+    world.settle();
+    expect(opened).toHaveBeenCalledWith(null, expect.anything());
+  });
+});
+
+test('sem-185 a hash that a compaction overtakes is that of the history before it', () => {
+  const world = new World();
+  world.write(KEYS);
+  world.settle();
+  const [before, overtaken] = [vi.fn(), vi.fn()];
+  world.store.hashKv(0, before);
+  world.settle();
+  world.store.hashKv(0, overtaken);
+  compact(world.store, world.store.revision);
+  world.settle();
+  expect(overtaken.mock.calls).toEqual(before.mock.calls);
+});
