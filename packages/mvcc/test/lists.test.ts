@@ -123,6 +123,18 @@ class World {
 }
 
 describe('the range cache', () => {
+  test('merges the spans whose keys have been deleted, and still finds old and new keys there', () => {
+    const world = new World({ encodedRangeKeys: 4, blockKeys: 4, headEntries: 40 }).fillCache();
+    world.write([], numbers(KEYS).slice(2));
+    world.fillCache();
+    expect(world.store.rangeCache.count).toBeGreaterThan(20);
+    for (let i = 0; i < 20; i++) world.fillCache();
+    expect(world.store.rangeCache.count).toBeLessThan(8);
+    world.list({ revision: 2, limit: 50 });
+    world.write([100, 200]);
+    for (const revision of [2, 3, 4]) world.fillCache({ revision });
+  });
+
   test('is not filled by a single list', () => {
     const world = new World({ headEntries: 100, headCacheEntries: 0 });
     world.list();

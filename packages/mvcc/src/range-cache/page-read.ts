@@ -79,11 +79,24 @@ export class PageRead extends RangeScan<RangePage> {
     if (span !== this.#lastSpan && rangeCache.recordRead(span) && !this.#encode(index, at)) return false;
     this.#lastSpan = span;
     const encoded = rangeCache.entryAt(span, this.revision, this.view.records);
+    const { counted } = this;
     if (encoded === null) this.#copy(at, this.#least(rangeCache.to(index)));
     else this.#readCached(encoded, at, index);
     rangeCache.recordLength(span, this.counted, this.#page.bytes);
     if (this.taken >= LIST_SHARE * rangeCache.maxKeys) rangeCache.recordList(span);
+    if (this.counted === counted && this.#hasPassedWhole(index, at)) rangeCache.recordEmpty(index);
     return encoded !== null && encoded === cached;
+  }
+
+  /** Whether the step from `at` has covered the span as it is now. */
+  #hasPassedWhole(index: number, at: Uint8Array): boolean {
+    const { rangeCache } = this.view;
+    return (
+      this.revision >= rangeCache.span(index).changedAt &&
+      rangeCache.startsAt(index, at) &&
+      this.at !== null &&
+      rangeCache.startsAt(index + 1, this.at)
+    );
   }
 
   /** Caches a span, which may split it. Returns whether it still holds `at`. */

@@ -18,6 +18,7 @@
  *   about as much.
  * - Large entries suit long reads, and small ones writes. So a long read makes a span *wide*, unless writes
  *   have been seen there. The first write divides its entry for good.
+ * - A queue leaves a trail of empty spans, which are merged once reads have wasted enough time on them.
  * - Eviction is roughly LRU, but a new entry is admitted only if it has over twice the reads of the one it
  *   would evict. Spans that are read equally often would otherwise keep replacing each other.
  */
@@ -41,6 +42,8 @@ const MAX_READS = 1 << 10;
 const MAX_SPANS = 1 << 14;
 /** After this many writes without a range read, uncached spans are merged to make that search short. */
 const MERGE_AFTER_WRITES = 1 << 14;
+/** Merging costs about as much as so many visits of each span. */
+const MERGE_COST = 16;
 /** After this many rejected admissions, the read count of the LRU entry is halved. */
 const AGE_AFTER_REFUSALS = 16;
 /** The writes that a span tolerates after a list. */
@@ -58,6 +61,8 @@ export interface Span extends LruLinks<Span> {
   /** Whether a write has hit it, or a span that it came from, while that was cacheable. */
   isWritten: boolean;
   changedAt: number;
+  /** Its `changedAt` when a read last found no key in it. Only a hint. */
+  emptyAt: number;
   /** The total weight of its recent reads. */
   reads: number;
   /** The weight of its last read. It stands for the next one, whose length is not known in advance. */
@@ -82,6 +87,7 @@ function newSpan(
     isWide: false,
     isWritten,
     changedAt,
+    emptyAt: -1,
     reads,
     readWeight,
     keys: 0,
@@ -95,6 +101,9 @@ function newSpan(
   };
 }
 
+const isEmpty = (span: Span): boolean => span.emptyAt === span.changedAt;
+const isUncached = (span: Span): boolean => span.encoded === null;
+
 export class RangeCache {
   /** Maximum keys per entry, except in wide spans. */
   readonly maxKeys: number;
@@ -107,6 +116,8 @@ export class RangeCache {
   #bytes = 0;
   #refusedWeight = 0;
   #writesSinceRead = 0;
+  /** Visits of an empty span after another. */
+  #wastedVisits = 0;
 
   /** @param revision the store's current revision; earlier changes are unknown */
   constructor(maxBytes: number, maxKeys: number, revision: number) {
@@ -205,6 +216,17 @@ export class RangeCache {
     const entryKeys = Math.min(span.keys, this.maxKeys);
     const share = (SEEK_KEYS + keys) / (SEEK_KEYS + entryKeys) + bytes / MAX_ENTRY_BYTES;
     span.readWeight = Math.ceil(FULL_WEIGHT * Math.min(1, 2 * share));
+  }
+
+  /** Notes that a read has found no key in the whole span. This may change the indexes of all spans. */
+  recordEmpty(index: number): void {
+    const span = this.#spans[index]!;
+    span.emptyAt = span.changedAt;
+    if (index === 0 || !isEmpty(this.#spans[index - 1]!)) return;
+    if (++this.#wastedVisits < MERGE_COST * this.#spans.length) return;
+    this.#wastedVisits = 0;
+    // As a gap, it would be split again at the deleted keys that the index still has.
+    this.#merge(isEmpty, { cacheable: true });
   }
 
   /** The span's records at `revision`, or null if the cache does not have them. Entries only move forward. */
@@ -337,29 +359,32 @@ export class RangeCache {
     this.#spans.splice(index, 0, span);
   }
 
-  /** Merges adjacent uncached spans. */
   #mergeUncached(): void {
-    let bounds = new SpanBounds();
+    this.#merge(isUncached, { cacheable: false });
+    // Still too fragmented to be useful, so start over.
+    if (this.#spans.length * 2 > MAX_SPANS) {
+      this.#merge(() => true, { cacheable: false });
+      this.#spans[0]!.isWritten = true;
+    }
+  }
+
+  /** Makes one uncached span of each run of chosen ones. */
+  #merge(isChosen: (span: Span) => boolean, { cacheable }: Pick<Span, 'cacheable'>): void {
+    const chosen = this.#spans.map(isChosen);
+    const bounds = new SpanBounds();
     const spans: Span[] = [];
-    for (let i = 0; i < this.#spans.length; i++) {
-      const span = this.#spans[i]!;
-      const last = spans[spans.length - 1];
-      if (last === undefined || last.encoded !== null || span.encoded !== null) {
+    for (const [i, span] of this.#spans.entries()) {
+      if (i === 0 || !chosen[i - 1] || !chosen[i]) {
         if (i > 0) bounds.insert(spans.length, this.from(i));
         spans.push(span);
         continue;
       }
+      const last = spans.at(-1)!;
+      this.#reset(span);
+      this.#reset(last);
       last.changedAt = Math.max(last.changedAt, span.changedAt);
       last.isWritten ||= span.isWritten;
-      last.cacheable = last.isWide = false;
-      last.reads = 0;
-    }
-    // Still too fragmented to be useful, so start over.
-    if (spans.length * 2 > MAX_SPANS) {
-      this.clear();
-      const changedAt = spans.reduce((newest, span) => Math.max(newest, span.changedAt), 0);
-      bounds = new SpanBounds();
-      spans.splice(0, spans.length, newSpan({ changedAt, isWritten: true, readWeight: FULL_WEIGHT }));
+      last.cacheable = cacheable;
     }
     this.#bounds = bounds;
     this.#spans = spans;
