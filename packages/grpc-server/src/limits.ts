@@ -18,7 +18,7 @@ export interface Limits {
    * Largest request message, compressed or not. Larger ones get RESOURCE_EXHAUSTED without being buffered.
    */
   readonly maxRequestMessageBytes: number;
-  /** Streams one connection may have open. A stream counts until its handler has ended, cancelled or not. */
+  /** Streams one connection may have open. With cancelled ones whose handlers still run: twice as many. */
   readonly maxConcurrentStreams: number;
   /** Size of a request's decoded headers: name + value + 32 per field (RFC 9113 §6.5.2). */
   readonly maxHeaderListBytes: number;

@@ -21,6 +21,12 @@ export interface GrpcServerOptions {
   readonly env?: TransportEnv;
   /** The clock and the turns by which busy connections are read; those of `env` unless given. */
   readonly inputLoop?: Pick<TransportEnv, 'monotonicMs' | 'afterPoll'>;
+  /**
+   * Whether a unary call is likely to have a small response, and so need not wait behind the unread ones
+   * that fill `connectionQueueBytes`. Such calls have an eighth of that for themselves. Asked only of
+   * uncompressed requests that would wait. It must not throw or keep `request`.
+   */
+  readonly isExpress?: (path: string, request: Uint8Array) => boolean;
   /** Observes every call of a known method, for metrics. */
   readonly observer?: CallObserver;
   /** Called for every refusal, without rate limiting, so it should count rather than log. */

@@ -70,6 +70,7 @@ class TransportServer implements GrpcServer, ConnectionHost {
   readonly reassemblyPool: ReassemblyPool;
   readonly uploads: UploadScheduler;
   readonly observer: GrpcServerOptions['observer'];
+  readonly isExpress: GrpcServerOptions['isExpress'];
   readonly #options: GrpcServerOptions;
   readonly #env: TransportEnv;
   readonly #sharedGauges: SharedGauges | undefined;
@@ -89,6 +90,7 @@ class TransportServer implements GrpcServer, ConnectionHost {
     this.limits = { ...defaultLimits, ...options.limits };
     this.keepalive = { ...defaultKeepalive, ...options.keepalive };
     this.observer = options.observer;
+    this.isExpress = options.isExpress;
     this.#sharedGauges = options.sharedGauges && new SharedGauges(options.sharedGauges, this.counters);
     this.resets = new TokenBucket(this.limits.serverResets, this.#env.monotonicMs());
     this.#inputBudget = new InputBudget(options.inputLoop ?? this.#env);

@@ -61,10 +61,10 @@ test('case-67 rapid reset (CVE-2023-44487): calls are really cancelled, abandone
   await goodIsServed();
 });
 
-test('case-67 a cancelled call counts as a stream until its handler has answered', async () => {
+test('case-67 cancelled calls free their places, until twice as many handlers are running', async () => {
   start({ maxConcurrentStreams: 3 });
   const peer = attacker();
-  for (let index = 0; index < 3; index++) {
+  for (let index = 0; index < 6; index++) {
     peer.send(
       Buffer.concat([
         call(odd(index), '/test.Test/Hold'),
@@ -72,11 +72,12 @@ test('case-67 a cancelled call counts as a stream until its handler has answered
       ]),
     );
   }
-  peer.send(call(7, '/test.Test/Echo'));
-  await peer.until(() => peer.resetCode(7) === ErrorCode.REFUSED_STREAM);
+  peer.send(call(13, '/test.Test/Echo'));
+  await peer.until(() => peer.resetCode(13) === ErrorCode.REFUSED_STREAM);
+  expect(handlers.held).toHaveLength(6);
   handlers.held[0]!.fail(13, 'late');
-  peer.send(call(9, '/test.Test/Echo'));
-  expect((await peer.answered(9)).fields.get('grpc-status')).toBe('0');
+  peer.send(call(15, '/test.Test/Echo'));
+  expect((await peer.answered(15)).fields.get('grpc-status')).toBe('0');
   for (const held of handlers.held.slice(1)) held.reply(new Uint8Array(0));
   peer.end();
 });

@@ -179,6 +179,43 @@ test('they are not held for ever', async () => {
   peer.end();
 });
 
+test('express calls pass them, until their own answers pile up', async () => {
+  start({ connectionQueueBytes: 8_000 }, {}, { isExpress: (_path, request) => request.length !== 4 });
+  const peer = attacker();
+  const ask = (id: number, bytes: number) => peer.send(call(id, '/test.Test/Big', `${bytes}`));
+  const answered = () => [1, 3, 5, 7, 9].filter((id) => peer.find(FrameType.HEADERS, id));
+  peer.send(settings(setting(4, 0)));
+  for (const id of [1, 3]) ask(id, 9_000);
+  for (const id of [5, 7, 9]) ask(id, 600);
+  await peer.ping();
+  expect(answered()).toEqual([1, 5, 7]);
+  peer.send(frame(FrameType.WINDOW_UPDATE, 0, 5, uint32(1_000)));
+  await peer.until(() => peer.find(FrameType.HEADERS, 9));
+  expect(answered()).toEqual([1, 5, 7, 9]);
+  peer.send(settings(setting(4, 65_535)));
+  expect((await peer.answered(3)).body).toHaveLength(9_005);
+  peer.end();
+});
+
+test.each([
+  { bytesPerSecond: 300_000, refused: [] },
+  { bytesPerSecond: 20_000, refused: ['serverQueueBytes'] },
+])('streams wait long for their turns at $bytesPerSecond B/s', async ({ bytesPerSecond, refused }) => {
+  start({ serverQueueBytes: 1_000 });
+  const peer = attacker();
+  for (let index = 0; index < 300; index++) peer.send(call(odd(index), '/test.Test/Hold'));
+  await peer.ping();
+  for (const held of handlers.held) held.reply(new Uint8Array(50_000));
+  for (let second = 0; second < 10; second++) {
+    peer.send(frame(FrameType.WINDOW_UPDATE, 0, 0, uint32(bytesPerSecond)));
+    const leftBytes = Math.max(0, server.stats().queuedResponseBytes - bytesPerSecond);
+    await vi.waitUntil(() => server.stats().queuedResponseBytes <= leftBytes, { interval: 1 });
+    advance(1_000);
+  }
+  expect([...refusals]).toEqual(refused);
+  peer.end();
+});
+
 test('a stream that lags holds up no calls, and is reset with a code after which clients resume', async () => {
   start({ connectionQueueBytes: 1_000, serverQueueBytes: 1_000 });
   const peer = attacker();

@@ -39,6 +39,7 @@ import { DiscoveryClient } from './node/discovery-client.ts';
 import { FREE_LIST_DISK_LIMITS, hasRoomForCopy, isDiskTight, wouldCopyFillDisk } from './node/disk-space.ts';
 import { warmPageCache } from './node/page-cache.ts';
 import { planThreads, thisMachine } from './node/thread-plan.ts';
+import { isExpress } from './services/express-calls.ts';
 import { SnapshotFiles } from './services/maintenance/snapshot-files.ts';
 import { createServices, type Services } from './services/services.ts';
 import type { ThreadPool } from './threads/thread-pool.ts';
@@ -162,6 +163,7 @@ async function serve(config: ServerConfig, world: World, tls: ServerTls): Promis
       env: { ...nodeEnv, afterPoll: (callback) => member.turnEnd.afterPoll(callback) },
       keepalive: config.keepalive,
       observer: front.observer,
+      isExpress,
       sharedGauges: threads?.sharedGauges,
       ...everywhere,
       ...(front.handOver === undefined ? {} : { http: front.handOver }),

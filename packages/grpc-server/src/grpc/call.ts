@@ -10,7 +10,7 @@ import type { FieldPair } from '../hpack/encoder.ts';
 import type { CloseReason, Stream, StreamHost } from '../http2/stream.ts';
 import type { Limits } from '../limits.ts';
 import type { PeerInfo } from '../node/peer.ts';
-import type { CallObserver, RefusalReason } from '../options.ts';
+import type { CallObserver, GrpcServerOptions, RefusalReason } from '../options.ts';
 import type { Counters } from '../stats.ts';
 import type { DeadlineEntry, DeadlineWheel } from './deadline.ts';
 import { GrpcError } from './errors.ts';
@@ -32,6 +32,7 @@ export interface CallEnvironment {
   readonly reassemblyPool: ReassemblyPool;
   readonly uploads: UploadScheduler;
   readonly observer: CallObserver | undefined;
+  readonly isExpress: GrpcServerOptions['isExpress'];
   refused(reason: RefusalReason, peer: PeerInfo): void;
 }
 
@@ -91,9 +92,14 @@ export abstract class Call implements CallContext, DeadlineEntry {
     return this.environment.counters.queuedResponseBytes;
   }
 
-  /** See `StreamHost.defer`. */
+  /** Whether the client has few enough unread responses to be given this one. */
+  get isAdmitted(): boolean {
+    return this.stream.lane.isOpen;
+  }
+
+  /** Calls `start` once `isAdmitted` holds, unless the stream has closed by then. */
   defer(start: () => void): void {
-    this.stream.connection.defer(this.stream, start);
+    this.stream.lane.defer(this.stream.id, start);
   }
 
   get peer(): string {

@@ -94,6 +94,12 @@ export class MessageReader {
     return message;
   }
 
+  /** Lends the message, if exactly one is held and it is not compressed. Throws like `next`. */
+  peekPlain(): Buffer | undefined {
+    if (!this.check() || this.needed !== 0 || this.#bytes[this.#at] !== 0) return undefined;
+    return this.#bytes.subarray(this.#at + MESSAGE_PREFIX_BYTES, this.#end);
+  }
+
   /** Validates the current message's prefix, or returns false if it is incomplete. Throws `GrpcError`. */
   check(): boolean {
     if (this.held < MESSAGE_PREFIX_BYTES) return false;

@@ -37,7 +37,7 @@ export class UnaryCallImpl extends Call implements UnaryCall, StreamConsumer {
   onData(bytes: Buffer, start: number, end: number, endStream: boolean): void {
     if (this.#phase !== 'receiving') return;
     const isWhole = endStream && this.#reader === undefined && this.#isWhole(bytes, start, end);
-    if (isWhole && this.connection.admitsCalls) this.#run(bytes.subarray(start + MESSAGE_PREFIX_BYTES, end));
+    if (isWhole && this.isAdmitted) this.#run(bytes.subarray(start + MESSAGE_PREFIX_BYTES, end));
     else this.guarded(() => this.#reassemble(bytes, start, end, endStream));
   }
 
@@ -74,7 +74,8 @@ export class UnaryCallImpl extends Call implements UnaryCall, StreamConsumer {
       return;
     }
     if (reader.held === 0) throw new GrpcError(Status.UNIMPLEMENTED, 'a unary call has no request message');
-    if (this.connection.admitsCalls) {
+    if (!this.isAdmitted && this.#isExpress(reader)) this.stream.lane = this.connection.expressLane;
+    if (this.isAdmitted) {
       this.#runFrom(reader);
       return;
     }
@@ -82,6 +83,11 @@ export class UnaryCallImpl extends Call implements UnaryCall, StreamConsumer {
     reader.check();
     reader.keep();
     this.defer(() => this.guarded(() => this.#runFrom(reader)));
+  }
+
+  #isExpress(reader: MessageReader): boolean {
+    const request = reader.peekPlain();
+    return request !== undefined && this.environment.isExpress?.(this.path, request) === true;
   }
 
   #askForRest(reader: MessageReader): void {

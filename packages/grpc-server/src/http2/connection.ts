@@ -19,6 +19,7 @@ import type { Limits } from '../limits.ts';
 import type { PeerInfo } from '../node/peer.ts';
 import type { ConnectionEnd, Keepalive, RefusalReason } from '../options.ts';
 import type { Counters } from '../stats.ts';
+import { CallLane } from './call-lane.ts';
 import type { ChunkPool } from './chunk-pool.ts';
 import { ConnectionError, type StreamError } from './errors.ts';
 import { FloodGuard, type TokenBucket } from './flood-guard.ts';
@@ -73,6 +74,10 @@ const DRAIN_ROUND_TRIP_MS = 1_000;
 const MAX_WRITES_PER_TURN = 16;
 /** So many responses are worth a write before the turn ends: if no more are expected, and in any case. */
 const EARLY_RESPONSES = { ofEndedRun: 12, always: 48 };
+/** See `GrpcServerOptions.isExpress`. */
+const EXPRESS_SHARE = 1 / 8;
+/** A peer that takes this much from one tick to the next is reading, and not just holding on to memory. */
+const READING_BYTES = 256 * 1024;
 /** Payload of our keepalive PING, and of the one that follows a first GOAWAY. */
 const KEEPALIVE_PING = Buffer.from('quorate?', 'latin1');
 const DRAIN_PING = Buffer.from('going...', 'latin1');
@@ -92,8 +97,8 @@ export class Connection implements ReceiverHost, StreamHost {
   nowMs: number;
   /** Streams that still count: open ones, and closed ones whose handlers have not ended. */
   #runningStreams = 0;
-  /** Unary calls that wait until less is queued for this peer. */
-  readonly #backlog = new Map<Stream, () => void>();
+  readonly lane: CallLane;
+  readonly expressLane: CallLane;
 
   readonly #wire: Wire;
   readonly #reader: FrameReader;
@@ -107,6 +112,7 @@ export class Connection implements ReceiverHost, StreamHost {
   #unreadControlBytes = 0;
   /** The same of header blocks, which flow control does not hold back either. */
   #unreadHeadBytes = 0;
+  #sentInTickBytes = 0;
   #lingerBytes = LINGER_BYTES;
   #end: Omit<ConnectionEnd, 'peer'> | undefined;
 
@@ -126,6 +132,8 @@ export class Connection implements ReceiverHost, StreamHost {
     this.#writer = new FrameWriter(host.chunks);
     this.peer = peer;
     this.limits = host.limits;
+    this.lane = new CallLane(host, host.limits.connectionQueueBytes);
+    this.expressLane = new CallLane(host, EXPRESS_SHARE * host.limits.connectionQueueBytes);
     this.#wire = wire;
     this.nowMs = host.monotonicMs();
     this.#openedMs = this.nowMs;
@@ -260,7 +268,11 @@ export class Connection implements ReceiverHost, StreamHost {
       return;
     }
     if (action === 'ping') this.#sendPing(KEEPALIVE_PING);
+    const isReading = this.#sentInTickBytes >= READING_BYTES;
+    this.#sentInTickBytes = 0;
     for (const stream of this.streams.values()) {
+      // Among thousands of streams, each waits seconds for its turn.
+      if (isReading && stream.isReady) stream.stalledSinceMs = 0;
       if (stream.state === StreamState.HALF_CLOSED_LOCAL) {
         if (nowMs - stream.answeredMs >= LINGER_MS) this.#resetAfterResponse(stream);
         continue;
@@ -270,7 +282,7 @@ export class Connection implements ReceiverHost, StreamHost {
       stream.consumer.onMessageTimeout();
     }
     this.#tickAge(nowMs);
-    this.#runBacklog();
+    this.#advanceLanes();
   }
 
   #tickAge(nowMs: number): void {
@@ -352,7 +364,7 @@ export class Connection implements ReceiverHost, StreamHost {
 
   #streamClosed(stream: Stream): void {
     this.streams.delete(stream.id);
-    if (this.#backlog.size > 0) this.#backlog.delete(stream);
+    stream.lane.cancel(stream.id);
     if (stream.released) this.#streamDone();
     if (this.#phase === 'draining') this.#maybeEndDrain();
   }
@@ -433,7 +445,9 @@ export class Connection implements ReceiverHost, StreamHost {
   #streamRefusal(): RefusalReason | undefined {
     if (!this.#guard.admitsStream(this.nowMs, this.sender.sentFrames)) return 'resets';
     if (this.#unreadHeadBytes > this.limits.maxUnreadControlBytes) return 'maxUnreadControlBytes';
-    if (this.#runningStreams >= this.limits.maxConcurrentStreams) return 'maxConcurrentStreams';
+    // The peer rightly reuses the place of a call that it has cancelled, whose handler may still be running.
+    if (Math.max(this.streams.size, this.#runningStreams / 2) >= this.limits.maxConcurrentStreams)
+      return 'maxConcurrentStreams';
     const { abandonedCalls } = this.host.counters;
     return abandonedCalls < this.limits.maxAbandonedCalls ? undefined : 'maxAbandonedCalls';
   }
@@ -457,38 +471,17 @@ export class Connection implements ReceiverHost, StreamHost {
     }
   }
 
-  // ── Admission of unary calls ─────────────────────────────────────────────────────────────────────────────
-
-  /**
-   * Whether another unary call may start. A peer that does not read its responses gets no new ones. Open
-   * streams do not count: one that lags refills its queue as fast as the peer reads it.
-   */
-  get admitsCalls(): boolean {
-    if (this.sender.finishedBytes === 0) return true;
-    return (
-      this.sender.finishedBytes < this.limits.connectionQueueBytes &&
-      this.host.counters.queuedResponseBytes < this.limits.serverQueueBytes
-    );
+  #advanceLanes(): void {
+    this.expressLane.advance();
+    this.lane.advance();
   }
+
+  // ── Output ───────────────────────────────────────────────────────────────────────────────────────────────
 
   get hasSentAll(): boolean {
     const { destroyed, writableLength } = this.peer.socket;
     return this.sender.queuedBytes === 0 && this.#writer.length === 0 && writableLength === 0 && !destroyed;
   }
-
-  defer(stream: Stream, start: () => void): void {
-    this.#backlog.set(stream, start);
-  }
-
-  #runBacklog(): void {
-    for (const [stream, start] of this.#backlog) {
-      if (!this.admitsCalls) return;
-      this.#backlog.delete(stream);
-      start();
-    }
-  }
-
-  // ── Output ───────────────────────────────────────────────────────────────────────────────────────────────
 
   #wantFlush(): void {
     if (this.#flushScheduled) return;
@@ -513,7 +506,7 @@ export class Connection implements ReceiverHost, StreamHost {
 
   #writeOnce(): void {
     this.sender.fill();
-    if (this.#backlog.size > 0) this.#runBacklog();
+    this.#advanceLanes();
     this.#write();
   }
 
@@ -524,6 +517,7 @@ export class Connection implements ReceiverHost, StreamHost {
       const { counters } = this.host;
       counters.sentBytesTotal += this.#writer.length;
       counters.writesTotal++;
+      this.#sentInTickBytes += this.#writer.length;
       if (this.#writer.flushTo(this.#wire)) {
         this.#socketTookAll();
       } else {

@@ -36,8 +36,6 @@ export interface SendQueueHost {
 export class SendQueue implements StreamSender {
   readonly window = new SendWindow(65_535);
   queuedBytes = 0;
-  /** The part of them that belongs to finished responses, which backpressure cannot limit. */
-  finishedBytes = 0;
   /** The socket is applying backpressure. */
   blocked = false;
   /** DATA and HEADERS frames sent so far. Each may prompt a legitimate PING or WINDOW_UPDATE. */
@@ -141,7 +139,7 @@ export class SendQueue implements StreamSender {
   }
 
   end(stream: Stream, end: 'data' | FieldBlock): void {
-    if (stream.sendEnd === 'none') this.finishedBytes += stream.queuedBytes;
+    if (stream.sendEnd === 'none') stream.lane.unreadBytes += stream.queuedBytes;
     stream.sendEnd = end;
     if (stream.queuedBytes === 0) this.#writeEnd(stream);
     this.#host.wantFlush();
@@ -274,7 +272,7 @@ export class SendQueue implements StreamSender {
   }
 
   #uncount(stream: Stream, bytes: number): void {
-    if (stream.sendEnd !== 'none') this.finishedBytes -= bytes;
+    if (stream.sendEnd !== 'none') stream.lane.unreadBytes -= bytes;
     this.queuedBytes -= bytes;
     this.#counters.queuedResponseBytes -= bytes;
   }

@@ -9,6 +9,7 @@
 import type { Limits } from '../limits.ts';
 import type { PeerInfo } from '../node/peer.ts';
 import type { Counters } from '../stats.ts';
+import type { CallLane } from './call-lane.ts';
 import type { TokenBucket } from './flood-guard.ts';
 import { SendWindow, windowIncrement } from './flow-control.ts';
 import { ErrorCode } from './frame.ts';
@@ -46,12 +47,11 @@ export interface StreamHost {
   readonly sender: StreamSender;
   /** The budget of `Limits.inflatedBytes`. */
   readonly inflation: TokenBucket;
-  /** Whether a unary call may start now. If not, `defer` starts it later. */
-  readonly admitsCalls: boolean;
+  readonly lane: CallLane;
+  /** For the calls that may pass while `lane` is closed. */
+  readonly expressLane: CallLane;
   /** Whether the transport and the socket are done with all the bytes that they were given. */
   readonly hasSentAll: boolean;
-  /** Calls `start` once `admitsCalls` holds, unless the stream has closed by then. */
-  defer(stream: Stream, start: () => void): void;
   sendHead(stream: Stream, block: FieldBlock, endStream: boolean): void;
   sendWindowUpdate(streamId: number, increment: number): void;
   resetStream(stream: Stream, code: ErrorCode): void;
@@ -72,6 +72,8 @@ export class Stream {
   readonly sendWindow: SendWindow;
   state: StreamState = StreamState.OPEN;
   consumer!: StreamConsumer;
+  /** Where its call waits and its response counts. It may change only before either. */
+  lane: CallLane;
   /** Bytes that the peer may still send. */
   receiveWindow: number;
   /** Body bytes still expected according to content-length, or -1. */
@@ -103,6 +105,7 @@ export class Stream {
   constructor(connection: StreamHost, id: number, sendWindowBytes: number, receiveWindowBytes: number) {
     this.connection = connection;
     this.id = id;
+    this.lane = connection.lane;
     this.sendWindow = new SendWindow(sendWindowBytes);
     this.receiveWindow = receiveWindowBytes;
   }

@@ -126,7 +126,7 @@ export class ForwardedUnary extends ForwardedCall {
     const { connection } = this.call;
     const queue = offers.get(connection) ?? new OfferQueue();
     offers.set(connection, queue);
-    this.#dequeue = queue.add({ bytes, pull: () => this.#pull(connection) });
+    this.#dequeue = queue.add({ bytes, pull: () => this.#pull() });
   }
 
   #leaveQueue(): void {
@@ -136,10 +136,11 @@ export class ForwardedUnary extends ForwardedCall {
     this.#dequeue!();
   }
 
-  #pull(connection: StreamHost): void {
+  #pull(): void {
     if (!this.isOpen) return;
-    if (connection.admitsCalls) this.send(Kind.PULL, Number(this.call!.serverQueuedBytes >= CROWDED_BYTES));
-    else this.call?.defer(() => this.#pull(connection));
+    const call = this.call!;
+    if (call.isAdmitted) this.send(Kind.PULL, Number(call.serverQueuedBytes >= CROWDED_BYTES));
+    else call.defer(() => this.#pull());
   }
 }
 

@@ -1,7 +1,13 @@
 import { afterEach, beforeEach, expect } from 'vitest';
 import { encodeLiteral } from '../../src/hpack/encoder.ts';
 import { ErrorCode } from '../../src/http2/frame.ts';
-import { createGrpcServer, type GrpcServer, type Limits, type TransportEnv } from '../../src/index.ts';
+import {
+  createGrpcServer,
+  type GrpcServer,
+  type GrpcServerOptions,
+  type Limits,
+  type TransportEnv,
+} from '../../src/index.ts';
 import { type TestHandlers, testHandlers } from './handlers.ts';
 import { call, grpcFields, preface, RawPeer } from './raw-peer.ts';
 
@@ -59,7 +65,11 @@ const tight: Partial<Limits> = {
   writeTimeoutMs: 30_000,
 };
 
-export function start(limits: Partial<Limits> = {}, keepalive = {}): void {
+export function start(
+  limits: Partial<Limits> = {},
+  keepalive = {},
+  more: Partial<GrpcServerOptions> = {},
+): void {
   handlers = testHandlers();
   ends.length = 0;
   refusals.clear();
@@ -70,6 +80,7 @@ export function start(limits: Partial<Limits> = {}, keepalive = {}): void {
     keepalive,
     onConnectionEnd: ({ reason }) => ends.push(reason),
     onRefusal: ({ reason }) => refusals.add(reason),
+    ...more,
   });
   good = new RawPeer(server);
   goodStream = 1;

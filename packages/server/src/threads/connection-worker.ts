@@ -15,6 +15,7 @@ import { RefusalMetrics } from '../http/metrics/refusals.ts';
 import { trafficMetrics } from '../http/metrics/server.ts';
 import type { MetricsSink } from '../http/metrics/source.ts';
 import { nodeEnv } from '../node/env.ts';
+import { isExpress } from '../services/express-calls.ts';
 import { TlsEndpoint } from '../tls/endpoint.ts';
 import { type Security, serveConnection } from '../tls/listen.ts';
 import { CachedGets } from './cached-gets.ts';
@@ -66,6 +67,7 @@ const transport = createGrpcServer({
   keepalive: data.keepalive,
   sharedGauges: data.sharedGauges,
   observer: calls,
+  isExpress,
   onRefusal,
   ...(data.servesHttp ? { http } : {}),
 });
