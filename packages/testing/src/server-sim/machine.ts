@@ -62,6 +62,7 @@ export interface MachineConfig {
   /** Maximum scheduling delay for a step of the store's writer or of a long read. */
   readonly storeMs: number;
   readonly preVote: boolean;
+  readonly isDiskLow: boolean;
 }
 
 /** Callbacks from a machine to the simulation. */
@@ -358,6 +359,7 @@ export class Machine {
       },
       failpoint: (name) => this.#visit(incarnation, name),
       modeOf: () => null,
+      freeDiskBytes: () => (this.config.isDiskLow ? 0 : null),
       inThread: {
         backend: mutations.backend(this.backend, (name) => this.#visit(incarnation, name)),
         // The delay models disk latency; it is not needed for ordering.

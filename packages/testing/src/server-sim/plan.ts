@@ -100,6 +100,8 @@ export interface Plan {
   readonly diskMs: number;
   readonly storeMs: number;
   readonly preVote: boolean;
+  /** Disks report no free space, so members keep as little log as they can. */
+  readonly isDiskLow?: boolean;
   /**
    * Per machine, wrapping around for those that join later. At most 1, because leases are checked against the
    * simulator's clock.
@@ -223,6 +225,7 @@ function drawBasePlan(seed: string): Plan {
     valueBytes: random.pick([0, 0, 200, 3_000]),
     mix: drawMix(random),
     faults: drawFaults(random, seed, members, durationMs),
+    isDiskLow: random.chance(0.15),
   };
 }
 

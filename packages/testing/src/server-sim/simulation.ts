@@ -210,6 +210,7 @@ export class Simulation {
       diskMs: plan.diskMs,
       storeMs: plan.storeMs,
       preVote: plan.preVote,
+      isDiskLow: plan.isDiskLow ?? false,
     };
     return new Machine(number, id, config, plan.seed, this.supervisor);
   }

@@ -154,9 +154,10 @@ export class Supervisor implements MachineHost {
   }
 
   cluster(): ReturnType<MachineHost['cluster']> {
-    const machine = this.#simulation.list.find(
-      ({ serving, removed, leaving }) => serving && !removed && !leaving,
-    );
+    // One that lags would refuse the newcomer until the administrator has gone on to the next change.
+    const [machine] = this.#simulation.list
+      .filter(({ serving, removed, leaving }) => serving && !removed && !leaving)
+      .sort((one, other) => (other.member?.appliedIndex ?? 0) - (one.member?.appliedIndex ?? 0));
     const member = machine?.member ?? null;
     return member === null ? null : { clusterId: member.clusterId, members: member.members() };
   }
