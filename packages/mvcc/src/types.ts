@@ -301,7 +301,8 @@ export interface Store {
   /**
    * Begins or resumes the transaction of log entry `index`. Every entry needs one, even if it changes
    * nothing.
-   * @throws StoreBusyError when the memtables are full, or a long transaction waits for their flush
+   * @throws StoreBusyError when the memtables are full, a long transaction waits for their flush, or an open
+   *   snapshot has to catch up
    */
   begin(index: number, term: number): WriteTransaction;
   /** A hint that these keys, a few dozen at most, are about to be used. It warms the processor's cache. */

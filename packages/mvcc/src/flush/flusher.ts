@@ -15,6 +15,7 @@ import { type AppliedState, FORMAT, readApplied } from '../format/state.ts';
 import type { StoreLimits, StoreOptions } from '../options.ts';
 import type { ReadView } from '../read/view.ts';
 import type { SnapshotPin } from '../snapshot/open-snapshot.ts';
+import { WriteStall } from '../snapshot/write-stall.ts';
 import { type Callback, type Done, StoreBusyError, StoreClosedError, StoreReplacedError } from '../types.ts';
 import type { WriterJob, WriterResult } from '../writer/jobs.ts';
 import type { WriterPort } from '../writer/port.ts';
@@ -55,6 +56,7 @@ export class Flusher {
   readonly #pins = new Set<SnapshotPin>();
   /** Those still copying the meta tables, which must not be flushed to meanwhile. */
   readonly #copyingPins = new Set<SnapshotPin>();
+  readonly #stall: WriteStall;
   #flushAll = false;
   readonly #waitingDefragments: WaitingDefragment[] = [];
   #defragmentRunning = false;
@@ -76,6 +78,7 @@ export class Flusher {
     const context = { ...options, submit: this.#submit.bind(this), advance: () => this.advance() };
     this.#heads = new HeadFlush(context, options.replayed);
     this.#removal = new RemovalSchedule(context);
+    this.#stall = new WriteStall(options.monotonicMs);
   }
 
   get durableIndex(): number {
@@ -99,6 +102,7 @@ export class Flusher {
     const full = view.records.active.bytes + view.meta.bytes >= limits.memtableBytes;
     if (full && this.#sealedState !== null) throw new StoreBusyError('both memtables are full');
     if (this.#heads.isFull) throw new StoreBusyError('both layers of heads are full');
+    if (this.#stall.holds()) throw new StoreBusyError('an open snapshot has to catch up');
   }
 
   /** An entry was applied and is visible. */
@@ -107,6 +111,7 @@ export class Flusher {
     this.appliedTerm = term;
     this.#heads.addLag(records, bytes);
     this.#removal.addWritten(records);
+    if (this.#pins.size > 0 && this.#isRemovalPinned) this.#stall.addWritten(bytes);
     if (!this.#dirty) {
       this.#dirty = true;
       this.#oldestMs = this.#options.monotonicMs();
@@ -214,12 +219,20 @@ export class Flusher {
     });
   }
 
+  /** The compact revision of the oldest open snapshot. */
+  get #pinnedRevision(): number {
+    const [oldest] = this.#pins;
+    return oldest?.info.compactRevision ?? Number.MAX_SAFE_INTEGER;
+  }
+
+  get #isRemovalPinned(): boolean {
+    return this.#pinnedRevision < this.#durable.compactRevision;
+  }
+
   #advanceRemoval(compactRevision: number): void {
     const { watermark, isComplete } = this.#heads;
     const covered = isComplete ? compactRevision : watermark;
-    let pinned = Number.MAX_SAFE_INTEGER;
-    for (const { info } of this.#pins) pinned = Math.min(pinned, info.compactRevision);
-    this.#removal.advance(Math.min(compactRevision, covered), pinned, {
+    this.#removal.advance(Math.min(compactRevision, covered), this.#pinnedRevision, {
       appliedIndex: () => this.appliedIndex,
       isAwaited: () => this.#waitingPins.length > 0 || this.#waitingDefragments.length > 0,
     });
@@ -296,12 +309,15 @@ export class Flusher {
       info: { appliedIndex: index, appliedTerm: term, revision, compactRevision },
       removalFinished: this.#removal.finished,
       isBrief: false,
+      onRead: (bytes) => this.#stall.addRead(bytes),
       rowsCopied: () => {
         if (this.#copyingPins.delete(pin)) this.advance();
       },
       release: () => {
         pin.rowsCopied();
-        if (this.#pins.delete(pin)) this.advance();
+        if (!this.#pins.delete(pin)) return;
+        if (!this.#isRemovalPinned) this.#stall.reset();
+        this.advance();
       },
     };
     this.#pins.add(pin);

@@ -24,6 +24,8 @@ export interface SnapshotPin {
   readonly removalFinished: number;
   /** See `StoreSnapshot.markBrief`. */
   isBrief: boolean;
+  /** Reports the bytes of records that a slice has given. */
+  onRead(bytes: number): void;
   /** Allows the meta tables to be flushed again. */
   rowsCopied(): void;
   /** Allows removal to continue. Idempotent. */
@@ -199,7 +201,7 @@ export class SnapshotReader implements SlicedWork<OpenSnapshot> {
     const deadlineMs = monotonicMs() + sliceMs();
     let bytes = 0;
     const outOfTime = (): boolean => monotonicMs() >= deadlineMs;
-    return this.#records.scan(outOfTime, (main, sub, frame) => {
+    const hasEnded = this.#records.scan(outOfTime, (main, sub, frame) => {
       const { tombstone, keyValueStart } = this.#records.header;
       if (main < pin.info.compactRevision && (tombstone || this.#superseded.get(main, sub))) return true;
       const encoded = frame.bytes.subarray(keyValueStart, frame.end);
@@ -207,6 +209,8 @@ export class SnapshotReader implements SlicedWork<OpenSnapshot> {
       bytes += encoded.length;
       return bytes < maxBytes;
     });
+    pin.onRead(bytes);
+    return hasEnded;
   }
 }
 

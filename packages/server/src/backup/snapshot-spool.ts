@@ -31,10 +31,14 @@ export async function spoolSnapshot(
   const write = (path: string): Promise<void> => spool.put(path, builder.finish(path));
   try {
     let parts = 0;
+    let seenIndex = index;
     for (let chunk = await nextChunk(); chunk !== null; chunk = await nextChunk()) {
       if (builder.recordBytes >= PART_BYTES) await write(partPath(stream, point, parts++));
       builder.chunk(chunk);
-      await tasks.sleep(member.appliedIndex > index ? PAUSE_MS : 0);
+      const hasWriters = member.appliedIndex > seenIndex;
+      seenIndex = member.appliedIndex;
+      if (hasWriters) await tasks.sleep(PAUSE_MS);
+      else tasks.checkCancelled();
     }
     await write(partPath(stream, point, parts++));
     await write(snapshotPath(stream, point, parts));
