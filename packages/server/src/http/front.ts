@@ -94,7 +94,7 @@ export function createHttpFront(
     await yieldToEventLoop(env);
     const { access, maxMessageBytes, enableGateway } = config;
     const { handlers } = requests;
-    const gateway = { handlers, env, scheduler: new WorkScheduler(env), maxMessageBytes, observer };
+    const gateway = { handlers, env, member, scheduler: new WorkScheduler(env), maxMessageBytes, observer };
     return createHttpApp({
       v2: config.v2,
       surface,

@@ -59,7 +59,7 @@ test.each([2, 8])('connections and work of %i ms a turn each get about half of t
 test('long turns do not make the holds long', () => {
   const loop = new BusyLoop(500);
   loop.drain(3_000);
-  expect(loop.longestCycleMs).toBe(510);
+  expect(loop.longestCycleMs).toBe(510 + ACCEPT_MS);
 });
 
 test('on a member with little to do, a flood holds nothing back', () => {
@@ -87,4 +87,13 @@ test('a single connection delays the work by one poll, and keeps its order', () 
   expect(seen).toEqual([]);
   loop.turn();
   expect(seen).toEqual(['before', 'after']);
+});
+
+test('a poll that is long with the requests of others does not use up the hold', () => {
+  const loop = new BusyLoop(8);
+  loop.drain(1);
+  loop.share.accepted();
+  loop.nowMs += 50;
+  loop.drain(20);
+  expect(loop.workedMs).toHaveLength(1);
 });

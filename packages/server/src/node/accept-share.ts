@@ -11,6 +11,8 @@ import type { Env } from '../env.ts';
 
 /** Well below a heartbeat interval. */
 const MAX_HOLD_MS = 10;
+/** A further poll takes about as long. */
+const MIN_HOLD_MS = 0.25;
 
 type Loop = Pick<Env, 'monotonicMs' | 'afterPoll'>;
 
@@ -39,16 +41,16 @@ export class AcceptShare {
     this.#hasAccepted = true;
     if (this.#held !== null) return;
     this.#held = [];
-    this.#holdUntil(this.#loop.monotonicMs() + Math.min(MAX_HOLD_MS, this.#workMs));
+    const holdMs = this.#workMs < MIN_HOLD_MS ? 0 : Math.min(MAX_HOLD_MS, this.#workMs);
+    // From the end of this poll, which may be long with the requests of other clients.
+    this.#loop.afterPoll(() => this.#holdUntil(this.#loop.monotonicMs() + holdMs));
   }
 
   #holdUntil(endMs: number): void {
-    this.#loop.afterPoll(() => {
-      const goesOn = this.#hasAccepted && this.#loop.monotonicMs() < endMs;
-      this.#hasAccepted = false;
-      if (goesOn) this.#holdUntil(endMs);
-      else this.#release();
-    });
+    const goesOn = this.#hasAccepted && this.#loop.monotonicMs() < endMs;
+    this.#hasAccepted = false;
+    if (goesOn) this.#loop.afterPoll(() => this.#holdUntil(endMs));
+    else this.#release();
   }
 
   #release(): void {

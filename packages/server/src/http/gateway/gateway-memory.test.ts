@@ -6,6 +6,7 @@ import { schemaOf, services } from '@quorate/proto';
 import { SimEnv } from '@quorate/testing';
 import { expect, test, vi } from 'vitest';
 import type { Env } from '../../env.ts';
+import { DomainError } from '../../errors.ts';
 import { decodeJson } from '../json/decode.ts';
 import { WorkScheduler } from '../work-scheduler.ts';
 import { Gateway } from './gateway.ts';
@@ -31,7 +32,9 @@ function gatewayTo(
   handle: (request: Uint8Array, call: UnaryCall) => void,
   method: typeof Range | typeof Txn = Txn,
 ) {
+  const unconfirmed: ((error: Error | null) => void)[] = [];
   const gateway = new Gateway({
+    member: { confirmRead: (_deadlineMs, done) => unconfirmed.push(done) },
     handlers: new Map([[method.path, { kind: 'unary', handle }]]),
     env,
     scheduler: new WorkScheduler(env),
@@ -50,14 +53,14 @@ function gatewayTo(
     await new Promise((resolve) => request.once('close', resolve));
     return response;
   };
-  return { gateway, send };
+  return { gateway, send, unconfirmed };
 }
 
 test('case-68 requests that wait for a place are bounded by their bytes; those refused hear it at once', async () => {
   const running: UnaryCall[] = [];
   const { gateway, send } = gatewayTo((_request, call) => running.push(call));
   const value = Buffer.alloc(1_500_000).toString('base64');
-  const body = `{"success":[{"request_put":{"key":"YQ==","value":"${value}","prev_kv":true}}]}`;
+  const body = `{"success":[{"request_put":{"key":"YQ==","value":"${value}","prev_kv":true}},{"request_range":{}}]}`;
   const all: Response[] = [];
   // Eight run; 44 of 1.5 MB fit into 64 MiB.
   for (let count = 0; count < 60; count++) all.push(await send(body));
@@ -122,15 +125,32 @@ test.each([
 });
 
 test.each([
-  ['{"request_put":{"key":"YQ=="}}', 20],
-  [`{"request_delete_range":${LIST}}`, 20],
-  ['{"request_delete_range":{"key":"YQ==","prev_kv":true}}', 8],
+  ['{"request_put":{"key":"YQ=="}}', 100],
+  [`{"request_delete_range":${LIST}}`, 100],
+  ['{"request_delete_range":{"key":"YQ==","prev_kv":true}}', 64],
   [`{"request_txn":${LIST_TXN}}`, 8],
 ])('a write needs a place only if it returns records: %s', async (step, expected) => {
   let started = 0;
   const { gateway, send } = gatewayTo(() => started++);
-  for (let count = 0; count < 20; count++) await send(`{"failure":[${step}]}`);
+  for (let count = 0; count < 100; count++) await send(`{"failure":[${step}]}`);
   expect(started).toBe(expected);
+  gateway.close();
+});
+
+test('a crowd of reads shares one confirmation, after which a few at a time read locally', async () => {
+  const local: UnaryCall[] = [];
+  const { gateway, send, unconfirmed } = gatewayTo((request, call) => {
+    if (Range.request.decode(request).serializable) local.push(call);
+  }, Range);
+  for (let count = 0; count < 8 + 20; count++) await send(LIST);
+  const last = await send(LIST);
+  unconfirmed.pop()!(new DomainError('NO_LEADER'));
+  expect(last.code).toBe(503);
+  expect(local).toHaveLength(0);
+  for (const confirm of unconfirmed) confirm(null);
+  expect(local).toHaveLength(8);
+  for (const call of local) call.reply(new Uint8Array(0));
+  expect(local).toHaveLength(20);
   gateway.close();
 });
 

@@ -22,6 +22,8 @@ import {
   services,
 } from '@quorate/proto';
 import type { Env } from '../../env.ts';
+import type { Member } from '../../member/member.ts';
+import { fail } from '../../services/unary.ts';
 import { ChunkQueue } from '../chunk-queue.ts';
 import { decodeJson, type Fields } from '../json/decode.ts';
 import { encodingOf, jsonChunks, jsonText } from '../json/encode.ts';
@@ -40,6 +42,7 @@ export interface GatewayOptions {
   readonly handlers: HandlerTable;
   readonly env: Env;
   readonly scheduler: WorkScheduler;
+  readonly member: Pick<Member, 'confirmRead'>;
   /** Largest request message, as over gRPC. */
   readonly maxMessageBytes: number;
   /** Receives the same call events as from the gRPC transport. */
@@ -56,6 +59,8 @@ const RESPONSE_HEADERS = { ...JSON_TYPE, 'Grpc-Metadata-Content-Type': 'applicat
 
 /** Estimated overhead of a queued call. */
 const WAITING_CALL_BYTES = 4 * 1024;
+/** Transactions that run at once, if each returns one record at most. They keep their slots until commit. */
+const MAX_SMALL_TXNS = 64;
 
 const { Range, Txn } = services['etcdserverpb.KV'];
 
@@ -68,6 +73,7 @@ export class Gateway {
    * list those of single keys, such as a leader's lock.
    */
   readonly #limiters: Record<'quorum' | 'local', Record<'lists' | 'keys', ResponseMemoryLimiter>>;
+  readonly #smallTxns: ResponseMemoryLimiter;
   readonly #bodyBudget = new ByteBudget();
   /** For requests queued in a limiter. */
   readonly #queueBudget = new ByteBudget();
@@ -79,6 +85,7 @@ export class Gateway {
       quorum: { lists: limiter(), keys: limiter() },
       local: { lists: limiter(), keys: limiter() },
     };
+    this.#smallTxns = new ResponseMemoryLimiter(options.env, MAX_SMALL_TXNS);
     this.maxBodyBytes = Math.ceil((options.maxMessageBytes * 4) / 3) + BODY_SLACK_BYTES;
   }
 
@@ -130,6 +137,7 @@ export class Gateway {
   }
 
   close(): void {
+    this.#smallTxns.close();
     for (const { lists, keys } of Object.values(this.#limiters)) {
       lists.close();
       keys.close();
@@ -177,8 +185,11 @@ export class Gateway {
     const reads = readsOf(method.path, fields);
     // A Txn without operations is not proposed, so nothing else bounds how many scan for their compares.
     const isLimited = reads.length > 0 || (method.path === Txn.path && stepsOf(fields).length === 0);
-    const { lists, keys } = this.#limiters[needsQuorum(method.path, fields) ? 'quorum' : 'local'];
-    const limiter = reads.length > 0 && reads.every(isSingleKey) ? keys : lists;
+    const usual = this.#limiterFor(method.path, fields, reads);
+    // If each read kept a slot for a quorum's round trip, a crowd would get only a few answers in that time.
+    const isConfirmedFirst = usual.isFull && method.path === Range.path && fields.serializable !== true;
+    const localFields = isConfirmedFirst ? { ...fields, serializable: true } : null;
+    const limiter = localFields === null ? usual : this.#limiterFor(method.path, localFields, reads);
     let holdsSlot = false;
     const call = new GatewayUnaryCall(
       this.#callOptions(method, response.req, 'unary'),
@@ -199,17 +210,33 @@ export class Gateway {
       return;
     }
     // The body budget was released when the body ended, so queued requests need a budget of their own.
-    const queuedBytes = limiter.isFull ? message.length + WAITING_CALL_BYTES : 0;
+    const queuedBytes = usual.isFull ? message.length + WAITING_CALL_BYTES : 0;
     if (!this.#queueBudget.take(queuedBytes)) {
       call.fail(Status.RESOURCE_EXHAUSTED, 'too many requests are waiting');
       return;
     }
-    limiter.enter(() => {
-      this.#queueBudget.release(queuedBytes);
-      holdsSlot = call.checkDeadline();
-      if (holdsSlot) handler.handle(message, call);
-      else limiter.leave();
-    });
+    const enter = (request: Uint8Array): void =>
+      limiter.enter(() => {
+        this.#queueBudget.release(queuedBytes);
+        holdsSlot = call.checkDeadline();
+        if (holdsSlot) handler.handle(request, call);
+        else limiter.leave();
+      });
+    if (localFields === null) enter(message);
+    else {
+      this.#options.member.confirmRead(call.deadlineMs, (error) => {
+        if (error === null) return enter(method.request.encode(localFields));
+        this.#queueBudget.release(queuedBytes);
+        fail(call, error);
+      });
+    }
+  }
+
+  #limiterFor(path: string, request: Fields, reads: readonly Fields[]): ResponseMemoryLimiter {
+    const waits = needsQuorum(path, request);
+    const { lists, keys } = this.#limiters[waits ? 'quorum' : 'local'];
+    if (reads.length === 0 || !reads.every(isSingleKey)) return lists;
+    return waits && path === Txn.path && reads.length === 1 ? this.#smallTxns : keys;
   }
 
   #send(

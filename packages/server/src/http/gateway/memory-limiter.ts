@@ -27,6 +27,7 @@ export interface BufferedResponse {
 
 export class ResponseMemoryLimiter {
   readonly #env: Env;
+  readonly #maxRunning: number;
   #running = 0;
   #heldBytes = 0;
   /** Estimated size of one response. */
@@ -37,7 +38,8 @@ export class ResponseMemoryLimiter {
   #isAdmitting = false;
   #timer: Timer | null = null;
 
-  constructor(env: Env) {
+  constructor(env: Env, maxRunning = MAX_RUNNING) {
+    this.#maxRunning = maxRunning;
     this.#env = env;
   }
 
@@ -127,7 +129,7 @@ export class ResponseMemoryLimiter {
   }
 
   #hasRoom(): boolean {
-    if (this.#running >= MAX_RUNNING) return false;
+    if (this.#running >= this.#maxRunning) return false;
     // The estimate alone must not stop all ranges: the next may be small, and a reader may take minutes.
     const expectedBytes = this.#running === 0 ? 0 : (this.#running + 1) * this.#expectedBytes;
     return this.#heldBytes + expectedBytes < MAX_HELD_BYTES;
