@@ -3,36 +3,52 @@ import { createHash } from 'node:crypto';
 /** V8 hashes a longer string by its length alone, so all of one length would collide in a `Map`. */
 const MAX_HASHED_LENGTH = 16_383;
 
+/** So many deleted keys may stay besides as many as there are live ones. */
+const SPARE_SLOTS = 16;
+
 /**
- * A map whose keys a client chooses. A lookup costs time for its own key only, however long the others are.
+ * A map whose keys a client chooses. A lookup costs time for its own key only, however long the others are,
+ * and however often it has been deleted and set again.
  */
-export class KeyMap<Value> {
-  readonly #values = new Map<string, Value>();
+export class KeyMap<Value extends NonNullable<unknown>> {
+  /**
+   * A deleted key keeps its slot for a while. V8 would leave a hole in its bucket each time, for lookups to
+   * pass until the whole table is rebuilt.
+   */
+  readonly #slots = new Map<string, Value | undefined>();
+  #size = 0;
 
   get size(): number {
-    return this.#values.size;
+    return this.#size;
   }
 
-  /** @param key here and below: one character for each byte */
+  /** @param key here and below: one character for each byte, or text that is short enough to be hashed */
   get(key: string): Value | undefined {
-    return this.#values.get(shorten(key));
+    return this.#slots.get(shorten(key));
   }
 
   set(key: string, value: Value): void {
-    this.#values.set(shorten(key), value);
+    const name = shorten(key);
+    if (this.#slots.get(name) === undefined) this.#size++;
+    this.#slots.set(name, value);
   }
 
   delete(key: string): void {
-    this.#values.delete(shorten(key));
+    const name = shorten(key);
+    if (this.#slots.get(name) === undefined) return;
+    this.#slots.set(name, undefined);
+    if (this.#slots.size <= 2 * --this.#size + SPARE_SLOTS) return;
+    for (const [other, value] of this.#slots) if (value === undefined) this.#slots.delete(other);
   }
 
   clear(): void {
-    this.#values.clear();
+    this.#slots.clear();
+    this.#size = 0;
   }
 
-  /** In the order of insertion. */
-  values(): IterableIterator<Value> {
-    return this.#values.values();
+  /** In no particular order. */
+  *values(): IterableIterator<Value> {
+    for (const value of this.#slots.values()) if (value !== undefined) yield value;
   }
 }
 

@@ -5,6 +5,7 @@
  * past and live events. A watcher that does not read holds no events: it resumes from the history, or is
  * ended once the history has moved past it. It never skips an event.
  */
+import { KeyMap } from '@quorate/mvcc';
 import type { Member } from '../member/member.ts';
 import { type HistoryBounds, readBounds, readEvent } from './store/history.ts';
 import { INDEX_KEY, parentOf } from './store/layout.ts';
@@ -30,7 +31,7 @@ export class WatchHub {
   /** Nodes that were seen to expire. */
   expireCount = 0;
   readonly #member: EventSource;
-  readonly #watchers = new Map<string, Set<Watcher>>();
+  readonly #watchers = new KeyMap<Set<Watcher>>();
   readonly #events = new Map<number, V2Event | null>();
   #bounds: HistoryBounds;
   #isClosed = false;
