@@ -47,6 +47,10 @@ const MAX_RETRY_MS = 15_000;
 const FORGET_FAILURES_MS = 60_000;
 /** After a snapshot was in vain for lack of room, the next would probably be too. */
 const SHORTAGE_PAUSE_MS = 30_000;
+/**
+ * That pause ends once the log has stood still for so long, as it does when the quorum needs the follower.
+ */
+const STANDSTILL_MS = 3_000;
 
 interface OpenSnapshot {
   readonly source: SnapshotSource;
@@ -82,6 +86,9 @@ export class OutgoingSnapshots {
   #failures = 0;
   #notBeforeMs = Number.NEGATIVE_INFINITY;
   #pausedUntilMs = Number.NEGATIVE_INFINITY;
+  /** The last `keptIndex`, and since when. */
+  #keptIndex = 0;
+  #keptSinceMs = 0;
   #closed = false;
 
   constructor(store: Pick<Store, 'openSnapshotSource'>, env: Env, confs: ConfHistory) {
@@ -177,6 +184,9 @@ export class OutgoingSnapshots {
    * @param keptIndex the entries after it are kept for any follower
    */
   tick(nowMs: number, progress: readonly ProgressStatus[], keptIndex: number): void {
+    if (keptIndex !== this.#keptIndex) this.#keptSinceMs = nowMs;
+    this.#keptIndex = keptIndex;
+    if (nowMs - this.#keptSinceMs >= STANDSTILL_MS) this.#pausedUntilMs = Number.NEGATIVE_INFINITY;
     if (this.#ready !== null && nowMs - this.#ready.sinceMs > UNUSED_MS) {
       this.#release(this.#ready);
       this.#ready = null;

@@ -149,7 +149,9 @@ test.each([
   }
   expect(cluster.network.tally.snapshots).toBe(1);
   expect(leader.appliedIndex - back.appliedIndex < 10).toBe(row.catchesUp);
-  await cluster.pass(35_000);
+  // The pause must not outlast the quorum.
+  cluster.crash(cluster.nameOf(cluster.others(leader).find((member) => member !== back)!));
+  await cluster.pass(8_000);
   expect(back.appliedIndex).toBe(leader.appliedIndex);
 });
 
