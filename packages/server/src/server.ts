@@ -133,7 +133,7 @@ async function serve(config: ServerConfig, world: World, tls: ServerTls): Promis
     await defragmentAtStartup(member, config.startupDefragmentBytes, () => wouldCopyFillDisk(member));
     const disk = { hasRoomForCopy: () => hasRoomForCopy(member), isTight: () => isDiskTight(member) };
     const space = new AutoSpace(member, config.autoSpace, disk, services.maintenanceMetrics);
-    void member.stopped.then(() => space.stop());
+    void member.halted.then(() => space.stop());
     const diagnostics = await startDiagnostics(member, services.handlers, config);
     const refusals = new RefusalMetrics(env);
     const everywhere: HttpFrontConfig['transport'] = {
@@ -270,7 +270,6 @@ class RunningServer implements Server {
     this.#front = front;
     this.#backup = backup;
     this.stopped = member.stopped.then(async (error) => {
-      services.close();
       // Those who wait are told why; that takes no longer than a turn.
       await front.close(this.#stopping === null ? CUT_GRACE_MS : STOP_GRACE_MS);
       // Stopped on purpose, the transport is closing already and waits for its last calls.

@@ -32,6 +32,7 @@ export class MemberRemovedError extends Error {
 }
 
 export class MemberLifecycle {
+  readonly halted: Promise<void>;
   readonly stopped: Promise<Error | null>;
   readonly #member: Member;
   readonly #proposals: Proposals;
@@ -42,6 +43,7 @@ export class MemberLifecycle {
   #stopping: Promise<void> | null = null;
   #onServing: (() => void) | null = null;
   #onDrained: (() => void) | null = null;
+  #resolveHalted = (): void => {};
   #resolveStopped: Done = () => {};
 
   /** @param halt stops all of the member's activity; called once, before `resources` are closed */
@@ -50,6 +52,9 @@ export class MemberLifecycle {
     this.#proposals = proposals;
     this.#resources = resources;
     this.#halt = halt;
+    this.halted = new Promise((resolve) => {
+      this.#resolveHalted = resolve;
+    });
     this.stopped = new Promise((resolve) => {
       this.#resolveStopped = resolve;
     });
@@ -138,6 +143,7 @@ export class MemberLifecycle {
     if (this.#phase === 'ended') return void (await this.stopped);
     this.#phase = 'ended';
     this.#halt();
+    this.#resolveHalted();
     this.checkDrained();
     const { network, wal, state, folder } = this.#resources;
     let failure = error;

@@ -94,6 +94,8 @@ export class Member {
   readonly syncSeconds: Histogram;
   /** Duration of the store's disk transactions. */
   readonly commitSeconds: Histogram;
+  /** Resolves when it has `ended`, before the store is closed. Whatever reads the store must stop then. */
+  readonly halted: Promise<void>;
   /** Resolves when everything is closed: with the cause of the failure, or null after `stop`. */
   readonly stopped: Promise<Error | null>;
   readonly activity: ActivityMetrics;
@@ -241,6 +243,7 @@ export class Member {
     this.#lifecycle = new MemberLifecycle(this, this.#proposals, resources, () => this.#halt());
     this.#admission = new WriteAdmission(this, this.#proposals, state.alarms, this.#lifecycle);
     this.#publisher = new Publisher(this, members, this.#lifecycle, this.#versionMonitor);
+    this.halted = this.#lifecycle.halted;
     this.stopped = this.#lifecycle.stopped;
     store.onFatal(onFatal);
   }

@@ -43,5 +43,5 @@ export async function startRegistry(
   };
   member.onLeaderChange(onLeader);
   onLeader(member.leader);
-  void member.stopped.then(() => reconciler?.stop());
+  void member.halted.then(() => reconciler?.stop());
 }

@@ -76,6 +76,10 @@ export function createServices(member: Member, options: ServiceOptions = {}): Se
       : createSnapshotService(member, snapshotFiles, maintenanceMetrics, wouldCopyFillDisk);
   const wouldDefragmentFillDisk = () =>
     wouldCopyFillDisk(member.config.dataDirectory, snapshotFiles?.unfinishedCount ?? 0);
+  const close = (): void => {
+    for (const service of [watch, lease, election, queue, leaderLoss, health, snapshot]) service?.close();
+  };
+  void member.halted.then(close);
   return {
     handlers: guarded(authenticator, [
       ...authHandlers(member, header, passwords, tokens),
@@ -100,15 +104,7 @@ export function createServices(member: Member, options: ServiceOptions = {}): Se
     passwords,
     watchStats: () => watch.stats(),
     maintenanceMetrics,
-    close() {
-      watch.close();
-      lease.close();
-      election.close();
-      queue.close();
-      leaderLoss.close();
-      health.close();
-      snapshot?.close();
-    },
+    close,
   };
 }
 
