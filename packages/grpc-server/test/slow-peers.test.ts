@@ -198,15 +198,18 @@ test('express calls pass them, until their own answers pile up', async () => {
 });
 
 test.each([
-  { bytesPerSecond: 300_000, refused: [] },
-  { bytesPerSecond: 20_000, refused: ['serverQueueBytes'] },
-])('streams wait long for their turns at $bytesPerSecond B/s', async ({ bytesPerSecond, refused }) => {
+  { bytesPerSecond: 300_000, addedBytes: 0, refused: [] },
+  { bytesPerSecond: 300_000, addedBytes: 400_000, refused: ['serverQueueBytes'] },
+  { bytesPerSecond: 20_000, addedBytes: 0, refused: ['serverQueueBytes'] },
+])('streams may wait long for their turns if the backlog shrinks: %o', async (row) => {
+  const { bytesPerSecond, addedBytes, refused } = row;
   start({ serverQueueBytes: 1_000 });
   const peer = attacker();
   for (let index = 0; index < 300; index++) peer.send(call(odd(index), '/test.Test/Hold'));
   await peer.ping();
-  for (const held of handlers.held) held.reply(new Uint8Array(50_000));
-  for (let second = 0; second < 10; second++) {
+  for (const held of handlers.held.slice(8)) held.reply(new Uint8Array(50_000));
+  for (let second = 0; second < 8; second++) {
+    handlers.held[second]!.reply(new Uint8Array(addedBytes));
     peer.send(frame(FrameType.WINDOW_UPDATE, 0, 0, uint32(bytesPerSecond)));
     const leftBytes = Math.max(0, server.stats().queuedResponseBytes - bytesPerSecond);
     await vi.waitUntil(() => server.stats().queuedResponseBytes <= leftBytes, { interval: 1 });

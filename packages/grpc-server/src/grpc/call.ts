@@ -7,6 +7,7 @@
  */
 import { type CallContext, type ResponseFields, Status } from '../handler.ts';
 import type { FieldPair } from '../hpack/encoder.ts';
+import type { CallLane } from '../http2/call-lane.ts';
 import type { CloseReason, Stream, StreamHost } from '../http2/stream.ts';
 import type { Limits } from '../limits.ts';
 import type { PeerInfo } from '../node/peer.ts';
@@ -92,12 +93,11 @@ export abstract class Call implements CallContext, DeadlineEntry {
     return this.environment.counters.queuedResponseBytes;
   }
 
-  /** Whether the client has few enough unread responses to be given this one. */
-  get isAdmitted(): boolean {
-    return this.stream.lane.isOpen;
+  get lane(): CallLane {
+    return this.stream.lane;
   }
 
-  /** Calls `start` once `isAdmitted` holds, unless the stream has closed by then. */
+  /** Calls `start` once its lane is open, unless the stream has closed by then. */
   defer(start: () => void): void {
     this.stream.lane.defer(this.stream.id, start);
   }

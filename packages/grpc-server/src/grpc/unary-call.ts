@@ -37,7 +37,7 @@ export class UnaryCallImpl extends Call implements UnaryCall, StreamConsumer {
   onData(bytes: Buffer, start: number, end: number, endStream: boolean): void {
     if (this.#phase !== 'receiving') return;
     const isWhole = endStream && this.#reader === undefined && this.#isWhole(bytes, start, end);
-    if (isWhole && this.isAdmitted) this.#run(bytes.subarray(start + MESSAGE_PREFIX_BYTES, end));
+    if (isWhole && this.lane.isOpen) this.#run(bytes.subarray(start + MESSAGE_PREFIX_BYTES, end));
     else this.guarded(() => this.#reassemble(bytes, start, end, endStream));
   }
 
@@ -74,8 +74,8 @@ export class UnaryCallImpl extends Call implements UnaryCall, StreamConsumer {
       return;
     }
     if (reader.held === 0) throw new GrpcError(Status.UNIMPLEMENTED, 'a unary call has no request message');
-    if (!this.isAdmitted && this.#isExpress(reader)) this.stream.lane = this.connection.expressLane;
-    if (this.isAdmitted) {
+    if (!this.lane.isOpen && this.#isExpress(reader)) this.stream.lane = this.connection.expressLane;
+    if (this.lane.isOpen) {
       this.#runFrom(reader);
       return;
     }

@@ -76,8 +76,8 @@ const MAX_WRITES_PER_TURN = 16;
 const EARLY_RESPONSES = { ofEndedRun: 12, always: 48 };
 /** See `GrpcServerOptions.isExpress`. */
 const EXPRESS_SHARE = 1 / 8;
-/** A peer that takes this much from one tick to the next is reading, and not just holding on to memory. */
-const READING_BYTES = 256 * 1024;
+/** A peer that reads this much more in a tick than it is given will soon have freed its memory. */
+const MIN_GAIN_BYTES = 256 * 1024;
 /** Payload of our keepalive PING, and of the one that follows a first GOAWAY. */
 const KEEPALIVE_PING = Buffer.from('quorate?', 'latin1');
 const DRAIN_PING = Buffer.from('going...', 'latin1');
@@ -112,7 +112,6 @@ export class Connection implements ReceiverHost, StreamHost {
   #unreadControlBytes = 0;
   /** The same of header blocks, which flow control does not hold back either. */
   #unreadHeadBytes = 0;
-  #sentInTickBytes = 0;
   #lingerBytes = LINGER_BYTES;
   #end: Omit<ConnectionEnd, 'peer'> | undefined;
 
@@ -268,11 +267,10 @@ export class Connection implements ReceiverHost, StreamHost {
       return;
     }
     if (action === 'ping') this.#sendPing(KEEPALIVE_PING);
-    const isReading = this.#sentInTickBytes >= READING_BYTES;
-    this.#sentInTickBytes = 0;
+    const isGaining = this.sender.takeGainedBytes() >= MIN_GAIN_BYTES;
     for (const stream of this.streams.values()) {
       // Among thousands of streams, each waits seconds for its turn.
-      if (isReading && stream.isReady) stream.stalledSinceMs = 0;
+      if (isGaining && stream.isReady) stream.stalledSinceMs = 0;
       if (stream.state === StreamState.HALF_CLOSED_LOCAL) {
         if (nowMs - stream.answeredMs >= LINGER_MS) this.#resetAfterResponse(stream);
         continue;
@@ -517,7 +515,6 @@ export class Connection implements ReceiverHost, StreamHost {
       const { counters } = this.host;
       counters.sentBytesTotal += this.#writer.length;
       counters.writesTotal++;
-      this.#sentInTickBytes += this.#writer.length;
       if (this.#writer.flushTo(this.#wire)) {
         this.#socketTookAll();
       } else {

@@ -44,6 +44,7 @@ export class SendQueue implements StreamSender {
   readonly #writer: FrameWriter;
   readonly #counters: Counters;
   readonly #highWaterBytes: number;
+  #gainedBytes = 0;
   #first: Stream | undefined;
   #last: Stream | undefined;
 
@@ -182,6 +183,13 @@ export class SendQueue implements StreamSender {
     }
   }
 
+  /** How much more has been sent from the queues than added to them, since the last call. */
+  takeGainedBytes(): number {
+    const bytes = this.#gainedBytes;
+    this.#gainedBytes = 0;
+    return bytes;
+  }
+
   /** Whether `fill` could make progress now. */
   get hasWork(): boolean {
     return this.#first !== undefined && !this.blocked && this.window.available > 0;
@@ -195,6 +203,7 @@ export class SendQueue implements StreamSender {
     stream.queue.push(goesSoon ? bytes : unpinned(bytes));
     stream.queuedBytes += bytes.length;
     this.queuedBytes += bytes.length;
+    this.#gainedBytes -= bytes.length;
     this.#counters.queuedResponseBytes += bytes.length;
     this.#schedule(stream);
     this.#host.wantFlush();
@@ -221,6 +230,7 @@ export class SendQueue implements StreamSender {
     else if (chunkIndex > 0) queue.splice(0, chunkIndex);
     stream.stalledSinceMs = 0;
     this.#uncount(stream, sent);
+    this.#gainedBytes += sent;
     if (stream.queuedBytes > 0) return;
     if (stream.onSent !== undefined) {
       this.#writer.afterWrite(stream.onSent);

@@ -1,7 +1,7 @@
 /** Calls in the transport's thread, while their handlers run in the other one. */
 import type { Call } from '../grpc/call.ts';
 import { Status, type StreamCall, type StreamListener, type UnaryCall } from '../handler.ts';
-import type { StreamHost } from '../http2/stream.ts';
+import type { CallLane } from '../http2/call-lane.ts';
 import type { Loan } from './batch-reclaimer.ts';
 import type { RecordChannel } from './channel.ts';
 import { OfferQueue } from './offer-queue.ts';
@@ -57,7 +57,7 @@ export abstract class ForwardedCall {
 /** With fewer waiting bytes, copies that are freed at once take less memory than parts that are kept. */
 const CROWDED_BYTES = 32 * 1024 * 1024;
 
-const offers = new WeakMap<StreamHost, OfferQueue>();
+const offers = new WeakMap<CallLane, OfferQueue>();
 
 export class ForwardedUnary extends ForwardedCall {
   readonly #sink: UnarySink;
@@ -123,9 +123,9 @@ export class ForwardedUnary extends ForwardedCall {
       this.send(Kind.PULL);
       return;
     }
-    const { connection } = this.call;
-    const queue = offers.get(connection) ?? new OfferQueue();
-    offers.set(connection, queue);
+    const { lane } = this.call;
+    const queue = offers.get(lane) ?? new OfferQueue();
+    offers.set(lane, queue);
     this.#dequeue = queue.add({ bytes, pull: () => this.#pull() });
   }
 
@@ -139,7 +139,7 @@ export class ForwardedUnary extends ForwardedCall {
   #pull(): void {
     if (!this.isOpen) return;
     const call = this.call!;
-    if (call.isAdmitted) this.send(Kind.PULL, Number(call.serverQueuedBytes >= CROWDED_BYTES));
+    if (call.lane.isOpen) this.send(Kind.PULL, Number(call.serverQueuedBytes >= CROWDED_BYTES));
     else call.defer(() => this.#pull());
   }
 }

@@ -1,5 +1,5 @@
 /**
- * Decides when the large responses of one connection are pulled from the other thread.
+ * Decides when the large responses of one `CallLane` are pulled from the other thread.
  *
  * Responses often share their bytes, which copying them all at once would multiply. One at a time would cost
  * each a turn of the other thread. So they go in order, within a window.
