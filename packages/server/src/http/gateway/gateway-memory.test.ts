@@ -34,7 +34,7 @@ function gatewayTo(
 ) {
   const unconfirmed: ((error: Error | null) => void)[] = [];
   const gateway = new Gateway({
-    member: { confirmRead: (_deadlineMs, done) => unconfirmed.push(done) },
+    member: { leader: 1n, ended: false, confirmRead: (_deadlineMs, done) => unconfirmed.push(done) },
     handlers: new Map([[method.path, { kind: 'unary', handle }]]),
     env,
     scheduler: new WorkScheduler(env),
@@ -149,8 +149,10 @@ test('a crowd of reads shares one confirmation, after which a few at a time read
   expect(local).toHaveLength(0);
   for (const confirm of unconfirmed) confirm(null);
   expect(local).toHaveLength(8);
+  await send('{"key":"YQ==","range_end":"Yg==","serializable":true}');
+  expect(local).toHaveLength(9);
   for (const call of local) call.reply(new Uint8Array(0));
-  expect(local).toHaveLength(20);
+  expect(local).toHaveLength(21);
   gateway.close();
 });
 

@@ -23,6 +23,7 @@ import {
 } from '@quorate/proto';
 import type { Env } from '../../env.ts';
 import type { Member } from '../../member/member.ts';
+import { checkCall } from '../../services/guard.ts';
 import { fail } from '../../services/unary.ts';
 import { ChunkQueue } from '../chunk-queue.ts';
 import { decodeJson, type Fields } from '../json/decode.ts';
@@ -42,7 +43,7 @@ export interface GatewayOptions {
   readonly handlers: HandlerTable;
   readonly env: Env;
   readonly scheduler: WorkScheduler;
-  readonly member: Pick<Member, 'confirmRead'>;
+  readonly member: Pick<Member, 'confirmRead' | 'leader' | 'ended'>;
   /** Largest request message, as over gRPC. */
   readonly maxMessageBytes: number;
   /** Receives the same call events as from the gRPC transport. */
@@ -64,6 +65,9 @@ const MAX_SMALL_TXNS = 64;
 
 const { Range, Txn } = services['etcdserverpb.KV'];
 
+/** A `confirmed` read is linearizable, but has waited for its quorum already. */
+type ReadKind = 'quorum' | 'confirmed' | 'local';
+
 export class Gateway {
   readonly routes: readonly GatewayRoute[] = GATEWAY_ROUTES;
   readonly maxBodyBytes: number;
@@ -72,7 +76,7 @@ export class Gateway {
    * Apart, so that requests stuck waiting for a quorum cannot block local reads, nor the slow reader of a
    * list those of single keys, such as a leader's lock.
    */
-  readonly #limiters: Record<'quorum' | 'local', Record<'lists' | 'keys', ResponseMemoryLimiter>>;
+  readonly #limiters: Record<ReadKind, Record<'lists' | 'keys', ResponseMemoryLimiter>>;
   readonly #smallTxns: ResponseMemoryLimiter;
   readonly #bodyBudget = new ByteBudget();
   /** For requests queued in a limiter. */
@@ -83,6 +87,7 @@ export class Gateway {
     const limiter = () => new ResponseMemoryLimiter(options.env);
     this.#limiters = {
       quorum: { lists: limiter(), keys: limiter() },
+      confirmed: { lists: limiter(), keys: limiter() },
       local: { lists: limiter(), keys: limiter() },
     };
     this.#smallTxns = new ResponseMemoryLimiter(options.env, MAX_SMALL_TXNS);
@@ -185,11 +190,11 @@ export class Gateway {
     const reads = readsOf(method.path, fields);
     // A Txn without operations is not proposed, so nothing else bounds how many scan for their compares.
     const isLimited = reads.length > 0 || (method.path === Txn.path && stepsOf(fields).length === 0);
-    const usual = this.#limiterFor(method.path, fields, reads);
+    const kind = needsQuorum(method.path, fields) ? 'quorum' : 'local';
+    const { isFull } = this.#limiterFor(kind, method.path, reads);
     // If each read kept a slot for a quorum's round trip, a crowd would get only a few answers in that time.
-    const isConfirmedFirst = usual.isFull && method.path === Range.path && fields.serializable !== true;
-    const localFields = isConfirmedFirst ? { ...fields, serializable: true } : null;
-    const limiter = localFields === null ? usual : this.#limiterFor(method.path, localFields, reads);
+    const isConfirmedFirst = isFull && kind === 'quorum' && method.path === Range.path;
+    const limiter = this.#limiterFor(isConfirmedFirst ? 'confirmed' : kind, method.path, reads);
     let holdsSlot = false;
     const call = new GatewayUnaryCall(
       this.#callOptions(method, response.req, 'unary'),
@@ -210,7 +215,7 @@ export class Gateway {
       return;
     }
     // The body budget was released when the body ended, so queued requests need a budget of their own.
-    const queuedBytes = usual.isFull ? message.length + WAITING_CALL_BYTES : 0;
+    const queuedBytes = isFull ? message.length + WAITING_CALL_BYTES : 0;
     if (!this.#queueBudget.take(queuedBytes)) {
       call.fail(Status.RESOURCE_EXHAUSTED, 'too many requests are waiting');
       return;
@@ -222,21 +227,23 @@ export class Gateway {
         if (holdsSlot) handler.handle(request, call);
         else limiter.leave();
       });
-    if (localFields === null) enter(message);
+    const { member } = this.#options;
+    // The handler refuses what fails the check.
+    if (!isConfirmedFirst || checkCall(call, member) !== null) enter(message);
     else {
-      this.#options.member.confirmRead(call.deadlineMs, (error) => {
-        if (error === null) return enter(method.request.encode(localFields));
+      const local = method.request.encode({ ...fields, serializable: true });
+      member.confirmRead(call.deadlineMs, (error) => {
+        if (error === null) return enter(local);
         this.#queueBudget.release(queuedBytes);
         fail(call, error);
       });
     }
   }
 
-  #limiterFor(path: string, request: Fields, reads: readonly Fields[]): ResponseMemoryLimiter {
-    const waits = needsQuorum(path, request);
-    const { lists, keys } = this.#limiters[waits ? 'quorum' : 'local'];
+  #limiterFor(kind: ReadKind, path: string, reads: readonly Fields[]): ResponseMemoryLimiter {
+    const { lists, keys } = this.#limiters[kind];
     if (reads.length === 0 || !reads.every(isSingleKey)) return lists;
-    return waits && path === Txn.path && reads.length === 1 ? this.#smallTxns : keys;
+    return kind === 'quorum' && path === Txn.path && reads.length === 1 ? this.#smallTxns : keys;
   }
 
   #send(
