@@ -195,6 +195,10 @@ export class MvccStore implements Store {
     this.#flusher.applied(index, term, changeCount, putBytes);
   }
 
+  takePauseMs(): number {
+    return this.#flusher.takePauseMs();
+  }
+
   prefetch(keys: readonly Uint8Array[]): void {
     this.#view.heads.active.prefetchKeys(keys);
   }

@@ -301,10 +301,14 @@ export interface Store {
   /**
    * Begins or resumes the transaction of log entry `index`. Every entry needs one, even if it changes
    * nothing.
-   * @throws StoreBusyError when the memtables are full, a long transaction waits for their flush, or an open
-   *   snapshot has to catch up
+   * @throws StoreBusyError when the memtables are full, or a long transaction waits for their flush
    */
   begin(index: number, term: number): WriteTransaction;
+  /**
+   * How long the writer should pause now, so that it does not outpace a snapshot which holds up a compaction.
+   * Usually 0, and at most 100. The pause counts as taken.
+   */
+  takePauseMs(): number;
   /** A hint that these keys, a few dozen at most, are about to be used. It warms the processor's cache. */
   prefetch(keys: readonly Uint8Array[]): void;
 

@@ -102,7 +102,10 @@ export class Flusher {
     const full = view.records.active.bytes + view.meta.bytes >= limits.memtableBytes;
     if (full && this.#sealedState !== null) throw new StoreBusyError('both memtables are full');
     if (this.#heads.isFull) throw new StoreBusyError('both layers of heads are full');
-    if (this.#stall.holds()) throw new StoreBusyError('an open snapshot has to catch up');
+  }
+
+  takePauseMs(): number {
+    return this.#stall.takePauseMs();
   }
 
   /** An entry was applied and is visible. */

@@ -1,7 +1,7 @@
 /**
  * A snapshot is the logical state after one log entry: every record that survives compaction, plus the meta
- * tables. Heads and indexes are rebuilt on import. An open snapshot delays physical removal, but not
- * compaction. Writes that outpace it meanwhile are slowed down (`write-stall.ts`).
+ * tables. Heads and indexes are rebuilt on import. An open snapshot delays physical removal, but not writes
+ * or compaction. See also `Store.takePauseMs`.
  *
  *   StoreSnapshot   reads a snapshot record by record
  *   StoreBuilder    builds a new store from records

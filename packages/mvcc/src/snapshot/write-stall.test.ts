@@ -1,49 +1,47 @@
 import { expect, test } from 'vitest';
 import { Harness } from '../../test/model/harness.ts';
 import { compact, put } from '../../test/snapshot/stores.ts';
-import { StoreBusyError } from '../types.ts';
 import type { StoreSnapshot } from './types.ts';
 import { WriteStall } from './write-stall.ts';
 
 const MIB = 1 << 20;
 
 test.each([
-  { name: 'keeps pace', readEveryMs: 1, readBytes: 2 * MIB, pausedShare: 0 },
-  { name: 'is outpaced', readEveryMs: 1, readBytes: 1_000, pausedShare: 0.8 },
-  { name: 'has a slow receiver', readEveryMs: 300, readBytes: MIB, pausedShare: 0.1 },
-  { name: 'hangs', readEveryMs: 1e9, readBytes: 0, pausedShare: 0 },
+  { name: 'keeps pace', bytesPerMs: 2 * MIB, pausedShare: 0 },
+  { name: 'is outpaced', bytesPerMs: 100_000, pausedShare: 0.8 },
+  { name: 'has a slow receiver', bytesPerMs: 3_000, pausedShare: 0.1 },
+  { name: 'hangs', bytesPerMs: 0, pausedShare: 0 },
 ])('beside a snapshot that $name, writes pause for $pausedShare of the time', (row) => {
   let nowMs = 0;
   let pausedMs = 0;
   const stall = new WriteStall(() => nowMs);
-  for (; nowMs < 10_000; nowMs++) {
-    if (nowMs % row.readEveryMs === 0) stall.addRead(row.readBytes);
-    if (stall.holds()) pausedMs++;
-    else stall.addWritten(MIB);
+  while (nowMs < 10_000) {
+    stall.addWritten(MIB);
+    const pauseMs = stall.takePauseMs();
+    pausedMs += pauseMs;
+    nowMs += 1 + pauseMs;
+    stall.addRead((1 + pauseMs) * row.bytesPerMs);
   }
   expect(pausedMs / nowMs).toBeCloseTo(row.pausedShare, 1);
 });
 
-test('a store pauses writes only while an open snapshot holds up removal', () => {
+test.each([
+  { isCompacted: true, isClosed: false, pauseMs: 32 },
+  { isCompacted: false, isClosed: false, pauseMs: 0 },
+  { isCompacted: true, isClosed: true, pauseMs: 0 },
+])('a store asks for pauses only while a snapshot holds up removal: %o', (row) => {
   const harness = new Harness({});
   const { store } = harness;
-  const write = () => put(store, { small: 'x' });
-  write();
+  put(store, { key: 'x'.repeat(MIB) });
   let snapshot!: StoreSnapshot;
   store.openSnapshot((_error, opened) => {
     snapshot = opened!;
   });
-  const outpace = (): void => {
-    harness.settle();
-    put(store, { large: 'x'.repeat(33 * MIB) });
-    harness.settle();
-    snapshot.readRecords(1);
-  };
-  outpace();
-  write();
-  compact(store, store.revision);
-  outpace();
-  expect(write).toThrow(StoreBusyError);
-  snapshot.close();
-  write();
+  harness.settle();
+  if (row.isCompacted) compact(store, store.revision);
+  harness.settle();
+  put(store, { key: 'x'.repeat(33 * MIB) });
+  snapshot.readRecords(1);
+  if (row.isClosed) snapshot.close();
+  expect(store.takePauseMs()).toBe(row.pauseMs);
 });

@@ -10,21 +10,17 @@
 const FREE_BYTES = 32 << 20;
 /** Each byte written is paid for by so many that snapshots read. */
 const MIN_PACE = 2;
-/** Writes go on for at least so long between two pauses. */
-const RUN_MS = 25;
-/** A pause lasts as long for each `FREE_BYTES` that they are ahead, up to this. */
+/** Reading so much earns a millisecond of pause. So little is wasted on a snapshot with a slow receiver. */
+const BYTES_PER_PAUSE_MS = 32 << 10;
+/** Snapshots rest through a shorter pause. Writes go on for as long between two. */
+const MIN_PAUSE_MS = 20;
 const MAX_PAUSE_MS = 100;
-/** A snapshot that reads nothing for so long waits for its receiver, which a pause does not help. */
-const IDLE_MS = 30;
 
 export class WriteStall {
   readonly #monotonicMs: () => number;
   #aheadBytes = 0;
-  #hasRead = false;
-  /** When the last pause ended, or the present one will. */
-  #endMs = Number.NEGATIVE_INFINITY;
-  /** How far further reads can put that off; null between pauses. */
-  #limitMs: number | null = null;
+  #earnedMs = 0;
+  #notBeforeMs = Number.NEGATIVE_INFINITY;
 
   constructor(monotonicMs: () => number) {
     this.#monotonicMs = monotonicMs;
@@ -37,8 +33,8 @@ export class WriteStall {
 
   /** Counts a slice of a snapshot. */
   addRead(bytes: number): void {
-    this.#aheadBytes = Math.max(0, this.#aheadBytes - Math.ceil(bytes / MIN_PACE));
-    this.#hasRead = true;
+    this.#aheadBytes = Math.max(0, this.#aheadBytes - bytes / MIN_PACE);
+    this.#earnedMs = Math.min(MAX_PAUSE_MS, this.#earnedMs + bytes / BYTES_PER_PAUSE_MS);
   }
 
   /** For when removal is no longer held up. */
@@ -46,19 +42,14 @@ export class WriteStall {
     this.#aheadBytes = 0;
   }
 
-  /** Whether the next write has to wait. It should then ask again within a few milliseconds. */
-  holds(): boolean {
-    if (this.#aheadBytes <= FREE_BYTES) return false;
+  /** See `Store.takePauseMs`. */
+  takePauseMs(): number {
+    if (this.#aheadBytes <= FREE_BYTES || this.#earnedMs < MIN_PAUSE_MS) return 0;
     const nowMs = this.#monotonicMs();
-    if (this.#limitMs === null && nowMs < this.#endMs + RUN_MS) return false;
-    if (this.#hasRead) {
-      this.#hasRead = false;
-      this.#limitMs ??= nowMs + Math.min(MAX_PAUSE_MS, (RUN_MS * this.#aheadBytes) / FREE_BYTES);
-      this.#endMs = Math.min(this.#limitMs, nowMs + IDLE_MS);
-    }
-    if (nowMs < this.#endMs) return true;
-    if (this.#limitMs !== null) this.#endMs = nowMs;
-    this.#limitMs = null;
-    return false;
+    if (nowMs < this.#notBeforeMs) return 0;
+    const pauseMs = Math.floor(this.#earnedMs);
+    this.#earnedMs = 0;
+    this.#notBeforeMs = nowMs + pauseMs + MIN_PAUSE_MS;
+    return pauseMs;
   }
 }

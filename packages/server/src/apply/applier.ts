@@ -117,6 +117,11 @@ export class Applier {
     return { outcome, refusal, events };
   }
 
+  /** See `Store.takePauseMs`. */
+  takePauseMs(): number {
+    return this.#state.store.takePauseMs();
+  }
+
   /** Tells the store which keys these operations will look up first. It changes nothing. */
   prefetch(entries: readonly { readonly operation: Operation }[]): void {
     const keys: Uint8Array[] = [];

@@ -20,6 +20,7 @@ function setUp(busyAt: number[] = []) {
   const onFatal = vi.fn();
   const applier: Partial<Applier> = {
     prefetch() {},
+    takePauseMs: () => 0,
     applyEmpty() {},
     apply(index) {
       if (busy.delete(index)) throw new StoreBusyError('full');
@@ -81,4 +82,17 @@ test('a suspended entry is timed as a whole, and each of its turns can be a stal
   expect(reports.onStall).toHaveBeenCalledExactlyOnceWith(0);
   expect(reports.onSlow).toHaveBeenCalledExactlyOnceWith(1, 506);
   expect(reports.onTimed.mock.calls.map(([, , elapsedMs]) => elapsedMs)).toEqual([506, 0]);
+});
+
+test('it pauses for a snapshot, but not once it lags', () => {
+  const { loop, applier, env, timers, answered } = setUp();
+  applier.takePauseMs = () => 100;
+  loop.push([entry(1)]);
+  loop.push([entry(2)]);
+  env.monotonicMs = () => 100;
+  timers.pop()!();
+  expect(answered).toEqual([]);
+  env.monotonicMs = () => 200;
+  timers.pop()!();
+  expect(answered).toEqual([1, 2]);
 });

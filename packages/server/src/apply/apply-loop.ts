@@ -45,6 +45,8 @@ const MAX_LOOKAHEAD_BYTES = 8 * 1024;
 /** What about 100,000 keys take in one piece. Timeouts and leases have room for less. */
 const STALL_MS = 400;
 const BUSY_RETRY_MS = 2;
+/** Writers at other members do not wait for this one, so it makes no pause while it is further behind. */
+const MAX_PAUSING_LAG_MS = 150;
 
 export class ApplyLoop {
   readonly #applier: Applier;
@@ -142,9 +144,10 @@ export class ApplyLoop {
     }
   }
 
-  /** @returns whether the store is busy and a retry is set */
+  /** @returns whether it has to wait, and a retry is set */
   #applyFor(sliceMs: number): boolean {
     let runMs = this.#env.monotonicMs();
+    if (this.#pausesForSnapshot(runMs)) return true;
     const endMs = runMs + sliceMs;
     let untilClockRead = ENTRIES_PER_CLOCK_READ;
     while (this.#queue.length > 0 && !this.#ended) {
@@ -158,10 +161,7 @@ export class ApplyLoop {
           break;
         }
         if (!(error instanceof StoreBusyError)) throw error;
-        this.#retry = this.#env.setTimer(BUSY_RETRY_MS, () => {
-          this.#retry = null;
-          this.#slice();
-        });
+        this.#retryIn(BUSY_RETRY_MS);
         return true;
       }
       this.#at++;
@@ -179,6 +179,21 @@ export class ApplyLoop {
       untilClockRead = ENTRIES_PER_CLOCK_READ;
     }
     return false;
+  }
+
+  #pausesForSnapshot(nowMs: number): boolean {
+    const { committedMs } = this;
+    if (committedMs === null || nowMs - committedMs > MAX_PAUSING_LAG_MS) return false;
+    const pauseMs = this.#applier.takePauseMs();
+    if (pauseMs > 0) this.#retryIn(pauseMs);
+    return pauseMs > 0;
+  }
+
+  #retryIn(delayMs: number): void {
+    this.#retry = this.#env.setTimer(delayMs, () => {
+      this.#retry = null;
+      this.#slice();
+    });
   }
 
   #noteSuspension(sinceMs: number): void {
