@@ -173,14 +173,12 @@ export class HeadFlush {
     if (isPurgeDue) this.#purgeAfter = null;
     const beginsPurge = isPurgeDue && planPurge(this.#manifest) !== null;
     this.#merging = beginsPurge || hasMergeWork(this.#manifest, compactRevision);
+    const maxKeys = this.#options.limits.mergeSliceKeys;
     if (!this.#merging) this.#settledAt = compactRevision;
     else
-      this.#submit(
-        { kind: 'merge', maxKeys: this.#options.limits.mergeSliceKeys, compactRevision, beginsPurge },
-        () => {
-          this.#merging = false;
-        },
-      );
+      this.#submit({ kind: 'merge', maxKeys, compactRevision, beginsPurge }, () => {
+        this.#merging = false;
+      });
   }
 
   /** The manifest comes with the reply. The one on disk may already include heads that are still frozen. */

@@ -47,9 +47,7 @@ const MAX_RETRY_MS = 15_000;
 const FORGET_FAILURES_MS = 60_000;
 /** After a snapshot was in vain for lack of room, the next would probably be too. */
 const SHORTAGE_PAUSE_MS = 30_000;
-/**
- * That pause ends once the log has stood still for so long, as it does when the quorum needs the follower.
- */
+/** That pause ends once writes have stopped for so long, as they do when the quorum needs the follower. */
 const STANDSTILL_MS = 3_000;
 
 interface OpenSnapshot {

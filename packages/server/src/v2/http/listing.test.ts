@@ -3,12 +3,12 @@ import { expect, test } from 'vitest';
 import { nodeKey } from '../store/layout.ts';
 import { readDirectory, restartIfOvertaken } from './listing.ts';
 
-test('a listing that a compaction overtakes fails or starts again, rather than being newer than its index', async () => {
+test('a listing that long outlasts a compaction fails or starts again, rather than being newer than its index', async () => {
   const store = openStore({
     storage: { backend: memoryBackend() },
     monotonicMs: () => 0,
     afterPoll: setImmediate,
-    limits: { sliceMs: 0 },
+    limits: { sliceMs: 0, overtakenReadMs: 0 },
   });
   const writeAndCompact = () => {
     const writing = store.begin(store.appliedIndex + 1, 1);
