@@ -20,6 +20,8 @@ interface Promised {
 
 export class LeaseTimes {
   readonly #recorder: HistoryRecorder;
+  /** When a leader started each lease's timer. A follower may have answered the grant long before. */
+  readonly #grantsNs = new Map<bigint, number>();
   /** When each lease's expiry was first applied. */
   readonly #endsNs = new Map<bigint, number>();
   /** When the latest leader took over and restarted the lease timers. */
@@ -33,6 +35,10 @@ export class LeaseTimes {
     this.#leadsNs = this.#recorder.nowNs();
   }
 
+  granted(lease: bigint): void {
+    this.#grantsNs.set(lease, this.#recorder.nowNs());
+  }
+
   expired(lease: bigint): void {
     if (!this.#endsNs.has(lease)) this.#endsNs.set(lease, this.#recorder.nowNs());
   }
@@ -44,7 +50,8 @@ export class LeaseTimes {
       // Revoked.
       if (endNs === undefined) continue;
       if (endNs < untilNs) return `lease ${lease} ended ${ms(untilNs - endNs)} before its time`;
-      const dueNs = Math.max(wellNs, renewedNs + ttlNs, this.#leadsNs + ttlNs) + SLACK_NS;
+      const startNs = Math.max(renewedNs, this.#leadsNs, this.#grantsNs.get(lease) ?? 0);
+      const dueNs = Math.max(wellNs, startNs + ttlNs) + SLACK_NS;
       if (endNs > dueNs) return `lease ${lease} lived ${ms(endNs - dueNs)} past its time`;
     }
     return null;

@@ -76,6 +76,8 @@ export interface MachineHost {
   onStore(machine: Machine, store: Member['store']): void;
   onMember(machine: Machine, member: Member): void;
   onLessorProposal(machine: Machine, kind: string, primary: boolean): void;
+  /** The leader applied a grant. */
+  onLeaseGranted(lease: bigint): void;
   /** A member applied an expiry, which others may have applied already. */
   onLeaseExpired(lease: bigint): void;
   onReadAsked(machine: Machine): (error: Error | null) => void;
@@ -197,6 +199,10 @@ export class Machine {
               leader.propose(...call);
             };
             lessor.promote({ term: leader.term, propose }, extendMs);
+          },
+          applyGrant: (transaction, id, ttlSec, index) => {
+            lessor.applyGrant(transaction, id, ttlSec, index);
+            if (lessor.primary) host.onLeaseGranted(id);
           },
           *applyExpire(transaction, expired, entryTerm) {
             yield* lessor.applyExpire(transaction, expired, entryTerm);

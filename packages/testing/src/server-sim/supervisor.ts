@@ -65,6 +65,10 @@ export class Supervisor implements MachineHost {
     this.#simulation.invariants.revokeProposed(machine.name, primary, member?.leader === machine.id);
   }
 
+  onLeaseGranted(lease: bigint): void {
+    this.#simulation.leases.granted(lease);
+  }
+
   onLeaseExpired(lease: bigint): void {
     this.#simulation.leases.expired(lease);
   }
