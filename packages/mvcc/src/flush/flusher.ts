@@ -114,7 +114,7 @@ export class Flusher {
     this.appliedTerm = term;
     this.#heads.addLag(records, bytes);
     this.#removal.addWritten(records);
-    if (this.#pins.size > 0 && this.#isRemovalPinned) this.#stall.addWritten(bytes);
+    if (this.#pins.size > 0 && this.#snapshotDelaysRemoval) this.#stall.addWritten(bytes);
     if (!this.#dirty) {
       this.#dirty = true;
       this.#oldestMs = this.#options.monotonicMs();
@@ -223,19 +223,19 @@ export class Flusher {
   }
 
   /** The compact revision of the oldest open snapshot. */
-  get #pinnedRevision(): number {
+  get #snapshotCompactRevision(): number {
     const [oldest] = this.#pins;
     return oldest?.info.compactRevision ?? Number.MAX_SAFE_INTEGER;
   }
 
-  get #isRemovalPinned(): boolean {
-    return this.#pinnedRevision < this.#durable.compactRevision;
+  get #snapshotDelaysRemoval(): boolean {
+    return this.#snapshotCompactRevision < this.#durable.compactRevision;
   }
 
   #advanceRemoval(compactRevision: number): void {
     const { watermark, isComplete } = this.#heads;
     const covered = isComplete ? compactRevision : watermark;
-    this.#removal.advance(Math.min(compactRevision, covered), this.#pinnedRevision, {
+    this.#removal.advance(Math.min(compactRevision, covered), this.#snapshotCompactRevision, {
       appliedIndex: () => this.appliedIndex,
       isAwaited: () => this.#waitingPins.length > 0 || this.#waitingDefragments.length > 0,
     });
@@ -319,7 +319,7 @@ export class Flusher {
       release: () => {
         pin.rowsCopied();
         if (!this.#pins.delete(pin)) return;
-        if (!this.#isRemovalPinned) this.#stall.reset();
+        if (!this.#snapshotDelaysRemoval) this.#stall.reset();
         this.advance();
       },
     };

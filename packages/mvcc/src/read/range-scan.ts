@@ -4,6 +4,7 @@ import type { HeadEntry } from '../format/head-entry.ts';
 import type { Entry } from '../lsm/block.ts';
 import type { Steps } from '../steps.ts';
 import { type KeyRange, type PageOptions, ReadTooLargeError } from '../types.ts';
+import type { HistoryRead } from './history-pins.ts';
 import type { Remainder } from './page-counts.ts';
 import { countPast, type PastCount } from './past-count.ts';
 import type { ReadView } from './view.ts';
@@ -24,7 +25,7 @@ export function upperBound({ key, end }: KeyRange): Uint8Array | null {
   return end.length === 1 && end[0] === 0 ? null : end;
 }
 
-export abstract class RangeScan<T> {
+export abstract class RangeScan<T> implements HistoryRead<T> {
   /** The memory of the result so far. */
   heldBytes = 0;
   /** What it has of the cache besides. That counts towards its size, but takes no further memory. */

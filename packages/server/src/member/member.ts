@@ -94,7 +94,7 @@ export class Member {
   readonly syncSeconds: Histogram;
   /** Duration of the store's disk transactions. */
   readonly commitSeconds: Histogram;
-  /** Resolves when it has `ended`, before the store is closed. Whatever reads the store must stop then. */
+  /** Resolves once it has `ended`: after the call that ended it, and before the store is closed. */
   readonly halted: Promise<void>;
   /** Resolves when everything is closed: with the cause of the failure, or null after `stop`. */
   readonly stopped: Promise<Error | null>;
