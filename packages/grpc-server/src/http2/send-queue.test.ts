@@ -42,3 +42,18 @@ test('messages that had to wait share no DATA frame, and are split only by its s
   const lengths = dataHeader.mock.calls.map(([, length]) => length);
   expect(lengths).toEqual([5, 2, 13, 16_384, 3_621, 10_005, 10_005, 3_015, 35]);
 });
+
+test('small responses pass a crowd of large ones, but do not starve it', () => {
+  const writer = new FrameWriter(new ChunkPool());
+  const queue = new SendQueue(HOST, writer, { queuedResponseBytes: 0 } as Counters, 65_536);
+  const respond = (id: number, bytes: number) =>
+    queue.message(new Stream({} as StreamHost, id, 65_535, 0), 0, new Uint8Array(bytes));
+  queue.window.consume(65_535);
+  for (let i = 0; i < 100; i++) respond(1 + 2 * i, 50_000);
+  for (let i = 0; i < 100; i++) respond(1_001 + 2 * i, 1_019);
+  const dataHeader = vi.spyOn(writer, 'dataHeader');
+  queue.window.increase(1 << 20);
+  queue.fill();
+  const order = dataHeader.mock.calls.map(([id]) => (id > 1_000 ? 's' : 'L')).join('');
+  expect(order).toMatch(/^s{64}Ls{36}L+$/);
+});

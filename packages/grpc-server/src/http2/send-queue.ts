@@ -2,19 +2,19 @@
  * Schedules the outgoing data of one connection's streams.
  *
  * A message that fits the windows is framed at once. Otherwise it queues on its stream, and ready streams
- * send about a full frame each in round-robin order, so that a large response does not delay small ones.
+ * send about a full frame each (`ready-streams.ts`), so that a large response does not delay small ones.
  * Framing pauses while the socket is blocked or `WRITE_BYTES` of output are pending.
  *
  * Two messages never share a DATA frame. gRPC allows it, but grpc-go never does it, and Erlang's eetcd
  * decodes only one message for each frame.
  *
- * Invariants: a stream is in the ready list exactly when `isReady` is set, and the server's
- * `queuedResponseBytes` includes the bytes of all streams.
+ * Invariant: the server's `queuedResponseBytes` includes the bytes of all streams.
  */
 import type { Counters } from '../stats.ts';
 import { unpinned } from '../unpinned.ts';
 import { SendWindow } from './flow-control.ts';
 import { type FrameWriter, MESSAGE_PREFIX_BYTES } from './frame-writer.ts';
+import { ReadyStreams } from './ready-streams.ts';
 import type { FieldBlock, Stream, StreamSender } from './stream.ts';
 import { canSend } from './stream-state.ts';
 
@@ -44,9 +44,8 @@ export class SendQueue implements StreamSender {
   readonly #writer: FrameWriter;
   readonly #counters: Counters;
   readonly #highWaterBytes: number;
+  readonly #ready = new ReadyStreams();
   #gainedBytes = 0;
-  #first: Stream | undefined;
-  #last: Stream | undefined;
 
   constructor(host: SendQueueHost, writer: FrameWriter, counters: Counters, highWaterBytes: number) {
     this.#host = host;
@@ -80,7 +79,7 @@ export class SendQueue implements StreamSender {
       const framed = Buffer.allocUnsafe(length);
       writePrefix(framed, compressed, message.length);
       framed.set(message, MESSAGE_PREFIX_BYTES);
-      return this.#enqueue(stream, framed);
+      return this.#enqueueSmall(stream, framed);
     }
     const prefix = Buffer.allocUnsafe(MESSAGE_PREFIX_BYTES);
     writePrefix(prefix, compressed, message.length);
@@ -92,7 +91,7 @@ export class SendQueue implements StreamSender {
   parts(stream: Stream, parts: readonly Uint8Array[], length: number, onSent?: () => void): boolean {
     const frameBytes = MESSAGE_PREFIX_BYTES + length;
     // A message of several frames must not overtake those that wait for their turn.
-    const mayPass = frameBytes <= this.#writer.maxFrameBytes || this.#first === undefined;
+    const mayPass = frameBytes <= this.#writer.maxFrameBytes || this.#ready.isEmpty;
     if (mayPass && this.#fits(stream, frameBytes)) {
       this.#frameParts(stream, parts, length);
       if (onSent !== undefined) this.#writer.afterWrite(onSent);
@@ -103,7 +102,8 @@ export class SendQueue implements StreamSender {
     stream.onSent = onSent;
     const prefix = Buffer.allocUnsafe(MESSAGE_PREFIX_BYTES);
     writePrefix(prefix, 0, length);
-    if (length < SMALL_BYTES) return this.#enqueue(stream, Buffer.concat([prefix, ...parts], frameBytes));
+    if (length < SMALL_BYTES)
+      return this.#enqueueSmall(stream, Buffer.concat([prefix, ...parts], frameBytes));
     let takesMore = this.#enqueue(stream, prefix);
     for (const part of parts) if (part.length > 0) takesMore = this.#enqueue(stream, part);
     return takesMore;
@@ -148,7 +148,7 @@ export class SendQueue implements StreamSender {
 
   /** The stream's window has opened, or the connection's has. */
   windowOpened(stream: Stream): void {
-    if (stream.queuedBytes > 0 && stream.sendWindow.available > 0) this.#makeReady(stream);
+    if (stream.queuedBytes > 0 && stream.sendWindow.available > 0) this.#ready.add(stream);
   }
 
   /** Discards the queued data of a closed stream. */
@@ -166,7 +166,7 @@ export class SendQueue implements StreamSender {
   /** Frames as much as the windows and one write allow. Drain listeners run here, and may write more. */
   fill(): void {
     while (!this.blocked && this.window.available > 0 && this.#writer.length < WRITE_BYTES) {
-      const stream = this.#takeReady();
+      const stream = this.#ready.take();
       if (stream === undefined) break;
       // The stream was closed while in the ready list.
       if (stream.queuedBytes === 0) continue;
@@ -192,7 +192,12 @@ export class SendQueue implements StreamSender {
 
   /** Whether `fill` could make progress now. */
   get hasWork(): boolean {
-    return this.#first !== undefined && !this.blocked && this.window.available > 0;
+    return !this.#ready.isEmpty && !this.blocked && this.window.available > 0;
+  }
+
+  #enqueueSmall(stream: Stream, framed: Uint8Array): boolean {
+    if (stream.queuedBytes === 0 && stream.sendWindow.available > 0) this.#ready.add(stream, true);
+    return this.#enqueue(stream, framed);
   }
 
   #enqueue(stream: Stream, bytes: Uint8Array): boolean {
@@ -289,26 +294,8 @@ export class SendQueue implements StreamSender {
 
   /** A stream with queued bytes is either ready or stalled. */
   #schedule(stream: Stream): void {
-    if (stream.sendWindow.available > 0) this.#makeReady(stream);
+    if (stream.sendWindow.available > 0) this.#ready.add(stream);
     else stream.stalledSinceMs ||= this.#host.currentMs();
-  }
-
-  #makeReady(stream: Stream): void {
-    if (stream.isReady) return;
-    stream.isReady = true;
-    if (this.#last === undefined) this.#first = stream;
-    else this.#last.nextReady = stream;
-    this.#last = stream;
-  }
-
-  #takeReady(): Stream | undefined {
-    const stream = this.#first;
-    if (stream === undefined) return undefined;
-    this.#first = stream.nextReady;
-    if (this.#first === undefined) this.#last = undefined;
-    stream.nextReady = undefined;
-    stream.isReady = false;
-    return stream;
   }
 }
 
