@@ -62,9 +62,10 @@ test.each([
   [1, 0.1, 1 / 2],
   [100, 0.1, 1 / 2],
   [100, 6, 1 / 2],
-  // Long turns do not make the slices longer.
-  [1, 18, 2 / 20],
-  [100, 32, 8 / 40],
+  [1, 20, 1 / 3],
+  [100, 32, 1 / 3],
+  // Overtime has its limit.
+  [1, 306, 34 / 340],
 ])('%i reads beside endless requests of %f ms a turn get %f of the time', (count, stepMs, share) => {
   const reads = startReads(count);
   request(Number.POSITIVE_INFINITY, stepMs);
@@ -99,4 +100,26 @@ test('a slice that throws does not stop the others', () => {
   expect(() => turns(1)).toThrow('broken');
   turns(1);
   expect(hasRun).toBe(true);
+});
+
+test('overtime reaches a job that goes on only after a promise', async () => {
+  let workedMs = 0;
+  const slice = (): void => {
+    nowMs += 0.5;
+    workedMs += 0.5;
+    queueMicrotask(() => inBackground(clock, slice));
+  };
+  slice();
+  request(Number.POSITIVE_INFINITY, 40);
+  for (let i = 0; i < 10_000; i++) await Promise.resolve(polled.shift()!());
+  expect(workedMs / nowMs).toBeCloseTo(1 / 3, 1);
+});
+
+test("a later job does not inherit an earlier one's overtime", () => {
+  request(1, 100);
+  inBackground(clock, () => {});
+  turns(1);
+  nowMs += 1_000;
+  inBackground(clock, () => {});
+  expect(polled).toHaveLength(1);
 });

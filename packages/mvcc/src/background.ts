@@ -14,7 +14,7 @@ export interface TurnClock {
 }
 
 export interface Background {
-  /** Runs one slice of a long job in a later turn. Slices run in order, and none starves. */
+  /** Runs one slice of a long job in a later callback. Slices run in order, and none starves. */
   add(slice: () => void): void;
   /** How long the running slice may take. Infinite outside of one. */
   readonly sliceMs: number;
@@ -37,6 +37,13 @@ const IDLE_SLICE_MS = 0.25;
 const DUE_MS = 2;
 /** So that one long turn is not paid for in many later ones. */
 const MAX_OWED_MS = 8;
+/**
+ * Where a slice in each turn gives jobs less than this part of the others' time, overtime makes up for it.
+ */
+const MIN_SHARE = 0.5;
+const MAX_OVERTIME_MS = 32;
+/** A slice may end this early, as one that has filled a socket's buffer does. */
+const SHORT_SLICE_MS = 0.5;
 
 /** Jobs that wait are owed as much time as the loop spends on other things. */
 export class BackgroundScheduler implements Background {
@@ -47,7 +54,8 @@ export class BackgroundScheduler implements Background {
   /** Whether `afterPoll` has been called since the last turn. */
   #hasForeground = false;
   #owedMs = 0;
-  /** The time up to which `#owedMs` is counted. */
+  #overtimeMs = 0;
+  /** The time up to which both are counted. */
   #countedMs = 0;
 
   constructor(loop: TurnClock) {
@@ -67,30 +75,58 @@ export class BackgroundScheduler implements Background {
   add(slice: () => void): void {
     this.#slices.push(slice);
     if (this.#isScheduled) return;
+    const nowMs = this.#loop.monotonicMs();
+    if (nowMs - this.#countedMs > DUE_MS) this.#overtimeMs = 0;
+    this.#countedMs = nowMs;
+    this.#schedule();
+  }
+
+  #schedule(): void {
     this.#isScheduled = true;
-    this.#countedMs = this.#loop.monotonicMs();
     this.#loop.afterPoll(this.#turn);
+    if (this.#overtimeMs < DUE_MS) return;
+    this.#scheduleOvertime(this.#overtimeMs);
+    this.#overtimeMs = 0;
+  }
+
+  /** Each slice has a callback of its own, since many jobs go on only after a promise or a socket's drain. */
+  #scheduleOvertime(lengthMs: number): void {
+    let endMs: number | undefined;
+    const slice = (): void => {
+      const nowMs = this.#loop.monotonicMs();
+      endMs ??= nowMs + lengthMs;
+      if (nowMs < endMs) this.#run(1, DUE_MS);
+    };
+    for (let ms = 0; ms < lengthMs; ms += SHORT_SLICE_MS) this.#loop.afterPoll(slice);
   }
 
   readonly #turn = (): void => {
     const beganMs = this.#loop.monotonicMs();
-    const owedMs = Math.min(MAX_OWED_MS, this.#owedMs + beganMs - this.#countedMs);
+    const waitedMs = beganMs - this.#countedMs;
+    const owedMs = Math.min(MAX_OWED_MS, this.#owedMs + waitedMs);
     const isIdle = !this.#hasForeground;
     this.#hasForeground = false;
+    this.#countedMs = beganMs;
     try {
       if (owedMs >= DUE_MS) this.#run(this.#slices.length, owedMs - (owedMs % DUE_MS));
       else if (isIdle) this.#run(1, IDLE_SLICE_MS);
     } finally {
-      this.#sliceMs = Number.POSITIVE_INFINITY;
-      this.#countedMs = this.#loop.monotonicMs();
-      this.#owedMs = Math.max(0, owedMs - (this.#countedMs - beganMs));
-      this.#isScheduled = this.#slices.length > 0;
-      if (this.#isScheduled) this.#loop.afterPoll(this.#turn);
+      const workedMs = this.#countedMs - beganMs;
+      this.#owedMs = Math.max(0, owedMs - workedMs);
+      const shortfallMs = this.#overtimeMs + MIN_SHARE * waitedMs - workedMs;
+      this.#overtimeMs = isIdle ? 0 : Math.min(MAX_OVERTIME_MS, Math.max(0, shortfallMs));
+      this.#isScheduled = false;
+      if (this.#slices.length > 0) this.#schedule();
     }
   };
 
   #run(count: number, sliceMs: number): void {
     this.#sliceMs = sliceMs;
-    for (let i = 0; i < count; i++) this.#slices.shift()!();
+    try {
+      for (let i = 0; i < count; i++) this.#slices.shift()?.();
+    } finally {
+      this.#sliceMs = Number.POSITIVE_INFINITY;
+      this.#countedMs = this.#loop.monotonicMs();
+    }
   }
 }
