@@ -229,7 +229,7 @@ export class KeepAliveHub {
       return;
     }
     this.inFlight.set(lease, now);
-    stream.call.write({ ID: lease.id });
+    stream.send({ ID: lease.id });
   }
 
   /** Without another endpoint, a late response is the best hope. */

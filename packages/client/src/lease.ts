@@ -70,7 +70,8 @@ export class Leases {
     const { settings } = this.rpc;
     const hub = this.hubFor(options.requireLeader ?? settings.requireLeader);
     const deadlineMs = options.deadlineMs ?? performance.now() + settings.callTimeoutMs;
-    const keepAlive = new KeepAlive(id, hub, deadlineMs, options.signal);
+    // An untyped caller's bad id must fail here, and not in the timer that renews all leases.
+    const keepAlive = new KeepAlive(BigInt(id), hub, deadlineMs, options.signal);
     hub.add(keepAlive);
     return keepAlive;
   }

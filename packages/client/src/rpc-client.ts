@@ -23,6 +23,7 @@ import {
   services,
   type UnaryMethod,
 } from '@quorate/proto';
+import { batchWriter } from './batch-writer.ts';
 import { cancelCall } from './cancel-call.ts';
 import { deferred } from './deferred.ts';
 import { Endpoint } from './endpoint.ts';
@@ -115,14 +116,16 @@ export class RpcClient {
     this.throwIfAborted(options.signal);
     const call = endpoint.channel.makeBidiStreamRequest(
       method.path,
-      (message: Init<Q>) => toBuffer(method.request.encode(message)),
+      (bytes: Buffer) => bytes,
       (bytes: Buffer) => bytes,
       metadata,
     );
     // Cancelling emits an error, also when the caller no longer wants the stream and never listens to it.
     call.on('error', () => {});
+    const write = batchWriter(call, this.settings.maxSendBytes);
     return {
       call,
+      send: (request) => write(toBuffer(method.request.encode(request))),
       decode: (bytes) => decodeResponse(method.response, bytes),
       endpoint: endpoint.name,
       token,
@@ -393,7 +396,8 @@ export class RpcClient {
 
 export interface BidiCall<Q, R> {
   /** @internal */
-  readonly call: ClientDuplexStream<Init<Q>, Buffer>;
+  readonly call: ClientDuplexStream<Buffer, Buffer>;
+  readonly send: (request: Init<Q>) => void;
   readonly decode: (bytes: Buffer) => R;
   readonly endpoint: string;
   /** The token that the stream was opened with. */

@@ -250,7 +250,7 @@ export class WatchHub implements WatchOwner {
   }
 
   private send(stream: OpenStream, message: Init<WatchRequest>): void {
-    if (stream === this.stream) stream.bidi.call.write(message);
+    if (stream === this.stream) stream.bidi.send(message);
   }
 
   /** Moves all watches to a new stream, or fails them if the error is permanent. */

@@ -13,7 +13,15 @@ import {
 } from '@quorate/proto';
 import { describe, expect, test, vi } from 'vitest';
 import { ClientError, connect, type Watch } from '../src/index.ts';
-import { cleanups, frame, grpcServer, HEADERS, rawServer, useFakeServers } from './support/fake-servers.ts';
+import {
+  cleanups,
+  frame,
+  grpcServer,
+  HEADERS,
+  onRequest,
+  rawServer,
+  useFakeServers,
+} from './support/fake-servers.ts';
 
 useFakeServers();
 
@@ -177,7 +185,7 @@ describe('case-71 hostile servers', () => {
     const endpoint = await grpcServer((stream) => {
       stream.respond(HEADERS);
       let id = 0;
-      stream.on('data', () => {
+      onRequest(stream, () => {
         stream.write(frame(WatchResponse.encode({ created: true, watchId: id++, header: { revision: 7n } })));
         if (id === 2) stream.write(frame(WatchResponse.encode({ watchId: -1, header: { revision: 9n } })));
       });
@@ -203,7 +211,7 @@ describe('case-71 hostile servers', () => {
       let id = 0;
       stream.respond(HEADERS, { waitForTrailers: true });
       stream.on('wantTrailers', () => stream.sendTrailers({ 'grpc-status': '14' }));
-      stream.on('data', () => {
+      onRequest(stream, () => {
         stream.write(frame(WatchResponse.encode({ created: true, watchId: id++, header: { revision: 7n } })));
         if (isFirst && id === 1) {
           stream.end();
@@ -260,9 +268,8 @@ describe('case-71 hostile servers', () => {
       ];
       const endpoint = await grpcServer((stream) => {
         stream.respond(HEADERS);
-        stream.on('data', (bytes: Buffer) => {
-          for (let at = 0; at < bytes.length; at += 5 + bytes.readUInt32BE(at + 1))
-            for (const answer of answers.shift() ?? []) stream.write(frame(WatchResponse.encode(answer)));
+        onRequest(stream, () => {
+          for (const answer of answers.shift() ?? []) stream.write(frame(WatchResponse.encode(answer)));
         });
       });
       await using client = connect(endpoint);
@@ -286,7 +293,7 @@ describe('case-71 hostile servers', () => {
       stream.respond(HEADERS, { waitForTrailers: true });
       stream.on('wantTrailers', () => stream.sendTrailers({ 'grpc-status': '0' }));
       if (path.endsWith('/Authenticate')) stream.end(frame(AuthenticateResponse.encode({ token: 't' })));
-      else stream.on('data', () => stream.write(frame(LeaseKeepAliveResponse.encode({ ID: 5n, TTL: 9n }))));
+      else onRequest(stream, () => stream.write(frame(LeaseKeepAliveResponse.encode({ ID: 5n, TTL: 9n }))));
     });
     const auth = { username: 'u', password: 'p' };
     const client = connect({ endpoints: endpoint, callTimeoutMs: 30_000, auth });

@@ -5,7 +5,7 @@ import { setImmediate as turn } from 'node:timers/promises';
 import { LeaseGrantResponse, LeaseKeepAliveResponse, RangeResponse } from '@quorate/proto';
 import { describe, expect, test, vi } from 'vitest';
 import { connect, openLeaseSession } from '../src/index.ts';
-import { cleanups, frame, grpcServer, HEADERS, useFakeServers } from './support/fake-servers.ts';
+import { cleanups, frame, grpcServer, HEADERS, onRequest, useFakeServers } from './support/fake-servers.ts';
 
 useFakeServers();
 
@@ -30,7 +30,7 @@ describe('leases on slow and silent servers', () => {
       stream.on('wantTrailers', () => stream.sendTrailers({ 'grpc-status': '0' }));
       if (method === 'LeaseGrant') stream.end(frame(LeaseGrantResponse.encode(LEASE)));
       else if (method === 'Range') stream.end(frame(RangeResponse.encode({})));
-      else stream.on('data', () => requests.emit('request', { method, headers, stream }));
+      else onRequest(stream, () => requests.emit('request', { method, headers, stream }));
     };
     const endpoints = await Promise.all(Array.from({ length: servers }, () => grpcServer(serve)));
     const client = connect({ endpoints });

@@ -64,4 +64,11 @@ export function frame(message: Uint8Array): Buffer {
   return Buffer.concat([head, message]);
 }
 
+/** For requests so small that none is split between chunks. */
+export function onRequest(stream: ServerHttp2Stream, listener: () => void): void {
+  stream.on('data', (bytes: Buffer) => {
+    for (let at = 0; at < bytes.length; at += 5 + bytes.readUInt32BE(at + 1)) listener();
+  });
+}
+
 export const HEADERS = { ':status': 200, 'content-type': 'application/grpc' };
