@@ -23,6 +23,8 @@ export interface MirrorOptions {
   readonly revision?: number;
   /** Changes in one transaction, at most. */
   readonly maxTxnOps?: number;
+  /** For each read and write. `Infinity` waits for a cluster that is away. Default: the client's. */
+  readonly timeoutMs?: number;
   readonly signal?: AbortSignal;
 }
 
@@ -43,18 +45,18 @@ export async function* mirror(
   destination: Client,
   options: MirrorOptions = {},
 ): AsyncGenerator<MirrorStep, void, void> {
-  const { signal, maxTxnOps = DEFAULT_TXN_OPS } = options;
+  const { signal, timeoutMs, maxTxnOps = DEFAULT_TXN_OPS } = options;
   const from = toBytes(options.prefix ?? '');
   const to = options.destinationPrefix === undefined ? from : toBytes(options.destinationPrefix);
   const selector = from.length === 0 ? allKeys() : withPrefix(from);
   const rename = (key: Uint8Array): Uint8Array =>
     Uint8Array.from(Buffer.concat([to, key.subarray(from.length)]));
+  const call = { ...(signal && { signal }), ...(timeoutMs !== undefined && { timeoutMs }) };
   const write = (ops: readonly Op[]) =>
     destination.kv
       .txn()
       .do(...ops)
-      .commit(signal === undefined ? {} : { signal });
-  const call = signal === undefined ? {} : { signal };
+      .commit(call);
 
   let next = options.revision ?? 0;
   if (next <= 0) {

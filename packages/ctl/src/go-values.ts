@@ -2,7 +2,7 @@
  * Durations, integers, quoted strings and sizes in Go's notation and with Go's error messages, as in etcdctl.
  */
 import * as go from '@quorate/proto/flags';
-import { encodeRaw } from './raw-text.ts';
+import { decodeRaw, encodeRaw } from './raw-text.ts';
 
 /** `1m30s` in milliseconds. @throws Error with Go's text */
 export function parseDurationMs(text: string): number {
@@ -86,44 +86,31 @@ const SHORT_ESCAPES: Record<string, string> = {
   '"': '\\"',
   '\\': '\\\\',
 };
-const PRINTABLE = /[\p{L}\p{M}\p{N}\p{P}\p{S} ]/u;
+const ESCAPED = /["\\]|[^\p{L}\p{M}\p{N}\p{P}\p{S} ]/gu;
+const BYTE_ESCAPES = Array.from({ length: 256 }, (_, byte) => `\\x${byte.toString(16).padStart(2, '0')}`);
+/** The four characters of each as one word. */
+const BYTE_ESCAPE_WORDS = new Uint32Array(new TextEncoder().encode(BYTE_ESCAPES.join('')).buffer);
 
 /** Go's `%q`: escapes unprintable characters, and writes invalid UTF-8 as `\xff`. */
 export function quote(value: string | Uint8Array): string {
-  const bytes = Buffer.from(typeof value === 'string' ? encodeRaw(value) : value);
-  let out = '"';
-  for (let i = 0; i < bytes.length; ) {
-    const length = utf8Length(bytes, i);
-    if (length === 0) {
-      out += `\\x${bytes[i]!.toString(16).padStart(2, '0')}`;
-      i++;
-      continue;
-    }
-    const char = bytes.toString('utf8', i, i + length);
-    const code = char.codePointAt(0)!;
-    if (SHORT_ESCAPES[char] !== undefined) out += SHORT_ESCAPES[char];
-    else if (PRINTABLE.test(char)) out += char;
-    else if (code < 0x80) out += `\\x${code.toString(16).padStart(2, '0')}`;
-    else if (code <= 0xffff) out += `\\u${code.toString(16).padStart(4, '0')}`;
-    else out += `\\U${code.toString(16).padStart(8, '0')}`;
-    i += length;
-  }
-  return `${out}"`;
+  const text = decodeRaw(typeof value === 'string' ? encodeRaw(value) : value);
+  return `"${text.replace(ESCAPED, escapeCharacter)}"`;
 }
 
-/** Length of the well-formed UTF-8 sequence at `at`, or 0. */
-function utf8Length(bytes: Uint8Array, at: number): number {
-  const first = bytes[at]!;
-  if (first < 0x80) return 1;
-  const length = first >= 0xf0 ? 4 : first >= 0xe0 ? 3 : first >= 0xc2 ? 2 : 0;
-  if (length === 0 || at + length > bytes.length) return 0;
-  try {
-    new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(bytes.subarray(at, at + length));
-    return length;
-  } catch {
-    // Overlong, a surrogate, or cut off: each byte is then shown by itself.
-    return 0;
-  }
+function escapeCharacter(char: string): string {
+  const code = char.codePointAt(0)!;
+  if (code < 0x80) return SHORT_ESCAPES[char] ?? BYTE_ESCAPES[code]!;
+  if (code >= 0xdc80 && code <= 0xdcff) return BYTE_ESCAPES[code - 0xdc00]!;
+  return code <= 0xffff
+    ? `\\u${code.toString(16).padStart(4, '0')}`
+    : `\\U${code.toString(16).padStart(8, '0')}`;
+}
+
+/** The text that has `\x66` for each byte. */
+export function escapeBytes(bytes: Uint8Array): Uint8Array {
+  const words = new Uint32Array(bytes.length);
+  for (let at = 0; at < bytes.length; at++) words[at] = BYTE_ESCAPE_WORDS[bytes[at]!]!;
+  return new Uint8Array(words.buffer);
 }
 
 /**

@@ -4,16 +4,24 @@
  * Keys and values are arbitrary bytes, but Node replaces invalid UTF-8 in arguments. Here each invalid byte
  * is mapped to the lone surrogate U+DC00 + byte and back, like Python's "surrogateescape".
  */
+import { isUtf8 } from 'node:buffer';
 import { readFileSync } from 'node:fs';
 
-const utf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
+/** In Latin-1 text: a byte above ASCII, with the continuation bytes that it calls for if they are there. */
+const SEQUENCE = /[\xc2-\xdf][\x80-\xbf]|[\xe0-\xef][\x80-\xbf]{2}|[\xf0-\xf4][\x80-\xbf]{3}|[\x80-\xff]/g;
 
 export function decodeRaw(bytes: Uint8Array): string {
-  try {
-    return utf8.decode(bytes);
-  } catch {
-    return decodeByPieces(bytes);
-  }
+  const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
+  if (isUtf8(buffer)) return buffer.toString();
+  return buffer.toString('latin1').replace(SEQUENCE, ({ length }, at: number) => {
+    if (length === 1) return escapeByte(buffer[at]!);
+    const sequence = buffer.subarray(at, at + length);
+    return isUtf8(sequence) ? sequence.toString() : Array.from(sequence, escapeByte).join('');
+  });
+}
+
+function escapeByte(byte: number): string {
+  return String.fromCharCode(0xdc00 + byte);
 }
 
 export function encodeRaw(text: string): Uint8Array {
@@ -37,21 +45,4 @@ export function rawArguments(words: readonly string[]): string[] {
     // Without /proc the original bytes cannot be recovered.
     return [...words];
   }
-}
-
-function decodeByPieces(bytes: Uint8Array): string {
-  let out = '';
-  for (let i = 0; i < bytes.length; ) {
-    const first = bytes[i]!;
-    const length = first < 0x80 ? 1 : first >= 0xf0 ? 4 : first >= 0xe0 ? 3 : first >= 0xc2 ? 2 : 0;
-    try {
-      if (length === 0 || i + length > bytes.length) throw new TypeError('not UTF-8');
-      out += utf8.decode(bytes.subarray(i, i + length));
-      i += length;
-    } catch {
-      out += String.fromCharCode(0xdc00 + first);
-      i++;
-    }
-  }
-  return out;
 }

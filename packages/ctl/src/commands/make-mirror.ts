@@ -28,10 +28,15 @@ export const makeMirror: Run = async (context, line) => {
   const print = (): void => context.io.stdout(`${total}\n`);
   const timer = setInterval(print, REPORT_MS);
   try {
+    // A wrong address fails here, since the mirror would wait for it.
+    for (const { cluster } of [source, destination])
+      await cluster.memberList({ serializable: true, signal: interrupt.signal });
     const steps = mirror(source, destination, {
       prefix: encodeRaw(flags.string('prefix')),
       revision: Number(flags.int('rev')),
       maxTxnOps: Number(flags.int('max-txn-ops')),
+      // As in etcdctl. A mirror that is started anew never learns of the deletions that it missed.
+      timeoutMs: Number.POSITIVE_INFINITY,
       signal: interrupt.signal,
       ...(cut || destinationPrefix !== '' ? { destinationPrefix: encodeRaw(destinationPrefix) } : {}),
     });

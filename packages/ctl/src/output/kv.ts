@@ -1,13 +1,13 @@
 /** Answers of the KV service. A transaction prints the answers inside it with the same functions. */
 import * as wire from '@quorate/proto';
+import { escapeBytes } from '../go-values.ts';
 import * as fields from './fields.ts';
 import { messageToJson } from './json.ts';
 import type { Chunk, Format, Report } from './report.ts';
 
 /** Bytes as they are, or as `\x66\x6f`. */
 export function bytesText(bytes: Uint8Array, { hex }: Format): Chunk {
-  if (!hex) return bytes;
-  return Array.from(bytes, (byte) => `\\x${byte.toString(16).padStart(2, '0')}`).join('');
+  return hex ? escapeBytes(bytes) : bytes;
 }
 
 export function keyValueLines(kv: wire.KeyValue, format: Format): Chunk[] {
