@@ -4,6 +4,7 @@ export { ClientError, fromStatus, localError } from './errors.ts';
 export { Kv } from './kv.ts';
 export { between, type KeySelector, prefix, toRange } from './range.ts';
 export { throwIfAborted } from './recipes/client.ts';
+export { type ListingRead, type ListingReader, listedRange, readListing } from './recipes/listing.ts';
 export {
   type HealthRecord,
   parseRegistration,

@@ -4,5 +4,6 @@ export type { AbortOptions, RecipeClient, SessionOptions, WaitOptions } from './
 export { Counter } from './counter.ts';
 export { type HealthCheck, hostPort, type Instance, type Registration } from './instance.ts';
 export { type CreatedKey, createKey, createSequentialKey, listSequentialKeys } from './keys.ts';
+export type { InstanceFilter, Listing } from './listing.ts';
 export { type Delivery, Queue, type TakeOptions } from './queue.ts';
-export { type InstanceFilter, type Listing, ServiceRegistry } from './services.ts';
+export { ServiceRegistry } from './services.ts';

@@ -1,9 +1,7 @@
 /** Registers and finds service instances. The keys are described in `service-records.ts`. */
 
-import { createHash } from 'node:crypto';
 import { localError } from '../errors.ts';
-import { between, type KeyRange, prefix } from '../range.ts';
-import type { RangeResult } from '../response.ts';
+import { type KeyRange, prefix } from '../range.ts';
 import { compare, op } from '../txn.ts';
 import {
   type AbortOptions,
@@ -14,31 +12,26 @@ import {
   Wait,
   type WaitOptions,
 } from './client.ts';
-import type { Instance, Registration } from './instance.ts';
+import type { Registration } from './instance.ts';
+import {
+  type InstanceFilter,
+  type Listing,
+  type ListingReader,
+  listedRange,
+  readListing,
+} from './listing.ts';
 import { Label, RegistrationSchema } from './schemas.ts';
-import { parseServiceKey, SERVICES_PREFIX, serviceKey, toInstance } from './service-records.ts';
+import { parseServiceKey, SERVICES_PREFIX, serviceKey } from './service-records.ts';
 import { validate } from './validation.ts';
-
-export interface InstanceFilter {
-  /** Only instances that have all of these tags. */
-  readonly tags?: readonly string[];
-  /** Include failing and pending instances. */
-  readonly all?: boolean;
-}
-
-export interface Listing {
-  /** An opaque digest of `instances`, equal on all members. */
-  readonly version: string;
-  /** The store's revision when the list was read. */
-  readonly revision: number;
-  readonly instances: readonly Instance[];
-}
 
 export class ServiceRegistry {
   private readonly client: RecipeClient;
+  private readonly read: ListingReader;
 
-  constructor(client: RecipeClient) {
+  /** @param read replaced by a member, whose HTTP callers share their reads */
+  constructor(client: RecipeClient, read: ListingReader = readListing) {
     this.client = client;
+    this.read = read;
   }
 
   /**
@@ -90,7 +83,7 @@ export class ServiceRegistry {
 
   /** The passing instances of a service, ordered by id. The read is linearizable. */
   async list(name: string, filter: InstanceFilter = {}): Promise<Listing> {
-    return toListing(name, await this.client.kv.range(listedRange(name)), filter);
+    return (await this.read(this.client.kv, name, filter)).listing;
   }
 
   /** Like `list`, but waits until the list differs from `version` or the time runs out. */
@@ -98,10 +91,9 @@ export class ServiceRegistry {
     const wait = new Wait(this.client, options);
     const range = listedRange(name);
     for (;;) {
-      const records = await this.client.kv.range(range);
-      const listing = toListing(name, records, options);
+      const { listing, count } = await this.read(this.client.kv, name, options);
       if (listing.version !== version || wait.isOver) return listing;
-      await this.whileUnchanged(range, records.count, listing.revision, wait);
+      await this.whileUnchanged(range, count, listing.revision, wait);
     }
   }
 
@@ -139,28 +131,6 @@ export class ServiceRegistry {
   }
 }
 
-function toListing(
-  name: string,
-  { kvs, header }: RangeResult,
-  { tags = [], all = false }: InstanceFilter,
-): Listing {
-  const records = new Map(kvs.map((kv) => [kv.name, kv]));
-  const instances = kvs
-    .flatMap((kv) => {
-      const key = parseServiceKey(kv.name);
-      if (key?.kind !== 'instances') return [];
-      return toInstance(name, key.id, kv, records.get(serviceKey(name, 'health', key.id))) ?? [];
-    })
-    .filter((each) => (all || each.status === 'passing') && tags.every((tag) => each.tags.includes(tag)));
-  const version = createHash('sha256').update(JSON.stringify(instances)).digest('hex').slice(0, 24);
-  return { version, revision: header.revision, instances };
-}
-
 function instanceKey(name: string, id: string): string {
   return serviceKey(validate(Label, name), 'instances', validate(Label, id));
-}
-
-/** `health/` and `instances/`, which are adjacent. */
-function listedRange(name: string): KeyRange {
-  return between(serviceKey(validate(Label, name), 'health', ''), serviceKey(name, 'instances', '~'));
 }

@@ -5,6 +5,7 @@ import { ClientError, fromStatus } from '@quorate/client/internal';
 import { type HandlerTable, remoteAddressOf, Status } from '@quorate/grpc-server';
 import type { Env } from '../../env.ts';
 import { LocalClient } from '../../services/local-client.ts';
+import { SlicedQueue } from '../../sliced-queue.ts';
 import { chunksOf } from '../chunk-queue.ts';
 import { ByteBudget, readBody } from '../gateway/body.ts';
 import { type GatewayOptions, SMALL_BYTES, send, sendChunks } from '../gateway/gateway.ts';
@@ -13,10 +14,14 @@ import { HeaderError, metadataOf } from '../gateway/metadata.ts';
 import { errorBody, errorLine, httpCodeOf } from '../gateway/status.ts';
 import type { WorkScheduler } from '../work-scheduler.ts';
 import { limitRanges } from './limit-ranges.ts';
-import { ROUTES } from './routes.ts';
+import { mayWait, ROUTES } from './routes.ts';
+import { SharedListings } from './shared-listings.ts';
 
 const MAX_BODY_BYTES = 64 * 1024;
+/** Of each kind, so that waiters cannot keep out heartbeats, or the requests that they wait for. */
 const MAX_OPEN_REQUESTS = 4_096;
+/** One change can wake thousands of streams. They get this much of an event loop turn. */
+const SLICE_MS = 2;
 const NO_STORE = { 'Cache-Control': 'no-store' };
 const JSON_HEADERS = { ...NO_STORE, 'Content-Type': 'application/json' };
 
@@ -24,6 +29,11 @@ const PATTERNS = Object.entries(ROUTES).map(([line, route]) => ({
   pattern: new RegExp(`^${line.replaceAll('*', '([^/]+)')}$`),
   route,
 }));
+
+interface RouteCall {
+  readonly kind: 'waiting' | 'brief';
+  run(): Promise<AsyncIterable<object> | object | null>;
+}
 
 export class RecipeApi {
   readonly #handlers: HandlerTable;
@@ -33,7 +43,9 @@ export class RecipeApi {
   readonly #scheduler: WorkScheduler;
   readonly #limiter: ResponseMemoryLimiter;
   readonly #budget = new ByteBudget();
-  #open = 0;
+  readonly #listings: SharedListings;
+  readonly #lines: SlicedQueue;
+  readonly #open = { waiting: 0, brief: 0 };
 
   constructor({ handlers, env, scheduler }: GatewayOptions, limiter: ResponseMemoryLimiter) {
     this.#handlers = handlers;
@@ -41,6 +53,8 @@ export class RecipeApi {
     this.#env = env;
     this.#scheduler = scheduler;
     this.#limiter = limiter;
+    this.#listings = new SharedListings(env);
+    this.#lines = new SlicedQueue(env, SLICE_MS);
   }
 
   async handle(request: IncomingMessage, response: ServerResponse): Promise<void> {
@@ -48,25 +62,35 @@ export class RecipeApi {
     if (request.destroyed) return;
     const aborter = new AbortController();
     response.once('close', () => aborter.abort());
-    let isCounted = false;
+    let call: RouteCall | undefined;
     try {
-      const run = await this.#parse(request, aborter.signal);
+      call = await this.#parse(request, aborter.signal);
       // Counted once the body is here, so that strangers cannot take every place by sending slowly.
-      isCounted = true;
-      if (++this.#open > MAX_OPEN_REQUESTS)
+      if (++this.#open[call.kind] > MAX_OPEN_REQUESTS)
         throw fromStatus(Status.RESOURCE_EXHAUSTED, 'too many open requests');
-      const result = await run();
+      const result = await call.run();
       if (result === null) response.writeHead(204, NO_STORE).end();
-      else if (Symbol.asyncIterator in result) await stream(result, response, aborter.signal);
-      else if (!aborter.signal.aborted) this.#send(response, `${JSON.stringify(result)}\n`);
+      else if (Symbol.asyncIterator in result) await this.#stream(result, response, aborter.signal);
+      else if (!aborter.signal.aborted) this.#send(response, `${this.#listings.stringify(result)}\n`);
     } catch (error) {
       if (aborter.signal.aborted) return;
       const [status, message] = this.#describe(error);
       if (response.headersSent) response.end(errorLine(status, message));
       else send(response, httpCodeOf(status), JSON_HEADERS, `${errorBody(status, message)}\n`);
     } finally {
-      if (isCounted) this.#open--;
+      if (call !== undefined) this.#open[call.kind]--;
     }
+  }
+
+  /** The headers wait for the first line, so that an early error gets its own HTTP status. */
+  async #stream(lines: AsyncIterable<object>, response: ServerResponse, signal: AbortSignal): Promise<void> {
+    for await (const line of lines) {
+      await this.#lines.waitForTurn();
+      if (!response.headersSent)
+        response.writeHead(200, { ...NO_STORE, 'Content-Type': 'application/x-ndjson' });
+      if (!response.write(`${this.#listings.stringify(line)}\n`)) await once(response, 'drain', { signal });
+    }
+    response.end();
   }
 
   #send(response: ServerResponse, text: string): void {
@@ -77,11 +101,7 @@ export class RecipeApi {
     }
   }
 
-  /** @returns the call of the request's route, ready to run */
-  async #parse(
-    request: IncomingMessage,
-    signal: AbortSignal,
-  ): Promise<() => Promise<AsyncIterable<object> | object | null>> {
+  async #parse(request: IncomingMessage, signal: AbortSignal): Promise<RouteCall> {
     const { url = '', method, headers, socket } = request;
     const [path = ''] = url.split('?', 1);
     for (const { pattern, route } of PATTERNS) {
@@ -96,7 +116,11 @@ export class RecipeApi {
         callerGone: signal,
       });
       const query = new URLSearchParams(url.slice(path.length));
-      return async () => route({ client, body, query, signal }, match[1] ?? '', match[2] ?? '');
+      const recipeRequest = { client, readListing: this.#listings.read, body, query, signal };
+      return {
+        kind: mayWait(query) ? 'waiting' : 'brief',
+        run: async () => route(recipeRequest, match[1] ?? '', match[2] ?? ''),
+      };
     }
     throw fromStatus(Status.NOT_FOUND, 'no route for this method and path');
   }
@@ -123,18 +147,4 @@ export class RecipeApi {
     this.#env.log.log('error', 'an HTTP request failed unexpectedly', { error });
     return [Status.INTERNAL, 'internal error'];
   }
-}
-
-/** The headers wait for the first line, so that an early error gets its own HTTP status. */
-async function stream(
-  lines: AsyncIterable<object>,
-  response: ServerResponse,
-  signal: AbortSignal,
-): Promise<void> {
-  for await (const line of lines) {
-    if (!response.headersSent)
-      response.writeHead(200, { ...NO_STORE, 'Content-Type': 'application/x-ndjson' });
-    if (!response.write(`${JSON.stringify(line)}\n`)) await once(response, 'drain', { signal });
-  }
-  response.end();
 }

@@ -1,5 +1,11 @@
 /** The HTTP form of each recipe. The semantics are all in `@quorate/client/recipes`. */
-import { fromStatus, parseRegistration, toText, validate } from '@quorate/client/internal';
+import {
+  fromStatus,
+  type ListingReader,
+  parseRegistration,
+  toText,
+  validate,
+} from '@quorate/client/internal';
 import {
   Barrier,
   Counter,
@@ -15,6 +21,7 @@ import * as v from 'valibot';
 
 export interface RecipeRequest {
   readonly client: RecipeClient;
+  readonly readListing: ListingReader;
   /** Parsed JSON; an empty body is `{}`. */
   readonly body: unknown;
   readonly query: URLSearchParams;
@@ -50,6 +57,15 @@ function waiting({ query, signal }: RecipeRequest) {
   return { waitMs: 1000 * validate(WaitSec, Number(query.get('wait'))), signal };
 }
 
+function isStream(query: URLSearchParams): boolean {
+  return query.get('stream') === 'true';
+}
+
+/** Whether a request may stay open until somebody else acts. */
+export function mayWait(query: URLSearchParams): boolean {
+  return isStream(query) || Number(query.get('wait')) > 0;
+}
+
 function filter({ query }: RecipeRequest) {
   return { tags: query.getAll('tag'), all: query.get('all') === 'true' };
 }
@@ -74,9 +90,9 @@ export const ROUTES: Readonly<Record<string, Route>> = {
     return new ServiceRegistry(client).register(parseRegistration(registration), { session: owner });
   },
   'GET /services/*': async (request, name) => {
-    const { client, query, signal } = request;
-    const registry = new ServiceRegistry(client);
-    if (query.get('stream') === 'true') return registry.watch(name, { ...filter(request), signal });
+    const { client, readListing, query, signal } = request;
+    const registry = new ServiceRegistry(client, readListing);
+    if (isStream(query)) return registry.watch(name, { ...filter(request), signal });
     return registry.poll(name, query.get('version') ?? '', { ...filter(request), ...waiting(request) });
   },
   'POST /services/*/*/heartbeat': ({ client }, name, id) =>

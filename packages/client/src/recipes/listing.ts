@@ -1,0 +1,66 @@
+/** Reads the instances of one service. */
+import { createHash } from 'node:crypto';
+import type { Kv } from '../kv.ts';
+import { between, type KeyRange } from '../range.ts';
+import type { RangeOptions } from '../request.ts';
+import type { RangeResult } from '../response.ts';
+import type { Instance } from './instance.ts';
+import { Label } from './schemas.ts';
+import { parseServiceKey, serviceKey, toInstance } from './service-records.ts';
+import { validate } from './validation.ts';
+
+export interface InstanceFilter {
+  /** Only instances that have all of these tags. */
+  readonly tags?: readonly string[];
+  /** Include failing and pending instances. */
+  readonly all?: boolean;
+}
+
+export interface Listing {
+  /** An opaque digest of `instances`, equal on all members. */
+  readonly version: string;
+  /** The store's revision when the list was read. */
+  readonly revision: number;
+  readonly instances: readonly Instance[];
+}
+
+export interface ListingRead {
+  readonly listing: Listing;
+  /** Of all records in `listedRange`. */
+  readonly count: number;
+}
+
+/** Must be linearizable. */
+export type ListingReader = (kv: Kv, name: string, filter: InstanceFilter) => Promise<ListingRead>;
+
+export async function readListing(
+  kv: Kv,
+  name: string,
+  filter: InstanceFilter,
+  options?: RangeOptions,
+): Promise<ListingRead> {
+  const records = await kv.range(listedRange(name), options);
+  return { listing: toListing(name, records, filter), count: records.count };
+}
+
+/** `health/` and `instances/`, which are adjacent. */
+export function listedRange(name: string): KeyRange {
+  return between(serviceKey(validate(Label, name), 'health', ''), serviceKey(name, 'instances', '~'));
+}
+
+function toListing(
+  name: string,
+  { kvs, header }: RangeResult,
+  { tags = [], all = false }: InstanceFilter,
+): Listing {
+  const records = new Map(kvs.map((kv) => [kv.name, kv]));
+  const instances = kvs
+    .flatMap((kv) => {
+      const key = parseServiceKey(kv.name);
+      if (key?.kind !== 'instances') return [];
+      return toInstance(name, key.id, kv, records.get(serviceKey(name, 'health', key.id))) ?? [];
+    })
+    .filter((each) => (all || each.status === 'passing') && tags.every((tag) => each.tags.includes(tag)));
+  const version = createHash('sha256').update(JSON.stringify(instances)).digest('hex').slice(0, 24);
+  return { version, revision: header.revision, instances };
+}
