@@ -5,7 +5,6 @@ import type { UnaryCall } from '@quorate/grpc-server';
 import { schemaOf, services } from '@quorate/proto';
 import { SimEnv } from '@quorate/testing';
 import { expect, test, vi } from 'vitest';
-import type { Env } from '../../env.ts';
 import { DomainError } from '../../errors.ts';
 import { decodeJson } from '../json/decode.ts';
 import { WorkScheduler } from '../work-scheduler.ts';
@@ -25,16 +24,21 @@ class Response extends EventEmitter {
   end(): void {}
 }
 
-const env = new SimEnv(1, 0) as unknown as Env;
 const { Range, Txn } = services['etcdserverpb.KV'];
 
 function gatewayTo(
   handle: (request: Uint8Array, call: UnaryCall) => void,
   method: typeof Range | typeof Txn = Txn,
 ) {
+  const env = new SimEnv(1, 0);
   const unconfirmed: ((error: Error | null) => void)[] = [];
   const gateway = new Gateway({
-    member: { leader: 1n, ended: false, confirmRead: (_deadlineMs, done) => unconfirmed.push(done) },
+    member: {
+      leader: 1n,
+      ended: false,
+      limits: { requestTimeoutMs: 7_000 },
+      confirmRead: (_deadlineMs, done) => unconfirmed.push(done),
+    },
     handlers: new Map([[method.path, { kind: 'unary', handle }]]),
     env,
     scheduler: new WorkScheduler(env),
@@ -53,7 +57,7 @@ function gatewayTo(
     await new Promise((resolve) => request.once('close', resolve));
     return response;
   };
-  return { gateway, send, unconfirmed };
+  return { env, gateway, send, unconfirmed };
 }
 
 test('case-68 requests that wait for a place are bounded by their bytes; those refused hear it at once', async () => {
@@ -180,3 +184,31 @@ test.each([
     gateway.close();
   },
 );
+
+const GET = '{"request_range":{"key":"YQ=="}}';
+const PUT_AND_GET = `{"success":[{"request_put":{"key":"YQ=="}},${GET}],"failure":[${GET}]}`;
+
+test('only one branch counts, and a write that has queued for a whole timeout never starts', async () => {
+  const running: UnaryCall[] = [];
+  const { env, gateway, send } = gatewayTo((_request, call) => running.push(call));
+  for (let count = 0; count < 64; count++) await send(PUT_AND_GET);
+  const late = await send(PUT_AND_GET);
+  env.advance(7_001);
+  await send(PUT_AND_GET);
+  expect(running).toHaveLength(64);
+  running[0]!.reply(new Uint8Array(0));
+  expect([late.code, running.length]).toEqual([503, 65]);
+  gateway.close();
+});
+
+test('a crowd of read-only transactions shares a confirmation too', async () => {
+  const started: unknown[] = [];
+  const { gateway, send, unconfirmed } = gatewayTo((request) => started.push(Txn.request.decode(request)));
+  for (let count = 0; count < 9; count++)
+    await send(`{"compare":[${LIST}],"success":[${GET},${GET}],"failure":[${GET}]}`);
+  expect(started).toHaveLength(8);
+  unconfirmed[0]!(null);
+  const local = { requestRange: { key: { length: 1 }, serializable: true } };
+  expect(started[8]).toMatchObject({ compare: [{}], success: [local, local], failure: [local] });
+  gateway.close();
+});

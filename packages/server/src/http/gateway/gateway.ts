@@ -24,7 +24,7 @@ import {
 import type { Env } from '../../env.ts';
 import type { Member } from '../../member/member.ts';
 import { checkCall } from '../../services/guard.ts';
-import { fail } from '../../services/unary.ts';
+import { fail, refuse } from '../../services/unary.ts';
 import { ChunkQueue } from '../chunk-queue.ts';
 import { decodeJson, type Fields } from '../json/decode.ts';
 import { encodingOf, jsonChunks, jsonText } from '../json/encode.ts';
@@ -34,6 +34,7 @@ import { type BodyProblem, ByteBudget, readBody } from './body.ts';
 import type { CallOptions } from './call.ts';
 import { type BufferedResponse, ResponseMemoryLimiter } from './memory-limiter.ts';
 import { HeaderError } from './metadata.ts';
+import { asSerializable, maxRecords, needsQuorum, onlyCompares } from './request-shape.ts';
 import { GATEWAY_ROUTES, type GatewayRoute } from './routes.ts';
 import { errorBody, httpCodeOf } from './status.ts';
 import { ENCODE_FAILED, GatewayStreamCall, type LineSink } from './stream-call.ts';
@@ -43,7 +44,9 @@ export interface GatewayOptions {
   readonly handlers: HandlerTable;
   readonly env: Env;
   readonly scheduler: WorkScheduler;
-  readonly member: Pick<Member, 'confirmRead' | 'leader' | 'ended'>;
+  readonly member: Pick<Member, 'confirmRead' | 'leader' | 'ended'> & {
+    readonly limits: Pick<Member['limits'], 'requestTimeoutMs'>;
+  };
   /** Largest request message, as over gRPC. */
   readonly maxMessageBytes: number;
   /** Receives the same call events as from the gRPC transport. */
@@ -63,7 +66,7 @@ const WAITING_CALL_BYTES = 4 * 1024;
 /** Transactions that run at once, if each returns one record at most. They keep their slots until commit. */
 const MAX_SMALL_TXNS = 64;
 
-const { Range, Txn } = services['etcdserverpb.KV'];
+const { Txn } = services['etcdserverpb.KV'];
 
 /** A `confirmed` read is linearizable, but has waited for its quorum already. */
 type ReadKind = 'quorum' | 'confirmed' | 'local';
@@ -187,14 +190,14 @@ export class Gateway {
     message: Uint8Array,
     response: ServerResponse,
   ): void {
-    const reads = readsOf(method.path, fields);
+    const records = maxRecords(method.path, fields);
     // A Txn without operations is not proposed, so nothing else bounds how many scan for their compares.
-    const isLimited = reads.length > 0 || (method.path === Txn.path && stepsOf(fields).length === 0);
+    const isLimited = records > 0 || onlyCompares(method.path, fields);
     const kind = needsQuorum(method.path, fields) ? 'quorum' : 'local';
-    const { isFull } = this.#limiterFor(kind, method.path, reads);
+    const { isFull } = this.#limiterFor(kind, method.path, records);
     // If each read kept a slot for a quorum's round trip, a crowd would get only a few answers in that time.
-    const isConfirmedFirst = isFull && kind === 'quorum' && method.path === Range.path;
-    const limiter = this.#limiterFor(isConfirmedFirst ? 'confirmed' : kind, method.path, reads);
+    const localRead = isFull && kind === 'quorum' ? asSerializable(method.path, fields) : null;
+    const limiter = this.#limiterFor(localRead === null ? kind : 'confirmed', method.path, records);
     let holdsSlot = false;
     const call = new GatewayUnaryCall(
       this.#callOptions(method, response.req, 'unary'),
@@ -220,18 +223,23 @@ export class Gateway {
       call.fail(Status.RESOURCE_EXHAUSTED, 'too many requests are waiting');
       return;
     }
+    const { member, env } = this.#options;
+    // Without a quorum, each write would wait for the timeouts of all before it, and might take effect then.
+    const patienceMs =
+      kind === 'quorum' && localRead === null ? member.limits.requestTimeoutMs : Number.POSITIVE_INFINITY;
+    const queuedMs = env.monotonicMs();
     const enter = (request: Uint8Array): void =>
       limiter.enter(() => {
         this.#queueBudget.release(queuedBytes);
+        if (env.monotonicMs() - queuedMs > patienceMs) refuse(call, 'REQUEST_TIMED_OUT');
         holdsSlot = call.checkDeadline();
         if (holdsSlot) handler.handle(request, call);
         else limiter.leave();
       });
-    const { member } = this.#options;
     // The handler refuses what fails the check.
-    if (!isConfirmedFirst || checkCall(call, member) !== null) enter(message);
+    if (localRead === null || checkCall(call, member) !== null) enter(message);
     else {
-      const local = method.request.encode({ ...fields, serializable: true });
+      const local = method.request.encode(localRead);
       member.confirmRead(call.deadlineMs, (error) => {
         if (error === null) return enter(local);
         this.#queueBudget.release(queuedBytes);
@@ -240,10 +248,10 @@ export class Gateway {
     }
   }
 
-  #limiterFor(kind: ReadKind, path: string, reads: readonly Fields[]): ResponseMemoryLimiter {
+  #limiterFor(kind: ReadKind, path: string, records: number): ResponseMemoryLimiter {
     const { lists, keys } = this.#limiters[kind];
-    if (reads.length === 0 || !reads.every(isSingleKey)) return lists;
-    return kind === 'quorum' && path === Txn.path && reads.length === 1 ? this.#smallTxns : keys;
+    if (records === 0 || records === Number.POSITIVE_INFINITY) return lists;
+    return kind === 'quorum' && path === Txn.path && records === 1 ? this.#smallTxns : keys;
   }
 
   #send(
@@ -283,31 +291,6 @@ export class Gateway {
     const peer = `${remoteAddressOf(socket) ?? ''}:${socket.remotePort ?? 0}`;
     return { path: method.path, kind, headers: request.headers, peer, env, observer };
   }
-}
-
-/** Whether a Range or Txn has to wait for other members; mirrors `services/kv/kv.ts`. */
-function needsQuorum(path: string, request: Fields): boolean {
-  if (path !== Txn.path) return path === Range.path && request.serializable !== true;
-  return !stepsOf(request).every(({ requestRange }) => requestRange?.serializable === true);
-}
-
-/** The operations of a Range or Txn whose answers contain records. */
-function readsOf(path: string, request: Fields): Fields[] {
-  if (path !== Txn.path) return path === Range.path ? [request] : [];
-  return stepsOf(request).flatMap(({ requestRange, requestPut, requestDeleteRange, requestTxn }) => {
-    if (requestTxn !== undefined) return readsOf(path, requestTxn);
-    if (requestRange !== undefined) return [requestRange];
-    const write = requestPut ?? requestDeleteRange;
-    return write?.prevKv === true ? [write] : [];
-  });
-}
-
-function stepsOf({ success, failure }: Fields): Record<string, Fields>[] {
-  return [success, failure].flatMap((list) => (list ?? []) as Record<string, Fields>[]);
-}
-
-function isSingleKey({ rangeEnd }: Fields): boolean {
-  return rangeEnd === undefined || (rangeEnd as Uint8Array).length === 0;
 }
 
 /** Writes lines or chunks to an HTTP response body. */
