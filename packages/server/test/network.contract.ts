@@ -157,6 +157,13 @@ export function networkContract(open: () => Promise<NetworkWorld>): void {
       expect(one.connectedSince(3n)).not.toBeNull();
     });
 
+    test('a lost log connection is known once a message has missed it', async () => {
+      await world.until(() => !one.isLogDown(2n));
+      await two.close();
+      one.send(2n, bytes('lost'), 'append');
+      await world.until(() => one.isLogDown(2n) && !one.isLogDown(3n));
+    });
+
     test('one who is removed is heard no more and reaches nobody; the others go on', async () => {
       const came: string[] = [];
       one.onMessage((from, message) => came.push(`${from} ${text(message)}`));

@@ -370,6 +370,8 @@ export class Driver {
   #submitProposals(): void {
     // Raft sends nothing while a snapshot is installed, and would keep them beyond their deadlines.
     if (this.#paused) this.#batcher.delay();
+    // A forwarded proposal is never resent to the same leader. The next tick, at the latest, tries again.
+    else if (this.role === 'follower' && this.#options.network.isLogDown(this.leader)) this.#batcher.delay();
     else this.#batcher.submitTo(this.#options.node, this.#options.appliedTerm(), this.role === 'leader');
     this.#batcher.forwarded.drain(this.#options.node, (message) => this.#stepNode(message));
   }

@@ -12,11 +12,12 @@ import { type Route, refuse } from './unary.ts';
 
 const STATUS = services['etcdserverpb.Maintenance'].Status.path;
 const SNAPSHOT = services['etcdserverpb.Maintenance'].Snapshot.path;
+const WATCH = services['etcdserverpb.Watch'].Watch.path;
 const RANGE = services['etcdserverpb.KV'].Range.path;
 
 /** Wraps a route with these checks, made on each call because a member catches up and can be promoted. */
 export function learnerGuard(
-  member: Pick<Member, 'isLearner' | 'isJoining' | 'ended'>,
+  member: Pick<Member, 'isLearner' | 'isJoining' | 'ended' | 'memberId' | 'isRemoved'>,
   [path, handler]: Route,
 ): Route {
   if (path === STATUS) return [path, handler];
@@ -24,6 +25,8 @@ export function learnerGuard(
     // A stopped member reports SERVER_STOPPED instead.
     if (!member.isLearner || member.ended) return null;
     if (member.isJoining) return 'MEMBER_JOINING';
+    // After a learner's error, Go's client repeats a call elsewhere, but ends a watch for good.
+    if (path === WATCH && member.isRemoved(member.memberId)) return 'SERVER_STOPPED';
     const isServed = path === SNAPSHOT || (path === RANGE && request !== null && isSerializable(request));
     return isServed ? null : 'NOT_SUPPORTED_FOR_LEARNER';
   };

@@ -66,6 +66,8 @@ export interface Network {
   setPeers(peers: ReadonlyMap<bigint, readonly string[]>): void;
   /** When the connection to `id` was made, on `env.monotonicMs()`; null while there is none. */
   connectedSince(id: bigint): number | null;
+  /** Whether the connection for `append` messages to `id` is known to be down, so that one would be lost. */
+  isLogDown(id: bigint): boolean;
   close(): Promise<void>;
 }
 
@@ -84,5 +86,6 @@ export const NO_PEERS: Network = {
   onReport() {},
   setPeers() {},
   connectedSince: () => null,
+  isLogDown: () => false,
   async close() {},
 };

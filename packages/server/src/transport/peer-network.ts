@@ -288,6 +288,10 @@ export class PeerNetwork implements Network {
     return this.#peers.get(id)?.connectedSinceMs ?? null;
   }
 
+  isLogDown(id: bigint): boolean {
+    return this.#peers.get(id)?.isLogDown ?? false;
+  }
+
   close(): Promise<void> {
     this.#closed ??= this.#close();
     return this.#closed;

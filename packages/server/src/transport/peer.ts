@@ -35,6 +35,10 @@ export class Peer {
     return this.#controlLink.openSinceMs;
   }
 
+  get isLogDown(): boolean {
+    return this.#logLink.openSinceMs === null;
+  }
+
   setUrls(urls: readonly string[]): void {
     this.#controlLink.setUrls(urls);
     this.#logLink.setUrls(urls);

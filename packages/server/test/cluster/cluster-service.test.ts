@@ -6,6 +6,7 @@ import { describe, expect, test } from 'vitest';
 import type { Member } from '../../src/member/member.ts';
 import { createServices } from '../../src/services/services.ts';
 import { TestStreamCall } from '../support/calls.ts';
+import { openStream } from '../support/cluster-clients.ts';
 import { call, callBytes } from '../support/direct-calls.ts';
 import { SimCluster } from '../support/sim-cluster.ts';
 
@@ -212,4 +213,12 @@ describe('a learner', () => {
       expect([path, stream.ended]).toEqual([path, { status: refused[0], message: refused[1] }]);
     }
   });
+});
+
+test('until a removed member stops, it refuses a watch with an error that makes clients go elsewhere', async () => {
+  const { cluster, leader } = await ofThree(1);
+  await cluster.until(call(handlersOf(leader), Cluster.MemberRemove, { ID: leader.memberId }));
+  expect(leader.ended).toBe(false);
+  const watch = openStream(leader, services['etcdserverpb.Watch'].Watch.path);
+  expect(watch.ended).toMatchObject({ status: 14 });
 });

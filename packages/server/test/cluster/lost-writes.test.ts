@@ -130,3 +130,15 @@ test('sem-017 err-ErrGRPCTimeoutDueToLeaderFail a write that a snapshot may cont
   expect(cluster.network.tally.snapshots).toBe(1);
   expect(versionAt(asked)).toBe(1);
 });
+
+test('a follower keeps its writes while it knows that its connection to the leader is down', async () => {
+  const { cluster, leader, asked } = await ofThree(1);
+  cluster.network.cut(asked.memberId, leader.memberId);
+  void write(asked, 'lost');
+  await cluster.pass(50);
+  const kept = write(asked, 'kept');
+  await cluster.pass(200);
+  cluster.network.heal();
+  expect(await cluster.until(kept, 500)).toBe('written');
+  expect(versionAt(asked)).toBe(1);
+});

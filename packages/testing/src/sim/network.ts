@@ -82,6 +82,8 @@ export interface Port {
   readonly gone: Set<bigint>;
   /** Accepted callers that are not peers. */
   readonly remotes: Set<bigint>;
+  /** Peers that its last `append` message did not reach. Only then does it know that a connection is down. */
+  readonly missed: Set<bigint>;
   readonly host: PortOptions['host'];
 }
 
@@ -129,6 +131,7 @@ export class SimNetwork {
       peers: null,
       gone: new Set(),
       remotes: new Set(),
+      missed: new Set(),
       host: options.host,
     };
     this.#ports.set(id, port);
@@ -175,6 +178,7 @@ export class SimNetwork {
         const sinceMs = this.#connected.get(pairOf(id, to));
         return sinceMs === undefined || !port.open ? null : clock() - (this.env.monotonicMs() - sinceMs);
       },
+      isLogDown: (to) => port.missed.has(to) && !this.#connected.has(pairOf(id, to)),
       close: async () => {
         if (this.#ports.get(id) === port) this.crash(id);
         port.open = false;
@@ -277,10 +281,12 @@ export class SimNetwork {
       const port = this.reach(from, to);
       if (port === null || (kind === 'append' && this.cutAppends.has(from.id))) {
         this.tally.cut++;
+        if (kind === 'append') from.missed.add(to);
         this.report(from, { to, what: 'unreachable' });
         return;
       }
       this.tally.delivered++;
+      if (kind === 'append') from.missed.delete(to);
       port.run(() => {
         if (port.open) port.onMessage?.(from.id, message);
       });
