@@ -10,7 +10,7 @@ import type { Client } from '../connect.ts';
 import { ClientError, localError } from '../errors.ts';
 import type { CallOptions } from '../options.ts';
 import { type KeySelector, prefix } from '../range.ts';
-import { throwIfAborted } from '../recipes/client.ts';
+import { isTimeout, throwIfAborted } from '../recipes/client.ts';
 import type { KeyValue } from '../response.ts';
 import { type Comparison, compare, op } from '../txn.ts';
 import type { WatchEvent, WatchOptions } from '../watch.ts';
@@ -155,13 +155,17 @@ export async function readWithLeader<T>(
   read: (options: CallOptions) => Promise<T>,
   signal: AbortSignal | undefined,
 ): Promise<T> {
+  let options: CallOptions = { requireLeader: true, ...(signal && { signal }) };
   for (;;) {
+    const beganMs = performance.now();
     try {
-      return await read({ requireLeader: true, ...(signal && { signal }) });
+      return await read(options);
     } catch (error) {
       // No pause is needed: the read has made many attempts, with pauses, or has used up its time.
-      const code = error instanceof ClientError ? error.code : null;
-      if (code !== 'NO_LEADER' && code !== 'DEADLINE_EXCEEDED') throw error;
+      if (error instanceof ClientError && error.code === 'NO_LEADER') continue;
+      if (!isTimeout(error)) throw error;
+      // Thousands of waiters that scan their queue at once might never finish within the same time.
+      options = { ...options, timeoutMs: Math.ceil(2 * (performance.now() - beganMs)) };
     }
   }
 }

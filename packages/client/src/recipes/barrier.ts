@@ -34,7 +34,7 @@ export class Barrier {
       const {
         kvs: [hold],
         header,
-      } = await this.client.kv.range(this.key);
+      } = await wait.read(() => this.client.kv.range(this.key));
       heldSince ??= hold?.createRevision;
       if (hold === undefined || hold.createRevision !== heldSince) return true;
       if (wait.isOver) return false;

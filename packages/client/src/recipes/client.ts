@@ -12,6 +12,8 @@ export interface RecipeClient {
     revoke(id: bigint): Promise<unknown>;
     keepAliveOnce(id: bigint): Promise<{ readonly ttlSec: number }>;
   };
+  /** Clients of one group take turns at a key that they contend for. Default: a group of its own. */
+  readonly group?: object;
   /** See `Client.waitForChange`. */
   waitForChange(selector: KeySelector, revision: number, waitMs: number, signal?: AbortSignal): Promise<void>;
 }
@@ -50,6 +52,17 @@ export class Wait {
     return !(performance.now() < this.deadlineMs);
   }
 
+  /** Repeats `read` once if it times out, as it does at a frozen member until a ping ends that connection. */
+  async read<T>(read: () => Promise<T>): Promise<T> {
+    try {
+      return await read();
+    } catch (error) {
+      if (!isTimeout(error) || this.isOver) throw error;
+      throwIfAborted(this.signal);
+      return read();
+    }
+  }
+
   /** Resolves when it is time to read again. */
   forChange(selector: KeySelector, revision: number): Promise<void> {
     const waitMs = Math.max(0, Math.min(RECHECK_MS, this.deadlineMs - performance.now()));
@@ -57,15 +70,10 @@ export class Wait {
   }
 }
 
-const MAX_BACK_OFF_MS = 1_000;
-
-/**
- * Waits for a random time after a lost compare-and-swap. If all losers tried again at once, only one would
- * win each round, and n callers would write n²/2 entries to the log. Doubling it would starve the unlucky.
- */
-export function backOff(losses: number): Promise<void> {
-  const delayMs = Math.random() * Math.min(losses ** 2, MAX_BACK_OFF_MS);
-  return new Promise((resolve) => setTimeout(resolve, delayMs));
+/** Whether a call used up its time. Either side may notice that first. */
+export function isTimeout(error: unknown): boolean {
+  const code = error instanceof ClientError ? error.code : null;
+  return code === 'DEADLINE_EXCEEDED' || code === 'CONTEXT_DEADLINE_EXCEEDED';
 }
 
 export function throwIfAborted(signal: AbortSignal | undefined): void {

@@ -1,8 +1,10 @@
 import { KeyValue, type TxnRequest } from '@quorate/proto';
 import { Random } from '@quorate/testing';
 import { afterEach, expect, test, vi } from 'vitest';
+import { localError } from '../errors.ts';
 import { Kv } from '../kv.ts';
 import type { RecipeClient } from './client.ts';
+import { contend } from './contention.ts';
 import { Counter } from './counter.ts';
 import { createSequentialKey } from './keys.ts';
 
@@ -42,7 +44,33 @@ test.each([
   const random = new Random(1);
   vi.spyOn(Math, 'random').mockImplementation(() => random.int(1_000) / 1_000);
   const { client, counts } = contendedKey();
-  await Promise.all([...Array.from({ length: 100 }, () => write(client)), vi.runAllTimersAsync()]);
+  await Promise.all([...Array.from({ length: 100 }, () => write({ ...client })), vi.runAllTimersAsync()]);
   expect(counts.writes).toBe(100);
   expect(counts.attempts).toBeLessThan(1_500);
+});
+
+test('the losers of one group take turns', async () => {
+  vi.useFakeTimers();
+  const { client, counts } = contendedKey();
+  const add = () => new Counter({ ...client, group: counts }, 'c').add();
+  await Promise.all([...Array.from({ length: 500 }, add), vi.runAllTimersAsync()]);
+  expect(counts).toEqual({ writes: 500, attempts: 999 });
+});
+
+test('a loser can leave the line, and after a failure the others wait no longer', async () => {
+  const { client } = contendedKey();
+  const retries: ((error: Error) => void)[] = [];
+  const lose = (signal?: AbortSignal) => {
+    const attempt = vi.fn(() => new Promise((_, reject) => retries.push(reject))).mockResolvedValueOnce(null);
+    return contend(client, 'k', signal, attempt);
+  };
+  const aborter = new AbortController();
+  const [first, second] = [lose(), lose(aborter.signal), lose(), lose()];
+  await expect.poll(() => retries).toHaveLength(1);
+  aborter.abort();
+  await expect(second).rejects.toMatchObject({ code: 'CANCELLED' });
+  expect(retries).toHaveLength(1);
+  retries[0]!(localError('CONNECTION_LOST', 'outage'));
+  await expect(first).rejects.toThrow('outage');
+  await expect.poll(() => retries).toHaveLength(3);
 });

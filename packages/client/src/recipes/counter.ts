@@ -1,7 +1,8 @@
 import { localError } from '../errors.ts';
 import type { KeyValue } from '../response.ts';
 import { compare, op } from '../txn.ts';
-import { type AbortOptions, backOff, type RecipeClient, throwIfAborted } from './client.ts';
+import { type AbortOptions, type RecipeClient, throwIfAborted } from './client.ts';
+import { contend } from './contention.ts';
 import { Name } from './schemas.ts';
 import { validate } from './validation.ts';
 
@@ -25,7 +26,7 @@ export class Counter {
    */
   async add(delta = 1, options: AbortOptions = {}): Promise<number> {
     const { client, key } = this;
-    for (let losses = 0; ; ) {
+    return contend(client, key, options.signal, async () => {
       const current = await client.kv.get(key);
       throwIfAborted(options.signal);
       const sum = countOf(current) + delta;
@@ -36,9 +37,8 @@ export class Counter {
         .if(compare.modRevision(key, '=', current?.modRevision ?? 0))
         .do(op.put(key, String(sum)))
         .commit();
-      if (result.succeeded) return sum;
-      await backOff(++losses);
-    }
+      return result.succeeded ? sum : null;
+    });
   }
 }
 

@@ -4,13 +4,8 @@ import { localError } from '../errors.ts';
 import { between } from '../range.ts';
 import type { KeyValue } from '../response.ts';
 import { compare, op, type Txn } from '../txn.ts';
-import {
-  type AbortOptions,
-  backOff,
-  type RecipeClient,
-  type SessionOptions,
-  throwIfAborted,
-} from './client.ts';
+import { type AbortOptions, type RecipeClient, type SessionOptions, throwIfAborted } from './client.ts';
+import { contend } from './contention.ts';
 
 export interface CreatedKey {
   readonly key: string;
@@ -43,7 +38,7 @@ export async function createSequentialKey(
   options: SessionOptions & AbortOptions = {},
 ): Promise<CreatedKey> {
   const sequence = `${prefix}~sequence`;
-  for (let losses = 0; ; ) {
+  const attempt = async (): Promise<CreatedKey | null> => {
     const next = (await client.kv.get(sequence))?.version ?? 0;
     throwIfAborted(options.signal);
     if (next >= 10 ** DIGITS) throw localError('INVALID_ARGUMENT', 'the sequence is exhausted');
@@ -56,8 +51,9 @@ export async function createSequentialKey(
     const [created] = result.responses;
     if (created?.kind === 'txn' && created.succeeded) return { key, revision: result.header.revision };
     // Either a key of that name was written by other means, or another caller got the number.
-    if (!result.succeeded) await backOff(++losses);
-  }
+    return result.succeeded ? attempt() : null;
+  };
+  return contend(client, sequence, options.signal, attempt);
 }
 
 /** The sequential keys of `prefix`, oldest first. */

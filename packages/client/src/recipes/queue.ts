@@ -73,7 +73,7 @@ export class Queue {
     let waiter = 0n;
     try {
       for (;;) {
-        const { id, revision } = await this.findItem(waiter);
+        const { id, revision } = await wait.read(() => this.findItem(waiter));
         throwIfAborted(options.signal);
         const delivery = id === undefined ? null : await this.claim(id, ttlSec, waiter);
         if (delivery !== null) {

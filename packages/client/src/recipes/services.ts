@@ -91,7 +91,7 @@ export class ServiceRegistry {
     const wait = new Wait(this.client, options);
     const range = listedRange(name);
     for (;;) {
-      const { listing, count } = await this.read(this.client.kv, name, options);
+      const { listing, count } = await wait.read(() => this.read(this.client.kv, name, options));
       if (listing.version !== version || wait.isOver) return listing;
       await this.whileUnchanged(range, count, listing.revision, wait);
     }
@@ -103,11 +103,13 @@ export class ServiceRegistry {
       await wait.forChange(range, revision);
       if (wait.isOver) return;
       // The comparison notices a put, and the count a delete.
-      const { responses, header } = await this.client.kv
-        .txn()
-        .if(compare.modRevision(range, '<', revision + 1))
-        .do(op.get(range, { countOnly: true }))
-        .commit();
+      const { responses, header } = await wait.read(() =>
+        this.client.kv
+          .txn()
+          .if(compare.modRevision(range, '<', revision + 1))
+          .do(op.get(range, { countOnly: true }))
+          .commit(),
+      );
       if (responses[0]?.kind !== 'range' || responses[0].count !== count) return;
       // After a restore from a backup, an older revision does not show that a record is the same.
       if (header.revision < revision) return;

@@ -30,8 +30,10 @@ export class Checks {
   readonly #probe: Probe;
   readonly #onChange: () => void;
   readonly #checks = new Map<string, ScheduledCheck>();
-  /** In the order in which they became due. */
-  readonly #due = new Set<ScheduledCheck>();
+  /**
+   * By service. The services take turns, so that one whose instances all hang does not hold up the others.
+   */
+  readonly #due = new Map<string, Set<ScheduledCheck>>();
   #running = 0;
 
   constructor(env: Env, probe: Probe, onChange: () => void) {
@@ -47,7 +49,7 @@ export class Checks {
       if (wanted.has(key)) continue;
       scheduled.timer?.cancel();
       scheduled.aborter.abort();
-      this.#due.delete(scheduled);
+      this.#due.get(scheduled.instance.name)?.delete(scheduled);
       this.#checks.delete(key);
     }
     for (const [key, instance] of wanted) {
@@ -64,7 +66,7 @@ export class Checks {
         result: null,
       };
       this.#checks.set(key, scheduled);
-      this.#due.add(scheduled);
+      this.#addDue(scheduled);
     }
     this.#startDue();
   }
@@ -74,10 +76,19 @@ export class Checks {
     return this.#checks.get(keyOf(instance))?.result ?? null;
   }
 
+  #addDue(scheduled: ScheduledCheck): void {
+    const { name } = scheduled.instance;
+    this.#due.set(name, (this.#due.get(name) ?? new Set<ScheduledCheck>()).add(scheduled));
+  }
+
   #startDue(): void {
-    for (const scheduled of this.#due) {
+    for (const [name, due] of this.#due) {
       if (this.#running >= MAX_CONCURRENT_PROBES) return;
-      this.#due.delete(scheduled);
+      this.#due.delete(name);
+      const [scheduled] = due;
+      if (scheduled === undefined) continue;
+      due.delete(scheduled);
+      if (due.size > 0) this.#due.set(name, due);
       this.#running++;
       const { instance, check, aborter } = scheduled;
       void this.#probe(instance.address, check.port ?? instance.port, check, aborter.signal).then(
@@ -93,7 +104,7 @@ export class Checks {
   #record(scheduled: ScheduledCheck, failure: string | null): void {
     const { instance, check } = scheduled;
     scheduled.timer = this.#env.setTimer(check.intervalMs, () => {
-      this.#due.add(scheduled);
+      this.#addDue(scheduled);
       this.#startDue();
     });
     scheduled.failures = failure === null ? 0 : scheduled.failures + 1;

@@ -70,7 +70,7 @@ function scheduled(count: number) {
     env.advance(101);
     return checks.resultOf(instances[0]!)?.status;
   };
-  return { checks, probes, finishOne };
+  return { checks, instances, probes, finishOne };
 }
 
 test('only consecutive failures count', async () => {
@@ -87,6 +87,17 @@ test('concurrent probes are bounded, and none starts for a removed instance', as
   checks.assign([]);
   await finishOne(null);
   expect(probes).toHaveLength(MAX_CONCURRENT_PROBES - 1);
+});
+
+test("a service's check does not wait for the backlog of another", async () => {
+  const { checks, instances, probes, finishOne } = scheduled(4 * MAX_CONCURRENT_PROBES);
+  const other = { ...instances[0]!, name: 'b' };
+  checks.assign([...instances, other]);
+  await finishOne(null);
+  await finishOne(null);
+  probes.reverse();
+  await finishOne(null);
+  expect(checks.resultOf(other)?.status).toBe('passing');
 });
 
 test('DNS fails without a quorum, ignores responses and survives damaged queries', async () => {

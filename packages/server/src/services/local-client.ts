@@ -67,6 +67,11 @@ export class LocalClient implements RecipeClient {
     this.#options = options;
   }
 
+  /** Each HTTP request has a client of its own. */
+  get group(): object {
+    return this.#options.handlers;
+  }
+
   async waitForChange(
     selector: KeySelector,
     revision: number,

@@ -1,0 +1,84 @@
+/**
+ * Repeats a compare-and-swap until it wins. Only one attempt wins each round, so if all losers tried again at
+ * once, n callers would write n²/2 entries to the log. The losers of one client therefore take turns, and
+ * random pauses keep those of different clients apart.
+ */
+import { deferred } from '../deferred.ts';
+import { ClientError } from '../errors.ts';
+import { type RecipeClient, throwIfAborted } from './client.ts';
+
+const MAX_PAUSE_MS = 1_000;
+/** Or as long as this many attempts: under overload, a fixed limit would let the retries keep it up. */
+const MAX_PAUSE_ATTEMPTS = 10;
+
+/** For each key, what wakes its losers, in order. The first has its turn. */
+type Lines = Map<string, Set<() => void>>;
+
+const linesOfGroup = new WeakMap<object, Lines>();
+
+/** @param attempt returns null if another caller was faster */
+export async function contend<T>(
+  client: RecipeClient,
+  key: string,
+  signal: AbortSignal | undefined,
+  attempt: () => Promise<T | null>,
+): Promise<T> {
+  const first = await attempt();
+  if (first !== null) return first;
+  const group = client.group ?? client;
+  const lines: Lines = linesOfGroup.get(group) ?? new Map();
+  linesOfGroup.set(group, lines);
+  for (let losses = 2; ; losses++) {
+    let beganMs = 0;
+    const result = await inTurn(lines, key, signal, () => {
+      beganMs = performance.now();
+      return attempt();
+    });
+    if (result !== null) return result;
+    await backOff(losses, performance.now() - beganMs, signal);
+  }
+}
+
+async function inTurn<T>(
+  lines: Lines,
+  key: string,
+  signal: AbortSignal | undefined,
+  work: () => Promise<T>,
+): Promise<T> {
+  const turn = deferred<void>();
+  const line = lines.get(key) ?? new Set();
+  lines.set(key, line.add(turn.resolve));
+  try {
+    if (line.size > 1) await unlessAborted(turn.promise, signal);
+    return await work();
+  } catch (error) {
+    // In an outage, each would otherwise wait for the timeouts of all before it.
+    if (!(error instanceof ClientError && error.status === 'CANCELLED')) for (const wake of line) wake();
+    throw error;
+  } finally {
+    line.delete(turn.resolve);
+    const [wakeNext] = line;
+    if (wakeNext === undefined) lines.delete(key);
+    else wakeNext();
+  }
+}
+
+/** Doubling the pause would starve the unlucky. */
+async function backOff(losses: number, attemptMs: number, signal: AbortSignal | undefined): Promise<void> {
+  const maxMs = Math.min(
+    (losses ** 2 * attemptMs) / 2,
+    Math.max(MAX_PAUSE_MS, MAX_PAUSE_ATTEMPTS * attemptMs),
+  );
+  const { promise, resolve } = deferred<void>();
+  const timer = setTimeout(resolve, Math.random() * maxMs);
+  await unlessAborted(promise, signal).finally(() => clearTimeout(timer));
+}
+
+async function unlessAborted(wait: Promise<void>, signal: AbortSignal | undefined): Promise<void> {
+  throwIfAborted(signal);
+  const aborted = deferred<unknown>();
+  signal?.addEventListener('abort', aborted.resolve);
+  await Promise.race([wait, aborted.promise]);
+  signal?.removeEventListener('abort', aborted.resolve);
+  throwIfAborted(signal);
+}

@@ -1,0 +1,32 @@
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { readWithLeader } from '../src/concurrency/wait-queue.ts';
+import { fromStatus } from '../src/errors.ts';
+import type { CallOptions } from '../src/options.ts';
+import { Barrier, type RecipeClient } from '../src/recipes/index.ts';
+
+const serverTimeout = fromStatus(4, 'context deadline exceeded');
+
+test.each([
+  { timeouts: 1, waitMs: undefined, outcome: true },
+  { timeouts: 2, waitMs: undefined, outcome: serverTimeout },
+  { timeouts: 1, waitMs: 0, outcome: serverTimeout },
+])(
+  'a waiter with time left repeats a read once: $timeouts, $waitMs',
+  async ({ timeouts, waitMs, outcome }) => {
+    const range = vi.fn().mockResolvedValue({ kvs: [] });
+    for (let i = 0; i < timeouts; i++) range.mockRejectedValueOnce(serverTimeout);
+    const barrier = new Barrier({ kv: { range } } as unknown as RecipeClient, 'b');
+    expect(await barrier.wait({ waitMs }).catch((error: unknown) => error)).toBe(outcome);
+  },
+);
+
+test("a lock's waiter doubles the time of its read until that is enough", async () => {
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  const allowedMs: number[] = [];
+  await readWithLeader(async ({ timeoutMs = 10_000 }: CallOptions) => {
+    vi.advanceTimersByTime(timeoutMs);
+    if (allowedMs.push(timeoutMs) < 3) throw serverTimeout;
+  }, undefined);
+  expect(allowedMs).toEqual([10_000, 20_000, 40_000]);
+});
