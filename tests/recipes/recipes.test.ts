@@ -151,6 +151,18 @@ describe('coordination', () => {
     expect(await ctl('queue stats fair')).toBe('ready: 0\ndelivered: 3\nwaiting: 0');
   });
 
+  test('behind a long line, a consumer gets the first item that nobody in it is due', async () => {
+    const queue = new Queue(client, 'long');
+    const { id: lease } = await client.lease.grant(600);
+    for (const i of upTo(40)) await client.kv.put(`/quorate/queues/long/waiters/${i}`, '', { lease });
+    for (const i of upTo(40)) {
+      await queue.push(`${i}`);
+      expect(await queue.take({ waitMs: 0 })).toBeNull();
+    }
+    const id = await queue.push('mine');
+    expect(await queue.take({ waitMs: 0 })).toMatchObject({ id });
+  });
+
   test("a delivery does not wait for the end of its waiter's lease, while its own time runs", async () => {
     const queue = new Queue(client, 'prompt');
     const taken = queue.take();

@@ -2,7 +2,7 @@
 import { ClientError, localError } from '../errors.ts';
 import type { Kv } from '../kv.ts';
 import type { KeySelector } from '../range.ts';
-import type { KeyValue, TxnResult } from '../response.ts';
+import type { KeyValue, RangeResult, TxnResult } from '../response.ts';
 
 /** A `Client` is one. A member has its own, in-process, to run the same recipes for HTTP callers. */
 export interface RecipeClient {
@@ -81,10 +81,19 @@ export function throwIfAborted(signal: AbortSignal | undefined): void {
 }
 
 /** The keys that operation `index` of a transaction read. */
-export function keysRead({ responses }: TxnResult, index: number): readonly KeyValue[] {
+export function keysRead(result: TxnResult, index: number): readonly KeyValue[] {
+  return rangeRead(result, index).kvs;
+}
+
+/** The number of keys in its range, whatever its limit. */
+export function countRead(result: TxnResult, index: number): number {
+  return rangeRead(result, index).count;
+}
+
+function rangeRead({ responses }: TxnResult, index: number): RangeResult {
   const response = responses[index];
   if (response?.kind !== 'range') throw localError('BAD_RESPONSE', 'a transaction lacks a range response');
-  return response.kvs;
+  return response;
 }
 
 /** @returns false if the lease has ended */

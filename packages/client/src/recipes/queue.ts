@@ -15,6 +15,7 @@ import { localError } from '../errors.ts';
 import { prefix } from '../range.ts';
 import { compare, type Op, op } from '../txn.ts';
 import {
+  countRead,
   discard,
   keysRead,
   type RecipeClient,
@@ -45,6 +46,8 @@ export interface TakeOptions extends WaitOptions {
 const DEFAULT_TTL_SEC = 30;
 /** Covers about three rechecks of `Wait`, each of which renews the lease. */
 const WAITER_TTL_SEC = 10;
+/** Each waiter reads only so many of the line, unless more items are ready. */
+const HEAD_OF_LINE = 16;
 const ID_DIGITS = 16;
 const RECEIPT = /^(\d{16})-([1-9]\d{0,15})$/;
 
@@ -117,37 +120,44 @@ export class Queue {
     const counts = (['items', 'claims', 'waiters'] as const).map((kind) =>
       op.get(prefix(this.key(kind)), { countOnly: true }),
     );
-    const { responses } = await this.client.kv
+    const result = await this.client.kv
       .txn()
       .do(...counts)
       .commit();
-    const [items = 0, delivered = 0, waiting = 0] = responses.map((each) =>
-      each.kind === 'range' ? each.count : 0,
-    );
-    return { ready: items - delivered, delivered, waiting };
+    const delivered = countRead(result, 1);
+    return { ready: countRead(result, 0) - delivered, delivered, waiting: countRead(result, 2) };
   }
 
   /** The item that is due to `waiter`. A consumer that is not in line yet comes after all who are. */
-  private async findItem(waiter: bigint): Promise<{ id: string | undefined; revision: number }> {
+  private async findItem(
+    waiter: bigint,
+    limit = HEAD_OF_LINE,
+  ): Promise<{ id: string | undefined; revision: number }> {
     const { kv } = this.client;
     const state = await kv
       .txn()
       .do(
-        op.get(prefix(this.key('waiters')), { sortBy: 'create', order: 'ascend' }),
+        op.get(prefix(this.key('waiters')), { sortBy: 'create', order: 'ascend', limit }),
         op.get(prefix(this.key('claims')), { keysOnly: true }),
+        op.get(prefix(this.key('items')), { countOnly: true }),
       )
       .commit();
     const waiters = keysRead(state, 0);
     const position = waiters.findIndex(({ lease }) => lease === waiter);
     const ahead = position < 0 ? waiters.length : position;
     const claims = new Set(keysRead(state, 1).map(({ name }) => name));
+    const { revision } = state.header;
+    if (position < 0 && countRead(state, 0) > waiters.length) {
+      const ready = countRead(state, 2) - claims.size;
+      return ready > limit ? this.findItem(waiter, 2 * ready) : { id: undefined, revision };
+    }
     const items = this.key('items');
     const { kvs } = await kv.range(prefix(items), { keysOnly: true, limit: claims.size + ahead + 1 });
     const ids = kvs.map(({ name }) => name.slice(items.length));
     if (!ids.every((id) => RECEIPT.test(`${id}-1`)))
       throw localError('INVALID_ARGUMENT', `${items} holds a key that is not a queue item`);
     const unclaimed = ids.filter((id) => !claims.has(this.key('claims', id)));
-    return { id: unclaimed[ahead], revision: state.header.revision };
+    return { id: unclaimed[ahead], revision };
   }
 
   /** @returns null if another consumer was faster */
