@@ -249,6 +249,16 @@ describe('discovery', () => {
     await stream.return();
   });
 
+  test('a long listing arrives whole, also in a stream', async () => {
+    await Promise.all(upTo(400).map((i) => registry.register({ ...instance, name: 'long', id: `i${i}` })));
+    const { version, instances } = await registry.list('long');
+    const stream = streamOf('/services/long?stream=true');
+    expect((await stream.next()).value).toMatchObject({ version, instances });
+    expect((await call('GET /services/long')).body).toMatchObject({ version, instances });
+    await stream.return();
+    await client.kv.delete(prefix('/quorate/services/long/'));
+  });
+
   test('a poll lists again only after a change, even one that its watch misses', async () => {
     const register = (id: string) => registry.register({ ...instance, name: 'quiet', id });
     await register('a');

@@ -20,13 +20,13 @@ test.each([
   },
 );
 
-test("a lock's waiter doubles the time of its read until that is enough", async () => {
-  vi.useFakeTimers();
+test("a lock's waiter doubles the time of its read and never shortens it", async () => {
+  vi.useFakeTimers({ toFake: ['performance'] });
   onTestFinished(() => void vi.useRealTimers());
   const allowedMs: number[] = [];
   await readWithLeader(async ({ timeoutMs = 10_000 }: CallOptions) => {
-    vi.advanceTimersByTime(timeoutMs);
-    if (allowedMs.push(timeoutMs) < 3) throw serverTimeout;
+    vi.advanceTimersByTime(allowedMs.length < 2 ? timeoutMs : 0);
+    if (allowedMs.push(timeoutMs) < 4) throw serverTimeout;
   }, undefined);
-  expect(allowedMs).toEqual([10_000, 20_000, 40_000]);
+  expect(allowedMs).toEqual([10_000, 20_000, 40_000, 40_000]);
 });

@@ -4,11 +4,12 @@
  * The layout is that of etcd's client library, so holders of either kind wait for each other. Each caller
  * watches only the key created just before its own.
  */
+import { setTimeout as sleep } from 'node:timers/promises';
 import { errorFacts } from '@quorate/proto';
 import { type Bytes, toBytes } from '../bytes.ts';
 import type { Client } from '../connect.ts';
 import { ClientError, localError } from '../errors.ts';
-import type { CallOptions } from '../options.ts';
+import { type CallOptions, defaults } from '../options.ts';
 import { type KeySelector, prefix } from '../range.ts';
 import { isTimeout, throwIfAborted } from '../recipes/client.ts';
 import type { KeyValue } from '../response.ts';
@@ -16,6 +17,8 @@ import { type Comparison, compare, op } from '../txn.ts';
 import type { WatchEvent, WatchOptions } from '../watch.ts';
 import type { LeaseSession } from './lease-session.ts';
 import { slotOf } from './queue-slot.ts';
+
+const MIN_RETRY_TIMEOUT_MS = 1_000;
 
 /** A key in the queue. The revision distinguishes it from a later key of the same name. */
 export class QueueEntry {
@@ -161,11 +164,14 @@ export async function readWithLeader<T>(
     try {
       return await read(options);
     } catch (error) {
-      // No pause is needed: the read has made many attempts, with pauses, or has used up its time.
+      // No pause is needed: the read has made many attempts, with pauses.
       if (error instanceof ClientError && error.code === 'NO_LEADER') continue;
       if (!isTimeout(error)) throw error;
       // Thousands of waiters that scan their queue at once might never finish within the same time.
-      options = { ...options, timeoutMs: Math.ceil(2 * (performance.now() - beganMs)) };
+      const doubledMs = Math.ceil(2 * (performance.now() - beganMs));
+      options = { ...options, timeoutMs: Math.max(options.timeoutMs ?? MIN_RETRY_TIMEOUT_MS, doubledMs) };
+      // A proxy may report a timeout at once.
+      await sleep(defaults.retryPauseMs);
     }
   }
 }

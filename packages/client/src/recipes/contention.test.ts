@@ -49,28 +49,39 @@ test.each([
   expect(counts.attempts).toBeLessThan(1_500);
 });
 
-test('the losers of one group take turns', async () => {
+test('the callers of one group take turns', async () => {
   vi.useFakeTimers();
   const { client, counts } = contendedKey();
   const add = () => new Counter({ ...client, group: counts }, 'c').add();
   await Promise.all([...Array.from({ length: 500 }, add), vi.runAllTimersAsync()]);
-  expect(counts).toEqual({ writes: 500, attempts: 999 });
+  expect(counts).toEqual({ writes: 500, attempts: 500 });
 });
 
-test('a loser can leave the line, and after a failure the others wait no longer', async () => {
+test('a caller can leave the line, and in an outage the others wait no longer', async () => {
   const { client } = contendedKey();
-  const retries: ((error: Error) => void)[] = [];
-  const lose = (signal?: AbortSignal) => {
-    const attempt = vi.fn(() => new Promise((_, reject) => retries.push(reject))).mockResolvedValueOnce(null);
-    return contend(client, 'k', signal, attempt);
-  };
+  const attempts: ((error: Error) => void)[] = [];
+  const join = (signal?: AbortSignal) =>
+    contend(client, 'k', signal, () => new Promise((_, reject) => attempts.push(reject)));
   const aborter = new AbortController();
-  const [first, second] = [lose(), lose(aborter.signal), lose(), lose()];
-  await expect.poll(() => retries).toHaveLength(1);
+  const [first, second] = [join(), join(aborter.signal), join(), join()];
+  await expect.poll(() => attempts).toHaveLength(1);
   aborter.abort();
   await expect(second).rejects.toMatchObject({ code: 'CANCELLED' });
-  expect(retries).toHaveLength(1);
-  retries[0]!(localError('CONNECTION_LOST', 'outage'));
+  expect(attempts).toHaveLength(1);
+  attempts[0]!(localError('CONNECTION_LOST', 'outage'));
   await expect(first).rejects.toThrow('outage');
-  await expect.poll(() => retries).toHaveLength(3);
+  await expect.poll(() => attempts).toHaveLength(3);
+});
+
+test('one slow attempt causes no long pause', async () => {
+  vi.useFakeTimers();
+  vi.spyOn(Math, 'random').mockReturnValue(1);
+  const durationsMs = [2, 2, 2, 3_000, 2];
+  const beganMs = performance.now();
+  const won = contend(contendedKey().client, 'k', undefined, async () => {
+    await new Promise((resolve) => setTimeout(resolve, durationsMs.shift()));
+    return durationsMs.length > 0 ? null : performance.now();
+  });
+  await vi.runAllTimersAsync();
+  expect((await won) - beganMs).toBeLessThan(3_100);
 });

@@ -1,6 +1,6 @@
 /**
  * Repeats a compare-and-swap until it wins. Only one attempt wins each round, so if all losers tried again at
- * once, n callers would write n²/2 entries to the log. The losers of one client therefore take turns, and
+ * once, n callers would write n²/2 entries to the log. The callers of one client therefore take turns, and
  * random pauses keep those of different clients apart.
  */
 import { deferred } from '../deferred.ts';
@@ -11,7 +11,7 @@ const MAX_PAUSE_MS = 1_000;
 /** Or as long as this many attempts: under overload, a fixed limit would let the retries keep it up. */
 const MAX_PAUSE_ATTEMPTS = 10;
 
-/** For each key, what wakes its losers, in order. The first has its turn. */
+/** For each key, what wakes its callers, in order. The first has its turn. */
 type Lines = Map<string, Set<() => void>>;
 
 const linesOfGroup = new WeakMap<object, Lines>();
@@ -23,19 +23,21 @@ export async function contend<T>(
   signal: AbortSignal | undefined,
   attempt: () => Promise<T | null>,
 ): Promise<T> {
-  const first = await attempt();
-  if (first !== null) return first;
   const group = client.group ?? client;
   const lines: Lines = linesOfGroup.get(group) ?? new Map();
   linesOfGroup.set(group, lines);
-  for (let losses = 2; ; losses++) {
+  let formerMs = 0;
+  for (let losses = 1; ; losses++) {
     let beganMs = 0;
     const result = await inTurn(lines, key, signal, () => {
       beganMs = performance.now();
       return attempt();
     });
     if (result !== null) return result;
-    await backOff(losses, performance.now() - beganMs, signal);
+    const attemptMs = performance.now() - beganMs;
+    // One slow attempt may only have met an election.
+    await backOff(losses, Math.min(attemptMs, formerMs), signal);
+    formerMs = attemptMs;
   }
 }
 
@@ -53,7 +55,9 @@ async function inTurn<T>(
     return await work();
   } catch (error) {
     // In an outage, each would otherwise wait for the timeouts of all before it.
-    if (!(error instanceof ClientError && error.status === 'CANCELLED')) for (const wake of line) wake();
+    const isOutage =
+      error instanceof ClientError && ['UNAVAILABLE', 'DEADLINE_EXCEEDED'].includes(error.status);
+    if (isOutage) for (const wake of line) wake();
     throw error;
   } finally {
     line.delete(turn.resolve);

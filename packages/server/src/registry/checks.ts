@@ -20,6 +20,12 @@ interface ScheduledCheck {
   result: HealthRecord | null;
 }
 
+interface Lane {
+  /** In the order in which they became due. */
+  readonly due: Set<ScheduledCheck>;
+  running: number;
+}
+
 /** Bounds the sockets that registrations can make a member open. */
 export const MAX_CONCURRENT_PROBES = 256;
 
@@ -30,11 +36,9 @@ export class Checks {
   readonly #probe: Probe;
   readonly #onChange: () => void;
   readonly #checks = new Map<string, ScheduledCheck>();
-  /**
-   * By service. The services take turns, so that one whose instances all hang does not hold up the others.
-   */
-  readonly #due = new Map<string, Set<ScheduledCheck>>();
-  #running = 0;
+  /** Instances that hang stay registered. Once they count as failing, the others get half of the probes. */
+  readonly #failing: Lane = { due: new Set(), running: 0 };
+  readonly #others: Lane = { due: new Set(), running: 0 };
 
   constructor(env: Env, probe: Probe, onChange: () => void) {
     this.#env = env;
@@ -49,7 +53,7 @@ export class Checks {
       if (wanted.has(key)) continue;
       scheduled.timer?.cancel();
       scheduled.aborter.abort();
-      this.#due.get(scheduled.instance.name)?.delete(scheduled);
+      this.#laneOf(scheduled).due.delete(scheduled);
       this.#checks.delete(key);
     }
     for (const [key, instance] of wanted) {
@@ -66,7 +70,7 @@ export class Checks {
         result: null,
       };
       this.#checks.set(key, scheduled);
-      this.#addDue(scheduled);
+      this.#laneOf(scheduled).due.add(scheduled);
     }
     this.#startDue();
   }
@@ -76,24 +80,24 @@ export class Checks {
     return this.#checks.get(keyOf(instance))?.result ?? null;
   }
 
-  #addDue(scheduled: ScheduledCheck): void {
-    const { name } = scheduled.instance;
-    this.#due.set(name, (this.#due.get(name) ?? new Set<ScheduledCheck>()).add(scheduled));
+  #laneOf({ result, instance }: ScheduledCheck): Lane {
+    return (result ?? instance).status === 'failing' ? this.#failing : this.#others;
   }
 
   #startDue(): void {
-    for (const [name, due] of this.#due) {
-      if (this.#running >= MAX_CONCURRENT_PROBES) return;
-      this.#due.delete(name);
-      const [scheduled] = due;
-      if (scheduled === undefined) continue;
-      due.delete(scheduled);
-      if (due.size > 0) this.#due.set(name, due);
-      this.#running++;
+    const [failing, others] = [this.#failing, this.#others];
+    while (failing.running + others.running < MAX_CONCURRENT_PROBES) {
+      const isFailingNext =
+        others.due.size === 0 || (failing.due.size > 0 && failing.running < others.running);
+      const lane = isFailingNext ? failing : others;
+      const [scheduled] = lane.due;
+      if (scheduled === undefined) return;
+      lane.due.delete(scheduled);
+      lane.running++;
       const { instance, check, aborter } = scheduled;
       void this.#probe(instance.address, check.port ?? instance.port, check, aborter.signal).then(
         (failure) => {
-          this.#running--;
+          lane.running--;
           if (!aborter.signal.aborted) this.#record(scheduled, failure);
           this.#startDue();
         },
@@ -104,7 +108,7 @@ export class Checks {
   #record(scheduled: ScheduledCheck, failure: string | null): void {
     const { instance, check } = scheduled;
     scheduled.timer = this.#env.setTimer(check.intervalMs, () => {
-      this.#addDue(scheduled);
+      this.#laneOf(scheduled).due.add(scheduled);
       this.#startDue();
     });
     scheduled.failures = failure === null ? 0 : scheduled.failures + 1;

@@ -49,7 +49,7 @@ test("the registry's identity can write derived records and nothing else", () =>
     expect(isRegistryAccess(access)).toBe(false);
 });
 
-function scheduled(count: number) {
+function scheduled(count: number, status: Instance['status'] = 'passing') {
   const env = new SimEnv();
   const probes: ((failure: string | null) => void)[] = [];
   const checks = new Checks(
@@ -59,10 +59,7 @@ function scheduled(count: number) {
   );
   const check = { type: 'tcp', intervalMs: 100, timeoutMs: 100, failures: 2 } as const;
   const common = { name: 'a', address: '::1', port: 1, tags: [], revision: 1, reason: '', check };
-  const instances = Array.from(
-    { length: count },
-    (_, i): Instance => ({ ...common, id: `${i}`, status: 'passing' }),
-  );
+  const instances = Array.from({ length: count }, (_, i): Instance => ({ ...common, id: `${i}`, status }));
   checks.assign(instances);
   const finishOne = async (failure: string | null) => {
     probes.shift()!(failure);
@@ -89,11 +86,13 @@ test('concurrent probes are bounded, and none starts for a removed instance', as
   expect(probes).toHaveLength(MAX_CONCURRENT_PROBES - 1);
 });
 
-test("a service's check does not wait for the backlog of another", async () => {
-  const { checks, instances, probes, finishOne } = scheduled(4 * MAX_CONCURRENT_PROBES);
-  const other = { ...instances[0]!, name: 'b' };
+test.each([
+  ['passing', 'failing'],
+  ['failing', 'passing'],
+] as const)('the check of a %s instance does not wait for a backlog of %s ones', async (status, crowd) => {
+  const { checks, instances, probes, finishOne } = scheduled(4 * MAX_CONCURRENT_PROBES, crowd);
+  const other = { ...instances[0]!, name: 'b', status };
   checks.assign([...instances, other]);
-  await finishOne(null);
   await finishOne(null);
   probes.reverse();
   await finishOne(null);

@@ -25,7 +25,7 @@ test('callers share a listing for a short while', async () => {
   const { cluster, shared, registry } = await start();
   const [one, other] = await cluster.until(Promise.all([registry.list('web'), registry.list('web')]));
   expect(other.instances).toBe(one.instances);
-  expect(shared.stringify(one)).toBe(JSON.stringify(one));
+  expect(shared.lineOf(one).join('')).toBe(`${JSON.stringify(one)}\n`);
   await cluster.pass(1_000);
   expect((await cluster.until(registry.list('web'))).instances).not.toBe(one.instances);
 });

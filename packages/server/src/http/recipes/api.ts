@@ -44,7 +44,7 @@ export class RecipeApi {
   readonly #limiter: ResponseMemoryLimiter;
   readonly #budget = new ByteBudget();
   readonly #listings: SharedListings;
-  readonly #lines: SlicedQueue;
+  readonly #streamWrites: SlicedQueue;
   readonly #open = { waiting: 0, brief: 0 };
 
   constructor({ handlers, env, scheduler }: GatewayOptions, limiter: ResponseMemoryLimiter) {
@@ -54,7 +54,7 @@ export class RecipeApi {
     this.#scheduler = scheduler;
     this.#limiter = limiter;
     this.#listings = new SharedListings(env);
-    this.#lines = new SlicedQueue(env, SLICE_MS);
+    this.#streamWrites = new SlicedQueue(env, SLICE_MS);
   }
 
   async handle(request: IncomingMessage, response: ServerResponse): Promise<void> {
@@ -71,7 +71,7 @@ export class RecipeApi {
       const result = await call.run();
       if (result === null) response.writeHead(204, NO_STORE).end();
       else if (Symbol.asyncIterator in result) await this.#stream(result, response, aborter.signal);
-      else if (!aborter.signal.aborted) this.#send(response, `${this.#listings.stringify(result)}\n`);
+      else if (!aborter.signal.aborted) this.#send(response, this.#listings.lineOf(result));
     } catch (error) {
       if (aborter.signal.aborted) return;
       const [status, message] = this.#describe(error);
@@ -85,19 +85,21 @@ export class RecipeApi {
   /** The headers wait for the first line, so that an early error gets its own HTTP status. */
   async #stream(lines: AsyncIterable<object>, response: ServerResponse, signal: AbortSignal): Promise<void> {
     for await (const line of lines) {
-      await this.#lines.waitForTurn();
       if (!response.headersSent)
         response.writeHead(200, { ...NO_STORE, 'Content-Type': 'application/x-ndjson' });
-      if (!response.write(`${this.#listings.stringify(line)}\n`)) await once(response, 'drain', { signal });
+      for (const chunk of chunksOfLine(this.#listings.lineOf(line))) {
+        await this.#streamWrites.waitForTurn();
+        if (!response.write(chunk)) await once(response, 'drain', { signal });
+      }
     }
     response.end();
   }
 
-  #send(response: ServerResponse, text: string): void {
-    if (text.length <= SMALL_BYTES) send(response, 200, JSON_HEADERS, text);
+  #send(response: ServerResponse, parts: readonly string[]): void {
+    if (lengthOf(parts) <= SMALL_BYTES) send(response, 200, JSON_HEADERS, parts.join(''));
     else {
       response.writeHead(200, JSON_HEADERS);
-      sendChunks(response, chunksOf(text), text.length, this.#limiter, this.#scheduler);
+      sendChunks(response, chunksOfLine(parts), lengthOf(parts), this.#limiter, this.#scheduler);
     }
   }
 
@@ -147,4 +149,13 @@ export class RecipeApi {
     this.#env.log.log('error', 'an HTTP request failed unexpectedly', { error });
     return [Status.INTERNAL, 'internal error'];
   }
+}
+
+function* chunksOfLine(parts: readonly string[]): Generator<string, void> {
+  if (lengthOf(parts) <= SMALL_BYTES) yield parts.join('');
+  else for (const part of parts) yield* chunksOf(part);
+}
+
+function lengthOf(parts: readonly string[]): number {
+  return parts.reduce((sum, { length }) => sum + length, 0);
 }

@@ -36,13 +36,13 @@ export class SharedListings {
     }
   };
 
-  /** Like `JSON.stringify`, for the result of any route. */
-  stringify(result: object): string {
-    if (!('instances' in result && Array.isArray(result.instances))) return JSON.stringify(result);
+  /** The result of any route as a line of JSON. Joining its parts would make a copy for each caller. */
+  lineOf(result: object): string[] {
+    if (!('instances' in result && Array.isArray(result.instances))) return [`${JSON.stringify(result)}\n`];
     const { instances, ...rest } = result;
     const text = this.#texts.get(instances) ?? JSON.stringify(instances);
     this.#texts.set(instances, text);
-    return `${JSON.stringify(rest).slice(0, -1)},"instances":${text}}`;
+    return [`${JSON.stringify(rest).slice(0, -1)},"instances":`, text, '}\n'];
   }
 
   #keep(key: string, read: Promise<ListingRead>): Promise<ListingRead> {
