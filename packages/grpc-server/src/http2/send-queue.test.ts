@@ -57,3 +57,19 @@ test('small responses pass a crowd of large ones, but do not starve it', () => {
   const order = dataHeader.mock.calls.map(([id]) => (id > 1_000 ? 's' : 'L')).join('');
   expect(order).toMatch(/^s{64}Ls{36}L+$/);
 });
+
+test('a reserved response adds to the backlog when it is announced, and not again when it arrives', () => {
+  const queue = new SendQueue(
+    HOST,
+    new FrameWriter(new ChunkPool()),
+    { queuedResponseBytes: 0 } as Counters,
+    65_536,
+  );
+  const stream = new Stream({} as StreamHost, 1, 65_535, 0);
+  queue.reserve(stream, 50_000);
+  expect(queue.takeGainedBytes()).toBe(-50_000);
+  queue.message(stream, 0, new Uint8Array(50_000));
+  queue.reserve(stream, 0);
+  queue.fill();
+  expect(queue.takeGainedBytes()).toBe(50_005);
+});

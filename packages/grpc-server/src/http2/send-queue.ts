@@ -139,6 +139,13 @@ export class SendQueue implements StreamSender {
     return bytes.length === 0 ? true : this.#enqueue(stream, bytes);
   }
 
+  /** The response counts as added now, or a backlog that is fetched bit by bit would not seem to shrink. */
+  reserve(stream: Stream, bytes: number): void {
+    this.#counters.queuedResponseBytes += bytes - stream.reservedBytes;
+    this.#gainedBytes -= bytes;
+    stream.reservedBytes = bytes;
+  }
+
   end(stream: Stream, end: 'data' | FieldBlock): void {
     if (stream.sendEnd === 'none') stream.lane.unreadBytes += stream.queuedBytes;
     stream.sendEnd = end;
@@ -208,7 +215,7 @@ export class SendQueue implements StreamSender {
     stream.queue.push(goesSoon ? bytes : unpinned(bytes));
     stream.queuedBytes += bytes.length;
     this.queuedBytes += bytes.length;
-    this.#gainedBytes -= bytes.length;
+    if (stream.reservedBytes === 0) this.#gainedBytes -= bytes.length;
     this.#counters.queuedResponseBytes += bytes.length;
     this.#schedule(stream);
     this.#host.wantFlush();

@@ -63,6 +63,7 @@ export interface StreamSender {
   message(stream: Stream, compressed: number, message: Uint8Array): boolean;
   parts(stream: Stream, parts: readonly Uint8Array[], length: number, onSent?: () => void): boolean;
   bytes(stream: Stream, bytes: Uint8Array): boolean;
+  reserve(stream: Stream, bytes: number): void;
   end(stream: Stream, end: 'data' | FieldBlock): void;
 }
 
@@ -116,8 +117,7 @@ export class Stream {
 
   /** Counts a response that waits outside the transport towards `serverQueueBytes`. Undo it with 0. */
   reserve(bytes: number): void {
-    this.connection.host.counters.queuedResponseBytes += bytes - this.reservedBytes;
-    this.reservedBytes = bytes;
+    this.connection.sender.reserve(this, bytes);
   }
 
   /** Sends the response's first field section. */

@@ -18,9 +18,7 @@ import { CREDIT_BYTES, cost, Kind, toJson, totalBytes, WINDOW_BYTES } from './pr
 
 type CancelReason = 'cancelled' | 'deadline';
 
-/** A larger response is only offered, and copied when its connection has room. */
-const MAX_PUSHED_BYTES = 64 * 1024;
-/** How much of it is copied at a time. */
+/** How much of an offered response is copied at a time. */
 const PIECE_BYTES = 1024 * 1024;
 /** A smaller part of a stream's message is cheaper to copy again than to look up. */
 const MIN_SHARED_BYTES = 1024;
@@ -29,6 +27,10 @@ export interface DispatchLink {
   readonly channel: RecordChannel;
   readonly backlog: Backlog;
   readonly hotParts: HotParts;
+  /**
+   * Whether a response is copied at once. Otherwise it is offered, and copied when its connection has room.
+   */
+  mayPush(bytes: number): boolean;
   /** Sends `part` unless this turn has done so already. @returns the value for a SHARED_PART record */
   share(part: Uint8Array): number;
   /** Calls `sendPiece` until it returns false, over as many turns as that takes. */
@@ -125,7 +127,7 @@ export class DispatchedUnary extends DispatchedCall implements UnaryCall {
   #hotParts: HotParts | null = null;
 
   reply(response: Uint8Array): void {
-    if (response.length > MAX_PUSHED_BYTES) this.replyParts([response]);
+    if (!this.link.mayPush(response.length)) this.replyParts([response]);
     else if (this.#claimResponse(Status.OK)) {
       this.link.channel.write(Kind.REPLY, this.id, 0, response);
       this.link.release(this.id);
@@ -135,7 +137,7 @@ export class DispatchedUnary extends DispatchedCall implements UnaryCall {
   replyParts(parts: readonly Uint8Array[], onSent?: () => void): void {
     if (!this.#claimResponse(Status.OK)) return;
     const bytes = totalBytes(parts);
-    if (bytes > MAX_PUSHED_BYTES) {
+    if (!this.link.mayPush(bytes)) {
       this.#offered = parts.toReversed();
       this.#onSent = onSent;
       this.link.channel.write(Kind.OFFER, this.id, bytes);

@@ -19,6 +19,10 @@ import { type CallerJson, cost, fromJson, isPublic, Kind, TIMES_BYTES } from './
 
 /** Of all large responses together, besides the first of each. Copying them takes some milliseconds. */
 const PIECES_PER_TURN = 8;
+const ALWAYS_PUSHED_BYTES = 8 * 1024;
+const MAX_PUSHED_BYTES = 64 * 1024;
+/** In between, a response is pushed if one like it for every unary call would add up to no more. */
+const MAX_CROWD_BYTES = 16 * 1024 * 1024;
 
 export interface DispatcherOptions {
   readonly channel: RecordChannel;
@@ -40,6 +44,9 @@ export class Dispatcher implements RecordListener, DispatchLink {
   readonly #calls: (DispatchedCall | null)[] = [];
   /** Calls with more pieces to send. They alternate, so that a short response is not behind a long one. */
   readonly #sending: DispatchedUnary[] = [];
+  /** Those that are open or have ended in this turn, and the latter alone. */
+  #unaryCalls = 0;
+  #endedUnaryCalls = 0;
   /** The parts sent in this turn, and their indexes in the forwarder's table. */
   #shared: Map<Uint8Array, number> | null = null;
   /** Of the current batch. The backlog is shared, so it is updated once for all its records. */
@@ -102,12 +109,18 @@ export class Dispatcher implements RecordListener, DispatchLink {
     if (handler.kind === 'unary') {
       const call = new DispatchedUnary(this, id, path, caller, startedMs, deadlineMs);
       this.#calls[id] = call;
+      this.#unaryCalls++;
       handler.handle(batch.subarray(start + TIMES_BYTES, end), call);
     } else {
       const call = new DispatchedStream(this, id, path, caller, startedMs, deadlineMs);
       this.#calls[id] = call;
       call.listener = handler.open(call);
     }
+  }
+
+  mayPush(bytes: number): boolean {
+    if (bytes <= ALWAYS_PUSHED_BYTES) return true;
+    return bytes <= MAX_PUSHED_BYTES && bytes * this.#unaryCalls <= MAX_CROWD_BYTES;
   }
 
   share(part: Uint8Array): number {
@@ -138,6 +151,8 @@ export class Dispatcher implements RecordListener, DispatchLink {
   onTurnEnd(): void {
     if (this.#shared !== null) this.channel.write(Kind.UNSHARE, 0);
     this.#shared = null;
+    this.#unaryCalls -= this.#endedUnaryCalls;
+    this.#endedUnaryCalls = 0;
   }
 
   observeEnd(call: DispatchedCall, status: Status): void {
@@ -147,6 +162,7 @@ export class Dispatcher implements RecordListener, DispatchLink {
   }
 
   release(id: number): void {
+    if (this.#calls[id] instanceof DispatchedUnary) this.#endedUnaryCalls++;
     this.#calls[id] = null;
   }
 }

@@ -113,7 +113,7 @@ export class Forwarder implements RecordListener, ForwardingLink {
     channel.batch.writeDoubleLE(call?.startedMs ?? 0, at);
     channel.batch.writeDoubleLE(call?.deadlineMs ?? Number.POSITIVE_INFINITY, at + 8);
     channel.batch.set(request, at + TIMES_BYTES);
-    this.inputLoop.countRequest();
+    this.inputLoop.countRequest(request.length);
     if (call !== null) {
       call.observerData = forwarded;
       call.onCancel((reason) => forwarded.cancel(reason));
@@ -133,7 +133,7 @@ export class Forwarder implements RecordListener, ForwardingLink {
   writeCounted(kind: Kind, id: number, value: number, payload: Uint8Array): void {
     this.#options.backlog.add(cost(payload.length));
     this.channel.write(kind, id, value, payload);
-    this.inputLoop.countRequest();
+    this.inputLoop.countRequest(payload.length);
   }
 
   onRecord(kind: Kind, id: number, value: number, batch: Buffer, start: number, end: number): void {

@@ -11,6 +11,9 @@ type Loop = Pick<TransportEnv, 'monotonicMs' | 'afterPoll'>;
 
 /** About what a put costs. */
 const REQUEST_MS = 0.01;
+/** A larger request may be a transaction of many puts, and counts as that many. */
+const BYTES_PER_REQUEST = 256;
+const MAX_WEIGHT = 128;
 const REQUESTS_PER_MARK = 512;
 /** The next turn begins while so many are under way, so that the handlers do not run out of work. */
 const MARKS_AHEAD = 2;
@@ -37,8 +40,10 @@ export class InputLoop implements Loop {
     if (this.#callbacks.push(callback) === 1) this.#loop.afterPoll(this.#awaitMarks);
   }
 
-  countRequest(): void {
-    if (++this.#requests % REQUESTS_PER_MARK !== 0) return;
+  countRequest(bytes: number): void {
+    const weight = Math.min(Math.max(1, Math.floor(bytes / BYTES_PER_REQUEST)), MAX_WEIGHT);
+    this.#requests += weight;
+    if (this.#requests % REQUESTS_PER_MARK >= weight) return;
     this.#marksUnderWay++;
     this.#sendMark();
   }

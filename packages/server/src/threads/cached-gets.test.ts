@@ -4,8 +4,10 @@ import type { StoreEvent } from '@quorate/mvcc';
 import { KeyValue, RangeRequest, RangeResponse } from '@quorate/proto';
 import { expect, test } from 'vitest';
 import { TestUnaryCall } from '../../test/support/calls.ts';
+import type { RangeOperation } from '../apply/operations.ts';
 import { DomainError, type Done } from '../errors.ts';
 import type { Member } from '../member/member.ts';
+import { decodeRangeRequest } from '../services/kv/requests.ts';
 import { CachedGets } from './cached-gets.ts';
 import { KeyCacheReader, KeyCacheWriter } from './key-cache.ts';
 import { ReadPermits } from './read-permits.ts';
@@ -18,6 +20,7 @@ function create() {
   const toMain: (() => void)[] = [];
   const toThread: (() => void)[] = [];
   const confirmations: Done[] = [];
+  const forwarded: RangeOperation[] = [];
   let applied = (_batch: unknown): void => {};
   const board = new PermitBoard();
   // Far ahead of the main thread's, so that no permit stands unless a test wants it to.
@@ -57,7 +60,13 @@ function create() {
     memberId: 1n,
     env: { monotonicMs: () => clock.nowMs, afterPoll },
     board: new PermitBoard(board.memory),
-    fallback: { kind: 'unary', handle: (_, call) => call.fail(2, 'forwarded') },
+    fallback: {
+      kind: 'unary',
+      handle(request, call) {
+        forwarded.push(decodeRangeRequest(request));
+        call.fail(2, 'forwarded');
+      },
+    },
     forwarder: {
       call(name, request, sink) {
         const call = new TestUnaryCall(name, {});
@@ -100,6 +109,7 @@ function create() {
     clock,
     announce,
     confirmations,
+    forwarded,
     begin,
     ask,
     confirm,
@@ -262,3 +272,16 @@ test.each([true, false])(
     expect([outcome(), begin()()]).toEqual(['old@1', 'waiting']);
   },
 );
+
+test('a forwarded get skips its confirmation only if its batch has had one', () => {
+  const { get, begin, ask, confirm, answer, put, member, forwarded } = create();
+  get();
+  begin();
+  ask();
+  put('new');
+  confirm();
+  answer();
+  member.leader = 0n;
+  get();
+  expect(forwarded.map(({ serializable }) => serializable)).toEqual([true, false]);
+});

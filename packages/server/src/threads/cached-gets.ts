@@ -3,11 +3,11 @@
  *
  * The gets of one turn share one request to the main thread (`read-permits.ts`), which is sent after they
  * have all arrived, unless an earlier permit still stands (`standing-permit.ts`). Any other Range, and any
- * get that cannot be answered here, is forwarded as it came.
+ * get that cannot be answered here, is forwarded.
  */
 import { Status, type UnaryCall, type UnaryHandler } from '@quorate/grpc-server';
 import type { Forwarder } from '@quorate/grpc-server/relay';
-import { sizeDelimited } from '@quorate/proto';
+import { RangeRequest, sizeDelimited } from '@quorate/proto';
 import type { RangeOperation } from '../apply/operations.ts';
 import { isFiltered } from '../apply/range.ts';
 import type { ReadTimeline } from '../diagnostics/timeline.ts';
@@ -52,6 +52,8 @@ interface Lane {
 
 /** A permit is only given by a member in this state. */
 const SERVING = { leader: 1n, ended: false };
+/** Appended to a request, it overrides that field. */
+const SERIALIZABLE = RangeRequest.encode({ serializable: true });
 
 export class CachedGets implements UnaryHandler {
   readonly kind = 'unary';
@@ -125,7 +127,9 @@ export class CachedGets implements UnaryHandler {
     timeline.confirmedMs = permit.confirmedMs;
     timeline.caughtUpMs = this.#options.env.monotonicMs();
     for (const { request, key, call } of gets) {
-      if (!this.#reply(key, call, permit.revision, permit.term)) this.#forward(request, call);
+      if (this.#reply(key, call, permit.revision, permit.term)) continue;
+      // The store has caught up for this batch, so a key that has just changed needs no second round.
+      this.#forward(Buffer.concat([request, SERIALIZABLE]), call);
     }
   }
 
