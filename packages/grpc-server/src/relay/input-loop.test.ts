@@ -3,7 +3,7 @@ import { InputLoop } from './input-loop.ts';
 
 test.each([
   [300, 2],
-  [2_560, 20],
+  [5_120, 20],
   [1_000_000, 256],
 ])(
   '1,024 requests of %i bytes make %i marks, and the turn lasts until all but two are back',

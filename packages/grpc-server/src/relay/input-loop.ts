@@ -11,8 +11,10 @@ type Loop = Pick<TransportEnv, 'monotonicMs' | 'afterPoll'>;
 
 /** About what a put costs. */
 const REQUEST_MS = 0.01;
-/** A larger request may be a transaction of many puts, and counts as that many. */
-const BYTES_PER_REQUEST = 256;
+/**
+ * A larger request may be a transaction of many puts, and counts as several. More weight costs throughput.
+ */
+const BYTES_PER_REQUEST = 512;
 const MAX_WEIGHT = 128;
 const REQUESTS_PER_MARK = 512;
 /** The next turn begins while so many are under way, so that the handlers do not run out of work. */
