@@ -18,6 +18,7 @@ import type { WatchEvent, WatchOptions } from '../watch.ts';
 import type { LeaseSession } from './lease-session.ts';
 import { slotOf } from './queue-slot.ts';
 
+/** For a read that is repeated, however early its timeout was reported. */
 const MIN_RETRY_TIMEOUT_MS = 1_000;
 
 /** A key in the queue. The revision distinguishes it from a later key of the same name. */

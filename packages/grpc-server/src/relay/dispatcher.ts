@@ -44,7 +44,7 @@ export class Dispatcher implements RecordListener, DispatchLink {
   readonly #calls: (DispatchedCall | null)[] = [];
   /** Calls with more pieces to send. They alternate, so that a short response is not behind a long one. */
   readonly #sending: DispatchedUnary[] = [];
-  /** Those that are open or have ended in this turn, and the latter alone. */
+  /** A call that has ended counts until the end of the turn, since its response is still in the channel. */
   #unaryCalls = 0;
   #endedUnaryCalls = 0;
   /** The parts sent in this turn, and their indexes in the forwarder's table. */

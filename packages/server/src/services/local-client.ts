@@ -67,7 +67,7 @@ export class LocalClient implements RecipeClient {
     this.#options = options;
   }
 
-  /** Each HTTP request has a client of its own. */
+  /** Each HTTP request has a client of its own, so those of one member form a group. */
   get group(): object {
     return this.#options.handlers;
   }
