@@ -94,6 +94,7 @@ export class SendQueue implements StreamSender {
     const mayPass = frameBytes <= this.#writer.maxFrameBytes || this.#ready.isEmpty;
     if (mayPass && this.#fits(stream, frameBytes)) {
       this.#frameParts(stream, parts, length);
+      this.#gainedBytes += stream.reservedBytes;
       if (onSent !== undefined) this.#writer.afterWrite(onSent);
       this.#host.wantFlush();
       return true;

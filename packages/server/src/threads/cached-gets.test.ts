@@ -144,11 +144,12 @@ test('a thread that has not heard of a new cache gets no stale record from the o
 });
 
 test('a slow disk does not hold up a turn: the gets that there is no time for are forwarded', () => {
-  const { begin, ask, confirm, answer, get, store } = create();
+  const { begin, ask, confirm, answer, get, store, forwarded } = create();
   store.loadMs = 5;
   const outcomes = ['a', 'b', 'c'].map((name) => begin(false, Buffer.from(name)));
   for (const step of [ask, confirm, answer]) step();
   expect(outcomes.map((outcome) => outcome())).toEqual(['old@1', 'old@1', 'forwarded']);
+  expect(forwarded).toMatchObject([{ serializable: false }]);
   expect(get()).toBe('old@1');
 });
 

@@ -36,8 +36,15 @@ export interface CachedGetsOptions {
   readonly fallback: UnaryHandler;
 }
 
+interface WaitingGet {
+  readonly request: Uint8Array;
+  readonly key: Uint8Array;
+  readonly call: UnaryCall;
+  readonly wasCached: boolean;
+}
+
 interface Batch {
-  readonly gets: { readonly request: Uint8Array; readonly key: Uint8Array; readonly call: UnaryCall }[];
+  readonly gets: WaitingGet[];
   readonly missingKeys: Uint8Array[];
   readonly timeline: ReadTimeline;
 }
@@ -87,7 +94,7 @@ export class CachedGets implements UnaryHandler {
     const state = this.cache!.state(key);
     if (state === 'too-large') return false;
     const batch = lane.open ?? this.#begin(lane);
-    batch.gets.push({ request, key, call });
+    batch.gets.push({ request, key, call, wasCached: state !== 'missing' });
     if (state === 'missing') batch.missingKeys.push(key);
     if (!serializable) call.observerData = batch.timeline;
     return true;
@@ -126,10 +133,11 @@ export class CachedGets implements UnaryHandler {
     lane.standing = permit.epoch === null ? null : permit;
     timeline.confirmedMs = permit.confirmedMs;
     timeline.caughtUpMs = this.#options.env.monotonicMs();
-    for (const { request, key, call } of gets) {
+    for (const { request, key, call, wasCached } of gets) {
       if (this.#reply(key, call, permit.revision, permit.term)) continue;
       // The store has caught up for this batch, so a key that has just changed needs no second round.
-      this.#forward(Buffer.concat([request, SERIALIZABLE]), call);
+      // Others may be on the disk, and are prefetched together during theirs.
+      this.#forward(wasCached ? Buffer.concat([request, SERIALIZABLE]) : request, call);
     }
   }
 

@@ -87,6 +87,7 @@ export class RecipeApi {
     for await (const line of lines) {
       if (!response.headersSent)
         response.writeHead(200, { ...NO_STORE, 'Content-Type': 'application/x-ndjson' });
+      await this.#streamWrites.waitForTurn();
       for (const chunk of chunksOfLine(this.#listings.lineOf(line))) {
         await this.#streamWrites.waitForTurn();
         if (!response.write(chunk)) await once(response, 'drain', { signal });
