@@ -2,7 +2,7 @@
  * Durations, integers, quoted strings and sizes in Go's notation and with Go's error messages, as in etcdctl.
  */
 import * as go from '@quorate/proto/flags';
-import { decodeRaw, encodeRaw } from './raw-text.ts';
+import { decodeRaw, encodeRaw, unescapeByte } from './raw-text.ts';
 
 /** `1m30s` in milliseconds. @throws Error with Go's text */
 export function parseDurationMs(text: string): number {
@@ -100,7 +100,8 @@ export function quote(value: string | Uint8Array): string {
 function escapeCharacter(char: string): string {
   const code = char.codePointAt(0)!;
   if (code < 0x80) return SHORT_ESCAPES[char] ?? BYTE_ESCAPES[code]!;
-  if (code >= 0xdc80 && code <= 0xdcff) return BYTE_ESCAPES[code - 0xdc00]!;
+  const byte = unescapeByte(char);
+  if (byte !== null) return BYTE_ESCAPES[byte]!;
   return code <= 0xffff
     ? `\\u${code.toString(16).padStart(4, '0')}`
     : `\\U${code.toString(16).padStart(8, '0')}`;

@@ -24,12 +24,18 @@ function escapeByte(byte: number): string {
   return String.fromCharCode(0xdc00 + byte);
 }
 
+/** The invalid byte that `char` stands for; null if it is an ordinary character. */
+export function unescapeByte(char: string): number | null {
+  const code = char.codePointAt(0)!;
+  return code >= 0xdc80 && code <= 0xdcff ? code - 0xdc00 : null;
+}
+
 export function encodeRaw(text: string): Uint8Array {
   if (!/[\udc80-\udcff]/.test(text)) return Buffer.from(text, 'utf8');
   const parts: Buffer[] = [];
   for (const char of text) {
-    const code = char.codePointAt(0)!;
-    parts.push(code >= 0xdc80 && code <= 0xdcff ? Buffer.of(code - 0xdc00) : Buffer.from(char, 'utf8'));
+    const byte = unescapeByte(char);
+    parts.push(byte === null ? Buffer.from(char, 'utf8') : Buffer.of(byte));
   }
   return Buffer.concat(parts);
 }
