@@ -3,7 +3,8 @@ import { describe } from 'vitest';
 import type { Network } from '../src/transport/network.ts';
 import type { PeerNetwork } from '../src/transport/peer-network.ts';
 import { type NetworkWorld, networkContract } from './network.contract.ts';
-import { openPeer, until, urlOf } from './support/peer-networks.ts';
+import { openPeer, until } from './support/peer-networks.ts';
+import { securePeerOptions } from './tls/support.ts';
 
 const IDS = [1n, 2n, 3n];
 
@@ -16,11 +17,20 @@ function introduce(
   }
 }
 
-describe('members over gRPC', () =>
+describe.each([
+  { name: 'gRPC', undialable: null, isSecure: false },
+  { name: 'gRPC, when member 2 cannot be dialled', undialable: 2n, isSecure: false },
+  { name: 'mutual TLS, when member 2 cannot be dialled', undialable: 2n, isSecure: true },
+])('members over $name', ({ undialable, isSecure }) =>
   networkContract(async (): Promise<NetworkWorld> => {
     const networks = new Map<bigint, PeerNetwork>();
-    for (const id of IDS) networks.set(id, await openPeer(id));
-    const urls = new Map([...networks].map(([id, network]) => [id, [urlOf(network)]]));
+    const urls = new Map<bigint, string[]>();
+    for (const id of IDS) {
+      const network = await openPeer(id, isSecure ? await securePeerOptions() : {});
+      const address = id === undialable ? '127.0.0.1:1' : network.addresses[0];
+      networks.set(id, network);
+      urls.set(id, [`${isSecure ? 'https' : 'http'}://${address}`]);
+    }
     introduce(networks, urls);
     return {
       networks,
@@ -29,7 +39,8 @@ describe('members over gRPC', () =>
       until,
       end: async () => void (await Promise.all([...networks.values()].map((network) => network.close()))),
     };
-  }));
+  }),
+);
 
 describe('members in a simulation', () =>
   networkContract(async (): Promise<NetworkWorld> => {

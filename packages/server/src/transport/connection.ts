@@ -10,12 +10,17 @@ import { isSecure, parseUrl } from '../config/urls.ts';
 import type { TlsEndpoint } from '../tls/endpoint.ts';
 import type { CallDone } from './network.ts';
 
-export interface ConnectionOptions {
-  readonly maxMessageBytes: number;
+export interface DialOptions {
   /** For `https` URLs. Without it no certificate is presented, and Node's default CAs are trusted. */
   readonly tls?: TlsEndpoint | null;
   /** The addresses of the URL's host, at least one. Without them the socket looks it up. */
   readonly addresses?: LookupAddress[] | undefined;
+}
+
+export interface ConnectionOptions extends DialOptions {
+  readonly maxMessageBytes: number;
+  /** A connection that the peer has opened for us (`dial-back.ts`). Then nothing is dialled. */
+  readonly socket?: Socket;
 }
 
 export type CallMetadata = ReadonlyMap<string, string>;
@@ -29,12 +34,7 @@ export class Connection {
     const { host, port, socketPath } = parsed;
     const isFile = socketPath !== null;
     const authority = host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
-    const lookup = options.addresses && answerWith(options.addresses);
-    const target = isFile ? { path: socketPath } : { host, port: Number(port), noDelay: true, lookup };
-    const socket = isSecure(parsed)
-      ? connectSecurely(target, isFile ? 'localhost' : host, options.tls ?? null)
-      : connect(target);
-    this.#client = new GrpcClient(socket, {
+    this.#client = new GrpcClient(options.socket ?? dial(url, 'h2', options), {
       scheme: isSecure(parsed) ? 'https' : 'http',
       authority: isFile ? 'localhost' : authority,
       maxMessageBytes: options.maxMessageBytes,
@@ -77,14 +77,33 @@ export class Connection {
   }
 }
 
+type Protocol = 'h2' | 'http/1.1';
+
+/** Starts connecting, or throws if `url` is malformed. */
+export function dial(url: string, protocol: Protocol, { tls = null, addresses }: DialOptions): Socket {
+  const parsed = parseUrl(url);
+  const { host, port, socketPath } = parsed;
+  const isFile = socketPath !== null;
+  const lookup = addresses && answerWith(addresses);
+  const target = isFile ? { path: socketPath } : { host, port: Number(port), noDelay: true, lookup };
+  return isSecure(parsed)
+    ? connectSecurely(target, isFile ? 'localhost' : host, protocol, tls)
+    : connect(target);
+}
+
 /** Answers asynchronously, as sockets expect. */
 function answerWith(addresses: LookupAddress[]): LookupFunction {
   const { address, family } = addresses[0]!;
   return (_host, { all }, done) => queueMicrotask(() => done(null, all ? addresses : address, family));
 }
 
-function connectSecurely(target: TlsConnectionOptions, host: string, tls: TlsEndpoint | null): Socket {
-  const options = { ...target, ALPNProtocols: ['h2'] };
+function connectSecurely(
+  target: TlsConnectionOptions,
+  host: string,
+  protocol: Protocol,
+  tls: TlsEndpoint | null,
+): Socket {
+  const options = { ...target, ALPNProtocols: [protocol] };
   const socket =
     tls?.dial(options, host) ??
     process
@@ -93,7 +112,8 @@ function connectSecurely(target: TlsConnectionOptions, host: string, tls: TlsEnd
   // Older releases of Node ignore the `noDelay` option of `tls.connect`.
   socket.setNoDelay(true);
   socket.once('secureConnect', () => {
-    if (socket.alpnProtocol !== 'h2') socket.destroy(new Error('the peer does not speak HTTP/2'));
+    if (protocol === 'h2' && socket.alpnProtocol !== 'h2')
+      socket.destroy(new Error('the peer does not speak HTTP/2'));
   });
   return socket;
 }

@@ -39,6 +39,8 @@ export const FrameKind = {
   failure: 12,
   /** The snapshot is installed, or was not needed. */
   success: 13,
+  /** Asks the caller for a further connection, if it has offered that (`dial-back.ts`). */
+  dialBack: 14,
 } as const;
 export type FrameKind = (typeof FrameKind)[keyof typeof FrameKind];
 

@@ -9,6 +9,7 @@
  *     quorate-min-version   the oldest server version that the caller works with
  *     quorate-channel       message streams only: `control` or `log`
  *     quorate-peer-urls     message streams only, optional: where to reach the caller (see `peer-network.ts`)
+ *     quorate-dials-back    control streams only, optional: `1` if the caller takes `dialBack` frames
  *
  * As in etcd, each side refuses a peer that is older than its minimum version or that requires a newer one.
  */
@@ -31,6 +32,8 @@ export const Path = {
   snapshot: '/quorate.peer.v1.Peer/Snapshot',
   call: '/quorate.peer.v1.Peer/Call',
   cluster: '/quorate.peer.v1.Peer/Cluster',
+  /** Not gRPC: see `dial-back.ts`. */
+  dialBack: '/quorate/dial-back',
 } as const;
 
 /** `control` carries votes and heartbeats, `log` carries entries. Each has its own connection. */
@@ -50,6 +53,7 @@ export interface Caller {
   readonly channel: string;
   /** The URLs that the caller advertises, if any. */
   readonly peerUrls: readonly string[];
+  readonly dialsBack: boolean;
 }
 
 export interface Refusal {
@@ -61,7 +65,7 @@ export interface Refusal {
 
 /** @param allowRemote whether to accept an unknown caller that advertises its peer URLs */
 export function checkHandshake(
-  metadata: RequestMetadata,
+  metadata: Pick<RequestMetadata, 'get'>,
   own: Identity,
   membership: { isKnown(id: bigint): boolean; isRemoved(id: bigint): boolean },
   allowRemote: boolean,
@@ -102,7 +106,8 @@ export function checkHandshake(
   const serverVersion = text('quorate-version');
   const versions = checkVersions(serverVersion, text('quorate-min-version'), own.serverVersion);
   if (versions !== null) return refuse('PEER_VERSION', versions);
-  return { from, serverVersion, channel: text('quorate-channel'), peerUrls };
+  const dialsBack = text('quorate-dials-back') === '1';
+  return { from, serverVersion, channel: text('quorate-channel'), peerUrls, dialsBack };
 }
 
 /** @returns why two servers do not work together, or null */
@@ -119,7 +124,12 @@ export function checkVersions(theirs: string, theirMinimum: string, own: string)
 }
 
 /** The metadata that a caller sends. `channel` is given for message streams only. */
-export function handshakeMetadata(own: Identity, to: bigint, channel?: Channel): Map<string, string> {
+export function handshakeMetadata(
+  own: Identity,
+  to: bigint,
+  channel?: Channel,
+  dialsBack = false,
+): Map<string, string> {
   const metadata = new Map<string, string>();
   metadata.set('quorate-protocol', PROTOCOL);
   metadata.set('quorate-cluster-id', formatId(own.clusterId));
@@ -131,6 +141,7 @@ export function handshakeMetadata(own: Identity, to: bigint, channel?: Channel):
     metadata.set('quorate-channel', channel);
     const urls = (own.peerUrls?.() ?? []).filter(isAdvertisable).slice(0, MAX_ADVERTISED_URLS);
     if (urls.length > 0) metadata.set('quorate-peer-urls', urls.join(','));
+    if (dialsBack) metadata.set('quorate-dials-back', '1');
   }
   return metadata;
 }

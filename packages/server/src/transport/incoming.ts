@@ -5,10 +5,13 @@
  * the stream, and nothing from its gRPC message is delivered. A peer has at most one stream per channel and
  * one snapshot; a new one replaces the old, whose connection must have died unnoticed.
  */
+import type { IncomingMessage } from 'node:http';
+import type { Socket } from 'node:net';
 import {
   type Handler,
   type HandlerTable,
   type Metadata,
+  remoteAddressOf,
   Status,
   type StreamCall,
   type StreamListener,
@@ -17,6 +20,7 @@ import {
 import { formatId } from '../cluster/ids.ts';
 import type { Timer } from '../env.ts';
 import { encodeCluster } from './cluster-view.ts';
+import { DialBackWaiters } from './dial-back.ts';
 import { failureOf, PeerError, REFUSAL_STATUS } from './errors.ts';
 import {
   decodeFrames,
@@ -55,15 +59,17 @@ export interface PeerDirectory {
   describe(): ClusterView;
 }
 
-/** Pongs and keep-alives are dropped while this much is queued for a peer that does not read. */
-const MAX_UNREAD_PONG_BYTES = 64 * 1024;
+/** Frames such as pongs are dropped while this much is queued for a peer that does not read. */
+const MAX_UNREAD_BYTES = 64 * 1024;
 
 interface OpenStream {
   readonly from: bigint;
   readonly call: StreamCall;
 }
 
-interface MessageStream extends OpenStream, Pick<Caller, 'channel'> {
+interface MessageStream extends OpenStream, Pick<Caller, 'channel' | 'dialsBack'> {
+  /** When it was opened or last pinged. */
+  heardMs: number;
   /** Since the last keep-alive timer. */
   wasPinged: boolean;
 }
@@ -81,6 +87,7 @@ export class PeerHandlers {
   /** By peer and channel. */
   readonly #streams = new Map<string, MessageStream>();
   readonly #snapshots = new Map<bigint, OpenStream & { readonly content: IncomingSnapshot }>();
+  readonly #dialBackWaiters = new DialBackWaiters();
   #keepAliveTimer: Timer;
 
   constructor(context: TransportContext, peers: PeerDirectory) {
@@ -112,6 +119,28 @@ export class PeerHandlers {
     }
   }
 
+  /** A silent stream does not count: waiting for it would delay the reconnection after a partition. */
+  offersDialBack(peer: bigint): boolean {
+    const { env, limits } = this.#context;
+    const stream = this.#streams.get(streamKey(peer, 'control'));
+    return stream?.dialsBack === true && env.monotonicMs() - stream.heardMs < limits.silenceMs;
+  }
+
+  requestDialBack(peer: bigint, take: (socket: Socket) => void): () => void {
+    const stream = this.#streams.get(streamKey(peer, 'control'));
+    if (stream?.dialsBack) sendIfRead(stream.call, frame(FrameKind.dialBack));
+    return this.#dialBackWaiters.add(peer, take);
+  }
+
+  /** Takes a CONNECT request and its connection. */
+  acceptDialBack({ url, headersDistinct, socket }: IncomingMessage): void {
+    const metadata = { get: (name: string) => headersDistinct[name]?.[0] };
+    const address = remoteAddressOf(socket) ?? 'local';
+    const caller = url === Path.dialBack ? this.#checkCaller(metadata, address, false) : null;
+    if (caller === null || isRefusal(caller)) socket.destroy();
+    else this.#dialBackWaiters.accept(caller.from, socket);
+  }
+
   close(): void {
     this.#keepAliveTimer.cancel();
     for (const { call } of this.#streams.values()) call.end(Status.UNAVAILABLE, 'this member is stopping');
@@ -130,9 +159,9 @@ export class PeerHandlers {
     const { env, limits } = this.#context;
     return env.setTimer(limits.pingIntervalMs, () => {
       this.#keepAliveTimer = this.#armKeepAlive();
-      for (const { call, content } of this.#snapshots.values()) showLife(call, content.signOfLife);
+      for (const { call, content } of this.#snapshots.values()) sendIfRead(call, content.signOfLife);
       for (const stream of this.#streams.values()) {
-        if (stream.channel === 'log' && !stream.wasPinged) showLife(stream.call, UNASKED_PONG);
+        if (stream.channel === 'log' && !stream.wasPinged) sendIfRead(stream.call, UNASKED_PONG);
         stream.wasPinged = false;
       }
     });
@@ -141,10 +170,11 @@ export class PeerHandlers {
   #openMessages(call: StreamCall): StreamListener {
     const caller = this.#accept(call, true);
     if (caller === null) return IGNORE_STREAM;
-    const { from, channel } = caller;
-    const key = `${from}/${channel}`;
+    const { env } = this.#context;
+    const { from, channel, dialsBack } = caller;
+    const key = streamKey(from, channel);
     this.#streams.get(key)?.call.end(Status.ABORTED, 'replaced by a newer stream');
-    const open = { from, call, channel, wasPinged: false };
+    const open = { from, call, channel, dialsBack, heardMs: env.monotonicMs(), wasPinged: false };
     this.#streams.set(key, open);
     const forget = (): void => {
       if (this.#streams.get(key) !== open) return;
@@ -153,7 +183,7 @@ export class PeerHandlers {
     };
     call.onCancel(forget);
     // Tells the caller that it can count on them.
-    if (channel === 'log') showLife(call, UNASKED_PONG);
+    if (channel === 'log') sendIfRead(call, UNASKED_PONG);
     this.#peers.onStreamOpened(from);
     const traffic = this.#peers.traffic(from);
     const deliver = (message: Uint8Array): void => {
@@ -175,7 +205,8 @@ export class PeerHandlers {
           if (frame.kind === FrameKind.message) deliver(frame.bytes);
           else {
             open.wasPinged = true;
-            showLife(call, { ...frame, kind: FrameKind.pong });
+            open.heardMs = env.monotonicMs();
+            sendIfRead(call, { ...frame, kind: FrameKind.pong });
           }
         }
       },
@@ -320,7 +351,7 @@ export class PeerHandlers {
     return null;
   }
 
-  #checkCaller(metadata: Metadata, address: string, allowRemote: boolean): Caller | Refusal {
+  #checkCaller(metadata: Pick<Metadata, 'get'>, address: string, allowRemote: boolean): Caller | Refusal {
     const { own, logger } = this.#context;
     const caller = checkHandshake(metadata, own, this.#peers, allowRemote);
     if (isRefusal(caller)) {
@@ -387,6 +418,10 @@ export class PeerHandlers {
   }
 }
 
-function showLife(call: StreamCall, sign: Frame): void {
-  if (call.queuedBytes < MAX_UNREAD_PONG_BYTES) call.write(encodeFrames([sign]));
+function streamKey(from: bigint, channel: string): string {
+  return `${from}/${channel}`;
+}
+
+function sendIfRead(call: StreamCall, reply: Frame): void {
+  if (call.queuedBytes < MAX_UNREAD_BYTES) call.write(encodeFrames([reply]));
 }

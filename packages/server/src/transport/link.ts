@@ -9,21 +9,22 @@
  * dialling, and dropped between attempts because they would be stale. Every drop is reported.
  *
  * The link pings the peer and closes the connection after `silenceMs` without a pong, long before TCP would
- * notice. Reconnection uses exponential backoff with jitter and rotates through the peer's URLs.
+ * notice. Reconnection uses exponential backoff with jitter and rotates through the peer's URLs. When
+ * none of them leads to the peer, it is asked to dial back.
  */
 import type { Timer } from '../env.ts';
 import { PeerError, REFUSAL_STATUS } from './errors.ts';
 import { encodeFrames, type Frame, FrameKind, frameMessages, numberFrame, readNumber } from './frames.ts';
 import type { Channel } from './handshake.ts';
 import type { MessageKind, OutgoingMessage } from './network.ts';
-import type { PeerContext } from './options.ts';
+import type { PeerContext, Route } from './options.ts';
 import { OutgoingStream } from './outgoing-stream.ts';
 import { SendQueue } from './send-queue.ts';
 
 export interface LinkListener {
   /** Messages were dropped, or may have been. */
   onDrop(): void;
-  onOpen(url: string): void;
+  onOpen(route: Route): void;
   /** An attempt failed, or an open stream ended. */
   onDown(error: PeerError, url: string, wasOpen: boolean): void;
 }
@@ -33,6 +34,9 @@ const LOG_TIMEOUT_FACTOR = 5;
 /** Unasked pongs wait behind nothing. Still above 1, since a new connection loses the proposals in flight. */
 const UNASKED_TIMEOUT_FACTOR = 2;
 
+/** The errors of an attempt that has not reached the peer, so that another route may do better. */
+const NOT_REACHED = new Set(['PEER_UNREACHABLE', 'PEER_TIMEOUT', 'PEER_OTHER_CLUSTER', 'PEER_OTHER_MEMBER']);
+
 export class Link {
   readonly #context: PeerContext;
   readonly #channel: Channel;
@@ -40,6 +44,9 @@ export class Link {
   readonly #queue: SendQueue;
   #urls: readonly string[] = [];
   #urlIndex = 0;
+  /** Dials in a row that have not reached the peer. */
+  #missedDials = 0;
+  #isReversed = false;
   #stream: OutgoingStream | null = null;
   #retry: Timer | null = null;
   #pingTimer: Timer | null = null;
@@ -72,20 +79,22 @@ export class Link {
     return this.#openSinceMs === null ? null : this.#stream;
   }
 
-  /** The URL in use or tried next. */
-  get url(): string {
-    return this.#urls[this.#urlIndex] ?? '';
+  /** The route in use or tried next. */
+  get route(): Route {
+    return { url: this.#urls[this.#urlIndex] ?? '', isReversed: this.#isReversed };
   }
 
   /** Stays connected when the URL in use is among the new ones. */
   setUrls(urls: readonly string[]): void {
-    const current = this.url;
+    const current = this.route.url;
     this.#urls = urls;
     this.#urlIndex = Math.max(0, urls.indexOf(current));
     if (urls.includes(current) && (this.#stream !== null || this.#retry !== null)) return;
     this.#attempts = 0;
     this.#stream?.end(new PeerError('PEER_CLOSED', 'the URLs of the peer changed'));
     this.#urlIndex = 0;
+    this.#missedDials = 0;
+    this.#isReversed = false;
     this.#dialNow();
   }
 
@@ -133,7 +142,7 @@ export class Link {
     this.#retry?.cancel();
     this.#retry = null;
     if (this.#closed || this.#urls.length === 0) return;
-    this.#stream = new OutgoingStream(this.#context, this.url, this.#channel, {
+    this.#stream = new OutgoingStream(this.#context, this.route, this.#channel, {
       onOpen: () => this.#onOpen(),
       onFrame: (frame) => this.#onPong(frame),
       onRoom: () => this.flush(),
@@ -149,7 +158,7 @@ export class Link {
     this.#timeoutFactor = this.#channel === 'log' ? LOG_TIMEOUT_FACTOR : 1;
     this.#lastRefused = false;
     this.#armPing();
-    this.#listener.onOpen(this.url);
+    this.#listener.onOpen(this.route);
     this.flush();
   }
 
@@ -169,7 +178,7 @@ export class Link {
 
   #onEnd(error: PeerError): void {
     const { env, limits, traffic } = this.#context;
-    const url = this.url;
+    const { url } = this.route;
     const wasOpen = this.#openSinceMs !== null;
     // Only a connection that lasted resets the backoff, so a flapping one keeps backing off.
     if (wasOpen && env.monotonicMs() - this.#openSinceMs! >= limits.maxReconnectMs) this.#attempts = 0;
@@ -180,15 +189,27 @@ export class Link {
     const dropped = this.#queue.clear();
     if (this.#closed) return;
     if (wasOpen && this.#channel === 'control') traffic.disconnects++;
-    this.#urlIndex = (this.#urlIndex + 1) % Math.max(1, this.#urls.length);
-    const delayMs = Math.min(limits.maxReconnectMs, limits.reconnectMs * 2 ** Math.min(this.#attempts, 10));
-    this.#attempts++;
-    const jitteredMs = delayMs / 2 + (env.randomInt(1_000) / 1_000) * (delayMs / 2);
-    this.#retry = env.setTimer(jitteredMs, () => this.#dialNow());
+    this.#chooseNextRoute(!wasOpen && NOT_REACHED.has(error.code));
+    this.#retry = env.setTimer(this.#isReversed ? 0 : this.#backOff(), () => this.#dialNow());
     this.#dropped(dropped);
     // Messages in flight may have been lost.
     if (wasOpen) this.#listener.onDrop();
     this.#listener.onDown(error, url, wasOpen);
+  }
+
+  #chooseNextRoute(hasMissed: boolean): void {
+    this.#missedDials = hasMissed && !this.#isReversed ? this.#missedDials + 1 : 0;
+    const urlCount = Math.max(1, this.#urls.length);
+    this.#isReversed = this.#missedDials >= urlCount && this.#context.offersDialBack();
+    if (!this.#isReversed) this.#urlIndex = (this.#urlIndex + 1) % urlCount;
+  }
+
+  /** @returns the milliseconds until the next attempt */
+  #backOff(): number {
+    const { env, limits } = this.#context;
+    const delayMs = Math.min(limits.maxReconnectMs, limits.reconnectMs * 2 ** Math.min(this.#attempts, 10));
+    this.#attempts++;
+    return delayMs / 2 + (env.randomInt(1_000) / 1_000) * (delayMs / 2);
   }
 
   #dropped(count: number): void {

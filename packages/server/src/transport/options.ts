@@ -1,4 +1,5 @@
 /** Options and limits of the peer transport. */
+import type { Socket } from 'node:net';
 import type { MemberInfo } from '../cluster/members.ts';
 import { MAX_REQUEST_BYTES } from '../config/config.ts';
 import type { EndpointUrl } from '../config/urls.ts';
@@ -63,6 +64,19 @@ export interface TransportContext {
 export interface PeerContext extends TransportContext {
   readonly to: bigint;
   readonly traffic: PeerTraffic;
+  /** Whether the peer can be asked for a connection now (`dial-back.ts`). */
+  offersDialBack(): boolean;
+  /** Asks for one, which may never come. @returns a function that ends the wait */
+  requestDialBack(take: (socket: Socket) => void): () => void;
+  /** Serves a connection as if the peer port had accepted it. */
+  serve(socket: Socket): void;
+}
+
+/** How to get a connection to a peer. */
+export interface Route {
+  readonly url: string;
+  /** The peer is asked to dial back, instead of being dialled at `url`. */
+  readonly isReversed: boolean;
 }
 
 export interface PeerLimits {
@@ -78,6 +92,8 @@ export interface PeerLimits {
   readonly inFlightBytes: number;
   /** Callers from this cluster that are admitted although they are not in the applied member list. */
   readonly maxRemotes: number;
+  /** Connections that one peer has asked for and that are not made yet. With 0, none are offered. */
+  readonly maxDialBacks: number;
   /** Calls in flight to one peer. */
   readonly maxCalls: number;
   /** Total request size of those calls. A single call is allowed regardless. */
@@ -120,6 +136,8 @@ export function peerLimits(
     inFlightBytes: 4 * MiB,
     // More than could plausibly be added while this member is down.
     maxRemotes: 16,
+    // The control link, the log link and a snapshot.
+    maxDialBacks: 3,
     maxCalls: 1_024,
     maxCallBytes: 2 * largestMessageBytes(maxRequestBytes),
     snapshotWindowBytes: 4 * MiB,

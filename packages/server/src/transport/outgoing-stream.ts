@@ -6,18 +6,17 @@
  *
  * Back-pressure: `hasRoom` is false while too many bytes are unsent, and `onRoom` fires when they drain.
  */
-import type { LookupAddress } from 'node:dns';
 import type { ClientCall } from '@quorate/grpc-server';
 import { formatId } from '../cluster/ids.ts';
 import { parseUrl } from '../config/urls.ts';
 import type { Timer } from '../env.ts';
-import { Connection } from './connection.ts';
+import { Connection, type ConnectionOptions } from './connection.ts';
+import { BackDialer } from './dial-back.ts';
 import { PeerError } from './errors.ts';
 import { decodeFrames, type Frame, FrameKind, readTexts } from './frames.ts';
 import { type Channel, handshakeMetadata, Path, parseId } from './handshake.ts';
-import type { LookupDone } from './host-resolver.ts';
 import type { CallDone } from './network.ts';
-import type { PeerContext } from './options.ts';
+import type { PeerContext, Route } from './options.ts';
 
 export interface OutgoingStreamListener {
   onOpen(): void;
@@ -27,6 +26,8 @@ export interface OutgoingStreamListener {
   onEnd(error: PeerError): void;
 }
 
+type Purpose = Channel | 'snapshot';
+
 export class OutgoingStream {
   readonly #context: PeerContext;
   readonly #maxUnsentBytes: number;
@@ -35,44 +36,60 @@ export class OutgoingStream {
   #connection: Connection | null = null;
   #call: ClientCall | null = null;
   #timer: Timer | null = null;
+  #backDialer: BackDialer | null = null;
+  #cancelDialBack: (() => void) | null = null;
   #calls = new Map<object, (error: Error) => void>();
   /** Total request size of the calls in flight. */
   #callBytes = 0;
 
-  constructor(
-    context: PeerContext,
-    url: string,
-    purpose: Channel | 'snapshot',
-    listener: OutgoingStreamListener,
-  ) {
-    const { env, limits, resolver } = context;
+  constructor(context: PeerContext, route: Route, purpose: Purpose, listener: OutgoingStreamListener) {
+    const { limits } = context;
     this.#context = context;
     this.#listener = listener;
     this.#maxUnsentBytes = purpose === 'snapshot' ? limits.snapshotWindowBytes : limits.inFlightBytes;
-    const fail = (error: Error): void => {
-      env.afterPoll(() => this.end(new PeerError('PEER_UNREACHABLE', error.message, { cause: error })));
-    };
-    const dial: LookupDone = (lookupError, addresses) => {
-      if (this.#state === 'ended') return;
-      try {
-        if (lookupError === null) this.#dial(url, purpose, addresses);
-        else fail(lookupError);
-      } catch (error) {
-        fail(error as Error);
-      }
-    };
+    this.#attempt(() => {
+      if (route.isReversed) this.#awaitDialBack(route.url, purpose);
+      else this.#dial(route.url, purpose);
+    });
+  }
+
+  #dial(url: string, purpose: Purpose): void {
+    const { limits, resolver, tls } = this.#context;
+    resolver.find(parseUrl(url).host, limits.handshakeMs, (lookupError, addresses) => {
+      this.#attempt(() => {
+        if (lookupError !== null) throw lookupError;
+        if (purpose === 'control')
+          this.#backDialer = BackDialer.create(this.#context, url, { tls, addresses });
+        this.#open(url, purpose, { tls, addresses });
+      });
+    });
+  }
+
+  #awaitDialBack(url: string, purpose: Purpose): void {
+    this.#armTimeout('the peer did not dial back');
+    this.#cancelDialBack = this.#context.requestDialBack((socket) => {
+      this.#attempt(() => this.#open(url, purpose, { socket }));
+      if (this.#connection === null) socket.destroy();
+    });
+  }
+
+  /** Runs one step of opening. An error ends the stream, in a later turn. */
+  #attempt(step: () => void): void {
+    if (this.#state === 'ended') return;
     try {
-      resolver.find(parseUrl(url).host, limits.handshakeMs, dial);
-    } catch (error) {
-      fail(error as Error);
+      step();
+    } catch (cause) {
+      const error = new PeerError('PEER_UNREACHABLE', (cause as Error).message, { cause });
+      this.#context.env.afterPoll(() => this.end(error));
     }
   }
 
-  #dial(url: string, purpose: Channel | 'snapshot', addresses: LookupAddress[] | undefined): void {
-    const { env, own, to, limits, tls } = this.#context;
+  #open(url: string, purpose: Purpose, options: Omit<ConnectionOptions, 'maxMessageBytes'>): void {
+    const { own, to, limits } = this.#context;
     const path = purpose === 'snapshot' ? Path.snapshot : Path.messages;
-    const metadata = handshakeMetadata(own, to, purpose === 'snapshot' ? undefined : purpose);
-    this.#connection = new Connection(url, { maxMessageBytes: limits.maxMessageBytes, tls, addresses });
+    const channel = purpose === 'snapshot' ? undefined : purpose;
+    const metadata = handshakeMetadata(own, to, channel, this.#backDialer !== null);
+    this.#connection = new Connection(url, { ...options, maxMessageBytes: limits.maxMessageBytes });
     this.#call = this.#connection.stream(path, metadata, {
       onMessage: (message) => this.#receive(message),
       onEnd: (_status, message) => {
@@ -83,12 +100,20 @@ export class OutgoingStream {
       },
     });
     // The lookup does not count: it may be slow and still succeed, and it has a timeout of its own.
-    this.#timer = env.setTimer(limits.handshakeMs, () => {
-      // Poll first, since the welcome may be waiting in the socket.
+    this.#armTimeout('no answer to the handshake');
+  }
+
+  #armTimeout(reason: string): void {
+    const { env, limits } = this.#context;
+    const timer = env.setTimer(limits.handshakeMs, () => {
+      // Poll first, since the answer may be waiting in the socket.
       env.afterPoll(() => {
-        if (this.#state === 'opening') this.end(new PeerError('PEER_TIMEOUT', 'no answer to the handshake'));
+        if (this.#state === 'opening' && this.#timer === timer)
+          this.end(new PeerError('PEER_TIMEOUT', reason));
       });
     });
+    this.#timer?.cancel();
+    this.#timer = timer;
   }
 
   get isOpen(): boolean {
@@ -146,6 +171,8 @@ export class OutgoingStream {
     if (this.#state === 'ended') return;
     this.#state = 'ended';
     this.#timer?.cancel();
+    this.#cancelDialBack?.();
+    this.#backDialer?.close();
     // Fail the calls first, so that they get the real cause instead of the connection's close error.
     for (const fail of [...this.#calls.values()]) fail(error);
     this.#call?.cancel();
@@ -159,8 +186,9 @@ export class OutgoingStream {
         if (this.#state === 'ended') return;
         if (frame.kind === FrameKind.welcome) this.#welcome(frame);
         else if (frame.kind === FrameKind.refusal) this.end(this.#refusal(frame));
-        else if (this.#state === 'open') this.#listener.onFrame(frame);
-        else throw new PeerError('PEER_PROTOCOL', 'a frame before the welcome');
+        else if (this.#state !== 'open') throw new PeerError('PEER_PROTOCOL', 'a frame before the welcome');
+        else if (frame.kind === FrameKind.dialBack) this.#backDialer?.dialBack();
+        else this.#listener.onFrame(frame);
       }
     } catch (error) {
       if (!(error instanceof PeerError)) throw error;

@@ -29,7 +29,13 @@ import type {
   SnapshotContent,
   SnapshotListener,
 } from './network.ts';
-import { type ClusterView, type PeerNetworkOptions, peerLimits, type TransportContext } from './options.ts';
+import {
+  type ClusterView,
+  type PeerContext,
+  type PeerNetworkOptions,
+  peerLimits,
+  type TransportContext,
+} from './options.ts';
 import { Peer } from './peer.ts';
 import { ThrottledLog } from './throttled-log.ts';
 import { PeerTraffic, type SnapshotSaves } from './traffic.ts';
@@ -101,7 +107,7 @@ export class PeerNetwork implements Network {
       handlers: this.#incoming.handlers,
       http: nodeHttpHandOver(async () => {
         this.#http = createPeerHttp(() => this.#describe(), options.hostWhitelist ?? []);
-        return this.#http;
+        return this.#http.on('connect', (request) => this.#incoming.acceptDialBack(request));
       }),
       env,
       limits: {
@@ -306,7 +312,14 @@ export class PeerNetwork implements Network {
   }
 
   #newPeer(to: bigint): Peer {
-    const context = { ...this.#context, to, traffic: this.#trafficOf(to) };
+    const context: PeerContext = {
+      ...this.#context,
+      to,
+      traffic: this.#trafficOf(to),
+      offersDialBack: () => this.#incoming.offersDialBack(to),
+      requestDialBack: (take) => this.#incoming.requestDialBack(to, take),
+      serve: (socket) => this.#server.handleConnection(socket),
+    };
     return new Peer(context, {
       onDrop: () => this.#drop(to),
       onRemoved: () => {

@@ -68,7 +68,7 @@ export class Peer {
       env.afterPoll(() => done(new PeerError('PEER_BUSY', 'another snapshot is on its way to this peer')));
       return;
     }
-    this.#snapshot = new SnapshotSender(this.#context, this.#controlLink.url, message, content, (error) => {
+    this.#snapshot = new SnapshotSender(this.#context, this.#controlLink.route, message, content, (error) => {
       this.#snapshot = null;
       if (error !== null && !this.#closed) {
         this.#context.logger.log(`snapshot ${this.#context.to}`, 'warn', 'snapshot to a peer failed', {
@@ -130,8 +130,11 @@ export class Peer {
     const cause = `${channel} ${this.#context.to}`;
     return new Link(this.#context, channel, {
       onDrop: () => this.#listener.onDrop(),
-      onOpen: (url) => {
-        logger.log(`up ${cause}`, 'info', 'connected to a peer', { ...this.#logFields(), channel, url });
+      onOpen: ({ url, isReversed }) => {
+        const fields = { ...this.#logFields(), channel, url };
+        if (isReversed)
+          logger.log(`up ${cause}`, 'warn', 'a peer that could not be dialled has dialled back', fields);
+        else logger.log(`up ${cause}`, 'info', 'connected to a peer', fields);
         logger.forget(`down ${cause}`);
         if (channel === 'control') this.#snapshot?.cancelIfSilent();
       },

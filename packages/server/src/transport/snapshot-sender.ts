@@ -16,7 +16,7 @@ import type { Done } from '../errors.ts';
 import { errorOf, PeerError } from './errors.ts';
 import { encodeFrames, type Frame, FrameKind, frame, readNumber, readTexts } from './frames.ts';
 import type { SnapshotContent } from './network.ts';
-import type { PeerContext } from './options.ts';
+import type { PeerContext, Route } from './options.ts';
 import { OutgoingStream } from './outgoing-stream.ts';
 import type { PeerTraffic } from './traffic.ts';
 
@@ -44,7 +44,7 @@ export class SnapshotSender {
   #silenceTimer: Timer | null = null;
 
   /** @param done called once, after `content` has been closed */
-  constructor(context: PeerContext, url: string, message: Uint8Array, content: SnapshotContent, done: Done) {
+  constructor(context: PeerContext, route: Route, message: Uint8Array, content: SnapshotContent, done: Done) {
     this.#context = context;
     this.#content = content;
     this.#done = done;
@@ -52,7 +52,7 @@ export class SnapshotSender {
     this.#progressMs = env.monotonicMs();
     this.#heardMs = this.#progressMs;
     this.#recordOutcome = traffic.snapshotsSent.begin(this.#progressMs);
-    this.#stream = new OutgoingStream(context, url, 'snapshot', {
+    this.#stream = new OutgoingStream(context, route, 'snapshot', {
       onOpen: () => {
         this.#stream.write(encodeFrames([frame(FrameKind.message, message)]));
         this.#progressMs = env.monotonicMs();

@@ -5,14 +5,17 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type ConnectionOptions, connect, type TLSSocket } from 'node:tls';
 import { TestCertificate } from '@quorate/testing';
+import { nodeDisk } from '@quorate/wal';
 import { afterAll, onTestFinished } from 'vitest';
 import { resolveConfig, type ServerConfig } from '../../src/config/config.ts';
 import { type FlagName, findFlag } from '../../src/config/flags.ts';
 import { parseValue, Settings } from '../../src/config/settings.ts';
+import { parseUrl } from '../../src/config/urls.ts';
 import type { Env } from '../../src/env.ts';
 import { nodeWorld } from '../../src/node/world.ts';
 import { startServer } from '../../src/server.ts';
 import { RELOAD_INTERVAL_MS } from '../../src/tls/credentials.ts';
+import { openTlsEndpoint } from '../../src/tls/endpoint.ts';
 import { portOf } from '../support/http-server.ts';
 import { loggingEnv } from '../support/peer-networks.ts';
 
@@ -61,6 +64,16 @@ export function configOf(flags: Flags): ServerConfig {
     ([name, text]) => [name, parseValue(findFlag(name)!, text)] as const,
   );
   return resolveConfig(new Settings(new Map(given)));
+}
+
+/** What makes `openPeer` use mutual TLS. */
+export async function securePeerOptions() {
+  const tls = await openTlsEndpoint(configOf(mutualTls()).tls.peer!, {
+    env: loggingEnv().env,
+    disk: nodeDisk,
+  });
+  onTestFinished(() => tls.close());
+  return { tls, listenUrls: [parseUrl(HTTPS)] };
 }
 
 /** An environment that polls files quickly, and whose wall clock a test can move. */

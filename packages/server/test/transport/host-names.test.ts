@@ -35,9 +35,12 @@ function dial(env: SimEnv, resolver: HostResolver, urls: readonly string[]): str
     tls: null,
     snapshotBytesPerSec: Number.POSITIVE_INFINITY,
     traffic: new PeerTraffic(),
+    offersDialBack: () => false,
+    requestDialBack: () => () => {},
+    serve() {},
   };
   const opened: string[] = [];
-  const link = new Link(context, 'log', { onOpen: (url) => opened.push(url), onDrop() {}, onDown() {} });
+  const link = new Link(context, 'log', { onOpen: ({ url }) => opened.push(url), onDrop() {}, onDown() {} });
   onTestFinished(() => link.close());
   link.setUrls(urls);
   return opened;

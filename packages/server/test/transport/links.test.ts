@@ -6,7 +6,8 @@ import type { PeerNetwork } from '../../src/transport/peer-network.ts';
 import { openPeer, until, urlOf } from '../support/peer-networks.ts';
 import { TcpProxy } from '../support/tcp-proxy.ts';
 
-const QUICK = { silenceMs: 300, maxReconnectMs: 200, handshakeMs: 300, pingIntervalMs: 50 };
+/** Nobody dials back, so the proxy carries the connections of member 1, and no others. */
+const QUICK = { maxDialBacks: 0, silenceMs: 300, maxReconnectMs: 200, handshakeMs: 300, pingIntervalMs: 50 };
 
 const opened: { close(): Promise<void> }[] = [];
 afterEach(async () => {
@@ -32,7 +33,7 @@ async function pair(limits = {}) {
 async function steppedPair(receiverLimits: { silenceMs: number; pingIntervalMs: number }) {
   const env = new SimEnv();
   const silenceMs = 2_000;
-  const one = await keep(openPeer(1n, { env, limits: { silenceMs } }));
+  const one = await keep(openPeer(1n, { env, limits: { silenceMs, maxDialBacks: 0 } }));
   const two = await keep(openPeer(2n, { limits: receiverLimits }));
   const joined = await join(one, two, 'http://127.0.0.1:1');
   two.onCall('echo', (_from, request, done) => done(null, request));

@@ -12,7 +12,8 @@ import type { PeerNetwork } from '../../src/transport/peer-network.ts';
 import { loggingEnv, openPeer, until } from '../support/peer-networks.ts';
 import { TcpProxy } from '../support/tcp-proxy.ts';
 
-const QUICK = { silenceMs: 20_000, reconnectMs: 1, maxReconnectMs: 2, handshakeMs: 20_000 };
+/** Nobody dials back, so the proxy carries the connections of member 1, and no others. */
+const QUICK = { maxDialBacks: 0, silenceMs: 20_000, reconnectMs: 1, maxReconnectMs: 2, handshakeMs: 20_000 };
 
 const opened: { close(): Promise<unknown> }[] = [];
 afterEach(async () => {

@@ -11,7 +11,14 @@ import { TcpProxy } from '../support/tcp-proxy.ts';
 
 const CHUNK_BYTES = 64 * 1024;
 const CHUNKS = 8;
-const QUICK = { silenceMs: 400, maxReconnectMs: 100, handshakeMs: 20_000, pingIntervalMs: 50 };
+/** Nobody dials back, so the proxy carries the connections of member 1, and no others. */
+const QUICK = {
+  maxDialBacks: 0,
+  silenceMs: 400,
+  maxReconnectMs: 100,
+  handshakeMs: 20_000,
+  pingIntervalMs: 50,
+};
 
 const opened: { close(): Promise<void> }[] = [];
 afterEach(async () => {
