@@ -213,6 +213,25 @@ describe.skipIf(!installed).each(['etcd', 'quorate'])('on %s', (kind) => {
   });
 });
 
+test('make-mirror outlasts a destination that is away for longer than a command may take', async () => {
+  const [source, destination] = await Promise.all([startQuorate(), startQuorate()]);
+  for (const server of [source, destination]) onTestFinished(() => server.stop());
+  await using from = connect(source.endpoint);
+  await using to = connect(destination.endpoint);
+  const copied = (count: number) =>
+    expect.poll(() => to.kv.count(prefix('k')), { timeout: 60_000 }).toBe(count);
+  await from.kv.put('k1', 'before');
+  const mirroring = startOurs(source.endpoint, '--command-timeout=2s', 'make-mirror', destination.endpoint);
+  await copied(1);
+  process.kill(destination.pid, 'SIGSTOP');
+  await from.kv.put('k2', 'meanwhile');
+  await new Promise((resolve) => setTimeout(resolve, 3_000));
+  process.kill(destination.pid, 'SIGCONT');
+  expect(mirroring.errors()).toBe('');
+  await from.kv.put('k3', 'after');
+  await copied(3);
+});
+
 describe('without a server', () => {
   test.each([
     [['lock'], 128, 'lock takes a lock name argument and an optional command to execute'],
