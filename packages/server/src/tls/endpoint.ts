@@ -110,7 +110,7 @@ export class TlsEndpoint implements MetricsSource {
       // Until a caller sends something, no TLS state is allocated for it.
       const first = await peek(raw);
       if (first === null) return;
-      let socket: Socket | null = raw;
+      let socket = raw;
       if (!allowsPlainText || first === HANDSHAKE_RECORD) {
         const leftMs = endMs - this.#env.monotonicMs();
         await this.#handshakes.waitForTurn();
@@ -119,10 +119,14 @@ export class TlsEndpoint implements MetricsSource {
         deadline.cancel();
         deadline = this.#env.setTimer(Math.max(0, leftMs), expire);
         const secured = await this.#secure(raw, address);
-        if (secured !== null) await new Promise<void>((done) => afterHandshake(secured, this.#env, done));
+        if (secured === null || raw.destroyed) return;
+        // The caller has passed. If it has gone already, as health checks do, that is no refusal.
+        deadline.cancel();
+        deadline = this.#env.setTimer(this.#timeoutMs, () => raw.destroy());
+        await new Promise<void>((done) => afterHandshake(secured, this.#env, done));
         socket = secured;
       }
-      if (socket === null || socket.destroyed || raw.destroyed) return;
+      if (socket.destroyed || raw.destroyed) return;
       deadline.cancel();
       serve(socket);
       socket.resume();

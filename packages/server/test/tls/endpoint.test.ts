@@ -285,8 +285,8 @@ describe('GHSA-6vch CVE-2026-73500 case-67 deadlines', () => {
     },
   );
 
-  test('a connection that is reset right after its first request is closed', async () => {
-    const { port, address, accepted } = await open({}, { handshakeTimeoutMs: 1_000 });
+  test('a connection that is reset right after its first request is closed, and is no refusal', async () => {
+    const { port, address, accepted, logged } = await open({}, { handshakeTimeoutMs: 1_000 });
     const raw = connect(port, '127.0.0.1').on('error', () => {});
     const unsent: Buffer[] = [];
     const link = new Duplex({
@@ -303,6 +303,7 @@ describe('GHSA-6vch CVE-2026-73500 case-67 deadlines', () => {
     raw.write(Buffer.concat(unsent));
     raw.resetAndDestroy();
     await expect.poll(() => accepted[0]!.destroyed).toBe(true);
+    expect(logged('refused')).not.toContainEqual(expect.objectContaining({ reason: 'timeout' }));
   });
 });
 
