@@ -366,6 +366,26 @@ describe('streams that insist on a leader', () => {
   });
 });
 
+it.each([
+  { valueBytes: 800, pauseMs: 20, isParked: true },
+  { valueBytes: 800, pauseMs: 1, isParked: false },
+  { valueBytes: 3_000, pauseMs: 20, isParked: false },
+])(
+  'a stalled watch is parked early only for small events that wait long: %j',
+  ({ valueBytes, pauseMs, isParked }) => {
+    const events = 500;
+    caller.create('k');
+    caller.call.stall();
+    for (let count = 0; count < events; count++) {
+      world.store.put('k', 'v'.repeat(valueBytes));
+      world.env.advance(pauseMs);
+    }
+    expect(caller.call.queuedBytes < (events * valueBytes) / 2).toBe(isParked);
+    caller.call.drain();
+    expect(caller.readEvents()).toHaveLength(events);
+  },
+);
+
 describe('while the unread responses of all calls exceed their bound', () => {
   const EVENTS = 300;
   const putAll = (): void => {

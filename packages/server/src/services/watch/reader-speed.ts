@@ -9,6 +9,8 @@ import type { Env } from '../../env.ts';
 const MIN_BYTES_PER_MS = 2_000;
 /** More than the buffers on the way take for a client that reads nothing. */
 const PROOF_BYTES = 4 * 1024 * 1024;
+/** Longer than a round trip or a long turn. */
+const OVERDUE_MS = 500;
 
 export class ReaderSpeed {
   readonly #clock: Pick<Env, 'monotonicMs'>;
@@ -23,6 +25,11 @@ export class ReaderSpeed {
 
   get isQuick(): boolean {
     return this.#promptBytes >= PROOF_BYTES;
+  }
+
+  /** Whether a full queue should have drained long ago. Meaningless unless it is full. */
+  get isOverdue(): boolean {
+    return this.#clock.monotonicMs() > this.#dueMs + OVERDUE_MS;
   }
 
   written(bytes: number): void {

@@ -34,6 +34,10 @@ import {
 
 const MAX_QUEUED_BYTES = 2 * 1024 * 1024;
 const MAX_QUEUED_MESSAGES = 16_384;
+/** The transport copies a smaller message for each stream on which it has to wait. */
+const SHARED_MESSAGE_BYTES = 2048;
+/** A slow client's watches are parked once so many of those wait beyond the transport's own mark. */
+const MAX_OVERDUE_COPIES = 32;
 
 /** The id in a refused create, and in progress that applies to all watches. */
 const NO_WATCH_ID = -1;
@@ -66,6 +70,8 @@ export class WatchCall implements WatchConsumer, StreamListener {
   #blocked = false;
   /** Messages queued since then. */
   #queuedMessages = 0;
+  /** The small ones among them. */
+  #queuedCopies = 0;
   /** This call's part of the backlog. It stays until the queue has drained. */
   #backlogBytes = 0;
   #paused = false;
@@ -121,8 +127,10 @@ export class WatchCall implements WatchConsumer, StreamListener {
     if (!this.#blocked) return false;
     if (this.#queuedMessages >= MAX_QUEUED_MESSAGES || this.#call.queuedBytes >= MAX_QUEUED_BYTES)
       return true;
-    // Live watches share their events' bytes, so parking them early would take more memory, not less.
-    return watch?.state === 'catching-up' && !this.isQuick && this.#options.backlog.isShortOfMemory;
+    if (watch === undefined) return false;
+    if (this.#queuedCopies >= MAX_OVERDUE_COPIES && this.#speed.isOverdue) return true;
+    // Live watches share larger events' bytes, so parking them early would take more memory, not less.
+    return watch.state === 'catching-up' && !this.isQuick && this.#options.backlog.isShortOfMemory;
   }
 
   onEvents(watch: Watch, group: EventGroup, headerRevision: number): void {
@@ -220,13 +228,17 @@ export class WatchCall implements WatchConsumer, StreamListener {
   }
 
   #write(parts: readonly Uint8Array[]): void {
-    for (const { length } of parts) this.#speed.written(length);
+    let bytes = 0;
+    for (const { length } of parts) bytes += length;
+    this.#speed.written(bytes);
     const hasRoom = writeParts(this.#call, parts);
     if (this.#blocked) {
       this.#queuedMessages += 1;
+      if (bytes < SHARED_MESSAGE_BYTES) this.#queuedCopies += 1;
     } else if (!hasRoom) {
       this.#blocked = true;
       this.#queuedMessages = 1;
+      this.#queuedCopies = 0;
       this.#speed.blocked(this.#call.queuedBytes);
       this.#call.onDrain(() => this.#drained());
     }
