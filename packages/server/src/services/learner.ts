@@ -15,15 +15,12 @@ const SNAPSHOT = services['etcdserverpb.Maintenance'].Snapshot.path;
 const WATCH = services['etcdserverpb.Watch'].Watch.path;
 const RANGE = services['etcdserverpb.KV'].Range.path;
 
-/** A learner that keeps up rarely has more committed entries left to apply. */
-const MAX_STEADY_LAG = 16;
-/** Or a client that keeps trying could meet the moment in which only the last few are missing. */
-const LAG_MEMORY_MS = 1_000;
-
 /** Wraps a route with these checks, made on each call because a member catches up and can be promoted. */
-export function learnerGuard(member: Member, [path, handler]: Route): Route {
+export function learnerGuard(
+  member: Pick<Member, 'isLearner' | 'isJoining' | 'ended' | 'memberId' | 'isRemoved'>,
+  [path, handler]: Route,
+): Route {
   if (path === STATUS) return [path, handler];
-  const mayBePromoted = promotionCheck(member);
   const refusalOf = (request: Uint8Array | null): ErrorCode | null => {
     // A stopped member reports SERVER_STOPPED instead.
     if (!member.isLearner || member.ended) return null;
@@ -31,8 +28,7 @@ export function learnerGuard(member: Member, [path, handler]: Route): Route {
     // After a learner's error, Go's client repeats a call elsewhere, but ends a watch for good.
     if (path === WATCH && member.isRemoved(member.memberId)) return 'SERVER_STOPPED';
     const isServed = path === SNAPSHOT || (path === RANGE && request !== null && isSerializable(request));
-    if (isServed) return null;
-    return mayBePromoted() ? 'MEMBER_JOINING' : 'NOT_SUPPORTED_FOR_LEARNER';
+    return isServed ? null : 'NOT_SUPPORTED_FOR_LEARNER';
   };
   if (handler.kind === 'unary') {
     const handle: typeof handler.handle = (bytes, call) => {
@@ -49,18 +45,6 @@ export function learnerGuard(member: Member, [path, handler]: Route): Route {
     return IGNORE;
   };
   return [path, { kind: 'stream', open }];
-}
-
-/**
- * The leader promotes a learner that has most of the log, which can be seconds before it has applied that.
- */
-function promotionCheck(member: Member): () => boolean {
-  let laggedMs = Number.NEGATIVE_INFINITY;
-  return () => {
-    const nowMs = member.env.monotonicMs();
-    if (member.committedIndex - member.appliedIndex > MAX_STEADY_LAG) laggedMs = nowMs;
-    return nowMs - laggedMs < LAG_MEMORY_MS;
-  };
 }
 
 function isSerializable(bytes: Uint8Array): boolean {

@@ -1,12 +1,8 @@
 /** One member that cannot keep up does not hold back the cluster. */
-
-import { Status } from '@quorate/grpc-server';
 import { StoreBusyError } from '@quorate/mvcc';
-import { services } from '@quorate/proto';
 import { RawNode } from '@quorate/raft';
 import { afterEach, expect, test, vi } from 'vitest';
 import type { Member } from '../../src/member/member.ts';
-import { openStream } from '../support/cluster-clients.ts';
 import { SimCluster } from '../support/sim-cluster.ts';
 import { put } from '../support/sim-member.ts';
 
@@ -114,23 +110,4 @@ test.each([
   leader.cluster.handOver(() => {});
   await cluster.pass(100);
   expect(members[fast].isLeader).toBe(true);
-});
-
-test('a member that has yet to apply its promotion asks clients to try again', async () => {
-  const { cluster, leader, write } = await ofThree();
-  await cluster.pass(5_000);
-  const id = await cluster.add(leader, 'd', true);
-  const promoted = await cluster.start('d', ['a', 'b', 'c', 'd'], { initialClusterState: 'existing' });
-  await cluster.pass(6_000);
-  const watchStatus = () => openStream(promoted, services['etcdserverpb.Watch'].Watch.path).ended?.status;
-  expect(watchStatus()).toBe(Status.FAILED_PRECONDITION);
-  stopApplying(promoted);
-  await write(leader, 1, 100);
-  await cluster.promote(leader, id);
-  expect(watchStatus()).toBe(Status.UNAVAILABLE);
-
-  vi.spyOn(promoted, 'committedIndex', 'get').mockReturnValue(promoted.appliedIndex + 1);
-  expect(watchStatus()).toBe(Status.UNAVAILABLE);
-  await cluster.pass(1_000);
-  expect(watchStatus()).toBe(Status.FAILED_PRECONDITION);
 });

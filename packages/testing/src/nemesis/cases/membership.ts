@@ -81,11 +81,11 @@ export const MEMBERSHIP: readonly Case[] = [
           (await cluster.observer(learner).call(KV.Range, { ...read, serializable: true }, 3000)).ok,
       );
       must((await cluster.status(learner))?.isLearner === true, 'a learner does not say that it is one');
-      await until('the learner has caught up, and refuses as a learner', 60_000, async () => {
-        const strict = await cluster.observer(learner).call(KV.Range, read, 3000);
-        must(!strict.ok, 'a learner answers linearizable reads');
-        return !strict.ok && strict.error === 'etcdserver: rpc not supported for learner';
-      });
+      const strict = await cluster.observer(learner).call(KV.Range, read, 3000);
+      must(
+        !strict.ok && strict.error === 'etcdserver: rpc not supported for learner',
+        'a learner answers linearizable reads',
+      );
       const { ID } = (await cluster.memberList(through)).find((member) => member.isLearner)!;
       await until(
         'it is promoted',
