@@ -26,7 +26,10 @@ describe.each([
     const networks = new Map<bigint, PeerNetwork>();
     const urls = new Map<bigint, string[]>();
     for (const id of IDS) {
-      const network = await openPeer(id, isSecure ? await securePeerOptions() : {});
+      const network = await openPeer(id, {
+        limits: { pingIntervalMs: 20 },
+        ...(isSecure && (await securePeerOptions())),
+      });
       const address = id === undialable ? '127.0.0.1:1' : network.addresses[0];
       networks.set(id, network);
       urls.set(id, [`${isSecure ? 'https' : 'http'}://${address}`]);

@@ -35,7 +35,7 @@ export class BackDialer {
     this.#dial = dial;
   }
 
-  /** Failures are not reported here. The peer logs a timeout, and asks again. */
+  /** Failures are not reported here. The peer asks again, and logs a timeout. */
   dialBack(): void {
     const { env, limits, own, to, serve } = this.#context;
     if (this.#pending.size >= limits.maxDialBacks) return;
@@ -71,20 +71,32 @@ export class BackDialer {
   }
 }
 
+interface Waiter {
+  readonly peer: bigint;
+  readonly needsTls: boolean;
+  take(socket: Socket): void;
+}
+
 /** A's side: the streams that wait for a connection. Any one from their peer will do. */
 export class DialBackWaiters {
-  readonly #waiters = new Set<{ readonly peer: bigint; take(socket: Socket): void }>();
+  readonly #waiters = new Set<Waiter>();
+
+  /** One for each connection that is awaited. */
+  get peers(): bigint[] {
+    return [...this.#waiters].map(({ peer }) => peer);
+  }
 
   /** @returns a function that ends the wait */
-  add(peer: bigint, take: (socket: Socket) => void): () => void {
-    const waiter = { peer, take };
+  add(peer: bigint, url: string, take: (socket: Socket) => void): () => void {
+    const waiter = { peer, needsTls: isSecure(parseUrl(url)), take };
     this.#waiters.add(waiter);
     return () => this.#waiters.delete(waiter);
   }
 
   /** Answers a CONNECT that has passed the handshake, or hangs up if nobody has asked for it. */
   accept(from: bigint, socket: Socket): void {
-    const waiter = [...this.#waiters].find(({ peer }) => peer === from);
+    const hasTls = 'encrypted' in socket;
+    const waiter = [...this.#waiters].find(({ peer, needsTls }) => peer === from && (hasTls || !needsTls));
     if (waiter === undefined) {
       socket.destroy();
       return;

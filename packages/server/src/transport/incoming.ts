@@ -43,7 +43,7 @@ import {
 } from './handshake.ts';
 import { IncomingSnapshot } from './incoming-snapshot.ts';
 import type { CallHandler, SnapshotListener } from './network.ts';
-import type { ClusterView, TransportContext } from './options.ts';
+import type { ClusterView, DialBackOffer, TransportContext } from './options.ts';
 import { type PeerTraffic, SnapshotSaves } from './traffic.ts';
 
 /** What the handlers need to know about, and report to, the owner of the peer list. */
@@ -67,8 +67,7 @@ interface OpenStream {
   readonly call: StreamCall;
 }
 
-interface MessageStream extends OpenStream, Pick<Caller, 'channel' | 'dialsBack'> {
-  /** When it was opened or last pinged. */
+interface MessageStream extends OpenStream, DialBackOffer, Pick<Caller, 'channel' | 'dialsBack'> {
   heardMs: number;
   /** Since the last keep-alive timer. */
   wasPinged: boolean;
@@ -119,17 +118,19 @@ export class PeerHandlers {
     }
   }
 
-  /** A silent stream does not count: waiting for it would delay the reconnection after a partition. */
-  offersDialBack(peer: bigint): boolean {
-    const { env, limits } = this.#context;
+  dialBackOffer(peer: bigint): MessageStream | null {
     const stream = this.#streams.get(streamKey(peer, 'control'));
-    return stream?.dialsBack === true && env.monotonicMs() - stream.heardMs < limits.silenceMs;
+    return stream?.dialsBack ? stream : null;
   }
 
-  requestDialBack(peer: bigint, take: (socket: Socket) => void): () => void {
-    const stream = this.#streams.get(streamKey(peer, 'control'));
-    if (stream?.dialsBack) sendIfRead(stream.call, frame(FrameKind.dialBack));
-    return this.#dialBackWaiters.add(peer, take);
+  requestDialBack(peer: bigint, url: string, take: (socket: Socket) => void): () => void {
+    this.#askToDialBack(peer);
+    return this.#dialBackWaiters.add(peer, url, take);
+  }
+
+  #askToDialBack(peer: bigint): void {
+    const stream = this.dialBackOffer(peer);
+    if (stream !== null) sendIfRead(stream.call, frame(FrameKind.dialBack));
   }
 
   /** Takes a CONNECT request and its connection. */
@@ -164,6 +165,8 @@ export class PeerHandlers {
         if (stream.channel === 'log' && !stream.wasPinged) sendIfRead(stream.call, UNASKED_PONG);
         stream.wasPinged = false;
       }
+      // Again, since a brief fault may have foiled the peer's attempt.
+      for (const peer of this.#dialBackWaiters.peers) this.#askToDialBack(peer);
     });
   }
 
@@ -174,7 +177,8 @@ export class PeerHandlers {
     const { from, channel, dialsBack } = caller;
     const key = streamKey(from, channel);
     this.#streams.get(key)?.call.end(Status.ABORTED, 'replaced by a newer stream');
-    const open = { from, call, channel, dialsBack, heardMs: env.monotonicMs(), wasPinged: false };
+    const openedMs = env.monotonicMs();
+    const open = { from, call, channel, dialsBack, openedMs, heardMs: openedMs, wasPinged: false };
     this.#streams.set(key, open);
     const forget = (): void => {
       if (this.#streams.get(key) !== open) return;

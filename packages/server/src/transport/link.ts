@@ -44,8 +44,11 @@ export class Link {
   readonly #queue: SendQueue;
   #urls: readonly string[] = [];
   #urlIndex = 0;
-  /** Dials in a row that have not reached the peer. */
+  /** When the latest attempt began. */
+  #dialledMs = 0;
+  /** Dials in a row that have not reached a peer that was connected to us, and when the first one began. */
   #missedDials = 0;
+  #firstMissMs = 0;
   #isReversed = false;
   #stream: OutgoingStream | null = null;
   #retry: Timer | null = null;
@@ -142,6 +145,7 @@ export class Link {
     this.#retry?.cancel();
     this.#retry = null;
     if (this.#closed || this.#urls.length === 0) return;
+    this.#dialledMs = this.#context.env.monotonicMs();
     this.#stream = new OutgoingStream(this.#context, this.route, this.#channel, {
       onOpen: () => this.#onOpen(),
       onFrame: (frame) => this.#onPong(frame),
@@ -197,10 +201,17 @@ export class Link {
     this.#listener.onDown(error, url, wasOpen);
   }
 
+  /**
+   * Only a peer that is heard before and during the misses is asked. Otherwise the fault may be in both
+   * directions.
+   */
   #chooseNextRoute(hasMissed: boolean): void {
-    this.#missedDials = hasMissed && !this.#isReversed ? this.#missedDials + 1 : 0;
+    const offer = this.#context.dialBackOffer();
+    const counts = hasMissed && !this.#isReversed && offer !== null && offer.openedMs <= this.#dialledMs;
+    this.#missedDials = counts ? this.#missedDials + 1 : 0;
+    if (this.#missedDials === 1) this.#firstMissMs = this.#dialledMs;
     const urlCount = Math.max(1, this.#urls.length);
-    this.#isReversed = this.#missedDials >= urlCount && this.#context.offersDialBack();
+    this.#isReversed = counts && this.#missedDials >= urlCount && offer.heardMs > this.#firstMissMs;
     if (!this.#isReversed) this.#urlIndex = (this.#urlIndex + 1) % urlCount;
   }
 
@@ -232,6 +243,13 @@ export class Link {
         this.#lastPongMs = Math.min(nowMs, this.#lastPongMs + lateMs);
         if (nowMs - this.#lastPongMs >= limits.silenceMs * this.#timeoutFactor) {
           stream.end(new PeerError('PEER_TIMEOUT', 'no sign of life'));
+          return;
+        }
+        // Perhaps only this side can dial by now, and only a dialled stream offers the peer to dial back.
+        if (this.#isReversed && this.#channel === 'control' && this.#context.dialBackOffer() === null) {
+          stream.end(
+            new PeerError('PEER_UNREACHABLE', 'the peer that dialled back has lost its own connection'),
+          );
           return;
         }
         // Even without room: a link that stays full would otherwise never hear a pong.

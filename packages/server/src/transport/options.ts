@@ -64,12 +64,19 @@ export interface TransportContext {
 export interface PeerContext extends TransportContext {
   readonly to: bigint;
   readonly traffic: PeerTraffic;
-  /** Whether the peer can be asked for a connection now (`dial-back.ts`). */
-  offersDialBack(): boolean;
-  /** Asks for one, which may never come. @returns a function that ends the wait */
-  requestDialBack(take: (socket: Socket) => void): () => void;
+  /** Null unless the peer can be asked for a connection (`dial-back.ts`). */
+  dialBackOffer(): DialBackOffer | null;
+  /** Asks for one in place of `url`. It may never come. @returns a function that ends the wait */
+  requestDialBack(url: string, take: (socket: Socket) => void): () => void;
   /** Serves a connection as if the peer port had accepted it. */
   serve(socket: Socket): void;
+}
+
+/** The peer's control stream, on which it can be asked. */
+export interface DialBackOffer {
+  readonly openedMs: number;
+  /** Its latest ping, or else its opening. */
+  readonly heardMs: number;
 }
 
 /** How to get a connection to a peer. */

@@ -67,9 +67,8 @@ export class OutgoingStream {
 
   #awaitDialBack(url: string, purpose: Purpose): void {
     this.#armTimeout('the peer did not dial back');
-    this.#cancelDialBack = this.#context.requestDialBack((socket) => {
+    this.#cancelDialBack = this.#context.requestDialBack(url, (socket) => {
       this.#attempt(() => this.#open(url, purpose, { socket }));
-      if (this.#connection === null) socket.destroy();
     });
   }
 

@@ -2,7 +2,8 @@
  * The real `Network`: gRPC on the peer port. `README.md` describes the protocol.
  *
  * Each member opens two connections to every peer (control and log) and one more per snapshot, so that small
- * messages never wait behind large ones. It receives on the connections that its peers open.
+ * messages never wait behind large ones. It receives on the connections that its peers open. Where only
+ * one side can dial, that one opens them all (`dial-back.ts`).
  *
  * The peers are the applied members plus *remotes*: callers from this cluster that are neither listed nor
  * removed. A remote may have been added, and become leader, while this member was down. It is dialled at the
@@ -316,8 +317,8 @@ export class PeerNetwork implements Network {
       ...this.#context,
       to,
       traffic: this.#trafficOf(to),
-      offersDialBack: () => this.#incoming.offersDialBack(to),
-      requestDialBack: (take) => this.#incoming.requestDialBack(to, take),
+      dialBackOffer: () => this.#incoming.dialBackOffer(to),
+      requestDialBack: (url, take) => this.#incoming.requestDialBack(to, url, take),
       serve: (socket) => this.#server.handleConnection(socket),
     };
     return new Peer(context, {

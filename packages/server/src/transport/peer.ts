@@ -6,7 +6,7 @@ import { decodeFrames, encodeFrames, FrameKind, frame, readTexts } from './frame
 import type { Channel } from './handshake.ts';
 import { Link } from './link.ts';
 import type { CallDone, MessageKind, OutgoingMessage, SnapshotContent } from './network.ts';
-import type { PeerContext } from './options.ts';
+import type { PeerContext, Route } from './options.ts';
 import { SnapshotSender } from './snapshot-sender.ts';
 
 export interface PeerListener {
@@ -22,6 +22,8 @@ export class Peer {
   readonly #controlLink: Link;
   readonly #logLink: Link;
   #snapshot: SnapshotSender | null = null;
+  /** The last snapshot's, if that got no connection. An open link may have outlived its route. */
+  #failedRoute: Route | null = null;
   #closed = false;
 
   constructor(context: PeerContext, listener: PeerListener) {
@@ -68,7 +70,9 @@ export class Peer {
       env.afterPoll(() => done(new PeerError('PEER_BUSY', 'another snapshot is on its way to this peer')));
       return;
     }
-    this.#snapshot = new SnapshotSender(this.#context, this.#controlLink.route, message, content, (error) => {
+    const route = this.#snapshotRoute();
+    this.#snapshot = new SnapshotSender(this.#context, route, message, content, (error) => {
+      this.#failedRoute = this.#snapshot!.wasOpen ? null : route;
       this.#snapshot = null;
       if (error !== null && !this.#closed) {
         this.#context.logger.log(`snapshot ${this.#context.to}`, 'warn', 'snapshot to a peer failed', {
@@ -123,6 +127,12 @@ export class Peer {
     this.#controlLink.close();
     this.#logLink.close();
     this.#snapshot?.cancel(new PeerError('PEER_CLOSED', 'this side has closed'));
+  }
+
+  #snapshotRoute(): Route {
+    const { route } = this.#controlLink;
+    if (this.#failedRoute === null) return route;
+    return { ...route, isReversed: !this.#failedRoute.isReversed && this.#context.dialBackOffer() !== null };
   }
 
   #link(channel: Channel): Link {

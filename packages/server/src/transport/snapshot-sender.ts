@@ -24,6 +24,8 @@ import type { PeerTraffic } from './traffic.ts';
 const DEAD_FACTOR = 4;
 
 export class SnapshotSender {
+  /** Whether the handshake has succeeded. */
+  wasOpen = false;
   readonly #context: PeerContext;
   readonly #content: SnapshotContent;
   readonly #done: Done;
@@ -54,6 +56,7 @@ export class SnapshotSender {
     this.#recordOutcome = traffic.snapshotsSent.begin(this.#progressMs);
     this.#stream = new OutgoingStream(context, route, 'snapshot', {
       onOpen: () => {
+        this.wasOpen = true;
         this.#stream.write(encodeFrames([frame(FrameKind.message, message)]));
         this.#progressMs = env.monotonicMs();
         this.#pull();

@@ -2,7 +2,7 @@
 import { connect } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
 import { Connection } from '../../src/transport/connection.ts';
-import { decodeFrames, FrameKind } from '../../src/transport/frames.ts';
+import { decodeFrames, encodeFrames, FrameKind, numberFrame } from '../../src/transport/frames.ts';
 import { handshakeMetadata, type Identity, Path } from '../../src/transport/handshake.ts';
 import type { PeerNetworkOptions } from '../../src/transport/options.ts';
 import type { PeerNetwork } from '../../src/transport/peer-network.ts';
@@ -20,6 +20,7 @@ async function open(id: bigint, options: Partial<PeerNetworkOptions> = {}) {
   const limits = {
     reconnectMs: 2,
     maxReconnectMs: 2,
+    pingIntervalMs: 5,
     silenceMs: 60_000,
     handshakeMs: 60_000,
     ...options.limits,
@@ -63,6 +64,31 @@ test('a peer dials back when its old address belongs to another member', async (
   expect(hasReversed()).toBe(true);
 });
 
+test('when the other side becomes the one that can dial, snapshots and then the links follow', async () => {
+  const { network: one } = await open(1n, { limits: { handshakeMs: 300 } });
+  const { network: two } = await open(2n);
+  const [toOne, toTwo] = [await proxyTo(portOf(one.addresses[0]!)), await proxyTo(1)];
+  one.setPeers(new Map([[2n, [toTwo.url]]]));
+  two.setPeers(new Map([[1n, [toOne.url]]]));
+  await until(() => one.connectedSince(2n) !== null);
+
+  toOne.targetPort = 1;
+  toTwo.targetPort = portOf(two.addresses[0]!);
+  let isDelivered = false;
+  const send = () => one.sendSnapshot(2n, Buffer.from('s'), { next: (done) => done(null, null), close() {} });
+  two.onSnapshot((_from, _message, _content, done) => done(null));
+  one.onReport(({ what }) => {
+    if (what === 'snapshot-failed') send();
+    isDelivered ||= what === 'snapshot-ok';
+  });
+  send();
+  await until(() => isDelivered);
+
+  two.setPeers(new Map([[1n, [NOWHERE]]]));
+  expect(two.connectedSince(1n)).toBeNull();
+  await until(() => one.connectedSince(2n) !== null && two.connectedSince(1n) !== null);
+});
+
 test('every URL is tried first', async () => {
   const { two, dial, connected, hasReversed } = await pair();
   dial(NOWHERE, urlOf(two));
@@ -72,6 +98,7 @@ test('every URL is tried first', async () => {
 
 test.each([
   ['does not offer it, as older ones', async () => ({ limits: { maxDialBacks: 0 } })],
+  ['has been silent since the dials began to fail', async () => ({ limits: { pingIntervalMs: 60_000 } })],
   ['has TLS, and reaches this member without', securePeerOptions],
 ])('a peer is not asked if it %s', async (_, options) => {
   const { one, dial } = await pair({}, await options());
@@ -93,25 +120,58 @@ function dialBack(to: PeerNetwork, own: Identity, path: string = Path.dialBack):
   });
 }
 
-test('only the connections that were asked for are taken, and only from that peer', async () => {
+/** Member 2 offers to dial back, but leaves that to the test. Resolves when it has been asked repeatedly. */
+async function askingMember(urlOfTwo: string): Promise<PeerNetwork> {
   const { network: one } = await open(1n);
-  one.setPeers(new Map([2n, 3n].map((id) => [id, [NOWHERE]])));
-  expect(await dialBack(one, TWO)).toBeNull();
-
+  one.setPeers(new Map([2n, 3n].map((id) => [id, [urlOfTwo]])));
   let requests = 0;
   const control = new Connection(urlOf(one), { maxMessageBytes: 1_000 });
   onTestFinished(() => control.destroy());
-  control.stream(Path.messages, handshakeMetadata(TWO, 1n, 'control', true), {
+  const stream = control.stream(Path.messages, handshakeMetadata(TWO, 1n, 'control', true), {
     onMessage(message) {
       requests += decodeFrames(message).filter(({ kind }) => kind === FrameKind.dialBack).length;
     },
     onEnd() {},
   });
-  await until(() => requests === 2);
+  await until(() => {
+    stream.write(encodeFrames([numberFrame(FrameKind.ping, 1)]));
+    return requests > 20;
+  });
+  return one;
+}
+
+test('only the connections that were asked for are taken, and only from that peer', async () => {
+  const one = await askingMember(NOWHERE);
   expect(await dialBack(one, { ...TWO, memberId: 3n })).toBeNull();
   expect(await dialBack(one, { ...TWO, clusterId: 0xc2n })).toBeNull();
   expect(await dialBack(one, TWO, '/other')).toBeNull();
   expect(await dialBack(one, TWO)).toBe('HTTP/1.1 200 OK');
   expect(await dialBack(one, TWO)).toBe('HTTP/1.1 200 OK');
   expect(await dialBack(one, TWO)).toBeNull();
+});
+
+test('none is taken for a link that has stopped waiting', async () => {
+  const one = await askingMember(NOWHERE);
+  one.setPeers(new Map([[2n, []]]));
+  expect(await dialBack(one, TWO)).toBeNull();
+});
+
+test('a plain connection does not replace one with TLS', async () => {
+  expect(await dialBack(await askingMember('https://127.0.0.1:1'), TWO)).toBeNull();
+});
+
+test('a member makes only a few attempts at a time, and ends them when it closes', async () => {
+  const { one, two, dial } = await pair();
+  const proxy = await proxyTo(portOf(one.addresses[0]!));
+  two.setPeers(new Map([[1n, [proxy.url]]]));
+  await until(() => two.connectedSince(1n) !== null && !two.isLogDown(1n));
+  const silent = await proxyTo(1);
+  silent.faults.swallow = true;
+  proxy.targetPort = silent.port;
+  dial(NOWHERE);
+  await until(() => silent.dialled.size >= 3);
+  await new Promise((resolve) => setTimeout(resolve, 50));
+  expect(silent.dialled.size).toBe(3);
+  await two.close();
+  await until(() => silent.dialled.size === 0);
 });

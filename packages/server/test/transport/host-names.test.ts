@@ -35,7 +35,7 @@ function dial(env: SimEnv, resolver: HostResolver, urls: readonly string[]): str
     tls: null,
     snapshotBytesPerSec: Number.POSITIVE_INFINITY,
     traffic: new PeerTraffic(),
-    offersDialBack: () => false,
+    dialBackOffer: () => null,
     requestDialBack: () => () => {},
     serve() {},
   };
