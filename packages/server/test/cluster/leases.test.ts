@@ -346,3 +346,12 @@ describe('checkpoints', () => {
     await cluster.eventually(() => !members.some(holdsKey));
   });
 });
+
+test('a query that a leader is confirming when it hands over goes to the next one', async () => {
+  const { cluster, leader, followers } = await ofThree(1);
+  await grant(cluster, leader, 60);
+  await cluster.settled();
+  leader.cluster.moveLeader(followers[0].memberId, Number.POSITIVE_INFINITY, () => {});
+  cluster.network.cut(leader.memberId, followers[1].memberId);
+  expect(await ask(cluster, leader, Lease.LeaseTimeToLive, { ID })).toMatchObject({ grantedTTL: 60n });
+});

@@ -41,8 +41,10 @@ export function confirmPrimary(
     return;
   }
   const onRead = (error: Error | null): void => {
-    if (error instanceof DomainError && error.code === 'SERVER_STOPPED') done(error);
-    else if (!member.lessor.primary) done(new DomainError('NOT_PRIMARY_LESSOR'));
+    const code = error instanceof DomainError ? error.code : null;
+    if (code === 'SERVER_STOPPED') done(error);
+    // Reads learn of a lost leadership before the lessor does.
+    else if (code === 'LEADER_CHANGED' || !member.lessor.primary) done(new DomainError('NOT_PRIMARY_LESSOR'));
     else if (
       error instanceof ApplyLagError ||
       (error !== null && member.appliedIndex < member.committedIndex)
