@@ -27,6 +27,7 @@ import { RefusalMetrics } from './http/metrics/refusals.ts';
 import { serviceMetrics, trafficMetrics } from './http/metrics/server.ts';
 import { startAutoCompaction } from './member/auto-compaction.ts';
 import { AutoSpace, freeListLimits } from './member/auto-space.ts';
+import { ClientGate } from './member/client-gate.ts';
 import { SPOOL_FOLDER, STORE_FOLDER } from './member/data-folder.ts';
 import { whenJoined } from './member/joined.ts';
 import type { Member } from './member/member.ts';
@@ -289,7 +290,8 @@ class RunningServer implements Server {
     { onAccepted }: World,
   ): Promise<void> {
     const { reusePort } = config;
-    const forClients = { reusePort, onAccepted, admits: () => descriptors.admitsClient() };
+    const gate = new ClientGate(this.member);
+    const forClients = { reusePort, onAccepted, gate, admits: () => descriptors.admitsClient() };
     const surfaces = [
       [this.#front.metricsTransport, config.listenMetricsUrls, this.metricsAddresses, { reusePort }],
       // HTTP is served by the main thread, so its own listeners have no use for the others.

@@ -422,6 +422,11 @@ export class Member {
     return this.#driver.leader;
   }
 
+  /** No leader has been known since the start. */
+  get awaitsFirstLeader(): boolean {
+    return this.#leaderElectedMs === Number.NEGATIVE_INFINITY;
+  }
+
   get isLeader(): boolean {
     return this.#driver.role === 'leader';
   }

@@ -9,11 +9,15 @@ import { type ErrorCode, metadataKeys } from '@quorate/proto';
 import type { Member } from '../member/member.ts';
 
 /** @returns why the call is refused, or null */
-export function checkCall(call: CallContext, member: Pick<Member, 'leader' | 'ended'>): ErrorCode | null {
+export function checkCall(
+  call: CallContext,
+  member: Pick<Member, 'leader' | 'ended'> & { readonly awaitsFirstLeader?: boolean },
+): ErrorCode | null {
   if (member.ended) return 'SERVER_STOPPED';
   if (!hasValidVersion(call.metadata)) return 'INVALID_CLIENT_API_VERSION';
-  if (member.leader === 0n && call.metadata.get(metadataKeys.hasLeader) === 'true') return 'NO_LEADER';
-  return null;
+  if (member.leader !== 0n || call.metadata.get(metadataKeys.hasLeader) !== 'true') return null;
+  // NO_LEADER ends a watch or a keep-alive for good. They outlast a start of etcd, which does not answer yet.
+  return member.awaitsFirstLeader ? 'MEMBER_JOINING' : 'NO_LEADER';
 }
 
 /** Calls with the same header block share one metadata object, and nearly all name the same version. */

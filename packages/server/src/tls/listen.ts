@@ -23,6 +23,8 @@ export interface ListenerOptions {
   readonly taker?: ConnectionTaker | null;
   /** Whether the process can afford the file descriptor of a new connection. Default: `admitsPeer`. */
   readonly admits?: () => boolean;
+  /** May hold an admitted connection back. */
+  readonly gate?: { pass(socket: Socket, serve: () => void): void };
   /** Called for each new connection, admitted or not. */
   readonly onAccepted?: (() => void) | undefined;
 }
@@ -36,7 +38,7 @@ export async function listenOn(
   transport: GrpcServer,
   urls: readonly EndpointUrl[],
   tls: TlsEndpoint | null,
-  { reusePort = false, taker = null, admits = admitsPeer, onAccepted }: ListenerOptions,
+  { reusePort = false, taker = null, admits = admitsPeer, gate, onAccepted }: ListenerOptions,
 ): Promise<string[]> {
   const addresses = new Map<EndpointUrl, string>();
   // Each URL with port 0 asks for a free port of its own.
@@ -49,11 +51,12 @@ export async function listenOn(
     const serve = (socket: Socket): void => serveConnection(transport, tls, socket, security);
     // Node can move only TCP sockets to another thread.
     const isTaken = taker !== null && group[0]!.socketPath === null;
+    const assign = (socket: Socket): void => (isTaken ? taker.take(socket, security, serve) : serve(socket));
     const accept = (socket: Socket): void => {
       onAccepted?.();
       if (!admits()) socket.destroy();
-      else if (isTaken) taker.take(socket, security, serve);
-      else serve(socket);
+      else if (gate === undefined) assign(socket);
+      else gate.pass(socket, () => assign(socket));
     };
     const address = await bind(transport, group[0]!, { reusePort, accept, pauseOnConnect: isTaken });
     for (const url of group) addresses.set(url, address);

@@ -1,0 +1,88 @@
+/**
+ * Holds new client connections after a start, until the member has caught up with its cluster.
+ *
+ * Before that its writes may time out, its watches begin in the past, and it may not know of its promotion or
+ * of a revoked permission. Holding the calls would not do: a load-balancing client avoids a member only while
+ * the connection is not ready.
+ *
+ * Unlike etcd's, this gate also opens if catching up fails, so that an operator can get a status or a
+ * snapshot.
+ */
+import type { Socket } from 'node:net';
+import type { Timer } from '../env.ts';
+import type { Member } from './member.ts';
+
+const POLL_MS = 50;
+/** In election timeouts. An election takes up to two. */
+const MAX_LEADERLESS = 3;
+const MAX_CATCH_UP_MS = 60_000;
+/** The second read covers what was committed while the first waited. */
+const CONFIRMATIONS = 2;
+
+export class ClientGate {
+  readonly #member: Member;
+  readonly #startedMs: number;
+  /** How to serve each. Null once the gate is open. */
+  #held: Map<Socket, () => void> | null = null;
+  #timer: Timer | null = null;
+  #leaderSeenMs: number;
+  #isConfirming = false;
+
+  constructor(member: Member) {
+    this.#member = member;
+    this.#startedMs = this.#leaderSeenMs = member.env.monotonicMs();
+    if (member.isAlone && !member.isLearner) return;
+    this.#held = new Map();
+    this.#poll();
+    void member.stopped.then(() => {
+      for (const socket of this.#held?.keys() ?? []) socket.destroy();
+      this.#held = null;
+      this.#timer?.cancel();
+    });
+  }
+
+  /** Calls `serve` once the gate is open, unless the connection has closed by then. */
+  pass(socket: Socket, serve: () => void): void {
+    const held = this.#held;
+    if (held === null) {
+      serve();
+      return;
+    }
+    held.set(socket, serve);
+    socket.on('error', () => {}).once('close', () => held.delete(socket));
+  }
+
+  #poll(): void {
+    const { env, leader, limits } = this.#member;
+    const nowMs = env.monotonicMs();
+    if (leader !== 0n) this.#leaderSeenMs = nowMs;
+    const isLeaderless = nowMs - this.#leaderSeenMs >= MAX_LEADERLESS * limits.electionTimeoutMs;
+    if (isLeaderless || nowMs - this.#startedMs >= MAX_CATCH_UP_MS) {
+      env.log.log('warn', 'letting clients in before this member has caught up', {
+        'has-leader': leader !== 0n,
+      });
+      this.#open();
+      return;
+    }
+    this.#timer = env.setTimer(POLL_MS, () => this.#poll());
+    if (leader !== 0n && !this.#isConfirming) this.#confirm(CONFIRMATIONS);
+  }
+
+  #confirm(times: number): void {
+    this.#isConfirming = true;
+    this.#member.confirmRead(Number.POSITIVE_INFINITY, (error) => {
+      this.#isConfirming = false;
+      if (error !== null) return;
+      if (times > 1) this.#confirm(times - 1);
+      else this.#open();
+    });
+  }
+
+  #open(): void {
+    const held = this.#held;
+    this.#held = null;
+    this.#timer?.cancel();
+    for (const [socket, serve] of held ?? []) if (!socket.destroyed) serve();
+    held?.clear();
+  }
+}
