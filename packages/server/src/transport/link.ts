@@ -50,6 +50,7 @@ export class Link {
   #missedDials = 0;
   #firstMissMs = 0;
   #isReversed = false;
+  #pingsWithoutOffer = 0;
   #stream: OutgoingStream | null = null;
   #retry: Timer | null = null;
   #pingTimer: Timer | null = null;
@@ -229,6 +230,17 @@ export class Link {
     this.#listener.onDrop();
   }
 
+  /**
+   * Whether a reversed control link should start over. Perhaps only this side can dial by now, and only a
+   * dialled stream offers the peer to dial back. Call it for each ping.
+   */
+  #hasLostItsDialler(): boolean {
+    const isAlone = this.#isReversed && this.#channel === 'control' && this.#context.dialBackOffer() === null;
+    this.#pingsWithoutOffer = isAlone ? this.#pingsWithoutOffer + 1 : 0;
+    // At one ping, the peer may just be reconnecting.
+    return this.#pingsWithoutOffer > 1;
+  }
+
   #armPing(): void {
     const { env, limits } = this.#context;
     const stream = this.#stream!;
@@ -245,8 +257,7 @@ export class Link {
           stream.end(new PeerError('PEER_TIMEOUT', 'no sign of life'));
           return;
         }
-        // Perhaps only this side can dial by now, and only a dialled stream offers the peer to dial back.
-        if (this.#isReversed && this.#channel === 'control' && this.#context.dialBackOffer() === null) {
+        if (this.#hasLostItsDialler()) {
           stream.end(
             new PeerError('PEER_UNREACHABLE', 'the peer that dialled back has lost its own connection'),
           );
