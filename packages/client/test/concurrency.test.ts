@@ -307,13 +307,16 @@ describe.each(kinds)('on %s', (kind) => {
     expect(watch.mock.calls.map(([, options]) => options?.requireLeader)).toEqual([true, true]);
   });
 
-  test('a waiter reads only from a member that has a leader, and waits for one', async () => {
-    await using mine = await session();
-    const noLeader = fromStatus(GrpcStatus.UNAVAILABLE, errorFacts.NO_LEADER.message);
-    const range = vi.spyOn(client.kv, 'range').mockRejectedValueOnce(noLeader);
-    await lock(mine, 'leaderless');
-    expect(range.mock.calls.map(([, options]) => options?.requireLeader)).toEqual([true, true, true]);
-  });
+  test.each(['NO_LEADER', 'MEMBER_JOINING'] as const)(
+    'a waiter needs a leader, and outlasts %s',
+    async (code) => {
+      await using mine = await session();
+      const noLeader = fromStatus(GrpcStatus.UNAVAILABLE, errorFacts[code].message);
+      const range = vi.spyOn(client.kv, 'range').mockRejectedValueOnce(noLeader);
+      await lock(mine, 'leaderless');
+      expect(range.mock.calls.map(([, options]) => options?.requireLeader)).toEqual([true, true, true]);
+    },
+  );
 
   test('waiters and observers read again when a member does not answer', async () => {
     await using mine = await session();

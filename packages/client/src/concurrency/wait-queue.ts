@@ -166,7 +166,8 @@ export async function readWithLeader<T>(
       return await read(options);
     } catch (error) {
       // No pause is needed: the read has made many attempts, with pauses.
-      if (error instanceof ClientError && error.code === 'NO_LEADER') continue;
+      if (error instanceof ClientError && (error.code === 'NO_LEADER' || error.code === 'MEMBER_JOINING'))
+        continue;
       if (!isTimeout(error)) throw error;
       // Thousands of waiters that scan their queue at once might never finish within the same time.
       const doubledMs = Math.ceil(2 * (performance.now() - beganMs));

@@ -19,11 +19,17 @@ const MAX_CATCH_UP_MS = 60_000;
 /** The second read covers what was committed while the first waited. */
 const CONFIRMATIONS = 2;
 
+interface HeldConnection {
+  readonly socket: Socket;
+  readonly sinceMs: number;
+  serve(): void;
+}
+
 export class ClientGate {
   readonly #member: Member;
   readonly #startedMs: number;
-  /** How to serve each. Null once the gate is open. */
-  #held: Map<Socket, () => void> | null = null;
+  /** Oldest first. Null once the gate is open. */
+  #held: HeldConnection[] | null = null;
   #timer: Timer | null = null;
   #leaderSeenMs: number;
   #isConfirming = false;
@@ -32,29 +38,39 @@ export class ClientGate {
     this.#member = member;
     this.#startedMs = this.#leaderSeenMs = member.env.monotonicMs();
     if (member.isAlone && !member.isLearner) return;
-    this.#held = new Map();
+    this.#held = [];
     this.#poll();
     void member.stopped.then(() => {
-      for (const socket of this.#held?.keys() ?? []) socket.destroy();
+      for (const { socket } of this.#held ?? []) socket.destroy();
       this.#held = null;
       this.#timer?.cancel();
     });
   }
 
-  /** Calls `serve` once the gate is open, unless the connection has closed by then. */
+  /** Calls `serve` once the gate is open, or closes the connection after a request's timeout. */
   pass(socket: Socket, serve: () => void): void {
-    const held = this.#held;
-    if (held === null) {
+    if (this.#held === null) {
       serve();
       return;
     }
-    held.set(socket, serve);
-    socket.on('error', () => {}).once('close', () => held.delete(socket));
+    socket.on('error', () => {});
+    this.#held.push({ socket, serve, sinceMs: this.#member.env.monotonicMs() });
+  }
+
+  /**
+   * An unread socket does not tell whether its client has given up, whose write must not happen much later.
+   */
+  #closeOverdue(): void {
+    const { env, limits } = this.#member;
+    const held = this.#held ?? [];
+    const oldestMs = env.monotonicMs() - limits.requestTimeoutMs;
+    while (held.length > 0 && held[0]!.sinceMs < oldestMs) held.shift()!.socket.destroy();
   }
 
   #poll(): void {
     const { env, leader, limits } = this.#member;
     const nowMs = env.monotonicMs();
+    this.#closeOverdue();
     if (leader !== 0n) this.#leaderSeenMs = nowMs;
     const isLeaderless = nowMs - this.#leaderSeenMs >= MAX_LEADERLESS * limits.electionTimeoutMs;
     if (isLeaderless || nowMs - this.#startedMs >= MAX_CATCH_UP_MS) {
@@ -82,7 +98,6 @@ export class ClientGate {
     const held = this.#held;
     this.#held = null;
     this.#timer?.cancel();
-    for (const [socket, serve] of held ?? []) if (!socket.destroyed) serve();
-    held?.clear();
+    for (const { socket, serve } of held ?? []) if (!socket.destroyed) serve();
   }
 }

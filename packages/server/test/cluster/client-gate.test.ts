@@ -25,8 +25,9 @@ async function restarted() {
   const member = await cluster.start(name);
   const socket = new Socket();
   const serve = vi.fn(() => member.store.get(Buffer.from('k')) !== null);
-  new ClientGate(member).pass(socket, serve);
-  return { cluster, member, socket, serve, cutOff };
+  const gate = new ClientGate(member);
+  gate.pass(socket, serve);
+  return { cluster, member, gate, socket, serve, cutOff };
 }
 
 test('a connection is served once the member has what it missed', async () => {
@@ -45,11 +46,13 @@ test('without a leader, it is served after three election timeouts', async () =>
   expect(serve).toHaveBeenCalledOnce();
 });
 
-test('a member that never catches up serves it after a minute', async () => {
-  const { cluster, member, serve } = await restarted();
+test('a member that never catches up closes old connections, and serves after a minute', async () => {
+  const { cluster, member, gate, socket, serve } = await restarted();
   vi.spyOn(member, 'confirmRead').mockImplementation((_deadlineMs, done) => done(new Error('timed out')));
   cluster.network.heal();
   await cluster.pass(59_000);
+  expect(socket.destroyed).toBe(true);
+  gate.pass(new Socket(), serve);
   expect(serve).not.toHaveBeenCalled();
   await cluster.pass(2_000);
   expect(serve).toHaveBeenCalledOnce();
@@ -86,7 +89,7 @@ test.each(['0', '1'])(
         'listen-peer-urls': urls[index]!,
         'initial-advertise-peer-urls': urls[index]!,
         'initial-cluster': `m0=${urls[0]},m1=${urls[1]}`,
-        'election-timeout': '3000',
+        'election-timeout': '5000',
         'transport-threads': threads,
       });
       onTestFinished(() => server.stop());
