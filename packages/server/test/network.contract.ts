@@ -74,7 +74,9 @@ export function networkContract(open: () => Promise<NetworkWorld>): void {
     one.onReport((report) => reports.push(report));
     await world.until(() =>
       [...world.networks].every(([id, network]) =>
-        [...world.networks.keys()].every((other) => other === id || network.connectedSince(other) !== null),
+        [...world.networks.keys()].every(
+          (other) => other === id || (network.connectedSince(other) !== null && !network.isLogDown(other)),
+        ),
       ),
     );
   });
