@@ -1,10 +1,12 @@
 /** Writes that are under way when the leader is replaced take effect once, in order, and are answered. */
+import { services } from '@quorate/proto';
 import { expect, test } from 'vitest';
 import type { Cancellable, DomainError } from '../../src/errors.ts';
 import type { Member } from '../../src/member/member.ts';
 import { LocalClient } from '../../src/services/local-client.ts';
 import { TestUnaryCall } from '../support/calls.ts';
 import { handlersOf } from '../support/cluster-clients.ts';
+import { callBytes } from '../support/direct-calls.ts';
 import { SimCluster } from '../support/sim-cluster.ts';
 import { put } from '../support/sim-member.ts';
 
@@ -48,6 +50,38 @@ test('so does one that a deposed leader had appended to its own log', async () =
   cluster.network.heal();
   expect(await cluster.until(answer)).toBe('written');
   expect(versionAt(leader)).toBe(1);
+});
+
+const { Lock } = services['v3lockpb.Lock'];
+const { Campaign } = services['v3electionpb.Election'];
+const { Compact } = services['etcdserverpb.KV'];
+const { RoleAdd } = services['etcdserverpb.Auth'];
+const name = Buffer.from('m');
+
+test.each([
+  [Lock.path, Lock.request.encode({ name })],
+  [Campaign.path, Campaign.request.encode({ name, lease: 7n })],
+  [Compact.path, Compact.request.encode({ revision: 1n })],
+  [RoleAdd.path, RoleAdd.request.encode({ name: 'r' })],
+])('so does a call of %s', async (path, request) => {
+  const { cluster, leader, asked } = await ofThree(1);
+  await cluster.propose(asked, { kind: 'lease-grant', id: 7n, ttlSec: 100 });
+  const answer = callBytes(handlersOf(asked), path, request);
+  cluster.crash(cluster.nameOf(leader));
+  await expect(cluster.until(answer)).resolves.toBeDefined();
+});
+
+test('a lost Lock call that is cancelled during the election never joins the queue', async () => {
+  const { cluster, leader, asked } = await ofThree(1);
+  await cluster.propose(asked, { kind: 'lease-grant', id: 7n, ttlSec: 100 });
+  const handler = handlersOf(asked).get(Lock.path);
+  const call = new TestUnaryCall(Lock.path, {});
+  if (handler?.kind === 'unary') handler.handle(Lock.request.encode({ name, lease: 7n }), call);
+  cluster.crash(cluster.nameOf(leader));
+  await cluster.eventually(() => asked.leader === 0n);
+  call.cancel();
+  await cluster.eventually(() => call.failure !== null);
+  expect(asked.store.revision).toBe(1);
 });
 
 test('a lost write of the member itself, such as the cleanup of a lock, fails without an effect', async () => {

@@ -56,7 +56,7 @@ export function authHandlers(
         call.reply(encodeHeaderResponse(header, member.store.revision));
       }
     };
-    member.propose(change, encodedBytes, call.deadlineMs, done, caller);
+    member.propose(change, encodedBytes, call.deadlineMs, done, caller, call);
   }
 
   function hashAndPropose(change: AuthChange, call: UnaryCall, encodedBytes: number): void {

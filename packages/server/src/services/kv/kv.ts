@@ -177,7 +177,7 @@ export function kvHandlers(member: Member, header: ResponseHeader, excessBytes =
   }
 
   function compact(operation: CompactOperation, call: UnaryCall, encodedBytes: number): void {
-    member.propose(operation, encodedBytes, call.deadlineMs, (error, outcome) => {
+    proposeFor(member, call, operation, encodedBytes, (error, outcome) => {
       if (error !== null) {
         fail(call, error);
         return;

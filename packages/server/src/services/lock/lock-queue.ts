@@ -18,7 +18,8 @@ import type { ErrorCode } from '@quorate/proto';
 import type { Operation, TxnOperation } from '../../apply/operations.ts';
 import type { Outcome, TxnOutcome } from '../../apply/results.ts';
 import type { Caller } from '../../auth/access.ts';
-import { DomainError } from '../../errors.ts';
+import type { ProposalDone } from '../../consensus/proposals.ts';
+import { type Cancellable, DomainError } from '../../errors.ts';
 import type { Member } from '../../member/member.ts';
 import { rangeOfKey } from '../kv/requests.ts';
 import { DeletionWatcher } from './deletion-watcher.ts';
@@ -117,7 +118,7 @@ export class LockQueue {
 }
 
 /** The state of one Lock or Campaign call. */
-class Waiter {
+class Waiter implements Cancellable {
   readonly #queue: LockQueue;
   readonly #request: AcquireRequest;
   readonly #prefix: Uint8Array;
@@ -182,6 +183,10 @@ class Waiter {
     this.#queue.keys.release(this.#key, this.#shared);
     this.#queue.indexes.release(this.#prefix, this.#index);
     this.#done(error, head);
+  }
+
+  get cancelled(): boolean {
+    return !this.#active;
   }
 
   get #active(): boolean {
@@ -320,7 +325,7 @@ class Waiter {
   #cleanUp(): void {
     const queueKey = this.#queueKey;
     const finish = (): void => this.end(this.#gaveUp);
-    if (this.#ownsLease) this.#submit({ kind: 'lease-revoke', id: this.#lease }, 0, finish);
+    if (this.#ownsLease) this.#submitCleanup({ kind: 'lease-revoke', id: this.#lease }, finish);
     else if (queueKey === null || queueKey.createRevision === this.#shared.heldRevision) finish();
     else if (!this.#mayBeHeld) this.#deleteKey(queueKey, finish);
     else {
@@ -379,11 +384,12 @@ class Waiter {
 
   /**
    * Proposes without the caller's deadline: an entry that committed after it would never be cleaned up.
+   * If the leader loses it, it goes to the next one, still ahead of this member's later proposals.
    * @param applied records the outcome and returns the next step, which runs unless the call was cancelled
    */
   #propose(operation: Operation, applied: (outcome: Outcome) => () => void): void {
     this.#proposing = true;
-    this.#submit(operation, this.#request.encodedBytes, (error, outcome) => {
+    const done: ProposalDone = (error, outcome) => {
       this.#proposing = false;
       if (this.#ended) return;
       if (error !== null && !this.#ownsLease) {
@@ -393,19 +399,22 @@ class Waiter {
       const next = error === null ? applied(outcome!) : () => this.leave(error);
       if (this.#gaveUp !== null) this.#cleanUp();
       else next();
-    });
+    };
+    const { encodedBytes, caller } = this.#request;
+    this.#queue.member.propose(operation, encodedBytes, Number.POSITIVE_INFINITY, done, caller, this);
   }
 
-  #submitDeletion(txn: TxnOperation, done: (error: Error | null, outcome: Outcome | null) => void): void {
+  #submitDeletion(txn: TxnOperation, done: ProposalDone): void {
     this.#queue.retries.beginDeletion();
-    this.#submit(txn, 0, (error, outcome) => {
+    this.#submitCleanup(txn, (error, outcome) => {
       this.#queue.retries.endDeletion();
       done(error, outcome);
     });
   }
 
-  #submit(operation: Operation, encodedBytes: number, done: Parameters<Member['propose']>[3]): void {
-    this.#queue.member.propose(operation, encodedBytes, Number.POSITIVE_INFINITY, done, this.#request.caller);
+  /** Does not go to the next leader: by then the caller may hold the lock through another member. */
+  #submitCleanup(operation: Operation, done: ProposalDone): void {
+    this.#queue.member.propose(operation, 0, Number.POSITIVE_INFINITY, done, this.#request.caller);
   }
 }
 
