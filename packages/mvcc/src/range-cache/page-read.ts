@@ -75,8 +75,10 @@ export class PageRead extends RangeScan<RangePage> {
     if (!rangeCache.span(index).cacheable) index = this.#split(index, at);
     const span = rangeCache.span(index);
     const cached = span.encoded;
-    // A large span takes several batches, which must not count as several reads.
-    if (span !== this.#lastSpan && rangeCache.recordRead(span) && !this.#encode(index, at)) return false;
+    // A large span takes several batches, which must not count as several reads. Beyond the limit, keys
+    // are only counted, which is no reason to load their values.
+    const isRead = span !== this.#lastSpan && this.taken < this.limit;
+    if (isRead && rangeCache.recordRead(span) && !this.#encode(index, at)) return false;
     this.#lastSpan = span;
     const encoded = rangeCache.entryAt(span, this.revision, this.view.records);
     const { counted } = this;

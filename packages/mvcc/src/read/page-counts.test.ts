@@ -4,7 +4,7 @@
 import { expect, test } from 'vitest';
 import { memoryBackend } from '../backend/memory.ts';
 import { type MvccStore, openStore } from '../store.ts';
-import type { Callback, RangeResult } from '../types.ts';
+import type { Callback, RangePage, RangeResult } from '../types.ts';
 import { PageCounts } from './page-counts.ts';
 
 const bytes = (text: string): Uint8Array => Buffer.from(text);
@@ -148,13 +148,26 @@ test('a read of one key passes deleted keys in large batches', () => {
   expect(turnCount).toBeLessThan(3);
 });
 
-test('bounds of any length are not kept, and the bounds that are kept are copies', () => {
+test('a page of the past does not cache the values that it only counts', () => {
+  const keys = numberedKeys(8_000);
+  const { store, turns } = storeOfKeys(...keys);
+  const { revision } = store;
+  for (let at = 0; at < keys.length; at += 100) put(store, ...keys.slice(at, at + 100));
+  for (let times = 0; times < 10; times++) {
+    const { result } = inTurns<RangePage>(turns, (done) =>
+      store.rangePage({ key: bytes('k'), end: bytes('l'), revision, limit: 10 }, done),
+    );
+    expect(result.count).toBe(8_000);
+  }
+  expect(store.rangeCache.count).toBeLessThanOrEqual(1);
+});
+
+test('long bounds push older ones out, and the bounds that are kept are copies', () => {
   const counts = new PageCounts();
-  const long = bytes('k'.repeat(5_000));
-  counts.remember(7, long, null, 3);
-  counts.remember(7, bytes('k'), long, 3);
-  expect(counts.find(7, Buffer.concat([long, Buffer.of(0)]), null)).toBeNull();
-  expect(counts.find(7, bytes('k\0'), long)).toBeNull();
+  const [longKey, longEnd] = [Buffer.alloc(700_000, 'k'), Buffer.alloc(700_000, 'z')];
+  const revisions = [1, 2, 3, 4];
+  for (const revision of revisions) counts.remember(revision, longKey, longEnd, 3);
+  expect(revisions.filter((revision) => counts.find(revision, bytes('l'), longEnd))).toEqual([3, 4]);
 
   // Like a service, pass views of a request buffer that is later reused.
   const [last, high] = [bytes('k'), bytes('z')];

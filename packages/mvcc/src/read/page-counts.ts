@@ -6,7 +6,7 @@ import { compareBytes, copyBytes, equalBytes, successor } from '../bytes.ts';
 
 const MAX_PAGES = 512;
 /** Bounds come from clients, so limit the memory that they can occupy. */
-const MAX_BOUND_BYTES = 4 << 10;
+const MAX_BYTES = 4 << 20;
 
 /** `left` keys lie between `low` and the end of a list. */
 export interface Remainder {
@@ -21,6 +21,7 @@ interface Page extends Remainder {
 
 export class PageCounts {
   readonly #pages: Page[] = [];
+  #bytes = 0;
 
   /**
    * The remainder that begins at `low`, or else nearest before it: clients send their pages to the members
@@ -40,13 +41,14 @@ export class PageCounts {
   }
 
   remember(revision: number, lastKey: Uint8Array, high: Uint8Array | null, left: number): void {
-    if (lastKey.length > MAX_BOUND_BYTES || (high !== null && high.length > MAX_BOUND_BYTES)) return;
-    if (this.#pages.length === MAX_PAGES) this.#pages.shift();
-    this.#pages.push({
-      revision,
-      low: successor(lastKey),
-      high: high === null ? null : copyBytes(high),
-      left,
-    });
+    const page = { revision, low: successor(lastKey), high: high === null ? null : copyBytes(high), left };
+    this.#pages.push(page);
+    this.#bytes += bytesOf(page);
+    while (this.#pages.length > MAX_PAGES || this.#bytes > MAX_BYTES)
+      this.#bytes -= bytesOf(this.#pages.shift()!);
   }
+}
+
+function bytesOf({ low, high }: Page): number {
+  return low.length + (high?.length ?? 0);
 }
