@@ -142,13 +142,13 @@ export class MvccStore implements Store {
   }
 
   #startWriter(backend: Backend): WriterPort {
-    const { storage, inThread, failpoint, afterPoll } = this.#options;
+    const { storage, inThread, failpoint, afterPoll, monotonicMs } = this.#options;
     const { blockKeys } = this.limits;
     if ('directory' in storage && inThread !== true) {
       const data = { ...this.#lmdbOptions(storage.directory), blockKeys };
       return lazyWriter(() => threadedWriter(data, failpoint, (error) => this.#flusher.fail(error)));
     }
-    return inlineWriter({ backend, blockKeys, failpoint: failpoint ?? (() => {}) }, afterPoll);
+    return inlineWriter({ backend, blockKeys, monotonicMs, failpoint: failpoint ?? (() => {}) }, afterPoll);
   }
 
   #fatal(error: Error): void {

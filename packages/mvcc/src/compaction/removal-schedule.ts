@@ -22,6 +22,8 @@ const MIN_PACE = 2;
 const SPARSE_SHARE = 1 / 4;
 /** Few records can still be many bytes, so that ends once the file has grown by this factor. */
 const MAX_GROWTH = 1.125;
+/** The most slices in one job. The writer also limits their time. */
+const MAX_SLICES = 64;
 
 export interface ForegroundLoad {
   appliedIndex(): number;
@@ -44,6 +46,8 @@ export class RemovalSchedule {
   #removed = 0;
   /** The records that clients have written since then. */
   #written = 0;
+  /** Those that came since the last job was submitted. */
+  #newlyWritten = 0;
   #timer: { cancel(): void } | null = null;
   #stopped = false;
   /** Each is called once everything superseded at or below its revision is gone. */
@@ -58,6 +62,7 @@ export class RemovalSchedule {
 
   addWritten(records: number): void {
     this.#written += records;
+    this.#newlyWritten += records;
   }
 
   /**
@@ -86,24 +91,29 @@ export class RemovalSchedule {
       this.#removed = this.#written = 0;
     }
     const appliedBefore = load.appliedIndex();
-    this.#options.submit({ kind: 'remove', target, maxRecords, passRecords, repackBytes }, (result) => {
-      const nowMs = this.#options.monotonicMs();
-      const tookMs = nowMs - fromMs;
-      // An old snapshot would keep the writer from reusing the pages that were just freed.
-      view.reader.refresh();
-      if (result.kind === 'removed') {
-        this.#removed += result.records;
-        const totalMs = result.finished ? nowMs - this.#fromMs : null;
-        this.#options.onCompaction?.({ records: result.records, sliceMs: tookMs, totalMs });
-        if (result.finished) this.#end(target);
-      }
-      const givesWay = load.appliedIndex() > appliedBefore && !load.isAwaited() && !this.#isBehind;
-      const pauseMs = givesWay ? Math.min(tookMs * PAUSE_FACTOR, MAX_PAUSE_MS) : 0;
-      this.#afterPause(pauseMs, load, () => {
-        this.#running = false;
-        this.#options.advance();
-      });
-    });
+    const slices = this.#isBehind ? slicesFor(this.#newlyWritten, maxRecords) : 1;
+    this.#newlyWritten = 0;
+    this.#options.submit(
+      { kind: 'remove', target, slices, maxRecords, passRecords, repackBytes },
+      (result) => {
+        const nowMs = this.#options.monotonicMs();
+        const tookMs = nowMs - fromMs;
+        // An old snapshot would keep the writer from reusing the pages that were just freed.
+        view.reader.refresh();
+        if (result.kind === 'removed') {
+          this.#removed += result.records;
+          const totalMs = result.finished ? nowMs - this.#fromMs : null;
+          this.#options.onCompaction?.({ records: result.records, sliceMs: tookMs, totalMs });
+          if (result.finished) this.#end(target);
+        }
+        const givesWay = load.appliedIndex() > appliedBefore && !load.isAwaited() && !this.#isBehind;
+        const pauseMs = givesWay ? Math.min(tookMs * PAUSE_FACTOR, MAX_PAUSE_MS) : 0;
+        this.#afterPause(pauseMs, load, () => {
+          this.#running = false;
+          this.#options.advance();
+        });
+      },
+    );
   }
 
   get #isBehind(): boolean {
@@ -145,4 +155,12 @@ export class RemovalSchedule {
     this.#timer?.cancel();
     this.#timer = null;
   }
+}
+
+/**
+ * How many slices keep pace with `written` records, each of which is visited twice: to mark, and to delete.
+ * Jobs take turns with flushes, which bulk writers or a replayed log make many times as large as a slice.
+ */
+function slicesFor(written: number, sliceRecords: number): number {
+  return Math.min(MAX_SLICES, 1 + Math.floor((2 * MIN_PACE * written) / sliceRecords));
 }

@@ -19,8 +19,15 @@ export type WriterJob =
   /** The heads up to revision `watermark`, as blocks in key order. */
   | { kind: 'heads'; parts: readonly Uint8Array[]; watermark: number }
   | ({ kind: 'merge' } & MergeStep)
-  /** One slice of physical removal up to the compact revision `target`. */
-  | { kind: 'remove'; target: number; maxRecords: number; passRecords: number; repackBytes: number }
+  /** Physical removal up to the compact revision `target`: one slice, or up to `slices` if they are quick. */
+  | {
+      kind: 'remove';
+      target: number;
+      slices: number;
+      maxRecords: number;
+      passRecords: number;
+      repackBytes: number;
+    }
   /** Rewrites the file without free pages. */
   | { kind: 'defragment' }
   /** Gives up a running defragmentation, ahead of the jobs that wait for it. */

@@ -26,7 +26,7 @@ function slowCopy() {
 
 test('a copy that missed flushes and merge steps ends up with the runs that readers know', () => {
   const { backend, endCopy } = slowCopy();
-  const writer = new StoreWriter({ backend, blockKeys: 4, failpoint: () => {} });
+  const writer = new StoreWriter({ backend, blockKeys: 4, monotonicMs: () => 0, failpoint: () => {} });
   const run = (job: WriterJob): void => writer.run(job, (error) => expect(error).toBeNull());
   for (const [at, key] of [...'abcdefghij'].entries()) {
     run(headOf(key, 2 + at));
@@ -45,6 +45,7 @@ test('the index is that of the old file after a copy that could not be brought u
   const writer = new StoreWriter({
     backend,
     blockKeys: 4,
+    monotonicMs: () => 0,
     failpoint: (name) => {
       if (name === 'mvccBeforeHeadCommit' && --commitsLeft < 0) throw new Error('the disk is full');
     },
@@ -107,7 +108,7 @@ test('the meta rows of one bucket of long keys are one write of it, however many
       };
     },
   };
-  const writer = new StoreWriter({ backend, blockKeys: 4, failpoint: () => {} });
+  const writer = new StoreWriter({ backend, blockKeys: 4, monotonicMs: () => 0, failpoint: () => {} });
   const logs = new MetaLogs();
   for (let i = 0; i < 300; i++) logs.append('m', Buffer.from(`${'k'.repeat(1_900)}${i}`), EMPTY);
   const meta = logs.pack();
@@ -132,7 +133,7 @@ test('case-18 a defragmentation that cannot even begin fails alone: the next one
       return inner.copyCompact(...given);
     },
   };
-  const writer = new StoreWriter({ backend, blockKeys: 4, failpoint: () => {} });
+  const writer = new StoreWriter({ backend, blockKeys: 4, monotonicMs: () => 0, failpoint: () => {} });
   const outcomes: string[] = [];
   const run = (job: WriterJob): void =>
     writer.run(job, (error, result) => outcomes.push(`${job.kind}: ${error?.message ?? result?.kind}`));
@@ -154,7 +155,7 @@ test('case-18 a defragmentation that cannot even begin fails alone: the next one
 
 test('the inline writer replies in order, even if its callbacks run in reverse', () => {
   const callbacks: (() => void)[] = [];
-  const options = { backend: memoryBackend(), blockKeys: 4, failpoint: () => {} };
+  const options = { backend: memoryBackend(), blockKeys: 4, monotonicMs: () => 0, failpoint: () => {} };
   const port = inlineWriter(options, (callback) => callbacks.push(callback));
   const replies: number[] = [];
   for (const job of [1, 2, 3]) port.submit({ kind: 'merge', maxKeys: 1 }, () => replies.push(job));

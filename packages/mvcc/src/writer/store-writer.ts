@@ -1,6 +1,6 @@
 /**
- * The writer makes every change to the database, on one thread, with one transaction per job. The applied
- * index is always written in the same transaction as the records that it describes.
+ * The writer makes every change to the database, on one thread, with one transaction per job or slice. The
+ * applied index is always written in the same transaction as the records that it describes.
  */
 
 import { assert } from '../assert.ts';
@@ -24,13 +24,17 @@ import type { WriterJob, WriterResult } from './jobs.ts';
 export interface StoreWriterOptions {
   readonly backend: Backend;
   readonly blockKeys: number;
+  readonly monotonicMs: () => number;
   readonly failpoint: (name: MvccFailpoint) => void;
 }
 
 /** Error code of a defragmentation that failed after the copy had taken the old file's place. */
 export const MOVE_FAILED = 'MOVE_FAILED';
+/** Flushes wait for a removal job, so it begins no further slice after this time. */
+const MAX_REMOVAL_MS = 100;
 
 type Job<Kind> = Extract<WriterJob, { kind: Kind }>;
+type Removed = Extract<WriterResult, { kind: 'removed' }>;
 type WriteJob = Job<'log' | 'heads' | 'merge' | 'remove'>;
 
 export class StoreWriter {
@@ -134,7 +138,7 @@ export class StoreWriter {
       case 'merge':
         return this.#writeIndex(numbered, job);
       case 'remove':
-        return this.#removeSlice(writer, numbered, job);
+        return this.#remove(writer, numbered, job);
     }
   }
 
@@ -162,7 +166,17 @@ export class StoreWriter {
     return { kind: 'index', manifest };
   }
 
-  #removeSlice(writer: BackendWriter, write: BackendWriter['write'], job: Job<'remove'>): WriterResult {
+  #remove(writer: BackendWriter, write: BackendWriter['write'], job: Job<'remove'>): Removed {
+    const { monotonicMs } = this.#options;
+    const deadlineMs = monotonicMs() + MAX_REMOVAL_MS;
+    for (let slices = 1, records = 0; ; slices++) {
+      const slice = this.#removeSlice(writer, write, job);
+      records += slice.records;
+      if (slice.finished || slices >= job.slices || monotonicMs() >= deadlineMs) return { ...slice, records };
+    }
+  }
+
+  #removeSlice(writer: BackendWriter, write: BackendWriter['write'], job: Job<'remove'>): Removed {
     const removal = this.#passOf(writer, job);
     // A transaction that changes nothing is not synced.
     if (!removal.marked) writer.write((transaction) => removal.mark(transaction, job.maxRecords));

@@ -23,7 +23,8 @@ function visit(name: MvccFailpoint): void {
 }
 
 const backend = reopenLmdbBackend(lmdb);
-const writer = withExitLock(() => new StoreWriter({ backend, blockKeys, failpoint: visit }));
+const monotonicMs = (): number => performance.now();
+const writer = withExitLock(() => new StoreWriter({ backend, blockKeys, monotonicMs, failpoint: visit }));
 
 // A port delivers messages for as long as new ones arrive, which would starve the slices of a
 // defragmentation.

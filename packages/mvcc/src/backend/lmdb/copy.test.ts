@@ -26,7 +26,12 @@ const MIB = new Uint8Array(1 << 20);
 
 function open() {
   const options = { directory: mkdtempSync(join(tmpdir(), 'copy-')), mapSizeBytes: 2 ** 30 };
-  const writer = new StoreWriter({ backend: lmdbBackend(options), blockKeys: 4, failpoint: () => {} });
+  const writer = new StoreWriter({
+    backend: lmdbBackend(options),
+    blockKeys: 4,
+    monotonicMs: () => 0,
+    failpoint: () => {},
+  });
   let revision = 1;
   function runAtOnce(job: WriterJob): void {
     const done = vi.fn();
