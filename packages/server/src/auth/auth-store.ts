@@ -22,20 +22,23 @@ export interface User {
   readonly roles: readonly string[];
 }
 
-/**
- * What the roles of a user add up to. The same object is returned until the user or one of the roles changes.
- */
-export interface Grants {
-  /** Null for a name that is no user, which a valid certificate may carry. */
-  readonly user: User | null;
-  readonly isRoot: boolean;
+interface PermittedKeys {
   readonly readable: KeyRanges;
   readonly writable: KeyRanges;
 }
 
+/**
+ * What the roles of a user add up to. The same object is returned until the user or one of the roles changes.
+ */
+export interface Grants extends PermittedKeys {
+  /** Null for a name that is no user, which a valid certificate may carry. */
+  readonly user: User | null;
+  readonly isRoot: boolean;
+}
+
 /** Told synchronously, before the next entry is applied. */
 export interface AuthObserver {
-  /** @param isReplaced by a snapshot, so that any number of changes went unseen */
+  /** @param isReplaced by a snapshot of another auth revision, so that any number of changes went unseen */
   onChange(isReplaced: boolean): void;
 }
 
@@ -60,6 +63,8 @@ export class AuthStore {
   readonly #users = new Map<string, User>();
   readonly #roles = new Map<string, readonly Permission[]>();
   readonly #grants = new Map<string, Grants>();
+  /** By the values of `#roles`, which a change replaces. */
+  readonly #roleKeys = new WeakMap<readonly Permission[], PermittedKeys>();
   #isEnabled = false;
   #revision = 1;
 
@@ -88,6 +93,7 @@ export class AuthStore {
 
   /** Reads the tables again, after a snapshot has replaced the store. */
   reload(): void {
+    const revisionBefore = this.#revision;
     const revision = this.#store.getMeta(SETTINGS, REVISION_KEY);
     this.#revision = revision?.length === 8 ? Number(Buffer.from(revision).readBigUInt64BE()) : 1;
     this.#isEnabled = this.#store.getMeta(SETTINGS, ENABLED_KEY)?.[0] === 1;
@@ -100,7 +106,7 @@ export class AuthStore {
       this.#loadRole(Buffer.from(key).toString(), row);
       return true;
     });
-    this.announceChange(true);
+    this.announceChange(this.#revision !== revisionBefore);
   }
 
   announceChange(isReplaced: boolean): void {
@@ -176,22 +182,30 @@ export class AuthStore {
     this.#roles.set(name, RoleRow.decode(Uint8Array.from(row)).keyPermission);
   }
 
+  /** Users share the keys of their largest role, since a change of it has all of them merged in one turn. */
   #mergeRoles(name: string): Grants {
     const user = this.#users.get(name);
     if (user === undefined) return NO_GRANTS;
-    const permissions = user.roles.flatMap((role) => this.#roles.get(role) ?? []);
-    const { READ, WRITE, READWRITE } = Permission_Type;
-    const keysFor = (type: number) =>
-      new KeyRanges(permissions.filter(({ permType }) => permType === type || permType === READWRITE));
-    const grants = {
-      user,
-      isRoot: user.roles.includes(ROOT),
-      readable: keysFor(READ),
-      writable: keysFor(WRITE),
-    };
+    const [largest = [], ...others] = user.roles
+      .map((role) => this.#roles.get(role) ?? [])
+      .sort((a, b) => b.length - a.length);
+    const shared = this.#roleKeys.get(largest) ?? permittedKeys(largest);
+    this.#roleKeys.set(largest, shared);
+    const keys = others.length === 0 ? shared : permittedKeys(others.flat(), shared);
+    const grants = { user, isRoot: user.roles.includes(ROOT), ...keys };
     this.#grants.set(name, grants);
     return grants;
   }
+}
+
+function permittedKeys(permissions: readonly Permission[], shared?: PermittedKeys): PermittedKeys {
+  const { READ, WRITE, READWRITE } = Permission_Type;
+  const ofType = (type: number) =>
+    permissions.filter(({ permType }) => permType === type || permType === READWRITE);
+  return {
+    readable: new KeyRanges(ofType(READ), shared?.readable),
+    writable: new KeyRanges(ofType(WRITE), shared?.writable),
+  };
 }
 
 /** Sorts names by their UTF-8 bytes, as etcd lists them and expects a user's roles to be stored. */

@@ -15,17 +15,24 @@ interface Interval {
 
 export class KeyRanges {
   readonly #intervals: Interval[] = [];
+  /** Those of its intervals that touch one of `#intervals` are also part of that one. */
+  readonly #shared: KeyRanges | null;
   /** The results of `includes`, which each stream of a user asks for. */
   readonly #included = new WeakMap<KeyRanges, boolean>();
 
-  /** The union of `ranges`: those that overlap or touch are merged (sem-141). */
-  constructor(ranges: readonly WireRange[]) {
+  /**
+   * The union of `ranges` and `shared`: those that overlap or touch are merged (sem-141).
+   * @param shared is not copied, so its size costs neither time nor memory
+   */
+  constructor(ranges: readonly WireRange[], shared: KeyRanges | null = null) {
+    this.#shared = shared;
     const sorted = ranges.filter(holdsKeys).sort((a, b) => compareKeys(a.key, b.key));
     for (const { key, rangeEnd } of sorted) {
-      const end = rangeEnd.length === 0 ? successor(key) : endOf(rangeEnd);
+      const own = { start: key, end: rangeEnd.length === 0 ? successor(key) : endOf(rangeEnd) };
+      const next = shared === null ? own : shared.#widen(own);
       const last = this.#intervals.at(-1);
-      if (last === undefined || !reaches(last.end, key)) this.#intervals.push({ start: key, end });
-      else if (!reaches(last.end, end)) last.end = end;
+      if (last === undefined || !reaches(last.end, next.start)) this.#intervals.push(next);
+      else if (!reaches(last.end, next.end)) last.end = next.end;
     }
   }
 
@@ -37,18 +44,45 @@ export class KeyRanges {
 
   /** Whether every key of `other` is in this set. */
   includes(other: KeyRanges): boolean {
-    const isIncluded =
-      this.#included.get(other) ??
-      other.#intervals.every(({ start, end }) => {
-        const interval = this.intervalOf(start);
-        return interval !== null && reaches(interval.end, end);
-      });
+    const isIncluded = this.#included.get(other) ?? (this.#includesOwn(other) && this.#includesShared(other));
     this.#included.set(other, isIncluded);
     return isIncluded;
   }
 
   /** The widest interval of the set around `key`, or null if the key is not in the set. */
   intervalOf(key: Uint8Array): Readonly<Interval> | null {
+    const own = this.#floor(key);
+    if (own !== null && (own.end === null || compareKeys(key, own.end) < 0)) return own;
+    return this.#shared?.intervalOf(key) ?? null;
+  }
+
+  #includesOwn(other: KeyRanges): boolean {
+    return other.#intervals.every(({ start, end }) => {
+      const interval = this.intervalOf(start);
+      return interval !== null && reaches(interval.end, end);
+    });
+  }
+
+  #includesShared(other: KeyRanges): boolean {
+    const shared = other.#shared;
+    return shared === null || this.#shared?.includes(shared) || this.includes(shared);
+  }
+
+  /** Adds the intervals of this set that overlap or touch either end. */
+  #widen({ start, end }: Interval): Interval {
+    const after = end === null ? null : this.#touching(end);
+    return { start: this.#touching(start)?.start ?? start, end: after === null ? end : after.end };
+  }
+
+  /** The interval that holds `key`, or ends at it. */
+  #touching(key: Uint8Array): Interval | null {
+    const own = this.#floor(key);
+    if (own !== null && reaches(own.end, key)) return own;
+    return this.#shared === null ? null : this.#shared.#touching(key);
+  }
+
+  /** The last of `#intervals` that starts at `key` or before. */
+  #floor(key: Uint8Array): Interval | null {
     let low = 0;
     let high = this.#intervals.length;
     while (low < high) {
@@ -56,9 +90,7 @@ export class KeyRanges {
       if (compareKeys(this.#intervals[middle]!.start, key) <= 0) low = middle + 1;
       else high = middle;
     }
-    if (low === 0) return null;
-    const interval = this.#intervals[low - 1]!;
-    return interval.end === null || compareKeys(key, interval.end) < 0 ? interval : null;
+    return low === 0 ? null : this.#intervals[low - 1]!;
   }
 }
 

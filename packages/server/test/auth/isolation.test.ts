@@ -35,13 +35,24 @@ it('sem-141 a union of ranges covers what a look at every key says (GHSA-xg4h)',
     start,
     fc.tuple(start, fc.constantFrom('', ...bounds.slice(1))).map((ends) => ends.join('..')),
   );
-  const property = fc.property(fc.array(range, { maxLength: 6 }), range, (granted, asked) => {
+  const layers = fc.array(fc.array(range, { maxLength: 4 }), { minLength: 1, maxLength: 3 });
+  const unionOf = ([own, ...shared]: string[][]): KeyRanges =>
+    new KeyRanges(own!.map(keys), shared.length === 0 ? null : unionOf(shared));
+  const property = fc.property(layers, range, (granted, asked) => {
     const wanted = [asked.split('..')[0]!, ...everyKey.filter((key) => contains(asked, key))];
-    const expected = wanted.every((key) => granted.some((one) => contains(one, key)));
-    return new KeyRanges(granted.map(keys)).covers(keys(asked)) === expected;
+    const expected = wanted.every((key) => granted.flat().some((one) => contains(one, key)));
+    return unionOf(granted).covers(keys(asked)) === expected;
   });
   fc.assert(property, { numRuns: 5_000 });
-  const union = fc.array(range, { maxLength: 4 }).map((ranges) => new KeyRanges(ranges.map(keys)));
+  const union = layers.map(unionOf);
+  const sameIntervals = fc.property(layers, start, (granted, asked) => {
+    const [layered, flat] = [granted, [granted.flat()]].map((ranges) => {
+      const interval = unionOf(ranges).intervalOf(Buffer.from(asked));
+      return [interval?.start.join(), interval?.end?.join()];
+    });
+    expect(layered).toEqual(flat);
+  });
+  fc.assert(sameIntervals, { numRuns: 5_000 });
   const inclusion = fc.property(union, union, (outer, inner) => {
     const expected = everyKey.map(keys).every((key) => outer.covers(key) || !inner.covers(key));
     return outer.includes(inner) === expected;

@@ -29,6 +29,19 @@ async function behindItsBack(changes: () => Promise<unknown>): Promise<void> {
   cluster.network.heal();
 }
 
+/** The follower learns of `changes` from a snapshot. */
+async function inSnapshot(changes: () => Promise<unknown>): Promise<void> {
+  await behindItsBack(async () => {
+    await changes();
+    await cluster.pass(15_000);
+    for (let i = 0; i < 250; i++) await cluster.root(KV.Put, { ...keys('a'), value: Buffer.alloc(400) });
+    await cluster.pass(1_000);
+  });
+  await cluster.settled();
+  await cluster.pass(200);
+  expect(cluster.network.tally.snapshots).toBeGreaterThan(0);
+}
+
 const watch = (user: string, ...ranges: string[]) =>
   cluster.stream(
     user,
@@ -100,22 +113,38 @@ describe('a member that lags', () => {
 
   it('case-08 learns of a revocation from a snapshot before its watchers see what the snapshot holds', async () => {
     const stream = watch('ann', 'a');
-    await behindItsBack(async () => {
-      await cluster.revoke('ann', 'a..b');
-      await cluster.pass(15_000);
-      for (let i = 0; i < 250; i++) await cluster.root(KV.Put, { ...keys('a'), value: Buffer.alloc(400) });
-      await cluster.pass(1_000);
-    });
-    await cluster.settled();
-    await cluster.pass(200);
-    expect(cluster.network.tally.snapshots).toBeGreaterThan(0);
+    await inSnapshot(() => cluster.revoke('ann', 'a..b'));
     expect(follower.auth.revision).toBe(cluster.entry.auth.revision);
     expect(stream.read()).toMatchObject([{ created: true }, { canceled: true, cancelReason: DENIED }]);
+  });
+
+  it('sem-153 keeps its tokens through a snapshot', async () => {
+    await inSnapshot(async () => {});
+    expect((await cluster.as('ann', KV.Range, keys('a'), follower)).kvs).toHaveLength(1);
+  });
+
+  it('sem-135 drops them if the snapshot hides that authentication was off', async () => {
+    await inSnapshot(async () => {
+      await cluster.root(Auth.AuthDisable, {});
+      await cluster.root(Auth.AuthEnable, {});
+      await cluster.logIn('root');
+    });
+    await expect(cluster.as('ann', KV.Range, keys('a'), follower)).rejects.toThrow('invalid auth token');
   });
 });
 
 describe('open streams', () => {
   beforeEach(() => start(2));
+
+  it('a revocation from a shared role ends only the watches that no other role permits', async () => {
+    await cluster.addUser('bob', { a: READ });
+    await cluster.root(Auth.UserGrantRole, { user: 'bob', role: 'ann' });
+    const stream = watch('bob', 'a', 'a..b', 'x');
+    await cluster.pass(200);
+    await cluster.revoke('ann', 'a..b');
+    await cluster.pass(200);
+    expect(stream.read().filter(({ canceled }) => canceled)).toMatchObject([{ watchId: 1n }]);
+  });
 
   it('sem-128 a revocation ends the watches and observers that needed the permission, and no others', async () => {
     const stream = watch('ann', 'a..b', 'x', 'x..');
