@@ -120,3 +120,17 @@ describe('transactions', () => {
     expect([keys(1), keys(2)]).toEqual(['abcd', 'dabc']);
   });
 });
+
+test('a long transaction of plain puts lets reads in, which see none of them', () => {
+  const seen: number[] = [];
+  const state = appliedState({
+    suspends: true,
+    failpoint(name) {
+      if (name === 'beforeApplyEntry') seen.push(state.store.revision);
+    },
+  });
+  const { responses } = outcome(state, txn(Array.from({ length: 1_000 }, (_, at) => put(`k${at}`, 'v'))));
+  expect(responses).toHaveLength(1_000);
+  expect(seen.length).toBeGreaterThan(3);
+  expect(new Set(seen)).toEqual(new Set([1]));
+});

@@ -22,6 +22,9 @@ import { rangeOptions, shapeRangeInSteps } from './range.ts';
 import type { RangeBudget } from './range-budget.ts';
 import type { KvOutcome, RangeOutcome, TooLargeOutcome, TxnOutcome } from './results.ts';
 
+/** Plain puts are quick, but `--max-txn-ops` may allow tens of thousands. */
+const PUTS_PER_YIELD = 256;
+
 /** The branch a txn takes, and those of the nested txns on it in order of appearance. */
 interface TxnPath {
   readonly succeeded: boolean;
@@ -115,7 +118,8 @@ function* run(
   let nestedSeen = 0;
   for (let at = 0; at < path.steps.length; at++) {
     const step = path.steps[at]!;
-    if (at > 0 && (step.kind !== 'put' || step.prevKv || step.ignoreValue)) yield;
+    if (at > 0 && (step.kind !== 'put' || step.prevKv || step.ignoreValue || at % PUTS_PER_YIELD === 0))
+      yield;
     failpoint('beforeApplyStep');
     switch (step.kind) {
       case 'range': {
