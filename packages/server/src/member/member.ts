@@ -315,6 +315,7 @@ export class Member {
     if (this.#lifecycle.isClosing) done(new DomainError('SERVER_STOPPED'), null);
     else if (encodedBytes > this.limits.maxRequestBytes) done(new DomainError('REQUEST_TOO_LARGE'), null);
     else if (this.#admission.isOverloaded(operation)) done(new DomainError('TOO_MANY_REQUESTS'), null);
+    else if (this.#admission.isFutile(operation)) done(new DomainError('CORRUPT_CLUSTER'), null);
     else if (this.#admission.exceedsQuota(operation, nowMs)) this.#admission.refuseOverQuota(done);
     else this.proposeInternal(operation, deadlineMs, done, caller, call, nowMs);
   }
@@ -670,7 +671,6 @@ export class Member {
     stateHash.reload(this.store);
     this.#confs.restart(index, members.conf ?? conf);
     this.#updateMembership();
-    this.#admission.storeReplaced();
     this.#applyLoop.restartAt(index);
     this.#retention.restartAt(index);
   }

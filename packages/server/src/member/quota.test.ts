@@ -40,6 +40,14 @@ describe('quota', () => {
     expect(new Quota(-1, () => 1e15).fits(1e9, 0)).toBe(true);
   });
 
+  test('a store that has just shrunk has room at once', () => {
+    let size = 2000;
+    const quota = new Quota(1000, () => size);
+    expect(quota.fits(10, 0)).toBe(false);
+    size = 0;
+    expect(quota.fits(10, 0)).toBe(true);
+  });
+
   test('the size is asked again when it is old', () => {
     let size = 0;
     const quota = new Quota(1000, () => size);

@@ -55,15 +55,11 @@ export class Quota {
     this.#sizeBytes = sizeBytes;
   }
 
-  /** Invalidates the cached size. */
-  invalidate(): void {
-    this.#measuredMs = Number.NEGATIVE_INFINITY;
-  }
-
   /** Whether `cost` more bytes fit. A cost of 0 always does. @param nowMs monotonic; it may lag */
   fits(cost: number, nowMs: number): boolean {
     if (cost === 0 || this.#limitBytes <= 0) return true;
-    if (nowMs - this.#measuredMs > SIZE_MAX_AGE_MS) {
+    // A refusal raises an alarm, so it must not rest on the size from before a defragmentation.
+    if (nowMs - this.#measuredMs > SIZE_MAX_AGE_MS || this.#lastSize + cost >= this.#limitBytes) {
       this.#measuredMs = nowMs;
       this.#lastSize = this.#sizeBytes();
     }

@@ -49,13 +49,14 @@ export class WriteAdmission {
     );
   }
 
+  /** The alarm would refuse it, and the lessor's retries would fill the log for as long as that lasts. */
+  isFutile(operation: Operation): boolean {
+    return this.#alarms.corrupt && operation.kind === 'lease-expire';
+  }
+
   /** @param nowMs monotonic; it may lag */
   exceedsQuota(operation: Operation, nowMs: number): boolean {
     return !this.#quota.fits(costBytes(operation), nowMs);
-  }
-
-  storeReplaced(): void {
-    this.#quota.invalidate();
   }
 
   /** Raises NOSPACE before answering, so that a retry on another member is refused as well. */

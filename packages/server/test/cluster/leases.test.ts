@@ -4,6 +4,7 @@
  */
 import { LeaseKeepAliveRequest, LeaseKeepAliveResponse, services } from '@quorate/proto';
 import { describe, expect, test } from 'vitest';
+import { AlarmAction, AlarmKind } from '../../src/member/alarms.ts';
 import type { Member } from '../../src/member/member.ts';
 import type { MemberConfig } from '../../src/member/member-config.ts';
 import { ask, handlersOf, KeepAlive, refusalOf } from '../support/cluster-clients.ts';
@@ -354,4 +355,17 @@ test('a query that a leader is confirming when it hands over goes to the next on
   leader.cluster.moveLeader(followers[0].memberId, Number.POSITIVE_INFINITY, () => {});
   cluster.network.cut(leader.memberId, followers[1].memberId);
   expect(await ask(cluster, leader, Lease.LeaseTimeToLive, { ID })).toMatchObject({ grantedTTL: 60n });
+});
+
+test('under a CORRUPT alarm an expired lease stays without filling the log, and ends after it', async () => {
+  const { cluster, leader } = await ofThree(1);
+  const alarm = { kind: 'alarm', memberId: 9n, alarm: AlarmKind.corrupt } as const;
+  await grant(cluster, leader, 2);
+  await cluster.propose(leader, { ...alarm, action: AlarmAction.activate });
+  const { appliedIndex } = leader;
+  await cluster.pass(5_000);
+  expect([leader.appliedIndex, holdsKey(leader)]).toEqual([appliedIndex, true]);
+  await cluster.propose(leader, { ...alarm, action: AlarmAction.deactivate });
+  await cluster.pass(1_000);
+  expect(holdsKey(leader)).toBe(false);
 });
