@@ -68,7 +68,7 @@ test.each([
   await cluster.propose(asked, { kind: 'lease-grant', id: 7n, ttlSec: 100 });
   const answer = callBytes(handlersOf(asked), path, request);
   cluster.crash(cluster.nameOf(leader));
-  await expect(cluster.until(answer)).resolves.toBeDefined();
+  expect(await cluster.until(answer)).toMatchObject({ status: 0 });
 });
 
 test('a lost Lock call that is cancelled during the election never joins the queue', async () => {
