@@ -3,7 +3,7 @@
  *
  * A single timer is set for the earliest lease. Revocations are limited in concurrency and by a token bucket,
  * so that a mass expiry does not starve client writes. The backlog waits in the heap, and failures are
- * retried.
+ * retried. Grants have no such limits, so each one earns revocations beyond them while there is a backlog.
  *
  * Losing leadership discards all of this state, since the new leader restarts the TTLs (case 53).
  */
@@ -27,6 +27,10 @@ export const EXPIRY_LIMITS: ExpiryLimits = {
 
 /** Capacity of the token bucket, as time at the full rate. */
 const BURST_MS = 20;
+/** More than one, so that the backlog shrinks. */
+const REVOKES_PER_GRANT = 2;
+/** Bounds those revocations, both saved up and in flight. It is well below the member's limits on load. */
+const MAX_EARNED = 2_048;
 
 export class Expiry {
   readonly #env: Env;
@@ -40,6 +44,7 @@ export class Expiry {
   /** One token allows one revocation. */
   #tokens = 0;
   #refilledMs = 0;
+  #earned = 0;
   /** Incremented on each start and stop, to ignore the results of earlier proposals. */
   #epoch = 0;
   #running = false;
@@ -80,13 +85,19 @@ export class Expiry {
   stop(): void {
     this.#running = false;
     this.#epoch += 1;
-    this.#inFlight = 0;
+    this.#inFlight = this.#earned = 0;
     this.#heap = new ExpiryHeap();
     this.#timer?.timer.cancel();
     this.#timer = null;
   }
 
-  /** Sets the expiry of a granted or renewed lease. */
+  /** Starts the TTL of a lease that has just been granted. */
+  add(lease: Lease): void {
+    const nowMs = this.#env.monotonicMs();
+    if (this.#heap.firstDueMs <= nowMs) this.#earned = Math.min(MAX_EARNED, this.#earned + REVOKES_PER_GRANT);
+    this.set(lease, nowMs + lease.ttlSec * 1000);
+  }
+
   set(lease: Lease, expiryMs: number): void {
     lease.expiryMs = expiryMs;
     this.#heap.set(lease.slot, expiryMs);
@@ -104,13 +115,18 @@ export class Expiry {
     this.#revoking = true;
     const nowMs = this.#env.monotonicMs();
     this.#refill(nowMs);
-    while (this.#heap.firstDueMs <= nowMs) {
-      if (this.#inFlight >= this.#limits.maxRevokesInFlight || this.#tokens < 1) break;
-      this.#tokens -= 1;
+    while (this.#heap.firstDueMs <= nowMs && this.#takePermit())
       this.#propose(this.#leases.at(this.#heap.pop()));
-    }
+    if (this.#heap.firstDueMs > nowMs) this.#earned = 0;
     this.#revoking = false;
     this.#arm();
+  }
+
+  #takePermit(): boolean {
+    if (this.#earned > 0 && this.#inFlight < MAX_EARNED) this.#earned -= 1;
+    else if (this.#tokens >= 1 && this.#inFlight < this.#limits.maxRevokesInFlight) this.#tokens -= 1;
+    else return false;
+    return true;
   }
 
   #propose(lease: Lease): void {

@@ -153,7 +153,7 @@ export class Lessor {
     assert(id !== 0n && ttlSec > 0, 'a grant names an id and a time', ttlSec);
     const lease = this.#leases.add({ id, ttlSec, remainingSec: 0, grantIndex: index });
     transaction.putMeta(LEASES_TABLE, leaseKey(id), leaseRow(lease));
-    if (this.primary) this.#expiry.set(lease, this.#env.monotonicMs() + ttlSec * 1000);
+    if (this.primary) this.#expiry.add(lease);
   }
 
   /** Deletes the lease and its keys in one revision. @throws DomainError LEASE_NOT_FOUND */

@@ -36,7 +36,7 @@ import {
 } from './operations.ts';
 
 // Bounds on the work of one entry. The leader proposes the next one at once.
-const MAX_EXPIRED_NODES = 256;
+export const MAX_EXPIRED_NODES = 256;
 const MAX_EXPIRED_CHARACTERS = 1024 * 1024;
 
 const EMPTY = new Uint8Array(0);
