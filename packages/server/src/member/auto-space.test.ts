@@ -102,6 +102,19 @@ test('a wait for the store does not lengthen the cooldown, and is followed by an
   expect(defragment.mock.calls[1]![1]!()).toBeInstanceOf(Error);
 });
 
+test.each([
+  [null, 2],
+  [new Error('no'), 1],
+])('an alarm ends the cooldown once, unless the rewrite failed: %s', (error, times) => {
+  const { env, member, defragment } = setUp(950, 100);
+  defragment.mockImplementation((done) => void env.setTimer(3_000, () => done(error)));
+  env.advance(10_000);
+  expect(defragment).toHaveBeenCalledTimes(1);
+  member.alarms().push(noSpace(1n));
+  env.advance(20_000);
+  expect(defragment).toHaveBeenCalledTimes(times);
+});
+
 test('a failed defragmentation is retried after a minute', () => {
   const { env, defragment } = setUp(950, 100);
   defragment.mockImplementation((done) => done(new Error('no')));

@@ -72,6 +72,8 @@ export class AutoSpace {
   #timer: Timer | null = null;
   #freeSinceMs: number | null = null;
   #nextDefragmentMs = 0;
+  /** Resting is for the sake of writes, which an alarm refuses anyway. */
+  #alarmEndsCooldown = false;
   #isDisarming = false;
 
   constructor(member: Member, policy: AutoSpacePolicy, disk: DiskRoom, metrics: DefragmentMetrics) {
@@ -118,14 +120,13 @@ export class AutoSpace {
     const freeBytes = totalBytes - inUseBytes;
     const isMostlyUsed = freeBytes < Math.max(MIN_FREE_BYTES, MIN_FREE_SHARE * totalBytes);
     this.#freeSinceMs = isMostlyUsed ? null : (this.#freeSinceMs ?? nowMs);
-    if (nowMs < this.#nextDefragmentMs) return false;
+    const wouldMakeRoom = !this.#hasRoom(totalBytes) && this.#hasRoom(inUseBytes);
+    const wouldEndAlarm = wouldMakeRoom && this.#alarmed().includes(memberId);
+    if (nowMs < this.#nextDefragmentMs) return wouldEndAlarm && this.#alarmEndsCooldown;
     const rank = this.#member.members().filter(({ id }) => id < memberId).length;
     if (this.#freeSinceMs !== null && nowMs - this.#freeSinceMs >= (1 + rank) * FREE_FOR_MS) return true;
     if (this.#needsFullList(totalBytes, freeBytes)) return true;
-    const wouldMakeRoom = !this.#hasRoom(totalBytes) && this.#hasRoom(inUseBytes);
-    return (
-      wouldMakeRoom && (freeBytes >= MIN_GAIN_SHARE * limits.quotaBytes || this.#alarmed().includes(memberId))
-    );
+    return wouldEndAlarm || (wouldMakeRoom && freeBytes >= MIN_GAIN_SHARE * limits.quotaBytes);
   }
 
   /** The members that have a NOSPACE alarm. */
@@ -148,6 +149,7 @@ export class AutoSpace {
     const { env, store } = member;
     let startMs = env.monotonicMs();
     const fromBytes = store.sizes().totalBytes;
+    const wasAlarmed = this.#alarmed().includes(member.memberId);
     const endTiming = this.#metrics.defragment();
     const done = (error: Error | null): void => {
       endTiming(error === null);
@@ -156,12 +158,15 @@ export class AutoSpace {
       const toBytes = store.sizes().totalBytes;
       const helped = error === null && toBytes < fromBytes;
       this.#nextDefragmentMs = nowMs + Math.max(COOLDOWN_FACTOR * (nowMs - startMs), helped ? 0 : RETRY_MS);
+      // Writes may have filled the copy. Under an alarm there are none, and another would be as large.
+      this.#alarmEndsCooldown = error === null && (!wasAlarmed || this.#hasRoom(toBytes));
       this.#freeSinceMs = null;
       if (error !== null)
         member.log('warn', 'automatic defragmentation failed and will be retried', { error });
       else member.log('info', 'defragmented automatically', { 'from-bytes': fromBytes, 'to-bytes': toBytes });
     };
     this.#nextDefragmentMs = Number.POSITIVE_INFINITY;
+    this.#alarmEndsCooldown = false;
     // The store may wait for a download first. That is no work, and the disk may fill meanwhile.
     const beforeCopy = (): Error | null => {
       startMs = env.monotonicMs();
