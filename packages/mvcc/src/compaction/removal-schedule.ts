@@ -93,27 +93,25 @@ export class RemovalSchedule {
     const appliedBefore = load.appliedIndex();
     const slices = this.#isBehind ? slicesFor(this.#newlyWritten, maxRecords) : 1;
     this.#newlyWritten = 0;
-    this.#options.submit(
-      { kind: 'remove', target, slices, maxRecords, passRecords, repackBytes },
-      (result) => {
-        const nowMs = this.#options.monotonicMs();
-        const tookMs = nowMs - fromMs;
-        // An old snapshot would keep the writer from reusing the pages that were just freed.
-        view.reader.refresh();
-        if (result.kind === 'removed') {
-          this.#removed += result.records;
-          const totalMs = result.finished ? nowMs - this.#fromMs : null;
-          this.#options.onCompaction?.({ records: result.records, sliceMs: tookMs, totalMs });
-          if (result.finished) this.#end(target);
-        }
-        const givesWay = load.appliedIndex() > appliedBefore && !load.isAwaited() && !this.#isBehind;
-        const pauseMs = givesWay ? Math.min(tookMs * PAUSE_FACTOR, MAX_PAUSE_MS) : 0;
-        this.#afterPause(pauseMs, load, () => {
-          this.#running = false;
-          this.#options.advance();
-        });
-      },
-    );
+    const job = { kind: 'remove', target, slices, maxRecords, passRecords, repackBytes } as const;
+    this.#options.submit(job, (result) => {
+      const nowMs = this.#options.monotonicMs();
+      const tookMs = nowMs - fromMs;
+      // An old snapshot would keep the writer from reusing the pages that were just freed.
+      view.reader.refresh();
+      if (result.kind === 'removed') {
+        this.#removed += result.records;
+        const totalMs = result.finished ? nowMs - this.#fromMs : null;
+        this.#options.onCompaction?.({ records: result.records, sliceMs: tookMs, totalMs });
+        if (result.finished) this.#end(target);
+      }
+      const givesWay = load.appliedIndex() > appliedBefore && !load.isAwaited() && !this.#isBehind;
+      const pauseMs = givesWay ? Math.min(tookMs * PAUSE_FACTOR, MAX_PAUSE_MS) : 0;
+      this.#afterPause(pauseMs, load, () => {
+        this.#running = false;
+        this.#options.advance();
+      });
+    });
   }
 
   get #isBehind(): boolean {

@@ -182,7 +182,7 @@ export class AuthStore {
     this.#roles.set(name, RoleRow.decode(Uint8Array.from(row)).keyPermission);
   }
 
-  /** Users share the keys of their largest role, since a change of it has all of them merged in one turn. */
+  /** A role's change runs this for all its connected users in one turn, so they share their largest role. */
   #mergeRoles(name: string): Grants {
     const user = this.#users.get(name);
     if (user === undefined) return NO_GRANTS;

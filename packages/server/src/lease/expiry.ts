@@ -44,6 +44,7 @@ export class Expiry {
   /** One token allows one revocation. */
   #tokens = 0;
   #refilledMs = 0;
+  /** Revocations that grants have earned, and that need no token. */
   #earned = 0;
   /** Incremented on each start and stop, to ignore the results of earlier proposals. */
   #epoch = 0;
