@@ -6,7 +6,8 @@
  * the connection is not ready.
  *
  * Unlike etcd's, this gate also opens if catching up fails, so that an operator can get a status or a
- * snapshot.
+ * snapshot. The member then stays `isStale`: Patroni would believe a lock's former owner, and watchers would
+ * resume from an older revision.
  */
 import type { Socket } from 'node:net';
 import type { Timer } from '../env.ts';
@@ -39,6 +40,8 @@ export class ClientGate {
     this.#startedMs = this.#leaderSeenMs = member.env.monotonicMs();
     if (member.isAlone && !member.isLearner) return;
     this.#held = [];
+    member.markStale();
+    member.onLeaderChange(() => member.env.afterPoll(() => this.#maybeConfirm()));
     this.#poll();
     void member.stopped.then(() => {
       for (const { socket } of this.#held ?? []) socket.destroy();
@@ -67,7 +70,18 @@ export class ClientGate {
     while (held.length > 0 && held[0]!.sinceMs < oldestMs) held.shift()!.socket.destroy();
   }
 
+  get #isDone(): boolean {
+    return this.#held === null && !this.#member.isStale;
+  }
+
   #poll(): void {
+    if (this.#isDone) return;
+    if (this.#held !== null) this.#checkDeadlines();
+    this.#timer = this.#member.env.setTimer(POLL_MS, () => this.#poll());
+    this.#maybeConfirm();
+  }
+
+  #checkDeadlines(): void {
     const { env, leader, limits } = this.#member;
     const nowMs = env.monotonicMs();
     this.#closeOverdue();
@@ -78,10 +92,11 @@ export class ClientGate {
         'has-leader': leader !== 0n,
       });
       this.#open();
-      return;
     }
-    this.#timer = env.setTimer(POLL_MS, () => this.#poll());
-    if (leader !== 0n && !this.#isConfirming) this.#confirm(CONFIRMATIONS);
+  }
+
+  #maybeConfirm(): void {
+    if (!this.#isDone && this.#member.leader !== 0n && !this.#isConfirming) this.#confirm(CONFIRMATIONS);
   }
 
   #confirm(times: number): void {
@@ -97,7 +112,6 @@ export class ClientGate {
   #open(): void {
     const held = this.#held;
     this.#held = null;
-    this.#timer?.cancel();
     for (const { socket, serve } of held ?? []) if (!socket.destroyed) serve();
   }
 }

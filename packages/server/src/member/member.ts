@@ -135,6 +135,7 @@ export class Member {
   #leaderElectedMs = Number.NEGATIVE_INFINITY;
   #isLearner = true;
   #isAlone = false;
+  #isStale = false;
 
   constructor(config: MemberConfig, world: World, resources: MemberResources) {
     const { env, failpoint } = world;
@@ -367,11 +368,18 @@ export class Member {
     const nowMs = this.env.monotonicMs();
     this.newestTimeline = this.#reads.add(
       Math.min(deadlineMs, nowMs + this.limits.requestTimeoutMs),
-      done,
+      this.#isStale && urgency === null ? this.#endingStaleness(done) : done,
       nowMs,
       urgency,
     );
     this.#driver.scheduleTurn();
+  }
+
+  #endingStaleness(done: Done): Done {
+    return (error) => {
+      if (error === null) this.#isStale = false;
+      done(error);
+    };
   }
 
   /** What a read that `peer` passed on in `term` must see at most; null if it needs `confirmRead`. */
@@ -403,7 +411,10 @@ export class Member {
     if (refusal === null) this.activity.applied(operation, this.isLeader);
     const { committedMs } = this.#applyLoop;
     const done = this.#proposals.take(origin, sequence, data, committedMs);
-    if (done !== null) this.#failpoint('beforeAnswer');
+    if (done !== null) {
+      this.#isStale = false;
+      this.#failpoint('beforeAnswer');
+    }
     // Writes through other members fill this disk too, so every entry is checked. As in etcd, the write
     // that crosses the quota is applied and still reported as NOSPACE (sem-177).
     if (refusal === null && this.#admission.exceedsQuota(operation, committedMs ?? 0))
@@ -440,6 +451,16 @@ export class Member {
   /** Whether the cluster has no other member, not even a learner. */
   get isAlone(): boolean {
     return this.#isAlone;
+  }
+
+  /** The store may be older than what clients have seen, so serializable reads and watches are refused. */
+  get isStale(): boolean {
+    return this.#isStale;
+  }
+
+  /** Makes it stale until a read has been confirmed or a write answered. */
+  markStale(): void {
+    this.#isStale = true;
   }
 
   /** True until this member has applied its own addition. Its store may lack keys and users until then. */

@@ -2,7 +2,8 @@
  * A learner serves only Status, Snapshot and serializable ranges (sem-168, sem-169). It may be far behind, so
  * every other call is refused, which makes load-balancing clients move on.
  *
- * A joining member serves only Status: its store may not even know yet that authentication is on.
+ * A joining member serves only Status: its store may not even know yet that authentication is on. A stale one
+ * serves no watches, which would begin in the past.
  */
 import { type ErrorCode, services } from '@quorate/proto';
 import type { Member } from '../member/member.ts';
@@ -17,13 +18,15 @@ const RANGE = services['etcdserverpb.KV'].Range.path;
 
 /** Wraps a route with these checks, made on each call because a member catches up and can be promoted. */
 export function learnerGuard(
-  member: Pick<Member, 'isLearner' | 'isJoining' | 'ended' | 'memberId' | 'isRemoved'>,
+  member: Pick<Member, 'isLearner' | 'isJoining' | 'isStale' | 'ended' | 'memberId' | 'isRemoved'>,
   [path, handler]: Route,
 ): Route {
   if (path === STATUS) return [path, handler];
   const refusalOf = (request: Uint8Array | null): ErrorCode | null => {
     // A stopped member reports SERVER_STOPPED instead.
-    if (!member.isLearner || member.ended) return null;
+    if (member.ended) return null;
+    if (member.isStale && path === WATCH) return 'MEMBER_JOINING';
+    if (!member.isLearner) return null;
     if (member.isJoining) return 'MEMBER_JOINING';
     // After a learner's error, Go's client repeats a call elsewhere, but ends a watch for good.
     if (path === WATCH && member.isRemoved(member.memberId)) return 'SERVER_STOPPED';

@@ -45,6 +45,7 @@ function create() {
     ended: false,
     isLearner: false,
     isJoining: false,
+    isStale: false,
     isAlone: false,
     auth: {
       isEnabled: false,
@@ -205,9 +206,9 @@ test('sem-168 a learner permits only serializable gets', () => {
   expect([get(true), get()]).toEqual(['old@1', 'forwarded']);
 });
 
-test('a joining member permits no gets', () => {
+test.each(['isJoining', 'isStale'] as const)('a member that %s permits no gets', (state) => {
   const { get, member } = create();
-  member.isJoining = true;
+  member[state] = true;
   expect([get(true), get()]).toEqual(['forwarded', 'forwarded']);
 });
 

@@ -72,7 +72,9 @@ export class ReadPermits {
   /** Otherwise the answer depends on the caller, so each call has to pass the usual checks. */
   get #servesEveryone(): boolean {
     const member = this.#member;
-    return !member.ended && !member.isJoining && !member.auth.isEnabled && member.leader !== 0n;
+    return (
+      !member.ended && !member.isJoining && !member.isStale && !member.auth.isEnabled && member.leader !== 0n
+    );
   }
 
   #confirm(keys: readonly Uint8Array[], call: UnaryCall): void {

@@ -7,6 +7,7 @@ import { ClientGate } from '../../src/member/client-gate.ts';
 import type { Member } from '../../src/member/member.ts';
 import { TestStreamCall } from '../support/calls.ts';
 import { handlersOf } from '../support/cluster-clients.ts';
+import { callBytes } from '../support/direct-calls.ts';
 import { call, startHttpServer } from '../support/http-server.ts';
 import { SimCluster } from '../support/sim-cluster.ts';
 
@@ -46,6 +47,45 @@ test('without a leader, it is served after three election timeouts', async () =>
   expect(serve).toHaveBeenCalledOnce();
 });
 
+test('but it shows no old keys until it has caught up, and from then on needs no leader for that', async () => {
+  const { cluster, member, cutOff } = await restarted();
+  const handlers = handlersOf(member);
+  const { Range, RangeStream, Txn } = services['etcdserverpb.KV'];
+  const { Watch } = services['etcdserverpb.Watch'];
+  const range = { key: Buffer.from('k'), serializable: true };
+  const unary = async (path: string, request: Uint8Array) =>
+    (await cluster.until(callBytes(handlers, path, request))).message;
+  async function stream(path: string, request: Uint8Array) {
+    const opened = new TestStreamCall(path, {}).open(handlers.get(path)!);
+    opened.send(request);
+    await cluster.pass(10);
+    return opened.ended?.message ?? '';
+  }
+  const refusals = async () => [
+    await unary(Range.path, Range.request.encode(range)),
+    await unary(Txn.path, Txn.request.encode({ success: [{ requestRange: range }] })),
+    await stream(RangeStream.path, RangeStream.request.encode(range)),
+    await stream(Watch.path, Watch.request.encode({ createRequest: { key: range.key } })),
+  ];
+  await cluster.pass(5_000);
+  expect(await refusals()).toEqual(Array(4).fill('there is no connection available'));
+  cluster.network.heal();
+  await cluster.pass(1_000);
+  cutOff();
+  await cluster.eventually(() => member.leader === 0n);
+  expect(await refusals()).toEqual(['', '', '', '']);
+});
+
+test('an answered write proves that it has caught up', async () => {
+  const { cluster, member } = await restarted();
+  vi.spyOn(member, 'confirmRead').mockImplementation(() => {});
+  cluster.network.heal();
+  await cluster.pass(1_000);
+  expect(member.isStale).toBe(true);
+  await cluster.put(member, 'k', 'w');
+  expect(member.isStale).toBe(false);
+});
+
 test('a member that never catches up closes old connections, and serves after a minute', async () => {
   const { cluster, member, gate, socket, serve } = await restarted();
   vi.spyOn(member, 'confirmRead').mockImplementation((_deadlineMs, done) => done(new Error('timed out')));
@@ -73,7 +113,7 @@ test('a watch that requires a leader is ended for good only once there has been 
     new TestStreamCall(path, { hasleader: 'true' }).open(handlersOf(member).get(path)!).ended?.message;
   expect(refusal()).toBe('there is no connection available');
   cluster.network.heal();
-  await cluster.eventually(() => member.leader !== 0n);
+  await cluster.eventually(() => !member.isStale);
   cutOff();
   await cluster.eventually(() => member.leader === 0n);
   expect(refusal()).toBe('etcdserver: no leader');

@@ -137,6 +137,7 @@ export function kvHandlers(member: Member, header: ResponseHeader, excessBytes =
   function range(operation: RangeOperation, call: UnaryCall): void {
     const refusal = checkRange(operation);
     if (refusal !== null) refuse(call, refusal);
+    else if (operation.serializable && member.isStale) refuse(call, 'MEMBER_JOINING');
     else if (operation.serializable) {
       const queue = operation.rangeEnd.length === 0 ? localGets : scans;
       queue.run(() => readRange(reader, operation, call));
@@ -167,7 +168,9 @@ export function kvHandlers(member: Member, header: ResponseHeader, excessBytes =
         if (error !== null) fail(call, error);
         else answerTxn(call, outcome!);
       });
-    if (isSerializable(operation)) read();
+    const isLocal = isSerializable(operation);
+    if (isLocal && member.isStale) refuse(call, 'MEMBER_JOINING');
+    else if (isLocal) read();
     else {
       member.confirmRead(call.deadlineMs, (error) => {
         if (error !== null) fail(call, error);

@@ -98,6 +98,7 @@ function streamRange(
   const start = (error: Error | null) => (error === null ? readChunk(range.key) : failStream(call, error));
   const refusal = checkRangeStream(range);
   if (refusal !== null) failStream(call, refusal);
+  else if (range.serializable && member.isStale) failStream(call, 'MEMBER_JOINING');
   else if (range.serializable) start(null);
   else member.confirmRead(call.deadlineMs, start);
 }
