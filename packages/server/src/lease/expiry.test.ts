@@ -5,14 +5,19 @@ import { EXPIRY_LIMITS, Expiry } from './expiry.ts';
 import { HASH_KEY_BYTES, LeaseTable } from './lease-table.ts';
 
 /** A leader on which a revocation takes `commitMs`. Its leases have a TTL of one second. */
-function setUp(commitMs: number) {
+function setUp(commitMs: number, keysPerLease = 1) {
   const env = new SimEnv();
   const leases = new LeaseTable(env.randomBytes(HASH_KEY_BYTES));
-  const expiry = new Expiry(env as unknown as Env, EXPIRY_LIMITS, leases, (lease, done) =>
-    env.setTimer(commitMs, () => {
-      leases.delete(lease);
-      done();
-    }),
+  const expiry = new Expiry(
+    env as unknown as Env,
+    EXPIRY_LIMITS,
+    leases,
+    (lease, done) =>
+      env.setTimer(commitMs, () => {
+        leases.delete(lease);
+        done();
+      }),
+    () => keysPerLease,
   );
   expiry.start([]);
   let id = 0n;
@@ -37,4 +42,13 @@ test('earlier grants do not speed a mass expiry up', () => {
   grant(3_000);
   env.advance(1_100);
   expect(leases.size).toBeGreaterThan(2_000);
+});
+
+test('grants earn few revocations of leases with many keys', () => {
+  const { env, leases, grant } = setUp(50, 100);
+  grant(3_000);
+  env.advance(1_010);
+  grant(500);
+  env.advance(100);
+  expect(3_500 - leases.size).toBeLessThan(200);
 });

@@ -31,11 +31,14 @@ const BURST_MS = 20;
 const REVOKES_PER_GRANT = 2;
 /** Bounds those revocations, both saved up and in flight. It is well below the member's limits on load. */
 const MAX_EARNED = 2_048;
+/** Writes wait behind revocations, so one counts once more for each so many keys. */
+const KEYS_PER_REVOKE = 4;
 
 export class Expiry {
   readonly #env: Env;
   readonly #limits: ExpiryLimits;
   readonly #revoke: (lease: Lease, done: () => void) => void;
+  readonly #countKeys: (lease: Lease, limit: number) => number;
   readonly #leases: LeaseTable;
   /** Holds each lease under its expiry, or under the retry time after a failed revocation. */
   #heap = new ExpiryHeap();
@@ -44,7 +47,7 @@ export class Expiry {
   /** One token allows one revocation. */
   #tokens = 0;
   #refilledMs = 0;
-  /** Revocations that grants have earned, and that need no token. */
+  /** Revocations that grants have earned, and that need no token. Negative after a large one. */
   #earned = 0;
   /** Incremented on each start and stop, to ignore the results of earlier proposals. */
   #epoch = 0;
@@ -57,11 +60,13 @@ export class Expiry {
     limits: ExpiryLimits,
     leases: LeaseTable,
     revoke: (lease: Lease, done: () => void) => void,
+    countKeys: (lease: Lease, limit: number) => number,
   ) {
     this.#env = env;
     this.#limits = limits;
     this.#leases = leases;
     this.#revoke = revoke;
+    this.#countKeys = countKeys;
   }
 
   get running(): boolean {
@@ -116,18 +121,21 @@ export class Expiry {
     this.#revoking = true;
     const nowMs = this.#env.monotonicMs();
     this.#refill(nowMs);
-    while (this.#heap.firstDueMs <= nowMs && this.#takePermit())
-      this.#propose(this.#leases.at(this.#heap.pop()));
+    while (this.#heap.firstDueMs <= nowMs) {
+      const hasToken = this.#tokens >= 1 && this.#inFlight < this.#limits.maxRevokesInFlight;
+      if (!hasToken && (this.#earned <= 0 || this.#inFlight >= MAX_EARNED)) break;
+      const lease = this.#leases.at(this.#heap.pop());
+      if (hasToken) this.#tokens -= 1;
+      else this.#earned -= this.#costOf(lease);
+      this.#propose(lease);
+    }
     if (this.#heap.firstDueMs > nowMs) this.#earned = 0;
     this.#revoking = false;
     this.#arm();
   }
 
-  #takePermit(): boolean {
-    if (this.#earned > 0 && this.#inFlight < MAX_EARNED) this.#earned -= 1;
-    else if (this.#tokens >= 1 && this.#inFlight < this.#limits.maxRevokesInFlight) this.#tokens -= 1;
-    else return false;
-    return true;
+  #costOf(lease: Lease): number {
+    return 1 + Math.floor(this.#countKeys(lease, MAX_EARNED) / KEYS_PER_REVOKE);
   }
 
   #propose(lease: Lease): void {

@@ -38,7 +38,7 @@ type Leader = Pick<Member, 'propose' | 'term'>;
 
 export interface LessorOptions {
   readonly env: Env;
-  readonly store: Pick<Store, 'scanMeta'>;
+  readonly store: Pick<Store, 'scanMeta' | 'leaseKeys'>;
   readonly expiryLimits?: ExpiryLimits;
   /** Default: `stored` (sem-101). */
   readonly checkpoints?: LeaseCheckpoints;
@@ -95,8 +95,12 @@ export class Lessor {
     this.#expiryLimits = expiryLimits;
     this.#leases = new LeaseTable(env.randomBytes(HASH_KEY_BYTES));
     this.#lastId = Buffer.from(env.randomBytes(8)).readBigInt64BE();
-    this.#expiry = new Expiry(env, expiryLimits, this.#leases, (lease, done) =>
-      this.#proposeRevoke(lease, done),
+    this.#expiry = new Expiry(
+      env,
+      expiryLimits,
+      this.#leases,
+      (lease, done) => this.#proposeRevoke(lease, done),
+      ({ id }, limit) => store.leaseKeys(id, undefined, limit).length,
     );
     this.#checkpoints =
       checkpoints === 'off'
