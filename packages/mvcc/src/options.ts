@@ -36,7 +36,7 @@ export interface StoreOptions {
   readonly onCommit?: (elapsedMs: number) => void;
   /** Reports each committed transaction, for metrics. */
   readonly onWrite?: (counts: WriteCounts) => void;
-  /** Reports each slice of the removal of compacted records, for metrics. */
+  /** Reports the removal of compacted records, for metrics. Slices that run back to back count as one. */
   readonly onCompaction?: (progress: CompactionProgress) => void;
   /** See `MVCC_FAILPOINTS`. */
   readonly failpoint?: (name: MvccFailpoint) => void;

@@ -7,7 +7,7 @@ const SLICE_RECORDS = 10;
 const TURNS = 200;
 
 /** Overwrites all keys and compacts in each turn. Returns how many records each job has removed. */
-function removedBesideBulkWrites(sliceMs: number): number[] {
+function removedBesideBulkWrites(commitMs: number): number[] {
   const turn: (() => void)[] = [];
   const removed: number[] = [];
   let nowMs = 0;
@@ -18,7 +18,7 @@ function removedBesideBulkWrites(sliceMs: number): number[] {
     limits: { removeSliceRecords: SLICE_RECORDS, repackBytes: Number.POSITIVE_INFINITY },
     onCompaction: ({ records }) => removed.push(records),
     failpoint(name) {
-      if (name === 'mvccAfterRemoveCommit') nowMs += sliceMs;
+      if (name === 'mvccAfterRemoveCommit') nowMs += commitMs;
     },
   });
   for (let index = 1; index <= TURNS; index++) {
@@ -31,8 +31,8 @@ function removedBesideBulkWrites(sliceMs: number): number[] {
   return removed;
 }
 
-test('removal keeps up with writers whose flushes are far larger than its slices', () => {
-  const removed = removedBesideBulkWrites(1).reduce((sum, records) => sum + records);
+test.each([1, 15])('with commits of %d ms, removal keeps up with flushes of many slices', (commitMs) => {
+  const removed = removedBesideBulkWrites(commitMs).reduce((sum, records) => sum + records);
   expect(removed / (KEYS * TURNS)).toBeGreaterThan(0.8);
 });
 

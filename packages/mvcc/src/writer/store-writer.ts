@@ -1,6 +1,6 @@
 /**
- * The writer makes every change to the database, on one thread, with one transaction per job or slice. The
- * applied index is always written in the same transaction as the records that it describes.
+ * The writer makes every change to the database, on one thread, with one transaction per job, except for
+ * removal. The applied index is always written in the same transaction as the records that it describes.
  */
 
 import { assert } from '../assert.ts';
@@ -30,7 +30,7 @@ export interface StoreWriterOptions {
 
 /** Error code of a defragmentation that failed after the copy had taken the old file's place. */
 export const MOVE_FAILED = 'MOVE_FAILED';
-/** Flushes wait for a removal job, so it begins no further slice after this time. */
+/** Flushes wait for a removal job, so it begins no further commit after this time. */
 const MAX_REMOVAL_MS = 100;
 
 type Job<Kind> = Extract<WriterJob, { kind: Kind }>;
@@ -166,17 +166,22 @@ export class StoreWriter {
     return { kind: 'index', manifest };
   }
 
+  /** Syncs may take most of a commit's time, so each commit has twice as many slices as the one before. */
   #remove(writer: BackendWriter, write: BackendWriter['write'], job: Job<'remove'>): Removed {
     const { monotonicMs } = this.#options;
     const deadlineMs = monotonicMs() + MAX_REMOVAL_MS;
-    for (let slices = 1, records = 0; ; slices++) {
-      const slice = this.#removeSlice(writer, write, job);
-      records += slice.records;
-      if (slice.finished || slices >= job.slices || monotonicMs() >= deadlineMs) return { ...slice, records };
+    let records = 0;
+    for (let left = job.slices, slices = 1; ; ) {
+      const step = this.#removeStep(writer, write, { ...job, maxRecords: slices * job.maxRecords });
+      records += step.records;
+      left -= slices;
+      if (step.finished || left === 0 || monotonicMs() >= deadlineMs) return { ...step, records };
+      // Marking tells nothing about the cost of deleting.
+      slices = step.records > 0 ? Math.min(2 * slices, left) : 1;
     }
   }
 
-  #removeSlice(writer: BackendWriter, write: BackendWriter['write'], job: Job<'remove'>): Removed {
+  #removeStep(writer: BackendWriter, write: BackendWriter['write'], job: Job<'remove'>): Removed {
     const removal = this.#passOf(writer, job);
     // A transaction that changes nothing is not synced.
     if (!removal.marked) writer.write((transaction) => removal.mark(transaction, job.maxRecords));

@@ -10,7 +10,7 @@
  * Ranges serve only the answer. Pass 3 skips them if nobody waits for it or their budget is used up, so
  * whatever can refuse a range belongs in pass 2, which is the same on every member.
  *
- * Passes 1 and 3 yield wherever their work depends on the store's size, and not just on the request's.
+ * Passes 1 and 3 yield wherever their work depends on the store's size, and within long lists of steps.
  */
 import { ReadTooLargeError, type Steps, type WriteTransaction } from '@quorate/mvcc';
 import { DomainError } from '../errors.ts';
