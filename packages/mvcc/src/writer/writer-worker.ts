@@ -5,6 +5,7 @@ import { deferWithExitLock, useExitLock, withExitLock } from '../backend/exit-lo
 import { reopenLmdbBackend } from '../backend/lmdb/backend.ts';
 import { freeBuffer } from '../bytes.ts';
 import type { MvccFailpoint } from '../failpoints.ts';
+import { monotonicMs } from '../node/clock.ts';
 import { ANSWER_NONE, ANSWER_THROW, type FromWorker, type ToWorker, type WriterData } from './port.ts';
 import { StoreWriter } from './store-writer.ts';
 
@@ -23,7 +24,6 @@ function visit(name: MvccFailpoint): void {
 }
 
 const backend = reopenLmdbBackend(lmdb);
-const monotonicMs = (): number => performance.now();
 const writer = withExitLock(() => new StoreWriter({ backend, blockKeys, monotonicMs, failpoint: visit }));
 
 // A port delivers messages for as long as new ones arrive, which would starve the slices of a
