@@ -86,7 +86,10 @@ export class Health {
     }
   }
 
-  /** As a client would. A joining member refuses that, but is live: a restart would only delay it. */
+  /**
+   * A joining member refuses this, but is live: a restart would only delay it. A stale one passes, since some
+   * liveness probes use `/health?serializable=true`.
+   */
   #readSerializable(done: (reason: string | null) => void): void {
     if (this.#member.isJoining) done('the member is still joining the cluster');
     else this.#readLocal(done);

@@ -107,7 +107,8 @@ export class V2Api {
       return exchange.sendPlainError(405, 'Method Not Allowed', { Allow: methods });
     if (isForgeable && exchange.method === 'POST')
       throw new HttpError(403, 'a POST from another origin needs that origin in --cors');
-    const readsStaleKeys = this.#member.isStale && pattern === KEYS && exchange.method === 'GET';
+    const readsStaleKeys =
+      this.#member.isStale && pattern === KEYS && ['GET', 'HEAD'].includes(exchange.method);
     if (this.#member.isJoining || readsStaleKeys)
       throw new HttpError(503, 'the member is still joining the cluster');
     exchange.response.setHeader('X-Etcd-Cluster-Id', formatId(this.#member.clusterId));
