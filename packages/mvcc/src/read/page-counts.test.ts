@@ -31,6 +31,15 @@ function put(store: MvccStore, ...keys: readonly string[]): void {
   transaction.commit();
 }
 
+/** All keys have changed since `revision`. */
+function overwrittenKeys(count: number) {
+  const keys = numberedKeys(count);
+  const { store, turns } = storeOfKeys(...keys);
+  const { revision } = store;
+  for (let at = 0; at < keys.length; at += 100) put(store, ...keys.slice(at, at + 100));
+  return { store, turns, revision };
+}
+
 function inTurns<T>(turns: (() => void)[], read: (done: Callback<T>) => void) {
   const results: T[] = [];
   let turnCount = 0;
@@ -149,10 +158,7 @@ test('a read of one key passes deleted keys in large batches', () => {
 });
 
 test('a page of the past does not cache the values that it only counts', () => {
-  const keys = numberedKeys(8_000);
-  const { store, turns } = storeOfKeys(...keys);
-  const { revision } = store;
-  for (let at = 0; at < keys.length; at += 100) put(store, ...keys.slice(at, at + 100));
+  const { store, turns, revision } = overwrittenKeys(8_000);
   for (let times = 0; times < 10; times++) {
     const { result } = inTurns<RangePage>(turns, (done) =>
       store.rangePage({ key: bytes('k'), end: bytes('l'), revision, limit: 10 }, done),
@@ -178,10 +184,7 @@ test('long bounds push older ones out, and the bounds that are kept are copies',
 });
 
 test('a count gives up on the log as soon as its first transactions show that it is too long', () => {
-  const keys = numberedKeys(8_000);
-  const { store, turns } = storeOfKeys(...keys);
-  const { revision } = store;
-  for (let at = 0; at < keys.length; at += 100) put(store, ...keys.slice(at, at + 100));
+  const { store, turns, revision } = overwrittenKeys(8_000);
   const { result, turnCount } = inTurns<RangeResult>(turns, (done) =>
     store.range({ key: bytes('k'), end: bytes('l'), revision, limit: 0, countOnly: true }, done),
   );

@@ -17,7 +17,6 @@ import { ResponseHeader } from './header.ts';
 import { createHealthService } from './health/health.ts';
 import { kvHandlers } from './kv/kv.ts';
 import { LeaderLossMonitor } from './leader-loss.ts';
-import { learnerGuard } from './learner.ts';
 import { createLeaseService } from './lease/lease.ts';
 import { lockHandlers } from './lock/lock.ts';
 import { LockQueue } from './lock/lock-queue.ts';
@@ -26,6 +25,7 @@ import { MaintenanceMetrics } from './maintenance/maintenance-metrics.ts';
 import { createSnapshotService } from './maintenance/snapshot.ts';
 import type { SnapshotFiles } from './maintenance/snapshot-files.ts';
 import { reflectionHandlers } from './reflection/reflection.ts';
+import { stateGuard } from './state-guard.ts';
 import type { Route } from './unary.ts';
 import { createWatchService } from './watch/watch.ts';
 
@@ -109,7 +109,5 @@ export function createServices(member: Member, options: ServiceOptions = {}): Se
 }
 
 function guarded(authenticator: Authenticator, handlers: readonly Route[]): Map<string, Handler> {
-  return new Map(
-    intercept(authenticator, handlers).map((entry) => learnerGuard(authenticator.member, entry)),
-  );
+  return new Map(intercept(authenticator, handlers).map((entry) => stateGuard(authenticator.member, entry)));
 }

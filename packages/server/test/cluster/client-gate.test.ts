@@ -106,18 +106,20 @@ test('a member that stops meanwhile closes it', async () => {
   expect(serve).not.toHaveBeenCalled();
 });
 
-test('a watch that requires a leader is ended for good only once there has been one', async () => {
-  const { cluster, member, cutOff } = await restarted();
-  const { path } = services['etcdserverpb.Watch'].Watch;
-  const refusal = () =>
-    new TestStreamCall(path, { hasleader: 'true' }).open(handlersOf(member).get(path)!).ended?.message;
-  expect(refusal()).toBe('there is no connection available');
-  cluster.network.heal();
-  await cluster.eventually(() => !member.isStale);
-  cutOff();
-  await cluster.eventually(() => member.leader === 0n);
-  expect(refusal()).toBe('etcdserver: no leader');
-});
+test.each([services['etcdserverpb.Watch'].Watch, services['etcdserverpb.Lease'].LeaseKeepAlive])(
+  'a $path that requires a leader is ended for good only once there has been one',
+  async ({ path }) => {
+    const { cluster, member, cutOff } = await restarted();
+    const refusal = () =>
+      new TestStreamCall(path, { hasleader: 'true' }).open(handlersOf(member).get(path)!).ended?.message;
+    expect(refusal()).toBe('there is no connection available');
+    cluster.network.heal();
+    await cluster.eventually(() => !member.isStale);
+    cutOff();
+    await cluster.eventually(() => member.leader === 0n);
+    expect(refusal()).toBe('etcdserver: no leader');
+  },
+);
 
 test.each(['0', '1'])(
   'a real request waits for the cluster to form, with %s threads',

@@ -1,9 +1,11 @@
 /**
+ * Refuses the calls that a member cannot serve in its present state.
+ *
  * A learner serves only Status, Snapshot and serializable ranges (sem-168, sem-169). It may be far behind, so
  * every other call is refused, which makes load-balancing clients move on.
  *
  * A joining member serves only Status: its store may not even know yet that authentication is on. A stale one
- * serves no watches, which would begin in the past.
+ * serves no watches, which would begin in the past. The KV service refuses its serializable reads.
  */
 import { type ErrorCode, services } from '@quorate/proto';
 import type { Member } from '../member/member.ts';
@@ -17,7 +19,7 @@ const WATCH = services['etcdserverpb.Watch'].Watch.path;
 const RANGE = services['etcdserverpb.KV'].Range.path;
 
 /** Wraps a route with these checks, made on each call because a member catches up and can be promoted. */
-export function learnerGuard(
+export function stateGuard(
   member: Pick<Member, 'isLearner' | 'isJoining' | 'isStale' | 'ended' | 'memberId' | 'isRemoved'>,
   [path, handler]: Route,
 ): Route {
