@@ -24,6 +24,9 @@ const ENTRY_HEADER_BYTES = 14;
 const MARK_BYTES = 25;
 const CHUNK_HEADER_BYTES = 5;
 const INITIAL_BYTES = 64 * 1024;
+/** After a burst, a builder frees memory that exceeds this, and is this many times what a file needed. */
+const KEPT_BYTES = 16 * 1024 * 1024;
+const SHRINK_FACTOR = 16;
 const TWO_32 = 2 ** 32;
 
 /** A state that the member went through. */
@@ -110,7 +113,15 @@ export class FileBuilder {
     this.#view.setUint32(0, MAGIC);
     this.#view.setUint32(at, checksum(path, Buffer.from(this.#bytes.buffer, 0, at)));
     this.#end = MAGIC_BYTES;
-    return this.#bytes.subarray(0, at + CRC_BYTES);
+    const file = this.#bytes.subarray(0, at + CRC_BYTES);
+    if (this.#bytes.length > Math.max(KEPT_BYTES, SHRINK_FACTOR * file.length))
+      this.#use(new Uint8Array(INITIAL_BYTES));
+    return file;
+  }
+
+  #use(bytes: Uint8Array<ArrayBuffer>): void {
+    this.#bytes = bytes;
+    this.#view = new DataView(bytes.buffer);
   }
 
   #uint64(at: number, value: number): void {
@@ -124,8 +135,7 @@ export class FileBuilder {
     if (this.#end > this.#bytes.length) {
       const larger = new Uint8Array(2 * this.#end);
       larger.set(this.#bytes.subarray(0, at));
-      this.#bytes = larger;
-      this.#view = new DataView(larger.buffer);
+      this.#use(larger);
     }
     return at;
   }

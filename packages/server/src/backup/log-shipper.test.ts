@@ -5,9 +5,18 @@ import { LogShipper } from './log-shipper.ts';
 import type { BackupStorage } from './storage.ts';
 import { Tasks } from './tasks.ts';
 
-const UPLOAD_MS = 400;
+const MIB = 1024 * 1024;
 
-test.each([1, 30, 700])('with a write every %d ms, each is in the backup within a second', async (gapMs) => {
+interface Load {
+  readonly gapMs: number;
+  readonly entryBytes: number;
+  readonly lengthMs: number;
+  uploadMs(bytes: number): number;
+}
+
+/** Applies an entry every `gapMs`, on a fake clock. */
+async function ship({ gapMs, entryBytes, lengthMs, uploadMs }: Load) {
+  const data = new Uint8Array(entryBytes);
   vi.useFakeTimers();
   const aborter = new AbortController();
   onTestFinished(() => {
@@ -24,16 +33,20 @@ test.each([1, 30, 700])('with a write every %d ms, each is in the backup within 
     onProgress: (listener: () => void) => (reportProgress = listener),
     onStoreReplaced() {},
     retainLogFrom() {},
-    logEntries: (low: number, high: number) =>
-      Array.from({ length: high - low }, (_, at) => ({
+    logEntries: (low: number, high: number, maxBytes: number) =>
+      Array.from({ length: Math.min(high - low, Math.ceil(maxBytes / entryBytes)) }, (_, at) => ({
         index: low + at,
         term: 1,
         type: 0,
-        data: Buffer.of(1),
+        data,
       })),
   };
   const member = state as unknown as Member;
-  const put = () => new Promise((resolve) => setTimeout(resolve, UPLOAD_MS));
+  let largestFileMib = 0;
+  const put = (_path: string, { length }: Uint8Array) => {
+    largestFileMib = Math.max(largestFileMib, length / MIB);
+    return new Promise((resolve) => setTimeout(resolve, uploadMs(length)));
+  };
   const shipper = new LogShipper(
     member,
     { put } as unknown as BackupStorage,
@@ -43,7 +56,7 @@ test.each([1, 30, 700])('with a write every %d ms, each is in the backup within 
 
   const appliedMs = new Map<number, number>();
   let largestLagMs = 0;
-  for (let nowMs = 0; nowMs < 3_000; nowMs++) {
+  for (let nowMs = 0; nowMs < lengthMs; nowMs++) {
     if (nowMs % gapMs === 0) {
       appliedMs.set(++state.appliedIndex, nowMs);
       reportProgress();
@@ -51,6 +64,24 @@ test.each([1, 30, 700])('with a write every %d ms, each is in the backup within 
     largestLagMs = Math.max(largestLagMs, nowMs - (appliedMs.get(shipper.shippedIndex + 1) ?? nowMs));
     await vi.advanceTimersByTimeAsync(1);
   }
-  expect(largestLagMs).toBeGreaterThan(UPLOAD_MS);
+  return { largestLagMs, largestFileMib };
+}
+
+test.each([1, 30, 700])('with a write every %d ms, each is in the backup within a second', async (gapMs) => {
+  const { largestLagMs } = await ship({ gapMs, entryBytes: 1, lengthMs: 3_000, uploadMs: () => 400 });
+  expect(largestLagMs).toBeGreaterThan(400);
   expect(largestLagMs).toBeLessThanOrEqual(1_000);
+});
+
+const BULK = { gapMs: 20, entryBytes: MIB, lengthMs: 10_000 };
+
+test('it keeps pace with 50 MiB a second although each upload takes 400 ms', async () => {
+  expect((await ship({ ...BULK, uploadMs: () => 400 })).largestLagMs).toBeLessThan(2_500);
+});
+
+test.each([
+  ['keeps pace', () => 50],
+  ['is slow for each byte', (bytes: number) => (500 * bytes) / MIB],
+])('files stay small if the storage %s', async (_, uploadMs) => {
+  expect((await ship({ ...BULK, uploadMs })).largestFileMib).toBeLessThan(11);
 });

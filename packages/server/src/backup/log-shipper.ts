@@ -14,8 +14,16 @@ import type { Tasks } from './tasks.ts';
 
 /** Leaves the other half of a second for the upload. */
 const SEGMENT_MS = 500;
+/**
+ * An upload takes a round trip, or a dozen turns of the busy event loop, whatever its size. So a backup that
+ * is behind uses larger segments, as far as the storage takes one in `LARGE_UPLOAD_MS`.
+ */
 const SEGMENT_BYTES = 8 * 1024 * 1024;
-const COPY_BYTES = 2 * 1024 * 1024;
+const MAX_SEGMENT_BYTES = 32 * 1024 * 1024;
+const BEHIND_MS = 1_000;
+const LARGE_UPLOAD_MS = 4_000;
+/** Turns of the event loop in which a backlog fills a segment. */
+const COPIES_PER_SEGMENT = 4;
 const IDLE_MS = 60_000;
 /** A log that stays unreadable for this many attempts counts as lost. */
 const READ_ATTEMPTS = 60;
@@ -44,6 +52,8 @@ export class LogShipper {
   #uploadingSinceMs: number | null = null;
   /** The segment being filled; null before `run`. */
   #filling: FileBuilder | null = null;
+  /** The size at which it is full. */
+  #segmentBytes = SEGMENT_BYTES;
   /** End the wait for a segment's first entry, and the wait until the segment is due. */
   #wakeIdle: (() => void) | null = null;
   #wakeFilling: (() => void) | null = null;
@@ -106,7 +116,7 @@ export class LogShipper {
     this.#addMark();
     const builder = this.#filling;
     // A backlog is read from disk, which `#fill` does in turns of its own.
-    const hasRoom = builder !== null && builder.recordBytes < SEGMENT_BYTES;
+    const hasRoom = builder !== null && builder.recordBytes < this.#segmentBytes;
     if (hasRoom && !hasBacklog && !this.#isCaughtUp()) this.#copy(builder);
     if (!this.#isCaughtUp()) this.#wakeFilling?.();
   }
@@ -153,7 +163,7 @@ export class LogShipper {
     const dueMs = env.monotonicMs() + SEGMENT_MS;
     while (this.#isCaughtUp() || this.#copy(builder)) {
       const leftMs = dueMs - env.monotonicMs();
-      if (builder.recordBytes >= SEGMENT_BYTES || leftMs <= 0) return;
+      if (builder.recordBytes >= this.#segmentBytes || leftMs <= 0) return;
       if (this.#isFinishing && this.#isCaughtUp()) return;
       await this.#tasks.sleep(this.#isCaughtUp() ? leftMs : 0, (wake) => {
         this.#wakeFilling = wake;
@@ -186,8 +196,9 @@ export class LogShipper {
 
   #readEntries(): readonly Entry[] {
     this.#hasReadFailed = false;
+    const maxBytes = this.#segmentBytes / COPIES_PER_SEGMENT;
     try {
-      return this.#member.logEntries(this.#copied.index + 1, this.#member.appliedIndex + 1, COPY_BYTES);
+      return this.#member.logEntries(this.#copied.index + 1, this.#member.appliedIndex + 1, maxBytes);
     } catch (error) {
       this.#hasReadFailed = true;
       this.#tasks.report('read the log', error);
@@ -200,7 +211,10 @@ export class LogShipper {
     const file = builder.finish(path);
     this.#uploadingSinceMs = this.#waitingSinceMs;
     this.#waitingSinceMs = this.#marks[0]?.timeMs ?? null;
+    const { env } = this.#member;
+    const beganMs = env.monotonicMs();
     await this.#tasks.retry('upload the log', () => this.#storage.put(path, file));
+    this.#segmentBytes = nextSegmentBytes(this.lagMs, file.length, env.monotonicMs() - beganMs);
     this.#uploadingSinceMs = null;
     this.#advanceTo(index);
     listener.onShipped(file.length);
@@ -218,4 +232,10 @@ export class LogShipper {
     // The last shipped entry is kept too: a restart compares it with the backup.
     this.#member.retainLogFrom(index);
   }
+}
+
+/** How large a segment may get, after the last one of `bytes` was uploaded in `tookMs`. */
+function nextSegmentBytes(lagMs: number, bytes: number, tookMs: number): number {
+  if (lagMs <= BEHIND_MS) return SEGMENT_BYTES;
+  return Math.max(SEGMENT_BYTES, Math.min(MAX_SEGMENT_BYTES, (bytes * LARGE_UPLOAD_MS) / tookMs));
 }

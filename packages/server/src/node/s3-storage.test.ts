@@ -1,16 +1,10 @@
 import { once } from 'node:events';
-import { createServer } from 'node:http';
+import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { S3Storage } from './s3-storage.ts';
 
-/** A storage whose server answers with these statuses in turn, and hangs up for null. */
-async function answering(...statuses: (number | null)[]): Promise<S3Storage> {
-  const server = createServer((request, response) => {
-    const status = statuses.shift() ?? null;
-    if (status === null) request.socket.destroy();
-    else response.writeHead(status).end('content');
-  });
+async function servedBy(server: Server): Promise<S3Storage> {
   await once(server.listen(0, '127.0.0.1'), 'listening');
   onTestFinished(() => void server.close());
   return new S3Storage('bucket', '', {
@@ -20,10 +14,34 @@ async function answering(...statuses: (number | null)[]): Promise<S3Storage> {
   });
 }
 
+/** A storage whose server answers with these statuses in turn, and hangs up for null. */
+function answering(...statuses: (number | null)[]): Promise<S3Storage> {
+  const server = createServer((request, response) => {
+    const status = statuses.shift() ?? null;
+    if (status === null) request.socket.destroy();
+    else response.writeHead(status).end('content');
+  });
+  return servedBy(server);
+}
+
 test('a read outlasts a lost connection and a busy server', async () => {
   expect(String(await (await answering(null, 503, 200)).get('file'))).toBe('content');
 });
 
 test('a refusal is final', async () => {
   await expect((await answering(403, 200)).get('file')).rejects.toThrow('403');
+});
+
+test.each([
+  [1e3, 'the S3 server did not answer in time'],
+  [20e6, 'stored'],
+])('an upload of %d bytes that takes 100 s: %s', async (bytes, outcome) => {
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+  onTestFinished(() => void vi.useRealTimers());
+  const server = createServer((request, response) => {
+    vi.advanceTimersByTime(100_000);
+    request.resume().on('end', () => response.end());
+  });
+  const put = (await servedBy(server)).put('file', new Uint8Array(bytes));
+  expect(await put.then(() => 'stored', String)).toContain(outcome);
 });

@@ -8,8 +8,11 @@ import { ALL_NAMES, type BackupStorage, type StoredFile } from '../backup/storag
 import type { Environment } from '../config/environment.ts';
 import { ConfigError } from '../config/errors.ts';
 
-/** A file is at most about 10 MiB. */
 const REQUEST_TIMEOUT_MS = 60_000;
+/** A large file gets longer, so that it still passes a link of 170 kB/s. */
+const SLOWEST_BYTES_PER_MS = 170;
+/** Bounds the time that a server can claim by announcing a length. */
+const MAX_TIMEOUT_MS = 300_000;
 /** A restore reads thousands of files, and S3 fails a request now and then. */
 const READ_RETRIES_MS = [0, 200, 1_000, 3_000];
 /** The most that S3 lists at once. */
@@ -103,14 +106,14 @@ async function sendAndRetry(
 async function send(url: string, init: RequestInit, signal: AbortSignal | undefined): Promise<Response> {
   const options = { method: init.method, headers: init.headers as Record<string, string>, signal };
   const request = (url.startsWith('https:') ? httpsRequest : httpRequest)(url, options);
-  const timer = setTimeout(
-    () => request.destroy(new Error('the S3 server did not answer in time')),
-    REQUEST_TIMEOUT_MS,
-  );
+  const timeOut = () => request.destroy(new Error('the S3 server did not answer in time'));
+  let timer = setTimeout(timeOut, timeoutMs(init.body instanceof Uint8Array ? init.body.length : 0));
   try {
     const response = await new Promise<IncomingMessage>((resolve, reject) => {
       request.on('response', resolve).on('error', reject).end(init.body);
     });
+    clearTimeout(timer);
+    timer = setTimeout(timeOut, timeoutMs(Number(response.headers['content-length'] ?? 0)));
     const body = await buffer(response);
     const headers = Object.entries(response.headers).map(([name, value]): [string, string] => [
       name,
@@ -122,4 +125,8 @@ async function send(url: string, init: RequestInit, signal: AbortSignal | undefi
     // After an early answer the upload must not go on, since the caller reuses its bytes.
     if (!request.writableFinished) request.destroy();
   }
+}
+
+function timeoutMs(bodyBytes: number): number {
+  return Math.min(MAX_TIMEOUT_MS, Math.max(REQUEST_TIMEOUT_MS, bodyBytes / SLOWEST_BYTES_PER_MS));
 }
