@@ -17,8 +17,8 @@ export class KeyRanges {
   readonly #intervals: Interval[] = [];
   /** Those of its intervals that touch one of `#intervals` are also part of that one. */
   readonly #shared: KeyRanges | null;
-  /** The results of `includes`, which each stream of a user asks for. */
-  readonly #included = new WeakMap<KeyRanges, boolean>();
+  /** The results of `#missing`, which each stream of a user, and each user of a role, asks for. */
+  readonly #knownMissing = new WeakMap<KeyRanges, Interval | null>();
 
   /**
    * The union of `ranges` and `shared`: those that overlap or touch are merged (sem-141).
@@ -44,9 +44,7 @@ export class KeyRanges {
 
   /** Whether every key of `other` is in this set. */
   includes(other: KeyRanges): boolean {
-    const isIncluded = this.#included.get(other) ?? (this.#includesOwn(other) && this.#includesShared(other));
-    this.#included.set(other, isIncluded);
-    return isIncluded;
+    return this.#missing(other) === null;
   }
 
   /** The widest interval of the set around `key`, or null if the key is not in the set. */
@@ -56,16 +54,25 @@ export class KeyRanges {
     return this.#shared?.intervalOf(key) ?? null;
   }
 
-  #includesOwn(other: KeyRanges): boolean {
-    return other.#intervals.every(({ start, end }) => {
-      const interval = this.intervalOf(start);
-      return interval !== null && reaches(interval.end, end);
-    });
+  /** An interval of `other` that is not wholly in this set, or null. */
+  #missing(other: KeyRanges): Interval | null {
+    const known = this.#knownMissing.get(other);
+    if (known !== undefined) return known;
+    const missing = other.#intervals.find((one) => this.#lacks(one)) ?? this.#missingShared(other.#shared);
+    this.#knownMissing.set(other, missing);
+    return missing;
   }
 
-  #includesShared(other: KeyRanges): boolean {
-    const shared = other.#shared;
-    return shared === null || this.#shared?.includes(shared) || this.includes(shared);
+  /** The shared sets are compared once for all users. Only one who fills their gap needs a search. */
+  #missingShared(shared: KeyRanges | null): Interval | null {
+    if (shared === null) return null;
+    const gap = (this.#shared ?? this).#missing(shared);
+    return gap === null || this.#lacks(gap) ? gap : this.#missing(shared);
+  }
+
+  #lacks({ start, end }: Interval): boolean {
+    const interval = this.intervalOf(start);
+    return interval === null || !reaches(interval.end, end);
   }
 
   /** Adds the intervals of this set that overlap or touch either end. */

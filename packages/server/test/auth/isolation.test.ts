@@ -6,7 +6,7 @@
 import { type MethodDescriptor, services } from '@quorate/proto';
 import { Random } from '@quorate/testing';
 import fc from 'fast-check';
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import { KeyRanges } from '../../src/auth/key-ranges.ts';
 import { TestUnaryCall } from '../support/calls.ts';
 import { KV, keys, Lease, READ, SecuredCluster, Watch, WRITE } from './secured-cluster.ts';
@@ -58,6 +58,17 @@ it('sem-141 a union of ranges covers what a look at every key says (GHSA-xg4h)',
     return outer.includes(inner) === expected;
   });
   fc.assert(inclusion, { numRuns: 2_000 });
+});
+
+it('what a shared role has lost is searched for once, not for each of its users', () => {
+  const permissions = Array.from({ length: 1000 }, (_, at) => keys(`shared/${1000 + at}`));
+  const [before, after] = [new KeyRanges(permissions), new KeyRanges(permissions.slice(0, -1))];
+  const lookups = vi.spyOn(after, 'intervalOf');
+  for (let user = 0; user < 100; user++) {
+    const own = [keys(`user/${user}`)];
+    expect(new KeyRanges(own, after).includes(new KeyRanges(own, before))).toBe(false);
+  }
+  expect(lookups.mock.calls.length).toBeLessThan(2 * permissions.length);
 });
 
 it('a permission with an empty key, which old releases of etcd stored, grants nothing', () => {
