@@ -26,7 +26,7 @@ export class HistoryPins {
       this.#oldest = Number.MAX_SAFE_INTEGER;
       for (const { revision } of this.#pins) this.#oldest = Math.min(this.#oldest, revision);
     }
-    return this.#oldest < compactRevision ? this.#oldest : compactRevision;
+    return Math.min(this.#oldest, compactRevision);
   }
 
   /** @param revision not below the compact revision */
