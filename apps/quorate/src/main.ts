@@ -1,9 +1,9 @@
 /**
  * The `quorate` executable: parses flags and runs a server.
  *
- * Exits with 0 after `--help` and similar flags, 2 for unparsable flags, and 1 for any other failure. On a
- * stop signal it finishes open requests and then re-raises the signal, as etcd does. While serving it prints
- * only its log.
+ * Exits with 0 after `--help` and similar flags or the member's removal, 2 for unparsable flags, and 1 for
+ * any other failure. On a stop signal it finishes open requests and then re-raises the signal, as etcd does.
+ * While serving it prints only its log.
  */
 
 import { channel } from 'node:diagnostics_channel';
@@ -104,7 +104,8 @@ async function serve(config: ServerConfig): Promise<void> {
   // A stop signal may have arrived during start-up.
   if (signal.received !== null) void server.stop();
   const error = await server.stopped;
-  if (error !== null) process.exit(EXIT_FAILURE);
+  // A service manager would restart a removed member for ever if that counted as a failure.
+  if (error !== null) process.exit('code' in error && error.code === 'MEMBER_REMOVED' ? 0 : EXIT_FAILURE);
   if (signal.received !== null) endBySignal(signal.received);
 }
 

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Client, credentials } from '@grpc/grpc-js';
 import { freePorts } from '@quorate/testing';
-import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { quorateVersion, startQuorate } from '../src/index.ts';
 import { quorate } from './support/run.ts';
 
@@ -49,6 +49,43 @@ describe('exit status', () => {
     const failpoints = await quorate(['--list-failpoints']);
     expect(failpoints).toMatchObject({ code: 0, stderr: '' });
     expect(failpoints.stdout.split('\n')).toContain('raftBeforeSave');
+  });
+
+  test('0 for a member that is removed, so that it is not restarted', async () => {
+    const urls = (await freePorts(3)).map((port) => `http://127.0.0.1:${port}`);
+    const [a, b, clientUrl] = urls as [string, string, string];
+    const flagsOf = (name: string, peerUrl: string, url: string) => [
+      `--name=${name}`,
+      `--data-dir=${folder}/${name}`,
+      `--listen-peer-urls=${peerUrl}`,
+      `--initial-advertise-peer-urls=${peerUrl}`,
+      `--initial-cluster=a=${a},b=${b}`,
+      `--listen-client-urls=${url}`,
+      `--advertise-client-urls=${url}`,
+      '--strict-reconfig-check=false',
+    ];
+    const post = async (method: string, request: object) => {
+      const body = JSON.stringify(request);
+      const response = await fetch(`${clientUrl}/v3/cluster/member/${method}`, { method: 'POST', body });
+      expect(response.status).toBe(200);
+      return (await response.json()) as { members: { ID: string; peerURLs: string[] }[] };
+    };
+    let stop = (): void => {};
+    const staying = quorate(flagsOf('a', a, clientUrl), {
+      onOutput: (_text, kill) => (stop = () => kill('SIGKILL')),
+    });
+    const leaving = quorate(flagsOf('b', b, 'http://127.0.0.1:0'));
+    try {
+      const { members } = await vi.waitFor(() => post('list', { linearizable: true }), 30_000);
+      await post('remove', { ID: members.find(({ peerURLs }) => peerURLs[0] === b)!.ID });
+      expect(await leaving).toMatchObject({
+        code: 0,
+        stderr: expect.stringContaining('permanently removed'),
+      });
+    } finally {
+      stop();
+      await staying;
+    }
   });
 
   test('2 for flags that cannot be parsed', async () => {
