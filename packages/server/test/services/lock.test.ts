@@ -234,15 +234,16 @@ describe('Lock', () => {
     expect(text((await call(handlers(), KV.Range, { key: bytes('data') })).kvs[0]?.value)).toBe('second');
   });
 
-  test('a member that stops tells waiting callers, and leaves their places', async () => {
+  test('a member that stops takes waiting callers out of the queue, and then tells them', async () => {
     await ownMember();
     for (const id of [1n, 2n]) await grant(id);
     await lock('stop', 1n);
     const waiting = startLock('stop', 2n);
     await entered('stop/2');
     running.services.close();
+    expect(waiting.ended()).toBe(false);
     await expect(waiting.response()).rejects.toMatchObject({ status: Status.UNAVAILABLE });
-    expect(running.member.store.get(bytes('stop/2'))).not.toBeNull();
+    expect(await keys('stop/')).toEqual(['stop/1']);
   });
 
   test('a hundred callers hold it one at a time, each once', async () => {

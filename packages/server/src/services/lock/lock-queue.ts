@@ -109,10 +109,18 @@ export class LockQueue {
     waiter.begin();
   }
 
-  /** Fails all waiters with SERVER_STOPPED. Their keys stay, so they can resume on another member. */
+  /**
+   * Fails all waiters with SERVER_STOPPED, once their keys are deleted: one that stayed would get the lock
+   * without its caller knowing. Without a leader the keys have to stay, as after a crash.
+   */
   close(): void {
     this.#closed = true;
-    for (const waiter of [...this.#open]) waiter.end(new DomainError('SERVER_STOPPED'));
+    const stopped = new DomainError('SERVER_STOPPED');
+    const canDelete = !this.member.ended && this.member.leader !== 0n;
+    for (const waiter of [...this.#open]) {
+      if (canDelete) waiter.leave(stopped);
+      else waiter.end(stopped);
+    }
     this.deletions.close();
   }
 }
