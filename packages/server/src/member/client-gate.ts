@@ -7,7 +7,8 @@
  *
  * Unlike etcd's, this gate also opens if catching up fails, so that an operator can get a status or a
  * snapshot. The member then stays `isStale`: Patroni would believe a lock's former owner, and watchers would
- * resume from an older revision.
+ * resume from an older revision. It is now among those that clients balance over, so while it `isStranded` it
+ * sends their other calls elsewhere too.
  */
 import type { Socket } from 'node:net';
 import type { Timer } from '../env.ts';
@@ -33,14 +34,15 @@ export class ClientGate {
   #held: HeldConnection[] | null = null;
   #timer: Timer | null = null;
   #leaderSeenMs: number;
+  #cutOffSeenMs: number;
   #isConfirming = false;
 
   constructor(member: Member) {
     this.#member = member;
-    this.#startedMs = this.#leaderSeenMs = member.env.monotonicMs();
+    this.#startedMs = this.#leaderSeenMs = this.#cutOffSeenMs = member.env.monotonicMs();
     if (member.isAlone && !member.isLearner) return;
     this.#held = [];
-    member.markStale();
+    member.markStale(() => this.#isHopeless());
     member.onLeaderChange(() => member.env.afterPoll(() => this.#maybeConfirm()));
     this.#poll();
     void member.stopped.then(() => {
@@ -74,8 +76,23 @@ export class ClientGate {
     return this.#held === null && !this.#member.isStale;
   }
 
+  /** When the others have just come up, calls wait for the election, as they do in etcd. */
+  #isHopeless(): boolean {
+    if (this.#held !== null) return false;
+    const { env, limits } = this.#member;
+    return this.#isCutOff() || env.monotonicMs() - this.#cutOffSeenMs >= limits.requestTimeoutMs;
+  }
+
+  #isCutOff(): boolean {
+    const { leader, memberId, network } = this.#member;
+    const voters = this.#member.members().filter(({ isLearner }) => !isLearner);
+    const reached = voters.filter(({ id }) => id === memberId || network.connectedSince(id) !== null);
+    return leader === 0n && reached.length <= voters.length / 2;
+  }
+
   #poll(): void {
     if (this.#isDone) return;
+    if (this.#isCutOff()) this.#cutOffSeenMs = this.#member.env.monotonicMs();
     if (this.#held !== null) this.#checkDeadlines();
     this.#timer = this.#member.env.setTimer(POLL_MS, () => this.#poll());
     this.#maybeConfirm();

@@ -136,6 +136,7 @@ export class Member {
   #isLearner = true;
   #isAlone = false;
   #isStale = false;
+  #isHopeless = (): boolean => false;
 
   constructor(config: MemberConfig, world: World, resources: MemberResources) {
     const { env, failpoint } = world;
@@ -458,9 +459,15 @@ export class Member {
     return this.#isStale;
   }
 
-  /** Makes it stale until a read has been confirmed or a write answered. */
-  markStale(): void {
+  /** Stale, and not about to catch up: a call that needs the cluster would only time out here. */
+  get isStranded(): boolean {
+    return this.#isStale && this.#isHopeless();
+  }
+
+  /** Makes it stale until a read has been confirmed or a write answered, and stranded while `isHopeless`. */
+  markStale(isHopeless: () => boolean): void {
     this.#isStale = true;
+    this.#isHopeless = isHopeless;
   }
 
   /** True until this member has applied its own addition. Its store may lack keys and users until then. */

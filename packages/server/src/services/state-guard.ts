@@ -5,9 +5,10 @@
  * every other call is refused, which makes load-balancing clients move on.
  *
  * A joining member serves only Status: its store may not even know yet that authentication is on. A stale one
- * serves no watches, which would begin in the past. The KV service refuses its serializable reads.
+ * serves no watches, which would begin in the past. The KV service refuses its serializable reads. A stranded
+ * one refuses all that needs the cluster.
  */
-import { type ErrorCode, services } from '@quorate/proto';
+import { type ErrorCode, MemberListRequest, services } from '@quorate/proto';
 import type { Member } from '../member/member.ts';
 import { decodeRangeRequest } from './kv/requests.ts';
 import { failStream, IGNORE } from './streams.ts';
@@ -17,10 +18,16 @@ const STATUS = services['etcdserverpb.Maintenance'].Status.path;
 const SNAPSHOT = services['etcdserverpb.Maintenance'].Snapshot.path;
 const WATCH = services['etcdserverpb.Watch'].Watch.path;
 const RANGE = services['etcdserverpb.KV'].Range.path;
+const MEMBER_LIST = services['etcdserverpb.Cluster'].MemberList.path;
+/** What an operator asks of this very member, including the login for that. */
+const LOCAL_PATH = /^\/grpc\.|\/(Snapshot|Hash|HashKV|Defragment|Authenticate)$/;
 
 /** Wraps a route with these checks, made on each call because a member catches up and can be promoted. */
 export function stateGuard(
-  member: Pick<Member, 'isLearner' | 'isJoining' | 'isStale' | 'ended' | 'memberId' | 'isRemoved'>,
+  member: Pick<
+    Member,
+    'isLearner' | 'isJoining' | 'isStale' | 'isStranded' | 'ended' | 'memberId' | 'isRemoved'
+  >,
   [path, handler]: Route,
 ): Route {
   if (path === STATUS) return [path, handler];
@@ -28,6 +35,7 @@ export function stateGuard(
     // A stopped member reports SERVER_STOPPED instead.
     if (member.ended) return null;
     if (member.isStale && path === WATCH) return 'MEMBER_JOINING';
+    if (member.isStranded && !isLocal(path, request)) return 'MEMBER_JOINING';
     if (!member.isLearner) return null;
     if (member.isJoining) return 'MEMBER_JOINING';
     // After a learner's error, Go's client repeats a call elsewhere, but ends a watch for good.
@@ -50,6 +58,16 @@ export function stateGuard(
     return IGNORE;
   };
   return [path, { kind: 'stream', open }];
+}
+
+function isLocal(path: string, request: Uint8Array | null): boolean {
+  if (path !== MEMBER_LIST || request === null) return LOCAL_PATH.test(path);
+  try {
+    return !MemberListRequest.decode(request).linearizable;
+  } catch {
+    // Let the handler report the malformed request.
+    return true;
+  }
 }
 
 function isSerializable(bytes: Uint8Array): boolean {

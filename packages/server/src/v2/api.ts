@@ -107,9 +107,9 @@ export class V2Api {
       return exchange.sendPlainError(405, 'Method Not Allowed', { Allow: methods });
     if (isForgeable && exchange.method === 'POST')
       throw new HttpError(403, 'a POST from another origin needs that origin in --cors');
-    const readsStaleKeys =
-      this.#member.isStale && pattern === KEYS && ['GET', 'HEAD'].includes(exchange.method);
-    if (this.#member.isJoining || readsStaleKeys)
+    const { isJoining, isStale, isStranded } = this.#member;
+    const refusesKeys = ['GET', 'HEAD'].includes(exchange.method) ? isStale : isStranded;
+    if (isJoining || (pattern === KEYS && refusesKeys))
       throw new HttpError(503, 'the member is still joining the cluster');
     exchange.response.setHeader('X-Etcd-Cluster-Id', formatId(this.#member.clusterId));
     try {

@@ -1,6 +1,6 @@
 /** What clients get from a member that has just started. */
 import { Socket } from 'node:net';
-import { services } from '@quorate/proto';
+import { type Init, type MethodDescriptor, services } from '@quorate/proto';
 import { freePorts } from '@quorate/testing';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { ClientGate } from '../../src/member/client-gate.ts';
@@ -31,6 +31,19 @@ async function restarted() {
   return { cluster, member, gate, socket, serve, cutOff };
 }
 
+const ELSEWHERE = 'there is no connection available';
+const { Put } = services['etcdserverpb.KV'];
+
+/** The text of the error that a call gets, or an empty one. */
+async function errorOf<Q, R>(
+  { cluster, member }: { cluster: SimCluster; member: Member },
+  method: MethodDescriptor<Q, R>,
+  request: Init<Q>,
+): Promise<string> {
+  const answer = callBytes(handlersOf(member), method.path, method.request.encode(request));
+  return (await cluster.until(answer)).message;
+}
+
 test('a connection is served once the member has what it missed', async () => {
   const { cluster, serve } = await restarted();
   await cluster.pass(1_000);
@@ -53,8 +66,6 @@ test('but it shows no old keys until it has caught up, and from then on needs no
   const { Range, RangeStream, Txn } = services['etcdserverpb.KV'];
   const { Watch } = services['etcdserverpb.Watch'];
   const range = { key: Buffer.from('k'), serializable: true };
-  const unary = async (path: string, request: Uint8Array) =>
-    (await cluster.until(callBytes(handlers, path, request))).message;
   async function stream(path: string, request: Uint8Array) {
     const opened = new TestStreamCall(path, {}).open(handlers.get(path)!);
     opened.send(request);
@@ -62,18 +73,40 @@ test('but it shows no old keys until it has caught up, and from then on needs no
     return opened.ended?.message ?? '';
   }
   const refusals = async () => [
-    await unary(Range.path, Range.request.encode(range)),
-    await unary(Txn.path, Txn.request.encode({ success: [{ requestRange: range }] })),
+    await errorOf({ cluster, member }, Range, range),
+    await errorOf({ cluster, member }, Txn, { success: [{ requestRange: range }] }),
     await stream(RangeStream.path, RangeStream.request.encode(range)),
     await stream(Watch.path, Watch.request.encode({ createRequest: { key: range.key } })),
   ];
-  await cluster.pass(5_000);
-  expect(await refusals()).toEqual(Array(4).fill('there is no connection available'));
+  for (const waitMs of [0, 5_000]) {
+    await cluster.pass(waitMs);
+    expect(await refusals()).toEqual(Array(4).fill(ELSEWHERE));
+  }
   cluster.network.heal();
   await cluster.pass(1_000);
   cutOff();
   await cluster.eventually(() => member.leader === 0n);
   expect(await refusals()).toEqual(['', '', '', '']);
+});
+
+test('while it is cut off, it sends calls elsewhere, except those about itself', async () => {
+  const rig = await restarted();
+  const { MemberList } = services['etcdserverpb.Cluster'];
+  const { Status, HashKV } = services['etcdserverpb.Maintenance'];
+  await rig.cluster.pass(3_100);
+  expect(await errorOf(rig, Put, { key: Buffer.from('k') })).toBe(ELSEWHERE);
+  expect(await errorOf(rig, MemberList, { linearizable: true })).toBe(ELSEWHERE);
+  expect(await errorOf(rig, MemberList, {})).toBe('');
+  expect(await errorOf(rig, Status, {})).toBe('');
+  expect(await errorOf(rig, HashKV, {})).toBe('');
+});
+
+test('once it reaches the others, a write waits for a leader', async () => {
+  const rig = await restarted();
+  await rig.cluster.pass(20_000);
+  rig.cluster.network.heal();
+  expect(rig.member.leader).toBe(0n);
+  expect(await errorOf(rig, Put, { key: Buffer.from('k') })).toBe('');
 });
 
 test('an answered write proves that it has caught up', async () => {
@@ -96,6 +129,7 @@ test('a member that never catches up closes old connections, and serves after a 
   expect(serve).not.toHaveBeenCalled();
   await cluster.pass(2_000);
   expect(serve).toHaveBeenCalledOnce();
+  expect(await errorOf({ cluster, member }, Put, { key: Buffer.from('k') })).toBe(ELSEWHERE);
 });
 
 test('a member that stops meanwhile closes it', async () => {
@@ -112,7 +146,7 @@ test.each([services['etcdserverpb.Watch'].Watch, services['etcdserverpb.Lease'].
     const { cluster, member, cutOff } = await restarted();
     const refusal = () =>
       new TestStreamCall(path, { hasleader: 'true' }).open(handlersOf(member).get(path)!).ended?.message;
-    expect(refusal()).toBe('there is no connection available');
+    expect(refusal()).toBe(ELSEWHERE);
     cluster.network.heal();
     await cluster.eventually(() => !member.isStale);
     cutOff();
@@ -143,3 +177,16 @@ test.each(['0', '1'])(
   },
   60_000,
 );
+
+test('v2 refuses reads while stale, and writes while stranded', async () => {
+  const server = await startHttpServer({ 'enable-v2': 'true' });
+  onTestFinished(() => server.stop());
+  const statusOf = async (method: string) =>
+    (await fetch(`http://127.0.0.1:${server.port}/v2/keys/`, { method })).status;
+  expect(await statusOf('GET')).toBe(200);
+  vi.spyOn(server.server.member, 'isStale', 'get').mockReturnValue(true);
+  expect([await statusOf('GET'), await statusOf('HEAD')]).toEqual([503, 503]);
+  expect(await statusOf('POST')).toBe(201);
+  vi.spyOn(server.server.member, 'isStranded', 'get').mockReturnValue(true);
+  expect(await statusOf('POST')).toBe(503);
+});
