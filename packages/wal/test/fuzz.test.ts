@@ -51,8 +51,8 @@ interface Sample {
 
 const samples: Sample[] = [];
 readLog(diskWith(files), DIRECTORY, {
-  segment: (_file, _header, { header, body }) => samples.push({ header, body }),
-  frame: (_file, { header, body }) => samples.push({ header, body }),
+  segment: (_file, _header, { header, body }) => samples.push({ header, body: Buffer.from(body) }),
+  frame: (_file, { header, body }) => samples.push({ header, body: Buffer.from(body) }),
 });
 
 describe('case-14 lying and garbled input', () => {
