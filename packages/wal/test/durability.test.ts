@@ -1,0 +1,100 @@
+/** Rules of the log that random histories seldom put to the test. */
+import { Random, SimDisk } from '@quorate/testing';
+import { describe, expect, it } from 'vitest';
+import { BLOCK_BYTES } from '../src/format/blocks.ts';
+import { type Wal, WalCorruptionError } from '../src/index.ts';
+import { appendNow, DIRECTORY, entry, hardState, openOn } from './images.ts';
+import { snapshotAt } from './log-model.ts';
+
+function setUp(): { disk: SimDisk; wal: Wal } {
+  const disk = new SimDisk(new Random(1, 'disk'));
+  const { wal } = openOn(disk);
+  appendNow(wal, { entries: [entry(1, 1)], hardState: hardState(1, 0) });
+  return { disk, wal };
+}
+
+function fillSegment(wal: Wal): void {
+  while (wal.segments().length < 2) appendNow(wal, { entries: [entry(wal.lastIndex() + 1, 1)] });
+}
+
+it('vote and snapshot marker outlive the segment that they were written to', () => {
+  const { disk, wal } = setUp();
+  appendNow(wal, { snapshotMarker: snapshotAt(1, 1) });
+  fillSegment(wal);
+  wal.release(wal.lastIndex());
+  wal.pump();
+  disk.crash();
+  const again = openOn(disk);
+  expect(again.wal.segments()).toHaveLength(1);
+  expect(again.recovered).toMatchObject({ hardState: hardState(1, 0), snapshot: snapshotAt(1, 1) });
+});
+
+it('a marker of another term restarts the log even just before its first entry', () => {
+  const { wal } = setUp();
+  appendNow(wal, { snapshotMarker: snapshotAt(5, 1), entries: [entry(6, 1)] });
+  appendNow(wal, { snapshotMarker: snapshotAt(5, 2) });
+  expect([wal.lastIndex(), wal.term(5)]).toEqual([5, 2]);
+});
+
+it('an entry that rots while the log is open is not handed out', () => {
+  const { disk, wal } = setUp();
+  appendNow(wal, { entries: [entry(2, 1, Buffer.alloc(400))] });
+  const { file, usedBytes } = wal.segments()[0]!;
+  disk.flipBit(`${DIRECTORY}/${file}`, usedBytes - BLOCK_BYTES / 2, 0);
+  expect(() => wal.entries(2, 3, 1e6)).toThrow(WalCorruptionError);
+});
+
+describe('a hard state that needs no sync', () => {
+  const commitOnly = { entries: [], hardState: hardState(1, 1), mustSync: false };
+
+  it('cannot change the vote', () => {
+    const voting = { ...commitOnly, hardState: { ...hardState(1, 1), vote: 3n } };
+    expect(() => setUp().wal.append(voting, () => {})).toThrow(RangeError);
+  });
+
+  it('shares the outcome of the batch before it', async () => {
+    const { disk, wal } = setUp();
+    disk.inject({ operation: 'sync' });
+    wal.append({ entries: [entry(2, 1)], hardState: null, mustSync: true }, () => {});
+    expect(await new Promise((done) => wal.append(commitOnly, done))).toMatchObject({ code: 'WAL_FAILED' });
+  });
+
+  it('never replaces a later one', async () => {
+    const { disk, wal } = setUp();
+    wal.append(commitOnly, () => {});
+    appendNow(wal, { hardState: hardState(2, 1) });
+    await wal.close();
+    expect(openOn(disk).recovered.hardState).toEqual(hardState(2, 1));
+  });
+});
+
+describe('case-16 a power loss after a restart that followed a failed sync', () => {
+  function expectDurable(disk: SimDisk, lastIndex: number): void {
+    for (let seed = 0; seed < 20; seed++) {
+      const copy = disk.copy(new Random(seed, 'crash'));
+      copy.crash();
+      expect(openOn(copy).wal.lastIndex(), `seed ${seed}`).toBe(lastIndex);
+    }
+  }
+
+  it('keeps the frame that the restart found', () => {
+    const { disk, wal } = setUp();
+    disk.inject({ operation: 'sync' });
+    expect(() => appendNow(wal, { entries: [entry(2, 1)] })).toThrow('EIO');
+    disk.kill();
+    expect(openOn(disk).wal.lastIndex()).toBe(2);
+    expectDurable(disk, 2);
+  });
+
+  it('keeps the segment that the restart found', () => {
+    const { disk, wal } = setUp();
+    // The first is for the spare file, the second for its new name.
+    disk.inject({ operation: 'sync directory', nth: 2 });
+    expect(() => fillSegment(wal)).toThrow('EIO');
+    disk.kill();
+    const again = openOn(disk).wal;
+    expect(again.segments()).toHaveLength(2);
+    appendNow(again, { entries: [entry(again.lastIndex() + 1, 1)] });
+    expectDurable(disk, again.lastIndex());
+  });
+});
