@@ -215,6 +215,24 @@ describe('case-07 stopping', () => {
     await world.until(restarted.stop());
   });
 
+  test('a failed flush of the store ends the member', async () => {
+    const world = new SimWorld(1);
+    const member = await world.start();
+    world.backend.beforeCommit = () => {
+      throw new Error('the disk is gone');
+    };
+    member.propose(put('a', '1'), 0, Number.POSITIVE_INFINITY, () => {});
+    expect((await world.until(member.stopped))?.message).toContain('the disk is gone');
+  });
+
+  test('a failed sync of a snapshot marker ends the member, although no request waits for it', async () => {
+    const world = new SimWorld(1);
+    const member = await world.start({ snapshotCount: 1 });
+    await world.propose(member, put('a', '1'));
+    world.disk.inject({ operation: 'sync' });
+    expect(await world.until(member.stopped)).toMatchObject({ code: 'WAL_FAILED' });
+  });
+
   test('a failing log ends the member: requests are told, nothing hangs', async () => {
     const world = new SimWorld(1);
     const member = await world.start();

@@ -3,10 +3,13 @@
  */
 import {
   type ConfState,
+  decodeMessage,
   type Entry,
   EntryType,
   type HardState,
+  type Message,
   MessageType,
+  makeMessage,
   NONE,
   RawNode,
 } from '@quorate/raft';
@@ -278,6 +281,21 @@ describe('a cluster of one', () => {
     }
   });
 
+  test('sem-034 a read waits until what is committed has been applied', () => {
+    const env = new SimEnv(1);
+    const { driver, propose, read, readResults } = start({ env, disk: new SimDisk(new Random(1)) });
+    env.settle();
+    const applied = driver.applied.bind(driver);
+    driver.applied = () => {};
+    propose('a');
+    env.settle();
+    read();
+    env.settle();
+    expect(readResults).toEqual([]);
+    applied(driver.committedIndex);
+    expect(readResults).toEqual([null]);
+  });
+
   test('sem-034 reads are confirmed without a log entry', () => {
     const env = new SimEnv(1);
     const member = start({ env, disk: new SimDisk(new Random(1)) });
@@ -288,6 +306,61 @@ describe('a cluster of one', () => {
     env.settle();
     expect(member.readResults).toEqual([null, null]);
     expect(member.wal.lastIndex()).toBe(lastIndex);
+  });
+});
+
+describe('a follower whose syncs take time', () => {
+  const entry = (index: number) => ({ index, term: 1, type: EntryType.normal, data: Buffer.from('x') });
+
+  function follower() {
+    const env = new SimEnv(1);
+    const sent: Message[] = [];
+    const network: Network = {
+      ...NO_PEERS,
+      send: (_to, parts) => void sent.push(decodeMessage(Buffer.concat([parts].flat()))),
+    };
+    const { driver, wal, failures } = start({
+      env,
+      disk: new SimDisk(new Random(1)),
+      ids: [1n, 2n, 3n],
+      network,
+    });
+    const held: (() => void)[] = [];
+    const append = wal.append.bind(wal);
+    wal.append = (batch, done) => append(batch, (error) => held.push(() => done(error)));
+    const receive = (fields: Pick<Message, 'type'> & Partial<Message>) => {
+      driver.step(makeMessage({ from: 2n, to: 1n, term: 1, ...fields }));
+      env.settle();
+    };
+    return { sent, failures, receive, endSync: () => held.shift()!() };
+  }
+
+  test('gives its vote only once that is durable, however often it is asked', () => {
+    const { sent, receive, endSync } = follower();
+    receive({ type: MessageType.vote });
+    receive({ type: MessageType.vote });
+    expect(sent).toEqual([]);
+    endSync();
+    expect(sent).toMatchObject(Array(2).fill({ type: MessageType.voteResponse, reject: false }));
+  });
+
+  test('holds back the entries that follow a snapshot while that is being installed', () => {
+    const { sent, failures, receive } = follower();
+    const meta = { index: 5, term: 1, conf: confOf([1n, 2n, 3n]) };
+    receive({ type: MessageType.snapshot, snapshot: { meta, data: new Uint8Array(0) } });
+    receive({ type: MessageType.append, index: 5, logTerm: 1, entries: [entry(6)] });
+    expect({ sent, failures }).toEqual({ sent: [], failures: [] });
+  });
+
+  test('acknowledges each of two overlapping appends after its own sync', () => {
+    const { sent, receive, endSync } = follower();
+    receive({ type: MessageType.append, index: 0, logTerm: 0, entries: [entry(1)] });
+    receive({ type: MessageType.append, index: 1, logTerm: 1, entries: [entry(2)] });
+    expect(sent).toEqual([]);
+    for (const index of [1, 2]) {
+      endSync();
+      expect(sent.splice(0)).toMatchObject([{ type: MessageType.appendResponse, index, reject: false }]);
+    }
   });
 });
 

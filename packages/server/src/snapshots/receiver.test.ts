@@ -92,3 +92,14 @@ test('case-48 one that is whole, or being installed, is not given up even for a 
   installed[1]!(null);
   expect(outcomes['after it']).toBe('installed');
 });
+
+test.each([{ appliedIndex: 9 }, { appliedTerm: 2 }])(
+  'content that differs from its message by %o is refused',
+  (other) => {
+    const { send, outcomes, delivered, finished } = receiver();
+    send('first', 1n, 3, 10)();
+    finished[0]!(null, { ...infoAt(10), ...other });
+    expect(outcomes.first).toContain('not the one its message names');
+    expect(delivered).toEqual([]);
+  },
+);

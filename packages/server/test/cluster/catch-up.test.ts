@@ -113,8 +113,12 @@ test('a few segments stay, however full the disk is', async () => {
   expect(await keptKb({}, 1 << 20)).toEqual([between(25, 50), between(25, 50)]);
 });
 
-test('so does all that the store has not flushed', async () => {
-  const cluster = new SimCluster(1, ['a', 'b', 'c'], { walSegmentBytes: 16 * 1024 });
+test.each([
+  ['by default', {}],
+  ['beside a backup', { maxLogBacklogBytes: 1 << 30 }],
+  ['beyond the limit in bytes', { maxFollowerLogBytes: 1 }],
+])('so does all that the store has not flushed, %s', async (_, config) => {
+  const cluster = new SimCluster(1, ['a', 'b', 'c'], { walSegmentBytes: 16 * 1024, ...config });
   await cluster.bootstrap();
   const leader = await cluster.leader();
   const follower = cluster.others(leader)[0]!;

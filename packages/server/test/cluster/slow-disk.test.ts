@@ -50,6 +50,15 @@ test('a write is not held for long if the others do not return', async () => {
   expect(await meanLatencyMs(cluster, leader, 2, 1)).toBeLessThan(2 * SYNC_MS);
 });
 
+test('after a power cut, a sole voter serves only once it has applied its last write again', async () => {
+  const { cluster, leader } = await start(['a']);
+  await cluster.put(leader, 'last', 'value');
+  expect(leader.store.durableIndex).toBeLessThan(leader.appliedIndex);
+  cluster.crash('a');
+  const again = await cluster.start('a');
+  expect(again.store.get(Buffer.from('last'))).not.toBeNull();
+});
+
 test('a slow sync may block the main thread only while no other client reads', async () => {
   const { cluster, leader } = await start(['a']);
   const append = vi.spyOn(cluster.host('a').wal!, 'append');
