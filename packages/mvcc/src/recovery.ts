@@ -2,12 +2,26 @@
  * Startup recovery: rebuilds the unflushed heads by replaying `log` from the head watermark. The flush policy
  * bounds that tail, so startup time does not depend on the size of the store.
  */
-import { BackendError, type BackendReader } from './backend/backend.ts';
+import { BackendError, type BackendReader, corruption } from './backend/backend.ts';
+import { EMPTY } from './bytes.ts';
 import { KeyValueParts, readKeyValue } from './format/key-value.ts';
 import { RecordFields, RecordHeader, readRecordHeader } from './format/log-record.ts';
 import { FORMAT, readApplied, readManifest } from './format/state.ts';
+import { META, STATE } from './format/tables.ts';
+import { damageNear } from './read/checked-scan.ts';
 import type { RecordFrame } from './read/stored-record.ts';
 import type { ReadView } from './read/view.ts';
+
+/** Nothing refers to the rows of these tables, so one on a damaged page would simply seem not to exist. */
+export function checkRowCounts(reader: BackendReader): void {
+  for (const table of [STATE, META]) {
+    const expected = reader.rowCount(table);
+    let found = 0;
+    reader.scan(table, { low: EMPTY, high: null }, () => ++found <= expected);
+    if (found !== expected)
+      throw corruption(reader, `found ${found} of the ${expected} rows of table ${table}`);
+  }
+}
 
 export function checkFormat(reader: BackendReader): void {
   const applied = readApplied(reader);
@@ -26,8 +40,12 @@ export function replayLogTail(view: ReadView): number {
   const parts = new KeyValueParts();
   const head = new RecordFields();
   let walked = 0;
+  // An empty store is at revision 1. Nothing above the watermark is removed, so each later one has a record.
+  let lastMain = Math.max(1, watermark);
   if (view.revision > watermark) layer.beginLoad(view.revision - watermark);
   view.records.walk(watermark + 1, 0, view.revision, (main, sub, frame) => {
+    if (main > lastMain + 1) return false;
+    lastMain = main;
     walked++;
     readHead(main, sub, frame, parts, head);
     // If the key's first unflushed record is a delete or an update, the key is live on disk.
@@ -35,6 +53,7 @@ export function replayLogTail(view: ReadView): number {
     layer.set(layer.loadEntry(frame.bytes, parts.keyStart, parts.keyEnd, liveBelow), head);
     return true;
   });
+  if (lastMain < view.revision) throw damageNear(view.reader, lastMain);
   return walked;
 }
 

@@ -22,7 +22,7 @@ import { OVERDUE_MS, upperBound } from './read/range-scan.ts';
 import { Slicer } from './read/sliced.ts';
 import { TableHash } from './read/table-hash.ts';
 import { ReadView } from './read/view.ts';
-import { checkFormat, replayLogTail } from './recovery.ts';
+import { checkFormat, checkRowCounts, replayLogTail } from './recovery.ts';
 import { type OpenSnapshot, SnapshotReader } from './snapshot/open-snapshot.ts';
 import { inlineReceiver, StoreSink, threadedReceiver } from './snapshot/sink.ts';
 import { chunkSource } from './snapshot/source.ts';
@@ -108,6 +108,7 @@ export class MvccStore implements Store {
     const backend =
       'backend' in storage ? storage.backend : lmdbBackend(this.#lmdbOptions(storage.directory));
     const reader = backend.openReader();
+    checkRowCounts(reader);
     upgradeFormat(backend, reader, this.limits.blockKeys);
     checkFormat(reader);
     this.#port = this.#startWriter(backend);
@@ -130,12 +131,15 @@ export class MvccStore implements Store {
 
   /** Rebuilds the unflushed heads of a newly opened database and creates its flusher. */
   #recover(view: ReadView): Flusher {
+    const replayed = replayLogTail(view);
+    // In a later turn, since listeners close the store that the failing read is still in.
+    view.reader.onCorruption = (error) => this.#options.afterPoll(() => this.#flusher.fail(error));
     return new Flusher({
       ...this.#options,
       view,
       port: this.#port,
       limits: this.limits,
-      replayed: replayLogTail(view),
+      replayed,
       fatal: (error) => this.#fatal(error),
       reopen: () => this.#reopenBackend().openReader(),
     });

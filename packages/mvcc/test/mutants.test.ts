@@ -17,6 +17,7 @@ function withoutRefresh(backend: Backend): Backend {
         get: (table, key) => reader.get(table, key),
         scan: (table, range, visit) => reader.scan(table, range, visit),
         scanLog: (range, visit) => reader.scanLog(range, visit),
+        rowCount: (table) => reader.rowCount(table),
         stats: () => reader.stats(),
         close: () => reader.close(),
         refresh: () => {},

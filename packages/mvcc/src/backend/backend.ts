@@ -24,11 +24,15 @@ export interface BackendReader {
    * `keys[keyStart]`; the value is the first `size` of `values`.
    */
   scanLog(range: ByteRange, visit: LogVisitor): void;
+  /** How many rows were written to the table. A scan of a damaged file may find fewer. */
+  rowCount(table: TableName): number;
   /** Moves to a snapshot that holds everything committed before this call. */
   refresh(): void;
   /** Commits since the last `refresh` may be left out. */
   stats(): BackendStats;
   close(): void;
+  /** Set by its owner, to hear of every `corruption`, whoever catches the error. */
+  onCorruption?: ((error: BackendError) => void) | undefined;
 }
 
 export interface BackendStats {
@@ -126,4 +130,11 @@ export class BackendError extends Error {
     super(message, options);
     this.code = code;
   }
+}
+
+/** Reports that what `reader` has given cannot be right. @returns the error to throw */
+export function corruption(reader: Pick<BackendReader, 'onCorruption'>, what: string): BackendError {
+  const error = new BackendError('CORRUPTED', `the store's file is damaged: ${what}`);
+  reader.onCorruption?.(error);
+  return error;
 }

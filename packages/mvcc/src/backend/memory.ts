@@ -157,6 +157,7 @@ function memoryReader(contents: Contents, closed: () => void): BackendReader {
     refresh() {
       snapshot = contents.current;
     },
+    rowCount: (table) => rows(table).length,
     stats: () => statsOf(snapshot),
     close() {
       snapshot = new Map();

@@ -15,8 +15,8 @@
  * scattered over `log`, so sorting lets each page be rewritten once instead of once per record. After a crash
  * the pass restarts and finds the remainder, since no record is deleted before its predecessor.
  */
-import type { BackendTransaction } from '../backend/backend.ts';
-import { RecordHeader, readRecordHeader } from '../format/log-record.ts';
+import { type BackendTransaction, corruption } from '../backend/backend.ts';
+import { isWellFormed, RecordHeader, readRecordHeader } from '../format/log-record.ts';
 import { readMain, readSub, revisionKey } from '../format/revision.ts';
 import type { RemovalState } from '../format/state.ts';
 import { LOG } from '../format/tables.ts';
@@ -82,6 +82,8 @@ export class RemovalPass {
         }
         this.#scanned++;
         work += 1 + extraSteps(valueBytes);
+        // Its pointer could name a live record.
+        if (!isWellFormed(values, valueBytes)) throw corruption({}, `record ${main}.${sub} is malformed`);
         readRecordHeader(values, 0, header);
         if (header.previousMain !== 0 && header.previousMain < target) {
           this.#garbage.add(header.previousMain, header.previousSub);

@@ -4,16 +4,16 @@
  * Rows fit one page unless they hold very long keys. A larger row needs adjacent free pages, and LMDB grows
  * the file when it finds none.
  */
-import { BackendError, type BackendReader, type BackendTransaction } from '../backend/backend.ts';
+import { type BackendReader, type BackendTransaction, corruption } from '../backend/backend.ts';
 import { copyBytes } from '../bytes.ts';
 import { POINTER_BYTES, writePointer, writeUint32 } from '../format/revision.ts';
 import { RUNS } from '../format/tables.ts';
 
-export type RowReader = Pick<BackendReader, 'get'>;
+export type RowReader = Pick<BackendReader, 'get' | 'onCorruption'>;
 
 /** A page of 4 KiB less its header. */
 export const ROW_BYTES = 4_064;
-export const Part = { block: 0, fences: 1, filter: 2 } as const;
+export const Part = { block: 0, fences: 1, filter: 2, checksums: 3 } as const;
 
 const key = new Uint8Array(POINTER_BYTES + 5);
 
@@ -28,7 +28,7 @@ export function rowKey(run: number, segment: number, part: number, number: numbe
 /** The result is valid until the next read. @throws BackendError if the row is missing */
 export function readRow(reader: RowReader, run: number, segment: number, part: number, number: number) {
   const bytes = reader.get(RUNS, rowKey(run, segment, part, number));
-  if (bytes === undefined) throw new BackendError('CORRUPTED', `run ${run} of the index lacks a row`);
+  if (bytes === undefined) throw corruption(reader, `run ${run} of the index lacks a row`);
   return bytes;
 }
 

@@ -1,6 +1,7 @@
 /**
  * A run is an immutable sorted list of entries. It consists of segments, each written in one transaction. A
- * segment has blocks, a Bloom filter, and fences: a block whose n-th key is a lower bound of block n.
+ * segment has blocks, a Bloom filter, checksums, and fences: a block whose n-th key is a lower bound of block
+ * n.
  *
  * Fences and filters stay in memory once they are needed, at about 1.5 bytes per key.
  */
@@ -9,11 +10,13 @@ import { compareBytes, copyBytes, EMPTY } from '../bytes.ts';
 import type { RunInfo } from '../format/state.ts';
 import { BlockCursor, BlockWriter, Bracket, Entry, findRestart, restartCount, restartKey } from './block.ts';
 import { mayContain } from './bloom-filter.ts';
+import { readChecksums, Slot, verified } from './checksums.ts';
 import type { MergeSource } from './merge.ts';
 import { Part, ROW_BYTES, type RowReader, readPart, readRow } from './rows.ts';
 
 interface Segment {
   readonly fences: Uint8Array;
+  readonly checksums: Uint8Array | null;
   filter: Uint8Array | null;
   /** The blocks read so far, if the run is cached. */
   blocks: (Uint8Array | undefined)[] | null;
@@ -39,8 +42,14 @@ export class Run implements MergeSource {
     const directory = new BlockWriter(1);
     const first = new Entry();
     for (let segment = 0; segment < info.segments; segment++) {
-      const fences = readPart(reader, info.id, segment, Part.fences);
-      this.#segments.push({ fences, filter: null, blocks: null });
+      const checksums = readChecksums(reader, info.id, segment);
+      const fences = verified(
+        reader,
+        checksums,
+        Slot.fences,
+        readPart(reader, info.id, segment, Part.fences),
+      );
+      this.#segments.push({ fences, checksums, filter: null, blocks: null });
       first.setKey(restartKey(fences, 0));
       directory.add(first);
     }
@@ -68,7 +77,12 @@ export class Run implements MergeSource {
     const at = findRestart(this.#directory, key, bracket);
     const segment = this.#segments[at]!;
     if (this.info.filtered) {
-      segment.filter ??= readPart(reader, this.info.id, at, Part.filter);
+      segment.filter ??= verified(
+        reader,
+        segment.checksums,
+        Slot.filter,
+        readPart(reader, this.info.id, at, Part.filter),
+      );
       if (!mayContain(segment.filter, hash)) return null;
     }
     probe.open(this.#block(reader, at, findRestart(segment.fences, key, bracket)));
@@ -136,12 +150,17 @@ export class Run implements MergeSource {
 
   #block(reader: RowReader, segment: number, block: number): Uint8Array {
     const { blocks } = this.#segments[segment]!;
-    if (blocks === null) return readRow(reader, this.info.id, segment, Part.block, block);
+    if (blocks === null) return this.#readBlock(reader, segment, block);
     if (blocks[block] === undefined) {
-      blocks[block] = copyBytes(readRow(reader, this.info.id, segment, Part.block, block));
+      blocks[block] = copyBytes(this.#readBlock(reader, segment, block));
       this.#cachedBytes += blocks[block].length;
     }
     return blocks[block];
+  }
+
+  #readBlock(reader: RowReader, segment: number, block: number): Uint8Array {
+    const bytes = readRow(reader, this.info.id, segment, Part.block, block);
+    return verified(reader, this.#segments[segment]!.checksums, Slot.firstBlock + block, bytes);
   }
 }
 

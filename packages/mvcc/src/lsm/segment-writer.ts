@@ -4,6 +4,7 @@ import type { RunInfo } from '../format/state.ts';
 import { RUNS } from '../format/tables.ts';
 import { BlockWriter, Entry } from './block.ts';
 import { buildFilter, filterHash } from './bloom-filter.ts';
+import { ChecksumWriter, Slot } from './checksums.ts';
 import { Part, ROW_BYTES, rowKey, writePart } from './rows.ts';
 
 const RESTART_INTERVAL = 16;
@@ -22,6 +23,7 @@ export class SegmentWriter {
   readonly #fences = new BlockWriter(1);
   readonly #fence = new Entry();
   readonly #hashes: number[] = [];
+  readonly #checksums = new ChecksumWriter();
 
   /** @param run is updated as entries are added */
   constructor(transaction: BackendTransaction, run: RunInfo, blockKeys: number) {
@@ -52,11 +54,16 @@ export class SegmentWriter {
     if (this.#block.count === 0) return;
     this.#writeBlock();
     const run = this.run;
-    writePart(this.#transaction, run.id, run.segments, Part.fences, this.#fences.finish());
-    if (run.filtered)
-      writePart(this.#transaction, run.id, run.segments, Part.filter, buildFilter(this.#hashes));
+    this.#writePart('fences', this.#fences.finish());
+    if (run.filtered) this.#writePart('filter', buildFilter(this.#hashes));
+    writePart(this.#transaction, run.id, run.segments, Part.checksums, this.#checksums.finish());
     run.delta = this.#block.delta;
     run.segments++;
+  }
+
+  #writePart(name: 'fences' | 'filter', bytes: Uint8Array): void {
+    this.#checksums.set(Slot[name], bytes);
+    writePart(this.#transaction, this.run.id, this.run.segments, Part[name], bytes);
   }
 
   #addFence(entry: Entry, length: number): void {
@@ -67,7 +74,9 @@ export class SegmentWriter {
   #writeBlock(): void {
     const run = this.run;
     const bytes = this.#block.finish();
+    const number = this.#fences.count - 1;
     run.bytes += bytes.length;
-    this.#transaction.put(RUNS, rowKey(run.id, run.segments, Part.block, this.#fences.count - 1), bytes);
+    this.#checksums.set(Slot.firstBlock + number, bytes);
+    this.#transaction.put(RUNS, rowKey(run.id, run.segments, Part.block, number), bytes);
   }
 }

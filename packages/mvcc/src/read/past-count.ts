@@ -2,9 +2,9 @@
 import { type ByteRange, compareBytes } from '../bytes.ts';
 import { KeyValueParts, readKeyValue } from '../format/key-value.ts';
 import type { Steps } from '../steps.ts';
+import type { RecordVisitor } from './checked-scan.ts';
 import { LogCursor } from './log-cursor.ts';
 import type { Remainder } from './page-counts.ts';
-import type { RecordVisitor } from './records.ts';
 import type { ReadView } from './view.ts';
 
 /** Yields between batches, and ends with the count, or with -1 if visiting the keys is cheaper. */

@@ -3,13 +3,12 @@
 import { assert, InvariantError } from '../assert.ts';
 import type { BackendReader } from '../backend/backend.ts';
 import { EMPTY } from '../bytes.ts';
-import { REVISION_KEY_BYTES, readMain, readSub, revisionKey, writeRevisionKey } from '../format/revision.ts';
+import { isWellFormed } from '../format/log-record.ts';
+import { REVISION_KEY_BYTES, writeRevisionKey } from '../format/revision.ts';
 import { LOG } from '../format/tables.ts';
 import { RecordSegment } from '../memtable/record-segment.ts';
+import { checkedScan, damageNear, type RecordVisitor } from './checked-scan.ts';
 import type { RecordFrame } from './stored-record.ts';
-
-/** Returns false to stop. The frame is only valid during the call. */
-export type RecordVisitor = (main: number, sub: number, frame: RecordFrame) => boolean;
 
 /**
  * A light load leaves a nearly or wholly empty segment each second. Each takes far more memory than its
@@ -104,12 +103,14 @@ export class Records {
     writeRevisionKey(this.#revisionKey, 0, main, sub);
     const bytes = this.reader.get(LOG, this.#revisionKey);
     if (bytes !== undefined) {
+      if (!isWellFormed(bytes, bytes.length)) throw damageNear(this.reader, main);
       this.#peeked.bytes = bytes;
       this.#peeked.end = bytes.length;
       return this.#peeked;
     }
-    if (main > this.compactRevision)
-      throw new InvariantError(`record ${main}.${sub} is missing from the log`);
+    if (main > this.compactRevision) throw damageNear(this.reader, main);
+    // A record on a damaged page is not found either.
+    checkedScan(this.reader, main, sub, main + 1, () => false);
     return null;
   }
 
@@ -118,19 +119,8 @@ export class Records {
     // This also handles a negative `last`, which cannot be encoded as a key.
     if (last < main) return;
     const fromMemory = this.firstMemoryMain();
-    if (main < fromMemory) {
-      let more = true;
-      const low = revisionKey(main, sub);
-      const high = revisionKey(Math.min(last + 1, fromMemory), 0);
-      const frame = { bytes: EMPTY as Uint8Array, start: 0, end: 0, owner: null };
-      this.reader.scanLog({ low, high }, (keys, keyStart, values, valueBytes) => {
-        frame.bytes = values;
-        frame.end = valueBytes;
-        more = visit(readMain(keys, keyStart), readSub(keys, keyStart), frame);
-        return more;
-      });
-      if (!more) return;
-    }
+    if (main < fromMemory && !checkedScan(this.reader, main, sub, Math.min(last + 1, fromMemory), visit))
+      return;
     for (const segment of this.#segments) {
       for (let i = segment.lowerBound(main, sub); i < segment.count; i++) {
         const at = segment.main(i);

@@ -13,6 +13,7 @@ import { MetaLayers } from '../memtable/meta-layer.ts';
 import type { StoreLimits } from '../options.ts';
 import { RangeCache } from '../range-cache/range-cache.ts';
 import { CompactedError, FutureRevisionError } from '../types.ts';
+import { damageNear } from './checked-scan.ts';
 import { Heads, LIVE_ONLY } from './heads.ts';
 import { HistoryPins } from './history-pins.ts';
 import { PageCounts } from './page-counts.ts';
@@ -48,6 +49,7 @@ export class ReadView {
 
   /** Switches to a defragmented file with the same contents, and closes the old reader. */
   useReader(reader: BackendReader): void {
+    reader.onCorruption = this.reader.onCorruption;
     this.reader.close();
     this.reader = this.heads.reader = this.records.reader = this.meta.reader = reader;
   }
@@ -108,6 +110,7 @@ export class ReadView {
     else if (head.tombstone) return false;
     if (at === null) return false;
     const frame = this.records.peek(at.main, at.sub);
+    if (frame === null && at === head) throw damageNear(this.reader, head.main);
     if (frame === null) return false;
     readRecordHeader(frame.bytes, frame.start, header);
     if (header.tombstone) return false;

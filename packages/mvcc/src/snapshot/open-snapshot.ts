@@ -6,6 +6,7 @@
  * still on disk are found through their successors' pointers, as in `../read/hash.ts`.
  */
 
+import { corruption } from '../backend/backend.ts';
 import { copyBytes, EMPTY, equalBytes, fromLatin1, latin1 } from '../bytes.ts';
 import { META, metaTable } from '../format/tables.ts';
 import { LogCursor } from '../read/log-cursor.ts';
@@ -129,6 +130,9 @@ export class SnapshotReader implements SlicedWork<OpenSnapshot> {
       return false;
     });
     if (name === null) {
+      // There may be more, since long keys share a row.
+      const copied = this.#blocks.reduce((sum, { rows }) => sum + rows, this.#rows);
+      if (copied < reader.rowCount(META)) throw corruption(reader, `rows of table ${META} are missing`);
       this.#tableFrom = null;
       return true;
     }

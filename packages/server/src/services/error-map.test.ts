@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { Status } from '@quorate/grpc-server';
-import { CompactedError, FutureRevisionError, StoreBusyError } from '@quorate/mvcc';
+import { BackendError, CompactedError, FutureRevisionError, StoreBusyError } from '@quorate/mvcc';
 import { DecodeError, errorCodes, errorFacts, GrpcStatus, WireError } from '@quorate/proto';
 import { describe, expect, test } from 'vitest';
 import { DomainError } from '../errors.ts';
@@ -118,4 +118,9 @@ describe('domain to wire', () => {
       message: 'grpc: trying to send message larger than max (2147483648 vs. 2147483647)',
     });
   });
+});
+
+test('case-23 a read of a damaged store may be repeated elsewhere', () => {
+  const error = new BackendError('CORRUPTED', 'damaged');
+  expect(statusOfError(error)).toEqual({ status: Status.UNAVAILABLE, message: 'damaged' });
 });

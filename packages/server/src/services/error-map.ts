@@ -4,6 +4,7 @@
  */
 import { Status } from '@quorate/grpc-server';
 import {
+  BackendError,
   CompactedError,
   FutureRevisionError,
   ReadCancelledError,
@@ -44,6 +45,10 @@ export function statusOfError(error: Error): WireStatus {
   }
   if (error instanceof ResponseTooLargeError || error instanceof WriteTooLargeError) {
     return { status: Status.RESOURCE_EXHAUSTED, message: error.message };
+  }
+  // Another member can answer.
+  if (error instanceof BackendError && error.code === 'CORRUPTED') {
+    return { status: Status.UNAVAILABLE, message: error.message };
   }
   const code = codeOf(error);
   return code === null ? { status: Status.UNKNOWN, message: error.message } : statusOfCode(code);

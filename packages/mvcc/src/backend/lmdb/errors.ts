@@ -43,3 +43,11 @@ export function backendError(error: unknown): BackendError {
   }
   return new BackendError(code, text, { cause: error });
 }
+
+/** Whether a read failed on a page that makes no sense. Its transaction is bad from then on. */
+export function isDamage(error: unknown): error is Error {
+  return (
+    error instanceof Error &&
+    /^(MDB_(CORRUPTED|PAGE_NOTFOUND|CURSOR_FULL)|Invalid key size)/.test(error.message)
+  );
+}

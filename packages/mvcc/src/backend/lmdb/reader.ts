@@ -1,6 +1,7 @@
 import { TABLE_NAMES } from '../../format/tables.ts';
-import type { BackendReader, BackendStats, TableName } from '../backend.ts';
+import { type BackendReader, type BackendStats, corruption, type TableName } from '../backend.ts';
 import { getFrom, type NativeStat, pagesOf, type ReadTransaction, resetReads, scanOf } from './access.ts';
+import { isDamage } from './errors.ts';
 import { scanLog } from './log-scan.ts';
 import type { LmdbFile } from './open.ts';
 import type { PageLoader } from './page-loader.ts';
@@ -10,6 +11,7 @@ import { checkValueBuffer, expireValueBufferCheck } from './value-buffer.ts';
 const HOLD_MS = 100;
 
 export class LmdbReader implements BackendReader {
+  onCorruption: BackendReader['onCorruption'];
   readonly #opened: LmdbFile;
   readonly #loader: PageLoader | null;
   readonly #onClosed: () => void;
@@ -35,7 +37,15 @@ export class LmdbReader implements BackendReader {
 
   get(table: TableName, key: Uint8Array): Uint8Array | undefined {
     this.#loader?.load(table, key);
-    return getFrom(this.#opened.tables[table]!, key, this.#snapshot('held'));
+    try {
+      return getFrom(this.#opened.tables[table]!, key, this.#snapshot('held'));
+    } catch (error) {
+      throw this.#reported(error);
+    }
+  }
+
+  #reported(error: unknown): unknown {
+    return isDamage(error) ? corruption(this, error.message) : error;
   }
 
   /** Returns undefined for the binding's implicit transaction. */
@@ -68,11 +78,25 @@ export class LmdbReader implements BackendReader {
     this.#held = null;
   }
 
-  scan: BackendReader['scan'] = (table, range, visit) =>
-    scanOf(this.#opened.tables[table]!, range, visit, this.#snapshot('binding'));
+  scan: BackendReader['scan'] = (table, range, visit) => {
+    try {
+      scanOf(this.#opened.tables[table]!, range, visit, this.#snapshot('binding'));
+    } catch (error) {
+      throw this.#reported(error);
+    }
+  };
 
-  scanLog: BackendReader['scanLog'] = (range, visit) =>
-    scanLog(this.#opened.log, range, visit, this.#loader, this.#snapshot('binding'));
+  scanLog: BackendReader['scanLog'] = (range, visit) => {
+    try {
+      scanLog(this.#opened.log, range, visit, this.#loader, this.#snapshot('binding'));
+    } catch (error) {
+      throw this.#reported(error);
+    }
+  };
+
+  rowCount(table: TableName): number {
+    return (this.#opened.tables[table]!.getStats() as NativeStat).entryCount;
+  }
 
   refresh(): void {
     this.#stats = null;

@@ -1,0 +1,32 @@
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { EMPTY } from '../../bytes.ts';
+import { openFile } from './open.ts';
+import { LmdbReader } from './reader.ts';
+
+test.each([
+  ['MDB_CORRUPTED: Located page was wrong type', 3],
+  ['MDB_PAGE_NOTFOUND: Requested page not found', 3],
+  ['MDB_READERS_FULL: Environment maxreaders limit reached', 0],
+])('case-23 three reads that fail with "%s" report damage %d times', (message, reports) => {
+  const directory = mkdtempSync(join(tmpdir(), 'quorate-reader-'));
+  const file = openFile(join(directory, 'store.mdb'), { mapSizeBytes: 1 << 20 });
+  const reader = new LmdbReader(file);
+  onTestFinished(() => {
+    reader.close();
+    rmSync(directory, { recursive: true });
+  });
+  const fail = (): never => {
+    throw new Error(message);
+  };
+  for (const table of [file.tables.log!, file.log])
+    Object.assign(table, { getRange: fail, getBinaryFast: fail });
+  reader.onCorruption = vi.fn();
+  const all = { low: EMPTY, high: null };
+  expect(() => reader.get('log', Uint8Array.of(1))).toThrow(message);
+  expect(() => reader.scan('log', all, () => true)).toThrow(message);
+  expect(() => reader.scanLog(all, () => true)).toThrow(message);
+  expect(reader.onCorruption).toHaveBeenCalledTimes(reports);
+});

@@ -1,0 +1,71 @@
+/**
+ * A scan of `log` that notices a damaged page. LMDB takes such a page for keys outside the range, so a plain
+ * scan would begin late or end early, and pass for complete.
+ */
+import { type BackendReader, corruption } from '../backend/backend.ts';
+import { compareBytes, EMPTY } from '../bytes.ts';
+import { isWellFormed } from '../format/log-record.ts';
+import { readMain, readSub, revisionKey } from '../format/revision.ts';
+import { LOG } from '../format/tables.ts';
+import type { RecordFrame } from './stored-record.ts';
+
+/** Returns false to stop. The frame is only valid during the call. */
+export type RecordVisitor = (main: number, sub: number, frame: RecordFrame) => boolean;
+
+/**
+ * Visits the records from `(fromMain, fromSub)` on and before `endMain`.
+ * @returns false if `visit` stopped it
+ * @throws BackendError, after which what was visited must be discarded
+ */
+export function checkedScan(
+  reader: BackendReader,
+  fromMain: number,
+  fromSub: number,
+  endMain: number,
+  visit: RecordVisitor,
+): boolean {
+  const frame = { bytes: EMPTY as Uint8Array, start: 0, end: 0, owner: null };
+  const low = revisionKey(fromMain, fromSub);
+  let first: Uint8Array | null = null;
+  let nextMain = fromMain;
+  let nextSub = fromSub;
+  let wantsMore = true;
+  // Where a page that belongs elsewhere would begin. Compactions leave too many gaps to check each.
+  const widestGap = { after: 0, before: 0 };
+  // Without a bound, so that the row which ends the scan is checked too.
+  reader.scanLog({ low, high: null }, (keys, keyStart, values, valueBytes) => {
+    const main = readMain(keys, keyStart);
+    const sub = readSub(keys, keyStart);
+    const isInOrder = main > nextMain || (main === nextMain && sub >= nextSub);
+    if (!isInOrder || !isWellFormed(values, valueBytes)) throw damageNear(reader, nextMain);
+    if (main >= endMain) return false;
+    if (first === null) first = revisionKey(main, sub);
+    else if (main - nextMain > widestGap.before - widestGap.after) {
+      widestGap.after = nextMain;
+      widestGap.before = main;
+    }
+    nextMain = main;
+    nextSub = sub + 1;
+    frame.bytes = values;
+    frame.end = valueBytes;
+    wantsMore = visit(main, sub, frame);
+    return wantsMore;
+  });
+  if (first !== null) checkGap(reader, low, first);
+  checkGap(reader, revisionKey(widestGap.after + 1, 0), revisionKey(widestGap.before, 0));
+  if (wantsMore) checkGap(reader, revisionKey(nextMain, nextSub), revisionKey(endMain, 0));
+  return wantsMore;
+}
+
+/** Confirms from the other side that `[low, high)` has no record. */
+function checkGap(reader: BackendReader, low: Uint8Array, high: Uint8Array): void {
+  if (compareBytes(low, high) >= 0) return;
+  reader.scan(LOG, { low: EMPTY, high, reverse: true }, (key, value) => {
+    if (compareBytes(key, low) < 0 && isWellFormed(value, value.length)) return false;
+    throw damageNear(reader, readMain(low, 0));
+  });
+}
+
+export function damageNear(reader: BackendReader, main: number): Error {
+  return corruption(reader, `records near revision ${main} are missing or malformed`);
+}

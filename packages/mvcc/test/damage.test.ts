@@ -1,0 +1,140 @@
+/** case-23: what a damaged page does to the rows of a backend must not pass for the store's contents. */
+import { setImmediate } from 'node:timers/promises';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import type { Backend, BackendReader, BackendTransaction } from '../src/backend/backend.ts';
+import { memoryBackend } from '../src/backend/memory.ts';
+import { copyBytes, EMPTY } from '../src/bytes.ts';
+import { POINTER_BYTES, readMain, revisionKey } from '../src/format/revision.ts';
+import { Part } from '../src/lsm/rows.ts';
+import type { MvccStore } from '../src/store.ts';
+import { asked, chunksOf, compact, open, put, settled } from './snapshot/stores.ts';
+
+const DAMAGED = "the store's file is damaged";
+const ALL = { key: Buffer.of(0), end: Buffer.of(0), limit: 0, revision: 0 };
+
+/** Key N has revision N, from 2 to 39. It is compacted at 20, and the index has the keys up to 29. */
+async function filled(): Promise<Backend> {
+  const backend = memoryBackend();
+  const store = open({ backend }, { limits: { blockKeys: 8 } });
+  for (let key = 2; key < 30; key++) {
+    put(store, { [key]: 'value' });
+    // The oldest run has no filter.
+    if (key === 27) await settled((done) => store.flushHeads(done));
+  }
+  compact(store, 20);
+  await settled((done) => store.whenCompacted(20, done));
+  await settled((done) => store.flushHeads(done));
+  for (let key = 30; key < 40; key++) put(store, { [key]: 'value' });
+  const transaction = store.begin(store.appliedIndex + 1, 3);
+  transaction.putMeta('leases', Buffer.of(1), EMPTY);
+  transaction.commit();
+  await settled((done) => store.flush(done));
+  // Closing would flush the index.
+  backend.beforeCommit = () => expect.unreachable();
+  await store.close().catch(() => {});
+  return backend.reopen();
+}
+
+/** Opens a store after `damage` has changed its rows, or what its reader finds. */
+async function openDamaged(damage: (transaction: BackendTransaction, reader: BackendReader) => unknown) {
+  const backend = await filled();
+  const [writer, reader] = [backend.openWriter(), backend.openReader()];
+  writer.write((transaction) => void damage(transaction, reader));
+  writer.close();
+  reader.refresh();
+  vi.spyOn(backend, 'openReader').mockReturnValueOnce(reader);
+  const store = open({ backend }, { quietStart: true });
+  onTestFinished(() => store.close().catch(() => {}));
+  return { store, reader };
+}
+
+async function expectFatal(store: MvccStore, read: (store: MvccStore) => unknown): Promise<void> {
+  const onFatal = vi.fn();
+  store.onFatal(onFatal);
+  await expect(async () => read(store)).rejects.toThrow(DAMAGED);
+  await setImmediate();
+  expect(onFatal).toHaveBeenCalledOnce();
+}
+
+function indexRows(transaction: BackendTransaction, part: number) {
+  const rows: [key: Uint8Array, value: Uint8Array][] = [];
+  transaction.scan('runs', { low: EMPTY, high: null }, (key, value) => {
+    if (key[POINTER_BYTES] === part) rows.push([copyBytes(key), copyBytes(value)]);
+    return true;
+  });
+  expect(rows).not.toEqual([]);
+  return rows;
+}
+
+const flipBitIn = (part: number) => (transaction: BackendTransaction) => {
+  for (const [key, value] of indexRows(transaction, part))
+    transaction.put('runs', key, value.with(2, value[2]! ^ 1));
+};
+const blank = (main: number) => (transaction: BackendTransaction) =>
+  transaction.put('log', revisionKey(main, 0), new Uint8Array(30));
+const lose = (main: number) => (transaction: BackendTransaction) =>
+  transaction.remove('log', revisionKey(main, 0));
+/** A forward scan does not find this revision, and then either goes on or ends. */
+const overlook = (main: number, goesOn: boolean) => (_: unknown, reader: BackendReader) => {
+  const { scanLog } = reader;
+  reader.scanLog = (range, visit) =>
+    scanLog(range, (keys, at, ...value) =>
+      readMain(keys, at) === main ? goesOn : visit(keys, at, ...value),
+    );
+};
+const hideTable = (hidden: string) => (_: unknown, reader: BackendReader) => {
+  const { scan } = reader;
+  reader.scan = (table, range, visit) => (table === hidden ? undefined : scan(table, range, visit));
+};
+
+const get = (store: MvccStore) => store.get(Buffer.from('10'))?.value;
+const list = (store: MvccStore) => asked((done) => store.rangePage(ALL, done));
+const replay = (store: MvccStore) => store.readEvents(22, 1 << 20);
+const remove = (store: MvccStore) => {
+  compact(store, 29);
+  return settled((done) => store.whenCompacted(29, done));
+};
+
+test.each([
+  ['a gap among the unindexed records', lose(35)],
+  ['no last record', lose(39)],
+  ['a changed fence', flipBitIn(Part.fences)],
+  ['hidden rows of meta', hideTable('meta')],
+  ['hidden rows of state', hideTable('state')],
+])('a store with %s does not open', async (_, damage) => {
+  await expect(openDamaged(damage)).rejects.toThrow(DAMAGED);
+});
+
+test.each([
+  ['a get through a changed block', get, flipBitIn(Part.block)],
+  ['a get through a changed filter', get, flipBitIn(Part.filter)],
+  ['a get of a blank record', get, blank(10)],
+  ['a list without a record from before the compaction', list, lose(10)],
+  ['a list without a later one', list, lose(25)],
+  ['a snapshot with a blank record', chunksOf, blank(10)],
+  ['a snapshot that ends early', chunksOf, overlook(10, false)],
+  ['a snapshot that skips', chunksOf, overlook(10, true)],
+  ['a replay that begins late', replay, overlook(22, true)],
+  ['a removal over a blank record', remove, blank(25)],
+])('%s fails, and stops the store', async (_, read, damage) => {
+  await expectFatal((await openDamaged(damage)).store, read);
+});
+
+test('so does a snapshot that misses rows of meta', async () => {
+  const { store, reader } = await openDamaged(() => {});
+  hideTable('meta')(null, reader);
+  await expectFatal(store, chunksOf);
+});
+
+test('damage is still fatal after a defragmentation', async () => {
+  const { store } = await openDamaged(blank(10));
+  await settled((done) => store.defragment(done));
+  await expectFatal(store, get);
+});
+
+test('an index without checksums, as early builds wrote it, is read', async () => {
+  const { store } = await openDamaged((transaction) => {
+    for (const [key] of indexRows(transaction, Part.checksums)) transaction.remove('runs', key);
+  });
+  expect(store.rangeSync(ALL).records).toHaveLength(38);
+});
