@@ -21,3 +21,17 @@ export function interruption(context: Pick<Context, 'io'>): { readonly signal: A
     },
   };
 }
+
+/** Keeps a second SIGINT or SIGTERM from ending the process during `work`, as it does at other times. */
+export async function survivingSignals<T>(context: Pick<Context, 'io'>, work: () => Promise<T>): Promise<T> {
+  if (context.io.interrupt !== undefined) return work();
+  const ignore = (): void => {};
+  process.on('SIGINT', ignore);
+  process.on('SIGTERM', ignore);
+  try {
+    return await work();
+  } finally {
+    process.removeListener('SIGINT', ignore);
+    process.removeListener('SIGTERM', ignore);
+  }
+}

@@ -5,6 +5,7 @@
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { Readable } from 'node:stream';
+import { fileURLToPath } from 'node:url';
 import { connect, prefix } from '@quorate/client';
 import { findEtcd, type ServerProcess, startEtcd, startQuorate } from '@quorate/testing';
 import { spawnBound } from '@quorate/testing/child';
@@ -211,6 +212,23 @@ describe.skipIf(!installed).each(['etcd', 'quorate'])('on %s', (kind) => {
     expect(await mirroring.code).toBe(0);
     expect(Number(mirroring.text())).toBeGreaterThan(300);
   });
+});
+
+test.each(['SIGTERM', 'SIGINT'] as const)('lock outlasts its command despite a second %s', async (signal) => {
+  const server = await startQuorate();
+  onTestFinished(() => server.stop());
+  // Signals its parent, and once more when that has reacted.
+  const script = `
+    const interrupt = () => process.kill(process.ppid, '${signal}');
+    process.on('SIGTERM', () => interrupt() && process.exit(7));
+    setTimeout(() => {}, 60_000);
+    interrupt();`;
+  const main = fileURLToPath(new URL('../src/main.ts', import.meta.url));
+  const words = ['--endpoints', server.endpoint, 'lock', 'a', '--', process.execPath, '-e', script];
+  const child = spawnBound(process.execPath, ['--conditions=@quorate/source', main, ...words]);
+  expect(await once(child, 'exit')).toEqual([7, null]);
+  await using client = connect(server.endpoint);
+  expect(await client.kv.count(prefix('a/'))).toBe(0);
 });
 
 test('make-mirror outlasts a destination that is away for longer than a command may take', async () => {

@@ -21,7 +21,7 @@ import { services } from '@quorate/proto';
 import type { Run } from '../command.ts';
 import type { Context } from '../context.ts';
 import { badArgs, CommandError, callErrorText, ExitCode, exitStatusText, spawnErrorText } from '../exit.ts';
-import { interruption } from '../interrupt.ts';
+import { interruption, survivingSignals } from '../interrupt.ts';
 import { rangeReport } from '../output/kv.ts';
 import { encodeRaw } from '../raw-text.ts';
 
@@ -37,7 +37,8 @@ export const lock: Run = async (context, { args, flags }) => {
     const held = await takeLock(session, encodeRaw(name), { signal: interrupt.signal }).catch(failed);
     const stopped = until(session.signal, interrupt.signal);
     if (command.length > 0) {
-      const result = await runCommand(context, command, held, stopped);
+      // Without this process the lock would expire while the command runs on.
+      const result = await survivingSignals(context, () => runCommand(context, command, held, stopped));
       await release(held);
       if (result.code !== 0) throw new CommandError(result.code, result.text);
       return;
