@@ -28,11 +28,11 @@ import { serviceMetrics, trafficMetrics } from './http/metrics/server.ts';
 import { startAutoCompaction } from './member/auto-compaction.ts';
 import { AutoSpace, freeListLimits } from './member/auto-space.ts';
 import { ClientGate } from './member/client-gate.ts';
-import { SPOOL_FOLDER, STORE_FOLDER } from './member/data-folder.ts';
+import { SPOOL_FOLDER, STORE_FOLDER, walDirectoryOf } from './member/data-folder.ts';
 import { whenJoined } from './member/joined.ts';
 import type { Member } from './member/member.ts';
 import type { MemberConfig, World } from './member/member-config.ts';
-import { startMember } from './member/start-member.ts';
+import { hasLog, startMember } from './member/start-member.ts';
 import { defragmentAtStartup } from './member/startup-defragment.ts';
 import { bcryptHasher } from './node/bcrypt.ts';
 import { DescriptorReserve } from './node/descriptor-reserve.ts';
@@ -45,8 +45,9 @@ import { SnapshotFiles } from './services/maintenance/snapshot-files.ts';
 import { createServices, type Services } from './services/services.ts';
 import type { ThreadPool } from './threads/thread-pool.ts';
 import type { TlsEndpoint } from './tls/endpoint.ts';
-import { listenOn } from './tls/listen.ts';
+import { listenOn, tryListening } from './tls/listen.ts';
 import { openServerTls, type ServerTls } from './tls/server-tls.ts';
+import { NO_PEERS } from './transport/network.ts';
 import { peerWorld } from './transport/peer-world.ts';
 import { startV2 } from './v2/start.ts';
 
@@ -100,6 +101,7 @@ export async function startServer(config: ServerConfig, world: World): Promise<S
 }
 
 async function serve(config: ServerConfig, world: World, tls: ServerTls): Promise<Server> {
+  await checkPortsAtFirstStart(config, world);
   const peers = peerWorld(config, world, tls.peer);
   const member = await startMember(memberConfig(config, peers), peers);
   // What is open so far; the newest closes first.
@@ -197,6 +199,18 @@ async function serve(config: ServerConfig, world: World, tls: ServerTls): Promis
     for (const close of opened.toReversed()) await closed(close, world);
     throw error;
   }
+}
+
+/**
+ * A first start writes its cluster into the log before it listens. If it failed only then, the next start
+ * would ignore corrected `--initial-*` flags.
+ */
+async function checkPortsAtFirstStart(config: ServerConfig, world: World): Promise<void> {
+  const walDirectory = walDirectoryOf(config.dataDir, config.walDir);
+  if (world.disk.exists(walDirectory) && hasLog(world, walDirectory)) return;
+  const urls = [...config.listenClientUrls, ...config.listenClientHttpUrls, ...config.listenMetricsUrls];
+  if (world.network === NO_PEERS && !config.peerListenerOptional) urls.push(...config.listenPeerUrls);
+  await tryListening(urls, config.reusePort);
 }
 
 /** The spool is not deleted, since the backup continues from it if it is turned on again. */

@@ -1,12 +1,21 @@
 /** A server behind its listener, including untrusted input. */
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
-import { connect } from 'node:net';
+import { once } from 'node:events';
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  truncateSync,
+  writeFileSync,
+} from 'node:fs';
+import { type AddressInfo, connect, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Client, credentials, type ServiceError } from '@grpc/grpc-js';
 import { messageTooLargeText, PutRequest, RangeRequest, services as rpc } from '@quorate/proto';
 import { WAL_DEFAULTS } from '@quorate/wal';
-import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { afterEach, beforeEach, describe, expect, onTestFinished, test } from 'vitest';
 import { resolveConfig, type ServerConfig } from '../src/config/config.ts';
 import { findFlag } from '../src/config/flags.ts';
 import { parseValue, Settings } from '../src/config/settings.ts';
@@ -146,6 +155,25 @@ describe('the life of a server', () => {
       expect(await send(KV.Range.path, RangeRequest.encode({ key }))).toEqual(OK);
     },
   );
+
+  test.each(['listen-client-urls', 'listen-client-http-urls', 'listen-metrics-urls', 'listen-peer-urls'])(
+    'a first start leaves no data if a port of --%s is taken',
+    async (flag) => {
+      const other = createServer().listen(0, '127.0.0.1');
+      onTestFinished(() => void other.close());
+      await once(other, 'listening');
+      const flags = { [flag]: `http://127.0.0.1:${(other.address() as AddressInfo).port}` };
+      await expect(start(flags)).rejects.toThrow('EADDRINUSE');
+      const isLeft = existsSync(join(folder, 'data'));
+      await start();
+      expect(isLeft).toBe(false);
+    },
+  );
+
+  test.each(['socket', 'data/socket'])('a first start listens on the Unix socket %s', async (name) => {
+    await start({ 'listen-client-urls': `http://127.0.0.1:0,unix://${join(folder, name)}` });
+    expect(existsSync(join(folder, name))).toBe(true);
+  });
 
   test('--initial-cluster-state=existing needs data, and is content with it', async () => {
     await start();

@@ -75,7 +75,10 @@ test('threads answer gets and are counted with the main thread; the port is take
       'etcd_server_request_duration_seconds_count{type="Put",success="true"} 3',
     ]),
   );
-  await expect(start({ 'listen-client-urls': `http://${address}` })).rejects.toThrow('EADDRINUSE');
+  // A first start would fail before it has threads to end.
+  const used = { 'data-dir': newPath() };
+  await (await start({ ...used, 'transport-threads': '0' })).server.stop();
+  await expect(start({ ...used, 'listen-client-urls': `http://${address}` })).rejects.toThrow('EADDRINUSE');
 
   const propose = server.member.propose.bind(server.member);
   vi.spyOn(server.member, 'propose').mockImplementationOnce((...request) => {

@@ -77,7 +77,7 @@ export async function startMember(
   try {
     failpoint('startAfterLock');
     const walFailed = new Listeners<Error>();
-    const found = hasLog(world, folder);
+    const found = hasLog(world, folder.walDirectory);
     const planned = found ? null : await plannedCluster(config, world);
     const owner = planned ?? PLACEHOLDER_IDENTITY;
     const { wal, recovered } = await openLog(config, world, folder, owner, (error) => walFailed.emit(error));
@@ -220,8 +220,8 @@ function warnOfRepairs({ repaired, extended }: Recovered, log: Logger): void {
 /** Passed when opening an existing log, whose own metadata then supplies the identity. */
 const PLACEHOLDER_IDENTITY: MemberIdentity = { clusterId: 0n, memberId: 0n };
 
-function hasLog(world: World, folder: DataFolder): boolean {
-  return world.disk.list(folder.walDirectory).some((name) => name.endsWith('.wal'));
+export function hasLog(world: World, walDirectory: string): boolean {
+  return world.disk.list(walDirectory).some((name) => name.endsWith('.wal'));
 }
 
 function checkOwner(found: MemberIdentity, planned: MemberIdentity, folder: DataFolder): void {

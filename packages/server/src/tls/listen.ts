@@ -1,7 +1,10 @@
 /**
  * Opens the listeners for a list of URLs. Every port of a member is opened here, so none can miss a check.
  */
-import type { Socket } from 'node:net';
+import { once } from 'node:events';
+import { existsSync } from 'node:fs';
+import { createServer, type Socket } from 'node:net';
+import { dirname } from 'node:path';
 import type { GrpcServer, ListenOptions } from '@quorate/grpc-server';
 import { ConfigError } from '../config/errors.ts';
 import { type EndpointUrl, isSecure } from '../config/urls.ts';
@@ -64,6 +67,22 @@ export async function listenOn(
   return urls.map((url) => addresses.get(url)!);
 }
 
+/** Opens each address and closes it at once. @throws the errors of `listen` */
+export async function tryListening(urls: readonly EndpointUrl[], reusePort: boolean): Promise<void> {
+  for (const url of urls) {
+    // The socket may lie in the data folder, which is yet to be made.
+    if (url.socketPath !== null && !existsSync(dirname(url.socketPath))) continue;
+    await bind({ listen: listenBriefly }, url, { reusePort });
+  }
+}
+
+async function listenBriefly({ path, host, port = 0, reusePort }: ListenOptions): Promise<{ port: number }> {
+  const listener = createServer((socket) => socket.destroy());
+  await once(listener.listen(path === undefined ? { host, port, reusePort } : { path }), 'listening');
+  await once(listener.close(), 'close');
+  return { port };
+}
+
 /** Serves a new connection, after the checks of `tls` unless the listener is plain. */
 export function serveConnection(
   transport: GrpcServer,
@@ -82,7 +101,11 @@ function securityOf(group: readonly EndpointUrl[], tls: TlsEndpoint | null): Sec
   return group.every(isSecure) ? 'tls' : 'either';
 }
 
-async function bind(transport: GrpcServer, url: EndpointUrl, options: ListenOptions): Promise<string> {
+async function bind(
+  transport: { listen(options: ListenOptions): Promise<{ readonly port: number }> },
+  url: EndpointUrl,
+  options: ListenOptions,
+): Promise<string> {
   if (url.socketPath !== null) {
     await removeStaleSocket(url.socketPath);
     await transport.listen({ ...options, path: url.socketPath });
