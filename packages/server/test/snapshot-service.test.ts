@@ -219,12 +219,22 @@ describe('Snapshot', () => {
     expect(existsSync(backup)).toBe(true);
   });
 
-  test('after the end of service streams are refused, and those under way end', async () => {
+  test('after the end of service streams are refused, and those under way finish', async () => {
     await put('a', '1');
     const answer = snapshot();
     services.close();
-    expect((await answer).message).toContain('stopped');
+    expect(await answer).toMatchObject({ status: 0 });
     expect((await snapshot()).message).toContain('stopped');
+  });
+
+  test('a stream fails as soon as the member ends', async () => {
+    const answer = snapshot();
+    running.member.abort(new Error('the disk is gone'));
+    await running.member.halted;
+    const outcome = await Promise.race([answer, 'still open']);
+    await running.stop();
+    running = await runMember();
+    expect(outcome).toMatchObject({ status: 14, message: 'etcdserver: server stopped' });
   });
 
   test('a call that ends before its request', async () => {

@@ -14,7 +14,7 @@ export type Route = readonly [path: string, handler: Handler];
 /** A service with long-lived calls. */
 export interface Service {
   readonly handlers: readonly Route[];
-  /** Ends open streams with SERVER_STOPPED and refuses new ones. */
+  /** Ends long-lived streams with SERVER_STOPPED and refuses new ones. */
   close(): void;
 }
 

@@ -62,13 +62,16 @@ export function createSnapshotService(
     running.add(stream);
     stream.start();
   }
+  // Not in `close`: a download ends by itself, so it may use the time that a stop grants to open calls.
+  void member.halted.then(() => {
+    for (const stream of [...running]) stream.fail(new DomainError('SERVER_STOPPED'));
+  });
   const { path, request } = services['etcdserverpb.Maintenance'].Snapshot;
   const open = (call: StreamCall) => singleRequest(call, request.decode, () => start(call));
   return {
     handlers: [[path, { kind: 'stream', open }]],
     close() {
       closed = true;
-      for (const stream of [...running]) stream.fail(new DomainError('SERVER_STOPPED'));
     },
   };
 }
