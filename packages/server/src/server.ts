@@ -267,6 +267,7 @@ class RunningServer implements Server {
   readonly #threads: ThreadPool | null;
   readonly #front: HttpFront;
   readonly #backup: Backup | null;
+  #closingConnections: Promise<unknown> | null = null;
   #stopping: Promise<void> | null = null;
 
   constructor(
@@ -315,6 +316,8 @@ class RunningServer implements Server {
     for (const [transport, urls, addresses, options] of surfaces) {
       if (transport !== null) addresses.push(...(await listenOn(transport, urls, tls, options)));
     }
+    // Refusing calls is not enough: Go's client does not repeat a RangeStream elsewhere.
+    void this.member.leaving.then(() => this.#closeConnections(STOP_GRACE_MS));
   }
 
   whenJoined(done: () => void): void {
@@ -337,7 +340,11 @@ class RunningServer implements Server {
   }
 
   async #closeConnections(graceMs: number): Promise<void> {
-    await Promise.all([this.#transport.close({ graceMs }), this.#threads?.close(graceMs)]);
+    this.#closingConnections ??= Promise.all([
+      this.#transport.close({ graceMs }),
+      this.#threads?.close(graceMs),
+    ]);
+    await this.#closingConnections;
   }
 
   async #dismissClients(): Promise<void> {

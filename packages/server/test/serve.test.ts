@@ -9,6 +9,7 @@ import {
   truncateSync,
   writeFileSync,
 } from 'node:fs';
+import { connect as connectHttp2 } from 'node:http2';
 import { type AddressInfo, connect, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -136,6 +137,16 @@ describe('the life of a server', () => {
     (server.member as unknown as { abort(error: Error): void }).abort(failure);
     expect(await server.stopped).toBe(failure);
     expect(await send(KV.Range.path, RangeRequest.encode({ key }))).toMatchObject({ code: 14 });
+  });
+
+  test('a removed member sends its clients away before it ends', async () => {
+    await start();
+    const session = connectHttp2(`http://${server.addresses[0]}`);
+    await once(session, 'remoteSettings');
+    server.member.removedBy(1n);
+    await once(session, 'goaway');
+    expect(server.member.ended).toBe(false);
+    expect(await server.stopped).toMatchObject({ code: 'MEMBER_REMOVED' });
   });
 
   test.each(['enableGateway', 'listenClientUrls'] as const)(

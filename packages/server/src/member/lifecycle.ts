@@ -32,6 +32,7 @@ export class MemberRemovedError extends Error {
 }
 
 export class MemberLifecycle {
+  readonly leaving: Promise<void>;
   readonly halted: Promise<void>;
   readonly stopped: Promise<Error | null>;
   readonly #member: Member;
@@ -43,6 +44,7 @@ export class MemberLifecycle {
   #stopping: Promise<void> | null = null;
   #onServing: (() => void) | null = null;
   #onDrained: (() => void) | null = null;
+  #resolveLeaving = (): void => {};
   #resolveHalted = (): void => {};
   #resolveStopped: Done = () => {};
 
@@ -52,6 +54,9 @@ export class MemberLifecycle {
     this.#proposals = proposals;
     this.#resources = resources;
     this.#halt = halt;
+    this.leaving = new Promise((resolve) => {
+      this.#resolveLeaving = resolve;
+    });
     this.halted = new Promise((resolve) => {
       this.#resolveHalted = resolve;
     });
@@ -86,6 +91,7 @@ export class MemberLifecycle {
   leave(): void {
     if (this.#isLeaving) return;
     this.#isLeaving = true;
+    this.#resolveLeaving();
     const member = this.#member;
     const leave = (roundsLeft: number): void => {
       if (member.isLeader && roundsLeft > 0) {

@@ -94,6 +94,8 @@ export class Member {
   readonly syncSeconds: Histogram;
   /** Duration of the store's disk transactions. */
   readonly commitSeconds: Histogram;
+  /** Resolves when it is about to end because it was removed from the cluster. */
+  readonly leaving: Promise<void>;
   /** Resolves once it has `ended`: after the call that ended it, and before the store is closed. */
   readonly halted: Promise<void>;
   /** Resolves when everything is closed: with the cause of the failure, or null after `stop`. */
@@ -245,6 +247,7 @@ export class Member {
     this.#lifecycle = new MemberLifecycle(this, this.#proposals, resources, () => this.#halt());
     this.#admission = new WriteAdmission(this, this.#proposals, state.alarms, this.#lifecycle);
     this.#publisher = new Publisher(this, members, this.#lifecycle, this.#versionMonitor);
+    this.leaving = this.#lifecycle.leaving;
     this.halted = this.#lifecycle.halted;
     this.stopped = this.#lifecycle.stopped;
     store.onFatal(onFatal);

@@ -38,10 +38,10 @@ export function stateGuard(
     if (member.isStranded && !isLocal(path, request)) return 'MEMBER_JOINING';
     if (!member.isLearner) return null;
     if (member.isJoining) return 'MEMBER_JOINING';
-    // After a learner's error, Go's client repeats a call elsewhere, but ends a watch for good.
-    if (path === WATCH && member.isRemoved(member.memberId)) return 'SERVER_STOPPED';
     const isServed = path === SNAPSHOT || (path === RANGE && request !== null && isSerializable(request));
-    return isServed ? null : 'NOT_SUPPORTED_FOR_LEARNER';
+    if (isServed) return null;
+    // After a learner's error, Go's client repeats a unary call elsewhere, but ends a stream for good.
+    return member.isRemoved(member.memberId) ? 'MEMBER_JOINING' : 'NOT_SUPPORTED_FOR_LEARNER';
   };
   if (handler.kind === 'unary') {
     const handle: typeof handler.handle = (bytes, call) => {

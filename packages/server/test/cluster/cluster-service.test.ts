@@ -215,10 +215,18 @@ describe('a learner', () => {
   });
 });
 
-test('until a removed member stops, it refuses a watch with an error that makes clients go elsewhere', async () => {
+test('until a removed member stops, it refuses streams with an error that makes clients go elsewhere', async () => {
   const { cluster, leader } = await ofThree(1);
   await cluster.until(call(handlersOf(leader), Cluster.MemberRemove, { ID: leader.memberId }));
   expect(leader.ended).toBe(false);
-  const watch = openStream(leader, services['etcdserverpb.Watch'].Watch.path);
-  expect(watch.ended).toMatchObject({ status: 14 });
+  for (const { path } of [
+    services['etcdserverpb.Watch'].Watch,
+    services['etcdserverpb.Lease'].LeaseKeepAlive,
+    services['etcdserverpb.KV'].RangeStream,
+  ]) {
+    expect(openStream(leader, path).ended).toEqual({
+      status: 14,
+      message: 'there is no connection available',
+    });
+  }
 });

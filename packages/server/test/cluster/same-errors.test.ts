@@ -219,6 +219,7 @@ test('err-ErrGRPCStopped a member that has stopped, whatever the caller insists 
   await cluster.until(alone.stop());
   const answers = await cluster.until(Promise.all(waiting));
   expect(answers.filter(({ status }) => status !== 0).length).toBeGreaterThan(10);
-  expect(await table(cluster, alone)).toEqual(everywhere(ANSWER.stopped));
-  expect(await table(cluster, alone, { hasleader: 'true' })).toEqual(everywhere(ANSWER.stopped));
+  const stopped = { ...everywhere(ANSWER.stopped), 'Lease/LeaseKeepAlive': `${ANSWER.stopped}; try again` };
+  expect(await table(cluster, alone)).toEqual(stopped);
+  expect(await table(cluster, alone, { hasleader: 'true' })).toEqual(stopped);
 });

@@ -375,10 +375,10 @@ describe('LeaseKeepAlive', () => {
     expect(stream.ended!.status).toBe(Status.INTERNAL);
   });
 
-  it('err-ErrGRPCStopped the member stops', () => {
+  it('err-ErrGRPCStopped the member stops, with a text on which clients renew elsewhere', () => {
     const stream = keepAlive();
     service.close();
-    const stopped = { status: Status.UNAVAILABLE, message: 'etcdserver: server stopped' };
+    const stopped = { status: Status.UNAVAILABLE, message: 'etcdserver: server stopped; try again' };
     expect(stream.ended).toEqual(stopped);
     expect(keepAlive().ended).toEqual(stopped);
   });

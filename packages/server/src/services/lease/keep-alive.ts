@@ -5,13 +5,23 @@
  * renewals are pipelined. The header's revision is read before renewing, so it is never too new (sem-090).
  */
 import type { StreamCall, StreamListener } from '@quorate/grpc-server';
-import { LeaseKeepAliveRequest, sizeBigintField, sizeNumberField, WireReader } from '@quorate/proto';
+import {
+  errorCodeOf,
+  LeaseKeepAliveRequest,
+  sizeBigintField,
+  sizeNumberField,
+  WireReader,
+} from '@quorate/proto';
+import { DomainError } from '../../errors.ts';
 import type { Member } from '../../member/member.ts';
-import { statusOfError, type WireStatus } from '../error-map.ts';
+import { resumableStatusOf, statusOfError, type WireStatus } from '../error-map.ts';
 import type { ResponseHeader } from '../header.ts';
 
 /** The stream is paused at this many concurrent renewals. */
 const MAX_IN_FLIGHT = 1_000;
+
+/** On the plain text, `KeepAliveOnce` of etcd's Go client fails instead of asking another member. */
+export const STOPPED = resumableStatusOf(new DomainError('SERVER_STOPPED'));
 
 export type Renew = (
   id: bigint,
@@ -67,9 +77,10 @@ export class KeepAliveCall implements StreamListener {
     this.#run();
   }
 
-  end({ status, message }: WireStatus): void {
+  end(reason: WireStatus): void {
     if (this.#ended) return;
     this.#finish();
+    const { status, message } = errorCodeOf(reason.message) === 'SERVER_STOPPED' ? STOPPED : reason;
     this.#call.end(status, message);
   }
 

@@ -24,7 +24,7 @@ import { ScanQueue, whenAdmitted } from '../scan-queue.ts';
 import { IGNORE, OpenCalls } from '../streams.ts';
 import { endIfAbandoned, fail, proposeFor, type Service, unaryMethod, unaryRoute } from '../unary.ts';
 import { type ForwarderMember, LeaseForwarder } from './forwarder.ts';
-import { encodeLeaseResponse, KeepAliveCall, type Renew } from './keep-alive.ts';
+import { encodeLeaseResponse, KeepAliveCall, type Renew, STOPPED } from './keep-alive.ts';
 
 const lease = services['etcdserverpb.Lease'];
 
@@ -101,6 +101,10 @@ export function createLeaseService(member: LeaseServiceMember, header: ResponseH
   const renew: Renew = (id, call, done) => leader.renew(id, () => call.cancelled || open.closed, done);
 
   function openKeepAlive(call: StreamCall): StreamListener {
+    if (open.closed) {
+      call.end(STOPPED.status, STOPPED.message);
+      return IGNORE;
+    }
     if (open.refuse(call)) return IGNORE;
     const keepAlive = new KeepAliveCall(call, {
       member,
