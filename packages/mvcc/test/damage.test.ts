@@ -7,7 +7,7 @@ import { copyBytes, EMPTY } from '../src/bytes.ts';
 import { POINTER_BYTES, readMain, revisionKey } from '../src/format/revision.ts';
 import { Part } from '../src/lsm/rows.ts';
 import type { MvccStore } from '../src/store.ts';
-import { asked, chunksOf, compact, open, put, settled } from './snapshot/stores.ts';
+import { asked, chunksOf, compact, open, put, remove, settled } from './snapshot/stores.ts';
 
 const DAMAGED = "the store's file is damaged";
 const ALL = { key: Buffer.of(0), end: Buffer.of(0), limit: 0, revision: 0 };
@@ -90,7 +90,7 @@ const hideTable = (hidden: string) => (_: unknown, reader: BackendReader) => {
 const get = (store: MvccStore) => store.get(Buffer.from('10'))?.value;
 const list = (store: MvccStore) => asked((done) => store.rangePage(ALL, done));
 const replay = (store: MvccStore) => store.readEvents(22, 1 << 20);
-const remove = (store: MvccStore) => {
+const cleanUp = (store: MvccStore) => {
   compact(store, 29);
   return settled((done) => store.whenCompacted(29, done));
 };
@@ -115,7 +115,7 @@ test.each([
   ['a snapshot that ends early', chunksOf, overlook(10, false)],
   ['a snapshot that skips', chunksOf, overlook(10, true)],
   ['a replay that begins late', replay, overlook(22, true)],
-  ['a removal over a blank record', remove, blank(25)],
+  ['a removal over a blank record', cleanUp, blank(25)],
 ])('%s fails, and stops the store', async (_, read, damage) => {
   await expectFatal((await openDamaged(damage)).store, read);
 });
@@ -130,6 +130,24 @@ test('damage is still fatal after a defragmentation', async () => {
   const { store } = await openDamaged(blank(10));
   await settled((done) => store.defragment(done));
   await expectFatal(store, get);
+});
+
+test('a read of the past does not search for a tombstone that a compaction has removed', async () => {
+  const backend = memoryBackend();
+  const reader = backend.openReader();
+  vi.spyOn(backend, 'openReader').mockReturnValueOnce(reader);
+  const store = open({ backend });
+  onTestFinished(() => store.close());
+  put(store, { key: 'first' });
+  remove(store, 'key');
+  put(store, { other: 'value' });
+  put(store, { key: 'second' });
+  compact(store, 4);
+  await settled((done) => store.whenCompacted(4, done));
+  store.releaseMemory();
+  const scanLog = vi.spyOn(reader, 'scanLog');
+  expect(store.rangeSync({ ...ALL, revision: 4 }).records).toHaveLength(1);
+  expect(scanLog).not.toHaveBeenCalled();
 });
 
 test('an index without checksums, as early builds wrote it, is read', async () => {

@@ -2,11 +2,12 @@
  * The state that all reads share: heads, records, indexes and the range of readable revisions.
  *
  * Past versions are found by following a key's chain back from its head. With puts at 4 and 9 and a delete at
- * 7, a read at 9 uses the head, a read at 8 finds the tombstone, and a read at 5 finds record 4.
+ * 7, a read at 9 uses the head, a read at 8 ends at the key's new creation, and a read at 5 finds record 4.
  */
 
 import type { BackendReader } from '../backend/backend.ts';
 import type { HeadEntry } from '../format/head-entry.ts';
+import { KeyValueParts, readKeyValue } from '../format/key-value.ts';
 import { RecordHeader, readRecordHeader } from '../format/log-record.ts';
 import { readApplied } from '../format/state.ts';
 import { MetaLayers } from '../memtable/meta-layer.ts';
@@ -21,6 +22,7 @@ import { Records } from './records.ts';
 import { lazyRecord, recordFromFrame, recordFromHead, type StoredRecord } from './stored-record.ts';
 
 const header = new RecordHeader();
+const parts = new KeyValueParts();
 
 export class ReadView {
   reader: BackendReader;
@@ -118,7 +120,9 @@ export class ReadView {
     return true;
   }
 
-  /** Follows the chain to the newest record at or below `revision`, which may be a tombstone or removed. */
+  /**
+   * The newest record at or below `revision`, or null. For a deleted key it may be a tombstone or removed.
+   */
   #olderVersion(head: HeadEntry, revision: number): { main: number; sub: number } | null {
     if (!head.recreated && head.createRevision > revision) return null;
     // The jump of a key's second record can only lead to its first.
@@ -138,6 +142,12 @@ export class ReadView {
         main = header.jumpMain;
         sub = header.jumpSub;
       } else {
+        if (header.recreated && header.previousMain <= revision) {
+          // A creation follows a tombstone. If that has been removed, its absence is costly to tell from
+          // damage.
+          readKeyValue(frame.bytes, header.keyValueStart, frame.end, parts);
+          if (parts.version === 1) return null;
+        }
         main = header.previousMain;
         sub = header.previousSub;
       }

@@ -24,7 +24,8 @@ import { readUntrustedKeyValue } from './untrusted-record.ts';
 
 /** Record bytes per transaction, and the size of the record cache. */
 const LOG_BYTES = 4 << 20;
-const MAX_SUB = 2 ** 32 - 1;
+/** A scan must be able to name the next one, in 32 bits. */
+const MAX_SUB = 2 ** 32 - 2;
 const NEVER = Number.MAX_SAFE_INTEGER;
 
 /** Imported data that no valid store could contain. */
