@@ -39,12 +39,3 @@ test.each([
   builder.records(Buffer.from(hex, 'hex'));
   await expect(read(builder.finish('name'))).rejects.toThrow(reason);
 });
-
-test('the memory of a burst is given up after the next small file', () => {
-  const memoryFor = (bytes: number) => {
-    builder.chunk(new Uint8Array(bytes));
-    return builder.finish('name').buffer;
-  };
-  const large = memoryFor(20e6);
-  expect([20e6, 1, 1].map((bytes) => memoryFor(bytes) === large)).toEqual([true, true, false]);
-});

@@ -24,9 +24,7 @@ const ENTRY_HEADER_BYTES = 14;
 const MARK_BYTES = 25;
 const CHUNK_HEADER_BYTES = 5;
 const INITIAL_BYTES = 64 * 1024;
-/** After a burst, a builder frees memory that exceeds this, and is this many times what a file needed. */
 const KEPT_BYTES = 16 * 1024 * 1024;
-const SHRINK_FACTOR = 16;
 const TWO_32 = 2 ** 32;
 
 /** A state that the member went through. */
@@ -113,10 +111,12 @@ export class FileBuilder {
     this.#view.setUint32(0, MAGIC);
     this.#view.setUint32(at, checksum(path, Buffer.from(this.#bytes.buffer, 0, at)));
     this.#end = MAGIC_BYTES;
-    const file = this.#bytes.subarray(0, at + CRC_BYTES);
-    if (this.#bytes.length > Math.max(KEPT_BYTES, SHRINK_FACTOR * file.length))
-      this.#use(new Uint8Array(INITIAL_BYTES));
-    return file;
+    return this.#bytes.subarray(0, at + CRC_BYTES);
+  }
+
+  /** Gives up the memory of a large file, unless another has been begun. A finished file stays valid. */
+  trim(): void {
+    if (this.recordBytes === 0 && this.#bytes.length > KEPT_BYTES) this.#use(new Uint8Array(INITIAL_BYTES));
   }
 
   #use(bytes: Uint8Array<ArrayBuffer>): void {

@@ -1,4 +1,5 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
+import { callBytesOf } from '../config/memory.ts';
 import type { Member } from '../member/member.ts';
 import { nodeEnv } from '../node/env.ts';
 import { LogShipper } from './log-shipper.ts';
@@ -11,11 +12,14 @@ interface Load {
   readonly gapMs: number;
   readonly entryBytes: number;
   readonly lengthMs: number;
+  readonly memoryBytes?: number;
+  /** The time without writes that follows. */
+  readonly restMs?: number;
   uploadMs(bytes: number): number;
 }
 
 /** Applies an entry every `gapMs`, on a fake clock. */
-async function ship({ gapMs, entryBytes, lengthMs, uploadMs }: Load) {
+async function ship({ gapMs, entryBytes, lengthMs, uploadMs, memoryBytes = 8e9, restMs = 0 }: Load) {
   const data = new Uint8Array(entryBytes);
   vi.useFakeTimers();
   const aborter = new AbortController();
@@ -30,6 +34,7 @@ async function ship({ gapMs, entryBytes, lengthMs, uploadMs }: Load) {
     appliedIndex: 1,
     store: { revision: 1 },
     stateHash: 0n,
+    limits: { maxCallBytes: callBytesOf(memoryBytes, MIB) },
     onProgress: (listener: () => void) => (reportProgress = listener),
     onStoreReplaced() {},
     retainLogFrom() {},
@@ -43,7 +48,9 @@ async function ship({ gapMs, entryBytes, lengthMs, uploadMs }: Load) {
   };
   const member = state as unknown as Member;
   let largestFileMib = 0;
-  const put = (_path: string, { length }: Uint8Array) => {
+  let lastBufferMib = 0;
+  const put = (_path: string, { length, buffer }: Uint8Array) => {
+    lastBufferMib = buffer.byteLength / MIB;
     largestFileMib = Math.max(largestFileMib, length / MIB);
     return new Promise((resolve) => setTimeout(resolve, uploadMs(length)));
   };
@@ -64,7 +71,11 @@ async function ship({ gapMs, entryBytes, lengthMs, uploadMs }: Load) {
     largestLagMs = Math.max(largestLagMs, nowMs - (appliedMs.get(shipper.shippedIndex + 1) ?? nowMs));
     await vi.advanceTimersByTimeAsync(1);
   }
-  return { largestLagMs, largestFileMib };
+  await vi.advanceTimersByTimeAsync(restMs);
+  state.appliedIndex++;
+  reportProgress();
+  await vi.advanceTimersByTimeAsync(1_000);
+  return { largestLagMs, largestFileMib, lastBufferMib };
 }
 
 test.each([1, 30, 700])('with a write every %d ms, each is in the backup within a second', async (gapMs) => {
@@ -84,4 +95,14 @@ test.each([
   ['is slow for each byte', (bytes: number) => (500 * bytes) / MIB],
 ])('files stay small if the storage %s', async (_, uploadMs) => {
   expect((await ship({ ...BULK, uploadMs })).largestFileMib).toBeLessThan(11);
+});
+
+test('files stay small under a memory limit', async () => {
+  expect((await ship({ ...BULK, uploadMs: () => 400, memoryBytes: 192e6 })).largestFileMib).toBeLessThan(11);
+});
+
+test('the memory of large files is given up at rest', async () => {
+  const { largestFileMib, lastBufferMib } = await ship({ ...BULK, uploadMs: () => 800, restMs: 10_000 });
+  expect(largestFileMib).toBeGreaterThan(30);
+  expect(lastBufferMib).toBeLessThan(3);
 });

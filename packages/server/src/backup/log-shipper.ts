@@ -20,6 +20,8 @@ const SEGMENT_MS = 500;
  */
 const SEGMENT_BYTES = 8 * 1024 * 1024;
 const MAX_SEGMENT_BYTES = 32 * 1024 * 1024;
+/** Two builders, each up to twice a segment's size, and their garbage fit into a call's memory. */
+const SEGMENTS_PER_CALL = 8;
 const BEHIND_MS = 1_000;
 const LARGE_UPLOAD_MS = 4_000;
 /** Turns of the event loop in which a backlog fills a segment. */
@@ -93,6 +95,7 @@ export class LogShipper {
     for (;;) {
       const firstIndex = this.#copied.index + 1;
       this.#filling = builder;
+      if (this.#isCaughtUp()) for (const each of [builder, spare]) each.trim();
       if (!(await this.#waitForEntry(firstIndex))) break;
       await this.#fillFrom(firstIndex, builder);
       await upload;
@@ -214,10 +217,17 @@ export class LogShipper {
     const { env } = this.#member;
     const beganMs = env.monotonicMs();
     await this.#tasks.retry('upload the log', () => this.#storage.put(path, file));
-    this.#segmentBytes = nextSegmentBytes(this.lagMs, file.length, env.monotonicMs() - beganMs);
+    this.#segmentBytes = this.#nextSegmentBytes(file.length, env.monotonicMs() - beganMs);
     this.#uploadingSinceMs = null;
     this.#advanceTo(index);
     listener.onShipped(file.length);
+  }
+
+  /** How large a segment may get, after the last one of `bytes` was uploaded in `tookMs`. */
+  #nextSegmentBytes(bytes: number, tookMs: number): number {
+    if (this.lagMs <= BEHIND_MS) return SEGMENT_BYTES;
+    const maxBytes = Math.min(MAX_SEGMENT_BYTES, this.#member.limits.maxCallBytes / SEGMENTS_PER_CALL);
+    return Math.max(SEGMENT_BYTES, Math.min(maxBytes, (bytes * LARGE_UPLOAD_MS) / tookMs));
   }
 
   #skipToPresent(): void {
@@ -232,10 +242,4 @@ export class LogShipper {
     // The last shipped entry is kept too: a restart compares it with the backup.
     this.#member.retainLogFrom(index);
   }
-}
-
-/** How large a segment may get, after the last one of `bytes` was uploaded in `tookMs`. */
-function nextSegmentBytes(lagMs: number, bytes: number, tookMs: number): number {
-  if (lagMs <= BEHIND_MS) return SEGMENT_BYTES;
-  return Math.max(SEGMENT_BYTES, Math.min(MAX_SEGMENT_BYTES, (bytes * LARGE_UPLOAD_MS) / tookMs));
 }
