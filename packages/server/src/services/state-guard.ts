@@ -19,8 +19,8 @@ const SNAPSHOT = services['etcdserverpb.Maintenance'].Snapshot.path;
 const WATCH = services['etcdserverpb.Watch'].Watch.path;
 const RANGE = services['etcdserverpb.KV'].Range.path;
 const MEMBER_LIST = services['etcdserverpb.Cluster'].MemberList.path;
-/** What an operator asks of this very member, including the login for that. */
-const LOCAL_PATH = /^\/grpc\.|\/(Snapshot|Hash|HashKV|Defragment|Authenticate)$/;
+/** What an operator asks of this very member. A login is not among them, since it needs a quorum. */
+const LOCAL_PATH = /^\/grpc\.|\/(Snapshot|Hash|HashKV|Defragment)$/;
 
 /** Wraps a route with these checks, made on each call because a member catches up and can be promoted. */
 export function stateGuard(

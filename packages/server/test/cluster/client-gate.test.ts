@@ -96,6 +96,7 @@ test('while it is cut off, it sends calls elsewhere, except those about itself',
   await rig.cluster.pass(3_100);
   expect(await errorOf(rig, Put, { key: Buffer.from('k') })).toBe(ELSEWHERE);
   expect(await errorOf(rig, MemberList, { linearizable: true })).toBe(ELSEWHERE);
+  expect(await errorOf(rig, services['etcdserverpb.Auth'].Authenticate, { name: 'root' })).toBe(ELSEWHERE);
   expect(await errorOf(rig, MemberList, {})).toBe('');
   expect(await errorOf(rig, Status, {})).toBe('');
   expect(await errorOf(rig, HashKV, {})).toBe('');
