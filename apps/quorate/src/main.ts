@@ -91,7 +91,7 @@ async function serve(config: ServerConfig): Promise<void> {
     server = await startServer(config, { ...nodeWorld(log), isBundled: !import.meta.url.endsWith('.ts') });
   } catch (error) {
     log.log('fatal', 'cannot start', { error });
-    process.exit(EXIT_FAILURE);
+    process.exit(exitStatusOf(error));
   }
   useServingFlags(youngGrowth);
   setTimeout(() => {
@@ -104,9 +104,13 @@ async function serve(config: ServerConfig): Promise<void> {
   // A stop signal may have arrived during start-up.
   if (signal.received !== null) void server.stop();
   const error = await server.stopped;
-  // A service manager would restart a removed member for ever if that counted as a failure.
-  if (error !== null) process.exit('code' in error && error.code === 'MEMBER_REMOVED' ? 0 : EXIT_FAILURE);
+  if (error !== null) process.exit(exitStatusOf(error));
   if (signal.received !== null) endBySignal(signal.received);
+}
+
+/** A service manager would restart a removed member for ever if that counted as a failure. */
+function exitStatusOf(error: unknown): number {
+  return error instanceof Error && 'code' in error && error.code === 'MEMBER_REMOVED' ? 0 : EXIT_FAILURE;
 }
 
 /** systemd kills a `Type=notify` unit that does not report readiness in time. */

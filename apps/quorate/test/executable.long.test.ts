@@ -78,10 +78,9 @@ describe('exit status', () => {
     try {
       const { members } = await vi.waitFor(() => post('list', { linearizable: true }), 30_000);
       await post('remove', { ID: members.find(({ peerURLs }) => peerURLs[0] === b)!.ID });
-      expect(await leaving).toMatchObject({
-        code: 0,
-        stderr: expect.stringContaining('permanently removed'),
-      });
+      const removed = { code: 0, stderr: expect.stringContaining('permanently removed') };
+      expect(await leaving).toMatchObject(removed);
+      expect(await quorate(flagsOf('b', b, 'http://127.0.0.1:0'))).toMatchObject(removed);
     } finally {
       stop();
       await staying;
