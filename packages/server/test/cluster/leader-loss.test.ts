@@ -2,8 +2,9 @@
 import { type Init, type MethodDescriptor, services, WatchRequest, WatchResponse } from '@quorate/proto';
 import { describe, expect, test } from 'vitest';
 import type { Member } from '../../src/member/member.ts';
+import { createServices } from '../../src/services/services.ts';
 import type { TestStreamCall } from '../support/calls.ts';
-import { handlersOf, KeepAlive, openStream, refusalOf } from '../support/cluster-clients.ts';
+import { ask, handlersOf, KeepAlive, openStream, refusalOf } from '../support/cluster-clients.ts';
 import { call } from '../support/direct-calls.ts';
 import { SimCluster } from '../support/sim-cluster.ts';
 import { put } from '../support/sim-member.ts';
@@ -94,6 +95,22 @@ describe('callers that insist on a leader', () => {
     await cluster.eventually(() => stream.ended !== null);
     expect(stream.ended!.message).toBe('etcdserver: no leader');
   });
+});
+
+test('case-07 a waiter whose key cannot be deleted holds up a stop for a second only', async () => {
+  const { cluster, leader, followers } = await ofThree(1);
+  const { Lock } = services['v3lockpb.Lock'];
+  const name = Buffer.from('lock');
+  await ask(cluster, leader, Lock, { name });
+  const stopping = createServices(followers[0]!);
+  const waiting = refusalOf(call(stopping.handlers, Lock, { name }));
+  await cluster.pass(100);
+  cluster.network.partition([followers[0]!.memberId], [leader.memberId, followers[1]!.memberId]);
+  const beganMs = cluster.env.monotonicMs();
+  stopping.close();
+  expect(await cluster.until(waiting)).toEqual([14, 'etcdserver: server stopped']);
+  await cluster.until(followers[0]!.stop());
+  expect(cluster.env.monotonicMs() - beganMs).toBeLessThan(1_300);
 });
 
 /** A valid request for each method. */

@@ -33,6 +33,8 @@ const OWN_LEASE_TTL_SEC = 60;
 /** Delay before retrying after a transient error. For a deletion it grows with each retry. */
 const RETRY_MS = 100;
 const MAX_DELETE_RETRIES = 10;
+/** How long a member that stops waits for the deletions. Its cluster may be stopping too. */
+const CLOSE_TIMEOUT_MS = 1_000;
 
 /** Shared, because a connection that closes cancels all its calls in one turn. */
 const CANCELED = new DomainError('REQUEST_CANCELED');
@@ -84,6 +86,8 @@ export class LockQueue {
   readonly indexes: QueueIndexes;
   readonly retries: RetryGate;
   readonly keys = new SharedKeys();
+  /** When a cleanup times out, on the monotonic clock. */
+  cleanupDeadlineMs = Number.POSITIVE_INFINITY;
   readonly #open = new Set<Waiter>();
   #closed = false;
 
@@ -111,15 +115,24 @@ export class LockQueue {
 
   /**
    * Fails all waiters with SERVER_STOPPED, once their keys are deleted: one that stayed would get the lock
-   * without its caller knowing. Without a leader the keys have to stay, as after a crash.
+   * without its caller knowing. Without a quorum the keys have to stay, as after a crash.
    */
   close(): void {
     this.#closed = true;
     const stopped = new DomainError('SERVER_STOPPED');
-    const canDelete = !this.member.ended && this.member.leader !== 0n;
-    for (const waiter of [...this.#open]) {
-      if (canDelete) waiter.leave(stopped);
-      else waiter.end(stopped);
+    const { env, ended, leader, halted } = this.member;
+    const endAll = (): void => {
+      for (const waiter of [...this.#open]) waiter.end(stopped);
+    };
+    if (ended || leader === 0n) endAll();
+    else {
+      this.cleanupDeadlineMs = env.monotonicMs() + CLOSE_TIMEOUT_MS;
+      for (const waiter of [...this.#open]) waiter.leave(stopped);
+      const timer = env.setTimer(CLOSE_TIMEOUT_MS, endAll);
+      void halted.then(() => {
+        timer.cancel();
+        endAll();
+      });
     }
     this.deletions.close();
   }
@@ -422,7 +435,8 @@ class Waiter implements Cancellable {
 
   /** Does not go to the next leader: by then the caller may hold the lock through another member. */
   #submitCleanup(operation: Operation, done: ProposalDone): void {
-    this.#queue.member.propose(operation, 0, Number.POSITIVE_INFINITY, done, this.#request.caller);
+    const { member, cleanupDeadlineMs } = this.#queue;
+    member.propose(operation, 0, cleanupDeadlineMs, done, this.#request.caller);
   }
 }
 
