@@ -208,9 +208,9 @@ async function serve(config: ServerConfig, world: World, tls: ServerTls): Promis
 async function checkPortsAtFirstStart(config: ServerConfig, world: World): Promise<void> {
   const walDirectory = walDirectoryOf(config.dataDir, config.walDir);
   if (world.disk.exists(walDirectory) && hasLog(world, walDirectory)) return;
-  const urls = [...config.listenClientUrls, ...config.listenClientHttpUrls, ...config.listenMetricsUrls];
-  if (world.network === NO_PEERS && !config.peerListenerOptional) urls.push(...config.listenPeerUrls);
-  await tryListening(urls, config.reusePort);
+  const lists = [config.listenClientUrls, config.listenClientHttpUrls, config.listenMetricsUrls];
+  if (world.network === NO_PEERS && !config.peerListenerOptional) lists.push(config.listenPeerUrls);
+  await tryListening(lists, config.reusePort);
 }
 
 /** The spool is not deleted, since the backup continues from it if it is turned on again. */

@@ -15,6 +15,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Client, credentials, type ServiceError } from '@grpc/grpc-js';
 import { messageTooLargeText, PutRequest, RangeRequest, services as rpc } from '@quorate/proto';
+import { freePorts } from '@quorate/testing';
 import { WAL_DEFAULTS } from '@quorate/wal';
 import { afterEach, beforeEach, describe, expect, onTestFinished, test } from 'vitest';
 import { resolveConfig, type ServerConfig } from '../src/config/config.ts';
@@ -180,6 +181,16 @@ describe('the life of a server', () => {
       expect(isLeft).toBe(false);
     },
   );
+
+  test('nor if two of its flags name the same port', async () => {
+    const url = `http://127.0.0.1:${(await freePorts(1))[0]}`;
+    await expect(start({ 'listen-client-urls': url, 'listen-metrics-urls': url })).rejects.toThrow(
+      'EADDRINUSE',
+    );
+    const isLeft = existsSync(join(folder, 'data'));
+    await start({ 'listen-client-urls': `${url},${url}` });
+    expect(isLeft).toBe(false);
+  });
 
   test.each(['socket', 'data/socket'])('a first start listens on the Unix socket %s', async (name) => {
     await start({ 'listen-client-urls': `http://127.0.0.1:0,unix://${join(folder, name)}` });

@@ -3,7 +3,7 @@
  */
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
-import { createServer, type Socket } from 'node:net';
+import { createServer, type Server, type Socket } from 'node:net';
 import { dirname } from 'node:path';
 import type { GrpcServer, ListenOptions } from '@quorate/grpc-server';
 import { ConfigError } from '../config/errors.ts';
@@ -44,12 +44,7 @@ export async function listenOn(
   { reusePort = false, taker = null, admits = admitsPeer, gate, onAccepted }: ListenerOptions,
 ): Promise<string[]> {
   const addresses = new Map<EndpointUrl, string>();
-  // Each URL with port 0 asks for a free port of its own.
-  const groups = Map.groupBy(
-    urls,
-    (url) => url.socketPath ?? (Number(url.port) === 0 ? url : `${url.host}\0${url.port}`),
-  );
-  for (const group of groups.values()) {
+  for (const group of byAddress(urls)) {
     const security = securityOf(group, tls);
     const serve = (socket: Socket): void => serveConnection(transport, tls, socket, security);
     // Node can move only TCP sockets to another thread.
@@ -67,20 +62,33 @@ export async function listenOn(
   return urls.map((url) => addresses.get(url)!);
 }
 
-/** Opens each address and closes it at once. @throws the errors of `listen` */
-export async function tryListening(urls: readonly EndpointUrl[], reusePort: boolean): Promise<void> {
-  for (const url of urls) {
-    // The socket may lie in the data folder, which is yet to be made.
-    if (url.socketPath !== null && !existsSync(dirname(url.socketPath))) continue;
-    await bind({ listen: listenBriefly }, url, { reusePort });
-  }
+/** Each URL with port 0 asks for a free port of its own. */
+function byAddress(urls: readonly EndpointUrl[]): Iterable<EndpointUrl[]> {
+  const addressOf = (url: EndpointUrl) =>
+    url.socketPath ?? (Number(url.port) === 0 ? url : `${url.host}\0${url.port}`);
+  return Map.groupBy(urls, addressOf).values();
 }
 
-async function listenBriefly({ path, host, port = 0, reusePort }: ListenOptions): Promise<{ port: number }> {
-  const listener = createServer((socket) => socket.destroy());
-  await once(listener.listen(path === undefined ? { host, port, reusePort } : { path }), 'listening');
-  await once(listener.close(), 'close');
-  return { port };
+/**
+ * Opens all addresses together, as `listenOn` would for each list, and closes them again.
+ * @throws the errors of `listen`
+ */
+export async function tryListening(lists: (readonly EndpointUrl[])[], reusePort: boolean): Promise<void> {
+  const listeners: Server[] = [];
+  const listen = async ({ path, host, port = 0 }: ListenOptions) => {
+    const listener = createServer((socket) => socket.destroy());
+    await once(listener.listen(path === undefined ? { host, port, reusePort } : { path }), 'listening');
+    listeners.push(listener);
+    return { port };
+  };
+  try {
+    for (const [url] of lists.flatMap((urls) => [...byAddress(urls)])) {
+      // The socket may lie in the data folder, which is yet to be made.
+      if (url!.socketPath === null || existsSync(dirname(url!.socketPath))) await bind({ listen }, url!, {});
+    }
+  } finally {
+    await Promise.all(listeners.map((listener) => once(listener.close(), 'close')));
+  }
 }
 
 /** Serves a new connection, after the checks of `tls` unless the listener is plain. */
