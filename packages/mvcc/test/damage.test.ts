@@ -1,11 +1,16 @@
 /** case-23: what a damaged page does to the rows of a backend must not pass for the store's contents. */
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import type { Backend, BackendReader, BackendTransaction } from '../src/backend/backend.ts';
+import { lmdbBackend } from '../src/backend/lmdb/backend.ts';
 import { memoryBackend } from '../src/backend/memory.ts';
 import { copyBytes, EMPTY } from '../src/bytes.ts';
 import { POINTER_BYTES, readMain, revisionKey } from '../src/format/revision.ts';
 import { Part } from '../src/lsm/rows.ts';
+import { checkedScan } from '../src/read/checked-scan.ts';
 import type { MvccStore } from '../src/store.ts';
 import { asked, chunksOf, compact, open, put, remove, settled } from './snapshot/stores.ts';
 
@@ -155,4 +160,57 @@ test('an index without checksums, as early builds wrote it, is read', async () =
     for (const [key] of indexRows(transaction, Part.checksums)) transaction.remove('runs', key);
   });
   expect(store.rangeSync(ALL).records).toHaveLength(38);
+});
+
+const SECTOR_BYTES = 512;
+const PAGE_BYTES = 4096;
+const VALUE = 'v'.repeat(100);
+const END_REVISION = 62;
+
+/** A closed store on disk with a record for each revision, and the sectors that hold only such rows. */
+async function onDisk() {
+  const directory = mkdtempSync(join(tmpdir(), 'quorate-damage-'));
+  onTestFinished(() => rmSync(directory, { recursive: true }));
+  const store = open({ directory }, { inThread: true });
+  for (let key = 2; key < END_REVISION; key++) put(store, { [key]: VALUE });
+  await settled((done) => store.flushHeads(done));
+  await store.close();
+  const path = join(directory, 'store-000001.mdb');
+  const intact = readFileSync(path);
+  const sectors = Array.from({ length: intact.length / SECTOR_BYTES }, (_, at) => at * SECTOR_BYTES).filter(
+    (at) => at % PAGE_BYTES !== 0 && intact.subarray(at, at + SECTOR_BYTES).includes(VALUE),
+  );
+  const blankSector = (at: number) => writeFileSync(path, Buffer.from(intact).fill(0, at, at + SECTOR_BYTES));
+  return { directory, sectors, blankSector };
+}
+
+test('wherever a scan of a file with a blank sector begins and ends, it is complete or fails', async () => {
+  const { directory, sectors, blankSector } = await onDisk();
+  expect(sectors.length).toBeGreaterThan(10);
+  const incomplete: string[] = [];
+  for (const sector of sectors) {
+    blankSector(sector);
+    const reader = lmdbBackend({ directory, mapSizeBytes: 1 << 24 }).openReader();
+    for (let from = 2; from < END_REVISION; from++) {
+      for (const end of [from + 1, Math.min(from + 7, END_REVISION), END_REVISION]) {
+        let found = 0;
+        try {
+          checkedScan(reader, from, 0, end, () => ++found > 0);
+          if (found !== end - from) incomplete.push(`sector ${sector}: ${found} in [${from}, ${end})`);
+        } catch (error) {
+          expect((error as Error).message).toContain(DAMAGED);
+        }
+      }
+    }
+    reader.close();
+  }
+  expect(incomplete).toEqual([]);
+});
+
+test('a defragmentation that meets damage stops the store', async () => {
+  const { directory, sectors, blankSector } = await onDisk();
+  blankSector(sectors[2]!);
+  const store = open({ directory }, { inThread: true });
+  onTestFinished(() => store.close().catch(() => {}));
+  await expectFatal(store, () => settled((done) => store.defragment(done)));
 });

@@ -132,9 +132,14 @@ export class BackendError extends Error {
   }
 }
 
+/** The error for a file whose contents cannot be right. */
+export function damageError(what: string): BackendError {
+  return new BackendError('CORRUPTED', `the store's file is damaged: ${what}`);
+}
+
 /** Reports that what `reader` has given cannot be right. @returns the error to throw */
 export function corruption(reader: Pick<BackendReader, 'onCorruption'>, what: string): BackendError {
-  const error = new BackendError('CORRUPTED', `the store's file is damaged: ${what}`);
+  const error = damageError(what);
   reader.onCorruption?.(error);
   return error;
 }

@@ -15,7 +15,7 @@
  * scattered over `log`, so sorting lets each page be rewritten once instead of once per record. After a crash
  * the pass restarts and finds the remainder, since no record is deleted before its predecessor.
  */
-import { type BackendTransaction, corruption } from '../backend/backend.ts';
+import { type BackendTransaction, damageError } from '../backend/backend.ts';
 import { isWellFormed, RecordHeader, readRecordHeader } from '../format/log-record.ts';
 import { readMain, readSub, revisionKey } from '../format/revision.ts';
 import type { RemovalState } from '../format/state.ts';
@@ -83,7 +83,7 @@ export class RemovalPass {
         this.#scanned++;
         work += 1 + extraSteps(valueBytes);
         // Its pointer could name a live record.
-        if (!isWellFormed(values, valueBytes)) throw corruption({}, `record ${main}.${sub} is malformed`);
+        if (!isWellFormed(values, valueBytes)) throw damageError(`record ${main}.${sub} is malformed`);
         readRecordHeader(values, 0, header);
         if (header.previousMain !== 0 && header.previousMain < target) {
           this.#garbage.add(header.previousMain, header.previousSub);

@@ -377,9 +377,9 @@ export class Flusher {
       this.advance();
     };
     this.#options.port.submit({ kind: 'defragment' }, (error) => {
-      // Unless the writer has switched files, a failure leaves the old file intact and in use.
+      // Unless the writer has switched files, a failure leaves the old file as it was, and in use.
       const code = (error as { code?: string } | null)?.code;
-      if (code === MOVE_FAILED) this.fail(error!);
+      if (code === MOVE_FAILED || code === 'CORRUPTED') this.fail(error!);
       if (this.#failed !== null) end(this.#failed);
       else if (code === 'CANCELLED') {
         // An installed snapshot is newly built and needs no defragmentation.

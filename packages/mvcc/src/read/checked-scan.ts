@@ -2,7 +2,7 @@
  * A scan of `log` that notices a damaged page. LMDB takes such a page for keys outside the range, so a plain
  * scan would begin late or end early, and pass for complete.
  */
-import { type BackendReader, corruption } from '../backend/backend.ts';
+import { type BackendReader, corruption, type ScanRange } from '../backend/backend.ts';
 import { compareBytes, EMPTY } from '../bytes.ts';
 import { isWellFormed } from '../format/log-record.ts';
 import { readMain, readSub, revisionKey } from '../format/revision.ts';
@@ -60,10 +60,23 @@ export function checkedScan(
 /** Confirms from the other side that `[low, high)` has no record. */
 function checkGap(reader: BackendReader, low: Uint8Array, high: Uint8Array): void {
   if (compareBytes(low, high) >= 0) return;
-  reader.scan(LOG, { low: EMPTY, high, reverse: true }, (key, value) => {
-    if (compareBytes(key, low) < 0 && isWellFormed(value, value.length)) return false;
-    throw damageNear(reader, readMain(low, 0));
+  // A blank row passes for the end of the table. So if nothing seems to lie before the gap, the first row
+  // has to confirm that, and if there seems to be none, the last.
+  const isEmpty =
+    testFirst(reader, { low: EMPTY, high, reverse: true }, (key) => compareBytes(key, low) < 0) ??
+    testFirst(reader, { low: EMPTY, high: null }, (key) => compareBytes(key, high) >= 0) ??
+    testFirst(reader, { low: EMPTY, high: null, reverse: true }, () => false);
+  if (isEmpty === false) throw damageNear(reader, readMain(low, 0));
+}
+
+/** Whether the first row of a scan is a record whose key passes `test`; null if there is no row. */
+function testFirst(reader: BackendReader, range: ScanRange, test: (key: Uint8Array) => boolean) {
+  let passes: boolean | null = null;
+  reader.scan(LOG, range, (key, value) => {
+    passes = test(key) && isWellFormed(value, value.length);
+    return false;
   });
+  return passes as boolean | null;
 }
 
 export function damageNear(reader: BackendReader, main: number): Error {

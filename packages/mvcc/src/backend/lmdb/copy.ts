@@ -8,7 +8,7 @@
 import { dirname } from 'node:path';
 import { copyBytes, EMPTY } from '../../bytes.ts';
 import { LOG, TABLE_NAMES } from '../../format/tables.ts';
-import { BackendError, type TableName } from '../backend.ts';
+import { BackendError, damageError, type TableName } from '../backend.ts';
 import { deferWithExitLock, withExitLock } from '../exit-lock.ts';
 import { appendTo, type NativeStat, pagesOf, resetReads } from './access.ts';
 import { freeDiskBytes, syncPath } from './folder.ts';
@@ -65,9 +65,7 @@ export function copyFile(
     for (const { key, value } of from.tables[name]!.getRange(range as never)) {
       // The binding builds a write in its buffer for keys, and leaves that for values alone.
       after = copyBytes(key);
-      if (!appendTo(to.tables[name]!, after, value)) {
-        throw new BackendError('CORRUPTED', `table ${name} is out of order`);
-      }
+      if (!appendTo(to.tables[name]!, after, value)) throw damageError(`table ${name} is out of order`);
       passed?.(after);
       copiedBytes += key.length + value.length;
       if (--rows === 0 || copiedBytes >= endBytes) return false;
@@ -81,10 +79,7 @@ export function copyFile(
     // The copy is about to replace the original, so a scan that ended early must not pass for complete.
     const { entryCount } = statOf(to, name);
     if (entryCount !== expectedRows.get(name))
-      throw new BackendError(
-        'CORRUPTED',
-        `found ${entryCount} of the ${expectedRows.get(name)} rows of table ${name}`,
-      );
+      throw damageError(`found ${entryCount} of the ${expectedRows.get(name)} rows of table ${name}`);
     if (name === LOG) onCaughtUp();
   }
 

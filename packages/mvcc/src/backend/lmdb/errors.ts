@@ -1,5 +1,5 @@
 import { constants } from 'node:os';
-import { BackendError } from '../backend.ts';
+import { BackendError, damageError } from '../backend.ts';
 import { freeDiskBytes } from './folder.ts';
 
 /** LMDB reports a short write as EIO. This turns it into ENOSPC if the disk is in fact full. */
@@ -31,6 +31,7 @@ function withPath(error: BackendError, path: string): BackendError {
 export function backendError(error: unknown): BackendError {
   if (error instanceof BackendError) return error;
   if (!(error instanceof Error)) return new BackendError('UNKNOWN', String(error), { cause: error });
+  if (isDamage(error.message)) return damageError(error.message);
   const coded = error as Error & { code?: string | number };
   const text = error.message;
   let code = typeof coded.code === 'string' ? coded.code : 'UNKNOWN';
@@ -44,10 +45,9 @@ export function backendError(error: unknown): BackendError {
   return new BackendError(code, text, { cause: error });
 }
 
-/** Whether a read failed on a page that makes no sense. Its transaction is bad from then on. */
-export function isDamage(error: unknown): error is Error {
-  return (
-    error instanceof Error &&
-    /^(MDB_(CORRUPTED|PAGE_NOTFOUND|CURSOR_FULL)|Invalid key size)/.test(error.message)
+/** Whether LMDB has failed on a page that makes no sense. Its transaction is bad from then on. */
+export function isDamage(message: string): boolean {
+  return /^(MDB_(CORRUPTED|PAGE_NOTFOUND|CURSOR_FULL|BAD_TXN: .*Invalid dupdata flag)|Invalid key size)/.test(
+    message,
   );
 }

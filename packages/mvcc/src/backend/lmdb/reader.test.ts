@@ -3,12 +3,15 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { EMPTY } from '../../bytes.ts';
+import { backendError } from './errors.ts';
 import { openFile } from './open.ts';
 import { LmdbReader } from './reader.ts';
 
 test.each([
   ['MDB_CORRUPTED: Located page was wrong type', 3],
   ['MDB_PAGE_NOTFOUND: Requested page not found', 3],
+  ['MDB_BAD_TXN: Transaction must abort: Invalid dupdata flag with no mc_xcursor', 3],
+  ['MDB_BAD_TXN: Transaction must abort', 0],
   ['MDB_READERS_FULL: Environment maxreaders limit reached', 0],
 ])('case-23 three reads that fail with "%s" report damage %d times', (message, reports) => {
   const directory = mkdtempSync(join(tmpdir(), 'quorate-reader-'));
@@ -18,8 +21,9 @@ test.each([
     reader.close();
     rmSync(directory, { recursive: true });
   });
+  let thrown = message;
   const fail = (): never => {
-    throw new Error(message);
+    throw new Error(thrown);
   };
   for (const table of [file.tables.log!, file.log])
     Object.assign(table, { getRange: fail, getBinaryFast: fail });
@@ -29,4 +33,8 @@ test.each([
   expect(() => reader.scan('log', all, () => true)).toThrow(message);
   expect(() => reader.scanLog(all, () => true)).toThrow(message);
   expect(reader.onCorruption).toHaveBeenCalledTimes(reports);
+  // The same goes for a write, and for reads in the transaction that is left.
+  expect(backendError(new Error(message)).code === 'CORRUPTED').toBe(reports > 0);
+  thrown = 'MDB_BAD_TXN: Transaction must abort';
+  expect(() => reader.get('log', Uint8Array.of(1))).toThrow(reports > 0 ? message : thrown);
 });

@@ -24,6 +24,7 @@ export class LmdbReader implements BackendReader {
   /** All reads in one turn must see the same snapshot, so the first read chooses it. */
   #source: 'held' | 'binding' | null = null;
   #stats: BackendStats | null = null;
+  #damage: Error | null = null;
   readonly #endTurn = (): void => {
     this.#source = null;
     expireValueBufferCheck();
@@ -45,7 +46,12 @@ export class LmdbReader implements BackendReader {
   }
 
   #reported(error: unknown): unknown {
-    return isDamage(error) ? corruption(this, error.message) : error;
+    const message = error instanceof Error ? error.message : '';
+    // Until the store has stopped, further reads may meet the transaction that the damage has spoilt.
+    if (this.#damage !== null && message.startsWith('MDB_BAD_TXN')) return this.#damage;
+    if (!isDamage(message)) return error;
+    this.#damage = corruption(this, message);
+    return this.#damage;
   }
 
   /** Returns undefined for the binding's implicit transaction. */
