@@ -45,9 +45,9 @@ export function backendError(error: unknown): BackendError {
   return new BackendError(code, text, { cause: error });
 }
 
+const DAMAGE = /^(MDB_(CORRUPTED|PAGE_NOTFOUND|CURSOR_FULL|BAD_TXN: .*Invalid dupdata)|Invalid key size)/;
+
 /** Whether LMDB has failed on a page that makes no sense. Its transaction is bad from then on. */
 export function isDamage(message: string): boolean {
-  return /^(MDB_(CORRUPTED|PAGE_NOTFOUND|CURSOR_FULL|BAD_TXN: .*Invalid dupdata flag)|Invalid key size)/.test(
-    message,
-  );
+  return DAMAGE.test(message);
 }

@@ -47,11 +47,10 @@ export class LmdbReader implements BackendReader {
 
   #reported(error: unknown): unknown {
     const message = error instanceof Error ? error.message : '';
+    if (isDamage(message)) this.#damage = corruption(this, message);
+    else if (!message.startsWith('MDB_BAD_TXN')) return error;
     // Until the store has stopped, further reads may meet the transaction that the damage has spoilt.
-    if (this.#damage !== null && message.startsWith('MDB_BAD_TXN')) return this.#damage;
-    if (!isDamage(message)) return error;
-    this.#damage = corruption(this, message);
-    return this.#damage;
+    return this.#damage ?? error;
   }
 
   /** Returns undefined for the binding's implicit transaction. */
