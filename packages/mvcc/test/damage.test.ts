@@ -12,7 +12,9 @@ import { POINTER_BYTES, readMain, revisionKey } from '../src/format/revision.ts'
 import { Part } from '../src/lsm/rows.ts';
 import { checkedScan } from '../src/read/checked-scan.ts';
 import type { MvccStore } from '../src/store.ts';
+import { WatchHub } from '../src/watch/hub.ts';
 import { asked, chunksOf, compact, open, put, remove, settled } from './snapshot/stores.ts';
+import { watching } from './watch/recorder.ts';
 
 const DAMAGED = "the store's file is damaged";
 const ALL = { key: Buffer.of(0), end: Buffer.of(0), limit: 0, revision: 0 };
@@ -129,6 +131,26 @@ test('so does a snapshot that misses rows of meta', async () => {
   const { store, reader } = await openDamaged(() => {});
   hideTable('meta')(null, reader);
   await expectFatal(store, chunksOf);
+});
+
+test('a watch that meets damage gets nothing more, and leaves the report to the store', async () => {
+  const { store } = await openDamaged(blank(25));
+  const onFatal = vi.fn();
+  store.onFatal(onFatal);
+  const turns: (() => void)[] = [];
+  const hub = new WatchHub(store, {
+    monotonicMs: () => 0,
+    afterPoll: (turn) => void turns.push(turn),
+    setTimer: () => ({ cancel() {} }),
+    randomInt: () => 0,
+  });
+  const told = vi.fn();
+  const stream = hub.openStream({ isFull: () => false, onEvents: told, onProgress: told, onCompacted: told });
+  stream.create(watching('25', { startRevision: 22 }));
+  for (let turn = 0; turn < 10; turn++) turns.shift()?.();
+  await setImmediate();
+  expect(onFatal).toHaveBeenCalledOnce();
+  expect(told).not.toHaveBeenCalled();
 });
 
 test('damage is still fatal after a defragmentation', async () => {

@@ -12,6 +12,7 @@
  */
 
 import { assert } from '../assert.ts';
+import { BackendError } from '../backend/backend.ts';
 import type { Background } from '../background.ts';
 import type { EventBatch } from '../types.ts';
 import { CatchUp } from './catch-up.ts';
@@ -49,6 +50,7 @@ export class WatchHub {
   /** Most need only one slice and have no other before them, so the next slice is in the foreground. */
   #hasNewReplay = false;
   #closed = false;
+  #hasMetDamage = false;
   #eventsDelivered = 0;
 
   constructor(source: WatchSource, runtime: WatchRuntime, options: WatchHubOptions = {}) {
@@ -189,7 +191,17 @@ export class WatchHub {
   }
 
   #turn(catchesUp: boolean): void {
-    if (this.#closed) return;
+    if (this.#closed || this.#hasMetDamage) return;
+    try {
+      this.#deliver(catchesUp);
+    } catch (error) {
+      // The store reports it and stops. Thrown from here, it would end a program that embeds the store.
+      if (!(error instanceof BackendError && error.code === 'CORRUPTED')) throw error;
+      this.#hasMetDamage = true;
+    }
+  }
+
+  #deliver(catchesUp: boolean): void {
     const { lag } = this.#live;
     const beganMs = this.#runtime.monotonicMs();
     const deadlineMs = beganMs + lag.slices * this.#sliceMs;
