@@ -24,7 +24,8 @@ const ENTRY_HEADER_BYTES = 14;
 const MARK_BYTES = 25;
 const CHUNK_HEADER_BYTES = 5;
 const INITIAL_BYTES = 64 * 1024;
-const KEPT_BYTES = 16 * 1024 * 1024;
+/** More than a usual segment grows to, or a busy backup would allocate its memory anew for each. */
+const KEPT_BYTES = 24 * 1024 * 1024;
 const TWO_32 = 2 ** 32;
 
 /** A state that the member went through. */
