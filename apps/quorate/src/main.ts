@@ -91,7 +91,8 @@ async function serve(config: ServerConfig): Promise<void> {
     server = await startServer(config, { ...nodeWorld(log), isBundled: !import.meta.url.endsWith('.ts') });
   } catch (error) {
     log.log('fatal', 'cannot start', { error });
-    process.exit(exitStatusOf(error));
+    // A recovery that is refused must not look like a success to its script.
+    process.exit(config.forceNewCluster ? EXIT_FAILURE : exitStatusOf(error));
   }
   useServingFlags(youngGrowth);
   setTimeout(() => {

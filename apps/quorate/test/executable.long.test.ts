@@ -80,7 +80,9 @@ describe('exit status', () => {
       await post('remove', { ID: members.find(({ peerURLs }) => peerURLs[0] === b)!.ID });
       const removed = { code: 0, stderr: expect.stringContaining('permanently removed') };
       expect(await leaving).toMatchObject(removed);
-      expect(await quorate(flagsOf('b', b, 'http://127.0.0.1:0'))).toMatchObject(removed);
+      const again = flagsOf('b', b, 'http://127.0.0.1:0');
+      expect(await quorate(again)).toMatchObject(removed);
+      expect(await quorate([...again, '--force-new-cluster'])).toMatchObject({ ...removed, code: 1 });
     } finally {
       stop();
       await staying;
