@@ -115,7 +115,7 @@ export class LockQueue {
 
   /**
    * Fails all waiters with SERVER_STOPPED, once their keys are deleted: one that stayed would get the lock
-   * without its caller knowing. Without a quorum the keys have to stay, as after a crash.
+   * without its caller knowing. Without a quorum, or on a very slow disk, keys stay as after a crash.
    */
   close(): void {
     this.#closed = true;
