@@ -72,7 +72,7 @@ test('the Chinese quick start has the commands of the English one', () => {
 });
 
 test('the FAQ quotes messages that exist', () => {
-  const sources = globSync('packages/{server,raft,wal,proto}/src/**/*.ts', { cwd: ROOT })
+  const sources = globSync('packages/{server,raft,wal,mvcc,proto}/src/**/*.ts', { cwd: ROOT })
     .filter((path) => !path.endsWith('.test.ts'))
     .map(read)
     .join('');
