@@ -26,6 +26,13 @@ function raw(text: string | Buffer = ''): RawSocket {
   return socket.send(text);
 }
 
+/** Repeats `chunk` until about `bytes` have been sent, or the server has closed the connection. */
+async function flood({ socket }: RawSocket, chunk: Buffer, bytes: number): Promise<void> {
+  for (let sent = 0; sent < bytes && socket.writable; sent += chunk.length) {
+    await new Promise((written) => socket.write(chunk, written));
+  }
+}
+
 const statusOf = (text: string): number => Number(/^HTTP\/1\.1 (\d+)/.exec(text)?.[1] ?? 0);
 
 describe('case-66 bodies', () => {
@@ -80,14 +87,7 @@ describe('case-66 bodies', () => {
     expect(statusOf(expected.received)).toBe(429);
     const chunked = raw('POST /v3/kv/put HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n');
     const chunk = Buffer.concat([Buffer.from('10000\r\n'), Buffer.alloc(0x10000, 0x20), Buffer.from('\r\n')]);
-    for (let sent = 0; sent < bytes && !chunked.closed; sent += 0x10000) {
-      if (!chunked.socket.write(chunk)) {
-        await new Promise<void>((resolve) => {
-          chunked.socket.once('drain', resolve);
-          chunked.socket.once('close', () => resolve());
-        });
-      }
-    }
+    await flood(chunked, chunk, bytes);
     await chunked.until(({ closed }) => closed);
     expect([0, 429]).toContain(statusOf(chunked.received));
     const stream = raw('POST /v3/watch HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n1\r\n{\r\n');
@@ -96,14 +96,7 @@ describe('case-66 bodies', () => {
       Buffer.alloc(0x10000, '"a":1,'),
       Buffer.from('\r\n'),
     ]);
-    for (let sent = 0; sent < bytes && !stream.closed; sent += 0x10000) {
-      if (!stream.socket.write(filler)) {
-        await new Promise<void>((resolve) => {
-          stream.socket.once('drain', resolve);
-          stream.socket.once('close', () => resolve());
-        });
-      }
-    }
+    await flood(stream, filler, bytes);
     await stream.until(({ closed }) => closed);
   });
 
