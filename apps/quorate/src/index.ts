@@ -14,10 +14,13 @@ import {
   nodeWorld,
   parseValue,
   resolveConfig,
+  type Server,
+  type ServerConfig,
   Settings,
   startServer,
   withAbsolutePaths,
 } from '@quorate/server';
+import { catchingEnv } from './catching-env.ts';
 
 export type { Logger } from '@quorate/server';
 export { quorateVersion } from './version.ts';
@@ -80,8 +83,22 @@ export async function startQuorate(options: QuorateOptions): Promise<Quorate> {
   for (const [name, value] of Object.entries(options.flags ?? {})) texts[name] = String(value);
   if (!texts['data-dir']) throw new TypeError('dataDir must name a folder');
   const given = new Map(Object.entries(texts).map(([name, text]) => [name, parseFlag(name, text)]));
-  const server = await startServer(resolveConfig(new Settings(given)), nodeWorld(ignoringErrors(log)));
+  const server = await startContained(resolveConfig(new Settings(given)), ignoringErrors(log));
   return { addresses: server.addresses, stop: () => server.stop(), stopped: server.stopped };
+}
+
+/** Starts a server that an error in its own callbacks ends, instead of the process. */
+async function startContained(config: ServerConfig, log: Logger): Promise<Server> {
+  const world = nodeWorld(log);
+  let server: Server | null = null;
+  const env = catchingEnv(world.env, (error) => {
+    // Swallowing it could leave the start waiting for ever.
+    if (server === null) throw error;
+    log.log('fatal', 'an error was not caught', { error, stack: error.stack });
+    server.member.abort(error);
+  });
+  server = await startServer(config, { ...world, env });
+  return server;
 }
 
 /** The server logs in the middle of its work, which an error would leave half done. */

@@ -18,17 +18,38 @@ afterEach(() => {
   rmSync(folder, { recursive: true, force: true });
 });
 
+/** Runs a module that can call `startQuorate`, in a process of its own. */
+function runHost(program: string, variables: Record<string, string> = {}) {
+  const source = `import { startQuorate } from '${new URL('../src/index.ts', import.meta.url)}';${program}`;
+  const args = ['--conditions=@quorate/source', '--input-type=module', '-e', source];
+  const env = { ...process.env, ...variables };
+  return spawnSync(process.execPath, args, { env, encoding: 'utf8', timeout: 60_000 });
+}
+
 test("its threads run neither the host's preloads nor its entry options", () => {
   writeFileSync('agent.cjs', "require('node:assert')(require('node:worker_threads').isMainThread);");
   const program = `
-    import { startQuorate } from '${new URL('../src/index.ts', import.meta.url)}';
     const server = await startQuorate({ dataDir: 'data', flags: { 'transport-threads': 1 } });
     await server.stop();
     console.log(await server.stopped);`;
-  const args = ['--conditions=@quorate/source', '--input-type=module', '-e', program];
-  const env = { ...process.env, NODE_OPTIONS: '--require ./agent.cjs' };
-  const ended = spawnSync(process.execPath, args, { env, encoding: 'utf8' });
+  const ended = runHost(program, { NODE_OPTIONS: '--require ./agent.cjs' });
   expect(ended).toMatchObject({ status: 0, stdout: 'null\n' });
+});
+
+test('an error in one of its timers ends the server and frees its folder, while the host goes on', () => {
+  // The timer that expires v2 keys reads the wall clock twice a second.
+  const ended = runHost(`
+    const server = await startQuorate({ dataDir: 'data' });
+    const { now } = Date;
+    Date.now = () => {
+      const error = new Error('no clock');
+      if (error.stack.includes('v2/expiry')) throw error;
+      return now();
+    };
+    console.log((await server.stopped).message);
+    Date.now = now;
+    await (await startQuorate({ dataDir: 'data' })).stop();`);
+  expect(ended).toMatchObject({ status: 0, stdout: 'no clock\n' });
 });
 
 test('relative paths keep their meaning when the host changes its working folder', async () => {
