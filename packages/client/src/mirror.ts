@@ -73,8 +73,13 @@ export async function* mirror(
     yield await flush(batch, header.revision, write);
     next = header.revision + 1;
   }
-  // A partitioned member would stay silent. This way the watch resumes on one that has a leader.
-  await using watch = source.watch(selector, { startRevision: next, requireLeader: true, ...call });
+  await using watch = source.watch(selector, {
+    startRevision: next,
+    // A partitioned member would stay silent. This way the watch resumes on one that has a leader.
+    requireLeader: true,
+    ...(signal && { signal }),
+    ...(timeoutMs !== undefined && { establishTimeoutMs: timeoutMs }),
+  });
   for await (const { events } of watch) {
     let revision = 0;
     const batch = new Batch(maxTxnOps);

@@ -389,6 +389,16 @@ describe.each(kinds)('on %s', (kind) => {
     expect(watch.mock.calls.map(([, options]) => options?.requireLeader)).toEqual([true]);
   });
 
+  test("a mirror's timeout covers the creation of its watch", async () => {
+    const { revision } = (await client.kv.put('patient-from/a', '1')).header;
+    const watch = vi.spyOn(client, 'watch');
+    const options = { prefix: 'patient-from/', destinationPrefix: 'patient-to/', revision };
+    const steps = mirror(client, client, { ...options, timeoutMs: Number.POSITIVE_INFINITY });
+    await steps.next();
+    await steps.return();
+    expect(watch.mock.lastCall?.[1]?.establishTimeoutMs).toBe(Number.POSITIVE_INFINITY);
+  });
+
   test('a mirror counts keys, as the destination has them, to what a request may hold', async () => {
     const [long, longer] = ['k'.repeat(300_000), `far/${'p'.repeat(300_000)}/`];
     const changes = ['a', 'b', 'c'].map((letter) => op.put(`far-from/${letter}${long}`, letter));
