@@ -440,7 +440,7 @@ export class MvccStore implements Store {
     });
   }
 
-  openSnapshot(done: Callback<OpenSnapshot>): void {
+  openSnapshot(done: Callback<OpenSnapshot>, caller?: Cancellable): void {
     const { afterPoll, monotonicMs } = this.#options;
     const view = this.#view;
     const sliceMs = (): number => allowedMs(this.#options, this.limits.sliceMs);
@@ -453,7 +453,8 @@ export class MvccStore implements Store {
       // Start in this turn, while the tables on disk still match the pin.
       const opening = new SnapshotReader({ view, pin, monotonicMs, sliceMs, check });
       const begin = (): SnapshotReader => opening;
-      this.#slicer.run(begin, check, (failure, snapshot) => {
+      const checkOpening = (): void => this.#checkValid(view, caller);
+      this.#slicer.run(begin, checkOpening, (failure, snapshot) => {
         if (failure !== null) pin.release();
         afterPoll(() => done(failure, snapshot));
       });

@@ -401,8 +401,11 @@ export interface Store {
    * @param beforeCopy called after that wait. If it returns an error, the call fails with it.
    */
   defragment(done: Done, beforeCopy?: () => Error | null): void;
-  /** Flushes, then opens a snapshot of the current state. Calls `done` asynchronously. */
-  openSnapshot(done: Callback<StoreSnapshot>): void;
+  /**
+   * Flushes, then opens a snapshot of the current state. Calls `done` asynchronously.
+   * @param caller if it is cancelled before the snapshot is open, the call fails with `ReadCancelledError`
+   */
+  openSnapshot(done: Callback<StoreSnapshot>, caller?: Cancellable): void;
   /** Like `openSnapshot`, as chunks to send to another member. */
   openSnapshotSource(done: Callback<SnapshotSource>): void;
   /** Starts receiving another member's snapshot, and aborts any earlier sink. */

@@ -10,6 +10,7 @@ import { hashFile } from '../src/offline/index.ts';
 import { SnapshotDownload } from '../src/services/maintenance/snapshot-download.ts';
 import { SnapshotFiles } from '../src/services/maintenance/snapshot-files.ts';
 import { createServices } from '../src/services/services.ts';
+import { TestStreamCall } from './support/calls.ts';
 import { call, callBytes, callStream, type StreamAnswer } from './support/direct-calls.ts';
 import { type RunningMember, runMember } from './support/running-member.ts';
 
@@ -194,13 +195,30 @@ describe('Snapshot', () => {
         }
       });
       const ran = vi.mocked(SnapshotDownload.prototype.run).mock.results.at(-1)!.value;
-      await Promise.all([cancelled, expect(ran).rejects.toThrow('cancelled')]);
+      await Promise.all([cancelled, expect(ran).rejects.toThrow(/cancelled|nobody waits/)]);
     }
     // Nothing holds back the removal of what a compaction left over.
     await call(services.handlers, KV.Compact, {
       revision: BigInt(running.member.store.revision),
       physical: true,
     });
+  });
+
+  test('cancelled calls count towards the four until their work has ended', async () => {
+    const handler = services.handlers.get(Snapshot.path);
+    if (handler?.kind !== 'stream') throw new Error('no stream');
+    const refusals = Array.from({ length: 6 }, () => {
+      const stream = new TestStreamCall(Snapshot.path, {});
+      const listener = handler.open(stream);
+      listener.onMessage(SnapshotRequest.encode({}));
+      listener.onHalfClose();
+      const refusal = stream.ended?.message ?? null;
+      stream.cancel();
+      return refusal;
+    });
+    const tooMany = 'etcdserver: too many requests';
+    expect(refusals).toEqual([null, null, null, null, tooMany, tooMany]);
+    await vi.waitFor(async () => expect(await snapshot()).toMatchObject({ status: 0 }), { timeout: 10_000 });
   });
 
   test('what a crash left in the folder is removed at start, and nothing else', () => {

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
-import { asked, carry, compact, open, put, sourceOf } from '../../test/snapshot/stores.ts';
+import { asked, carry, compact, open, put, settled, sourceOf } from '../../test/snapshot/stores.ts';
 import { memoryBackend } from '../backend/memory.ts';
+import { ReadCancelledError } from '../types.ts';
 import type { StoreSnapshot } from './types.ts';
 
 test('compacted records that are not removed yet are passed in slices, and do not end a snapshot', async () => {
@@ -16,4 +17,14 @@ test('compacted records that are not removed yet are passed in slices, and do no
   await carry(store, copy);
   expect(copy.get(Buffer.from('key'))?.version).toBe(1_000);
   for (const each of [snapshot, holdsUpRemoval, store, copy]) await each.close();
+});
+
+test('opening ends when its caller has gone, and holds up no compaction', async () => {
+  const store = open({ backend: memoryBackend() });
+  for (const value of ['old', 'new']) put(store, { key: value });
+  const opening = asked<StoreSnapshot>((done) => store.openSnapshot(done, { cancelled: true }));
+  await expect(opening).rejects.toThrow(ReadCancelledError);
+  compact(store, store.revision);
+  await settled((done) => store.whenCompacted(store.revision, done));
+  await store.close();
 });

@@ -4,10 +4,9 @@
  * The bytes come straight from an open snapshot of the store. That keeps later compactions from freeing
  * space, so a slow client's rest is spooled to a temporary file, and the snapshot closed.
  */
-import { promisify } from 'node:util';
 import { freeBuffer, type RoundRobin, type Store, type StoreSnapshot } from '@quorate/mvcc';
 import { type Env, sleep } from '../../env.ts';
-import { NoRoomForCopyError } from '../../errors.ts';
+import { type Cancellable, NoRoomForCopyError } from '../../errors.ts';
 import {
   CHUNK_BYTES,
   encodeFile,
@@ -52,7 +51,7 @@ export interface DownloadClient {
   onDrain(listener: () => void): void;
 }
 
-export class SnapshotDownload {
+export class SnapshotDownload implements Cancellable {
   readonly #options: DownloadOptions;
   #spool: SnapshotFile | null = null;
   #seenIndex: number;
@@ -73,8 +72,12 @@ export class SnapshotDownload {
 
   /** Resolves when the whole file has been passed on. Either way, it leaves nothing open. */
   async run(): Promise<void> {
-    const { store } = this.#options;
-    const snapshot = (await promisify(store.openSnapshot.bind(store))())!;
+    const snapshot = await new Promise<StoreSnapshot>((resolve, reject) => {
+      this.#options.store.openSnapshot(
+        (error, opened) => (error === null ? resolve(opened!) : reject(error)),
+        this,
+      );
+    });
     snapshot.markBrief();
     this.#compactRevision = snapshot.compactRevision;
     try {
@@ -89,6 +92,10 @@ export class SnapshotDownload {
   cancel(): void {
     this.#isCancelled = true;
     this.#wake();
+  }
+
+  get cancelled(): boolean {
+    return this.#isCancelled;
   }
 
   /** Moves all of the snapshot to the client or the spool. */

@@ -50,15 +50,11 @@ export function createSnapshotService(
       return;
     }
     const onSent = maintenanceMetrics.snapshot();
-    const stream = new SnapshotStream(
-      member,
-      { turns, files: snapshotFiles, hasRoom, isDefragmenting },
-      call,
-      (isComplete) => {
-        running.delete(stream);
-        if (isComplete) onSent();
-      },
-    );
+    const shared = { turns, files: snapshotFiles, hasRoom, isDefragmenting };
+    const stream = new SnapshotStream(member, shared, call, (isComplete) => {
+      running.delete(stream);
+      if (isComplete) onSent();
+    });
     running.add(stream);
     stream.start();
   }
@@ -80,10 +76,10 @@ class SnapshotStream {
   readonly #member: Member;
   readonly #download: SnapshotDownload;
   readonly #call: StreamCall;
+  /** Called once the download holds nothing any more, which may be later than the end of its call. */
   readonly #onEnd: (isComplete: boolean) => void;
   readonly #hash = createHash('sha256');
   readonly #version = SnapshotResponse.encode({ version: etcdApi.storageVersion });
-  #ended = false;
   #remaining = 0;
 
   constructor(
@@ -113,28 +109,30 @@ class SnapshotStream {
   }
 
   start(): void {
-    this.#call.onCancel(() => this.#end(false));
-    if (this.#ended) return;
+    this.#call.onCancel(() => this.#download.cancel());
     this.#download.run().then(
       () => this.#finish(),
       (error: Error) => {
-        if (!this.#ended) this.#member.env.log.log('warn', 'snapshot failed', { error });
+        if (!this.#download.cancelled) this.#member.env.log.log('warn', 'snapshot failed', { error });
         this.fail(error);
+        this.#onEnd(false);
       },
     );
   }
 
   fail(error: Error): void {
-    if (this.#ended) return;
+    if (this.#download.cancelled) return;
     failStream(this.#call, error);
-    this.#end(false);
+    this.#download.cancel();
   }
 
   #finish(): void {
-    if (this.#ended) return;
-    this.#send(this.#hash.digest());
-    this.#call.end();
-    this.#end(true);
+    const isComplete = !this.#download.cancelled;
+    if (isComplete) {
+      this.#send(this.#hash.digest());
+      this.#call.end();
+    }
+    this.#onEnd(isComplete);
   }
 
   /** Frees `bytes` once they are sent. Returns whether the stream has room for more. */
@@ -156,12 +154,5 @@ class SnapshotStream {
     head.numberField(0x10, this.#remaining);
     head.beginDelimited(0x1a, blob.length);
     return writeParts(this.#call, [head.buffer, blob, this.#version], onSent);
-  }
-
-  #end(isComplete: boolean): void {
-    if (this.#ended) return;
-    this.#ended = true;
-    this.#download.cancel();
-    this.#onEnd(isComplete);
   }
 }
