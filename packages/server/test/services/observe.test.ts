@@ -30,6 +30,7 @@ function world() {
   const member = {
     env: { afterPoll: (callback: () => void) => later.push(callback) },
     store,
+    limits: { maxCallBytes: 1 << 30 },
     leader: 1n,
     ended: false,
     confirmRead: (_deadlineMs: number, done: (error: null) => void) => done(null),
@@ -120,6 +121,30 @@ describe('a line of thousands is taken in over several turns', () => {
     turn();
     expect(told()).toEqual(['e/1001']);
     expect(state.reads).toBe(1);
+  });
+
+  test('that ends when the last observer has gone', () => {
+    const { state, call, observer, turn } = world();
+    const last = record('e/3999', 3_001, '');
+    state.records = thousands.with(-1, last);
+    observer.begin();
+    const looks = vi.spyOn(last, 'key', 'get');
+    call.cancel();
+    turn();
+    expect(looks).not.toHaveBeenCalled();
+  });
+
+  test('but not while a search for the head waits, which still sees every change', () => {
+    const { state, queue, call, observer, remove, turn } = world();
+    state.records = thousands;
+    observer.begin();
+    const found = vi.fn();
+    queue.indexes.head(Buffer.from('e/'), found);
+    call.cancel();
+    remove('e/1000');
+    turn();
+    expect(found).toHaveBeenCalledExactlyOnceWith(null, thousands[1], 9);
+    expect(queue.indexes.size).toBe(0);
   });
 
   test('what was taken in is worth nothing when the store is replaced meanwhile', () => {

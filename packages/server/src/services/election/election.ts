@@ -6,6 +6,7 @@
  */
 
 import type { StreamCall, StreamListener, UnaryCall } from '@quorate/grpc-server';
+import type { KeyRecord } from '@quorate/mvcc';
 import {
   type CampaignRequest,
   CampaignResponse,
@@ -105,16 +106,14 @@ export function createElectionService(
   }
 
   function leaderOf({ name }: LeaderRequest, call: UnaryCall): void {
+    const answer = (error: Error | null, head: KeyRecord | null, revision: number): void => {
+      if (error !== null) failUnknown(call, error);
+      else if (head === null) refuseUnknown(call, 'ELECTION_NO_LEADER');
+      else call.reply(LeaderResponse.encode({ header: header.encode(revision), kv: head.encoded }));
+    };
     member.confirmRead(call.deadlineMs, (error) => {
-      if (error !== null) {
-        failUnknown(call, error);
-        return;
-      }
-      queue.indexes.head(queuePrefix(name), (rangeError, head, revision) => {
-        if (rangeError !== null) failUnknown(call, rangeError);
-        else if (head === null) refuseUnknown(call, 'ELECTION_NO_LEADER');
-        else call.reply(LeaderResponse.encode({ header: header.encode(revision), kv: head.encoded }));
-      });
+      if (error !== null) failUnknown(call, error);
+      else queue.indexes.head(queuePrefix(name), answer, call);
     });
   }
 

@@ -14,6 +14,7 @@
  */
 
 import type { CallContext } from '@quorate/grpc-server';
+import { ReadTooLargeError } from '@quorate/mvcc';
 import type { ErrorCode } from '@quorate/proto';
 import type { Operation, TxnOperation } from '../../apply/operations.ts';
 import type { Outcome, TxnOutcome } from '../../apply/results.ts';
@@ -49,7 +50,7 @@ const TRANSIENT: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
 ]);
 
 function isTransient(error: Error): boolean {
-  return !(error instanceof DomainError) || TRANSIENT.has(error.code);
+  return error instanceof DomainError ? TRANSIENT.has(error.code) : !(error instanceof ReadTooLargeError);
 }
 
 export interface AcquireRequest {

@@ -7,8 +7,9 @@
  * no scan.
  */
 import { Buffer } from 'node:buffer';
-import { type EventBatch, KeyMap, type KeyRecord, StoreReplacedError } from '@quorate/mvcc';
-import { keyText } from '../../apply/range.ts';
+import { type EventBatch, KeyMap, type KeyRecord, type RangeResult, StoreReplacedError } from '@quorate/mvcc';
+import { COPIES_OF_RECORDS, keyText } from '../../apply/range.ts';
+import { type Cancellable, DomainError } from '../../errors.ts';
 import type { Member } from '../../member/member.ts';
 import { queueRangeEnd, SLASH } from './operations.ts';
 
@@ -36,7 +37,7 @@ type Ready = (error: Error | null) => void;
 /** Building this many links takes a few milliseconds. */
 const LINKS_PER_TURN = 2_000;
 
-export class QueueIndex {
+export class QueueIndex implements Cancellable {
   readonly #member: Member;
   readonly #prefix: Uint8Array;
   readonly #links = new KeyMap<Link>();
@@ -54,6 +55,11 @@ export class QueueIndex {
   constructor(member: Member, prefix: Uint8Array) {
     this.#member = member;
     this.#prefix = prefix;
+  }
+
+  /** Nobody needs it any more, so a read of the store may end early. */
+  get cancelled(): boolean {
+    return this.users === 0;
   }
 
   /** Calls back once the index matches the store, synchronously if it already does. */
@@ -125,8 +131,9 @@ export class QueueIndex {
       revision: 0,
       limit: 0,
       keysOnly: true,
+      maxBytes: this.#member.limits.maxCallBytes / COPIES_OF_RECORDS,
     };
-    this.#member.store.range(range, (error, result) => {
+    const onRead = (error: Error | null, result: RangeResult | null): void => {
       if (error instanceof StoreReplacedError) {
         this.invalidate();
         this.#read();
@@ -135,11 +142,16 @@ export class QueueIndex {
         const inOrder = result!.records.toSorted((one, other) => one.createRevision - other.createRevision);
         this.#link(inOrder, 0, result!.revision, this.#epoch);
       }
-    });
+    };
+    this.#member.store.range(range, onRead, this);
   }
 
   /** Builds the list over several turns, since a client may name a prefix with a million keys. */
   #link(records: readonly KeyRecord[], from: number, revision: number, epoch: number): void {
+    if (this.cancelled) {
+      this.#finishRead(new DomainError('REQUEST_CANCELED'));
+      return;
+    }
     if (epoch !== this.#epoch) {
       this.#read();
       return;
@@ -230,21 +242,24 @@ export class QueueIndexes {
   head(
     prefix: Uint8Array,
     done: (error: Error | null, head: KeyRecord | null, revision: number) => void,
+    caller?: Cancellable,
   ): void {
     const { store } = this.#member;
-    const index = this.#byPrefix.get(keyText(prefix));
-    if (index !== undefined) {
-      index.whenReady((error) => done(error, error === null ? index.head() : null, store.revision));
+    if (this.#byPrefix.get(keyText(prefix)) !== undefined) {
+      // An index without users would miss changes.
+      const index = this.use(prefix);
+      index.whenReady((error) => {
+        this.release(prefix, index);
+        done(error, error === null ? index.head() : null, store.revision);
+      });
       return;
     }
-    store.range({ key: prefix, end: queueRangeEnd(prefix), revision: 0, limit: 0 }, (error, result) => {
-      let head: KeyRecord | null = null;
-      for (const record of result?.records ?? []) {
-        if (head === null || record.createRevision < head.createRevision) head = record;
-      }
-      if (error instanceof StoreReplacedError) this.head(prefix, done);
-      else done(error, head, result?.revision ?? 0);
-    });
+    const oldest = { key: prefix, end: queueRangeEnd(prefix), revision: 0, limit: 1, rankBy: byCreation };
+    const onRead = (error: Error | null, result: RangeResult | null): void => {
+      if (error instanceof StoreReplacedError) this.head(prefix, done, caller);
+      else done(error, result?.records[0] ?? null, result?.revision ?? 0);
+    };
+    store.range(oldest, onRead, caller);
   }
 
   #onApplied({ events, revision }: EventBatch): void {
@@ -263,6 +278,8 @@ export class QueueIndexes {
     for (const index of changed) index.notifyObservers();
   }
 }
+
+const byCreation = ({ createRevision }: KeyRecord): number => createRevision;
 
 function keyOf({ name }: Link): Uint8Array {
   // A waiter keeps its predecessor's key, which must not keep a slab of Node's pool.
