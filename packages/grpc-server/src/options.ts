@@ -126,7 +126,7 @@ export interface Listening {
 export interface GrpcServer {
   /** Serves an accepted plain socket, or a TLS socket after its handshake. Never throws. */
   handleConnection(socket: Socket | TLSSocket): void;
-  /** Opens a listener whose connections this server serves. */
+  /** Opens a listener whose connections this server serves. Rejects if `close` is called first. */
   listen(options: ListenOptions): Promise<Listening>;
   /**
    * Stops listening, sends GOAWAY and waits up to `graceMs` (default 5,000) for running calls. HTTP/1.x

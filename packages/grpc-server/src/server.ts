@@ -285,6 +285,10 @@ class TransportServer implements GrpcServer, ConnectionHost {
         resolve();
       });
     });
+    if (this.#closing) {
+      listener.close();
+      throw new Error('the server is closed');
+    }
     // The listener keeps running after a failed accept.
     listener.on('error', () => {});
     this.#listeners.add(listener);

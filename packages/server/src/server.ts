@@ -21,6 +21,7 @@ import { maxCatchUpBytes, maxFollowerLogBytes, type ServerConfig } from './confi
 import type { DiscoveryConfig } from './config/discovery.ts';
 import { type Diagnostics, startDiagnostics } from './diagnostics/diagnostics.ts';
 import { sleep } from './env.ts';
+import { DomainError } from './errors.ts';
 import { createHttpFront, type HttpFront, type HttpFrontConfig } from './http/front.ts';
 import { memoryMetrics } from './http/metrics/memory.ts';
 import { RefusalMetrics } from './http/metrics/refusals.ts';
@@ -134,6 +135,7 @@ async function serve(config: ServerConfig, world: World, tls: ServerTls): Promis
     });
     opened.push(() => services.close());
     await defragmentAtStartup(member, config.startupDefragmentBytes, () => wouldCopyFillDisk(member));
+    checkRunning(member);
     const disk = { hasRoomForCopy: () => hasRoomForCopy(member), isTight: () => isDiskTight(member) };
     const space = new AutoSpace(member, config.autoSpace, disk, services.maintenanceMetrics);
     void member.halted.then(() => space.stop());
@@ -188,17 +190,26 @@ async function serve(config: ServerConfig, world: World, tls: ServerTls): Promis
       const { startRegistry } = await import('./registry/registry.ts');
       await startRegistry(member, services.handlers, config.registry, descriptors);
     }
+    checkRunning(member);
     await threads?.start();
     await server.listen(config, tls.client, descriptors, world);
     if (member.config.clientUrls === null) await advertiseBoundPorts(server, config);
+    checkRunning(member);
     env.log.log('info', 'serving client requests', { addresses: server.addresses });
     prepareSoon(server.member, front, world);
     startWarming(member, config);
     return server;
   } catch (error) {
+    // Whatever fails after the member has ended is only a consequence.
+    const cause = member.ended ? await member.stopped : null;
     for (const close of opened.toReversed()) await closed(close, world);
-    throw error;
+    throw cause ?? error;
   }
+}
+
+/** A member can end during any wait of the start. */
+function checkRunning(member: Member): void {
+  if (member.ended) throw new DomainError('SERVER_STOPPED');
 }
 
 /**
@@ -268,6 +279,7 @@ class RunningServer implements Server {
   readonly #front: HttpFront;
   readonly #backup: Backup | null;
   #closingConnections: Promise<unknown> | null = null;
+  #closeTransport: Promise<void> = Promise.resolve();
   #stopping: Promise<void> | null = null;
 
   constructor(
@@ -295,8 +307,6 @@ class RunningServer implements Server {
       return error;
     });
   }
-
-  #closeTransport: Promise<void> = Promise.resolve();
 
   async listen(
     config: ServerConfig,
