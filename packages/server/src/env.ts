@@ -36,9 +36,27 @@ export interface Logger {
   log(level: LogLevel, message: string, fields?: Record<string, unknown>): void;
 }
 
-/** Resolves after `delayMs` on the clock of `env`. */
-export function sleep(env: Pick<Env, 'setTimer'>, delayMs: number): Promise<void> {
-  return new Promise((resolve) => env.setTimer(delayMs, resolve));
+/**
+ * Resolves after `delayMs` on the clock of `env`, or as soon as `signal` is aborted.
+ * @param onSleep receives a function that ends the sleep early
+ */
+export function sleep(
+  env: Pick<Env, 'setTimer'>,
+  delayMs: number,
+  signal?: AbortSignal,
+  onSleep?: (wake: () => void) => void,
+): Promise<void> {
+  if (signal?.aborted) return Promise.resolve();
+  return new Promise((resolve) => {
+    const wake = (): void => {
+      timer.cancel();
+      signal?.removeEventListener('abort', wake);
+      resolve();
+    };
+    const timer = env.setTimer(delayMs, wake);
+    signal?.addEventListener('abort', wake);
+    onSleep?.(wake);
+  });
 }
 
 /** Resolves after pending I/O and timers have run. */

@@ -1,6 +1,7 @@
 /** Sleeping and retrying for the backup's background loops, all cancelled together. */
+
+import { sleep } from '../env.ts';
 import type { Member } from '../member/member.ts';
-import { sleep } from '../sleep.ts';
 import { ThrottledLog } from '../transport/throttled-log.ts';
 
 const FIRST_RETRY_MS = 100;

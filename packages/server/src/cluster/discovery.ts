@@ -9,7 +9,7 @@
  */
 import { posix } from 'node:path';
 import { parseInitialCluster } from '../config/cluster.ts';
-import type { Env } from '../env.ts';
+import { type Env, sleep } from '../env.ts';
 import { BootstrapError, type InitialMember } from './bootstrap.ts';
 import { formatId, memberIdOf } from './ids.ts';
 
@@ -97,8 +97,4 @@ async function withRetries<T>(env: Env, request: () => Promise<T>): Promise<T> {
       await sleep(env, delayMs);
     }
   }
-}
-
-function sleep(env: Env, delayMs: number): Promise<void> {
-  return new Promise((resolve) => env.setTimer(delayMs, resolve));
 }

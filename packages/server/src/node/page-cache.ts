@@ -8,8 +8,7 @@
 import { close, openSync, readv } from 'node:fs';
 import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { Env } from '../env.ts';
-import { sleep } from '../sleep.ts';
+import { type Env, sleep } from '../env.ts';
 
 const CHUNK_BYTES = 1024 * 1024;
 /** A smaller file takes few page faults. */

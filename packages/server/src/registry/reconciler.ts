@@ -42,7 +42,7 @@ export class Reconciler {
   readonly #checks: Checks;
   /** Aborted to start the next pass. */
   #wake = new AbortController();
-  #isStopped = false;
+  readonly #stop = new AbortController();
 
   constructor(client: RecipeClient, env: Env, zone: Zone, probe: Probe) {
     this.#client = client;
@@ -57,19 +57,23 @@ export class Reconciler {
       this.#wake = new AbortController();
       try {
         await this.#waitForChange(await this.#pass());
-        await sleep(this.#env, PAUSE_MS);
+        await sleep(this.#env, PAUSE_MS, this.#stop.signal);
       } catch (error) {
         if (this.#isStopped) return;
         this.#env.log.log('warn', 'updating the service registry failed; retrying', { error });
-        await sleep(this.#env, RETRY_MS);
+        await sleep(this.#env, RETRY_MS, this.#stop.signal);
       }
     }
   }
 
   stop(): void {
-    this.#isStopped = true;
+    this.#stop.abort();
     this.#checks.assign([]);
     this.#wake.abort();
+  }
+
+  get #isStopped(): boolean {
+    return this.#stop.signal.aborted;
   }
 
   async #waitForChange(revision: number): Promise<void> {
