@@ -4,13 +4,13 @@
 export type Bytes = Uint8Array | string;
 
 const encoder = new TextEncoder();
-const decoder = new TextDecoder();
+const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
 
 export function toBytes(value: Bytes): Uint8Array {
   return typeof value === 'string' ? encoder.encode(value) : value;
 }
 
-/** Decodes UTF-8. Invalid bytes become replacement characters. */
+/** Decodes UTF-8. Invalid bytes become replacement characters, and a leading byte order mark is kept. */
 export function toText(value: Uint8Array): string {
   return decoder.decode(value);
 }

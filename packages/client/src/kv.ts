@@ -46,10 +46,10 @@ export class Kv {
     return toRangeResult(await this.rpc.unary(KV.Range, rangeRequest(selector, options), 'read', options));
   }
 
-  /** Number of keys in a range. */
+  /** Number of keys in a range. The protocol cannot filter what it counts. */
   async count(
     selector: KeySelector,
-    options: Omit<RangeOptions, 'countOnly'> & CallOptions = {},
+    options: Pick<RangeOptions, 'revision' | 'serializable'> & CallOptions = {},
   ): Promise<number> {
     return (await this.range(selector, { ...options, countOnly: true })).count;
   }

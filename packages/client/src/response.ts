@@ -54,7 +54,7 @@ export class KeyValue {
 
   /** The value parsed as JSON. The type is the caller's claim: nothing checks it. */
   json<T>(): T {
-    return JSON.parse(this.text) as T;
+    return JSON.parse(this.text.replace(/^\uFEFF/, '')) as T;
   }
 }
 

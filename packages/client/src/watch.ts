@@ -30,7 +30,7 @@ export interface WatchOptions {
   readonly progress?: boolean;
   /** Let the server split large revisions into several messages (they are joined here). */
   readonly fragment?: boolean;
-  /** End rather than stay on a member that lost its leader. */
+  /** Leave a member that lost its leader, and resume on one that has a leader, however long that takes. */
   readonly requireLeader?: boolean;
   /**
    * How long the first creation may take; the watch then outlives any disconnection. `Infinity`: for ever.

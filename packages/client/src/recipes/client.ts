@@ -1,4 +1,5 @@
 /** What the recipes need from a client, and the helpers they share. */
+import { deferred } from '../deferred.ts';
 import { ClientError, localError } from '../errors.ts';
 import type { Kv } from '../kv.ts';
 import type { KeySelector } from '../range.ts';
@@ -19,12 +20,12 @@ export interface RecipeClient {
 }
 
 export interface AbortOptions {
-  /** Aborting it fails the call with CANCELLED. */
+  /** Aborting it fails the call with CANCELLED. Writes that are under way, and clean-ups, are awaited. */
   readonly signal?: AbortSignal | undefined;
 }
 
 export interface WaitOptions extends AbortOptions {
-  /** How long to wait. Default: without limit. */
+  /** How long to wait for others. Each request still has its own timeout. Default: without limit. */
   readonly waitMs?: number | undefined;
 }
 
@@ -55,11 +56,10 @@ export class Wait {
   /** Repeats `read` once if it times out, as it does at a frozen member until a ping ends that connection. */
   async read<T>(read: () => Promise<T>): Promise<T> {
     try {
-      return await read();
+      return await unlessAborted(read, this.signal);
     } catch (error) {
       if (!isTimeout(error) || this.isOver) throw error;
-      throwIfAborted(this.signal);
-      return read();
+      return unlessAborted(read, this.signal);
     }
   }
 
@@ -78,6 +78,22 @@ export function isTimeout(error: unknown): boolean {
 
 export function throwIfAborted(signal: AbortSignal | undefined): void {
   if (signal?.aborted) throw localError('CANCELLED', 'the call was cancelled', signal.reason);
+}
+
+/** Stops waiting for `work` when `signal` is aborted. The work itself goes on, so it should not write. */
+export async function unlessAborted<T>(work: () => Promise<T>, signal: AbortSignal | undefined): Promise<T> {
+  throwIfAborted(signal);
+  const aborted = deferred<void>();
+  const onAbort = (): void => aborted.resolve();
+  signal?.addEventListener('abort', onAbort);
+  try {
+    const working = work();
+    await Promise.race([working, aborted.promise]);
+    throwIfAborted(signal);
+    return await working;
+  } finally {
+    signal?.removeEventListener('abort', onAbort);
+  }
 }
 
 /** The keys that operation `index` of a transaction read. */

@@ -5,7 +5,7 @@
  */
 import { deferred } from '../deferred.ts';
 import { ClientError } from '../errors.ts';
-import { type RecipeClient, throwIfAborted } from './client.ts';
+import { type RecipeClient, unlessAborted } from './client.ts';
 
 const MAX_PAUSE_MS = 1_000;
 /** Or as long as this many attempts: under overload, a fixed limit would let the retries keep it up. */
@@ -51,7 +51,7 @@ async function inTurn<T>(
   const line = lines.get(key) ?? new Set();
   lines.set(key, line.add(turn.resolve));
   try {
-    if (line.size > 1) await unlessAborted(turn.promise, signal);
+    if (line.size > 1) await unlessAborted(() => turn.promise, signal);
     return await work();
   } catch (error) {
     // In an outage, each would otherwise wait for the timeouts of all before it.
@@ -75,14 +75,5 @@ async function backOff(losses: number, attemptMs: number, signal: AbortSignal | 
   );
   const { promise, resolve } = deferred<void>();
   const timer = setTimeout(resolve, Math.random() * maxMs);
-  await unlessAborted(promise, signal).finally(() => clearTimeout(timer));
-}
-
-async function unlessAborted(wait: Promise<void>, signal: AbortSignal | undefined): Promise<void> {
-  throwIfAborted(signal);
-  const aborted = deferred<unknown>();
-  signal?.addEventListener('abort', aborted.resolve);
-  await Promise.race([wait, aborted.promise]);
-  signal?.removeEventListener('abort', aborted.resolve);
-  throwIfAborted(signal);
+  await unlessAborted(() => promise, signal).finally(() => clearTimeout(timer));
 }

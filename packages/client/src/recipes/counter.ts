@@ -1,7 +1,7 @@
 import { localError } from '../errors.ts';
 import type { KeyValue } from '../response.ts';
 import { compare, op } from '../txn.ts';
-import { type AbortOptions, type RecipeClient, throwIfAborted } from './client.ts';
+import { type AbortOptions, type RecipeClient, unlessAborted } from './client.ts';
 import { contend } from './contention.ts';
 import { Name } from './schemas.ts';
 import { validate } from './validation.ts';
@@ -27,8 +27,7 @@ export class Counter {
   async add(delta = 1, options: AbortOptions = {}): Promise<number> {
     const { client, key } = this;
     return contend(client, key, options.signal, async () => {
-      const current = await client.kv.get(key);
-      throwIfAborted(options.signal);
+      const current = await unlessAborted(() => client.kv.get(key), options.signal);
       const sum = countOf(current) + delta;
       if (!Number.isSafeInteger(delta) || !Number.isSafeInteger(sum))
         throw localError('INVALID_ARGUMENT', 'a counter holds integers of magnitude below 2^53');

@@ -4,7 +4,7 @@ import { localError } from '../errors.ts';
 import { between } from '../range.ts';
 import type { KeyValue } from '../response.ts';
 import { compare, op, type Txn } from '../txn.ts';
-import { type AbortOptions, type RecipeClient, type SessionOptions, throwIfAborted } from './client.ts';
+import { type AbortOptions, type RecipeClient, type SessionOptions, unlessAborted } from './client.ts';
 import { contend } from './contention.ts';
 
 export interface CreatedKey {
@@ -39,8 +39,7 @@ export async function createSequentialKey(
 ): Promise<CreatedKey> {
   const sequence = `${prefix}~sequence`;
   const attempt = async (): Promise<CreatedKey | null> => {
-    const next = (await client.kv.get(sequence))?.version ?? 0;
-    throwIfAborted(options.signal);
+    const next = (await unlessAborted(() => client.kv.get(sequence), options.signal))?.version ?? 0;
     if (next >= 10 ** DIGITS) throw localError('INVALID_ARGUMENT', 'the sequence is exhausted');
     const key = prefix + String(next).padStart(DIGITS, '0');
     const result = await client.kv

@@ -14,16 +14,7 @@ import type { Bytes } from '../bytes.ts';
 import { localError } from '../errors.ts';
 import { prefix } from '../range.ts';
 import { compare, type Op, op } from '../txn.ts';
-import {
-  countRead,
-  discard,
-  keysRead,
-  type RecipeClient,
-  renew,
-  throwIfAborted,
-  Wait,
-  type WaitOptions,
-} from './client.ts';
+import { countRead, discard, keysRead, type RecipeClient, renew, Wait, type WaitOptions } from './client.ts';
 import { Name, TtlSec } from './schemas.ts';
 import { validate } from './validation.ts';
 
@@ -77,7 +68,6 @@ export class Queue {
     try {
       for (;;) {
         const { id, revision } = await wait.read(() => this.findItem(waiter));
-        throwIfAborted(options.signal);
         const delivery = id === undefined ? null : await this.claim(id, ttlSec, waiter);
         if (delivery !== null) {
           // The delivery's time is running, and the claim has already removed the waiter's key.
