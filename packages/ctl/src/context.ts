@@ -69,10 +69,11 @@ export class Context {
     return this.connect(options, { login: endpoints === undefined });
   }
 
-  /** Like `client`, but independent of the global flags. */
+  /** Like `client`, but takes only timeouts and sizes from the global flags. */
   async connect(options: ConnectOptions, { login }: { login: boolean }): Promise<Client> {
+    const limits = this.limits();
     try {
-      const client = connect(options);
+      const client = connect({ ...limits, ...options });
       this.clients.push(client);
       if (login) await client.auth.login();
       return client;
@@ -114,8 +115,6 @@ export class Context {
       !globals.bool('insecure-transport');
     this.credentials ??= this.readCredentials();
     const auth = await this.credentials;
-    const maxSendBytes = Number(globals.int('max-request-bytes'));
-    const maxReceiveBytes = Number(globals.int('max-recv-bytes'));
     return {
       endpoints,
       ...(secure && {
@@ -128,6 +127,14 @@ export class Context {
         },
       }),
       ...(auth && { auth }),
+    };
+  }
+
+  private limits(): Partial<ConnectOptions> {
+    const { globals } = this;
+    const maxSendBytes = Number(globals.int('max-request-bytes'));
+    const maxReceiveBytes = Number(globals.int('max-recv-bytes'));
+    return {
       callTimeoutMs: this.timeoutMs,
       connectTimeoutMs: globals.durationMs('dial-timeout'),
       keepaliveTimeMs: globals.durationMs('keepalive-time'),

@@ -11,6 +11,7 @@ import { type Client, prefix as withPrefix } from '@quorate/client';
 import type { CommandLine, Run } from '../command.ts';
 import type { Context } from '../context.ts';
 import { CommandError, callErrorText, ExitCode } from '../exit.ts';
+import { interruption } from '../interrupt.ts';
 import { encodeRaw } from '../raw-text.ts';
 
 export interface PerfLoad {
@@ -66,8 +67,8 @@ export async function checkPerf(context: Context, line: CommandLine, load: PerfL
   let sent = 0;
   const latenciesSec: number[] = [];
   const errors = new Map<string, number>();
-  await together(load.clients, async () => {
-    while (sent < total && performance.now() - startMs < load.seconds * 1000) {
+  await runClients(context, client, prefix, load.clients, async (signal) => {
+    while (!signal.aborted && sent < total && performance.now() - startMs < load.seconds * 1000) {
       // Writes are spaced evenly to hold the target rate.
       const dueMs = startMs + (sent++ * 1000) / load.writesPerSec;
       const waitMs = dueMs - performance.now();
@@ -147,8 +148,8 @@ export async function checkDataScale(
   );
   let sent = 0;
   const errors = new Map<string, number>();
-  await together(load.clients, async () => {
-    while (sent < load.keys) {
+  await runClients(context, client, prefix, load.clients, async (signal) => {
+    while (!signal.aborted && sent < load.keys) {
       sent += 1;
       const key = Buffer.concat([prefix, randomBytes(SCALE_BYTES)]);
       await client.kv
@@ -156,8 +157,7 @@ export async function checkDataScale(
         .catch((error: unknown) => count(errors, callErrorText(error)));
     }
   });
-  const after = await residentBytes(endpoints);
-  await cleanUp(context, client, line);
+  const after = await residentBytes(endpoints).finally(() => cleanUp(context, client, line));
   if (errors.size > 0) {
     context.io.stdout('FAIL: too many errors\n');
     for (const [text, times] of errors) context.io.stdout(`FAIL: ERROR(${text}) -> ${times}\n`);
@@ -168,7 +168,7 @@ export async function checkDataScale(
 }
 
 async function requireEmptyPrefix(client: Client, prefix: string, check: string): Promise<void> {
-  if ((await client.kv.count(withPrefix(encodeRaw(prefix)), { limit: 1 })) === 0) return;
+  if ((await client.kv.count(withPrefix(encodeRaw(prefix)))) === 0) return;
   const quoted = JSON.stringify(prefix);
   throw new CommandError(
     ExitCode.INVALID_INPUT,
@@ -209,8 +209,19 @@ async function residentBytes(endpoints: readonly string[]): Promise<number> {
   );
 }
 
-async function together(clients: number, work: () => Promise<void>): Promise<void> {
-  await Promise.all(Array.from({ length: clients }, work));
+/** Runs `work` so many times at once. An interruption deletes the keys, which would block the next check. */
+async function runClients(
+  context: Context,
+  client: Client,
+  prefix: Uint8Array,
+  clients: number,
+  work: (signal: AbortSignal) => Promise<void>,
+): Promise<void> {
+  const { signal, stop } = interruption(context);
+  await Promise.all(Array.from({ length: clients }, () => work(signal))).finally(stop);
+  if (!signal.aborted) return;
+  await client.kv.delete(withPrefix(prefix), NO_LIMIT);
+  throw new CommandError(ExitCode.INTERRUPTED, '');
 }
 
 function pause(ms: number): Promise<void> {

@@ -22,7 +22,8 @@ export const get: Run = async (context, { args, flags }) => {
     return;
   }
   const whole = RangeResponse.empty();
-  for await (const { rangeResponse } of client.stream(KV.RangeStream, request)) {
+  const { timeoutMs } = context;
+  for await (const { rangeResponse } of client.stream(KV.RangeStream, request, { timeoutMs })) {
     if (!rangeResponse) continue;
     for (const kv of rangeResponse.kvs) whole.kvs.push(kv);
     whole.header = rangeResponse.header ?? whole.header;
@@ -55,8 +56,10 @@ export const compaction: Run = async (context, { args, flags }) => {
   }
   const physical = flags.bool('physical');
   const client = await context.client();
-  // Physical removal can take arbitrarily long.
-  const timeoutMs = physical ? Number.POSITIVE_INFINITY : context.timeoutMs;
+  // Physical removal can take arbitrarily long, but a server that cannot be reached should not.
+  const isUnlimited = physical && !context.globals.has('command-timeout');
+  if (isUnlimited) await client.cluster.memberList({ serializable: true });
+  const timeoutMs = isUnlimited ? Number.POSITIVE_INFINITY : context.timeoutMs;
   await client.call(KV.Compact, { revision, physical }, 'write', { timeoutMs });
   context.io.stdout(`compacted revision ${revision}\n`);
 };

@@ -106,11 +106,12 @@ async function follow(context: Context, client: Client, name: string, signal: Ab
   }
 }
 
+/** The default of etcd's client, which also takes it for a TTL of 0 or less. */
 const SESSION_TTL_SEC = 60;
 
 /** The command timeout applies to opening the session, but not to waiting for the lock or leadership. */
 function openSession(client: Client, ttlSec: number): Promise<LeaseSession> {
-  return openLeaseSession(client, { ttlSec }).catch(failed);
+  return openLeaseSession(client, { ttlSec: ttlSec > 0 ? ttlSec : SESSION_TTL_SEC }).catch(failed);
 }
 
 function failed(error: unknown): never {

@@ -22,7 +22,8 @@ import { encodeRaw } from '../raw-text.ts';
 interface Invocation {
   readonly client: Client;
   readonly flags: FlagValues;
-  readonly signal: AbortSignal;
+  /** From this call on, SIGINT and SIGTERM abort the returned signal instead of ending the process. */
+  catchSignals(): AbortSignal;
   print(json: object, lines: readonly (string | Uint8Array)[]): void;
 }
 
@@ -40,10 +41,15 @@ export async function runAction(
       context.io.stdout(Buffer.concat([Buffer.from(line), Buffer.from('\n')]));
   };
   const client = await context.client();
-  const { signal, stop } = interruption(context);
+  let stop = (): void => {};
+  const catchSignals = (): AbortSignal => {
+    const interrupt = interruption(context);
+    stop = interrupt.stop;
+    return interrupt.signal;
+  };
   const action: Action = actions[name];
   try {
-    await action({ client, flags, signal, print }, ...args);
+    await action({ client, flags, catchSignals, print }, ...args);
   } finally {
     stop();
   }
@@ -57,14 +63,14 @@ export const actions = {
   'session heartbeat': ({ client }, id) => client.lease.keepAliveOnce(parseSession(id)),
   'session close': ({ client }, id) => client.lease.revoke(parseSession(id)),
 
-  async create({ client, flags, signal, print }, key, value = '') {
+  async create({ client, flags, print }, key, value = '') {
     const create = flags.bool('sequential') ? createSequentialKey : createKey;
-    const options = { ...sessionOf(flags), signal };
-    const created = await orFail(create(client, key, encodeRaw(value), options), 'the key already exists');
+    const creation = create(client, textKey(key), encodeRaw(value), sessionOf(flags));
+    const created = await orFail(creation, 'the key already exists');
     print(created, [created.key]);
   },
   async sequence({ client, print }, prefix) {
-    const kvs = await listSequentialKeys(client, prefix);
+    const kvs = await listSequentialKeys(client, textKey(prefix));
     const keys = kvs.map((kv) => ({ key: kv.name, value: kv.text, revision: kv.createRevision }));
     print(
       { keys },
@@ -76,11 +82,14 @@ export const actions = {
     orFail(new Barrier(client, name).hold(sessionOf(flags)), 'the barrier is held'),
   'barrier release': ({ client }, name) =>
     orFail(new Barrier(client, name).release(), 'the barrier is not held'),
-  'barrier wait': ({ client, flags, signal }, name) =>
-    orFail(new Barrier(client, name).wait({ ...waitOf(flags), signal }), 'the barrier is held'),
+  'barrier wait': ({ client, flags, catchSignals }, name) =>
+    orFail(
+      new Barrier(client, name).wait({ ...waitOf(flags), signal: catchSignals() }),
+      'the barrier is held',
+    ),
 
-  async 'counter add'({ client, flags, signal, print }, name) {
-    const value = await new Counter(client, name).add(Number(flags.int('delta')), { signal });
+  async 'counter add'({ client, flags, print }, name) {
+    const value = await new Counter(client, name).add(Number(flags.int('delta')));
     print({ value }, [String(value)]);
   },
   async 'counter get'({ client, print }, name) {
@@ -92,8 +101,8 @@ export const actions = {
     const id = await new Queue(client, name).push(encodeRaw(value));
     print({ id }, [id]);
   },
-  async 'queue take'({ client, flags, signal, print }, name) {
-    const options = { ...waitOf(flags), ttlSec: Number(flags.int('ttl')), signal };
+  async 'queue take'({ client, flags, catchSignals, print }, name) {
+    const options = { ...waitOf(flags), ttlSec: Number(flags.int('ttl')), signal: catchSignals() };
     const delivery = await orFail(new Queue(client, name).take(options), 'no item is ready');
     print({ ...delivery, value: toText(delivery.value) }, [delivery.receipt, delivery.value]);
   },
@@ -134,7 +143,8 @@ export const actions = {
     const listing = await registry.list(name, filterOf(flags));
     print(listing, instanceLines(listing));
   },
-  async 'service watch'({ client, flags, signal, print }, name) {
+  async 'service watch'({ client, flags, catchSignals, print }, name) {
+    const signal = catchSignals();
     try {
       for await (const listing of new ServiceRegistry(client).watch(name, { ...filterOf(flags), signal }))
         print(listing, [...instanceLines(listing), '']);
@@ -153,6 +163,12 @@ async function orFail<T>(pending: Promise<T | null | false>, message: string): P
   const result = await pending;
   if (result === null || result === false) throw new CommandError(ExitCode.ERROR, message);
   return result;
+}
+
+/** The recipes take keys as text, in which all invalid bytes would become the same character. */
+function textKey(word: string): string {
+  if (!word.isWellFormed()) throw badArgs('the key must be valid UTF-8');
+  return word;
 }
 
 function parseSession(text: string): bigint {

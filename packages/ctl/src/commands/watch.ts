@@ -82,7 +82,7 @@ async function follow(context: Context, client: Client, request: WatchRequest): 
     startRevision: flags.int('rev'),
     previous: flags.bool('prev-kv'),
     progress: flags.bool('progress-notify'),
-    // Like etcdctl, do not keep listening to a member that has lost its leader.
+    // A member that has lost its leader would stay silent, while another endpoint may have news.
     requireLeader: true,
     establishTimeoutMs: Number.POSITIVE_INFINITY,
   });
