@@ -18,7 +18,7 @@
  *     voters it then tells the followers, which commit what they hold too (decision 0021).
  *   - A snapshot in the store before the WAL restarts after it (`../snapshots/installer.ts`).
  *   - The commit index before nothing: it can be learned again, so it is saved with the next append. That of
- *     a membership change is saved at once, since the only member to learn it from may be about to exit.
+ *     a membership change is saved at once, and a removal is applied only after that (`commit-gate.ts`).
  *
  * Proposals that arrive during a leader's append wait and form the next one (group commit).
  * Read next: `proposal-batcher.ts`, `commit-delay.ts`, `../apply/apply-loop.ts`.
@@ -51,6 +51,7 @@ import type { TurnEnd } from '../member/turn-end.ts';
 import type { OutgoingSnapshots } from '../snapshots/outgoing.ts';
 import type { MessageKind, Network, PeerReport } from '../transport/network.ts';
 import { CommitDelay } from './commit-delay.ts';
+import { CommitGate } from './commit-gate.ts';
 import { ConfigChanges } from './config-changes.ts';
 import { ProposalBatcher } from './proposal-batcher.ts';
 import type { Proposals } from './proposals.ts';
@@ -119,6 +120,7 @@ export class Driver {
   readonly #options: DriverOptions;
   readonly #batcher: ProposalBatcher;
   readonly #commitDelay: CommitDelay;
+  readonly #commitGate: CommitGate;
   readonly #fastestSync = new RecentMinimum();
   readonly #changes: ConfigChanges;
   readonly #pending: PendingReady[] = [];
@@ -158,6 +160,7 @@ export class Driver {
     const status = node.status();
     this.#term = status.hardState.term;
     this.#recoveredCommit = storage.initialState().hardState.commit;
+    this.#commitGate = new CommitGate(this.#recoveredCommit, (entries) => options.onCommitted(entries));
     this.#committedIndex = this.#recoveredCommit;
     this.#appliedIndex = status.applied;
     snapshots.onReady(() => {
@@ -389,7 +392,7 @@ export class Driver {
     if (ready.committedEntries.length > 0) {
       // So that the other members append and apply meanwhile, instead of waiting for this one.
       this.#options.network.flush();
-      this.#options.onCommitted(ready.committedEntries);
+      this.#commitGate.pass(ready);
     }
     for (const context of ready.droppedReads) reads.dropped(context);
     for (const context of ready.unsettledReads) reads.unsettled(context);
@@ -420,6 +423,7 @@ export class Driver {
     else {
       this.#paused = true;
       this.#options.proposals.loseTrack();
+      this.#commitGate.clear();
       this.#options.onSnapshot(snapshot, (onDurable) =>
         this.#append(ready, pending, () => {
           this.#paused = false;
@@ -492,7 +496,9 @@ export class Driver {
       this.#send(messages, 'raftBeforeFollowerSend');
       last = sequence;
     }
-    if (last > 0) this.#options.node.persisted(last);
+    if (last === 0) return;
+    this.#options.node.persisted(last);
+    this.#commitGate.persisted(last);
   }
 
   #send(messages: readonly Message[], failpointName: string): void {

@@ -206,6 +206,28 @@ describe('removing', () => {
     await cluster.put(await cluster.leader(), 'k', 'v');
   });
 
+  test('one of two sends the other away only once its own disk knows that the removal is committed', async () => {
+    const cluster = new SimCluster(18, ['a', 'b'], { strictReconfigCheck: false });
+    await cluster.bootstrap();
+    await cluster.pass(6000);
+    const leader = await cluster.leader();
+    const name = cluster.nameOf(leader);
+    const other = cluster.others(leader)[0]!;
+    cluster.host(name).diskDelayMs = 200;
+    leader.cluster.remove(other.memberId, Number.POSITIVE_INFINITY, () => {});
+    await cluster.pass(100);
+    // The entry is still written, but not its commit index.
+    cluster.host(name).stalled = true;
+    await cluster.pass(3_000);
+    expect(other.isRemoved(other.memberId)).toBe(true);
+    expect(other.ended).toBe(false);
+    cluster.crash(name);
+    const survivor = await cluster.start(name);
+    expect(code(await cluster.until(other.stopped))).toBe('MEMBER_REMOVED');
+    await cluster.put(await cluster.leader(), 'k', 'v');
+    expect(survivor.members()).toHaveLength(1);
+  });
+
   test('the removed leader of two stays until the other, which was down, knows of the removal', async () => {
     const cluster = new SimCluster(17, ['a', 'b']);
     await cluster.bootstrap();
