@@ -232,8 +232,8 @@ export class MvccStore implements Store {
     this.#scan(options, () => new SelectionRead(this.#view, options), done, caller);
   }
 
-  children(parent: Uint8Array, done: Callback<readonly KeyRecord[]>): void {
-    this.#scan({ revision: this.revision }, () => new ChildrenRead(this.#view, parent), done);
+  children(parent: Uint8Array, done: Callback<readonly KeyRecord[]>, caller?: Cancellable): void {
+    this.#scan({ revision: this.revision }, () => new ChildrenRead(this.#view, parent), done, caller);
   }
 
   /** A read that has held up a compaction for too long starts again, if its revision allows. */

@@ -328,7 +328,7 @@ export interface Store {
    * but not `a/b` or `a/b/c/`. Deeper keys cost next to nothing. Yields and fails like a `range` that
    * names its revision, or with `RangeError` if `parent` is empty or ends in 0xff.
    */
-  children(parent: Uint8Array, done: Callback<readonly KeyRecord[]>): void;
+  children(parent: Uint8Array, done: Callback<readonly KeyRecord[]>, caller?: Cancellable): void;
   /** `range` without yielding, for the applier and tests. */
   rangeSync(options: RangeOptions): RangeResult;
   /** The total length of the current keys in `range`. Visits them in the index, without yielding. */

@@ -54,8 +54,12 @@ export class HistoryHash implements HistoryRead<HashResult> {
     this.#records = new LogCursor(view.records, 0, revision);
   }
 
-  step(clockMs: () => number, deadlineMs: number): HashResult | null {
-    const outOfTime = (): boolean => clockMs() >= deadlineMs;
+  get heldBytes(): number {
+    return this.#superseded.bytes;
+  }
+
+  step(clockMs: () => number, deadlineMs: number, roomBytes = Number.POSITIVE_INFINITY): HashResult | null {
+    const outOfTime = (): boolean => clockMs() >= deadlineMs || this.heldBytes >= roomBytes;
     const compactRevision = this.oldestRevision;
     if (compactRevision >= 0 && !(this.#findSuperseded(outOfTime) && this.#findAlive(outOfTime))) return null;
     const ended = this.#records.scan(outOfTime, (main, sub, frame) => {
