@@ -1,6 +1,6 @@
 /** Small requests with large answers, outside the JSON gateway. */
 import { once } from 'node:events';
-import { type ClientHttp2Session, connect } from 'node:http2';
+import { type ClientHttp2Session, connect, constants } from 'node:http2';
 import { text } from 'node:stream/consumers';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { DomainError } from '../../src/errors.ts';
@@ -40,6 +40,40 @@ test.each([
   expect((await text(stream)).endsWith(ending)).toBe(true);
   expect(hold).toHaveBeenCalledOnce();
   expect(hold.mock.calls[0]![0]).toBeGreaterThan(VALUE.length);
+});
+
+/** Lets one unread answer to a listing fill its limiter. */
+async function fillWithUnread(method: string, path: string, body = ''): Promise<void> {
+  const { hold } = ResponseMemoryLimiter.prototype;
+  vi.spyOn(ResponseMemoryLimiter.prototype, 'hold').mockImplementationOnce(function (
+    this: ResponseMemoryLimiter,
+  ) {
+    // The transport may take all of so short an answer, which would release it.
+    return { ...hold.call(this, 64 * 1024 * 1024, () => {}), release() {} };
+  });
+  const stream = session.request({ ':method': method, ':path': path }, { endStream: false });
+  await once(stream.on('error', () => {}).end(body), 'response');
+}
+
+const LIST = JSON.stringify({ key: b64('a'), range_end: b64('z'), serializable: true });
+
+test('a v2 key is read while a slow reader holds up the listings', async () => {
+  await fillWithUnread('GET', '/v2/keys/');
+  expect((await ask(http.port, '/v2/keys/k')).body).toContain(ESCAPED);
+});
+
+test.each([
+  ['GET', '/v2/keys/', ''],
+  ['POST', '/v3/kv/range', LIST],
+  ['POST', '/v3/lease/leases', '{}'],
+])('%s %s waits behind a slow reader, until its own client goes', async (method, path, body) => {
+  await (method === 'GET' ? fillWithUnread(method, path) : fillWithUnread(method, '/v3/kv/range', LIST));
+  const enter = vi.spyOn(ResponseMemoryLimiter.prototype, 'enter');
+  const withdraw = vi.spyOn(ResponseMemoryLimiter.prototype, 'withdraw');
+  const stream = session.request({ ':method': method, ':path': path }, { endStream: false }).end(body);
+  await vi.waitFor(() => expect(enter).toHaveBeenCalled(), 10_000);
+  stream.on('error', () => {}).close(constants.NGHTTP2_CANCEL);
+  await vi.waitFor(() => expect(withdraw).toHaveReturnedWith(true), 10_000);
 });
 
 test('a recipe that reads waits for room', async () => {

@@ -228,14 +228,17 @@ export class Gateway {
     const patienceMs =
       kind === 'quorum' && localRead === null ? member.limits.requestTimeoutMs : Number.POSITIVE_INFINITY;
     const queuedMs = env.monotonicMs();
-    const enter = (request: Uint8Array): void =>
-      limiter.enter(() => {
+    const enter = (request: Uint8Array): void => {
+      const start = (): void => {
         this.#queueBudget.release(queuedBytes);
         if (env.monotonicMs() - queuedMs > patienceMs) refuse(call, 'REQUEST_TIMED_OUT');
         holdsSlot = call.checkDeadline();
         if (holdsSlot) handler.handle(request, call);
         else limiter.leave();
-      });
+      };
+      limiter.enter(start);
+      call.onCancel(() => limiter.withdraw(start) && this.#queueBudget.release(queuedBytes));
+    };
     // The handler refuses what fails the check.
     if (localRead === null || checkCall(call, member) !== null) enter(message);
     else {

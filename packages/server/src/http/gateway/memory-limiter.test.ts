@@ -58,3 +58,18 @@ test('while the held responses are within the limit, one range runs however larg
   limiter.leave();
   expect(started).toBe(1);
 });
+
+test('a task whose caller goes while it waits leaves the queue, and one that runs keeps its place', async () => {
+  const limiter = new ResponseMemoryLimiter(new SimEnv(1), 1);
+  const cancels: (() => void)[] = [];
+  const caller = { onCancel: (listener: () => void) => void cancels.push(listener) };
+  const first = Promise.withResolvers<void>();
+  const running = limiter.run(() => first.promise, caller);
+  const waiting = limiter.run(() => expect.unreachable(), caller);
+  for (const cancel of cancels) cancel();
+  await waiting;
+  expect(limiter.isFull).toBe(true);
+  first.resolve();
+  await running;
+  expect(limiter.isFull).toBe(false);
+});

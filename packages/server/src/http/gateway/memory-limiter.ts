@@ -34,7 +34,8 @@ export class ResponseMemoryLimiter {
   #expectedBytes = 0;
   /** `sinceMs` is when the client stalled, or Infinity if it has not. */
   readonly #held = new Map<BufferedResponse, { sinceMs: number; readonly disconnect: () => void }>();
-  readonly #waiting: (() => void)[] = [];
+  /** Oldest first. */
+  readonly #waiting = new Set<() => void>();
   #isAdmitting = false;
   #timer: Timer | null = null;
 
@@ -45,7 +46,7 @@ export class ResponseMemoryLimiter {
 
   /** Whether `enter` would queue. */
   get isFull(): boolean {
-    return this.#waiting.length > 0 || !this.#hasRoom();
+    return this.#waiting.size > 0 || !this.#hasRoom();
   }
 
   /** Runs `start` now or when there is room; `leave` must follow once. */
@@ -53,7 +54,15 @@ export class ResponseMemoryLimiter {
     if (!this.isFull) {
       this.#running++;
       start();
-    } else this.#waiting.push(start);
+    } else this.#waiting.add(start);
+  }
+
+  /**
+   * Takes `start` out of the queue, where a slow reader can keep it for minutes.
+   * @returns whether it waited
+   */
+  withdraw(start: () => void): boolean {
+    return this.#waiting.delete(start);
   }
 
   /** Like `enter`, but gives up after `timeoutMs`. @returns whether it entered */
@@ -64,7 +73,7 @@ export class ResponseMemoryLimiter {
         resolve(true);
       };
       const timer = this.#env.setTimer(timeoutMs, () => {
-        this.#waiting.splice(this.#waiting.indexOf(start), 1);
+        this.withdraw(start);
         resolve(false);
       });
       this.enter(start);
@@ -76,9 +85,14 @@ export class ResponseMemoryLimiter {
     this.#admit();
   }
 
-  /** Runs `task` when there is room, and leaves when it is settled. */
-  async run(task: () => Promise<void>): Promise<void> {
-    await new Promise<void>((resolve) => this.enter(resolve));
+  /** Runs `task` when there is room, and leaves when it is settled. If `caller` goes first, it never runs. */
+  async run(task: () => Promise<void>, caller: { onCancel(listener: () => void): void }): Promise<void> {
+    const hasEntered = await new Promise<boolean>((resolve) => {
+      const start = (): void => resolve(true);
+      this.enter(start);
+      caller.onCancel(() => this.withdraw(start) && resolve(false));
+    });
+    if (!hasEntered) return;
     try {
       await task();
     } finally {
@@ -140,9 +154,11 @@ export class ResponseMemoryLimiter {
     if (this.#isAdmitting) return;
     this.#isAdmitting = true;
     try {
-      while (this.#waiting.length > 0 && this.#hasRoom()) {
+      for (const start of this.#waiting) {
+        if (!this.#hasRoom()) break;
+        this.#waiting.delete(start);
         this.#running++;
-        this.#waiting.shift()!();
+        start();
       }
     } finally {
       this.#isAdmitting = false;
@@ -152,7 +168,7 @@ export class ResponseMemoryLimiter {
   #tick(): void {
     this.#timer = null;
     const nowMs = this.#env.monotonicMs();
-    const isContended = this.#waiting.length > 0 && !this.#hasRoom();
+    const isContended = this.#waiting.size > 0 && !this.#hasRoom();
     for (const [held, { sinceMs, disconnect }] of [...this.#held]) {
       if (nowMs - sinceMs < (isContended ? CONTENDED_STALL_MS : MAX_STALL_MS)) continue;
       disconnect();

@@ -1,30 +1,37 @@
-/** What a decoded Range or Txn will read and wait for. It mirrors `services/kv/kv.ts`. */
+/** What a decoded request will read and wait for. It mirrors the services, above all `services/kv/kv.ts`. */
 import { services } from '@quorate/proto';
 import type { Fields } from '../json/decode.ts';
 
 const { Range, Txn } = services['etcdserverpb.KV'];
+const { LeaseLeases, LeaseTimeToLive } = services['etcdserverpb.Lease'];
+const { Leader } = services['v3electionpb.Election'];
 
 type Step = Record<string, Fields>;
 
 /** Whether it has to wait for other members. */
 export function needsQuorum(path: string, request: Fields): boolean {
-  if (path !== Txn.path) return path === Range.path && request.serializable !== true;
+  if (path === Range.path) return request.serializable !== true;
+  if (path !== Txn.path) return path === Leader.path || path === LeaseTimeToLive.path;
   return !stepsOf(request).every(({ requestRange }) => requestRange?.serializable === true);
 }
 
-/** The same read without that wait; null for a write. */
+/** The same read without that wait; null if there is none, as for a write. */
 export function asSerializable(path: string, request: Fields): Fields | null {
   if (path === Range.path) return { ...request, serializable: true };
-  if (stepsOf(request).some(({ requestRange }) => requestRange === undefined)) return null;
+  if (path !== Txn.path || stepsOf(request).some(({ requestRange }) => requestRange === undefined))
+    return null;
   const [success, failure] = branchesOf(request).map((steps) =>
     steps.map(({ requestRange }) => ({ requestRange: { ...requestRange, serializable: true } })),
   );
   return { ...request, success, failure };
 }
 
-/** How many records its response can have: infinite with a range of keys, and 0 for other methods. */
+/** How many records its response can have: infinite for a list, and 0 if the response is always small. */
 export function maxRecords(path: string, request: Fields): number {
-  if (path !== Txn.path) return path === Range.path ? maxKeys(request) : 0;
+  if (path === Range.path) return maxKeys(request);
+  if (path === Leader.path) return 1;
+  const isList = path === LeaseLeases.path || (path === LeaseTimeToLive.path && request.keys === true);
+  if (path !== Txn.path) return isList ? Number.POSITIVE_INFINITY : 0;
   return Math.max(
     ...branchesOf(request).map((steps) => steps.reduce((sum, step) => sum + maxStepRecords(step), 0)),
   );

@@ -33,7 +33,7 @@ export function limitRanges(handlers: HandlerTable, limiter: ResponseMemoryLimit
     kind: 'unary',
     handle(request, call) {
       limiter
-        .run(() => new Promise((done) => serve(request, call, done)))
+        .run(() => new Promise((done) => serve(request, call, done)), call)
         .catch((error: Error) => call.fail(Status.INTERNAL, error.message));
     },
   });

@@ -49,6 +49,12 @@ export class Exchange implements Visitor {
     });
   }
 
+  /** Calls `listener` once the exchange is `cancelled`, at once if it is already. */
+  onCancel(listener: () => void): void {
+    if (this.cancelled) listener();
+    else this.response.once('close', listener);
+  }
+
   get peer(): string {
     return `${remoteAddressOf(this.request.socket)}:${this.request.socket.remotePort}`;
   }

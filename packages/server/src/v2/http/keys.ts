@@ -44,6 +44,8 @@ export class KeysEndpoint {
   readonly #hub: WatchHub;
   readonly #stats: Stats;
   readonly #reads: ResponseMemoryLimiter;
+  /** For single keys while `#reads` is full: the slow reader of a listing must not block a leader's lock. */
+  readonly #keyReads: ResponseMemoryLimiter;
   /** Only holds answers. A small write never waits for room, since it may refresh a leader's TTL. */
   readonly #writes: ResponseMemoryLimiter;
   /** These wait for room, or a few dozen at once would cut off each other's answers. */
@@ -60,13 +62,12 @@ export class KeysEndpoint {
     this.#hub = hub;
     this.#stats = stats;
     this.#reads = new ResponseMemoryLimiter(member.env);
+    this.#keyReads = new ResponseMemoryLimiter(member.env);
     this.#writes = new ResponseMemoryLimiter(member.env);
     this.#largeWrites = new ResponseMemoryLimiter(member.env);
     this.#scheduler = new WorkScheduler(member.env);
     void member.stopped.then(() => {
-      this.#reads.close();
-      this.#writes.close();
-      this.#largeWrites.close();
+      for (const limiter of [this.#reads, this.#keyReads, this.#writes, this.#largeWrites]) limiter.close();
     });
   }
 
@@ -143,12 +144,23 @@ export class KeysEndpoint {
 
   async #get(call: Call): Promise<void> {
     if (call.request.quorum) await confirmRead(this.#member);
-    await this.#reads.run(() => restartIfOvertaken((attempt) => this.#read(call, attempt)));
+    const limiter =
+      this.#reads.isFull && !this.#isDirectory(call.request.path) ? this.#keyReads : this.#reads;
+    await limiter.run(
+      () => restartIfOvertaken((attempt) => this.#read(call, attempt, limiter)),
+      call.exchange,
+    );
+  }
+
+  #isDirectory(path: string): boolean {
+    const node = findNode(storeOf(this.#member), path);
+    return !('error' in node) && node.dir === true;
   }
 
   async #read(
     { exchange, request: { path, recursive }, identity, need }: Call,
     attempt: number,
+    limiter: ResponseMemoryLimiter,
   ): Promise<void> {
     if (exchange.cancelled) return;
     // Nothing is awaited until the read has begun: permissions, index and nodes are those of one moment.
@@ -158,11 +170,11 @@ export class KeysEndpoint {
     const node = findNode(store, path);
     if (attempt === 1) this.#stats.count('get', !('error' in node));
     if ('error' in node) throw new KeyError(node.error, node.cause, index);
-    const records = node.dir ? await readDirectory(store, path, recursive) : [];
+    const records = node.dir ? await readDirectory(store, path, recursive, exchange) : [];
     const bytes = node.value?.length ?? sizeOf(records);
     const text = listingText({ path, node, records, nowMs: this.#member.env.wallMs() });
-    this.#reads.recordSize(bytes);
-    this.#send(exchange, 200, this.#headers(index), text, bytes, this.#reads);
+    limiter.recordSize(bytes);
+    this.#send(exchange, 200, this.#headers(index), text, bytes, limiter);
   }
 
   #send(

@@ -1,5 +1,6 @@
 /** Reads a directory at one revision and turns it into JSON, in pieces that do not hold up the event loop. */
 import {
+  type Cancellable,
   CompactedError,
   type KeyRecord,
   type RangeResult,
@@ -33,11 +34,12 @@ export async function readDirectory(
   store: Store,
   path: string,
   recursive: boolean,
+  caller?: Cancellable,
 ): Promise<readonly KeyRecord[]> {
-  if (!recursive) return promised((done) => store.children(nodeKey(path), done));
+  if (!recursive) return promised((done) => store.children(nodeKey(path), done, caller));
   // Without a revision, a read that a compaction overtakes would start again at a newer one.
   const range = { ...subtree(path), revision: store.revision, limit: 0 };
-  return (await promised<RangeResult>((done) => store.range(range, done))).records;
+  return (await promised<RangeResult>((done) => store.range(range, done, caller))).records;
 }
 
 /** Repeats a whole read, with its index, when the state at which it began is gone. */
