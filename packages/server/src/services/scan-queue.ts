@@ -4,12 +4,14 @@
  * A long read yields by itself. But a thousand short ones that are confirmed together, as when clients list
  * again after an election, would hold the heartbeats back and cause the next election.
  */
-import type { ReadThrottle, TurnClock } from '@quorate/mvcc';
+import { type ReadThrottle, Slicer, type TurnClock } from '@quorate/mvcc';
 import { type Cancellable, DomainError } from '../errors.ts';
 import type { Member } from '../member/member.ts';
 
 /** After this much time in reads, the sockets and timers get a turn. */
 const BUDGET_MS = 8;
+/** How long a large response is worked on before other requests get a turn. */
+const SLICE_MS = 2;
 
 export class ScanQueue {
   readonly #clock: TurnClock;
@@ -48,6 +50,17 @@ export class ScanQueue {
     this.#spentMs = 0;
     while (this.#waiting.length > 0 && this.#spentMs < BUDGET_MS) this.#measure(this.#waiting.shift()!);
   }
+}
+
+/** @param sharedBytes see `SlicerOptions` */
+export function createSlicer(clock: TurnClock, sharedBytes = Number.POSITIVE_INFINITY): Slicer {
+  return new Slicer({
+    monotonicMs: () => clock.monotonicMs(),
+    afterPoll: (callback) => clock.afterPoll(callback),
+    background: clock.background,
+    sliceMs: SLICE_MS,
+    sharedBytes,
+  });
 }
 
 export interface ReadContext {

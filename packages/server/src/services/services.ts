@@ -24,6 +24,7 @@ import { maintenanceHandlers } from './maintenance/maintenance.ts';
 import { MaintenanceMetrics } from './maintenance/maintenance-metrics.ts';
 import { createSnapshotService } from './maintenance/snapshot.ts';
 import type { SnapshotFiles } from './maintenance/snapshot-files.ts';
+import { ReadAdmission } from './read-admission.ts';
 import { reflectionHandlers } from './reflection/reflection.ts';
 import { stateGuard } from './state-guard.ts';
 import type { Route } from './unary.ts';
@@ -67,7 +68,8 @@ export function createServices(member: Member, options: ServiceOptions = {}): Se
   const lease = createLeaseService(member, header);
   const queue = new LockQueue(member);
   const leaderLoss = new LeaderLossMonitor(member);
-  const election = createElectionService(queue, header, leaderLoss);
+  const reads = new ReadAdmission(member);
+  const election = createElectionService(queue, header, leaderLoss, reads);
   const health = createHealthService(member);
   const maintenanceMetrics = new MaintenanceMetrics(member.env);
   const snapshot =
@@ -83,7 +85,7 @@ export function createServices(member: Member, options: ServiceOptions = {}): Se
   return {
     handlers: guarded(authenticator, [
       ...authHandlers(member, header, passwords, tokens),
-      ...kvHandlers(member, header, options.excessResponseBytes),
+      ...kvHandlers(member, header, reads, options.excessResponseBytes),
       ...watch.handlers,
       ...lease.handlers,
       ...clusterHandlers(member, header),

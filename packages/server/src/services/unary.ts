@@ -30,6 +30,12 @@ export function refuse(call: UnaryCall, code: ErrorCode): void {
   call.fail(status, message);
 }
 
+/** See `UnaryCall.replyParts`, which not every transport has. */
+export function replyParts(call: UnaryCall, parts: readonly Uint8Array[], onSent?: () => void): void {
+  if (call.replyParts === undefined) call.reply(Buffer.concat(parts));
+  else call.replyParts(parts, onSent);
+}
+
 /** Ends a cancelled call, which the transport counts as running until then. Returns whether it did. */
 export function endIfAbandoned(call: UnaryCall): boolean {
   if (call.cancelled) refuse(call, 'REQUEST_CANCELED');

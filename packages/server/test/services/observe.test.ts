@@ -1,13 +1,16 @@
 /** Observers of an election, change by change: what they are told, and what that costs. */
+import type { UnaryHandler } from '@quorate/grpc-server';
 import type { EventBatch, KeyRecord, Store } from '@quorate/mvcc';
 import { StoreReplacedError } from '@quorate/mvcc';
 import { KeyValue, LeaderRequest, LeaderResponse, services } from '@quorate/proto';
 import { describe, expect, test, vi } from 'vitest';
 import type { Member } from '../../src/member/member.ts';
 import { createElectionService } from '../../src/services/election/election.ts';
-import { ObserveCall, type ObserveOptions } from '../../src/services/election/observe.ts';
+import { ObserveCall } from '../../src/services/election/observe.ts';
+import { ResponseHeader } from '../../src/services/header.ts';
 import type { LeaderLossMonitor } from '../../src/services/leader-loss.ts';
 import { LockQueue } from '../../src/services/lock/lock-queue.ts';
+import { ReadAdmission } from '../../src/services/read-admission.ts';
 import { TestStreamCall, TestUnaryCall } from '../support/calls.ts';
 import { makeEvent } from '../support/memory-store.ts';
 
@@ -38,9 +41,14 @@ function world() {
     onStoreReplaced: (listener: () => void) => replaced.push(listener),
   } as unknown as Member;
   const queue = new LockQueue(member);
-  const header = { encode: () => new Uint8Array(0) } as unknown as ObserveOptions['header'];
+  const header = new ResponseHeader(1n, 1n, { term: 1 });
   const call = new TestStreamCall('/observe', {});
-  const observer = new ObserveCall(call, Buffer.from('e/'), { queue, header, onEnd() {} });
+  const observer = new ObserveCall(call, Buffer.from('e/'), {
+    queue,
+    header,
+    reads: new ReadAdmission(member),
+    onEnd() {},
+  });
   return {
     state,
     queue,
@@ -97,6 +105,7 @@ test('a new leader is read and encoded once for all observers', () => {
   new ObserveCall(new TestStreamCall('/observe', {}), Buffer.from('e/'), {
     queue,
     header,
+    reads: new ReadAdmission(queue.member),
     onEnd() {},
   }).begin();
   observer.begin();
@@ -193,7 +202,12 @@ test('a read that the replacement ended is made again', () => {
 
 test('and so is that of Leader: a member that got an image answers from it', () => {
   const { state, queue, header } = world();
-  const { handlers } = createElectionService(queue, header, {} as LeaderLossMonitor);
+  const { handlers } = createElectionService(
+    queue,
+    header,
+    {} as LeaderLossMonitor,
+    new ReadAdmission(queue.member),
+  );
   const { path } = services['v3electionpb.Election'].Leader;
   const handler = new Map(handlers).get(path);
   if (handler?.kind !== 'unary') throw new Error('not unary');
@@ -203,6 +217,24 @@ test('and so is that of Leader: a member that got an image answers from it', () 
   handler.handle(LeaderRequest.encode({ name: Buffer.from('e') }), asked);
   expect(asked.failure).toBeNull();
   expect(Buffer.from(LeaderResponse.decode(asked.response!).kv!.value).toString()).toBe('one');
+});
+
+test('those who ask for the leader in one turn share its value', () => {
+  const { state, queue, header } = world();
+  const reads = new ReadAdmission(queue.member);
+  const { handlers } = createElectionService(queue, header, {} as LeaderLossMonitor, reads);
+  const { path } = services['v3electionpb.Election'].Leader;
+  const handler = new Map(handlers).get(path) as UnaryHandler;
+  const replyParts = vi.fn<(parts: readonly Uint8Array[]) => void>();
+  for (let calls = 0; calls < 2; calls++) {
+    // The store copies a record for each read.
+    state.records = [record('e/1', 2, 'one')];
+    const asked = Object.assign(new TestUnaryCall(path, {}), { replyParts });
+    handler.handle(LeaderRequest.encode({ name: Buffer.from('e') }), asked);
+  }
+  const [first, second] = replyParts.mock.calls.map(([parts]) => parts.at(-1));
+  expect(first).toEqual(state.records[0]!.encoded);
+  expect(second).toBe(first);
 });
 
 function byKey(one: KeyRecord, other: KeyRecord): number {

@@ -1,5 +1,6 @@
 /** A call as its service sees it behind the interceptor: the transport's call, and who makes it. */
 import type { CallContext, Metadata, ResponseFields } from '@quorate/grpc-server';
+import type { ErrorCode } from '@quorate/proto';
 import type { Caller } from '../../auth/access.ts';
 
 export class AuthorizedCall<Inner extends CallContext> implements CallContext {
@@ -41,6 +42,16 @@ export class AuthorizedCall<Inner extends CallContext> implements CallContext {
   setTrailers(fields: ResponseFields): void {
     this.inner.setTrailers(fields);
   }
+
+  /** Why a read's answer would be withheld now, or null. */
+  recheck(): ErrorCode | null {
+    return null;
+  }
+}
+
+/** For a read that gathers its answer from several moments. Otherwise the check at its end is enough. */
+export function recheck(call: CallContext): ErrorCode | null {
+  return call instanceof AuthorizedCall ? call.recheck() : null;
 }
 
 /**

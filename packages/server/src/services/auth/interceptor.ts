@@ -9,7 +9,7 @@
 import type { Handler, Status, UnaryCall, UnaryHandler } from '@quorate/grpc-server';
 import { type Access, ANY_USER, type Caller, ROOT } from '../../auth/access.ts';
 import type { Denial } from '../../auth/authorize.ts';
-import { endIfAbandoned, fail, refuse } from '../unary.ts';
+import { endIfAbandoned, fail, refuse, replyParts } from '../unary.ts';
 import { Admission, statusOfDenial } from './admission.ts';
 import type { Authenticator } from './authenticator.ts';
 import { AuthorizedCall } from './authorized-call.ts';
@@ -138,8 +138,7 @@ class AuthorizedUnaryCall extends AuthorizedCall<UnaryCall> implements UnaryCall
   replyParts(parts: readonly Uint8Array[], onSent?: () => void): void {
     const denial = this.recheck();
     if (denial !== null) refuse(this.inner, denial);
-    else if (this.inner.replyParts === undefined) this.inner.reply(Buffer.concat(parts));
-    else this.inner.replyParts(parts, onSent);
+    else replyParts(this.inner, parts, onSent);
   }
 
   /** An error is an answer too: which branch of a transaction failed tells how its compares came out. */
@@ -149,7 +148,7 @@ class AuthorizedUnaryCall extends AuthorizedCall<UnaryCall> implements UnaryCall
     else this.inner.fail(status, message);
   }
 
-  private recheck(): Denial | 'SERVER_STOPPED' | null {
+  override recheck(): Denial | 'SERVER_STOPPED' | null {
     const { authenticator, access } = this;
     if (authenticator === null || this.isProposed || !authenticator.member.auth.isEnabled) return null;
     if (authenticator.member.ended) return 'SERVER_STOPPED';

@@ -12,7 +12,6 @@ import {
   CampaignResponse,
   type LeaderKey,
   type LeaderRequest,
-  LeaderResponse,
   type ProclaimRequest,
   ProclaimResponse,
   type ResignRequest,
@@ -23,21 +22,29 @@ import type { TxnStep } from '../../apply/operations.ts';
 import type { Outcome, TxnOutcome } from '../../apply/results.ts';
 import { waitingCallerOf } from '../auth/authorized-call.ts';
 import type { ResponseHeader } from '../header.ts';
+import { encodeHeaderResponse } from '../kv/responses.ts';
+import { SharedValues } from '../kv/shared-values.ts';
 import type { LeaderLossMonitor } from '../leader-loss.ts';
 import { failUnknown, refuseUnknown } from '../lock/errors.ts';
 import type { LockQueue } from '../lock/lock-queue.ts';
 import { createdAt, deleteStep, putStep, queuePrefix, txnIf } from '../lock/operations.ts';
+import { fieldParts } from '../parts.ts';
+import type { ReadAdmission } from '../read-admission.ts';
 import { IGNORE, OpenCalls, singleRequest } from '../streams.ts';
-import { proposeFor, type Service, unaryRoute } from '../unary.ts';
+import { proposeFor, replyParts, type Service, unaryRoute } from '../unary.ts';
 import { ObserveCall } from './observe.ts';
+
+const LEADER_KV_TAG = 0x12;
 
 export function createElectionService(
   queue: LockQueue,
   header: ResponseHeader,
   leaderLoss: LeaderLossMonitor,
+  reads: ReadAdmission,
 ): Service {
   const { member } = queue;
   const election = services['v3electionpb.Election'];
+  const values = new SharedValues(member.env);
   const observers = new OpenCalls<ObserveCall>(member, leaderLoss);
 
   function campaign({ name, lease, value }: CampaignRequest, call: UnaryCall, encodedBytes: number): void {
@@ -105,23 +112,30 @@ export function createElectionService(
     });
   }
 
-  function leaderOf({ name }: LeaderRequest, call: UnaryCall): void {
+  function leaderOf({ name }: LeaderRequest, call: UnaryCall, encodedBytes: number): void {
     const answer = (error: Error | null, head: KeyRecord | null, revision: number): void => {
       if (error !== null) failUnknown(call, error);
       else if (head === null) refuseUnknown(call, 'ELECTION_NO_LEADER');
-      else call.reply(LeaderResponse.encode({ header: header.encode(revision), kv: head.encoded }));
+      else replyWithLeader(call, head, revision);
     };
-    member.confirmRead(call.deadlineMs, (error) => {
+    reads.confirm(call.deadlineMs, encodedBytes, (error) => {
       if (error !== null) failUnknown(call, error);
       else queue.indexes.head(queuePrefix(name), answer, call);
     });
+  }
+
+  /** Followers tend to ask together, so they share a large value instead of getting a copy each. */
+  function replyWithLeader(call: UnaryCall, head: KeyRecord, revision: number): void {
+    const { record } = values.join(head) ?? values.offer(head);
+    const start = encodeHeaderResponse(header, revision);
+    replyParts(call, [start, ...fieldParts(LEADER_KV_TAG, [record.encoded])]);
   }
 
   function observe(call: StreamCall): StreamListener {
     if (observers.refuse(call)) return IGNORE;
     const start = ({ name }: LeaderRequest): void => {
       const onEnd = (): void => observers.remove(observer);
-      const observer = new ObserveCall(call, queuePrefix(name), { queue, header, onEnd });
+      const observer = new ObserveCall(call, queuePrefix(name), { queue, header, reads, onEnd });
       observers.add(call, observer);
       observer.begin();
     };

@@ -8,7 +8,7 @@
  */
 
 import type { UnaryCall } from '@quorate/grpc-server';
-import { type RangeResult, Slicer, type Steps, StoreReplacedError } from '@quorate/mvcc';
+import { type RangeResult, type Slicer, type Steps, StoreReplacedError } from '@quorate/mvcc';
 import { services } from '@quorate/proto';
 import type {
   CompactOperation,
@@ -31,8 +31,9 @@ import { asSlicedWork } from '../../apply/steps.ts';
 import { DomainError } from '../../errors.ts';
 import type { Member } from '../../member/member.ts';
 import { type ResponseHeader, ResponseTooLargeError } from '../header.ts';
-import { ScanQueue } from '../scan-queue.ts';
-import { endIfAbandoned, fail, proposeFor, type Route, refuse, unaryMethod } from '../unary.ts';
+import type { ReadAdmission } from '../read-admission.ts';
+import { createSlicer, ScanQueue } from '../scan-queue.ts';
+import { endIfAbandoned, fail, proposeFor, type Route, refuse, replyParts, unaryMethod } from '../unary.ts';
 import { rangeStreamMethod } from './range-stream.ts';
 import { isReadOnly, isSerializable, readTxn } from './read-txn.ts';
 import {
@@ -63,9 +64,6 @@ import { checkDeleteRange, checkPut, checkRange, checkTxn } from './validate.ts'
 import { WaitingKeys } from './waiting-keys.ts';
 import { checkWriteSize } from './write-size.ts';
 
-/** How long a large response is worked on before other requests get a turn. */
-const SLICE_MS = 2;
-
 const KV = services['etcdserverpb.KV'];
 
 interface Reader {
@@ -78,14 +76,14 @@ interface Reader {
 }
 
 /** @param excessBytes see `GrpcServer.excessResponseBytes` */
-export function kvHandlers(member: Member, header: ResponseHeader, excessBytes = () => 0): Route[] {
+export function kvHandlers(
+  member: Member,
+  header: ResponseHeader,
+  reads: ReadAdmission,
+  excessBytes = () => 0,
+): Route[] {
   const { limits, env } = member;
-  const slicer = new Slicer({
-    monotonicMs: () => env.monotonicMs(),
-    afterPoll: (callback) => env.afterPoll(callback),
-    background: env.background,
-    sliceMs: SLICE_MS,
-  });
+  const slicer = createSlicer(env);
   const scans = new ScanQueue(env);
   // Each may wait for the disk, and they lack the slices of `confirmRead`. They still overtake lists.
   const localGets = new ScanQueue(env);
@@ -134,7 +132,7 @@ export function kvHandlers(member: Member, header: ResponseHeader, excessBytes =
     }
   }
 
-  function range(operation: RangeOperation, call: UnaryCall): void {
+  function range(operation: RangeOperation, call: UnaryCall, encodedBytes: number): void {
     const refusal = checkRange(operation);
     if (refusal !== null) refuse(call, refusal);
     else if (operation.serializable && member.isStale) refuse(call, 'MEMBER_JOINING');
@@ -143,7 +141,7 @@ export function kvHandlers(member: Member, header: ResponseHeader, excessBytes =
       queue.run(() => readRange(reader, operation, call));
     } else {
       const group = operation.rangeEnd.length === 0 ? waiting.add(operation.key) : null;
-      member.confirmRead(call.deadlineMs, (error) => {
+      reads.confirm(call.deadlineMs, encodedBytes, (error) => {
         if (group !== null) waiting.prefetch(group);
         if (error !== null) fail(call, error);
         else startRange(reader, operation, call);
@@ -158,11 +156,11 @@ export function kvHandlers(member: Member, header: ResponseHeader, excessBytes =
       return;
     }
     const operation = readsNegativeRevision(given) ? atCurrentRevision(given) : given;
-    if (isReadOnly(operation)) readOnlyTxn(operation, call);
+    if (isReadOnly(operation)) readOnlyTxn(operation, call, encodedBytes);
     else if (admitSize(operation, call)) propose(operation, encodedBytes, call, 'txn', answerTxn);
   }
 
-  function readOnlyTxn(operation: TxnOperation, call: UnaryCall): void {
+  function readOnlyTxn(operation: TxnOperation, call: UnaryCall, encodedBytes: number): void {
     const read = (): void =>
       readTxn({ member, scans, throttle, call }, operation, (error, outcome) => {
         if (error !== null) fail(call, error);
@@ -172,7 +170,7 @@ export function kvHandlers(member: Member, header: ResponseHeader, excessBytes =
     if (isLocal && member.isStale) refuse(call, 'MEMBER_JOINING');
     else if (isLocal) read();
     else {
-      member.confirmRead(call.deadlineMs, (error) => {
+      reads.confirm(call.deadlineMs, encodedBytes, (error) => {
         if (error !== null) fail(call, error);
         else read();
       });
@@ -199,7 +197,7 @@ export function kvHandlers(member: Member, header: ResponseHeader, excessBytes =
 
   return [
     [KV.Range.path, unaryMethod(member, (bytes) => decodeRangeRequest(copy(bytes)), range)],
-    [KV.RangeStream.path, rangeStreamMethod(member, header, scans, throttle)],
+    [KV.RangeStream.path, rangeStreamMethod(member, header, reads, { scans, throttle })],
     [
       KV.Put.path,
       unaryMethod(member, decodePutRequest, (operation, call, encodedBytes) => {
@@ -275,9 +273,8 @@ function answer(call: UnaryCall, encode: () => Uint8Array | Uint8Array[], onSent
     fail(call, error as Error);
     return;
   }
-  if (!Array.isArray(response)) call.reply(response);
-  else if (call.replyParts === undefined) call.reply(Buffer.concat(response));
-  else call.replyParts(response, onSent);
+  if (Array.isArray(response)) replyParts(call, response, onSent);
+  else call.reply(response);
 }
 
 /** A get of one key is too cheap to be worth queueing, and so overtakes lists. */

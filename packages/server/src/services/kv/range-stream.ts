@@ -7,14 +7,15 @@
  */
 
 import type { StreamCall, StreamHandler } from '@quorate/grpc-server';
-import { inBackground, type ReadThrottle, ReadTooLargeError, successor } from '@quorate/mvcc';
+import { inBackground, ReadTooLargeError, successor } from '@quorate/mvcc';
 import { sizeDelimited } from '@quorate/proto';
 import type { RangeOperation } from '../../apply/operations.ts';
 import type { RangeOutcome } from '../../apply/results.ts';
 import type { Member } from '../../member/member.ts';
 import { checkCall } from '../guard.ts';
 import type { ResponseHeader } from '../header.ts';
-import type { ReadContext, ScanQueue } from '../scan-queue.ts';
+import type { ReadAdmission } from '../read-admission.ts';
+import type { ReadContext } from '../scan-queue.ts';
 import { failStream, IGNORE, singleRequest, writeParts } from '../streams.ts';
 import { readOutcome } from './read-outcome.ts';
 import { decodeRangeRequest } from './requests.ts';
@@ -26,8 +27,8 @@ const FIRST_CHUNK_KEYS = 10;
 export function rangeStreamMethod(
   member: Member,
   header: ResponseHeader,
-  scans: ScanQueue,
-  throttle: ReadThrottle,
+  reads: ReadAdmission,
+  pacing: Pick<ReadContext, 'scans' | 'throttle'>,
 ): StreamHandler {
   return {
     kind: 'stream',
@@ -37,9 +38,18 @@ export function rangeStreamMethod(
         failStream(call, refusal);
         return IGNORE;
       }
-      return singleRequest(call, decodeRangeRequest, (range) =>
-        streamRange(member, header, { member, scans, throttle, call }, range, call),
-      );
+      const decode = (bytes: Uint8Array) => [decodeRangeRequest(bytes), bytes.length] as const;
+      return singleRequest(call, decode, ([range, encodedBytes]) => {
+        const start = (error: Error | null): void => {
+          if (error !== null) failStream(call, error);
+          else streamRange(member, header, { member, ...pacing, call }, range, call);
+        };
+        const problem = checkRangeStream(range);
+        if (problem !== null) failStream(call, problem);
+        else if (range.serializable && member.isStale) failStream(call, 'MEMBER_JOINING');
+        else if (range.serializable) start(null);
+        else reads.confirm(call.deadlineMs, encodedBytes, start);
+      });
     },
   };
 }
@@ -95,10 +105,5 @@ function streamRange(
     else call.onDrain(goOn);
   }
 
-  const start = (error: Error | null) => (error === null ? readChunk(range.key) : failStream(call, error));
-  const refusal = checkRangeStream(range);
-  if (refusal !== null) failStream(call, refusal);
-  else if (range.serializable && member.isStale) failStream(call, 'MEMBER_JOINING');
-  else if (range.serializable) start(null);
-  else member.confirmRead(call.deadlineMs, start);
+  readChunk(range.key);
 }

@@ -15,16 +15,27 @@ import {
   sizeBigintField,
   sizeDelimited,
 } from '@quorate/proto';
+import { DomainError } from '../../errors.ts';
 import type { LeaseView } from '../../lease/lessor.ts';
 import type { Member } from '../../member/member.ts';
+import { recheck } from '../auth/authorized-call.ts';
 import type { ResponseHeader } from '../header.ts';
 import { encodeHeaderResponse } from '../kv/responses.ts';
 import { LeaderLossMonitor } from '../leader-loss.ts';
-import { ScanQueue, whenAdmitted } from '../scan-queue.ts';
+import { createSlicer, ScanQueue, whenAdmitted } from '../scan-queue.ts';
 import { IGNORE, OpenCalls } from '../streams.ts';
-import { endIfAbandoned, fail, proposeFor, type Service, unaryMethod, unaryRoute } from '../unary.ts';
+import {
+  endIfAbandoned,
+  fail,
+  proposeFor,
+  replyParts,
+  type Service,
+  unaryMethod,
+  unaryRoute,
+} from '../unary.ts';
 import { type ForwarderMember, LeaseForwarder } from './forwarder.ts';
 import { encodeLeaseResponse, KeepAliveCall, type Renew, STOPPED } from './keep-alive.ts';
+import { KeyListing } from './key-listing.ts';
 
 const lease = services['etcdserverpb.Lease'];
 
@@ -34,6 +45,7 @@ export function createLeaseService(member: LeaseServiceMember, header: ResponseH
   const leaderLoss = new LeaderLossMonitor(member);
   const leader = new LeaseForwarder(member);
   const scans = new ScanQueue(member.env);
+  const slicer = createSlicer(member.env, member.limits.maxCallBytes / 8);
   const open = new OpenCalls<KeepAliveCall>(member, leaderLoss);
 
   function grant(request: { ID: bigint; TTL: bigint }, call: UnaryCall, encodedBytes: number): void {
@@ -78,14 +90,22 @@ export function createLeaseService(member: LeaseServiceMember, header: ResponseH
   }
 
   function replyWithKeys(request: LeaseTimeToLiveRequest, call: UnaryCall, view: LeaseView): void {
-    whenAdmitted(
-      { member, scans, call },
-      (error) => fail(call, error),
-      () => call.reply(timeToLiveOf(request, member.lessor.exists(request.ID) ? view : null)),
+    const begin = () => new KeyListing(member.store, request.ID, member.limits.maxCallBytes / 2);
+    const check = (): void => {
+      // A key that the caller may not read could be attached now, and gone by the time of the answer.
+      const refusal = call.cancelled ? 'REQUEST_CANCELED' : member.ended ? 'SERVER_STOPPED' : recheck(call);
+      if (refusal !== null) throw new DomainError(refusal);
+    };
+    scans.run(() =>
+      slicer.run(begin, check, (error, pages) => {
+        if (error !== null) fail(call, error);
+        else if (!member.lessor.exists(request.ID)) call.reply(timeToLiveOf(request, null));
+        else replyParts(call, [timeToLiveOf(request, view), ...pages!]);
+      }),
     );
   }
 
-  /** An unknown lease is reported as TTL -1, not as an error (sem-098). */
+  /** The response without keys. An unknown lease is reported as TTL -1, not as an error (sem-098). */
   function timeToLiveOf(request: LeaseTimeToLiveRequest, view: LeaseView | null): Uint8Array {
     if (view === null)
       return LeaseTimeToLiveResponse.encode({ header: currentHeader(), ID: request.ID, TTL: -1 });
@@ -94,7 +114,6 @@ export function createLeaseService(member: LeaseServiceMember, header: ResponseH
       ID: request.ID,
       TTL: Math.floor(view.remainingMs / 1000),
       grantedTTL: view.grantedTtlSec,
-      keys: request.keys ? [...member.store.leaseKeys(request.ID)] : [],
     });
   }
 
