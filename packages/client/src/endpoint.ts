@@ -6,7 +6,7 @@
  * is how a retry knows that nothing was sent.
  */
 import { isIP } from 'node:net';
-import { checkServerIdentity } from 'node:tls';
+import { checkServerIdentity, type PeerCertificate } from 'node:tls';
 import {
   type ChannelCredentials,
   type ChannelOptions,
@@ -65,8 +65,20 @@ function channelCredentials(
     bytes === undefined ? null : Buffer.from(bytes);
   return credentials.createSsl(buffer(tls?.ca), buffer(tls?.key), buffer(tls?.cert), {
     rejectUnauthorized: !(tls?.insecureSkipVerify ?? false),
-    checkServerIdentity: (name, certificate) => checkServerIdentity(address ?? name, certificate),
+    checkServerIdentity: (name, certificate) =>
+      address === null && hasWildcardFor(certificate, name)
+        ? undefined
+        : checkServerIdentity(address ?? name, certificate),
   });
+}
+
+/** Unlike Node, Go takes a wildcard before a single label: `*.etcd` for the pods of a StatefulSet. */
+function hasWildcardFor({ subjectaltname = '' }: PeerCertificate, host: string): boolean {
+  const domain = /^\w[\w-]*(\.[a-z][\w-]*)\.?$/i.exec(host)?.[1];
+  // Node escapes commas inside a name, so the separator is unambiguous.
+  return (
+    domain !== undefined && subjectaltname.toLowerCase().split(', ').includes(`dns:*${domain.toLowerCase()}`)
+  );
 }
 
 export class Endpoint {

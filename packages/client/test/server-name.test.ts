@@ -19,6 +19,10 @@ test.each([
   ['IP:127.0.0.2', { serverName: '127.0.0.2' }, 'ip-address.invalid', true],
   ['DNS:member.test', { serverName: 'member.test' }, 'member.test', true],
   ['IP:127.0.0.1', { serverName: 'member.test' }, 'member.test', false],
+  ['DNS:*.test', { serverName: 'member.test' }, 'member.test', true],
+  ['DNS:*.test', { serverName: 'a.member.test' }, 'a.member.test', false],
+  ['DNS:*.test', { serverName: 'member.other' }, 'member.other', false],
+  ['DNS:*.invalid', {}, 'ip-address.invalid', false],
 ])('a certificate for %s with options %j: sends %s, connects: %s', async (names, tls, sent, connects) => {
   const { cert, key } = authority.issue('server', { names });
   const seen = new Set<string>();

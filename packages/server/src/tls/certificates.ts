@@ -50,8 +50,11 @@ export function coversHost(certificate: X509Certificate, host: string): boolean 
   if (isIP(address) !== 0) return certificate.checkIP(address) !== undefined;
   // OpenSSL would read a leading dot as "any subdomain".
   if (host === '' || host.startsWith('.')) return false;
-  const options = { subject: 'never', partialWildcards: false } as const;
-  return certificate.checkHost(host.replace(/\.$/, ''), options) !== undefined;
+  const name = host.replace(/\.$/, '');
+  if (certificate.checkHost(name, { subject: 'never', partialWildcards: false }) !== undefined) return true;
+  // Unlike OpenSSL, Go takes a wildcard before a single label: `*.etcd` for the pods of a StatefulSet.
+  const domain = /^\w[\w-]*((?:\.\w[\w-]*)+)$/.exec(name)?.[1];
+  return domain !== undefined && alternativeNames(certificate, 'DNS').includes(`*${domain.toLowerCase()}`);
 }
 
 /** The subject alternative names of one type, in lower case. */
