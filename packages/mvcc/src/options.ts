@@ -162,7 +162,7 @@ export const DEFAULT_LIMITS: StoreLimits = {
   deleteStepKeys: 256,
 };
 
-/** Address space to reserve for a quota (0 or less: no quota). Unused address space is free. */
+/** Address space to reserve for a quota (0 or less: no quota). Unused address space is free, but finite. */
 export function mapSizeFor(quotaBytes: number): number {
-  return Math.max(64 * 2 ** 30, 4 * quotaBytes);
+  return Math.min(Math.max(64 * 2 ** 30, 4 * quotaBytes), 8 * 2 ** 40);
 }

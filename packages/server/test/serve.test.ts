@@ -4,6 +4,7 @@ import {
   existsSync,
   mkdirSync,
   mkdtempSync,
+  readdirSync,
   readFileSync,
   rmSync,
   truncateSync,
@@ -76,6 +77,20 @@ function send(path: string, bytes: Uint8Array): Promise<Answer> {
 const KV = rpc['etcdserverpb.KV'];
 const key = Uint8Array.of(97);
 const OK = { code: 0, message: '' };
+
+test("etcd's --wal-dir is refused as such, and left as it is", async () => {
+  const [walDirectory, name] = [join(folder, 'wal'), '0000000000000000-0000000000000000.wal'];
+  mkdirSync(walDirectory);
+  writeFileSync(join(walDirectory, name), '');
+  await expect(start({ 'wal-dir': walDirectory })).rejects.toMatchObject({ code: 'made-by-etcd' });
+  expect(readdirSync(walDirectory)).toEqual([name]);
+  await start();
+});
+
+test('the largest quota does not exhaust the address space', async () => {
+  await start({ 'quota-backend-bytes': `${2n ** 63n - 1n}` });
+  expect(await send(KV.Put.path, PutRequest.encode({ key }))).toEqual(OK);
+});
 
 describe('requests that nobody should send harm nobody else', () => {
   test('err-gRPC library: a message beyond the limit, and one just within', async () => {

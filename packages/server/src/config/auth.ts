@@ -44,7 +44,7 @@ export function authConfig(settings: Settings, warnings: string[]): AuthConfig {
 
 function parseTokenOptions(text: string, warnings: string[]): JwtOptions | null {
   const [type, ...pairs] = text.split(',');
-  if (type === 'simple') return null;
+  if (type === 'simple' || text === '') return null;
   if (type !== 'jwt') throw new Error('the type must be "simple" or "jwt"');
   const options = new Map<string, string>();
   for (const pair of pairs) {

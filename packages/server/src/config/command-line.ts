@@ -64,6 +64,8 @@ export function parseCommandLine(args: readonly string[]): CommandLine {
       text = flag.kind === 'bool' ? 'true' : args[index++];
       if (text === undefined) throw new UsageError(`flag needs an argument: -${name}`);
     }
+    // For every other flag, the last value counts.
+    if (name === 'feature-gates' && values.has(name)) text = `${values.get(name)},${text}`;
     values.set(name, flagValue(flag, text));
   }
   return { values, warnings, help: false, positional: args[index] ?? null };

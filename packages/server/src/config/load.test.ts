@@ -147,6 +147,18 @@ describe('the command line follows Go', () => {
     expect(some.leaseCheckpoints).toBe('memory');
   });
 
+  test('a repeated --feature-gates adds to the earlier ones', async () => {
+    const gates = ['InitialCorruptCheck=true', 'CompactHashCheck=false', 'CompactHashCheck=true'];
+    const { corruptionChecks } = await config(gates.map((gate) => `--feature-gates=${gate}`));
+    expect(corruptionChecks).toMatchObject({ initial: true, compactPeriodMs: 60_000 });
+  });
+
+  test('an empty --auth-token, a log file as a URL and a closing YAML separator are accepted', async () => {
+    const text = 'auth-token: ""\nlog-outputs: ["file:///var/log/q.log"]\n---\n';
+    const { auth, log } = await config(['--config-file', file(text)]);
+    expect([auth.jwt, log.outputs]).toEqual([null, ['/var/log/q.log']]);
+  });
+
   test('the flags of HTTP end in the configuration, without a warning', async () => {
     const { warnings, ...given } = await config([
       '--listen-client-http-urls=http://127.0.0.1:1',

@@ -36,7 +36,7 @@ export function logConfig(settings: Settings): LoggerOptions {
   const logger = settings.string('logger');
   const level = settings.string('log-level').toLowerCase() || 'info';
   const format = settings.string('log-format') || 'json';
-  const outputs = settings.strings('log-outputs');
+  const outputs = settings.strings('log-outputs').map((output) => output.replace(/^file:\/\/(?=\/)/, ''));
   if (logger !== 'zap') throw new ConfigError(`unknown logger option "${logger}"`);
   if (!Object.hasOwn(LOG_LEVELS, level)) {
     throw new ConfigError(`unrecognized level: "${level}": use one of ${Object.keys(LOG_LEVELS).join(', ')}`);

@@ -61,6 +61,8 @@ test.each([
   ['--initial-cluster=a=http://a:1,b=http://b:1', /2 members.*odd number/],
   ['--quota-backend-bytes=8589934593', /above 8 GiB/],
   ['--unsafe-no-fsync', /power cut/],
+  ['--peer-cert-allowed-cn=a', /no peer listener uses TLS/],
+  ['--client-crl-file=crl.der', /no client listener uses TLS/],
   ['--feature-gates=PriorityRequest=false', /no effect: lease expiry/],
 ])('%s causes a warning', async (flags, warning) => {
   const { warnings } = await report(`print ${QUIET} ${flags}`);

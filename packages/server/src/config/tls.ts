@@ -132,7 +132,12 @@ function scopeConfig(
   const serverName = (scope === 'peer' && trustedCaFile === null && settings.string('discovery-srv')) || null;
   // A member that listens in plain text may still have to dial members that do not.
   const dials = scope === 'peer' && (keyPair ?? dialKeyPair ?? trustedCaFile ?? serverName) !== null;
-  if (secureUrl === undefined && !dials) return null;
+  if (secureUrl === undefined && !dials) {
+    const hasNames = [flags.commonNames, flags.hostnames].some((flag) => settings.strings(flag).length > 0);
+    if (hasNames || settings.string(flags.crl) !== '')
+      warnings.push(`no ${scope} listener uses TLS, so allowed names and the revocation list have no effect`);
+    return null;
+  }
 
   const config: TlsConfig = {
     scope,

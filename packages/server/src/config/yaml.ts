@@ -7,7 +7,8 @@ import { parse, type Tags, YAMLParseError } from 'yaml';
 /** @throws Error with line and column. It quotes nothing of the text, which may hold a password. */
 export function parseYaml(text: string): unknown {
   try {
-    return parse(text, {
+    // Templates often end with a separator. A second document with content stays an error.
+    return parse(text.trimEnd().endsWith('\n---') ? text.trimEnd().slice(0, -3) : text, {
       // In YAML 1.1, `yes` and `off` are booleans and 0100 is octal.
       version: '1.1',
       customTags: (tags) => tags.filter((tag) => !isTime(tag)),

@@ -87,6 +87,12 @@ export function openDataFolder(
       `${directory} is the data folder of an etcd server: choose another`,
     );
   }
+  if (options.walDirectory !== null && holdsEtcdLog(disk, options.walDirectory)) {
+    throw new DataFolderError(
+      'made-by-etcd',
+      `${options.walDirectory} holds the log of an etcd server: choose another --wal-dir`,
+    );
+  }
   if (disk.exists(`${directory}/${RESTORE_MARKER}`)) {
     throw new DataFolderError(
       'inconsistent',
@@ -174,6 +180,12 @@ function createEmptyFile(disk: Disk, directory: string, name: string): void {
   if (disk.exists(`${directory}/${name}`)) return;
   disk.open(`${directory}/${name}`, 'create').close();
   disk.syncDirectory(directory);
+}
+
+/** etcd names its log files by sequence number and first index. */
+function holdsEtcdLog(disk: Disk, path: string): boolean {
+  if (!disk.exists(path) || isFile(disk, path)) return false;
+  return disk.list(path).some((name) => /^[0-9a-f]{16}-[0-9a-f]{16}\.wal$/.test(name));
 }
 
 function isFile(disk: Disk, path: string): boolean {

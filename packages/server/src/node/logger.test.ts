@@ -2,6 +2,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
+import { ConfigError } from '../config/errors.ts';
 import { createLogger } from './logger.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'quorate-log-'));
@@ -15,6 +16,11 @@ function logged(format: 'json' | 'console', write: (log: ReturnType<typeof creat
 }
 
 describe('logger', () => {
+  test('a file that cannot be opened is an error in the flags', () => {
+    const outputs = [join(folder, 'missing/quorate.log')];
+    expect(() => createLogger({ level: 'info', format: 'json', outputs })).toThrow(ConfigError);
+  });
+
   test('one JSON object a line, with fields that JSON has no types for', () => {
     const text = logged('json', (log) => {
       log.log('debug', 'too low');

@@ -9,6 +9,7 @@
 import { writeSync } from 'node:fs';
 import { isatty } from 'node:tty';
 import { pino } from 'pino';
+import { ConfigError } from '../config/errors.ts';
 import { isLogFile, LOG_LEVELS, type LoggerOptions } from '../config/log.ts';
 import { isSecretName, REDACTED, redactUrls } from '../diagnostics/redact.ts';
 import type { Logger, LogLevel } from '../env.ts';
@@ -29,12 +30,12 @@ const SYSLOG_PRIORITY = { debug: 7, info: 6, warn: 4, error: 3, panic: 2, fatal:
 /** Also ends the descent into circular fields. */
 const MAX_DEPTH = 6;
 
-/** @throws system errors for files that cannot be opened */
+/** @throws ConfigError for a file that cannot be opened */
 export function createLogger(options: LoggerOptions): ProcessLogger {
   const files: LogFile[] = [];
   const outputs = [...new Set(options.outputs)].map((name): Output => {
     if (!isLogFile(name)) return standardOutput(name, options.format);
-    const file = new LogFile(name, options.rotation ?? null);
+    const file = openLogFile(name, options);
     files.push(file);
     return (json) => file.write(options.format === 'console' ? toColumns(json) : json);
   });
@@ -61,6 +62,14 @@ export function createLogger(options: LoggerOptions): ProcessLogger {
       for (const file of files) file.reopen();
     },
   };
+}
+
+function openLogFile(path: string, { rotation = null }: LoggerOptions): LogFile {
+  try {
+    return new LogFile(path, rotation);
+  } catch (error) {
+    throw new ConfigError(`--log-outputs: ${(error as Error).message}`);
+  }
 }
 
 function standardOutput(name: string, format: LoggerOptions['format']): Output {

@@ -29,7 +29,7 @@ export interface ClusterPlan {
  */
 export function parseInitialCluster(text: string): InitialMember[] {
   const members = new Map<string, string[]>();
-  for (const item of text.split(',')) {
+  for (const item of text.replace(/,$/, '').split(',')) {
     const at = item.indexOf('=');
     if (at < 1) throw new OfflineError('bad-flags', `--initial-cluster: "${item}" is not NAME=URL`);
     const name = item.slice(0, at).trim();
