@@ -65,15 +65,37 @@ test('a v2 key is read while a slow reader holds up the listings', async () => {
 test.each([
   ['GET', '/v2/keys/', ''],
   ['POST', '/v3/kv/range', LIST],
-  ['POST', '/v3/lease/leases', '{}'],
+  ['POST', '/v3/election/leader', JSON.stringify({ name: b64('e') })],
 ])('%s %s waits behind a slow reader, until its own client goes', async (method, path, body) => {
-  await (method === 'GET' ? fillWithUnread(method, path) : fillWithUnread(method, '/v3/kv/range', LIST));
+  await call(http.port, 'kv/put', { key: b64('e/1'), value: b64(VALUE) });
+  await fillWithUnread(method, path, body);
   const enter = vi.spyOn(ResponseMemoryLimiter.prototype, 'enter');
   const withdraw = vi.spyOn(ResponseMemoryLimiter.prototype, 'withdraw');
   const stream = session.request({ ':method': method, ':path': path }, { endStream: false }).end(body);
   await vi.waitFor(() => expect(enter).toHaveBeenCalled(), 10_000);
   stream.on('error', () => {}).close(constants.NGHTTP2_CANCEL);
   await vi.waitFor(() => expect(withdraw).toHaveReturnedWith(true), 10_000);
+});
+
+test('the keys of a lease wait for their own turn, and not behind a slow reader of ranges', async () => {
+  await call(http.port, 'lease/grant', { ID: 1, TTL: 60 });
+  await fillWithUnread('POST', '/v3/kv/range', JSON.stringify({ key: b64('a'), range_end: b64('z') }));
+  const enter = vi.spyOn(ResponseMemoryLimiter.prototype, 'enter');
+  expect((await call(http.port, 'lease/timetolive', { ID: 1, keys: true })).status).toBe(200);
+  expect((await call(http.port, 'lease/leases', {})).status).toBe(200);
+  expect(enter).toHaveBeenCalledTimes(2);
+});
+
+test('a crowd that asks for the leader shares one wait for the quorum', async () => {
+  await call(http.port, 'kv/put', { key: b64('e/1') });
+  const crowd = 80;
+  const confirm = vi.spyOn(http.server.member, 'confirmRead').mockImplementation(() => {
+    if (confirm.mock.calls.length === crowd) for (const [, done] of confirm.mock.calls) done(null);
+  });
+  const request = { ':method': 'POST', ':path': '/v3/election/leader' };
+  const leader = () => text(session.request(request).end(JSON.stringify({ name: b64('e') })));
+  for (const answer of await Promise.all(Array.from({ length: crowd }, leader)))
+    expect(answer).toContain(b64('e/1'));
 });
 
 test('a recipe that reads waits for room', async () => {

@@ -65,8 +65,15 @@ const RESPONSE_HEADERS = { ...JSON_TYPE, 'Grpc-Metadata-Content-Type': 'applicat
 const WAITING_CALL_BYTES = 4 * 1024;
 /** Transactions that run at once, if each returns one record at most. They keep their slots until commit. */
 const MAX_SMALL_TXNS = 64;
+/**
+ * These two keep their slots for a quorum's round trip as well. Those who ask for a leader share its value.
+ */
+const MAX_LEASE_LISTS = 64;
+const MAX_LEADER_QUERIES = 1_024;
 
 const { Txn } = services['etcdserverpb.KV'];
+const { LeaseLeases, LeaseTimeToLive } = services['etcdserverpb.Lease'];
+const { Leader } = services['v3electionpb.Election'];
 
 /** A `confirmed` read is linearizable, but has waited for its quorum already. */
 type ReadKind = 'quorum' | 'confirmed' | 'local';
@@ -81,19 +88,26 @@ export class Gateway {
    */
   readonly #limiters: Record<ReadKind, Record<'lists' | 'keys', ResponseMemoryLimiter>>;
   readonly #smallTxns: ResponseMemoryLimiter;
+  /** For the methods outside KV whose answers can be large, by path. */
+  readonly #otherLimiters: ReadonlyMap<string, ResponseMemoryLimiter>;
   readonly #bodyBudget = new ByteBudget();
   /** For requests queued in a limiter. */
   readonly #queueBudget = new ByteBudget();
 
   constructor(options: GatewayOptions) {
     this.#options = options;
-    const limiter = () => new ResponseMemoryLimiter(options.env);
+    const limiter = (maxRunning?: number) => new ResponseMemoryLimiter(options.env, maxRunning);
     this.#limiters = {
       quorum: { lists: limiter(), keys: limiter() },
       confirmed: { lists: limiter(), keys: limiter() },
       local: { lists: limiter(), keys: limiter() },
     };
-    this.#smallTxns = new ResponseMemoryLimiter(options.env, MAX_SMALL_TXNS);
+    this.#smallTxns = limiter(MAX_SMALL_TXNS);
+    this.#otherLimiters = new Map([
+      [LeaseLeases.path, limiter()],
+      [LeaseTimeToLive.path, limiter(MAX_LEASE_LISTS)],
+      [Leader.path, limiter(MAX_LEADER_QUERIES)],
+    ]);
     this.maxBodyBytes = Math.ceil((options.maxMessageBytes * 4) / 3) + BODY_SLACK_BYTES;
   }
 
@@ -145,7 +159,7 @@ export class Gateway {
   }
 
   close(): void {
-    this.#smallTxns.close();
+    for (const limiter of [this.#smallTxns, ...this.#otherLimiters.values()]) limiter.close();
     for (const { lists, keys } of Object.values(this.#limiters)) {
       lists.close();
       keys.close();
@@ -252,6 +266,8 @@ export class Gateway {
   }
 
   #limiterFor(kind: ReadKind, path: string, records: number): ResponseMemoryLimiter {
+    const own = this.#otherLimiters.get(path);
+    if (own !== undefined) return own;
     const { lists, keys } = this.#limiters[kind];
     if (records === 0 || records === Number.POSITIVE_INFINITY) return lists;
     return kind === 'quorum' && path === Txn.path && records === 1 ? this.#smallTxns : keys;
