@@ -1,6 +1,7 @@
 /** Keeps all v2 accounts in one key, so that a change and the checks before it are one compare-and-swap. */
 import { isDeepStrictEqual } from 'node:util';
 import type { TxnOperation } from '../../apply/operations.ts';
+import { Semaphore } from '../../auth/semaphore.ts';
 import { DomainError } from '../../errors.ts';
 import type { Member } from '../../member/member.ts';
 import { propose, storeOf } from '../member-calls.ts';
@@ -13,6 +14,8 @@ const MOD_REVISION_EQUALS = { target: 2, result: 0 };
 
 export class AccountStore {
   readonly #member: Member;
+  /** Only one change wins each round, so those that have lost take turns. */
+  readonly #retries = new Semaphore(1);
   #accounts = decodeAccounts(null);
   #revision = 0;
 
@@ -41,14 +44,25 @@ export class AccountStore {
    * @param edit changes a copy; it runs again when another change came first
    */
   async update<T>(edit: (accounts: Accounts) => T): Promise<T> {
-    for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
-      const accounts = structuredClone(this.current());
-      const result = edit(accounts);
-      const value = encodeAccounts(accounts);
-      const outcome = await propose(this.#member, swap(this.#revision, value), value.length, null);
-      if (outcome.kind === 'txn' && outcome.succeeded) return result;
+    const done = (await this.#attempt(edit)) ?? (await this.#retries.run(() => this.#retry(edit)));
+    return done.result;
+  }
+
+  async #retry<T>(edit: (accounts: Accounts) => T): Promise<{ result: T }> {
+    for (let attempt = 1; attempt < MAX_ATTEMPTS; attempt++) {
+      const done = await this.#attempt(edit);
+      if (done !== null) return done;
     }
     throw new DomainError('TOO_MANY_REQUESTS');
+  }
+
+  /** @returns null if another change came first */
+  async #attempt<T>(edit: (accounts: Accounts) => T): Promise<{ result: T } | null> {
+    const accounts = structuredClone(this.current());
+    const result = edit(accounts);
+    const value = encodeAccounts(accounts);
+    const outcome = await propose(this.#member, swap(this.#revision, value), value.length, null);
+    return outcome.kind === 'txn' && outcome.succeeded ? { result } : null;
   }
 }
 
