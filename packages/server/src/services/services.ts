@@ -84,7 +84,7 @@ export function createServices(member: Member, options: ServiceOptions = {}): Se
   void member.halted.then(close);
   return {
     handlers: guarded(authenticator, [
-      ...authHandlers(member, header, passwords, tokens),
+      ...authHandlers(member, header, passwords, tokens, reads),
       ...kvHandlers(member, header, reads, options.excessResponseBytes),
       ...watch.handlers,
       ...lease.handlers,

@@ -6,6 +6,7 @@ import { call, callStream } from '../support/direct-calls.ts';
 import { type RunningMember, runMember } from '../support/running-member.ts';
 
 const KV = rpc['etcdserverpb.KV'];
+const Auth = rpc['etcdserverpb.Auth'];
 const { Leader, Observe } = rpc['v3electionpb.Election'];
 const TOO_MANY = errorFacts.TOO_MANY_REQUESTS.message;
 const key = Buffer.alloc(1_000_000, 'k');
@@ -28,6 +29,9 @@ test('further large ones are refused, whatever their method', async () => {
   await expect(call(handlers, KV.Range, { key })).rejects.toThrow(TOO_MANY);
   await expect(call(handlers, KV.Txn, { success: [{ requestRange: { key } }] })).rejects.toThrow(TOO_MANY);
   await expect(call(handlers, Leader, { name: key })).rejects.toThrow(TOO_MANY);
+  const name = 'n'.repeat(2_000);
+  await expect(call(handlers, Auth.Authenticate, { name })).rejects.toThrow(TOO_MANY);
+  await expect(call(handlers, Auth.UserGet, { name })).rejects.toThrow(TOO_MANY);
   const streams = [
     callStream(handlers, KV.RangeStream.path, [KV.RangeStream.request.encode({ key })]),
     callStream(handlers, Observe.path, [Observe.request.encode({ name: key })]),

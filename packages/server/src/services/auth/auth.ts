@@ -22,6 +22,7 @@ import type { Member } from '../../member/member.ts';
 import { resumableStatusOf } from '../error-map.ts';
 import type { ResponseHeader } from '../header.ts';
 import { encodeHeaderResponse } from '../kv/responses.ts';
+import type { ReadAdmission } from '../read-admission.ts';
 import { fail, refuse, unaryMethod } from '../unary.ts';
 import { callerOf } from './authorized-call.ts';
 
@@ -40,6 +41,7 @@ export function authHandlers(
   header: ResponseHeader,
   passwords: Passwords,
   tokens: TokenProvider,
+  reads: ReadAdmission,
 ): [path: string, handler: Handler][] {
   const { auth, env } = member;
   const currentHeader = () => header.encode(member.store.revision);
@@ -100,7 +102,7 @@ export function authHandlers(
   /** sem-157. @returns the token */
   async function logIn(name: string, password: Uint8Array, call: UnaryCall): Promise<string> {
     await new Promise<void>((resolve, reject) =>
-      member.confirmRead(call.deadlineMs, (error) => (error === null ? resolve() : reject(error))),
+      reads.confirm(call.deadlineMs, name.length, (error) => (error === null ? resolve() : reject(error))),
     );
     if (!auth.isEnabled) throw new DomainError('AUTH_NOT_ENABLED');
     const user = auth.users.get(name);
@@ -127,8 +129,8 @@ export function authHandlers(
     method: MethodDescriptor<Request, Response>,
     answer: (request: Request) => Init<Response> | 'USER_NOT_FOUND' | 'ROLE_NOT_FOUND',
   ): [string, Handler] {
-    const run = (request: Request, call: UnaryCall): void =>
-      member.confirmRead(call.deadlineMs, (error) => {
+    const run = (request: Request, call: UnaryCall, encodedBytes: number): void =>
+      reads.confirm(call.deadlineMs, encodedBytes, (error) => {
         if (error !== null) return fail(call, error);
         const response = answer(request);
         if (typeof response === 'string') refuse(call, response);
