@@ -65,6 +65,8 @@ export class AuthStore {
   readonly #grants = new Map<string, Grants>();
   /** By the values of `#roles`, which a change replaces. */
   readonly #roleKeys = new WeakMap<readonly Permission[], PermittedKeys>();
+  /** By a user's list of roles. Every change of a user or role empties it. */
+  readonly #mergedKeys = new Map<string, PermittedKeys>();
   #isEnabled = false;
   #revision = 1;
 
@@ -97,7 +99,7 @@ export class AuthStore {
     const revision = this.#store.getMeta(SETTINGS, REVISION_KEY);
     this.#revision = revision?.length === 8 ? Number(Buffer.from(revision).readBigUInt64BE()) : 1;
     this.#isEnabled = this.#store.getMeta(SETTINGS, ENABLED_KEY)?.[0] === 1;
-    for (const mirror of [this.#users, this.#roles, this.#grants]) mirror.clear();
+    for (const mirror of [this.#users, this.#roles, this.#grants, this.#mergedKeys]) mirror.clear();
     this.#store.scanMeta(USERS, (key, row) => {
       this.#loadUser(Buffer.from(key).toString(), row);
       return true;
@@ -139,6 +141,7 @@ export class AuthStore {
     transaction.putMeta(USERS, name, row);
     this.#loadUser(user.name, row);
     this.#grants.delete(user.name);
+    this.#mergedKeys.clear();
   }
 
   deleteUser(transaction: WriteTransaction, name: string): void {
@@ -151,6 +154,7 @@ export class AuthStore {
     const row = RoleRow.encode({ name: Buffer.from(name), keyPermission });
     transaction.putMeta(ROLES, Buffer.from(name), row);
     this.#loadRole(name, row);
+    this.#mergedKeys.clear();
     for (const [holder, { user }] of this.#grants)
       if (user?.roles.includes(name)) this.#grants.delete(holder);
   }
@@ -159,6 +163,7 @@ export class AuthStore {
   deleteRole(transaction: WriteTransaction, name: string): void {
     transaction.removeMeta(ROLES, Buffer.from(name));
     this.#roles.delete(name);
+    this.#mergedKeys.clear();
     for (const user of this.#users.values()) {
       if (user.roles.includes(name))
         this.putUser(transaction, { ...user, roles: user.roles.filter((role) => role !== name) });
@@ -182,19 +187,26 @@ export class AuthStore {
     this.#roles.set(name, RoleRow.decode(Uint8Array.from(row)).keyPermission);
   }
 
-  /** A role's change runs this for all its connected users in one turn, so they share their largest role. */
+  /** A role's change runs this for all its connected users in one turn, so they share what they can. */
   #mergeRoles(name: string): Grants {
     const user = this.#users.get(name);
     if (user === undefined) return NO_GRANTS;
-    const [largest = [], ...others] = user.roles
+    const roleNames = JSON.stringify(user.roles);
+    const keys = this.#mergedKeys.get(roleNames) ?? this.#keysOf(user.roles);
+    this.#mergedKeys.set(roleNames, keys);
+    const grants = { user, isRoot: user.roles.includes(ROOT), ...keys };
+    this.#grants.set(name, grants);
+    return grants;
+  }
+
+  /** Builds on the largest role, which users with different further roles then have in common. */
+  #keysOf(roles: readonly string[]): PermittedKeys {
+    const [largest = [], ...others] = roles
       .map((role) => this.#roles.get(role) ?? [])
       .sort((a, b) => b.length - a.length);
     const shared = this.#roleKeys.get(largest) ?? permittedKeys(largest);
     this.#roleKeys.set(largest, shared);
-    const keys = others.length === 0 ? shared : permittedKeys(others.flat(), shared);
-    const grants = { user, isRoot: user.roles.includes(ROOT), ...keys };
-    this.#grants.set(name, grants);
-    return grants;
+    return others.length === 0 ? shared : permittedKeys(others.flat(), shared);
   }
 }
 

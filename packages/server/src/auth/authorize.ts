@@ -6,6 +6,7 @@
  */
 import type { Store } from '@quorate/mvcc';
 import { type Access, type Caller, NO_PASSWORD_ID, type Requirement, read } from './access.ts';
+import type { AllLeasesCheck } from './all-leases-check.ts';
 import type { AuthStore, Grants } from './auth-store.ts';
 import type { KeyRanges } from './key-ranges.ts';
 import type { LeaseCoverage } from './lease-coverage.ts';
@@ -22,9 +23,10 @@ export type Denial =
 export interface AuthorizationState {
   readonly auth: AuthStore;
   readonly store: Pick<Store, 'leaseKeys'>;
-  readonly leases: { list(): readonly bigint[] };
   /** The applier has none: what all members must agree on does not rest on a cache. */
   readonly coverage?: LeaseCoverage;
+  /** Nor this, since no write needs it. */
+  readonly allLeases?: AllLeasesCheck;
 }
 
 const ALL_KEYS = read(Uint8Array.of(0), Uint8Array.of(0));
@@ -60,7 +62,7 @@ function meets(state: AuthorizationState, grants: Grants, requirement: Requireme
     case 'write-lease':
       return coversLease(state, grants.writable, requirement.id);
     case 'read-all-leases':
-      return coversAllLeases(state, grants.readable);
+      return readsEverything(grants) || (state.allLeases?.covers(grants.readable) ?? false);
     case 'be-user':
       return grants.user?.name === requirement.name;
     case 'have-role':
@@ -68,10 +70,8 @@ function meets(state: AuthorizationState, grants: Grants, requirement: Requireme
   }
 }
 
-function coversAllLeases(state: AuthorizationState, ranges: KeyRanges): boolean {
-  if (ranges.covers(ALL_KEYS)) return true;
-  const scan = () => state.leases.list().every((id) => coversLease(state, ranges, id));
-  return state.coverage?.coversAll(ranges, scan) ?? scan();
+export function readsEverything({ isRoot, readable }: Grants): boolean {
+  return isRoot || readable.covers(ALL_KEYS);
 }
 
 function coversLease({ store, coverage }: AuthorizationState, ranges: KeyRanges, id: bigint): boolean {

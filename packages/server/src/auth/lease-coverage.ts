@@ -20,7 +20,6 @@ export class LeaseCoverage {
   readonly #covering = new Map<bigint, readonly KeyRanges[]>();
   /** The revision at which `#covering` is true. */
   #revision = 0;
-  readonly #verdictsOnAll = new WeakMap<KeyRanges, { revision: number; isCovered: boolean }>();
 
   constructor(store: Pick<Store, 'leaseKeys' | 'revision'>) {
     this.#store = store;
@@ -39,19 +38,6 @@ export class LeaseCoverage {
     if (this.#covering.size >= MAX_LEASES) this.clear();
     this.#covering.set(id, [ranges, ...known].slice(0, MAX_HOLDERS));
     return true;
-  }
-
-  /**
-   * Whether the keys of all leases are in `ranges`. `scan` runs once for a revision, since a thousand
-   * requests to list leases can arrive in one turn.
-   */
-  coversAll(ranges: KeyRanges, scan: () => boolean): boolean {
-    const { revision } = this.#store;
-    const known = this.#verdictsOnAll.get(ranges);
-    if (known?.revision === revision) return known.isCovered;
-    const isCovered = scan();
-    this.#verdictsOnAll.set(ranges, { revision, isCovered });
-    return isCovered;
   }
 
   /** Carries the results over to the next revision. */

@@ -2,9 +2,9 @@
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { Status } from '@quorate/grpc-server';
-import { beforeEach, expect, it, vi } from 'vitest';
+import { beforeEach, describe, expect, it, vi } from 'vitest';
 import { callBytes } from '../support/direct-calls.ts';
-import { KV, keys, Lease, READWRITE, SecuredCluster } from './secured-cluster.ts';
+import { Auth, KV, keys, Lease, READWRITE, SecuredCluster, Watch } from './secured-cluster.ts';
 
 let cluster: SecuredCluster;
 beforeEach(async () => {
@@ -53,6 +53,84 @@ it('requests to list leases share one check until a key or a permission changes'
   await expect(list('ann')).rejects.toThrow('permission denied');
   await cluster.grant('ann', 'x', READWRITE);
   await list('ann');
+});
+
+describe('a list of many leases', () => {
+  const LEASES = 600;
+  const list = () => cluster.as('ann', Lease.LeaseLeases, {});
+
+  beforeEach(async () => {
+    const ids = Array.from({ length: LEASES }, (_, index) => index + 1);
+    await cluster.until(
+      Promise.all(ids.map((ID) => cluster.begin('root', Lease.LeaseGrant, { ID, TTL: 600 }))),
+    );
+    await cluster.root(KV.Put, { ...keys('a'), lease: 1 });
+  });
+
+  it('is checked in later turns, once for all who ask', async () => {
+    const scans = vi.spyOn(cluster.entry.store, 'leaseKeys');
+    const answers = [0, 1].map(() => cluster.begin('ann', Lease.LeaseLeases, {}));
+    expect(scans).not.toHaveBeenCalled();
+    for (const { leases } of await cluster.until(Promise.all(answers))) expect(leases).toHaveLength(LEASES);
+    expect(scans).toHaveBeenCalledTimes(LEASES);
+  });
+
+  it.each([1, LEASES])('is denied for a foreign key on lease %i', async (lease) => {
+    await cluster.root(KV.Put, { ...keys('x'), lease });
+    await expect(list()).rejects.toThrow('permission denied');
+  });
+
+  /** Applies `change` after the first slice of the scan. */
+  async function listAcross(change: () => Promise<unknown>): ReturnType<typeof list> {
+    const slices: (() => void)[] = [];
+    const { env } = cluster.entry;
+    Object.assign(env, { background: { add: (slice: () => void) => slices.push(slice), sliceMs: 2 } });
+    const answer = cluster.begin('ann', Lease.LeaseLeases, {});
+    slices.shift()!();
+    Object.assign(env, { background: undefined });
+    await change();
+    slices.shift()!();
+    return cluster.until(answer);
+  }
+
+  it.each([1, LEASES])('is denied for one that joins lease %i meanwhile', async (lease) => {
+    const answer = listAcross(() => cluster.root(KV.Put, { ...keys('x'), lease }));
+    await expect(answer).rejects.toThrow('permission denied');
+  });
+
+  it('is answered in spite of other writes and new permissions meanwhile', async () => {
+    const { leases } = await listAcross(async () => {
+      await cluster.root(KV.Put, keys('x'));
+      await cluster.root(KV.Put, { ...keys('a2'), lease: LEASES });
+      await cluster.grant('ann', 'y', READWRITE);
+    });
+    expect(leases).toHaveLength(LEASES);
+  });
+});
+
+it('users of the same roles share what those add up to, until one of them changes', async () => {
+  await cluster.addUser('bob', { x: READWRITE });
+  await cluster.root(Auth.UserGrantRole, { user: 'ann', role: 'bob' });
+  await cluster.root(Auth.UserGrantRole, { user: 'bob', role: 'ann' });
+  const { auth } = cluster.entry;
+  expect(auth.grantsOf('ann').readable).toBe(auth.grantsOf('bob').readable);
+  await cluster.revoke('bob', 'x');
+  for (const user of ['ann', 'bob'])
+    await expect(cluster.as(user, KV.Range, keys('x'))).rejects.toThrow('permission denied');
+});
+
+it('a revocation cancels only so many watches in its turn, and ends the streams of the others', async () => {
+  const watches = Array(6_000).fill({ createRequest: keys('a') });
+  const [first, second] = [0, 1].map(() => cluster.stream('ann', Watch, watches));
+  await cluster.pass(200);
+  const created = [first!.read().length, second!.read().length];
+  expect(created).toEqual([6_000, 6_000]);
+  await cluster.revoke('ann', 'a..b');
+  await cluster.root(KV.Put, keys('a'));
+  await cluster.pass(200);
+  expect(first!.ended).toBeNull();
+  expect(second!.ended).toMatchObject({ status: Status.UNAVAILABLE });
+  for (const stream of [first!, second!]) expect(stream.read().flatMap(({ events }) => events)).toEqual([]);
 });
 
 it('a denied request waits for its verdict in encoded form', async () => {

@@ -62,6 +62,14 @@ describe('a member that lags', () => {
     expect(stream.paused).toBe(false);
   });
 
+  it('sem-154 lists many leases to a user that it had not heard of', async () => {
+    const grants = Array.from({ length: 300 }, () => cluster.begin('root', Lease.LeaseGrant, { TTL: 600 }));
+    await cluster.until(Promise.all(grants));
+    await cluster.pass(200);
+    await behindItsBack(() => cluster.addUser('bob', { b: READ }));
+    expect((await cluster.as('bob', Lease.LeaseLeases, {}, follower)).leases).toHaveLength(300);
+  });
+
   it.each<[string, string, () => Promise<unknown>]>([
     ['a revocation', 'permission denied', () => cluster.revoke('ann', 'a..b')],
     [

@@ -3,7 +3,7 @@
  *
  * The member may be behind: the login or the grant that the client relies on was acknowledged by another
  * member a moment ago. So it catches up with its leader and decides again (sem-154). A JWT that is seen for
- * the first time has its signature checked here, too.
+ * the first time has its signature checked here, too, and so are the keys of many leases.
  */
 import { type CallContext, Status } from '@quorate/grpc-server';
 import { services } from '@quorate/proto';
@@ -18,6 +18,7 @@ import type { Rule } from './policy.ts';
 const MAX_WAITING_BYTES = 64 * 1024 * 1024;
 const BYTES_PER_CALL = 2_048;
 const WATCH = services['etcdserverpb.Watch'].Watch.path;
+const LIST_LEASES = services['etcdserverpb.Lease'].LeaseLeases.path;
 
 export class Admission {
   readonly authenticator: Authenticator;
@@ -49,6 +50,8 @@ export class Admission {
       this.#waitingBytes -= requestBytes + BYTES_PER_CALL;
       done(member.ended ? new DomainError('SERVER_STOPPED') : error);
     };
+    const onCaughtUp = (error: Error | null): void =>
+      error === null ? this.#prepareVerdict(call, () => finish(null)) : finish(error);
     const catchUp = (): void => {
       const found = member.ended ? null : obstacle();
       // Clients answer the other denials by logging in again, so those need not wait for an election. A
@@ -58,12 +61,18 @@ export class Admission {
         call.path === WATCH ||
         found === 'unconfirmed' ||
         found === 'PERMISSION_DENIED';
-      if (found !== null && canWait) member.confirmRead(call.deadlineMs, finish);
+      if (found !== null && canWait) member.confirmRead(call.deadlineMs, onCaughtUp);
       else finish(null);
     };
+    const prepare = (): void => this.#prepareVerdict(call, catchUp);
     const verifying = this.authenticator.verifyToken(call);
-    if (verifying === undefined) catchUp();
-    else verifying.then(catchUp).catch((error: Error) => member.abort(error));
+    if (verifying === undefined) prepare();
+    else verifying.then(prepare).catch((error: Error) => member.abort(error));
+  }
+
+  #prepareVerdict(call: CallContext, decide: () => void): void {
+    if (call.path === LIST_LEASES) this.authenticator.scanAllLeases(call, decide);
+    else decide();
   }
 }
 

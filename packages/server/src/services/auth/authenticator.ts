@@ -2,7 +2,8 @@
 import type { CallContext } from '@quorate/grpc-server';
 import { metadataKeys } from '@quorate/proto';
 import { type Access, type Caller, NO_PASSWORD_ID } from '../../auth/access.ts';
-import { type AuthorizationState, authorize, type Denial } from '../../auth/authorize.ts';
+import { AllLeasesCheck } from '../../auth/all-leases-check.ts';
+import { type AuthorizationState, authorize, type Denial, readsEverything } from '../../auth/authorize.ts';
 import { LeaseCoverage } from '../../auth/lease-coverage.ts';
 import { REGISTRY_CALLER, REGISTRY_CREDENTIALS } from '../../auth/registry-caller.ts';
 import type { Identity, TokenProvider } from '../../auth/tokens.ts';
@@ -14,6 +15,7 @@ const GATEWAY_HEADER = 'grpcgateway-accept';
 export class Authenticator {
   readonly member: Member;
   readonly #state: AuthorizationState;
+  readonly #allLeases: AllLeasesCheck;
   readonly #tokens: TokenProvider;
   readonly #trustsCertificates: boolean;
 
@@ -23,7 +25,8 @@ export class Authenticator {
     const coverage = new LeaseCoverage(member.store);
     member.onApplied((batch) => coverage.advance(batch));
     member.onStoreReplaced(() => coverage.clear());
-    this.#state = { auth: member.auth, store: member.store, leases: member.lessor, coverage };
+    this.#allLeases = new AllLeasesCheck(member);
+    this.#state = { auth: member.auth, store: member.store, coverage, allLeases: this.#allLeases };
     this.#tokens = tokens;
     this.#trustsCertificates = trustsCertificates;
   }
@@ -59,6 +62,21 @@ export class Authenticator {
     return token === undefined || this.#tokens.lookUp(token) !== null
       ? undefined
       : this.#tokens.verify?.(token);
+  }
+
+  /** Does the long part of the check for listing all leases. `done` has to ask for the verdict at once. */
+  scanAllLeases(call: CallContext, done: () => void): void {
+    const { auth } = this.#state;
+    const caller = this.member.ended || call.cancelled ? null : this.admit(call, null);
+    if (caller === null || typeof caller === 'string' || readsEverything(auth.grantsOf(caller.user))) {
+      done();
+      return;
+    }
+    const { readable } = auth.grantsOf(caller.user);
+    this.#allLeases.prepare(readable, () => {
+      if (auth.grantsOf(caller.user).readable === readable) done();
+      else this.scanAllLeases(call, done);
+    });
   }
 
   /** Counts as a use of the call's token, which extends the life of a simple one (sem-153). */

@@ -18,7 +18,7 @@ import { AuthorizedCall } from './authorized-call.ts';
 import type { Rule } from './policy.ts';
 
 /** UNAVAILABLE is the code on which clients log in again and resume their watches where they were. */
-const LOG_IN_AGAIN: WireStatus = {
+export const LOG_IN_AGAIN: WireStatus = {
   status: Status.UNAVAILABLE,
   message: 'etcdserver: the credentials of this stream are no longer valid',
 };

@@ -17,7 +17,7 @@ import {
 } from '@quorate/mvcc';
 import { limits, watchCancelReasons } from '@quorate/proto';
 import type { Member } from '../../member/member.ts';
-import { AuthorizedStream } from '../auth/authorized-stream.ts';
+import { AuthorizedStream, LOG_IN_AGAIN } from '../auth/authorized-stream.ts';
 import { accessOfWatch } from '../auth/policy.ts';
 import { statusOfCode, statusOfError, type WireStatus } from '../error-map.ts';
 import type { ResponseHeader } from '../header.ts';
@@ -55,6 +55,8 @@ export interface WatchCallOptions {
   readonly header: ResponseHeader;
   readonly hub: WatchHub;
   readonly backlog: ReplayBacklog;
+  /** Asked before a watch is cancelled for a revoked permission. If it says no, the whole call ends. */
+  readonly mayCancel: () => boolean;
   /** Called once, when the call has ended for whatever reason. */
   readonly onEnd: (ended: WatchCall) => void;
 }
@@ -186,6 +188,10 @@ export class WatchCall implements WatchConsumer, StreamListener {
       const rangeEnd = single ? undefined : Buffer.from(high ?? '\0', 'latin1');
       const cancelReason = this.#denial(Buffer.from(low, 'latin1'), rangeEnd);
       if (cancelReason === null) continue;
+      if (!this.#options.mayCancel()) {
+        this.end(LOG_IN_AGAIN);
+        return;
+      }
       this.#stream.cancel(id);
       // No revision: events before the current one may not have been sent, and a client would resume from it.
       this.#answer({ watchId: id, canceled: true, cancelReason, revision: 0 });

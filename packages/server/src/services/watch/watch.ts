@@ -19,6 +19,10 @@ export const WATCH_PATH = '/etcdserverpb.Watch/Watch';
 /** Lower bound on the configured interval of progress notifications (sem-122). */
 const MIN_PROGRESS_INTERVAL_MS = 100;
 const LOG_INTERVAL_MS = 1_000;
+/**
+ * For revoked permissions, in about 0.1 s. Ending a whole stream is cheap, and its client resumes the rest.
+ */
+const MAX_CANCELS_PER_TURN = 10_000;
 
 export interface WatchService extends Service {
   stats(): WatchStats;
@@ -68,6 +72,12 @@ export function createWatchService(
   member.onStoreReplaced(() => hub.storeAdvanced());
   const leaderLoss = new LeaderLossMonitor(member);
   const open = new OpenCalls<WatchCall>(member, leaderLoss);
+  let cancels = 0;
+
+  function mayCancel(): boolean {
+    if (cancels === 0) env.afterPoll(() => (cancels = 0));
+    return ++cancels <= MAX_CANCELS_PER_TURN;
+  }
 
   function openCall(call: StreamCall): StreamListener {
     if (open.refuse(call)) return IGNORE;
@@ -76,6 +86,7 @@ export function createWatchService(
       header,
       hub,
       backlog,
+      mayCancel,
       onEnd: (ended) => open.remove(ended),
     });
     if (call.cancelled) return IGNORE;
