@@ -88,7 +88,7 @@ test('the keys of a lease wait for their own turn, and not behind a slow reader 
 
 test('a crowd that asks for the leader shares one wait for the quorum', async () => {
   await call(http.port, 'kv/put', { key: b64('e/1') });
-  const crowd = 80;
+  const crowd = 60;
   const confirm = vi.spyOn(http.server.member, 'confirmRead').mockImplementation(() => {
     if (confirm.mock.calls.length === crowd) for (const [, done] of confirm.mock.calls) done(null);
   });

@@ -65,11 +65,8 @@ const RESPONSE_HEADERS = { ...JSON_TYPE, 'Grpc-Metadata-Content-Type': 'applicat
 const WAITING_CALL_BYTES = 4 * 1024;
 /** Transactions that run at once, if each returns one record at most. They keep their slots until commit. */
 const MAX_SMALL_TXNS = 64;
-/**
- * These two keep their slots for a quorum's round trip as well. Those who ask for a leader share its value.
- */
-const MAX_LEASE_LISTS = 64;
-const MAX_LEADER_QUERIES = 1_024;
+/** The same for calls that ask for a leader, and for a lease's keys: they keep theirs for a round trip. */
+const MAX_QUORUM_QUERIES = 64;
 
 const { Txn } = services['etcdserverpb.KV'];
 const { LeaseLeases, LeaseTimeToLive } = services['etcdserverpb.Lease'];
@@ -105,8 +102,8 @@ export class Gateway {
     this.#smallTxns = limiter(MAX_SMALL_TXNS);
     this.#otherLimiters = new Map([
       [LeaseLeases.path, limiter()],
-      [LeaseTimeToLive.path, limiter(MAX_LEASE_LISTS)],
-      [Leader.path, limiter(MAX_LEADER_QUERIES)],
+      [LeaseTimeToLive.path, limiter(MAX_QUORUM_QUERIES)],
+      [Leader.path, limiter(MAX_QUORUM_QUERIES)],
     ]);
     this.maxBodyBytes = Math.ceil((options.maxMessageBytes * 4) / 3) + BODY_SLACK_BYTES;
   }
