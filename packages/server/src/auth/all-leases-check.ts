@@ -2,8 +2,8 @@
  * Whether some permissions cover the keys of all leases, as listing the leases requires.
  *
  * A verdict holds for one revision, since a thousand requests can arrive in one turn. Many leases take too
- * long for a turn, so `prepare` scans them in the background, and checks the keys that join a lease
- * meanwhile.
+ * long for a turn, so `prepare` scans them in the background, for one set of permissions at a time. A lease
+ * that gains a foreign key meanwhile is scanned again.
  */
 import { type EventBatch, inBackground } from '@quorate/mvcc';
 import type { Member } from '../member/member.ts';
@@ -14,26 +14,25 @@ import { scanLease } from './lease-scan.ts';
 /** They take a few milliseconds. */
 const LEASES_PER_SLICE = 256;
 
-type CheckedMember = Pick<Member, 'store' | 'lessor' | 'env' | 'ended' | 'onApplied' | 'onStoreReplaced'>;
+type CheckedMember = Pick<Member, 'store' | 'lessor' | 'env' | 'ended' | 'onApplied'>;
 
 interface Scan {
-  /** Those that are left; null before the first slice. */
-  ids: bigint[] | null;
-  isCovered: boolean;
-  readonly waiting: (() => void)[];
+  readonly ranges: KeyRanges;
+  /** At `revision`, all leases but these are known to be covered. */
+  readonly ids: bigint[];
+  revision: number;
 }
 
 export class AllLeasesCheck {
   readonly #member: CheckedMember;
   readonly #verdicts = new WeakMap<KeyRanges, { revision: number; isCovered: boolean }>();
-  readonly #scans = new Map<KeyRanges, Scan>();
+  /** Oldest first. `#scan` is that of the first. */
+  readonly #waiting = new Map<KeyRanges, (() => void)[]>();
+  #scan: Scan | null = null;
 
   constructor(member: CheckedMember) {
     this.#member = member;
     member.onApplied((batch) => this.#onApplied(batch));
-    member.onStoreReplaced(() => {
-      for (const scan of this.#scans.values()) scan.ids = null;
-    });
   }
 
   /** With many leases, it is false unless `prepare` has called back at this revision. */
@@ -45,36 +44,45 @@ export class AllLeasesCheck {
 
   /** Calls `done` when `covers` can tell, possibly at once, or when the member has ended. */
   prepare(ranges: KeyRanges, done: () => void): void {
-    const running = this.#scans.get(ranges);
-    if (running !== undefined) running.waiting.push(done);
+    const others = this.#waiting.get(ranges);
+    if (others !== undefined) others.push(done);
     else if (!this.#needsScan(ranges)) done();
-    else {
-      const scan = { ids: null, isCovered: true, waiting: [done] };
-      this.#scans.set(ranges, scan);
-      this.#continue(ranges, scan);
-    }
+    else if (this.#waiting.set(ranges, [done]).size === 1) this.#schedule();
   }
 
-  #continue(ranges: KeyRanges, scan: Scan): void {
+  #schedule(): void {
     inBackground(this.#member.env, () => {
-      const { ended, lessor } = this.#member;
-      if (!ended) {
-        scan.ids ??= [...lessor.list()];
-        scan.isCovered &&= this.#allIn(ranges, scan.ids.splice(-LEASES_PER_SLICE));
-        if (scan.isCovered && scan.ids.length > 0) return this.#continue(ranges, scan);
-        this.#remember(ranges, scan.isCovered);
+      const [ranges, waiting] = this.#waiting.entries().next().value!;
+      const isDone = this.#member.ended || this.#scanSlice(ranges);
+      if (isDone) {
+        this.#scan = null;
+        this.#waiting.delete(ranges);
       }
-      this.#scans.delete(ranges);
-      for (const done of scan.waiting) done();
+      if (this.#waiting.size > 0) this.#schedule();
+      if (isDone) for (const done of waiting) done();
     });
   }
 
-  #onApplied({ events }: EventBatch): void {
-    if (this.#scans.size === 0) return;
-    for (const [ranges, scan] of this.#scans) {
-      scan.isCovered &&= events.every(
-        ({ type, record }) => type === 'delete' || record.lease === 0n || ranges.covers(read(record.key)),
-      );
+  /** @returns whether there is a verdict */
+  #scanSlice(ranges: KeyRanges): boolean {
+    const { lessor, store } = this.#member;
+    // A snapshot skips the events of its revisions, so the scan starts again.
+    if (this.#scan?.revision !== store.revision)
+      this.#scan = { ranges, ids: [...lessor.list()], revision: store.revision };
+    const { ids } = this.#scan;
+    const isCovered = this.#allIn(ranges, ids.splice(-LEASES_PER_SLICE));
+    if (isCovered && ids.length > 0) return false;
+    this.#remember(ranges, isCovered);
+    return true;
+  }
+
+  #onApplied({ events, revision }: EventBatch): void {
+    const scan = this.#scan;
+    if (scan === null || revision !== scan.revision + 1) return;
+    scan.revision = revision;
+    for (const { type, record } of events) {
+      if (type !== 'delete' && record.lease !== 0n && !scan.ranges.covers(read(record.key)))
+        scan.ids.push(record.lease);
     }
   }
 

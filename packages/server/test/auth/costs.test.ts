@@ -106,6 +106,40 @@ describe('a list of many leases', () => {
     });
     expect(leases).toHaveLength(LEASES);
   });
+
+  it('is answered if a foreign key has come and gone meanwhile, without starting again', async () => {
+    const lists = vi.spyOn(cluster.entry.lessor, 'list');
+    const { leases } = await listAcross(async () => {
+      await cluster.root(KV.Put, { ...keys('x'), lease: LEASES });
+      await cluster.root(KV.DeleteRange, keys('x'));
+    });
+    expect(leases).toHaveLength(LEASES);
+    // For the check, and for the answer.
+    expect(lists).toHaveBeenCalledTimes(2);
+  });
+
+  it.each([1, LEASES])('is denied for one on lease %i that came without an event', async (lease) => {
+    const answer = listAcross(async () => {
+      const { store } = cluster.entry;
+      const { revision } = store;
+      const leaseKeys = store.leaseKeys.bind(store);
+      // What an installed snapshot looks like.
+      vi.spyOn(store, 'revision', 'get').mockReturnValue(revision + 5);
+      vi.spyOn(store, 'leaseKeys').mockImplementation((id, ...page) =>
+        id === BigInt(lease) ? [Buffer.from('x')] : leaseKeys(id, ...page),
+      );
+    });
+    await expect(answer).rejects.toThrow('permission denied');
+  });
+
+  it('is checked for one user after the other', async () => {
+    await cluster.addUser('bob', { 'a..c': READWRITE });
+    const scans = vi.spyOn(cluster.entry.store, 'leaseKeys');
+    await cluster.until(
+      Promise.all(['ann', 'bob'].map((user) => cluster.begin(user, Lease.LeaseLeases, {}))),
+    );
+    expect(new Set(scans.mock.calls.slice(0, LEASES).map(([id]) => id)).size).toBe(LEASES);
+  });
 });
 
 it('users of the same roles share what those add up to, until one of them changes', async () => {
