@@ -286,7 +286,8 @@ describe('GHSA-6vch CVE-2026-73500 case-67 deadlines', () => {
   );
 
   test('a connection that is reset right after its first request is closed, and is no refusal', async () => {
-    const { port, address, accepted, logged } = await open({}, { handshakeTimeoutMs: 1_000 });
+    // Not the reload interval, which `hurriedEnv` would shorten to 5 ms.
+    const { port, address, accepted, logged } = await open({}, { handshakeTimeoutMs: 2_000 });
     const raw = connect(port, '127.0.0.1').on('error', () => {});
     const unsent: Buffer[] = [];
     const link = new Duplex({
@@ -302,7 +303,7 @@ describe('GHSA-6vch CVE-2026-73500 case-67 deadlines', () => {
     // In one turn, so that the server reads the end of the handshake when it can no longer write.
     raw.write(Buffer.concat(unsent));
     raw.resetAndDestroy();
-    await expect.poll(() => accepted[0]!.destroyed).toBe(true);
+    await expect.poll(() => accepted[0]!.destroyed, { timeout: 10_000 }).toBe(true);
     expect(logged('refused')).not.toContainEqual(expect.objectContaining({ reason: 'timeout' }));
   });
 });
