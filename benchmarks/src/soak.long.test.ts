@@ -21,7 +21,7 @@ test('overwriting the same keys does not grow the data folder', { timeout: 600_0
     soak,
     ...flags,
   ]);
-  const { puts, peakRatio } = JSON.parse(stdout);
+  const { puts, peakRatio } = JSON.parse(stdout.trimEnd().split('\n').at(-1)!);
   expect(puts).toBe(PUTS);
   // Without reuse it would be 7 times the live data.
   expect(peakRatio, stdout).toBeLessThan(3);

@@ -67,7 +67,7 @@ function sample() {
 
 const timers = [
   setInterval(sample, SAMPLE_MS),
-  setInterval(() => console.error(JSON.stringify(sample())), REPORT_MS),
+  setInterval(() => console.log(JSON.stringify(sample())), REPORT_MS),
 ];
 try {
   await write(keys, { order: 'steps', keys, step: 1 });
@@ -82,7 +82,8 @@ try {
     }),
   );
 } catch (error) {
-  console.error(server.output());
+  // A cut log keeps only the first lines, so they should name the cause.
+  console.error(server.output().replaceAll(/^\{"level":"(info|warn)".*\n/gm, ''));
   throw error;
 } finally {
   for (const timer of timers) clearInterval(timer);

@@ -10,7 +10,7 @@ import { copyBytes, EMPTY } from '../../bytes.ts';
 import { LOG, TABLE_NAMES } from '../../format/tables.ts';
 import { BackendError, damageError, type TableName } from '../backend.ts';
 import { deferWithExitLock, withExitLock } from '../exit-lock.ts';
-import { appendTo, type NativeStat, pagesOf, resetReads } from './access.ts';
+import { appendTo, type NativeStat, pagesOf, resetReads, transact } from './access.ts';
 import { freeDiskBytes, syncPath } from './folder.ts';
 import type { LmdbFile } from './open.ts';
 import type { PageLoader } from './page-loader.ts';
@@ -87,7 +87,7 @@ export function copyFile(
     const reserveBytes = Math.min(2 * grownBytes, MAX_RESERVE_BYTES);
     if ((freeDiskBytes(dirname(to.path)) ?? reserveBytes) < reserveBytes)
       throw new BackendError('ENOSPC', 'the disk has no space for both the copy and the writes beside it');
-    if (to.root.transactionSync(() => copyRows(tables[0]!))) {
+    if (transact(to.root, () => copyRows(tables[0]!))) {
       after = null;
       endTable(tables.shift()!);
     }

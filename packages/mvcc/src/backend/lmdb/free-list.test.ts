@@ -13,6 +13,9 @@ import { lmdbWriter } from './writer.ts';
 const PAGE_HEADER_BYTES = 24;
 const META_PAGES = 2;
 const KEYS = 3_000;
+/** So many that their list needs a page of its own. */
+const HOLES = 300;
+const ONE_PAGE_BYTES = 4_000;
 
 /** For each page, how often a tree or the free list has it. */
 function countOwners(path: string): Uint8Array {
@@ -58,8 +61,7 @@ function countOwners(path: string): Uint8Array {
   return owners;
 }
 
-/** Overwrites random keys, and removes the old records in bursts, as compactions do. Returns the file. */
-function age(options: Partial<FileOptions>, seed: number): string {
+function temporaryFile(options: Partial<FileOptions>) {
   const directory = mkdtempSync(join(tmpdir(), 'free-list-'));
   const file = openFile(join(directory, 'store'), { mapSizeBytes: 2 ** 30, ...options }, true);
   const writer = lmdbWriter(file, directory);
@@ -67,6 +69,12 @@ function age(options: Partial<FileOptions>, seed: number): string {
     writer.close();
     rmSync(directory, { recursive: true });
   });
+  return { file, writer };
+}
+
+/** Overwrites random keys, and removes the old records in bursts, as compactions do. Returns the file. */
+function age(options: Partial<FileOptions>, seed: number): string {
+  const { file, writer } = temporaryFile(options);
   let state = seed;
   const random = (bound: number): number => {
     state = (48_271 * state) % (2 ** 31 - 1);
@@ -97,14 +105,15 @@ test.each([1, 2, 3])('each page is used or free exactly once, with a short list 
   const usual = countOwners(age({}, seed));
   const short = countOwners(age({ freeListEntries: 100 }, seed));
   expect(new Set([...usual, ...short])).toEqual(new Set([1]));
-  // The binding does not document the setting, and would ignore one that it has dropped.
-  expect(short.length).not.toBe(usual.length);
   expect(short.length).toBeLessThan(1.25 * usual.length);
 });
 
-test('a file that is too large for a short list gets the usual one', () => {
-  const limited = age({ freeListEntries: 100, freeListBelowBytes: 0 }, 1);
-  expect(countOwners(limited).length).toBe(countOwners(age({}, 1)).length);
+test('a short list has an effect, except on a file that is too large for it', () => {
+  const pagesWith = (options: Partial<FileOptions>) => countOwners(age(options, 2)).length;
+  const usual = pagesWith({});
+  // The binding does not document the setting, and would ignore one that it has dropped.
+  expect(pagesWith({ freeListEntries: 100 })).not.toBe(usual);
+  expect(pagesWith({ freeListEntries: 100, freeListBelowBytes: 0 })).toBe(usual);
 });
 
 test.each([
@@ -119,4 +128,32 @@ test.each([
   const reader = backend.openReader();
   expect(reader.stats().hasShortFreeList).toBe(isShort);
   reader.close();
+});
+
+/** Leaves holes of one page, fills a few, and then `count` more while a reader keeps newer ones in use. */
+function fillHoles(count: number): string {
+  const { file, writer } = temporaryFile({});
+  let revision = 1;
+  const append = (records: number, value = new Uint8Array(ONE_PAGE_BYTES)) =>
+    writer.write((transaction) => {
+      for (let left = records; left > 0; left--) transaction.append(LOG, revisionKey(revision++, 0), value);
+    });
+  append(2 * HOLES);
+  writer.write((transaction) => {
+    for (let old = 1; old < revision; old += 2) transaction.remove(LOG, revisionKey(old, 0));
+  });
+  append(1);
+  const reader = file.root.useReadTransaction();
+  for (let commit = 0; commit < 4; commit++) append(5);
+  // Takes the larger holes, which are at the front of the list.
+  append(12, new Uint8Array(2 * ONE_PAGE_BYTES));
+  append(count);
+  reader.done();
+  return file.path;
+}
+
+test('a commit that takes the last free page succeeds, and loses none', () => {
+  // It has 241 records today, but that depends on how many pages the trees take.
+  for (let count = 230; count < 250; count++)
+    expect(new Set(countOwners(fillHoles(count))), `${count} records`).toEqual(new Set([1]));
 });

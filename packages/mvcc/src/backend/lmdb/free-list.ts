@@ -20,6 +20,5 @@ export function shortFreeList(path: string, fileBytes: number, options: FreeList
   } = options;
   if (freeListEntries === 0 || fileBytes >= freeListBelowBytes) return null;
   if ((freeDiskBytes(dirname(path)) ?? 0) < freeListDiskCopies * fileBytes + freeListDiskBytes) return null;
-  // Equal, so that a full list is dropped at the commit. Its useless holes would keep all others out.
-  return { maxFreeSpaceToLoad: freeListEntries, maxFreeSpaceToRetain: freeListEntries };
+  return { maxFreeSpaceToLoad: freeListEntries };
 }

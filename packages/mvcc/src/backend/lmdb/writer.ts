@@ -1,5 +1,5 @@
 import { BackendError, type BackendTransaction, type BackendWriter } from '../backend.ts';
-import { appendTo, getFrom, scanOf } from './access.ts';
+import { appendTo, getFrom, scanOf, transact } from './access.ts';
 import { backendError, detectFullDisk } from './errors.ts';
 import { scanLog } from './log-scan.ts';
 import type { LmdbFile } from './open.ts';
@@ -31,7 +31,7 @@ export function lmdbWriter(
     write(work) {
       loader?.refresh();
       try {
-        root.transactionSync(() => work(transaction));
+        transact(root, () => work(transaction));
       } catch (error) {
         throw detectFullDisk(backendError(error), directory);
       }
