@@ -3,7 +3,8 @@ import { expect, test } from 'vitest';
 import { nodeKey } from '../store/layout.ts';
 import { readDirectory, restartIfOvertaken } from './listing.ts';
 
-test('a listing that long outlasts a compaction fails or starts again, rather than being newer than its index', async () => {
+/** A store whose reads yield at every chance, and a way to write `/dir` anew. */
+function directory() {
   const store = openStore({
     storage: { backend: memoryBackend() },
     monotonicMs: () => 0,
@@ -19,6 +20,18 @@ test('a listing that long outlasts a compaction fails or starts again, rather th
     compacting.commit();
   };
   writeAndCompact();
+  return { store, writeAndCompact };
+}
+
+test.each([true, false])('a listing ends when its caller has gone; recursive: %s', async (recursive) => {
+  const caller = { cancelled: false };
+  const listing = readDirectory(directory().store, '/dir', recursive, caller);
+  caller.cancelled = true;
+  await expect(listing.then(({ length }) => length)).rejects.toThrow('nobody waits');
+});
+
+test('a listing that long outlasts a compaction fails or starts again, rather than being newer than its index', async () => {
+  const { store, writeAndCompact } = directory();
   const listing = readDirectory(store, '/dir', true);
   const restarted = restartIfOvertaken(() => readDirectory(store, '/dir', false));
   writeAndCompact();
