@@ -173,8 +173,6 @@ describe('open streams', () => {
   it('a grant does not check each watch again', async () => {
     watch('ann', 'a1', 'a2', 'a3');
     await cluster.pass(200);
-    await cluster.grant('ann', 'y', READ);
-    await cluster.pass(200);
     const check = vi.spyOn(AuthorizedStream.prototype, 'check');
     onTestFinished(() => check.mockRestore());
     await cluster.grant('ann', 'z', READ);

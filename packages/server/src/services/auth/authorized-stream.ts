@@ -151,6 +151,10 @@ export class AuthorizedStream
   }
 
   #deliver(message: Uint8Array, access: Access): void {
+    const { auth } = this.#admission.authenticator.member;
+    // Nothing has been admitted under earlier grants.
+    if (this.#standingAccess === null && auth.isEnabled && this.caller !== null)
+      this.#checkedGrants = auth.grantsOf(this.caller.user);
     this.#standingAccess = this.#rule.kind === 'read' ? access : ANY_USER;
     this.#service.onMessage(message);
   }
