@@ -152,6 +152,21 @@ test.each([
   },
 );
 
+test("a thread's own call has the deadline that it names, or none", async () => {
+  const deadlinesMs: number[] = [];
+  const { forwarder, settle } = await serve({
+    kind: 'unary',
+    handle(_, call) {
+      deadlinesMs.push(call.deadlineMs);
+      call.reply(Buffer.of());
+    },
+  });
+  for (const deadlineMs of [12.5, undefined])
+    forwarder.call('/r.R/Call', Buffer.of(), { reply() {}, fail() {} }, deadlineMs);
+  await settle();
+  expect(deadlinesMs).toEqual([12.5, Number.POSITIVE_INFINITY]);
+});
+
 test('a large response crosses several MiB a turn, and no further once it is cancelled', async () => {
   const response = Buffer.alloc(64 * MiB);
   const { forwarder, settle, responseBytes } = await serve({

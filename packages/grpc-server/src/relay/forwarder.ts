@@ -67,11 +67,15 @@ export class Forwarder implements RecordListener, ForwardingLink {
     return call.observerData instanceof ForwardedCall;
   }
 
-  /** Calls a unary method on this thread's own behalf. */
-  call(name: string, request: Uint8Array, sink: UnarySink): void {
+  /**
+   * Calls a unary method on this thread's own behalf.
+   * @param deadlineMs what the handler sees as the call's deadline. Only the handler can act on it.
+   */
+  call(name: string, request: Uint8Array, sink: UnarySink, deadlineMs?: number): void {
     const refusal = this.refusal(THIS_THREAD.peer);
     if (refusal !== null) sink.fail(Status.UNAVAILABLE, refusal);
-    else this.#open(this.#methodIndexes.get(name)!, new ForwardedUnary(this, null, sink), request);
+    else
+      this.#open(this.#methodIndexes.get(name)!, new ForwardedUnary(this, null, sink), request, deadlineMs);
   }
 
   /** Opens a stream on this thread's own behalf. */
@@ -101,7 +105,12 @@ export class Forwarder implements RecordListener, ForwardingLink {
     };
   }
 
-  #open<Opened extends ForwardedCall>(method: number, forwarded: Opened, request: Uint8Array): Opened {
+  #open<Opened extends ForwardedCall>(
+    method: number,
+    forwarded: Opened,
+    request: Uint8Array,
+    deadlineMs = forwarded.call?.deadlineMs ?? Number.POSITIVE_INFINITY,
+  ): Opened {
     const { channel } = this;
     const { call } = forwarded;
     forwarded.id = this.#freeIds.pop() ?? this.#calls.length;
@@ -111,7 +120,7 @@ export class Forwarder implements RecordListener, ForwardingLink {
     this.#options.backlog.add(cost(bytes));
     const at = channel.reserve(Kind.OPEN, forwarded.id, (method << 16) | slot, bytes);
     channel.batch.writeDoubleLE(call?.startedMs ?? 0, at);
-    channel.batch.writeDoubleLE(call?.deadlineMs ?? Number.POSITIVE_INFINITY, at + 8);
+    channel.batch.writeDoubleLE(deadlineMs, at + 8);
     channel.batch.set(request, at + TIMES_BYTES);
     this.inputLoop.countRequest(request.length);
     if (call !== null) {

@@ -10,6 +10,7 @@ export { InputBudget } from '../input-budget.ts';
 export { Backlog } from './backlog.ts';
 export { Channel } from './channel.ts';
 export { Dispatcher, type DispatcherOptions } from './dispatcher.ts';
+export type { UnarySink } from './forwarded-call.ts';
 export { Forwarder, type ForwarderOptions } from './forwarder.ts';
 export { httpHandlers } from './http-dispatch.ts';
 export { forwardHttp } from './http-forward.ts';

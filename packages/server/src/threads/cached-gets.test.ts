@@ -20,6 +20,7 @@ function create() {
   const toMain: (() => void)[] = [];
   const toThread: (() => void)[] = [];
   const confirmations: Done[] = [];
+  const deadlinesMs: number[] = [];
   const forwarded: RangeOperation[] = [];
   let applied = (_batch: unknown): void => {};
   const board = new PermitBoard();
@@ -52,7 +53,10 @@ function create() {
       observers: { add: ({ onChange }: { onChange(): void }) => (announce.auth = onChange) },
     },
     onStatusChange: (listener: () => void) => (announce.status = listener),
-    confirmRead: (_deadlineMs: number, done: Done) => confirmations.push(done),
+    confirmRead: (deadlineMs: number, done: Done) => {
+      deadlinesMs.push(deadlineMs);
+      confirmations.push(done);
+    },
     onAppliedFirst: (listener: typeof applied) => (applied = listener),
   };
   const permits = new ReadPermits(member as unknown as Member, new KeyCacheWriter(memory), board);
@@ -69,8 +73,8 @@ function create() {
       },
     },
     forwarder: {
-      call(name, request, sink) {
-        const call = new TestUnaryCall(name, {});
+      call(name, request, sink, deadlineMs) {
+        const call = Object.assign(new TestUnaryCall(name, {}), { deadlineMs });
         call.reply = (permit) => toThread.push(() => sink.reply(permit));
         call.fail = sink.fail;
         (permits.handlers.get(name) as UnaryHandler).handle(request, call);
@@ -83,8 +87,8 @@ function create() {
   };
   const [ask, confirm, answer] = [run(toMain), run(confirmations), run(toThread)];
   /** @returns a function that tells what has become of the get */
-  function begin(serializable = false, asked = key) {
-    const call = new TestUnaryCall('', {});
+  function begin(serializable = false, asked = key, deadlineMs = Number.POSITIVE_INFINITY) {
+    const call = Object.assign(new TestUnaryCall('', {}), { deadlineMs });
     gets.handle(RangeRequest.encode({ key: asked, serializable }), call);
     return () => {
       if (call.response === null) return call.failure?.message ?? 'waiting';
@@ -110,6 +114,7 @@ function create() {
     clock,
     announce,
     confirmations,
+    deadlinesMs,
     forwarded,
     begin,
     ask,
@@ -130,6 +135,15 @@ test('sem-034 the gets of a turn share a confirmation, and a later get waits for
   confirm();
   answer();
   expect([store.loads, ...outcomes.map((outcome) => outcome())]).toEqual([1, 'old@1', 'old@1', 'waiting']);
+});
+
+test('a confirmation is awaited for as long as the most patient of its gets waits', () => {
+  const { begin, ask, deadlinesMs } = create();
+  for (const batch of [[30, 50, 40], [20], [10, Number.POSITIVE_INFINITY]]) {
+    for (const deadlineMs of batch) begin(false, key, deadlineMs);
+    ask();
+  }
+  expect(deadlinesMs).toEqual([50, 20, Number.POSITIVE_INFINITY]);
 });
 
 test('a thread that has not heard of a new cache gets no stale record from the old one', () => {

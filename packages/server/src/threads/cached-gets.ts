@@ -6,7 +6,7 @@
  * get that cannot be answered here, is forwarded.
  */
 import { Status, type UnaryCall, type UnaryHandler } from '@quorate/grpc-server';
-import type { Forwarder } from '@quorate/grpc-server/relay';
+import type { Forwarder, UnarySink } from '@quorate/grpc-server/relay';
 import { RangeRequest, sizeDelimited } from '@quorate/proto';
 import type { RangeOperation } from '../apply/operations.ts';
 import { isFiltered } from '../apply/range.ts';
@@ -47,6 +47,8 @@ interface Batch {
   readonly gets: WaitingGet[];
   readonly missingKeys: Uint8Array[];
   readonly timeline: ReadTimeline;
+  /** That of the last get to give up. Until the batch ends, those that have count as abandoned calls. */
+  deadlineMs: number;
 }
 
 /** The gets that need the same kind of permit. */
@@ -95,6 +97,7 @@ export class CachedGets implements UnaryHandler {
     if (state === 'too-large') return false;
     const batch = lane.open ?? this.#begin(lane);
     batch.gets.push({ request, key, call, wasCached: state !== 'missing' });
+    batch.deadlineMs = Math.max(batch.deadlineMs, call.deadlineMs);
     if (state === 'missing') batch.missingKeys.push(key);
     if (!serializable) call.observerData = batch.timeline;
     return true;
@@ -112,11 +115,12 @@ export class CachedGets implements UnaryHandler {
       gets: [],
       missingKeys: [],
       timeline: { kind: 'read', startedMs: env.monotonicMs(), confirmedMs: null, caughtUpMs: null },
+      deadlineMs: 0,
     };
     lane.open = batch;
     env.afterPoll(() => {
       lane.open = null;
-      forwarder.call(lane.method, encodeKeys(batch.missingKeys), {
+      const sink: UnarySink = {
         reply: (permit) => {
           if (permit.length > 0) this.#answer(lane, batch, decodePermit(permit));
           else for (const { request, call } of batch.gets) this.#forward(request, call);
@@ -124,7 +128,8 @@ export class CachedGets implements UnaryHandler {
         fail(status, message) {
           for (const { call } of batch.gets) call.fail(status, message);
         },
-      });
+      };
+      forwarder.call(lane.method, encodeKeys(batch.missingKeys), sink, batch.deadlineMs);
     });
     return batch;
   }
