@@ -7,6 +7,7 @@
  */
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import type { Backend, BackendWriter } from '../src/backend/backend.ts';
 import { arbitraryCommands } from './model/commands.ts';
 import { Harness, TINY } from './model/harness.ts';
 
@@ -14,17 +15,41 @@ const seed = Number(process.env.MVCC_SEED ?? 20261121);
 const scale = Number(process.env.QUORATE_TEST_SCALE ?? 1);
 const numRuns = Number(process.env.MVCC_RUNS ?? Math.ceil(150 * scale));
 
-for (const [name, longKeys, maxTransactionMs] of [
-  ['short keys', false, Number.POSITIVE_INFINITY],
-  ['some keys over 1,900 bytes', true, 0],
-  ['long transactions', false, 0],
+/** Rolls each transaction back once and runs it again, as a backend may. */
+function repeating(backend: Backend): Backend {
+  const openWriter = backend.openWriter.bind(backend);
+  const rollback = new Error('rollback');
+  backend.openWriter = (): BackendWriter => {
+    const writer = openWriter();
+    return {
+      ...writer,
+      write(work) {
+        try {
+          writer.write((transaction) => {
+            work(transaction);
+            throw rollback;
+          });
+        } catch (error) {
+          if (error !== rollback) throw error;
+        }
+        writer.write(work);
+      },
+    };
+  };
+  return backend;
+}
+
+for (const [name, longKeys, maxTransactionMs, wrap] of [
+  ['short keys, commits repeated', false, Number.POSITIVE_INFINITY, repeating],
+  ['some keys over 1,900 bytes', true, 0, undefined],
+  ['long transactions', false, 0, undefined],
 ] as const) {
   test(`sem-019..076: the store answers as the model does (${name}, seed ${seed}, ${numRuns} runs)`, () => {
     let cached = 0;
     let resumptions = 0;
     fc.assert(
       fc.property(fc.commands(arbitraryCommands(longKeys), { maxCommands: 120, size: '+2' }), (commands) => {
-        const harness = new Harness({ ...TINY, maxTransactionMs, deleteStepKeys: 2 });
+        const harness = new Harness({ ...TINY, maxTransactionMs, deleteStepKeys: 2 }, wrap);
         fc.modelRun(() => ({ model: {}, real: harness }), commands);
         harness.settle();
         cached = Math.max(cached, harness.mostCachedRanges);

@@ -72,7 +72,10 @@ export interface RowList {
 }
 
 export interface BackendWriter {
-  /** Runs `work` as one transaction, which is durable on return. Rolls back and throws on failure. */
+  /**
+   * Runs `work` as one transaction, which is durable on return. Rolls back and throws on failure.
+   * It may also roll back and run `work` again, so that must not depend on what it has changed elsewhere.
+   */
   write(work: (transaction: BackendTransaction) => void): void;
   close(): void;
 }

@@ -32,9 +32,14 @@ function extraSteps(recordBytes: number): number {
   return Math.floor(recordBytes / BYTES_PER_STEP);
 }
 
+interface Progress {
+  /** Marks that have been dealt with. */
+  readonly removed: number;
+  /** Records deleted. A marked record may be gone already, and is then not counted. */
+  readonly deleted: number;
+}
+
 export class RemovalPass {
-  /** Records deleted so far. A marked record may be gone already, and is then not counted. */
-  deleted = 0;
   readonly target: number;
   readonly #finished: number;
   readonly #passRecords: number;
@@ -46,6 +51,7 @@ export class RemovalPass {
   readonly #garbage = new RevisionSorter();
   #sorted = false;
   #removed = 0;
+  #deleted = 0;
 
   /** @param state the stored progress. Heads must be flushed up to `target`. */
   constructor(state: RemovalState, target: number, passRecords: number) {
@@ -64,8 +70,19 @@ export class RemovalPass {
     return this.#next === null || this.#scanned >= this.#passRecords;
   }
 
-  /** Scans up to `max` records and marks garbage. */
+  /** How far `remove` has come. It is set back when a transaction is rolled back. */
+  get progress(): Progress {
+    return { removed: this.#removed, deleted: this.#deleted };
+  }
+
+  set progress({ removed, deleted }: Progress) {
+    this.#removed = removed;
+    this.#deleted = deleted;
+  }
+
+  /** Scans up to `max` records and marks garbage. Does nothing once marking is complete. */
   mark(transaction: Pick<BackendTransaction, 'scanLog'>, max: number): void {
+    if (this.marked) return;
     const { target } = this;
     const from = this.#next!;
     let work = 0;
@@ -104,13 +121,13 @@ export class RemovalPass {
       this.#removed++;
       const value = transaction.get(LOG, key);
       if (value === undefined) continue;
-      this.deleted++;
+      this.#deleted++;
       work += extraSteps(value.length);
       repacker.noteRemoved(value.length);
       transaction.remove(LOG, key);
       if (!repacker.isDue) continue;
       const { removed, moved } = repacker.repack(transaction, key, revisionKey(target, 0), this.#takeMark);
-      this.deleted += removed;
+      this.#deleted += removed;
       work += removed + moved;
     }
     const state = { finished: this.#finished, target };

@@ -186,9 +186,10 @@ export class StoreWriter {
     // A transaction that changes nothing is not synced.
     if (!removal.marked) writer.write((transaction) => removal.mark(transaction, job.maxRecords));
     if (!removal.marked) return { kind: 'removed', finished: false, records: 0 };
-    const deletedBefore = removal.deleted;
+    const before = removal.progress;
     let finished = false;
     write((transaction) => {
+      removal.progress = before;
       this.#repacker ??= new Repacker(job.repackBytes);
       const state = removal.remove(transaction, job.maxRecords, this.#repacker);
       writeRemoval(transaction, state);
@@ -197,7 +198,7 @@ export class StoreWriter {
     });
     if (removal.ended) this.#pass = null;
     this.#options.failpoint(finished ? 'mvccAfterRemoveFinish' : 'mvccAfterRemoveCommit');
-    return { kind: 'removed', finished, records: removal.deleted - deletedBefore };
+    return { kind: 'removed', finished, records: removal.progress.deleted - before.deleted };
   }
 
   /** The current pass if it has that target, or else a new one. */

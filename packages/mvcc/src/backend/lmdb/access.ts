@@ -1,6 +1,6 @@
 /** Gets and scans on one table, in a read snapshot or in the current write transaction. */
 
-import { ABORT, type Database, type Transaction } from 'lmdb';
+import type { Database, Transaction } from 'lmdb';
 import { type ByteRange, copyInto, isEmptyRange } from '../../bytes.ts';
 import type { RowVisitor } from '../../types.ts';
 import type { ScanRange } from '../backend.ts';
@@ -62,18 +62,6 @@ export function scanOf(
 /** Appends a row. lmdb-js returns false for a key out of order, although its typings say void. */
 export function appendTo(database: Table, key: Uint8Array, value: Uint8Array): boolean {
   return database.putSync(key, value, { append: true }) as unknown as boolean;
-}
-
-/**
- * Runs `work` as one write transaction that loads the free list afresh.
- *
- * lmdb-js keeps the list between transactions and saves only the part that it takes for changed. It overlooks
- * pages that come back while it saves, and then loses them or fails the commit. A list that was just loaded
- * is saved whole, and an abort is what makes it drop the old one. See docs/decisions/0018-free-list.md.
- */
-export function transact<Result>(root: Table, work: () => Result): Result {
-  root.transactionSync(() => ABORT);
-  return root.transactionSync(work);
 }
 
 /** Makes the next read transaction see the newest commit. */

@@ -1,5 +1,6 @@
 import { BackendError, type BackendTransaction, type BackendWriter } from '../backend.ts';
-import { appendTo, getFrom, scanOf, transact } from './access.ts';
+import { appendTo, getFrom, scanOf } from './access.ts';
+import { Committer } from './commit.ts';
 import { backendError, detectFullDisk } from './errors.ts';
 import { scanLog } from './log-scan.ts';
 import type { LmdbFile } from './open.ts';
@@ -7,10 +8,12 @@ import type { PageLoader } from './page-loader.ts';
 import { repack } from './repack.ts';
 
 export function lmdbWriter(
-  { root, tables, log }: LmdbFile,
+  file: LmdbFile,
   directory: string,
   loader: PageLoader | null = null,
 ): BackendWriter {
+  const { root, tables, log } = file;
+  const committer = new Committer(file);
   const transaction: BackendTransaction = {
     get(table, key) {
       loader?.load(table, key);
@@ -31,7 +34,7 @@ export function lmdbWriter(
     write(work) {
       loader?.refresh();
       try {
-        transact(root, () => work(transaction));
+        committer.commit(() => work(transaction));
       } catch (error) {
         throw detectFullDisk(backendError(error), directory);
       }
