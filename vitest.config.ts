@@ -25,10 +25,15 @@ const sampleScale = Number(process.env.QUORATE_TEST_SCALE ?? 1) / 5;
 const SLOW = [
   'packages/mvcc/src/read/heads.test.ts',
   'packages/mvcc/test/snapshot/builder.test.ts',
+  'packages/server/src/services/maintenance/snapshot-download.test.ts',
   'packages/server/test/call-memory.test.ts',
+  'packages/server/test/cluster/overload.test.ts',
+  'packages/server/test/http/large-answers.test.ts',
+  'packages/server/test/services/large-outcomes.test.ts',
   'packages/server/test/services/response-throttle.test.ts',
   'packages/server/test/tls/listeners.test.ts',
   'packages/server/test/transport/snapshots.test.ts',
+  'packages/testing/src/server-sim/pinned.test.ts',
   'packages/wal/test/every-call-fails.test.ts',
   'tests/v2/server.test.ts',
 ];
