@@ -73,8 +73,8 @@ export interface RowList {
 
 export interface BackendWriter {
   /**
-   * Runs `work` as one transaction, which is durable on return. Rolls back and throws on failure.
-   * It may also roll back and run `work` again, so that must not depend on what it has changed elsewhere.
+   * Runs `work` as one transaction, which is durable on return. Rolls back and throws on failure. It may also
+   * roll back and run `work` again, so `work` must undo what an earlier run has changed elsewhere.
    */
   write(work: (transaction: BackendTransaction) => void): void;
   close(): void;

@@ -66,6 +66,8 @@ export class IndexLoader {
 
   flush(watermark: number): void {
     const { block } = encodeHeads(this.heads.beginFlush(0), EMPTY, Number.POSITIVE_INFINITY);
+    // An open snapshot would keep all the pages that the merges free from being used again.
+    this.heads.reader.refresh();
     let manifest = this.#write((transaction) => this.#index.flush(transaction, [block], watermark));
     // Compacted tombstones are left to the running store.
     while (hasMergeWork(manifest, -1))

@@ -47,7 +47,7 @@ interface Batch {
   readonly gets: WaitingGet[];
   readonly missingKeys: Uint8Array[];
   readonly timeline: ReadTimeline;
-  /** That of the last get to give up. Until the batch ends, those that have count as abandoned calls. */
+  /** The latest deadline of its gets. Expired ones count as abandoned calls until the batch ends. */
   deadlineMs: number;
 }
 

@@ -67,6 +67,14 @@ test('a commit that fails for the free list is repeated, and leaves a file of it
   expect(statSync(file.path).size).toBe((lastPageNumber! + 1) * pageSize);
 });
 
+test('a commit holds if its file cannot be extended', () => {
+  const { file, log, committer, rowsOf, failCommits } = create();
+  failCommits('MDB_NOTFOUND');
+  rmSync(file.path);
+  committer.commit(() => log.putSync(revisionKey(1, 0), PAGE));
+  expect(rowsOf(LOG)).toBe(1);
+});
+
 test.each([
   ['MDB_NOTFOUND', 4],
   ['Input/output error', 1],

@@ -3,7 +3,7 @@
  * (docs/decisions/0023-free-list-faults.md).
  *
  * The list is a tree with a record for each commit that has freed pages. A transaction loads records, newest
- * first, until it finds a hole that fits, and saves those that it has loaded as few large ones.
+ * first, until it finds a hole of just the right size, and saves those that it has loaded as few large ones.
  */
 import { statSync, truncateSync } from 'node:fs';
 import { ABORT } from 'lmdb';
@@ -13,7 +13,7 @@ import type { LmdbFile } from './open.ts';
 
 /** So many leaves hold about 4,000 entries, which even a short list has room for. */
 const MAX_NEW_LEAVES = 8;
-/** Hardly any hole is as large as this, or as the next few sizes. */
+/** Hardly any hole has just this size, or one of the next few. */
 const PROBE_PAGES = 301;
 const PROBE_KEY = Buffer.from('probe');
 const MAX_ATTEMPTS = 4;
@@ -62,7 +62,7 @@ export class Committer {
     if (this.#probes !== probesBefore) this.#extendFile();
   }
 
-  /** A long removal adds record after record, and the binding cannot cope with a tree of three levels. */
+  /** A long removal adds record after record, and the binding is reliable only with a small tree. */
   #hasGrown(): boolean {
     const leaves = this.#stats().free!.treeLeafPageCount;
     const hasGrown = leaves >= this.#leaves + MAX_NEW_LEAVES;
@@ -85,7 +85,11 @@ export class Committer {
     root.transactionSync(() => {
       const { lastPageNumber, pageSize } = this.#stats();
       const bytes = (lastPageNumber! + 1) * pageSize;
-      if (statSync(path).size < bytes) truncateSync(path, bytes);
+      try {
+        if (statSync(path).size < bytes) truncateSync(path, bytes);
+      } catch {
+        // The commit is durable, and a short file only slows down the next start.
+      }
       return ABORT;
     });
   }
