@@ -26,8 +26,7 @@ if (calibrates && !hasEtcd)
 
 /** Length of a run; more scale means more runs, not longer ones. */
 const RUN_SEC = 40;
-const RUNS = { three: Math.max(1, Math.round(5 * scale)), five: Math.max(1, Math.round(2 * scale)) };
-/** Fixed sets of faults, so that every kind is covered regardless of the seed. */
+/** Fixed sets of faults, so that every kind is covered regardless of the seed and the scale. */
 const THEMES: Readonly<Record<string, readonly string[]>> = {
   kills: ['kill-leader', 'kill-follower', 'kill-all', 'force-snapshot'],
   pauses: ['pause-leader-1x', 'pause-leader-3x', 'pause-leader-10x', 'pause-follower-3x'],
@@ -39,6 +38,10 @@ const THEMES: Readonly<Record<string, readonly string[]>> = {
     'majority-ring',
   ],
   changes: ['replace-member', 'move-leader', 'kill-leader', 'compact'],
+};
+const RUNS = {
+  three: Math.max(Object.keys(THEMES).length, Math.round(5 * scale)),
+  five: Math.max(1, Math.round(2 * scale)),
 };
 
 const reports: NemesisReport[] = [];
