@@ -1,23 +1,16 @@
-import { mkdtempSync, rmSync, statSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { rmSync, statSync } from 'node:fs';
 import { ABORT } from 'lmdb';
-import { expect, onTestFinished, test, vi } from 'vitest';
+import { expect, test, vi } from 'vitest';
+import { temporaryFile } from '../../../test/temporary-file.ts';
 import { revisionKey } from '../../format/revision.ts';
 import { LOG, STATE } from '../../format/tables.ts';
 import type { NativeStat } from './access.ts';
 import { Committer } from './commit.ts';
-import { openFile } from './open.ts';
 
 const PAGE = new Uint8Array(4_000);
 
 function create() {
-  const directory = mkdtempSync(join(tmpdir(), 'commit-'));
-  const file = openFile(join(directory, 'store'), { mapSizeBytes: 2 ** 30 }, true);
-  onTestFinished(async () => {
-    await file.root.close();
-    rmSync(directory, { recursive: true });
-  });
+  const { file } = temporaryFile();
   const log = file.tables[LOG]!;
   const stats = () => file.root.getStats() as NativeStat;
   const rowsOf = (table: string) => (file.tables[table]!.getStats() as NativeStat).entryCount;

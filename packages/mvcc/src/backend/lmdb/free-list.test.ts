@@ -3,12 +3,12 @@ import { closeSync, mkdtempSync, openSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
+import { temporaryFile } from '../../../test/temporary-file.ts';
 import { revisionKey } from '../../format/revision.ts';
 import { LOG } from '../../format/tables.ts';
 import { lmdbBackend } from './backend.ts';
-import { type FileOptions, openFile } from './open.ts';
+import type { FileOptions } from './open.ts';
 import * as pages from './pages.ts';
-import { lmdbWriter } from './writer.ts';
 
 const PAGE_HEADER_BYTES = 24;
 const META_PAGES = 2;
@@ -59,17 +59,6 @@ function countOwners(path: string): Uint8Array {
   walk(tablesRoot);
   walk(freeListRoot, ownFree);
   return owners;
-}
-
-function temporaryFile(options: Partial<FileOptions>) {
-  const directory = mkdtempSync(join(tmpdir(), 'free-list-'));
-  const file = openFile(join(directory, 'store'), { mapSizeBytes: 2 ** 30, ...options }, true);
-  const writer = lmdbWriter(file, directory);
-  onTestFinished(() => {
-    writer.close();
-    rmSync(directory, { recursive: true });
-  });
-  return { file, writer };
 }
 
 /** Overwrites random keys, and removes the old records in bursts, as compactions do. Returns the file. */
@@ -132,7 +121,7 @@ test.each([
 
 /** Leaves holes of one page, fills a few, and then `count` more while a reader keeps newer ones in use. */
 function fillHoles(count: number): string {
-  const { file, writer } = temporaryFile({});
+  const { file, writer } = temporaryFile();
   let revision = 1;
   const append = (records: number, value = new Uint8Array(ONE_PAGE_BYTES)) =>
     writer.write((transaction) => {
