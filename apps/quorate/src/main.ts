@@ -100,8 +100,7 @@ async function serve(config: ServerConfig): Promise<void> {
     withStartFlags(youngGrowth, () => channel(STARTED_CHANNEL).publish(null));
     governProcess(config.memory.garbageBytes, youngGrowth, threads, server);
   }, SETTLE_MS).unref();
-  const { NOTIFY_SOCKET } = process.env;
-  if (NOTIFY_SOCKET) server.whenJoined(() => notifyReady(NOTIFY_SOCKET, log));
+  server.whenJoined(() => announceReady(log));
   // A stop signal may have arrived during start-up.
   if (signal.received !== null) void server.stop();
   const error = await server.stopped;
@@ -114,8 +113,12 @@ function exitStatusOf(error: unknown): number {
   return error instanceof Error && 'code' in error && error.code === 'MEMBER_REMOVED' ? 0 : EXIT_FAILURE;
 }
 
-/** systemd kills a `Type=notify` unit that does not report readiness in time. */
-function notifyReady(socket: string, log: Logger): void {
+function announceReady(log: Logger): void {
+  // Test harnesses wait for these words of etcd's.
+  log.log('info', 'ready to serve client requests');
+  // systemd kills a `Type=notify` unit that does not report readiness in time.
+  const socket = process.env.NOTIFY_SOCKET;
+  if (!socket) return;
   try {
     notifySystemd(socket, 'READY=1');
     log.log('info', 'told systemd that the service is ready');

@@ -25,7 +25,8 @@ async function flags(): Promise<string[]> {
   ];
 }
 
-const READY = 'serving client requests';
+/** The words of etcd that test harnesses wait for. */
+const READY = 'ready to serve client requests';
 /** Sends `signals` once it serves. */
 const onceReady = (...signals: NodeJS.Signals[]) => {
   let sent = false;

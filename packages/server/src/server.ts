@@ -60,8 +60,8 @@ export interface Server {
   readonly httpAddresses: readonly string[];
   readonly metricsAddresses: readonly string[];
   /**
-   * Calls `done` once the member takes part in its cluster: what etcd waits for before it says that it is
-   * ready.
+   * Calls `done` once the member takes part in its cluster and lets clients in: what etcd waits for before it
+   * says that it is ready.
    */
   whenJoined(done: () => void): void;
   /** The memory in use that threads share, which no heap's statistics include. */
@@ -278,6 +278,7 @@ class RunningServer implements Server {
   readonly #threads: ThreadPool | null;
   readonly #front: HttpFront;
   readonly #backup: Backup | null;
+  #gate: ClientGate | null = null;
   #closingConnections: Promise<unknown> | null = null;
   #closeTransport: Promise<void> = Promise.resolve();
   #stopping: Promise<void> | null = null;
@@ -316,6 +317,7 @@ class RunningServer implements Server {
   ): Promise<void> {
     const { reusePort } = config;
     const gate = new ClientGate(this.member);
+    this.#gate = gate;
     const forClients = { reusePort, onAccepted, gate, admits: () => descriptors.admitsClient() };
     const surfaces = [
       [this.#front.metricsTransport, config.listenMetricsUrls, this.metricsAddresses, { reusePort }],
@@ -331,7 +333,7 @@ class RunningServer implements Server {
   }
 
   whenJoined(done: () => void): void {
-    whenJoined(this.member, done);
+    this.#gate?.whenOpen(() => whenJoined(this.member, done));
   }
 
   get sharedMemoryBytes(): number {

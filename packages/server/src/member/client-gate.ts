@@ -36,6 +36,7 @@ export class ClientGate {
   #leaderSeenMs: number;
   #cutOffSeenMs: number;
   #isConfirming = false;
+  readonly #openListeners: (() => void)[] = [];
 
   constructor(member: Member) {
     this.#member = member;
@@ -60,6 +61,12 @@ export class ClientGate {
     }
     socket.on('error', () => {});
     this.#held.push({ socket, serve, sinceMs: this.#member.env.monotonicMs() });
+  }
+
+  /** Calls `done` once connections are let in, and never if the member ends first. */
+  whenOpen(done: () => void): void {
+    if (this.#held !== null) this.#openListeners.push(done);
+    else if (!this.#member.ended) done();
   }
 
   /**
@@ -130,5 +137,6 @@ export class ClientGate {
     const held = this.#held;
     this.#held = null;
     for (const { socket, serve } of held ?? []) if (!socket.destroyed) serve();
+    for (const done of this.#openListeners.splice(0)) done();
   }
 }

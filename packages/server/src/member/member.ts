@@ -724,7 +724,7 @@ export class Member {
     if (this.#lifecycle.phase !== 'starting' || appliedIndex < this.#recovered.commit) return;
     const isSoleVoter = !this.#isLearner && this.#confs.current?.voters.length === 1;
     if (isSoleVoter && (!this.isLeader || appliedIndex < this.#recovered.lastIndex)) return;
-    this.log('info', 'ready to serve requests', { 'applied-index': appliedIndex });
+    this.log('info', 'applied the recovered log', { 'applied-index': appliedIndex });
     this.#lifecycle.serve();
     this.#publisher.maybePublish();
   }

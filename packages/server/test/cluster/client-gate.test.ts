@@ -52,6 +52,20 @@ test('a connection is served once the member has what it missed', async () => {
   expect(serve.mock.results).toEqual([{ type: 'return', value: true }]);
 });
 
+test('whoever is told that the gate is open is served at once', async () => {
+  const { cluster, gate } = await restarted();
+  const serve = vi.fn();
+  gate.whenOpen(() => {
+    gate.pass(new Socket(), serve);
+    expect(serve).toHaveBeenCalledOnce();
+  });
+  await cluster.pass(1_000);
+  cluster.network.heal();
+  await cluster.pass(1_000);
+  gate.whenOpen(serve);
+  expect(serve).toHaveBeenCalledTimes(2);
+});
+
 test('without a leader, it is served after three election timeouts', async () => {
   const { cluster, serve } = await restarted();
   await cluster.pass(2_900);
