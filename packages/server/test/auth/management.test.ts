@@ -85,8 +85,16 @@ describe('logins', () => {
     expect(logged.map(([, , fields]) => fields?.user)).toEqual(['ann', '(unknown)', 'machine']);
   });
 
+  it('a user who is added with an empty password cannot log in until given another', async () => {
+    const hashedPassword = Buffer.from(cluster.entry.auth.users.get('ann')!.passwordHash).toString('base64');
+    await cluster.root(Auth.UserAdd, { name: 'bob', hashedPassword });
+    await fails(cluster.logIn('bob', ''), 'authentication failed');
+    await fails(cluster.logIn('bob', 'secret of ann'), 'authentication failed');
+    await cluster.root(Auth.UserChangePassword, { name: 'bob', password: 'secret of bob' });
+    await cluster.logIn('bob');
+  });
+
   it('a password is neither empty (CVE-2020-15115) nor longer than bcrypt reads', async () => {
-    await fails(cluster.root(Auth.UserAdd, { name: 'bob' }), 'password is empty');
     await fails(cluster.root(Auth.UserAdd, { name: 'bob', password: 'x'.repeat(73) }), 'exceeds 72 bytes');
     await cluster.root(Auth.UserChangePassword, { name: 'ann' });
     await fails(cluster.logIn('ann', ''), 'authentication failed');

@@ -30,8 +30,6 @@ const Auth = services['etcdserverpb.Auth'];
 
 /** What RoleGet shows for the root role (sem-132). */
 const EVERYTHING = [{ permType: Permission_Type.READWRITE, rangeEnd: Uint8Array.of(0) }];
-const EMPTY_PASSWORD =
-  'etcdserver: password is empty; add the user with --no-password to log in by certificate';
 const LONG_PASSWORD = `bcrypt: password length exceeds ${MAX_PASSWORD_BYTES} bytes`;
 /** Failed logins that are logged in one second; the next line says how many were left out. */
 const MAX_LOGGED_PER_SECOND = 20;
@@ -68,10 +66,12 @@ export function authHandlers(
     }
     const password = Buffer.from(change.request.password);
     change.request.password = '';
-    // Changing to no password takes `hashedPassword` as it is; with neither, no password matches any more.
-    const needsHash = change.method === 'UserAdd' ? !change.request.options?.noPassword : password.length > 0;
+    // As in etcd, only a change of the password may bring its own hash.
+    if (change.method === 'UserAdd') change.request.hashedPassword = '';
+    // Without a hash no password matches. etcd would let anybody in who sends the empty one.
+    const needsHash =
+      password.length > 0 && !(change.method === 'UserAdd' && change.request.options?.noPassword);
     if (!needsHash || change.request.name === '') propose(change, call, encodedBytes);
-    else if (password.length === 0) call.fail(Status.INVALID_ARGUMENT, EMPTY_PASSWORD);
     else if (password.length > MAX_PASSWORD_BYTES) call.fail(Status.UNKNOWN, LONG_PASSWORD);
     else {
       passwords.hash(password, call).then(
