@@ -84,7 +84,8 @@ export function openDataFolder(
   if (disk.exists(`${directory}/member/snap`) && !isFile(disk, `${directory}/member/snap`)) {
     throw new DataFolderError(
       'made-by-etcd',
-      `${directory} is the data folder of an etcd server: choose another`,
+      `${directory} is the data folder of an etcd server: convert it with quoratectl migrate from-etcd, ` +
+        'or restore a snapshot with quoratectl instead of etcdutl',
     );
   }
   if (options.walDirectory !== null && holdsEtcdLog(disk, options.walDirectory)) {
