@@ -28,7 +28,7 @@ const OUTPUT: Record<string, RegExp> = {
   'clusters.md': /promoted.*removed.*greeting\nhello\n.*greeting\nhello\n/s,
   'moving-from-etcd.md': /written-by\nquorate\n/,
   'security.md':
-    /permission denied\n.*\/app\/greeting\nhello\n.*permission denied\n.*refused_total\{scope="client",reason="revoked"\}/s,
+    /permission denied\n.*\/app\/greeting\nhello\n.*permission denied\n.*refused_total\{reason="revoked",scope="client"\}/s,
 };
 
 const etcd: Record<string, string> = {};

@@ -71,8 +71,8 @@ test('threads answer gets and are counted with the main thread; the port is take
     expect.arrayContaining([
       'quorate_transport_cached_gets_total 3',
       'etcd_mvcc_range_total 5',
-      'etcd_server_request_duration_seconds_count{type="Range",success="true"} 5',
-      'etcd_server_request_duration_seconds_count{type="Put",success="true"} 3',
+      'etcd_server_request_duration_seconds_count{success="true",type="Range"} 5',
+      'etcd_server_request_duration_seconds_count{success="true",type="Put"} 3',
     ]),
   );
   // A first start would fail before it has threads to end.
@@ -119,7 +119,7 @@ test('certificates name their users, guard cached keys, and are reloaded and rev
   save(ca.revocationList([guest]), crl);
   await new Promise((resolve) => doomed.on('close', resolve));
   expect(await isServed(dial(secure, guest))).toBe(false);
-  expect(await metrics()).toContain('quorate_tls_refused_total{scope="client",reason="revoked"}');
+  expect(await metrics()).toContain('quorate_tls_refused_total{reason="revoked",scope="client"}');
   const showsRenewed = async () => {
     const socket = dial(secure, root);
     await once(socket, 'secureConnect');

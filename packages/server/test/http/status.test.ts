@@ -132,10 +132,10 @@ describe('status', () => {
     const { body: metrics } = await ask(port, '/metrics');
     expect(metrics).toMatch(/^etcd_server_health_failures 2$/m);
     expect(metrics).toMatch(
-      /^etcd_server_healthchecks_total\{type="readyz",name="data_corruption",status="error"\} 1$/m,
+      /^etcd_server_healthchecks_total\{name="data_corruption",status="error",type="readyz"\} 1$/m,
     );
     expect(metrics).toMatch(
-      /^etcd_debugging_server_alarms\{server_id="[0-9a-f]+",alarm_type="CORRUPT"\} 1$/m,
+      /^etcd_debugging_server_alarms\{alarm_type="CORRUPT",server_id="[0-9a-f]+"\} 1$/m,
     );
   });
 });
@@ -184,11 +184,11 @@ describe('metrics', () => {
     }
     const { body, headers } = await ask(port, '/metrics');
     expect(headers['content-type']).toContain('text/plain; version=0.0.4');
-    const put = 'grpc_type="unary",grpc_service="etcdserverpb.KV",grpc_method="Put"';
+    const put = 'grpc_method="Put",grpc_service="etcdserverpb.KV",grpc_type="unary"';
     const has = (line: string): void => expect(body.split('\n')).toContain(line);
     has(`grpc_server_started_total{${put}} 4`);
-    has(`grpc_server_handled_total{${put},grpc_code="OK"} 3`);
-    has(`grpc_server_handled_total{${put},grpc_code="InvalidArgument"} 1`);
+    has(`grpc_server_handled_total{grpc_code="OK",${put}} 3`);
+    has(`grpc_server_handled_total{grpc_code="InvalidArgument",${put}} 1`);
     has(`grpc_server_handling_seconds_count{${put}} 4`);
     has('etcd_mvcc_put_total 3');
     has('etcd_mvcc_delete_total 1');
@@ -197,8 +197,8 @@ describe('metrics', () => {
     expect(body).toMatch(/^etcd_disk_wal_fsync_duration_seconds_bucket\{le="0\.001"\} \d+$/m);
     expect(body).toMatch(/^etcd_disk_wal_fsync_duration_seconds_count [1-9]\d*$/m);
     has('etcd_server_leader_changes_seen_total 1');
-    has('etcd_server_client_requests_total{type="unary",client_api_version="3.6.1"} 1');
-    has('etcd_server_client_requests_total{type="unary",client_api_version="invalid"} 3');
+    has('etcd_server_client_requests_total{client_api_version="3.6.1",type="unary"} 1');
+    has('etcd_server_client_requests_total{client_api_version="invalid",type="unary"} 3');
     expect(body.match(/client_api_version="/g)!.length).toBeLessThan(45);
     expect(body).toMatch(/^process_resident_memory_bytes \d{7,}$/m);
     expect(body).toMatch(/^etcd_network_client_grpc_received_bytes_total [1-9]\d*$/m);

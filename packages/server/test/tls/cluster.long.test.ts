@@ -201,6 +201,6 @@ test('GHSA-6vch 2,000 stalled handshakes over all listeners are closed, and othe
   expect(process.memoryUsage.rss() - rssBefore).toBeLessThan(256 * 1024 * 1024);
   await Promise.all(closed);
   const metrics = await exchange(dial(server.metricsAddresses[0]!, own), 'GET /metrics HTTP/1.0\r\n\r\n');
-  expect(metrics).toContain('quorate_tls_refused_total{scope="client",reason="timeout"} 1500\n');
-  expect(metrics).toContain('quorate_tls_refused_total{scope="peer",reason="timeout"} 500\n');
+  expect(metrics).toContain('quorate_tls_refused_total{reason="timeout",scope="client"} 1500\n');
+  expect(metrics).toContain('quorate_tls_refused_total{reason="timeout",scope="peer"} 500\n');
 });

@@ -63,11 +63,11 @@ test('GHSA-3wh4 every listener refuses every kind of bad certificate, and follow
   }
   const metrics = await exchange(dial(server.metricsAddresses[0]!, good), get('/metrics'));
   for (const [reason, total] of Object.entries({ revoked: 4, untrusted: 16, name: 4, handshake: 4 })) {
-    expect(metrics).toContain(`quorate_tls_refused_total{scope="peer",reason="${reason}"} ${total}\n`);
+    expect(metrics).toContain(`quorate_tls_refused_total{reason="${reason}",scope="peer"} ${total}\n`);
   }
   const endSec = new X509Certificate(own.cert).validToDate.getTime() / 1_000;
   expect(metrics).toContain(
-    `quorate_tls_expiry_timestamp_seconds{scope="client",kind="certificate"} ${endSec}\n`,
+    `quorate_tls_expiry_timestamp_seconds{kind="certificate",scope="client"} ${endSec}\n`,
   );
   expect(lines.map(({ fields }) => fields)).toContainEqual({
     scope: 'client',

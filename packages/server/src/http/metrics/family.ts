@@ -119,9 +119,11 @@ function idOf(labels: Labels): string {
 
 /** @param bounds null unless it is a histogram */
 function samplesOf(name: string, labels: Labels, bounds: readonly number[] | null): Sample[] {
+  // In the order of Go's client, for scripts that search the text.
+  const sorted = Object.fromEntries(Object.entries(labels).sort(([a], [b]) => (a < b ? -1 : 1)));
   const sample = (suffix: string, more?: Labels): Sample => ({
     metricName: name + suffix,
-    sharedLabels: { ...labels, ...more },
+    sharedLabels: { ...sorted, ...more },
     value: 0,
     formattedValue: Number.NaN,
     line: '',
