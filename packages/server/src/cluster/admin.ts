@@ -12,6 +12,7 @@ import type { Timer } from '../env.ts';
 import type { Done } from '../errors.ts';
 import { DomainError } from '../errors.ts';
 import type { Member } from '../member/member.ts';
+import { callCatchUp, onCatchUp } from './catch-up-call.ts';
 import { downgradeTargetOf, majorMinor } from './cluster-version.ts';
 import { formatId, memberIdOf } from './ids.ts';
 import type { Members } from './members.ts';
@@ -49,6 +50,9 @@ export class ClusterAdmin {
     this.#members = members;
     this.#driver = driver;
     onPromote(member.network, (id, done) => this.#promoteCounted(id, Number.POSITIVE_INFINITY, done));
+    onCatchUp(member.network, (done) =>
+      member.confirmRead(member.env.monotonicMs() + member.limits.electionTimeoutMs, done),
+    );
     member.onLeaderChange((leader) => {
       for (const transfer of [...this.#transfers])
         if (leader === transfer.to) this.#endTransfer(transfer, null);
@@ -102,7 +106,21 @@ export class ClusterAdmin {
   /** Makes a learner that has caught up a voter. Forwarded to the leader, which decides (sem-167). */
   promote(id: bigint, deadlineMs: number, done: Done): void {
     const { env, limits } = this.#member;
-    this.#forward(id, Math.min(deadlineMs, env.monotonicMs() + limits.requestTimeoutMs), done);
+    this.#forward(id, Math.min(deadlineMs, env.monotonicMs() + limits.requestTimeoutMs), (error) => {
+      if (error === null) this.#awaitPromoted(id, deadlineMs, () => done(null));
+      else done(error);
+    });
+  }
+
+  /**
+   * Tools turn to the new voter next, and it refuses them until it has applied its promotion. The promotion
+   * stands even if the wait fails, so the wait is short and leaves time for the answer.
+   */
+  #awaitPromoted(id: bigint, deadlineMs: number, done: () => void): void {
+    const { env, limits, memberId, network } = this.#member;
+    const timeoutMs = Math.min(limits.electionTimeoutMs, (deadlineMs - env.monotonicMs()) / 2);
+    if (id === memberId || timeoutMs <= 0) done();
+    else callCatchUp(network, id, timeoutMs, done);
   }
 
   /** Transfers leadership. Only the leader accepts this (sem-172). */

@@ -111,3 +111,40 @@ test.each([
   await cluster.pass(100);
   expect(members[fast].isLeader).toBe(true);
 });
+
+async function withStalledLearner() {
+  const { cluster, leader, follower, write } = await ofThree();
+  await cluster.pass(5_000);
+  const id = await cluster.add(leader, 'd', true);
+  const learner = await cluster.start('d', ['a', 'b', 'c', 'd'], { initialClusterState: 'existing' });
+  await cluster.pass(6_000);
+  await write(leader, 1, 100);
+  const { begin } = learner.store;
+  stopApplying(learner);
+  const resume = () => Object.assign(learner.store, { begin });
+  return { cluster, leader, follower, id, learner, resume };
+}
+
+test.each(['leader', 'follower'] as const)(
+  'a promotion at the %s is answered once the new voter has applied it',
+  async (role) => {
+    const { cluster, id, learner, resume, [role]: asked } = await withStalledLearner();
+    const done = vi.fn((error: Error | null) => ({ error, isLearner: learner.isLearner }));
+    asked.cluster.promote(id, Number.POSITIVE_INFINITY, done);
+    await cluster.pass(300);
+    resume();
+    await cluster.pass(300);
+    expect(done).toHaveReturnedWith({ error: null, isLearner: false });
+  },
+);
+
+test.each([
+  { timeoutMs: 600, waitMs: 500 },
+  { timeoutMs: Number.POSITIVE_INFINITY, waitMs: 1_200 },
+])('a promotion succeeds within $waitMs ms if the new voter hangs', async ({ timeoutMs, waitMs }) => {
+  const { cluster, leader, id } = await withStalledLearner();
+  const done = vi.fn();
+  leader.cluster.promote(id, leader.env.monotonicMs() + timeoutMs, done);
+  await cluster.pass(waitMs);
+  expect(done.mock.calls).toEqual([[null]]);
+});
