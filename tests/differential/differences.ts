@@ -36,8 +36,7 @@ export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
   },
   {
     name: 'the hash at a compacted revision is of what is there now',
-    reason:
-      'etcd (since 3.5) answers with what it hashed while it compacted, until it restarts: members with the same data differ',
+    reason: 'on purpose: docs/compatibility.md',
     explains: ({ call, request }, ours, theirs) =>
       call === 'Maintenance/HashKV' &&
       theirs.hashRevision === String(request.revision) &&

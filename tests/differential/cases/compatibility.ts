@@ -1,7 +1,7 @@
 /** The cases of `compatibility.test.ts`, in the order of the page. Each uses keys of its own. */
 import { Client, credentials, type ServiceError, status } from '@grpc/grpc-js';
 import { type Init, services } from '@quorate/proto';
-import { b, compact, type Fields, grant, op, put, range, txn } from '../build.ts';
+import { b, compact, type Fields, grant, hashKv, op, put, range, txn } from '../build.ts';
 import type { Endpoint, Step } from '../exchange.ts';
 
 export interface CompatibilityCase {
@@ -121,6 +121,21 @@ export const compatibilityCases: readonly CompatibilityCase[] = [
     },
     ours: [['negative'], 'done'],
     theirs: [['negative'], COMPACTED],
+  },
+  {
+    section: 'The hash at the revision of a compaction',
+    async ask(endpoint) {
+      // etcd keeps no hash of a compaction that began while the one before was unfinished.
+      await ask(endpoint, compact(await revisionOf(endpoint, put('hash', '1')), { physical: true }));
+      await ask(endpoint, put('hash', '2'));
+      const revision = await revisionOf(endpoint, put('hash', '3'));
+      const before = await ask(endpoint, hashKv(revision));
+      await ask(endpoint, compact(revision, { physical: true }));
+      const after = await ask(endpoint, hashKv(revision));
+      return after.hash === before.hash ? 'as before' : 'another';
+    },
+    ours: 'another',
+    theirs: 'as before',
   },
   {
     section: 'Why a compacted watch ends',
