@@ -48,8 +48,8 @@ interface Found {
   readonly command: Command;
   /** `lease grant` */
   readonly path: string;
-  /** How many of the words are its name. */
-  readonly nameWords: number;
+  /** Its name as it was typed, which may be abbreviated. */
+  readonly typed: readonly string[];
 }
 
 async function dispatch(words: readonly string[], io: Io): Promise<number> {
@@ -64,13 +64,16 @@ async function dispatch(words: readonly string[], io: Io): Promise<number> {
     io.stdout(groupHelp(found));
     return ExitCode.OK;
   }
-  const { command, path, nameWords } = found;
+  const { command, path, typed } = found;
   const specs = { ...globalFlags, ...command.flags };
   const { given, args, separator } = parsed(words, specs, ` ${path}`);
+  // `--prefix` takes a value only in some commands, so `--prefix get del` must not be run as a `del`.
+  if (typed.some((word, at) => word !== args[at]))
+    throw toUsageError(new FlagError('put the flags after the command'), '');
   const globals = pick(given, globalFlags, command.flags);
   const line = {
-    args: args.slice(nameWords),
-    separator: separator === null ? null : Math.max(0, separator - nameWords),
+    args: args.slice(typed.length),
+    separator: separator === null ? null : Math.max(0, separator - typed.length),
     flags: flagValues(command.flags, pick(given, command.flags, {}), path),
   };
   const context = new Context(
@@ -93,16 +96,21 @@ async function dispatch(words: readonly string[], io: Io): Promise<number> {
 
 /** Looks up the command. Returns its group if the subcommand is missing, and null if nothing matches. */
 function find(words: readonly string[]): Found | CommandGroup | null {
-  // Flags may precede the subcommand, so parse twice: with the global flags, then also with the group's.
-  const [first] = parseFlags(words, globalFlags, false).args;
+  const [first, second] = parseFlags(words, { ...flagsWithValues(), ...globalFlags }, false).args;
   if (first === undefined) return null;
   const entry = findEntry(entries, first);
   if (!entry) return null;
-  if (!isGroup(entry)) return { command: entry, path: entry.name, nameWords: 1 };
-  const union: FlagSpecs = Object.assign({}, globalFlags, ...entry.commands.map((command) => command.flags));
-  const second = parseFlags(words, union, false).args[1];
-  const command = second === undefined ? undefined : findEntry(entry.commands, second);
-  return command ? { command, path: `${entry.name} ${command.name}`, nameWords: 2 } : entry;
+  if (!isGroup(entry)) return { command: entry, path: entry.name, typed: [first] };
+  if (second === undefined) return entry;
+  const command = findEntry(entry.commands, second);
+  return command ? { command, path: `${entry.name} ${command.name}`, typed: [first, second] } : entry;
+}
+
+/** Any command's flag may precede its name, and the flag's value must not be taken for that name. */
+function flagsWithValues(): FlagSpecs {
+  const commands = entries.flatMap((entry) => (isGroup(entry) ? entry.commands : [entry]));
+  const specs = commands.flatMap(({ flags }) => Object.entries(flags));
+  return Object.fromEntries(specs.filter(([, { type }]) => type !== 'bool'));
 }
 
 function unknownCommand(word: string): CommandError {

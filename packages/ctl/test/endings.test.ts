@@ -27,6 +27,14 @@ test('a closed pipe ends a command with the status of SIGPIPE', async () => {
   expect(await once(child, 'exit')).toEqual([141, null]);
 });
 
+test('a key is not mistaken for the command behind a misplaced flag', async () => {
+  const args = ['--endpoints', server.endpoint, '--prefix', 'get', 'del'];
+  expect(await ours({ args })).toMatchObject({
+    code: 1,
+    stderr: expect.stringContaining('put the flags after'),
+  });
+});
+
 test('a watch prints no more until its reader has caught up', async () => {
   await using client = connect(server.endpoint);
   const { revision } = (await client.kv.put('slow', 'value')).header;
