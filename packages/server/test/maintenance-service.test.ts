@@ -209,6 +209,19 @@ describe('Alarm', () => {
     await expect(put('small')).resolves.toBeDefined();
   });
 
+  test('sem-176 a slow write that fits is not counted twice', async () => {
+    let passedMs = 0;
+    running = await runMember({ quotaBytes: 1_500_000 }, (world) => ({
+      ...world,
+      env: { ...world.env, monotonicMs: () => world.env.monotonicMs() + passedMs },
+      failpoint(name) {
+        if (name === 'raftBeforeSave') passedMs += 200;
+      },
+    }));
+    await put('large', new Uint8Array(1_000_000));
+    await expect(put('another', new Uint8Array(1_000_000))).rejects.toMatchObject({ status: 8 });
+  });
+
   test('sem-177 what was under way when space ran out is written, and refused all the same', async () => {
     // The database size is cached for a while, so advance the clock past that with every write.
     let passedMs = 0;

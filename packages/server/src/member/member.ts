@@ -421,7 +421,7 @@ export class Member {
     }
     // Writes through other members fill this disk too, so every entry is checked. As in etcd, the write
     // that crosses the quota is applied and still reported as NOSPACE (sem-177).
-    if (refusal === null && this.#admission.exceedsQuota(operation, committedMs ?? 0))
+    if (refusal === null && this.#admission.hasFilledQuota(operation, committedMs ?? 0))
       this.#admission.refuseOverQuota(done);
     else done?.(refusal, outcome);
     this.#lifecycle.checkDrained();

@@ -65,4 +65,9 @@ export class Quota {
     }
     return this.#lastSize + cost < this.#limitBytes;
   }
+
+  /** Whether the database is full after a write of `cost`, which a new measurement already includes. */
+  isFullAfter(cost: number, nowMs: number): boolean {
+    return !this.fits(cost, nowMs) && this.#lastSize >= this.#limitBytes;
+  }
 }

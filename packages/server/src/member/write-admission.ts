@@ -59,6 +59,11 @@ export class WriteAdmission {
     return !this.#quota.fits(costBytes(operation), nowMs);
   }
 
+  /** As `exceedsQuota`, for an operation that has been applied. */
+  hasFilledQuota(operation: Operation, nowMs: number): boolean {
+    return this.#quota.isFullAfter(costBytes(operation), nowMs);
+  }
+
   /** Raises NOSPACE before answering, so that a retry on another member is refused as well. */
   refuseOverQuota(done: ProposalDone | null): void {
     const { memberId, limits } = this.#member;
