@@ -92,7 +92,8 @@ export class Context {
     for (const client of this.clients) client.close();
   }
 
-  private async connectOptions(endpoints: readonly string[]): Promise<ConnectOptions> {
+  /** What the global flags say about TLS and credentials. */
+  async connectOptions(endpoints: readonly string[]): Promise<ConnectOptions> {
     const { globals } = this;
     for (const name of ['cert', 'key', 'cacert'])
       if (globals.has(name) && globals.string(name) === '')

@@ -1,6 +1,7 @@
 /** etcdctl's exit codes and error messages. */
 import { getSystemErrorMessage } from 'node:util';
 import { ClientError } from '@quorate/client';
+import { type ErrorCode, errorCodes, errorFacts } from '@quorate/proto';
 import { quote } from './go-values.ts';
 
 export const ExitCode = {
@@ -69,6 +70,18 @@ export function exitStatusText(code: number | null, signal: NodeJS.Signals | nul
   return `signal: ${SIGNAL_NAMES[signal] ?? signal}`;
 }
 
+/**
+ * Server errors that Go's client has no name for, so that it prints their whole status. The errors of a
+ * call's context are left out: they only race with the caller's own deadline or cancellation.
+ */
+const UNNAMED: ReadonlySet<string> = new Set<ErrorCode>([
+  ...errorCodes.filter((code) => !/^(?:ErrGRPC|context\.)/.test(errorFacts[code].symbol)),
+  'INVALID_CLIENT_API_VERSION',
+  'PERMISSION_NOT_GIVEN',
+  'TIMEOUT_WAIT_APPLIED_INDEX',
+  'WATCH_CANCELED',
+]);
+
 /** The text of a failed call, as etcdctl prints it. */
 export function callErrorText(error: unknown): string {
   if (!(error instanceof ClientError))
@@ -76,8 +89,11 @@ export function callErrorText(error: unknown): string {
   if (error.code === 'DEADLINE_EXCEEDED' || error.code === 'CONNECTION_FAILED')
     return 'context deadline exceeded';
   if (error.code === 'CANCELLED') return 'context canceled';
-  // Go's client has no name for the first of these, so it prints the whole status.
-  if (error.code === 'NO_PASSWORD_USER' || error.code === 'STATUS' || error.code === 'CONNECTION_LOST')
+  if (
+    error.code === 'STATUS' ||
+    error.code === 'CONNECTION_LOST' ||
+    (error.fromServer && UNNAMED.has(error.code))
+  )
     return `rpc error: code = ${goStatusName(error.status)} desc = ${error.message}`;
   return error.message;
 }

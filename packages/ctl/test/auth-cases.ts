@@ -22,6 +22,7 @@ export const authCases: readonly Case[] = [
     'auth enable',
     'user list',
     'role list -w fields',
+    'role list -w fields --hex',
     'user add root:secret',
     'user add root:again',
     'user add :x',

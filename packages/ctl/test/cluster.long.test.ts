@@ -54,6 +54,8 @@ describe.each(kinds)('a cluster of three: %s', (kind) => {
       code: 0,
       stdout: expect.stringMatching(/^Member +[0-9a-f]+ updated in cluster +[0-9a-f]+\n$/),
     });
+    const json = await ctl('member', 'update', id!, '--peer-urls=http://127.0.0.1:3', '-w', 'json', '--hex');
+    expect(json.stdout).toMatch(new RegExp(`^{"header":{"cluster_id":"[0-9a-f]+",.*"ID":"${id}"`));
     expect(await ctl('member', 'remove', id!)).toMatchObject({
       code: 0,
       stdout: expect.stringMatching(/^Member +[0-9a-f]+ removed from cluster +[0-9a-f]+\n$/),

@@ -91,7 +91,9 @@ export async function normaliser(server: ServerProcess): Promise<(text: string) 
         .replace(/"Took" : .*/g, '"Took" : DURATION')
         .replace(/[0-9a-f]{16} (granted|revoked|keepalived)/g, 'LEASE $1')
         .replace(/("ID"|"id"):\d{15,}/g, '$1:LEASE')
+        .replace(/"ID" : [0-9a-f]{16}$/gm, '"ID" : LEASE-HEX')
         .replace(/"ID" : \d{15,}/g, '"ID" : LEASE')
+        .replace(/("(?:DBSize|DBSizeInUse|RaftIndex|RaftAppliedIndex)" :) \d+/g, '$1 NUMBER')
     );
   };
 }

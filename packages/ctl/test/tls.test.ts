@@ -1,12 +1,13 @@
 /** quoratectl against a server with a self-signed certificate. */
 import { generateKeyPairSync } from 'node:crypto';
-import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { findEtcd, freePorts } from '@quorate/testing';
 import { spawnBound } from '@quorate/testing/child';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
+import { residentBytes } from '../src/commands/check.ts';
 import { ours } from './harness.ts';
 
 const main = fileURLToPath(new URL('../src/main.ts', import.meta.url));
@@ -72,6 +73,14 @@ describe.skipIf(!installed)('quoratectl over TLS', () => {
     });
     expect(await new Promise((resolve) => child.once('close', resolve))).toBe(0);
     expect(errors).toBe('');
+  });
+
+  test('check datascale reads the metrics with the TLS settings', async () => {
+    const skip = { insecureSkipVerify: true };
+    await vi.waitFor(async () => expect(await residentBytes([endpoint], skip)).toBeGreaterThan(0), 15_000);
+    const ca = readFileSync(join(folder, 'data/fixtures/client/cert.pem'));
+    expect(await residentBytes([`https://${endpoint}`], { ca })).toBeGreaterThan(0);
+    await expect(residentBytes([`https://${endpoint}`], undefined)).rejects.toThrow('could not read');
   });
 
   test('files that are no certificate, no key, or do not belong together', async () => {

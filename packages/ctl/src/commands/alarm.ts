@@ -35,12 +35,13 @@ function print(context: Context, response: wire.AlarmResponse): void {
   context.print({
     simple: () => response.alarms.map((one) => `memberID:${one.memberID} alarm:${alarmName(one.alarm)}\n`),
     json: () => messageToJson(wire.AlarmResponse.typeName, response),
-    fields: () =>
-      (response.header ? fields.header(response.header) : '') +
+    fields: (format) =>
+      fields.header(response.header, format) +
       response.alarms
         .map(
           (one) =>
-            `${fields.field('MemberID', one.memberID)}${fields.field('AlarmType', alarmName(one.alarm))}\n`,
+            fields.id('MemberID', one.memberID, format) +
+            `${fields.field('AlarmType', alarmName(one.alarm))}\n`,
         )
         .join(''),
     protobuf: () => wire.AlarmResponse.encode(response),

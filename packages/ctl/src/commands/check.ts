@@ -7,7 +7,10 @@
  * What was written is deleted again. Texts, loads and limits are etcdctl's.
  */
 import { randomBytes } from 'node:crypto';
-import { type Client, prefix as withPrefix } from '@quorate/client';
+import { get as httpGet, type IncomingMessage } from 'node:http';
+import { get as httpsGet } from 'node:https';
+import { text as readText } from 'node:stream/consumers';
+import { type Client, type TlsOptions, prefix as withPrefix } from '@quorate/client';
 import type { CommandLine, Run } from '../command.ts';
 import type { Context } from '../context.ts';
 import { CommandError, callErrorText, ExitCode } from '../exit.ts';
@@ -142,7 +145,8 @@ export async function checkDataScale(
   const client = await context.client();
   const prefix = encodeRaw(line.flags.string('prefix'));
   await requireEmptyPrefix(client, line.flags.string('prefix'), 'datascale');
-  const before = await residentBytes(endpoints);
+  const { tls } = await context.connectOptions(endpoints);
+  const before = await residentBytes(endpoints, tls);
   context.io.stdout(
     `Start data scale check for work load [${load.keys} key-value pairs, ${2 * SCALE_BYTES} bytes per key-value, ${load.clients} concurrent clients].\n`,
   );
@@ -157,7 +161,7 @@ export async function checkDataScale(
         .catch((error: unknown) => count(errors, callErrorText(error)));
     }
   });
-  const after = await residentBytes(endpoints).finally(() => cleanUp(context, client, line));
+  const after = await residentBytes(endpoints, tls).finally(() => cleanUp(context, client, line));
   if (errors.size > 0) {
     context.io.stdout('FAIL: too many errors\n');
     for (const [text, times] of errors) context.io.stdout(`FAIL: ERROR(${text}) -> ${times}\n`);
@@ -192,12 +196,15 @@ async function cleanUp(context: Context, client: Client, { flags }: CommandLine)
 }
 
 /** The resident memory of the first endpoint whose metrics can be read. */
-async function residentBytes(endpoints: readonly string[]): Promise<number> {
+export async function residentBytes(
+  endpoints: readonly string[],
+  tls: TlsOptions | undefined,
+): Promise<number> {
   for (const endpoint of endpoints) {
-    const url = /^https?:/.test(endpoint) ? endpoint : `http://${endpoint}`;
+    const url = /^https?:/.test(endpoint) ? endpoint : `${tls ? 'https' : 'http'}://${endpoint}`;
     try {
-      const response = await fetch(`${url}/metrics`, { signal: AbortSignal.timeout(5000) });
-      const match = /^process_resident_memory_bytes (\S+)$/m.exec(await response.text());
+      const response = await request(`${url}/metrics`, tls);
+      const match = /^process_resident_memory_bytes (\S+)$/m.exec(await readText(response));
       if (match !== null) return Number(match[1]);
     } catch {
       // The next endpoint may answer.
@@ -207,6 +214,22 @@ async function residentBytes(endpoints: readonly string[]): Promise<number> {
     ExitCode.ERROR,
     `could not read process_resident_memory_bytes from /metrics of ${endpoints.join(',')}`,
   );
+}
+
+/** `fetch` cannot be given certificates. */
+function request(url: string, tls: TlsOptions = {}): Promise<IncomingMessage> {
+  const [ca, cert, key] = [tls.ca, tls.cert, tls.key].map((pem) => pem && Buffer.from(pem));
+  const options = {
+    ca,
+    cert,
+    key,
+    servername: tls.serverName,
+    rejectUnauthorized: !tls.insecureSkipVerify,
+    agent: false,
+    signal: AbortSignal.timeout(5000),
+  };
+  const get = url.startsWith('https:') ? httpsGet : httpGet;
+  return new Promise((resolve, reject) => get(url, options, resolve).on('error', reject));
 }
 
 /** Runs `work` so many times at once. An interruption deletes the keys, which would block the next check. */

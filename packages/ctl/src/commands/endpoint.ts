@@ -8,7 +8,7 @@ import { CommandError, callErrorText, ExitCode } from '../exit.ts';
 import { formatBytes, formatDuration, hex } from '../go-values.ts';
 import * as fields from '../output/fields.ts';
 import { type Json, messageToJson } from '../output/json.ts';
-import { checkFormat } from '../output/report.ts';
+import { checkFormat, type Format } from '../output/report.ts';
 
 const Maintenance = services['etcdserverpb.Maintenance'];
 const FORMATS = ['simple', 'json', 'fields', 'table'];
@@ -97,14 +97,8 @@ export const status: Run = async (context, line) => {
     context.io.stderr(`Failed to get the status of endpoint ${endpoint} (${callErrorText(error)})\n`);
   context.print({
     simple: () => answers.map(([endpoint, answer]) => `${statusRow(endpoint, answer).join(', ')}\n`),
-    json: () =>
-      answers.map(
-        ([endpoint, answer]): Json => ({
-          Endpoint: endpoint,
-          Status: messageToJson(wire.StatusResponse.typeName, answer),
-        }),
-      ),
-    fields: () => answers.map(([endpoint, answer]) => statusFields(endpoint, answer)).join(''),
+    json: () => answersJson(answers, 'Status', wire.StatusResponse.typeName),
+    fields: (format) => answers.map(([endpoint, answer]) => statusFields(endpoint, answer, format)).join(''),
     table: () => ({
       header: STATUS_HEADER,
       rows: answers.map(([endpoint, answer]) => statusRow(endpoint, answer)),
@@ -155,9 +149,9 @@ function statusRow(endpoint: string, s: wire.StatusResponse): string[] {
   ];
 }
 
-function statusFields(endpoint: string, s: wire.StatusResponse): string {
+function statusFields(endpoint: string, s: wire.StatusResponse, format: Format): string {
   return `${[
-    fields.header(s.header),
+    fields.header(s.header, format),
     fields.text('Version', s.version),
     fields.text('StorageVersion', s.storageVersion),
     fields.field('DBSize', s.dbSize),
@@ -166,7 +160,6 @@ function statusFields(endpoint: string, s: wire.StatusResponse): string {
     fields.field('Leader', s.leader),
     fields.field('IsLearner', s.isLearner),
     fields.field('RaftIndex', s.raftIndex),
-    fields.field('RaftTerm', s.raftTerm),
     fields.field('RaftAppliedIndex', s.raftAppliedIndex),
     fields.field('Errors', `[${s.errors.join(' ')}]`),
     fields.text('Endpoint', endpoint),
@@ -186,18 +179,12 @@ export const hashKv: Run = async (context, line) => {
   const rows = answers.map(([endpoint, { hash, hashRevision }]) => [endpoint, `${hash}`, `${hashRevision}`]);
   context.print({
     simple: () => rows.map((row) => `${row.join(', ')}\n`),
-    json: () =>
-      answers.map(
-        ([endpoint, answer]): Json => ({
-          Endpoint: endpoint,
-          HashKV: messageToJson(wire.HashKVResponse.typeName, answer),
-        }),
-      ),
-    fields: () =>
+    json: () => answersJson(answers, 'HashKV', wire.HashKVResponse.typeName),
+    fields: (format) =>
       answers
         .map(
           ([endpoint, { header, hash, hashRevision }]) =>
-            fields.header(header) +
+            fields.header(header, format) +
             fields.text('Endpoint', endpoint) +
             fields.field('Hash', hash) +
             `${fields.field('HashRevision', hashRevision)}\n`,
@@ -213,6 +200,15 @@ type Answers<T> = {
   answers: [endpoint: string, answer: T][];
   failures: { endpoint: string; error: unknown }[];
 };
+
+/** Without answers this is null, which is how Go writes a list that nothing was added to. */
+function answersJson(answers: Answers<object>['answers'], name: string, typeName: string): Json {
+  if (answers.length === 0) return null;
+  return answers.map(([endpoint, answer]) => ({
+    Endpoint: endpoint,
+    [name]: messageToJson(typeName, answer),
+  }));
+}
 
 /** Queries all endpoints concurrently. Results keep the order of the endpoints. */
 export async function queryEndpoints<T>(

@@ -41,6 +41,8 @@ export function getRequest(args: readonly string[], flags: FlagValues): Init<Ran
   const sortTarget = TARGETS[flags.string('sort-by').toUpperCase()];
   if (sortTarget === undefined)
     throw new CommandError(ExitCode.BAD_FEATURE, `bad sort target ${flags.string('sort-by')}`);
+  const [minCreateRevision, maxCreateRevision] = revisionBounds(flags, 'Create');
+  const [minModRevision, maxModRevision] = revisionBounds(flags, 'Mod');
   return {
     ...range,
     limit: flags.int('limit'),
@@ -51,11 +53,23 @@ export function getRequest(args: readonly string[], flags: FlagValues): Init<Ran
     serializable: consistency === 's',
     keysOnly: flags.bool('keys-only'),
     countOnly: flags.bool('count-only'),
-    minModRevision: flags.int('min-mod-rev'),
-    maxModRevision: flags.int('max-mod-rev'),
-    minCreateRevision: flags.int('min-create-rev'),
-    maxCreateRevision: flags.int('max-create-rev'),
+    minModRevision,
+    maxModRevision,
+    minCreateRevision,
+    maxCreateRevision,
   };
+}
+
+/** A negative bound counts as none: the server would take it literally. */
+function revisionBounds(flags: FlagValues, kind: 'Create' | 'Mod'): [min: bigint, max: bigint] {
+  const bound = (side: string): bigint => {
+    const value = flags.int(`${side}-${kind.toLowerCase()}-rev`);
+    return value > 0n ? value : 0n;
+  };
+  const [min, max] = [bound('min'), bound('max')];
+  if (max > 0n && min > max)
+    throw new CommandError(ExitCode.BAD_FEATURE, `getMin${kind}Rev(=${min}) > getMax${kind}Rev(=${max})`);
+  return [min, max];
 }
 
 /** @param readValue supplies the value if it is not an argument; null if standard input is unavailable */

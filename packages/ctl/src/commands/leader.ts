@@ -3,7 +3,7 @@ import * as wire from '@quorate/proto';
 import { DowngradeRequest_DowngradeAction as Action, services } from '@quorate/proto';
 import type { CommandLine, Run } from '../command.ts';
 import type { Context } from '../context.ts';
-import { badArgs, CommandError, ExitCode } from '../exit.ts';
+import { badArgs } from '../exit.ts';
 import { hex, parseUint64 } from '../go-values.ts';
 import { messageToJson } from '../output/json.ts';
 
@@ -34,18 +34,19 @@ export const moveLeader: Run = async (context, { args }) => {
   throw badArgs(`no leader endpoint given at [${endpoints.join(' ')}]`);
 };
 
+/** Its form is left to the server, which also takes `3.6.0`. */
+function targetVersion(args: readonly string[]): string {
+  const [version] = args;
+  if (version === undefined) throw badArgs('TARGET_VERSION not provided');
+  if (args.length > 1) throw badArgs('too many arguments');
+  if (version === '') throw badArgs('target version not provided');
+  return version;
+}
+
 const downgrade =
-  (name: string, action: number, needsVersion: boolean): Run =>
+  (name: string, action: number): Run =>
   async (context: Context, { args }: CommandLine) => {
-    const [version = ''] = args;
-    if (needsVersion && args.length < 1) throw badArgs('TARGET_VERSION not provided');
-    if (args.length > (needsVersion ? 1 : 0)) throw badArgs('too many arguments');
-    if (needsVersion && !/^\d+\.\d+$/.test(version)) {
-      throw new CommandError(
-        ExitCode.BAD_ARGS,
-        `target version ${JSON.stringify(version)} not in X.Y format: for example 3.6`,
-      );
-    }
+    const version = action === Action.CANCEL ? '' : targetVersion(args);
     const client = await context.client();
     const response = await client.call(Downgrade, { action, version }, 'write');
     context.print({
@@ -55,6 +56,6 @@ const downgrade =
     });
   };
 
-export const downgradeValidate = downgrade('validate', Action.VALIDATE, true);
-export const downgradeEnable = downgrade('enable', Action.ENABLE, true);
-export const downgradeCancel = downgrade('cancel', Action.CANCEL, false);
+export const downgradeValidate = downgrade('validate', Action.VALIDATE);
+export const downgradeEnable = downgrade('enable', Action.ENABLE);
+export const downgradeCancel = downgrade('cancel', Action.CANCEL);

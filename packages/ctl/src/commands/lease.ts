@@ -31,8 +31,10 @@ export const grant: Run = async (context, { args }) => {
   context.print({
     simple: () => [`lease ${hex(response.ID, 16)} granted with TTL(${response.TTL}s)\n`],
     json: () => ({ ...headerJson(response), ID: response.ID, TTL: response.TTL, Error: response.error }),
-    fields: () =>
-      fields.header(response.header) + fields.field('ID', response.ID) + fields.field('TTL', response.TTL),
+    fields: (format) =>
+      fields.header(response.header, format) +
+      fields.leaseId('ID', response.ID, format) +
+      fields.field('TTL', response.TTL),
     protobuf: () => wire.LeaseGrantResponse.encode(response),
   });
 };
@@ -49,7 +51,7 @@ export const revoke: Run = async (context, { args }) => {
   context.print({
     simple: () => [`lease ${hex(id, 16)} revoked\n`],
     json: () => messageToJson(wire.LeaseRevokeResponse.typeName, response),
-    fields: () => fields.header(response.header),
+    fields: (format) => fields.header(response.header, format),
     protobuf: () => wire.LeaseRevokeResponse.encode(response),
   });
 };
@@ -77,9 +79,9 @@ export const timeToLive: Run = async (context, { args, flags }) => {
       'granted-ttl': grantedTTL,
       keys: keys.length === 0 ? null : keys,
     }),
-    fields: () =>
-      fields.header(response.header) +
-      fields.field('ID', request.ID) +
+    fields: (format) =>
+      fields.header(response.header, format) +
+      fields.leaseId('ID', request.ID, format) +
       fields.field('TTL', TTL) +
       fields.field('GrantedTTL', grantedTTL) +
       keys.map((key) => fields.text('Key', key)).join(''),
@@ -96,7 +98,8 @@ export const list: Run = async (context) => {
   context.print({
     simple: () => [`found ${ids.length} leases\n`, ...ids.map((id) => `${hex(id, 16)}\n`)],
     json: () => ({ ...headerJson(response), leases: ids.map((id) => ({ id })) }),
-    fields: () => fields.header(response.header) + ids.map((id) => fields.field('ID', id)).join(''),
+    fields: (format) =>
+      fields.header(response.header, format) + ids.map((id) => fields.leaseId('ID', id, format)).join(''),
     protobuf: () => wire.LeaseLeasesResponse.encode(response),
   });
 };
@@ -120,7 +123,9 @@ export const keepAlive: Run = async (context, { args, flags }) => {
       error instanceof ClientError && ['LEASE_NOT_FOUND', 'DEADLINE_EXCEEDED'].includes(error.code);
     if (!over) return fail(ExitCode.BAD_CONNECTION, callErrorText(error), error);
   }
-  context.io.stdout(`lease ${hex(id, 16)} expired or revoked.\n`);
+  // This sentence would break a reader of any other format.
+  if (context.globals.string('write-out') === 'simple')
+    context.io.stdout(`lease ${hex(id, 16)} expired or revoked.\n`);
 };
 
 function keepAliveReport(id: bigint, renewal: { header: LeaseHeader; ttlSec: number }): Report {
@@ -133,7 +138,10 @@ function keepAliveReport(id: bigint, renewal: { header: LeaseHeader; ttlSec: num
   return {
     simple: () => [`lease ${hex(id, 16)} keepalived with TTL(${response.TTL})\n`],
     json: () => ({ ...headerJson(response), ID: id, TTL: response.TTL }),
-    fields: () => fields.header(response.header) + fields.field('ID', id) + fields.field('TTL', response.TTL),
+    fields: (format) =>
+      fields.header(response.header, format) +
+      fields.leaseId('ID', id, format) +
+      fields.field('TTL', response.TTL),
     protobuf: () => wire.LeaseKeepAliveResponse.encode(response),
   };
 }

@@ -5,8 +5,8 @@ import type { Run } from '../command.ts';
 import type { Context } from '../context.ts';
 import { badArgs } from '../exit.ts';
 import { hex, parseUint64, quote } from '../go-values.ts';
-import { messageToJson } from '../output/json.ts';
 import type { Report } from '../output/report.ts';
+import { membersJson } from './member.ts';
 
 const { MemberAdd, MemberRemove, MemberUpdate, MemberPromote, MemberList } = services['etcdserverpb.Cluster'];
 
@@ -26,7 +26,7 @@ export const add: Run = async (context, { args, flags }) => {
     simple: () => [
       `Member ${padded(id)} added${isLearner ? ' as learner' : ''} to cluster ${clusterOf(response)}\n`,
     ],
-    json: () => messageToJson(wire.MemberAddResponse.typeName, response),
+    json: (format) => membersJson(wire.MemberAddResponse.typeName, response, format),
     protobuf: () => wire.MemberAddResponse.encode(response),
   });
   if (context.globals.string('write-out') === 'simple') {
@@ -90,7 +90,7 @@ function print<T extends Changed>(
 ): void {
   const report: Report = {
     simple: () => [`Member ${padded(id)} ${what} cluster ${clusterOf(response)}\n`],
-    json: () => messageToJson(codec.typeName, response),
+    json: (format) => membersJson(codec.typeName, response, format),
     protobuf: () => codec.encode(response as never),
   };
   context.print(report);

@@ -6,6 +6,7 @@ import { CommandError, ExitCode } from '../exit.ts';
 import { hex } from '../go-values.ts';
 import * as fields from '../output/fields.ts';
 import { type Json, messageToJson } from '../output/json.ts';
+import type { Format } from '../output/report.ts';
 
 export const list: Run = async (context, { flags }) => {
   const consistency = flags.string('consistency');
@@ -17,16 +18,13 @@ export const list: Run = async (context, { flags }) => {
   const rows = response.members.map(memberRow);
   context.print({
     simple: () => rows.map((row) => `${row.join(', ')}\n`),
-    json: ({ hex: asHex }) => {
-      const json = messageToJson(wire.MemberListResponse.typeName, response);
-      return asHex ? withHexIds(json) : json;
-    },
-    fields: ({ hex: asHex }) =>
-      fields.header(response.header) +
+    json: (format) => membersJson(wire.MemberListResponse.typeName, response, format),
+    fields: (format) =>
+      fields.header(response.header, format) +
       response.members
         .map(
           (member) =>
-            (asHex ? fields.text('ID', hex(member.ID)) : fields.field('ID', member.ID)) +
+            fields.id('ID', member.ID, format) +
             fields.text('Name', member.name) +
             member.peerURLs.map((url) => fields.text('PeerURL', url)).join('') +
             member.clientURLs.map((url) => fields.text('ClientURL', url)).join('') +
@@ -42,6 +40,12 @@ function memberRow(member: wire.Member): string[] {
   const status = member.name === '' ? 'unstarted' : 'started';
   const [peers, clients] = [member.peerURLs.join(','), member.clientURLs.join(',')];
   return [hex(member.ID), status, member.name, peers, clients, `${member.isLearner}`];
+}
+
+/** Only the member commands heed `--hex` in JSON. */
+export function membersJson(typeName: string, response: object, format: Format): Json {
+  const json = messageToJson(typeName, response);
+  return format.hex ? withHexIds(json) : json;
 }
 
 const ID_NAMES = new Set(['cluster_id', 'member_id', 'ID']);

@@ -31,8 +31,11 @@ import { keyRange } from './kv-requests.ts';
 import { watchFlags } from './watch-flags.ts';
 
 const FORMATS = ['simple', 'json', 'fields', 'protobuf'];
+const END_WITH_PREFIX = '`range_end` and `--prefix` are mutually exclusive';
 
 export const watch: Run = async (context, line) => {
+  const { ETCDCTL_WATCH_KEY: key, ETCDCTL_WATCH_RANGE_END: end } = context.io.env;
+  if (end && !key) throw badArgs(`ETCDCTL_WATCH_KEY is empty but got ETCDCTL_WATCH_RANGE_END=${quote(end)}`);
   if (line.flags.bool('interactive')) return interactive(context);
   const request = parseRequest(line, context.io.env);
   checkFormat(context.globals.string('write-out'), FORMATS);
@@ -60,8 +63,7 @@ export function parseRequest(line: CommandLine, env: NodeJS.ProcessEnv): WatchRe
     throw badArgs('bad number of arguments (found separator --, but no commands)');
   const end = env.ETCDCTL_WATCH_RANGE_END ?? '';
   const named = key === '' ? words.slice(0, 2) : [key, ...(end === '' ? [] : [end])];
-  if (named.length > 1 && flags.bool('prefix'))
-    throw badArgs('`range_end` and `--prefix` are mutually exclusive');
+  if (named.length > 1 && flags.bool('prefix')) throw badArgs(END_WITH_PREFIX);
   const [start = '', rangeEnd] = named;
   if (rangeEnd !== undefined)
     return { range: { key: encodeRaw(start), end: encodeRaw(rangeEnd) }, flags, command };
@@ -160,7 +162,15 @@ async function interactive(context: Context): Promise<void> {
     else if (command !== 'watch') context.io.stderr(`Invalid command ${value} (only support watch)\n`);
     else if (words.length < 2 && (context.io.env.ETCDCTL_WATCH_KEY ?? '') === '')
       context.io.stderr(`Invalid command ${value} (command type or key is not provided)\n`);
-    else start(parseLine(words.slice(1), context.io.env));
+    else {
+      try {
+        start(parseLine(words.slice(1), context.io.env));
+      } catch (error) {
+        // The one mistake after which etcdctl keeps the earlier watches running.
+        if (!(error instanceof CommandError) || error.message !== END_WITH_PREFIX) throw error;
+        context.io.stderr(`Invalid command ${value} (${END_WITH_PREFIX})\n`);
+      }
+    }
   }
 }
 
@@ -216,14 +226,14 @@ function batchReport(batch: WatchBatch, canceled: ClientError | null): Report {
       // etcd sends no reason when it sets the compact revision.
       CancelReason: compactRevision > 0 ? '' : (canceled?.message ?? ''),
     }),
-    fields: () =>
-      fields.header(header) +
+    fields: (format) =>
+      fields.header(header, format) +
       events
         .map(
           (event) =>
             fields.field('Type', name(event)) +
-            (event.prevKv ? fields.keyValue('Prev', event.prevKv) : '') +
-            (event.kv ? fields.keyValue('', event.kv) : ''),
+            (event.prevKv ? fields.keyValue('Prev', event.prevKv, format) : '') +
+            (event.kv ? fields.keyValue('', event.kv, format) : ''),
         )
         .join(''),
     protobuf: () =>

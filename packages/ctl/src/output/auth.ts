@@ -31,7 +31,7 @@ export function authReport<R extends AuthResponse>(
     simple: () => lines.map((line) => encodeRaw(`${line}\n`)),
     json: () => messageToJson(codec.typeName, response),
     protobuf: () => codec.encode(response as Init<R>),
-    ...(fieldLines && { fields: () => [fields.header(response.header), ...fieldLines] }),
+    ...(fieldLines && { fields: (format) => [fields.header(response.header, format), ...fieldLines] }),
   };
 }
 

@@ -38,43 +38,43 @@ function txnLines(response: wire.TxnResponse, format: Format): Chunk[] {
   return [response.succeeded ? 'SUCCESS\n' : 'FAILURE\n', ...answers.flatMap((lines) => ['\n', ...lines])];
 }
 
-function rangeFields(response: wire.RangeResponse): string[] {
+function rangeFields(response: wire.RangeResponse, format: Format): string[] {
   return [
-    fields.header(response.header),
-    ...response.kvs.map((kv) => fields.keyValue('', kv)),
+    fields.header(response.header, format),
+    ...response.kvs.map((kv) => fields.keyValue('', kv, format)),
     fields.field('More', response.more),
     fields.field('Count', response.count),
   ];
 }
 
-function putFields(response: wire.PutResponse): string[] {
-  const previous = response.prevKv ? [fields.keyValue('Prev', response.prevKv)] : [];
-  return [fields.header(response.header), ...previous];
+function putFields(response: wire.PutResponse, format: Format): string[] {
+  const previous = response.prevKv ? [fields.keyValue('Prev', response.prevKv, format)] : [];
+  return [fields.header(response.header, format), ...previous];
 }
 
-function deleteFields(response: wire.DeleteRangeResponse): string[] {
+function deleteFields(response: wire.DeleteRangeResponse, format: Format): string[] {
   return [
-    fields.header(response.header),
+    fields.header(response.header, format),
     fields.field('Deleted', response.deleted),
-    ...response.prevKvs.map((kv) => fields.keyValue('Prev', kv)),
+    ...response.prevKvs.map((kv) => fields.keyValue('Prev', kv, format)),
   ];
 }
 
-function txnFields(response: wire.TxnResponse): string[] {
+function txnFields(response: wire.TxnResponse, format: Format): string[] {
   const inner = response.responses.flatMap((op): string[] => {
-    if (op.responsePut) return putFields(op.responsePut);
-    if (op.responseRange) return rangeFields(op.responseRange);
-    if (op.responseDeleteRange) return deleteFields(op.responseDeleteRange);
-    return op.responseTxn ? txnFields(op.responseTxn) : [];
+    if (op.responsePut) return putFields(op.responsePut, format);
+    if (op.responseRange) return rangeFields(op.responseRange, format);
+    if (op.responseDeleteRange) return deleteFields(op.responseDeleteRange, format);
+    return op.responseTxn ? txnFields(op.responseTxn, format) : [];
   });
-  return [fields.header(response.header), fields.field('Succeeded', response.succeeded), ...inner];
+  return [fields.header(response.header, format), fields.field('Succeeded', response.succeeded), ...inner];
 }
 
 export function rangeReport(response: wire.RangeResponse, valueOnly: boolean): Report {
   return {
     simple: (format) => rangeLines(response, format, valueOnly),
     json: () => messageToJson(wire.RangeResponse.typeName, response),
-    fields: () => rangeFields(response),
+    fields: (format) => rangeFields(response, format),
     protobuf: () => wire.RangeResponse.encode(response),
   };
 }
@@ -83,7 +83,7 @@ export function putReport(response: wire.PutResponse): Report {
   return {
     simple: (format) => putLines(response, format),
     json: () => messageToJson(wire.PutResponse.typeName, response),
-    fields: () => putFields(response),
+    fields: (format) => putFields(response, format),
     protobuf: () => wire.PutResponse.encode(response),
   };
 }
@@ -92,7 +92,7 @@ export function deleteReport(response: wire.DeleteRangeResponse): Report {
   return {
     simple: (format) => deleteLines(response, format),
     json: () => messageToJson(wire.DeleteRangeResponse.typeName, response),
-    fields: () => deleteFields(response),
+    fields: (format) => deleteFields(response, format),
     protobuf: () => wire.DeleteRangeResponse.encode(response),
   };
 }
@@ -101,7 +101,7 @@ export function txnReport(response: wire.TxnResponse): Report {
   return {
     simple: (format) => txnLines(response, format),
     json: () => messageToJson(wire.TxnResponse.typeName, response),
-    fields: () => txnFields(response),
+    fields: (format) => txnFields(response, format),
     protobuf: () => wire.TxnResponse.encode(response),
   };
 }

@@ -14,5 +14,6 @@ export function drawTable({ header, rows }: Table): string {
   const centred = (cell: string, width: number): string =>
     cell.padStart(cell.length + Math.floor((width - cell.length) / 2)).padEnd(width);
   const body = rows.map((row) => line(row, (cell, width) => cell.padStart(width))).join('');
-  return rule(['┌', '┬', '┐']) + line(titles, centred) + rule(['├', '┼', '┤']) + body + rule(['└', '┴', '┘']);
+  const divider = rows.length === 0 ? '' : rule(['├', '┼', '┤']);
+  return rule(['┌', '┬', '┐']) + line(titles, centred) + divider + body + rule(['└', '┴', '┘']);
 }
