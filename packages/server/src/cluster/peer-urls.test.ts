@@ -26,6 +26,7 @@ describe('peer URLs are the same', () => {
       ['http://10.0.0.2:2380', 'http://m1:2380'],
     ],
     [['HTTP://10.0.0.1:2380'], ['http://10.0.0.1:2380']],
+    [['http://[FD00:0:0:0:0:0:0:01]:2380'], ['http://[fd00::1]:2380']],
   ])('when their hosts have the same address: %j, %j', async (a, b) => {
     expect(await samePeerUrls(a, b, resolve)).toBe(true);
     expect(await samePeerUrls(b, a, resolve)).toBe(true);
@@ -39,6 +40,7 @@ describe('peer URLs are the same', () => {
     [['http://m1:2380'], ['http://m1:2380', 'http://m2:2380']],
     // As in etcd: this name is never resolved.
     [['http://localhost:2380'], ['http://127.0.0.1:2380']],
+    [['http://[fe80::1%25a]:2380'], ['http://[fe80::1%25b]:2380']],
     [['unix://m1:2380'], ['unix://10.0.0.1:2380']],
   ])('and differ otherwise: %j, %j', async (a, b) => {
     expect(await samePeerUrls(a, b, resolve)).toBe(false);

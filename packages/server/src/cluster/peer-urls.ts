@@ -1,5 +1,5 @@
 /** Compares peer URLs as etcd does: a host name equals the address it resolves to, except `localhost`. */
-import { isIP } from 'node:net';
+import { isIP, isIPv6, SocketAddress } from 'node:net';
 import { parseUrl } from '../config/urls.ts';
 import type { Env } from '../env.ts';
 import { sleep } from '../env.ts';
@@ -54,7 +54,13 @@ async function withAddress(text: string, resolve: ResolveHost): Promise<string> 
   const { scheme, host, port, socketPath } = parseUrl(text);
   if (socketPath !== null) return `${scheme}://${socketPath}`;
   const isAddress = host === 'localhost' || isIP(host) !== 0;
-  return `${scheme}://${isAddress ? host : await resolve(host)} ${port}`;
+  return `${scheme}://${canonical(isAddress ? host : await resolve(host))} ${port}`;
+}
+
+/** An IPv6 address has many spellings. One with a zone is left alone, since Node would drop that. */
+function canonical(address: string): string {
+  const isPlain = isIPv6(address) && !address.includes('%');
+  return isPlain ? new SocketAddress({ address, family: 'ipv6' }).address : address;
 }
 
 /**

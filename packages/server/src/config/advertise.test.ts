@@ -8,6 +8,8 @@ test.each([
   ['http://0.0.0.0:7', 'http://localhost:2380', '10.0.0.1', 'http://10.0.0.1:7'],
   ['http://0.0.0.0:7', 'http://localhost:2380', null, 'http://localhost:2380'],
   ['http://0.0.0.0:7', 'http://127.0.0.1:2380', '10.0.0.1', 'http://127.0.0.1:2380'],
+  ['http://127.0.0.1:6,http://0.0.0.0:7', 'http://localhost:2380', '10.0.0.1', 'http://10.0.0.1:7'],
+  ['http://10.0.0.2:7', '', '10.0.0.1', 'http://localhost:2380'],
   ['http://10.0.0.2:7', 'http://localhost:2380', '10.0.0.1', 'http://localhost:2380'],
 ])('listening on %s with %s on the host %s advertises %s', (listen, advertise, host, expected) => {
   const given = new Map([

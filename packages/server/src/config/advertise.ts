@@ -11,16 +11,18 @@ const LISTENERS = {
 
 /**
  * As in etcd, a member that listens on 0.0.0.0 replaces the default, which names localhost, by the machine's
- * address and the listener's port.
+ * address and the listener's port. The URLs are sorted, so tools that take the first get the same as there.
  */
 export function advertisedUrls(
   settings: Settings,
   flag: keyof typeof LISTENERS,
   findHost = defaultHost,
 ): string[] {
-  const urls = settings.urls(flag).map(({ text }) => text);
-  const [listener] = settings.urls(LISTENERS[flag]);
-  if (listener?.host !== '0.0.0.0' || urls.join() !== findFlag(flag)!.defaultText) return urls;
+  const { defaultText } = findFlag(flag)!;
+  const given = settings.urls(flag).map(({ text }) => text);
+  const urls = given.length === 0 ? [defaultText] : given.toSorted();
+  const [listener] = settings.urls(LISTENERS[flag]).toSorted((a, b) => (a.text < b.text ? -1 : 1));
+  if (listener?.host !== '0.0.0.0' || urls.join() !== defaultText) return urls;
   const host = findHost();
   return host === null ? urls : [`http://${host}:${listener.port}`];
 }

@@ -41,7 +41,7 @@ export function clusterConfig(settings: Settings, name: string): ClusterConfig {
   const listenPeerUrls = settings.urls('listen-peer-urls');
   const domain = settings.string('discovery-srv');
   const discovery = discoveryConfig(settings);
-  const isStatic = settings.isGiven('initial-cluster') && settings.string('initial-cluster') !== '';
+  const isStatic = namesCluster(settings) && settings.string('initial-cluster') !== '';
   if ([isStatic, domain !== '', discovery !== null].filter(Boolean).length > 1) {
     throw new ConfigError(
       'multiple discovery or bootstrap flags are set. Choose one of "initial-cluster", "discovery-endpoints" or "discovery-srv"',
@@ -68,12 +68,16 @@ export function clusterConfig(settings: Settings, name: string): ClusterConfig {
   };
 }
 
+/** Sample files spell out the default, which must follow `--name` all the same, as it does in etcd. */
+function namesCluster(settings: Settings): boolean {
+  return settings.changed().some(({ name }) => name === 'initial-cluster');
+}
+
 /** Without `--initial-cluster`, the cluster consists of this member alone. */
 function clusterOf(settings: Settings, name: string, advertised: readonly string[]): InitialMember[] {
-  if (!settings.isGiven('initial-cluster')) {
+  if (!namesCluster(settings)) {
     if (name === '')
       throw new ConfigError(`couldn't find local name "${name}" in the initial cluster configuration`);
-    if (advertised.length === 0) throw initialClusterError(`no URL for member "${name}"`);
     return [{ name, peerUrls: advertised }];
   }
   return parseInitialCluster(settings.string('initial-cluster'));
@@ -101,5 +105,5 @@ export function parseInitialCluster(text: string): InitialMember[] {
       throw error;
     }
   }
-  return [...members].map(([name, peerUrls]) => ({ name, peerUrls }));
+  return [...members].map(([name, peerUrls]) => ({ name, peerUrls: peerUrls.toSorted() }));
 }

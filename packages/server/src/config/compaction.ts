@@ -4,7 +4,8 @@
  *   periodic   "1" is an hour, "10m" and "1h30m" are durations
  *   revision   "1000" revisions
  *
- * "0" disables compaction. Durations in revision mode and negative values are refused.
+ * "0" disables compaction. So does a duration in revision mode, with a warning: etcd keeps as many revisions
+ * as it has nanoseconds, and so starts but never compacts. Negative values are refused.
  */
 
 import { parseDurationMs, ValueError } from '@quorate/proto/flags';
@@ -21,21 +22,27 @@ const MAX_PERIOD_MS = 2 ** 63 / 1e6;
 const MIN_PERIOD_MS = 100;
 
 /** @returns null when it is off. @throws ConfigError */
-export function parseCompaction(mode: string, retention: string): CompactionPolicy | null {
+export function parseCompaction(
+  mode: string,
+  retention: string,
+  warnings: string[],
+): CompactionPolicy | null {
   if (mode !== 'periodic' && mode !== 'revision') {
     throw new ConfigError(`unknown auto-compaction-mode "${mode}"`);
   }
   const text = retention === '' ? '0' : retention;
   const amount = /^[+]?\d+$/.test(text) ? Number(text) : null;
-  if (mode === 'revision') {
-    if (amount === null || !Number.isSafeInteger(amount)) {
-      throw refusal(retention, 'the mode "revision" takes a whole number of revisions');
-    }
+  if (mode === 'revision' && amount !== null) {
+    if (!Number.isSafeInteger(amount)) throw refusal(retention, 'it is too large');
     return amount === 0 ? null : { mode, retainedRevisions: amount };
   }
   const periodMs = amount === null ? duration(text) : amount * HOUR_MS;
   if (periodMs === 0) return null;
   if (periodMs < 0) throw refusal(retention, 'it must not be negative');
+  if (mode === 'revision') {
+    warnings.push(`--auto-compaction-retention=${text} has no effect: a duration needs the mode "periodic"`);
+    return null;
+  }
   if (periodMs < MIN_PERIOD_MS) throw refusal(retention, `it is shorter than ${MIN_PERIOD_MS}ms`);
   if (!(periodMs <= MAX_PERIOD_MS)) throw refusal(retention, 'it is too long');
   return { mode, periodMs };
@@ -46,7 +53,7 @@ function duration(text: string): number {
     return parseDurationMs(text);
   } catch (error) {
     if (!(error instanceof ValueError)) throw error;
-    throw refusal(text, 'the mode "periodic" takes hours or a duration such as 10m');
+    throw refusal(text, 'it must be a whole number, or a duration such as 10m');
   }
 }
 

@@ -167,6 +167,7 @@ export function resolveConfig(settings: Settings): ServerConfig {
     autoCompaction: parseCompaction(
       settings.string('auto-compaction-mode'),
       settings.string('auto-compaction-retention'),
+      warnings,
     ),
     log: logConfig(settings),
     slowRequestMs: settings.number('warning-unary-request-duration') || DEFAULT_SLOW_REQUEST_MS,

@@ -24,6 +24,12 @@ export interface LogRotation {
   readonly compress: boolean;
 }
 
+/** Further names that etcd's logger takes. */
+const LEVEL_ALIASES = new Map([
+  ['', 'info'],
+  ['warning', 'warn'],
+  ['dpanic', 'panic'],
+]);
 const DEFAULT_ROTATION = { maxsize: 100, maxage: 0, maxbackups: 0, localtime: false, compress: false };
 const DAY_MS = 86_400_000;
 
@@ -34,7 +40,8 @@ export function isLogFile(output: string): boolean {
 /** @throws ConfigError */
 export function logConfig(settings: Settings): LoggerOptions {
   const logger = settings.string('logger');
-  const level = settings.string('log-level').toLowerCase() || 'info';
+  const levelName = settings.string('log-level').toLowerCase();
+  const level = LEVEL_ALIASES.get(levelName) ?? levelName;
   const format = settings.string('log-format') || 'json';
   const outputs = settings.strings('log-outputs').map((output) => output.replace(/^file:\/\/(?=\/)/, ''));
   if (logger !== 'zap') throw new ConfigError(`unknown logger option "${logger}"`);

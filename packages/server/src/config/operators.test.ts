@@ -206,3 +206,25 @@ test('a file may leave URLs empty, and need not advertise what it listens on', a
     'listen-peer-urls | default | http://localhost:2380',
   );
 });
+
+test.each([
+  ['name: e1', { name: 'e1' }],
+  ['data-dir: .', { dataDir: '.' }],
+  ['max-txn-ops: 1e3', { maxTxnOps: 1000 }],
+  ['name: a\n---\n# the end\n', { name: 'a' }],
+  ['log-level: warning', { log: { level: 'warn' } }],
+  ["cors: 'http://a:1, http://b:1'", { corsOrigins: ['http://a:1', 'http://b:1'] }],
+  ["advertise-client-urls: 'http://z:1,http://a:1'", { advertiseClientUrls: ['http://a:1', 'http://z:1'] }],
+  ['initial-cluster: default=http://z:1,default=http://a:1', { peerUrls: ['http://a:1', 'http://z:1'] }],
+  ['name: a\ninitial-cluster: default=http://localhost:2380', { initialCluster: [{ name: 'a' }] }],
+  ['discovery-srv: example.org\ninitial-cluster: default=http://localhost:2380', { initialCluster: [] }],
+  [
+    'auto-compaction-mode: revision\nauto-compaction-retention: 5m',
+    {
+      autoCompaction: null,
+      warnings: expect.arrayContaining([expect.stringContaining('=5m has no effect')]),
+    },
+  ],
+])('the file %j means what it does to etcd', async (text, config) => {
+  expect(await loadConfig([`--config-file=${file(text)}`], {})).toMatchObject({ config });
+});

@@ -37,7 +37,7 @@ function parseStrings(text: string): string[] {
 
 /** Origins are URLs with an explicit port, or `*`. */
 function corsOrigins(text: string): string[] {
-  const origins = parseStrings(text);
+  const origins = parseStrings(text).map((origin) => origin.trim());
   if (!origins.includes('*')) parseUrls(text);
   return origins;
 }

@@ -7,11 +7,10 @@ import { parse, type Tags, YAMLParseError } from 'yaml';
 /** @throws Error with line and column. It quotes nothing of the text, which may hold a password. */
 export function parseYaml(text: string): unknown {
   try {
-    // Templates often end with a separator. A second document with content stays an error.
-    return parse(text.trimEnd().endsWith('\n---') ? text.trimEnd().slice(0, -3) : text, {
+    return parse(withoutLastSeparator(text), {
       // In YAML 1.1, `yes` and `off` are booleans and 0100 is octal.
       version: '1.1',
-      customTags: (tags) => tags.filter((tag) => !isTime(tag)),
+      customTags: (tags) => tags.filter((tag) => !isTime(tag)).map(withDigitInFloats),
       uniqueKeys: false,
       intAsBigInt: true,
       maxAliasCount: 100,
@@ -20,6 +19,13 @@ export function parseYaml(text: string): unknown {
   } catch (error) {
     throw new Error(`not valid YAML: ${describe(error)}`);
   }
+}
+
+/** Templates often end with a separator. A second document with content stays an error. */
+function withoutLastSeparator(text: string): string {
+  const lines = text.split('\n').map((line) => line.trimEnd());
+  const last = lines.findLastIndex((line) => !/^\s*(#|$)/.test(line));
+  return last > 0 && lines[last] === '---' ? text.split('\n', last).join('\n') : text;
 }
 
 function describe(error: unknown): string {
@@ -32,4 +38,12 @@ function describe(error: unknown): string {
 /** YAML 1.1 reads 12:30 as a number and 2001-12-14 as a date; Go leaves both as text. */
 function isTime(tag: Tags[number]): boolean {
   return typeof tag === 'object' && (tag.format === 'TIME' || tag.tag.endsWith(':timestamp'));
+}
+
+/**
+ * The package takes `e1` and `.` for numbers, which Go does only if they have a digit before the exponent.
+ */
+function withDigitInFloats(tag: Tags[number]): Tags[number] {
+  if (typeof tag !== 'object' || tag.collection !== undefined || !tag.tag.endsWith(':float')) return tag;
+  return { ...tag, test: new RegExp(`^(?![-+]?[._]*(?:[eE]|$))${tag.test!.source}`) };
 }

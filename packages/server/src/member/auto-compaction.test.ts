@@ -146,7 +146,7 @@ describe('what the flags say', () => {
     ['revision', '0', null],
     ['revision', '1000', { mode: 'revision', retainedRevisions: 1000 }],
   ])('%s %j', (mode, retention, policy) => {
-    expect(parseCompaction(mode, retention)).toEqual(policy);
+    expect(parseCompaction(mode, retention, [])).toEqual(policy);
   });
 
   test.each([
@@ -159,12 +159,12 @@ describe('what the flags say', () => {
     ['periodic', '1ns'],
     ['periodic', '99999999999999999999'],
     ['revision', '-1'],
-    ['revision', '10m'],
+    ['revision', '-10m'],
     ['revision', 'NaN'],
     ['revision', '9007199254740993'],
     ['', '1'],
     ['daily', '1'],
   ])('%j %j is refused', (mode, retention) => {
-    expect(() => parseCompaction(mode, retention)).toThrow(/CompactionRetention|auto-compaction-mode/);
+    expect(() => parseCompaction(mode, retention, [])).toThrow(/CompactionRetention|auto-compaction-mode/);
   });
 });
