@@ -48,8 +48,8 @@ interface Found {
   readonly command: Command;
   /** `lease grant` */
   readonly path: string;
-  /** Its name as it was typed, which may be abbreviated. */
-  readonly typed: readonly string[];
+  /** How many of the words are its name. */
+  readonly nameWords: number;
 }
 
 async function dispatch(words: readonly string[], io: Io): Promise<number> {
@@ -64,16 +64,13 @@ async function dispatch(words: readonly string[], io: Io): Promise<number> {
     io.stdout(groupHelp(found));
     return ExitCode.OK;
   }
-  const { command, path, typed } = found;
+  const { command, path, nameWords } = found;
   const specs = { ...globalFlags, ...command.flags };
   const { given, args, separator } = parsed(words, specs, ` ${path}`);
-  // `--prefix` takes a value only in some commands, so `--prefix get del` must not be run as a `del`.
-  if (typed.some((word, at) => word !== args[at]))
-    throw toUsageError(new FlagError('put the flags after the command'), '');
   const globals = pick(given, globalFlags, command.flags);
   const line = {
-    args: args.slice(typed.length),
-    separator: separator === null ? null : Math.max(0, separator - typed.length),
+    args: args.slice(nameWords),
+    separator: separator === null ? null : Math.max(0, separator - nameWords),
     flags: flagValues(command.flags, pick(given, command.flags, {}), path),
   };
   const context = new Context(
@@ -100,17 +97,20 @@ function find(words: readonly string[]): Found | CommandGroup | null {
   if (first === undefined) return null;
   const entry = findEntry(entries, first);
   if (!entry) return null;
-  if (!isGroup(entry)) return { command: entry, path: entry.name, typed: [first] };
-  if (second === undefined) return entry;
-  const command = findEntry(entry.commands, second);
-  return command ? { command, path: `${entry.name} ${command.name}`, typed: [first, second] } : entry;
+  if (!isGroup(entry)) return { command: entry, path: entry.name, nameWords: 1 };
+  const command = second === undefined ? undefined : findEntry(entry.commands, second);
+  return command ? { command, path: `${entry.name} ${command.name}`, nameWords: 2 } : entry;
 }
 
-/** Any command's flag may precede its name, and the flag's value must not be taken for that name. */
+/**
+ * A command's flag may precede its name, and the flag's value must not be taken for that name. A flag such as
+ * `--prefix`, which only some commands give a value, counts as having none.
+ */
 function flagsWithValues(): FlagSpecs {
   const commands = entries.flatMap((entry) => (isGroup(entry) ? entry.commands : [entry]));
   const specs = commands.flatMap(({ flags }) => Object.entries(flags));
-  return Object.fromEntries(specs.filter(([, { type }]) => type !== 'bool'));
+  const switches = new Set(specs.filter(([, { type }]) => type === 'bool').map(([name]) => name));
+  return Object.fromEntries(specs.filter(([name]) => !switches.has(name)));
 }
 
 function unknownCommand(word: string): CommandError {

@@ -27,12 +27,9 @@ test('a closed pipe ends a command with the status of SIGPIPE', async () => {
   expect(await once(child, 'exit')).toEqual([141, null]);
 });
 
-test('a key is not mistaken for the command behind a misplaced flag', async () => {
-  const args = ['--endpoints', server.endpoint, '--prefix', 'get', 'del'];
-  expect(await ours({ args })).toMatchObject({
-    code: 1,
-    stderr: expect.stringContaining('put the flags after'),
-  });
+test('a switch before the command does not take its name for a value', async () => {
+  const args = ['--endpoints', server.endpoint, '--prefix', 'del', 'user'];
+  expect(await ours({ args })).toEqual({ code: 0, stdout: '0\n', stderr: '' });
 });
 
 test('a watch prints no more until its reader has caught up', async () => {
