@@ -23,13 +23,13 @@ it('each has its row on the page', () => {
 });
 
 describe('what was started', () => {
-  it.each(startReports)('$report', async ({ outcome, theirs = outcome, ...start }) => {
+  it.each(startReports)('$report', async ({ outcome, ...start }) => {
     const outcomes = await onEach(async (kind) => {
       const server = await Server.create(kind);
       server.start(start);
       return server.outcome().finally(() => server.remove());
     });
-    expect(outcomes).toEqual([outcome, theirs].slice(0, kinds.length));
+    expect(outcomes).toEqual(kinds.map(() => outcome));
   });
 });
 

@@ -4,8 +4,6 @@ import type { Start } from './server.ts';
 export interface StartReport extends Start {
   readonly report: string;
   readonly outcome: 'serves' | `ends with ${number}`;
-  /** etcd's result, if it differs. */
-  readonly theirs?: 'serves';
 }
 
 export const startReports: readonly StartReport[] = [
@@ -60,7 +58,6 @@ export const startReports: readonly StartReport[] = [
   {
     report: 'easzlab/kubeasz#951',
     flags: ['--auto-compaction-mode=revision', '--auto-compaction-retention=5m'],
-    outcome: 'ends with 1',
-    theirs: 'serves',
+    outcome: 'serves',
   },
 ];

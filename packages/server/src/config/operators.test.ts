@@ -212,6 +212,7 @@ test.each([
   ['data-dir: .', { dataDir: '.' }],
   ['max-txn-ops: 1e3', { maxTxnOps: 1000 }],
   ['name: a\n---\n# the end\n', { name: 'a' }],
+  ['data-dir: d\r\n---\r\n', { dataDir: 'd' }],
   ['log-level: warning', { log: { level: 'warn' } }],
   ["cors: 'http://a:1, http://b:1'", { corsOrigins: ['http://a:1', 'http://b:1'] }],
   ["advertise-client-urls: 'http://z:1,http://a:1'", { advertiseClientUrls: ['http://a:1', 'http://z:1'] }],

@@ -25,7 +25,7 @@ export function parseYaml(text: string): unknown {
 function withoutLastSeparator(text: string): string {
   const lines = text.split('\n').map((line) => line.trimEnd());
   const last = lines.findLastIndex((line) => !/^\s*(#|$)/.test(line));
-  return last > 0 && lines[last] === '---' ? text.split('\n', last).join('\n') : text;
+  return last > 0 && lines[last] === '---' ? `${text.split('\n', last).join('\n')}\n` : text;
 }
 
 function describe(error: unknown): string {
