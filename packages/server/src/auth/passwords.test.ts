@@ -78,4 +78,5 @@ it('the real hasher verifies its own hashes, and no hash that it cannot read', a
     false,
     false,
   ]);
+  expect(await verify(right, Buffer.from(`${stored}\n`))).toBe(true);
 });

@@ -94,6 +94,13 @@ describe('logins', () => {
     await cluster.logIn('bob');
   });
 
+  it('a hash that replaces a password may be wrapped over lines', async () => {
+    const base64 = Buffer.from(cluster.entry.auth.users.get('root')!.passwordHash).toString('base64');
+    const hashedPassword = `${base64.slice(0, 8)}\r\n${base64.slice(8)}\n`;
+    await cluster.root(Auth.UserChangePassword, { name: 'ann', hashedPassword });
+    await cluster.logIn('ann', 'secret of root');
+  });
+
   it('a password is neither empty (CVE-2020-15115) nor longer than bcrypt reads', async () => {
     await fails(cluster.root(Auth.UserAdd, { name: 'bob', password: 'x'.repeat(73) }), 'exceeds 72 bytes');
     await cluster.root(Auth.UserChangePassword, { name: 'ann' });

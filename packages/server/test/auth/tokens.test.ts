@@ -92,6 +92,7 @@ describe('JWT', () => {
     const sign = (changed: object, alg = 'EdDSA', key: Parameters<SignJWT['sign']>[0] = own!) =>
       new SignJWT({ ...claims, ...changed }).setProtectedHeader({ alg }).sign(key);
     expect(await verdictOn(await sign({}))).toBe('root');
+    expect(await verdictOn(await sign({ revision: 2 ** 63 }))).toBe('root');
     const invalid = await Promise.all([
       ...Object.keys(claims).map((name) => sign({ [name]: undefined })),
       ...[{ revision: -1 }, { exp: 1 }, { nbf: 2 ** 39 }, { aud: 'elsewhere' }].map((claim) => sign(claim)),

@@ -66,8 +66,9 @@ export function authHandlers(
     }
     const password = Buffer.from(change.request.password);
     change.request.password = '';
-    // As in etcd, only a change of the password may bring its own hash.
-    if (change.method === 'UserAdd') change.request.hashedPassword = '';
+    // As in etcd, only a change of the password may bring its own hash, in base64 that may be wrapped.
+    const givenHash = change.method === 'UserAdd' ? '' : change.request.hashedPassword;
+    change.request.hashedPassword = givenHash.replace(/[\r\n]/g, '');
     // Without a hash no password matches. etcd would let anybody in who sends the empty one.
     const needsHash =
       password.length > 0 && !(change.method === 'UserAdd' && change.request.options?.noPassword);

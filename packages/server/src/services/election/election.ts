@@ -93,7 +93,8 @@ export function createElectionService(
       refuseUnknown(call, 'MISSING_LEADER_KEY');
       return;
     }
-    // Keep the current lease if none is given: a key without a lease would lead forever.
+    // Keep the current lease if none is given: without one the key would lead forever, and nobody renews a
+    // new one.
     const step = { ...putStep(leader.key, value, leader.lease), ignoreLease: leader.lease === 0n };
     asLeader(leader, step, call, encodedBytes, (outcome) => {
       if (!outcome.succeeded) refuseUnknown(call, 'ELECTION_NOT_LEADER');
