@@ -76,6 +76,7 @@ describe.skipIf(!hasOldEtcd)('the v2 API answers as etcd 3.4 does', () => {
       POST members {"peerURLs":["ftp://a:1"]}
       POST members {"peerURLs":["http://a"]}
       PUT members/12 {"peerURLs":["http://127.0.0.1:1"]}
+      PUT members/12 {"peerUrls":["http://127.0.0.1:1"]}
       DELETE members/12
       DELETE members`);
     const taken = await pair.both(async (server) =>
@@ -120,6 +121,8 @@ describe.skipIf(!hasOldEtcd)('the v2 API answers as etcd 3.4 does', () => {
       PUT auth/roles/r {"role":"r","grant":{"kv":{"read":["/p/*","/e"],"write":["/p/w"]}}}
       PUT auth/roles/r {"role":"r","grant":{"kv":{"read":["/e"]}}}
       PUT auth/roles/r {"role":"r","revoke":{"kv":{"read":["/none"]}}}
+      PUT auth/roles/s {"Role":"s","permissions":{"KV":{"Read":["/a"],"write":["/a"]}}}
+      PUT auth/roles/s {"role":"s","grant":{"kv":{"read":["/b"]}},"revoke":{"kv":{"Write":["/a"]}}}
       GET auth/users/u
       PUT auth/enable
       GET auth/enable

@@ -133,7 +133,7 @@ describe('the tree', () => {
     await watchers().toBeGreaterThan(0);
     socket.destroy();
     await watchers().toBe(0);
-    await new Promise((resolve) => dial().on('close', resolve).write(wait.repeat(200)));
+    await new Promise((resolve) => dial().on('close', resolve).write(wait.repeat(2_049)));
     await watchers().toBe(0);
   });
 
@@ -152,6 +152,15 @@ describe('the tree', () => {
     expect(await event).toBe(written);
     expect(await text(session.request({ ':path': '/v2/members' }))).toContain('peerURLs');
     session.close();
+  });
+
+  it('keeps unescaped UTF-8, in an HTTP/2 path and beside an invalid byte', async () => {
+    const session = connectHttp2(`http://${server.endpoint}`);
+    const path = Buffer.from('/v2/keys/é?value=é').toString('latin1');
+    const written = await text(session.request({ ':method': 'PUT', ':path': path }).end());
+    session.close();
+    expect(JSON.parse(written).node).toMatchObject({ key: '/é', value: 'é' });
+    expect((await ask(server, 'PUT keys/mixed value=日本%ff')).body).toContain('"value":"日本\ufffd"');
   });
 
   it('loses none of several changes of accounts at once', async () => {

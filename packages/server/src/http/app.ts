@@ -23,7 +23,7 @@ import { Health, type HealthCheck } from './health.ts';
 import { fdLimit } from './metrics/process.ts';
 import { MetricsRegistry } from './metrics/registry.ts';
 import type { MetricsSource } from './metrics/source.ts';
-import { currentResponse, limitPipelining } from './pipelining.ts';
+import { currentResponse, limitPipelining, serveInTurn } from './pipelining.ts';
 import type { RecipeApi } from './recipes/api.ts';
 
 export interface HttpAppOptions {
@@ -170,8 +170,10 @@ class HttpRoutes {
     const isClient = this.#options.surface === 'client';
     if (isClient) {
       this.#app.addHook('onRequest', (request, reply, done) => {
-        if (this.#admit(request.raw, reply.raw)) done();
-        else reply.hijack();
+        serveInTurn(reply.raw, this.#options.member.env, () => {
+          if (this.#admit(request.raw, reply.raw)) done();
+          else reply.hijack();
+        });
       });
       this.#addRecipes();
       this.#addGateway();

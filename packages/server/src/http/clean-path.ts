@@ -3,8 +3,17 @@
 /** The gateway's prefix in older etcd releases. */
 const BETA = '/v3beta/';
 
-/** Unescapes the path, except for `%`, `?` and `#`, and maps `/v3beta/` to `/v3/`. */
-export function normalizeUrl(url: string): string {
+/** What a request to a proxy has in front of its path. */
+const ORIGIN = /^https?:\/\/[^/?]*(?=\/)/i;
+
+/**
+ * Unescapes the path, except for `%`, `?` and `#`, and maps `/v3beta/` to `/v3/`.
+ * @param target as received, one character for each byte. Over HTTP/2 it may hold unescaped UTF-8.
+ */
+export function normalizeUrl(target: string): string {
+  const url = target
+    .replace(ORIGIN, '')
+    .replaceAll(/[\x80-\xff]/g, (byte) => `%${byte.charCodeAt(0).toString(16)}`);
   const mark = url.indexOf('?');
   const end = mark < 0 ? url.length : mark;
   let path = url.slice(0, end);

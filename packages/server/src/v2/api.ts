@@ -31,7 +31,6 @@ type Route = readonly [
   serve: (exchange: Exchange, name: string, query: string) => Promise<void>,
 ];
 
-const MAX_PIPELINED = 128;
 const KEYS = /^\/v2\/keys(\/.*)?$/s;
 const DENIALS: ReadonlySet<string> = new Set<Denial>([
   'USER_EMPTY',
@@ -46,7 +45,6 @@ export class V2Api {
   readonly #member: Member;
   readonly #hub: WatchHub;
   readonly #limits: BodyLimits;
-  readonly #pipelined = new WeakMap<IncomingMessage['socket'], number>();
   readonly #routes: readonly Route[];
   readonly #trustsCertificates: boolean;
 
@@ -63,10 +61,6 @@ export class V2Api {
 
   /** @param isForgeable a page of another origin could have sent it unasked, if it is a POST */
   handle(request: IncomingMessage, response: ServerResponse, isForgeable: boolean): void {
-    if (response.socket === null) {
-      this.#defer(request, response, () => this.handle(request, response, isForgeable));
-      return;
-    }
     const commonName = this.#trustsCertificates ? commonNameOf(request.socket) : '';
     const exchange = new Exchange(request, response, commonName, this.#limits);
     this.#route(exchange, isForgeable)
@@ -77,21 +71,6 @@ export class V2Api {
   /** Ends the requests that wait for events. */
   close(): void {
     this.#hub.close();
-  }
-
-  /**
-   * A pipelined response has no socket yet, and Node does not tell it when the connection ends. So it must
-   * hold no watcher and no memory until it is its turn.
-   */
-  #defer({ socket }: IncomingMessage, response: ServerResponse, serve: () => void): void {
-    const waiting = (this.#pipelined.get(socket) ?? 0) + 1;
-    this.#pipelined.set(socket, waiting);
-    if (waiting > MAX_PIPELINED) socket.destroy();
-    response.once('socket', () => {
-      this.#pipelined.set(socket, this.#pipelined.get(socket)! - 1);
-      // Node has not finished attaching the socket yet.
-      queueMicrotask(serve);
-    });
   }
 
   async #route(exchange: Exchange, isForgeable: boolean): Promise<void> {

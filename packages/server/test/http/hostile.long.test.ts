@@ -216,9 +216,15 @@ describe('case-66 pipelined streams', () => {
     await expect.poll(openStreams, patience).toBe(0);
   });
 
+  test('are limited in bytes', async () => {
+    const put = `POST /v3/kv/put HTTP/1.1\r\nHost: x\r\nContent-Length: 10000\r\n\r\n${' '.repeat(10_000)}`;
+    const socket = raw(WATCH + put.repeat(1_700));
+    await expect.poll(() => socket.closed, patience).toBe(true);
+  });
+
   test('end with their connection, also after an upgrade', async () => {
     const socket = raw(WATCH.repeat(3));
-    await expect.poll(openStreams, patience).toBe(3);
+    await expect.poll(openStreams, patience).toBe(1);
     socket.send('GET / HTTP/1.1\r\nHost: x\r\nConnection: upgrade\r\nUpgrade: websocket\r\n\r\n');
     await socket.until(({ closed }) => closed);
     await expect.poll(openStreams, patience).toBe(0);

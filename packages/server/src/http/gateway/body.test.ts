@@ -184,3 +184,9 @@ test.each([
     expect(splitter.next()).toBe('{"create_request":{}}');
   }
 });
+
+test('a budget has room for the largest body, also above its usual size', () => {
+  const bytes = 100 * 1024 * 1024;
+  expect(new ByteBudget().take(bytes)).toBe(false);
+  expect(new ByteBudget(bytes).take(bytes)).toBe(true);
+});

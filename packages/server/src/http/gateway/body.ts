@@ -28,11 +28,17 @@ const MAX_HELD_BYTES = 64 * 1024 * 1024;
 /** A memory budget shared by all connections. */
 export class ByteBudget {
   readonly uploads = new UploadQueue();
+  readonly #maxBytes: number;
   #heldBytes = 0;
+
+  /** @param maxBodyBytes the largest body, for which there must be room however large it is */
+  constructor(maxBodyBytes = 0) {
+    this.#maxBytes = Math.max(MAX_HELD_BYTES, maxBodyBytes);
+  }
 
   /** Reserves `bytes`. Returns false, reserving nothing, if they do not fit. */
   take(bytes: number): boolean {
-    if (this.#heldBytes + bytes > MAX_HELD_BYTES) return false;
+    if (this.#heldBytes + bytes > this.#maxBytes) return false;
     this.#heldBytes += bytes;
     return true;
   }

@@ -87,7 +87,7 @@ export class Gateway {
   readonly #smallTxns: ResponseMemoryLimiter;
   /** For the methods outside KV whose answers can be large, by path. */
   readonly #otherLimiters: ReadonlyMap<string, ResponseMemoryLimiter>;
-  readonly #bodyBudget = new ByteBudget();
+  readonly #bodyBudget: ByteBudget;
   /** For requests queued in a limiter. */
   readonly #queueBudget = new ByteBudget();
 
@@ -106,6 +106,7 @@ export class Gateway {
       [Leader.path, limiter(MAX_QUORUM_QUERIES)],
     ]);
     this.maxBodyBytes = Math.ceil((options.maxMessageBytes * 4) / 3) + BODY_SLACK_BYTES;
+    this.#bodyBudget = new ByteBudget(this.maxBodyBytes);
   }
 
   handle(method: MethodDescriptor, request: IncomingMessage, response: ServerResponse): void {

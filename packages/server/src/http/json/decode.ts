@@ -24,7 +24,7 @@ const RANGES: Readonly<Record<string, readonly [low: bigint, high: bigint]>> = {
 
 /**
  * Limit on values in one request. `{},` takes three characters but hundreds of bytes as an object, so the
- * body size alone does not bound the work. A txn of 50,000 operations still fits.
+ * body size alone does not bound the work. A txn of 25,000 puts still fits.
  */
 export const MAX_JSON_VALUES = 100_000;
 

@@ -24,7 +24,7 @@ import {
 } from '../auth/changes.ts';
 import type { Guard, Need } from '../auth/guard.ts';
 import { HttpError } from '../errors.ts';
-import { type Exchange, JSON_TYPE } from './exchange.ts';
+import { type Exchange, JSON_TYPE, parseJson } from './exchange.ts';
 
 const ADMIN: Need = { kind: 'admin' };
 
@@ -142,7 +142,7 @@ export class AuthEndpoint {
 
 function parse<T>(body: string, shape: (json: Record<string, unknown>) => T): T {
   try {
-    return shape(asObject(JSON.parse(body)));
+    return shape(asObject(parseJson(body)));
   } catch {
     throw new HttpError(400, 'Invalid JSON in request body.');
   }

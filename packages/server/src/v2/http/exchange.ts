@@ -97,6 +97,15 @@ export class Exchange implements Visitor {
   }
 }
 
+/** Field names come back in lower case, since Go matches them in any. @throws SyntaxError */
+export function parseJson(text: string): unknown {
+  return JSON.parse(text, (_name, value: unknown) =>
+    typeof value !== 'object' || value === null || Array.isArray(value)
+      ? value
+      : Object.fromEntries(Object.entries(value).map(([name, field]) => [name.toLowerCase(), field])),
+  );
+}
+
 export function toJson(value: unknown): string {
   return escapeLikeGo(JSON.stringify(value));
 }

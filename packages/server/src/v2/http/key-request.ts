@@ -91,8 +91,8 @@ function parseForm(encoded: string): URLSearchParams {
     throw new KeyError('BAD_FORM', `invalid URL escape ${JSON.stringify(badEscape)}`);
   if (encoded.split('&', MAX_PARAMETERS + 1).length > MAX_PARAMETERS)
     throw new KeyError('BAD_FORM', 'too many parameters');
-  // A leading `?` would be dropped.
-  return new URLSearchParams(`&${encoded}`);
+  // Node would drop a leading `?`, and garble unescaped UTF-8 beside an escaped byte that is not UTF-8.
+  return new URLSearchParams(`&${encoded.replaceAll(/\P{ASCII}+/gu, encodeURIComponent)}`);
 }
 
 function unsigned(form: URLSearchParams, name: string, error: 'BAD_INDEX' | 'BAD_TTL'): bigint {

@@ -7,7 +7,7 @@ import type { Member } from '../../member/member.ts';
 import { asNames, asObject } from '../auth/accounts.ts';
 import { HttpError } from '../errors.ts';
 import { NO_DEADLINE, promised } from '../member-calls.ts';
-import { type Exchange, TEXT_TYPE } from './exchange.ts';
+import { type Exchange, parseJson, TEXT_TYPE } from './exchange.ts';
 
 export function listMachines(member: Member, exchange: Exchange): void {
   const urls = member.members().flatMap(({ clientUrls }) => clientUrls);
@@ -58,7 +58,7 @@ function peerUrlsOf({ mediaType }: Exchange, body: string): string[] {
   if (mediaType !== 'application/json')
     throw new HttpError(415, `Bad Content-Type ${mediaType}, accept application/json`);
   try {
-    const urls = asNames(asObject(JSON.parse(body)).peerURLs) ?? [];
+    const urls = asNames(asObject(parseJson(body)).peerurls) ?? [];
     if (urls.length === 0) throw new Error('no valid URLs given');
     return urls.map((url) => parseUrl(url).text).sort();
   } catch (error) {
