@@ -14,6 +14,7 @@ import {
   connectivityState,
   credentials,
 } from '@grpc/grpc-js';
+import { DialGuard, GUARDED_SCHEME } from './dials.ts';
 import { HandshakeGuard } from './handshakes.ts';
 import type { Settings, TlsOptions } from './options.ts';
 
@@ -39,20 +40,31 @@ export interface Address {
 
 /** @throws TypeError when the text is not an endpoint */
 export function parseEndpoint(endpoint: string, tlsByDefault: boolean): Address {
-  const match = /^(?:(https?|unixs?):)?(?:\/\/)?(.+)$/.exec(endpoint);
-  const rest = match?.[2]?.replace(/\/$/, '') ?? '';
-  if (rest === '') throw new TypeError(`not an endpoint: ${JSON.stringify(endpoint)}`);
-  const scheme = match?.[1];
-  if (scheme === 'unix' || scheme === 'unixs')
-    return { target: `unix:${match?.[2]}`, secure: scheme === 'unixs' };
-  return { target: `dns:${rest}`, secure: scheme === undefined ? tlsByDefault : scheme === 'https' };
+  const match = /^(?:(https?|unixs?):)?(?:\/\/)?(.+)$/i.exec(endpoint);
+  const scheme = match?.[1]?.toLowerCase();
+  const rest = match?.[2] ?? '';
+  if (scheme === 'unix' || scheme === 'unixs') return { target: `unix:${rest}`, secure: scheme === 'unixs' };
+  // As in Go, a path is ignored, and a port alone means this host.
+  const authority = rest.replace(/\/.*/, '').replace(/^(?=:\d+$)/, 'localhost');
+  if (authority === '') throw new TypeError(`not an endpoint: ${JSON.stringify(endpoint)}`);
+  return { target: `dns:${authority}`, secure: scheme === undefined ? tlsByDefault : scheme === 'https' };
 }
 
 /** The IP address that the server's certificate must list; null if it is checked for a host name. */
 function expectedAddress(target: string, serverName: string | undefined): string | null {
-  const authority = serverName ?? target.replace(/^dns:/, '');
-  const host = isIP(authority) ? authority : authority.replace(/:\d+$/, '').replace(/^\[(.*)\]$/, '$1');
+  const host = hostOf(serverName ?? target);
   return isIP(host) ? host : null;
+}
+
+function hostOf(target: string): string {
+  const authority = target.replace(/^dns:/, '');
+  return isIP(authority) ? authority : authority.replace(/:\d+$/, '').replace(/^\[(.*)\]$/, '$1');
+}
+
+/** grpc-js would also use `http_proxy`, and a proxy for this host. Go's client does neither. */
+function mayUseProxy(target: string): boolean {
+  const isLoopback = /^(localhost|127(\.\d+){3}|::1)$/i.test(hostOf(target));
+  return !isLoopback && Boolean(process.env.grpc_proxy || process.env.https_proxy);
 }
 
 function channelCredentials(
@@ -85,7 +97,9 @@ export class Endpoint {
   /** As the user wrote it. */
   readonly name: string;
   readonly channel: Client;
+  private readonly dials = new DialGuard();
   private readonly handshakes: HandshakeGuard;
+  private closed = false;
   /** Shared by the calls that fail together. */
   private pendingReason: Promise<string> | null = null;
 
@@ -93,7 +107,11 @@ export class Endpoint {
     this.name = name;
     const { target, secure } = parseEndpoint(name, settings.tls !== undefined);
     const options: ChannelOptions = {
+      ...this.dials.channelOptions(),
       'grpc.use_local_subchannel_pool': 1,
+      'grpc.enable_http_proxy': Number(mayUseProxy(target)),
+      // The default is 30 s, which a lease may not survive when its member returns under a new address.
+      'grpc.dns_min_time_between_resolutions_ms': 1_000,
       'grpc.service_config_disable_resolution': 1,
       'grpc.keepalive_time_ms': settings.keepaliveTimeMs,
       'grpc.keepalive_timeout_ms': settings.keepaliveTimeoutMs,
@@ -109,13 +127,18 @@ export class Endpoint {
     }
     const address = secure ? expectedAddress(target, settings.tls?.serverName) : null;
     if (address !== null) options['grpc.ssl_target_name_override'] = NO_SERVER_NAME;
-    this.handshakes = new HandshakeGuard(channelCredentials(secure, settings.tls, address));
-    this.channel = new Client(target, this.handshakes, options);
+    this.handshakes = new HandshakeGuard(channelCredentials(secure, settings.tls, address), this.dials);
+    this.channel = new Client(target.replace(/^dns(?=:)/, GUARDED_SCHEME), this.handshakes, options);
   }
 
   /** Whether the channel is connected. Starts connecting if it is not. */
   isReady(): boolean {
-    return this.channel.getChannel().getConnectivityState(true) === connectivityState.READY;
+    return this.connect() === connectivityState.READY;
+  }
+
+  /** grpc-js would start connecting even after its channel has been closed, and then never stop. */
+  private connect(): connectivityState {
+    return this.channel.getChannel().getConnectivityState(!this.closed);
   }
 
   /**
@@ -124,14 +147,14 @@ export class Endpoint {
    */
   async ready(deadline: number): Promise<boolean> {
     const channel = this.channel.getChannel();
-    let state = channel.getConnectivityState(true);
+    let state = this.connect();
     while (state === connectivityState.IDLE || state === connectivityState.CONNECTING) {
       const seen = state;
       const changed = await new Promise<boolean>((resolve) =>
         channel.watchConnectivityState(seen, deadline, (error) => resolve(error === undefined)),
       );
       if (!changed) return false;
-      state = channel.getConnectivityState(true);
+      state = this.connect();
     }
     return state === connectivityState.READY;
   }
@@ -157,7 +180,9 @@ export class Endpoint {
   }
 
   close(): void {
+    this.closed = true;
     this.channel.close();
+    this.dials.abort();
     this.handshakes.close();
   }
 }

@@ -6,19 +6,23 @@
  */
 import type { Socket } from 'node:net';
 import { ChannelCredentials, type experimental } from '@grpc/grpc-js';
+import type { DialGuard } from './dials.ts';
 
-/** For TLS and the server's first HTTP/2 frame together. etcd's Go client allows the same. */
+/** For TLS and the server's first HTTP/2 frame together. */
 const HANDSHAKE_TIMEOUT_MS = 20_000;
 
 /** Wraps other credentials, because they are the only place where grpc-js shows its sockets. */
 export class HandshakeGuard extends ChannelCredentials {
   private readonly inner: ChannelCredentials;
+  private readonly dials: DialGuard;
   private readonly onClose = new Set<() => void>();
   private closed = false;
 
-  constructor(inner: ChannelCredentials) {
+  /** @param dials is told of each socket that has connected */
+  constructor(inner: ChannelCredentials, dials: DialGuard) {
     super();
     this.inner = inner;
+    this.dials = dials;
   }
 
   close(): void {
@@ -47,6 +51,7 @@ export class HandshakeGuard extends ChannelCredentials {
     socket: Socket,
     connect: experimental.SecureConnector['connect'],
   ): Promise<experimental.SecureConnectResult> {
+    this.dials.onConnected();
     // grpc-js destroys the socket of an attempt that fails.
     if (this.closed) throw new Error('the client is closed');
     let result: experimental.SecureConnectResult | undefined;

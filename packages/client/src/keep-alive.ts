@@ -238,6 +238,7 @@ export class KeepAliveHub {
     const other = this.rpc.endpointAfter(stream.endpoint);
     if (other === undefined) return;
     this.drop(stream);
+    this.rpc.avoid(stream.endpoint);
     void this.open(other);
   }
 
@@ -311,7 +312,7 @@ export class KeepAliveHub {
     } else if (error.code === 'PERMISSION_DENIED' && this.inFlight.size > 0) {
       this.onPermissionDenied(error);
       immediately = true;
-    } else if (isPermanent(error)) {
+    } else if (isPermanent(error) && !this.rpc.leavesLearner(error, stream.endpoint)) {
       this.failAll(error);
       return;
     }

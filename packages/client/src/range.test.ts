@@ -44,6 +44,8 @@ describe('endpoints', () => {
     expect(parseEndpoint('https://[::1]:2379', false)).toEqual({ target: 'dns:[::1]:2379', secure: true });
     expect(parseEndpoint('unix:///run/q.sock', false)).toEqual({ target: 'unix:/run/q.sock', secure: false });
     expect(parseEndpoint('unixs:q.sock', false)).toEqual({ target: 'unix:q.sock', secure: true });
+    expect(parseEndpoint('HTTPS://host:2379/v3', false)).toEqual({ target: 'dns:host:2379', secure: true });
+    expect(parseEndpoint(':2379', false).target).toBe('dns:localhost:2379');
     expect(() => parseEndpoint('', false)).toThrow(TypeError);
   });
 });

@@ -8,7 +8,7 @@
  * - A write is retried only while no connection could be made: then nothing was sent.
  * - A call whose token is rejected is repeated with a new one. This is safe for writes too, because the
  *   server checks the token before it changes anything.
- * - A call that a learner rejects is retried if there are other endpoints.
+ * - A call or stream that a learner rejects is retried if there are other endpoints.
  * - Everything ends at the call's deadline.
  */
 import { setMaxListeners } from 'node:events';
@@ -39,6 +39,10 @@ const NO_TOKEN: Token = { value: undefined };
 export const MAX_TIMER_MS = 2 ** 31 - 1;
 /** Node takes some thousand unsent requests for a flood, and destroys the connection with all its calls. */
 const STARTS_PER_TURN = 128;
+/** How long an endpoint that a stream has left is used only if no other is connected. */
+const AVOID_MS = 10_000;
+/** About 30 years. grpc-js cannot express a timeout that is much longer. */
+const MAX_TIMEOUT_MS = 1e12;
 
 export class RpcClient {
   readonly settings: Settings;
@@ -49,6 +53,8 @@ export class RpcClient {
   private readonly onClose = new Set<() => void>();
   /** Wakes the calls that wait for a connection. */
   private readonly onConnected = new Set<() => void>();
+  /** One at most, since all followers fall silent when their leader does. */
+  private avoided = { name: '', untilMs: 0 };
   private connecting = false;
   private next = 0;
   private starts = 0;
@@ -175,6 +181,18 @@ export class RpcClient {
     return others.find((endpoint) => endpoint.isReady());
   }
 
+  /** @internal Sends the next calls, such as the login for a new stream, to other endpoints. */
+  avoid(name: string): void {
+    this.avoided = { name, untilMs: performance.now() + AVOID_MS };
+  }
+
+  /** @internal Whether `error` is a learner's refusal and there are other endpoints. It is then avoided. */
+  leavesLearner(error: ClientError, name: string): boolean {
+    if (error.code !== 'NOT_SUPPORTED_FOR_LEARNER' || this.endpoints.length === 1) return false;
+    this.avoid(name);
+    return true;
+  }
+
   private endpointsFrom(turn: number): Endpoint[] {
     return this.endpoints.map((_, i) => this.endpoints[(turn + i) % this.endpoints.length]!);
   }
@@ -224,7 +242,10 @@ export class RpcClient {
     for (;;) {
       this.throwIfAborted(signal);
       const order = this.endpointsFrom(this.next++);
-      const ready = order.find((endpoint) => endpoint.isReady());
+      const avoided = performance.now() < this.avoided.untilMs ? this.avoided.name : null;
+      const ready =
+        order.find((endpoint) => endpoint.name !== avoided && endpoint.isReady()) ??
+        order.find((endpoint) => endpoint.isReady());
       if (ready) return ready;
       await this.waitForConnection(deadline, signal);
       if (Date.now() >= deadline) {
@@ -346,7 +367,9 @@ export class RpcClient {
   }
 
   private deadline(options: CallOptions): number {
-    return Date.now() + (options.timeoutMs ?? this.settings.callTimeoutMs);
+    const timeoutMs = options.timeoutMs ?? this.settings.callTimeoutMs;
+    if (Number.isNaN(timeoutMs)) throw localError('INVALID_ARGUMENT', 'timeoutMs is not a number');
+    return timeoutMs > MAX_TIMEOUT_MS ? Number.POSITIVE_INFINITY : Date.now() + timeoutMs;
   }
 
   /** Sleeps with 10 % jitter, so that many clients do not retry at the same moment. */

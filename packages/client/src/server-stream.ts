@@ -12,7 +12,8 @@ export async function* readStream<Q, R>(
   request: Init<Q>,
   options: CallOptions,
 ): AsyncGenerator<R, void, void> {
-  for (let renewals = 0; ; renewals++) {
+  let renewals = 0;
+  for (let attempt = 1; ; attempt++) {
     const stream = await rpc.openServerStream(method, request, options);
     let started = false;
     try {
@@ -22,9 +23,13 @@ export async function* readStream<Q, R>(
       }
       return;
     } catch (error) {
-      const renewable = error instanceof ClientError && rpc.invalidateToken(error, stream.token);
+      if (!(error instanceof ClientError)) throw error;
+      const renewable = rpc.invalidateToken(error, stream.token);
       // Starting over after the first response would deliver data twice.
-      if (!renewable || started || renewals >= defaults.tokenRenewals) throw error;
+      if (started) throw error;
+      if (renewable && renewals++ < defaults.tokenRenewals) continue;
+      if (attempt >= defaults.readAttempts || !rpc.leavesLearner(error, stream.endpoint)) throw error;
+      await rpc.pause(Number.POSITIVE_INFINITY, options.signal);
     }
   }
 }

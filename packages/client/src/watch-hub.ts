@@ -257,7 +257,12 @@ export class WatchHub implements WatchOwner {
   private onStreamError(stream: OpenStream, error: ClientError): void {
     if (this.stream !== stream) return;
     this.drop(stream);
-    if (!isRetryable(error) && !this.rpc.invalidateToken(error, stream.bidi.token)) {
+    const { token, endpoint } = stream.bidi;
+    if (
+      !isRetryable(error) &&
+      !this.rpc.invalidateToken(error, token) &&
+      !this.rpc.leavesLearner(error, endpoint)
+    ) {
       this.failAll(error);
       return;
     }

@@ -1,15 +1,39 @@
 /** How the client makes its connections, and how calls share them. */
+
+import { subscribe, unsubscribe } from 'node:diagnostics_channel';
+import { promises as dns } from 'node:dns';
 import { EventEmitter, once } from 'node:events';
-import type { Socket } from 'node:net';
-import { setImmediate as turn } from 'node:timers/promises';
+import type { ServerHttp2Stream } from 'node:http2';
+import { connect as dial, type Socket } from 'node:net';
+import { setTimeout as sleep, setImmediate as turn } from 'node:timers/promises';
 import { Client as GrpcClient } from '@grpc/grpc-js';
-import { RangeResponse } from '@quorate/proto';
+import { errorFacts, RangeResponse } from '@quorate/proto';
 import { describe, expect, test, vi } from 'vitest';
+import { deferred } from '../src/deferred.ts';
 import { Endpoint } from '../src/endpoint.ts';
 import { type Client, connect } from '../src/index.ts';
-import { cleanups, frame, grpcServer, HEADERS, rawServer, useFakeServers } from './support/fake-servers.ts';
+import {
+  cleanups,
+  deafPort,
+  frame,
+  grpcServer,
+  HEADERS,
+  rawServer,
+  useFakeServers,
+} from './support/fake-servers.ts';
 
 useFakeServers();
+
+function answerRange(stream: ServerHttp2Stream): void {
+  stream.respond(HEADERS, { waitForTrailers: true });
+  stream.on('wantTrailers', () => stream.sendTrailers({ 'grpc-status': '0' }));
+  stream.end(frame(RangeResponse.encode({})));
+}
+
+function forward(socket: Socket, endpoint: string): void {
+  const upstream = dial(Number(endpoint.split(':')[1]), '127.0.0.1').on('error', () => {});
+  socket.pipe(upstream).pipe(socket);
+}
 
 describe.each(['http', 'https'])('a handshake that hangs over %s', (scheme) => {
   async function start() {
@@ -36,6 +60,122 @@ describe.each(['http', 'https'])('a handshake that hangs over %s', (scheme) => {
   });
 });
 
+// Other kernels may refuse a connection when the backlog is full.
+describe.runIf(process.platform === 'linux')('a host that does not answer', () => {
+  async function start() {
+    const port = await deafPort();
+    const sockets: Socket[] = [];
+    const onSocket = (message: unknown) => sockets.push((message as { socket: Socket }).socket);
+    subscribe('net.client.socket', onSocket);
+    const client = connect(`127.0.0.1:${port}`);
+    cleanups.push(
+      () => client.close(),
+      () => unsubscribe('net.client.socket', onSocket),
+      vi.useRealTimers,
+    );
+    client.kv.get('k', { timeoutMs: Number.POSITIVE_INFINITY }).catch(() => {});
+    await expect.poll(() => sockets[0]?.connecting).toBe(true);
+    return { client, sockets };
+  }
+
+  test('is not dialled any more once the client is closed', async () => {
+    const { client, sockets } = await start();
+    client.close();
+    await sleep(300);
+    expect(sockets.map(({ destroyed }) => destroyed)).toEqual([true]);
+  });
+
+  test('is dialled anew after a while', async () => {
+    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'], shouldAdvanceTime: true });
+    const { sockets } = await start();
+    await vi.advanceTimersByTimeAsync(20_000);
+    await expect.poll(() => sockets.map(({ destroyed }) => destroyed)).toEqual([true, false]);
+  });
+});
+
+test('a connection outlives the time limit for making it', async () => {
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'], shouldAdvanceTime: true });
+  cleanups.push(vi.useRealTimers);
+  const sessions = new Set<unknown>();
+  const endpoint = await grpcServer((stream) => {
+    sessions.add(stream.session);
+    answerRange(stream);
+  });
+  await using client = connect(endpoint);
+  await client.kv.get('k');
+  await vi.advanceTimersByTimeAsync(21_000);
+  await client.kv.get('k');
+  expect(sessions.size).toBe(1);
+});
+
+test('a name is resolved again soon after its address has failed', async () => {
+  const port = (await grpcServer(answerRange)).split(':')[1];
+  using lookup = vi.spyOn(dns, 'lookup');
+  lookup.mockResolvedValue([{ address: '127.0.0.1', family: 4 }] as never);
+  lookup.mockResolvedValueOnce([{ address: '127.0.0.2', family: 4 }] as never);
+  await using client = connect(`member.test:${port}`);
+  await client.kv.get('k', { timeoutMs: 20_000 });
+  expect(lookup.mock.calls.length).toBeGreaterThan(1);
+});
+
+test.each([
+  ['http_proxy', 'member.test', false],
+  ['https_proxy', 'member.test', true],
+  ['https_proxy', '127.0.0.1', false],
+])('with %s, %s is reached through the proxy: %s', async (variable, host, isProxied) => {
+  const server = await grpcServer(answerRange);
+  let tunnels = 0;
+  const proxy = await rawServer((socket) =>
+    socket.once('data', () => {
+      tunnels++;
+      socket.write('HTTP/1.1 200 OK\r\n\r\n');
+      forward(socket, server);
+    }),
+  );
+  for (const name of ['grpc_proxy', 'https_proxy', 'no_grpc_proxy', 'no_proxy']) vi.stubEnv(name, '');
+  vi.stubEnv(variable, `http://${proxy}`);
+  cleanups.push(vi.unstubAllEnvs);
+  using _ = vi.spyOn(dns, 'lookup').mockResolvedValue([{ address: '127.0.0.1', family: 4 }] as never);
+  await using client = connect(server.replace('127.0.0.1', host));
+  await client.kv.get('k');
+  expect(tunnels).toBe(Number(isProxied));
+});
+
+test('a huge timeout means none, and one that is no number is refused', async () => {
+  await using client = connect(await grpcServer(answerRange));
+  await client.kv.get('k', { timeoutMs: Number.MAX_SAFE_INTEGER });
+  await expect(client.kv.get('k', { timeoutMs: Number.NaN })).rejects.toMatchObject({
+    code: 'INVALID_ARGUMENT',
+  });
+});
+
+test.each<[string, (client: Client) => unknown]>([
+  ['LeaseKeepAlive', (client) => client.lease.keepAlive(1n)],
+  ['Watch', (client) => client.watch('k')],
+  [
+    'Snapshot',
+    (client) =>
+      client.maintenance
+        .snapshot()
+        .next()
+        .catch(() => {}),
+  ],
+])('%s moves from a learner to a voter', async (method, open) => {
+  const arrived = deferred<void>();
+  const refused = deferred<void>();
+  const learner = await grpcServer((stream) => {
+    refused.resolve();
+    const message = errorFacts.NOT_SUPPORTED_FOR_LEARNER.message;
+    stream.respond({ ...HEADERS, 'grpc-status': '9', 'grpc-message': message }, { endStream: true });
+  });
+  const voter = await grpcServer((_stream, path) => path.endsWith(method) && arrived.resolve());
+  // The voter connects later, so that the learner is asked first.
+  const slowVoter = await rawServer((socket) => refused.promise.then(() => forward(socket, voter)));
+  await using client = connect({ endpoints: [learner, slowVoter] });
+  open(client);
+  await arrived.promise;
+});
+
 test('a server may send 1 MiB in a round trip', async () => {
   let windowBytes: number | undefined;
   const endpoint = await grpcServer((stream) => {
@@ -58,11 +198,7 @@ test('calls that wait for a connection share the attempts to get one', async () 
 });
 
 test('a burst of calls is started over several turns', async () => {
-  const endpoint = await grpcServer((stream) => {
-    stream.respond(HEADERS, { waitForTrailers: true });
-    stream.on('wantTrailers', () => stream.sendTrailers({ 'grpc-status': '0' }));
-    stream.end(frame(RangeResponse.encode({})));
-  });
+  const endpoint = await grpcServer(answerRange);
   await using client = connect(endpoint);
   await client.kv.get('k');
   using started = vi.spyOn(GrpcClient.prototype, 'makeUnaryRequest');

@@ -37,7 +37,7 @@ describe('leases on slow and silent servers', () => {
     cleanups.push(() => client.close(), vi.useRealTimers);
     while (reached.size < servers) await client.kv.get('k');
     vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance', 'Date'] });
-    return { client, nextRequest: async (): Promise<Request> => (await queue.next()).value![0] };
+    return { client, reached, nextRequest: async (): Promise<Request> => (await queue.next()).value![0] };
   }
 
   const renew = ({ stream }: Request): boolean => stream.write(frame(LeaseKeepAliveResponse.encode(LEASE)));
@@ -95,6 +95,21 @@ describe('leases on slow and silent servers', () => {
     await vi.advanceTimersByTimeAsync(2000);
     const repeated = await nextRequest();
     expect(repeated.headers[':authority']).not.toBe(unanswered.headers[':authority']);
+  });
+
+  test('other calls, such as a login, then avoid the silent endpoint for a while', async () => {
+    const { client, nextRequest, reached } = await start(2);
+    const keepAlive = client.lease.keepAlive(LEASE.ID, { deadlineMs: performance.now() + 3000 });
+    await nextRequest();
+    await vi.advanceTimersByTimeAsync(2000);
+    const moved = await nextRequest();
+    keepAlive.stop();
+    reached.clear();
+    for (let count = 0; count < 2; count++) await client.kv.get('k');
+    expect([...reached]).toEqual([moved.headers[':authority']]);
+    await vi.advanceTimersByTimeAsync(10_000);
+    for (let count = 0; count < 2; count++) await client.kv.get('k');
+    expect(reached.size).toBe(2);
   });
 
   test('a stream that is behind but still answers is kept', async () => {

@@ -1,12 +1,14 @@
 /** Servers that do only what a test tells them to. */
+import { once } from 'node:events';
 import {
   createServer as createHttp2Server,
   type Http2Server,
   type IncomingHttpHeaders,
   type ServerHttp2Stream,
 } from 'node:http2';
-import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
+import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net';
 import { setImmediate as turn } from 'node:timers/promises';
+import { Worker } from 'node:worker_threads';
 import { afterEach, beforeEach, expect } from 'vitest';
 
 const unhandled: unknown[] = [];
@@ -45,6 +47,27 @@ async function listen(server: Server | Http2Server, sockets: Set<Socket>): Promi
 
 export const rawServer = (onSocket: (socket: Socket) => void): Promise<string> =>
   listen(createServer(onSocket), new Set());
+
+/** A port that drops attempts to connect: its thread never accepts, and its backlog is full. */
+export async function deafPort(): Promise<number> {
+  const worker = new Worker(
+    `const server = process.getBuiltinModule('node:net').createServer();
+    server.listen({ host: '127.0.0.1', port: 0, backlog: 1 }, () => {
+      process.getBuiltinModule('node:worker_threads').parentPort.postMessage(server.address().port);
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0);
+    });`,
+    { eval: true },
+  );
+  cleanups.push(() => void worker.terminate());
+  const [port] = await once(worker, 'message');
+  // Linux queues one more than the backlog.
+  for (let queued = 0; queued < 2; queued++) {
+    const socket = connect(port, '127.0.0.1').on('error', () => {});
+    cleanups.push(() => socket.destroy());
+    await once(socket, 'connect');
+  }
+  return port;
+}
 
 export function grpcServer(
   onStream: (stream: ServerHttp2Stream, path: string, headers: IncomingHttpHeaders) => void,
