@@ -1,6 +1,5 @@
 /** Endpoints from DNS: SRV records of the service, TLS ones first. */
-import { resolveSrv } from 'node:dns/promises';
-import { lookUpSrvUrls } from '@quorate/proto/flags';
+import { lookUpSrvUrls, resolveSrv } from '@quorate/proto/flags';
 import { CommandError, ExitCode } from './exit.ts';
 
 export interface DiscoveryOptions {

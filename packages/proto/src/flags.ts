@@ -3,6 +3,8 @@
  * `--discovery-srv`. A separate entry point, so that parsing flags does not load the codecs.
  */
 
+export { lookUpSrvUrls, type ResolveSrv, resolveSrv } from './srv.ts';
+
 /** A text is not a valid value. The parsers here use the messages of Go's `flag` package. */
 export class ValueError extends Error {
   override readonly name = 'ValueError';
@@ -69,34 +71,4 @@ export function parseDurationMs(text: string): number {
   } while (rest !== '');
   if (totalNs > 2 ** 63) throw new ValueRangeError();
   return (text.startsWith('-') ? -totalNs : totalNs) / 1e6;
-}
-
-/** Resolves the SRV records of a name; rejects if there are none. */
-export type ResolveSrv = (
-  name: string,
-) => Promise<readonly { readonly name: string; readonly port: number }[]>;
-
-/**
- * Looks up `_SERVICE[-ssl][-SUFFIX]._tcp.DOMAIN` for each scheme in turn. A failed query is reported in
- * `failures` rather than thrown, since a cluster usually has records for only one scheme.
- */
-export async function lookUpSrvUrls(
-  service: 'etcd-server' | 'etcd-client',
-  { domain, serviceSuffix }: { readonly domain: string; readonly serviceSuffix: string },
-  resolveSrv: ResolveSrv,
-  schemes: readonly ('https' | 'http')[] = ['https', 'http'],
-): Promise<{ urls: string[]; failures: string[] }> {
-  const urls: string[] = [];
-  const failures: string[] = [];
-  for (const scheme of schemes) {
-    const label = `_${service}${scheme === 'https' ? '-ssl' : ''}${serviceSuffix && `-${serviceSuffix}`}`;
-    try {
-      for (const { name, port } of await resolveSrv(`${label}._tcp.${domain}`)) {
-        urls.push(`${scheme}://${name.replace(/\.$/, '')}:${port}`);
-      }
-    } catch (error) {
-      failures.push(`error querying DNS SRV records for ${label} ${(error as Error).message}`);
-    }
-  }
-  return { urls, failures };
 }

@@ -7,10 +7,10 @@
  * listeners down with it.
  */
 
-import { resolveSrv } from 'node:dns/promises';
 import { freemem, totalmem } from 'node:os';
 import { createGrpcServer, defaultLimits, type GrpcServer, type Limits, nodeEnv } from '@quorate/grpc-server';
 import { DEFAULT_LIMITS } from '@quorate/mvcc';
+import { resolveSrv } from '@quorate/proto/flags';
 import { SimpleTokens } from './auth/simple-tokens.ts';
 import type { Backup } from './backup/backup.ts';
 import { BootstrapError } from './cluster/bootstrap.ts';
