@@ -17,7 +17,7 @@ export interface EndpointUrl {
   readonly port: string;
   /** File of the socket; null unless the scheme is `unix` or `unixs`. */
   readonly socketPath: string | null;
-  /** The original text, trimmed. */
+  /** The original text, trimmed, with `http` or `https` in lower case. */
   readonly text: string;
 }
 
@@ -52,7 +52,7 @@ export function parseUrl(given: string): EndpointUrl {
   const hostPort = splitHostPort(authority.slice(authority.lastIndexOf('@') + 1));
   if (hostPort === null) throw new ValueError(`URL address does not have the form "host:port": ${text}`);
   if (tail.startsWith('/')) throw new ValueError(`URL must not contain a path: ${text}`);
-  return { scheme, ...hostPort, socketPath: null, text };
+  return { scheme, ...hostPort, socketPath: null, text: `${scheme}:${rest}` };
 }
 
 /** Parses the address of a server to dial, where the scheme is optional. @throws ConfigError */

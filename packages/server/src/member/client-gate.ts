@@ -12,6 +12,7 @@
  */
 import type { Socket } from 'node:net';
 import type { Timer } from '../env.ts';
+import { confirmPublished } from './joined.ts';
 import type { Member } from './member.ts';
 
 const POLL_MS = 50;
@@ -129,7 +130,17 @@ export class ClientGate {
       this.#isConfirming = false;
       if (error !== null) return;
       if (times > 1) this.#confirm(times - 1);
-      else this.#open();
+      else if (this.#member.isPublished) this.#open();
+      else this.#awaitPublication();
+    });
+  }
+
+  /** Tools look a new member up by name once it answers. A publication that hangs must not keep them out. */
+  #awaitPublication(): void {
+    const { env, limits } = this.#member;
+    this.#isConfirming = true;
+    confirmPublished(this.#member, env.monotonicMs() + limits.electionTimeoutMs, () => {
+      if (!this.#member.ended) this.#open();
     });
   }
 

@@ -29,6 +29,8 @@ export interface PeerNetworkOptions {
   readonly serverVersion: string;
   /** If empty, this member only makes outgoing connections. */
   readonly listenUrls: readonly EndpointUrl[];
+  /** Advertised until this member has applied its own entry in the member list. */
+  readonly initialPeerUrls?: readonly string[];
   /** Sets SO_REUSEPORT on the listeners. */
   readonly reusePort?: boolean;
   readonly electionMs: number;

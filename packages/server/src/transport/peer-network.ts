@@ -83,13 +83,14 @@ export class PeerNetwork implements Network {
 
   constructor(options: PeerNetworkOptions) {
     this.#options = options;
-    const { env, clusterId, memberId, serverVersion, tls = null } = options;
+    const { env, clusterId, memberId, serverVersion, tls = null, initialPeerUrls = [] } = options;
     this.memberId = memberId;
     const own = {
       clusterId,
       memberId,
       serverVersion,
-      peerUrls: () => options.describe().members.find(({ id }) => id === memberId)?.peerUrls ?? [],
+      peerUrls: () =>
+        options.describe().members.find(({ id }) => id === memberId)?.peerUrls ?? initialPeerUrls,
     };
     const limits = peerLimits(options.electionMs, options.limits, options.maxRequestBytes);
     const logger = new ThrottledLog(env, LOG_INTERVAL_MS);

@@ -45,6 +45,7 @@ async function openNetwork(
   const options = {
     ...owner,
     tls,
+    initialPeerUrls: config.advertisedPeerUrls ?? [],
     hostWhitelist: config.hostWhitelist,
     serverVersion: etcdApi.version,
     reusePort: config.reusePort,

@@ -66,6 +66,26 @@ test('whoever is told that the gate is open is served at once', async () => {
   expect(serve).toHaveBeenCalledTimes(2);
 });
 
+test.each([
+  ['has published its name', false, 'd'],
+  ['has tried that for an election timeout', true, ''],
+])('a new member serves once it %s', async (_name, hangs, name) => {
+  const cluster = new SimCluster(1, ['a', 'b', 'c']);
+  await cluster.bootstrap();
+  await cluster.pass(6_000);
+  cluster.addHost('d');
+  const id = await cluster.add(await cluster.leader(), 'd');
+  const member = await cluster.start('d', ['a', 'b', 'c', 'd'], { initialClusterState: 'existing' });
+  const propose = member.proposeInternal.bind(member);
+  vi.spyOn(member, 'proposeInternal').mockImplementation((...args) => {
+    if (!hangs) member.env.setTimer(300, () => propose(...args));
+  });
+  const serve = vi.fn(() => member.members().find((each) => each.id === id)?.name);
+  new ClientGate(member).pass(new Socket(), serve);
+  await cluster.pass(2_500);
+  expect(serve.mock.results).toEqual([{ type: 'return', value: name }]);
+});
+
 test('without a leader, it is served after three election timeouts', async () => {
   const { cluster, serve } = await restarted();
   await cluster.pass(2_900);

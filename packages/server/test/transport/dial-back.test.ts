@@ -57,6 +57,17 @@ test('a peer dials back when its old address swallows everything', async () => {
   expect(hasReversed()).toBe(true);
 });
 
+test('a peer that is not in its own list yet is dialled at its initial URL, and need not dial back', async () => {
+  const proxy = await proxyTo(1);
+  const { two, dial, connected } = await pair(
+    {},
+    { initialPeerUrls: [proxy.url], limits: { maxDialBacks: 0 } },
+  );
+  proxy.targetPort = portOf(two.addresses[0]!);
+  dial(NOWHERE);
+  await connected();
+});
+
 test('a peer dials back when its old address belongs to another member', async () => {
   const { dial, connected, hasReversed } = await pair();
   dial(urlOf((await open(3n)).network));
