@@ -225,7 +225,7 @@ function writeFrameHeader(
   writeUint32(out, at + 5, streamId);
 }
 
-function writeUint32(out: Buffer, at: number, value: number): void {
+export function writeUint32(out: Uint8Array, at: number, value: number): void {
   out[at] = value >>> 24;
   out[at + 1] = value >>> 16;
   out[at + 2] = value >>> 8;

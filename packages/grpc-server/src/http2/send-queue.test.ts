@@ -26,6 +26,32 @@ test.each([
   },
 );
 
+test('many small messages that wait share a few buffers, which are dropped once they are sent', () => {
+  const queue = new SendQueue(
+    HOST,
+    new FrameWriter(new ChunkPool()),
+    { queuedResponseBytes: 0 } as Counters,
+    65_536,
+  );
+  const stream = new Stream({} as StreamHost, 1, 0, 0);
+  const buffers = () => [...new Set(stream.queue.map(({ buffer }) => buffer))];
+  const expected: number[] = [];
+  for (let index = 0; index < 500; index++) {
+    const value = Array(index % 100).fill(index % 256);
+    queue.parts(stream, [Uint8Array.of(7), Uint8Array.from(value)], 1 + value.length);
+    expected.push(0, 0, 0, 0, 1 + value.length, 7, ...value);
+    expect(buffers().reduce((sum, { byteLength }) => sum + byteLength, 0)).toBeLessThan(
+      3 * stream.queuedBytes,
+    );
+  }
+  expect([...Buffer.concat(stream.queue)]).toEqual(expected);
+  expect(buffers().length).toBeLessThan(20);
+  stream.sendWindow.increase(65_535);
+  queue.windowOpened(stream);
+  queue.fill();
+  expect(stream).toMatchObject({ queuedBytes: 0, spare: null });
+});
+
 test('messages that had to wait share no DATA frame, and are split only by its size or the window', () => {
   const writer = new FrameWriter(new ChunkPool());
   const queue = new SendQueue(HOST, writer, { queuedResponseBytes: 0 } as Counters, 65_536);

@@ -13,7 +13,7 @@
 import type { Counters } from '../stats.ts';
 import { unpinned } from '../unpinned.ts';
 import { SendWindow } from './flow-control.ts';
-import { type FrameWriter, MESSAGE_PREFIX_BYTES } from './frame-writer.ts';
+import { type FrameWriter, MESSAGE_PREFIX_BYTES, writeUint32 } from './frame-writer.ts';
 import { ReadyStreams } from './ready-streams.ts';
 import type { FieldBlock, Stream, StreamSender } from './stream.ts';
 import { canSend } from './stream-state.ts';
@@ -22,6 +22,8 @@ import { canSend } from './stream-state.ts';
 const WRITE_BYTES = 256 * 1024;
 /** Smaller messages are copied together with their prefix when they queue. */
 const SMALL_BYTES = 2048;
+/** The most memory that a stream allocates ahead for small messages that have to wait. */
+const MAX_SPARE_BYTES = 16 * 1024;
 
 export interface SendQueueHost {
   currentMs(): number;
@@ -75,12 +77,8 @@ export class SendQueue implements StreamSender {
       this.#host.wantFlush();
       return true;
     }
-    if (message.length < SMALL_BYTES) {
-      const framed = Buffer.allocUnsafe(length);
-      writePrefix(framed, compressed, message.length);
-      framed.set(message, MESSAGE_PREFIX_BYTES);
-      return this.#enqueueSmall(stream, framed);
-    }
+    if (message.length < SMALL_BYTES)
+      return this.#enqueueSmall(stream, compressed, [message], message.length);
     const prefix = Buffer.allocUnsafe(MESSAGE_PREFIX_BYTES);
     writePrefix(prefix, compressed, message.length);
     this.#enqueue(stream, prefix);
@@ -101,10 +99,9 @@ export class SendQueue implements StreamSender {
     }
     // Only the newest is kept. A list of them would grow for as long as the queue is never empty.
     stream.onSent = onSent;
+    if (length < SMALL_BYTES) return this.#enqueueSmall(stream, 0, parts, length);
     const prefix = Buffer.allocUnsafe(MESSAGE_PREFIX_BYTES);
     writePrefix(prefix, 0, length);
-    if (length < SMALL_BYTES)
-      return this.#enqueueSmall(stream, Buffer.concat([prefix, ...parts], frameBytes));
     let takesMore = this.#enqueue(stream, prefix);
     for (const part of parts) if (part.length > 0) takesMore = this.#enqueue(stream, part);
     return takesMore;
@@ -164,6 +161,7 @@ export class SendQueue implements StreamSender {
     this.#uncount(stream, stream.queuedBytes);
     stream.queuedBytes = 0;
     stream.queue = [];
+    stream.spare = null;
     stream.queueOffset = 0;
     stream.messageLeft = 0;
     stream.onSent = undefined;
@@ -203,17 +201,36 @@ export class SendQueue implements StreamSender {
     return !this.#ready.isEmpty && !this.blocked && this.window.available > 0;
   }
 
-  #enqueueSmall(stream: Stream, framed: Uint8Array): boolean {
+  #enqueueSmall(stream: Stream, compressed: number, parts: readonly Uint8Array[], length: number): boolean {
+    const bytes = MESSAGE_PREFIX_BYTES + length;
+    const framed = this.#goesSoon(stream, bytes) ? Buffer.allocUnsafe(bytes) : allocateOwn(stream, bytes);
+    writePrefix(framed, compressed, length);
+    let at = MESSAGE_PREFIX_BYTES;
+    for (const part of parts) {
+      framed.set(part, at);
+      at += part.length;
+    }
     if (stream.queuedBytes === 0 && stream.sendWindow.available > 0) this.#ready.add(stream, true);
-    return this.#enqueue(stream, framed);
+    return this.#push(stream, framed);
   }
 
   #enqueue(stream: Stream, bytes: Uint8Array): boolean {
-    const goesSoon =
+    return this.#push(stream, this.#goesSoon(stream, bytes.length) ? bytes : unpinned(bytes));
+  }
+
+  /**
+   * Whether `bytes` more would be sent without the peer's help. Otherwise they must not pin shared memory.
+   */
+  #goesSoon(stream: Stream, bytes: number): boolean {
+    return (
       !this.blocked &&
-      stream.queuedBytes + bytes.length <= stream.sendWindow.available &&
-      this.queuedBytes + bytes.length <= this.window.available;
-    stream.queue.push(goesSoon ? bytes : unpinned(bytes));
+      stream.queuedBytes + bytes <= stream.sendWindow.available &&
+      this.queuedBytes + bytes <= this.window.available
+    );
+  }
+
+  #push(stream: Stream, bytes: Uint8Array): boolean {
+    stream.queue.push(bytes);
     stream.queuedBytes += bytes.length;
     this.queuedBytes += bytes.length;
     if (stream.reservedBytes === 0) this.#gainedBytes -= bytes.length;
@@ -245,6 +262,7 @@ export class SendQueue implements StreamSender {
     this.#uncount(stream, sent);
     this.#gainedBytes += sent;
     if (stream.queuedBytes > 0) return;
+    stream.spare = null;
     if (stream.onSent !== undefined) {
       this.#writer.afterWrite(stream.onSent);
       stream.onSent = undefined;
@@ -307,12 +325,27 @@ export class SendQueue implements StreamSender {
   }
 }
 
+/**
+ * Memory that only `stream` uses. A buffer for each small message would cost more than sending it, so a
+ * growing queue allocates ahead, at most as much as it holds.
+ */
+function allocateOwn(stream: Stream, bytes: number): Uint8Array {
+  let { spare } = stream;
+  if (spare === null || stream.spareOffset + bytes > spare.byteLength) {
+    if (stream.queuedBytes === 0) return new Uint8Array(bytes);
+    spare = stream.spare = new ArrayBuffer(bytes + Math.min(stream.queuedBytes, MAX_SPARE_BYTES));
+    stream.spareOffset = 0;
+  }
+  stream.spareOffset += bytes;
+  return new Uint8Array(spare, stream.spareOffset - bytes, bytes);
+}
+
 /** The size of a queued message with its prefix, which is always whole in its first chunk. */
 function prefixedLength(chunk: Uint8Array): number {
   return MESSAGE_PREFIX_BYTES + chunk[1]! * 2 ** 24 + ((chunk[2]! << 16) | (chunk[3]! << 8) | chunk[4]!);
 }
 
-function writePrefix(out: Buffer, compressed: number, length: number): void {
+function writePrefix(out: Uint8Array, compressed: number, length: number): void {
   out[0] = compressed;
-  out.writeUInt32BE(length, 1);
+  writeUint32(out, 1, length);
 }

@@ -91,6 +91,9 @@ export class Stream {
   queue: Uint8Array[] = [];
   /** Bytes of the queue's first chunk that have been sent. */
   queueOffset = 0;
+  /** Room for further small messages, from `spareOffset` on. Null while the queue is empty. */
+  spare: ArrayBuffer | null = null;
+  spareOffset = 0;
   queuedBytes = 0;
   /** Unsent bytes of the queued message that has been begun, or of a body without messages. */
   messageLeft = 0;
