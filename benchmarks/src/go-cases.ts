@@ -83,6 +83,14 @@ export const goGroups: readonly Group[] = [
   alone(go('steady: 50 calls a second', 'steady', STEADY)),
   alone(go('steady: 50 calls a second, three members', 'steady', STEADY), { members: 3 }),
   alone(go('clientv3: a queue, 8 clients', 'queue', { callers: 8 }, 'items')),
+  {
+    name: 'short streams',
+    fill: { keys: K },
+    cases: [
+      go('short streams: one renewal each, 64 clients', 'renew'),
+      go('short streams: one watch each, 64 clients', 'resume', { connections: 64, keys: K }),
+    ],
+  },
   alone(go('clientv3: /metrics', 'scrape', LONE)),
   {
     name: 'cluster: three members',

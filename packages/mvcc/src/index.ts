@@ -13,6 +13,7 @@ export { BufferedCrc } from './format/crc.ts';
 export { MAX_REVISION } from './format/revision.ts';
 export { KeyMap } from './key-map.ts';
 export { KeySet } from './key-set.ts';
+export { LinkedList } from './linked-list.ts';
 export type { CompactionProgress, WriteCounts } from './options.ts';
 export { DEFAULT_LIMITS, mapSizeFor, type StoreLimits, type StoreOptions } from './options.ts';
 export { RoundRobin } from './read/round-robin.ts';

@@ -14,6 +14,7 @@
 import { assert } from '../assert.ts';
 import { BackendError } from '../backend/backend.ts';
 import type { Background } from '../background.ts';
+import { LinkedList } from '../linked-list.ts';
 import type { EventBatch } from '../types.ts';
 import { CatchUp } from './catch-up.ts';
 import { LiveSet } from './live.ts';
@@ -38,7 +39,7 @@ export class WatchHub {
   readonly #sliceMs: number;
   readonly #live: LiveSet;
   readonly #catchUp: CatchUp;
-  readonly #streams = new Set<WatchStream>();
+  readonly #streams = new LinkedList<WatchStream>();
   readonly #progressWanted = new Set<WatchStream>();
   readonly #host: StreamHost;
   /** Watches of closed streams that have yet to be removed from their feeds. */
@@ -104,7 +105,6 @@ export class WatchHub {
         this.#schedule();
       },
       forget: (stream, watches) => {
-        this.#streams.delete(stream);
         this.#progressWanted.delete(stream);
         this.#leaving.push(watches);
         this.#schedule();
@@ -114,8 +114,8 @@ export class WatchHub {
 
   openStream(consumer: WatchConsumer): WatchStream {
     assert(!this.#closed, 'an ended hub opens no stream');
-    const stream = new WatchStream(this.#host, consumer);
-    this.#streams.add(stream);
+    const stream = new WatchStream(this.#host, consumer, () => remove());
+    const remove = this.#streams.add(stream);
     return stream;
   }
 
@@ -146,7 +146,7 @@ export class WatchHub {
   close(): void {
     this.#closed = true;
     this.#wakeAt(null);
-    for (const stream of [...this.#streams]) stream.close();
+    for (const stream of this.#streams) stream.close();
     this.#leaving = [];
   }
 

@@ -37,6 +37,7 @@ export interface StreamHost {
 export class WatchStream {
   readonly consumer: WatchConsumer;
   readonly #host: StreamHost;
+  readonly #onClose: () => void;
   readonly #watches = new Map<WatchId, Watch>();
   readonly #parked = new Set<Watch>();
   /** Ids of watches ended by compaction. They stay reserved until the client cancels them. */
@@ -52,8 +53,9 @@ export class WatchStream {
   #unticked: Iterator<Watch> | null = null;
   #ticker: { cancel(): void } | null = null;
 
-  constructor(host: StreamHost, consumer: WatchConsumer) {
+  constructor(host: StreamHost, consumer: WatchConsumer, onClose: () => void) {
     this.#host = host;
+    this.#onClose = onClose;
     this.consumer = consumer;
   }
 
@@ -201,6 +203,7 @@ export class WatchStream {
     this.#closed = true;
     this.#ticker?.cancel();
     this.#parked.clear();
+    this.#onClose();
     this.#host.forget(this, this.#watches.values());
   }
 

@@ -5,7 +5,7 @@
  * directions unchanged. `changes.ts` has the rules for changing them, `authorize.ts` reads them.
  */
 import { createHash } from 'node:crypto';
-import type { Store, WriteTransaction } from '@quorate/mvcc';
+import { LinkedList, type Store, type WriteTransaction } from '@quorate/mvcc';
 import { type Permission, Permission_Type, Role as RoleRow, User as UserRow } from '@quorate/proto';
 import { type Caller, ROOT } from './access.ts';
 import { KeyRanges } from './key-ranges.ts';
@@ -57,7 +57,7 @@ const NO_KEYS = new KeyRanges([]);
 const NO_GRANTS: Grants = { user: null, isRoot: false, readable: NO_KEYS, writable: NO_KEYS };
 
 export class AuthStore {
-  readonly observers = new Set<AuthObserver>();
+  readonly observers = new LinkedList<AuthObserver>();
   readonly loginObservers = new Set<LoginObserver>();
   readonly #store: Pick<Store, 'getMeta' | 'scanMeta'>;
   readonly #users = new Map<string, User>();

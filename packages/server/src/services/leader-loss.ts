@@ -3,6 +3,7 @@
  * (sem-008). Other streams stay open (sem-009).
  */
 import type { CallContext } from '@quorate/grpc-server';
+import { LinkedList } from '@quorate/mvcc';
 import { metadataKeys } from '@quorate/proto';
 import type { Timer } from '../env.ts';
 import type { Member } from '../member/member.ts';
@@ -10,7 +11,7 @@ import type { Member } from '../member/member.ts';
 const ELECTION_TIMEOUTS_WITHOUT_LEADER = 3;
 
 export class LeaderLossMonitor {
-  readonly #streams = new Set<() => void>();
+  #streams = new LinkedList<() => void>();
   readonly #member: Pick<Member, 'env' | 'limits' | 'leader' | 'onLeaderChange'>;
   #timer: Timer | null = null;
 
@@ -22,15 +23,12 @@ export class LeaderLossMonitor {
   /** Calls `onLoss` at most once. Returns a function that unregisters it. */
   watch(call: CallContext, onLoss: () => void): () => void {
     if (call.metadata.get(metadataKeys.hasLeader) !== 'true') return () => {};
-    this.#streams.add(onLoss);
-    return () => {
-      this.#streams.delete(onLoss);
-    };
+    return this.#streams.add(onLoss);
   }
 
   close(): void {
     this.#timer?.cancel();
-    this.#streams.clear();
+    this.#streams = new LinkedList();
   }
 
   #onLeader(leader: bigint): void {
@@ -39,8 +37,8 @@ export class LeaderLossMonitor {
     if (leader !== 0n) return;
     const { env, limits } = this.#member;
     this.#timer = env.setTimer(ELECTION_TIMEOUTS_WITHOUT_LEADER * limits.electionTimeoutMs, () => {
-      const streams = [...this.#streams];
-      this.#streams.clear();
+      const streams = this.#streams;
+      this.#streams = new LinkedList();
       for (const onLoss of streams) onLoss();
     });
   }

@@ -1,6 +1,7 @@
 /** What the streaming methods share: reading a single request, failing a call and tracking open calls. */
 import type { StreamCall, StreamListener } from '@quorate/grpc-server';
 import { Status } from '@quorate/grpc-server';
+import { LinkedList } from '@quorate/mvcc';
 import type { ErrorCode } from '@quorate/proto';
 import type { Member } from '../member/member.ts';
 import { statusOfCode, statusOfError, type WireStatus } from './error-map.ts';
@@ -54,11 +55,10 @@ export function singleRequest<Request>(
  * The open calls of one streaming method. A call that requires a leader ends when the leader is lost
  * (sem-008); all end when the member stops.
  */
-export class OpenCalls<Call extends OpenCall> {
+export class OpenCalls {
   readonly #member: Pick<Member, 'leader' | 'ended'>;
   readonly #leaderLoss: LeaderLossMonitor;
-  /** Maps each call to the function that unregisters it from the leader loss monitor. */
-  readonly #open = new Map<Call, () => void>();
+  readonly #open = new LinkedList<OpenCall>();
   #closed = false;
 
   constructor(member: Pick<Member, 'leader' | 'ended'>, leaderLoss: LeaderLossMonitor) {
@@ -77,23 +77,20 @@ export class OpenCalls<Call extends OpenCall> {
     return refusal !== null;
   }
 
-  /** Tracks `opened`, which must be passed to `remove` when it ends. */
-  add(call: StreamCall, opened: Call): void {
-    this.#open.set(
-      opened,
-      this.#leaderLoss.watch(call, () => opened.end(statusOfCode('NO_LEADER'))),
-    );
-  }
-
-  remove(opened: Call): void {
-    this.#open.get(opened)?.();
-    this.#open.delete(opened);
+  /** Tracks `opened`. @returns a function to call when it ends */
+  add(call: StreamCall, opened: OpenCall): () => void {
+    const remove = this.#open.add(opened);
+    const unwatch = this.#leaderLoss.watch(call, () => opened.end(statusOfCode('NO_LEADER')));
+    return () => {
+      remove();
+      unwatch();
+    };
   }
 
   /** Ends all calls with SERVER_STOPPED and refuses new ones. */
   close(): void {
     this.#closed = true;
-    for (const opened of [...this.#open.keys()]) opened.end(statusOfCode('SERVER_STOPPED'));
+    for (const opened of this.#open) opened.end(statusOfCode('SERVER_STOPPED'));
   }
 }
 

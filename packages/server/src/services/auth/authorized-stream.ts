@@ -32,6 +32,7 @@ export class AuthorizedStream
   readonly #admission: Admission;
   readonly #rule: Rule;
   readonly #service: StreamListener;
+  readonly #stopObserving: () => void;
   readonly #cancelListeners: ((reason: 'cancelled') => void)[] = [];
   /** What arrived behind a message that waits for its verdict; null is the half-close. */
   #held: (Uint8Array | null)[] | null = null;
@@ -46,7 +47,7 @@ export class AuthorizedStream
     super(inner, null);
     this.#admission = admission;
     this.#rule = rule;
-    admission.authenticator.member.auth.observers.add(this);
+    this.#stopObserving = admission.authenticator.member.auth.observers.add(this);
     inner.onCancel(() => this.#release());
     this.#service = handler.open(this);
   }
@@ -194,7 +195,7 @@ export class AuthorizedStream
 
   #release(): void {
     this.#isEnded = true;
-    this.#admission.authenticator.member.auth.observers.delete(this);
+    this.#stopObserving();
   }
 }
 

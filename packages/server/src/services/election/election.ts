@@ -45,7 +45,7 @@ export function createElectionService(
   const { member } = queue;
   const election = services['v3electionpb.Election'];
   const values = new SharedValues(member.env);
-  const observers = new OpenCalls<ObserveCall>(member, leaderLoss);
+  const observers = new OpenCalls(member, leaderLoss);
 
   function campaign({ name, lease, value }: CampaignRequest, call: UnaryCall, encodedBytes: number): void {
     const request = {
@@ -135,9 +135,10 @@ export function createElectionService(
   function observe(call: StreamCall): StreamListener {
     if (observers.refuse(call)) return IGNORE;
     const start = ({ name }: LeaderRequest): void => {
-      const onEnd = (): void => observers.remove(observer);
+      let forget: (() => void) | undefined;
+      const onEnd = (): void => forget?.();
       const observer = new ObserveCall(call, queuePrefix(name), { queue, header, reads, onEnd });
-      observers.add(call, observer);
+      forget = observers.add(call, observer);
       observer.begin();
     };
     return singleRequest(call, election.Observe.request.decode, start, () => call.end());

@@ -34,7 +34,7 @@ export interface KeepAliveOptions {
   readonly header: ResponseHeader;
   readonly renew: Renew;
   /** Called once, when the call has ended for whatever reason. */
-  readonly onEnd: (ended: KeepAliveCall) => void;
+  readonly onEnd: () => void;
 }
 
 /** Holds a result until all earlier renewals have been answered. */
@@ -140,7 +140,7 @@ export class KeepAliveCall implements StreamListener {
     this.#ended = true;
     this.#waiting = [];
     this.#inFlight = [];
-    this.#options.onEnd(this);
+    this.#options.onEnd();
   }
 }
 

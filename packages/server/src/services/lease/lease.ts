@@ -46,7 +46,7 @@ export function createLeaseService(member: LeaseServiceMember, header: ResponseH
   const leader = new LeaseForwarder(member);
   const scans = new ScanQueue(member.env);
   const slicer = createSlicer(member.env, member.limits.maxCallBytes / 8);
-  const open = new OpenCalls<KeepAliveCall>(member, leaderLoss);
+  const open = new OpenCalls(member, leaderLoss);
 
   function grant(request: { ID: bigint; TTL: bigint }, call: UnaryCall, encodedBytes: number): void {
     // Short TTLs are raised to the minimum (sem-084). Excessive ones are left for the applier to refuse,
@@ -125,14 +125,10 @@ export function createLeaseService(member: LeaseServiceMember, header: ResponseH
       return IGNORE;
     }
     if (open.refuse(call)) return IGNORE;
-    const keepAlive = new KeepAliveCall(call, {
-      member,
-      header,
-      renew,
-      onEnd: (ended) => open.remove(ended),
-    });
+    let forget: (() => void) | undefined;
+    const keepAlive = new KeepAliveCall(call, { member, header, renew, onEnd: () => forget?.() });
     if (call.cancelled) return IGNORE;
-    open.add(call, keepAlive);
+    forget = open.add(call, keepAlive);
     return keepAlive;
   }
 

@@ -58,7 +58,7 @@ export interface WatchCallOptions {
   /** Asked before a watch is cancelled for a revoked permission. If it says no, the whole call ends. */
   readonly mayCancel: () => boolean;
   /** Called once, when the call has ended for whatever reason. */
-  readonly onEnd: (ended: WatchCall) => void;
+  readonly onEnd: () => void;
 }
 
 export class WatchCall implements WatchConsumer, StreamListener {
@@ -168,7 +168,7 @@ export class WatchCall implements WatchConsumer, StreamListener {
     this.#setBacklog(0);
     this.#stream.close();
     this.#call.end(status, message);
-    this.#options.onEnd(this);
+    this.#options.onEnd();
   }
 
   #revision(): number {

@@ -71,7 +71,7 @@ export function createWatchService(
   member.onApplied((batch) => hub.publish(batch));
   member.onStoreReplaced(() => hub.storeAdvanced());
   const leaderLoss = new LeaderLossMonitor(member);
-  const open = new OpenCalls<WatchCall>(member, leaderLoss);
+  const open = new OpenCalls(member, leaderLoss);
   let cancels = 0;
 
   function mayCancel(): boolean {
@@ -81,16 +81,17 @@ export function createWatchService(
 
   function openCall(call: StreamCall): StreamListener {
     if (open.refuse(call)) return IGNORE;
+    let forget: (() => void) | undefined;
     const watchCall = new WatchCall(call, {
       member,
       header,
       hub,
       backlog,
       mayCancel,
-      onEnd: (ended) => open.remove(ended),
+      onEnd: () => forget?.(),
     });
     if (call.cancelled) return IGNORE;
-    open.add(call, watchCall);
+    forget = open.add(call, watchCall);
     return watchCall;
   }
 
