@@ -1,5 +1,5 @@
 /** Key pairs, CA bundles, and questions about certificates. Pure functions over `node:crypto`. */
-import { createPrivateKey, X509Certificate } from 'node:crypto';
+import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
 import { createSecureContext, type DetailedPeerCertificate } from 'node:tls';
 import { decodePem } from './pem.ts';
@@ -24,15 +24,62 @@ export function parseCertificates(file: Buffer): X509Certificate[] {
   return certificates;
 }
 
-/** @throws Error unless the pair can be used for TLS; the message never quotes the key */
-export function parseKeyPair(cert: Buffer, key: Buffer): KeyPair {
-  const chain = parseCertificates(cert);
-  if (!chain[0]!.checkPrivateKey(createPrivateKey(key))) {
-    throw new Error('the private key does not match the certificate');
+/**
+ * The trusted certificates, among which every chain of issuers has an end, as Node requires.
+ * @throws Error as `parseCertificates` does, or if a chain has none
+ */
+export function parseBundle(file: Buffer): X509Certificate[] {
+  const all = parseCertificates(file);
+  const roots = all.filter((each) => each.checkIssued(each));
+  // A root vouches for all that another certificate for its name and key does.
+  const hasRoot = ({ subject, publicKey }: X509Certificate) =>
+    roots.some((root) => root.subject === subject && root.publicKey.equals(publicKey));
+  const redundant = withoutEnd(all).filter(hasRoot);
+  const kept = all.filter((certificate) => !redundant.includes(certificate));
+  if (withoutEnd(kept).length > 0) throw new Error('a chain of CAs has no end: list each CA as a root');
+  return kept;
+}
+
+/** Those from which issuer after issuer can be followed for ever. */
+export function withoutEnd<T extends { checkIssued(issuer: T): boolean }>(certificates: readonly T[]): T[] {
+  let left = certificates.filter((each) => !each.checkIssued(each));
+  for (;;) {
+    const next = left.filter((each) => left.some((issuer) => each.checkIssued(issuer)));
+    if (next.length === left.length) return left;
+    left = next;
   }
+}
+
+/** @throws Error unless the pair can be used for TLS; the message never quotes the key */
+export function parseKeyPair(certFile: Buffer, keyFile: Buffer): KeyPair {
+  const chain = parseCertificates(certFile);
+  const privateKey = parsePrivateKey(keyFile);
+  if (!chain[0]!.checkPrivateKey(privateKey))
+    throw new Error('the private key does not match the certificate');
+  // Encoded anew, because OpenSSL is stricter than Go about the layout of a file.
+  const cert = Buffer.from(chain.join(''));
+  const key = Buffer.from(privateKey.export({ type: 'pkcs8', format: 'pem' }));
   // OpenSSL has rules of its own, such as a minimum key size.
   createSecureContext({ cert, key });
   return { cert, key, chain };
+}
+
+/** Go tries every format, whatever the label says, so its programs often write a wrong one. */
+function parsePrivateKey(file: Buffer): KeyObject {
+  try {
+    return createPrivateKey(file);
+  } catch (error) {
+    const label = /-----BEGIN ((?:\w+ )?PRIVATE KEY)-----/.exec(file.toString('latin1'))?.[1];
+    const [key] = label === undefined ? [] : decodePem(file, label);
+    for (const type of ['pkcs8', 'pkcs1', 'sec1'] as const) {
+      try {
+        if (key !== undefined) return createPrivateKey({ key, format: 'der', type });
+      } catch {
+        // The first error says most.
+      }
+    }
+    throw error;
+  }
 }
 
 /** When the first of the certificates expires, in milliseconds since 1970. */

@@ -14,7 +14,7 @@ import {
   EXPIRY_WARNING_MS,
   expiryMs,
   type KeyPair,
-  parseCertificates,
+  parseBundle,
   parseKeyPair,
 } from './certificates.ts';
 import { parseCrl } from './crl.ts';
@@ -57,7 +57,7 @@ export class Credentials implements MetricsSource {
     return new Credentials(config, env, {
       certificate: keyPair === null ? null : await loadKeyPair(keyPair, env),
       client_certificate: dialKeyPair === null ? null : await loadKeyPair(dialKeyPair, env),
-      ca: ca === null ? null : await Reloadable.load({ paths: [ca], parse: parseCertificates }),
+      ca: ca === null ? null : await Reloadable.load({ paths: [ca], parse: parseBundle }),
       crl: crl === null ? null : await Reloadable.load({ paths: [crl], parse: parseCrl }),
     });
   }

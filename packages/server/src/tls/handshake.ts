@@ -52,7 +52,12 @@ export function handshake(
     socket.on('error', fail);
     // Errors after the handshake, such as a corrupt record, are reported by this event alone.
     socket.on('_tlsError', fail);
-    socket.once('secure', () => resolve(socket));
+    socket.once('secure', () => {
+      // Asked at once: a bad signature also ends the socket, and the refusal would never be reported.
+      const refusal = requestCert ? refusalOf(socket) : null;
+      if (refusal === null) resolve(socket);
+      else reject(refusal);
+    });
     socket.once('close', () => resolve(null));
     const unread: Buffer = raw.read() ?? Buffer.alloc(0);
     for (let at = 0; at < unread.length && !socket.destroyed; at += PIECE_BYTES) {
@@ -68,12 +73,17 @@ export function handshake(
  * @throws TlsRefusal
  */
 export function verifyClient(socket: TLSSocket, withIssuers: boolean): DetailedPeerCertificate {
-  const error = (socket as TLSSocket & Internals).ssl.verifyError();
-  if (error !== null) throw new TlsRefusal('untrusted', error.code ?? error.message);
+  const refusal = refusalOf(socket);
+  if (refusal !== null) throw refusal;
   const peer = socket.getPeerCertificate(withIssuers) as DetailedPeerCertificate;
   if (peer.raw === undefined) throw new TlsRefusal('untrusted', 'no certificate was presented');
   socket.authorized = true;
   // Spares the transport another reading.
   commonNameOf(socket, peer);
   return peer;
+}
+
+function refusalOf(socket: TLSSocket): TlsRefusal | null {
+  const error = (socket as TLSSocket & Internals).ssl.verifyError();
+  return error === null ? null : new TlsRefusal('untrusted', error.code ?? error.message);
 }

@@ -1,11 +1,14 @@
 /** PEM (RFC 7468). */
 
 /**
- * The DER contents of the blocks with this label. Other blocks, and text between blocks, are skipped.
+ * The DER contents of the blocks with this label. Other blocks, text between blocks, and blocks that are
+ * commented out are skipped.
  * @throws Error when a block does not end, as in a file that is still being written
  */
 export function decodePem(file: Buffer, label: string): Buffer[] {
-  const blocks = file.toString('latin1').split(`-----BEGIN ${label}-----`).slice(1);
+  // Only indentation, a byte order mark or the end of another block may come before it on its line.
+  const begin = new RegExp(`(?:^(?:\\xef\\xbb\\xbf)?[ \\t]*|(?<=-----))-----BEGIN ${label}-----`, 'm');
+  const blocks = file.toString('latin1').split(begin).slice(1);
   return blocks.map((block) => {
     const end = block.indexOf(`-----END ${label}-----`);
     if (end < 0) throw new Error(`a ${label} block is truncated`);

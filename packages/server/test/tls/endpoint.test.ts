@@ -93,6 +93,14 @@ async function open(flags: Flags = {}, options: Partial<TlsEndpointOptions> = {}
   };
 }
 
+test('a certificate with a wrong signature is refused, and that is reported', async () => {
+  const { admits, logged } = await open();
+  const der = Buffer.from(new X509Certificate(own.cert).raw);
+  der[der.length - 1]! ^= 1;
+  expect(await admits({ cert: new X509Certificate(der).toString(), key: own.key })).toBe(false);
+  expect(logged('refused')).toMatchObject([{ reason: 'untrusted', error: 'CERT_SIGNATURE_FAILURE' }]);
+});
+
 describe('protocols', () => {
   const tls12 = (ciphers: string) => ({ maxVersion: 'TLSv1.2', ciphers }) as const;
 
