@@ -78,9 +78,12 @@ export async function startQuorate(options: QuorateOptions): Promise<Quorate> {
     // The cores are the embedding program's.
     'transport-threads': '0',
     'listen-client-urls': listenClientUrls.join(','),
-    'advertise-client-urls': (options.advertiseClientUrls ?? listenClientUrls).join(','),
   };
-  for (const [name, value] of Object.entries(options.flags ?? {})) texts[name] = String(value);
+  for (const [name, value] of Object.entries(options.flags ?? {})) {
+    if (value === undefined || value === null) throw new TypeError(`the flag "${name}" has no value`);
+    texts[name] = String(value);
+  }
+  texts['advertise-client-urls'] ??= options.advertiseClientUrls?.join(',') ?? texts['listen-client-urls']!;
   if (!texts['data-dir']) throw new TypeError('dataDir must name a folder');
   const given = new Map(Object.entries(texts).map(([name, text]) => [name, parseFlag(name, text)]));
   const server = await startContained(resolveConfig(new Settings(given)), ignoringErrors(log));
@@ -106,7 +109,8 @@ function ignoringErrors(logger: Logger): Logger {
   return {
     log(level, message, fields) {
       try {
-        logger.log(level, message, fields);
+        const result: unknown = logger.log(level, message, fields);
+        if (result instanceof Promise) result.catch(() => {});
       } catch {
         // As in the executable, the line is lost.
       }

@@ -52,6 +52,60 @@ test('an error in one of its timers ends the server and frees its folder, while 
   expect(ended).toMatchObject({ status: 0, stdout: 'no clock\n' });
 });
 
+test('servers in workers of node:cluster do not share a port', () => {
+  writeFileSync(
+    'worker.mjs',
+    `import { startQuorate } from '${new URL('../src/index.ts', import.meta.url)}';
+    process.send((await startQuorate({ dataDir: 'data-' + process.pid })).addresses[0]);`,
+  );
+  const ended = runHost(`
+    import cluster from 'node:cluster';
+    import { once } from 'node:events';
+    cluster.setupPrimary({ exec: 'worker.mjs', execArgv: ['--conditions=@quorate/source'] });
+    const workers = [cluster.fork(), cluster.fork()];
+    const addresses = await Promise.all(workers.map(async (worker) => (await once(worker, 'message'))[0]));
+    console.log(String(new Set(addresses).size));
+    for (const worker of workers) worker.process.kill('SIGKILL');`);
+  expect(ended).toMatchObject({ status: 0, stdout: '2\n' });
+});
+
+test('a stop closes an HTTP connection that arrived while HTTP was loading', () => {
+  const ended = runHost(`
+    import { connect } from 'node:net';
+    import { setTimeout as sleep } from 'node:timers/promises';
+    const server = await startQuorate({ dataDir: 'data' });
+    const socket = connect(server.addresses[0].split(':')[1], '127.0.0.1').on('error', () => {}).resume();
+    await new Promise((written) => socket.write('GET / HT', written));
+    await sleep(30);
+    await server.stop();
+    if (!socket.closed) await new Promise((closed) => socket.on('close', closed));
+    console.log('closed');`);
+  expect(ended).toMatchObject({ status: 0, stdout: 'closed\n' });
+});
+
+test('a logger that rejects does not end the host', () => {
+  const ended = runHost(`
+    const log = { async log() { throw new Error('lost'); } };
+    await (await startQuorate({ dataDir: 'data', log })).stop();`);
+  expect(ended.status).toBe(0);
+});
+
+test('a flag without a value is refused', async () => {
+  const flags = { 'wal-dir': undefined as never };
+  await expect(startQuorate({ dataDir: 'data', flags })).rejects.toThrow('"wal-dir" has no value');
+});
+
+test('client URLs that are given as a flag are advertised', async () => {
+  const server = await startQuorate({
+    dataDir: 'data',
+    flags: { 'listen-client-urls': 'http://localhost:0' },
+  });
+  onTestFinished(() => server.stop());
+  const [address] = server.addresses;
+  const list = await fetch(`http://${address}/v3/cluster/member/list`, { method: 'POST' });
+  expect(await list.text()).toContain(`"clientURLs":["http://localhost:${address!.split(':').at(-1)}"]`);
+});
+
 test('relative paths keep their meaning when the host changes its working folder', async () => {
   mkdirSync('elsewhere');
   const starting = startQuorate({

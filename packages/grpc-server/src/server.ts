@@ -280,7 +280,8 @@ class TransportServer implements GrpcServer, ConnectionHost {
       listener.once('error', reject);
       const { path, port = 0, host, reusePort = false } = options;
       const where = path !== undefined ? { path } : { port, host, reusePort };
-      listener.listen({ ...where, backlog: LISTEN_BACKLOG }, () => {
+      // Workers of `node:cluster` would otherwise share the port, even port 0, and get each other's clients.
+      listener.listen({ ...where, backlog: LISTEN_BACKLOG, exclusive: true }, () => {
         listener.off('error', reject);
         resolve();
       });

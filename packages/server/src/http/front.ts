@@ -139,7 +139,8 @@ export function createHttpFront(
         metricsTransport?.close({ graceMs }),
         ...[...apps.values()].map((app) =>
           app.then(
-            ({ close }) => close(graceMs),
+            // Connections that have waited for the app reach it only after this callback.
+            ({ close }) => yieldToEventLoop(env).then(() => close(graceMs)),
             () => {},
           ),
         ),

@@ -30,7 +30,7 @@ export async function listenForDns(
         .catch(onError);
     });
     const listening = once(socket.on('error', onError), 'listening');
-    socket.bind(port, host);
+    socket.bind({ port, address: host, exclusive: true });
     await listening.catch((error: unknown) => {
       socket.close();
       throw error;
@@ -48,7 +48,7 @@ export async function listenForDns(
     serveConnection(socket, responder).catch(onError);
   });
   server.maxConnections = MAX_CONNECTIONS;
-  await once(server.on('error', onError).listen(port, host), 'listening');
+  await once(server.on('error', onError).listen({ port, host, exclusive: true }), 'listening');
   return () => {
     server.close();
     for (const socket of sockets) socket.destroy();

@@ -77,7 +77,8 @@ export async function tryListening(lists: (readonly EndpointUrl[])[], reusePort:
   const listeners: Server[] = [];
   const listen = async ({ path, host, port = 0 }: ListenOptions) => {
     const listener = createServer((socket) => socket.destroy());
-    await once(listener.listen(path === undefined ? { host, port, reusePort } : { path }), 'listening');
+    const where = path === undefined ? { host, port, reusePort } : { path };
+    await once(listener.listen({ ...where, exclusive: true }), 'listening');
     listeners.push(listener);
     return { port };
   };
