@@ -177,8 +177,7 @@ export class Link {
     if (this.#channel !== 'control' || !(pingedMs > this.#lastAckedPingMs && pingedMs <= this.#lastPongMs))
       return;
     this.#lastAckedPingMs = pingedMs;
-    traffic.latencyMs.observe(this.#lastPongMs - pingedMs);
-    traffic.roundTrips.observe((this.#lastPongMs - pingedMs) / 1_000);
+    traffic.observeRoundTrip(this.#lastPongMs - pingedMs);
   }
 
   #onEnd(error: PeerError): void {

@@ -7,6 +7,9 @@
  */
 import { exponentialBuckets, Histogram } from '../http/metrics/histogram.ts';
 
+/** The weight of a new round trip in the smoothed one, as in etcd and RFC 6298. */
+const SMOOTHING = 1 / 8;
+
 export class PeerTraffic {
   sentBytes = 0;
   receivedBytes = 0;
@@ -19,12 +22,21 @@ export class PeerTraffic {
   receivedFailures = 0;
   /** Lost connections of the control channel. */
   disconnects = 0;
-  /** Seconds; etcd's buckets, as for all histograms here. */
+  /** Smoothed, in seconds; etcd's buckets, as for all histograms here. */
   readonly roundTrips = new Histogram(exponentialBuckets(0.0001, 2, 16));
-  /** The same round trips, as `/v2/stats/leader` shows them. */
+  /** Single round trips, as `/v2/stats/leader` shows them. */
   readonly latencyMs = new RunningStatistics();
   readonly snapshotsSent = new Transfers();
   readonly snapshotsReceived = new Transfers();
+  #smoothedMs: number | null = null;
+
+  /** etcd's alert on the 99th percentile expects smoothed values, and would fire for a member's pauses. */
+  observeRoundTrip(durationMs: number): void {
+    const before = this.#smoothedMs ?? durationMs;
+    this.#smoothedMs = before + SMOOTHING * (durationMs - before);
+    this.roundTrips.observe(this.#smoothedMs / 1_000);
+    this.latencyMs.observe(durationMs);
+  }
 }
 
 /** Snapshots in one direction. */

@@ -65,7 +65,7 @@ etcd_network_peer_received_bytes_total | counter | From | Bytes received from ot
 etcd_network_peer_sent_bytes_total | counter | To | Bytes sent to other members.
 etcd_network_peer_received_failures_total | counter | From | Failed receptions from other members.
 etcd_network_peer_sent_failures_total | counter | To | Failed sends to other members.
-etcd_network_peer_round_trip_time_seconds | histogram | To | Round trips to other members.
+etcd_network_peer_round_trip_time_seconds | histogram | To | Smoothed round trips to other members.
 etcd_network_snapshot_send_success | counter | To | Snapshots sent.
 etcd_network_snapshot_send_failures | counter | To | Snapshots that could not be sent.
 etcd_network_snapshot_send_inflights_total | gauge | To | Snapshots being sent.
