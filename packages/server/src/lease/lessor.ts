@@ -248,6 +248,17 @@ export class Lessor {
     }
   }
 
+  /**
+   * Gives a lease that has not expired its whole TTL, for a renewal that cannot be answered yet. A lease may
+   * always last longer than was promised, so this needs no proof of leadership.
+   */
+  postponeExpiry(id: bigint): void {
+    const lease = this.#leases.get(id);
+    const nowMs = this.#env.monotonicMs();
+    if (!this.primary || lease === undefined || lease.expiryMs <= nowMs) return;
+    this.#expiry.set(lease, Math.max(lease.expiryMs, nowMs + lease.ttlSec * 1000));
+  }
+
   /** Moves the expiry at once, so that the lease cannot run out while its checkpoint is being cleared. */
   #restartTtl(lease: Lease, done: Renewed): void {
     this.#expiry.set(lease, this.#env.monotonicMs() + lease.ttlSec * 1000);

@@ -70,6 +70,24 @@ describe('on every member', () => {
     expect(await keepAlive.renew(ID)).toBe(0n);
   });
 
+  test('a renewal that a leader without a quorum cannot answer still keeps the lease from expiring', async () => {
+    const { cluster, leader, followers } = await ofThree(2);
+    await grant(cluster, leader, 2);
+    await cluster.pass(1_600);
+    cluster.network.partition(
+      [leader.memberId],
+      followers.map(({ memberId }) => memberId),
+    );
+    const keepAlive = new KeepAlive(cluster, leader);
+    keepAlive.stream.send(LeaseKeepAliveRequest.encode({ ID }));
+    await cluster.pass(600);
+    cluster.network.heal();
+    await cluster.pass(600);
+    expect(cluster.running.map(holdsKey)).toEqual([true, true, true]);
+    await cluster.pass(5_000);
+    expect(cluster.running.map(holdsKey)).toEqual([false, false, false]);
+  });
+
   test('sem-091 through a leader that the member knows by its messages alone, whose addition it has not applied', async () => {
     // The strict check forbids adding a member while one of three is down, but one can also fail just after
     // it.
