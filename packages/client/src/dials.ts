@@ -14,8 +14,11 @@ const GUARD_OPTION = 'quorate.dial_guard';
 const DIAL_TIMEOUT_MS = 20_000;
 
 export class DialGuard {
-  /** Shared by the attempts since the last one that succeeded. */
-  private pending: { readonly aborter: AbortController; readonly timer: NodeJS.Timeout } | null = null;
+  /** By host; attempts that fail at once share an entry. Hidden from grpc-js, which may log this as JSON. */
+  readonly #pending = new Map<
+    string,
+    { readonly aborter: AbortController; readonly timer: NodeJS.Timeout }
+  >();
 
   channelOptions(): ChannelOptions {
     experimental.registerResolver(GUARDED_SCHEME, GuardedResolver);
@@ -23,24 +26,31 @@ export class DialGuard {
   }
 
   /** An attempt begins. */
-  nextSignal(): AbortSignal {
-    this.pending ??= {
-      aborter: new AbortController(),
-      timer: setTimeout(() => this.abort(), DIAL_TIMEOUT_MS).unref(),
-    };
-    return this.pending.aborter.signal;
+  signalFor(host: string): AbortSignal {
+    if (!this.#pending.has(host)) {
+      const timer = setTimeout(() => this.#take(host).abort(), DIAL_TIMEOUT_MS).unref();
+      this.#pending.set(host, { aborter: new AbortController(), timer });
+    }
+    return this.#pending.get(host)!.aborter.signal;
   }
 
-  /** An attempt has succeeded. Its socket keeps the signal, which must therefore never fire. */
-  onConnected(): void {
-    clearTimeout(this.pending?.timer);
-    this.pending = null;
+  /**
+   * An attempt has succeeded. Its socket keeps the signal, which must therefore never fire. If the system
+   * spells its address in another way, it could be any of them.
+   */
+  onConnected(address = ''): void {
+    for (const host of this.#pending.has(address) ? [address] : this.#pending.keys()) this.#take(host);
   }
 
   abort(): void {
-    clearTimeout(this.pending?.timer);
-    this.pending?.aborter.abort();
-    this.pending = null;
+    for (const host of this.#pending.keys()) this.#take(host).abort();
+  }
+
+  #take(host: string): AbortController {
+    const { aborter, timer } = this.#pending.get(host)!;
+    clearTimeout(timer);
+    this.#pending.delete(host);
+    return aborter;
   }
 }
 
@@ -56,7 +66,7 @@ class GuardedResolver implements experimental.Resolver {
     const withSignal = (address: experimental.SubchannelAddress) => ({
       ...address,
       get signal() {
-        return guard.nextSignal();
+        return guard.signalFor('host' in address ? address.host : '');
       },
     });
     this.dns = experimental.createResolver(

@@ -51,7 +51,7 @@ export class HandshakeGuard extends ChannelCredentials {
     socket: Socket,
     connect: experimental.SecureConnector['connect'],
   ): Promise<experimental.SecureConnectResult> {
-    this.dials.onConnected();
+    this.dials.onConnected(socket.remoteAddress);
     // grpc-js destroys the socket of an attempt that fails.
     if (this.closed) throw new Error('the client is closed');
     let result: experimental.SecureConnectResult | undefined;

@@ -305,6 +305,7 @@ export class KeepAliveHub {
   private onStreamError(stream: Stream, error: ClientError): void {
     if (this.stream !== stream) return;
     this.drop(stream);
+    this.rpc.onFailure(error, stream.endpoint);
     // The server is healthy in the first two cases, and a pause could let a short lease expire.
     let immediately = false;
     if (this.rpc.invalidateToken(error, stream.token)) {

@@ -186,6 +186,11 @@ export class RpcClient {
     this.avoided = { name, untilMs: performance.now() + AVOID_MS };
   }
 
+  /** @internal An endpoint that has failed may be worse than the one that is avoided. */
+  onFailure(error: ClientError, name: string): void {
+    if (error.status === 'UNAVAILABLE' && name !== this.avoided.name) this.avoided.untilMs = 0;
+  }
+
   /** @internal Whether `error` is a learner's refusal and there are other endpoints. It is then avoided. */
   leavesLearner(error: ClientError, name: string): boolean {
     if (error.code !== 'NOT_SUPPORTED_FOR_LEARNER' || this.endpoints.length === 1) return false;
@@ -217,6 +222,7 @@ export class RpcClient {
         return await this.callOnce(endpoint, method, bytes, metadata, deadline, options.signal);
       } catch (error) {
         if (!(error instanceof ClientError)) throw error;
+        this.onFailure(error, endpoint.name);
         if (withToken && this.tokens.invalidate(error, token) && renewals++ < defaults.tokenRenewals)
           continue;
         if (attempt >= defaults.readAttempts || !this.shouldRetry(error, kind)) throw error;

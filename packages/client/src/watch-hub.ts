@@ -258,6 +258,7 @@ export class WatchHub implements WatchOwner {
     if (this.stream !== stream) return;
     this.drop(stream);
     const { token, endpoint } = stream.bidi;
+    this.rpc.onFailure(error, endpoint);
     if (
       !isRetryable(error) &&
       !this.rpc.invalidateToken(error, token) &&

@@ -112,6 +112,23 @@ describe('leases on slow and silent servers', () => {
     expect(reached.size).toBe(2);
   });
 
+  test('renewals return to the silent endpoint if the other one fails', async () => {
+    const { client, nextRequest } = await start(2);
+    client.lease.keepAlive(LEASE.ID, { deadlineMs: performance.now() + 8000 });
+    const silent = (await nextRequest()).headers[':authority'];
+    await vi.advanceTimersByTimeAsync(4100);
+    let request = await nextRequest();
+    for (let count = 0; count < 2 && request.headers[':authority'] !== silent; count++) {
+      request.stream.end();
+      await once(request.stream, 'close');
+      await client.kv.get('k');
+      await client.kv.get('k');
+      await vi.advanceTimersByTimeAsync(600);
+      request = await nextRequest();
+    }
+    expect(request.headers[':authority']).toBe(silent);
+  });
+
   test('a stream that is behind but still answers is kept', async () => {
     const { client, nextRequest } = await start(2);
     const first = client.lease.keepAlive(LEASE.ID, { deadlineMs: performance.now() + 3000 });
