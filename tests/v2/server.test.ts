@@ -129,11 +129,9 @@ describe('the tree', () => {
         .on('error', () => {})
         .resume();
     const socket = dial();
-    socket.write(head('PUT /v2/keys/piped') + wait.repeat(3));
+    socket.write(head('PUT /v2/keys/piped') + wait.repeat(2));
     await watchers().toBeGreaterThan(0);
     socket.destroy();
-    await watchers().toBe(0);
-    await new Promise((resolve) => dial().on('close', resolve).write(wait.repeat(2_049)));
     await watchers().toBe(0);
   });
 

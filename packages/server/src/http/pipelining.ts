@@ -1,24 +1,18 @@
 /**
- * Serves the requests of an HTTP/1.x connection in order, bounds those that wait, and ends them all when it
- * closes.
+ * Serves the requests of an HTTP/1.x connection in order, stops reading it while they wait, and ends them all
+ * when it closes.
  *
  * A half-close looks the same as a client that has gone, so it ends calls too, as in etcd. Probes are still
  * answered: they end by themselves, and some versions of `nc` half-close after the request.
  */
-import { type IncomingMessage, type Server, ServerResponse } from 'node:http';
+import { type Server, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
-import type { Env } from '../env.ts';
+import type { Env, Timer } from '../env.ts';
 
 const MAX_PIPELINED_REQUESTS = 2_048;
-const MAX_PIPELINED_BYTES = 16 * 1024 * 1024;
+/** Longer than a request's timeout, so that only watches, locks and the like take as long. */
+const MAX_UNREAD_MS = 10_000;
 const PROBE_PATH = /^\/(health|livez|readyz|metrics)\b/;
-
-interface Pipeline {
-  /** An array, because a long-lived Set makes a new table in the old generation every few requests. */
-  readonly open: ServerResponse[];
-  /** Of the requests that arrived behind another. */
-  bytes: number;
-}
 
 /** The response that is being written to `socket`, if any. Node has no public way to ask. */
 export function currentResponse(socket: Socket): ServerResponse | null {
@@ -30,55 +24,82 @@ export function currentResponse(socket: Socket): ServerResponse | null {
  * Node would run them side by side, so that a read could miss the write before it (RFC 9112, 9.3.2).
  */
 export function serveInTurn(response: ServerResponse, env: Env, serve: () => void): void {
-  if (response.socket !== null) serve();
-  else response.once('socket', (socket: Socket) => env.afterPoll(() => socket.writable && serve()));
+  if (response.socket !== null) {
+    serve();
+    return;
+  }
+  // Node stops reading at the next request while this much output waits. It has no public way to ask for it.
+  const { socket } = response.req;
+  const counted = response as ServerResponse & { _onPendingData?(bytes: number): void };
+  counted._onPendingData?.(socket.writableHighWaterMark);
+  response.once('socket', () =>
+    env.afterPoll(() => {
+      if (!socket.writable) return;
+      counted._onPendingData?.(-socket.writableHighWaterMark);
+      serve();
+    }),
+  );
 }
 
 export function limitPipelining(server: Server, env: Env): void {
   // Otherwise Node ends every socket at a half-close. With this, it does so after the last response.
   Object.assign(server, { httpAllowHalfOpen: true });
   const bySocket = new WeakMap<Socket, Pipeline>();
-
-  function track(socket: Socket): Pipeline {
-    const pipeline: Pipeline = { open: [], bytes: 0 };
-    const { open } = pipeline;
-    bySocket.set(socket, pipeline);
-    // Handlers release their resources on 'close', so every response has to get that event.
-    const closeRemaining = (): void => {
-      for (const response of [...open]) {
-        response.req.destroy();
-        response.emit('close');
-      }
-    };
-    socket.once('close', () => env.afterPoll(closeRemaining));
-    socket.once('end', () => {
-      if (open.length === 0) return;
-      if (open.every(({ req }) => PROBE_PATH.test(req.url ?? ''))) socket.allowHalfOpen = true;
-      else socket.end();
-    });
-    return pipeline;
-  }
-
-  server.on('request', (request, response) => {
+  server.on('request', ({ socket }, response) => {
     // The transport limits HTTP/2 streams. `httpVersion` cannot identify them, since the client chooses it.
     if (!(response instanceof ServerResponse)) return;
-    const { socket } = request;
-    const pipeline = bySocket.get(socket) ?? track(socket);
-    const { open } = pipeline;
-    const bytes = open.length === 0 ? 0 : bufferedBytes(request);
-    open.push(response);
-    pipeline.bytes += bytes;
-    response.once('close', () => {
-      open.splice(open.indexOf(response), 1);
-      pipeline.bytes -= bytes;
-    });
-    if (open.length > MAX_PIPELINED_REQUESTS || pipeline.bytes > MAX_PIPELINED_BYTES) socket.destroy();
+    if (!bySocket.has(socket)) bySocket.set(socket, new Pipeline(socket, env));
+    bySocket.get(socket)!.add(response);
   });
 }
 
-/** About what a request holds while it waits. Node stops reading a body at the stream's high-water mark. */
-function bufferedBytes({ url = '', rawHeaders, headers, readableHighWaterMark }: IncomingMessage): number {
-  const declared = 'transfer-encoding' in headers ? Infinity : Number(headers['content-length'] ?? 0);
-  const head = rawHeaders.reduce((sum, text) => sum + text.length, url.length);
-  return head + Math.min(declared, readableHighWaterMark);
+/** The unanswered requests of one connection. */
+class Pipeline {
+  readonly #socket: Socket;
+  readonly #env: Env;
+  /** An array, because a long-lived Set makes a new table in the old generation every few requests. */
+  readonly #open: ServerResponse[] = [];
+  #timer: Timer | null = null;
+
+  constructor(socket: Socket, env: Env) {
+    this.#socket = socket;
+    this.#env = env;
+    socket.once('close', () => env.afterPoll(() => this.#closeRemaining()));
+    socket.once('end', () => {
+      if (this.#open.length === 0) return;
+      if (this.#open.every(({ req }) => PROBE_PATH.test(req.url ?? ''))) socket.allowHalfOpen = true;
+      else socket.end();
+    });
+  }
+
+  add(response: ServerResponse): void {
+    this.#open.push(response);
+    response.once('close', () => {
+      this.#open.splice(this.#open.indexOf(response), 1);
+      this.#restartTimer();
+    });
+    if (this.#open.length > MAX_PIPELINED_REQUESTS) this.#socket.destroy();
+    else if (this.#timer === null) this.#restartTimer();
+  }
+
+  #restartTimer(): void {
+    this.#timer?.cancel();
+    this.#timer =
+      this.#open.length < 2 ? null : this.#env.setTimer(MAX_UNREAD_MS, () => this.#closeIfUnread());
+  }
+
+  /** A socket that is neither read nor written does not tell that its client has gone. */
+  #closeIfUnread(): void {
+    const isRead = this.#open.length === 2 && this.#open[1]!.req.complete;
+    if (isRead || this.#socket.writableLength > 0) this.#restartTimer();
+    else this.#socket.destroy();
+  }
+
+  /** Handlers release their resources on 'close', so every response has to get that event. */
+  #closeRemaining(): void {
+    for (const response of [...this.#open]) {
+      response.req.destroy();
+      response.emit('close');
+    }
+  }
 }

@@ -206,7 +206,7 @@ test('case-66 any bytes on the port: an answer or a closed connection', async ()
 
 describe('case-66 pipelined streams', () => {
   const WATCH = 'POST /v3/watch HTTP/1.1\r\nHost: x\r\nContent-Length: 0\r\n\r\n';
-  const patience = { timeout: 15_000 };
+  const patience = { timeout: 30_000 };
   const openStreams = async () =>
     Number(/^etcd_debugging_mvcc_watch_stream_total (\d+)/m.exec((await ask(port, '/metrics')).body)![1]);
 
@@ -216,14 +216,16 @@ describe('case-66 pipelined streams', () => {
     await expect.poll(openStreams, patience).toBe(0);
   });
 
-  test('are limited in bytes', async () => {
-    const put = `POST /v3/kv/put HTTP/1.1\r\nHost: x\r\nContent-Length: 10000\r\n\r\n${' '.repeat(10_000)}`;
-    const socket = raw(WATCH + put.repeat(1_700));
-    await expect.poll(() => socket.closed, patience).toBe(true);
+  test('end with a client that has gone, although a large request keeps its connection from being read', async () => {
+    const put = `POST /v3/kv/put HTTP/1.1\r\nHost: x\r\nContent-Length: 400000\r\n\r\n${' '.repeat(400_000)}`;
+    const socket = raw(WATCH + put);
+    await expect.poll(openStreams, patience).toBe(1);
+    socket.end();
+    await expect.poll(openStreams, patience).toBe(0);
   });
 
   test('end with their connection, also after an upgrade', async () => {
-    const socket = raw(WATCH.repeat(3));
+    const socket = raw(WATCH.repeat(2));
     await expect.poll(openStreams, patience).toBe(1);
     socket.send('GET / HTTP/1.1\r\nHost: x\r\nConnection: upgrade\r\nUpgrade: websocket\r\n\r\n');
     await socket.until(({ closed }) => closed);

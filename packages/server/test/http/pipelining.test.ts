@@ -41,6 +41,12 @@ describe.each(['0', '2'])('with %s connection threads', (threads) => {
     );
   });
 
+  test('a client may send any number ahead', async () => {
+    const socket = send(post('/v3/kv/range', { key: b64('absent') }).repeat(2_500));
+    await socket.until(({ closed, received }) => closed || received.split('200 OK').length > 2_500);
+    expect(socket.closed).toBe(false);
+  });
+
   test('a write behind a lock waits for it, and is dropped if its client leaves', async () => {
     const name = b64('lock');
     const held = await call(http.port, 'lock/lock', { name });

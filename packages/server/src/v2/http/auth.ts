@@ -3,15 +3,7 @@ import { inByteOrder } from '../../auth/auth-store.ts';
 import { MAX_PASSWORD_BYTES, type Passwords } from '../../auth/passwords.ts';
 import type { Member } from '../../member/member.ts';
 import type { AccountStore } from '../auth/account-store.ts';
-import {
-  type Accounts,
-  asNames,
-  asObject,
-  asPermissions,
-  asString,
-  permissionsOf,
-  ROOT,
-} from '../auth/accounts.ts';
+import { type Accounts, asNames, asPermissions, asString, permissionsOf, ROOT } from '../auth/accounts.ts';
 import {
   deleteRole,
   deleteUser,
@@ -24,7 +16,7 @@ import {
 } from '../auth/changes.ts';
 import type { Guard, Need } from '../auth/guard.ts';
 import { HttpError } from '../errors.ts';
-import { type Exchange, JSON_TYPE, parseJson } from './exchange.ts';
+import { type Exchange, fieldsOf, JSON_TYPE } from './exchange.ts';
 
 const ADMIN: Need = { kind: 'admin' };
 
@@ -107,9 +99,9 @@ export class AuthEndpoint {
     }
     const given = parse(await exchange.body(), (json) => ({
       role: asString(json.role),
-      permissions: asPermissions(asObject(json.permissions).kv),
-      grant: asPermissions(asObject(json.grant).kv),
-      revoke: asPermissions(asObject(json.revoke).kv),
+      permissions: parsePermissions(json.permissions),
+      grant: parsePermissions(json.grant),
+      revoke: parsePermissions(json.revoke),
     }));
     if (given.role !== name) throw new HttpError(400, 'Role JSON name does not match the name in the URL');
     const { status, role } = await update((accounts) => ({
@@ -140,9 +132,13 @@ export class AuthEndpoint {
   }
 }
 
+function parsePermissions(value: unknown): ReturnType<typeof asPermissions> {
+  return asPermissions(fieldsOf(fieldsOf(value).kv));
+}
+
 function parse<T>(body: string, shape: (json: Record<string, unknown>) => T): T {
   try {
-    return shape(asObject(parseJson(body)));
+    return shape(fieldsOf(JSON.parse(body)));
   } catch {
     throw new HttpError(400, 'Invalid JSON in request body.');
   }

@@ -4,6 +4,7 @@ import { remoteAddressOf } from '@quorate/grpc-server';
 import type { Env } from '../../env.ts';
 import { type BodyProblem, type ByteBudget, readBody } from '../../http/gateway/body.ts';
 import { send } from '../../http/gateway/gateway.ts';
+import { asObject } from '../auth/accounts.ts';
 import type { Visitor } from '../auth/guard.ts';
 import { HttpError } from '../errors.ts';
 
@@ -97,13 +98,11 @@ export class Exchange implements Visitor {
   }
 }
 
-/** Field names come back in lower case, since Go matches them in any. @throws SyntaxError */
-export function parseJson(text: string): unknown {
-  return JSON.parse(text, (_name, value: unknown) =>
-    typeof value !== 'object' || value === null || Array.isArray(value)
-      ? value
-      : Object.fromEntries(Object.entries(value).map(([name, field]) => [name.toLowerCase(), field])),
-  );
+/** The fields of a JSON object by their names in lower case, since Go matches any. @throws TypeError */
+export function fieldsOf(value: unknown): Record<string, unknown> {
+  const fields: Record<string, unknown> = Object.create(null);
+  for (const [name, field] of Object.entries(asObject(value))) fields[name.toLowerCase()] = field;
+  return fields;
 }
 
 export function toJson(value: unknown): string {

@@ -4,10 +4,10 @@ import type { MemberInfo } from '../../cluster/members.ts';
 import { parseUrl } from '../../config/urls.ts';
 import { DomainError } from '../../errors.ts';
 import type { Member } from '../../member/member.ts';
-import { asNames, asObject } from '../auth/accounts.ts';
+import { asNames } from '../auth/accounts.ts';
 import { HttpError } from '../errors.ts';
 import { NO_DEADLINE, promised } from '../member-calls.ts';
-import { type Exchange, parseJson, TEXT_TYPE } from './exchange.ts';
+import { type Exchange, fieldsOf, TEXT_TYPE } from './exchange.ts';
 
 export function listMachines(member: Member, exchange: Exchange): void {
   const urls = member.members().flatMap(({ clientUrls }) => clientUrls);
@@ -58,7 +58,7 @@ function peerUrlsOf({ mediaType }: Exchange, body: string): string[] {
   if (mediaType !== 'application/json')
     throw new HttpError(415, `Bad Content-Type ${mediaType}, accept application/json`);
   try {
-    const urls = asNames(asObject(parseJson(body)).peerurls) ?? [];
+    const urls = asNames(fieldsOf(JSON.parse(body)).peerurls) ?? [];
     if (urls.length === 0) throw new Error('no valid URLs given');
     return urls.map((url) => parseUrl(url).text).sort();
   } catch (error) {
