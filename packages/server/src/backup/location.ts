@@ -7,8 +7,11 @@ export type BackupLocation =
 
 /** Returns null if `text` is neither a path nor `s3://BUCKET[/PREFIX]`. */
 export function parseLocation(text: string): BackupLocation | null {
-  if (!/^[a-z][a-z\d]+:\//i.test(text)) return text === '' ? null : { kind: 'directory', path: text };
+  // `s3:BUCKET` is how rclone and restic spell it, and must not become a local folder.
+  if (!/^(s3:|[a-z][a-z\d]+:\/)/i.test(text)) return text === '' ? null : { kind: 'directory', path: text };
   const [, bucket, path = ''] = /^s3:\/\/([a-z\d][a-z\d.-]+)(\/[^?#]*)?$/.exec(text) ?? [];
+  // The S3 client signs or lists these wrongly, so the backup would be written but never found.
+  if (/[!'()*"\p{Cc}]/u.test(path)) return null;
   const folders = path.split('/').filter((folder) => folder !== '');
   if (bucket === undefined || folders.includes('.') || folders.includes('..')) return null;
   return { kind: 's3', bucket, prefix: folders.map((folder) => `${folder}/`).join('') };

@@ -13,6 +13,8 @@ test.each([
 test.each([
   ['backup-to', 'gs://bucket'],
   ['backup-to', 's3:/bucket'],
+  ['backup-to', 's3:bucket/prefix'],
+  ['backup-to', 's3://bucket/prod(eu)'],
   ['backup-to', 's3://user:password@bucket'],
   ['backup-to', 's3://bucket/../other'],
   ['backup-snapshot-interval', '0s'],

@@ -18,7 +18,10 @@ export function backupConfig(settings: Settings): BackupConfig | null {
   if (text === '') return null;
   const location = parseLocation(text);
   // The value is not repeated, because a URL may contain a password.
-  if (location === null) throw new ConfigError('--backup-to must be a directory or s3://BUCKET/PREFIX');
+  if (location === null)
+    throw new ConfigError(
+      '--backup-to must be a directory or s3://BUCKET/PREFIX, without any of !\'()*"?# in PREFIX',
+    );
   const snapshotIntervalMs = settings.number('backup-snapshot-interval');
   if (snapshotIntervalMs < MIN_SNAPSHOT_INTERVAL_MS) {
     throw new ConfigError('--backup-snapshot-interval must be at least 1s');

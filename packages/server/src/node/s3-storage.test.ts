@@ -1,3 +1,4 @@
+import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -25,7 +26,26 @@ function answering(...statuses: (number | null)[]): Promise<S3Storage> {
 }
 
 test('a read outlasts a lost connection and a busy server', async () => {
-  expect(String(await (await answering(null, 503, 200)).get('file'))).toBe('content');
+  expect(String(await (await answering(null, 429, 503, 200)).get('file'))).toBe('content');
+});
+
+test('an object that the server never delivers counts as unreadable', async () => {
+  const storage = await answering(503, 503, 503, 503, 503);
+  await expect(storage.get('file')).rejects.toMatchObject({
+    code: 'EIO',
+    message: expect.stringContaining('file'),
+  });
+});
+
+test('an upload carries its checksum', async () => {
+  const bytes = Buffer.alloc(1_200_000, 'abcdefg');
+  let checksum: unknown;
+  const server = createServer((request, response) => {
+    checksum = request.headers['content-md5'];
+    request.resume().on('end', () => response.end());
+  });
+  await (await servedBy(server)).put('file', bytes);
+  expect(checksum).toBe(createHash('md5').update(bytes).digest('base64'));
 });
 
 test('a refusal is final', async () => {

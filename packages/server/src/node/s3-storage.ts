@@ -1,8 +1,9 @@
 /** Backups in an S3 bucket, configured by the environment variables that AWS's own tools read. */
+import { createHash, getFips } from 'node:crypto';
 import { request as httpRequest, type IncomingMessage } from 'node:http';
 import { request as httpsRequest } from 'node:https';
 import { buffer } from 'node:stream/consumers';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
 import { S3mini } from 's3mini';
 import { ALL_NAMES, type BackupStorage, type StoredFile } from '../backup/storage.ts';
 import type { Environment } from '../config/environment.ts';
@@ -17,6 +18,8 @@ const MAX_TIMEOUT_MS = 300_000;
 const READ_RETRIES_MS = [0, 200, 1_000, 3_000];
 /** The most that S3 lists at once. */
 const PAGE_OBJECTS = 1_000;
+/** About a millisecond of hashing. */
+const HASHED_BYTES_PER_TURN = 512 * 1024;
 
 export class S3Storage implements BackupStorage {
   readonly #client: S3mini;
@@ -53,11 +56,22 @@ export class S3Storage implements BackupStorage {
   }
 
   async put(path: string, bytes: Uint8Array): Promise<void> {
-    await this.#client.putObject(this.#prefix + path, bytes);
+    await this.#client.putObject(
+      this.#prefix + path,
+      bytes,
+      undefined,
+      undefined,
+      await checksumHeader(bytes),
+    );
   }
 
   async get(path: string): Promise<Buffer | null> {
-    const bytes = await this.#client.getObjectArrayBuffer(this.#prefix + path);
+    const bytes = await this.#client.getObjectArrayBuffer(this.#prefix + path).catch((error: Error) => {
+      // A server that finds an object damaged, as MinIO can, fails every read of it.
+      const { status = 0 } = error as { status?: number };
+      if (status < 500) throw error;
+      throw Object.assign(new Error(`${error.message} for ${path}`), { code: 'EIO' });
+    });
     return bytes === null ? null : Buffer.from(bytes);
   }
 
@@ -85,6 +99,20 @@ export class S3Storage implements BackupStorage {
   }
 }
 
+/**
+ * Lets the server refuse an upload that was damaged on the way. A bucket with Object Lock requires it.
+ * MD5 is the one checksum that all servers know, but Node lacks it in FIPS mode.
+ */
+async function checksumHeader(bytes: Uint8Array): Promise<Record<string, string>> {
+  if (getFips() === 1) return {};
+  const md5 = createHash('md5');
+  for (let at = 0; at < bytes.length; at += HASHED_BYTES_PER_TURN) {
+    if (at > 0) await nextTurn();
+    md5.update(bytes.subarray(at, at + HASHED_BYTES_PER_TURN));
+  }
+  return { 'content-md5': md5.digest('base64') };
+}
+
 /** Repeats a read that failed on the way or in the server. Writes are repeated by the backup itself. */
 async function sendAndRetry(
   url: string,
@@ -93,7 +121,7 @@ async function sendAndRetry(
 ): Promise<Response> {
   for (const pauseMs of init.method === 'GET' ? READ_RETRIES_MS : []) {
     const response = await send(url, init, signal).catch(() => null);
-    if (response !== null && response.status < 500) return response;
+    if (response !== null && response.status < 500 && ![408, 429].includes(response.status)) return response;
     await sleep(pauseMs, null, { signal });
   }
   return send(url, init, signal);

@@ -172,6 +172,17 @@ describe('damage', () => {
     expect(rig.warnings).toEqual([expect.stringContaining('out of order')]);
   });
 
+  test('so does a restore to a time after a short jump of the clock', async () => {
+    const rig = await withSegments(1);
+    for (const jumpMs of [3_600_000, -3_599_000]) {
+      rig.timeMs += jumpMs;
+      await rig.put('jump');
+      await rig.caughtUp();
+    }
+    await rig.restore(time(rig.timeMs));
+    expect(rig.warnings).toEqual([expect.stringContaining('out of order')]);
+  });
+
   test.for(['flipBit', 'makeUnreadable'] as const)(
     'a restore falls back from a damaged snapshot to the one before: %s',
     async (damage, { skip }) => {

@@ -137,15 +137,16 @@ async function indexAt(
   for (const chain of newestFirst) {
     if (chain.snapshot.timeMs > timeMs || seen.has(chain.stream)) continue;
     seen.add(chain.stream);
-    const { stream, snapshot } = chain;
-    if (stream.segments.some((segment) => segment.index < snapshot.index && segment.timeMs > timeMs)) {
-      warn(
-        `${stream.name} has times out of order around the target, from a clock that was set back or a ` +
-          'restart with a backlog: check the result, or use --to-revision',
-      );
-    }
+    const { stream } = chain;
     try {
-      index = Math.max(index, await indexInChain(storage, chain, timeMs));
+      const found = await indexInChain(storage, chain, timeMs);
+      index = Math.max(index, found.index);
+      if (found.isDoubtful || hasDoubtfulTimes(chain, timeMs)) {
+        warn(
+          `${stream.name} has times out of order around the target, from a clock that was set back or a ` +
+            'restart with a backlog: check the result, or use --to-revision',
+        );
+      }
     } catch (error) {
       if (!(error instanceof BackupFileError)) throw error;
       failures.push(error);
@@ -156,18 +157,39 @@ async function indexAt(
   return index;
 }
 
-async function indexInChain(storage: BackupStorage, chain: Chain, timeMs: number): Promise<number> {
-  const { segments, snapshot } = chain;
+/** `isDoubtful` judges by the marks that were read. */
+async function indexInChain(
+  storage: BackupStorage,
+  { segments, snapshot }: Chain,
+  timeMs: number,
+): Promise<{ index: number; isDoubtful: boolean }> {
   const firstLater = segments.findIndex((segment) => segment.timeMs > timeMs);
+  let isDoubtful = false;
   for (const segment of segments.slice(0, firstLater < 0 ? undefined : firstLater + 1).reverse()) {
+    const { marks } = await readSegment(storage, segment);
+    isDoubtful ||= fallsTo(marks, timeMs);
     let index = -1;
-    for (const mark of (await readSegment(storage, segment)).marks) {
+    for (const mark of marks) {
       if (mark.timeMs > timeMs) break;
       index = mark.index;
     }
-    if (index >= 0) return Math.max(index, snapshot.index);
+    if (index >= 0) return { index: Math.max(index, snapshot.index), isDoubtful };
   }
-  return snapshot.index;
+  return { index: snapshot.index, isDoubtful };
+}
+
+/** Judges by the names of the files. */
+function hasDoubtfulTimes({ stream, snapshot, segments }: Chain, timeMs: number): boolean {
+  const passedBefore = stream.segments.some((each) => each.index < snapshot.index && each.timeMs > timeMs);
+  const later = segments.filter(({ index }) => index > snapshot.index);
+  return passedBefore || fallsTo([snapshot, ...later], timeMs);
+}
+
+/** Whether the clock went back to `timeMs` or before. It may then have shown that time twice. */
+function fallsTo(points: readonly { readonly timeMs: number }[], timeMs: number): boolean {
+  return points.some(
+    (point, at) => at > 0 && point.timeMs <= timeMs && point.timeMs < points[at - 1]!.timeMs,
+  );
 }
 
 function notCovered(streams: readonly Stream[]): OfflineError {

@@ -63,7 +63,8 @@ export async function replayChain(
         throw new OfflineError(
           'bad-source',
           `replaying ${path} does not give the state that the member had at revision ${mark.revision}: ` +
-            'use the release that wrote the backup, or accept the difference with --skip-hash-check',
+            'another release wrote the backup, or a copy of the data folder wrote into it; ' +
+            '--skip-hash-check accepts the difference',
         );
       }
       timeMs = mark.timeMs;

@@ -42,7 +42,7 @@ function unreadableAsDamaged(storage: BackupStorage): BackupStorage {
     remove: (path) => storage.remove(path),
     get: (path) =>
       storage.get(path).catch((error: NodeJS.ErrnoException) => {
-        throw error.code === 'EIO' ? new BackupFileError(path, 'the disk cannot read it') : error;
+        throw error.code === 'EIO' ? new BackupFileError(path, 'the storage cannot read it') : error;
       }),
   };
 }
