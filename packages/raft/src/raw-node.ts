@@ -34,7 +34,7 @@ import { type Rules, SOUND_RULES } from './rules.ts';
 import type { Status } from './status.ts';
 import { statusOf } from './status.ts';
 import { step } from './step.ts';
-import type { ConfState, Entry, NodeId } from './types.ts';
+import type { ConfState, Entry, NodeId, Role } from './types.ts';
 import { EntryType } from './types.ts';
 
 /** A Raft server without disk, network, clock or state machine (thesis §3.3, figure 3.1). */
@@ -56,6 +56,16 @@ export class RawNode {
   /** The latest term that this node has seen (thesis §3.3). */
   get term(): number {
     return this.#raft.term;
+  }
+
+  /** Like `leader`, it is ahead of the last `Ready` if messages have been stepped since. */
+  get role(): Role {
+    return this.#raft.role;
+  }
+
+  /** The leader of the current term, or `NONE`. */
+  get leader(): NodeId {
+    return this.#raft.leader;
   }
 
   /**

@@ -371,12 +371,15 @@ export class Driver {
   }
 
   #submitProposals(): void {
+    const { node, network } = this.#options;
+    // Not this driver's, which do not know of a heartbeat of this turn yet.
+    const { role, leader } = node;
     // Raft sends nothing while a snapshot is installed, and would keep them beyond their deadlines.
     if (this.#paused) this.#batcher.delay();
     // A forwarded proposal is never resent to the same leader. The next tick, at the latest, tries again.
-    else if (this.role === 'follower' && this.#options.network.isLogDown(this.leader)) this.#batcher.delay();
-    else this.#batcher.submitTo(this.#options.node, this.#options.appliedTerm(), this.role === 'leader');
-    this.#batcher.forwarded.drain(this.#options.node, (message) => this.#stepNode(message));
+    else if (role === 'follower' && network.isLogDown(leader)) this.#batcher.delay();
+    else this.#batcher.submitTo(node, this.#options.appliedTerm(), role === 'leader');
+    this.#batcher.forwarded.drain(node, (message) => this.#stepNode(message));
   }
 
   #handleReady(ready: Ready): void {

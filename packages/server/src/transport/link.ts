@@ -62,6 +62,9 @@ export class Link {
   #timeoutFactor = 1;
   /** The timestamp in the latest ping that was answered. */
   #lastAckedPingMs = 0;
+  #pingArmedMs = 0;
+  /** When the first ping after a long pause of this process was sent, until it is answered. */
+  #resumedMs: number | null = null;
   #flushScheduled = false;
   #lastRefused = false;
   #closed = false;
@@ -76,6 +79,11 @@ export class Link {
 
   get openSinceMs(): number | null {
     return this.#openSinceMs;
+  }
+
+  /** Whether this process has stood still for so long that the peer may have hung up unnoticed. */
+  get isInDoubt(): boolean {
+    return this.#resumedMs !== null || this.#lateMs() >= this.#context.limits.silenceMs;
   }
 
   /** Null unless the stream is open. */
@@ -162,6 +170,7 @@ export class Link {
     this.#lastAckedPingMs = this.#openSinceMs;
     this.#timeoutFactor = this.#channel === 'log' ? LOG_TIMEOUT_FACTOR : 1;
     this.#lastRefused = false;
+    this.#resumedMs = null;
     this.#armPing();
     this.#listener.onOpen(this.route);
     this.flush();
@@ -172,6 +181,7 @@ export class Link {
     const { env, traffic } = this.#context;
     this.#lastPongMs = env.monotonicMs();
     const pingedMs = readNumber(frame);
+    if (this.#resumedMs !== null && pingedMs >= this.#resumedMs) this.#resumedMs = null;
     if (this.#channel === 'log' && pingedMs === 0) this.#timeoutFactor = UNASKED_TIMEOUT_FACTOR;
     // The echoed timestamp is untrusted.
     if (this.#channel !== 'control' || !(pingedMs > this.#lastAckedPingMs && pingedMs <= this.#lastPongMs))
@@ -240,17 +250,24 @@ export class Link {
     return this.#pingsWithoutOffer > 1;
   }
 
+  /** By how much more than its own interval the next ping is overdue. */
+  #lateMs(): number {
+    const { env, limits } = this.#context;
+    return Math.max(0, env.monotonicMs() - this.#pingArmedMs - 2 * limits.pingIntervalMs);
+  }
+
   #armPing(): void {
     const { env, limits } = this.#context;
     const stream = this.#stream!;
-    const armedMs = env.monotonicMs();
+    this.#pingArmedMs = env.monotonicMs();
     this.#pingTimer = env.setTimer(limits.pingIntervalMs, () => {
       // Poll first: if this process was paused, the pong may be waiting in the socket.
       env.afterPoll(() => {
         if (this.#stream !== stream || !stream.isOpen) return;
         const nowMs = env.monotonicMs();
         // No pings were sent during such a pause, so it does not count against the peer.
-        const lateMs = Math.max(0, nowMs - armedMs - 2 * limits.pingIntervalMs);
+        const lateMs = this.#lateMs();
+        if (lateMs >= limits.silenceMs) this.#resumedMs = nowMs;
         this.#lastPongMs = Math.min(nowMs, this.#lastPongMs + lateMs);
         if (nowMs - this.#lastPongMs >= limits.silenceMs * this.#timeoutFactor) {
           stream.end(new PeerError('PEER_TIMEOUT', 'no sign of life'));

@@ -66,7 +66,7 @@ export interface Network {
   setPeers(peers: ReadonlyMap<bigint, readonly string[]>): void;
   /** When the connection to `id` was made, on `env.monotonicMs()`; null while there is none. */
   connectedSince(id: bigint): number | null;
-  /** Whether the connection for `append` messages to `id` is known to be down, so that one would be lost. */
+  /** Whether the connection for `append` messages to `id` is down or in doubt, so that one could be lost. */
   isLogDown(id: bigint): boolean;
   close(): Promise<void>;
 }

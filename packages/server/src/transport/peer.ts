@@ -38,7 +38,7 @@ export class Peer {
   }
 
   get isLogDown(): boolean {
-    return this.#logLink.openSinceMs === null;
+    return this.#logLink.openSinceMs === null || this.#logLink.isInDoubt;
   }
 
   setUrls(urls: readonly string[]): void {

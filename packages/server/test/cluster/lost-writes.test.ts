@@ -176,3 +176,16 @@ test('a follower keeps its writes while it knows that its connection to the lead
   expect(await cluster.until(kept, 500)).toBe('written');
   expect(versionAt(asked)).toBe(1);
 });
+
+test('it also keeps them when it learns of the leader again before that connection is back', async () => {
+  const { cluster, leader, asked, other } = await ofThree(1);
+  cluster.network.partition([asked.memberId], [leader.memberId, other.memberId]);
+  void write(asked, 'lost');
+  await cluster.eventually(() => asked.leader === 0n);
+  const kept = write(asked, 'kept');
+  cluster.network.mend(leader.memberId, asked.memberId);
+  await cluster.eventually(() => asked.leader !== 0n);
+  await cluster.pass(200);
+  cluster.network.heal();
+  expect(await cluster.until(kept)).toBe('written');
+});

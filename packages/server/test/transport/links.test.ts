@@ -3,7 +3,7 @@ import { SimEnv } from '@quorate/testing';
 import { afterEach, describe, expect, test } from 'vitest';
 import type { PeerReport } from '../../src/transport/network.ts';
 import type { PeerNetwork } from '../../src/transport/peer-network.ts';
-import { openPeer, until, urlOf } from '../support/peer-networks.ts';
+import { loggingEnv, openPeer, until, urlOf } from '../support/peer-networks.ts';
 import { TcpProxy } from '../support/tcp-proxy.ts';
 
 /** Nobody dials back, so the proxy carries the connections of member 1, and no others. */
@@ -294,4 +294,22 @@ describe('a peer that comes back', () => {
     one.setPeers(new Map([[2n, [proxy.url]]]));
     await until(() => one.connectedSince(2n) !== null && proxy.dialled.size === 2);
   });
+});
+
+test('after a long pause of this process, the log connection counts as down until a ping is answered', async () => {
+  const { env } = loggingEnv();
+  let pausedMs = 0;
+  const limits = { ...QUICK, silenceMs: 20_000, handshakeMs: 20_000 };
+  const monotonicMs = () => env.monotonicMs() + pausedMs;
+  const one = await keep(openPeer(1n, { env: { ...env, monotonicMs }, limits }));
+  const { proxy } = await join(one, await keep(openPeer(2n, { limits })), urlOf(one));
+  await until(() => !one.isLogDown(2n));
+  for (const socket of proxy.dialled) socket.pause();
+  pausedMs = 30_000;
+  expect(one.isLogDown(2n)).toBe(true);
+  await new Promise((resolve) => setTimeout(resolve, 4 * limits.pingIntervalMs));
+  expect(one.isLogDown(2n)).toBe(true);
+  for (const socket of proxy.dialled) socket.resume();
+  await until(() => !one.isLogDown(2n));
+  expect(proxy.dialledCount).toBe(2);
 });
