@@ -5,6 +5,9 @@ export type BackupLocation =
   /** `prefix` is empty or ends with a slash. */
   | { readonly kind: 's3'; readonly bucket: string; readonly prefix: string };
 
+/** For error messages. */
+export const LOCATION_SYNTAX = `a directory or s3://BUCKET/PREFIX, without any of !'()*"?# in PREFIX`;
+
 /** Returns null if `text` is neither a path nor `s3://BUCKET[/PREFIX]`. */
 export function parseLocation(text: string): BackupLocation | null {
   // `s3:BUCKET` is how rclone and restic spell it, and must not become a local folder.

@@ -1,5 +1,5 @@
 /** The `--backup-*` flags. */
-import { type BackupLocation, parseLocation } from '../backup/location.ts';
+import { type BackupLocation, LOCATION_SYNTAX, parseLocation } from '../backup/location.ts';
 import type { BackupPolicy } from '../backup/retention.ts';
 import { ConfigError } from './errors.ts';
 import type { Settings } from './settings.ts';
@@ -18,10 +18,7 @@ export function backupConfig(settings: Settings): BackupConfig | null {
   if (text === '') return null;
   const location = parseLocation(text);
   // The value is not repeated, because a URL may contain a password.
-  if (location === null)
-    throw new ConfigError(
-      '--backup-to must be a directory or s3://BUCKET/PREFIX, without any of !\'()*"?# in PREFIX',
-    );
+  if (location === null) throw new ConfigError(`--backup-to must be ${LOCATION_SYNTAX}`);
   const snapshotIntervalMs = settings.number('backup-snapshot-interval');
   if (snapshotIntervalMs < MIN_SNAPSHOT_INTERVAL_MS) {
     throw new ConfigError('--backup-snapshot-interval must be at least 1s');

@@ -90,7 +90,7 @@ export async function createHttpApp(options: HttpAppOptions): Promise<HttpApp> {
   await yieldToEventLoop(env);
   await app.ready();
   const { server } = app;
-  limitPipelining(server, env);
+  limitPipelining(server, env, options.member.limits.requestTimeoutMs);
   // etcd closes no idle connection, and a client cannot safely repeat a POST that meets a closed one.
   server.keepAliveTimeout = 0;
   // A stream may be idle for days, so only TCP keep-alive detects a dead client.

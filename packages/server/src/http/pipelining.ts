@@ -10,8 +10,8 @@ import type { Socket } from 'node:net';
 import type { Env, Timer } from '../env.ts';
 
 const MAX_PIPELINED_REQUESTS = 2_048;
-/** Longer than a request's timeout, so that only watches, locks and the like take as long. */
-const MAX_UNREAD_MS = 10_000;
+/** Added to a request's timeout, so that only watches, locks and the like take as long. */
+const UNREAD_GRACE_MS = 3_000;
 const PROBE_PATH = /^\/(health|livez|readyz|metrics)\b/;
 
 /** The response that is being written to `socket`, if any. Node has no public way to ask. */
@@ -41,14 +41,15 @@ export function serveInTurn(response: ServerResponse, env: Env, serve: () => voi
   );
 }
 
-export function limitPipelining(server: Server, env: Env): void {
+export function limitPipelining(server: Server, env: Env, requestTimeoutMs: number): void {
   // Otherwise Node ends every socket at a half-close. With this, it does so after the last response.
   Object.assign(server, { httpAllowHalfOpen: true });
   const bySocket = new WeakMap<Socket, Pipeline>();
   server.on('request', ({ socket }, response) => {
     // The transport limits HTTP/2 streams. `httpVersion` cannot identify them, since the client chooses it.
     if (!(response instanceof ServerResponse)) return;
-    if (!bySocket.has(socket)) bySocket.set(socket, new Pipeline(socket, env));
+    if (!bySocket.has(socket))
+      bySocket.set(socket, new Pipeline(socket, env, requestTimeoutMs + UNREAD_GRACE_MS));
     bySocket.get(socket)!.add(response);
   });
 }
@@ -57,13 +58,15 @@ export function limitPipelining(server: Server, env: Env): void {
 class Pipeline {
   readonly #socket: Socket;
   readonly #env: Env;
+  readonly #maxUnreadMs: number;
   /** An array, because a long-lived Set makes a new table in the old generation every few requests. */
   readonly #open: ServerResponse[] = [];
   #timer: Timer | null = null;
 
-  constructor(socket: Socket, env: Env) {
+  constructor(socket: Socket, env: Env, maxUnreadMs: number) {
     this.#socket = socket;
     this.#env = env;
+    this.#maxUnreadMs = maxUnreadMs;
     socket.once('close', () => env.afterPoll(() => this.#closeRemaining()));
     socket.once('end', () => {
       if (this.#open.length === 0) return;
@@ -85,12 +88,12 @@ class Pipeline {
   #restartTimer(): void {
     this.#timer?.cancel();
     this.#timer =
-      this.#open.length < 2 ? null : this.#env.setTimer(MAX_UNREAD_MS, () => this.#closeIfUnread());
+      this.#open.length < 2 ? null : this.#env.setTimer(this.#maxUnreadMs, () => this.#closeIfUnread());
   }
 
-  /** A socket that is neither read nor written does not tell that its client has gone. */
+  /** A socket that is not read does not tell that its client has gone, unless a write is pending. */
   #closeIfUnread(): void {
-    const isRead = this.#open.length === 2 && this.#open[1]!.req.complete;
+    const isRead = this.#open.length === 2 && this.#open[1]!.req.complete && !this.#socket.isPaused();
     if (isRead || this.#socket.writableLength > 0) this.#restartTimer();
     else this.#socket.destroy();
   }

@@ -29,12 +29,18 @@ test('a read outlasts a lost connection and a busy server', async () => {
   expect(String(await (await answering(null, 429, 503, 200)).get('file'))).toBe('content');
 });
 
-test('an object that the server never delivers counts as unreadable', async () => {
-  const storage = await answering(503, 503, 503, 503, 503);
-  await expect(storage.get('file')).rejects.toMatchObject({
-    code: 'EIO',
-    message: expect.stringContaining('file'),
+test.each([
+  ['counts as unreadable', 200, true],
+  ['does not in an outage', 503, false],
+])('an object that the server never delivers %s', async (_what, listStatus, isDamaged) => {
+  const server = createServer(({ url = '' }, response) => {
+    response
+      .writeHead(url.includes('list-type') ? listStatus : 503)
+      .end('<ListBucketResult></ListBucketResult>');
   });
+  const error = await (await servedBy(server)).get('file').catch((thrown) => thrown);
+  expect(error.message).toContain('503');
+  expect(error.code === 'EIO').toBe(isDamaged);
 });
 
 test('an upload carries its checksum', async () => {

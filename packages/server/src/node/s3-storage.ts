@@ -66,10 +66,12 @@ export class S3Storage implements BackupStorage {
   }
 
   async get(path: string): Promise<Buffer | null> {
-    const bytes = await this.#client.getObjectArrayBuffer(this.#prefix + path).catch((error: Error) => {
+    const bytes = await this.#client.getObjectArrayBuffer(this.#prefix + path).catch(async (error: Error) => {
       // A server that finds an object damaged, as MinIO can, fails every read of it.
       const { status = 0 } = error as { status?: number };
       if (status < 500) throw error;
+      // In an outage this fails too, and nothing must be taken for damaged.
+      await this.#client.listObjectsPaged('/', this.#prefix, 1);
       throw Object.assign(new Error(`${error.message} for ${path}`), { code: 'EIO' });
     });
     return bytes === null ? null : Buffer.from(bytes);

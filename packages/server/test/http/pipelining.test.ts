@@ -41,7 +41,7 @@ describe.each(['0', '2'])('with %s connection threads', (threads) => {
     );
   });
 
-  test('a client may send any number ahead', async () => {
+  test('a client may send thousands ahead', async () => {
     const socket = send(post('/v3/kv/range', { key: b64('absent') }).repeat(2_500));
     await socket.until(({ closed, received }) => closed || received.split('200 OK').length > 2_500);
     expect(socket.closed).toBe(false);

@@ -28,6 +28,8 @@ export interface RestorePlan {
 const NO_LIMIT = Number.POSITIVE_INFINITY;
 /** A stream that is behind another although it was written this much later may hold a different history. */
 const MAX_FOLLOWER_DELAY_MS = 60_000;
+/** A snapshot is dated once it is open, which may be after the entries that follow it. */
+const MAX_SNAPSHOT_DELAY_MS = 10_000;
 
 /** @throws OfflineError if the backup does not cover the target, BackupFileError */
 export async function planRestore(
@@ -182,7 +184,7 @@ async function indexInChain(
 function hasDoubtfulTimes({ stream, snapshot, segments }: Chain, timeMs: number): boolean {
   const passedBefore = stream.segments.some((each) => each.index < snapshot.index && each.timeMs > timeMs);
   const later = segments.filter(({ index }) => index > snapshot.index);
-  return passedBefore || fallsTo([snapshot, ...later], timeMs);
+  return passedBefore || fallsTo([{ timeMs: snapshot.timeMs - MAX_SNAPSHOT_DELAY_MS }, ...later], timeMs);
 }
 
 /** Whether the clock went back to `timeMs` or before. It may then have shown that time twice. */

@@ -1,7 +1,7 @@
 /** Opens a backup for the commands that read it. They never write to it. */
 import { listStream, listStreams, STREAM_NAME, type Stream } from '../../backup/catalog.ts';
 import { BackupFileError } from '../../backup/format.ts';
-import { parseLocation } from '../../backup/location.ts';
+import { LOCATION_SYNTAX, parseLocation } from '../../backup/location.ts';
 import type { BackupStorage } from '../../backup/storage.ts';
 import { openStorage } from '../../node/backup.ts';
 import { OfflineError } from '../errors.ts';
@@ -20,7 +20,7 @@ export async function openSource(
   source: BackupSource,
 ): Promise<{ storage: BackupStorage; streams: Stream[] }> {
   const location = parseLocation(source.location);
-  if (location === null) throw new OfflineError('bad-flags', 'a backup is a directory or s3://BUCKET/PREFIX');
+  if (location === null) throw new OfflineError('bad-flags', `a backup is ${LOCATION_SYNTAX}`);
   const storage = unreadableAsDamaged(openStorage(location, source.environment));
   // A busy stream has a million files, so one that is named in full is listed alone.
   const named = STREAM_NAME.test(source.stream) ? await listStream(storage, source.stream) : null;
