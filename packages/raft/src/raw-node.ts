@@ -58,12 +58,12 @@ export class RawNode {
     return this.#raft.term;
   }
 
-  /** Like `leader`, it is ahead of the last `Ready` if messages have been stepped since. */
+  /** The node's state (thesis §3.3). Like `leader`, it may be ahead of the last `Ready`. */
   get role(): Role {
     return this.#raft.role;
   }
 
-  /** The leader of the current term, or `NONE`. */
+  /** The leader of the current term, or `NONE` (thesis §3.4). */
   get leader(): NodeId {
     return this.#raft.leader;
   }
