@@ -7,6 +7,9 @@ import { Stream, type StreamHost } from './stream.ts';
 
 const HOST: SendQueueHost = { currentMs: () => 1, wantFlush() {}, sentEnd() {}, writeTrailers() {} };
 
+const newQueue = (writer = new FrameWriter(new ChunkPool())) =>
+  new SendQueue(HOST, writer, { queuedResponseBytes: 0 } as Counters, 65_536);
+
 test.each([
   ['its own window', 0, () => {}],
   ["the connection's window", 65_535, (queue: SendQueue) => queue.window.consume(65_535)],
@@ -14,8 +17,7 @@ test.each([
 ])(
   'what a stream keeps alive while it waits for %s is little more than it counts',
   (_, windowBytes, hinder) => {
-    const counters = { queuedResponseBytes: 0 } as Counters;
-    const queue = new SendQueue(HOST, new FrameWriter(new ChunkPool()), counters, 65_536);
+    const queue = newQueue();
     const stream = new Stream({} as StreamHost, 1, windowBytes, 0);
     hinder(queue);
     const slab = new Uint8Array(65_536);
@@ -27,12 +29,7 @@ test.each([
 );
 
 test('many small messages that wait share a few buffers, which are dropped once they are sent', () => {
-  const queue = new SendQueue(
-    HOST,
-    new FrameWriter(new ChunkPool()),
-    { queuedResponseBytes: 0 } as Counters,
-    65_536,
-  );
+  const queue = newQueue();
   const stream = new Stream({} as StreamHost, 1, 0, 0);
   const buffers = () => [...new Set(stream.queue.map(({ buffer }) => buffer))];
   const expected: number[] = [];
@@ -54,7 +51,7 @@ test('many small messages that wait share a few buffers, which are dropped once 
 
 test('messages that had to wait share no DATA frame, and are split only by its size or the window', () => {
   const writer = new FrameWriter(new ChunkPool());
-  const queue = new SendQueue(HOST, writer, { queuedResponseBytes: 0 } as Counters, 65_536);
+  const queue = newQueue(writer);
   const stream = new Stream({} as StreamHost, 1, 0, 0);
   for (const length of [0, 10, 20_000, 10_000, 10_000]) queue.message(stream, 0, new Uint8Array(length));
   queue.parts(stream, [new Uint8Array(10), new Uint8Array(3_000)], 3_010);
@@ -71,7 +68,7 @@ test('messages that had to wait share no DATA frame, and are split only by its s
 
 test('small responses pass a crowd of large ones, but do not starve it', () => {
   const writer = new FrameWriter(new ChunkPool());
-  const queue = new SendQueue(HOST, writer, { queuedResponseBytes: 0 } as Counters, 65_536);
+  const queue = newQueue(writer);
   const respond = (id: number, bytes: number) =>
     queue.message(new Stream({} as StreamHost, id, 65_535, 0), 0, new Uint8Array(bytes));
   queue.window.consume(65_535);
@@ -85,12 +82,7 @@ test('small responses pass a crowd of large ones, but do not starve it', () => {
 });
 
 test('a reserved response adds to the backlog when it is announced, and not again when it arrives', () => {
-  const queue = new SendQueue(
-    HOST,
-    new FrameWriter(new ChunkPool()),
-    { queuedResponseBytes: 0 } as Counters,
-    65_536,
-  );
+  const queue = newQueue();
   const stream = new Stream({} as StreamHost, 1, 65_535, 0);
   queue.reserve(stream, 50_000);
   expect(queue.takeGainedBytes()).toBe(-50_000);

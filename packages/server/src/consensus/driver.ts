@@ -372,7 +372,7 @@ export class Driver {
 
   #submitProposals(): void {
     const { node, network } = this.#options;
-    // Not this driver's, which do not know of a heartbeat of this turn yet.
+    // The driver's own copies do not reflect a heartbeat of this turn yet.
     const { role, leader } = node;
     // Raft sends nothing while a snapshot is installed, and would keep them beyond their deadlines.
     if (this.#paused) this.#batcher.delay();

@@ -77,14 +77,18 @@ export class OpenCalls {
     return refusal !== null;
   }
 
-  /** Tracks `opened`. @returns a function to call when it ends */
-  add(call: StreamCall, opened: OpenCall): () => void {
+  /** Tracks what `create` returns until that calls `onEnd`, unless `call` is cancelled already. */
+  add<Opened extends OpenCall>(call: StreamCall, create: (onEnd: () => void) => Opened): Opened {
+    let forget: (() => void) | undefined;
+    const opened = create(() => forget?.());
+    if (call.cancelled) return opened;
     const remove = this.#open.add(opened);
     const unwatch = this.#leaderLoss.watch(call, () => opened.end(statusOfCode('NO_LEADER')));
-    return () => {
+    forget = () => {
       remove();
       unwatch();
     };
+    return opened;
   }
 
   /** Ends all calls with SERVER_STOPPED and refuses new ones. */

@@ -135,11 +135,8 @@ export function createElectionService(
   function observe(call: StreamCall): StreamListener {
     if (observers.refuse(call)) return IGNORE;
     const start = ({ name }: LeaderRequest): void => {
-      let forget: (() => void) | undefined;
-      const onEnd = (): void => forget?.();
-      const observer = new ObserveCall(call, queuePrefix(name), { queue, header, reads, onEnd });
-      forget = observers.add(call, observer);
-      observer.begin();
+      const prefix = queuePrefix(name);
+      observers.add(call, (onEnd) => new ObserveCall(call, prefix, { queue, header, reads, onEnd })).begin();
     };
     return singleRequest(call, election.Observe.request.decode, start, () => call.end());
   }

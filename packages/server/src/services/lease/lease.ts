@@ -125,11 +125,8 @@ export function createLeaseService(member: LeaseServiceMember, header: ResponseH
       return IGNORE;
     }
     if (open.refuse(call)) return IGNORE;
-    let forget: (() => void) | undefined;
-    const keepAlive = new KeepAliveCall(call, { member, header, renew, onEnd: () => forget?.() });
-    if (call.cancelled) return IGNORE;
-    forget = open.add(call, keepAlive);
-    return keepAlive;
+    const keepAlive = open.add(call, (onEnd) => new KeepAliveCall(call, { member, header, renew, onEnd }));
+    return call.cancelled ? IGNORE : keepAlive;
   }
 
   const currentHeader = () => header.encode(member.store.revision);

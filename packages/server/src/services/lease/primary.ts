@@ -40,8 +40,7 @@ export function confirmPrimary(
     done(null);
     return;
   }
-  // Without a quorum, the leader would log the expiry of a lease in use, and commit it when the quorum is
-  // back.
+  // Without a quorum, the leader would log the expiry of a lease in use, and commit that later.
   for (const id of renewedIds ?? []) member.lessor.postponeExpiry(id);
   const onRead = (error: Error | null): void => {
     const code = error instanceof DomainError ? error.code : null;

@@ -81,18 +81,10 @@ export function createWatchService(
 
   function openCall(call: StreamCall): StreamListener {
     if (open.refuse(call)) return IGNORE;
-    let forget: (() => void) | undefined;
-    const watchCall = new WatchCall(call, {
-      member,
-      header,
-      hub,
-      backlog,
-      mayCancel,
-      onEnd: () => forget?.(),
-    });
-    if (call.cancelled) return IGNORE;
-    forget = open.add(call, watchCall);
-    return watchCall;
+    const create = (onEnd: () => void) =>
+      new WatchCall(call, { member, header, hub, backlog, mayCancel, onEnd });
+    const watchCall = open.add(call, create);
+    return call.cancelled ? IGNORE : watchCall;
   }
 
   return {
