@@ -37,6 +37,7 @@ async function ship({ gapMs, entryBytes, lengthMs, uploadMs, memoryBytes = 8e9, 
     limits: { maxCallBytes: callBytesOf(memoryBytes, MIB) },
     onProgress: (listener: () => void) => (reportProgress = listener),
     onStoreReplaced() {},
+    onLeaderChange() {},
     retainLogFrom() {},
     logEntries: (low: number, high: number, maxBytes: number) =>
       Array.from({ length: Math.min(high - low, Math.ceil(maxBytes / entryBytes)) }, (_, at) => ({

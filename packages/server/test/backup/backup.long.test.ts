@@ -183,6 +183,23 @@ describe('damage', () => {
     expect(rig.warnings).toEqual([expect.stringContaining('out of order')]);
   });
 
+  test('a restore to a time says so if a restart has dated earlier writes too late', async () => {
+    const rig = await withSegments(2);
+    const beforeMs = rig.timeMs - 3;
+    rig.storage.refuses = /log-/;
+    await rig.put('in the upload that fails');
+    await rig.member.abort(new Error('a crash'));
+    const targetMs = rig.timeMs + 10;
+    rig.timeMs += 20;
+    await rig.start();
+    rig.storage.refuses = null;
+    await addSegments(rig, 2);
+    for (const timeMs of [beforeMs, rig.timeMs - 3, rig.timeMs]) await rig.restore(time(timeMs));
+    expect(rig.warnings).toEqual([]);
+    expect((await rig.restore(time(targetMs))).revision).toBe(3);
+    expect(rig.warnings).toEqual([expect.stringContaining('earlier writes may be left out')]);
+  });
+
   test.for(['flipBit', 'makeUnreadable'] as const)(
     'a restore falls back from a damaged snapshot to the one before: %s',
     async (damage, { skip }) => {

@@ -135,6 +135,8 @@ async function indexAt(
 ): Promise<number> {
   const seen = new Set<Stream>();
   const failures: BackupFileError[] = [];
+  const absent: string[] = [];
+  let hasWitness = false;
   let index = -1;
   for (const chain of newestFirst) {
     if (chain.snapshot.timeMs > timeMs || seen.has(chain.stream)) continue;
@@ -143,6 +145,8 @@ async function indexAt(
     try {
       const found = await indexInChain(storage, chain, timeMs);
       index = Math.max(index, found.index);
+      if (found.wasAbsent) absent.push(stream.name);
+      else hasWitness ||= found.index < chain.end.index;
       if (found.isDoubtful || hasDoubtfulTimes(chain, timeMs)) {
         warn(
           `${stream.name} has times out of order around the target, from a clock that was set back or a ` +
@@ -156,28 +160,40 @@ async function indexAt(
   }
   if (index < 0 && failures[0] !== undefined) throw failures[0];
   for (const { message } of failures) warn(`${message}; using the times that other members recorded`);
+  if (absent.length > 0 && !hasWitness) {
+    warn(
+      `the member of ${absent.join(' and ')} was down or had no leader around the target, so earlier ` +
+        'writes may be left out: check the result, or use --to-revision',
+    );
+  }
   return index;
 }
 
-/** `isDoubtful` judges by the marks that were read. */
+/**
+ * `isDoubtful` judges by the marks that were read. `wasAbsent` says that the member was absent at some time
+ * between the last mark up to `timeMs` and the next.
+ */
 async function indexInChain(
   storage: BackupStorage,
   { segments, snapshot }: Chain,
   timeMs: number,
-): Promise<{ index: number; isDoubtful: boolean }> {
+): Promise<{ index: number; isDoubtful: boolean; wasAbsent: boolean }> {
   const firstLater = segments.findIndex((segment) => segment.timeMs > timeMs);
   let isDoubtful = false;
+  let index = -1;
+  let nextIndex = NO_LIMIT;
+  let lastAbsence = -1;
   for (const segment of segments.slice(0, firstLater < 0 ? undefined : firstLater + 1).reverse()) {
-    const { marks } = await readSegment(storage, segment);
+    const { marks, absences } = await readSegment(storage, segment);
     isDoubtful ||= fallsTo(marks, timeMs);
-    let index = -1;
-    for (const mark of marks) {
-      if (mark.timeMs > timeMs) break;
-      index = mark.index;
-    }
-    if (index >= 0) return { index: Math.max(index, snapshot.index), isDoubtful };
+    const later = marks.findIndex((mark) => mark.timeMs > timeMs);
+    nextIndex = marks[later]?.index ?? nextIndex;
+    lastAbsence = Math.max(lastAbsence, absences.findLast((after) => after < nextIndex) ?? -1);
+    index = marks[(later < 0 ? marks.length : later) - 1]?.index ?? -1;
+    if (index >= 0) break;
   }
-  return { index: snapshot.index, isDoubtful };
+  index = Math.max(index, snapshot.index);
+  return { index, isDoubtful, wasAbsent: lastAbsence >= index };
 }
 
 /** Judges by the names of the files. */
