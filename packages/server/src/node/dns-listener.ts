@@ -16,19 +16,22 @@ const EXCHANGE_TIMEOUT_MS = 10_000;
  * @throws the error of binding
  */
 export async function listenForDns(
-  { protocol, host, port }: DnsListenUrl,
+  { protocol, host, port, ipv6Only }: DnsListenUrl & { readonly ipv6Only: boolean },
   responder: DnsResponder,
   log: Logger,
   admits: () => boolean,
 ): Promise<() => void> {
   const onError = (error: unknown) => log.log('debug', 'a DNS exchange failed', { error });
   if (protocol === 'udp') {
-    const socket = createSocket(isIPv6(host) ? 'udp6' : 'udp4', (query, sender) => {
-      responder
-        .respond(query, 'udp')
-        .then((response) => response && socket.send(response, sender.port, sender.address))
-        .catch(onError);
-    });
+    const socket = createSocket(
+      isIPv6(host) ? { type: 'udp6', ipv6Only } : { type: 'udp4' },
+      (query, sender) => {
+        responder
+          .respond(query, 'udp')
+          .then((response) => response && socket.send(response, sender.port, sender.address))
+          .catch(onError);
+      },
+    );
     const listening = once(socket.on('error', onError), 'listening');
     socket.bind({ port, address: host, exclusive: true });
     await listening.catch((error: unknown) => {
@@ -48,7 +51,7 @@ export async function listenForDns(
     serveConnection(socket, responder).catch(onError);
   });
   server.maxConnections = MAX_CONNECTIONS;
-  await once(server.on('error', onError).listen({ port, host, exclusive: true }), 'listening');
+  await once(server.on('error', onError).listen({ port, host, ipv6Only, exclusive: true }), 'listening');
   return () => {
     server.close();
     for (const socket of sockets) socket.destroy();

@@ -55,7 +55,8 @@ function connectWithBudget(host: string, port: number, done: Done): Socket {
 
 function probeHttp(socket: Socket, host: string, path: string, done: Done): void {
   const headers = { host, 'user-agent': 'quorate-health-check' };
-  get({ createConnection: () => socket, path, headers }, ({ statusCode = 0 }) =>
+  // Only the status counts, and small endpoints often get line ends or lengths wrong.
+  get({ createConnection: () => socket, path, headers, insecureHTTPParser: true }, ({ statusCode = 0 }) =>
     done(statusCode >= 200 && statusCode < 300 ? null : `HTTP status ${statusCode}`),
   ).on('error', () => done('no HTTP response'));
 }

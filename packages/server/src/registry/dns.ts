@@ -10,6 +10,7 @@ import type { InferOutput } from 'valibot';
 import type { Zone } from '../config/registry.ts';
 import type { Env } from '../env.ts';
 import { SlicedQueue } from '../sliced-queue.ts';
+import { encodeRecord, encodeResponse, HEADER_BYTES } from './dns-compression.ts';
 import { DNS_TTL_SEC, isExposed, keyOfName, nameOfKey, SkyDnsRecord } from './skydns.ts';
 
 const Rcode = {
@@ -21,7 +22,6 @@ const Rcode = {
   REFUSED: 5,
   BADVERS: 16,
 } as const;
-const HEADER_BYTES = 12;
 const RESPONSE_FLAG = 0x8000;
 const OPCODE_MASK = 0x7800;
 const PLAIN_UDP_BYTES = 512;
@@ -61,7 +61,7 @@ export class DnsResponder {
     const header = (flags: number): Packet => ({
       type: 'response',
       id: message.readUInt16BE(0),
-      flags: flags | (queryFlags & (OPCODE_MASK | dns.RECURSION_DESIRED)),
+      flags: flags | (queryFlags & (OPCODE_MASK | dns.RECURSION_DESIRED | dns.CHECKING_DISABLED)),
     });
     if (queryFlags & OPCODE_MASK) return dns.encode(header(Rcode.NOTIMP));
     const query = decodeQuery(message);
@@ -83,26 +83,24 @@ export class DnsResponder {
             udpPayloadSize: EDNS_UDP_BYTES,
             extendedRcode: rcode >> 4,
             ednsVersion: 0,
-            flags: 0,
+            flags: edns.flags & dns.DNSSEC_OK,
             options: [],
           },
         ]
       : [];
-    const empty = { ...header(flags), questions: [question], additionals: opt };
-    let room = maxBytes - dns.encodingLength(empty);
-    const fits = (record: Answer): boolean => {
-      room -= sizeOf(record);
-      return room >= 0;
-    };
-    const fitted = { answers: answers.filter(fits), authorities: authorities.filter(fits) };
+    const questions = [question];
+    const encode = (record: Answer): Buffer => encodeRecord(record, question);
+    let room = maxBytes - dns.encodingLength({ questions, additionals: opt });
+    const fitting = (records: Answer[]): Buffer[] =>
+      records.map(encode).filter(({ length }) => {
+        room -= length;
+        return room >= 0;
+      });
+    const required = [fitting(answers), fitting(authorities)] as const;
     // Leaving out additional records does not count as truncation (RFC 2181, section 9).
     const truncated = room < 0 && protocol === 'udp' ? dns.TRUNCATED_RESPONSE : 0;
-    return dns.encode({
-      ...empty,
-      ...header(flags | truncated),
-      ...fitted,
-      additionals: [...additionals.filter(fits), ...opt],
-    });
+    const optional = [...fitting(additionals), ...opt.map(encode)];
+    return encodeResponse({ ...header(flags | truncated), questions }, [...required, optional]);
   }
 
   async #resolve(question: Question, maxBytes: number): Promise<Result> {
@@ -176,7 +174,7 @@ function collectAnswers(question: Question, found: readonly KeyValue[], maxBytes
     records.push(record);
     for (const answer of answersOf(question, record)) {
       const identity = answer.type === 'TXT' ? record.text : JSON.stringify({ ...answer, ttl: 0 });
-      if (!answers.has(identity)) bytes += sizeOf(answer);
+      if (!answers.has(identity)) bytes += encodeRecord(answer, question).length;
       answers.set(identity, answer);
     }
   }
@@ -223,7 +221,8 @@ function answersOf({ name, type }: Question, record: NamedRecord): Answer[] {
     );
     return data.length > 0 ? [{ name, type, ttl, data }] : [];
   }
-  return addressOf({ ...record, name }).filter((answer) => answer.type === type);
+  // ANY may be answered with a subset of the records (RFC 8482).
+  return addressOf({ ...record, name }).filter((answer) => [answer.type, 'ANY'].includes(type));
 }
 
 function addressOf({ name, host, ttl }: NamedRecord): Answer[] {
@@ -233,10 +232,6 @@ function addressOf({ name, host, ttl }: NamedRecord): Answer[] {
   return [
     { name, type: 'AAAA', ttl, data: new net.SocketAddress({ address: host, family: 'ipv6' }).address },
   ];
-}
-
-function sizeOf(answer: Answer): number {
-  return dns.encodingLength({ answers: [answer] }) - HEADER_BYTES;
 }
 
 function soaOf(domain: string): Answer {

@@ -11,6 +11,7 @@ import { parseCheckTarget } from '../config/registry.ts';
 import { allowList } from './allow-list.ts';
 import { Checks, MAX_CONCURRENT_PROBES } from './checks.ts';
 import { DnsResponder } from './dns.ts';
+import { encodeRecord, encodeResponse } from './dns-compression.ts';
 
 test.each([
   ['10.0.0.0/8', '10.1.2.3', true],
@@ -155,7 +156,24 @@ test('a DNS response has as many distinct answers as fit, all with one TTL', asy
   ask('tcp');
   await turn();
   expect(responses).toMatchObject([
-    { flag_tc: true, answers: Array(20).fill({ ttl: 1 }) },
+    { flag_tc: true, answers: Array(30).fill({ name: 'web.test', ttl: 1 }) },
     { flag_tc: false, answers: Array(100).fill({ ttl: 1 }) },
   ]);
+});
+
+test.each([
+  ['web.test', 'web.test', 2],
+  ['a.web.test', 'web.test', 4],
+  ['a.web.test', '_web._tcp.test', 8],
+  ['test', 'é.test', 2],
+  ['b.test', 'web.test', 4],
+  ['other', 'web.test', 7],
+  ['.', '.', 1],
+])('the name %s in an answer to %s takes %i bytes', (name, asked, bytes) => {
+  const question = { name: asked, type: 'A' } as const;
+  const answer = { name, type: 'A', data: '10.0.0.1' } as const;
+  const record = encodeRecord(answer, question);
+  expect(record).toHaveLength(bytes + 14);
+  const response = encodeResponse({ questions: [question] }, [[record], [], [record, record]]);
+  expect(dns.decode(response)).toMatchObject({ answers: [answer], additionals: [answer, answer] });
 });

@@ -1,4 +1,5 @@
 /** What --enable-service-registry starts: DNS on every member, and the reconciler on the leader. */
+import { isIPv4, isIPv6 } from 'node:net';
 import type { HandlerTable } from '@quorate/grpc-server';
 import { REGISTRY_CREDENTIALS } from '../auth/registry-caller.ts';
 import type { RegistryConfig } from '../config/registry.ts';
@@ -23,7 +24,14 @@ export async function startRegistry(
   const client = new LocalClient({ handlers, env, metadata: REGISTRY_CREDENTIALS, peer: 'service registry' });
   const responder = new DnsResponder(client.kv, env, config.zone);
   for (const url of config.dnsListeners) {
-    const close = await listenForDns(url, responder, env.log, () => descriptors.admitsClient());
+    // Otherwise `::` would also take the port of a listener for IPv4.
+    const ipv6Only = config.dnsListeners.some(
+      ({ protocol, host, port }) =>
+        protocol === url.protocol && port === url.port && isIPv4(host) && isIPv6(url.host),
+    );
+    const close = await listenForDns({ ...url, ipv6Only }, responder, env.log, () =>
+      descriptors.admitsClient(),
+    );
     void member.stopped.then(close);
     env.log.log('info', 'serving DNS', { ...url, ...config.zone });
   }

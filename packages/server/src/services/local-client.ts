@@ -36,6 +36,12 @@ export interface LocalClientOptions {
   readonly callerGone?: AbortSignal;
 }
 
+interface Method<Request, Response> {
+  readonly path: string;
+  readonly request: Codec<Request>;
+  readonly response: Codec<Response>;
+}
+
 interface CallOptions<Response> {
   readonly timeoutMs?: number;
   readonly signal?: AbortSignal | undefined;
@@ -44,11 +50,15 @@ interface CallOptions<Response> {
 }
 
 const CALL_TIMEOUT_MS = 10_000;
+const READ_ATTEMPTS = 5;
 
 export class LocalClient implements RecipeClient {
   readonly #options: LocalClientOptions;
 
-  readonly kv = new Kv({ unary: (method, request, _kind, options) => this.#call(method, request, options) });
+  readonly kv = new Kv({
+    unary: (method, request, kind, options) =>
+      kind === 'read' ? this.#read(method, request, options) : this.#call(method, request, options),
+  });
 
   readonly lease: RecipeClient['lease'] = {
     grant: async (ttlSec) => {
@@ -100,8 +110,26 @@ export class LocalClient implements RecipeClient {
     }
   }
 
+  /** Repeats a read that an election has interrupted, as other clients do, within the same time limit. */
+  async #read<Request, Response>(
+    method: Method<Request, Response>,
+    request: Init<Request>,
+    options: CallOptions<Response> = {},
+  ): Promise<Response> {
+    const { env } = this.#options;
+    const deadlineMs = env.monotonicMs() + (options.timeoutMs ?? CALL_TIMEOUT_MS);
+    for (let attempt = 1; ; attempt++) {
+      try {
+        return await this.#call(method, request, { ...options, timeoutMs: deadlineMs - env.monotonicMs() });
+      } catch (error) {
+        const isInterrupted = error instanceof ClientError && error.code === 'LEADER_CHANGED';
+        if (!isInterrupted || attempt === READ_ATTEMPTS) throw error;
+      }
+    }
+  }
+
   async #call<Request, Response>(
-    method: { readonly path: string; readonly request: Codec<Request>; readonly response: Codec<Response> },
+    method: Method<Request, Response>,
     request: Init<Request>,
     { timeoutMs = CALL_TIMEOUT_MS, signal, until = () => true }: CallOptions<Response> = {},
   ): Promise<Response> {
