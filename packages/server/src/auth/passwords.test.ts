@@ -44,6 +44,11 @@ it('many logins with the right password cost one hash, until the stored hash cha
   expect([await finishHashes(), await late]).toEqual([1, false]);
 });
 
+it('a user who may have no password cannot log in, whatever is stored', async () => {
+  const login = logIn('right', { ...ann, noPassword: true });
+  expect([await finishHashes(), await login]).toEqual([1, false]);
+});
+
 it('an unknown user costs the same hash as a wrong password', async () => {
   const logins = Promise.all([logIn('wrong'), logIn('wrong', null)]);
   expect([await finishHashes(), await logins]).toEqual([2, [false, false]]);

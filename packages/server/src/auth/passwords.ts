@@ -80,7 +80,8 @@ export class Passwords {
 
   async #attempt(user: User | undefined, password: Uint8Array, call: Cancellable): Promise<boolean> {
     throwIfCancelled(call);
-    if (user === undefined || user.passwordHash.length === 0) {
+    // In data from etcd 3.4, a user who may have no password can still have a hash.
+    if (user === undefined || user.noPassword || user.passwordHash.length === 0) {
       await this.#threads.run(() => {
         throwIfCancelled(call);
         return this.#hasher.hash(password);

@@ -133,9 +133,8 @@ function planReplay(database: EtcdDatabase, log: EtcdLog): Step[] {
     );
   }
   // A snapshot from a later leader replaces a deposed one's entries, but they stay in the files.
-  const entries = log.entries.filter(
-    ({ index, term }) => index <= log.commit || term >= database.appliedTerm,
-  );
+  // The database's term is no guide: 3.4 keeps that of the cluster that it was restored from.
+  const entries = log.entries.filter(({ index, term }) => index <= log.commit || term >= log.snapshotTerm);
   return entries.map(({ index, term, type, data }): Step => {
     if (type !== 0) return { index, term, operation: null };
     const meaning = translateEntry(data);

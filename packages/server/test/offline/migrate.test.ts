@@ -141,9 +141,16 @@ describe('what is replayed', () => {
   });
 
   test('but not the entries of a deposed leader that a snapshot has replaced', async () => {
-    const options = etcd({ appliedTerm: 3, log: (log) => void log.record(2, entry(4, 2, put('b'))) });
+    const snapshot = Buffer.from([...field(0x08, 3), ...field(0x10, 3)]);
+    const options = etcd({ log: (log) => void log.record(2, entry(4, 2, put('b'))).record(5, snapshot) });
     await migrateFromEtcd(options);
     expect(await keysOf(options)).toEqual(['a@3']);
+  });
+
+  test('also if the database still has the term of the cluster that it was restored from', async () => {
+    const options = etcd({ appliedTerm: 9, log: requests(put('b')) });
+    await migrateFromEtcd(options);
+    expect(await keysOf(options)).toEqual(['a@3', 'b@4']);
   });
 
   test('a log that was just cut lacks nothing', async () => {

@@ -135,7 +135,7 @@ describe('restore', () => {
     await withRestored(given, async (found) => {
       for (let revision = 150; revision <= store.revision; revision++)
         expect(await hashOf(found, revision)).toEqual(await hashOf(store, revision));
-      for (const table of ['leases', 'alarms', 'auth', 'authUsers']) {
+      for (const table of ['alarms', 'auth', 'authUsers']) {
         const rows = (of: Store) => {
           const all: string[] = [];
           of.scanMeta(
@@ -147,6 +147,9 @@ describe('restore', () => {
         };
         expect(rows(found)).toEqual(rows(store));
       }
+      // Without its checkpoint.
+      const lease = leaseRow({ id: 9n, ttlSec: 60, remainingSec: 0, grantIndex: 0 });
+      expect([...found.getMeta('leases', encodeUint64(9))!]).toEqual([...lease]);
       expect(found.leaseKeys(9n).map(String)).toEqual(store.leaseKeys(9n).map(String));
       const members: string[] = [];
       found.scanMeta('members', (key) => members.push(Buffer.from(key).toString('hex')) > 0);

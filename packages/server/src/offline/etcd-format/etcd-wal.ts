@@ -31,11 +31,14 @@ export interface EtcdLog {
   readonly commit: number;
   /** The log's last index, also counting skipped segments and received snapshots; 0 if it is empty. */
   readonly lastIndex: number;
+  /** The term of the latest snapshot in the files that were read, or 0. */
+  readonly snapshotTerm: number;
 }
 
 const RecordType = { metadata: 1, entry: 2, state: 3, checksum: 4, snapshot: 5 } as const;
 const COMMIT_TAG = 0x18;
 const SNAPSHOT_INDEX_TAG = 0x08;
+const SNAPSHOT_TERM_TAG = 0x10;
 
 interface LogFile {
   readonly name: string;
@@ -162,6 +165,7 @@ class LogCollector {
   readonly #entries: EtcdEntry[] = [];
   #commit = 0;
   #lastIndex: number;
+  #snapshotTerm = 0;
 
   /** @param before the last entry of the files that are not read */
   constructor(after: number, before: number) {
@@ -172,8 +176,10 @@ class LogCollector {
   take(type: number, data: Uint8Array): void {
     if (type === RecordType.entry) this.#entry(parseEntry(data));
     else if (type === RecordType.state) this.#commit = readInteger(data, 'HardState', COMMIT_TAG);
-    else if (type === RecordType.snapshot)
+    else if (type === RecordType.snapshot) {
       this.#lastIndex = Math.max(this.#lastIndex, readInteger(data, 'Snapshot', SNAPSHOT_INDEX_TAG));
+      this.#snapshotTerm = Math.max(this.#snapshotTerm, readInteger(data, 'Snapshot', SNAPSHOT_TERM_TAG));
+    }
   }
 
   #entry(entry: EtcdEntry): void {
@@ -194,7 +200,12 @@ class LogCollector {
   }
 
   result(): EtcdLog {
-    return { entries: this.#entries, commit: this.#commit, lastIndex: this.#lastIndex };
+    return {
+      entries: this.#entries,
+      commit: this.#commit,
+      lastIndex: this.#lastIndex,
+      snapshotTerm: this.#snapshotTerm,
+    };
   }
 }
 

@@ -154,15 +154,15 @@ export function alarmFromRow(row: Row): Row {
   return { key: encodeAlarmKey({ memberId: memberID, alarm }), value: NOTHING };
 }
 
-/** Converts a row of our `leases` table to `leasepb.Lease { ID 1, TTL 2, RemainingTTL 3 }`. */
+/**
+ * Converts a row of our `leases` table to `leasepb.Lease { ID 1, TTL 2, RemainingTTL 3 }`. The checkpoint is
+ * left out: with its default flags, etcd would renew the lease to that time for ever, instead of to its TTL.
+ */
 export function leaseRowOfEtcd(key: Uint8Array, value: Uint8Array): Row {
-  const { id, ttlSec, remainingSec } = readLease(key, value);
-  const writer = new WireWriter(
-    sizeBigintField(id) + sizeNumberField(ttlSec) + sizeNumberField(remainingSec),
-  );
+  const { id, ttlSec } = readLease(key, value);
+  const writer = new WireWriter(sizeBigintField(id) + sizeNumberField(ttlSec));
   writer.bigintField(0x08, id);
   writer.numberField(0x10, ttlSec);
-  writer.numberField(0x18, remainingSec);
   return { key, value: writer.buffer };
 }
 
