@@ -129,7 +129,8 @@ async function serve(config: ServerConfig, world: World, tls: ServerTls): Promis
       clientCertAuth: config.clientCertAuth,
       snapshotFiles,
       // No call arrives before the transport exists.
-      excessResponseBytes: (): number => transport.excessResponseBytes(),
+      excessResponseBytes: (): number =>
+        Math.max(transport.excessResponseBytes(), threads?.excessResponseBytes ?? 0),
       stopServingOnDefragment: config.stopServingOnDefragment,
       wouldCopyFillDisk: (...copy) => wouldCopyFillDisk(member, ...copy),
     });

@@ -6,6 +6,12 @@
 export class Backlog {
   /** Pass it to the constructor in every other thread. */
   readonly memory: SharedArrayBuffer;
+  /**
+   * The other direction, known in the dispatchers' thread only: responses that are offered and not yet
+   * copied. The transport counts one only once its forwarder has read the offer, which a busy thread does
+   * late.
+   */
+  offeredBytes = 0;
   readonly #bytes: Uint32Array;
 
   constructor(memory = new SharedArrayBuffer(8)) {

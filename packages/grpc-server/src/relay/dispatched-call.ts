@@ -122,6 +122,7 @@ export class DispatchedUnary extends DispatchedCall implements UnaryCall {
   #isAnswered = false;
   /** What is left of an offered response, last part first. */
   #offered: Uint8Array[] | null = null;
+  #offeredBytes = 0;
   #onSent: (() => void) | undefined;
   /** Null if all parts are copied. */
   #hotParts: HotParts | null = null;
@@ -139,6 +140,8 @@ export class DispatchedUnary extends DispatchedCall implements UnaryCall {
     const bytes = totalBytes(parts);
     if (!this.link.mayPush(bytes)) {
       this.#offered = parts.toReversed();
+      this.#offeredBytes = bytes;
+      this.link.backlog.offeredBytes += bytes;
       this.#onSent = onSent;
       this.link.channel.write(Kind.OFFER, this.id, bytes);
       // So that the PULL is here by the next turn.
@@ -158,6 +161,12 @@ export class DispatchedUnary extends DispatchedCall implements UnaryCall {
   override cancel(reason: CancelReason): void {
     if (this.#offered === null) super.cancel(reason);
     else this.sendEnd(Status.CANCELLED);
+    this.#endOffer();
+  }
+
+  #endOffer(): void {
+    this.link.backlog.offeredBytes -= this.#offeredBytes;
+    this.#offeredBytes = 0;
     this.#offered = null;
   }
 
@@ -189,6 +198,7 @@ export class DispatchedUnary extends DispatchedCall implements UnaryCall {
     }
     channel.writeParts(offered.length === 0 ? Kind.REPLY : Kind.PIECE, this.id, piece, totalBytes(piece));
     if (offered.length > 0) return true;
+    this.#endOffer();
     this.#onSent?.();
     this.link.release(this.id);
     return false;

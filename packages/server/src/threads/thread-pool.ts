@@ -7,7 +7,13 @@
  * Read next: `connection-worker.ts`, `cached-gets.ts`.
  */
 import type { Socket } from 'node:net';
-import { createSharedGauges, type HandlerTable, type HttpHandOver, type Limits } from '@quorate/grpc-server';
+import {
+  createSharedGauges,
+  defaultLimits,
+  type HandlerTable,
+  type HttpHandOver,
+  type Limits,
+} from '@quorate/grpc-server';
 import { Backlog, httpHandlers, InputBudget, methodsOf } from '@quorate/grpc-server/relay';
 import type { ServerConfig } from '../config/config.ts';
 import type { RequestMonitor } from '../diagnostics/request-monitor.ts';
@@ -44,6 +50,7 @@ export class ThreadPool implements ConnectionTaker, MetricsSource {
   readonly #backlog = new Backlog();
   readonly #permits: ReadPermits;
   readonly #permitBoard = new PermitBoard();
+  readonly #serverQueueBytes: number;
   #threads: ConnectionThread[] = [];
   #maxThreads: number;
   /** The connection that an on-demand pool has left to the main thread. */
@@ -53,6 +60,7 @@ export class ThreadPool implements ConnectionTaker, MetricsSource {
     const { member, config, requests, http, tls, plan } = options;
     this.#options = options;
     this.#maxThreads = plan.count;
+    this.#serverQueueBytes = options.limits.serverQueueBytes ?? defaultLimits.serverQueueBytes;
     this.#permits = new ReadPermits(member, newKeyCache(config), this.#permitBoard);
     this.#handlers = new Map([
       ...requests.handlers,
@@ -96,6 +104,11 @@ export class ThreadPool implements ConnectionTaker, MetricsSource {
 
   async terminate(): Promise<void> {
     await Promise.all(this.#threads.map((thread) => thread.terminate()));
+  }
+
+  /** A lower bound of the transport's `excessResponseBytes` that does not wait for the threads. */
+  get excessResponseBytes(): number {
+    return Math.max(0, this.#backlog.offeredBytes - this.#serverQueueBytes);
   }
 
   get keyCacheBytes(): number {
