@@ -38,6 +38,8 @@ const CALL_TIMEOUT_MS = 30_000;
 /** How long the initial check waits for connections, and then for answers. */
 const INITIAL_CONNECT_MS = 2_000;
 const INITIAL_TIMEOUT_MS = 5_000;
+/** How long it waits for the other peers, once half are connected. */
+const STRAGGLERS_MS = 200;
 const POLL_MS = 50;
 
 export class CorruptionCheck {
@@ -163,14 +165,15 @@ export class CorruptionCheck {
     return ids.filter((id) => id !== this.#member.memberId);
   }
 
-  /** Waits until all of `ids` are connected, or `INITIAL_CONNECT_MS` has passed. */
+  /** Waits until all of `ids` are connected, but not for long if this member may be needed for a quorum. */
   #whenConnected(ids: readonly bigint[], then: () => void): void {
     const { env, network } = this.#member;
-    const untilMs = env.monotonicMs() + INITIAL_CONNECT_MS;
+    let untilMs = env.monotonicMs() + INITIAL_CONNECT_MS;
     const poll = (): void => {
       if (this.#member.ended) return;
-      const all = ids.every((id) => network.connectedSince(id) !== null);
-      if (all || env.monotonicMs() >= untilMs) then();
+      const connected = ids.filter((id) => network.connectedSince(id) !== null).length;
+      if (2 * connected >= ids.length) untilMs = Math.min(untilMs, env.monotonicMs() + STRAGGLERS_MS);
+      if (connected === ids.length || env.monotonicMs() >= untilMs) then();
       else env.setTimer(POLL_MS, poll);
     };
     poll();

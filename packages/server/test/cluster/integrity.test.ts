@@ -271,6 +271,20 @@ describe('comparing keys', () => {
     await cluster.start(name, THREE);
   });
 
+  test('the initial check does not wait long for a peer that is down, and still asks the other', async () => {
+    const { cluster, leader, followers } = await of(THREE, 5);
+    await cluster.put(leader, 'victim', 'v');
+    await cluster.settled();
+    const [name, down] = followers.map((member) => cluster.nameOf(member)) as [string, string];
+    await cluster.until(followers[0]!.stop());
+    cluster.crash(down);
+    rot(leader);
+    const check = { corruptionChecks: { initial: true, periodMs: 0, compactPeriodMs: 0 } };
+    const beganMs = leader.env.monotonicMs();
+    await expect(cluster.start(name, THREE, check)).rejects.toThrow('found data inconsistency');
+    expect(leader.env.monotonicMs() - beganMs).toBeLessThan(1_000);
+  });
+
   test('sem-187 verdicts: a quorum is right, whatever the order; otherwise member 0', () => {
     const of = (...hashes: number[]) => new Map(hashes.map((hash, at) => [BigInt(at + 1), hash]));
     expect(findOutliers(of(5, 5, 5), 3)).toEqual([]);
