@@ -8,6 +8,10 @@ import { CachedScript } from './cached-script.ts';
 import { keepCompiledCode, STARTED_CHANNEL } from './compiled-code.ts';
 import { requireWithParts } from './lazy-parts.ts';
 
+// The first process of a container gets no signal that it does not handle, and loading takes a while.
+for (const signal of process.pid === 1 ? (['SIGTERM', 'SIGINT'] as const) : []) {
+  process.on(signal, () => process.listenerCount(signal) === 1 && process.exit(0));
+}
 // The log's writes must not wait for a thread behind DNS look-ups and password hashing.
 process.env.UV_THREADPOOL_SIZE ??= '8';
 // The checksum addon's allocator would take a huge page, 2 MiB, for the few bytes that it needs.

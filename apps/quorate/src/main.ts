@@ -24,6 +24,7 @@ import {
   versionText,
 } from '@quorate/server';
 import { STARTED_CHANNEL } from './compiled-code.ts';
+import { exitAtOnce } from './exit.ts';
 import { handleLogSignals } from './log-signals.ts';
 import { governProcess } from './memory/govern-process.ts';
 import { useServingFlags, withStartFlags } from './memory/serving-flags.ts';
@@ -82,7 +83,7 @@ async function serve(config: ServerConfig): Promise<void> {
   const threads = new ThreadHeaps();
   process.on('worker', (worker) => youngGrowth.noteWorker(worker));
   // After an uncaught error the state is unknown, so the process exits without answering anything else.
-  guardProcess(log, () => process.exit(EXIT_FAILURE));
+  guardProcess(log, () => exitAtOnce(EXIT_FAILURE));
   const signal = onFirstSignal(log, (name) => {
     if (server !== null) void server.stop();
     else setTimeout(() => server === null && endBySignal(name), START_GRACE_MS).unref();
@@ -92,7 +93,7 @@ async function serve(config: ServerConfig): Promise<void> {
   } catch (error) {
     log.log('fatal', 'cannot start', { error });
     // A recovery that is refused must not look like a success to its script.
-    process.exit(config.forceNewCluster ? EXIT_FAILURE : exitStatusOf(error));
+    exitAtOnce(config.forceNewCluster ? EXIT_FAILURE : exitStatusOf(error));
   }
   useServingFlags(youngGrowth);
   setTimeout(() => {
@@ -104,7 +105,7 @@ async function serve(config: ServerConfig): Promise<void> {
   // A stop signal may have arrived during start-up.
   if (signal.received !== null) void server.stop();
   const error = await server.stopped;
-  if (error !== null) process.exit(exitStatusOf(error));
+  if (error !== null) exitAtOnce(exitStatusOf(error));
   if (signal.received !== null) endBySignal(signal.received);
 }
 
@@ -146,7 +147,7 @@ function onFirstSignal(
 
 /** Re-raises the signal so that the parent sees the cause. This has no effect on PID 1 of a container. */
 function endBySignal(name: NodeJS.Signals): void {
-  if (process.pid === 1) process.exit(0);
+  if (process.pid === 1) exitAtOnce(0);
   process.removeAllListeners(name);
   process.kill(process.pid, name);
 }

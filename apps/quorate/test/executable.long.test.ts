@@ -214,6 +214,17 @@ describe('failures of its own', () => {
     expect(ended.stderr).toContain('sabotage');
     expect(ended.stderr).toContain('"level":"fatal"');
   });
+
+  test('its end does not wait for a lookup or other work in the background', async () => {
+    const busy = join(folder, 'busy.mjs');
+    writeFileSync(
+      busy,
+      "import { pbkdf2 } from 'node:crypto';\npbkdf2('', '', 2e9, 64, 'sha512', () => {});\n",
+    );
+    const args = [...(await flags()), '--initial-cluster-state=existing'];
+    const ended = await quorate(args, { env: { NODE_OPTIONS: `--import=file://${busy}` } });
+    expect(ended).toMatchObject({ code: 1, signal: null });
+  });
 });
 
 describe('listeners', () => {

@@ -34,9 +34,9 @@ function configure(settings: object): void {
   writeFileSync(join(folder, 'f.json'), JSON.stringify({ ...urls, ...settings }));
 }
 
-async function serve(settings: object) {
+async function serve(settings: object, env: Record<string, string> = {}) {
   configure(settings);
-  const member = start(quorate, ['--config-file=f.json'], { cwd: folder });
+  const member = start(quorate, ['--config-file=f.json'], { cwd: folder, env });
   await until(member.output, 'serving client requests');
   return member;
 }
@@ -91,9 +91,11 @@ function fields(message: Uint8Array, ...[number, ...rest]: number[]): Buffer[] {
 
 async function startCollector() {
   const requests: Buffer[] = [];
+  const headers = {};
   const server = new Server();
   const receive: handleUnaryCall<Buffer, Buffer> = (call, done) => {
     requests.push(call.request);
+    Object.assign(headers, call.metadata.getMap());
     done(null, Buffer.alloc(0));
   };
   server.register(
@@ -109,7 +111,7 @@ async function startCollector() {
     ServerCredentials.createInsecure(),
   );
   onTestFinished(() => server.forceShutdown());
-  return { address: `127.0.0.1:${port}`, received: () => Buffer.concat(requests) };
+  return { address: `127.0.0.1:${port}`, headers, received: () => Buffer.concat(requests) };
 }
 
 const TRACE = 'ab'.repeat(16);
@@ -162,6 +164,21 @@ test.each([
   expect(String(collector.received())).toContain('instance-7');
   expect(member.output().includes('slow request')).toBe(slowNs === 1);
   expect(member.output() + collector.received()).not.toContain('hunter2');
+});
+
+test("OpenTelemetry's variables give headers and attributes", async () => {
+  const { address, headers, received } = await startCollector();
+  const member = await serve(
+    { 'enable-distributed-tracing': true, 'distributed-tracing-address': address },
+    {
+      OTEL_EXPORTER_OTLP_HEADERS: 'X-Tenant=a%20b,x-key=k==',
+      OTEL_RESOURCE_ATTRIBUTES: 'k8s.pod.name=pod-7',
+    },
+  );
+  await putAndRange();
+  await member.end();
+  expect(headers).toMatchObject({ 'x-tenant': 'a b', 'x-key': 'k==' });
+  expect(String(received())).toContain('pod-7');
 });
 
 test('a collector that is down costs a warning', async () => {

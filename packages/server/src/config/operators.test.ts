@@ -142,6 +142,19 @@ test.each([
   expect(await loadConfig([...DISCOVERY.split(' '), flag], {})).toMatchObject({ config: { discovery } });
 });
 
+test.each([
+  ['dns:///h:1', 'h'],
+  ['dns:h:1', 'h'],
+  ['passthrough:///h:1', 'h'],
+  ['dns:1', 'dns'],
+])('the collector at %s is on the host %s', async (address, host) => {
+  const intent = await loadConfig(
+    ['--enable-distributed-tracing', `--distributed-tracing-address=${address}`],
+    {},
+  );
+  expect(intent).toMatchObject({ config: { tracing: { collector: { host } } } });
+});
+
 test('traces carry the service name that was given', async () => {
   const intent = await loadConfig(
     ['--enable-distributed-tracing', '--distributed-tracing-service-name=s'],

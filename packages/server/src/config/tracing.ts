@@ -21,7 +21,10 @@ export function tracingConfig(settings: Settings): TracingConfig | null {
   return {
     collector: parseTarget(
       'distributed-tracing-address',
-      settings.string('distributed-tracing-address'),
+      // gRPC's names for the two ways to look a host up.
+      settings
+        .string('distributed-tracing-address')
+        .replace(/^(dns:(?=.*:)(\/\/\/)?(?!\/)|passthrough:\/\/\/)/, ''),
       'http',
     ),
     serviceName: settings.string('distributed-tracing-service-name'),

@@ -1,8 +1,10 @@
 /** One unary gRPC call on its own connection, for infrequent calls to servers outside the cluster. */
+import type { LookupAddress } from 'node:dns';
 import { connect, isIP, type Socket } from 'node:net';
 import type { ConnectionOptions } from 'node:tls';
 import { GrpcClient, Status } from '@quorate/grpc-server';
 import { type EndpointUrl, isSecure } from '../config/urls.ts';
+import { answerWith } from '../transport/connection.ts';
 
 export interface GrpcRequestOptions {
   readonly dialTimeoutMs: number;
@@ -11,6 +13,8 @@ export interface GrpcRequestOptions {
   readonly metadata?: ReadonlyMap<string, string>;
   /** For `https` and `unixs` URLs. */
   readonly tls?: ConnectionOptions;
+  /** Of the URL's host. By default it is looked up. */
+  readonly addresses?: LookupAddress[] | undefined;
 }
 
 export class GrpcRequestError extends Error {
@@ -33,7 +37,7 @@ export function grpcRequest(
   options: GrpcRequestOptions,
 ): Promise<Uint8Array> {
   return new Promise((resolve, reject) => {
-    const socket = dial(url, options.tls);
+    const socket = dial(url, options);
     const host = isIP(url.host) === 6 ? `[${url.host}]` : url.host;
     const client = new GrpcClient(socket, {
       scheme: isSecure(url) ? 'https' : 'http',
@@ -62,9 +66,10 @@ export function grpcRequest(
   });
 }
 
-function dial(url: EndpointUrl, tls: ConnectionOptions | undefined): Socket {
+function dial(url: EndpointUrl, { tls, addresses }: GrpcRequestOptions): Socket {
   const { host, port, socketPath } = url;
-  const target = socketPath === null ? { host, port: Number(port) } : { path: socketPath };
+  const lookup = addresses && answerWith(addresses);
+  const target = socketPath === null ? { host, port: Number(port), lookup } : { path: socketPath };
   if (!isSecure(url)) return connect(target).setNoDelay();
   const name = isIP(host) === 0 ? { servername: host || 'localhost' } : {};
   const options = { ...target, ...name, ...tls, ALPNProtocols: ['h2'] };

@@ -14,6 +14,7 @@ import { isLogFile, LOG_LEVELS, type LoggerOptions } from '../config/log.ts';
 import { isSecretName, REDACTED, redactUrls } from '../diagnostics/redact.ts';
 import type { Logger, LogLevel } from '../env.ts';
 import { LogFile } from './log-file.ts';
+import { LossyOutput } from './lossy-output.ts';
 
 /** The log of a process, which can be adjusted while it runs. */
 export interface ProcessLogger extends Logger {
@@ -75,10 +76,20 @@ function openLogFile(path: string, { rotation = null }: LoggerOptions): LogFile 
 function standardOutput(name: string, format: LoggerOptions['format']): Output {
   const descriptor = name === 'stdout' ? 1 : 2;
   const isConsole = format === 'auto' ? isatty(descriptor) : format === 'console';
-  return (json) => {
+  const lineOf = (json: string): string => {
     const prefix = name === 'systemd/journal' ? `<${SYSLOG_PRIORITY[parseLine(json).level]}>` : '';
-    writeSync(descriptor, prefix + (isConsole ? toColumns(json) : json));
+    return prefix + (isConsole ? toColumns(json) : json);
   };
+  const noticeOf = (lines: number): string => {
+    const fields = { level: 'warn', ts: new Date().toISOString(), lines, msg: 'log lines were lost' };
+    return lineOf(`${JSON.stringify(fields)}\n`);
+  };
+  const output = new LossyOutput({ write: (bytes) => writeSync(descriptor, bytes), sleep }, noticeOf);
+  return (json) => output.write(lineOf(json), json.startsWith('{"level":"fatal"'));
+}
+
+function sleep(ms: number): void {
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
 }
 
 function writeToAll(outputs: readonly Output[], json: string): void {
@@ -86,7 +97,7 @@ function writeToAll(outputs: readonly Output[], json: string): void {
     try {
       output(json);
     } catch {
-      // A full pipe or disk may lose log lines, but must not stop the member.
+      // A full disk may lose log lines, but must not stop the member.
     }
   }
 }

@@ -1,7 +1,8 @@
 /** Sends traces to an OpenTelemetry collector, as OTLP over gRPC. A full queue drops spans. */
-import { ExportResultCode } from '@opentelemetry/core';
+import { promisify } from 'node:util';
+import { ExportResultCode, getStringFromEnv, parseKeyPairsIntoRecord } from '@opentelemetry/core';
 import { ProtobufTraceSerializer } from '@opentelemetry/otlp-transformer';
-import { resourceFromAttributes } from '@opentelemetry/resources';
+import { detectResources, envDetector, resourceFromAttributes } from '@opentelemetry/resources';
 import {
   AlwaysOnSampler,
   BatchSpanProcessor,
@@ -11,6 +12,7 @@ import {
 import type { TracingConfig } from '../config/tracing.ts';
 import { Tracing } from '../diagnostics/tracing.ts';
 import type { Env } from '../env.ts';
+import { HostResolver } from '../transport/host-resolver.ts';
 import { ThrottledLog } from '../transport/throttled-log.ts';
 import { grpcRequest } from './grpc-request.ts';
 
@@ -27,10 +29,18 @@ export interface TraceExport {
 
 export function startTraceExport(config: TracingConfig, env: Env): TraceExport {
   const log = new ThrottledLog(env, LOG_INTERVAL_MS);
+  const { collector } = config;
+  const metadata = headersFromEnvironment();
+  // Lookups that time out go on. One for each export would soon leave no thread to look up peers.
+  const resolver = new HostResolver(env);
+  const send = async (request: Uint8Array): Promise<void> => {
+    const addresses = await promisify(resolver.find).call(resolver, collector.host, TIMEOUTS.dialTimeoutMs);
+    await grpcRequest(collector, EXPORT_PATH, request, { ...TIMEOUTS, metadata, addresses });
+  };
   const exporter: SpanExporter = {
     export(spans, done) {
       const request = ProtobufTraceSerializer.serializeRequest(spans) ?? new Uint8Array();
-      grpcRequest(config.collector, EXPORT_PATH, request, TIMEOUTS).then(
+      send(request).then(
         () => done({ code: ExportResultCode.SUCCESS }),
         (error: Error) => {
           const hint = 'check that --distributed-tracing-address accepts OTLP over gRPC';
@@ -42,10 +52,12 @@ export function startTraceExport(config: TracingConfig, env: Env): TraceExport {
     async shutdown() {},
   };
   const provider = new TracerProvider({
-    resource: resourceFromAttributes({
-      'service.name': config.serviceName,
-      'service.instance.id': config.instanceId,
-    }),
+    resource: detectResources({ detectors: [envDetector] }).merge(
+      resourceFromAttributes({
+        'service.name': config.serviceName,
+        'service.instance.id': config.instanceId,
+      }),
+    ),
     // `Tracing` has already decided by the time it starts a span.
     sampler: new AlwaysOnSampler(),
     spanProcessors: [new BatchSpanProcessor({ exporter })],
@@ -55,4 +67,12 @@ export function startTraceExport(config: TracingConfig, env: Env): TraceExport {
     // The exporter has logged any failure.
     close: () => provider.shutdown().catch(() => {}),
   };
+}
+
+/** As OpenTelemetry's exporters take them: `NAME=VALUE,...`, percent-encoded. */
+function headersFromEnvironment(): Map<string, string> {
+  const text =
+    getStringFromEnv('OTEL_EXPORTER_OTLP_TRACES_HEADERS') ?? getStringFromEnv('OTEL_EXPORTER_OTLP_HEADERS');
+  const headers = Object.entries(parseKeyPairsIntoRecord(text));
+  return new Map(headers.map(([name, value]) => [name.toLowerCase(), value]));
 }

@@ -92,7 +92,7 @@ export function dial(url: string, protocol: Protocol, { tls = null, addresses }:
 }
 
 /** Answers asynchronously, as sockets expect. */
-function answerWith(addresses: LookupAddress[]): LookupFunction {
+export function answerWith(addresses: LookupAddress[]): LookupFunction {
   const { address, family } = addresses[0]!;
   return (_host, { all }, done) => queueMicrotask(() => done(null, all ? addresses : address, family));
 }
