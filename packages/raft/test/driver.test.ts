@@ -167,6 +167,36 @@ describe('driver', () => {
     expect(await driver.propose(add(1))).toBe(8);
   });
 
+  it('saves together what arrives during a write', async () => {
+    const saved: number[] = [];
+    let disk = Promise.resolve();
+    class SlowDisk extends MemoryDriverStorage {
+      override async save(step: SaveStep): Promise<void> {
+        await disk;
+        if (step.entries.length > 0) saved.push(step.entries.length);
+        super.save(step);
+      }
+    }
+    const cluster = new Cluster();
+    cluster.add(1n, [], new SlowDisk({ ...EMPTY_CONF, voters: [1n] }));
+    const driver = cluster.drivers.get(1n)!;
+    driver.campaign();
+    await cluster.settle();
+    let finishWrite = (): void => {};
+    disk = new Promise((resolve) => {
+      finishWrite = resolve;
+    });
+    const results = [];
+    for (let count = 0; count < 4; count += 1) {
+      results.push(driver.propose(add(1)));
+      await cluster.settle();
+    }
+    finishWrite();
+    expect(await Promise.all(results)).toEqual([1, 2, 3, 4]);
+    // The first entry is the new leader's own.
+    expect(saved).toEqual([1, 1, 3]);
+  });
+
   it('takes a failed write as final', async () => {
     class BrokenDisk extends MemoryDriverStorage {
       broken = false;

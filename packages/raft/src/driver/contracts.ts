@@ -4,7 +4,7 @@ import type { Ready } from '../ready.ts';
 import type { Storage } from '../storage.ts';
 import type { Snapshot } from '../types.ts';
 
-/** What has to become durable together, from one `Ready`. Thesis §3.8. */
+/** What has to become durable together, from one `Ready` or several. Thesis §3.8. */
 export type SaveStep = Pick<Ready, 'snapshot' | 'entries' | 'hardState' | 'mustSync'>;
 
 /** A log that can be written. Thesis §3.8. */
@@ -34,9 +34,12 @@ export interface Transport {
 export interface StateMachine<Result> {
   /** @param data what was proposed; a view that is valid during the call only */
   apply(data: Uint8Array): Result;
-  /** The whole state as bytes. */
+  /** The whole state as bytes, which must not change afterwards. */
   snapshot(): Uint8Array;
-  /** Replaces the whole state by what `snapshot` of some node returned. */
+  /**
+   * Replaces the whole state by what `snapshot` of some node returned.
+   * @param data also kept by the storage, so it must not be changed
+   */
   restore(data: Uint8Array): void;
 }
 

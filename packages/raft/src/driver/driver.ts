@@ -1,5 +1,5 @@
 /**
- * A ready-made host for `RawNode`. It batches the proposals of one event loop turn, writes the log in
+ * A ready-made host for `RawNode`. It batches the proposals that arrive during a write, writes the log in
  * parallel with replication, applies committed entries, and exposes proposals and reads as promises.
  *
  *     const driver = new RaftDriver({ node: { id: 1n, random }, storage, transport, machine });
@@ -27,6 +27,7 @@ import {
   type StateMachine,
   type Transport,
 } from './contracts.ts';
+import { GroupCommit } from './group-commit.ts';
 import { PendingRequests } from './pending-requests.ts';
 import { idOf, TAG_BYTES, tag } from './tag.ts';
 
@@ -63,7 +64,7 @@ export class RaftDriver<Result> {
   #snapshotAt: number;
   #conf: ConfState;
   #readyScheduled = false;
-  #writes: Promise<void> = Promise.resolve();
+  readonly #writes: GroupCommit<Ready>;
   #stopped: DriverError | null = null;
 
   constructor(config: DriverConfig<Result>) {
@@ -75,6 +76,7 @@ export class RaftDriver<Result> {
     this.#conf = snapshot?.meta.conf ?? storage.initialState().conf;
     this.#applied = snapshot?.meta.index ?? 0;
     this.#snapshotAt = this.#applied;
+    this.#writes = new GroupCommit(storage, (ready) => this.#onSaved(ready));
     this.#nonce = node.random(2 ** 32);
     const timeoutTicks = config.timeoutTicks ?? 50;
     this.#proposals = new PendingRequests(timeoutTicks);
@@ -115,7 +117,8 @@ export class RaftDriver<Result> {
 
   /**
    * Changes who is in the cluster (thesis chapter 4).
-   * @returns the configuration after the change was applied here
+   * @returns the configuration after the change was applied here. If that is a joint one, further changes
+   *   are refused until it has been left.
    * @throws DriverError
    */
   changeMembers(change: Omit<ConfChange, 'context'>): Promise<ConfState> {
@@ -142,6 +145,7 @@ export class RaftDriver<Result> {
 
   /** Hands leadership to `to` (thesis §3.10); see `RawNode.transferLeadership`. */
   transferLeadership(to: NodeId): TransferResult {
+    if (this.#stopped !== null) return { accepted: false, reason: 'no-leader' };
     const result = this.#node.transferLeadership(to);
     this.#scheduleReady();
     return result;
@@ -222,8 +226,11 @@ export class RaftDriver<Result> {
 
   #perform(ready: Ready): void {
     for (const message of ready.messages) this.#send(message);
-    this.#writes = this.#writes.then(() => this.#persist(ready)).catch((error: unknown) => this.#fail(error));
-    for (const entry of ready.committedEntries) this.#apply(entry);
+    this.#writes.add(ready).catch((error: unknown) => this.#fail(error));
+    for (const entry of ready.committedEntries) {
+      this.#apply(entry);
+      if (this.#stopped !== null) return;
+    }
     for (const read of ready.readStates) this.#confirmed.push(read);
     for (const context of ready.droppedReads) {
       this.#reads.reject(context, new DriverError('UNAVAILABLE', 'leadership moved; read again'));
@@ -232,11 +239,7 @@ export class RaftDriver<Result> {
     this.#serveReads();
   }
 
-  async #persist(ready: Ready): Promise<void> {
-    if (this.#stopped !== null) return;
-    if (ready.snapshot !== null || ready.entries.length > 0 || ready.hardState !== null) {
-      await this.#config.storage.save(ready);
-    }
+  #onSaved(ready: Ready): void {
     if (this.#stopped !== null) return;
     for (const message of ready.messagesAfterPersist) this.#send(message);
     this.#node.persisted(ready.sequence);
@@ -314,6 +317,7 @@ export class RaftDriver<Result> {
   #end(error: DriverError): void {
     if (this.#stopped !== null) return;
     this.#stopped = error;
+    this.#writes.dropWaiting();
     this.#proposals.rejectAll(error);
     this.#changes.rejectAll(error);
     this.#reads.rejectAll(error);
