@@ -63,6 +63,7 @@ const MAX_READ_ATTEMPTS = 3;
 
 /**
  * Opens a store synchronously. The caller then applies the log entries after `appliedIndex`.
+ * The folder is not locked: the caller must see to it that only one store has it open, or writes are lost.
  * @throws BackendError when the files cannot be opened or are damaged
  */
 export function openStore(options: StoreOptions): MvccStore {
@@ -81,6 +82,7 @@ export class MvccStore implements Store {
   readonly #fatalListeners: ((error: Error) => void)[] = [];
   #fatalError: Error | null = null;
   readonly #slot: TransactionSlot;
+  #closing: Promise<void> | null = null;
   #closed = false;
   #sink: StoreSink | null = null;
   #sinks = 0;
@@ -104,6 +106,7 @@ export class MvccStore implements Store {
       monotonicMs,
       flush: (done) => this.flushHeads(done),
       onCommit: (transaction) => this.#onCommit(transaction),
+      onFree: () => this.#flusher.afterTransaction(),
     });
     const backend =
       'backend' in storage ? storage.backend : lmdbBackend(this.#lmdbOptions(storage.directory));
@@ -140,6 +143,7 @@ export class MvccStore implements Store {
       port: this.#port,
       limits: this.limits,
       replayed,
+      isInTransaction: () => this.#slot.isOpen,
       fatal: (error) => this.#fatal(error),
       reopen: () => this.#reopenBackend().openReader(),
     });
@@ -187,6 +191,7 @@ export class MvccStore implements Store {
 
   begin(index: number, term: number): WriteTransaction {
     assert(index > this.appliedIndex, 'entries are applied in order and once', index, this.appliedIndex);
+    if (this.#closing !== null) throw this.#fatalError ?? new StoreClosedError('the store is closed');
     if (this.#installing)
       throw new StoreBusyError("another member's state is about to take the place of this one");
     this.#flusher.admit();
@@ -528,7 +533,12 @@ export class MvccStore implements Store {
     for (const callback of this.#afterInstall.splice(0)) callback();
   }
 
-  async close(): Promise<void> {
+  close(): Promise<void> {
+    this.#closing ??= this.#close();
+    return this.#closing;
+  }
+
+  async #close(): Promise<void> {
     this.#slot.discard();
     this.#sink?.abort();
     if (this.#installing && this.#fatalError === null) {

@@ -28,6 +28,8 @@ export interface TransactionSlotOptions {
   /** Leaves both active memtables without changes. */
   readonly flush: (done: Done) => void;
   readonly onCommit: (transaction: StoreTransaction) => void;
+  /** A transaction has been committed, aborted or suspended. */
+  readonly onFree: () => void;
 }
 
 type Unfinished = { readonly index: number } & (
@@ -40,7 +42,7 @@ export class TransactionSlot implements TransactionHost {
   readonly limits: StoreLimits;
   readonly monotonicMs: () => number;
   readonly #options: TransactionSlotOptions;
-  #isOpen = false;
+  #open: StoreTransaction | null = null;
   #unfinished: Unfinished | null = null;
 
   constructor(options: TransactionSlotOptions) {
@@ -50,18 +52,20 @@ export class TransactionSlot implements TransactionHost {
   }
 
   get isOpen(): boolean {
-    return this.#isOpen;
+    return this.#open !== null;
   }
 
   /** See `Store.begin`. */
   begin(view: ReadView, index: number, term: number): StoreTransaction {
-    assert(!this.#isOpen, 'one write transaction at a time');
+    assert(this.#open === null, 'one write transaction at a time');
     const unfinished = this.#unfinished?.index === index ? this.#unfinished : null;
     if (unfinished?.state === 'flushing') throw new StoreBusyError('a long transaction waits for a flush');
     this.#unfinished = null;
-    this.#isOpen = true;
-    if (unfinished?.state === 'suspended') return unfinished.transaction.resume();
-    return new StoreTransaction(this, view, unfinished && new PrivateMemtables(view), index, term);
+    this.#open =
+      unfinished?.state === 'suspended'
+        ? unfinished.transaction.resume()
+        : new StoreTransaction(this, view, unfinished && new PrivateMemtables(view), index, term);
+    return this.#open;
   }
 
   run<Result>(transaction: StoreTransaction, steps: Steps<Result>): Result {
@@ -95,8 +99,8 @@ export class TransactionSlot implements TransactionHost {
 
   #suspend(transaction: StoreTransaction): void {
     transaction.suspend();
-    this.#isOpen = false;
     this.#unfinished = { index: transaction.index, state: 'suspended', transaction };
+    this.end(null);
   }
 
   #restart(transaction: StoreTransaction): void {
@@ -112,12 +116,14 @@ export class TransactionSlot implements TransactionHost {
   }
 
   end(committed: StoreTransaction | null): void {
-    this.#isOpen = false;
+    this.#open = null;
     if (committed !== null) this.#options.onCommit(committed);
+    this.#options.onFree();
   }
 
   /** Gives up an unfinished transaction, because the store is replaced or closed. */
   discard(): void {
+    this.#open?.abort();
     this.#unfinished = null;
   }
 }

@@ -280,7 +280,8 @@ export interface WriteTransaction {
   /** Makes revisions below `revision` unreadable on commit. Physical removal follows in the background. */
   compact(revision: number): void;
   /**
-   * @param fold called with the changes before any flush can start, to update `StoreOptions.flushRow`
+   * @param fold called with the changes before any flush can start, to update `StoreOptions.flushRow`.
+   *   The commit holds even if it throws.
    * @returns the changes, or null if no key changed
    */
   commit(fold?: (batch: EventBatch | null) => void): EventBatch | null;
@@ -300,7 +301,8 @@ export interface Store {
 
   /**
    * Begins or resumes the transaction of log entry `index`. Every entry needs one, even if it changes
-   * nothing.
+   * nothing. End it in the same turn: while it is open, reads see its changes and nothing is flushed.
+   * @throws StoreClosedError once `close` has been called
    * @throws StoreBusyError when the memtables are full, or a long transaction waits for their flush
    */
   begin(index: number, term: number): WriteTransaction;
@@ -316,6 +318,7 @@ export interface Store {
    * Reads a range at a fixed revision. Small ranges complete synchronously; large ones yield every 2 ms.
    * Fails with `FutureRevisionError` or `CompactedError`, the latter also if it outlasts a compaction by
    * `overtakenReadMs`. A read of the current revision is first started again, twice at most.
+   * @param options its bytes must not change until `done` is called, here and in the other reads that yield
    * @param caller once it is cancelled, a read that has yielded fails with `ReadCancelledError`
    */
   range(options: RangeOptions, done: Callback<RangeResult>, caller?: Cancellable): void;
@@ -418,7 +421,9 @@ export interface Store {
   install(sink: SnapshotSink, done: Done): void;
   /** Makes everything applied so far durable. */
   flush(done: Done): void;
-  /** Flushes and closes. */
+  /**
+   * Aborts an open transaction, flushes and closes. Until then, the writer's thread keeps the process alive.
+   */
   close(): Promise<void>;
   /** Subscribes to unrecoverable failures (a failed commit or sync), after which the member must stop. */
   onFatal(listener: (error: Error) => void): void;

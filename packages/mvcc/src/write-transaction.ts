@@ -248,12 +248,19 @@ export class StoreTransaction implements WriteTransaction, WriteCounts {
     this.#open = false;
     this.#host.undo.clear();
     const batch = this.changeCount === 0 ? null : this.#batch();
-    fold?.(batch);
+    try {
+      fold?.(batch);
+    } finally {
+      this.#finish();
+    }
+    return batch;
+  }
+
+  #finish(): void {
     const view = this.#view;
     for (const [table, key, value] of this.#meta) view.meta.apply(table, key, value);
     view.compactRevision = view.records.compactRevision = this.#compactRevision;
     this.#host.end(this);
-    return batch;
   }
 
   #batch(): EventBatch {

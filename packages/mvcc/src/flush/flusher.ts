@@ -29,6 +29,8 @@ export interface FlushOptions extends StoreOptions {
   readonly limits: StoreLimits;
   /** Records that startup found beyond the head watermark. */
   readonly replayed: number;
+  /** Whether the memtables may hold changes that are not committed. */
+  readonly isInTransaction: () => boolean;
   readonly fatal: (error: Error) => void;
   /** Opens a reader on the current generation of the file. */
   readonly reopen: () => BackendReader;
@@ -66,6 +68,8 @@ export class Flusher {
   #failed: Error | null = null;
   /** See `StoreOptions.quietStart`. */
   #hasAdvanced = false;
+  /** `advance` was called during a transaction. */
+  #isAdvanceOwed = false;
   #closing = false;
   /** Set while a snapshot replaces this state. No new work starts. */
   #replaced = false;
@@ -148,9 +152,14 @@ export class Flusher {
     this.#removal.stop();
   }
 
+  afterTransaction(): void {
+    if (this.#isAdvanceOwed) this.advance();
+  }
+
   /** Starts whatever is due. */
   advance(): void {
-    if (this.#failed !== null || this.#closing || this.#replaced) return;
+    this.#isAdvanceOwed = this.#options.isInTransaction();
+    if (this.#isAdvanceOwed || this.#failed !== null || this.#closing || this.#replaced) return;
     this.#hasAdvanced = true;
     const compactRevision = this.#keptRevision;
     const removalNeedsHeads = compactRevision > Math.max(this.#removal.finished, this.#heads.watermark);
