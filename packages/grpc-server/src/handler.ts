@@ -103,7 +103,7 @@ export interface StreamCall extends CallContext {
   writeParts?(parts: readonly Uint8Array[], onSent?: () => void): boolean;
   /** Bytes queued and not yet taken by the socket. */
   readonly queuedBytes: number;
-  /** Runs once per `write() === false`, when the queue is empty again. */
+  /** Runs `listener` once, when the queue is empty again. It replaces a listener that has not run yet. */
   onDrain(listener: () => void): void;
   /** Ends the call. With no status given it ends OK. Later writes are ignored. */
   end(status?: Status, message?: string): void;
@@ -122,7 +122,11 @@ export interface StreamListener {
 
 export interface UnaryHandler {
   readonly kind: 'unary';
-  /** @param request the message bytes: valid only until `handle` returns; copy what outlives it */
+  /**
+   * Must not throw.
+   * @param request the message bytes: valid only until `handle` returns. Copy what outlives it, as a response
+   *   does.
+   */
   handle(request: Uint8Array, call: UnaryCall): void;
 }
 

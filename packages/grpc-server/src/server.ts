@@ -82,7 +82,8 @@ class TransportServer implements GrpcServer, ConnectionHost {
   #dirty: Connection[] = [];
   #ticking: { cancel(): void } | undefined;
   #closing = false;
-  #onAllClosed: (() => void) | undefined;
+  /** One for each `close` that waits. */
+  readonly #onAllClosed: (() => void)[] = [];
 
   constructor(options: GrpcServerOptions) {
     this.#options = options;
@@ -166,7 +167,7 @@ class TransportServer implements GrpcServer, ConnectionHost {
     this.counters.connections--;
     this.#sharedGauges?.sync();
     if (end !== undefined) this.#options.onConnectionEnd?.({ peer: connection.peer.address, ...end });
-    if (this.#connections.size === 0) this.#onAllClosed?.();
+    if (this.#connections.size === 0) for (const resolve of this.#onAllClosed.splice(0)) resolve();
   }
 
   refused(reason: RefusalReason, { address }: PeerInfo): void {
@@ -336,10 +337,10 @@ class TransportServer implements GrpcServer, ConnectionHost {
             connection.destroy();
           }
         });
-        this.#onAllClosed = () => {
+        this.#onAllClosed.push(() => {
           deadline.cancel();
           resolve();
-        };
+        });
       });
     }
     this.#ticking?.cancel();

@@ -279,8 +279,8 @@ export class WriteAheadLog implements Wal {
     const waiting = this.#inFlight.flatMap((batch) => batch.callbacks);
     this.#inFlight = [];
     this.#pendingBytes = 0;
-    this.#onFatal(this.#failure);
-    runAll(waiting, this.#failure);
+    const failure = this.#failure;
+    runAll([() => this.#onFatal(failure), ...waiting], failure);
   }
 }
 

@@ -4,6 +4,26 @@ import { withReadAhead } from '../read-ahead.ts';
 import type { BoltSource } from '../source.ts';
 import type { BoltSink } from '../writer.ts';
 
+/** Once a descriptor is closed, its number may stand for another file. */
+class Descriptor {
+  #number: number | null;
+
+  constructor(number: number) {
+    this.#number = number;
+  }
+
+  get number(): number {
+    if (this.#number === null) throw new Error('the file is closed');
+    return this.#number;
+  }
+
+  close(): void {
+    const number = this.#number;
+    this.#number = null;
+    if (number !== null) closeSync(number);
+  }
+}
+
 export interface BoltFileHandle extends Required<BoltSource> {
   close(): void;
 }
@@ -14,8 +34,8 @@ export interface BoltFileHandle extends Required<BoltSource> {
  * @throws the system's error
  */
 export function openFile(path: string, sizeBytes?: number): BoltFileHandle {
-  const descriptor = openSync(path, 'r');
-  const size = Math.min(fstatSync(descriptor).size, sizeBytes ?? Number.POSITIVE_INFINITY);
+  const file = new Descriptor(openSync(path, 'r'));
+  const size = Math.min(fstatSync(file.number).size, sizeBytes ?? Number.POSITIVE_INFINITY);
   const readerOf = (bufferOf: (bytes: number) => ArrayBufferLike): BoltSource['read'] =>
     withReadAhead((offset, length) => {
       const wanted = Math.max(0, Math.min(length, size - offset));
@@ -23,7 +43,7 @@ export function openFile(path: string, sizeBytes?: number): BoltFileHandle {
       const bytes = new Uint8Array(bufferOf(wanted), 0, wanted);
       let filled = 0;
       while (filled < wanted) {
-        const count = readSync(descriptor, bytes, filled, wanted - filled, offset + filled);
+        const count = readSync(file.number, bytes, filled, wanted - filled, offset + filled);
         if (count === 0) return bytes.subarray(0, filled);
         filled += count;
       }
@@ -39,7 +59,7 @@ export function openFile(path: string, sizeBytes?: number): BoltFileHandle {
         return buffer;
       });
     },
-    close: () => closeSync(descriptor),
+    close: () => file.close(),
   };
 }
 
@@ -51,15 +71,15 @@ export interface BoltFileSink extends BoltSink {
 
 /** A new file of mode 0600. @throws the system's error, also when the name exists */
 export function createFile(path: string): BoltFileSink {
-  const descriptor = openSync(path, 'wx', 0o600);
+  const file = new Descriptor(openSync(path, 'wx', 0o600));
   return {
     write(bytes, offset) {
       let written = 0;
       while (written < bytes.length)
-        written += writeSync(descriptor, bytes, written, bytes.length - written, offset + written);
+        written += writeSync(file.number, bytes, written, bytes.length - written, offset + written);
     },
-    truncate: (size) => ftruncateSync(descriptor, size),
-    sync: () => fsyncSync(descriptor),
-    close: () => closeSync(descriptor),
+    truncate: (size) => ftruncateSync(file.number, size),
+    sync: () => fsyncSync(file.number),
+    close: () => file.close(),
   };
 }

@@ -84,7 +84,9 @@ export class RequestMetadata implements Metadata {
 export function encodeFields(fields: ResponseFields): FieldPair[] {
   return fields.map(([name, value]) => {
     const text = typeof value === 'string' ? value : Buffer.from(value).toString('base64').replace(/=+$/, '');
-    const isOurs = name.startsWith('grpc-') || name === 'content-type' || reserved.has(name);
+    // The details of an error are the one field of gRPC's own that comes from the application.
+    const isGrpc = name.startsWith('grpc-') && name !== 'grpc-status-details-bin';
+    const isOurs = isGrpc || name === 'content-type' || reserved.has(name);
     if (
       isOurs ||
       name !== name.toLowerCase() ||

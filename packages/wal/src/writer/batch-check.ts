@@ -14,7 +14,7 @@ export function checkBatch({ entries, hardState, snapshotMarker: marker }: WalBa
   if (hardState !== null) {
     checkCounter('term of the hard state', hardState.term);
     checkCounter('commit index of the hard state', hardState.commit);
-    if (hardState.vote < 0n || hardState.vote > MAX_VOTE) {
+    if (typeof hardState.vote !== 'bigint' || hardState.vote < 0n || hardState.vote > MAX_VOTE) {
       throw new RangeError(`the vote ${hardState.vote} is not a 64-bit id`);
     }
   }
@@ -34,6 +34,8 @@ export function checkBatch({ entries, hardState, snapshotMarker: marker }: WalBa
     checkCounter('term of an entry', entry.term);
     if (entry.type !== 0 && entry.type !== 1)
       throw new RangeError(`entry ${entry.index} has type ${entry.type}`);
+    if (!ArrayBuffer.isView(entry.data))
+      throw new RangeError(`the data of entry ${entry.index} are not bytes`);
     bytes += entry.data.length + 16;
     if (entry.data.length > MAX_ENTRY_BYTES || bytes > MAX_BATCH_BYTES) {
       throw new RangeError(`a batch holds at most ${MAX_ENTRY_BYTES} bytes`);
