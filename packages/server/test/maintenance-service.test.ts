@@ -277,18 +277,18 @@ describe('Defragment', () => {
     expect((await call(handlers(), KV.Range, { key: text('same') })).count).toBe(1n);
   });
 
-  test.each([0, 1])(
-    'case-18 is refused if its copy would fill the disk, after %i checks found room',
-    async (passes) => {
-      let checks = 0;
-      running = await runMember();
-      const services = createServices(running.member, { wouldCopyFillDisk: () => checks++ >= passes });
-      expect(await callBytes(services.handlers, Defragment.path, new Uint8Array(0))).toMatchObject({
-        message: 'the disk has no room for a copy of the database',
-      });
-      services.close();
-    },
-  );
+  test('case-18 is refused if its copy would fill the disk, unless a compaction just before makes it fit', async () => {
+    running = await runMember();
+    const { store } = running.member;
+    const wouldCopyFillDisk = () => store.sizes().inUseBytes > 2_000_000;
+    const services = createServices(running.member, { wouldCopyFillDisk });
+    const defragment = () => callBytes(services.handlers, Defragment.path, new Uint8Array(0));
+    for (let index = 0; index < 40; index++) await put('same', new Uint8Array(100_000).fill(index));
+    expect(await defragment()).toMatchObject({ message: 'the disk has no room for a copy of the database' });
+    await call(handlers(), KV.Compact, { revision: BigInt(store.revision) });
+    expect(await defragment()).toMatchObject({ status: 0 });
+    services.close();
+  });
 });
 
 describe('MemberList', () => {

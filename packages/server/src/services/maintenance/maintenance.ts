@@ -106,12 +106,8 @@ export function maintenanceHandlers(
   }
 
   function defragment(_request: unknown, call: UnaryCall): void {
+    // The store asks once it has removed what was compacted, which may be what makes the copy fit.
     const checkRoom = (): Error | null => (wouldCopyFillDisk() ? new NoRoomForCopyError() : null);
-    const refusal = checkRoom();
-    if (refusal !== null) {
-      fail(call, refusal);
-      return;
-    }
     const ended = onDefragment();
     store.defragment((error) => {
       ended(error === null);
