@@ -325,8 +325,9 @@ export class PeerNetwork implements Network {
     return new Peer(context, {
       onDrop: () => this.#drop(to),
       onRemoved: () => {
-        // A remote's membership is unverified, so it cannot make this member stop.
-        if (this.#removalReported || !this.#members.has(to)) return;
+        // A remote's membership is unverified, so it cannot make this member stop. Nor can a removed member,
+        // which is still dialled for a moment: it may have been forced into a cluster of its own.
+        if (this.#removalReported || !this.#members.has(to) || this.#options.isRemoved(to)) return;
         this.#removalReported = true;
         this.#options.onRemoved?.(to);
       },

@@ -193,6 +193,22 @@ describe('strangers', () => {
     }
   });
 
+  test('the word of a member that has itself been removed does not count', async () => {
+    const told: bigint[] = [];
+    let refusals = 0;
+    const isRemoved = (id: bigint): boolean => id === 1n && ++refusals > 0;
+    const host = await openPeer(3n, { isRemoved });
+    try {
+      one = await openPeer(1n, { isRemoved: (id) => id === 3n, onRemoved: (by) => told.push(by) });
+      one.setPeers(new Map([[3n, [urlOf(host)]]]));
+      // More than one attempt of each channel, so that an answer has been read.
+      await until(() => refusals > 4);
+      expect(told).toEqual([]);
+    } finally {
+      await host.close();
+    }
+  });
+
   test('the word of another cluster that we were removed does not count', async () => {
     const told: bigint[] = [];
     one = await openPeer(REMOVED, { clusterId: 5n, onRemoved: (by) => told.push(by) });
