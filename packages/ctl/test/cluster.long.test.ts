@@ -104,8 +104,10 @@ describe.each(kinds)('a cluster of three: %s', (kind) => {
     expect(await refusal(free)).toContain('is a learner');
     const learners = async () => (await list()).filter((row) => row[5] === 'true').map(([id]) => id!);
     const [old] = await learners();
+    expect((await ctl('member', 'replace', 'spare', free)).stderr).toContain(`member promote ${old}`);
     expect(await ctl('member', 'replace', old!, free, '--name=spare', '--wait=1s')).toMatchObject({
       code: 0,
+      stdout: expect.stringContaining('It stays a learner'),
       stderr: '',
     });
     const [successor] = await learners();

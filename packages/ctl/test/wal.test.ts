@@ -1,5 +1,5 @@
 /** wal verify and wal dump on intact, damaged and torn logs written by the real WAL. */
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { nodeDisk, openWalInline } from '@quorate/wal';
@@ -86,6 +86,18 @@ describe('quoratectl wal', () => {
       expect(outcome.stdout).toContain(`in ${file} at byte `);
       expect(outcome.stderr).toBe(`Error: the log in ${join(data, 'wal')} is corrupt\n`);
     }
+  });
+
+  test("etcd's log is not called corrupt", async () => {
+    const foreign = join(data, 'etcd');
+    mkdirSync(foreign);
+    writeFileSync(join(foreign, '0000000000000000-0000000000000000.wal'), 'records');
+    const outcome = await ours({ args: ['wal', 'verify', foreign] });
+    expect(outcome).toMatchObject({
+      code: 6,
+      stdout: '',
+      stderr: expect.stringContaining('of an etcd server'),
+    });
   });
 
   test('no log, wrong arguments', async () => {

@@ -61,10 +61,15 @@ export const replace: Run = async (context, { args, flags }) => {
     );
   });
   const id = added.member?.ID ?? 0n;
-  say(`Added member ${hex(id)} as learner. Start it now, with an empty data folder and:`);
+  say(
+    `Added member ${hex(id)} as learner. Start it now, with an empty data folder (and --wal-dir, if any) and:`,
+  );
   say('');
   say(startEnvironment(name, id, peerURLs, added.members));
-  if (target.isLearner) return;
+  if (target.isLearner) {
+    say(`It stays a learner, like the old one. 'quoratectl member promote ${hex(id)}' makes it a voter.`);
+    return;
+  }
   await promoteWhenReady(context, client, id, flags.durationMs('wait'));
   say(`Promoted member ${hex(id)}: the replacement is done`);
 };
@@ -89,7 +94,13 @@ async function addWhenHealthy(
 function find(members: readonly wire.Member[], word: string): wire.Member {
   const found = members.filter((member) => member.name === word || hex(member.ID) === word);
   const [only] = found;
-  if (only === undefined) throw badArgs(`no member has the name or ID ${JSON.stringify(word)}`);
+  if (only === undefined) {
+    const added = members.find(({ name, isLearner }) => isLearner && name === '');
+    const hint =
+      added &&
+      `; if a replacement was interrupted, start its learner and run 'quoratectl member promote ${hex(added.ID)}'`;
+    throw badArgs(`no member has the name or ID ${JSON.stringify(word)}${hint ?? ''}`);
+  }
   if (found.length > 1) throw badArgs(`several members are called ${JSON.stringify(word)}: give the ID`);
   return only;
 }

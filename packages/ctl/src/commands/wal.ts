@@ -2,7 +2,7 @@
  * wal verify and wal dump: read a member's write-ahead log without changing it. On a running member, a write
  * in progress may be reported as torn.
  */
-import { existsSync } from 'node:fs';
+import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { DiskError, describeVerification, dumpWal, verifyWal, type WalVerification } from '@quorate/wal';
 import type { CommandLine, Run } from '../command.ts';
@@ -40,11 +40,26 @@ function logDirectory(command: string, { args }: CommandLine): string {
 }
 
 function reading<T>(directory: string, read: () => T): T {
+  if (holdsEtcdLog(directory))
+    throw new CommandError(
+      ExitCode.IO,
+      `${directory} holds the log of an etcd server, which has another format`,
+    );
   try {
     return read();
   } catch (error) {
     if (!(error instanceof DiskError)) throw error;
     throw new CommandError(ExitCode.IO, `cannot read ${directory} (${error.message})`, { cause: error });
+  }
+}
+
+/** It must not be called corrupt, with the advice to move its files away. */
+function holdsEtcdLog(directory: string): boolean {
+  try {
+    return readdirSync(directory).some((name) => /^[0-9a-f]{16}-[0-9a-f]{16}\.wal$/.test(name));
+  } catch {
+    // Reading the log reports that.
+    return false;
   }
 }
 

@@ -14,7 +14,7 @@ import type { Recovered, Wal, WalBatch } from '@quorate/wal';
 import { bootstrapEntries } from '../cluster/bootstrap.ts';
 import { clusterVersionOf, compareVersions, parseVersion } from '../cluster/cluster-version.ts';
 import { forceNewCluster } from '../cluster/force-new.ts';
-import type { Members } from '../cluster/members.ts';
+import { type Members, readRestoredFor } from '../cluster/members.ts';
 import type { PlannedCluster } from '../cluster/plan.ts';
 import type { Env } from '../env.ts';
 import { completion } from '../errors.ts';
@@ -91,14 +91,28 @@ export async function forceSingleMember(
   return forced.hardState;
 }
 
+function mismatch(folder: DataFolder, what: string): DataFolderError {
+  return new DataFolderError(
+    'inconsistent',
+    `log and store do not belong together (${what}); ` +
+      `one of ${folder.walDirectory} and ${folder.storeDirectory} was lost or replaced: restore both or start anew`,
+  );
+}
+
+/** Call it before a log is created. The store comes second, so a first start never leaves it alone. */
+export function checkNoStore({ disk }: World, folder: DataFolder): void {
+  if (disk.list(folder.storeDirectory).some((name) => name.endsWith('.mdb')))
+    throw mismatch(folder, 'there is a store but no log: check --wal-dir');
+}
+
+export function checkRestoredFor({ clusterId }: MemberIdentity, store: Store, folder: DataFolder): void {
+  if ((readRestoredFor(store) ?? clusterId) !== clusterId)
+    throw mismatch(folder, 'the store was restored for another cluster than that of the log');
+}
+
 export function checkLogMatchesStore(wal: Wal, recovered: Recovered, store: Store, folder: DataFolder): void {
   const { appliedIndex } = store;
-  const problem = (what: string) =>
-    new DataFolderError(
-      'inconsistent',
-      `log and store do not belong together (${what}); ` +
-        `one of ${folder.walDirectory} and ${folder.storeDirectory} was lost or replaced: restore both or start anew`,
-    );
+  const problem = (what: string) => mismatch(folder, what);
   if (recovered.created && appliedIndex > 0) {
     throw problem(`the log is new, the store has applied entry ${appliedIndex}`);
   }

@@ -36,6 +36,8 @@ import { limitsOf, type MemberConfig, type MemberIdentity, type World } from './
 import {
   bootstrap,
   checkLogMatchesStore,
+  checkNoStore,
+  checkRestoredFor,
   checkVersion,
   finishInstall,
   forceSingleMember,
@@ -78,6 +80,7 @@ export async function startMember(
     failpoint('startAfterLock');
     const walFailed = new Listeners<Error>();
     const found = hasLog(world, folder.walDirectory);
+    if (!found) checkNoStore(world, folder);
     const planned = found ? null : await plannedCluster(config, world);
     const owner = planned ?? PLACEHOLDER_IDENTITY;
     const { wal, recovered } = await openLog(config, world, folder, owner, (error) => walFailed.emit(error));
@@ -111,10 +114,11 @@ export async function startMember(
     stateHash.reload(store);
     const members = new Members(store);
     const restarted = await finishInstall(config, world, wal, recovered, store, members);
+    checkLogMatchesStore(wal, recovered, store, folder);
+    checkRestoredFor(identity, store, folder);
     // If the previous start died right after creating the log, the log is empty and planning is repeated.
     const cluster = planned ?? (wal.lastIndex() > 0 ? null : await plannedCluster(config, world, identity));
     if (cluster !== null) checkOwner(identity, cluster, folder);
-    checkLogMatchesStore(wal, recovered, store, folder);
     if (members.isRemoved(identity.memberId)) throw new MemberRemovedError();
     checkVersion(members);
     failpoint('startBeforeBootstrap');

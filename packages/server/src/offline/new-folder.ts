@@ -11,7 +11,7 @@ import { type ConfState, EMPTY_CONF, NONE } from '@quorate/raft';
 import { nodeDisk, openWalInline } from '@quorate/wal';
 import type { InitialCluster } from '../cluster/bootstrap.ts';
 import { encodeLogMetadata } from '../cluster/log-metadata.ts';
-import { unstartedMember, writeInitialMembers } from '../cluster/members.ts';
+import { unstartedMember, writeInitialMembers, writeRestoredFor } from '../cluster/members.ts';
 import { completion } from '../errors.ts';
 import {
   type DataFolder,
@@ -49,14 +49,16 @@ export function makeFolder(
 ): Promise<SnapshotInfo> {
   return fillFolder(target, async (folder) => {
     const conf = { ...EMPTY_CONF, voters: cluster.members.map(({ id }) => id) };
+    let { clusterId } = cluster;
     const built = await createStore(folder.storeDirectory, contents.sizeBytes, async (builder) => {
       const filled = await contents.fill(builder);
       writeInitialMembers(builder, cluster.members.map(unstartedMember), conf);
+      clusterId = contents.clusterId?.() ?? clusterId;
+      writeRestoredFor(builder, clusterId);
       return filled;
     });
     const last = await contents.continue?.(folder.storeDirectory);
     const info = last === undefined ? built : { ...built, appliedIndex: last.index, appliedTerm: last.term };
-    const clusterId = contents.clusterId?.() ?? cluster.clusterId;
     await writeLog(folder.walDirectory, { ...cluster, clusterId }, conf, info);
     return info;
   });
@@ -65,14 +67,19 @@ export function makeFolder(
 /** Runs `fill` on a new, locked folder that no server starts from until it has succeeded. */
 export async function fillFolder<T>(target: NewFolder, fill: (folder: DataFolder) => Promise<T>): Promise<T> {
   const { dataDirectory, walDirectory } = target;
+  const unfinished = `${dataDirectory}/${RESTORE_MARKER}`;
   const existed = existsSync(dataDirectory);
-  if (existed && !isEmptyFolder(dataDirectory))
-    throw new OfflineError('bad-target', `data-dir "${dataDirectory}" not empty or could not be read`);
+  if (existed && !isEmptyFolder(dataDirectory)) {
+    const hint = existsSync(unfinished) ? ': another restore is running, or was interrupted' : '';
+    throw new OfflineError('bad-target', `data-dir "${dataDirectory}" not empty or could not be read${hint}`);
+  }
   if (walDirectory !== null && existsSync(walDirectory))
-    throw new OfflineError('bad-target', `wal-dir "${walDirectory}" exists`);
+    throw new OfflineError(
+      'bad-target',
+      `wal-dir "${walDirectory}" exists: move it aside, or name a new folder inside it`,
+    );
   const { log } = OFFLINE_ENV;
   const folder = openDataFolder({ directory: dataDirectory, walDirectory }, nodeDisk, () => null, log);
-  const unfinished = `${dataDirectory}/${RESTORE_MARKER}`;
   try {
     const mark = nodeDisk.open(unfinished, 'create');
     mark.sync();

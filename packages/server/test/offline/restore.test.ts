@@ -32,6 +32,7 @@ import {
   snapshotStatus,
 } from '../../src/offline/index.ts';
 import { makeFolder } from '../../src/offline/new-folder.ts';
+import { runMember } from '../support/running-member.ts';
 import { writeBolt } from './etcd-files.ts';
 
 let folder: string;
@@ -265,6 +266,24 @@ describe('restore', () => {
     await restoreSnapshot(given);
     const elsewhere = options({ walDirectory: folder });
     await expect(restoreSnapshot(elsewhere)).rejects.toThrow(`wal-dir "${folder}" exists`);
+  });
+
+  test('a restored store starts neither with the old log nor without one', async () => {
+    const walDirectory = join(folder, 'old-log');
+    const old = await runMember({ walDirectory });
+    await old.stop();
+    const origin = open(join(folder, 'new-store'));
+    origin.begin(1, 1).commit();
+    const snapshotPath = join(folder, 'new.db');
+    writeFileSync(snapshotPath, withTrailer(await imageOf(origin)));
+    await origin.close();
+    const { dataDirectory } = options();
+    await restoreSnapshot(options({ dataDirectory, snapshotPath }));
+    await expect(runMember({ dataDirectory, walDirectory })).rejects.toThrow('restored for another cluster');
+    const absent = join(folder, 'no-log');
+    await expect(runMember({ dataDirectory, walDirectory: absent })).rejects.toThrow('a store but no log');
+    expect(readdirSync(absent)).toEqual([]);
+    await (await runMember({ dataDirectory })).stop();
   });
 
   test('flags that contradict each other are refused', async () => {
