@@ -7,6 +7,7 @@ import { createRequire } from 'node:module';
  * that time the process would keep its ports and its data folder.
  */
 export function exitAtOnce(status: number): never {
+  restoreOutput();
   try {
     const libc = (createRequire(import.meta.url)('koffi') as typeof import('koffi')).load(null);
     libc.func('void _exit(int status)')(status);
@@ -14,4 +15,22 @@ export function exitAtOnce(status: number): never {
     // The package is optional, and cannot be loaded without a free file descriptor.
   }
   process.exit(status);
+}
+
+/** Re-raises the signal so that the parent sees the cause. That would not end PID 1 of a container. */
+export function endBySignal(name: NodeJS.Signals): void {
+  if (process.pid === 1) exitAtOnce(0);
+  restoreOutput();
+  process.removeAllListeners(name);
+  process.kill(process.pid, name);
+}
+
+/**
+ * Node makes its pipes non-blocking, and undoes that only in `process.exit`. The next command of a script
+ * would fail to write to them.
+ */
+function restoreOutput(): void {
+  for (const stream of [process.stdout, process.stderr]) {
+    (stream as { _handle?: { setBlocking?(isBlocking: boolean): void } })._handle?.setBlocking?.(true);
+  }
 }

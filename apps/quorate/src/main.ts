@@ -24,7 +24,7 @@ import {
   versionText,
 } from '@quorate/server';
 import { STARTED_CHANNEL } from './compiled-code.ts';
-import { exitAtOnce } from './exit.ts';
+import { endBySignal, exitAtOnce } from './exit.ts';
 import { handleLogSignals } from './log-signals.ts';
 import { governProcess } from './memory/govern-process.ts';
 import { useServingFlags, withStartFlags } from './memory/serving-flags.ts';
@@ -143,13 +143,6 @@ function onFirstSignal(
     });
   }
   return state;
-}
-
-/** Re-raises the signal so that the parent sees the cause. This has no effect on PID 1 of a container. */
-function endBySignal(name: NodeJS.Signals): void {
-  if (process.pid === 1) exitAtOnce(0);
-  process.removeAllListeners(name);
-  process.kill(process.pid, name);
 }
 
 main().catch((error: unknown) => {

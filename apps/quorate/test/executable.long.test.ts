@@ -8,7 +8,7 @@ import { Client, credentials } from '@grpc/grpc-js';
 import { freePorts } from '@quorate/testing';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { quorateVersion, startQuorate } from '../src/index.ts';
-import { quorate } from './support/run.ts';
+import { mainArgs, node, quorate, run } from './support/run.ts';
 
 let folder: string;
 beforeEach(() => {
@@ -224,6 +224,22 @@ describe('failures of its own', () => {
     const args = [...(await flags()), '--initial-cluster-state=existing'];
     const ended = await quorate(args, { env: { NODE_OPTIONS: `--import=file://${busy}` } });
     expect(ended).toMatchObject({ code: 1, signal: null });
+  });
+
+  test.runIf(process.platform === 'linux')('the next command finds the pipe blocking again', async () => {
+    // Node changes the pipe when it is first used, as for a thread.
+    const preload = join(folder, 'pipe.mjs');
+    writeFileSync(preload, 'process.stderr;\n');
+    const command = [
+      node,
+      `--import=${preload}`,
+      ...mainArgs,
+      ...(await flags()),
+      '--initial-cluster-state=existing',
+    ];
+    const script = '{ "$@"; grep flags /proc/self/fdinfo/2; } 2>&1 | tail -n 1';
+    const { stdout } = await run('sh', ['-c', script, 'sh', ...command]);
+    expect(stdout).toMatch(/^flags:\s+01\n$/);
   });
 });
 

@@ -539,6 +539,8 @@ export class MvccStore implements Store {
   }
 
   async #close(): Promise<void> {
+    // The caller may be a listener in the middle of a commit.
+    if (this.#slot.isOpen) await Promise.resolve();
     this.#slot.discard();
     this.#sink?.abort();
     if (this.#installing && this.#fatalError === null) {

@@ -245,9 +245,9 @@ export class StoreTransaction implements WriteTransaction, WriteCounts {
 
   commit(fold?: (batch: EventBatch | null) => void): EventBatch | null {
     assert(this.#open, 'a transaction ends once');
+    const batch = this.changeCount === 0 ? null : this.#batch();
     this.#open = false;
     this.#host.undo.clear();
-    const batch = this.changeCount === 0 ? null : this.#batch();
     try {
       fold?.(batch);
     } finally {

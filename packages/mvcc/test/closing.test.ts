@@ -47,6 +47,12 @@ test('a flush waits for the end of an open transaction', async () => {
   expect(await reopened()).toEqual(ONLY_A);
 });
 
+test('a commit holds even if its fold closes the store', async () => {
+  const { store, reopened } = written();
+  write(store, 'b').commit(() => void store.close());
+  expect((await reopened()).keys).toEqual(['a', 'b']);
+});
+
 test('a commit holds even if its fold throws', async () => {
   const { store, reopened } = written();
   expect(() => write(store, 'b').commit(() => JSON.parse('{'))).toThrow(SyntaxError);

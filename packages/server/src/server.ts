@@ -33,7 +33,8 @@ import { SPOOL_FOLDER, STORE_FOLDER, walDirectoryOf } from './member/data-folder
 import { whenJoined } from './member/joined.ts';
 import type { Member } from './member/member.ts';
 import type { MemberConfig, World } from './member/member-config.ts';
-import { hasLog, startMember } from './member/start-member.ts';
+import { hasLog } from './member/recovery.ts';
+import { startMember } from './member/start-member.ts';
 import { defragmentAtStartup } from './member/startup-defragment.ts';
 import { bcryptHasher } from './node/bcrypt.ts';
 import { DescriptorReserve } from './node/descriptor-reserve.ts';
@@ -219,7 +220,7 @@ function checkRunning(member: Member): void {
  */
 async function checkPortsAtFirstStart(config: ServerConfig, world: World): Promise<void> {
   const walDirectory = walDirectoryOf(config.dataDir, config.walDir);
-  if (world.disk.exists(walDirectory) && hasLog(world, walDirectory)) return;
+  if (world.disk.exists(walDirectory) && hasLog(world.disk, walDirectory)) return;
   const lists = [config.listenClientUrls, config.listenClientHttpUrls, config.listenMetricsUrls];
   if (world.network === NO_PEERS && !config.peerListenerOptional) lists.push(config.listenPeerUrls);
   await tryListening(lists, config.reusePort);

@@ -226,6 +226,7 @@ export class RaftDriver<Result> {
 
   #perform(ready: Ready): void {
     for (const message of ready.messages) this.#send(message);
+    if (this.#stopped !== null) return;
     this.#writes.add(ready).catch((error: unknown) => this.#fail(error));
     for (const entry of ready.committedEntries) {
       this.#apply(entry);

@@ -4,13 +4,14 @@
  *     finishInstall          completes a snapshot installation that a crash interrupted
  *     checkLogMatchesStore   refuses to start if one of the two was lost or replaced, since the member could
  *                            then vote twice or lose acknowledged writes (case 25)
+ *     checkRestored          refuses a restored store with the log from before the restore
  *     bootstrap              writes the first entries of a new cluster
  *     forceSingleMember      implements `--force-new-cluster`
  */
 import type { Store } from '@quorate/mvcc';
 import { etcdApi } from '@quorate/proto';
 import { EMPTY_CONF, type HardState, NONE } from '@quorate/raft';
-import type { Recovered, Wal, WalBatch } from '@quorate/wal';
+import { type Disk, DiskError, type Recovered, type Wal, type WalBatch } from '@quorate/wal';
 import { bootstrapEntries } from '../cluster/bootstrap.ts';
 import { clusterVersionOf, compareVersions, parseVersion } from '../cluster/cluster-version.ts';
 import { forceNewCluster } from '../cluster/force-new.ts';
@@ -19,7 +20,7 @@ import type { PlannedCluster } from '../cluster/plan.ts';
 import type { Env } from '../env.ts';
 import { completion } from '../errors.ts';
 import { clearIntent, readIntent } from '../snapshots/install-intent.ts';
-import { type DataFolder, DataFolderError } from './data-folder.ts';
+import { type DataFolder, DataFolderError, walDirectoryOf } from './data-folder.ts';
 import type { MemberConfig, MemberIdentity, World } from './member-config.ts';
 
 /** Refuses data from a newer cluster version, which this server may not understand (sem-198). */
@@ -105,9 +106,46 @@ export function checkNoStore({ disk }: World, folder: DataFolder): void {
     throw mismatch(folder, 'there is a store but no log: check --wal-dir');
 }
 
-export function checkRestoredFor({ clusterId }: MemberIdentity, store: Store, folder: DataFolder): void {
-  if ((readRestoredFor(store) ?? clusterId) !== clusterId)
+/**
+ * Any log that still has its first entries fits a restored store by index and term, and would undo the
+ * restore. Call this with the log open.
+ */
+export function checkRestored(
+  { dataDirectory, walDirectory }: MemberConfig,
+  { disk }: World,
+  { clusterId }: MemberIdentity,
+  store: Store,
+  folder: DataFolder,
+): void {
+  const restoredFor = readRestoredFor(store);
+  if (restoredFor === null) return;
+  if (restoredFor !== clusterId)
     throw mismatch(folder, 'the store was restored for another cluster than that of the log');
+  // A second restore of the same file has the same cluster id.
+  const inside = walDirectoryOf(dataDirectory, null);
+  if (walDirectory !== null && hasUnusedLog(disk, inside)) {
+    throw new DataFolderError(
+      'inconsistent',
+      `there are two logs, in ${inside} and in ${walDirectory}: after a restore, move the first into the place of ` +
+        'the second; if the second is a copy that has been in use, remove the first',
+    );
+  }
+}
+
+export function hasLog(disk: Disk, directory: string): boolean {
+  return disk.list(directory).some((name) => name.endsWith('.wal'));
+}
+
+/** Paths do not tell whether this is the log that is open, but its lock does. */
+function hasUnusedLog(disk: Disk, directory: string): boolean {
+  if (!hasLog(disk, directory)) return false;
+  try {
+    disk.lock(`${directory}/lock`).release();
+    return true;
+  } catch (error) {
+    if (error instanceof DiskError && error.code === 'LOCKED') return false;
+    throw error;
+  }
 }
 
 export function checkLogMatchesStore(wal: Wal, recovered: Recovered, store: Store, folder: DataFolder): void {

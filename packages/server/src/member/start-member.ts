@@ -37,10 +37,11 @@ import {
   bootstrap,
   checkLogMatchesStore,
   checkNoStore,
-  checkRestoredFor,
+  checkRestored,
   checkVersion,
   finishInstall,
   forceSingleMember,
+  hasLog,
 } from './recovery.ts';
 import type { MemberResources } from './resources.ts';
 
@@ -79,7 +80,7 @@ export async function startMember(
   try {
     failpoint('startAfterLock');
     const walFailed = new Listeners<Error>();
-    const found = hasLog(world, folder.walDirectory);
+    const found = hasLog(world.disk, folder.walDirectory);
     if (!found) checkNoStore(world, folder);
     const planned = found ? null : await plannedCluster(config, world);
     const owner = planned ?? PLACEHOLDER_IDENTITY;
@@ -115,7 +116,7 @@ export async function startMember(
     const members = new Members(store);
     const restarted = await finishInstall(config, world, wal, recovered, store, members);
     checkLogMatchesStore(wal, recovered, store, folder);
-    checkRestoredFor(identity, store, folder);
+    checkRestored(config, world, identity, store, folder);
     // If the previous start died right after creating the log, the log is empty and planning is repeated.
     const cluster = planned ?? (wal.lastIndex() > 0 ? null : await plannedCluster(config, world, identity));
     if (cluster !== null) checkOwner(identity, cluster, folder);
@@ -223,10 +224,6 @@ function warnOfRepairs({ repaired, extended }: Recovered, log: Logger): void {
 
 /** Passed when opening an existing log, whose own metadata then supplies the identity. */
 const PLACEHOLDER_IDENTITY: MemberIdentity = { clusterId: 0n, memberId: 0n };
-
-export function hasLog(world: World, walDirectory: string): boolean {
-  return world.disk.list(walDirectory).some((name) => name.endsWith('.wal'));
-}
 
 function checkOwner(found: MemberIdentity, planned: MemberIdentity, folder: DataFolder): void {
   if (found.clusterId === planned.clusterId && found.memberId === planned.memberId) return;

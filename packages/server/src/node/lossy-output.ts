@@ -1,6 +1,6 @@
 /**
  * Writes lines to standard output or error. A reader that does not keep up must not stop the member, so lines
- * may be lost. But no line is cut, and the reader is told how many it has missed.
+ * may be lost. With the next line, the reader gets the rest of one that was cut, and how many it has missed.
  */
 
 /** How long a process that is about to end waits for its reader. */

@@ -286,6 +286,16 @@ describe('restore', () => {
     await (await runMember({ dataDirectory })).stop();
   });
 
+  test('nor with the log of an earlier restore of the same file', async () => {
+    const walDirectory = join(folder, 'earlier-log');
+    await restoreSnapshot(options({ walDirectory }));
+    const again = options();
+    await restoreSnapshot(again);
+    const { dataDirectory } = again;
+    await expect(runMember({ dataDirectory, walDirectory })).rejects.toThrow('there are two logs');
+    await (await runMember({ dataDirectory, walDirectory: `${dataDirectory}/./wal` })).stop();
+  });
+
   test('flags that contradict each other are refused', async () => {
     await expect(restoreSnapshot(options({ name: 'x' }))).rejects.toThrow('couldn\'t find local name "x"');
     await expect(restoreSnapshot(options({ peerUrls: ['http://localhost:1'] }))).rejects.toThrow(

@@ -106,15 +106,19 @@ export function maintenanceHandlers(
   }
 
   function defragment(_request: unknown, call: UnaryCall): void {
+    let ended: ReturnType<typeof onDefragment> | undefined;
     // The store asks once it has removed what was compacted, which may be what makes the copy fit.
-    const checkRoom = (): Error | null => (wouldCopyFillDisk() ? new NoRoomForCopyError() : null);
-    const ended = onDefragment();
+    const beforeCopy = (): Error | null => {
+      if (wouldCopyFillDisk()) return new NoRoomForCopyError();
+      ended = onDefragment();
+      return null;
+    };
     store.defragment((error) => {
-      ended(error === null);
+      ended?.(error === null);
       if (error !== null) fail(call, error);
       // etcd sends this response without a header (sem-003).
       else call.reply(DefragmentResponse.encode({}));
-    }, checkRoom);
+    }, beforeCopy);
   }
 
   function moveLeader({ targetID }: MoveLeaderRequest, call: UnaryCall): void {
