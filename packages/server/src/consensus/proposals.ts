@@ -29,6 +29,8 @@ export class Proposals {
   /** Unsigned 32 bits, drawn once per run. */
   readonly origin: number;
   readonly #pending = new SequenceMap<Proposal>();
+  /** Those that were submitted before a snapshot was installed. */
+  readonly #beforeSnapshot = new WeakSet<Proposal>();
   #next = 1;
   #bytes = 0;
   #trackedCount = 0;
@@ -143,7 +145,15 @@ export class Proposals {
    * A snapshot does not tell which entries it contains, so the fate of those submitted so far stays unknown.
    */
   loseTrack(): void {
-    for (const proposal of this.#pending.filter(() => true)) this.#track(proposal, false);
+    for (const proposal of this.#pending.filter(({ submittedMs }) => submittedMs !== null)) {
+      this.#track(proposal, false);
+      this.#beforeSnapshot.add(proposal);
+    }
+  }
+
+  mayBeInSnapshot(sequence: number): boolean {
+    const proposal = this.#pending.get(sequence);
+    return proposal !== undefined && this.#beforeSnapshot.has(proposal);
   }
 
   /** Removes the request that matches an applied entry and returns its callback, or null if none does. */

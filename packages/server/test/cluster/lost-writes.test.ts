@@ -165,6 +165,22 @@ test('sem-017 err-ErrGRPCTimeoutDueToLeaderFail a write that a snapshot may cont
   expect(versionAt(asked)).toBe(1);
 });
 
+test('so does a change of members, although its repetition is refused', async () => {
+  const { cluster, leader, asked, other } = await ofThree(5);
+  await cluster.pass(6000);
+  const answer = new Promise((resolve) =>
+    asked.cluster.add(['http://d:2380'], true, Number.POSITIVE_INFINITY, resolve),
+  );
+  cluster.network.cut(leader.memberId, asked.memberId);
+  await cluster.eventually(() => other.members().length === 4);
+  for (let n = 0; n < 40; n++) await cluster.put(leader, 'filler', '.'.repeat(400));
+  leader.store.flush(() => {});
+  await cluster.pass(300);
+  cluster.network.heal();
+  expect(await cluster.until(answer)).toMatchObject({ code: 'REQUEST_TIMED_OUT' });
+  expect(asked.members()).toHaveLength(4);
+});
+
 test('a follower keeps its writes while it knows that its connection to the leader is down', async () => {
   const { cluster, leader, asked } = await ofThree(1);
   cluster.network.cut(asked.memberId, leader.memberId);
