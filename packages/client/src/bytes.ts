@@ -1,4 +1,5 @@
 /** Conversions between the API's strings and numbers and their wire types. */
+import { isUint8Array } from 'node:util/types';
 
 /** A key or a value. Text is sent as UTF-8. */
 export type Bytes = Uint8Array | string;
@@ -6,8 +7,16 @@ export type Bytes = Uint8Array | string;
 const encoder = new TextEncoder();
 const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
 
+/** @throws TypeError for anything else, which would otherwise be sent as an empty value */
 export function toBytes(value: Bytes): Uint8Array {
-  return typeof value === 'string' ? encoder.encode(value) : value;
+  if (typeof value === 'string') return encoder.encode(value);
+  if (isUint8Array(value)) return value;
+  throw new TypeError(`keys and values are strings or Uint8Arrays, got ${typeof value}`);
+}
+
+/** For what is used after its call has returned, when the caller may have reused the buffer. */
+export function copyBytes(value: Bytes): Uint8Array {
+  return new Uint8Array(toBytes(value));
 }
 
 /** Decodes UTF-8. Invalid bytes become replacement characters, and a leading byte order mark is kept. */

@@ -2,7 +2,7 @@
 import { services } from '@quorate/proto';
 import type { Bytes } from './bytes.ts';
 import type { CallOptions } from './options.ts';
-import { between, type KeySelector, toRange } from './range.ts';
+import { between, copyRange, type KeySelector } from './range.ts';
 import {
   type DeleteOptions,
   deleteRequest,
@@ -63,7 +63,7 @@ export class Kv {
     options: { pageSize?: number; revision?: number | bigint; keysOnly?: boolean } & CallOptions = {},
   ): AsyncGenerator<KeyValue, void, void> {
     const { pageSize = 1000, ...rest } = options;
-    let { key, end } = toRange(selector);
+    let { key, end } = copyRange(selector);
     let revision = options.revision ?? 0;
     for (;;) {
       const page = await this.range(between(key, end), { ...rest, revision, limit: pageSize });

@@ -7,9 +7,11 @@
  * written in one transaction if they fit `maxTxnOps`. Leases are not copied, but the deletions they cause
  * are. Keys that exist only in the destination are left alone.
  *
- * Resume a stopped mirror with `revision: last.revision + 1`. If that fails with COMPACTED, start over.
+ * Resume a stopped mirror with `revision: last.revision + 1`. If that fails with COMPACTED, clear the
+ * destination and start over, because the deletions in between are lost. Within one cluster, the destination
+ * must lie outside the prefix.
  */
-import { toBytes } from './bytes.ts';
+import { copyBytes } from './bytes.ts';
 import type { Client } from './connect.ts';
 import { allKeys, prefix as withPrefix } from './range.ts';
 import { type Op, op } from './txn.ts';
@@ -31,7 +33,7 @@ export interface MirrorOptions {
 export interface MirrorStep {
   /** The source revision up to which everything is copied; 0 until the initial copy is complete. */
   readonly revision: number;
-  /** Keys written or deleted in this step. */
+  /** Keys written or deleted in this step. 0 if only the revision has advanced. */
   readonly keys: number;
 }
 
@@ -46,8 +48,8 @@ export async function* mirror(
   options: MirrorOptions = {},
 ): AsyncGenerator<MirrorStep, void, void> {
   const { signal, timeoutMs, maxTxnOps = DEFAULT_TXN_OPS } = options;
-  const from = toBytes(options.prefix ?? '');
-  const to = options.destinationPrefix === undefined ? from : toBytes(options.destinationPrefix);
+  const from = copyBytes(options.prefix ?? '');
+  const to = options.destinationPrefix === undefined ? from : copyBytes(options.destinationPrefix);
   const selector = from.length === 0 ? allKeys() : withPrefix(from);
   const rename = (key: Uint8Array): Uint8Array =>
     Uint8Array.from(Buffer.concat([to, key.subarray(from.length)]));
@@ -77,10 +79,13 @@ export async function* mirror(
     startRevision: next,
     // A partitioned member would stay silent. This way the watch resumes on one that has a leader.
     requireLeader: true,
+    // Otherwise the last revision of a quiet prefix is soon compacted, and the mirror cannot be resumed.
+    progress: true,
     ...(signal && { signal }),
     ...(timeoutMs !== undefined && { establishTimeoutMs: timeoutMs }),
   });
-  for await (const { events } of watch) {
+  for await (const { header, events } of watch) {
+    if (events.length === 0 && header.revision >= next) yield { revision: header.revision, keys: 0 };
     let revision = 0;
     const batch = new Batch(maxTxnOps);
     const written = new Set<string>();

@@ -3,8 +3,16 @@ import { describe, expect, test } from 'vitest';
 import { toBytes } from './bytes.ts';
 import { parseEndpoint } from './endpoint.ts';
 import { fromKey, oneKey, prefix, prefixEnd } from './range.ts';
+import { compare, op } from './txn.ts';
 
 const bytes = (...values: number[]): Uint8Array => Uint8Array.from(values);
+
+test('what JavaScript lets through is refused, not sent as something else', () => {
+  expect(() => op.put('k', 42 as never)).toThrow(TypeError);
+  expect(() => op.put('k', { a: 1 } as never)).toThrow(TypeError);
+  expect(() => op.delete(7 as never)).toThrow(TypeError);
+  expect(() => compare.version('k', '>=' as never, 1)).toThrow(TypeError);
+});
 
 describe('ranges', () => {
   test('sem-022 the end of a prefix', () => {

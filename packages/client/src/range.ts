@@ -5,7 +5,7 @@
  * key from `key` on.
  */
 import { EMPTY_BYTES } from '@quorate/proto';
-import { type Bytes, toBytes } from './bytes.ts';
+import { type Bytes, copyBytes, toBytes } from './bytes.ts';
 
 export interface KeyRange {
   readonly key: Uint8Array;
@@ -61,5 +61,12 @@ export function prefixEnd(start: Uint8Array): Uint8Array {
 }
 
 export function toRange(selector: KeySelector): KeyRange {
-  return typeof selector === 'string' || selector instanceof Uint8Array ? oneKey(selector) : selector;
+  const isRange = typeof selector === 'object' && 'end' in selector;
+  return isRange ? between(selector.key, selector.end) : oneKey(selector);
+}
+
+/** For a range that is sent more than once. */
+export function copyRange(selector: KeySelector): KeyRange {
+  const { key, end } = toRange(selector);
+  return { key: copyBytes(key), end: copyBytes(end) };
 }

@@ -41,6 +41,9 @@ function comparison(
   selector: KeySelector,
   relation: Relation,
 ): { key: Uint8Array; rangeEnd: Uint8Array; result: number } {
+  // The wire's default is "equal", which would turn a misspelt condition into another one.
+  if (!Object.hasOwn(RELATIONS, relation))
+    throw new TypeError(`a relation is =, !=, < or >, got ${relation}`);
   const { key, end } = toRange(selector);
   return { key, rangeEnd: end, result: RELATIONS[relation] };
 }

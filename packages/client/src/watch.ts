@@ -15,7 +15,7 @@ import { WatchCreateRequest_FilterType as Filter, Event_EventType as Type } from
 import { deferred } from './deferred.ts';
 import { type ClientError, localError } from './errors.ts';
 import { defaults } from './options.ts';
-import { type KeyRange, type KeySelector, toRange } from './range.ts';
+import { copyRange, type KeyRange, type KeySelector } from './range.ts';
 import { type Header, KeyValue, toHeader, toKeyValue } from './response.ts';
 import { MAX_TIMER_MS } from './rpc-client.ts';
 
@@ -85,7 +85,7 @@ export class Watch implements AsyncIterable<WatchBatch>, AsyncDisposable {
   private establishTimer: NodeJS.Timeout | undefined;
 
   constructor(selector: KeySelector, options: WatchOptions, owner: WatchOwner, establishTimeoutMs: number) {
-    this.range = toRange(selector);
+    this.range = copyRange(selector);
     this.options = options;
     this.owner = owner;
     this.next = BigInt(options.startRevision ?? 0);

@@ -26,7 +26,8 @@ describe.each(kinds)('on %s', (kind) => {
   let server: ServerProcess;
   let client: Client;
   beforeAll(async () => {
-    server = await (kind === 'etcd' ? startEtcd() : startQuorate());
+    const start = kind === 'etcd' ? startEtcd : startQuorate;
+    server = await start({ flags: ['--watch-progress-notify-interval=200ms'] });
     client = connect(server.endpoint);
   }, 60_000);
   afterAll(async () => {
@@ -251,6 +252,41 @@ describe.each(kinds)('on %s', (kind) => {
     expect(await reads.mock.results[0]!.value).toBeNull();
     await client.kv.put(`late/${own.leaseId.toString(16)}`, '', { lease: own.leaseId });
     await waiters('late', 0);
+  });
+
+  test('a caller that reuses the buffer of the name still waits its turn', async () => {
+    await using holder = await session();
+    await using other = await session();
+    await using _held = await lock(holder, 'reused');
+    const name = Buffer.from('reused');
+    const attempt = tryLock(other, name);
+    name.fill('x');
+    expect(await attempt).toBeNull();
+  });
+
+  test('a watch keeps its key when the caller reuses the buffer', async () => {
+    const { revision } = (await client.kv.put('kept', '1')).header;
+    const key = Buffer.from('kept');
+    await using watch = client.watch(key, { startRevision: revision });
+    key.fill('x');
+    await client.kv.put(key, '2');
+    expect((await watch.events().next()).value?.kv.name).toBe('kept');
+  });
+
+  test('a session can be closed twice, and leaving the scope spares an orphaned lease', async () => {
+    const first = await session();
+    first.orphan();
+    await first[Symbol.asyncDispose]();
+    const heir = await openLeaseSession(client, { leaseId: first.leaseId });
+    await heir.close();
+    await heir.close();
+  });
+
+  test('a mirror of a quiet prefix advances with the progress reports', async () => {
+    const steps = mirror(client, client, { prefix: 'quiet/', destinationPrefix: 'quiet-copy/' });
+    await steps.next();
+    const { revision } = (await client.kv.put('loud', '1')).header;
+    for await (const step of steps) if (step.revision >= revision) return expect(step.keys).toBe(0);
   });
 
   test('a session that is no longer renewed gets no lock', async () => {

@@ -130,7 +130,8 @@ export interface GrpcServer {
   listen(options: ListenOptions): Promise<Listening>;
   /**
    * Stops listening, sends GOAWAY and waits up to `graceMs` (default 5,000) for running calls. HTTP/1.x
-   * connections that were handed over are not closed.
+   * connections that were handed over are not closed. A TLS handshake in progress is closed when it ends or
+   * times out.
    */
   close(options?: { readonly graceMs?: number }): Promise<void>;
   stats(): ServerStats;

@@ -96,6 +96,14 @@ async function ours(limits = {}) {
   return { ...handlers, server, port };
 }
 
+test('a call whose metadata throws takes up no stream', async () => {
+  const { client } = dial((await ours({ maxConcurrentStreams: 1 })).port);
+  const echo = (fields: [string, string][]) => unary(client, '/test.Test/Echo', Buffer.from('a'), fields);
+  await echo([]);
+  await expect(echo([['name', undefined as never]])).rejects.toThrow(TypeError);
+  expect((await echo([])).status).toBe(Status.OK);
+});
+
 describe.each(['ours', 'grpc-js'])('a server of another kind: %s', (kind) => {
   async function open(): Promise<number> {
     if (kind === 'ours') return (await ours()).port;

@@ -316,6 +316,7 @@ export class MvccStore implements Store {
   }
 
   getBefore({ modRevision, sub }: KeyRecord): KeyRecord | null {
+    this.#checkOpen();
     this.#view.checkReadable(modRevision - 1);
     return this.#view.versionBefore(modRevision, sub);
   }
@@ -325,6 +326,7 @@ export class MvccStore implements Store {
     maxBytes: number,
     unfinished?: UnfinishedRevision,
   ): { batches: readonly EventBatch[]; next: number } {
+    this.#checkOpen();
     const deadlineMs = this.#options.monotonicMs() + allowedMs(this.#options, this.limits.sliceMs);
     return readEvents(
       this.#view,
@@ -336,6 +338,7 @@ export class MvccStore implements Store {
   }
 
   readEventsOf(ranges: Iterable<KeyRange>, from: number, maxCost: number): readonly EventBatch[] | null {
+    this.#checkOpen();
     const overdueMs = this.#options.monotonicMs() + OVERDUE_MS;
     return readEventsOf(this.#view, ranges, from, maxCost, () => this.#options.monotonicMs() >= overdueMs);
   }
@@ -467,6 +470,7 @@ export class MvccStore implements Store {
   }
 
   receiveSnapshot(): SnapshotSink {
+    this.#checkOpen();
     this.#sink?.abort();
     const { storage, inThread, afterPoll, failpoint } = this.#options;
     const { blockKeys } = this.limits;
@@ -488,6 +492,7 @@ export class MvccStore implements Store {
     const own = this.#sink!;
     // The writer owns the files from here on.
     own.installed();
+    this.#sink = null;
     this.#installing = true;
     this.#slot.discard();
     this.#flusher.stop();
@@ -527,7 +532,6 @@ export class MvccStore implements Store {
     this.#view = view;
     this.#port.submit({ kind: 'resume' }, () => {});
     this.#installing = false;
-    this.#sink = null;
     previous.handOver(this.#flusher);
     this.#flusher.advance();
     for (const callback of this.#afterInstall.splice(0)) callback();

@@ -411,7 +411,10 @@ export interface Store {
   openSnapshot(done: Callback<StoreSnapshot>, caller?: Cancellable): void;
   /** Like `openSnapshot`, as chunks to send to another member. */
   openSnapshotSource(done: Callback<SnapshotSource>): void;
-  /** Starts receiving another member's snapshot, and aborts any earlier sink. */
+  /**
+   * Starts receiving another member's snapshot, and aborts any earlier sink.
+   * @throws StoreClosedError
+   */
   receiveSnapshot(): SnapshotSink;
   /**
    * Atomically replaces the contents with a finished snapshot that has a higher applied index. No transaction

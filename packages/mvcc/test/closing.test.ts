@@ -3,8 +3,8 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { expect, onTestFinished, test } from 'vitest';
-import { type MvccStore, openStore, StoreClosedError } from '../src/index.ts';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { type MvccStore, openStore, StoreClosedError, WatchHub } from '../src/index.ts';
 
 function write(store: MvccStore, key: string) {
   const transaction = store.begin(store.appliedIndex + 1, 1);
@@ -65,4 +65,32 @@ test('nothing is written once closing has begun, and every close ends', async ()
   expect(() => write(store, 'b')).toThrow(StoreClosedError);
   await Promise.all(closes);
   expect(await reopened()).toEqual(ONLY_A);
+});
+
+test('a watch that is behind when the store closes gets nothing, and throws nothing', async () => {
+  const { store } = written();
+  const turns: (() => void)[] = [];
+  const hub = new WatchHub(store, {
+    monotonicMs: () => 0,
+    setTimer: () => ({ cancel() {} }),
+    afterPoll: (turn) => turns.push(turn),
+    randomInt: () => 0,
+  });
+  const onEvents = vi.fn();
+  hub.openStream({ isFull: () => false, onEvents, onProgress() {}, onCompacted() {} }).create({
+    id: 0,
+    key: Buffer.from('a'),
+    end: null,
+    startRevision: 1,
+    withoutPuts: false,
+    withoutDeletes: false,
+    withPrevious: false,
+    progressNotify: false,
+    fragment: false,
+  });
+  await store.close();
+  expect(turns).toHaveLength(1);
+  turns.pop()!();
+  expect(onEvents).not.toHaveBeenCalled();
+  expect(() => store.receiveSnapshot()).toThrow(StoreClosedError);
 });

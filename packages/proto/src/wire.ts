@@ -7,7 +7,9 @@
  * skipped.
  *
  * Buffer ownership: `bytes` fields of a decoded message are views into the bytes given to `decode`. Copy what
- * outlives them. `encode` returns bytes of its own.
+ * outlives them. `encode` returns bytes that are never overwritten, but their `ArrayBuffer` may be shared.
+ *
+ * As in Go's conversions, an integer that does not fit its field is cut to the field's width.
  *
  * The reader and writer here serve only `gen/messages.ts`. The package exports those of `wire-reader.ts` and
  * `wire-writer.ts`, for hand-written codecs.

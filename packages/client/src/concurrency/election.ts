@@ -3,22 +3,15 @@
  * Anyone can read the value that the leader proclaims.
  */
 import { errorFacts } from '@quorate/proto';
-import type { Bytes } from '../bytes.ts';
+import { type Bytes, copyBytes } from '../bytes.ts';
 import type { Client } from '../connect.ts';
 import { ClientError } from '../errors.ts';
 import type { CallOptions } from '../options.ts';
-import { prefix } from '../range.ts';
+import type { KeyRange } from '../range.ts';
 import type { KeyValue } from '../response.ts';
 import { op } from '../txn.ts';
 import type { LeaseSession } from './lease-session.ts';
-import {
-  eventsAfter,
-  joinQueue,
-  QueueEntry,
-  queuePrefix,
-  readWithLeader,
-  waitForHead,
-} from './wait-queue.ts';
+import { eventsAfter, joinQueue, QueueEntry, queueRange, readWithLeader, waitForHead } from './wait-queue.ts';
 
 export class Leadership extends QueueEntry implements AsyncDisposable {
   /** Updates the leader's value. @throws ClientError ELECTION_NOT_LEADER if leadership has been lost */
@@ -42,16 +35,17 @@ export class Leadership extends QueueEntry implements AsyncDisposable {
 }
 
 /** Waits until this session leads. */
-export function campaign(
+export async function campaign(
   session: LeaseSession,
   name: Bytes,
   value: Bytes,
   options: { readonly signal?: AbortSignal } = {},
 ): Promise<Leadership> {
-  return joinQueue(session, name, value, options.signal, async ({ entry, found }) => {
+  const proclaimed = copyBytes(value);
+  return joinQueue(session, name, proclaimed, options.signal, async ({ entry, found, queue }) => {
     const leadership = new Leadership(session, entry.key, entry.revision);
-    if (found !== null) await leadership.proclaim(value);
-    await waitForHead(name, entry, options.signal);
+    if (found !== null) await leadership.proclaim(proclaimed);
+    await waitForHead(queue, entry, options.signal);
     return leadership;
   });
 }
@@ -62,15 +56,15 @@ export async function leader(
   name: Bytes,
   options: { readonly signal?: AbortSignal } = {},
 ): Promise<KeyValue | null> {
-  return (await first(client, name, options)).kv;
+  return (await first(client, queueRange(name), options)).kv;
 }
 
 async function first(
   client: Client,
-  name: Bytes,
+  queue: KeyRange,
   options: CallOptions,
 ): Promise<{ kv: KeyValue | null; revision: number }> {
-  const { kvs, header } = await client.kv.range(prefix(queuePrefix(name)), {
+  const { kvs, header } = await client.kv.range(queue, {
     limit: 1,
     sortBy: 'create',
     order: 'ascend',
@@ -79,7 +73,11 @@ async function first(
   return { kv: kvs[0] ?? null, revision: header.revision };
 }
 
-/** Yields the current leader, then each new value and each new leader, until aborted. */
+/**
+ * Yields the current leader, then each new value and each new leader. A leader that came and went between two
+ * reads is skipped.
+ * @throws ClientError CANCELLED when the signal aborts
+ */
 export async function* observe(
   client: Client,
   name: Bytes,
@@ -87,13 +85,12 @@ export async function* observe(
 ): AsyncGenerator<KeyValue, void, void> {
   const { signal } = options;
   const watching = signal === undefined ? {} : { signal };
+  const queue = queueRange(name);
   let last: KeyValue | null = null;
   for (;;) {
-    const { kv, revision } = await readWithLeader((call) => first(client, name, call), signal);
+    const { kv, revision } = await readWithLeader((call) => first(client, queue, call), signal);
     if (kv === null) {
-      const candidates = prefix(queuePrefix(name));
-      for await (const _ of eventsAfter(client, candidates, revision, { without: 'deletes', ...watching }))
-        break;
+      for await (const _ of eventsAfter(client, queue, revision, { without: 'deletes', ...watching })) break;
       continue;
     }
     // After a compaction, the read may find what has been yielded already.

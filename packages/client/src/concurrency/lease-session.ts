@@ -31,6 +31,7 @@ export class LeaseSession implements AsyncDisposable {
   private readonly keepAlive: KeepAlive;
   private readonly aborter = new AbortController();
   private lossError: ClientError | null = null;
+  private isOrphaned = false;
 
   constructor(client: Client, leaseId: bigint, options: KeepAliveOptions) {
     this.client = client;
@@ -53,24 +54,31 @@ export class LeaseSession implements AsyncDisposable {
 
   /**
    * Revokes the lease, which immediately releases everything attached to it. A lease that was given up as
-   * lost may still be alive, so it gets one short attempt, whose failure is ignored.
+   * lost may still be alive, so it gets one short attempt, whose failure is ignored. It may be called again.
    */
   async close(): Promise<void> {
     this.keepAlive.stop();
-    if (this.loss === null) await this.client.lease.revoke(this.leaseId);
+    if (this.loss === null) await this.client.lease.revoke(this.leaseId).catch(unlessGone);
     else if (this.loss.code !== 'LEASE_NOT_FOUND')
       await this.client.lease.revoke(this.leaseId, { timeoutMs: REVOKE_AFTER_LOSS_MS }).catch(() => {});
   }
 
-  /** Stops keeping it alive; the lease runs out by itself. */
+  /** Stops keeping it alive; the lease runs out by itself. Only an explicit `close` still revokes it. */
   orphan(): void {
+    this.isOrphaned = true;
     this.keepAlive.stop();
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
+    // Another session may have taken the lease over.
+    if (this.isOrphaned) return;
     // If the server is unreachable, the lease expires by itself.
     await this.close().catch(() => {});
   }
+}
+
+function unlessGone(error: unknown): void {
+  if (asClientError(error).code !== 'LEASE_NOT_FOUND') throw error;
 }
 
 /** Grants a lease (or renews the one given) and keeps it alive. */

@@ -34,16 +34,16 @@ export function lock(
   name: Bytes,
   options: { readonly signal?: AbortSignal } = {},
 ): Promise<HeldLock> {
-  return joinQueue(session, name, '', options.signal, async ({ entry }) => {
-    await waitForHead(name, entry, options.signal);
+  return joinQueue(session, name, '', options.signal, async ({ entry, queue }) => {
+    await waitForHead(queue, entry, options.signal);
     return new HeldLock(session, entry.key, entry.revision);
   });
 }
 
 /** Takes the lock if it is free now; null if somebody else has it. */
 export function tryLock(session: LeaseSession, name: Bytes): Promise<HeldLock | null> {
-  return joinQueue(session, name, '', undefined, async ({ entry }) => {
-    if ((await findPredecessor(session.client, name, entry)).kv !== null) return null;
+  return joinQueue(session, name, '', undefined, async ({ entry, queue }) => {
+    if ((await findPredecessor(session.client, queue, entry)).kv !== null) return null;
     const own = await session.client.kv.get(entry.key);
     if (own?.createRevision !== entry.revision) throw sessionExpired();
     // The lease may outlive the session, but nobody renews it.

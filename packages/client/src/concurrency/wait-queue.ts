@@ -10,7 +10,7 @@ import { type Bytes, toBytes } from '../bytes.ts';
 import type { Client } from '../connect.ts';
 import { ClientError, localError } from '../errors.ts';
 import { type CallOptions, defaults } from '../options.ts';
-import { type KeySelector, prefix } from '../range.ts';
+import { type KeyRange, type KeySelector, prefix } from '../range.ts';
 import { isTimeout, throwIfAborted } from '../recipes/client.ts';
 import type { KeyValue } from '../response.ts';
 import { type Comparison, compare, op } from '../txn.ts';
@@ -46,13 +46,13 @@ export class QueueEntry {
 }
 
 /** `name/` and the lease in hexadecimal without padding. */
-function queueKey(name: Bytes, leaseId: bigint): Uint8Array {
-  return Uint8Array.from(Buffer.concat([queuePrefix(name), toBytes(leaseId.toString(16))]));
+function queueKey(queue: KeyRange, leaseId: bigint): Uint8Array {
+  return Uint8Array.from(Buffer.concat([queue.key, toBytes(leaseId.toString(16))]));
 }
 
-/** What all keys of the queue begin with. */
-export function queuePrefix(name: Bytes): Uint8Array {
-  return Uint8Array.from(Buffer.concat([toBytes(name), toBytes('/')]));
+/** All keys of the queue. It shares no memory with `name`, which the caller may reuse while it waits. */
+export function queueRange(name: Bytes): KeyRange {
+  return prefix(Uint8Array.from(Buffer.concat([toBytes(name), toBytes('/')])));
 }
 
 /**
@@ -67,18 +67,21 @@ export async function joinQueue<T extends QueueEntry | null>(
   takeTurn: (joined: Joined) => Promise<T>,
 ): Promise<T> {
   throwIfAborted(signal);
-  const key = queueKey(name, session.leaseId);
-  return slotOf(session, key).acquire(async () => takeTurn(await enqueue(session, key, value)), signal);
+  const queue = queueRange(name);
+  const key = queueKey(queue, session.leaseId);
+  const join = async (): Promise<T> => takeTurn({ queue, ...(await enqueue(session, key, value)) });
+  return slotOf(session, key).acquire(join, signal);
 }
 
 interface Joined {
+  readonly queue: KeyRange;
   readonly entry: QueueEntry;
   /** The entry's record, if it already existed. */
   readonly found: KeyValue | null;
 }
 
 /** Creates the key or finds it. It takes no signal: an aborted write could land after the clean-up. */
-async function enqueue(session: LeaseSession, key: Uint8Array, value: Bytes): Promise<Joined> {
+async function enqueue(session: LeaseSession, key: Uint8Array, value: Bytes): Promise<Omit<Joined, 'queue'>> {
   const { succeeded, header, responses } = await session.client.kv
     .txn()
     .if(compare.createRevision(key, '=', 0))
@@ -99,11 +102,11 @@ async function enqueue(session: LeaseSession, key: Uint8Array, value: Bytes): Pr
 /** The key directly ahead of `entry` (null at the head), and the revision at which it was read. */
 export async function findPredecessor(
   client: Client,
-  name: Bytes,
+  queue: KeyRange,
   entry: QueueEntry,
   options: CallOptions = {},
 ): Promise<{ readonly kv: KeyValue | null; readonly revision: number }> {
-  const { header, kvs } = await client.kv.range(prefix(queuePrefix(name)), {
+  const { header, kvs } = await client.kv.range(queue, {
     limit: 1,
     sortBy: 'create',
     order: 'descend',
@@ -117,13 +120,13 @@ export async function findPredecessor(
  * Waits until `entry` is first in the queue.
  * @throws ClientError SESSION_EXPIRED if its key was deleted meanwhile; CANCELLED if the signal aborts
  */
-export async function waitForHead(name: Bytes, entry: QueueEntry, signal?: AbortSignal): Promise<void> {
+export async function waitForHead(queue: KeyRange, entry: QueueEntry, signal?: AbortSignal): Promise<void> {
   const { session } = entry;
   const { client } = session;
   const both = signal === undefined ? session.signal : AbortSignal.any([session.signal, signal]);
   try {
     for (;;) {
-      const before = await readWithLeader((options) => findPredecessor(client, name, entry, options), both);
+      const before = await readWithLeader((options) => findPredecessor(client, queue, entry, options), both);
       if (before.kv === null) break;
       await waitForDeletion(client, before.kv.key, before.revision, both);
     }

@@ -103,10 +103,7 @@ export class ClientConnection implements ClientCallHost, ClientReceiverHost {
       queueMicrotask(() => call.lost(refusal));
       return call;
     }
-    const streamId = this.nextStreamId;
-    this.nextStreamId += 2;
-    const call = new ClientCallImpl(this, streamId, listener, this.settings.initialWindowBytes);
-    this.calls.set(streamId, call);
+    // First, so that metadata that throws takes up no stream.
     const { scheme, authority } = this.options;
     const head = encodeLiteral([
       [':method', 'POST'],
@@ -117,6 +114,10 @@ export class ClientConnection implements ClientCallHost, ClientReceiverHost {
       ['content-type', 'application/grpc'],
       ...metadata,
     ]);
+    const streamId = this.nextStreamId;
+    this.nextStreamId += 2;
+    const call = new ClientCallImpl(this, streamId, listener, this.settings.initialWindowBytes);
+    this.calls.set(streamId, call);
     this.writer.headers(streamId, streamId === 1 ? Buffer.concat([NO_TABLE, head]) : head, false);
     if (request !== undefined) call.writeLast(request);
     this.flush();

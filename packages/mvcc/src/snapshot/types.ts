@@ -80,5 +80,6 @@ export interface SnapshotSink {
   write(chunk: Uint8Array, done: Done): void;
   /** Verifies that the snapshot is complete and syncs it. The sink can then go to `Store.install`. */
   finish(done: Callback<SnapshotInfo>): void;
+  /** Removes the files. A pending `write` or `finish` is never answered. Closing the store does the same. */
   abort(): void;
 }

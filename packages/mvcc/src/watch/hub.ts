@@ -15,7 +15,7 @@ import { assert } from '../assert.ts';
 import { BackendError } from '../backend/backend.ts';
 import type { Background } from '../background.ts';
 import { LinkedList } from '../linked-list.ts';
-import type { EventBatch } from '../types.ts';
+import { type EventBatch, StoreClosedError } from '../types.ts';
 import { CatchUp } from './catch-up.ts';
 import { LiveSet } from './live.ts';
 import type { Delivery } from './round.ts';
@@ -51,7 +51,8 @@ export class WatchHub {
   /** Most need only one slice and have no other before them, so the next slice is in the foreground. */
   #hasNewReplay = false;
   #closed = false;
-  #hasMetDamage = false;
+  /** The store is damaged or closed, so nothing more can be delivered. */
+  #isSourceGone = false;
   #eventsDelivered = 0;
 
   constructor(source: WatchSource, runtime: WatchRuntime, options: WatchHubOptions = {}) {
@@ -191,13 +192,14 @@ export class WatchHub {
   }
 
   #turn(catchesUp: boolean): void {
-    if (this.#closed || this.#hasMetDamage) return;
+    if (this.#closed || this.#isSourceGone) return;
     try {
       this.#deliver(catchesUp);
     } catch (error) {
-      // The store reports it and stops. Thrown from here, it would end a program that embeds the store.
-      if (!(error instanceof BackendError && error.code === 'CORRUPTED')) throw error;
-      this.#hasMetDamage = true;
+      // The store reports damage itself. Thrown from here, it would end a program that embeds the store.
+      const isDamaged = error instanceof BackendError && error.code === 'CORRUPTED';
+      if (!isDamaged && !(error instanceof StoreClosedError)) throw error;
+      this.#isSourceGone = true;
     }
   }
 

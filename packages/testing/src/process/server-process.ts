@@ -9,7 +9,7 @@ import { once } from 'node:events';
 import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { type AddressInfo, connect, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Client, credentials } from '@grpc/grpc-js';
 import { spawnBound } from './child.ts';
@@ -72,23 +72,30 @@ export interface ServerCommand {
   readonly leading: string[];
 }
 
+const EXECUTABLE = 'apps/quorate/bin/quorate.mjs';
+
+/** The source and the build of this module lie at different depths. */
+function findCheckout(): string {
+  for (let folder = import.meta.dirname; folder !== dirname(folder); folder = dirname(folder))
+    if (existsSync(join(folder, EXECUTABLE))) return folder;
+  throw new Error("outside Quorate's repository, name the server with the `command` option");
+}
+
 /**
  * What runs a member: the real etcd, or our server from this repository: from source when
  * `QUORATE_FROM_SOURCE=1`, otherwise the built executable that `npm start` runs.
  * @param top the folder of another checkout, to run its server instead
  * @throws Error when etcd is not there: ask `findEtcd()` first, or `findProgram('etcd')` for the old one
  */
-export function serverCommand(
-  kind: ServerKind,
-  top = new URL('../../../../', import.meta.url).pathname,
-): ServerCommand {
+export function serverCommand(kind: ServerKind, top?: string): ServerCommand {
   if (kind !== 'quorate') {
     const program = kind === 'etcd' ? findEtcd() : findProgram('etcd');
     if (program === null) throw new Error(`${kind} is not installed`);
     return { program, leading: [] };
   }
+  top ??= findCheckout();
   const node = join(top, 'node_modules/.bin/node');
-  const executable = join(top, 'apps/quorate/bin/quorate.mjs');
+  const executable = join(top, EXECUTABLE);
   const nodeFlags = readFileSync(executable, 'utf8').split('\n')[0]!.match(/--\S+/g) ?? [];
   const leading =
     process.env.QUORATE_FROM_SOURCE === '1'
