@@ -200,8 +200,9 @@ export class MvccStore implements Store {
 
   #onCommit(committed: StoreTransaction): void {
     const { index, term, changeCount, putBytes } = committed;
-    this.#options.onWrite?.(committed);
     this.#flusher.applied(index, term, changeCount, putBytes);
+    // Last, because the listener may close the store.
+    this.#options.onWrite?.(committed);
   }
 
   takePauseMs(): number {

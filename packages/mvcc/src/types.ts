@@ -425,7 +425,8 @@ export interface Store {
   /** Makes everything applied so far durable. */
   flush(done: Done): void;
   /**
-   * Aborts an open transaction, flushes and closes. Until then, the writer's thread keeps the process alive.
+   * Flushes and closes. A transaction that outlasts the caller's turn is aborted. Until the end, the writer's
+   * thread keeps the process alive.
    */
   close(): Promise<void>;
   /** Subscribes to unrecoverable failures (a failed commit or sync), after which the member must stop. */

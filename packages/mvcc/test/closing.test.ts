@@ -13,11 +13,16 @@ function write(store: MvccStore, key: string) {
 }
 
 /** A store with the key `a`, which has not been flushed. */
-function written() {
+function written(onWrite?: (store: MvccStore) => void) {
   const directory = mkdtempSync(join(tmpdir(), 'mvcc-closing-'));
   onTestFinished(() => rmSync(directory, { recursive: true }));
-  const open = () =>
-    openStore({ storage: { directory }, monotonicMs: () => performance.now(), afterPoll: setImmediate });
+  const open = (): MvccStore =>
+    openStore({
+      storage: { directory },
+      monotonicMs: () => performance.now(),
+      afterPoll: setImmediate,
+      onWrite: () => onWrite?.(store),
+    });
   const store = open();
   write(store, 'a').commit();
   const reopened = async () => {
@@ -51,6 +56,11 @@ test('a commit holds even if its fold closes the store', async () => {
   const { store, reopened } = written();
   write(store, 'b').commit(() => void store.close());
   expect((await reopened()).keys).toEqual(['a', 'b']);
+});
+
+test('a commit holds even if `onWrite` closes the store', async () => {
+  const { reopened } = written((store) => void store.close());
+  expect(await reopened()).toEqual(ONLY_A);
 });
 
 test('a commit holds even if its fold throws', async () => {

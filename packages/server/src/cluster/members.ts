@@ -2,7 +2,7 @@
  * The member list. It is kept in the store, cached here, and changed only by applying entries.
  *
  * Removed ids are remembered and never reused (sem-162). The `cluster` table holds raft's configuration as of
- * the applied index, the cluster version, the downgrade target, and which cluster a restore was made for.
+ * the applied index, the cluster version and the downgrade target.
  */
 import type { Store, StoreBuilder, WriteTransaction } from '@quorate/mvcc';
 import { type ConfState, decodeConf, encodeConf } from '@quorate/raft';
@@ -13,7 +13,6 @@ import { decodeId, encodeId } from './ids.ts';
 const MEMBERS = 'members';
 const REMOVED = 'members_removed';
 const CLUSTER = 'cluster';
-const RESTORED_FOR_KEY = Buffer.from('restored-for');
 const CONF_KEY = Buffer.from('conf');
 const VERSION_KEY = Buffer.from('version');
 const DOWNGRADE_KEY = Buffer.from('downgrade');
@@ -190,19 +189,6 @@ export function unstartedMember({ id, peerUrls }: Pick<MemberInfo, 'id' | 'peerU
 export function writeInitialMembers(builder: StoreBuilder, members: MemberInfo[], conf: ConfState): void {
   for (const member of members) builder.putMeta(MEMBERS, encodeId(member.id), encodeMember(member));
   builder.putMeta(CLUSTER, CONF_KEY, encodeConf(conf));
-}
-
-/**
- * A restored store's index and term say nothing about the log that it belongs to, so it names its cluster.
- */
-export function writeRestoredFor(builder: StoreBuilder, clusterId: bigint): void {
-  builder.putMeta(CLUSTER, RESTORED_FOR_KEY, encodeId(clusterId));
-}
-
-/** @returns the id of the cluster that a store was restored for; null if it does not say */
-export function readRestoredFor(store: Pick<Store, 'getMeta'>): bigint | null {
-  const row = store.getMeta(CLUSTER, RESTORED_FOR_KEY);
-  return row === null ? null : decodeId(row);
 }
 
 /** A member in etcd's JSON. The id is a bare 64-bit number, which `JSON.stringify` cannot write. */

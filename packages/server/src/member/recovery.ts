@@ -11,16 +11,16 @@
 import type { Store } from '@quorate/mvcc';
 import { etcdApi } from '@quorate/proto';
 import { EMPTY_CONF, type HardState, NONE } from '@quorate/raft';
-import { type Disk, DiskError, type Recovered, type Wal, type WalBatch } from '@quorate/wal';
+import type { Disk, Recovered, Wal, WalBatch } from '@quorate/wal';
 import { bootstrapEntries } from '../cluster/bootstrap.ts';
 import { clusterVersionOf, compareVersions, parseVersion } from '../cluster/cluster-version.ts';
 import { forceNewCluster } from '../cluster/force-new.ts';
-import { type Members, readRestoredFor } from '../cluster/members.ts';
+import type { Members } from '../cluster/members.ts';
 import type { PlannedCluster } from '../cluster/plan.ts';
 import type { Env } from '../env.ts';
 import { completion } from '../errors.ts';
 import { clearIntent, readIntent } from '../snapshots/install-intent.ts';
-import { type DataFolder, DataFolderError, walDirectoryOf } from './data-folder.ts';
+import { type DataFolder, DataFolderError, RESTORE_TAG_PREFIX } from './data-folder.ts';
 import type { MemberConfig, MemberIdentity, World } from './member-config.ts';
 
 /** Refuses data from a newer cluster version, which this server may not understand (sem-198). */
@@ -108,44 +108,20 @@ export function checkNoStore({ disk }: World, folder: DataFolder): void {
 
 /**
  * Any log that still has its first entries fits a restored store by index and term, and would undo the
- * restore. Call this with the log open.
+ * restore.
  */
-export function checkRestored(
-  { dataDirectory, walDirectory }: MemberConfig,
-  { disk }: World,
-  { clusterId }: MemberIdentity,
-  store: Store,
-  folder: DataFolder,
-): void {
-  const restoredFor = readRestoredFor(store);
-  if (restoredFor === null) return;
-  if (restoredFor !== clusterId)
-    throw mismatch(folder, 'the store was restored for another cluster than that of the log');
-  // A second restore of the same file has the same cluster id.
-  const inside = walDirectoryOf(dataDirectory, null);
-  if (walDirectory !== null && hasUnusedLog(disk, inside)) {
-    throw new DataFolderError(
-      'inconsistent',
-      `there are two logs, in ${inside} and in ${walDirectory}: after a restore, move the first into the place of ` +
-        'the second; if the second is a copy that has been in use, remove the first',
-    );
-  }
+export function checkRestored({ disk }: World, { storeDirectory, walDirectory }: DataFolder): void {
+  const tag = disk.list(storeDirectory).find((name) => name.startsWith(RESTORE_TAG_PREFIX));
+  if (tag === undefined || disk.exists(`${walDirectory}/${tag}`)) return;
+  throw new DataFolderError(
+    'inconsistent',
+    `the store was restored with another log than that in ${walDirectory}: ` +
+      `use the folder of the log that has the file ${tag}, or restore again with --wal-dir`,
+  );
 }
 
 export function hasLog(disk: Disk, directory: string): boolean {
   return disk.list(directory).some((name) => name.endsWith('.wal'));
-}
-
-/** Paths do not tell whether this is the log that is open, but its lock does. */
-function hasUnusedLog(disk: Disk, directory: string): boolean {
-  if (!hasLog(disk, directory)) return false;
-  try {
-    disk.lock(`${directory}/lock`).release();
-    return true;
-  } catch (error) {
-    if (error instanceof DiskError && error.code === 'LOCKED') return false;
-    throw error;
-  }
 }
 
 export function checkLogMatchesStore(wal: Wal, recovered: Recovered, store: Store, folder: DataFolder): void {

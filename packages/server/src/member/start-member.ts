@@ -82,6 +82,7 @@ export async function startMember(
     const walFailed = new Listeners<Error>();
     const found = hasLog(world.disk, folder.walDirectory);
     if (!found) checkNoStore(world, folder);
+    checkRestored(world, folder);
     const planned = found ? null : await plannedCluster(config, world);
     const owner = planned ?? PLACEHOLDER_IDENTITY;
     const { wal, recovered } = await openLog(config, world, folder, owner, (error) => walFailed.emit(error));
@@ -116,7 +117,6 @@ export async function startMember(
     const members = new Members(store);
     const restarted = await finishInstall(config, world, wal, recovered, store, members);
     checkLogMatchesStore(wal, recovered, store, folder);
-    checkRestored(config, world, identity, store, folder);
     // If the previous start died right after creating the log, the log is empty and planning is repeated.
     const cluster = planned ?? (wal.lastIndex() > 0 ? null : await plannedCluster(config, world, identity));
     if (cluster !== null) checkOwner(identity, cluster, folder);

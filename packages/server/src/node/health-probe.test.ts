@@ -25,6 +25,8 @@ test('a check passes after an informational response, however long the body is',
 
 test('a check accepts the bare line feeds of a script', async () => {
   expect(await verdictOn('http', 'HTTP/1.1 200 OK\n\nok\n')).toBeNull();
+  expect(await verdictOn('http', 'HTTP/1.1 503 Busy\n\n')).toBe('HTTP status 503');
+  expect(await verdictOn('http', 'ok\n')).toBe('no HTTP response');
 });
 
 test('a check fails when the connection ends without a response', async () => {

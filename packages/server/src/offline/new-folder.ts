@@ -5,20 +5,23 @@
  * log. Members created from the same source and cluster plan have identical state and form one cluster. A
  * failure removes the partial folder; after a crash, the `restoring` file stops a server from using it.
  */
+import { randomBytes } from 'node:crypto';
 import { existsSync, readdirSync, rmdirSync, rmSync } from 'node:fs';
 import type { SnapshotInfo, StoreBuilder } from '@quorate/mvcc';
 import { type ConfState, EMPTY_CONF, NONE } from '@quorate/raft';
 import { nodeDisk, openWalInline } from '@quorate/wal';
 import type { InitialCluster } from '../cluster/bootstrap.ts';
 import { encodeLogMetadata } from '../cluster/log-metadata.ts';
-import { unstartedMember, writeInitialMembers, writeRestoredFor } from '../cluster/members.ts';
+import { unstartedMember, writeInitialMembers } from '../cluster/members.ts';
 import { completion } from '../errors.ts';
 import {
+  createEmptyFile,
   type DataFolder,
   ETCD_GUARD_FILE,
   FORMAT_FILE,
   openDataFolder,
   RESTORE_MARKER,
+  RESTORE_TAG_PREFIX,
 } from '../member/data-folder.ts';
 import { OfflineError } from './errors.ts';
 import { createStore, OFFLINE_ENV } from './files.ts';
@@ -54,12 +57,15 @@ export function makeFolder(
       const filled = await contents.fill(builder);
       writeInitialMembers(builder, cluster.members.map(unstartedMember), conf);
       clusterId = contents.clusterId?.() ?? clusterId;
-      writeRestoredFor(builder, clusterId);
       return filled;
     });
     const last = await contents.continue?.(folder.storeDirectory);
     const info = last === undefined ? built : { ...built, appliedIndex: last.index, appliedTerm: last.term };
     await writeLog(folder.walDirectory, { ...cluster, clusterId }, conf, info);
+    // Random, because a second restore of the same file is otherwise like the first.
+    const tag = RESTORE_TAG_PREFIX + randomBytes(8).toString('hex');
+    for (const directory of [folder.walDirectory, folder.storeDirectory])
+      createEmptyFile(nodeDisk, directory, tag);
     return info;
   });
 }
@@ -76,7 +82,7 @@ export async function fillFolder<T>(target: NewFolder, fill: (folder: DataFolder
   if (walDirectory !== null && existsSync(walDirectory))
     throw new OfflineError(
       'bad-target',
-      `wal-dir "${walDirectory}" exists: move it aside, or name a new folder inside it`,
+      `wal-dir "${walDirectory}" exists: move it aside, or use a new folder inside it, for the member too`,
     );
   const { log } = OFFLINE_ENV;
   const folder = openDataFolder({ directory: dataDirectory, walDirectory }, nodeDisk, () => null, log);

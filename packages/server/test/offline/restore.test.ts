@@ -9,6 +9,7 @@ import {
   mkdtempSync,
   readdirSync,
   readFileSync,
+  renameSync,
   rmSync,
   writeFileSync,
 } from 'node:fs';
@@ -279,7 +280,7 @@ describe('restore', () => {
     await origin.close();
     const { dataDirectory } = options();
     await restoreSnapshot(options({ dataDirectory, snapshotPath }));
-    await expect(runMember({ dataDirectory, walDirectory })).rejects.toThrow('restored for another cluster');
+    await expect(runMember({ dataDirectory, walDirectory })).rejects.toThrow('restored with another log');
     const absent = join(folder, 'no-log');
     await expect(runMember({ dataDirectory, walDirectory: absent })).rejects.toThrow('a store but no log');
     expect(readdirSync(absent)).toEqual([]);
@@ -289,11 +290,13 @@ describe('restore', () => {
   test('nor with the log of an earlier restore of the same file', async () => {
     const walDirectory = join(folder, 'earlier-log');
     await restoreSnapshot(options({ walDirectory }));
-    const again = options();
+    const again = options({ walDirectory: join(walDirectory, 'new') });
     await restoreSnapshot(again);
     const { dataDirectory } = again;
-    await expect(runMember({ dataDirectory, walDirectory })).rejects.toThrow('there are two logs');
-    await (await runMember({ dataDirectory, walDirectory: `${dataDirectory}/./wal` })).stop();
+    await expect(runMember({ dataDirectory, walDirectory })).rejects.toThrow('restored with another log');
+    const moved = join(folder, 'moved-log');
+    renameSync(join(walDirectory, 'new'), moved);
+    await (await runMember({ dataDirectory, walDirectory: moved })).stop();
   });
 
   test('flags that contradict each other are refused', async () => {
