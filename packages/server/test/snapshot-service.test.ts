@@ -301,10 +301,12 @@ describe('case-18 a disk with room for one copy', () => {
     const began = vi.spyOn(running.member.store, 'defragment').mockImplementationOnce(() => {});
     const defragmented = defragment();
     await expect.poll(() => began).toHaveBeenCalled();
+    const [end, beforeCopy] = began.mock.calls[0]!;
+    expect(beforeCopy!()).toBeNull();
     const create = vi.spyOn(files, 'create');
     expect(await snapshot()).toMatchObject({ status: 0 });
     expect(create).not.toHaveBeenCalled();
-    began.mock.calls[0]![0](null);
+    end(null);
     await defragmented;
   });
 

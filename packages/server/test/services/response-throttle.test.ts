@@ -123,6 +123,9 @@ describe.each([
 
   test('take turns with a stream of large gets', async () => {
     await useUpTolerance();
+    // A list whose time slice ends early leaves the rest of its turn to the gets.
+    const { env } = running.member;
+    vi.spyOn(env, 'monotonicMs').mockReturnValue(env.monotonicMs());
     const sendGet = () => send(Range, Range.request.encode(get));
     let rivals = [sendGet(), sendGet()];
     const call = send(method, request);
