@@ -154,7 +154,7 @@ describe.skipIf(recorder === null)(`crash images${needsGcc}`, () => {
     const random = new Random('images', 'steps');
     const seen = { repaired: 0, torn: 0, dropped: 0, names: 0, full: 0 };
     for (let seed = 0; seed < IMAGES; seed++) {
-      const step = random.int(recording.stepCount + 1);
+      const step = seed % 5 === 0 ? random.pick(recording.nameSteps) : random.int(recording.stepCount + 1);
       const image = recording.image(step, seed);
       const acknowledged = acks.findLast((ack) => recording.stepAt(ack.bytes) <= step)?.index ?? 0;
       const files = new Map<string, Buffer>();

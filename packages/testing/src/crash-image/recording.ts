@@ -72,6 +72,8 @@ export interface Recording {
   readonly stepCount: number;
   /** Number of completed syncs. A recording without any proves nothing. */
   readonly syncCount: number;
+  /** The steps right after a file was renamed or removed. Few random steps fall there. */
+  readonly nameSteps: readonly number[];
   /** The first step for which everything recorded in the first `bytes` of the log has happened. */
   stepAt(bytes: number): number;
   /** A folder after a power loss right after the first `steps` operations. */
@@ -87,6 +89,9 @@ export function readRecording(logFile: string, root: string): Recording {
   return {
     stepCount: steps.length,
     syncCount: steps.filter((step) => step.kind === Kind.syncEnd).length,
+    nameSteps: steps.flatMap(({ kind }, at) =>
+      kind === Kind.rename || kind === Kind.remove ? [at + 1] : [],
+    ),
     stepAt(bytes) {
       let count = steps.findIndex((step) => step.end > bytes);
       if (count < 0) count = steps.length;
