@@ -78,10 +78,21 @@ func deleteInTxn(client *clientv3.Client) int64 {
 var scraper = http.Client{Transport: &http.Transport{DisableCompression: true}}
 
 func scrape(client *clientv3.Client, _ int, _ string) {
-	response := must(scraper.Get("http://" + client.Endpoints()[0] + "/metrics"))
+	fetch(&scraper, client.Endpoints()[0], "/metrics")
+}
+
+// As load balancers and the kubelet do, it opens a connection for each check.
+var prober = http.Client{Transport: &http.Transport{DisableKeepAlives: true}}
+
+func checkHealth(client *clientv3.Client, _ int, _ string) {
+	fetch(&prober, client.Endpoints()[0], "/health")
+}
+
+func fetch(client *http.Client, endpoint, path string) {
+	response := must(client.Get("http://" + endpoint + path))
 	defer response.Body.Close()
 	if response.StatusCode != http.StatusOK {
-		log.Fatalf("/metrics answered %s", response.Status)
+		log.Fatalf("%s answered %s", path, response.Status)
 	}
 	must(io.Copy(io.Discard, response.Body))
 }

@@ -45,6 +45,7 @@ var workloads = map[string]func(job, *meter){
 	"mixed":        closedLoop(mixed),
 	"queue":        closedLoop(useQueue),
 	"scrape":       closedLoop(scrape),
+	"health":       closedLoop(checkHealth),
 	"lock":         contend,
 	"renew":        renew,
 	"delete":       deleteAll(plainDelete()),

@@ -92,6 +92,7 @@ export const goGroups: readonly Group[] = [
     ],
   },
   alone(go('clientv3: /metrics', 'scrape', LONE)),
+  alone(go('clientv3: /health on new connections, 8 clients', 'health', { connections: 1, callers: 8 })),
   {
     name: 'cluster: three members',
     members: 3,

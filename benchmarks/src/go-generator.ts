@@ -19,6 +19,7 @@ export interface GoLoad {
     | 'mixed'
     | 'queue'
     | 'scrape'
+    | 'health'
     | 'lock'
     | 'renew'
     | 'delete'

@@ -31,6 +31,7 @@ const CLOSED_WORKLOADS = [
   'resume',
   'queue',
   'scrape',
+  'health',
   'lock',
   'renew',
 ];

@@ -43,6 +43,7 @@ import {
   type TransportEnv,
 } from './options.ts';
 import { SharedGauges } from './shared-gauges.ts';
+import { SlotList } from './slot-list.ts';
 import { type Counters, newCounters } from './stats.ts';
 
 /** Interval between timeout checks. */
@@ -77,7 +78,7 @@ class TransportServer implements GrpcServer, ConnectionHost {
   readonly #inputBudget: InputBudget;
   readonly #connections = new Set<Connection>();
   /** Sockets whose protocol is not known yet. */
-  readonly #undecided = new Set<Socket>();
+  readonly #undecided = new SlotList<Socket>();
   readonly #listeners = new Set<Server>();
   #dirty: Connection[] = [];
   #ticking: { cancel(): void } | undefined;
@@ -116,7 +117,7 @@ class TransportServer implements GrpcServer, ConnectionHost {
       this.#serveHttp2(socket, pacer);
       return;
     }
-    this.#undecided.add(socket);
+    const forget = this.#undecided.add(socket);
     const timer = this.#env.setTimer(this.limits.prefaceTimeoutMs, () => {
       this.counters.timeoutsTotal++;
       this.refused('prefaceTimeoutMs', identifyPeer(socket));
@@ -124,7 +125,7 @@ class TransportServer implements GrpcServer, ConnectionHost {
     });
     sniffProtocol(socket, (protocol, bytes) => {
       timer.cancel();
-      this.#undecided.delete(socket);
+      forget();
       if (protocol === 'h2') this.#serveHttp2(socket, pacer, bytes);
       else if (protocol === 'http1') this.#handOver(socket, bytes);
     });
@@ -303,11 +304,11 @@ class TransportServer implements GrpcServer, ConnectionHost {
   }
 
   #acceptWhenFlushed(socket: TLSSocket, accept: (socket: Socket) => void): void {
-    this.#undecided.add(socket);
+    const forget = this.#undecided.add(socket);
     const timer = this.#env.setTimer(this.limits.handshakeTimeoutMs, () => socket.destroy());
     const stopWaiting = (): void => {
       timer.cancel();
-      this.#undecided.delete(socket);
+      forget();
     };
     socket.on('error', () => {}).once('close', stopWaiting);
     afterHandshake(socket, this.#env, () => {
@@ -325,8 +326,7 @@ class TransportServer implements GrpcServer, ConnectionHost {
   async close(options: { readonly graceMs?: number } = {}): Promise<void> {
     this.#closing = true;
     for (const listener of this.#listeners) await this.#closeListener(listener);
-    for (const socket of this.#undecided) socket.destroy();
-    this.#undecided.clear();
+    for (const socket of this.#undecided.values()) socket.destroy();
     for (const connection of this.#connections) connection.drain();
     if (this.#connections.size > 0) {
       await new Promise<void>((resolve) => {

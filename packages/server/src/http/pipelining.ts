@@ -13,6 +13,8 @@ const MAX_PIPELINED_REQUESTS = 2_048;
 /** Added to a request's timeout, so that only watches, locks and the like take as long. */
 const UNREAD_GRACE_MS = 3_000;
 const PROBE_PATH = /^\/(health|livez|readyz|metrics)\b/;
+/** A property of the socket. As values of a `WeakMap`, closed connections would outlive every scavenge. */
+const PIPELINE = Symbol('pipeline');
 
 /** The response that is being written to `socket`, if any. Node has no public way to ask. */
 export function currentResponse(socket: Socket): ServerResponse | null {
@@ -44,13 +46,12 @@ export function serveInTurn(response: ServerResponse, env: Env, serve: () => voi
 export function limitPipelining(server: Server, env: Env, requestTimeoutMs: number): void {
   // Otherwise Node ends every socket at a half-close. With this, it does so after the last response.
   Object.assign(server, { httpAllowHalfOpen: true });
-  const bySocket = new WeakMap<Socket, Pipeline>();
   server.on('request', ({ socket }, response) => {
     // The transport limits HTTP/2 streams. `httpVersion` cannot identify them, since the client chooses it.
     if (!(response instanceof ServerResponse)) return;
-    if (!bySocket.has(socket))
-      bySocket.set(socket, new Pipeline(socket, env, requestTimeoutMs + UNREAD_GRACE_MS));
-    bySocket.get(socket)!.add(response);
+    const owner: Socket & { [PIPELINE]?: Pipeline } = socket;
+    owner[PIPELINE] ??= new Pipeline(socket, env, requestTimeoutMs + UNREAD_GRACE_MS);
+    owner[PIPELINE].add(response);
   });
 }
 

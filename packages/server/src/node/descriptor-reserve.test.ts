@@ -61,9 +61,13 @@ test('case-69 having no descriptor at all is logged although no connection is se
 });
 
 test.runIf(process.platform === 'linux')('the probe finds the next descriptor and a finite limit', () => {
-  const { lowestFree, limit } = probeDescriptors()!;
+  const { lowestFree, limit } = probeDescriptors(0)!;
   const fd = openSync('/', 'r');
+  // It remembers the limit for a moment, but never the descriptor.
+  const next = probeDescriptors(0)!;
   closeSync(fd);
+  expect(next.lowestFree).toBeGreaterThan(fd);
+  expect(next.limit).toBe(limit);
   expect(lowestFree).toBe(fd);
   expect(Number.isInteger(limit) && limit > fd).toBe(true);
 });

@@ -15,6 +15,8 @@ const RESERVED_DESCRIPTORS = 128;
 const EXHAUSTED_CODES = new Set(['EMFILE', 'ENFILE']);
 const INTERVAL_MS = 1_000;
 const DIAL_RETRY_MS = 50;
+/** An operator can change the limit at any time, but reading it costs a tenth of a short connection. */
+const LIMIT_KNOWN_MS = 10;
 
 export interface Descriptors {
   /** The number that the next file or connection gets. */
@@ -26,11 +28,27 @@ export interface Descriptors {
 /** Holds the whole table of limits. `readFileSync` would leave several buffers behind for each connection. */
 const page = Buffer.allocUnsafeSlow(4096);
 
+let known = { limit: Number.POSITIVE_INFINITY, untilMs: Number.NEGATIVE_INFINITY };
+
 /** @returns null if there is no free descriptor */
-export function probeDescriptors(): Descriptors | null {
+export function probeDescriptors(nowMs = performance.now()): Descriptors | null {
+  if (nowMs < known.untilMs) {
+    try {
+      const lowestFree = openSync('/dev/null', 'r');
+      closeSync(lowestFree);
+      return { lowestFree, limit: known.limit };
+    } catch {
+      // The full probe tells a shortage from a sandbox.
+    }
+  }
+  const descriptors = readDescriptors();
+  if (descriptors !== null) known = { limit: descriptors.limit, untilMs: nowMs + LIMIT_KNOWN_MS };
+  return descriptors;
+}
+
+function readDescriptors(): Descriptors | null {
   let fd: number | undefined;
   try {
-    // Read each time, because an operator can change the limit of a running process.
     fd = openSync(process.platform === 'linux' ? '/proc/self/limits' : '/', 'r');
     const limit = /^Max open files\s+(\d+)/m.exec(page.toString('latin1', 0, readSync(fd, page)))?.[1];
     return { lowestFree: fd, limit: Number(limit ?? Number.POSITIVE_INFINITY) };
