@@ -265,6 +265,8 @@ describe('case-69', () => {
     expect((await unary(on, Maintenance.Defragment.path, new Uint8Array(0))).status).toBe('0');
     await expectWell();
     execFileSync('prlimit', ['--pid', String(server.pid), '--nofile=128:128']);
+    // The member remembers the former limit for 10 ms.
+    await pause(20);
     const sockets = Array.from({ length: 400 }, () => {
       const socket = connectSocket({ host: '127.0.0.1', port });
       socket.on('error', () => {});

@@ -6,7 +6,7 @@
  *       format        the folder's format version, as a decimal number
  *       member        an empty file that keeps etcd out; `member/snap` if `member` has to be a folder
  *       wal/          the log (unless --wal-dir is given); its metadata holds the cluster and member ids
- *       store/        the key-value store; after a restore, it and the log share an empty file `restore-ID`
+ *       store/        the key-value store; after a restore, it and the log share an empty file `restore-*`
  *       snapshot/     temporary snapshot files, `outgoing-N.tmp`; deleted at start-up
  *       backup-spool/ the state of the continuous backup, and a snapshot that awaits its upload
  *       restoring     present while a restore is incomplete
@@ -18,8 +18,8 @@ import type { Logger } from '../env.ts';
 
 /** This file exists while an offline tool is filling the folder. */
 export const RESTORE_MARKER = 'restoring';
-/** With a random id, it names a file that ties a restored store to its log. */
-export const RESTORE_TAG_PREFIX = 'restore-';
+/** The file that ties a restored store to its log. It has the cluster's id and a random one. */
+export const RESTORE_TAG = /^restore-([0-9a-f]{1,16})-[0-9a-f]{16}$/;
 export const ETCD_GUARD_FILE = 'member';
 export const SPOOL_FOLDER = 'backup-spool';
 export const STORE_FOLDER = 'store';

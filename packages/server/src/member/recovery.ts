@@ -20,7 +20,7 @@ import type { PlannedCluster } from '../cluster/plan.ts';
 import type { Env } from '../env.ts';
 import { completion } from '../errors.ts';
 import { clearIntent, readIntent } from '../snapshots/install-intent.ts';
-import { type DataFolder, DataFolderError, RESTORE_TAG_PREFIX } from './data-folder.ts';
+import { type DataFolder, DataFolderError, RESTORE_TAG } from './data-folder.ts';
 import type { MemberConfig, MemberIdentity, World } from './member-config.ts';
 
 /** Refuses data from a newer cluster version, which this server may not understand (sem-198). */
@@ -110,14 +110,19 @@ export function checkNoStore({ disk }: World, folder: DataFolder): void {
  * Any log that still has its first entries fits a restored store by index and term, and would undo the
  * restore.
  */
-export function checkRestored({ disk }: World, { storeDirectory, walDirectory }: DataFolder): void {
-  const tag = disk.list(storeDirectory).find((name) => name.startsWith(RESTORE_TAG_PREFIX));
-  if (tag === undefined || disk.exists(`${walDirectory}/${tag}`)) return;
-  throw new DataFolderError(
-    'inconsistent',
-    `the store was restored with another log than that in ${walDirectory}: ` +
-      `use the folder of the log that has the file ${tag}, or restore again with --wal-dir`,
-  );
+export function checkRestored({ disk }: World, { clusterId }: MemberIdentity, folder: DataFolder): void {
+  for (const name of disk.list(folder.storeDirectory)) {
+    const restoredFor = RESTORE_TAG.exec(name)?.[1];
+    if (restoredFor === undefined) continue;
+    if (restoredFor !== clusterId.toString(16))
+      throw mismatch(folder, 'the store was restored for another cluster than that of the log');
+    if (disk.exists(`${folder.walDirectory}/${name}`)) continue;
+    throw new DataFolderError(
+      'inconsistent',
+      `${folder.walDirectory} lacks the file ${name}: it holds the log from before a restore, ` +
+        'or the log was moved without that file',
+    );
+  }
 }
 
 export function hasLog(disk: Disk, directory: string): boolean {

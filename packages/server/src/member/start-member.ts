@@ -82,13 +82,13 @@ export async function startMember(
     const walFailed = new Listeners<Error>();
     const found = hasLog(world.disk, folder.walDirectory);
     if (!found) checkNoStore(world, folder);
-    checkRestored(world, folder);
     const planned = found ? null : await plannedCluster(config, world);
     const owner = planned ?? PLACEHOLDER_IDENTITY;
     const { wal, recovered } = await openLog(config, world, folder, owner, (error) => walFailed.emit(error));
     opened.push(() => wal.close());
     warnOfRepairs(recovered, env.log);
     const identity = decodeLogMetadata(recovered.metadata);
+    checkRestored(world, identity, folder);
     const stateHash = new StateHash();
     const commitSeconds = new Histogram(exponentialBuckets(0.001, 2, 14));
     const activity = new ActivityMetrics();

@@ -21,7 +21,6 @@ import {
   FORMAT_FILE,
   openDataFolder,
   RESTORE_MARKER,
-  RESTORE_TAG_PREFIX,
 } from '../member/data-folder.ts';
 import { OfflineError } from './errors.ts';
 import { createStore, OFFLINE_ENV } from './files.ts';
@@ -62,8 +61,8 @@ export function makeFolder(
     const last = await contents.continue?.(folder.storeDirectory);
     const info = last === undefined ? built : { ...built, appliedIndex: last.index, appliedTerm: last.term };
     await writeLog(folder.walDirectory, { ...cluster, clusterId }, conf, info);
-    // Random, because a second restore of the same file is otherwise like the first.
-    const tag = RESTORE_TAG_PREFIX + randomBytes(8).toString('hex');
+    // See `RESTORE_TAG`. Random, because a second restore of the same file is otherwise like the first.
+    const tag = `restore-${clusterId.toString(16)}-${randomBytes(8).toString('hex')}`;
     for (const directory of [folder.walDirectory, folder.storeDirectory])
       createEmptyFile(nodeDisk, directory, tag);
     return info;

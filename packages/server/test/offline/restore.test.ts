@@ -280,7 +280,7 @@ describe('restore', () => {
     await origin.close();
     const { dataDirectory } = options();
     await restoreSnapshot(options({ dataDirectory, snapshotPath }));
-    await expect(runMember({ dataDirectory, walDirectory })).rejects.toThrow('restored with another log');
+    await expect(runMember({ dataDirectory, walDirectory })).rejects.toThrow('restored for another cluster');
     const absent = join(folder, 'no-log');
     await expect(runMember({ dataDirectory, walDirectory: absent })).rejects.toThrow('a store but no log');
     expect(readdirSync(absent)).toEqual([]);
@@ -293,7 +293,8 @@ describe('restore', () => {
     const again = options({ walDirectory: join(walDirectory, 'new') });
     await restoreSnapshot(again);
     const { dataDirectory } = again;
-    await expect(runMember({ dataDirectory, walDirectory })).rejects.toThrow('restored with another log');
+    await expect(runMember({ dataDirectory, walDirectory })).rejects.toThrow('lacks the file restore-');
+    writeFileSync(join(dataDirectory, 'store/restore-notes.txt'), '');
     const moved = join(folder, 'moved-log');
     renameSync(join(walDirectory, 'new'), moved);
     await (await runMember({ dataDirectory, walDirectory: moved })).stop();

@@ -123,13 +123,15 @@ describe.each([
 
   test('take turns with a stream of large gets', async () => {
     await useUpTolerance();
-    // A list whose time slice ends early leaves the rest of its turn to the gets.
+    // A list whose time slice ends leaves the rest of its turn to the gets, so real time must not decide
+    // that.
     const { env } = running.member;
-    vi.spyOn(env, 'monotonicMs').mockReturnValue(env.monotonicMs());
+    let nowMs = env.monotonicMs();
+    vi.spyOn(env, 'monotonicMs').mockImplementation(() => (nowMs += 0.5));
     const sendGet = () => send(Range, Range.request.encode(get));
     let rivals = [sendGet(), sendGet()];
     const call = send(method, request);
-    for (let period = 0; period < 80 && call.response === null; period++) {
+    for (let period = 0; period < 160 && call.response === null; period++) {
       await passPeriods(1);
       rivals = rivals.map((rival) => (rival.response === null ? rival : sendGet()));
     }
