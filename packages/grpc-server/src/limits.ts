@@ -30,7 +30,10 @@ export interface Limits {
   readonly streamWindowBytes: number;
   /** Receive window of a connection. */
   readonly connectionWindowBytes: number;
-  /** Server-wide bytes of incomplete or undelivered requests. A stream that would exceed it fails. */
+  /**
+   * Server-wide bytes of incomplete or undelivered requests, and of the unusually large headers of open
+   * streams. A stream that would exceed it fails.
+   */
   readonly maxHeldRequestBytes: number;
   /**
    * Bytes of unary requests longer than `streamWindowBytes` that are received and handled at a time. Further

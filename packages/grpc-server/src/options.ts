@@ -156,7 +156,7 @@ export interface ServerStats {
   readonly sentBytesTotal: number;
   /** Socket writes. `sentBytesTotal / writesTotal` shows how well responses are batched. */
   readonly writesTotal: number;
-  /** Request bytes held because their message is incomplete or its handler paused. */
+  /** Request bytes held because their message is incomplete, its handler paused, or their head is large. */
   readonly heldRequestBytes: number;
   /** Response bytes waiting for windows or sockets. */
   readonly queuedResponseBytes: number;

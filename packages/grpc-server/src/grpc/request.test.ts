@@ -8,7 +8,7 @@ const handlers: HandlerTable = new Map([['/a/B', { kind: 'unary', handle() {} }]
 
 function read(...fields: HeaderField[]): ReturnType<typeof readGrpcRequest> {
   const head = { method: 'POST', scheme: 'http', path: '/a/B', authority: '', contentType: '' };
-  return readGrpcRequest({ ...head, fields, contentLength: -1, memo: undefined }, handlers);
+  return readGrpcRequest({ ...head, fields, contentLength: -1, excessBytes: 0, memo: undefined }, handlers);
 }
 
 test.each(['a-bin', 'grpc-accept-encoding'])('%s is parsed once, however often it is indexed', (name) => {

@@ -16,15 +16,23 @@ const connectionSpecific = new Set([
   'upgrade',
 ]);
 
+/** What a piece of a body takes besides its bytes. A DATA frame may carry a single one. */
+const CHUNK_OVERHEAD_BYTES = 512;
+/** An exchange that holds no more is never refused, as a gRPC message that arrives whole is not. */
+const SMALL_BODY_BYTES = 4 * 1024;
+
 export class Http2Exchange implements HttpExchange, StreamConsumer {
   readonly fields: readonly (readonly [name: string, value: string])[];
   readonly #head: RequestHead;
   readonly #stream: Stream;
-  readonly #listener: HttpExchangeListener;
+  /** Dropped at the end with its unread body, since the stream stays until the response has been read. */
+  #listener: HttpExchangeListener | null;
   #responded = false;
   #ended = false;
   /** Body bytes that were handed on and not consumed yet. */
   #heldBytes = 0;
+  /** Their memory, which is counted in `heldRequestBytes`. */
+  #chargedBytes = 0;
 
   constructor(stream: Stream, head: RequestHead, handOver: HttpHandOver) {
     this.#stream = stream;
@@ -32,7 +40,8 @@ export class Http2Exchange implements HttpExchange, StreamConsumer {
     // curl drops an early response if it reads the following RST_STREAM at the same time.
     stream.lingers = true;
     this.fields = plainFields(head);
-    this.#listener = handOver.exchange(this);
+    const listener = handOver.exchange(this);
+    this.#listener = this.#ended ? null : listener;
   }
 
   get method(): string {
@@ -57,16 +66,32 @@ export class Http2Exchange implements HttpExchange, StreamConsumer {
 
   onData(bytes: Buffer, start: number, end: number, endStream: boolean): void {
     if (this.#ended) return;
-    this.#heldBytes += end - start;
-    this.#stream.connection.host.counters.heldRequestBytes += end - start;
-    if (end > start) this.#listener.onBody(Buffer.from(bytes.subarray(start, end)));
-    if (endStream && !this.#ended) this.#listener.onBodyEnd();
+    if (end > start) this.#deliver(bytes.subarray(start, end));
+    if (endStream) this.#listener?.onBodyEnd();
+  }
+
+  #deliver(chunk: Buffer): void {
+    const { host, limits, peer } = this.#stream.connection;
+    this.#heldBytes += chunk.length;
+    this.#charge(chunk.length + CHUNK_OVERHEAD_BYTES);
+    // Not from Node's pool, where a small chunk would keep a whole slab alive.
+    this.#listener?.onBody(new Uint8Array(chunk));
+    if (this.#chargedBytes <= SMALL_BODY_BYTES) return;
+    if (host.counters.heldRequestBytes <= limits.maxHeldRequestBytes) return;
+    host.refused('maxHeldRequestBytes', peer);
+    // Not REFUSED_STREAM, which promises that the request has had no effect.
+    this.#stream.reset(ErrorCode.ENHANCE_YOUR_CALM);
+  }
+
+  #charge(bytes: number): void {
+    this.#chargedBytes += bytes;
+    this.#stream.connection.host.counters.heldRequestBytes += bytes;
   }
 
   consumed(byteCount: number): void {
     const counted = Math.min(byteCount, this.#heldBytes);
+    if (counted > 0) this.#charge(-Math.floor(this.#chargedBytes * (counted / this.#heldBytes)));
     this.#heldBytes -= counted;
-    this.#stream.connection.host.counters.heldRequestBytes -= counted;
     this.#stream.replenishWindow(this.#heldBytes, 0);
   }
 
@@ -100,18 +125,20 @@ export class Http2Exchange implements HttpExchange, StreamConsumer {
   }
 
   onDrained(): void {
-    if (!this.#ended) this.#listener.onDrain();
+    this.#listener?.onDrain();
   }
 
   onClosed(_reason: CloseReason): void {
     if (this.#ended) return;
+    const listener = this.#listener;
     this.#markEnded();
-    this.#listener.onAbort();
+    listener?.onAbort();
   }
 
   #markEnded(): void {
     this.#ended = true;
-    this.#stream.connection.host.counters.heldRequestBytes -= this.#heldBytes;
+    this.#listener = null;
+    this.#charge(-this.#chargedBytes);
     this.#heldBytes = 0;
     this.#stream.release();
   }

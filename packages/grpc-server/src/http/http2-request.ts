@@ -39,8 +39,8 @@ export class Http2Request extends Readable {
   complete = false;
   aborted = false;
   readonly #exchange: HttpExchange;
-  /** Sizes of the chunks that the handler has not read yet. */
-  #buffered: number[] = [];
+  /** Body bytes that have not been reported as consumed. */
+  #unreadBytes = 0;
 
   constructor(exchange: HttpExchange) {
     super({ highWaterMark: 64 * 1024 });
@@ -74,9 +74,9 @@ export class Http2Request extends Readable {
 
   /** Body bytes from the transport. */
   receive(bytes: Uint8Array): void {
-    this.#buffered.push(bytes.length);
-    // Above the high-water mark, the window is replenished only when the handler reads.
-    if (this.push(bytes)) this.#release();
+    this.#unreadBytes += bytes.length;
+    this.push(bytes);
+    this.#consumeAllBut(this.readableLength);
   }
 
   receiveEnd(): void {
@@ -92,12 +92,21 @@ export class Http2Request extends Readable {
     this.destroy();
   }
 
-  override _read(): void {
-    this.#release();
+  override read(size?: number): unknown {
+    const chunk: unknown = super.read(size);
+    // A handler that waits for a number of bytes may need more than a window of them.
+    const wantsMore = size !== undefined && size > 0 && chunk === null;
+    this.#consumeAllBut(wantsMore ? 0 : this.readableLength);
+    return chunk;
   }
 
-  #release(): void {
-    for (const byteCount of this.#buffered) this.#exchange.consumed(byteCount);
-    this.#buffered = [];
+  /** Node calls this while the buffer has room, which does not mean that the handler has read anything. */
+  override _read(): void {}
+
+  #consumeAllBut(bufferedBytes: number): void {
+    const byteCount = this.#unreadBytes - bufferedBytes;
+    if (byteCount <= 0) return;
+    this.#unreadBytes = bufferedBytes;
+    this.#exchange.consumed(byteCount);
   }
 }

@@ -298,8 +298,8 @@ export class Connection implements ReceiverHost, StreamHost {
 
   // ── Streams ──────────────────────────────────────────────────────────────────────────────────────────────
 
-  acceptStream(streamId: number, sendWindowBytes: number): Stream | undefined {
-    const refusal = this.#streamRefusal();
+  acceptStream(streamId: number, sendWindowBytes: number, headBytes: number): Stream | undefined {
+    const refusal = this.#streamRefusal(headBytes);
     if (refusal !== undefined) {
       // §5.1.2 allows PROTOCOL_ERROR or REFUSED_STREAM. The latter tells the client that it may retry.
       this.#refuseStream(streamId, ErrorCode.REFUSED_STREAM, refusal);
@@ -307,6 +307,8 @@ export class Connection implements ReceiverHost, StreamHost {
       return undefined;
     }
     const stream = new Stream(this, streamId, sendWindowBytes, this.limits.streamWindowBytes);
+    stream.headBytes = headBytes;
+    this.host.counters.heldRequestBytes += headBytes;
     this.streams.add(stream.id, stream);
     this.#runningStreams++;
     this.host.counters.streams++;
@@ -363,16 +365,17 @@ export class Connection implements ReceiverHost, StreamHost {
   #streamClosed(stream: Stream): void {
     this.streams.delete(stream.id);
     stream.lane.cancel(stream.id);
-    if (stream.released) this.#streamDone();
+    if (stream.released) this.#streamDone(stream);
     if (this.#phase === 'draining') this.#maybeEndDrain();
   }
 
   /** The handler of a stream has ended. */
   streamReleased(stream: Stream): void {
-    if (stream.closed) this.#streamDone();
+    if (stream.closed) this.#streamDone(stream);
   }
 
-  #streamDone(): void {
+  #streamDone({ headBytes }: Stream): void {
+    this.host.counters.heldRequestBytes -= headBytes;
     this.#runningStreams--;
     this.host.counters.streams--;
     if (this.#runningStreams === 0) this.#idleSinceMs = this.nowMs;
@@ -440,13 +443,15 @@ export class Connection implements ReceiverHost, StreamHost {
   }
 
   /** The reason to refuse a new stream, if any. */
-  #streamRefusal(): RefusalReason | undefined {
+  #streamRefusal(headBytes: number): RefusalReason | undefined {
     if (!this.#guard.admitsStream(this.nowMs, this.sender.sentFrames)) return 'resets';
     if (this.#unreadHeadBytes > this.limits.maxUnreadControlBytes) return 'maxUnreadControlBytes';
     // The peer rightly reuses the place of a call that it has cancelled, whose handler may still be running.
     if (Math.max(this.streams.size, this.#runningStreams / 2) >= this.limits.maxConcurrentStreams)
       return 'maxConcurrentStreams';
-    const { abandonedCalls } = this.host.counters;
+    const { abandonedCalls, heldRequestBytes } = this.host.counters;
+    if (headBytes > 0 && heldRequestBytes + headBytes > this.limits.maxHeldRequestBytes)
+      return 'maxHeldRequestBytes';
     return abandonedCalls < this.limits.maxAbandonedCalls ? undefined : 'maxAbandonedCalls';
   }
 

@@ -33,8 +33,8 @@ export interface ReceiverHost {
   readonly limits: Limits;
   readonly isClosing: boolean;
   readonly streams: StreamTable<Stream>;
-  /** Opens a stream, or refuses it and returns undefined. */
-  acceptStream(streamId: number, sendWindowBytes: number): Stream | undefined;
+  /** Opens a stream, or refuses it and returns undefined. @param headBytes see `RequestHead.excessBytes` */
+  acceptStream(streamId: number, sendWindowBytes: number, headBytes: number): Stream | undefined;
   /** Starts the handler. Returns false if the request was answered without one. */
   receivedRequest(stream: Stream, head: RequestHead): boolean;
   receivedOversizedRequest(stream: Stream, listBytes: number): void;
@@ -351,7 +351,7 @@ export class Receiver implements FrameSink {
     // §8.1.1: "Malformed requests or responses that are detected MUST be treated as a stream error (Section
     // 5.4.2) of type PROTOCOL_ERROR."
     if (typeof head === 'string') throw new StreamError(streamId, ErrorCode.PROTOCOL_ERROR, head);
-    const stream = connection.acceptStream(streamId, this.#peer.initialWindowBytes);
+    const stream = connection.acceptStream(streamId, this.#peer.initialWindowBytes, head?.excessBytes ?? 0);
     if (stream === undefined) return;
     if (endStream) connection.receivedEnd(stream);
     if (head === undefined) {

@@ -16,9 +16,16 @@ export interface RequestHead {
   readonly contentType: string;
   /** -1 if absent. */
   readonly contentLength: number;
+  /** The memory that it takes beyond that of an ordinary head; counted in `heldRequestBytes`. */
+  readonly excessBytes: number;
   /** A cache slot for the layer above, since one head may serve many requests. */
   memo: unknown;
 }
+
+/** Enough for a signed token and the fields that proxies add. */
+const ORDINARY_HEAD_BYTES = 8 * 1024;
+/** What a field takes besides its text, once a handler has listed it. One byte of a block can add one. */
+const FIELD_OVERHEAD_BYTES = 128;
 
 /** Field classes. `MALFORMED` and above must not occur in a request. */
 const Tag = {
@@ -102,8 +109,10 @@ export function readRequestHead(decoded: readonly HeaderField[]): RequestHead | 
   let contentType = '';
   let contentLength = -1;
   let pseudoCount = 0;
+  let bytes = 0;
   for (let at = 0; at < decoded.length; at++) {
     const field = decoded[at]!;
+    bytes += field.name.length + field.value.length + FIELD_OVERHEAD_BYTES;
     if (field.tag === 0) field.tag = classify(field);
     const tag = field.tag;
     if (tag >= Tag.METHOD && tag <= Tag.AUTHORITY) {
@@ -172,6 +181,7 @@ export function readRequestHead(decoded: readonly HeaderField[]): RequestHead | 
     fields: decoded.slice(pseudoCount),
     contentType,
     contentLength,
+    excessBytes: Math.max(0, bytes - ORDINARY_HEAD_BYTES),
     memo: undefined,
   };
 }

@@ -8,6 +8,7 @@
 
 import type { Limits } from '../limits.ts';
 import type { PeerInfo } from '../node/peer.ts';
+import type { RefusalReason } from '../options.ts';
 import type { Counters } from '../stats.ts';
 import type { CallLane } from './call-lane.ts';
 import type { TokenBucket } from './flood-guard.ts';
@@ -40,7 +41,11 @@ export type SendEnd = 'none' | 'data' | FieldBlock;
 
 /** What a stream and its consumer need from their connection. */
 export interface StreamHost {
-  readonly host: { readonly counters: Counters; monotonicMs(): number };
+  readonly host: {
+    readonly counters: Counters;
+    monotonicMs(): number;
+    refused(reason: RefusalReason, peer: PeerInfo): void;
+  };
   readonly limits: Limits;
   readonly peer: PeerInfo;
   readonly nowMs: number;
@@ -79,6 +84,8 @@ export class Stream {
   receiveWindow: number;
   /** Body bytes still expected according to content-length, or -1. */
   bodyLeft = -1;
+  /** What its request's head adds to `heldRequestBytes`, until it is both closed and released. */
+  headBytes = 0;
   released = false;
   /** Delays the RST_STREAM after an early response, so that the peer has time to read the response. */
   lingers = false;

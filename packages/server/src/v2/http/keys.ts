@@ -78,6 +78,8 @@ export class KeysEndpoint {
     const body = hasForm ? await exchange.body() : '';
     const request = parseKeyRequest(method, urlPath, hasForm ? `${body}&${query}` : query);
     const { action, path, recursive } = request;
+    // A wait would hold an unread body for as long as it lasts.
+    if (action === 'wait') exchange.request.resume();
     const kind = action === 'get' || action === 'wait' ? 'read' : 'write';
     const need: Need = { kind, path, urlPath: urlPath || '/', recursive };
     const call = { exchange, request, need, identity: await this.#guard.admit(exchange, need) };

@@ -1,0 +1,133 @@
+/**
+ * What requests make the server hold besides gRPC messages: large heads, and the bodies of HTTP exchanges.
+ */
+import { createServer, type IncomingMessage, type RequestListener } from 'node:http';
+import { setImmediate } from 'node:timers/promises';
+import { describe, expect, test } from 'vitest';
+import type { FieldPair } from '../src/hpack/encoder.ts';
+import { ErrorCode, FrameType } from '../src/http2/frame.ts';
+import { nodeHttpHandOver } from '../src/index.ts';
+import { attacker, goodIsServed, odd, refusals, server, start } from './support/attacked-server.ts';
+import {
+  data,
+  frame,
+  grpcFields,
+  headers,
+  type RawPeer,
+  setting,
+  settings,
+  uint32,
+} from './support/raw-peer.ts';
+
+const LIMIT_BYTES = 100_000;
+const INITIAL_WINDOW_SIZE = 4;
+
+function serve(onRequest: RequestListener, maxHeldRequestBytes = LIMIT_BYTES): RawPeer {
+  start({ maxHeldRequestBytes }, { minTimeMs: 0 }, { http: nodeHttpHandOver(createServer(onRequest)) });
+  return attacker();
+}
+
+const httpFields = (extra: readonly FieldPair[] = []): FieldPair[] => [
+  [':method', 'POST'],
+  [':scheme', 'http'],
+  [':path', '/'],
+  ...extra,
+];
+const heldBytes = (): number => server.stats().heldRequestBytes;
+const cancel = (streamId: number): Buffer =>
+  frame(FrameType.RST_STREAM, 0, streamId, uint32(ErrorCode.CANCEL));
+
+describe.each([
+  ['gRPC', (extra: readonly FieldPair[]) => grpcFields('/test.Test/Chat', extra)],
+  ['HTTP', httpFields],
+])('the heads of open %s streams', (_, fields) => {
+  test.each<[string, FieldPair[]]>([
+    ['a long value', [['cookie', 'c'.repeat(15_000)]]],
+    ['many fields', Array(200).fill(['a', ''])],
+  ])('are bounded: %s', async (_, extra) => {
+    const peer = serve(() => {});
+    for (let index = 0; index < 20; index++) peer.send(headers(odd(index), fields(extra)));
+    await peer.ping();
+    expect(peer.resetCode(1)).toBeUndefined();
+    expect(peer.resetCode(odd(19))).toBe(ErrorCode.REFUSED_STREAM);
+    expect(heldBytes()).toBeGreaterThan(LIMIT_BYTES / 2);
+    expect(heldBytes()).toBeLessThanOrEqual(LIMIT_BYTES);
+    expect(refusals).toEqual(new Set(['maxHeldRequestBytes']));
+    await goodIsServed();
+
+    for (let index = 0; index < 20; index++) peer.send(cancel(odd(index)));
+    await peer.ping();
+    expect(heldBytes()).toBe(0);
+  });
+
+  test('are free with a token of 4 kB', async () => {
+    const peer = serve(() => {}, 0);
+    peer.send(headers(1, fields([['token', 't'.repeat(4_000)]])));
+    await peer.ping();
+    expect(server.stats()).toMatchObject({ streams: 1, heldRequestBytes: 0 });
+  });
+});
+
+describe('the body of an HTTP exchange', () => {
+  test.each([
+    ['large frames', 1, 16_000],
+    ['frames of one byte', 30, 1],
+  ])('is bounded while nobody reads it: %s', async (_, frames, frameBytes) => {
+    const requests: IncomingMessage[] = [];
+    const peer = serve((request) => requests.push(request));
+    for (let index = 0; index < 10; index++) peer.send(headers(odd(index), httpFields()));
+    await peer.ping();
+    for (let index = 0; index < 10; index++)
+      peer.send(Buffer.concat(Array(frames).fill(data(odd(index), Buffer.alloc(frameBytes)))));
+    await peer.ping();
+    expect(peer.resetCode(1)).toBeUndefined();
+    expect(peer.resetCode(odd(9))).toBe(ErrorCode.ENHANCE_YOUR_CALM);
+    expect(requests[9]!.destroyed).toBe(true);
+    expect(heldBytes()).toBeLessThanOrEqual(LIMIT_BYTES);
+    expect(refusals).toEqual(new Set(['maxHeldRequestBytes']));
+
+    for (const request of requests) request.resume();
+    await setImmediate();
+    expect(heldBytes()).toBe(0);
+  });
+
+  test('needs no room if it is small, or read as it comes', async () => {
+    const peer = serve(
+      (request, response) => request.on('data', () => {}).on('end', () => response.end()),
+      0,
+    );
+    peer.send(Buffer.concat([headers(1, httpFields()), data(1, Buffer.alloc(3_000), true)]));
+    peer.send(headers(3, httpFields()));
+    await peer.ping();
+    peer.send(Buffer.concat([data(3, Buffer.alloc(16_000)), data(3, Buffer.alloc(16_000), true)]));
+    for (const id of [1, 3]) expect((await peer.answered(id)).fields.get(':status')).toBe('200');
+  });
+
+  test('can be read in one piece that is longer than the window', async () => {
+    const wantedBytes = 20 * 16_000;
+    const peer = serve((request, response) => {
+      request.on('readable', () => request.read(wantedBytes) && response.end());
+    }, 10 * wantedBytes);
+    peer.send(headers(1, httpFields()));
+    for (let sent = 0; sent < wantedBytes; sent += 16_000) {
+      peer.send(data(1, Buffer.alloc(16_000)));
+      await peer.ping();
+    }
+    expect((await peer.answered(1)).fields.get(':status')).toBe('200');
+  });
+
+  test('is dropped with the answer, even if the client does not take that', async () => {
+    let body: WeakRef<object> | undefined;
+    const peer = serve((request, response) => {
+      body = new WeakRef(request);
+      response.end('unread');
+    });
+    peer.send(settings(setting(INITIAL_WINDOW_SIZE, 0)));
+    peer.send(Buffer.concat([headers(1, httpFields()), data(1, Buffer.alloc(16_000))]));
+    await peer.ping();
+    await setImmediate();
+    gc!();
+    expect(server.stats().streams).toBe(1);
+    expect(body!.deref()).toBeUndefined();
+  });
+});
