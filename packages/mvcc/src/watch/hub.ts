@@ -213,7 +213,11 @@ export class WatchHub {
     lag.update(beganMs, this.#live.cursor, this.#source.revision);
     this.#wakeAt(dueMs);
     if (this.#live.current) this.#reportProgress(this.#source.revision);
-    if (catchesUp) this.#catchUp.run();
+    if (catchesUp && !this.#catchUp.idle) {
+      this.#catchUp.run();
+      // A progress request may have waited for this, and nothing else need start another turn.
+      if (this.#catchUp.idle && this.#progressWanted.size > 0) this.#schedule();
+    }
     this.#forgetSome();
     const hasLiveWork = dueMs === null && !this.#live.current;
     if (hasLiveWork || this.#leaving.length > 0) this.#schedule();

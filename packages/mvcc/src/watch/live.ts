@@ -100,7 +100,7 @@ export class LiveSet implements WatchFeed {
     if (this.#matcher.size === 0 || waitingCount >= MAX_WAITING_BATCHES) return;
     if (this.#waitingBytes >= MAX_WAITING_BYTES || batch.revision !== this.#cursor + waitingCount) return;
     this.#waiting.push(batch);
-    this.#waitingBytes += bytesOf(batch);
+    this.#waitingBytes += weightOf(batch);
   }
 
   /**
@@ -175,13 +175,13 @@ export class LiveSet implements WatchFeed {
         return null;
       }
       this.#waiting = [...batches];
-      for (const batch of batches) this.#waitingBytes += bytesOf(batch);
+      for (const batch of batches) this.#waitingBytes += weightOf(batch);
     }
     const batch = this.#waiting[this.#head]!;
     // Release the batch for garbage collection.
     this.#waiting[this.#head] = GONE;
     this.#head += 1;
-    this.#waitingBytes -= bytesOf(batch);
+    this.#waitingBytes -= weightOf(batch);
     return batch;
   }
 
@@ -207,6 +207,14 @@ export class LiveSet implements WatchFeed {
 }
 
 const GONE: EventBatch = { revision: 0, events: [] };
+
+/**
+ * One huge revision does not fill the queue alone. Those right after it would have to be read from the store,
+ * where a compaction can remove them meanwhile and so end every watch.
+ */
+function weightOf(batch: EventBatch): number {
+  return Math.min(bytesOf(batch), MAX_WAITING_BYTES / 2);
+}
 
 /** Reading `encoded` also makes the events of a commit outlast their turn. */
 function bytesOf(batch: EventBatch): number {

@@ -1,6 +1,6 @@
 /** Which part of catching up waits in the background. There, slices run only when the test says so. */
-import { beforeEach, expect, test } from 'vitest';
-import { client, env, hub, open, put, start, store } from './hub-stage.ts';
+import { beforeEach, expect, test, vi } from 'vitest';
+import { client, env, hub, open, put, start, store, stream } from './hub-stage.ts';
 import { watching } from './recorder.ts';
 
 const slices: (() => void)[] = [];
@@ -83,4 +83,24 @@ test.each([
   env.advance(pauseMs);
   watchBehind(100);
   expect(hub.stats().slowWatches).toBe(left);
+});
+
+test('a progress request that waited for an outpaced replay is answered without a further write', () => {
+  start({ sliceBytes: 1 });
+  open(watching('k'));
+  // Time passes between turns, so that the replay is owed several slices in each.
+  Object.assign(env, { afterPoll: (callback: () => void) => env.setTimer(1, callback) });
+  const onProgress = vi.spyOn(client, 'onProgress');
+  const isFull = vi.spyOn(client, 'isFull');
+  for (const revisions of [20, 20, 20, 20, 20, 100]) {
+    isFull.mockReturnValue(true);
+    write(revisions);
+    env.advance(30);
+    if (revisions === 100) stream.requestProgress();
+    isFull.mockReturnValue(false);
+    stream.resume();
+    env.advance(10);
+  }
+  env.advance(1_000);
+  expect(onProgress.mock.calls).toEqual([[null, store.revision]]);
 });

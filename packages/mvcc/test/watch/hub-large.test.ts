@@ -118,3 +118,12 @@ it('watches that keep coming from further back do not make another read a revisi
   }
   expect(client.eventsOf(0)).toHaveLength(100);
 });
+
+it('the revisions behind a huge one reach their watches although a compaction follows at once', () => {
+  open(watching('quiet'));
+  put('huge', 'v'.repeat(9 << 20));
+  for (const key of ['quiet', 'other']) put(key);
+  store.compact(store.revision);
+  env.settle();
+  expect(client.eventsOf(0)).toEqual(['put quiet@3 = v']);
+});
