@@ -11,9 +11,10 @@ import type { MetricsSink, MetricsSource } from '../http/metrics/source.ts';
 import type { Member } from '../member/member.ts';
 import { loadBrokenIndex, saveBrokenIndex } from './broken-index.ts';
 import { listStream, type Segment, type Snapshot, type Stream, segmentPath, totalBytes } from './catalog.ts';
+import { findFork, readableEntries } from './fork.ts';
 import { BackupFileError, FileBuilder, readRecords } from './format.ts';
 import { LogShipper } from './log-shipper.ts';
-import { type OpenStream, openStream } from './open-stream.ts';
+import { agreesWithLog, newStream, type OpenStream, openStream } from './open-stream.ts';
 import {
   type BackupPolicy,
   expiredPaths,
@@ -25,6 +26,7 @@ import {
 import { drainSpool, spoolSnapshot } from './snapshot-spool.ts';
 import type { BackupStorage } from './storage.ts';
 import { Tasks } from './tasks.ts';
+import { lastinglyUnreadableAsDamaged } from './unreadable.ts';
 
 const MAINTENANCE_INTERVAL_MS = 5 * 60_000;
 /** A failed attempt may have read the whole store. */
@@ -41,6 +43,9 @@ export interface BackupOptions {
   /** Whether the disk has room for a second copy of the store. */
   readonly hasRoomForCopy: () => boolean;
 }
+
+/** Another data folder writes into this member's stream. */
+class SharedStreamError extends Error {}
 
 export class Backup implements MetricsSource {
   readonly #member: Member;
@@ -68,7 +73,8 @@ export class Backup implements MetricsSource {
   constructor(member: Member, options: BackupOptions) {
     this.#member = member;
     this.#options = options;
-    this.#storage = options.openStorage(this.#abort.signal);
+    const storage = options.openStorage(this.#abort.signal);
+    this.#storage = lastinglyUnreadableAsDamaged(storage, () => member.env.monotonicMs());
     this.#tasks = new Tasks(member, this.#abort.signal);
     this.#shipper = new LogShipper(member, this.#storage, this.#tasks);
     this.#shipping = this.#run().catch((error) => this.#onLoopEnded(error));
@@ -142,7 +148,13 @@ export class Backup implements MetricsSource {
     this.#wakeMaintenance();
   }
 
-  async #maintainForever(open: OpenStream): Promise<never> {
+  async #maintainForever(first: OpenStream): Promise<never> {
+    let open = first;
+    const maintain = (): Promise<void> =>
+      this.#maintain(open).catch(async (error) => {
+        if (!(error instanceof SharedStreamError)) throw error;
+        open = await this.#leaveStream(error);
+      });
     const { spool, policy } = this.#options;
     const intervalMs = Math.min(MAINTENANCE_INTERVAL_MS, policy.snapshotIntervalMs);
     this.#requireSnapshot(await this.#tasks.retry('read the spool', () => loadBrokenIndex(spool, open.name)));
@@ -152,11 +164,24 @@ export class Backup implements MetricsSource {
     }
     for (;;) {
       this.#isMaintenanceDue = false;
-      await this.#tasks.retry('maintain snapshots', () => this.#maintain(open), MAINTENANCE_RETRY_MS);
+      await this.#tasks.retry('maintain snapshots', maintain, MAINTENANCE_RETRY_MS);
       await this.#tasks.sleep(this.#isMaintenanceDue ? 0 : intervalMs, (wake) => {
         this.#wakeMaintenance = wake;
       });
     }
+  }
+
+  /** Nothing more is deleted from the shared stream: either history may be the one that matters. */
+  async #leaveStream(reason: SharedStreamError): Promise<OpenStream> {
+    this.#newestSnapshot = null;
+    this.#tasks.report('keep the stream', reason);
+    const open = await newStream(this.#member, this.#options.spool);
+    this.#shipper.stream = open.name;
+    this.#member.log('warn', 'another data folder writes into the backup; starting a new stream', {
+      stream: open.name,
+    });
+    this.#requestMaintenance();
+    return open;
   }
 
   /**
@@ -221,8 +246,18 @@ export class Backup implements MetricsSource {
     await open.older.absorb(runs.length === 0 ? stream : await this.#list(open));
   }
 
+  /** @throws SharedStreamError, so that no file of another writer is trusted, merged or deleted */
   async #list({ name, older }: OpenStream): Promise<Stream> {
     const stream = await listStream(this.#storage, name, older.otherNames);
+    const last = stream.segments.at(-1);
+    // It may also be an upload that is just ending, or a late one from before a restart.
+    if (last !== undefined && last.index > this.#shipper.shippedIndex) {
+      const entries = await readableEntries(this.#storage, last);
+      if (!agreesWithLog(this.#member, last, entries))
+        throw new SharedStreamError(`${last.path} is not from this member's log`);
+    }
+    const fork = await findFork(this.#storage, stream);
+    if (fork !== null) throw new SharedStreamError(fork.description);
     const newest = stream.snapshots.at(-1) ?? null;
     if (newest?.path !== this.#newestSnapshot?.path) this.#newestSinceMs = this.#member.env.monotonicMs();
     this.#newestSnapshot = newest;

@@ -42,6 +42,8 @@ export interface ShippingListener {
 export class LogShipper {
   /** No entry up to this index remains to be uploaded. */
   shippedIndex = 0;
+  /** Where the next segment goes. A stream that is set while it runs needs a snapshot taken after that. */
+  stream = '';
   readonly #member: Member;
   readonly #storage: BackupStorage;
   readonly #tasks: Tasks;
@@ -92,6 +94,7 @@ export class LogShipper {
 
   /** @param resumeAfter the end of what the stream holds, or null for an empty stream */
   async run(stream: string, resumeAfter: Point | null, listener: ShippingListener): Promise<void> {
+    this.stream = stream;
     // One is filled while the other is uploaded.
     let [builder, spare] = [new FileBuilder(), new FileBuilder()];
     let upload = Promise.resolve();
@@ -115,7 +118,7 @@ export class LogShipper {
         listener.onGap();
         continue;
       }
-      upload = this.#upload(builder, segmentPath(stream, firstIndex, this.#copied), listener);
+      upload = this.#upload(builder, segmentPath(this.stream, firstIndex, this.#copied), listener);
       // It rejects only on cancellation, which this loop notices by itself.
       upload.catch(() => {});
       [builder, spare] = [spare, builder];

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
-import { createServer, type Server } from 'node:http';
+import { createServer, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { S3Storage } from './s3-storage.ts';
@@ -40,6 +40,31 @@ test.each([
   });
   const error = await (await servedBy(server)).get('file').catch((thrown) => thrown);
   expect(error.message).toContain('503');
+  expect(error.code === 'EIO').toBe(isDamaged);
+});
+
+test.each<[string, (response: ServerResponse) => void, boolean]>([
+  [
+    'is cut off',
+    (response) => response.writeHead(200, { 'content-length': 9 }).write('a', () => response.destroy()),
+    true,
+  ],
+  [
+    'is archived',
+    (response) => response.writeHead(403, { 'x-amz-error-code': 'InvalidObjectState' }).end(),
+    true,
+  ],
+  [
+    'is forbidden',
+    (response) => response.writeHead(403, { 'x-amz-error-code': 'AccessDenied' }).end(),
+    false,
+  ],
+])('whether an object that %s counts as unreadable', async (_what, answer, isDamaged) => {
+  const server = createServer(({ url = '' }, response) => {
+    if (url.includes('list-type')) response.end('<ListBucketResult></ListBucketResult>');
+    else answer(response);
+  });
+  const error = await (await servedBy(server)).get('file').catch((thrown) => thrown);
   expect(error.code === 'EIO').toBe(isDamaged);
 });
 

@@ -67,9 +67,11 @@ export class S3Storage implements BackupStorage {
 
   async get(path: string): Promise<Buffer | null> {
     const bytes = await this.#client.getObjectArrayBuffer(this.#prefix + path).catch(async (error: Error) => {
-      // A server that finds an object damaged, as MinIO can, fails every read of it.
-      const { status = 0 } = error as { status?: number };
-      if (status < 500) throw error;
+      // A server that finds an object damaged, as MinIO can, fails or breaks off every read of it. An
+      // archived one is as little use now.
+      const { status, code } = error as { status?: number; code?: string };
+      const isUnreadable = (status ?? 0) >= 500 || code === 'ECONNRESET' || code === 'InvalidObjectState';
+      if (!isUnreadable) throw error;
       // In an outage this fails too, and nothing must be taken for damaged.
       await this.#client.listObjectsPaged('/', this.#prefix, 1);
       throw Object.assign(new Error(`${error.message} for ${path}`), { code: 'EIO' });

@@ -1,5 +1,6 @@
 /** `backup list` and `backup verify`. */
 import { chainFrom, listStream, type Stream, totalBytes } from '../../backup/catalog.ts';
+import { findFork } from '../../backup/fork.ts';
 import { BackupFileError, type Point, readChunks, readSegment } from '../../backup/format.ts';
 import type { BackupStorage } from '../../backup/storage.ts';
 import { type BackupSource, openSource } from './source.ts';
@@ -16,7 +17,7 @@ export interface BackupRange {
 export interface BackupVerification {
   /** Number of files that were read and found intact. */
   readonly files: number;
-  /** One sentence for each damaged or missing file. */
+  /** One sentence for each damaged or missing file, and each stream that had two writers. */
   readonly problems: readonly string[];
 }
 
@@ -59,6 +60,8 @@ export async function verifyBackup(source: BackupSource): Promise<BackupVerifica
       if (found.join() === previous) break;
     }
     for (const problem of found) problems.push(problem);
+    const fork = await findFork(storage, stream);
+    if (fork !== null) problems.push(fork.description);
   }
   return { files: intact.size, problems };
 }

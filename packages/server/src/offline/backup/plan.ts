@@ -1,6 +1,6 @@
 /** Turns "this revision" or "this time" into a place in the log, and finds the chains that lead there. */
-import type { Entry } from '@quorate/raft';
-import { type Chain, chainFrom, type Segment, type Stream } from '../../backup/catalog.ts';
+import { type Chain, chainFrom, type Stream } from '../../backup/catalog.ts';
+import { beforeFork, findFork, isSameEntry, readableEntries } from '../../backup/fork.ts';
 import { BackupFileError, readSegment } from '../../backup/format.ts';
 import type { BackupStorage } from '../../backup/storage.ts';
 import { OfflineError } from '../errors.ts';
@@ -38,7 +38,23 @@ export async function planRestore(
   target: RestoreTarget,
   warn: (message: string) => void,
 ): Promise<RestorePlan> {
-  await checkSingleHistory(storage, streams);
+  const forks = await Promise.all(streams.map((stream) => findFork(storage, stream)));
+  const agreed = streams.map((stream, at) => (forks[at] ? beforeFork(stream, forks[at]) : stream));
+  for (const fork of forks) if (fork !== null) warn(`${fork.description}, so that stream ends before them`);
+  await checkSingleHistory(storage, agreed);
+  const plan = await planWithin(storage, agreed, target, warn);
+  // What the latest state is, or that of a later time, depends on which history counts.
+  const endsAtFork = agreed.some((stream, at) => forks[at] && endOf(stream).index === plan.limit.index);
+  if (target.kind !== 'revision' && endsAtFork) throw notCovered(agreed);
+  return plan;
+}
+
+async function planWithin(
+  storage: BackupStorage,
+  streams: readonly Stream[],
+  target: RestoreTarget,
+  warn: (message: string) => void,
+): Promise<RestorePlan> {
   const all = streams
     .flatMap((stream) => stream.snapshots.map((snapshot) => chainFrom(stream, snapshot)))
     .sort((a, b) => b.snapshot.index - a.snapshot.index);
@@ -104,24 +120,14 @@ async function haveParted(storage: BackupStorage, streams: readonly Stream[]): P
         ? []
         : other.segments.filter((each) => each.firstIndex <= index && index <= each.index),
     );
-    const own = others.length === 0 ? undefined : await entryAt(storage, last, index);
+    const own = others.length === 0 ? undefined : (await readableEntries(storage, last)).at(-1);
     if (own === undefined) continue;
     for (const segment of others) {
-      const theirs = (await entryAt(storage, segment, index)) ?? own;
-      if (theirs.term !== own.term || Buffer.compare(theirs.data, own.data) !== 0) return true;
+      const theirs = (await readableEntries(storage, segment))[index - segment.firstIndex] ?? own;
+      if (!isSameEntry(theirs, own)) return true;
     }
   }
   return false;
-}
-
-/** Undefined if the file cannot be read. The replay reports that, if it needs the file. */
-async function entryAt(storage: BackupStorage, segment: Segment, index: number): Promise<Entry | undefined> {
-  try {
-    return (await readSegment(storage, segment)).entries[index - segment.firstIndex];
-  } catch (error) {
-    if (error instanceof BackupFileError) return undefined;
-    throw error;
-  }
 }
 
 /**

@@ -5,8 +5,8 @@
 import { rmSync } from 'node:fs';
 import { promisify } from 'node:util';
 import { mapSizeFor, type SnapshotInfo, type Store, type StoreBuilder } from '@quorate/mvcc';
-import { type Chain, type Stream, totalBytes } from '../../backup/catalog.ts';
-import { BackupFileError } from '../../backup/format.ts';
+import { type Chain, chainFrom, type Stream, totalBytes } from '../../backup/catalog.ts';
+import { BackupFileError, type Point } from '../../backup/format.ts';
 import type { BackupStorage } from '../../backup/storage.ts';
 import type { InitialCluster } from '../../cluster/bootstrap.ts';
 import { Alarms } from '../../member/alarms.ts';
@@ -48,7 +48,7 @@ export async function restoreBackup(options: BackupRestoreOptions): Promise<Rest
   checkBump(options);
   const { storage, streams } = await openSource(options);
   const plan = await planRestore(storage, streams, options.target, options.warn);
-  const { limit } = plan;
+  let { limit } = plan;
   const oldClusterId = streams[0]!.name.split('-')[0]!;
   const cluster = await planCluster(options, [
     oldClusterId,
@@ -61,19 +61,42 @@ export async function restoreBackup(options: BackupRestoreOptions): Promise<Rest
       return await restoreChain(storage, chains[0]!, limit, cluster, options);
     } catch (error) {
       if (!(error instanceof BackupFileError)) throw error;
-      chains = chains.slice(1).filter(({ segments }) => segments.every(({ path }) => path !== error.path));
-      if (chains[0] === undefined) throw withOtherStreams(error, streams);
-      options.warn(`${error.message}; starting again from ${chains[0].snapshot.path}`);
+      const intactEnd = endBefore(chains[0]!, error.path);
+      const others = chains
+        .slice(1)
+        .filter(({ segments }) => segments.every(({ path }) => path !== error.path));
+      if (others[0] !== undefined) {
+        chains = others;
+        options.warn(`${error.message}; starting again from ${others[0].snapshot.path}`);
+      } else if (intactEnd?.revision === limit.revision && intactEnd.index < limit.index) {
+        // The file was needed only to see where the target revision ends.
+        limit = { ...limit, index: intactEnd.index };
+        options.warn(`${error.message}; leases and users may be older than at the end of that revision`);
+      } else throw withAlternatives(error, intactEnd, streams);
     }
   }
 }
 
+/** The last point before a segment; null if the chain has none of that path. */
+function endBefore({ stream, snapshot, segments }: Chain, path: string): Point | null {
+  const at = segments.findIndex((segment) => segment.path === path);
+  return at < 0 ? null : chainFrom({ ...stream, segments: segments.slice(0, at) }, snapshot).end;
+}
+
 /** They may end before the target, and only the operator can say whether that much may be lost. */
-function withOtherStreams(error: BackupFileError, streams: readonly Stream[]): Error {
+function withAlternatives(
+  error: BackupFileError,
+  intactEnd: Point | null,
+  streams: readonly Stream[],
+): Error {
   const others = streams.map(({ name }) => name).filter((name) => !error.path.startsWith(`${name}/`));
-  if (others.length === 0) return error;
-  const hint = `see how far the others reach with "backup list", and choose with --stream: ${others.join(', ')}`;
-  return new OfflineError('bad-source', `${error.message}; ${hint}`, { cause: error });
+  const hints = intactEnd === null ? [] : [`--to-revision ${intactEnd.revision} restores what precedes it`];
+  if (others.length > 0)
+    hints.push(
+      `see how far the others reach with "backup list", and choose with --stream: ${others.join(', ')}`,
+    );
+  if (hints.length === 0) return error;
+  return new OfflineError('bad-source', [error.message, ...hints].join('; '), { cause: error });
 }
 
 async function restoreChain(

@@ -1,8 +1,8 @@
 /** Opens a backup for the commands that read it. They never write to it. */
 import { listStream, listStreams, STREAM_NAME, type Stream } from '../../backup/catalog.ts';
-import { BackupFileError } from '../../backup/format.ts';
 import { LOCATION_SYNTAX, parseLocation } from '../../backup/location.ts';
 import type { BackupStorage } from '../../backup/storage.ts';
+import { unreadableAsDamaged } from '../../backup/unreadable.ts';
 import { openStorage } from '../../node/backup.ts';
 import { OfflineError } from '../errors.ts';
 
@@ -21,7 +21,7 @@ export async function openSource(
 ): Promise<{ storage: BackupStorage; streams: Stream[] }> {
   const location = parseLocation(source.location);
   if (location === null) throw new OfflineError('bad-flags', `a backup is ${LOCATION_SYNTAX}`);
-  const storage = unreadableAsDamaged(openStorage(location, source.environment));
+  const storage = unreadableAsDamaged(openStorage(location, source.environment), () => true);
   // A busy stream has a million files, so one that is named in full is listed alone.
   const named = STREAM_NAME.test(source.stream) ? await listStream(storage, source.stream) : null;
   if (named !== null && named.snapshots.length > 0) return { storage, streams: [named] };
@@ -29,20 +29,4 @@ export async function openSource(
   if (streams.length > 0) return { storage, streams };
   const what = source.stream === '' ? 'backup' : `stream ${source.stream}`;
   throw new OfflineError('not-found', `there is no ${what} in ${source.location}`);
-}
-
-/**
- * A file with a bad sector is as lost as one with a bad checksum. A running member tries again instead,
- * because a network mount reports an outage by the same code.
- */
-function unreadableAsDamaged(storage: BackupStorage): BackupStorage {
-  return {
-    put: (path, bytes) => storage.put(path, bytes),
-    list: (stream, names) => storage.list(stream, names),
-    remove: (path) => storage.remove(path),
-    get: (path) =>
-      storage.get(path).catch((error: NodeJS.ErrnoException) => {
-        throw error.code === 'EIO' ? new BackupFileError(path, 'the storage cannot read it') : error;
-      }),
-  };
 }

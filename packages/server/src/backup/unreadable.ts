@@ -1,0 +1,44 @@
+/** When a file that the storage fails to read counts as damaged, like one with a bad checksum. */
+import { BackupFileError } from './format.ts';
+import type { BackupStorage } from './storage.ts';
+
+/** A network mount reports an outage by the same code as a bad sector, so a running member is patient. */
+const MIN_ATTEMPTS = 3;
+const MIN_FAILING_MS = 30_000;
+
+/** @param isHopeless asked whenever reading a file fails with EIO */
+export function unreadableAsDamaged(
+  storage: BackupStorage,
+  isHopeless: (path: string) => boolean,
+  onRead: (path: string) => void = () => {},
+): BackupStorage {
+  return {
+    put: (path, bytes) => storage.put(path, bytes),
+    list: (stream, names) => storage.list(stream, names),
+    remove: (path) => storage.remove(path),
+    async get(path) {
+      try {
+        const file = await storage.get(path);
+        onRead(path);
+        return file;
+      } catch (error) {
+        if ((error as NodeJS.ErrnoException).code !== 'EIO' || !isHopeless(path)) throw error;
+        throw new BackupFileError(path, 'the storage cannot read it');
+      }
+    },
+  };
+}
+
+/** For a caller that tries again. Taking an outage for damage costs it one snapshot. */
+export function lastinglyUnreadableAsDamaged(
+  storage: BackupStorage,
+  monotonicMs: () => number,
+): BackupStorage {
+  const failing = new Map<string, { readonly sinceMs: number; attempts: number }>();
+  const isHopeless = (path: string): boolean => {
+    const failures = failing.get(path) ?? { sinceMs: monotonicMs(), attempts: 0 };
+    failing.set(path, failures);
+    return ++failures.attempts >= MIN_ATTEMPTS && monotonicMs() - failures.sinceMs >= MIN_FAILING_MS;
+  };
+  return unreadableAsDamaged(storage, isHopeless, (path) => failing.delete(path));
+}
