@@ -119,3 +119,9 @@ export const defaultLimits: Limits = {
   // Long enough for a suspended client to resume. Under memory pressure stalled streams are reset sooner.
   writeTimeoutMs: 300_000,
 };
+
+/**
+ * The part of `maxHeldRequestBytes` up to which large heads and unread HTTP bodies are accepted. They cost a
+ * client little and have no timeout, so they must leave room for the messages of others.
+ */
+export const HELD_SHARE_WITHOUT_TIMEOUT = 0.75;

@@ -51,7 +51,7 @@ describe.each([
     expect(peer.resetCode(1)).toBeUndefined();
     expect(peer.resetCode(odd(19))).toBe(ErrorCode.REFUSED_STREAM);
     expect(heldBytes()).toBeGreaterThan(LIMIT_BYTES / 2);
-    expect(heldBytes()).toBeLessThanOrEqual(LIMIT_BYTES);
+    expect(heldBytes()).toBeLessThanOrEqual(0.75 * LIMIT_BYTES);
     expect(refusals).toEqual(new Set(['maxHeldRequestBytes']));
     await goodIsServed();
 
@@ -83,7 +83,7 @@ describe('the body of an HTTP exchange', () => {
     expect(peer.resetCode(1)).toBeUndefined();
     expect(peer.resetCode(odd(9))).toBe(ErrorCode.ENHANCE_YOUR_CALM);
     expect(requests[9]!.destroyed).toBe(true);
-    expect(heldBytes()).toBeLessThanOrEqual(LIMIT_BYTES);
+    expect(heldBytes()).toBeLessThanOrEqual(0.75 * LIMIT_BYTES);
     expect(refusals).toEqual(new Set(['maxHeldRequestBytes']));
 
     for (const request of requests) request.resume();

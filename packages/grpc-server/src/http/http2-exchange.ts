@@ -5,6 +5,7 @@ import { encodeLiteral, type FieldPair } from '../hpack/encoder.ts';
 import { ErrorCode } from '../http2/frame.ts';
 import { isFieldName, isFieldValue, type RequestHead } from '../http2/request-head.ts';
 import type { CloseReason, Stream, StreamConsumer } from '../http2/stream.ts';
+import { HELD_SHARE_WITHOUT_TIMEOUT } from '../limits.ts';
 import type { HttpExchange, HttpExchangeListener, HttpHandOver } from './exchange.ts';
 
 /** RFC 9113 §8.2.2 forbids these in HTTP/2. */
@@ -77,7 +78,7 @@ export class Http2Exchange implements HttpExchange, StreamConsumer {
     // Not from Node's pool, where a small chunk would keep a whole slab alive.
     this.#listener?.onBody(new Uint8Array(chunk));
     if (this.#chargedBytes <= SMALL_BODY_BYTES) return;
-    if (host.counters.heldRequestBytes <= limits.maxHeldRequestBytes) return;
+    if (host.counters.heldRequestBytes <= HELD_SHARE_WITHOUT_TIMEOUT * limits.maxHeldRequestBytes) return;
     host.refused('maxHeldRequestBytes', peer);
     // Not REFUSED_STREAM, which promises that the request has had no effect.
     this.#stream.reset(ErrorCode.ENHANCE_YOUR_CALM);

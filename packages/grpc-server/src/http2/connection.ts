@@ -15,7 +15,7 @@ import type { ReassemblyPool } from '../grpc/reassembly-pool.ts';
 import type { FieldPair } from '../hpack/encoder.ts';
 import { HpackEncoder } from '../hpack/encoder.ts';
 import { RecurringBlocks } from '../hpack/recurring-blocks.ts';
-import type { Limits } from '../limits.ts';
+import { HELD_SHARE_WITHOUT_TIMEOUT, type Limits } from '../limits.ts';
 import type { PeerInfo } from '../node/peer.ts';
 import type { ConnectionEnd, Keepalive, RefusalReason } from '../options.ts';
 import type { Counters } from '../stats.ts';
@@ -450,8 +450,8 @@ export class Connection implements ReceiverHost, StreamHost {
     if (Math.max(this.streams.size, this.#runningStreams / 2) >= this.limits.maxConcurrentStreams)
       return 'maxConcurrentStreams';
     const { abandonedCalls, heldRequestBytes } = this.host.counters;
-    if (headBytes > 0 && heldRequestBytes + headBytes > this.limits.maxHeldRequestBytes)
-      return 'maxHeldRequestBytes';
+    const maxHeldBytes = HELD_SHARE_WITHOUT_TIMEOUT * this.limits.maxHeldRequestBytes;
+    if (headBytes > 0 && heldRequestBytes + headBytes > maxHeldBytes) return 'maxHeldRequestBytes';
     return abandonedCalls < this.limits.maxAbandonedCalls ? undefined : 'maxAbandonedCalls';
   }
 
