@@ -110,7 +110,10 @@ export class RecipeApi {
     for (const { pattern, route } of PATTERNS) {
       const match = pattern.exec(`${method} ${path}`);
       if (match === null) continue;
-      const body = await this.#readJson(request);
+      const json = await this.#readJson(request);
+      // No GET uses its body, but one that waits would keep it, and parsed JSON can take twenty times its
+      // text.
+      const body = method === 'GET' ? {} : json;
       const client = new LocalClient({
         handlers: method === 'GET' ? this.#limitedHandlers : this.#handlers,
         env: this.#env,

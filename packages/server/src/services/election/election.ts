@@ -30,7 +30,7 @@ import type { LockQueue } from '../lock/lock-queue.ts';
 import { createdAt, deleteStep, putStep, queuePrefix, txnIf } from '../lock/operations.ts';
 import { fieldParts } from '../parts.ts';
 import type { ReadAdmission } from '../read-admission.ts';
-import { IGNORE, OpenCalls, singleRequest } from '../streams.ts';
+import { failStream, IGNORE, OpenCalls, singleRequest } from '../streams.ts';
 import { proposeFor, replyParts, type Service, unaryRoute } from '../unary.ts';
 import { ObserveCall } from './observe.ts';
 
@@ -49,9 +49,10 @@ export function createElectionService(
 
   function campaign({ name, lease, value }: CampaignRequest, call: UnaryCall, encodedBytes: number): void {
     const request = {
-      name,
+      // Views would keep the whole request, with any unknown fields, for as long as the call waits.
+      name: new Uint8Array(name),
       lease,
-      value,
+      value: new Uint8Array(value),
       replacesValue: true,
       lostCode: 'ELECTION_NOT_LEADER',
       encodedBytes,
@@ -63,7 +64,7 @@ export function createElectionService(
         return;
       }
       const { key, createRevision, lease: held, enqueuedRevision } = head!;
-      const leader = { name, key, rev: createRevision, lease: held };
+      const leader = { name: request.name, key, rev: createRevision, lease: held };
       call.reply(CampaignResponse.encode({ header: header.encode(enqueuedRevision), leader }));
     });
   }
@@ -135,8 +136,20 @@ export function createElectionService(
   function observe(call: StreamCall): StreamListener {
     if (observers.refuse(call)) return IGNORE;
     const start = ({ name }: LeaderRequest): void => {
+      const release = queue.memory.admitCall(name.length, 0);
+      if (release === null) {
+        failStream(call, 'TOO_MANY_REQUESTS');
+        return;
+      }
       const prefix = queuePrefix(name);
-      observers.add(call, (onEnd) => new ObserveCall(call, prefix, { queue, header, reads, onEnd })).begin();
+      const open = (forget: () => void): ObserveCall => {
+        const onEnd = (): void => {
+          release();
+          forget();
+        };
+        return new ObserveCall(call, prefix, { queue, header, reads, onEnd });
+      };
+      observers.add(call, open).begin();
     };
     return singleRequest(call, election.Observe.request.decode, start, () => call.end());
   }

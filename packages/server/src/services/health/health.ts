@@ -39,11 +39,16 @@ const POLL_MS = 1_000;
 
 interface Watcher {
   readonly call: StreamCall;
-  readonly name: string;
+  /**
+   * Null for an unknown service. Anybody may watch, with a name as long as a message, so that is not kept.
+   */
+  readonly name: string | null;
   lastSent: number | null;
   /** The client is not reading; it gets the latest status after the stream drains. */
   blocked: boolean;
 }
+
+const isKnown = (name: string | null): boolean => name === '' || name === READINESS;
 
 export function createHealthService(member: HealthMember): HealthService {
   const { Check, List, Watch } = services['grpc.health.v1.Health'];
@@ -53,8 +58,8 @@ export function createHealthService(member: HealthMember): HealthService {
   let timer: Timer | null = null;
 
   /** Returns null for an unknown service. */
-  function statusOf(name: string): number | null {
-    if (name !== '' && name !== READINESS) return null;
+  function statusOf(name: string | null): number | null {
+    if (!isKnown(name)) return null;
     const serves = !closed && !member.ended && defragmentations === 0;
     const ready = name === '' || (member.leader !== 0n && member.isPublished && member.alarms().length === 0);
     return serves && ready ? Serving.SERVING : Serving.NOT_SERVING;
@@ -95,7 +100,8 @@ export function createHealthService(member: HealthMember): HealthService {
 
   function watch(call: StreamCall): StreamListener {
     const start = ({ service }: HealthCheckRequest): void => {
-      const watcher: Watcher = { call, name: service, lastSent: null, blocked: false };
+      const name = isKnown(service) ? service : null;
+      const watcher: Watcher = { call, name, lastSent: null, blocked: false };
       const refusal = closed ? 'SERVER_STOPPED' : checkCall(call, member);
       if (closed) notify(watcher);
       if (refusal !== null) {

@@ -41,6 +41,27 @@ function renewAtFollower(call: ForwarderMember['network']['call'], exists = () =
   return answers;
 }
 
+test('a renewal at the leader times out while its expired lease cannot be revoked', () => {
+  const env = new SimEnv(1, 0);
+  const leader = {
+    env,
+    leader: 1n,
+    limits: { requestTimeoutMs: 7_000 },
+    lessor: { primary: true, view: () => ({ remainingMs: 0 }), postponeExpiry() {}, renew() {} },
+    confirmRead: (_deadlineMs: number, done: (error: null) => void) => done(null),
+    network: { onCall() {} },
+    onLeaderChange() {},
+  } as unknown as ForwarderMember;
+  const errors: unknown[] = [];
+  new LeaseForwarder(leader).renew(
+    7n,
+    () => false,
+    (error) => errors.push(error),
+  );
+  env.advance(7_000);
+  expect(errors).toMatchObject([{ code: 'REQUEST_TIMED_OUT' }]);
+});
+
 test('case-54 a renewal that a revocation has overtaken answers 0', () => {
   expect(renewAcrossRevocation([60n, 0n])).toEqual([0]);
 });

@@ -141,7 +141,10 @@ export class LeaseForwarder {
 
   #renewLocally(renewal: Renewal): void {
     this.#asPrimary(renewal, renewal.id, () => {
-      this.#member.lessor.renew(renewal.id, (refusal, ttlSec) => {
+      const { lessor } = this.#member;
+      // The lessor would keep it until the revocation, which an alarm can put off for ever (sem-094).
+      if (lessor.view(renewal.id)?.remainingMs === 0) return this.#retry(renewal);
+      lessor.renew(renewal.id, (refusal, ttlSec) => {
         // Clearing a checkpoint takes an entry. Failing for it would end the stream of all other leases too.
         const isOverloaded = refusal instanceof DomainError && refusal.code === 'TOO_MANY_REQUESTS';
         if (isOverloaded || hasLostLeadership(refusal)) this.#retry(renewal);

@@ -26,6 +26,7 @@ import { rangeOfKey } from '../kv/requests.ts';
 import { DeletionWatcher } from './deletion-watcher.ts';
 import { createdAt, deleteStep, putStep, queueKeyOf, queuePrefix, txnIf } from './operations.ts';
 import { type QueueIndex, QueueIndexes } from './queue-index.ts';
+import { QueueMemory } from './queue-memory.ts';
 import { RetryGate } from './retry-gate.ts';
 import { type SharedKey, SharedKeys } from './shared-keys.ts';
 
@@ -84,6 +85,7 @@ type Done = (error: Error | null, head: Acquired | null) => void;
 export class LockQueue {
   readonly member: Member;
   readonly deletions: DeletionWatcher;
+  readonly memory: QueueMemory;
   readonly indexes: QueueIndexes;
   readonly retries: RetryGate;
   readonly keys = new SharedKeys();
@@ -95,7 +97,8 @@ export class LockQueue {
   constructor(member: Member) {
     this.member = member;
     this.deletions = new DeletionWatcher(member);
-    this.indexes = new QueueIndexes(member);
+    this.memory = new QueueMemory(member);
+    this.indexes = new QueueIndexes(member, this.memory);
     this.retries = new RetryGate(member.env);
   }
 
@@ -105,7 +108,13 @@ export class LockQueue {
       done(new DomainError(this.#closed ? 'SERVER_STOPPED' : 'REQUEST_CANCELED'), null);
       return;
     }
+    const release = this.memory.admitCall(request.name.length, request.value.length);
+    if (release === null) {
+      done(new DomainError('TOO_MANY_REQUESTS'), null);
+      return;
+    }
     const waiter = new Waiter(this, request, (error, head) => {
+      release();
       this.#open.delete(waiter);
       done(error, head);
     });

@@ -17,7 +17,8 @@ export function lockHandlers(queue: LockQueue, header: ResponseHeader): Route[] 
 
   function lock({ name, lease }: LockRequest, call: UnaryCall, encodedBytes: number): void {
     const request = {
-      name,
+      // A view would keep the whole request, with any unknown fields, for as long as the call waits.
+      name: new Uint8Array(name),
       lease,
       value: EMPTY,
       replacesValue: false,

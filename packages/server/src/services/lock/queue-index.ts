@@ -7,11 +7,19 @@
  * no scan.
  */
 import { Buffer } from 'node:buffer';
-import { type EventBatch, KeyMap, type KeyRecord, type RangeResult, StoreReplacedError } from '@quorate/mvcc';
-import { COPIES_OF_RECORDS, keyText } from '../../apply/range.ts';
+import {
+  type EventBatch,
+  KeyMap,
+  type KeyRecord,
+  type RangeResult,
+  ReadTooLargeError,
+  StoreReplacedError,
+} from '@quorate/mvcc';
+import { keyText } from '../../apply/range.ts';
 import { type Cancellable, DomainError } from '../../errors.ts';
 import type { Member } from '../../member/member.ts';
 import { queueRangeEnd, SLASH } from './operations.ts';
+import type { QueueMemory } from './queue-memory.ts';
 
 interface Link {
   /** The key, one character per byte. */
@@ -36,11 +44,15 @@ type Ready = (error: Error | null) => void;
 
 /** Building this many links takes a few milliseconds. */
 const LINKS_PER_TURN = 2_000;
+/** The memory of a link and its place in the map, without its key. */
+const LINK_BYTES = 128;
 
 export class QueueIndex implements Cancellable {
   readonly #member: Member;
+  readonly #memory: QueueMemory;
   readonly #prefix: Uint8Array;
   readonly #links = new KeyMap<Link>();
+  #bytes = 0;
   readonly #observers = new Set<Observer>();
   #oldest: Link | null = null;
   #newest: Link | null = null;
@@ -52,8 +64,9 @@ export class QueueIndex implements Cancellable {
   #epoch = 0;
   users = 0;
 
-  constructor(member: Member, prefix: Uint8Array) {
+  constructor(member: Member, memory: QueueMemory, prefix: Uint8Array) {
     this.#member = member;
+    this.#memory = memory;
     this.#prefix = prefix;
   }
 
@@ -107,15 +120,32 @@ export class QueueIndex implements Cancellable {
   /** Records a change under the prefix and returns whether it affects the head. */
   onChange(record: KeyRecord, revision: number): boolean {
     if (this.#state === 'reading') this.#missed.push([revision, record]);
-    return this.#state === 'ready' && this.#applyChange(record);
+    if (this.#state !== 'ready') return false;
+    const affectsHead = this.#applyChange(record);
+    if (record.tombstone || !this.#memory.isExceededBy(this.#bytes)) return affectsHead;
+    // Whoever needs it next reads it again, and fails if there is still no room.
+    this.clear();
+    this.#state = 'unread';
+    return true;
+  }
+
+  /** Frees the links. */
+  clear(): void {
+    this.#links.clear();
+    this.#oldest = null;
+    this.#newest = null;
+    this.#count(-this.#bytes);
+  }
+
+  #count(bytes: number): void {
+    this.#bytes += bytes;
+    this.#memory.heldBytes += bytes;
   }
 
   /** Discards the index after a snapshot install, which skips events. */
   invalidate(): void {
     this.#epoch += 1;
-    this.#links.clear();
-    this.#oldest = null;
-    this.#newest = null;
+    this.clear();
     this.#missed = [];
     // A read in progress restarts by itself, and observers are already waiting for it.
     if (this.#state !== 'ready') return;
@@ -131,7 +161,7 @@ export class QueueIndex implements Cancellable {
       revision: 0,
       limit: 0,
       keysOnly: true,
-      maxBytes: this.#member.limits.maxCallBytes / COPIES_OF_RECORDS,
+      maxBytes: this.#memory.maxBytes,
     };
     const onRead = (error: Error | null, result: RangeResult | null): void => {
       if (error instanceof StoreReplacedError) {
@@ -158,6 +188,10 @@ export class QueueIndex implements Cancellable {
     }
     const to = from + LINKS_PER_TURN;
     for (const record of records.slice(from, to)) this.#applyChange(record);
+    if (this.#memory.isExceededBy(this.#bytes)) {
+      this.#finishRead(new ReadTooLargeError(this.#memory.heldBytes, this.#memory.maxBytes));
+      return;
+    }
     if (to < records.length) {
       this.#member.env.afterPoll(() => this.#link(records, to, revision, epoch));
       return;
@@ -167,6 +201,7 @@ export class QueueIndex implements Cancellable {
   }
 
   #finishRead(error: Error | null): void {
+    if (error !== null) this.clear();
     this.#missed = [];
     this.#state = error === null ? 'ready' : 'unread';
     const waiting = this.#waiting;
@@ -182,6 +217,7 @@ export class QueueIndex implements Cancellable {
     if (known !== undefined) {
       if (!tombstone && known.createRevision === createRevision) return atHead;
       this.#links.delete(name);
+      this.#count(-(LINK_BYTES + name.length));
       if (known.older !== null) known.older.newer = known.newer;
       else this.#oldest = known.newer;
       if (known.newer !== null) known.newer.older = known.older;
@@ -193,6 +229,7 @@ export class QueueIndex implements Cancellable {
     else this.#newest.newer = link;
     this.#newest = link;
     this.#links.set(name, link);
+    this.#count(LINK_BYTES + name.length);
     return atHead;
   }
 }
@@ -200,12 +237,14 @@ export class QueueIndex implements Cancellable {
 /** The indexes in use, by prefix, with reference counts. */
 export class QueueIndexes {
   readonly #member: Member;
+  readonly #memory: QueueMemory;
   readonly #byPrefix = new KeyMap<QueueIndex>();
   /** The number of prefixes of each length, so that a key is looked up only at those lengths. */
   readonly #lengths = new Map<number, number>();
 
-  constructor(member: Member) {
+  constructor(member: Member, memory: QueueMemory) {
     this.#member = member;
+    this.#memory = memory;
     member.onApplied((batch) => this.#onApplied(batch));
     member.onStoreReplaced(() => {
       for (const index of this.#byPrefix.values()) index.invalidate();
@@ -221,7 +260,7 @@ export class QueueIndexes {
     const name = keyText(prefix);
     let index = this.#byPrefix.get(name);
     if (index === undefined) {
-      index = new QueueIndex(this.#member, prefix);
+      index = new QueueIndex(this.#member, this.#memory, prefix);
       this.#byPrefix.set(name, index);
       this.#lengths.set(prefix.length, (this.#lengths.get(prefix.length) ?? 0) + 1);
     }
@@ -232,6 +271,7 @@ export class QueueIndexes {
   release(prefix: Uint8Array, index: QueueIndex): void {
     index.users -= 1;
     if (index.users > 0) return;
+    index.clear();
     this.#byPrefix.delete(keyText(prefix));
     const left = this.#lengths.get(prefix.length)! - 1;
     if (left > 0) this.#lengths.set(prefix.length, left);
@@ -249,8 +289,9 @@ export class QueueIndexes {
       // An index without users would miss changes.
       const index = this.use(prefix);
       index.whenReady((error) => {
+        const head = error === null ? index.head() : null;
         this.release(prefix, index);
-        done(error, error === null ? index.head() : null, store.revision);
+        done(error, head, store.revision);
       });
       return;
     }
@@ -267,8 +308,9 @@ export class QueueIndexes {
     const changed = new Set<QueueIndex>();
     for (const event of events) {
       event.peekKey((bytes, start, end) => {
-        for (const length of this.#lengths.keys()) {
-          if (start + length > end || bytes[start + length - 1] !== SLASH) continue;
+        // Not a loop over the lengths, of which clients can make thousands.
+        for (let length = 1; start + length <= end; length++) {
+          if (bytes[start + length - 1] !== SLASH || !this.#lengths.has(length)) continue;
           const index = this.#byPrefix.get(keyText(bytes.subarray(start, start + length)));
           if (index?.onChange(event.record, revision)) changed.add(index);
         }

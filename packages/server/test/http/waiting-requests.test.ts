@@ -1,0 +1,84 @@
+/**
+ * A call that waits for as long as its client likes must not keep parts of its request that it does not need.
+ */
+import { setImmediate } from 'node:timers/promises';
+import { services as rpc } from '@quorate/proto';
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
+import { TestStreamCall, TestUnaryCall } from '../support/calls.ts';
+import { call } from '../support/direct-calls.ts';
+import { ask, RawSocket, startHttpServer } from '../support/http-server.ts';
+import { type RunningMember, runMember } from '../support/running-member.ts';
+
+const CALLS = 40;
+const PADDING_BYTES = 1_000_000;
+
+let running: RunningMember;
+beforeAll(async () => {
+  running = await runMember({ unsafeNoFsync: true });
+});
+afterAll(() => running.stop());
+
+async function liveBytes(): Promise<number> {
+  for (let round = 0; round < 2; round++) {
+    await setImmediate();
+    gc!();
+  }
+  const { heapUsed, external } = process.memoryUsage();
+  return heapUsed + external;
+}
+
+async function expectLittleKept(open: () => Promise<void> | void): Promise<void> {
+  const before = await liveBytes();
+  for (let count = 0; count < CALLS; count++) await open();
+  await vi.waitFor(
+    async () => expect((await liveBytes()) - before).toBeLessThan((CALLS * PADDING_BYTES) / 4),
+    10_000,
+  );
+}
+
+test('a watch of the health of an unknown service', async () => {
+  const { Watch } = rpc['grpc.health.v1.Health'];
+  await expectLittleKept(() => {
+    const stream = new TestStreamCall(Watch.path, {}).open(running.services.handlers.get(Watch.path)!);
+    stream.send(Watch.request.encode({ service: 's'.repeat(PADDING_BYTES) }));
+    onTestFinished(() => stream.cancel());
+  });
+});
+
+test.each([rpc['v3lockpb.Lock'].Lock, rpc['v3electionpb.Election'].Campaign])(
+  '$path with an unknown field',
+  async ({ path }) => {
+    const { handlers } = running.services;
+    const name = Buffer.from(path);
+    await call(handlers, rpc['v3lockpb.Lock'].Lock, { name });
+    const { ID } = await call(handlers, rpc['etcdserverpb.Lease'].LeaseGrant, { TTL: 600 });
+    // Field 15, with a length of 1,000,000.
+    const padding = Buffer.concat([Buffer.of(0x7a, 0xc0, 0x84, 0x3d), Buffer.alloc(PADDING_BYTES)]);
+    const request = Buffer.concat([rpc['v3lockpb.Lock'].Lock.request.encode({ name, lease: ID }), padding]);
+    const handler = handlers.get(path);
+    if (handler?.kind !== 'unary') throw new Error(`no unary method at ${path}`);
+    const waiting: TestUnaryCall[] = [];
+    await expectLittleKept(async () => {
+      waiting.push(new TestUnaryCall(path, {}));
+      handler.handle(request, waiting.at(-1)!);
+      await call(handlers, rpc['etcdserverpb.KV'].Put, { key: Buffer.from('pause') });
+    });
+    expect(waiting.filter(({ response, failure }) => response ?? failure)).toEqual([]);
+  },
+);
+
+test('a GET at a barrier with a body', async () => {
+  const http = await startHttpServer();
+  onTestFinished(() => http.stop());
+  await ask(http.port, { path: '/barriers/b', body: '{}' });
+  // Parsed, this takes about as much as the padding.
+  const body = JSON.stringify(Array(20_000).fill({}));
+  const head = `GET /barriers/b?wait=600 HTTP/1.1\r\nHost: localhost\r\nContent-Length: ${body.length}\r\n\r\n`;
+  const sockets: RawSocket[] = [];
+  await expectLittleKept(async () => {
+    sockets.push(new RawSocket(http.port).send(head + body));
+    await ask(http.port, '/barriers/b');
+  });
+  expect(sockets.filter(({ received }) => received !== '')).toEqual([]);
+  for (const socket of sockets) socket.end();
+});
