@@ -48,7 +48,10 @@ export interface RaftConfig {
   readonly maxInflightBytes?: number;
   /** Maximum entry bytes per append. A larger entry is sent on its own. Default 1 MiB. */
   readonly maxMessageBytes?: number;
-  /** Uncommitted entry bytes beyond which proposals fail with `too-many-uncommitted`. Default 64 MiB. */
+  /**
+   * Uncommitted entry bytes beyond which proposals fail with `too-many-uncommitted`. A new proposal counts as
+   * half of that at most. Default 64 MiB.
+   */
   readonly maxUncommittedBytes?: number;
   /**
    * Entry bytes kept in memory after they are durable and committed, for followers that are nearly up to

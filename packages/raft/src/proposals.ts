@@ -36,10 +36,10 @@ function dropReason(raft: Raft, proposal: Proposal): ProposeDropReason | null {
   return hasRoomFor(raft, proposal.data.byteLength) ? null : 'too-many-uncommitted';
 }
 
-/** Always allows one proposal, or one larger than the limit could never be made. */
+/** A huge proposal needs only half of the room, since steady writes never leave all of it. */
 function hasRoomFor(raft: Raft, bytes: number): boolean {
-  const waiting = raft.log.uncommittedBytes;
-  return waiting === 0 || waiting + bytes <= raft.config.maxUncommittedBytes;
+  const { maxUncommittedBytes } = raft.config;
+  return raft.log.uncommittedBytes + Math.min(bytes, maxUncommittedBytes / 2) <= maxUncommittedBytes;
 }
 
 /** Whether a leader would drop proposals of this size for a reason that passes. */

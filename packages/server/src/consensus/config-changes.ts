@@ -1,7 +1,8 @@
 /**
  * Queues configuration changes, since raft allows only one at a time (Raft thesis §4.1).
  *
- * A change is proposed repeatedly until it is applied. That is safe because a duplicate is refused on apply.
+ * A change is proposed repeatedly until it is applied. Once a copy has succeeded, the others are refused.
+ * But one can succeed after another was refused, so such a refusal is reported as a timeout.
  */
 import { decodeConfChange, type RawNode } from '@quorate/raft';
 import type { Env } from '../env.ts';
@@ -47,8 +48,10 @@ export class ConfigChanges {
       if (data !== null) {
         const nowMs = this.#env.monotonicMs();
         const { sent } = change;
-        if (sent !== null && sent.term >= appliedTerm && nowMs - sent.atMs < CHANGE_RETRY_MS) return;
+        const mayArrive = sent !== null && sent.term >= appliedTerm;
+        if (mayArrive && nowMs - sent.atMs < CHANGE_RETRY_MS) return;
         if (!this.#node.proposeConfChange(decodeConfChange(data)).accepted) return;
+        if (mayArrive) this.#proposals.repeated(change.sequence);
         change.sent = { atMs: nowMs, term: this.#node.term };
         this.#proposals.submitted(change.sequence, nowMs, false);
         return;

@@ -29,8 +29,8 @@ export class Proposals {
   /** Unsigned 32 bits, drawn once per run. */
   readonly origin: number;
   readonly #pending = new SequenceMap<Proposal>();
-  /** Those that were submitted before a snapshot was installed. */
-  readonly #beforeSnapshot = new WeakSet<Proposal>();
+  /** See `isInDoubt`. */
+  readonly #inDoubt = new WeakSet<Proposal>();
   #next = 1;
   #bytes = 0;
   #trackedCount = 0;
@@ -147,13 +147,19 @@ export class Proposals {
   loseTrack(): void {
     for (const proposal of this.#pending.filter(({ submittedMs }) => submittedMs !== null)) {
       this.#track(proposal, false);
-      this.#beforeSnapshot.add(proposal);
+      this.#inDoubt.add(proposal);
     }
   }
 
-  mayBeInSnapshot(sequence: number): boolean {
+  /** Notes that it is submitted again, although the earlier copy may still be committed. */
+  repeated(sequence: number): void {
+    this.#inDoubt.add(this.#pending.get(sequence)!);
+  }
+
+  /** Whether another copy of it may take effect: one within a snapshot, or one that is still on its way. */
+  isInDoubt(sequence: number): boolean {
     const proposal = this.#pending.get(sequence);
-    return proposal !== undefined && this.#beforeSnapshot.has(proposal);
+    return proposal !== undefined && this.#inDoubt.has(proposal);
   }
 
   /** Removes the request that matches an applied entry and returns its callback, or null if none does. */

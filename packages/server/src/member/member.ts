@@ -672,8 +672,8 @@ export class Member {
       if (change.kind === 'remove' && change.id === this.memberId) this.#onOwnRemoval();
     }
     if (request === null) return;
-    // A change is proposed repeatedly, so it may be refused because it has succeeded within a snapshot.
-    const isInDoubt = refusal !== null && this.#proposals.mayBeInSnapshot(request.sequence);
+    // A change is proposed repeatedly, so the refusal of one copy need not be the last word.
+    const isInDoubt = refusal !== null && this.#proposals.isInDoubt(request.sequence);
     const error = isInDoubt ? new DomainError('REQUEST_TIMED_OUT') : refusal;
     this.#proposals.take(request.origin, request.sequence, entry.data)?.(error, outcome);
   }

@@ -291,3 +291,17 @@ test("a renewal that needs an entry does not hold up another client's while appl
   await cluster.pass(1_000);
   expect(long.stream.take()).toHaveLength(1);
 });
+
+test('a forwarded put that exceeds the room for uncommitted entries gets in between steady writes', async () => {
+  const cluster = new SimCluster(1, ['a', 'b', 'c'], { maxRequestBytes: 100 << 20 });
+  await cluster.bootstrap();
+  await cluster.pass(1000);
+  const leader = await cluster.leader();
+  for (const host of cluster.hosts.values()) host.diskDelayMs = 5;
+  const writeOn = (): void => {
+    leader.propose(put('k', 'v'), 0, NO_DEADLINE, () => {});
+    cluster.env.setTimer(4, writeOn);
+  };
+  writeOn();
+  await cluster.put(cluster.others(leader)[0]!, 'huge', 'x'.repeat(65 << 20));
+});

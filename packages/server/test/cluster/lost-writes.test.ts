@@ -181,6 +181,24 @@ test('so does a change of members, although its repetition is refused', async ()
   expect(asked.members()).toHaveLength(4);
 });
 
+test('a change of members is not reported as refused while a repetition can still succeed', async () => {
+  const { cluster, leader, asked } = await ofThree(1);
+  await cluster.pass(6000);
+  const learner = await cluster.add(leader, 'd', true);
+  await cluster.pass(2000);
+  const host = cluster.host(cluster.nameOf(asked));
+  host.stalled = true;
+  const answer = new Promise((resolve) =>
+    asked.cluster.add(['http://d:2380'], false, Number.POSITIVE_INFINITY, resolve),
+  );
+  await cluster.pass(300);
+  await cluster.remove(leader, learner);
+  await cluster.pass(1200);
+  host.stalled = false;
+  expect(await cluster.until(answer)).toMatchObject({ code: 'REQUEST_TIMED_OUT' });
+  await cluster.eventually(() => asked.members().filter(({ isLearner }) => !isLearner).length === 4);
+});
+
 test('a follower keeps its writes while it knows that its connection to the leader is down', async () => {
   const { cluster, leader, asked } = await ofThree(1);
   cluster.network.cut(asked.memberId, leader.memberId);
