@@ -183,6 +183,13 @@ test('the number of spans is bounded, and encoded ranges outlive that spans with
   expect(found).toEqual(found.toSorted());
 });
 
+test('so are the bytes of their first keys', () => {
+  const rangeCache = new RangeCache(1 << 20, 256, 5);
+  const key = (i: number): string => `k${100 + i}`.padEnd(200_000);
+  for (let i = 0; i < 100; i++) cacheable(rangeCache, key(i), `${key(i)}~`);
+  expect(boundaries(rangeCache).join('').length).toBeLessThan(9 << 20);
+});
+
 test('spans that only writes still visit are merged, and keep their latest change', () => {
   const cache = new RangeCache(1_000, 8, 1);
   const key = (byte: number) => Uint8Array.of(byte);

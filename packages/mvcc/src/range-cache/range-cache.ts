@@ -40,6 +40,8 @@ const READS_BEFORE_CACHING = 3;
 const MAX_READS = 1 << 10;
 /** Each span costs about 200 bytes, and every put searches the list. */
 const MAX_SPANS = 1 << 14;
+/** A span also keeps its first key, which may be long, and deleted by now. */
+const MAX_BOUND_BYTES = 8 << 20;
 /** After this many writes without a range read, uncached spans are merged to make that search short. */
 const MERGE_AFTER_WRITES = 1 << 14;
 /** Merging costs about as much as so many visits of each span. */
@@ -260,7 +262,7 @@ export class RangeCache {
   split(index: number, low: Uint8Array, high: Uint8Array | null, isWide = false): boolean {
     const span = this.#spans[index]!;
     if (span.cacheable) return true;
-    if (this.#spans.length + 2 > MAX_SPANS) {
+    if (this.#spans.length + 2 > MAX_SPANS || this.#bounds.bytes > MAX_BOUND_BYTES) {
       this.#mergeUncached();
       return false;
     }
@@ -362,7 +364,7 @@ export class RangeCache {
   #mergeUncached(): void {
     this.#merge(isUncached, { cacheable: false });
     // Still too fragmented to be useful, so start over.
-    if (this.#spans.length * 2 > MAX_SPANS) {
+    if (this.#spans.length * 2 > MAX_SPANS || this.#bounds.bytes * 2 > MAX_BOUND_BYTES) {
       this.#merge(() => true, { cacheable: false });
       this.#spans[0]!.isWritten = true;
     }
