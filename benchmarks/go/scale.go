@@ -27,6 +27,11 @@ func connections(j job, m *meter) {
 	runtime.KeepAlive(clients)
 }
 
+// oneCallEach makes a client for each get, as scripts and request handlers without a shared client do.
+func oneCallEach(j job, m *meter) {
+	closedLoop(func(*clientv3.Client, int, string) { check(j.connect(0).Close()) })(j, m)
+}
+
 // reconnect measures many clients that connect at once, as after a failover, to a member that the callers
 // keep busy with scans. Those return nothing, so that the generator has time for the connections.
 func reconnect(j job, m *meter) {

@@ -93,6 +93,10 @@ export const goGroups: readonly Group[] = [
   },
   alone(go('clientv3: /metrics', 'scrape', LONE)),
   alone(go('clientv3: /health on new connections, 8 clients', 'health', { connections: 1, callers: 8 })),
+  alone(go('clientv3: a new client for each get', 'one-call', { connections: 1, callers: 8 })),
+  alone(go('clientv3: a new client for each get, TLS', 'one-call', { connections: 1, callers: 8 }), {
+    tls: true,
+  }),
   {
     name: 'cluster: three members',
     members: 3,

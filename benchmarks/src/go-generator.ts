@@ -20,6 +20,7 @@ export interface GoLoad {
     | 'queue'
     | 'scrape'
     | 'health'
+    | 'one-call'
     | 'lock'
     | 'renew'
     | 'delete'
