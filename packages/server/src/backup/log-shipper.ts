@@ -232,7 +232,11 @@ export class LogShipper {
     this.#waitingSinceMs = this.#marks[0]?.timeMs ?? null;
     const { env } = this.#member;
     const beganMs = env.monotonicMs();
-    await this.#tasks.retry('upload the log', () => this.#storage.put(path, file));
+    const { stream } = this;
+    await this.#tasks.retry('upload the log', async () => {
+      // A stream that was left meanwhile is another writer's, and the new one's snapshot has these entries.
+      if (this.stream === stream) await this.#storage.put(path, file);
+    });
     this.#segmentBytes = this.#nextSegmentBytes(file.length, env.monotonicMs() - beganMs);
     this.#uploadingSinceMs = null;
     this.#advanceTo(index);

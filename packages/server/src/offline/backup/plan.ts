@@ -37,10 +37,15 @@ export async function planRestore(
   streams: readonly Stream[],
   target: RestoreTarget,
   warn: (message: string) => void,
+  ignoresForks: boolean,
 ): Promise<RestorePlan> {
-  const forks = await Promise.all(streams.map((stream) => findFork(storage, stream)));
+  const forks = ignoresForks ? [] : await Promise.all(streams.map((stream) => findFork(storage, stream)));
   const agreed = streams.map((stream, at) => (forks[at] ? beforeFork(stream, forks[at]) : stream));
-  for (const fork of forks) if (fork !== null) warn(`${fork.description}, so that stream ends before them`);
+  for (const fork of forks)
+    if (fork !== null)
+      warn(
+        `${fork.description}, so that stream ends before them; --skip-hash-check goes on with its newest files, whoever wrote them`,
+      );
   await checkSingleHistory(storage, agreed);
   const plan = await planWithin(storage, agreed, target, warn);
   // What the latest state is, or that of a later time, depends on which history counts.

@@ -21,7 +21,10 @@ import { type BackupSource, openSource } from './source.ts';
 
 export interface BackupRestoreOptions extends Omit<RestoreOptions, 'snapshotPath'>, BackupSource {
   readonly target: RestoreTarget;
-  /** Do not compare the replayed state with the member's. File checksums are always checked. */
+  /**
+   * Do not compare the replayed state with the member's, nor stop where a stream had two writers. File
+   * checksums are always checked.
+   */
   readonly skipHashCheck: boolean;
   /**
    * Told about problems that do not prevent the restore, such as a damaged file with an intact alternative.
@@ -47,7 +50,7 @@ const COPY_BYTES = 1024 * 1024;
 export async function restoreBackup(options: BackupRestoreOptions): Promise<RestoredBackup> {
   checkBump(options);
   const { storage, streams } = await openSource(options);
-  const plan = await planRestore(storage, streams, options.target, options.warn);
+  const plan = await planRestore(storage, streams, options.target, options.warn, options.skipHashCheck);
   let { limit } = plan;
   const oldClusterId = streams[0]!.name.split('-')[0]!;
   const cluster = await planCluster(options, [
