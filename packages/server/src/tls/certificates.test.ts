@@ -2,9 +2,10 @@ import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import type { DetailedPeerCertificate } from 'node:tls';
 import { TestCertificate } from '@quorate/testing';
 import { afterAll, expect, test } from 'vitest';
-import { coversHost, parseBundle, parseKeyPair, withoutEnd } from './certificates.ts';
+import { coversHost, parseBundle, parseKeyPair, signedChain, withoutEnd } from './certificates.ts';
 import { encodePem } from './pem.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'quorate-names-'));
@@ -71,3 +72,19 @@ test.each([
 ])('a key pair with %s loads, as in Go', (_what, cert, key) => {
   expect(parseKeyPair(Buffer.from(cert), Buffer.from(key)).key.toString()).toBe(member.key);
 });
+
+test.each([
+  [0, 3],
+  [-2, undefined],
+  [11, undefined],
+])(
+  'on day %i, the chain through an intermediate that is valid for ten days has the length %s',
+  (day, length) => {
+    const intermediate = ca.issue('intermediate', { isCa: true, days: [-1, 10] });
+    const rawOf = ({ cert }: TestCertificate) => new X509Certificate(cert).raw;
+    const peer = { raw: rawOf(intermediate.issue('leaf')), issuerCertificate: { raw: rawOf(intermediate) } };
+    const nowMs = Date.now() + day * 86_400_000;
+    const chain = signedChain(peer as DetailedPeerCertificate, [new X509Certificate(ca.cert)], nowMs);
+    expect(chain?.length).toBe(length);
+  },
+);

@@ -114,12 +114,15 @@ export function alternativeNames(certificate: X509Certificate, type: 'DNS' | 'IP
 
 /**
  * The chain from a peer's certificate to a trusted one, or null when there is none. Node does not expose the
- * chain that OpenSSL verified, so each signature is checked again here.
+ * chain that OpenSSL verified, so each signature and each issuer's dates are checked again here.
  */
 export function signedChain(
   peer: DetailedPeerCertificate,
   trusted: readonly X509Certificate[],
+  nowMs: number,
 ): X509Certificate[] | null {
+  const isCurrent = ({ validFromDate, validToDate }: X509Certificate): boolean =>
+    validFromDate.getTime() <= nowMs && nowMs <= validToDate.getTime();
   const chain = [new X509Certificate(peer.raw)];
   let next: DetailedPeerCertificate | undefined = peer.issuerCertificate;
   while (chain.length < MAX_CHAIN_LENGTH) {
@@ -127,7 +130,9 @@ export function signedChain(
     if (trusted.some(({ raw }) => raw.equals(last.raw))) return chain;
     const presented = next === undefined ? null : new X509Certificate(next.raw);
     const candidates = presented?.ca ? [...trusted, presented] : trusted;
-    const issuer = candidates.find((each) => last.checkIssued(each) && last.verify(each.publicKey));
+    const issuer = candidates.find(
+      (each) => isCurrent(each) && last.checkIssued(each) && last.verify(each.publicKey),
+    );
     if (issuer === undefined) return null;
     chain.push(issuer);
     next = next?.issuerCertificate;

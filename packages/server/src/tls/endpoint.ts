@@ -153,7 +153,7 @@ export class TlsEndpoint implements MetricsSource {
           if (!coversHost(new X509Certificate(peer.raw), name)) {
             return new TlsRefusal('name', `the certificate is not valid for ${name}`);
           }
-          this.#policy.admit(socket, peer as DetailedPeerCertificate);
+          this.#policy.admit(socket, peer as DetailedPeerCertificate, this.#env.wallMs());
           return undefined;
         } catch (error) {
           return error as Error;
@@ -187,7 +187,7 @@ export class TlsEndpoint implements MetricsSource {
     await this.#verifications.waitForTurn();
     if (socket.destroyed) return null;
     const peer = verifyClient(socket, this.#config.crlFile !== null);
-    this.#policy.admit(socket, peer);
+    this.#policy.admit(socket, peer, this.#env.wallMs());
     if (!this.#config.verifiesCallerAddress || !isTcp) return socket;
     if (address !== undefined && (await this.#addressCheck.matches(new X509Certificate(peer.raw), address)))
       return socket;

@@ -35,10 +35,10 @@ export class CertificatePolicy {
   }
 
   /** Checks the certificate, and remembers the connection for `revokedConnections`. @throws TlsRefusal */
-  admit(socket: TLSSocket, peer: DetailedPeerCertificate): void {
+  admit(socket: TLSSocket, peer: DetailedPeerCertificate, nowMs: number): void {
     this.#checkNames(peer);
     if (this.#config.crlFile === null) return;
-    const chain = signedChain(peer, this.#credentials.trusted);
+    const chain = signedChain(peer, this.#credentials.trusted, nowMs);
     if (chain === null)
       throw new TlsRefusal('untrusted', 'the certificate chain does not lead to a trusted CA');
     // A root cannot be revoked, and often has the same serial number as the first certificate it issued.
