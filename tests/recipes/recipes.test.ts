@@ -174,6 +174,19 @@ describe('coordination', () => {
     expect(revoke).toHaveBeenCalled();
   });
 
+  test('a consumer that gives up while its lease is granted claims nothing', async () => {
+    const queue = new Queue(client, 'given-up');
+    await queue.push('item');
+    const aborter = new AbortController();
+    const grant = vi.spyOn(client.lease, 'grant').mockImplementationOnce((ttlSec) => {
+      aborter.abort();
+      return client.lease.grant(ttlSec);
+    });
+    onTestFinished(() => grant.mockRestore());
+    await expect(queue.take({ signal: aborter.signal })).rejects.toMatchObject({ code: 'CANCELLED' });
+    expect(await queue.take()).toMatchObject({ attempt: 1 });
+  });
+
   test('an item is redelivered after expiry or release, and old receipts are void', async () => {
     const queue = new Queue(client, 'q');
     const id = await ctl('queue push q first');

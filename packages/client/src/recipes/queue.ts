@@ -14,7 +14,16 @@ import type { Bytes } from '../bytes.ts';
 import { localError } from '../errors.ts';
 import { prefix } from '../range.ts';
 import { compare, type Op, op } from '../txn.ts';
-import { countRead, discard, keysRead, type RecipeClient, renew, Wait, type WaitOptions } from './client.ts';
+import {
+  countRead,
+  discard,
+  keysRead,
+  type RecipeClient,
+  renew,
+  throwIfAborted,
+  Wait,
+  type WaitOptions,
+} from './client.ts';
 import { Name, TtlSec } from './schemas.ts';
 import { validate } from './validation.ts';
 
@@ -68,7 +77,7 @@ export class Queue {
     try {
       for (;;) {
         const { id, revision } = await wait.read(() => this.findItem(waiter));
-        const delivery = id === undefined ? null : await this.claim(id, ttlSec, waiter);
+        const delivery = id === undefined ? null : await this.claim(id, ttlSec, waiter, options);
         if (delivery !== null) {
           // The delivery's time is running, and the claim has already removed the waiter's key.
           if (waiter !== 0n) void discard(client, waiter);
@@ -151,12 +160,19 @@ export class Queue {
   }
 
   /** @returns null if another consumer was faster */
-  private async claim(id: string, ttlSec: number, waiter: bigint): Promise<Delivery | null> {
+  private async claim(
+    id: string,
+    ttlSec: number,
+    waiter: bigint,
+    { signal }: TakeOptions,
+  ): Promise<Delivery | null> {
     const { client } = this;
     const [item, claim, attempts] = [this.key('items', id), this.key('claims', id), this.key('attempts', id)];
     const lease = (await client.lease.grant(ttlSec)).id;
     let delivery: Delivery | null = null;
     try {
+      // Nobody would get the receipt, and the item would stay hidden for its TTL.
+      throwIfAborted(signal);
       const result = await client.kv
         .txn()
         .if(compare.version(item, '>', 0), compare.version(claim, '=', 0))

@@ -1,11 +1,12 @@
 /** Registers and finds service instances. The keys are described in `service-records.ts`. */
 
-import { localError } from '../errors.ts';
+import { ClientError, localError } from '../errors.ts';
 import { type KeyRange, prefix } from '../range.ts';
 import { compare, op } from '../txn.ts';
 import {
   type AbortOptions,
   discard,
+  isTimeout,
   type RecipeClient,
   renew,
   type SessionOptions,
@@ -54,7 +55,8 @@ export class ServiceRegistry {
     try {
       await client.kv.put(instanceKey(name, id), JSON.stringify(fields), { lease });
     } catch (error) {
-      if (ttlSec !== undefined) await discard(client, lease);
+      // If the put did happen, a revocation would delete the instance that it has replaced, too.
+      if (ttlSec !== undefined && isRefusal(error)) await discard(client, lease);
       throw error;
     }
     return { name, id };
@@ -90,10 +92,16 @@ export class ServiceRegistry {
   async poll(name: string, version: string, options: InstanceFilter & WaitOptions = {}): Promise<Listing> {
     const wait = new Wait(this.client, options);
     const range = listedRange(name);
-    for (;;) {
+    // A function of its own, because a suspended one keeps its variables, and thousands may wait.
+    const readNews = async () => {
       const { listing, count } = await wait.read(() => this.read(this.client.kv, name, options));
-      if (listing.version !== version || wait.isOver) return listing;
-      await this.whileUnchanged(range, count, listing.revision, wait);
+      const isNews = listing.version !== version || wait.isOver;
+      return { news: isNews ? listing : null, count, revision: listing.revision };
+    };
+    for (;;) {
+      const { news, count, revision } = await readNews();
+      if (news !== null) return news;
+      await this.whileUnchanged(range, count, revision, wait);
     }
   }
 
@@ -131,6 +139,12 @@ export class ServiceRegistry {
       yield listing;
     }
   }
+}
+
+/** Whether a write has certainly had no effect. */
+function isRefusal(error: unknown): boolean {
+  if (!(error instanceof ClientError) || isTimeout(error)) return false;
+  return error.fromServer && error.retry !== 'if-idempotent' && error.status !== 'CANCELLED';
 }
 
 function instanceKey(name: string, id: string): string {

@@ -1,6 +1,7 @@
 /**
  * A call that waits for as long as its client likes must not keep parts of its request that it does not need.
  */
+import { connect, type Socket } from 'node:net';
 import { setImmediate } from 'node:timers/promises';
 import { services as rpc } from '@quorate/proto';
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
@@ -82,3 +83,34 @@ test('a GET at a barrier with a body', async () => {
   expect(sockets.filter(({ received }) => received !== '')).toEqual([]);
   for (const socket of sockets) socket.end();
 });
+
+test.each(['stream=true', 'wait=600&version='])(
+  'a caller that waits for a change of a service, with %s',
+  async (query) => {
+    const http = await startHttpServer();
+    onTestFinished(() => http.stop());
+    const tags = Array.from({ length: 16 }, (_, index) => (index === 0 ? 't0' : `t${index}`.padEnd(60, 'x')));
+    for (let port = 1; port <= 600; port++) {
+      const instance = {
+        name: 'web',
+        address: '::1',
+        port,
+        ttlSec: 600,
+        tags,
+      };
+      expect((await ask(http.port, { path: '/services', body: JSON.stringify(instance) })).status).toBe(200);
+    }
+    const { version } = JSON.parse((await ask(http.port, '/services/web')).body);
+    const sockets: Socket[] = [];
+    await expectLittleKept(async () => {
+      // Callers with different filters do not share a listing.
+      const path = `/services/web?${'tag=t0&'.repeat(sockets.length)}${query}${query.endsWith('=') ? version : ''}`;
+      const socket = connect(http.port, '127.0.0.1').resume();
+      sockets.push(socket);
+      socket.write(`GET ${path} HTTP/1.1\r\nHost: localhost\r\n\r\n`);
+      await ask(http.port, '/services/web?tag=none');
+    });
+    expect(sockets.filter(({ closed }) => closed)).toEqual([]);
+    for (const socket of sockets) socket.destroy();
+  },
+);

@@ -60,3 +60,13 @@ test('nobody fails with the shared read, and nobody gets it without a read of th
   spy.mockRejectedValueOnce(new Error('denied'));
   await expect(registry.list('web')).rejects.toThrow('denied');
 });
+
+test('an instance stays if the answer to its new registration is lost', async () => {
+  const { cluster, client, registry, register } = await start();
+  vi.spyOn(client.kv, 'put').mockImplementationOnce(async (...args) => {
+    await client.kv.put(...args);
+    throw new Error('the connection was lost');
+  });
+  await expect(register('a')).rejects.toThrow('lost');
+  expect((await cluster.until(registry.list('web'))).instances).toHaveLength(1);
+});

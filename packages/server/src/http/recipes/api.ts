@@ -84,16 +84,25 @@ export class RecipeApi {
 
   /** The headers wait for the first line, so that an early error gets its own HTTP status. */
   async #stream(lines: AsyncIterable<object>, response: ServerResponse, signal: AbortSignal): Promise<void> {
-    for await (const line of lines) {
-      if (!response.headersSent)
-        response.writeHead(200, { ...NO_STORE, 'Content-Type': 'application/x-ndjson' });
-      await this.#streamWrites.waitForTurn();
-      for (const chunk of chunksOfLine(this.#listings.lineOf(line))) {
-        await this.#streamWrites.waitForTurn();
-        if (!response.write(chunk)) await once(response, 'drain', { signal });
-      }
-    }
+    const iterator = lines[Symbol.asyncIterator]();
+    // Not `for await`, which would keep each line until the next, in each of thousands of streams.
+    const sendNext = async (): Promise<boolean> => {
+      const { done, value } = await iterator.next();
+      if (!done) await this.#sendLine(value, response, signal);
+      return !done;
+    };
+    while (await sendNext());
     response.end();
+  }
+
+  async #sendLine(line: object, response: ServerResponse, signal: AbortSignal): Promise<void> {
+    if (!response.headersSent)
+      response.writeHead(200, { ...NO_STORE, 'Content-Type': 'application/x-ndjson' });
+    await this.#streamWrites.waitForTurn();
+    for (const chunk of chunksOfLine(this.#listings.lineOf(line))) {
+      await this.#streamWrites.waitForTurn();
+      if (!response.write(chunk)) await once(response, 'drain', { signal });
+    }
   }
 
   #send(response: ServerResponse, parts: readonly string[]): void {

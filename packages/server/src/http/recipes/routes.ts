@@ -92,7 +92,7 @@ export const ROUTES: Readonly<Record<string, Route>> = {
   'GET /services/*': async (request, name) => {
     const { client, readListing, query, signal } = request;
     const registry = new ServiceRegistry(client, readListing);
-    if (isStream(query)) return registry.watch(name, { ...filter(request), signal });
+    if (isStream(query)) return listingsOf(registry, name, { ...filter(request), signal });
     return registry.poll(name, query.get('version') ?? '', { ...filter(request), ...waiting(request) });
   },
   'POST /services/*/*/heartbeat': ({ client }, name, id) =>
@@ -161,3 +161,18 @@ export const ROUTES: Readonly<Record<string, Route>> = {
     return { value: await new Counter(client, name).add(delta, { signal }) };
   },
 };
+
+/** Like `registry.watch`, whose generator would keep the last listing while it waits for the next. */
+function listingsOf(
+  registry: ServiceRegistry,
+  name: string,
+  options: Parameters<ServiceRegistry['watch']>[1],
+): AsyncIterable<object> {
+  let version = '';
+  const next = async (): Promise<IteratorResult<object>> => {
+    const value = await registry.poll(name, version, options);
+    version = value.version;
+    return { value };
+  };
+  return { [Symbol.asyncIterator]: () => ({ next }) };
+}
