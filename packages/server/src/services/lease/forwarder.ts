@@ -141,10 +141,9 @@ export class LeaseForwarder {
 
   #renewLocally(renewal: Renewal): void {
     this.#asPrimary(renewal, renewal.id, () => {
-      const { lessor } = this.#member;
       // The lessor would keep it until the revocation, which an alarm can put off for ever (sem-094).
-      if (lessor.view(renewal.id)?.remainingMs === 0) return this.#retry(renewal);
-      lessor.renew(renewal.id, (refusal, ttlSec) => {
+      if (this.#hasExpired(renewal.id)) return this.#retry(renewal);
+      this.#member.lessor.renew(renewal.id, (refusal, ttlSec) => {
         // Clearing a checkpoint takes an entry. Failing for it would end the stream of all other leases too.
         const isOverloaded = refusal instanceof DomainError && refusal.code === 'TOO_MANY_REQUESTS';
         if (isOverloaded || hasLostLeadership(refusal)) this.#retry(renewal);
@@ -160,9 +159,13 @@ export class LeaseForwarder {
   #asPrimary(pending: PendingRequest, renewedId: bigint | null, then: () => void): void {
     confirmPrimary(this.#member, renewedId === null ? null : [renewedId], (error, onlyLags) => {
       if (error === null || (onlyLags && outlivesBacklog(this.#member, renewedId!))) then();
-      else if (hasLostLeadership(error)) this.#retry(pending);
+      else if (hasLostLeadership(error) || (onlyLags && this.#hasExpired(renewedId!))) this.#retry(pending);
       else pending.fail(error);
     });
+  }
+
+  #hasExpired(id: bigint): boolean {
+    return this.#member.lessor.view(id)?.remainingMs === 0;
   }
 
   #enqueue(renewal: Renewal): void {

@@ -139,7 +139,7 @@ export class QueueIndex implements Cancellable {
 
   #count(bytes: number): void {
     this.#bytes += bytes;
-    this.#memory.heldBytes += bytes;
+    this.#memory.indexBytes += bytes;
   }
 
   /** Discards the index after a snapshot install, which skips events. */
@@ -189,7 +189,7 @@ export class QueueIndex implements Cancellable {
     const to = from + LINKS_PER_TURN;
     for (const record of records.slice(from, to)) this.#applyChange(record);
     if (this.#memory.isExceededBy(this.#bytes)) {
-      this.#finishRead(new ReadTooLargeError(this.#memory.heldBytes, this.#memory.maxBytes));
+      this.#finishRead(new ReadTooLargeError(this.#memory.indexBytes, this.#memory.maxBytes));
       return;
     }
     if (to < records.length) {

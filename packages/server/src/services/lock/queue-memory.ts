@@ -11,31 +11,32 @@ const SMALL_BYTES = 8 * 1024;
 const COPIES_OF_NAME = 6;
 
 export class QueueMemory {
-  heldBytes = 0;
+  indexBytes = 0;
+  /** Apart from the indexes, or long names could push the waiters of other locks out. */
+  #callBytes = 0;
   readonly #member: Pick<Member, 'limits'>;
 
   constructor(member: Pick<Member, 'limits'>) {
     this.#member = member;
   }
 
+  /** For the indexes. The calls have half as much again. */
   get maxBytes(): number {
     return this.#member.limits.maxCallBytes / COPIES_OF_RECORDS;
   }
 
-  /** Whether a holder of `ownBytes`, which `heldBytes` includes, has to give them up. */
+  /** Whether an index of `ownBytes`, which `indexBytes` includes, has to give them up. */
   isExceededBy(ownBytes: number): boolean {
-    return ownBytes > SMALL_BYTES && this.heldBytes > this.maxBytes;
+    return ownBytes > SMALL_BYTES && this.indexBytes > this.maxBytes;
   }
 
   /** Counts a waiting call. @returns a function to call once at its end, or null if there is no room */
   admitCall(nameBytes: number, valueBytes: number): (() => void) | null {
     const bytes = COPIES_OF_NAME * nameBytes + valueBytes;
-    const release = (): void => {
-      this.heldBytes -= bytes;
+    if (bytes > SMALL_BYTES && this.#callBytes >= this.maxBytes / 2) return null;
+    this.#callBytes += bytes;
+    return () => {
+      this.#callBytes -= bytes;
     };
-    this.heldBytes += bytes;
-    if (!this.isExceededBy(bytes)) return release;
-    release();
-    return null;
   }
 }
