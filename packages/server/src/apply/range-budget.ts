@@ -35,11 +35,14 @@ export class RangeBudget {
     return this.tooLarge === null;
   }
 
-  /** The keys that a filter or an order has left out took time, so they count too. */
-  charge({ records, count, scannedBytes }: RangeResult): void {
+  /**
+   * The keys that a filter or an order has left out took time, so they count too.
+   * @param isPast whether it is of an earlier revision, where even counting may visit them
+   */
+  charge({ records, count, scannedBytes }: RangeResult, isPast = false): void {
     let bytes = 0;
     for (const record of records) bytes += record.encoded.length;
-    const keys = scannedBytes === undefined ? records.length : count;
+    const keys = scannedBytes === undefined && !isPast ? records.length : count;
     this.#loadedBytes += Math.max(bytes, scannedBytes ?? 0) + keys * RECORD_OVERHEAD_BYTES;
     for (const record of records) this.holdRecord(record);
   }

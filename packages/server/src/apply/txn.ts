@@ -161,7 +161,7 @@ function* readWithin(
 ): Steps<RangeOutcome | null> {
   try {
     const result = yield* transaction.rangeInSteps(rangeOptions(range, budget.leftBytes));
-    budget.charge(result);
+    budget.charge(result, range.revision > 0);
     return yield* shapeRangeInSteps(range, result);
   } catch (error) {
     if (!(error instanceof ReadTooLargeError)) throw error;

@@ -1,6 +1,6 @@
 /**
  * Keeps a write out of the log if it would not fit into memory. One revision is applied in one piece, so it
- * would end all members at once, and again at each restart.
+ * would end all members at once, and again at each restart. The same goes for one that would take for ever.
  *
  * This is an estimate from the local store, and no part of the state machine.
  */
@@ -16,6 +16,12 @@ const KEY_COPIES = 8;
 /** Of a value that `ignore_value` keeps: read from the store, in the memtable, in its flush, and in LMDB. */
 const VALUE_COPIES = 4;
 
+/** The compares of one txn may visit this many keys, which takes seconds, and the whole store a few times. */
+const MAX_COMPARED_KEYS = 4_000_000;
+const MAX_COMPARED_STORES = 4;
+/** What a range counts by itself. That also bounds the time for counting their keys here. */
+const KEYS_PER_RANGE = 250;
+
 const ALL_KEYS: KeyRange = { key: Uint8Array.of(0), end: Uint8Array.of(0) };
 
 type Sizes = Pick<Store, 'get' | 'rangeSync' | 'keyBytes' | 'sizes'>;
@@ -23,24 +29,45 @@ type Sizes = Pick<Store, 'get' | 'rangeSync' | 'keyBytes' | 'sizes'>;
 /** What a small request can make large. */
 interface Amplifiers {
   readonly deletedRanges: KeyRange[];
+  readonly comparedRanges: KeyRange[];
   /** The keys of puts with `ignore_value`. */
   readonly rewrittenKeys: Uint8Array[];
 }
 
 export class WriteTooLargeError extends Error {
   override readonly name = 'WriteTooLargeError';
-  constructor(verb: 'delete' | 'put', bytes: number, maxBytes: number) {
-    super(
-      `the ${verb} needs more memory than --memory-limit allows (${bytes} vs. ${maxBytes}): ${verb} fewer keys at a time`,
-    );
-  }
+}
+
+function tooMuchMemory(verb: 'delete' | 'put', bytes: number, maxBytes: number): WriteTooLargeError {
+  return new WriteTooLargeError(
+    `the ${verb} needs more memory than --memory-limit allows (${bytes} vs. ${maxBytes}): ${verb} fewer keys at a time`,
+  );
 }
 
 /** @throws WriteTooLargeError, and what reading the store does */
 export function checkWriteSize(store: Sizes, step: TxnStep, limits: MemberLimits): void {
-  const { deletedRanges, rewrittenKeys } = amplifiersOf(step, { deletedRanges: [], rewrittenKeys: [] });
+  const { deletedRanges, comparedRanges, rewrittenKeys } = amplifiersOf(step, {
+    deletedRanges: [],
+    comparedRanges: [],
+    rewrittenKeys: [],
+  });
+  if (comparedRanges.length > MAX_COMPARED_STORES) checkCompares(store, comparedRanges);
   if (deletedRanges.length > 0) checkDeletes(store, deletedRanges, limits);
   checkRewrites(store, rewrittenKeys, limits);
+}
+
+function countKeys(store: Sizes, range: KeyRange): number {
+  return store.rangeSync({ ...range, revision: 0, limit: 0, countOnly: true }).count;
+}
+
+/** Nested txns can hold tens of thousands of compares, and nothing is applied until the last has run. */
+function checkCompares(store: Sizes, ranges: KeyRange[]): void {
+  const storeKeys = countKeys(store, ALL_KEYS);
+  const maxKeys = MAX_COMPARED_KEYS + MAX_COMPARED_STORES * storeKeys;
+  let keys = ranges.length * KEYS_PER_RANGE;
+  if (keys + ranges.length * storeKeys <= maxKeys) return;
+  for (const range of ranges) if (keys <= maxKeys) keys += countKeys(store, range);
+  if (keys > maxKeys) throw new WriteTooLargeError(`the transaction compares more than ${maxKeys} keys`);
 }
 
 function checkDeletes(
@@ -48,19 +75,17 @@ function checkDeletes(
   ranges: KeyRange[],
   { maxCallBytes, maxRequestBytes }: MemberLimits,
 ): void {
-  const count = (range: KeyRange): number =>
-    store.rangeSync({ ...range, revision: 0, limit: 0, countOnly: true }).count;
   const storeKeyBytes = KEY_COPIES * store.sizes().totalBytes;
   // A key is deleted only once. So if all of them would fit, one count does for any number of ranges.
-  if (ranges.length > 1 && count(ALL_KEYS) * BYTES_PER_KEY + storeKeyBytes <= maxCallBytes) return;
-  const keys = ranges.reduce((sum, range) => sum + count(range), 0);
+  if (ranges.length > 1 && countKeys(store, ALL_KEYS) * BYTES_PER_KEY + storeKeyBytes <= maxCallBytes) return;
+  const keys = ranges.reduce((sum, range) => sum + countKeys(store, range), 0);
   let bytes = keys * BYTES_PER_KEY;
   // Only their length needs a walk, and no key is longer than a request.
   if (bytes + keys * KEY_COPIES * maxRequestBytes <= maxCallBytes) return;
   // Nor are the keys of a range larger than the store.
   if (bytes + ranges.length * storeKeyBytes <= maxCallBytes) return;
   for (const range of ranges) if (bytes <= maxCallBytes) bytes += KEY_COPIES * store.keyBytes(range);
-  if (bytes > maxCallBytes) throw new WriteTooLargeError('delete', bytes, maxCallBytes);
+  if (bytes > maxCallBytes) throw tooMuchMemory('delete', bytes, maxCallBytes);
 }
 
 function checkRewrites(
@@ -75,13 +100,15 @@ function checkRewrites(
     const record = store.get(key);
     bytes += VALUE_COPIES * (record?.encoded.length ?? 0);
     record?.release?.();
-    if (bytes > maxCallBytes) throw new WriteTooLargeError('put', bytes, maxCallBytes);
+    if (bytes > maxCallBytes) throw tooMuchMemory('put', bytes, maxCallBytes);
   }
 }
 
 /** All branches count, and a key once for each step that names it. That also bounds the walk. */
 function amplifiersOf(step: TxnStep, found: Amplifiers): Amplifiers {
   if (step.kind === 'txn') {
+    for (const { key, rangeEnd } of step.compare)
+      if (rangeEnd.length > 0) found.comparedRanges.push(keyRange(key, rangeEnd));
     for (const nested of step.success) amplifiersOf(nested, found);
     for (const nested of step.failure) amplifiersOf(nested, found);
   } else if (step.kind === 'delete-range' && step.rangeEnd.length > 0) {
