@@ -20,6 +20,8 @@ export interface Limits {
   readonly maxRequestMessageBytes: number;
   /** Streams one connection may have open. With cancelled ones whose handlers still run: twice as many. */
   readonly maxConcurrentStreams: number;
+  /** Streams of all connections, beyond which each may have only a few. `sharedGauges` does not cover it. */
+  readonly maxServerStreams: number;
   /** Size of a request's decoded headers: name + value + 32 per field (RFC 9113 §6.5.2). */
   readonly maxHeaderListBytes: number;
   /** Encoded size of one header block over HEADERS and all its CONTINUATION frames. */
@@ -87,6 +89,7 @@ export const defaultLimits: Limits = {
   maxRequestMessageBytes: 2 * MiB,
   // Finite on purpose; busy etcd clients hold some thousand watch streams on a connection.
   maxConcurrentStreams: 100_000,
+  maxServerStreams: 1_000_000,
   maxHeaderListBytes: 64 * KiB,
   // Well above the decoded limit, so that an oversized block usually fails only its call.
   maxHeaderBlockBytes: 256 * KiB,

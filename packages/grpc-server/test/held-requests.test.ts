@@ -68,6 +68,19 @@ describe.each([
   });
 });
 
+test('open streams are bounded over all connections, but each may have a few', async () => {
+  start({ maxServerStreams: 50 });
+  const peers = [attacker(), attacker()];
+  for (const peer of peers) {
+    for (let index = 0; index < 100; index++) peer.send(headers(odd(index), grpcFields('/test.Test/Chat')));
+    await peer.ping();
+  }
+  expect(server.stats().streams).toBe(50 + 16);
+  expect(peers[1]!.resetCode(odd(16))).toBe(ErrorCode.REFUSED_STREAM);
+  expect(refusals).toEqual(new Set(['maxServerStreams']));
+  await goodIsServed();
+});
+
 describe('the body of an HTTP exchange', () => {
   test.each([
     ['large frames', 1, 16_000],

@@ -19,6 +19,7 @@ import { discoverBySrv } from './cluster/srv-discovery.ts';
 import { awaitsPort, withBoundPort } from './config/advertise.ts';
 import { maxCatchUpBytes, maxFollowerLogBytes, type ServerConfig } from './config/config.ts';
 import type { DiscoveryConfig } from './config/discovery.ts';
+import { maxStreamsOf } from './config/memory.ts';
 import { type Diagnostics, startDiagnostics } from './diagnostics/diagnostics.ts';
 import { sleep } from './env.ts';
 import { DomainError } from './errors.ts';
@@ -486,5 +487,6 @@ function transportLimits(config: ServerConfig, threads = 1): Partial<Limits> {
     serverQueueBytes: Math.min(defaultLimits.serverQueueBytes, memory.responseBytes),
     connectionQueueBytes: Math.min(defaultLimits.connectionQueueBytes, Math.floor(memory.responseBytes / 2)),
     maxConcurrentStreams,
+    maxServerStreams: Math.ceil(Math.min(defaultLimits.maxServerStreams, maxStreamsOf(memory)) / threads),
   };
 }

@@ -74,6 +74,8 @@ const DRAIN_ROUND_TRIP_MS = 1_000;
 const MAX_WRITES_PER_TURN = 16;
 /** So many responses are worth a write before the turn ends: if no more are expected, and in any case. */
 const EARLY_RESPONSES = { ofEndedRun: 12, always: 48 };
+/** A connection may always have so many, so that a flood on another does not shut it out. */
+const ASSURED_STREAMS = 16;
 /** See `GrpcServerOptions.isExpress`. */
 const EXPRESS_SHARE = 1 / 8;
 /** A peer that reads this much more in a tick than it is given will soon have freed its memory. */
@@ -451,7 +453,9 @@ export class Connection implements ReceiverHost, StreamHost {
     // The peer rightly reuses the place of a call that it has cancelled, whose handler may still be running.
     if (Math.max(this.streams.size, this.#runningStreams / 2) >= this.limits.maxConcurrentStreams)
       return 'maxConcurrentStreams';
-    const { abandonedCalls, heldRequestBytes } = this.host.counters;
+    const { abandonedCalls, heldRequestBytes, streams } = this.host.counters;
+    if (streams >= this.limits.maxServerStreams && this.#runningStreams >= ASSURED_STREAMS)
+      return 'maxServerStreams';
     const maxHeldBytes = HELD_SHARE_WITHOUT_TIMEOUT * this.limits.maxHeldRequestBytes;
     if (headBytes > 0 && heldRequestBytes + headBytes > maxHeldBytes) return 'maxHeldRequestBytes';
     return abandonedCalls < this.limits.maxAbandonedCalls ? undefined : 'maxAbandonedCalls';

@@ -6,7 +6,8 @@
  *
  * The proof must not make guessing cheap. Attempts for one name therefore run strictly in order, and each
  * wrong one holds the queue for a full bcrypt before the next may look at the proof. Names take turns at the
- * hasher, so a flood against one user delays another by one hash.
+ * hasher, so a flood against one user delays another by one hash. One under many names delays all first
+ * logins.
  */
 import { createHmac, timingSafeEqual } from 'node:crypto';
 import type { Env } from '../env.ts';

@@ -23,6 +23,8 @@ const MIN_LIMIT_BYTES = 128_000_000;
 const FIXED_BYTES = 64_000_000;
 /** Twice the largest message, and V8's largest default heap. */
 const MAX_CALL_BYTES = 4 * 1024 ** 3;
+/** An open stream with its handler, and the garbage of opening it. */
+const BYTES_PER_STREAM = 4 * 1024;
 const SIZE = /^(\d+(?:\.\d+)?)(?:([KMGT])(I)?)?B?$/;
 
 /**
@@ -51,6 +53,11 @@ export function memoryBudget(text: string, containerBytes: number, maxRequestByt
 /** The memory that one range or delete may take. It is no share of the budget, since such calls are rare. */
 export function callBytesOf(memoryBytes: number, maxRequestBytes: number): number {
   return Math.max(Math.min(shareOf(memoryBytes, 1 / 2), MAX_CALL_BYTES), 4 * maxRequestBytes);
+}
+
+/** How many streams may be open. That is no share either, since only a flood gets there. */
+export function maxStreamsOf({ limitBytes }: MemoryBudget): number {
+  return shareOf(limitBytes, 1 / 2) / BYTES_PER_STREAM;
 }
 
 function shareOf(limitBytes: number, fraction: number): number {
