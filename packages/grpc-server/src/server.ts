@@ -76,7 +76,7 @@ class TransportServer implements GrpcServer, ConnectionHost {
   readonly #env: TransportEnv;
   readonly #sharedGauges: SharedGauges | undefined;
   readonly #inputBudget: InputBudget;
-  readonly #connections = new SlotList<Connection>();
+  readonly #connections = new Set<Connection>();
   /** Sockets whose protocol is not known yet. */
   readonly #undecided = new SlotList<Socket>();
   readonly #listeners = new Set<Server>();
@@ -149,7 +149,7 @@ class TransportServer implements GrpcServer, ConnectionHost {
       identifyPeer(socket),
       0.9 + Math.random() * 0.2,
     );
-    connection.unlist = this.#connections.add(connection);
+    this.#connections.add(connection);
     this.counters.connections++;
     this.counters.connectionsTotal++;
     readDirectly(socket, pacer, (chunk) => {
@@ -164,7 +164,7 @@ class TransportServer implements GrpcServer, ConnectionHost {
   }
 
   connectionClosed(connection: Connection, end: Omit<ConnectionEnd, 'peer'> | undefined): void {
-    connection.unlist();
+    this.#connections.delete(connection);
     this.counters.connections--;
     this.#sharedGauges?.sync();
     if (end !== undefined) this.#options.onConnectionEnd?.({ peer: connection.peer.address, ...end });
@@ -203,7 +203,7 @@ class TransportServer implements GrpcServer, ConnectionHost {
     this.#ticking = undefined;
     this.#sharedGauges?.sync();
     const nowMs = this.#env.monotonicMs();
-    for (const connection of this.#connections.values()) connection.tick(nowMs);
+    for (const connection of this.#connections) connection.tick(nowMs);
     this.uploads.tick(nowMs);
     this.reassemblyPool.trim();
     if (this.excessResponseBytes() > 0) this.#resetStalledStreams(nowMs);
@@ -216,8 +216,7 @@ class TransportServer implements GrpcServer, ConnectionHost {
   /** Under memory pressure, resets the streams that have been stalled the longest. */
   #resetStalledStreams(nowMs: number): void {
     const stalled: Stream[] = [];
-    for (const connection of this.#connections.values())
-      connection.collectStalled(nowMs - MIN_STALL_MS, stalled);
+    for (const connection of this.#connections) connection.collectStalled(nowMs - MIN_STALL_MS, stalled);
     stalled.sort((a, b) => a.stalledSinceMs - b.stalledSinceMs);
     for (const stream of stalled) {
       if (this.counters.queuedResponseBytes <= this.limits.serverQueueBytes) break;
@@ -328,11 +327,11 @@ class TransportServer implements GrpcServer, ConnectionHost {
     this.#closing = true;
     for (const listener of this.#listeners) await this.#closeListener(listener);
     for (const socket of this.#undecided.values()) socket.destroy();
-    for (const connection of this.#connections.values()) connection.drain();
+    for (const connection of this.#connections) connection.drain();
     if (this.#connections.size > 0) {
       await new Promise<void>((resolve) => {
         const deadline = this.#env.setTimer(options.graceMs ?? 5_000, () => {
-          for (const connection of this.#connections.values()) {
+          for (const connection of [...this.#connections]) {
             // With a short grace, this timer can come before the turn that writes the last answers.
             connection.flush();
             connection.destroy();

@@ -6,10 +6,6 @@ export class SlotList<T extends object> {
   readonly #slots: (T | null)[] = [];
   readonly #free: number[] = [];
 
-  get size(): number {
-    return this.#slots.length - this.#free.length;
-  }
-
   /** @returns a function that removes the value; further calls of it do nothing */
   add(value: T): () => void {
     let slot = this.#free.pop() ?? this.#slots.length;

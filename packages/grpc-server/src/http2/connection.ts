@@ -101,8 +101,6 @@ export class Connection implements ReceiverHost, StreamHost {
   #runningStreams = 0;
   readonly lane: CallLane;
   readonly expressLane: CallLane;
-  /** Set by the host, to take it off its list. */
-  unlist!: () => void;
 
   readonly #wire: Wire;
   readonly #reader: FrameReader;

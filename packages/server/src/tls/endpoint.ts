@@ -11,7 +11,6 @@ import { isIP, type Socket } from 'node:net';
 import { dirname } from 'node:path';
 import { type ConnectionOptions, connect, type DetailedPeerCertificate, type TLSSocket } from 'node:tls';
 import { afterHandshake, defaultLimits, remoteAddressOf } from '@quorate/grpc-server';
-import { LinkedList } from '@quorate/mvcc';
 import type { Disk } from '@quorate/wal';
 import type { TlsConfig } from '../config/tls.ts';
 import type { Env } from '../env.ts';
@@ -66,7 +65,7 @@ export class TlsEndpoint implements MetricsSource {
   /** Apart, so that a handshake that has begun does not wait behind those that have not. */
   readonly #verifications: SlicedQueue;
   readonly #refusals = new Map<TlsRefusalReason, number>();
-  readonly #accepted = new LinkedList<Socket>();
+  readonly #accepted = new Set<Socket>();
 
   constructor(config: TlsConfig, credentials: CredentialSource, options: Omit<TlsEndpointOptions, 'disk'>) {
     this.#config = config;
@@ -100,10 +99,10 @@ export class TlsEndpoint implements MetricsSource {
       this.#refuse(raw, new TlsRefusal('timeout', 'the handshake did not end in time'), address);
     const endMs = this.#env.monotonicMs() + this.#timeoutMs;
     let deadline = this.#env.setTimer(this.#timeoutMs, expire);
-    const forget = this.#accepted.add(raw);
+    this.#accepted.add(raw);
     raw.on('error', () => {});
     raw.on('close', () => {
-      forget();
+      this.#accepted.delete(raw);
       deadline.cancel();
     });
     raw.setNoDelay(true);
