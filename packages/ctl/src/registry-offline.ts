@@ -130,7 +130,7 @@ export const offlineCommands: readonly (Command | CommandGroup)[] = [
           'skip-hash-check': {
             type: 'bool',
             default: 'false',
-            help: 'Accept a replayed state that differs from the one the member had',
+            help: "Accept a state that differs from the member's, or a stream with two writers",
           },
         },
         load: async () => (await import('./commands/backup.ts')).restore,

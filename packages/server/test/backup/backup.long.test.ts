@@ -1,4 +1,4 @@
-import { cpSync, existsSync, readFileSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { describe, expect, test, vi } from 'vitest';
 import { listStreams, totalBytes } from '../../src/backup/catalog.ts';
 import { FileBuilder, readRecords } from '../../src/backup/format.ts';
@@ -473,16 +473,16 @@ describe('two data folders and one stream', () => {
       await expect(rig.restore(target, { stream: shared })).rejects.toThrow('it holds revisions 1 to 2');
     expect((await rig.restore(revision(2), { stream: shared })).revision).toBe(2);
     expect((await rig.restore(revision(5), { stream: shared, skipHashCheck: true })).revision).toBe(5);
+    expect(rig.warnings.at(-1)).toContain('the result may be either');
   });
 
   test('what it had not uploaded by then does not spoil the stream of the other', async () => {
     const { rig, copy, shared } = await withCopy();
+    const list = vi.spyOn(rig.storage, 'list');
     await rig.put('waiting');
     await copy.start();
     await addSegments(copy, 3);
-    await eventually(() =>
-      expect(readFileSync(`${rig.dataDirectory}/backup-spool/stream`, 'utf8')).not.toBe(shared),
-    );
+    await eventually(() => expect(list.mock.lastCall?.[0] ?? shared).not.toBe(shared));
     await expectOwnStream(rig, shared);
     expect((await rig.restore({ kind: 'latest' }, { stream: shared })).state).toEqual(
       stateOf(copy.member.store),

@@ -31,7 +31,10 @@ const MAX_FOLLOWER_DELAY_MS = 60_000;
 /** A snapshot is dated once it is open, which may be after the entries that follow it. */
 const MAX_SNAPSHOT_DELAY_MS = 10_000;
 
-/** @throws OfflineError if the backup does not cover the target, BackupFileError */
+/**
+ * @param ignoresForks whether to go past the point from which a stream had two writers
+ * @throws OfflineError if the backup does not cover the target, BackupFileError
+ */
 export async function planRestore(
   storage: BackupStorage,
   streams: readonly Stream[],
@@ -39,13 +42,13 @@ export async function planRestore(
   warn: (message: string) => void,
   ignoresForks: boolean,
 ): Promise<RestorePlan> {
-  const forks = ignoresForks ? [] : await Promise.all(streams.map((stream) => findFork(storage, stream)));
+  const found = await Promise.all(streams.map((stream) => findFork(storage, stream)));
+  const consequence = ignoresForks
+    ? 'the result may be either'
+    : 'that stream ends before them, unless you give --skip-hash-check';
+  for (const fork of found) if (fork !== null) warn(`${fork.description}, so ${consequence}`);
+  const forks = ignoresForks ? [] : found;
   const agreed = streams.map((stream, at) => (forks[at] ? beforeFork(stream, forks[at]) : stream));
-  for (const fork of forks)
-    if (fork !== null)
-      warn(
-        `${fork.description}, so that stream ends before them; --skip-hash-check goes on with its newest files, whoever wrote them`,
-      );
   await checkSingleHistory(storage, agreed);
   const plan = await planWithin(storage, agreed, target, warn);
   // What the latest state is, or that of a later time, depends on which history counts.
