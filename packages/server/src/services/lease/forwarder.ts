@@ -20,7 +20,7 @@ import {
   TIME_TO_LIVE,
   withTerm,
 } from './leader-calls.ts';
-import { confirmPrimary, outlivesBacklog } from './primary.ts';
+import { awaitsRevocation, confirmPrimary, outlivesBacklog } from './primary.ts';
 
 export type ForwarderMember = CalledMember &
   Pick<Member, 'limits' | 'leader' | 'memberId' | 'ended' | 'term' | 'onLeaderChange'>;
@@ -141,8 +141,7 @@ export class LeaseForwarder {
 
   #renewLocally(renewal: Renewal): void {
     this.#asPrimary(renewal, renewal.id, () => {
-      // The lessor would keep it until the revocation, which an alarm can put off for ever (sem-094).
-      if (this.#hasExpired(renewal.id)) return this.#retry(renewal);
+      if (awaitsRevocation(this.#member, renewal.id)) return this.#retry(renewal);
       this.#member.lessor.renew(renewal.id, (refusal, ttlSec) => {
         // Clearing a checkpoint takes an entry. Failing for it would end the stream of all other leases too.
         const isOverloaded = refusal instanceof DomainError && refusal.code === 'TOO_MANY_REQUESTS';
@@ -159,13 +158,10 @@ export class LeaseForwarder {
   #asPrimary(pending: PendingRequest, renewedId: bigint | null, then: () => void): void {
     confirmPrimary(this.#member, renewedId === null ? null : [renewedId], (error, onlyLags) => {
       if (error === null || (onlyLags && outlivesBacklog(this.#member, renewedId!))) then();
-      else if (hasLostLeadership(error) || (onlyLags && this.#hasExpired(renewedId!))) this.#retry(pending);
+      else if (hasLostLeadership(error) || (onlyLags && awaitsRevocation(this.#member, renewedId!)))
+        this.#retry(pending);
       else pending.fail(error);
     });
-  }
-
-  #hasExpired(id: bigint): boolean {
-    return this.#member.lessor.view(id)?.remainingMs === 0;
   }
 
   #enqueue(renewal: Renewal): void {

@@ -12,7 +12,7 @@
  */
 import type { Timer } from '../../env.ts';
 import type { Member } from '../../member/member.ts';
-import { confirmPrimary, outlivesBacklog, type PrimaryMember } from './primary.ts';
+import { awaitsRevocation, confirmPrimary, outlivesBacklog, type PrimaryMember } from './primary.ts';
 
 export const RENEW = 'lease-renew';
 export const TIME_TO_LIVE = 'lease-time-to-live';
@@ -102,8 +102,7 @@ function answerRenewals(
       if (--open === 0) finish();
     };
     const id = ids.readBigInt64BE(at);
-    const view = lessor.view(id);
-    if (!isCurrent(id) || (view !== null && view.remainingMs <= 0)) write(RETRY_LATER);
+    if (!isCurrent(id) || awaitsRevocation({ lessor }, id)) write(RETRY_LATER);
     else lessor.renew(id, (refusal, ttlSec) => write(refusal === null ? ttlSec : RETRY_LATER));
   }
   if (open > 0 && hasNews) timer = env.setTimer(STRAGGLER_WAIT_MS, finish);

@@ -67,3 +67,11 @@ export function confirmPrimary(
 export function outlivesBacklog({ lessor, revocations, appliedIndex }: PrimaryMember, id: bigint): boolean {
   return lessor.exists(id) && !revocations.mayEnd(id, appliedIndex);
 }
+
+/**
+ * Whether the lease has run out and is not revoked yet. Its renewal is then tried again: the lessor would
+ * keep it until the revocation (sem-094), which an alarm can put off for ever.
+ */
+export function awaitsRevocation({ lessor }: Pick<Member, 'lessor'>, id: bigint): boolean {
+  return lessor.view(id)?.remainingMs === 0;
+}
