@@ -18,6 +18,7 @@ import { LinkedList } from '../linked-list.ts';
 import { type EventBatch, StoreClosedError } from '../types.ts';
 import { CatchUp } from './catch-up.ts';
 import { LiveSet } from './live.ts';
+import { WatchMemory } from './memory.ts';
 import type { Delivery } from './round.ts';
 import { type StreamHost, WatchStream } from './stream.ts';
 import {
@@ -56,10 +57,8 @@ export class WatchHub {
   #eventsDelivered = 0;
 
   constructor(source: WatchSource, runtime: WatchRuntime, options: WatchHubOptions = {}) {
-    const { progressIntervalMs, sliceMs, sliceBytes, sliceEvents, maxPreviousBytes, isShortOfMemory } = {
-      ...WATCH_DEFAULTS,
-      ...options,
-    };
+    const settings = { ...WATCH_DEFAULTS, ...options };
+    const { sliceMs, sliceBytes, sliceEvents, maxPreviousBytes, isShortOfMemory } = settings;
     this.#source = source;
     this.#runtime = runtime;
     this.#sliceMs = sliceMs;
@@ -94,7 +93,8 @@ export class WatchHub {
       onCompacted: (watch) => this.#endCompacted(watch),
     });
     this.#host = {
-      progressIntervalMs,
+      progressIntervalMs: settings.progressIntervalMs,
+      memory: new WatchMemory(settings.maxWatchBytes),
       source,
       runtime,
       place: (watch, origin) => {

@@ -8,6 +8,7 @@
 import { assert } from '../assert.ts';
 import { isEmptyRange } from '../bytes.ts';
 import { upperBound } from '../read/range-scan.ts';
+import { bytesOfWatch, type WatchMemory } from './memory.ts';
 import type {
   WatchConsumer,
   WatchId,
@@ -26,6 +27,7 @@ export interface StreamHost {
   readonly source: WatchSource;
   readonly runtime: WatchRuntime;
   readonly progressIntervalMs: number;
+  readonly memory: WatchMemory;
   /** Adds a watch to the feed that fits its position. */
   place(watch: Watch, origin: 'created' | 'resumed'): void;
   /** Calls `stream.reportProgress` as live delivery goes on. */
@@ -43,6 +45,8 @@ export class WatchStream {
   /** Ids of watches ended by compaction. They stay reserved until the client cancels them. */
   readonly #compacted = new Set<WatchId>();
   #nextId = 0;
+  /** This stream's part of the host's `memory`. */
+  #bytes = 0;
   #closed = false;
   #requestedCount = 0;
   /** Progress requests that wait until the consumer has room and its watches have caught up. */
@@ -88,6 +92,9 @@ export class WatchStream {
     const id = options.id === 0 ? this.#freeId() : options.id;
     const next = options.startRevision === 0 ? this.#host.source.revision + 1 : options.startRevision;
     const watch = new Watch(this, id, options, next);
+    const bytes = bytesOfWatch(watch);
+    if (!this.#host.memory.admit(bytes, this.#bytes)) return 'NO_MEMORY';
+    this.#bytes += bytes;
     this.#watches.set(id, watch);
     this.#host.place(watch, 'created');
     if (watch.progressNotify) this.#startTicker();
@@ -112,7 +119,12 @@ export class WatchStream {
     watch.feed?.remove(watch);
     watch.state = 'closed';
     this.#parked.delete(watch);
-    this.#watches.delete(watch.id);
+    if (this.#watches.delete(watch.id) && !this.#closed) this.#release(bytesOfWatch(watch));
+  }
+
+  #release(bytes: number): void {
+    this.#bytes -= bytes;
+    this.#host.memory.release(bytes);
   }
 
   /** Holds a watch that has left its feed until `resume`. */
@@ -201,6 +213,7 @@ export class WatchStream {
   close(): void {
     if (this.#closed) return;
     this.#closed = true;
+    this.#release(this.#bytes);
     this.#ticker?.cancel();
     this.#parked.clear();
     this.#onClose();

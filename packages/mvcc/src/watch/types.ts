@@ -70,7 +70,7 @@ export interface WatchOptions {
 export type WatchId = number | bigint;
 
 /** Why a watch is not created. */
-export type WatchRefusal = 'EMPTY_RANGE' | 'DUPLICATE_ID' | 'COMPACTED';
+export type WatchRefusal = 'EMPTY_RANGE' | 'DUPLICATE_ID' | 'COMPACTED' | 'NO_MEMORY';
 
 export interface WatchHubOptions {
   /** Interval between progress notifications for idle watches. Up to 10 % of jitter is added. */
@@ -91,6 +91,8 @@ export interface WatchHubOptions {
   readonly maxPreviousBytes?: number;
   /** Called for each watch that ends in that way. */
   readonly onOversized?: (revision: number) => void;
+  /** Memory for all watches and their keys. Streams that hold over 64 KiB may use three quarters of it. */
+  readonly maxWatchBytes?: number;
 }
 
 export const WATCH_DEFAULTS = {
@@ -102,6 +104,7 @@ export const WATCH_DEFAULTS = {
   isShortOfMemory: (): boolean => false,
   sliceEvents: 512,
   maxPreviousBytes: Number.POSITIVE_INFINITY,
+  maxWatchBytes: Number.POSITIVE_INFINITY,
 } as const satisfies WatchHubOptions;
 
 export interface WatchStats {

@@ -55,6 +55,20 @@ describe('creating', () => {
     expect(caller.read()).toMatchObject([{ created: true, canceled: false, watchId: 0n }]);
   });
 
+  it('one that does not fit into memory is refused, with a warning, and the others go on', () => {
+    world = new WatchWorld({ limits: { maxCallBytes: 100_000 } });
+    caller = world.open();
+    caller.create('k');
+    caller.create('k'.repeat(100_000));
+    world.store.put('k', 'v');
+    expect(caller.read()).toMatchObject([
+      { created: true, canceled: false },
+      { created: true, canceled: true, watchId: -1n, cancelReason: 'etcdserver: too many requests' },
+      { events: [{}] },
+    ]);
+    expect(world.env.logged).toMatchObject([{ level: 'warn', fields: { 'watches-of-stream': 1 } }]);
+  });
+
   it('sem-105 an id in use is refused with its reason', () => {
     caller.create('a', { watchId: 5n });
     caller.create('b', { watchId: 5n });

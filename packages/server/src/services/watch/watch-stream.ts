@@ -48,6 +48,7 @@ const REFUSAL_REASONS: Readonly<Record<WatchRefusal, string>> = {
   EMPTY_RANGE: watchCancelReasons.WATCHER_RANGE_EMPTY,
   DUPLICATE_ID: watchCancelReasons.DUPLICATE_WATCH_ID,
   COMPACTED: watchCancelReasons.COMPACTED,
+  NO_MEMORY: statusOfCode('TOO_MANY_REQUESTS').message,
 };
 
 export interface WatchCallOptions {
@@ -57,6 +58,8 @@ export interface WatchCallOptions {
   readonly backlog: ReplayBacklog;
   /** Asked before a watch is cancelled for a revoked permission. If it says no, the whole call ends. */
   readonly mayCancel: () => boolean;
+  /** Called when a watch is refused for lack of memory. */
+  readonly onNoMemory: (peer: string, watches: number) => void;
   /** Called once, when the call has ended for whatever reason. */
   readonly onEnd: () => void;
 }
@@ -219,6 +222,7 @@ export class WatchCall implements WatchConsumer, StreamListener {
     if (watch instanceof Watch) {
       this.#answer({ watchId: watch.id, created: true, revision: this.#revision() });
     } else {
+      if (watch === 'NO_MEMORY') this.#options.onNoMemory(this.#call.peer, this.#stream.size);
       this.#refuse(REFUSAL_REASONS[watch]);
     }
   }

@@ -62,6 +62,7 @@ export function createWatchService(
     isShortOfMemory: () => backlog.isShortOfMemory,
     progressIntervalMs: Math.max(MIN_PROGRESS_INTERVAL_MS, member.limits.watchProgressIntervalMs),
     maxPreviousBytes: member.limits.maxCallBytes / COPIES_OF_RECORDS,
+    maxWatchBytes: member.limits.maxCallBytes,
     onOversized: (revision) =>
       log.log('oversized', 'warn', 'ended a watch as compacted: its previous values do not fit into memory', {
         revision,
@@ -79,10 +80,18 @@ export function createWatchService(
     return ++cancels <= MAX_CANCELS_PER_TURN;
   }
 
+  function onNoMemory(peer: string, watches: number): void {
+    log.log('no-memory', 'warn', 'refused a watch: the open ones fill their memory', {
+      peer,
+      'watches-of-stream': watches,
+      hint: 'cancel watches that are no longer read, or raise --memory-limit',
+    });
+  }
+
   function openCall(call: StreamCall): StreamListener {
     if (open.refuse(call)) return IGNORE;
     const create = (onEnd: () => void) =>
-      new WatchCall(call, { member, header, hub, backlog, mayCancel, onEnd });
+      new WatchCall(call, { member, header, hub, backlog, mayCancel, onNoMemory, onEnd });
     const watchCall = open.add(call, create);
     return call.cancelled ? IGNORE : watchCall;
   }
