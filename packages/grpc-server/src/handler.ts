@@ -46,7 +46,7 @@ export interface CallContext {
   readonly metadata: Metadata;
   /** The client's deadline in milliseconds on the transport's monotonic clock; Infinity if it has none. */
   readonly deadlineMs: number;
-  /** Remote address, for logs. */
+  /** The caller's `host:port`, or `local`. */
   readonly peer: string;
   /** Common name of the verified client certificate, or empty. */
   readonly peerCommonName: string;

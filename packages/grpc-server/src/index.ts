@@ -24,7 +24,7 @@ export { defaultLimits, type Limits, type Rate } from './limits.ts';
 export { nodeEnv } from './node/env.ts';
 // Callers
 export { afterHandshake } from './node/handshake-end.ts';
-export { commonNameIn, commonNameOf, remoteAddressOf } from './node/peer.ts';
+export { commonNameIn, commonNameOf, peerAddressOf, remoteAddressOf } from './node/peer.ts';
 // Delays beyond Node's limit
 export { setLongTimer } from './node/timer.ts';
 // Server

@@ -11,13 +11,14 @@ export interface PeerInfo {
 }
 
 export function identifyPeer(socket: Socket | TLSSocket): PeerInfo {
-  const remoteAddress = remoteAddressOf(socket) ?? '';
-  const host = remoteAddress.includes(':') ? `[${remoteAddress}]` : remoteAddress;
-  return {
-    address: remoteAddress === '' ? 'local' : `${host}:${socket.remotePort ?? 0}`,
-    commonName: commonNameOf(socket),
-    socket,
-  };
+  return { address: peerAddressOf(socket), commonName: commonNameOf(socket), socket };
+}
+
+/** The caller's `host:port`, with an IPv6 address in brackets. `local` for a Unix socket. */
+export function peerAddressOf(socket: Socket): string {
+  const address = remoteAddressOf(socket) ?? '';
+  if (address === '') return 'local';
+  return `${address.includes(':') ? `[${address}]` : address}:${socket.remotePort ?? 0}`;
 }
 
 /** The caller's IP address, without the prefix that a dual-stack listener gives to those of IPv4. */

@@ -1,4 +1,4 @@
-import { randomBytes } from 'node:crypto';
+import { randomBytes, randomInt } from 'node:crypto';
 import { setImmediate as turn } from 'node:timers/promises';
 import { beforeEach, expect, it } from 'vitest';
 import { bcryptHasher } from '../node/bcrypt.ts';
@@ -23,7 +23,8 @@ beforeEach(() => {
   passwords = new Passwords({ concurrency: 1, hash: slowly, verify }, { randomBytes });
 });
 
-const logIn = (password: string, user: User | null = ann, call = { cancelled: false }) =>
+const from = (host: string) => ({ cancelled: false, peer: `${host}:${randomInt(1024, 65_536)}` });
+const logIn = (password: string, user: User | null = ann, call = from('10.0.0.1')) =>
   passwords.verify(user?.name ?? 'nobody', user ?? undefined, Buffer.from(password), call);
 
 /** Completes hashes until no new one starts. @returns how many there were */
@@ -56,7 +57,7 @@ it('an unknown user costs the same hash as a wrong password', async () => {
 
 it('a guess learns nothing before the wrong one ahead of it is paid for, cancelled or not', async () => {
   await Promise.all([logIn('right'), finishHashes()]);
-  const call = { cancelled: false };
+  const call = from('10.0.0.1');
   void logIn('wrong', ann, call);
   call.cancelled = true;
   const right = logIn('right');
@@ -71,6 +72,34 @@ it('a flood is bounded, and does not hold up a user who has logged in before, or
   expect(await logIn('right')).toBe(true);
   void passwords.hash(Buffer.from('new'), { cancelled: false });
   expect(running).toHaveLength(2);
+});
+
+/** Completes hashes until `login` has succeeded. @returns how many there were */
+async function hashesUntil(login: Promise<boolean>): Promise<number> {
+  let count = 0;
+  for (; (await Promise.race([login, turn('waits')])) === 'waits'; count++) running.pop()!();
+  expect(await login).toBe(true);
+  return count;
+}
+
+it.each([
+  ['her name', () => ann],
+  ['many names', (index: number) => ({ ...ann, name: `user${index}` })],
+  ['many names, and hers last', (index: number) => (index < 4_000 ? { ...ann, name: `user${index}` } : ann)],
+])("a flood under %s delays another host's first login by one hash", async (_, userOf) => {
+  for (let i = 0; i < MAX_WAITING_LOGINS; i++) void logIn('wrong', userOf(i), from('[fd00::1]'));
+  await expect(logIn('wrong', ann, from('[fd00::1]'))).rejects.toThrow('TOO_MANY_REQUESTS');
+  expect(await hashesUntil(logIn('right', ann, from('[fd00::2]')))).toBe(2);
+});
+
+it("a flood under one name delays another's first login from the same host by one hash", async () => {
+  for (let i = 0; i < 100; i++) void logIn('wrong', null);
+  expect(await hashesUntil(logIn('right'))).toBe(2);
+});
+
+it('a flood from many hosts is bounded too', async () => {
+  for (let i = 0; i < 2 * MAX_WAITING_LOGINS; i++) void logIn('wrong', null, from(`host${i}`));
+  await expect(logIn('wrong', null)).rejects.toThrow('TOO_MANY_REQUESTS');
 });
 
 it('the real hasher verifies its own hashes, and no hash that it cannot read', async () => {

@@ -19,3 +19,23 @@ export class Semaphore {
     }
   }
 }
+
+/** A semaphore for each key, which exists only while it has tasks. */
+export class KeyedSemaphore {
+  readonly #permits: number;
+  readonly #semaphores = new Map<string, Semaphore>();
+
+  constructor(permits: number) {
+    this.#permits = permits;
+  }
+
+  async run<T>(key: string, task: () => Promise<T>): Promise<T> {
+    const semaphore = this.#semaphores.get(key) ?? new Semaphore(this.#permits);
+    this.#semaphores.set(key, semaphore);
+    try {
+      return await semaphore.run(task);
+    } finally {
+      if (semaphore.size === 0 && this.#semaphores.get(key) === semaphore) this.#semaphores.delete(key);
+    }
+  }
+}

@@ -30,7 +30,7 @@ export interface LocalClientOptions {
   readonly env: Env;
   /** Carries the credentials. */
   readonly metadata: Metadata;
-  /** The caller's address, for logs. */
+  /** The caller's `host:port`, or a name for one within the member. */
   readonly peer: string;
   /** Aborts when the caller has gone. It cancels the calls under way, but not later ones, which clean up. */
   readonly callerGone?: AbortSignal;

@@ -10,7 +10,7 @@ import {
   type CallObserver,
   type Handler,
   type HandlerTable,
-  remoteAddressOf,
+  peerAddressOf,
   Status,
   type UnaryHandler,
 } from '@quorate/grpc-server';
@@ -305,7 +305,7 @@ export class Gateway {
   #callOptions(method: MethodDescriptor, request: IncomingMessage, kind: 'unary' | 'stream'): CallOptions {
     const { socket } = request;
     const { env, observer } = this.#options;
-    const peer = `${remoteAddressOf(socket) ?? ''}:${socket.remotePort ?? 0}`;
+    const peer = peerAddressOf(socket);
     return { path: method.path, kind, headers: request.headers, peer, env, observer };
   }
 }

@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { ClientError, fromStatus } from '@quorate/client/internal';
-import { type HandlerTable, remoteAddressOf, Status } from '@quorate/grpc-server';
+import { type HandlerTable, peerAddressOf, Status } from '@quorate/grpc-server';
 import type { Env } from '../../env.ts';
 import { LocalClient } from '../../services/local-client.ts';
 import { SlicedQueue } from '../../sliced-queue.ts';
@@ -127,7 +127,7 @@ export class RecipeApi {
         handlers: method === 'GET' ? this.#limitedHandlers : this.#handlers,
         env: this.#env,
         metadata: metadataOf(headers),
-        peer: remoteAddressOf(socket) ?? '',
+        peer: peerAddressOf(socket),
         callerGone: signal,
       });
       const query = new URLSearchParams(url.slice(path.length));

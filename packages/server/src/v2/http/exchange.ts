@@ -1,6 +1,6 @@
 /** One v2 request and its response. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import { remoteAddressOf } from '@quorate/grpc-server';
+import { peerAddressOf } from '@quorate/grpc-server';
 import type { Env } from '../../env.ts';
 import { type BodyProblem, type ByteBudget, readBody } from '../../http/gateway/body.ts';
 import { send } from '../../http/gateway/gateway.ts';
@@ -57,7 +57,7 @@ export class Exchange implements Visitor {
   }
 
   get peer(): string {
-    return `${remoteAddressOf(this.request.socket)}:${this.request.socket.remotePort}`;
+    return peerAddressOf(this.request.socket);
   }
 
   /** The content type without its parameters. */
