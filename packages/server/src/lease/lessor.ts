@@ -32,6 +32,9 @@ export type LeaseState = Pick<
   'exists' | 'list' | `apply${'Grant' | 'Revoke' | 'Expire' | 'Checkpoint'}`
 >;
 
+/** In place of a TTL: there is no answer yet, so the renewal has to be tried again. */
+export const RETRY_LATER = -1;
+
 type Renewed = (error: Error | null, ttlSec: number) => void;
 
 type Leader = Pick<Member, 'propose' | 'term'>;
@@ -65,8 +68,6 @@ export class Lessor {
   readonly #store: Pick<Store, 'scanMeta'>;
   readonly #expiryLimits: ExpiryLimits;
   readonly #leases: LeaseTable;
-  /** Keep-alives that came after a lease's expiry and wait for its revocation (sem-094). */
-  readonly #waiters = new Map<bigint, Renewed[]>();
   /** The latest expiry of each lease that `excuseStall` has extended since its last renewal. */
   readonly #excused = new Map<bigint, number>();
   #lastId: bigint;
@@ -116,7 +117,7 @@ export class Lessor {
   /** Reads the leases again after a snapshot has replaced the store. */
   reload(): void {
     assert(!this.primary, 'a leader gets no state from others', this.#leases.size);
-    this.#stopExpiry('NOT_PRIMARY_LESSOR');
+    this.demote();
     for (const lease of this.#leases.values()) this.#leases.delete(lease);
     this.#read();
   }
@@ -188,7 +189,6 @@ export class Lessor {
     this.#expiry.forget(lease);
     this.#excused.delete(id);
     this.#leases.delete(lease);
-    this.#notifyWaiters(id, null);
   }
 
   applyCheckpoint(
@@ -228,8 +228,8 @@ export class Lessor {
   }
 
   /**
-   * Restarts the TTL. For an expired lease, the answer waits until the lease is revoked (sem-094).
-   * @param done gets the TTL, 0 for an unknown or expired lease, or NOT_PRIMARY_LESSOR
+   * Restarts the TTL. A lease that has expired is not reported as gone until it is revoked (sem-094).
+   * @param done gets the TTL, 0 for an unknown lease, `RETRY_LATER` for an expired one, or NOT_PRIMARY_LESSOR
    */
   renew(id: bigint, done: Renewed): void {
     if (!this.primary) {
@@ -241,8 +241,7 @@ export class Lessor {
       done(null, 0);
     } else if (lease.expiryMs <= this.#env.monotonicMs()) {
       // Its revocation may already be in flight, so the renewal must not succeed.
-      if (!this.#waiters.has(id)) this.#waiters.set(id, []);
-      this.#waiters.get(id)!.push(done);
+      done(null, RETRY_LATER);
     } else {
       this.#restartTtl(lease, done);
     }
@@ -351,16 +350,12 @@ export class Lessor {
     spreadExpiries(this.#leases, slots, maxPerSec);
   }
 
+  close(): void {
+    this.demote();
+  }
+
   /** Stops tracking expiry and drops queued revocations. */
   demote(): void {
-    this.#stopExpiry('NOT_PRIMARY_LESSOR');
-  }
-
-  close(): void {
-    this.#stopExpiry('SERVER_STOPPED');
-  }
-
-  #stopExpiry(reason: 'NOT_PRIMARY_LESSOR' | 'SERVER_STOPPED'): void {
     this.#expiry.stop();
     this.#excused.clear();
     this.#checkpoints?.stop();
@@ -371,7 +366,6 @@ export class Lessor {
       lease.expiryMs = Number.POSITIVE_INFINITY;
       lease.pendingCheckpoint = 0;
     }
-    for (const id of this.#waiters.keys()) this.#notifyWaiters(id, new DomainError(reason));
   }
 
   /** Whether the lease may have a checkpoint: applied, in flight, or still unapplied in the log. */
@@ -419,15 +413,5 @@ export class Lessor {
   #propose(operation: Operation, done: Done): void {
     assert(this.#leader !== null, 'only a promoted lessor proposes');
     this.#leader.propose(operation, PROPOSAL_BYTES, Number.POSITIVE_INFINITY, (error) => done(error));
-  }
-
-  /** Deferred, because the transaction that deletes the lease has not committed yet. */
-  #notifyWaiters(id: bigint, error: Error | null): void {
-    const waiters = this.#waiters.get(id);
-    if (waiters === undefined) return;
-    this.#waiters.delete(id);
-    this.#env.afterPoll(() => {
-      for (const done of waiters) done(error, 0);
-    });
   }
 }

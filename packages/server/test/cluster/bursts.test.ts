@@ -216,6 +216,18 @@ describe.each(['leader', 'follower'] as const)('sem-092 while the leader cannot 
     expect(await keepAlive.renew(7n)).toMatch('timed out');
   });
 
+  test('sem-094 one that has expired is reported as gone once its revocation is applied', async () => {
+    const stage = await ofThree();
+    const { cluster, leader } = stage;
+    await cluster.propose(leader, { kind: 'lease-grant', id: 7n, ttlSec: 4 });
+    const busy = vi.spyOn(leader.store, 'begin').mockImplementation(() => {
+      throw new StoreBusyError('full');
+    });
+    await cluster.pass(4_500);
+    cluster.env.setTimer(2_500, () => busy.mockRestore());
+    expect(await new KeepAlive(cluster, stage[role]).renew(7n)).toBe(0n);
+  });
+
   test('nor is a new lease called unknown', async () => {
     const { cluster, follower, asked, keepAlive } = await lagging();
     await cluster.propose(follower, { kind: 'lease-grant', id: 8n, ttlSec: 60 });

@@ -1,8 +1,9 @@
 /** How many round trips a call takes when the members are far apart, in virtual time. */
 import { services } from '@quorate/proto';
 import { expect, test } from 'vitest';
+import { RETRY_LATER } from '../../src/lease/lessor.ts';
 import type { Member } from '../../src/member/member.ts';
-import { RETRY_LATER, withTerm } from '../../src/services/lease/leader-calls.ts';
+import { withTerm } from '../../src/services/lease/leader-calls.ts';
 import { ask, handlersOf, KeepAlive } from '../support/cluster-clients.ts';
 import { SimCluster } from '../support/sim-cluster.ts';
 import { put } from '../support/sim-member.ts';

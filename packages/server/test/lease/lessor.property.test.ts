@@ -74,7 +74,7 @@ describe('any life of leases', () => {
               const calledMs = world.env.monotonicMs();
               const lease = action.id;
               world.lessor.renew(lease, (error, ttlSec) => {
-                if (error !== null || ttlSec === 0) return;
+                if (error !== null || ttlSec <= 0) return;
                 expect(world.lessor.exists(lease)).toBe(true);
                 promisedUntilMs.set(lease, calledMs + ttlMs.get(lease)!);
               });

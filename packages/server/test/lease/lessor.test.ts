@@ -5,6 +5,7 @@
 import { beforeEach, describe, expect, it, vi } from 'vitest';
 import type { Operation } from '../../src/apply/operations.ts';
 import { DomainError } from '../../src/errors.ts';
+import { RETRY_LATER } from '../../src/lease/lessor.ts';
 import { LeaseWorld } from '../support/lease-world.ts';
 
 let world: LeaseWorld;
@@ -132,25 +133,21 @@ describe('expiry', () => {
     world.failure = new DomainError('TOO_MANY_REQUESTS');
     world.env.advance(12_100);
     expect(world.proposed.map((entry) => entry.atMs)).toEqual([10_000, 10_500, 11_000, 11_500, 12_000]);
-    const renewal = world.renew(7n);
-    expect(renewal.answer).toBeNull();
+    expect(world.renew(7n).answer).toBe(RETRY_LATER);
     world.failure = null;
     world.env.advance(600);
     expect(world.lessor.exists(7n)).toBe(false);
-    expect(renewal.answer).toBe(0);
   });
 
-  it('sem-094 case-54 renewing an expired lease waits for its revocation and answers 0', () => {
+  it('sem-094 case-54 renewing an expired lease answers 0 only after its revocation', () => {
     world.commitMs = 300;
     world.grant(7n, 10);
     world.store.put('k', 'v', 7n);
     world.env.advance(10_001);
-    const renewal = world.renew(7n);
-    expect(renewal.answer).toBeNull();
+    expect(world.renew(7n).answer).toBe(RETRY_LATER);
     world.env.advance(298);
-    expect(renewal.answer).toBeNull();
+    expect(world.renew(7n).answer).toBe(RETRY_LATER);
     world.env.advance(10);
-    expect(renewal.answer).toBe(0);
     expect(world.exists('k')).toBe(false);
     expect(world.renew(7n).answer).toBe(0);
   });
@@ -239,12 +236,9 @@ describe('leaders', () => {
   it('case-53 what was under way when leadership was lost concerns nobody', () => {
     world.commitMs = 8_000;
     world.grant(7n, 10);
-    const renewals = [];
     world.env.advance(10_001);
-    renewals.push(world.renew(7n));
     world.lessor.demote();
-    world.env.settle();
-    expect(renewals[0]!.answer).toBe('NOT_PRIMARY_LESSOR');
+    expect(world.renew(7n).answer).toBe('NOT_PRIMARY_LESSOR');
     world.promote(0);
     expect(world.renew(7n).answer).toBe(10);
     const proposals = world.proposed.length;
@@ -252,14 +246,12 @@ describe('leaders', () => {
     expect(world.proposed).toHaveLength(proposals);
   });
 
-  it('closing answers those who wait and leaves no timer', () => {
+  it('a demotion leaves no timer', () => {
     world.grant(7n, 10);
     world.failure = new DomainError('SERVER_STOPPED');
     world.env.advance(10_000);
-    const renewal = world.renew(7n);
-    world.lessor.close();
+    world.lessor.demote();
     world.env.settle();
-    expect(renewal.answer).toBe('SERVER_STOPPED');
     expect(world.env.timerCount).toBe(0);
   });
 });

@@ -1,5 +1,6 @@
 import { SimEnv } from '@quorate/testing';
 import { expect, test } from 'vitest';
+import { RETRY_LATER } from '../../lease/lessor.ts';
 import { PeerError } from '../../transport/errors.ts';
 import { type ForwarderMember, LeaseForwarder } from './forwarder.ts';
 
@@ -47,7 +48,11 @@ test('a renewal at the leader times out while its expired lease cannot be revoke
     env,
     leader: 1n,
     limits: { requestTimeoutMs: 7_000 },
-    lessor: { primary: true, view: () => ({ remainingMs: 0 }), postponeExpiry() {}, renew() {} },
+    lessor: {
+      primary: true,
+      postponeExpiry() {},
+      renew: (_id: bigint, done: (error: null, ttlSec: number) => void) => done(null, RETRY_LATER),
+    },
     confirmRead: (_deadlineMs: number, done: (error: null) => void) => done(null),
     network: { onCall() {} },
     onLeaderChange() {},

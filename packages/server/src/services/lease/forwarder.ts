@@ -6,6 +6,7 @@
  */
 import { DomainError } from '../../errors.ts';
 import type { LeaseView } from '../../lease/lessor.ts';
+import { RETRY_LATER } from '../../lease/lessor.ts';
 import type { Member } from '../../member/member.ts';
 import { PeerError } from '../../transport/errors.ts';
 import {
@@ -15,7 +16,6 @@ import {
   IN_TERM,
   MAX_IDS_PER_CALL,
   RENEW,
-  RETRY_LATER,
   serveLeaderCalls,
   TIME_TO_LIVE,
   withTerm,
@@ -141,11 +141,10 @@ export class LeaseForwarder {
 
   #renewLocally(renewal: Renewal): void {
     this.#asPrimary(renewal, renewal.id, () => {
-      if (awaitsRevocation(this.#member, renewal.id)) return this.#retry(renewal);
       this.#member.lessor.renew(renewal.id, (refusal, ttlSec) => {
         // Clearing a checkpoint takes an entry. Failing for it would end the stream of all other leases too.
         const isOverloaded = refusal instanceof DomainError && refusal.code === 'TOO_MANY_REQUESTS';
-        if (isOverloaded || hasLostLeadership(refusal)) this.#retry(renewal);
+        if (ttlSec === RETRY_LATER || isOverloaded || hasLostLeadership(refusal)) this.#retry(renewal);
         else renewal.done(refusal, ttlSec);
       });
     });

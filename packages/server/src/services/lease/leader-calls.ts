@@ -11,15 +11,15 @@
  * with the caller's term. Among three voters that is confirmation enough, and saves a round trip.
  */
 import type { Timer } from '../../env.ts';
+import { RETRY_LATER } from '../../lease/lessor.ts';
 import type { Member } from '../../member/member.ts';
-import { awaitsRevocation, confirmPrimary, outlivesBacklog, type PrimaryMember } from './primary.ts';
+import { confirmPrimary, outlivesBacklog, type PrimaryMember } from './primary.ts';
 
 export const RENEW = 'lease-renew';
 export const TIME_TO_LIVE = 'lease-time-to-live';
 export const IN_TERM = '-in-term';
 export const ID_BYTES = 8;
 export const MAX_IDS_PER_CALL = 1_000;
-export const RETRY_LATER = -1;
 const TERM_BYTES = 8;
 /** How long finished renewals wait for those of their call that need a log entry. */
 const STRAGGLER_WAIT_MS = 250;
@@ -102,7 +102,7 @@ function answerRenewals(
       if (--open === 0) finish();
     };
     const id = ids.readBigInt64BE(at);
-    if (!isCurrent(id) || awaitsRevocation({ lessor }, id)) write(RETRY_LATER);
+    if (!isCurrent(id)) write(RETRY_LATER);
     else lessor.renew(id, (refusal, ttlSec) => write(refusal === null ? ttlSec : RETRY_LATER));
   }
   if (open > 0 && hasNews) timer = env.setTimer(STRAGGLER_WAIT_MS, finish);

@@ -68,10 +68,7 @@ export function outlivesBacklog({ lessor, revocations, appliedIndex }: PrimaryMe
   return lessor.exists(id) && !revocations.mayEnd(id, appliedIndex);
 }
 
-/**
- * Whether the lease has run out and is not revoked yet. Its renewal is then tried again: the lessor would
- * keep it until the revocation (sem-094), which an alarm can put off for ever.
- */
+/** Whether the lease has run out and is not revoked yet (sem-094). */
 export function awaitsRevocation({ lessor }: Pick<Member, 'lessor'>, id: bigint): boolean {
   return lessor.view(id)?.remainingMs === 0;
 }
