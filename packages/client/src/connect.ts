@@ -96,7 +96,8 @@ export class Client implements AsyncDisposable {
     request: Init<Q>,
     options: CallOptions = {},
   ): AsyncGenerator<R, void, void> {
-    return readStream(this.rpc, method, request, options);
+    // Nothing is known about the method, so it may have an effect.
+    return readStream(this.rpc, method, request, 'write', options);
   }
 
   /** Fails all open calls, watches and keep-alives with CLOSED. */

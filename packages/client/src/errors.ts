@@ -113,6 +113,9 @@ export function connectionFailed(failures: readonly ConnectionFailure[]): Client
   return localError('CONNECTION_FAILED', `no connection to ${texts.join(', ')}`, failures);
 }
 
+/** How grpc-js words a reset stream or connection, as after too many pings. It is not the server's answer. */
+const RESET = /^(Bandwidth exhausted or memory limit exceeded$|Received RST_STREAM with code )/;
+
 /** Converts a gRPC status to a `ClientError`. */
 export function fromStatus(status: number, details: string, cause?: unknown): ClientError {
   const name = grpcStatusName(status);
@@ -124,7 +127,8 @@ export function fromStatus(status: number, details: string, cause?: unknown): Cl
       fromServer: true,
       cause,
     });
-  if (status === GrpcStatus.UNAVAILABLE) return localError('CONNECTION_LOST', details, cause);
+  if (status === GrpcStatus.UNAVAILABLE || RESET.test(details))
+    return localError('CONNECTION_LOST', details, cause);
   if (status === GrpcStatus.DEADLINE_EXCEEDED) return localError('DEADLINE_EXCEEDED', details, cause);
   if (status === GrpcStatus.CANCELLED) return localError('CANCELLED', details, cause);
   return new ClientError('STATUS', details, { status: name, fromServer: true, cause });

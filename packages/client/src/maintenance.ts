@@ -137,7 +137,7 @@ export class Maintenance {
    * end.
    */
   async *snapshot(options: CallOptions = {}): AsyncGenerator<SnapshotPart, void, void> {
-    for await (const part of readStream(this.rpc, MaintenanceService.Snapshot, {}, options)) {
+    for await (const part of readStream(this.rpc, MaintenanceService.Snapshot, {}, 'read', options)) {
       yield { remainingBytes: toCount(part.remainingBytes), bytes: part.blob, version: part.version };
     }
   }

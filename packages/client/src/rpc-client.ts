@@ -8,6 +8,7 @@
  * - A write is retried only while no connection could be made: then nothing was sent.
  * - A call whose token is rejected is repeated with a new one. This is safe for writes too, because the
  *   server checks the token before it changes anything.
+ * - A login that takes long is also sent to another endpoint, since all calls and renewals wait for it.
  * - A call or stream that a learner rejects is retried if there are other endpoints.
  * - Everything ends at the call's deadline.
  */
@@ -41,6 +42,8 @@ export const MAX_TIMER_MS = 2 ** 31 - 1;
 const STARTS_PER_TURN = 128;
 /** How long an endpoint that a stream has left is used only if no other is connected. */
 const AVOID_MS = 10_000;
+/** Several times what checking a password takes, and a fraction of a short lease. */
+const SLOW_LOGIN_MS = 1_000;
 /** About 30 years. grpc-js cannot express a timeout that is much longer. */
 const MAX_TIMEOUT_MS = 1e12;
 
@@ -63,7 +66,7 @@ export class RpcClient {
   constructor(settings: Settings) {
     this.settings = settings;
     this.endpoints = settings.endpoints.map((name) => new Endpoint(name, settings));
-    this.tokens = new TokenCache(settings.auth, (name, password) => this.authenticate(name, password, {}));
+    this.tokens = new TokenCache(settings.auth, (name, password) => this.sharedLogin(name, password));
     // Every open stream listens, so many listeners are no sign of a leak.
     setMaxListeners(0, this.closed);
   }
@@ -91,9 +94,38 @@ export class RpcClient {
   }
 
   /** Fetches a token for the given user. The request carries no token itself, since that may have expired. */
-  async authenticate(name: string, password: string, options: CallOptions): Promise<string> {
+  async authenticate(
+    name: string,
+    password: string,
+    options: CallOptions,
+    onAttempt?: (endpoint: string) => void,
+  ): Promise<string> {
     const { Authenticate } = services['etcdserverpb.Auth'];
-    return (await this.callWithRetries(Authenticate, { name, password }, 'read', options, false)).token;
+    const request = { name, password };
+    return (await this.callWithRetries(Authenticate, request, 'read', options, false, onAttempt)).token;
+  }
+
+  /** A member that is frozen still counts as connected. The first attempt goes on: it may only be slow. */
+  private async sharedLogin(name: string, password: string): Promise<string> {
+    const answered = new AbortController();
+    const options = { signal: answered.signal };
+    const { promise, resolve, reject } = deferred<string>();
+    let timer: NodeJS.Timeout | undefined;
+    const askAnother = (slow: string): void => {
+      if (this.endpointAfter(slow) === undefined) return;
+      this.avoid(slow);
+      this.authenticate(name, password, options).then(resolve, reject);
+    };
+    this.authenticate(name, password, options, (endpoint) => {
+      clearTimeout(timer);
+      timer = setTimeout(askAnother, SLOW_LOGIN_MS, endpoint);
+    }).then(resolve, reject);
+    try {
+      return await promise;
+    } finally {
+      clearTimeout(timer);
+      answered.abort();
+    }
   }
 
   /** Fetches this client's token unless one is cached. */
@@ -208,6 +240,7 @@ export class RpcClient {
     kind: CallKind,
     options: CallOptions,
     withToken: boolean,
+    onAttempt?: (endpoint: string) => void,
   ): Promise<R> {
     const deadline = this.deadline(options);
     const bytes = toBuffer(method.request.encode(request));
@@ -218,6 +251,7 @@ export class RpcClient {
       await this.turnToStart();
       const metadata = this.metadata(options, token);
       this.throwIfAborted(options.signal);
+      onAttempt?.(endpoint.name);
       try {
         return await this.callOnce(endpoint, method, bytes, metadata, deadline, options.signal);
       } catch (error) {
@@ -237,7 +271,8 @@ export class RpcClient {
     return this.startTurn;
   }
 
-  private shouldRetry(error: ClientError, kind: CallKind): boolean {
+  /** @internal Whether a call that got no answer but `error` may be sent again. */
+  shouldRetry(error: ClientError, kind: CallKind): boolean {
     if (error.code === 'MEMBER_JOINING') return true;
     if (error.code === 'NOT_SUPPORTED_FOR_LEARNER') return this.endpoints.length > 1;
     return kind === 'read' && error.status === 'UNAVAILABLE';

@@ -4,17 +4,21 @@ import type { Init, ServerStreamingMethod } from '@quorate/proto';
 import { cancelCall } from './cancel-call.ts';
 import { asClientError, ClientError, fromServiceError } from './errors.ts';
 import { type CallOptions, defaults } from './options.ts';
-import type { RpcClient, ServerStreamCall } from './rpc-client.ts';
+import type { CallKind, RpcClient, ServerStreamCall } from './rpc-client.ts';
 
 export async function* readStream<Q, R>(
   rpc: RpcClient,
   method: ServerStreamingMethod<Q, R>,
   request: Init<Q>,
+  kind: CallKind,
   options: CallOptions,
 ): AsyncGenerator<R, void, void> {
   let renewals = 0;
+  const startMs = Date.now();
+  const { timeoutMs } = options;
   for (let attempt = 1; ; attempt++) {
-    const stream = await rpc.openServerStream(method, request, options);
+    const left = timeoutMs === undefined ? {} : { timeoutMs: timeoutMs - (Date.now() - startMs) };
+    const stream = await rpc.openServerStream(method, request, { ...options, ...left });
     let started = false;
     try {
       for await (const response of readResponses(rpc, stream, options)) {
@@ -28,7 +32,8 @@ export async function* readStream<Q, R>(
       // Starting over after the first response would deliver data twice.
       if (started) throw error;
       if (renewable && renewals++ < defaults.tokenRenewals) continue;
-      if (attempt >= defaults.readAttempts || !rpc.leavesLearner(error, stream.endpoint)) throw error;
+      const mayRetry = rpc.leavesLearner(error, stream.endpoint) || rpc.shouldRetry(error, kind);
+      if (attempt >= defaults.readAttempts || !mayRetry) throw error;
       await rpc.pause(Number.POSITIVE_INFINITY, options.signal);
     }
   }

@@ -228,8 +228,8 @@ export class WatchHub implements WatchOwner {
   private onCanceled(stream: OpenStream, response: WatchResponse): void {
     const watch = stream.byId.get(response.watchId);
     if (!watch) return;
-    stream.byId.delete(response.watchId);
-    stream.idOf.delete(watch);
+    // etcd keeps a compacted watch until it is cancelled, and reports no progress on its stream meanwhile.
+    this.cancelAtServer(stream, response.watchId, watch);
     this.onRejected(stream, watch, response);
   }
 

@@ -3,7 +3,7 @@
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { promises as dns } from 'node:dns';
 import { EventEmitter, once } from 'node:events';
-import type { ServerHttp2Stream } from 'node:http2';
+import { constants, type ServerHttp2Stream } from 'node:http2';
 import { connect as dial, type Socket } from 'node:net';
 import { setTimeout as sleep, setImmediate as turn } from 'node:timers/promises';
 import { Client as GrpcClient } from '@grpc/grpc-js';
@@ -174,6 +174,48 @@ test.each<[string, (client: Client) => unknown]>([
   await using client = connect({ endpoints: [learner, slowVoter] });
   open(client);
   await arrived.promise;
+});
+
+test.each(['MEMBER_JOINING', 'NO_LEADER'] as const)(
+  'a snapshot is asked for again after %s',
+  async (code) => {
+    let calls = 0;
+    const endpoint = await grpcServer((stream) => {
+      const status = ++calls === 1 ? { 'grpc-status': '14', 'grpc-message': errorFacts[code].message } : null;
+      if (status === null) answerRange(stream);
+      else stream.respond({ ...HEADERS, ...status }, { endStream: true });
+    });
+    await using client = connect(endpoint);
+    await client.maintenance.snapshot().next();
+    expect(calls).toBe(2);
+  },
+);
+
+test('a login that a frozen member does not answer is sent to another', async () => {
+  const frozen = deferred<void>();
+  const first = await grpcServer(() => frozen.resolve());
+  const healthy = await grpcServer(answerRange);
+  const second = await rawServer((socket) => frozen.promise.then(() => forward(socket, healthy)));
+  const auth = { username: 'u', password: 'p' };
+  await using client = connect({ endpoints: [first, second], auth, callTimeoutMs: Number.POSITIVE_INFINITY });
+  await client.auth.login();
+});
+
+test('after a GOAWAY for too many pings, a watch resumes and a write is in doubt', async () => {
+  const resumed = deferred<void>();
+  let watches = 0;
+  const endpoint = await grpcServer((stream, path) => {
+    if (path.endsWith('Watch') && ++watches === 2) resumed.resolve();
+    else
+      stream.session?.goaway(constants.NGHTTP2_ENHANCE_YOUR_CALM, stream.id, Buffer.from('too_many_pings'));
+  });
+  await using client = connect(endpoint);
+  await expect(client.kv.put('k', 'v')).rejects.toMatchObject({
+    code: 'CONNECTION_LOST',
+    retry: 'if-idempotent',
+  });
+  client.watch('k');
+  await resumed.promise;
 });
 
 test('a server may send 1 MiB in a round trip', async () => {

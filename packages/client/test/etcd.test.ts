@@ -1,6 +1,6 @@
 /** The client against the real etcd: every call, and what happens when the server goes away. */
 import { findEtcd, freePorts, type ServerProcess, startEtcd } from '@quorate/testing';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import {
   allKeys,
   between,
@@ -158,6 +158,17 @@ describe.skipIf(!installed)('against etcd', () => {
     const failure = await take(watch, 1).catch((error: unknown) => error);
     expect(failure).toBeInstanceOf(WatchCanceledError);
     expect((failure as WatchCanceledError).compactRevision).toBe(later.revision);
+  });
+
+  test('a compacted watch does not keep the others from getting progress', async () => {
+    const { header } = await client.kv.put('x', '1');
+    await client.kv.compact((await client.kv.put('x', '2')).header.revision);
+    const quiet = client.watch('quiet');
+    await quiet.created;
+    expect(await code(take(client.watch('x', { startRevision: header.revision }), 1))).toBe('COMPACTED');
+    const asking = setInterval(() => client.requestWatchProgress(), 20);
+    onTestFinished(() => clearInterval(asking));
+    for await (const batch of quiet) return expect(batch.events).toEqual([]);
   });
 
   test('a watch on an empty range is refused', async () => {
