@@ -135,7 +135,7 @@ export const STORAGE_CONTRACT: readonly StorageContractCase[] = [
         throwsCompacted(() => storage.term(2)),
         'the old log is gone',
       );
-      assert(storage.snapshot().meta.index === 10, 'it can be sent on');
+      assert(storage.snapshot(2n).meta.index === 10, 'it can be sent on');
       assert(storage.initialState().conf.voters.length === 2, 'its configuration is in force');
       append([entry(11, 4)]);
       assert(storage.lastIndex() === 11, 'the log goes on after it');

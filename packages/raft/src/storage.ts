@@ -5,7 +5,7 @@
  * what is likely to be asked in memory; for what is not, it may throw `StorageUnavailableError`, and the core
  * asks again later. Every implementation passes `storage-contract.ts`.
  */
-import type { ConfState, Entry, HardState, Snapshot } from './types.ts';
+import type { ConfState, Entry, HardState, NodeId, Snapshot } from './types.ts';
 
 /** The stable storage of a node, as the core reads it (thesis §3.8, §5). */
 export interface Storage {
@@ -27,9 +27,11 @@ export interface Storage {
   lastIndex(): number;
   /**
    * The newest snapshot, for a follower that is too far behind.
+   * @param to that follower, so that one whose transfers keep failing can be made to wait; a driver that
+   *   starts gives its own id
    * @throws StorageUnavailableError while one is being made; the core asks again later
    */
-  snapshot(): Snapshot;
+  snapshot(to: NodeId): Snapshot;
 }
 
 /** The index asked for is in the compacted part of the log. Thesis §5. */

@@ -71,7 +71,7 @@ export class RaftDriver<Result> {
     this.#config = config;
     const { storage, machine, node } = config;
     // The snapshot may be ahead of the log's start, since older entries are kept for slow followers.
-    const snapshot = newestSnapshot(storage);
+    const snapshot = newestSnapshot(storage, node.id);
     if (snapshot !== null) machine.restore(snapshot.data);
     this.#conf = snapshot?.meta.conf ?? storage.initialState().conf;
     this.#applied = snapshot?.meta.index ?? 0;
@@ -325,9 +325,9 @@ export class RaftDriver<Result> {
   }
 }
 
-function newestSnapshot(storage: DriverStorage): Snapshot | null {
+function newestSnapshot(storage: DriverStorage, ownId: NodeId): Snapshot | null {
   try {
-    return storage.snapshot();
+    return storage.snapshot(ownId);
   } catch (error) {
     // Having no snapshot is only valid if the log starts at index 1.
     if (error instanceof StorageUnavailableError && storage.firstIndex() === 1) return null;

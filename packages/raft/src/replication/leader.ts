@@ -75,7 +75,7 @@ function sendSnapshot(raft: Raft, to: NodeId, progress: Progress): void {
   // Snapshots are expensive, so skip unresponsive followers.
   if (!progress.recentlyActive) return;
   try {
-    const snapshot = raft.log.storage.snapshot();
+    const snapshot = raft.log.storage.snapshot(to);
     raft.send(to, { type: MessageType.snapshot, snapshot });
     progress.becomeSnapshot(snapshot.meta.index);
   } catch (error) {

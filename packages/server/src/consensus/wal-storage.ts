@@ -10,6 +10,7 @@ import {
   type ConfState,
   type Entry,
   type HardState,
+  type NodeId,
   type Snapshot,
   type Storage,
   StorageUnavailableError,
@@ -102,8 +103,8 @@ export class WalStorage implements Storage {
     return this.#wal.lastIndex();
   }
 
-  snapshot(): Snapshot {
-    return this.#snapshots.take(this.#wal.firstIndex() - 1);
+  snapshot(to: NodeId): Snapshot {
+    return this.#snapshots.take(to, this.#wal.firstIndex() - 1);
   }
 }
 

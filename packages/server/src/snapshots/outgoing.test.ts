@@ -1,5 +1,11 @@
 import type { Callback } from '@quorate/mvcc';
-import { EMPTY_CONF, MessageType, makeMessage, type ProgressStatus } from '@quorate/raft';
+import {
+  EMPTY_CONF,
+  MessageType,
+  makeMessage,
+  type ProgressStatus,
+  StorageUnavailableError,
+} from '@quorate/raft';
 import { SimEnv } from '@quorate/testing';
 import { expect, test, vi } from 'vitest';
 import { ConfHistory } from '../cluster/conf-history.ts';
@@ -26,21 +32,21 @@ function leader() {
     sendSnapshot: (_to, _message, content) => content.next(() => {}),
   };
   /** Asks every second, as raft would, and sends the snapshot. @returns how many seconds it had to wait */
-  const transfer = (outcome: 'delivered' | 'failed' | 'unanswered'): number => {
+  const transfer = (outcome: 'delivered' | 'failed' | 'unanswered', to = FOLLOWER): number => {
     let isReady = false;
     snapshots.onReady(() => {
       isReady = true;
     });
     let waitedSec = 0;
     for (; ; waitedSec++) {
-      expect(() => snapshots.take(0)).toThrow('being opened');
+      expect(() => snapshots.take(to, 0)).toThrow(StorageUnavailableError);
       if (isReady) break;
       env.advance(1_000);
     }
-    const snapshot = snapshots.take(0);
-    const message = makeMessage({ type: MessageType.snapshot, from: 1n, to: FOLLOWER, term: 1, snapshot });
+    const snapshot = snapshots.take(to, 0);
+    const message = makeMessage({ type: MessageType.snapshot, from: 1n, to, term: 1, snapshot });
     snapshots.send(message, network as Network);
-    if (outcome !== 'unanswered') snapshots.reported(FOLLOWER, outcome);
+    if (outcome !== 'unanswered') snapshots.reported(to, outcome);
     return waitedSec;
   };
   return { env, source, snapshots, transfer };
@@ -84,10 +90,20 @@ test('transfers that keep failing are tried less and less often, until one succe
   expect([transfer('failed'), transfer('failed')]).toEqual([0, 0]);
 });
 
+test('a follower whose transfers fail neither delays another nor takes its snapshot', () => {
+  const { snapshots, transfer } = leader();
+  for (let count = 0; count < 9; count++) transfer('failed');
+  expect(transfer('delivered', 3n)).toBe(0);
+  expect(() => snapshots.take(4n, 0)).toThrow('being opened');
+  expect(() => snapshots.take(FOLLOWER, 0)).toThrow('have failed');
+  expect(snapshots.take(4n, 0).meta.index).toBe(100);
+});
+
 test('failures of long ago do not delay a retry', () => {
-  const { env, transfer } = leader();
+  const { env, snapshots, transfer } = leader();
   for (let count = 0; count < 9; count++) transfer('failed');
   env.advance(3_600_000);
+  snapshots.tick(env.monotonicMs(), [], 0);
   expect([transfer('failed'), transfer('failed')]).toEqual([0, 0]);
 });
 

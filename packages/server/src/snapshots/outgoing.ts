@@ -41,9 +41,8 @@ const RETRY_MS = 1_000;
  * follower without room would fill its disk again and again.
  */
 const PROMPT_RETRIES = 3;
-/** Short, because raft does not say whom a snapshot is for, so the delay holds for all followers. */
 const MAX_RETRY_MS = 15_000;
-/** Failures are forgotten if no retry follows for this long: their follower has probably gone. */
+/** A follower's failures are forgotten if no retry follows for this long: it has probably gone. */
 const FORGET_FAILURES_MS = 60_000;
 /** After a snapshot was in vain for lack of room, the next would probably be too. */
 const SHORTAGE_PAUSE_MS = 30_000;
@@ -80,8 +79,8 @@ export class OutgoingSnapshots {
   /** Followers with a transfer in progress. */
   readonly #sending = new Set<NodeId>();
   #lastId = 0;
-  /** Failed transfers since the last one that succeeded, or the last long pause. */
-  #failures = 0;
+  /** Failed transfers in a row. For each follower, or one with a full disk would starve the others. */
+  readonly #failures = new Map<NodeId, { readonly count: number; readonly retryAtMs: number }>();
   #notBeforeMs = Number.NEGATIVE_INFINITY;
   #pausedUntilMs = Number.NEGATIVE_INFINITY;
   /** The last `keptIndex`, and since when. */
@@ -103,9 +102,12 @@ export class OutgoingSnapshots {
   /**
    * Implements `Storage.snapshot`.
    * @param minIndex the index just before the log's first; an older snapshot would leave a gap
-   * @throws StorageUnavailableError until a snapshot is open
+   * @throws StorageUnavailableError until a snapshot is open, and `to` may have another
    */
-  take(minIndex: number): Snapshot {
+  take(to: NodeId, minIndex: number): Snapshot {
+    const failures = this.#failures.get(to);
+    if (failures !== undefined && this.#env.monotonicMs() < failures.retryAtMs)
+      throw new StorageUnavailableError('the last transfers have failed');
     const ready = this.#ready;
     if (ready !== null) {
       this.#ready = null;
@@ -127,7 +129,6 @@ export class OutgoingSnapshots {
     if (!opened) throw new Error('raft sends a snapshot that was not opened here');
     this.#taken.delete(idOf(snapshot));
     this.#env.log.log('info', 'sending a snapshot', { to: to.toString(16), index: snapshot.meta.index });
-    if (this.#env.monotonicMs() - this.#notBeforeMs > FORGET_FAILURES_MS) this.#failures = 0;
     this.#sending.add(to);
     const delivery: Delivery = {
       index: snapshot.meta.index,
@@ -169,8 +170,9 @@ export class OutgoingSnapshots {
   /** Records the outcome of the transfer to `to`. */
   reported(to: NodeId, outcome: 'delivered' | 'failed'): void {
     this.#sending.delete(to);
-    this.#failures = outcome === 'failed' ? this.#failures + 1 : 0;
-    this.#notBeforeMs = this.#env.monotonicMs() + retryDelayMs(this.#failures);
+    const count = (this.#failures.get(to)?.count ?? 0) + 1;
+    if (outcome === 'delivered') this.#failures.delete(to);
+    else this.#failures.set(to, { count, retryAtMs: this.#env.monotonicMs() + retryDelayMs(count) });
     const delivery = this.#deliveries.get(to);
     if (delivery === undefined) return;
     if (outcome === 'failed') this.#deliveries.delete(to);
@@ -189,6 +191,8 @@ export class OutgoingSnapshots {
       this.#release(this.#ready);
       this.#ready = null;
     }
+    for (const [to, { retryAtMs }] of this.#failures)
+      if (nowMs - retryAtMs > FORGET_FAILURES_MS && !this.#sending.has(to)) this.#failures.delete(to);
     for (const [to, delivery] of this.#deliveries) {
       const follower = progress.find(({ id }) => id === to);
       if (follower !== undefined && follower.match >= delivery.index) {

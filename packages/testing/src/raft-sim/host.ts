@@ -8,6 +8,7 @@ import {
   type ConfState,
   type Entry,
   type HardState,
+  type NodeId,
   type Snapshot,
   type Storage,
   StorageUnavailableError,
@@ -79,8 +80,8 @@ export class FlakyStorage implements Storage {
     return this.#storage.lastIndex();
   }
 
-  snapshot(): Snapshot {
+  snapshot(to: NodeId): Snapshot {
     if (this.#refuses()) throw new StorageUnavailableError('the snapshot is being made');
-    return this.#storage.snapshot();
+    return this.#storage.snapshot(to);
   }
 }
