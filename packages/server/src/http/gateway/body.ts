@@ -7,7 +7,7 @@ import { JsonError, skipWhitespace } from '../json/syntax.ts';
 import { UploadQueue } from './upload-queue.ts';
 
 /** Time allowed for a body to arrive; the same as for a gRPC message. */
-const BODY_TIMEOUT_MS = 600_000;
+export const BODY_TIMEOUT_MS = 600_000;
 
 /** The client of a body that has waited this long for its turn may have given up. */
 const LONG_WAIT_MS = 1_000;

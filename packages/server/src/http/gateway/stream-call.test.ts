@@ -22,6 +22,8 @@ function streams(budget: ByteBudget, hasRoom = true) {
       messages: 0,
       isReading: true,
       isHalfClosed: false,
+      isDropped: false,
+      drain: () => {},
     };
     const sink: LineSink = {
       begin(status) {
@@ -31,9 +33,13 @@ function streams(budget: ByteBudget, hasRoom = true) {
         seen.text += text;
         return hasRoom;
       },
-      onDrain() {},
+      onDrain(listener) {
+        seen.drain = listener;
+      },
       end() {},
-      abort() {},
+      abort() {
+        seen.isDropped = true;
+      },
       pause() {
         seen.isReading = false;
       },
@@ -67,7 +73,7 @@ function streams(budget: ByteBudget, hasRoom = true) {
       }),
     });
     const settle = () => env.advance(10);
-    return { call, seen, settle };
+    return { env, call, seen, settle };
   };
 }
 
@@ -78,7 +84,7 @@ test('case-66 objects that streams begin and do not end share the room of unfini
   const first = open();
   first.call.feed(Buffer.from(`{"x":"${'y'.repeat(MANY_BYTES - 6)}`));
   const second = open();
-  second.call.feed(Buffer.from('{'));
+  second.call.feed(Buffer.from('{'.padEnd(2_000)));
   second.settle();
   expect(second.seen.status).toBe(Status.RESOURCE_EXHAUSTED);
   expect(second.seen.text).toContain('too many request bodies are under way');
@@ -111,9 +117,52 @@ test('case-66 what is on its way to a stream counts until it is there', () => {
   expect(first.seen.messages).toBe(1);
   expect(budget.take(MANY_BYTES)).toBe(true);
   const second = open();
-  second.call.setUpstreamBytes(1);
+  second.call.setUpstreamBytes(2_000);
   second.settle();
   expect(second.seen.status).toBe(Status.RESOURCE_EXHAUSTED);
+});
+
+test('small requests are served while others have taken all the room', () => {
+  const budget = new ByteBudget();
+  expect(budget.take(ROOM_BYTES)).toBe(true);
+  const { call, seen, settle } = streams(budget)();
+  call.setUpstreamBytes(30);
+  call.feed(Buffer.from('{}{'));
+  settle();
+  expect(seen).toMatchObject({ messages: 1, status: null });
+});
+
+test('a request that does not end loses its room after ten minutes, however it trickles', () => {
+  const budget = new ByteBudget();
+  const { env, call, seen } = streams(budget)();
+  for (const text of ['{', '}{', '}{', ' ']) {
+    call.feed(Buffer.from(text.padEnd(2_000)));
+    expect(seen.isDropped).toBe(false);
+    env.advance(400_000);
+  }
+  expect([seen.isDropped, call.cancelled, budget.take(ROOM_BYTES)]).toEqual([true, true, true]);
+});
+
+test('a reader is dropped once it has taken nothing for five minutes', () => {
+  const { env, call, seen } = streams(new ByteBudget(), false)();
+  const response = WatchResponse.encode({ created: true });
+  call.write(response);
+  env.advance(299_000);
+  seen.drain();
+  env.advance(3_600_000);
+  expect(seen.isDropped).toBe(false);
+  call.write(response);
+  env.advance(301_000);
+  expect([seen.isDropped, call.cancelled]).toEqual([true, true]);
+});
+
+test('a caller that has gone leaves no timer', () => {
+  const { env, call, settle } = streams(new ByteBudget(), false)();
+  call.feed(Buffer.from('{'.padEnd(2_000)));
+  call.write(WatchResponse.encode({ created: true }));
+  call.abandon();
+  settle();
+  expect(env.timerCount).toBe(0);
 });
 
 test('a flood of objects is delivered over many turns, and nothing more is read meanwhile', () => {

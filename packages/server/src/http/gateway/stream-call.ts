@@ -3,6 +3,7 @@
  * line: `{"result":MESSAGE}`, or `{"error":STATUS}` on failure. Backpressure works in both directions.
  */
 import {
+  defaultLimits,
   Status,
   type StreamCall,
   type StreamHandler,
@@ -10,12 +11,13 @@ import {
   unpinned,
 } from '@quorate/grpc-server';
 import { type MessageSchema, type MethodDescriptor, schemaOf } from '@quorate/proto';
+import type { Env, Timer } from '../../env.ts';
 import { ChunkQueue, type TextSink } from '../chunk-queue.ts';
 import { decodeJson } from '../json/decode.ts';
 import { isSplitAtFields, jsonChunks, jsonText } from '../json/encode.ts';
 import { JsonError } from '../json/syntax.ts';
 import type { WorkScheduler } from '../work-scheduler.ts';
-import { type ByteBudget, ObjectSplitter } from './body.ts';
+import { BODY_TIMEOUT_MS, type ByteBudget, ObjectSplitter } from './body.ts';
 import { type CallOptions, GatewayCall } from './call.ts';
 import { errorLine } from './status.ts';
 
@@ -41,8 +43,11 @@ const UNSPLIT_BYTES = 48 * 1024;
 const HIGH_WATER_BYTES = 256 * 1024;
 /** After this many requests, the stream lets other work have a turn. */
 const REQUESTS_PER_TURN = 64;
+/** So much input takes no room in the budget, or others could end this stream at its next renewal or ping. */
+const FREE_INPUT_BYTES = 1024;
 
 export class GatewayStreamCall extends GatewayCall implements StreamCall {
+  readonly #env: Env;
   readonly #method: MethodDescriptor;
   readonly #request: MessageSchema;
   readonly #response: MessageSchema;
@@ -55,6 +60,10 @@ export class GatewayStreamCall extends GatewayCall implements StreamCall {
   /** Reserved in `#budget` for input buffered in `#splitter` and upstream of it. */
   #heldBytes = 0;
   #upstreamBytes = 0;
+  /** Runs while room is held, from the last complete request. */
+  #inputTimer: Timer | null = null;
+  /** Runs while the connection takes nothing. It outlasts the call, whose last lines may be queued. */
+  #outputTimer: Timer | null = null;
   #listener: StreamListener | null = null;
   #paused = false;
   /** Zero while the stream waits for its next turn. */
@@ -72,12 +81,18 @@ export class GatewayStreamCall extends GatewayCall implements StreamCall {
     bounds: { readonly maxMessageBytes: number; readonly maxBodyBytes: number; readonly budget: ByteBudget },
   ) {
     super(options);
+    this.#env = options.env;
     this.#method = method;
     this.#request = schemaOf(method.request.typeName);
     this.#response = schemaOf(method.response.typeName);
     this.#sink = sink;
     this.#scheduler = scheduler;
-    this.#queue = new ChunkQueue(scheduler, sink, () => this.#onEncodeError());
+    const timedSink: TextSink = {
+      write: (text) => sink.write(text),
+      onDrain: (listener) => this.#awaitDrain(listener),
+      end: () => sink.end(),
+    };
+    this.#queue = new ChunkQueue(scheduler, timedSink, () => this.#drop(Status.INTERNAL, ENCODE_FAILED));
     this.#splitter = new ObjectSplitter(bounds.maxBodyBytes);
     this.#maxMessageBytes = bounds.maxMessageBytes;
     this.#budget = bounds.budget;
@@ -104,18 +119,42 @@ export class GatewayStreamCall extends GatewayCall implements StreamCall {
   /** Unfinished stream requests share the budget of unfinished unary bodies. */
   #updateBudget(): void {
     if (this.isEnded) return;
-    const bytes = this.#splitter.heldCharacters + this.#upstreamBytes;
+    const inputBytes = this.#splitter.heldCharacters + this.#upstreamBytes;
+    const bytes = inputBytes > FREE_INPUT_BYTES ? inputBytes : 0;
     if (bytes <= this.#heldBytes) this.#budget.release(this.#heldBytes - bytes);
     else if (!this.#budget.take(bytes - this.#heldBytes)) {
       this.abort('cancelled', Status.RESOURCE_EXHAUSTED, 'too many request bodies are under way');
       return;
     }
     this.#heldBytes = bytes;
+    if (bytes === 0) this.#stopInputTimer();
+    else
+      this.#inputTimer ??= this.#env.setTimer(BODY_TIMEOUT_MS, () =>
+        this.#drop(Status.DEADLINE_EXCEEDED, 'a request did not arrive in time'),
+      );
+  }
+
+  #stopInputTimer(): void {
+    this.#inputTimer?.cancel();
+    this.#inputTimer = null;
+  }
+
+  /** A reader that has stopped must not keep what its call holds, such as one of the few snapshots. */
+  #awaitDrain(listener: () => void): void {
+    this.#outputTimer?.cancel();
+    this.#outputTimer = this.#env.setTimer(defaultLimits.writeTimeoutMs, () =>
+      this.#drop(Status.DEADLINE_EXCEEDED, 'the responses were not read in time'),
+    );
+    this.#sink.onDrain(() => {
+      this.#outputTimer?.cancel();
+      listener();
+    });
   }
 
   protected override markEnded(status: Status): boolean {
     this.#budget.release(this.#heldBytes);
     this.#heldBytes = 0;
+    this.#stopInputTimer();
     return super.markEnded(status);
   }
 
@@ -162,6 +201,7 @@ export class GatewayStreamCall extends GatewayCall implements StreamCall {
       while (!this.#isWaiting && !this.isEnded) {
         const text = this.#splitter.next();
         if (text === null) break;
+        this.#stopInputTimer();
         if (--this.#requestsLeft === 0) this.#awaitTurn();
         const message = this.#method.request.encode(decodeJson(text, this.#request) as never);
         if (message.length > this.#maxMessageBytes) throw new JsonError('request is too large');
@@ -238,6 +278,7 @@ export class GatewayStreamCall extends GatewayCall implements StreamCall {
   }
 
   override abandon(): void {
+    this.#outputTimer?.cancel();
     this.#queue.close();
     super.abandon();
   }
@@ -255,10 +296,10 @@ export class GatewayStreamCall extends GatewayCall implements StreamCall {
     this.#sink.begin(status, hasMessages);
   }
 
-  /** Part of a line may have been sent already, so the connection has to be dropped. */
-  #onEncodeError(): void {
+  /** Ends the call with its connection, and without a word: part of a line may have been sent already. */
+  #drop(status: Status, message: string): void {
     this.#queue.close();
-    this.abort('cancelled', Status.INTERNAL, ENCODE_FAILED);
+    this.abort('cancelled', status, message);
     this.#sink.abort();
   }
 }

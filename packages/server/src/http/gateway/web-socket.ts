@@ -12,6 +12,7 @@ import { type RawData, type WebSocket, WebSocketServer } from 'ws';
 import type { Gateway } from './gateway.ts';
 import { errorLine } from './status.ts';
 import type { LineSink } from './stream-call.ts';
+import { UnfinishedMessage } from './unfinished-message.ts';
 
 /** `write` signals backpressure at this many unsent bytes. */
 const HIGH_WATER_BYTES = 256 * 1024;
@@ -49,17 +50,24 @@ export class WebSocketStreams {
     this.#server.handleUpgrade(request, socket, head, (webSocket) => {
       // Always followed by 'close'.
       webSocket.on('error', () => {});
-      const sink = new WebSocketSink(webSocket, socket);
+      const unfinished = new UnfinishedMessage();
+      const sink = new WebSocketSink(webSocket, socket, unfinished);
       const call = this.#gateway.openStream(method, request, sink);
       if (call === null) return;
-      const count = (bytes: number): void => call.setUpstreamBytes(sink.countReceived(bytes));
       // Count the bytes before `ws` consumes them.
-      socket.prependListener('data', (part: Buffer) => count(part.length));
-      const discountControlFrame = (data: Buffer): void => count(-data.length - CONTROL_FRAME_HEADER_BYTES);
-      webSocket.on('ping', discountControlFrame);
-      webSocket.on('pong', discountControlFrame);
+      socket.prependListener('data', (part: Buffer) => {
+        unfinished.onRead(part.length);
+        sink.closeIfOverLimit();
+        call.setUpstreamBytes(unfinished.heldBytes);
+      });
+      const onControlFrame = (data: Buffer): void => {
+        unfinished.onControlFrame(CONTROL_FRAME_HEADER_BYTES + data.length);
+        call.setUpstreamBytes(unfinished.heldBytes);
+      };
+      webSocket.on('ping', onControlFrame);
+      webSocket.on('pong', onControlFrame);
       webSocket.on('message', (data: RawData) => {
-        sink.onMessageComplete();
+        unfinished.onEnd();
         call.feed(data as Buffer);
       });
       webSocket.on('close', () => call.abandon());
@@ -76,8 +84,7 @@ export class WebSocketStreams {
 class WebSocketSink implements LineSink {
   readonly #socket: WebSocket;
   readonly #connection: Duplex;
-  /** Bytes of an unfinished message that `ws` buffers; it does not expose this number. */
-  #unfinishedBytes = 0;
+  readonly #unfinished: UnfinishedMessage;
   #isEnded = false;
   /** What is unsent of the current line, which must arrive as one message. Kept off the heap. */
   readonly #line: Buffer[] = [];
@@ -85,20 +92,10 @@ class WebSocketSink implements LineSink {
   #unsentBytes = 0;
   #drainListener: (() => void) | null = null;
 
-  constructor(socket: WebSocket, connection: Duplex) {
+  constructor(socket: WebSocket, connection: Duplex, unfinished: UnfinishedMessage) {
     this.#socket = socket;
     this.#connection = connection;
-  }
-
-  /** Adjusts the buffered byte count and returns it. `bytes` is negative for control frames. */
-  countReceived(bytes: number): number {
-    this.#unfinishedBytes = Math.max(0, this.#unfinishedBytes + bytes);
-    this.#closeIfOverLimit();
-    return this.#unfinishedBytes;
-  }
-
-  onMessageComplete(): void {
-    this.#unfinishedBytes = 0;
+    this.#unfinished = unfinished;
   }
 
   begin(_status: Status): void {}
@@ -137,12 +134,12 @@ class WebSocketSink implements LineSink {
     this.#socket.close(1000);
     // A stream may end while it is paused, and the client's close frame still has to be read.
     this.#socket.resume();
-    this.#closeIfOverLimit();
+    this.closeIfOverLimit();
   }
 
   /** `ws` waits 30 s for the closing handshake; the client must not fill our memory meanwhile. */
-  #closeIfOverLimit(): void {
-    if (!this.#isEnded || this.#unfinishedBytes <= MAX_BYTES_AFTER_CLOSE) return;
+  closeIfOverLimit(): void {
+    if (!this.#isEnded || this.#unfinished.heldBytes <= MAX_BYTES_AFTER_CLOSE) return;
     this.#connection.end(() => this.#socket.terminate());
   }
 
