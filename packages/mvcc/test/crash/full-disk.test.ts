@@ -110,6 +110,26 @@ describe.skipIf(!mounted)(`full disk${mounted ? '' : ': may not mount here'}`, (
     await store.close();
   });
 
+  test('case-18 a first start that finds too little room says so, and does not spoil the next', () => {
+    const junk = join(directory, 'junk');
+    for (let pages = 0; pages < 12; pages++) {
+      const folder = mkdtempSync(join(directory, 'new-'));
+      const start = () =>
+        lmdbBackend({ directory: folder, mapSizeBytes: 1 << 30 })
+          .openWriter()
+          .close();
+      writeFileSync(junk, new Uint8Array(freeDiskBytes(directory)! - pages * 4_096));
+      try {
+        start();
+      } catch (error) {
+        expect(error).toMatchObject({ code: 'ENOSPC' });
+      }
+      rmSync(junk);
+      start();
+      rmSync(folder, { recursive: true });
+    }
+  });
+
   test('case-18 a copy leaves room for the writes beside it, and without any takes what there is', async () => {
     const folder = join(directory, 'busy');
     const backend = lmdbBackend({ directory: folder, mapSizeBytes: 1 << 30 });

@@ -6,8 +6,8 @@ import { FORMAT_1_TABLES, LOG, TABLE_NAMES } from '../../format/tables.ts';
 import type { TableName } from '../backend.ts';
 import { type Table, writeBytes } from './access.ts';
 import { checkLmdbFile } from './check-file.ts';
-import { openError } from './errors.ts';
-import { syncPath } from './folder.ts';
+import { detectFullDisk, openError } from './errors.ts';
+import { removeFiles, syncPath } from './folder.ts';
 import { type FreeListOptions, shortFreeList } from './free-list.ts';
 import { reserveLockFile } from './lock-file.ts';
 import { KEY_IN_PLACE, VALUE_IN_PLACE } from './log-scan.ts';
@@ -44,8 +44,8 @@ export interface FileOptions extends FreeListOptions {
 export function openFile(path: string, options: FileOptions, noSync = false): LmdbFile {
   const { mapSizeBytes } = options;
   let root: LmdbFile['root'] | undefined;
+  const exists = existsSync(path);
   try {
-    const exists = existsSync(path);
     if (exists) checkLmdbFile(path);
     reserveLockFile(`${path}-lock`);
     const shortList = shortFreeList(path, exists ? statSync(path).size : 0, options);
@@ -75,7 +75,10 @@ export function openFile(path: string, options: FileOptions, noSync = false): Lm
     };
   } catch (error) {
     void root?.close();
-    throw openError(error, path, mapSizeBytes);
+    const failure = detectFullDisk(openError(error, path, mapSizeBytes), dirname(path));
+    // Half of a new file would pass for a damaged store at every later start.
+    if (!exists && failure.code === 'ENOSPC') removeFiles(path);
+    throw failure;
   } finally {
     unregister(path);
   }
