@@ -4,6 +4,7 @@
  *     SIGUSR2   switches between `debug` and the configured level
  *     SIGHUP    reopens log files, and reads `log-level` from the configuration file again
  */
+import { statSync } from 'node:fs';
 import { isatty } from 'node:tty';
 import { isLogFile, type LogLevel, loadConfig, type ProcessLogger, type ServerConfig } from '@quorate/server';
 
@@ -21,7 +22,8 @@ export function handleLogSignals(log: ProcessLogger, config: ServerConfig): void
 
   async function reload(): Promise<void> {
     log.reopen();
-    if (config.file === null) return;
+    // A named pipe has been read to its end, and opening it again would block the member.
+    if (config.file === null || !statSync(config.file).isFile()) return;
     const intent = await loadConfig([`--config-file=${config.file}`], {});
     if (intent.kind === 'serve') configured = intent.config.log.level;
     setLevel(configured);

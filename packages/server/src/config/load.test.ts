@@ -159,6 +159,11 @@ describe('the command line follows Go', () => {
     expect([auth.jwt, log.outputs]).toEqual([null, ['/var/log/q.log']]);
   });
 
+  test('the paths of the standard outputs are no log files', async () => {
+    const { log } = await config(['--log-outputs=/dev/stdout,file:///dev/stderr']);
+    expect(log.outputs).toEqual(['stdout', 'stderr']);
+  });
+
   test('the flags of HTTP end in the configuration, without a warning', async () => {
     const { warnings, ...given } = await config([
       '--listen-client-http-urls=http://127.0.0.1:1',

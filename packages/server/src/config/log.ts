@@ -30,6 +30,11 @@ const LEVEL_ALIASES = new Map([
   ['warning', 'warn'],
   ['dpanic', 'panic'],
 ]);
+/** Opened as files, these would block the member whenever their pipe is full. */
+const OUTPUT_ALIASES = new Map([
+  ['/dev/stdout', 'stdout'],
+  ['/dev/stderr', 'stderr'],
+]);
 const DEFAULT_ROTATION = { maxsize: 100, maxage: 0, maxbackups: 0, localtime: false, compress: false };
 const DAY_MS = 86_400_000;
 
@@ -63,7 +68,7 @@ export function logConfig(settings: Settings): LoggerOptions {
   return {
     level: level as LogLevel,
     format,
-    outputs: outputs.length === 0 ? ['default'] : outputs,
+    outputs: outputs.length === 0 ? ['default'] : outputs.map((name) => OUTPUT_ALIASES.get(name) ?? name),
     rotation: rotates ? parseRotation(settings.string('log-rotation-config-json')) : null,
   };
 }

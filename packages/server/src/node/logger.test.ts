@@ -1,4 +1,4 @@
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
@@ -19,6 +19,18 @@ describe('logger', () => {
   test('a file that cannot be opened is an error in the flags', () => {
     const outputs = [join(folder, 'missing/quorate.log')];
     expect(() => createLogger({ level: 'info', format: 'json', outputs })).toThrow(ConfigError);
+  });
+
+  test('a file that cannot be reopened does not keep the next from it', () => {
+    const gone = mkdtempSync(join(folder, 'gone-'));
+    const moved = join(folder, 'moved.log');
+    const log = createLogger({ level: 'info', format: 'json', outputs: [join(gone, 'a.log'), moved] });
+    rmSync(gone, { recursive: true });
+    renameSync(moved, `${moved}.1`);
+    log.reopen();
+    log.log('info', 'afterwards');
+    expect(readFileSync(`${moved}.1`, 'utf8')).toContain('cannot reopen a log file');
+    expect(readFileSync(moved, 'utf8')).toContain('afterwards');
   });
 
   test('one JSON object a line, with fields that JSON has no types for', () => {

@@ -20,7 +20,9 @@ import { LossyOutput } from './lossy-output.ts';
 export interface ProcessLogger extends Logger {
   /** The lowest level that is written. */
   level: LogLevel;
-  /** Opens the log files again by name, after a tool such as logrotate has moved them. */
+  /**
+   * Opens the log files again by name, after a tool such as logrotate has moved them. Failures are logged.
+   */
   reopen(): void;
 }
 
@@ -60,7 +62,13 @@ export function createLogger(options: LoggerOptions): ProcessLogger {
       logger.level = level;
     },
     reopen() {
-      for (const file of files) file.reopen();
+      for (const file of files) {
+        try {
+          file.reopen();
+        } catch (error) {
+          logger.error({ error }, 'cannot reopen a log file; the old one stays in use');
+        }
+      }
     },
   };
 }
