@@ -45,7 +45,7 @@ export function parseUrl(given: string): EndpointUrl {
     return { scheme, host: '', port: '', socketPath: socketPathOf(rest!, text), text };
   }
   const [, authority = '', tail = ''] = /^(?:\/\/([^/?#]*))?(.*)$/s.exec(rest!)!;
-  if (/%(?![0-9a-fA-F]{2})|[\s"<>^`{|}\\]/.test(authority)) {
+  if (/%(?![0-9a-fA-F]{2})|[\s\p{Cc}"<>^`{|}\\]/u.test(authority)) {
     throw new ValueError(`"${text}" is not a URL`);
   }
   // Drop any user info.

@@ -75,6 +75,7 @@ describe('Cluster', () => {
     [['not a url'], 'no URL'],
     [['ftp://a:1'], 'another scheme'],
     [['http://a'], 'no port'],
+    [['http://a\x01b:1'], 'a control character'],
     [['http://a:1/path'], 'a path'],
   ])('err-ErrGRPCMemberBadURLs sem-161 %j is no list of peer URLs', async (peerURLs) => {
     const cluster = new SimCluster(2, ['a']);

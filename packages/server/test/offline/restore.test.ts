@@ -269,6 +269,23 @@ describe('restore', () => {
     await expect(restoreSnapshot(elsewhere)).rejects.toThrow(`wal-dir "${folder}" exists`);
   });
 
+  test.each([
+    ['authUsers', 'user'],
+    ['authRoles', 'role'],
+  ])('a name in %s that is not UTF-8 is refused', async (table, kind) => {
+    const origin = open(join(folder, table));
+    const transaction = origin.begin(1, 1);
+    const name = Buffer.from('caf\xe9', 'latin1');
+    transaction.putMeta(table, name, User.encode({ name }));
+    transaction.commit();
+    const snapshotPath = join(folder, `${table}.db`);
+    writeFileSync(snapshotPath, withTrailer(await imageOf(origin)));
+    await origin.close();
+    await expect(restoreSnapshot(options({ snapshotPath }))).rejects.toThrow(
+      `${kind} "caf\ufffd" is not UTF-8`,
+    );
+  });
+
   test('a restored store starts neither with the old log nor without one', async () => {
     const walDirectory = join(folder, 'old-log');
     const old = await runMember({ walDirectory });

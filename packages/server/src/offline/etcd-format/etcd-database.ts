@@ -4,6 +4,7 @@
  * A snapshot file ends with the SHA-256 of the preceding bytes. Page sizes are multiples of 512, so the file
  * size shows whether this trailer is present (sem-192).
  */
+import { isUtf8 } from 'node:buffer';
 import { createHash } from 'node:crypto';
 import { BoltError, BoltFile, type BoltFileHandle, openFile } from '@quorate/bbolt';
 import type { StoreBuilder } from '@quorate/mvcc';
@@ -113,6 +114,8 @@ export class EtcdDatabase {
     };
     table(Bucket.lease, LEASES_TABLE, leaseFromRow);
     table(Bucket.alarm, ALARMS_TABLE, alarmFromRow);
+    this.#checkNames(Bucket.authRoles, 'role');
+    this.#checkNames(Bucket.authUsers, 'user');
     // A user or role that cannot be decoded would keep the new member from starting.
     for (const { value } of this.file.bucket(Bucket.authUsers)?.entries() ?? []) User.decode(value);
     for (const { value } of this.file.bucket(Bucket.authRoles)?.entries() ?? []) Role.decode(value);
@@ -124,6 +127,15 @@ export class EtcdDatabase {
       if (record !== null) builder.addRecords([record]);
     });
     return Math.max(newest, this.compactRevision);
+  }
+
+  /** Older versions of etcd take any bytes as a name. Here it is text, so such a row could not be deleted. */
+  #checkNames(bucket: string, kind: string): void {
+    for (const { key } of this.file.bucket(bucket)?.entries() ?? []) {
+      if (isUtf8(key)) continue;
+      const name = JSON.stringify(Buffer.from(key).toString());
+      throw badSource(`the name of ${kind} ${name} is not UTF-8; replace that ${kind} in etcd first`);
+    }
   }
 }
 
