@@ -1,9 +1,9 @@
 /**
  * The gRPC handlers of the peer port.
  *
- * Every stream and call must pass the handshake before its body is read. A malformed or unexpected frame ends
- * the stream, and nothing from its gRPC message is delivered. A peer has at most one stream per channel and
- * one snapshot; a new one replaces the old, whose connection must have died unnoticed.
+ * Every stream and call must pass the handshake before its body is decoded. A malformed or unexpected frame
+ * ends the stream, and nothing from its gRPC message is delivered. A peer has at most one stream per channel
+ * and one snapshot; a new one replaces the old, whose connection must have died unnoticed.
  */
 import type { IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';

@@ -229,6 +229,18 @@ describe('damage', () => {
     await eventually(async () => expect(await snapshots()).toEqual([1, 3, 4]));
   });
 
+  test('a member that finds none of its backup asks whether the storage is mounted', async () => {
+    const rig = await withSegments(1);
+    const asked = () => rig.logged.filter((message) => message.includes('is it mounted?'));
+    await rig.start();
+    await rig.caughtUp();
+    await rig.stop();
+    expect(asked()).toHaveLength(0);
+    for (const { path } of await rig.storage.list()) await rig.storage.remove(path);
+    await rig.start();
+    await eventually(() => expect(asked()).toHaveLength(1));
+  });
+
   test('a damaged segment is remembered through restarts until a snapshot replaces it', async () => {
     const rig = await withSegments(1);
     rig.hasRoom = false;

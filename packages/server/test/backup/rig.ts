@@ -59,6 +59,8 @@ export class Rig {
   readonly source = { location: join(this.folder, 'backup'), stream: '', environment: {} };
   readonly storage = new FaultyStorage(this.source.location);
   readonly warnings: string[] = [];
+  /** The messages that the backup has logged. */
+  readonly logged: string[] = [];
   timeMs = 1_000_000;
   /** Added to the monotonic clock. */
   skippedMs = 0;
@@ -94,9 +96,13 @@ export class Rig {
       monotonicMs: () => member.env.monotonicMs() * SPEED + this.skippedMs,
       setTimer: (delayMs, callback) => member.env.setTimer(delayMs / speed, callback),
     };
+    const replaced: Pick<Member, 'env' | 'log'> = {
+      env,
+      log: (_level, message) => this.logged.push(message),
+    };
     const hurried = new Proxy(member, {
       get(target, name) {
-        const value = name === 'env' ? env : Reflect.get(target, name);
+        const value = Reflect.get(Object.hasOwn(replaced, name) ? replaced : target, name);
         return typeof value === 'function' ? value.bind(target) : value;
       },
     });
