@@ -45,7 +45,7 @@ export class Context {
   async endpoints(): Promise<string[]> {
     if (this.endpointList) return this.endpointList;
     const domain = this.globals.string('discovery-srv');
-    if (domain === '') this.endpointList = this.globals.list('endpoints');
+    if (domain === '') this.endpointList = this.globals.list('endpoints').map((endpoint) => endpoint.trim());
     else {
       const { discover } = await import('./discovery.ts');
       this.endpointList = await discover(domain, {

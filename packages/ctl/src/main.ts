@@ -1,31 +1,41 @@
 /** The executable: connects `run` to this process's arguments, streams and exit code. */
+import { isatty } from 'node:tty';
 import { ExitCode } from './exit.ts';
 import { rawArguments } from './raw-text.ts';
 import { run } from './run.ts';
+import { standardOutput } from './standard-output.ts';
 
 // Deprecation warnings about our dependencies are of no use to users.
 process.noDeprecation = true;
 
+// Node undoes what `nohup` does to the signal. That it has also taken the terminal away still shows.
+if (![0, 1, 2].some((descriptor) => isatty(descriptor))) process.on('SIGHUP', () => {});
+
+const [stdout, stderr] = [standardOutput('stdout'), standardOutput('stderr')];
+
 // Exit quietly on a closed pipe (`quoratectl get ... | head -1`), like other Unix tools. The command may
 // have work left, so this is not a success.
-process.stdout.on('error', (error: NodeJS.ErrnoException) => {
+stdout.on('error', (error: NodeJS.ErrnoException) => {
   process.exit(error.code === 'EPIPE' ? ExitCode.BROKEN_PIPE : ExitCode.ERROR);
 });
 
-process.stderr.on('error', () => {
+stderr.on('error', () => {
   // There is nowhere to report this; the exit code still shows whether the command failed.
 });
 
-const flush = (): Promise<void> => new Promise((resolve) => process.stdout.write('', () => resolve()));
+const flush = (): Promise<void> => new Promise((resolve) => stdout.write('', () => resolve()));
 
 process.exitCode = await run(rawArguments(process.argv.slice(2)), {
-  stdin: process.stdin,
+  // Only for commands that read it, since Node makes this pipe non-blocking too.
+  get stdin() {
+    return process.stdin;
+  },
   env: process.env,
   inheritStdio: true,
-  stdout: (bytes) => void process.stdout.write(bytes),
-  stderr: (text) => void process.stderr.write(text),
+  stdout: (bytes) => void stdout.write(bytes),
+  stderr: (text) => void stderr.write(text),
   drained: async () => {
-    if (process.stdout.writableNeedDrain) await flush();
+    if (stdout.writableNeedDrain) await flush();
   },
 });
 // Flush and exit explicitly, because open standard input or an idle connection would keep the process alive.

@@ -2,10 +2,12 @@
  * lock, elect and make-mirror together with etcdctl, on a real etcd and on our server. A lock held through
  * one program excludes the other.
  */
-import type { ChildProcess } from 'node:child_process';
+import { type ChildProcess, execFile } from 'node:child_process';
 import { once } from 'node:events';
+import { constants } from 'node:fs';
 import { Readable } from 'node:stream';
 import { fileURLToPath } from 'node:url';
+import { promisify } from 'node:util';
 import { connect, prefix } from '@quorate/client';
 import { findEtcd, type ServerProcess, startEtcd, startQuorate } from '@quorate/testing';
 import { spawnBound } from '@quorate/testing/child';
@@ -214,15 +216,12 @@ describe.skipIf(!installed).each(['etcd', 'quorate'])('on %s', (kind) => {
   });
 });
 
-test.each(['SIGTERM', 'SIGINT'] as const)('lock outlasts its command despite a second %s', async (signal) => {
+test.each(['SIGTERM', 'SIGINT'] as const)('lock lets its command end despite repeated %s', async (signal) => {
   const server = await startQuorate();
   onTestFinished(() => server.stop());
-  // Signals its parent, and once more when that has reacted.
   const script = `
-    const interrupt = () => process.kill(process.ppid, '${signal}');
-    process.on('SIGTERM', () => interrupt() && process.exit(7));
-    setTimeout(() => {}, 60_000);
-    interrupt();`;
+    let left = 3;
+    setInterval(() => (left-- > 0 ? process.kill(process.ppid, '${signal}') : process.exit(7)), 100);`;
   const main = fileURLToPath(new URL('../src/main.ts', import.meta.url));
   const words = ['--endpoints', server.endpoint, 'lock', 'a', '--', process.execPath, '-e', script];
   const child = spawnBound(process.execPath, ['--conditions=@quorate/source', main, ...words]);
@@ -230,6 +229,73 @@ test.each(['SIGTERM', 'SIGINT'] as const)('lock outlasts its command despite a s
   await using client = connect(server.endpoint);
   expect(await client.kv.count(prefix('a/'))).toBe(0);
 });
+
+test('a command that ran under the lock has succeeded, although the unlock times out', async () => {
+  const server = await startQuorate();
+  onTestFinished(() => server.stop());
+  const holder = startOurs(
+    server.endpoint,
+    '--command-timeout=2s',
+    'lock',
+    'a',
+    '--',
+    'kill',
+    '-STOP',
+    `${server.pid}`,
+  );
+  const code = await holder.code;
+  process.kill(server.pid, 'SIGCONT');
+  expect([code, holder.errors()]).toEqual([0, expect.stringContaining('the lock stays until')]);
+});
+
+test('a command that cannot be started is an error, and frees the lock', async () => {
+  const server = await startQuorate();
+  onTestFinished(() => server.stop());
+  for (const [words, reason] of [
+    [[''], 'no command'],
+    [['true', 'x'.repeat(3_000_000)], 'too long'],
+  ] as const) {
+    const holder = startOurs(server.endpoint, 'lock', 'a', '--', ...words);
+    expect([await holder.code, holder.errors()]).toEqual([1, expect.stringContaining(reason)]);
+  }
+});
+
+test('make-mirror --rev 1 copies a source that has been compacted', async () => {
+  const server = await startQuorate();
+  onTestFinished(() => server.stop());
+  await using client = connect(server.endpoint);
+  await client.kv.put('from/a', 'v');
+  await client.kv.compact((await client.kv.put('from/b', 'v')).header.revision);
+  startOurs(
+    ` ${server.endpoint} `,
+    'make-mirror',
+    server.endpoint,
+    '--rev=1',
+    '--prefix=from/',
+    '--dest-prefix=to/',
+  );
+  await expect.poll(() => client.kv.count(prefix('to/'))).toBe(2);
+});
+
+test.runIf(process.platform === 'linux')(
+  'pipes stay blocking for other programs, and SIGHUP is outlasted',
+  async () => {
+    const server = await startQuorate();
+    onTestFinished(() => server.stop());
+    const main = fileURLToPath(new URL('../src/main.ts', import.meta.url));
+    const command = [process.execPath, '--conditions=@quorate/source', main, '--endpoints', server.endpoint];
+    // After the first renewal, the shell sends a hangup, awaits the second, and prints the flags of the
+    // pipes.
+    const script = `
+      lease=$("$@" lease grant 2 | cut -d' ' -f2)
+      true | { "$@" lease keep-alive $lease <&3 & echo $!; wait; } 3<&0 2>&1 | {
+        read pid; read first; kill -HUP $pid; read second
+        cat /proc/$pid/fdinfo/[012] | sed -n 's/^flags:.//p'; kill $pid; }`;
+    const { stdout } = await promisify(execFile)('sh', ['-c', script, 'sh', ...command]);
+    const flags = stdout.split('\n', 3).map((octal) => Number.parseInt(octal, 8));
+    expect(flags.map((bits) => bits & (constants.O_NONBLOCK | constants.O_WRONLY))).toEqual([0, 1, 1]);
+  },
+);
 
 test('make-mirror outlasts a destination that is away for longer than a command may take', async () => {
   const [source, destination] = await Promise.all([startQuorate(), startQuorate()]);

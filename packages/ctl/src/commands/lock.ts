@@ -4,7 +4,6 @@
  * Keys and waiting are those of `@quorate/client`'s locks and elections, which are etcd's: etcdctl on one
  * machine and quoratectl on another exclude each other.
  */
-import { spawn } from 'node:child_process';
 import { constants } from 'node:os';
 import {
   type Client,
@@ -20,10 +19,11 @@ import * as wire from '@quorate/proto';
 import { services } from '@quorate/proto';
 import type { Run } from '../command.ts';
 import type { Context } from '../context.ts';
-import { badArgs, CommandError, callErrorText, ExitCode, exitStatusText, spawnErrorText } from '../exit.ts';
+import { badArgs, CommandError, callErrorText, ExitCode, exitStatusText } from '../exit.ts';
 import { interruption, survivingSignals } from '../interrupt.ts';
 import { rangeReport } from '../output/kv.ts';
 import { encodeRaw } from '../raw-text.ts';
+import { startProgram } from '../start-program.ts';
 
 const { Range } = services['etcdserverpb.KV'];
 
@@ -35,26 +35,28 @@ export const lock: Run = async (context, { args, flags }) => {
   try {
     await using session = await openSession(client, Number(flags.int('ttl')));
     const held = await takeLock(session, encodeRaw(name), { signal: interrupt.signal }).catch(failed);
-    const stopped = until(session.signal, interrupt.signal);
     if (command.length > 0) {
       // Without this process the lock would expire while the command runs on.
-      const result = await survivingSignals(context, () => runCommand(context, command, held, stopped));
-      await release(held);
+      const result = await survivingSignals(context, () => runCommand(context, command, held));
+      // The command has run under the lock. Calling that a failure would make a script repeat it.
+      await release(held, (error) =>
+        context.io.stderr(`Warning: the lock stays until its lease ends: ${callErrorText(error)}\n`),
+      );
       if (result.code !== 0) throw new CommandError(result.code, result.text);
       return;
     }
     if (!(await show(context, client, held.key))) throw new CommandError(ExitCode.ERROR, 'lock lost on init');
-    await stopped;
-    await release(held);
+    await until(session.signal, interrupt.signal);
+    await release(held, failed);
   } finally {
     interrupt.stop();
   }
 };
 
 /** Fails if the lock was not held to the end. A loss since the last renewal shows only when unlocking. */
-async function release(held: HeldLock): Promise<void> {
-  const wasHeld = held.session.loss === null && (await held.unlock().catch(failed));
-  if (!wasHeld) throw new CommandError(ExitCode.ERROR, 'session expired');
+async function release(held: HeldLock, onError: (error: unknown) => void): Promise<void> {
+  const isLost = held.session.loss !== null || (await held.unlock().catch(onError)) === false;
+  if (isLost) throw new CommandError(ExitCode.ERROR, 'session expired');
 }
 
 export const elect: Run = async (context, { args, flags }) => {
@@ -135,28 +137,26 @@ function until(...signals: readonly AbortSignal[]): Promise<void> {
 }
 
 /**
- * Runs the command with the lock's key and revision in its environment, and sends it SIGTERM once `stopped`.
+ * Runs the command with the lock's key and revision in its environment, and sends it SIGTERM if the session
+ * is lost. An interruption is not passed on: it would end a shell script, and free the lock, but not end the
+ * program that the script is running.
  * @returns its exit code and Go's description of it
  */
-function runCommand(
+async function runCommand(
   context: Context,
   [program = '', ...args]: readonly string[],
-  { key, revision }: HeldLock,
-  stopped: Promise<void>,
+  { key, revision, session }: HeldLock,
 ): Promise<{ code: number; text: string }> {
   const env = { ...context.io.env, ETCD_LOCK_KEY: Buffer.from(key).toString(), ETCD_LOCK_REV: `${revision}` };
-  const { inheritStdio = false } = context.io;
+  const output = context.io.inheritStdio ? 'inherit' : 'pipe';
+  const child = await startProgram(program, args, { env, stdio: ['ignore', output, output] });
+  if (typeof child === 'string') return { code: ExitCode.ERROR, text: child };
+  void until(session.signal).then(() => child.kill('SIGTERM'));
+  child.stdout?.on('data', (bytes: Buffer) => context.io.stdout(bytes));
+  child.stderr?.on('data', (bytes: Buffer) => context.io.stderr(bytes.toString()));
   return new Promise((resolve) => {
-    const child = spawn(program, args, {
-      env,
-      stdio: inheritStdio ? ['ignore', 'inherit', 'inherit'] : ['ignore', 'pipe', 'pipe'],
-    });
-    child.once('spawn', () => void stopped.then(() => child.kill('SIGTERM')));
-    child.stdout?.on('data', (bytes: Buffer) => context.io.stdout(bytes));
-    child.stderr?.on('data', (bytes: Buffer) => context.io.stderr(bytes.toString()));
-    child.once('error', (error) =>
-      resolve({ code: ExitCode.ERROR, text: spawnErrorText(program, error as NodeJS.ErrnoException) }),
-    );
+    // A program that has changed its user cannot be signalled, and is waited for all the same.
+    child.on('error', () => {});
     child.once('close', (code, signal) => {
       if (code === 0) resolve({ code: 0, text: '' });
       // Shells report death by a signal as 128 plus the signal's number.

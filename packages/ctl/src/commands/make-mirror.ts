@@ -33,7 +33,8 @@ export const makeMirror: Run = async (context, line) => {
       await cluster.memberList({ serializable: true, signal: interrupt.signal });
     const steps = mirror(source, destination, {
       prefix: encodeRaw(flags.string('prefix')),
-      revision: Number(flags.int('rev')),
+      // In etcdctl, 1 also begins with a copy, and so works after a compaction.
+      revision: flags.int('rev') > 1 ? Number(flags.int('rev')) : 0,
       maxTxnOps: Number(flags.int('max-txn-ops')),
       // As in etcdctl. A mirror that is started anew never learns of the deletions that it missed.
       timeoutMs: Number.POSITIVE_INFINITY,

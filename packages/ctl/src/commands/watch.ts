@@ -4,7 +4,7 @@
  *
  *   watch KEY [RANGE_END] [-- COMMAND ARGS...]
  */
-import { spawn } from 'node:child_process';
+
 import { once } from 'node:events';
 import {
   type Client,
@@ -17,7 +17,7 @@ import {
 import * as wire from '@quorate/proto';
 import type { CommandLine, Run } from '../command.ts';
 import type { Context } from '../context.ts';
-import { badArgs, CommandError, callErrorText, ExitCode, exitStatusText, spawnErrorText } from '../exit.ts';
+import { badArgs, CommandError, callErrorText, ExitCode, exitStatusText } from '../exit.ts';
 import { FlagError, type FlagSpecs, FlagValues, parseFlags } from '../flags.ts';
 import { quote } from '../go-values.ts';
 import * as fields from '../output/fields.ts';
@@ -25,6 +25,7 @@ import { messageToJson } from '../output/json.ts';
 import { keyValueLines } from '../output/kv.ts';
 import { type Chunk, checkFormat, type Report } from '../output/report.ts';
 import { encodeRaw } from '../raw-text.ts';
+import { startProgram } from '../start-program.ts';
 import { readLines } from '../stdin.ts';
 import { splitWords } from '../words.ts';
 import { keyRange } from './kv-requests.ts';
@@ -125,10 +126,10 @@ async function runCommand(
     ETCD_WATCH_KEY: quote(kv.key),
     ETCD_WATCH_VALUE: quote(kv.value),
   };
+  const child = await startProgram(program, args, { env, stdio: ['ignore', 'inherit', 'inherit'] });
   const failure = await new Promise<string | null>((resolve) => {
-    const child = spawn(program, args, { env, stdio: ['ignore', 'inherit', 'inherit'] });
-    child.once('error', (error) => resolve(spawnErrorText(program, error as NodeJS.ErrnoException)));
-    child.once('exit', (code, signal) => resolve(code === 0 ? null : exitStatusText(code, signal)));
+    if (typeof child === 'string') resolve(child);
+    else child.once('exit', (code, signal) => resolve(code === 0 ? null : exitStatusText(code, signal)));
   });
   if (failure === null) return;
   context.io.stderr(`command [${[program, ...args].map(quote).join(' ')}] error (${failure})\n`);
