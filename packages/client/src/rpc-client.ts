@@ -112,9 +112,16 @@ export class RpcClient {
     const { promise, resolve, reject } = deferred<string>();
     let timer: NodeJS.Timeout | undefined;
     const askAnother = (slow: string): void => {
-      if (this.endpointAfter(slow) === undefined) return;
+      if (this.endpointAfter(slow) === undefined) {
+        // Another may yet connect.
+        if (this.endpoints.length > 1) timer = setTimeout(askAnother, SLOW_LOGIN_MS, slow);
+        return;
+      }
       this.avoid(slow);
-      this.authenticate(name, password, options).then(resolve, reject);
+      this.authenticate(name, password, options).then(resolve, (error: unknown) => {
+        // If it is only busy, the first may still answer.
+        if (error instanceof ClientError && error.retry === 'no') reject(error);
+      });
     };
     this.authenticate(name, password, options, (endpoint) => {
       clearTimeout(timer);

@@ -201,6 +201,23 @@ test('a login that a frozen member does not answer is sent to another', async ()
   await client.auth.login();
 });
 
+test('a slow login succeeds although the other member is too busy', async () => {
+  const [asked, refused] = [deferred<void>(), deferred<void>()];
+  const slow = await grpcServer((stream) => {
+    asked.resolve();
+    void refused.promise.then(() => sleep(200)).then(() => answerRange(stream));
+  });
+  const busy = await grpcServer((stream) => {
+    const status = { 'grpc-status': '8', 'grpc-message': errorFacts.TOO_MANY_REQUESTS.message };
+    stream.respond({ ...HEADERS, ...status }, { endStream: true });
+    refused.resolve();
+  });
+  const second = await rawServer((socket) => asked.promise.then(() => forward(socket, busy)));
+  const auth = { username: 'u', password: 'p' };
+  await using client = connect({ endpoints: [slow, second], auth, callTimeoutMs: Number.POSITIVE_INFINITY });
+  await client.auth.login();
+});
+
 test('after a GOAWAY for too many pings, a watch resumes and a write is in doubt', async () => {
   const resumed = deferred<void>();
   let watches = 0;
