@@ -3,7 +3,7 @@ import { setImmediate as turn } from 'node:timers/promises';
 import { beforeEach, expect, it } from 'vitest';
 import { bcryptHasher } from '../node/bcrypt.ts';
 import type { User } from './auth-store.ts';
-import { MAX_WAITING_LOGINS, Passwords } from './passwords.ts';
+import { MAX_HOSTS_PER_NAME, MAX_WAITING_LOGINS, Passwords, RESERVED_LOGINS } from './passwords.ts';
 
 const ann: User = {
   name: 'ann',
@@ -38,7 +38,9 @@ async function finishHashes(): Promise<number> {
 }
 
 it('many logins with the right password cost one hash, until the stored hash changes', async () => {
-  const logins = Promise.all(Array.from({ length: 64 }, () => logIn('right')));
+  const logins = Promise.all(
+    Array.from({ length: 64 }, (_, i) => logIn('right', ann, from(`host${i % 20}`))),
+  );
   expect(await finishHashes()).toBe(1);
   expect(await logins).not.toContain(false);
   const late = logIn('right', { ...ann, passwordHash: Buffer.from('new') });
@@ -97,8 +99,27 @@ it("a flood under one name delays another's first login from the same host by on
   expect(await hashesUntil(logIn('right'))).toBe(2);
 });
 
+it('a flood under names that have proofs delays another host by one hash', async () => {
+  const users = Array.from({ length: 20 }, (_, index) => ({ ...ann, name: `user${index}` }));
+  await Promise.all([...users.map((user) => logIn('right', user)), finishHashes()]);
+  for (const user of users) void logIn('wrong', user);
+  expect(await hashesUntil(logIn('right', ann, from('10.0.0.2')))).toBe(2);
+});
+
+it.each([ann, null])('the order of refusals does not show whether a name exists: %#', async (user) => {
+  await Promise.all([logIn('right'), finishHashes()]);
+  for (let i = 0; i < 10; i++) void logIn('wrong', { ...ann, name: `user${i}` });
+  expect(await hashesUntil(logIn('wrong', user).then((matches) => !matches))).toBe(11);
+});
+
+it('guesses from many hosts learn nothing before all but a few are paid for', async () => {
+  await Promise.all([logIn('right'), finishHashes()]);
+  for (let i = 0; i < 20; i++) void logIn('wrong', ann, from(`host${i}`));
+  expect(await hashesUntil(logIn('right'))).toBe(20 - MAX_HOSTS_PER_NAME + 1);
+});
+
 it('a flood from many hosts is bounded too', async () => {
-  for (let i = 0; i < 2 * MAX_WAITING_LOGINS; i++) void logIn('wrong', null, from(`host${i}`));
+  for (let i = 0; i < MAX_WAITING_LOGINS + RESERVED_LOGINS; i++) void logIn('wrong', null, from(`host${i}`));
   await expect(logIn('wrong', null)).rejects.toThrow('TOO_MANY_REQUESTS');
 });
 

@@ -4,13 +4,13 @@
  * bcrypt is slow on purpose, and many clients log in for every stream that they open. So a password that was
  * verified once leaves a proof: an HMAC of it and its stored hash, under a key that dies with the process.
  *
- * The proof must not make guessing cheap. Attempts for one name therefore run strictly in order, and each
- * wrong one holds the queue for a full bcrypt before the next may look at the proof.
+ * The proof must not make guessing cheap. So a host's attempts for one name run strictly in order, and each
+ * wrong one costs a full bcrypt before the next may look at the proof. Only a few hosts may do so at once.
  *
- * A flood waits in front of that queue: a host sends on one attempt for each name, and few for all names
- * without a proof. So it delays other hosts by a few hashes, and so does one name the other names.
+ * Hosts take turns at the hasher, and so do the names of one host. A flood thus delays the logins of other
+ * hosts by a hash or so. All refusals take the same way, or their order would show which names exist.
  */
-import { createHmac, timingSafeEqual } from 'node:crypto';
+import { createHmac, hash, timingSafeEqual } from 'node:crypto';
 import type { Env } from '../env.ts';
 import { type Cancellable, DomainError } from '../errors.ts';
 import type { User } from './auth-store.ts';
@@ -29,8 +29,13 @@ export interface PasswordHasher {
 export const MAX_PASSWORD_BYTES = 72;
 /** Attempts that may wait: in all, and besides for each user who has a proof. */
 export const MAX_WAITING_LOGINS = 4_096;
-/** Hosts with fewer waiting have as much room again, so that a flood does not get them refused. */
+/** Further room for hosts with under `FEW_LOGINS` waiting, so that a flood does not get them refused. */
+export const RESERVED_LOGINS = 512;
 const FEW_LOGINS = 16;
+/**
+ * Wrong guesses at one name that are not paid for yet. With only one, a flooding host could block the name.
+ */
+export const MAX_HOSTS_PER_NAME = 8;
 
 export interface LoginCall extends Cancellable {
   /** The caller's `host:port`. */
@@ -45,7 +50,7 @@ export class Passwords {
   readonly #proofs = new WeakMap<User, Buffer>();
   readonly #namesOfHosts = new KeyedSemaphore(1);
   readonly #hosts: KeyedSemaphore;
-  readonly #names = new KeyedSemaphore(1);
+  readonly #names = new KeyedSemaphore(MAX_HOSTS_PER_NAME);
   readonly #threads: Semaphore;
   /** New passwords have a thread of their own: root must be able to set one during a flood of logins. */
   readonly #newPasswords = new Semaphore(1);
@@ -80,35 +85,39 @@ export class Passwords {
     call: LoginCall,
   ): Promise<boolean> {
     const host = call.peer.replace(/:\d+$/, '');
-    const ahead = this.#hasProof(user) ? (this.#waitingByName.get(name) ?? 0) : this.#waiting;
+    // Long names would make large and slow keys.
+    const digest = hash('sha256', name, 'base64');
+    const hasProof = user !== undefined && this.#proofs.has(user);
+    const ahead = hasProof ? (this.#waitingByName.get(digest) ?? 0) : this.#waiting;
     const hasFew = (this.#waitingByHost.get(host) ?? 0) < FEW_LOGINS;
-    if (ahead >= (hasFew ? 2 : 1) * MAX_WAITING_LOGINS) throw new DomainError('TOO_MANY_REQUESTS');
-    const attempt = () => this.#names.run(name, () => this.#attempt(user, password, call));
-    this.#countWaiting(name, host, 1);
+    if (ahead >= MAX_WAITING_LOGINS + (hasFew ? RESERVED_LOGINS : 0))
+      throw new DomainError('TOO_MANY_REQUESTS');
+    this.#countWaiting(digest, host, 1);
     try {
-      return await this.#namesOfHosts.run(`${host} ${name}`, () =>
-        this.#hasProof(user) ? attempt() : this.#hosts.run(host, attempt),
+      return await this.#namesOfHosts.run(`${host} ${digest}`, () =>
+        this.#names.run(digest, () => this.#attempt(user, password, call, host)),
       );
     } finally {
-      this.#countWaiting(name, host, -1);
+      this.#countWaiting(digest, host, -1);
     }
   }
 
-  #hasProof(user: User | undefined): boolean {
-    return user !== undefined && this.#proofs.has(user);
-  }
-
-  #countWaiting(name: string, host: string, change: 1 | -1): void {
+  #countWaiting(digest: string, host: string, change: 1 | -1): void {
     this.#waiting += change;
-    addTo(this.#waitingByName, name, change);
+    addTo(this.#waitingByName, digest, change);
     addTo(this.#waitingByHost, host, change);
   }
 
-  async #attempt(user: User | undefined, password: Uint8Array, call: Cancellable): Promise<boolean> {
+  async #attempt(
+    user: User | undefined,
+    password: Uint8Array,
+    call: Cancellable,
+    host: string,
+  ): Promise<boolean> {
     throwIfCancelled(call);
     // In data from etcd 3.4, a user who may have no password can still have a hash.
     if (user === undefined || user.noPassword || user.passwordHash.length === 0) {
-      await this.#threads.run(() => {
+      await this.#atHasher(host, () => {
         throwIfCancelled(call);
         return this.#hasher.hash(password);
       });
@@ -116,12 +125,24 @@ export class Passwords {
     }
     this.#proofKey ??= this.#env.randomBytes(32);
     const proof = createHmac('sha256', this.#proofKey).update(user.passwordHash).update(password).digest();
-    const known = this.#proofs.get(user);
-    if (known !== undefined && timingSafeEqual(known, proof)) return true;
+    if (this.#isProven(user, proof)) return true;
     // The caller may have learned something from the delay by now, so cancelling no longer saves the hash.
-    const matches = await this.#threads.run(() => this.#hasher.verify(password, user.passwordHash));
-    if (matches) this.#proofs.set(user, proof);
-    return matches;
+    return this.#atHasher(host, async () => {
+      // Another host may have left the proof meanwhile.
+      if (this.#isProven(user, proof)) return true;
+      const matches = await this.#hasher.verify(password, user.passwordHash);
+      if (matches) this.#proofs.set(user, proof);
+      return matches;
+    });
+  }
+
+  #isProven(user: User, proof: Buffer): boolean {
+    const known = this.#proofs.get(user);
+    return known !== undefined && timingSafeEqual(known, proof);
+  }
+
+  #atHasher<T>(host: string, work: () => Promise<T>): Promise<T> {
+    return this.#hosts.run(host, () => this.#threads.run(work));
   }
 }
 

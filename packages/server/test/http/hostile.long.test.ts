@@ -1,6 +1,7 @@
 /** On hostile requests, the server answers 4xx or closes the connection, and keeps serving other clients. */
 import fc from 'fast-check';
-import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
+import { ByteBudget } from '../../src/http/gateway/body.ts';
 import { ask, b64, call, type HttpServer, RawSocket, startHttpServer } from '../support/http-server.ts';
 
 let http: HttpServer;
@@ -269,11 +270,14 @@ describe('case-66 WebSockets', () => {
 
   test('pings take no room', async () => {
     const socket = await open();
-    for (let count = 0; count < 100; count++) {
+    const take = vi.spyOn(ByteBudget.prototype, 'take');
+    onTestFinished(() => take.mockRestore());
+    for (let count = 0; count < 300; count++) {
       socket.received = '';
       socket.send(ping);
       await socket.until(({ received }) => received.length >= 3);
     }
+    expect(take).not.toHaveBeenCalled();
     socket.send(message(32, 0));
     await socket.until(({ received }) => received.includes('"error":{"code":3'));
   });
