@@ -13,10 +13,16 @@ export function standardOutput(name: 'stdout' | 'stderr'): Writable {
   try {
     if (process.platform === 'linux' && fstatSync(inherited).isFIFO()) {
       const fd = openSync(`/proc/self/fd/${inherited}`, constants.O_WRONLY | constants.O_NONBLOCK);
+      if (name === 'stderr') restoreStandardError();
       return new Socket({ fd, readable: false });
     }
   } catch {
     // The pipe belongs to another user, or has no reader any more.
   }
   return process[name];
+}
+
+/** Node opens `process.stderr` by itself, though we do not write to it. */
+function restoreStandardError(): void {
+  (process.stderr as { _handle?: { setBlocking?(isBlocking: boolean): void } })._handle?.setBlocking?.(true);
 }
