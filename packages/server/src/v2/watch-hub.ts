@@ -32,6 +32,8 @@ export class WatchHub {
   expireCount = 0;
   readonly #member: EventSource;
   readonly #watchers = new KeyMap<Set<Watcher>>();
+  /** For each directory, the sets in `#watchers` of the paths below it. */
+  readonly #below = new KeyMap<Set<Set<Watcher>>>();
   readonly #events = new Map<number, V2Event | null>();
   #bounds: HistoryBounds;
   #isClosed = false;
@@ -53,7 +55,7 @@ export class WatchHub {
       return;
     }
     this.#advance();
-    this.#watchers.set(watcher.path, (this.#watchers.get(watcher.path) ?? new Set()).add(watcher));
+    (this.#watchers.get(watcher.path) ?? this.#addPath(watcher.path)).add(watcher);
     this.size++;
     this.resume(watcher);
   }
@@ -62,7 +64,24 @@ export class WatchHub {
     const watchers = this.#watchers.get(watcher.path);
     if (!watchers?.delete(watcher)) return;
     this.size--;
-    if (watchers.size === 0) this.#watchers.delete(watcher.path);
+    if (watchers.size === 0) this.#removePath(watcher.path, watchers);
+  }
+
+  #addPath(path: string): Set<Watcher> {
+    const watchers = new Set<Watcher>();
+    this.#watchers.set(path, watchers);
+    for (let above = parentOf(path); above !== ''; above = parentOf(above))
+      this.#below.set(above, (this.#below.get(above) ?? new Set()).add(watchers));
+    return watchers;
+  }
+
+  #removePath(path: string, watchers: Set<Watcher>): void {
+    this.#watchers.delete(path);
+    for (let above = parentOf(path); above !== ''; above = parentOf(above)) {
+      const below = this.#below.get(above)!;
+      below.delete(watchers);
+      if (below.size === 0) this.#below.delete(above);
+    }
   }
 
   resume(watcher: Watcher): void {
@@ -91,7 +110,9 @@ export class WatchHub {
     this.#bounds = readBounds(this.#member.store);
     const { oldest, index: newest } = this.#bounds;
     for (let index = forgotten; index < oldest && index <= seen; index++) this.#events.delete(index);
-    if (seen + 1 < oldest) this.#endAll();
+    // The index of a restored cluster begins anew if a v3 client deletes its key before the first v2 write.
+    if (newest < seen) this.#events.clear();
+    if (seen + 1 < oldest || newest < seen) this.#endAll();
     for (let index = Math.max(seen + 1, oldest); index <= newest; index++) {
       const event = this.#eventAt(index);
       if (event === null) continue;
@@ -101,10 +122,8 @@ export class WatchHub {
   }
 
   *#candidates({ action, node }: V2Event): Generator<Watcher> {
-    if (node.dir && isDeletion(action)) {
-      for (const watchers of this.#watchers.values()) yield* watchers;
-      return;
-    }
+    if (node.dir && isDeletion(action))
+      for (const watchers of this.#below.get(node.key) ?? []) yield* watchers;
     for (let path = node.key; path !== ''; path = parentOf(path)) yield* this.#watchers.get(path) ?? [];
     yield* this.#watchers.get('') ?? [];
   }

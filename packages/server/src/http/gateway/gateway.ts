@@ -311,7 +311,7 @@ export class Gateway {
 }
 
 /** Writes lines or chunks to an HTTP response body. */
-class ResponseSink implements LineSink {
+export class ResponseSink implements LineSink {
   readonly #response: ServerResponse;
   readonly #held: BufferedResponse | null;
   readonly #encoding: BufferEncoding;

@@ -1,7 +1,9 @@
 /** One v2 request and its response. */
+
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { peerAddressOf } from '@quorate/grpc-server';
 import type { Env } from '../../env.ts';
+import { chunksOf } from '../../http/chunk-queue.ts';
 import { type BodyProblem, type ByteBudget, readBody } from '../../http/gateway/body.ts';
 import { send } from '../../http/gateway/gateway.ts';
 import { asObject } from '../auth/accounts.ts';
@@ -117,4 +119,9 @@ export function escapeLikeGo(json: string): string {
     .replaceAll('&', '\\u0026')
     .replaceAll('\u2028', '\\u2028')
     .replaceAll('\u2029', '\\u2029');
+}
+
+/** Escaping can make a text six times as long, so it is left until a chunk is sent. */
+export function* escapedChunks(json: string): Generator<string, void> {
+  for (const chunk of chunksOf(json)) yield escapeLikeGo(chunk);
 }

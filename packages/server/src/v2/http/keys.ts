@@ -1,6 +1,5 @@
 /** `/v2/keys`: reads and waits are served from this member's store, writes go through the log. */
 import { DomainError } from '../../errors.ts';
-import { chunksOf } from '../../http/chunk-queue.ts';
 import { ByteBudget } from '../../http/gateway/body.ts';
 import { SMALL_BYTES, sendChunks } from '../../http/gateway/gateway.ts';
 import { ResponseMemoryLimiter } from '../../http/gateway/memory-limiter.ts';
@@ -19,7 +18,8 @@ import {
   type WriteAction,
 } from '../store/operations.ts';
 import type { Watcher, WatchHub } from '../watch-hub.ts';
-import { type Exchange, escapeLikeGo, type Headers, JSON_TYPE, toJson } from './exchange.ts';
+import { type EventLine, EventWriter, lineOf } from './event-writer.ts';
+import { type Exchange, escapedChunks, type Headers, JSON_TYPE } from './exchange.ts';
 import { type KeyRequest, parseKeyRequest } from './key-request.ts';
 import { listingText, readDirectory, restartIfOvertaken, sizeOf } from './listing.ts';
 import type { Stats } from './stats.ts';
@@ -50,11 +50,13 @@ export class KeysEndpoint {
   readonly #writes: ResponseMemoryLimiter;
   /** These wait for room, or a few dozen at once would cut off each other's answers. */
   readonly #largeWrites: ResponseMemoryLimiter;
+  /** Only times the readers of large events. Those are shared, and never wait for room. */
+  readonly #events: ResponseMemoryLimiter;
   /** Apart from the budget of all bodies, which small writes need meanwhile. */
   readonly #largeBodies = new ByteBudget();
   readonly #scheduler: WorkScheduler;
   /** All watchers of an event share its bytes. */
-  readonly #lines = new WeakMap<V2Event, Uint8Array>();
+  readonly #lines = new WeakMap<V2Event, EventLine>();
 
   constructor(member: Member, guard: Guard, hub: WatchHub, stats: Stats) {
     this.#member = member;
@@ -65,9 +67,11 @@ export class KeysEndpoint {
     this.#keyReads = new ResponseMemoryLimiter(member.env);
     this.#writes = new ResponseMemoryLimiter(member.env);
     this.#largeWrites = new ResponseMemoryLimiter(member.env);
+    this.#events = new ResponseMemoryLimiter(member.env);
     this.#scheduler = new WorkScheduler(member.env);
     void member.stopped.then(() => {
-      for (const limiter of [this.#reads, this.#keyReads, this.#writes, this.#largeWrites]) limiter.close();
+      for (const limiter of [this.#reads, this.#keyReads, this.#writes, this.#largeWrites, this.#events])
+        limiter.close();
     });
   }
 
@@ -208,6 +212,8 @@ export class KeysEndpoint {
       );
     response.writeHead(200, this.#headers(index));
     response.flushHeaders();
+    const resume = () => watcher.isPaused && this.#hub.resume(watcher);
+    const writer = new EventWriter(response, this.#events, this.#scheduler, resume);
     const watcher: Watcher = {
       path,
       recursive,
@@ -215,21 +221,20 @@ export class KeysEndpoint {
       isPaused: true,
       deliver: (event) => {
         const line = this.#lineFor(call, event);
-        if (stream && line !== undefined) return response.write(line);
+        if (stream && line !== undefined) return writer.write(line);
         this.#hub.remove(watcher);
-        response.end(line);
+        writer.end(line);
         return false;
       },
       // python-etcd tries another member after a lost connection, but fails on an empty body.
-      end: () => (stream ? response.end() : response.destroy()),
+      end: () => (stream ? writer.end() : response.destroy()),
     };
-    response.on('drain', () => watcher.isPaused && this.#hub.resume(watcher));
     response.once('close', () => this.#hub.remove(watcher));
     this.#hub.add(watcher);
   }
 
   /** @returns undefined when the watcher has lost its permission */
-  #lineFor({ identity, need, request }: Call, event: V2Event): Uint8Array | undefined {
+  #lineFor({ identity, need, request }: Call, event: V2Event): EventLine | undefined {
     if (!this.#guard.allows(identity, need)) return undefined;
     const { key, dir, modifiedIndex } = event.node;
     const isAncestor = key.length < request.path.length;
@@ -253,14 +258,4 @@ export class KeysEndpoint {
       'X-Raft-Term': `${term}`,
     };
   }
-}
-
-/** The history keeps it, so it is not in Node's pool. */
-function lineOf(event: V2Event): Uint8Array {
-  return new TextEncoder().encode(`${toJson(event)}\n`);
-}
-
-/** Escaping can make a text six times as long, so it is left until a chunk is sent. */
-function* escapedChunks(json: string): Generator<string, void> {
-  for (const chunk of chunksOf(json)) yield escapeLikeGo(chunk);
 }
