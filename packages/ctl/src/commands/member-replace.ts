@@ -141,7 +141,8 @@ async function refuseIfUnsafe(
   }
   const voters = members.filter((member) => member !== target && !member.isLearner);
   const alive = voters.filter((member) => answering.includes(member));
-  const quorum = Math.floor(voters.length / 2) + 1;
+  // The server adds a member, even a learner, only if a quorum of the enlarged cluster is there (sem-164).
+  const quorum = voters.length <= 1 ? 1 : Math.floor((voters.length + 1) / 2) + 1;
   if (voters.length === 0) throw new CommandError(ExitCode.ERROR, 'the only voter cannot be replaced');
   if (alive.length < quorum) {
     throw new CommandError(

@@ -23,6 +23,7 @@ import {
 import type { Wal } from '@quorate/wal';
 import { entriesFrom } from '../consensus/wal-storage.ts';
 import { MemberRemovedError } from '../member/lifecycle.ts';
+import { BootstrapError } from './bootstrap.ts';
 import { decodeChange, encodeChange, type MembershipChange } from './change.ts';
 
 /** Marks a forced change: the sequence numbers of real requests start at 1. */
@@ -39,6 +40,7 @@ export interface ForcedCluster {
 /**
  * @param applied the applied index and the configuration at it; the log holds all later entries
  * @throws MemberRemovedError if this member's removal is committed
+ * @throws BootstrapError if the log ends before this member was added
  */
 export function forceNewCluster(
   wal: Pick<Wal, 'entries' | 'term' | 'lastIndex'>,
@@ -60,6 +62,11 @@ export function forceNewCluster(
       if (entry.index <= hardState.commit) throw new MemberRemovedError();
       rewritten.push({ index: entry.index, term: entry.term, type: EntryType.normal, data: NO_DATA });
     } else if (rewritten.length > 0) rewritten.push(entry);
+  }
+  if (!ids.has(self)) {
+    throw new BootstrapError(
+      'this member had not finished joining, so it cannot begin a new cluster: use another, or restore a snapshot',
+    );
   }
   // Redundant changes, such as removing a member twice, are harmlessly refused when applied.
   const changes: MembershipChange[] = [];

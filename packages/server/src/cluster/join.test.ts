@@ -1,6 +1,8 @@
 import { expect, test } from 'vitest';
+import type { Env } from '../env.ts';
+import type { RemoteCluster } from '../member/member-config.ts';
 import { initialCluster } from './bootstrap.ts';
-import { bootstrapCluster } from './join.ts';
+import { bootstrapCluster, joinCluster } from './join.ts';
 import { unstartedMember } from './members.ts';
 
 const MEMBERS = ['a', 'b', 'c'].map((name) => ({ name, peerUrls: [`http://${name}:2380`] }));
@@ -29,4 +31,47 @@ test('a member that was added to a running cluster does not begin one of its own
   await expect(
     bootstrapCluster(FLAGS, async () => ({ clusterId, members: [...started, added] })),
   ).rejects.toThrow('--initial-cluster-state=existing');
+});
+
+/** The cluster of `FLAGS`, in which all members have started, with `ownId` for the first. */
+function running(ownId?: bigint, hasStarted = true) {
+  const { clusterId, memberId, members } = initialCluster('a', MEMBERS, 'token');
+  const listed = members.map((member) => {
+    const isOwn = member.id === memberId;
+    const clientUrls = !isOwn || hasStarted ? ['http://x:2379'] : [];
+    return { ...unstartedMember(member), id: isOwn ? (ownId ?? memberId) : member.id, clientUrls };
+  });
+  return { clusterId, members: listed };
+}
+
+/** Answers with the view of the first member that is asked. */
+const views = (ofB: RemoteCluster, ofC: RemoteCluster) => async (urls: readonly string[]) =>
+  urls[0] === 'http://b:2380' ? ofB : ofC;
+
+const hurried = {
+  monotonicMs: () => 0,
+  setTimer(_: number, fire: () => void) {
+    setImmediate(fire);
+    return { cancel() {} };
+  },
+} as unknown as Env;
+
+test('a member that has lost its data is refused, though the first peer knows of nobody yet', async () => {
+  const joining = { ...running(), members: [] };
+  await expect(bootstrapCluster(FLAGS, views(joining, running()))).rejects.toThrow(
+    'already been bootstrapped',
+  );
+});
+
+test('a replacement joins, though the first peer still lists its predecessor', async () => {
+  const joined = await joinCluster(FLAGS, views(running(), running(7n, false)), hurried, undefined);
+  expect(joined.memberId).toBe(7n);
+});
+
+test('but no member whose start only the second peer has missed', async () => {
+  let calls = 0;
+  const fetchCluster = async () => running(7n, calls++ === 0);
+  await expect(joinCluster(FLAGS, fetchCluster, hurried, undefined)).rejects.toThrow(
+    'already been bootstrapped',
+  );
 });

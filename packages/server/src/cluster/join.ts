@@ -36,8 +36,16 @@ export async function bootstrapCluster(
     throw new BootstrapError('every member of a new cluster needs a name in --initial-cluster');
   const cluster = initialCluster(flags.name, flags.initialCluster, flags.initialClusterToken);
   if (cluster.members.length === 1 || fetchCluster === undefined) return cluster;
-  const running = await fetchCluster(urlsOfOthers(flags), BOOTSTRAP_PROBE_MS).catch(() => null);
-  if (running === null) return cluster;
+  // All are asked, since one that lags or is still joining may not know that this member has run before.
+  const answers = urlsOfOthers(flags).map((url) => fetchCluster([url], BOOTSTRAP_PROBE_MS).catch(() => null));
+  for (const answer of answers) {
+    const running = await answer;
+    if (running !== null) await checkIsNew(flags, cluster, running);
+  }
+  return cluster;
+}
+
+async function checkIsNew(flags: Flags, cluster: InitialCluster, running: RemoteCluster): Promise<void> {
   const member = `member ${formatId(cluster.memberId)}`;
   const ids = running.members.map(({ id }) => id);
   if (running.clusterId !== cluster.clusterId) {
@@ -47,8 +55,7 @@ export async function bootstrapCluster(
         `${member} has no data, but belongs to a running cluster that began with other data or members`,
       );
     }
-    await checkNotAwaited(flags, running);
-    return cluster;
+    return checkNotAwaited(flags, running);
   }
   if (hasStarted(running, cluster.memberId))
     throw new BootstrapError(`${member} has already been bootstrapped`);
@@ -58,7 +65,6 @@ export async function bootstrapCluster(
       `${member} was removed from this cluster: start its successor with --initial-cluster-state=existing`,
     );
   }
-  return cluster;
 }
 
 /**
@@ -95,30 +101,34 @@ export async function joinCluster(
   if (fetchCluster === undefined || urls.length === 0) {
     throw cause('could not retrieve cluster information from the given URLs');
   }
-  const fetchMatching = async (round: number): Promise<[RemoteCluster, InitialCluster['members']]> => {
+  // Kept over all rounds: a member that lags may show the same id as not started.
+  const started = new Set<bigint>();
+  for (let round = 0; ; round++) {
     // Each round asks a different member first.
     const rotated = [...urls.slice(round % urls.length), ...urls.slice(0, round % urls.length)];
-    const remote = await fetchWithRetries(fetchCluster, rotated, env).catch((error: Error) => {
+    const running = await fetchWithRetries(fetchCluster, rotated, env).catch((error: Error) => {
       throw cause(error.message);
     });
+    for (const { id } of running.members) if (hasStarted(running, id)) started.add(id);
     try {
-      return [remote, await matchByUrls(flags, remote, resolve, known)];
+      const members = await matchByUrls(flags, running, resolve, known);
+      const memberId = ownId(flags, members, started);
+      return { clusterId: running.clusterId, memberId, members, peers: running.members };
     } catch (error) {
       if (round + 1 >= MATCH_ROUNDS) throw error;
       await sleep(env, MATCH_RETRY_MS);
-      return fetchMatching(round + 1);
     }
-  };
-  const [running, members] = await fetchMatching(0);
+  }
+}
+
+function ownId(flags: Flags, members: InitialCluster['members'], started: ReadonlySet<bigint>): bigint {
   const own = members.find(({ name }) => name === flags.name);
   if (own === undefined) throw new BootstrapError(`the running cluster has no member "${flags.name}"`);
-  if (hasStarted(running, own.id)) {
-    // It has lost its data. Under the same id it could vote twice or forget acknowledged entries.
-    throw new BootstrapError(
-      `member ${formatId(own.id)} has already been bootstrapped: remove it from the cluster and add it anew`,
-    );
-  }
-  return { clusterId: running.clusterId, memberId: own.id, members, peers: running.members };
+  if (!started.has(own.id)) return own.id;
+  // It has lost its data. Under the same id it could vote twice or forget acknowledged entries.
+  throw new BootstrapError(
+    `member ${formatId(own.id)} has already been bootstrapped: remove it from the cluster and add it anew`,
+  );
 }
 
 /**

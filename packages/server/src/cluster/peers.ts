@@ -3,6 +3,9 @@
  *
  * Replication to a removed member stops at once, so it may never see the entry that removed it. It is
  * notified by a call instead. If it is unreachable, it finds out from the handshake when it reconnects.
+ *
+ * One that has applied that entry waits for this too. Until the others know that the removal is committed,
+ * they count it as a voter, and may be unable to elect a leader without it.
  */
 import type { Member } from '../member/member.ts';
 import type { MemberResources } from '../member/resources.ts';

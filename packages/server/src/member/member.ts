@@ -669,21 +669,12 @@ export class Member {
     if (refusal === null && change !== null) {
       this.log('info', 'membership changed', { change: change.kind, member: formatId(change.id) });
       this.#peers.update();
-      if (change.kind === 'remove' && change.id === this.memberId) this.#onOwnRemoval();
     }
     if (request === null) return;
     // A change is proposed repeatedly, so the refusal of one copy need not be the last word.
     const isInDoubt = refusal !== null && this.#proposals.isInDoubt(request.sequence);
     const error = isInDoubt ? new DomainError('REQUEST_TIMED_OUT') : refusal;
     this.#proposals.take(request.origin, request.sequence, entry.data)?.(error, outcome);
-  }
-
-  /**
-   * A last voter cannot be elected without this member until it knows that the removal is committed. So this
-   * member stays until that voter reports the removal (`../cluster/peers.ts`).
-   */
-  #onOwnRemoval(): void {
-    if (this.#confs.current?.voters.length !== 1) this.#lifecycle.leave();
   }
 
   /** Cached because every request checks it. A snapshot changes it too. */

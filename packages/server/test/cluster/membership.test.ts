@@ -1,7 +1,9 @@
 /** Members come, go, are promoted and replaced, in virtual time. */
 import { errorFacts } from '@quorate/proto';
+import { EMPTY_CONF } from '@quorate/raft';
 import { describe, expect, test } from 'vitest';
 import { BootstrapError } from '../../src/cluster/bootstrap.ts';
+import { forceNewCluster } from '../../src/cluster/force-new.ts';
 import { MemberRemovedError } from '../../src/member/lifecycle.ts';
 import { SimCluster } from '../support/sim-cluster.ts';
 import { put } from '../support/sim-member.ts';
@@ -243,6 +245,28 @@ describe('removing', () => {
     expect(code(await cluster.until(leader.stopped))).toBe('MEMBER_REMOVED');
     await cluster.put(await cluster.leader(), 'k', 'v');
     expect(survivor.members()).toHaveLength(1);
+  });
+
+  test('so does the leader of four with a dead voter, since the other two cannot elect without it', async () => {
+    const cluster = new SimCluster(1, ['a', 'b', 'c', 'd']);
+    await cluster.bootstrap();
+    await cluster.pass(6000);
+    const leader = await cluster.leader();
+    const [dead, ...others] = cluster.others(leader);
+    cluster.crash(cluster.nameOf(dead!));
+    await cluster.pass(1000);
+    cluster.network.quality = { delayMs: 20, jitterMs: 0, loss: 0, repeat: 0, ordered: true };
+    const { committedIndex } = leader;
+    leader.cluster.remove(leader.memberId, Number.POSITIVE_INFINITY, () => {});
+    await cluster.eventually(() => leader.committedIndex > committedIndex);
+    cluster.network.partition(
+      [leader.memberId],
+      others.map(({ memberId }) => memberId),
+    );
+    await cluster.pass(10_000);
+    cluster.network.heal();
+    expect(code(await cluster.until(leader.stopped))).toBe('MEMBER_REMOVED');
+    await cluster.put(await cluster.leader(), 'k', 'v');
   });
 
   test('case-43 the leader removes itself: it hands over, stops, and the others go on', async () => {
@@ -516,6 +540,14 @@ describe('beginning and joining', () => {
     expect(joined.memberId).toBe(id);
     await cluster.put(await cluster.leader(), 'k', 'v');
     expect(await cluster.get(joined, 'k')).toBe('v');
+  });
+
+  test('force-new-cluster refuses a member whose log ends before its addition', () => {
+    const wal = { lastIndex: () => 5, term: () => 1, entries: () => [] };
+    const applied = { index: 5, conf: { ...EMPTY_CONF, voters: [1n, 2n] } };
+    expect(() => forceNewCluster(wal, 3n, applied, { term: 1, vote: 0n, commit: 5 })).toThrow(
+      'not finished joining',
+    );
   });
 
   test('case-45 force-new-cluster keeps the data and removes everybody else, learners too', async () => {
