@@ -3,7 +3,7 @@ import { setImmediate as turn } from 'node:timers/promises';
 import { beforeEach, expect, it } from 'vitest';
 import { bcryptHasher } from '../node/bcrypt.ts';
 import type { User } from './auth-store.ts';
-import { MAX_HOSTS_PER_NAME, MAX_WAITING_LOGINS, Passwords, RESERVED_LOGINS } from './passwords.ts';
+import { MAX_WAITING_LOGINS, Passwords, RESERVED_LOGINS } from './passwords.ts';
 
 const ann: User = {
   name: 'ann',
@@ -57,10 +57,10 @@ it('an unknown user costs the same hash as a wrong password', async () => {
   expect([await finishHashes(), await logins]).toEqual([2, [false, false]]);
 });
 
-it('a guess learns nothing before the wrong one ahead of it is paid for, cancelled or not', async () => {
+it('a guess learns nothing from the proof after a wrong one, even a cancelled one, until a hash is paid', async () => {
   await Promise.all([logIn('right'), finishHashes()]);
   const call = from('10.0.0.1');
-  void logIn('wrong', ann, call);
+  logIn('wrong', ann, call).catch(() => {});
   call.cancelled = true;
   const right = logIn('right');
   expect(await Promise.race([right, turn('waits')])).toBe('waits');
@@ -112,10 +112,23 @@ it.each([ann, null])('the order of refusals does not show whether a name exists:
   expect(await hashesUntil(logIn('wrong', user).then((matches) => !matches))).toBe(11);
 });
 
-it('guesses from many hosts learn nothing before all but a few are paid for', async () => {
+it.each([ann, null])('nor does the time that a cancelled login takes: %#', async (user) => {
   await Promise.all([logIn('right'), finishHashes()]);
-  for (let i = 0; i < 20; i++) void logIn('wrong', ann, from(`host${i}`));
-  expect(await hashesUntil(logIn('right'))).toBe(20 - MAX_HOSTS_PER_NAME + 1);
+  void logIn('wrong', { ...ann, name: 'ahead' });
+  const call = from('10.0.0.1');
+  const cancelled = logIn('wrong', user, call).catch((error) => error.code);
+  await turn();
+  call.cancelled = true;
+  expect([await finishHashes(), await cancelled]).toEqual([1, 'REQUEST_CANCELED']);
+});
+
+it('wrong guesses behind the backlogs of many hosts delay her by a hash for each host', async () => {
+  await Promise.all([logIn('right'), finishHashes()]);
+  for (let host = 0; host < 10; host++) {
+    for (let i = 0; i < 100; i++) void logIn('wrong', { ...ann, name: `user${i}` }, from(`host${host}`));
+    void logIn('wrong', ann, from(`host${host}`));
+  }
+  expect(await hashesUntil(logIn('right'))).toBe(11);
 });
 
 it('a flood from many hosts is bounded too', async () => {

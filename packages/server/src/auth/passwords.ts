@@ -4,8 +4,8 @@
  * bcrypt is slow on purpose, and many clients log in for every stream that they open. So a password that was
  * verified once leaves a proof: an HMAC of it and its stored hash, under a key that dies with the process.
  *
- * The proof must not make guessing cheap. So a host's attempts for one name run strictly in order, and each
- * wrong one costs a full bcrypt before the next may look at the proof. Only a few hosts may do so at once.
+ * The proof must not make guessing cheap. So a wrong password locks it until the next full bcrypt for that
+ * user. Meanwhile the right one has to wait for the hasher too.
  *
  * Hosts take turns at the hasher, and so do the names of one host. A flood thus delays the logins of other
  * hosts by a hash or so. All refusals take the same way, or their order would show which names exist.
@@ -32,10 +32,6 @@ export const MAX_WAITING_LOGINS = 4_096;
 /** Further room for hosts with under `FEW_LOGINS` waiting, so that a flood does not get them refused. */
 export const RESERVED_LOGINS = 512;
 const FEW_LOGINS = 16;
-/**
- * Wrong guesses at one name that are not paid for yet. With only one, a flooding host could block the name.
- */
-export const MAX_HOSTS_PER_NAME = 8;
 
 export interface LoginCall extends Cancellable {
   /** The caller's `host:port`. */
@@ -48,9 +44,9 @@ export class Passwords {
   #proofKey: Uint8Array | null = null;
   /** A changed or deleted user is another object, so its proof goes with it. */
   readonly #proofs = new WeakMap<User, Buffer>();
+  readonly #locked = new WeakSet<User>();
   readonly #namesOfHosts = new KeyedSemaphore(1);
   readonly #hosts: KeyedSemaphore;
-  readonly #names = new KeyedSemaphore(MAX_HOSTS_PER_NAME);
   readonly #threads: Semaphore;
   /** New passwords have a thread of their own: root must be able to set one during a flood of logins. */
   readonly #newPasswords = new Semaphore(1);
@@ -95,7 +91,7 @@ export class Passwords {
     this.#countWaiting(digest, host, 1);
     try {
       return await this.#namesOfHosts.run(`${host} ${digest}`, () =>
-        this.#names.run(digest, () => this.#attempt(user, password, call, host)),
+        this.#attempt(user, password, call, host),
       );
     } finally {
       this.#countWaiting(digest, host, -1);
@@ -117,32 +113,37 @@ export class Passwords {
     throwIfCancelled(call);
     // In data from etcd 3.4, a user who may have no password can still have a hash.
     if (user === undefined || user.noPassword || user.passwordHash.length === 0) {
-      await this.#atHasher(host, () => {
-        throwIfCancelled(call);
-        return this.#hasher.hash(password);
-      });
+      await this.#atHasher(host, call, () => this.#hasher.hash(password));
       return false;
     }
     this.#proofKey ??= this.#env.randomBytes(32);
     const proof = createHmac('sha256', this.#proofKey).update(user.passwordHash).update(password).digest();
-    if (this.#isProven(user, proof)) return true;
-    // The caller may have learned something from the delay by now, so cancelling no longer saves the hash.
-    return this.#atHasher(host, async () => {
-      // Another host may have left the proof meanwhile.
-      if (this.#isProven(user, proof)) return true;
+    if (this.#tryProof(user, proof)) return true;
+    return this.#atHasher(host, call, async () => {
+      // Another host may have left or unlocked the proof meanwhile.
+      if (this.#tryProof(user, proof)) return true;
       const matches = await this.#hasher.verify(password, user.passwordHash);
+      this.#locked.delete(user);
       if (matches) this.#proofs.set(user, proof);
       return matches;
     });
   }
 
-  #isProven(user: User, proof: Buffer): boolean {
+  #tryProof(user: User, proof: Buffer): boolean {
     const known = this.#proofs.get(user);
-    return known !== undefined && timingSafeEqual(known, proof);
+    if (known === undefined || this.#locked.has(user)) return false;
+    const matches = timingSafeEqual(known, proof);
+    if (!matches) this.#locked.add(user);
+    return matches;
   }
 
-  #atHasher<T>(host: string, work: () => Promise<T>): Promise<T> {
-    return this.#hosts.run(host, () => this.#threads.run(work));
+  #atHasher<T>(host: string, call: Cancellable, work: () => Promise<T>): Promise<T> {
+    return this.#hosts.run(host, () =>
+      this.#threads.run(() => {
+        throwIfCancelled(call);
+        return work();
+      }),
+    );
   }
 }
 
