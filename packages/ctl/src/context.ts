@@ -11,7 +11,7 @@ export interface Io {
   readonly env: NodeJS.ProcessEnv;
   stdout(bytes: string | Uint8Array): void;
   stderr(text: string): void;
-  /** Resolves once `stdout` has room for more. */
+  /** Resolves once what was given to `stdout` is written. */
   drained?(): Promise<void>;
   /** Interrupts long-running commands. Default: SIGINT and SIGTERM. */
   readonly interrupt?: AbortSignal;

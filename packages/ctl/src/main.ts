@@ -1,4 +1,5 @@
 /** The executable: connects `run` to this process's arguments, streams and exit code. */
+import type { Writable } from 'node:stream';
 import { isatty } from 'node:tty';
 import { ExitCode } from './exit.ts';
 import { rawArguments } from './raw-text.ts';
@@ -23,7 +24,8 @@ stderr.on('error', () => {
   // There is nowhere to report this; the exit code still shows whether the command failed.
 });
 
-const flush = (): Promise<void> => new Promise((resolve) => stdout.write('', () => resolve()));
+const flush = (stream: Writable): Promise<void> =>
+  new Promise((resolve) => stream.write('', () => resolve()));
 
 process.exitCode = await run(rawArguments(process.argv.slice(2)), {
   // Only for commands that read it, since Node makes this pipe non-blocking too.
@@ -35,9 +37,10 @@ process.exitCode = await run(rawArguments(process.argv.slice(2)), {
   stdout: (bytes) => void stdout.write(bytes),
   stderr: (text) => void stderr.write(text),
   drained: async () => {
-    if (stdout.writableNeedDrain) await flush();
+    // Even a little, or the output of a program that runs next could land within it.
+    if (stdout.writableLength > 0) await flush(stdout);
   },
 });
 // Flush and exit explicitly, because open standard input or an idle connection would keep the process alive.
-await flush();
+await Promise.all([flush(stdout), flush(stderr)]);
 process.exit();

@@ -55,6 +55,15 @@ test('the end of a directory concerns only the watchers above and below it', () 
   expect(seen.offered).toEqual(new Set(concerned));
 });
 
+test('that of a deep one reaches each of them once, and no other', () => {
+  const { seen, watch, apply } = stage();
+  const deep = '/d'.repeat(10);
+  const concerned = ['/d', '/d'.repeat(6), '/d'.repeat(7), deep, `${deep}/a`];
+  for (const path of [...concerned, `${'/d'.repeat(8)}/other`]) watch(path);
+  apply({ action: 'delete', node: { key: deep, dir: true } });
+  expect(seen.delivered.sort()).toEqual(concerned.sort());
+});
+
 test('watchers end if the index goes back, since they would miss events', () => {
   const { rows, seen, watch, apply, changed } = stage();
   apply({ action: 'set', node: { key: '/a' } });

@@ -25,6 +25,9 @@ export interface Watcher {
 
 type EventSource = Pick<Member, 'store' | 'ended' | 'onApplied' | 'onStoreReplaced'>;
 
+/** Deeper directories are looked up by their ancestor at this level, so that a deep wait stays cheap. */
+const INDEXED_LEVELS = 6;
+
 export class WatchHub {
   /** Watchers that wait. */
   size = 0;
@@ -32,7 +35,7 @@ export class WatchHub {
   expireCount = 0;
   readonly #member: EventSource;
   readonly #watchers = new KeyMap<Set<Watcher>>();
-  /** For each directory, the sets in `#watchers` of the paths below it. */
+  /** For each indexed directory, the sets in `#watchers` of the paths below it. */
   readonly #below = new KeyMap<Set<Set<Watcher>>>();
   readonly #events = new Map<number, V2Event | null>();
   #bounds: HistoryBounds;
@@ -70,14 +73,14 @@ export class WatchHub {
   #addPath(path: string): Set<Watcher> {
     const watchers = new Set<Watcher>();
     this.#watchers.set(path, watchers);
-    for (let above = parentOf(path); above !== ''; above = parentOf(above))
+    for (let above = indexedPart(parentOf(path)); above !== ''; above = parentOf(above))
       this.#below.set(above, (this.#below.get(above) ?? new Set()).add(watchers));
     return watchers;
   }
 
   #removePath(path: string, watchers: Set<Watcher>): void {
     this.#watchers.delete(path);
-    for (let above = parentOf(path); above !== ''; above = parentOf(above)) {
+    for (let above = indexedPart(parentOf(path)); above !== ''; above = parentOf(above)) {
       const below = this.#below.get(above)!;
       below.delete(watchers);
       if (below.size === 0) this.#below.delete(above);
@@ -123,7 +126,7 @@ export class WatchHub {
 
   *#candidates({ action, node }: V2Event): Generator<Watcher> {
     if (node.dir && isDeletion(action))
-      for (const watchers of this.#below.get(node.key) ?? []) yield* watchers;
+      for (const watchers of this.#below.get(indexedPart(node.key)) ?? []) yield* watchers;
     for (let path = node.key; path !== ''; path = parentOf(path)) yield* this.#watchers.get(path) ?? [];
     yield* this.#watchers.get('') ?? [];
   }
@@ -141,6 +144,10 @@ export class WatchHub {
     this.remove(watcher);
     watcher.end();
   }
+}
+
+function indexedPart(path: string): string {
+  return path.split('/', INDEXED_LEVELS + 1).join('/');
 }
 
 function offer(watcher: Watcher, event: V2Event, index: number): void {
