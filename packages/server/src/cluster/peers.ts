@@ -36,8 +36,14 @@ export class Peers {
       // Only a current member is believed, not one that has itself been removed.
       const known = this.#known.some(({ id }) => id === from);
       done(null, EMPTY);
-      if (known) listener();
+      if (known && this.mayDismiss(from)) listener();
     });
+  }
+
+  /** Whether its word ends this member. What a learner knows of the removal does not help the voters. */
+  mayDismiss(peer: bigint): boolean {
+    const members = this.#members;
+    return !(members.isRemoved(this.#member.memberId) && members.get(peer)?.isLearner);
   }
 
   /** Call when the member list changes. An unlisted peer is kept, as its entry may be applied next. */

@@ -87,11 +87,16 @@ export class MemberLifecycle {
     this.#onServing?.();
   }
 
+  /** A member that knows of its removal may have to stay for its vote, but is of no use to clients. */
+  sendClientsAway(): void {
+    this.#resolveLeaving();
+  }
+
   /** Ends a member that was removed from the cluster. */
   leave(): void {
     if (this.#isLeaving) return;
     this.#isLeaving = true;
-    this.#resolveLeaving();
+    this.sendClientsAway();
     const member = this.#member;
     const leave = (roundsLeft: number): void => {
       if (member.isLeader && roundsLeft > 0) {

@@ -94,7 +94,7 @@ export class Member {
   readonly syncSeconds: Histogram;
   /** Duration of the store's disk transactions. */
   readonly commitSeconds: Histogram;
-  /** Resolves when it is about to end because it was removed from the cluster. */
+  /** Resolves when it knows that it was removed from the cluster. */
   readonly leaving: Promise<void>;
   /** Resolves once it has `ended`: after the call that ended it, and before the store is closed. */
   readonly halted: Promise<void>;
@@ -280,7 +280,7 @@ export class Member {
 
   /** Shuts down because the peer `by` reports that this member was removed from the cluster. */
   removedBy(by: bigint): void {
-    if (this.ended) return;
+    if (this.ended || !this.#peers.mayDismiss(by)) return;
     this.log('error', 'another member says that this one was removed from the cluster', { by: formatId(by) });
     this.#lifecycle.leave();
   }
@@ -669,6 +669,7 @@ export class Member {
     if (refusal === null && change !== null) {
       this.log('info', 'membership changed', { change: change.kind, member: formatId(change.id) });
       this.#peers.update();
+      if (change.kind === 'remove' && change.id === this.memberId) this.#lifecycle.sendClientsAway();
     }
     if (request === null) return;
     // A change is proposed repeatedly, so the refusal of one copy need not be the last word.

@@ -39,7 +39,7 @@ export interface PeerNetworkOptions {
   readonly isRemoved: (id: bigint) => boolean;
   /** Supplies the answer for joining members and for `/members`. */
   readonly describe: () => Pick<ClusterView, 'clusterVersion' | 'members'>;
-  /** Called at most once, when the peer `by` reports that this member was removed. */
+  /** Called once for each peer `by` that reports that this member was removed. */
   readonly onRemoved?: (by: bigint) => void;
   /** Secures `https` and `unixs` URLs, both those listened on and those dialled. */
   readonly tls?: TlsEndpoint | null;

@@ -78,7 +78,8 @@ export class PeerNetwork implements Network {
   #onReport: ((report: PeerReport) => void) | null = null;
   /** Peers whose drops are reported at the end of this turn. */
   readonly #dropped = new Set<bigint>();
-  #removalReported = false;
+  /** The peers that have reported this member's removal. */
+  readonly #reportedRemoval = new Set<bigint>();
   #closed: Promise<void> | null = null;
 
   constructor(options: PeerNetworkOptions) {
@@ -327,8 +328,8 @@ export class PeerNetwork implements Network {
       onRemoved: () => {
         // A remote's membership is unverified, so it cannot make this member stop. Nor can a removed member,
         // which is still dialled for a moment: it may have been forced into a cluster of its own.
-        if (this.#removalReported || !this.#members.has(to) || this.#options.isRemoved(to)) return;
-        this.#removalReported = true;
+        if (this.#reportedRemoval.has(to) || !this.#members.has(to) || this.#options.isRemoved(to)) return;
+        this.#reportedRemoval.add(to);
         this.#options.onRemoved?.(to);
       },
     });

@@ -253,6 +253,10 @@ describe('removing', () => {
     await cluster.pass(6000);
     const leader = await cluster.leader();
     const [dead, ...others] = cluster.others(leader);
+    // It stays in contact and learns of the removal, which is of no use to the voters.
+    await cluster.add(leader, 'e', true);
+    await cluster.start('e', undefined, { initialClusterState: 'existing' });
+    await cluster.pass(6000);
     cluster.crash(cluster.nameOf(dead!));
     await cluster.pass(1000);
     cluster.network.quality = { delayMs: 20, jitterMs: 0, loss: 0, repeat: 0, ordered: true };
@@ -263,6 +267,7 @@ describe('removing', () => {
       [leader.memberId],
       others.map(({ memberId }) => memberId),
     );
+    await cluster.until(leader.leaving);
     await cluster.pass(10_000);
     cluster.network.heal();
     expect(code(await cluster.until(leader.stopped))).toBe('MEMBER_REMOVED');
