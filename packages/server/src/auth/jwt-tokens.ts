@@ -27,6 +27,9 @@ const MAX_REMEMBERED = 20_000;
 const MAX_TOKEN_LENGTH = 16_384;
 const MAX_PARALLEL_SIGNATURES = 4;
 
+/** RFC 7515, 7.1. Other spellings of one token would each be remembered. */
+const COMPACT_FORM = /^[\w-]+\.[\w-]+\.[\w-]+$/;
+
 export class JwtTokens implements TokenProvider {
   readonly #member: Pick<Member, 'env' | 'auth'>;
   readonly #options: JwtOptions;
@@ -57,7 +60,7 @@ export class JwtTokens implements TokenProvider {
   }
 
   async verify(token: string): Promise<void> {
-    if (token.length >= MAX_TOKEN_LENGTH) return;
+    if (token.length >= MAX_TOKEN_LENGTH || !COMPACT_FORM.test(token)) return;
     const running =
       this.#verifying.get(token) ?? this.#check(token).finally(() => this.#verifying.delete(token));
     this.#verifying.set(token, running);

@@ -2,10 +2,11 @@
  * `--auth-token`, `--auth-token-ttl` and `--bcrypt-cost`. Keys are read and checked here, before anything
  * starts.
  */
-import { createPrivateKey, createPublicKey, createSecretKey, type KeyObject } from 'node:crypto';
+import { createPublicKey, createSecretKey, type KeyObject } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { parseDurationMs } from '@quorate/proto/flags';
 import type { JwtOptions } from '../auth/jwt-tokens.ts';
+import { parsePrivateKey, parsePublicKey } from '../tls/keys.ts';
 import { ConfigError } from './errors.ts';
 import type { Settings } from './settings.ts';
 
@@ -68,9 +69,9 @@ function readKeys(algorithm: string, privateFile = '', publicFile = '') {
     if (!secret?.symmetricKeySize) throw new Error(`${algorithm} needs priv-key, a file with the secret`);
     return { signingKey: secret, verifyingKey: secret };
   }
-  const signingKey = readKey(privateFile, createPrivateKey);
+  const signingKey = readKey(privateFile, parsePrivateKey);
   const derived = signingKey === null ? null : createPublicKey(signingKey);
-  const verifyingKey = readKey(publicFile, createPublicKey) ?? derived;
+  const verifyingKey = readKey(publicFile, parsePublicKey) ?? derived;
   if (verifyingKey === null) throw new Error(`${algorithm} needs priv-key, or pub-key to verify only`);
   checkKeyType(algorithm, verifyingKey);
   if (derived !== null) checkKeyType(algorithm, derived);

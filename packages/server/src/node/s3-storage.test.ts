@@ -43,6 +43,15 @@ test.each([
   expect(error.code === 'EIO').toBe(isDamaged);
 });
 
+test('nor if the outage ends just before the listing', async () => {
+  let isDown = true;
+  const server = createServer(({ url = '' }, response) => {
+    isDown &&= !url.includes('list-type');
+    response.writeHead(isDown ? 503 : 200).end('<ListBucketResult></ListBucketResult>');
+  });
+  expect(await (await servedBy(server)).get('file')).not.toBeNull();
+});
+
 test.each<[string, (response: ServerResponse) => void, boolean]>([
   [
     'is cut off',

@@ -66,15 +66,17 @@ export class S3Storage implements BackupStorage {
   }
 
   async get(path: string): Promise<Buffer | null> {
-    const bytes = await this.#client.getObjectArrayBuffer(this.#prefix + path).catch(async (error: Error) => {
-      // A server that finds an object damaged, as MinIO can, fails or breaks off every read of it. An
-      // archived one is as little use now.
-      const { status, code } = error as { status?: number; code?: string };
-      const isUnreadable = (status ?? 0) >= 500 || code === 'ECONNRESET' || code === 'InvalidObjectState';
-      if (!isUnreadable) throw error;
-      // In an outage this fails too, and nothing must be taken for damaged.
+    const read = () => this.#client.getObjectArrayBuffer(this.#prefix + path);
+    const bytes = await read().catch(async (first: Error) => {
+      if (!isUnreadable(first)) throw first;
+      // Nothing must be taken for damaged in an outage, in which this fails too, or in one that has just
+      // ended.
       await this.#client.listObjectsPaged('/', this.#prefix, 1);
-      throw Object.assign(new Error(`${error.message} for ${path}`), { code: 'EIO' });
+      return read().catch((error: Error) => {
+        throw isUnreadable(error)
+          ? Object.assign(new Error(`${error.message} for ${path}`), { code: 'EIO' })
+          : error;
+      });
     });
     return bytes === null ? null : Buffer.from(bytes);
   }
@@ -161,4 +163,13 @@ async function send(url: string, init: RequestInit, signal: AbortSignal | undefi
 
 function timeoutMs(bodyBytes: number): number {
   return Math.min(MAX_TIMEOUT_MS, Math.max(REQUEST_TIMEOUT_MS, bodyBytes / SLOWEST_BYTES_PER_MS));
+}
+
+/**
+ * A server that finds an object damaged, as MinIO can, fails or breaks off every read of it. An archived one
+ * is as little use now.
+ */
+function isUnreadable(error: Error): boolean {
+  const { status = 0, code } = error as { status?: number; code?: string };
+  return status >= 500 || code === 'ECONNRESET' || code === 'InvalidObjectState';
 }

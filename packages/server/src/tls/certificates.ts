@@ -1,7 +1,8 @@
 /** Key pairs, CA bundles, and questions about certificates. Pure functions over `node:crypto`. */
-import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto';
+import { X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
 import { createSecureContext, type DetailedPeerCertificate } from 'node:tls';
+import { parsePrivateKey } from './keys.ts';
 import { decodePem } from './pem.ts';
 
 export const DAY_MS = 24 * 60 * 60_000;
@@ -64,24 +65,6 @@ export function parseKeyPair(certFile: Buffer, keyFile: Buffer): KeyPair {
   return { cert, key, chain };
 }
 
-/** Go tries every format, whatever the label says, so its programs often write a wrong one. */
-function parsePrivateKey(file: Buffer): KeyObject {
-  try {
-    return createPrivateKey(file);
-  } catch (error) {
-    const label = /-----BEGIN ((?:\w+ )?PRIVATE KEY)-----/.exec(file.toString('latin1'))?.[1];
-    const [key] = label === undefined ? [] : decodePem(file, label);
-    for (const type of ['pkcs8', 'pkcs1', 'sec1'] as const) {
-      try {
-        if (key !== undefined) return createPrivateKey({ key, format: 'der', type });
-      } catch {
-        // The first error says most.
-      }
-    }
-    throw error;
-  }
-}
-
 /** When the first of the certificates expires, in milliseconds since 1970. */
 export function expiryMs(certificates: readonly X509Certificate[]): number {
   return Math.min(...certificates.map(({ validToDate }) => validToDate.getTime()));
@@ -114,7 +97,8 @@ export function alternativeNames(certificate: X509Certificate, type: 'DNS' | 'IP
 
 /**
  * The chain from a peer's certificate to a trusted one, or null when there is none. Node does not expose the
- * chain that OpenSSL verified, so each signature and each issuer's dates are checked again here.
+ * chain that OpenSSL verified, so each signature and each issuer's dates are checked again here. It goes on
+ * above a trusted intermediate as far as issuers are known, since one of those may be revoked.
  */
 export function signedChain(
   peer: DetailedPeerCertificate,
@@ -125,17 +109,19 @@ export function signedChain(
     validFromDate.getTime() <= nowMs && nowMs <= validToDate.getTime();
   const chain = [new X509Certificate(peer.raw)];
   let next: DetailedPeerCertificate | undefined = peer.issuerCertificate;
+  let isTrusted = false;
   while (chain.length < MAX_CHAIN_LENGTH) {
     const last = chain.at(-1)!;
-    if (trusted.some(({ raw }) => raw.equals(last.raw))) return chain;
+    isTrusted ||= trusted.some(({ raw }) => raw.equals(last.raw));
+    if (isTrusted && isSelfIssued(last)) break;
     const presented = next === undefined ? null : new X509Certificate(next.raw);
     const candidates = presented?.ca ? [...trusted, presented] : trusted;
     const issuer = candidates.find(
       (each) => isCurrent(each) && last.checkIssued(each) && last.verify(each.publicKey),
     );
-    if (issuer === undefined) return null;
+    if (issuer === undefined) break;
     chain.push(issuer);
     next = next?.issuerCertificate;
   }
-  return null;
+  return isTrusted ? chain : null;
 }

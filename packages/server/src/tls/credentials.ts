@@ -21,6 +21,8 @@ import { parseCrl } from './crl.ts';
 import { Reloadable } from './reloadable.ts';
 
 export const RELOAD_INTERVAL_MS = 1_000;
+/** A round of reads that takes this long is reported as failed. */
+const STUCK_READ_MS = 10_000;
 
 export type Role = 'accept' | 'dial';
 
@@ -50,6 +52,7 @@ export class Credentials implements MetricsSource {
   #contexts: Partial<Record<Role, SecureContext>> = {};
   #timer: Timer | null = null;
   #isClosed = false;
+  #isStuck = false;
 
   /** @throws ConfigError when a file is missing or unusable */
   static async load(config: TlsConfig, env: Env): Promise<Credentials> {
@@ -117,9 +120,17 @@ export class Credentials implements MetricsSource {
     };
     this.#timer = this.#env.setTimer(RELOAD_INTERVAL_MS, async () => {
       const { crl, ca, certificate, client_certificate } = this.#files;
+      this.#timer = this.#env.setTimer(STUCK_READ_MS, () => {
+        this.#isStuck = true;
+        this.#env.log.log('warn', 'reading a TLS file hangs; none is reloaded meanwhile', {
+          scope: this.#config.scope,
+        });
+      });
       // One at a time, so that a hung mount cannot take the whole thread pool from the WAL.
       for (const file of [crl, ca, certificate, client_certificate])
         await file?.reload(this.#env.log, changed);
+      this.#timer.cancel();
+      this.#isStuck = false;
       this.watch(onChange);
     });
   }
@@ -136,7 +147,10 @@ export class Credentials implements MetricsSource {
     }
     for (const [kind, file] of Object.entries(this.#files)) {
       if (file !== null)
-        sink.value('quorate_tls_last_reload_successful', Number(file.isCurrent), { scope, kind });
+        sink.value('quorate_tls_last_reload_successful', Number(file.isCurrent && !this.#isStuck), {
+          scope,
+          kind,
+        });
     }
   }
 

@@ -39,6 +39,18 @@ it.each([
   expect(() => optionsOf(text)).toThrow(reason);
 });
 
+it('keys are read whatever their label says, as Go reads them', () => {
+  const { privateKey, publicKey } = generateKeyPairSync('rsa', { modulusLength: 2048 });
+  for (const [name, key] of Object.entries({ rsa: privateKey, 'rsa.pub': publicKey }))
+    writeFileSync(
+      join(folder, name),
+      String(key.export({ type: 'pkcs1', format: 'pem' })).replaceAll(' RSA ', ' '),
+    );
+  expect(optionsOf('jwt,sign-method=RS256,priv-key=rsa,pub-key=rsa.pub').verifyingKey.equals(publicKey)).toBe(
+    true,
+  );
+});
+
 describe('JWT', () => {
   let cluster: SecuredCluster;
   let tokens: JwtTokens;
@@ -48,6 +60,11 @@ describe('JWT', () => {
     cluster = await SecuredCluster.start();
     tokens = new JwtTokens(cluster.entry, optionsOf('jwt,sign-method=EdDSA,priv-key=own,ttl=10s'));
     token = await tokens.issue(root());
+  });
+
+  it('only the compact spelling of a token counts', async () => {
+    await Promise.all([tokens.verify(token), tokens.verify(`${token}==`)]);
+    expect([tokens.lookUp(token)?.user, tokens.lookUp(`${token}==`)]).toEqual(['root', null]);
   });
 
   async function verdictOn(text: string, access = ROOT_ONLY): Promise<string | undefined> {

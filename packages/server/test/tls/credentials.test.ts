@@ -1,3 +1,4 @@
+import { SimEnv } from '@quorate/testing';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { Credentials } from '../../src/tls/credentials.ts';
 import { until } from '../support/peer-networks.ts';
@@ -19,4 +20,20 @@ test('files on a hung mount hold one pool thread, and leave the others to the WA
   credentials.watch(() => {});
   await until(() => mount.stuckReads > 0);
   expect(mount.stuckReads).toBe(1);
+});
+
+test('such a hang shows in the log and the metrics', async () => {
+  mount.hangs = false;
+  const env = new SimEnv(1, Date.now());
+  const credentials = await Credentials.load(configOf(mutualTls()).tls.client!, env as never);
+  onTestFinished(() => credentials.close());
+  mount.hangs = true;
+  credentials.watch(() => {});
+  env.advance(20_000);
+  const successes: number[] = [];
+  credentials.collect({
+    value: (name: string, value: number) => name.includes('reload') && successes.push(value),
+  } as never);
+  expect(successes).toEqual([0, 0]);
+  expect(env.logged.filter(({ message }) => message.includes('hangs'))).toHaveLength(1);
 });

@@ -206,6 +206,17 @@ describe('chains', () => {
     expect(await admits(own)).toBe(true);
   });
 
+  test('so does revoking one above an intermediate that is in the bundle', async () => {
+    const lower = intermediate.issue('lower', { isCa: true });
+    const crl = save(ca.revocationList([]));
+    const bundle = save(chainOf(lower, intermediate, ca).cert);
+    const { admits, polled } = await open({ 'peer-trusted-ca-file': bundle, 'peer-crl-file': crl });
+    expect(await admits(lower.issue('leaf'))).toBe(true);
+    save(ca.revocationList([intermediate]), crl);
+    await polled();
+    expect(await admits(lower.issue('leaf'))).toBe(false);
+  });
+
   test('--peer-cert-allowed-cn takes exactly the listed names', async () => {
     const { admits } = await open({ 'peer-cert-allowed-cn': 'a,member' });
     expect(await admits(own)).toBe(true);
