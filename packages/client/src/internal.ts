@@ -2,7 +2,7 @@
 export { toText } from './bytes.ts';
 export { ClientError, fromStatus, localError } from './errors.ts';
 export { Kv } from './kv.ts';
-export { between, type KeySelector, prefix, toRange } from './range.ts';
+export { between, type KeyRange, type KeySelector, prefix, toRange } from './range.ts';
 export { throwIfAborted } from './recipes/client.ts';
 export { type ListingRead, type ListingReader, listedRange, readListing } from './recipes/listing.ts';
 export {
@@ -14,5 +14,5 @@ export {
   toInstance,
 } from './recipes/service-records.ts';
 export { parseRecord, validate } from './recipes/validation.ts';
-export type { KeyValue } from './response.ts';
+export { KeyValue } from './response.ts';
 export { compare, op } from './txn.ts';

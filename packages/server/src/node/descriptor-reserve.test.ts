@@ -82,7 +82,7 @@ test('case-69 dials that begin together take only the room that there is, until 
   };
   const dialled: number[] = [];
   const dials = [0, 1, 2, 3].map(async (index) => {
-    await whenDialAllowed(aborter.signal, admits);
+    await whenDialAllowed(aborter.signal, admits, () => false);
     if (!aborter.signal.aborted) dialled.push(index);
     // As in `net.connect`.
     process.nextTick(() => room--);
@@ -94,4 +94,20 @@ test('case-69 dials that begin together take only the room that there is, until 
   aborter.abort();
   await dials[3];
   expect(dialled).toEqual([0, 1, 2]);
+});
+
+test('while descriptors are plentiful, many dials share a turn, but not all', async () => {
+  const { signal } = new AbortController();
+  let dialled = 0;
+  const dials = Array.from({ length: 100 }, () =>
+    whenDialAllowed(
+      signal,
+      () => true,
+      () => true,
+    ).then(() => dialled++),
+  );
+  for (let turns = 0; turns < 3; turns++) await new Promise(setImmediate);
+  expect(dialled).toBeGreaterThan(16);
+  expect(dialled).toBeLessThan(100);
+  await Promise.all(dials);
 });

@@ -65,12 +65,23 @@ export function admitsPeer(descriptors = probeDescriptors()): boolean {
   return leavesFree(descriptors, 1 / 2);
 }
 
+/**
+ * While descriptors are plentiful. With only one, the long turns of a busy member would delay health checks.
+ */
+const DIALS_PER_TURN = 16;
+let dials = 0;
 let lastDial = Promise.resolve();
 
 /** Resolves when an outgoing connection that can wait leaves half of the reserve free, or on `signal`. */
-export function whenDialAllowed(signal: AbortSignal, admits = admitsPeer): Promise<void> {
+export function whenDialAllowed(
+  signal: AbortSignal,
+  admits = admitsPeer,
+  hasPlenty = () => leavesFree(probeDescriptors(), 2),
+): Promise<void> {
   lastDial = lastDial.then(async () => {
-    // One in each turn, because a socket gets its descriptor only after `connect` has returned.
+    // Near the limit one in each turn, because a socket gets its descriptor only after `connect` has
+    // returned.
+    if (++dials % DIALS_PER_TURN !== 0 && hasPlenty()) return;
     await turn();
     while (!signal.aborted && !admits()) await sleep(DIAL_RETRY_MS);
   });

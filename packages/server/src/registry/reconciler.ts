@@ -6,32 +6,22 @@
  * an instance change in one transaction, which requires that none of its keys changed since they were read.
  * A deposed leader therefore cannot revive a removed instance or overwrite what its successor wrote.
  */
-import {
-  compare,
-  type KeyValue,
-  op,
-  parseRecord,
-  parseServiceKey,
-  prefix,
-  SERVICES_PREFIX,
-  serviceKey,
-  toInstance,
-} from '@quorate/client/internal';
+import { ClientError, compare, op, serviceKey } from '@quorate/client/internal';
 import { hostPort, type Instance, type RecipeClient } from '@quorate/client/recipes';
 import type { Zone } from '../config/registry.ts';
 import { type Env, sleep } from '../env.ts';
 import { Checks, type Probe } from './checks.ts';
-import { isExposed, keyOfName, ManagedRecord, recordOf, SKYDNS_PREFIX } from './skydns.ts';
+import { isExposed, keyOfName, recordOf } from './skydns.ts';
+import { PREFIXES, readStoredState, type StoredState } from './stored-state.ts';
 
-const PREFIXES = [prefix(SERVICES_PREFIX), prefix(SKYDNS_PREFIX)];
 /** Lets changes accumulate, since a pass reads the whole registry. */
 const PAUSE_MS = 100;
 const RETRY_MS = 1_000;
 const RESYNC_MS = 60_000;
-/** Keys per read, and instances per turn of the event loop. */
+/** Instances per turn of the event loop. */
 const BATCH_SIZE = 128;
 
-type Records = ReadonlyMap<string, KeyValue>;
+type Records = StoredState['records'];
 /** The value that each key should have; null if it should not exist. */
 type Wanted = Map<string, string | null>;
 
@@ -59,7 +49,7 @@ export class Reconciler {
         await this.#waitForChange(await this.#pass());
         await sleep(this.#env, PAUSE_MS, this.#stop.signal);
       } catch (error) {
-        if (this.#isStopped) return;
+        if (this.#isStopped || (error instanceof ClientError && error.code === 'SERVER_STOPPED')) return;
         this.#env.log.log('warn', 'updating the service registry failed; retrying', { error });
         await sleep(this.#env, RETRY_MS, this.#stop.signal);
       }
@@ -91,31 +81,15 @@ export class Reconciler {
 
   /** @returns the revision that was reconciled */
   async #pass(): Promise<number> {
-    const { kv } = this.#client;
-    const { revision } = (await kv.range(SERVICES_PREFIX)).header;
-    const records = new Map<string, KeyValue>();
-    const registrations: { name: string; id: string }[] = [];
-    // Derived records; those that no instance accounts for are deleted below.
-    const orphans = new Set<string>();
-    for (const range of PREFIXES) {
-      for await (const record of kv.scan(range, { revision, pageSize: BATCH_SIZE })) {
-        const { name } = record;
-        records.set(name, record);
-        const key = name.startsWith(SERVICES_PREFIX) ? parseServiceKey(name) : null;
-        if (key?.kind === 'instances') registrations.push(key);
-        else if (key !== null || isManagedDnsRecord(record)) orphans.add(name);
-      }
-    }
-
-    const instances: Instance[] = [];
-    const errors = await this.#inBatches(registrations, async ({ name, id }) => {
-      const sources = [serviceKey(name, 'instances', id), serviceKey(name, 'health', id)] as const;
-      const instance = toInstance(name, id, records.get(sources[0]), records.get(sources[1]));
-      if (instance === null) return;
-      instances.push(instance);
-      const wanted = this.#derive(instance, records);
+    const stored = await readStoredState(this.#client.kv);
+    const { revision, instances, records } = stored;
+    // Those that no instance accounts for are deleted below.
+    const orphans = new Set(stored.derived);
+    const errors = await this.#inBatches(instances, async (instance) => {
+      const { name, id } = instance;
+      const wanted = this.#derive(instance, stored);
       for (const key of wanted.keys()) orphans.delete(key);
-      await this.#write(wanted, sources, records);
+      await this.#write(wanted, [serviceKey(name, 'instances', id), serviceKey(name, 'health', id)], records);
     });
     if (!this.#isStopped) this.#checks.assign(instances);
     const more = await this.#inBatches([...orphans], (key) =>
@@ -125,7 +99,7 @@ export class Reconciler {
     return revision;
   }
 
-  #derive(instance: Instance, records: Records): Wanted {
+  #derive(instance: Instance, { records, derived }: StoredState): Wanted {
     const { name, id, address, port, check } = instance;
     const { revision, status, reason } = this.#checks.resultOf(instance) ?? instance;
     const hasResult = check !== undefined && status !== 'pending';
@@ -138,8 +112,7 @@ export class Reconciler {
       ],
     ]);
     const dnsKey = keyOfName(`${id}.${name}.${this.#zone.domain}`);
-    const existing = records.get(dnsKey);
-    if (existing === undefined || isManagedDnsRecord(existing))
+    if (!records.has(dnsKey) || derived.has(dnsKey))
       wanted.set(dnsKey, isPassing && isExposed(this.#zone, name) ? recordOf(instance) : null);
     return wanted;
   }
@@ -166,8 +139,4 @@ export class Reconciler {
     }
     return errors;
   }
-}
-
-function isManagedDnsRecord(record: KeyValue): boolean {
-  return record.name.startsWith(SKYDNS_PREFIX) && parseRecord(ManagedRecord, record) !== null;
 }
