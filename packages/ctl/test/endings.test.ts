@@ -72,10 +72,13 @@ describe('a command under a lock', () => {
 
   const expired = { code: 1, stderr: 'Error: session expired\n' };
 
-  test('is terminated by an interruption', async () => {
-    const { ended, interrupt } = await runLocked(600);
+  test('keeps it through an interruption, and runs on', async () => {
+    await using client = connect(server.endpoint);
+    const { ended, interrupt, pid, leaseId } = await runLocked(600);
     interrupt.abort();
-    expect(await ended).toEqual({ code: 143, stderr: 'Error: signal: terminated\n' });
+    expect(await client.kv.get(`job/${leaseId.toString(16)}`)).not.toBeNull();
+    process.kill(pid, 'SIGKILL');
+    expect(await ended).toEqual({ code: 137, stderr: 'Error: signal: killed\n' });
   });
 
   test('is terminated when the session is lost', async () => {
