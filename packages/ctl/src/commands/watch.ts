@@ -4,7 +4,6 @@
  *
  *   watch KEY [RANGE_END] [-- COMMAND ARGS...]
  */
-
 import { once } from 'node:events';
 import {
   type Client,

@@ -65,9 +65,7 @@ export function admitsPeer(descriptors = probeDescriptors()): boolean {
   return leavesFree(descriptors, 1 / 2);
 }
 
-/**
- * While descriptors are plentiful. With only one, the long turns of a busy member would delay health checks.
- */
+/** One dial in each turn would be too few for the health checks of a busy member, whose turns are long. */
 const DIALS_PER_TURN = 16;
 let dials = 0;
 let lastDial = Promise.resolve();

@@ -33,7 +33,7 @@ export abstract class GatewayCall implements CallContext {
   readonly peerCommonName = '';
   cancelled = false;
   protected readonly observer: CallObserver | null;
-  readonly #env: Env;
+  protected readonly env: Env;
   readonly #startedMs: number;
   #listeners: ((reason: 'cancelled' | 'deadline') => void)[] = [];
   #reason: 'cancelled' | 'deadline' = 'cancelled';
@@ -47,7 +47,7 @@ export abstract class GatewayCall implements CallContext {
     this.metadata = metadataOf(options.headers);
     this.peer = options.peer;
     this.observer = options.observer;
-    this.#env = options.env;
+    this.env = options.env;
     this.#startedMs = options.env.monotonicMs();
     this.deadlineMs = this.#startedMs + timeoutMs;
     if (Number.isFinite(timeoutMs)) this.#timer = options.env.setTimer(timeoutMs, () => this.expire());
@@ -78,7 +78,7 @@ export abstract class GatewayCall implements CallContext {
 
   /** Ends the call if its deadline has passed. Returns whether it is still open. */
   checkDeadline(): boolean {
-    if (this.#env.monotonicMs() >= this.deadlineMs) this.expire();
+    if (this.env.monotonicMs() >= this.deadlineMs) this.expire();
     return !this.#ended;
   }
 
@@ -111,7 +111,7 @@ export abstract class GatewayCall implements CallContext {
     if (this.#ended) return false;
     this.#ended = true;
     this.#timer?.cancel();
-    this.observer?.callEnded?.(this.path, status, this.#env.monotonicMs() - this.#startedMs, this);
+    this.observer?.callEnded?.(this.path, status, this.env.monotonicMs() - this.#startedMs, this);
     return true;
   }
 }

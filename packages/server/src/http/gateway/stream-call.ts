@@ -11,7 +11,7 @@ import {
   unpinned,
 } from '@quorate/grpc-server';
 import { type MessageSchema, type MethodDescriptor, schemaOf } from '@quorate/proto';
-import type { Env, Timer } from '../../env.ts';
+import type { Timer } from '../../env.ts';
 import { ChunkQueue, type TextSink } from '../chunk-queue.ts';
 import { decodeJson } from '../json/decode.ts';
 import { isSplitAtFields, jsonChunks, jsonText } from '../json/encode.ts';
@@ -47,7 +47,6 @@ const REQUESTS_PER_TURN = 64;
 const FREE_INPUT_BYTES = 1024;
 
 export class GatewayStreamCall extends GatewayCall implements StreamCall {
-  readonly #env: Env;
   readonly #method: MethodDescriptor;
   readonly #request: MessageSchema;
   readonly #response: MessageSchema;
@@ -81,7 +80,6 @@ export class GatewayStreamCall extends GatewayCall implements StreamCall {
     bounds: { readonly maxMessageBytes: number; readonly maxBodyBytes: number; readonly budget: ByteBudget },
   ) {
     super(options);
-    this.#env = options.env;
     this.#method = method;
     this.#request = schemaOf(method.request.typeName);
     this.#response = schemaOf(method.response.typeName);
@@ -129,7 +127,7 @@ export class GatewayStreamCall extends GatewayCall implements StreamCall {
     this.#heldBytes = bytes;
     if (bytes === 0) this.#stopInputTimer();
     else
-      this.#inputTimer ??= this.#env.setTimer(BODY_TIMEOUT_MS, () =>
+      this.#inputTimer ??= this.env.setTimer(BODY_TIMEOUT_MS, () =>
         this.#drop(Status.DEADLINE_EXCEEDED, 'a request did not arrive in time'),
       );
   }
@@ -142,7 +140,7 @@ export class GatewayStreamCall extends GatewayCall implements StreamCall {
   /** A reader that has stopped must not keep what its call holds, such as one of the few snapshots. */
   #awaitDrain(listener: () => void): void {
     this.#outputTimer?.cancel();
-    this.#outputTimer = this.#env.setTimer(defaultLimits.writeTimeoutMs, () =>
+    this.#outputTimer = this.env.setTimer(defaultLimits.writeTimeoutMs, () =>
       this.#drop(Status.DEADLINE_EXCEEDED, 'the responses were not read in time'),
     );
     this.#sink.onDrain(() => {

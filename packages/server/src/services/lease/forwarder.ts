@@ -5,8 +5,7 @@
  * request timeout. Read next: `leader-calls.ts`.
  */
 import { DomainError } from '../../errors.ts';
-import type { LeaseView } from '../../lease/lessor.ts';
-import { RETRY_LATER } from '../../lease/lessor.ts';
+import { type LeaseView, RETRY_LATER } from '../../lease/lessor.ts';
 import type { Member } from '../../member/member.ts';
 import { PeerError } from '../../transport/errors.ts';
 import {
