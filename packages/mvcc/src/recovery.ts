@@ -2,6 +2,8 @@
  * Startup recovery: rebuilds the unflushed heads by replaying `log` from the head watermark. The flush policy
  * bounds that tail, so startup time does not depend on the size of the store.
  */
+
+import type { RecordFrame } from './backend/backend.ts';
 import { BackendError, type BackendReader, corruption } from './backend/backend.ts';
 import { EMPTY } from './bytes.ts';
 import { KeyValueParts, readKeyValue } from './format/key-value.ts';
@@ -9,7 +11,6 @@ import { RecordFields, RecordHeader, readRecordHeader } from './format/log-recor
 import { FORMAT, readApplied, readManifest } from './format/state.ts';
 import { META, STATE } from './format/tables.ts';
 import { damageNear } from './read/checked-scan.ts';
-import type { RecordFrame } from './read/stored-record.ts';
 import type { ReadView } from './read/view.ts';
 
 /** Nothing refers to the rows of these tables, so one on a damaged page would simply seem not to exist. */

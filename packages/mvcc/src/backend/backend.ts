@@ -14,6 +14,26 @@ export type TableName = string;
 export type ScanRange = ByteRange & { readonly reverse?: boolean };
 export type LogVisitor = (keys: Uint8Array, keyStart: number, values: Uint8Array, size: number) => boolean;
 
+/** The bytes of one record of `log`: `[start, end)` of `bytes`. Valid until the next read; see `retain`. */
+export interface RecordFrame {
+  readonly bytes: Uint8Array;
+  readonly start: number;
+  readonly end: number;
+  /** If not null, it can give `bytes` away, which is then cheaper than a copy. */
+  readonly owner: { share(bytes: Uint8Array): void } | null;
+}
+
+/** Returns false to stop. The frame is only valid during the call. */
+export type RecordVisitor = (main: number, sub: number, frame: RecordFrame) => boolean;
+
+/** The records of `log` where they lie in the file. Their bytes must never be written to. */
+export interface MappedLog {
+  /** @throws BackendError if a page is damaged */
+  find(main: number, sub: number): RecordFrame | null;
+  /** Visits the records from a revision on. `visit` may read, but not refresh the reader. */
+  scan(main: number, sub: number, visit: RecordVisitor): void;
+}
+
 export interface BackendReader {
   /** The returned bytes are only valid until the next call on this reader. */
   get(table: TableName, key: Uint8Array): Uint8Array | undefined;
@@ -24,6 +44,10 @@ export interface BackendReader {
    * `keys[keyStart]`; the value is the first `size` of `values`.
    */
   scanLog(range: ByteRange, visit: LogVisitor): void;
+  /**
+   * A faster way to `log`, if there is one now. It is valid until the turn ends or the reader is refreshed.
+   */
+  mappedLog?(): MappedLog | null;
   /** How many rows were written to the table. A scan of a damaged file may find fewer. */
   rowCount(table: TableName): number;
   /** Moves to a snapshot that holds everything committed before this call. */

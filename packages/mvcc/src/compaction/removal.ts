@@ -100,7 +100,7 @@ export class RemovalPass {
         this.#scanned++;
         work += 1 + extraSteps(valueBytes);
         // Its pointer could name a live record.
-        if (!isWellFormed(values, valueBytes)) throw damageError(`record ${main}.${sub} is malformed`);
+        if (!isWellFormed(values, 0, valueBytes)) throw damageError(`record ${main}.${sub} is malformed`);
         readRecordHeader(values, 0, header);
         if (header.previousMain !== 0 && header.previousMain < target) {
           this.#garbage.add(header.previousMain, header.previousSub);

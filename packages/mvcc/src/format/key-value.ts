@@ -97,7 +97,8 @@ export function readKeyValue(source: Uint8Array, start: number, end: number, int
     const tag = source[at++]!;
     if (tag === 0x0a || tag === 0x2a) {
       const length = readVarint(source, at);
-      at = varintEnd + length;
+      // `source` may be the file's map, where a damaged length would lead to other records or past the end.
+      at = Math.min(varintEnd + length, end);
       if (tag === 0x0a) {
         into.keyStart = varintEnd;
         into.keyEnd = at;

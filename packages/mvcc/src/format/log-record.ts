@@ -146,11 +146,11 @@ export function readRecordHeader(source: Uint8Array, start: number, into: Record
   into.keyValueStart = varintEnd;
 }
 
-/** Whether `source[0, end)` is framed as a record. Damage inside a key or a value goes unnoticed. */
-export function isWellFormed(source: Uint8Array, end: number): boolean {
-  const flags = source[0]!;
-  let at = FIXED_BYTES;
+/** Whether `source[start, end)` is framed as a record. Damage inside a key or a value goes unnoticed. */
+export function isWellFormed(source: Uint8Array, start: number, end: number): boolean {
+  const flags = source[start]!;
+  let at = start + FIXED_BYTES;
   if (flags & HAS_PREVIOUS) at += flags & HAS_JUMP ? 2 * POINTER_BYTES : POINTER_BYTES;
   if (flags & TOMBSTONE) at += 2;
-  return source[at] === 0x12 && readVarint(source, at + 1) === end - varintEnd;
+  return at < end && source[at] === 0x12 && readVarint(source, at + 1) === end - varintEnd;
 }

@@ -27,7 +27,7 @@ export function revisionKey(main: number, sub: number): Uint8Array {
 }
 
 /** Multiplying would turn even a small revision into a double, which V8 stores in a box of its own. */
-function joinWords(high: number, low: number): number {
+export function joinWords(high: number, low: number): number {
   return high === 0 ? low : high * TWO_32 + low;
 }
 

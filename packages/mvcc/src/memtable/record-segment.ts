@@ -5,10 +5,11 @@
  * Its memory is then freed at once: it has lived too long for a minor garbage collection, and major ones are
  * tens of megabytes apart. So callers keep copies of small records, and `share` the chunks of large ones.
  */
+
+import type { RecordFrame } from '../backend/backend.ts';
 import { freeBuffer, grown } from '../bytes.ts';
 import { type RecordFields, recordBytes, writeRecord } from '../format/log-record.ts';
 import { REVISION_KEY_BYTES, writeRevisionKey, writeUint32 } from '../format/revision.ts';
-import type { RecordFrame } from '../read/stored-record.ts';
 
 const FIRST_CHUNK_BYTES = 16 << 10;
 const CHUNK_BYTES = 256 << 10;

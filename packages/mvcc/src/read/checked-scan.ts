@@ -2,15 +2,11 @@
  * A scan of `log` that notices a damaged page. LMDB takes such a page for keys outside the range, so a plain
  * scan would begin late or end early, and pass for complete.
  */
-import { type BackendReader, corruption, type ScanRange } from '../backend/backend.ts';
+import { type BackendReader, corruption, type RecordVisitor, type ScanRange } from '../backend/backend.ts';
 import { compareBytes, EMPTY } from '../bytes.ts';
 import { isWellFormed } from '../format/log-record.ts';
 import { readMain, readSub, revisionKey } from '../format/revision.ts';
 import { LOG } from '../format/tables.ts';
-import type { RecordFrame } from './stored-record.ts';
-
-/** Returns false to stop. The frame is only valid during the call. */
-export type RecordVisitor = (main: number, sub: number, frame: RecordFrame) => boolean;
 
 /**
  * Visits the records from `(fromMain, fromSub)` on and before `endMain`.
@@ -24,7 +20,6 @@ export function checkedScan(
   endMain: number,
   visit: RecordVisitor,
 ): boolean {
-  const frame = { bytes: EMPTY as Uint8Array, start: 0, end: 0, owner: null };
   const low = revisionKey(fromMain, fromSub);
   let first: Uint8Array | null = null;
   let nextMain = fromMain;
@@ -33,11 +28,9 @@ export function checkedScan(
   // Where a page that belongs elsewhere would begin. Compactions leave too many gaps to check each.
   const widestGap = { after: 0, before: 0 };
   // Without a bound, so that the row which ends the scan is checked too.
-  reader.scanLog({ low, high: null }, (keys, keyStart, values, valueBytes) => {
-    const main = readMain(keys, keyStart);
-    const sub = readSub(keys, keyStart);
+  scanFrom(reader, fromMain, fromSub, (main, sub, frame) => {
     const isInOrder = main > nextMain || (main === nextMain && sub >= nextSub);
-    if (!isInOrder || !isWellFormed(values, valueBytes)) throw damageNear(reader, nextMain);
+    if (!isInOrder || !isWellFormed(frame.bytes, frame.start, frame.end)) throw damageNear(reader, nextMain);
     if (main >= endMain) return false;
     if (first === null) first = revisionKey(main, sub);
     else if (main - nextMain > widestGap.before - widestGap.after) {
@@ -46,8 +39,6 @@ export function checkedScan(
     }
     nextMain = main;
     nextSub = sub + 1;
-    frame.bytes = values;
-    frame.end = valueBytes;
     wantsMore = visit(main, sub, frame);
     return wantsMore;
   });
@@ -55,6 +46,20 @@ export function checkedScan(
   checkGap(reader, revisionKey(widestGap.after + 1, 0), revisionKey(widestGap.before, 0));
   if (wantsMore) checkGap(reader, revisionKey(nextMain, nextSub), revisionKey(endMain, 0));
   return wantsMore;
+}
+
+function scanFrom(reader: BackendReader, main: number, sub: number, visit: RecordVisitor): void {
+  const mapped = reader.mappedLog?.();
+  if (mapped) {
+    mapped.scan(main, sub, visit);
+    return;
+  }
+  const frame = { bytes: EMPTY as Uint8Array, start: 0, end: 0, owner: null };
+  reader.scanLog({ low: revisionKey(main, sub), high: null }, (keys, keyStart, values, valueBytes) => {
+    frame.bytes = values;
+    frame.end = valueBytes;
+    return visit(readMain(keys, keyStart), readSub(keys, keyStart), frame);
+  });
 }
 
 /** Confirms from the other side that `[low, high)` has no record. */
@@ -73,7 +78,7 @@ function checkGap(reader: BackendReader, low: Uint8Array, high: Uint8Array): voi
 function testFirst(reader: BackendReader, range: ScanRange, test: (key: Uint8Array) => boolean) {
   let passes: boolean | null = null;
   reader.scan(LOG, range, (key, value) => {
-    passes = test(key) && isWellFormed(value, value.length);
+    passes = test(key) && isWellFormed(value, 0, value.length);
     return false;
   });
   return passes as boolean | null;

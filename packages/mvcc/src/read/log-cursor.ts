@@ -1,6 +1,7 @@
 /** A scan of the log that can yield and resume, for hashes and snapshots. */
+
+import type { RecordVisitor } from '../backend/backend.ts';
 import { RecordHeader, readRecordHeader } from '../format/log-record.ts';
-import type { RecordVisitor } from './checked-scan.ts';
 import type { Records } from './records.ts';
 
 /** Bytes scanned between clock checks, and the fixed cost charged per row. */

@@ -1,8 +1,9 @@
 /** Two ways to count a range at a past revision without visiting all of its keys. */
+
+import type { RecordVisitor } from '../backend/backend.ts';
 import { type ByteRange, compareBytes } from '../bytes.ts';
 import { KeyValueParts, readKeyValue } from '../format/key-value.ts';
 import type { Steps } from '../steps.ts';
-import type { RecordVisitor } from './checked-scan.ts';
 import { LogCursor } from './log-cursor.ts';
 import type { Remainder } from './page-counts.ts';
 import type { ReadView } from './view.ts';

@@ -1,14 +1,13 @@
 /** Looks up records by revision, in the in-memory segments (oldest first) and then in `log`. */
 
 import { assert, InvariantError } from '../assert.ts';
-import type { BackendReader } from '../backend/backend.ts';
+import type { BackendReader, RecordFrame, RecordVisitor } from '../backend/backend.ts';
 import { EMPTY } from '../bytes.ts';
 import { isWellFormed } from '../format/log-record.ts';
 import { REVISION_KEY_BYTES, writeRevisionKey } from '../format/revision.ts';
 import { LOG } from '../format/tables.ts';
 import { RecordSegment } from '../memtable/record-segment.ts';
-import { checkedScan, damageNear, type RecordVisitor } from './checked-scan.ts';
-import type { RecordFrame } from './stored-record.ts';
+import { checkedScan, damageNear } from './checked-scan.ts';
 
 /**
  * A light load leaves a nearly or wholly empty segment each second. Each takes far more memory than its
@@ -100,18 +99,26 @@ export class Records {
       const index = segment.find(main, sub);
       if (index !== -1) return segment.frame(index);
     }
-    writeRevisionKey(this.#revisionKey, 0, main, sub);
-    const bytes = this.reader.get(LOG, this.#revisionKey);
-    if (bytes !== undefined) {
-      if (!isWellFormed(bytes, bytes.length)) throw damageNear(this.reader, main);
-      this.#peeked.bytes = bytes;
-      this.#peeked.end = bytes.length;
-      return this.#peeked;
+    const frame = this.#findStored(main, sub);
+    if (frame !== null) {
+      if (!isWellFormed(frame.bytes, frame.start, frame.end)) throw damageNear(this.reader, main);
+      return frame;
     }
     if (main > this.compactRevision) throw damageNear(this.reader, main);
     // A record on a damaged page is not found either.
     checkedScan(this.reader, main, sub, main + 1, () => false);
     return null;
+  }
+
+  #findStored(main: number, sub: number): RecordFrame | null {
+    const mapped = this.reader.mappedLog?.();
+    if (mapped) return mapped.find(main, sub);
+    writeRevisionKey(this.#revisionKey, 0, main, sub);
+    const bytes = this.reader.get(LOG, this.#revisionKey);
+    if (bytes === undefined) return null;
+    this.#peeked.bytes = bytes;
+    this.#peeked.end = bytes.length;
+    return this.#peeked;
   }
 
   /** Visits records from `(main, sub)` through main revision `last`. */

@@ -1,6 +1,7 @@
 /** Copies records out of the memtable and LMDB's buffer, whose memory is freed or reused. */
+
+import type { RecordFrame } from '../backend/backend.ts';
 import { copyBytes, copyInto, EMPTY, freeBuffer } from '../bytes.ts';
-import type { RecordFrame } from './stored-record.ts';
 
 /** Small copies share a slab, because an `ArrayBuffer` each would cost more than the read. */
 const SLAB_BYTES = 32 << 10;

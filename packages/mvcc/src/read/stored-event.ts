@@ -1,10 +1,11 @@
 /** The implementation of `StoreEvent`. Its bytes are copied and decoded only on demand. */
 import { assert } from '../assert.ts';
+import type { RecordFrame } from '../backend/backend.ts';
 import { RecordHeader, readRecordHeader } from '../format/log-record.ts';
 import { readVarint, varintEnd } from '../format/varint.ts';
 import type { StoreEvent } from '../types.ts';
 import { retain } from './retain.ts';
-import { decodeRecord, type RecordFrame, type StoredRecord } from './stored-record.ts';
+import { decodeRecord, type StoredRecord } from './stored-record.ts';
 
 const header = new RecordHeader();
 

@@ -3,6 +3,7 @@
  * unless asked. They must be loaded before compaction can remove them.
  */
 
+import type { RecordFrame } from '../backend/backend.ts';
 import { EMPTY } from '../bytes.ts';
 import type { HeadEntry } from '../format/head-entry.ts';
 import { KeyValueParts, keyValueBytes, readKeyValue, writeKeyValue } from '../format/key-value.ts';
@@ -10,15 +11,6 @@ import { RecordHeader, readRecordHeader } from '../format/log-record.ts';
 import type { KeyRecord } from '../types.ts';
 import type { Records } from './records.ts';
 import { allocate, release, retain } from './retain.ts';
-
-/** The bytes of one record of `log`: `[start, end)` of `bytes`. Valid until the next read; see `retain`. */
-export interface RecordFrame {
-  readonly bytes: Uint8Array;
-  readonly start: number;
-  readonly end: number;
-  /** If not null, it can give `bytes` away, which is then cheaper than a copy. */
-  readonly owner: { share(bytes: Uint8Array): void } | null;
-}
 
 /** A `StoredRecord`, its view, and its place in some lists. */
 const OBJECT_BYTES = 256;

@@ -2,10 +2,14 @@
 
 import type { Database, Transaction } from 'lmdb';
 import { type ByteRange, copyInto, isEmptyRange } from '../../bytes.ts';
+import { LOG } from '../../format/tables.ts';
 import type { RowVisitor } from '../../types.ts';
 import type { ScanRange } from '../backend.ts';
 
 export type Table = Database<Uint8Array, Uint8Array>;
+
+/** The key of LMDB's description of `log` in the list of tables. Names are stored with their terminator. */
+export const LOG_TABLE_KEY = new TextEncoder().encode(`${LOG}\0`);
 
 export interface ReadTransaction {
   readonly transaction: Transaction;
@@ -79,6 +83,7 @@ export interface NativeStat {
   root?: NativeStat;
   free?: NativeStat;
   lastPageNumber?: number;
+  mapSize?: number;
 }
 
 export function pagesOf(stat: NativeStat): number {

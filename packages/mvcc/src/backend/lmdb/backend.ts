@@ -21,6 +21,7 @@ import type {
 } from '../backend.ts';
 import { copyFile } from './copy.ts';
 import { backendError, detectFullDisk } from './errors.ts';
+import { FileMap } from './file-map.ts';
 import {
   fileName,
   holdFile,
@@ -83,7 +84,11 @@ class LmdbBackend implements Backend {
   }
 
   openReader(): BackendReader {
-    return new LmdbReader(...this.#open(this.#path), holdFile(this.#path));
+    const { mapSizeBytes, memoryBytes = mapSizeBytes } = this.#options;
+    const [opened, loader] = this.#open(this.#path);
+    // A file that exceeds the memory needs the loader.
+    const map = FileMap.of(opened, Math.min(mapSizeBytes, memoryBytes));
+    return new LmdbReader(opened, loader, holdFile(this.#path), map);
   }
 
   openWriter(path = this.#path): BackendWriter {

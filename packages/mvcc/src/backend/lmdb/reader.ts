@@ -1,8 +1,24 @@
 import { TABLE_NAMES } from '../../format/tables.ts';
-import { type BackendReader, type BackendStats, corruption, type TableName } from '../backend.ts';
-import { getFrom, type NativeStat, pagesOf, type ReadTransaction, resetReads, scanOf } from './access.ts';
+import {
+  type BackendReader,
+  type BackendStats,
+  corruption,
+  type MappedLog,
+  type TableName,
+} from '../backend.ts';
+import {
+  getFrom,
+  LOG_TABLE_KEY,
+  type NativeStat,
+  pagesOf,
+  type ReadTransaction,
+  resetReads,
+  scanOf,
+} from './access.ts';
 import { isDamage } from './errors.ts';
+import type { FileMap } from './file-map.ts';
 import { scanLog } from './log-scan.ts';
+import { LogTree } from './log-tree.ts';
 import type { LmdbFile } from './open.ts';
 import type { PageLoader } from './page-loader.ts';
 import { checkValueBuffer, expireValueBufferCheck } from './value-buffer.ts';
@@ -23,14 +39,25 @@ export class LmdbReader implements BackendReader {
   #release: NodeJS.Timeout | null = null;
   /** All reads in one turn must see the same snapshot, so the first read chooses it. */
   #source: 'held' | 'binding' | null = null;
+  #tree: LogTree | null;
+  /** Whether the tree is at the snapshot of this turn. */
+  #isTreeCurrent = false;
   #stats: BackendStats | null = null;
   #damage: Error | null = null;
   readonly #endTurn = (): void => {
     this.#source = null;
+    this.#isTreeCurrent = false;
     expireValueBufferCheck();
   };
 
-  constructor(opened: LmdbFile, loader: PageLoader | null = null, onClosed = (): void => {}) {
+  /** @param map must be null if `opened` also writes, since uncommitted pages are not in the file */
+  constructor(
+    opened: LmdbFile,
+    loader: PageLoader | null = null,
+    onClosed = (): void => {},
+    map: FileMap | null = null,
+  ) {
+    this.#tree = map && new LogTree(map, (page) => corruption(this, `page ${page} is no part of the log`));
     this.#onClosed = onClosed;
     this.#opened = opened;
     this.#loader = loader;
@@ -43,6 +70,25 @@ export class LmdbReader implements BackendReader {
     } catch (error) {
       throw this.#reported(error);
     }
+  }
+
+  mappedLog(): MappedLog | null {
+    if (this.#tree !== null && !this.#isTreeCurrent) this.#updateTree(this.#tree);
+    return this.#tree;
+  }
+
+  #updateTree(tree: LogTree): void {
+    try {
+      this.#isTreeCurrent = tree.adopt(getFrom(this.#opened.root, LOG_TABLE_KEY, this.#snapshot('held'))!);
+    } catch (error) {
+      throw this.#reported(error);
+    }
+    if (!this.#isTreeCurrent) this.#closeTree();
+  }
+
+  #closeTree(): void {
+    this.#tree?.close();
+    this.#tree = null;
   }
 
   #reported(error: unknown): unknown {
@@ -81,6 +127,7 @@ export class LmdbReader implements BackendReader {
     this.#release = null;
     this.#held?.transaction.done();
     this.#held = null;
+    this.#isTreeCurrent = false;
   }
 
   scan: BackendReader['scan'] = (table, range, visit) => {
@@ -116,6 +163,7 @@ export class LmdbReader implements BackendReader {
   }
 
   close(): void {
+    this.#closeTree();
     this.#releaseHeld();
     this.#loader?.close();
     void this.#opened.root.close().then(this.#onClosed);

@@ -3,12 +3,9 @@
  * same addon again, the copies go to a new buffer, and we would take old bytes for the answer.
  */
 import { InvariantError } from '../../assert.ts';
-import { LOG } from '../../format/tables.ts';
-import { getFrom, type ReadTransaction, type Table } from './access.ts';
+import { getFrom, LOG_TABLE_KEY, type ReadTransaction, type Table } from './access.ts';
 
 /** A row that every file has: LMDB's description of a table, which begins with a zero. */
-const KNOWN_KEY = new TextEncoder().encode(`${LOG}\0`);
-
 let known: Uint8Array | undefined;
 let isChecked = false;
 
@@ -18,10 +15,10 @@ let isChecked = false;
  */
 export function checkValueBuffer(root: Table, snapshot: ReadTransaction | undefined): void {
   if (isChecked) return;
-  known ??= getFrom(root, KNOWN_KEY, snapshot)!;
+  known ??= getFrom(root, LOG_TABLE_KEY, snapshot)!;
   // The next get undoes this only if it still copies into our buffer.
   known[0] = 1;
-  known = getFrom(root, KNOWN_KEY, snapshot)!;
+  known = getFrom(root, LOG_TABLE_KEY, snapshot)!;
   if (known[0] !== 0) throw new InvariantError("lmdb's native addon was loaded twice in this thread");
   isChecked = true;
 }
