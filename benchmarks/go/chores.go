@@ -4,6 +4,7 @@ package main
 import (
 	"io"
 	"log"
+	"math/rand/v2"
 	"net/http"
 	"sync/atomic"
 	"time"
@@ -95,4 +96,27 @@ func fetch(client *http.Client, endpoint, path string) {
 		log.Fatalf("%s answered %s", path, response.Status)
 	}
 	must(io.Copy(io.Discard, response.Body))
+}
+
+// onEmptyPrefixes is a transaction of 100 operations, each on the children of a key that has none.
+func onEmptyPrefixes(operation func(string, ...clientv3.OpOption) clientv3.Op) call {
+	return func(client *clientv3.Client, keys int, _ string) {
+		operations := make([]clientv3.Op, 100)
+		for i := range operations {
+			operations[i] = operation(key(rand.IntN(keys))+"/", clientv3.WithPrefix())
+		}
+		must(client.Txn(ctx).Then(operations...).Commit())
+	}
+}
+
+// leaseKeys puts the job's keys with one lease. Its calls ask the lease for them.
+func leaseKeys(j job, m *meter) {
+	client := j.connect(0)
+	lease := must(client.Grant(ctx, 3600)).ID
+	job{Callers: 64}.forEach(j.Keys, func(i int) { must(client.Put(ctx, key(i), "", clientv3.WithLease(lease))) })
+	closedLoop(func(client *clientv3.Client, keys int, _ string) {
+		if found := len(must(client.TimeToLive(ctx, lease, clientv3.WithAttachedKeys())).Keys); found != keys {
+			log.Fatalf("expected %d keys, got %d", keys, found)
+		}
+	})(j, m)
 }

@@ -54,3 +54,28 @@ func listSurvivors(j job, m *meter) {
 		expectKeys(must(client.Get(ctx, key(0), clientv3.WithRange(key(keys)), clientv3.WithKeysOnly())), keys/step)
 	})(j, m)
 }
+
+// overwritten puts each key Items times. Its calls list the keys as they were halfway.
+func overwritten(options ...clientv3.OpOption) func(job, *meter) {
+	return func(j job, m *meter) {
+		client, value := j.connect(0), j.value()
+		putRounds := func(rounds int) {
+			job{Callers: 64}.forEach(rounds*j.Keys, func(i int) { must(client.Put(ctx, key(i%j.Keys), value)) })
+		}
+		putRounds(j.Items / 2)
+		halfway := must(client.Get(ctx, key(0))).Header.Revision
+		putRounds(j.Items / 2)
+		past := append(options, clientv3.WithPrefix(), clientv3.WithRev(halfway))
+		closedLoop(func(client *clientv3.Client, keys int, _ string) {
+			expectCount(must(client.Get(ctx, prefix, past...)), keys)
+		})(j, m)
+	}
+}
+
+func hashHistory(client *clientv3.Client, _ int, _ string) {
+	must(client.HashKV(ctx, client.Endpoints()[0], 0))
+}
+
+func hashFile(client *clientv3.Client, _ int, _ string) {
+	must(clientv3.RetryMaintenanceClient(client, client.ActiveConnection()).Hash(ctx, nil))
+}

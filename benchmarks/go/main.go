@@ -74,6 +74,15 @@ var workloads = map[string]func(job, *meter){
 	"connections":  connections,
 	"reconnect":    reconnect,
 
+	"list-past":       overwritten(),
+	"list-past-keys":  overwritten(clientv3.WithKeysOnly()),
+	"list-past-count": overwritten(clientv3.WithCountOnly()),
+	"list-lease":      leaseKeys,
+	"hash-kv":         closedLoop(hashHistory),
+	"hash":            closedLoop(hashFile),
+	"empty-gets":      closedLoop(onEmptyPrefixes(clientv3.OpGet)),
+	"empty-deletes":   closedLoop(onEmptyPrefixes(clientv3.OpDelete)),
+
 	"get-beside-scans":   beside(scanValues, get),
 	"put-beside-scans":   beside(scanValues, put),
 	"get-beside-saves":   beside(saveSnapshot, get),

@@ -80,6 +80,36 @@ export const goGroups: readonly Group[] = [
       items: 6,
     }),
   ),
+  {
+    name: 'store: 300k keys',
+    fill: { keys: 300 * K },
+    cases: [
+      go('store: range of 100 of 300k keys', 'range', { keys: 300 * K }),
+      go('store: HashKV', 'hash-kv', LONE),
+      go('store: Hash', 'hash', LONE),
+      go('store: 100 gets of empty prefixes', 'empty-gets', { keys: 300 * K, callers: 8 }),
+      go('store: 100 deletes of empty prefixes', 'empty-deletes', { keys: 300 * K, callers: 8 }),
+    ],
+  },
+  alone(
+    go('store: the past of 100 keys with 1,000 versions', 'list-past', { keys: 100, items: K, callers: 4 }),
+  ),
+  alone(
+    go('store: past keys without their 200 kB', 'list-past-keys', {
+      keys: 500,
+      items: 2,
+      valueBytes: 200 * K,
+      callers: 4,
+    }),
+  ),
+  alone(
+    go('store: the past count of 50k changed keys', 'list-past-count', {
+      keys: 50 * K,
+      items: 2,
+      callers: 4,
+    }),
+  ),
+  alone(go('store: the 20k keys of a lease', 'list-lease', { ...LONE, keys: 20 * K })),
   alone(go('steady: 50 calls a second', 'steady', STEADY)),
   alone(go('steady: 50 calls a second, three members', 'steady', STEADY), { members: 3 }),
   alone(go('clientv3: a queue, 8 clients', 'queue', { callers: 8 }, 'items')),

@@ -35,6 +35,11 @@ const CLOSED_WORKLOADS = [
   'one-call',
   'lock',
   'renew',
+  'count-gone',
+  'hash',
+  'hash-kv',
+  'empty-gets',
+  'empty-deletes',
 ];
 
 const { values } = parseArgs({
