@@ -131,6 +131,21 @@ test('what nobody reads any more loses its place after a while', () => {
   expect(reads).toBeGreaterThan(10);
 });
 
+test('spans that are read in turn do not replace each other', () => {
+  const rangeCache = new RangeCache(2 * encodedOf('a').size, 256, 5);
+  const keys = [...'abcdefghijklmnopqrstuvwxyz'];
+  const stored: string[] = [];
+  for (const key of keys) cacheable(rangeCache, key, `${key}z`);
+  for (let round = 0; round < 100; round++) {
+    for (const key of keys) {
+      if (!read(rangeCache, key, 1)) continue;
+      rangeCache.store(rangeCache.find(bytes(key)), encodedOf(key), null, 5);
+      stored.push(key);
+    }
+  }
+  expect(stored).toEqual(['a', 'b']);
+});
+
 test('a read of one large record counts in full', () => {
   const rangeCache = new RangeCache(1 << 20, 256, 5);
   cacheable(rangeCache, 'a', 'b');
@@ -138,7 +153,7 @@ test('a read of one large record counts in full', () => {
   expect(read(rangeCache, 'a', 3)).toBe(true);
 });
 
-test('short reads take longer to wear down the count of an encoded range', () => {
+test('short reads take longer to replace an encoded range', () => {
   const readsToReplace = (keys: number): number => {
     const rangeCache = new RangeCache(encodedOf('a').size, 256, 5);
     for (const key of ['a', 'b']) cacheable(rangeCache, key, `${key}z`);

@@ -20,7 +20,8 @@
  *   have been seen there. The first write divides its entry for good.
  * - A queue leaves a trail of empty spans, which are merged once reads have wasted enough time on them.
  * - Eviction is roughly LRU, but a new entry is admitted only if it has over twice the reads of the one it
- *   would evict. Spans that are read equally often would otherwise keep replacing each other.
+ *   would evict, or `LEAD_READS` since that one's last. Spans that are read equally often would otherwise
+ *   keep replacing each other.
  */
 
 import { assert } from '../assert.ts';
@@ -46,8 +47,8 @@ const MAX_BOUND_BYTES = 8 << 20;
 const MERGE_AFTER_WRITES = 1 << 14;
 /** Merging costs about as much as so many visits of each span. */
 const MERGE_COST = 16;
-/** After this many rejected admissions, the read count of the LRU entry is halved. */
-const AGE_AFTER_REFUSALS = 16;
+/** So many reads of one span, and none of another, hardly ever happen by chance. */
+const LEAD_READS = 16;
 /** The writes that a span tolerates after a list. */
 const MAX_CHANGES = 32;
 /** A patch copies the whole entry, which short reads do not repay. So it counts as this many writes. */
@@ -67,6 +68,11 @@ export interface Span extends LruLinks<Span> {
   emptyAt: number;
   /** The total weight of its recent reads. */
   reads: number;
+  /** The cache's clock at its last read. */
+  readAt: number;
+  /** The weight of its reads from `leadsSince` on, while the entry that it would evict had none. */
+  lead: number;
+  leadsSince: number;
   /** The weight of its last read. It stands for the next one, whose length is not known in advance. */
   readWeight: number;
   /** How many keys it had when it was cut out or cached, which tells what an entry would cost. */
@@ -91,6 +97,9 @@ function newSpan(
     changedAt,
     emptyAt: -1,
     reads,
+    readAt: 0,
+    lead: 0,
+    leadsSince: 0,
     readWeight,
     keys: 0,
     tolerance: 0,
@@ -116,7 +125,8 @@ export class RangeCache {
   /** The cached spans. */
   readonly #lru = new LruList<Span>();
   #bytes = 0;
-  #refusedWeight = 0;
+  /** Counts reads. */
+  #clock = 0;
   #writesSinceRead = 0;
   /** Visits of an empty span after another. */
   #wastedVisits = 0;
@@ -248,6 +258,7 @@ export class RangeCache {
   /** Counts a read. Returns whether the span should be cached now. */
   recordRead(span: Span): boolean {
     this.#writesSinceRead = 0;
+    span.readAt = ++this.#clock;
     if (span.reads < MAX_READS * FULL_WEIGHT) span.reads += span.readWeight;
     if (span.encoded !== null) {
       span.isReferenced = true;
@@ -306,6 +317,7 @@ export class RangeCache {
       const part = this.#spans[index + at]!;
       part.cacheable = true;
       part.tolerance = tolerance;
+      part.readAt = span.readAt;
       this.#keep(part, encoded, encodedAt);
     }
   }
@@ -313,7 +325,7 @@ export class RangeCache {
   /** Returns false if the entry is too large. */
   #keep(span: Span, encoded: EncodedRange, encodedAt: number): boolean {
     if (encoded.size > this.#maxBytes) return false;
-    while (this.#bytes + encoded.size > this.#maxBytes) this.#drop(this.#lru.findVictim()!);
+    while (this.#bytes + encoded.size > this.#maxBytes) this.#evict(this.#lru.findVictim()!);
     span.encoded = encoded;
     span.encodedAt = encodedAt;
     span.keys = encoded.count;
@@ -335,24 +347,31 @@ export class RangeCache {
     if (this.#bytes + usual <= this.#maxBytes) return true;
     const victim = this.#lru.findVictim()!;
     if (span.reads > 2 * victim.reads) return true;
-    this.#refusedWeight += span.readWeight;
-    if (this.#refusedWeight >= AGE_AFTER_REFUSALS * FULL_WEIGHT) {
-      this.#refusedWeight = 0;
-      victim.reads >>>= 1;
+    if (victim.readAt > span.leadsSince) {
+      span.leadsSince = this.#clock;
+      span.lead = 0;
     }
-    return false;
+    span.lead += span.readWeight;
+    return span.lead >= LEAD_READS * FULL_WEIGHT;
   }
 
   #reset(span: Span): void {
-    span.reads = 0;
+    span.reads = span.lead = 0;
     // So that the next read chooses closer bounds.
     if (span.isWide) span.cacheable = span.isWide = false;
     if (span.encoded !== null) this.#drop(span);
   }
 
+  /** Its former reads would bring it back at the next one. */
+  #evict(span: Span): void {
+    span.reads = 0;
+    this.#drop(span);
+  }
+
   #drop(span: Span): void {
     this.#bytes -= span.encoded!.size;
     span.encoded = span.changes = null;
+    span.lead = 0;
     this.#lru.delete(span);
   }
 
