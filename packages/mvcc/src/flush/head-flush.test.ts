@@ -52,20 +52,27 @@ function sparseStore(headEntries: number) {
 }
 
 test.each([
-  ['flushed', 10, 240],
-  ['unflushed', 100, 200],
-])('reads that keep passing %s deletions have them purged', (_, headEntries, entries) => {
+  ['flushed', 10, 240, 40],
+  ['unflushed', 100, 200, 100],
+])('reads that keep passing %s deletions have them purged', (_, headEntries, entries, reads) => {
   const { harness, deleteFirst, entriesAfterReads } = sparseStore(headEntries);
   deleteFirst(40);
-  expect(entriesAfterReads(100)).toBe(entries);
-  expect(entriesAfterReads(100)).toBe(160);
+  expect(entriesAfterReads(reads)).toBe(entries);
+  expect(entriesAfterReads(reads)).toBe(160);
   expect(harness.store.getAt(Buffer.from('key 100'), harness.store.revision - 1)).not.toBeNull();
 });
 
-test('but not where most keys are live', () => {
+test('so do reads that keep searching several runs', () => {
   const { deleteFirst, entriesAfterReads } = sparseStore(10);
   deleteFirst(20);
-  expect(entriesAfterReads(500)).toBe(220);
+  expect(entriesAfterReads(50)).toBe(220);
+  expect(entriesAfterReads(50)).toBe(180);
+});
+
+test('but not those of one run where most keys are live', () => {
+  const { deleteFirst, entriesAfterReads } = sparseStore(100);
+  deleteFirst(20);
+  expect(entriesAfterReads(500)).toBe(200);
 });
 
 test('nor twice in a minute', () => {

@@ -14,7 +14,7 @@ const MAX_RUNS = 48;
  * A flush walks the whole layer. So one that also serves as a cache waits until this share of it is dirty.
  */
 const MIN_DIRTY_SHARE = 1 / 3;
-/** Reads pass so many deleted keys for each entry that a purge rewrites, so it costs less than they did. */
+/** Reads waste so many steps for each entry that a purge rewrites, so it costs less than they did. */
 const WASTE_PER_ENTRY = 16;
 /** A queue leaves deleted keys again at once, and would have the index rewritten all the time. */
 const PURGE_INTERVAL_MS = 60_000;

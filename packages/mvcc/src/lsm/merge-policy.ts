@@ -3,8 +3,9 @@
  * next. All runs become one when that halves the tree, or when the oldest holds only half of it. So an entry
  * is written about log8(keys / keys per flush) + 1 times, and the tree has at most two entries per key.
  *
- * Deleted keys may still crowd one range of a large tree. Reads that keep passing them bring about a *purge*:
- * a merge of all runs of the live keys, much like LevelDB's seek compaction.
+ * That suits writes. But a range searches every run, and deleted keys may crowd it. Reads that keep paying
+ * for either bring about a *purge*: a merge of all runs of the live keys, much like LevelDB's seek
+ * compaction.
  */
 import { type Manifest, type RunInfo, TREE_NAMES, type TreeName } from '../format/state.ts';
 

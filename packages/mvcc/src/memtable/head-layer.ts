@@ -44,6 +44,7 @@ export class HeadLayer {
   /** Lists at least the entries that are not clean. */
   readonly #leases = new LeaseEntries(this.#keys);
   #dirtyCount = 0;
+  #isFlushing = false;
   /** True from `beginLoad` until something needs the order. */
   #isUnsorted = false;
   #flags = new Uint8Array(256);
@@ -52,6 +53,11 @@ export class HeadLayer {
   /** Keys that were set since the last `freeze`. */
   get dirtyCount(): number {
     return this.#dirtyCount;
+  }
+
+  /** Whether it is only a cache of the layer below, which scans and counts can do without. */
+  get isClean(): boolean {
+    return this.#dirtyCount === 0 && !this.#isFlushing;
   }
 
   get count(): number {
@@ -196,6 +202,7 @@ export class HeadLayer {
       if (flags & DIRTY) this.#flags[entry] = (flags & ~DIRTY) | FROZEN | (flags & LIVE ? FROZEN_LIVE : 0);
     }
     this.#dirtyCount = 0;
+    this.#isFlushing = true;
     return live;
   }
 
@@ -220,6 +227,7 @@ export class HeadLayer {
 
   /** Ends the flush: the frozen heads are now in the layer below. */
   settle(): void {
+    this.#isFlushing = false;
     this.#overwritten.clear();
     this.#leases.clear();
     let deltasChanged = false;
@@ -245,7 +253,7 @@ export class HeadLayer {
 
   /** Whether this layer has a newer head of `key` than the layer below. */
   overrides(key: Uint8Array): boolean {
-    const entry = this.find(key);
+    const entry = this.isClean ? -1 : this.find(key);
     return entry !== -1 && !this.clean(entry);
   }
 
@@ -305,7 +313,7 @@ export class HeadLayer {
 
   /** What this layer adds to the number of live keys in `[low, high)`. */
   deltaBetween(low: Uint8Array, high: Uint8Array | null): number {
-    return this.#sorted().deltaBetween(low, high);
+    return this.isClean ? 0 : this.#sorted().deltaBetween(low, high);
   }
 
   /** Visits the keys from `low` on that have `lease` and are not clean, until `visit` returns false. */

@@ -34,6 +34,8 @@ const CACHED_KEY_BYTES = 100;
 const MAX_SKIPPED = 2_048;
 /** After so many of them in a row, searching for the next live key is cheaper than stepping on. */
 const MIN_GAP_KEYS = 1_024;
+/** A seek in a run costs as much as passing this many keys. */
+const SEEK_KEYS = 8;
 /** A stretch of a lease's former keys is remembered in steps of this many. */
 const LEASE_GAP_KEYS = 16;
 
@@ -41,7 +43,7 @@ export class Heads {
   reader: BackendReader;
   active = new HeadLayer();
   sealed: HeadLayer | null = null;
-  /** Told by how many the deleted keys in a walk of the present outnumbered the live ones. */
+  /** Told what a read would have saved if all runs were merged, in steps from one key to the next. */
   onWaste: (keys: number) => void = () => {};
   #recent: HeadLayer | null = null;
   readonly #live = new LsmTree();
@@ -160,6 +162,7 @@ export class Heads {
   /** Number of live keys in `[low, high)`. Each layer and run knows what it adds to those below it. */
   count(low: Uint8Array, high: Uint8Array | null): number {
     if (isEmptyRange(low, high)) return 0;
+    this.#noteSearch(2, 0);
     const unflushed = this.active.deltaBetween(low, high) + (this.sealed?.deltaBetween(low, high) ?? 0);
     return this.#live.count(this.reader, low, high) + unflushed;
   }
@@ -178,7 +181,7 @@ export class Heads {
   ): Uint8Array | null {
     const deleted = deletedAfter !== LIVE_ONLY;
     const trees = [
-      [new LayerSource(this.active, this.#scratch.active, deleted)],
+      this.active.isClean ? [] : [new LayerSource(this.active, this.#scratch.active, deleted)],
       this.sealed === null ? [] : [new LayerSource(this.sealed, this.#scratch.sealed, deleted)],
       this.#live.runs,
       deleted ? this.#deleted.runs.filter(({ info }) => info.maxRevision! > deletedAfter) : [],
@@ -197,7 +200,14 @@ export class Heads {
       return false;
     });
     if (!deleted && 2 * skipped > seen) this.onWaste(2 * skipped - seen);
+    this.#noteSearch(1, seen);
     return gapKeys < MIN_GAP_KEYS ? next : this.#skipGap(next!, high);
+  }
+
+  /** No filter helps a range: it seeks in every run, and its keys cost about twice as much from several. */
+  #noteSearch(seeks: number, keys: number): void {
+    const extraRuns = this.#live.runs.length - 1;
+    if (extraRuns > 0) this.onWaste(SEEK_KEYS * seeks * extraRuns + keys);
   }
 
   /**
