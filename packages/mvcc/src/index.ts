@@ -1,4 +1,5 @@
 export * from './backend/backend.ts';
+export { mappedBytes } from './backend/lmdb/file-map.ts';
 export { type MemoryBackend, memoryBackend } from './backend/memory.ts';
 export {
   allowedMs,

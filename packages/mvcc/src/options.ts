@@ -144,7 +144,7 @@ export const DEFAULT_LIMITS: StoreLimits = {
   headCacheEntries: 115_000,
   headCacheBytes: 4 << 20,
   mergeSliceKeys: 32_000,
-  recordCacheBytes: 4 << 20,
+  recordCacheBytes: 1 << 20,
   rangeCacheBytes: 32 << 20,
   encodedRangeKeys: 64,
   concurrentReadBytes: 256 << 20,

@@ -8,6 +8,7 @@ import type { Backend, BackendReader, BackendTransaction } from '../src/backend/
 import { lmdbBackend } from '../src/backend/lmdb/backend.ts';
 import { memoryBackend } from '../src/backend/memory.ts';
 import { copyBytes, EMPTY } from '../src/bytes.ts';
+import { KeyValueParts, readKeyValue } from '../src/format/key-value.ts';
 import { POINTER_BYTES, readMain, revisionKey } from '../src/format/revision.ts';
 import { Part } from '../src/lsm/rows.ts';
 import { checkedScan } from '../src/read/checked-scan.ts';
@@ -184,6 +185,12 @@ test('an index without checksums, as early builds wrote it, is read', async () =
   expect(store.rangeSync(ALL).records).toHaveLength(38);
 });
 
+test('a damaged length does not lead out of its record', () => {
+  const parts = new KeyValueParts();
+  readKeyValue(Buffer.from('\x0a\x09key, and the next record'), 0, 5, parts);
+  expect(parts).toMatchObject({ keyStart: 2, keyEnd: 5 });
+});
+
 const SECTOR_BYTES = 512;
 const PAGE_BYTES = 4096;
 const VALUE = 'v'.repeat(100);
@@ -206,28 +213,34 @@ async function onDisk() {
   return { directory, sectors, blankSector };
 }
 
-test('wherever a scan of a file with a blank sector begins and ends, it is complete or fails', async () => {
-  const { directory, sectors, blankSector } = await onDisk();
-  expect(sectors.length).toBeGreaterThan(10);
-  const incomplete: string[] = [];
-  for (const sector of sectors) {
-    blankSector(sector);
-    const reader = lmdbBackend({ directory, mapSizeBytes: 1 << 24 }).openReader();
-    for (let from = 2; from < END_REVISION; from++) {
-      for (const end of [from + 1, Math.min(from + 7, END_REVISION), END_REVISION]) {
-        let found = 0;
-        try {
-          checkedScan(reader, from, 0, end, () => ++found > 0);
-          if (found !== end - from) incomplete.push(`sector ${sector}: ${found} in [${from}, ${end})`);
-        } catch (error) {
-          expect((error as Error).message).toContain(DAMAGED);
+test.each([
+  ['in place', undefined],
+  ['through the binding', 1],
+])(
+  'wherever a scan %s of a file with a blank sector begins and ends, it is complete or fails',
+  async (_, memoryBytes) => {
+    const { directory, sectors, blankSector } = await onDisk();
+    expect(sectors.length).toBeGreaterThan(10);
+    const incomplete: string[] = [];
+    for (const sector of sectors) {
+      blankSector(sector);
+      const reader = lmdbBackend({ directory, mapSizeBytes: 1 << 24, memoryBytes }).openReader();
+      for (let from = 2; from < END_REVISION; from++) {
+        for (const end of [from + 1, Math.min(from + 7, END_REVISION), END_REVISION]) {
+          let found = 0;
+          try {
+            checkedScan(reader, from, 0, end, () => ++found > 0);
+            if (found !== end - from) incomplete.push(`sector ${sector}: ${found} in [${from}, ${end})`);
+          } catch (error) {
+            expect((error as Error).message).toContain(DAMAGED);
+          }
         }
       }
+      reader.close();
     }
-    reader.close();
-  }
-  expect(incomplete).toEqual([]);
-});
+    expect(incomplete).toEqual([]);
+  },
+);
 
 test('a defragmentation that meets damage stops the store', async () => {
   const { directory, sectors, blankSector } = await onDisk();

@@ -1,5 +1,6 @@
 /** An etcd-compatible server, for the `quorate` executable and for programs that embed one. */
 
+export { mappedBytes } from '@quorate/mvcc';
 export type { MemberInfo } from './cluster/members.ts';
 // Configuration: flags, variables, file.
 export { resolveConfig, type ServerConfig } from './config/config.ts';

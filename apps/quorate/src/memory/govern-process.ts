@@ -2,7 +2,7 @@
 
 import { constants, type PerformanceEntry, PerformanceObserver } from 'node:perf_hooks';
 import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from 'node:v8';
-import type { Server } from '@quorate/server';
+import { mappedBytes, type Server } from '@quorate/server';
 import { glibcAllocator } from './allocator.ts';
 import { type Heap, MemoryGovernor } from './governor.ts';
 import { compactHeap, heapFootprintBytes, tickWithUtilization } from './own-heap.ts';
@@ -15,7 +15,8 @@ type GcEntry = PerformanceEntry & { readonly detail: { readonly kind: number } }
 function v8Heap(youngGrowth: YoungGrowth, threads: ThreadHeaps, server: Server): Heap {
   return {
     usedBytes: () => getHeapStatistics().used_heap_size,
-    footprintBytes: () => heapFootprintBytes() + threads.footprintBytes + server.sharedMemoryBytes,
+    footprintBytes: () =>
+      heapFootprintBytes() - mappedBytes() + threads.footprintBytes + server.sharedMemoryBytes,
     setGrowth: (percent) => setFlagsFromString(`--heap-growing-percent=${percent}`),
     youngBytes: () =>
       getHeapSpaceStatistics().find(({ space_name }) => space_name === 'new_space')?.space_size ?? 0,

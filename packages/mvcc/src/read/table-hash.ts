@@ -5,17 +5,20 @@
 
 import { EMPTY, equalBytes, successor } from '../bytes.ts';
 import { BufferedCrc } from '../format/crc.ts';
-import { LOG, META } from '../format/tables.ts';
-import { BYTES_PER_CLOCK_CHECK, ROW_COST_BYTES } from './log-cursor.ts';
+import { REVISION_KEY_BYTES, writeRevisionKey } from '../format/revision.ts';
+import { META } from '../format/tables.ts';
+import { BYTES_PER_CLOCK_CHECK, LogCursor, ROW_COST_BYTES } from './log-cursor.ts';
+import { Records } from './records.ts';
 import type { SlicedWork } from './sliced.ts';
 import type { ReadView } from './view.ts';
-
-const DATA_TABLES = [LOG, META];
 
 export class TableHash implements SlicedWork<number> {
   readonly #view: ReadView;
   readonly #flushRowKey: Uint8Array | null;
-  #table = 0;
+  /** Without the view's cache, which may still hold records that have been removed. */
+  readonly #stored: Records;
+  readonly #log: LogCursor;
+  readonly #revisionKey = new Uint8Array(REVISION_KEY_BYTES);
   #from: Uint8Array = EMPTY;
   readonly #crc: BufferedCrc;
 
@@ -23,29 +26,44 @@ export class TableHash implements SlicedWork<number> {
   constructor(view: ReadView, flushRowKey: Uint8Array | null) {
     this.#view = view;
     this.#flushRowKey = flushRowKey;
+    this.#stored = new Records(view.reader, view.records.flushedMain);
+    this.#log = new LogCursor(this.#stored, 0, view.records.flushedMain);
     // A compaction must change the hash at once, although records are removed later.
     this.#crc = new BufferedCrc(`${view.compactRevision}`);
   }
 
   step(clockMs: () => number, deadlineMs: number): number | null {
-    for (; this.#table < DATA_TABLES.length; this.#table++, this.#from = EMPTY) {
-      let untilClockCheck = BYTES_PER_CLOCK_CHECK;
-      let ended = true;
-      const table = DATA_TABLES[this.#table]!;
-      this.#view.reader.scan(table, { low: this.#from, high: null }, (key, value) => {
-        if (table === META && this.#flushRowKey !== null && equalBytes(key, this.#flushRowKey)) return true;
-        this.#crc.update(key);
-        this.#crc.update(value);
-        untilClockCheck -= ROW_COST_BYTES + key.length + value.length;
-        if (untilClockCheck > 0) return true;
-        untilClockCheck = BYTES_PER_CLOCK_CHECK;
-        if (clockMs() < deadlineMs) return true;
-        this.#from = successor(key);
-        ended = false;
-        return false;
-      });
-      if (!ended) return null;
-    }
-    return this.#crc.digest();
+    const outOfTime = (): boolean => clockMs() >= deadlineMs;
+    return this.#addLog(outOfTime) && this.#addMeta(outOfTime) ? this.#crc.digest() : null;
+  }
+
+  /** Returns false if it ran out of time. */
+  #addLog(outOfTime: () => boolean): boolean {
+    this.#stored.reader = this.#view.reader;
+    return this.#log.scan(outOfTime, (main, sub, { bytes, start, end }) => {
+      writeRevisionKey(this.#revisionKey, 0, main, sub);
+      this.#crc.update(this.#revisionKey);
+      this.#crc.update(bytes, start, end);
+      return true;
+    });
+  }
+
+  /** Returns false if it ran out of time. */
+  #addMeta(outOfTime: () => boolean): boolean {
+    let untilClockCheck = BYTES_PER_CLOCK_CHECK;
+    let ended = true;
+    this.#view.reader.scan(META, { low: this.#from, high: null }, (key, value) => {
+      if (this.#flushRowKey !== null && equalBytes(key, this.#flushRowKey)) return true;
+      this.#crc.update(key);
+      this.#crc.update(value);
+      untilClockCheck -= ROW_COST_BYTES + key.length + value.length;
+      if (untilClockCheck > 0) return true;
+      untilClockCheck = BYTES_PER_CLOCK_CHECK;
+      if (!outOfTime()) return true;
+      this.#from = successor(key);
+      ended = false;
+      return false;
+    });
+    return ended;
   }
 }

@@ -10,8 +10,14 @@ import { getFrom, LOG_TABLE_KEY, type NativeStat, resetReads } from './access.ts
 import type { LmdbFile } from './open.ts';
 import { LAST_PAGE_AT, PAGE_BYTES, readCurrentMeta, readPageNumber } from './pages.ts';
 
-/** V8 counts a window as allocated memory, so each is made only when it is read. */
-const WINDOW_PAGES = 1 << 14;
+/**
+ * V8 takes a window for allocated memory, and collects garbage after each large one. So a window is made only
+ * when it is read, and is as large as all before it, from 16 MiB to 1 GiB. Beyond that, offsets would be
+ * slow.
+ */
+const MIN_WINDOW_PAGES = 1 << 12;
+const DOUBLINGS = 6;
+const MAX_WINDOW_PAGES = MIN_WINDOW_PAGES << DOUBLINGS;
 
 /** The binding exports these without typings. */
 interface Addon {
@@ -26,6 +32,7 @@ const { nativeAddon: addon } = lmdb as unknown as { nativeAddon: Addon };
 
 /** Two views of the same pages. Touching one beyond the file's end would end the process. */
 export interface MapWindow {
+  readonly firstPage: number;
   readonly bytes: Uint8Array;
   readonly view: DataView;
 }
@@ -38,7 +45,17 @@ export function mappedBytes(): number {
 }
 
 /** Where a page begins in its window. */
-export const offsetOf = (page: number): number => (page % WINDOW_PAGES) * PAGE_BYTES;
+export const offsetOf = (window: MapWindow, page: number): number => (page - window.firstPage) * PAGE_BYTES;
+
+function windowIndexOf(page: number): number {
+  if (page < MAX_WINDOW_PAGES) return 32 - Math.clz32(page / MIN_WINDOW_PAGES);
+  return DOUBLINGS + Math.floor(page / MAX_WINDOW_PAGES);
+}
+
+function firstPageOf(index: number): number {
+  if (index > DOUBLINGS) return (index - DOUBLINGS) * MAX_WINDOW_PAGES;
+  return index === 0 ? 0 : MIN_WINDOW_PAGES << (index - 1);
+}
 
 export class FileMap {
   readonly #address: number;
@@ -78,7 +95,7 @@ export class FileMap {
 
   /** @throws RangeError if the map has no such window, or is closed */
   windowOf(page: number): MapWindow {
-    const index = Math.floor(page / WINDOW_PAGES);
+    const index = windowIndexOf(page);
     return this.#windows[index] ?? this.#addWindow(index);
   }
 
@@ -87,7 +104,8 @@ export class FileMap {
     const copy = new Uint8Array(length);
     for (let done = 0; done < length; ) {
       const from = page + done / PAGE_BYTES;
-      const part = this.windowOf(from).bytes.subarray(offsetOf(from), offsetOf(from) + length - done);
+      const window = this.windowOf(from);
+      const part = window.bytes.subarray(offsetOf(window, from)).subarray(0, length - done);
       if (part.length === 0) throw new RangeError(`page ${from} is not mapped`);
       copy.set(part, done);
       done += part.length;
@@ -105,12 +123,12 @@ export class FileMap {
   }
 
   #addWindow(index: number): MapWindow {
-    const first = index * WINDOW_PAGES;
-    const pages = Math.min(WINDOW_PAGES, this.maxPages - first);
+    const first = firstPageOf(index);
+    const pages = Math.min(firstPageOf(index + 1), this.maxPages) - first;
     if (pages <= 0) throw new RangeError(`page ${first} is not mapped`);
     const { buffer } = addon.createBufferForAddress(this.#address + first * PAGE_BYTES, pages * PAGE_BYTES);
     totalWindowBytes += buffer.byteLength;
-    this.#windows[index] = { bytes: new Uint8Array(buffer), view: new DataView(buffer) };
+    this.#windows[index] = { firstPage: first, bytes: new Uint8Array(buffer), view: new DataView(buffer) };
     return this.#windows[index];
   }
 }

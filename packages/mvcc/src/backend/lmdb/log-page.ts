@@ -1,5 +1,7 @@
 /** A page of the B+tree of `log` in the file's map (`pages.ts`). Its keys are revisions. */
+import { EMPTY } from '../../bytes.ts';
 import { joinWords, REVISION_KEY_BYTES } from '../../format/revision.ts';
+import { consume } from '../../prefetch.ts';
 import { type MapWindow, offsetOf } from './file-map.ts';
 import {
   BRANCH,
@@ -16,13 +18,14 @@ import {
 
 /** A guess is mostly right or off by one, so this many neighbours are tried before bisecting. */
 const NEAR_PROBES = 2;
-const NO_WINDOW: MapWindow = { bytes: new Uint8Array(0), view: new DataView(new ArrayBuffer(0)) };
+const CACHE_LINE_BYTES = 64;
+const NO_VIEW = new DataView(EMPTY.buffer);
 
 /** Reusable. It never reads outside its page: an offset that leads there is damage. */
 export class LogPage {
   readonly #damaged: (page: number) => Error;
-  bytes = NO_WINDOW.bytes;
-  view = NO_WINDOW.view;
+  bytes: Uint8Array = EMPTY;
+  view: DataView = NO_VIEW;
   number = 0;
   /** Its offset in the window, as are those of its nodes. */
   start = 0;
@@ -38,8 +41,9 @@ export class LogPage {
     this.#damaged = damaged;
   }
 
-  open({ bytes, view }: MapWindow, number: number): void {
-    const start = offsetOf(number);
+  open(window: MapWindow, number: number): void {
+    const { bytes, view } = window;
+    const start = offsetOf(window, number);
     const kind = view.getUint8(start + PAGE_FLAGS_AT);
     this.bytes = bytes;
     this.view = view;
@@ -53,6 +57,13 @@ export class LogPage {
       this.count > 0 &&
       HEADER_BYTES + 2 * this.count <= PAGE_BYTES;
     if (!isSound) throw this.#damaged(number);
+  }
+
+  /** Nodes lie in falling order, which the processor does not foresee (`prefetch.ts`). */
+  prefetchNodes(): void {
+    let loaded = 0;
+    for (let at = 0; at < PAGE_BYTES; at += CACHE_LINE_BYTES) loaded ^= this.bytes[this.start + at]!;
+    consume(loaded);
   }
 
   /** Takes the bounds of a child of `parent`. */

@@ -88,6 +88,7 @@ export class LogTree implements MappedLog {
     const walk = (number: number, depth: number, isFirst: boolean): boolean => {
       const page = new LogPage(this.#damaged);
       this.#open(page, number, depth);
+      if (page.isLeaf) page.prefetchNodes();
       let first = isFirst ? page.floor(main, sub) : 0;
       if (isFirst && page.isLeaf && page.compare(page.node(first), main, sub) < 0) first++;
       for (let index = first; index < page.count; index++) {
@@ -127,11 +128,12 @@ export class LogTree implements MappedLog {
   #readLarge(page: number, valueBytes: number, into: Frame): Frame {
     const length = HEADER_BYTES + valueBytes;
     if (page + length / PAGE_BYTES > this.#pageCount) throw this.#damaged(page);
-    const { bytes, view } = this.#map.windowOf(page);
-    if (readPageNumber(view, offsetOf(page)) !== page) throw this.#damaged(page);
-    const isInWindow = offsetOf(page) + length <= bytes.length;
-    into.bytes = isInWindow ? bytes : this.#map.copy(page, length);
-    into.start = (isInWindow ? offsetOf(page) : 0) + HEADER_BYTES;
+    const window = this.#map.windowOf(page);
+    const start = offsetOf(window, page);
+    if (readPageNumber(window.view, start) !== page) throw this.#damaged(page);
+    const isInWindow = start + length <= window.bytes.length;
+    into.bytes = isInWindow ? window.bytes : this.#map.copy(page, length);
+    into.start = (isInWindow ? start : 0) + HEADER_BYTES;
     into.end = into.start + valueBytes;
     return into;
   }

@@ -1,5 +1,6 @@
 /** Process metrics. Those read from `/proc` exist only on Linux. */
 import { readdirSync, readFileSync, statSync } from 'node:fs';
+import { mappedBytes } from '@quorate/mvcc';
 import { probeDescriptors } from '../../node/descriptor-reserve.ts';
 import type { MetricsSink, MetricsSource } from './source.ts';
 
@@ -50,7 +51,7 @@ function collectRuntime(sink: MetricsSink, status: string): void {
   sink.value('quorate_heap_limit_bytes', heap.heap_size_limit);
   for (const { space_name: space, physical_space_size: bytes } of v8.getHeapSpaceStatistics())
     sink.value('quorate_heap_space_bytes', bytes, { space });
-  sink.value('quorate_external_memory_bytes', heap.external_memory);
+  sink.value('quorate_external_memory_bytes', heap.external_memory - mappedBytes());
   const anonymous = /^RssAnon:\s+(\d+) kB$/m.exec(status)?.[1];
   if (anonymous !== undefined) sink.value('quorate_anonymous_memory_bytes', Number(anonymous) * 1024);
   sink.value('quorate_event_loop_busy_seconds_total', performance.eventLoopUtilization().active / 1000);
