@@ -79,7 +79,12 @@ export class Flusher {
     this.#durable = readApplied(options.view.reader);
     this.appliedIndex = this.#durable.index;
     this.appliedTerm = this.#durable.term;
-    const context = { ...options, submit: this.#submit.bind(this), advance: () => this.advance() };
+    const context = {
+      ...options,
+      submit: this.#submit.bind(this),
+      hasRoomFor: this.#hasRoomFor.bind(this),
+      advance: () => this.advance(),
+    };
     this.#heads = new HeadFlush(context, options.replayed);
     this.#removal = new RemovalSchedule(context);
     this.#stall = new WriteStall(options.monotonicMs);
@@ -106,6 +111,12 @@ export class Flusher {
     const full = view.records.active.bytes + view.meta.bytes >= limits.memtableBytes;
     if (full && this.#sealedState !== null) throw new StoreBusyError('both memtables are full');
     if (this.#heads.isFull) throw new StoreBusyError('both layers of heads are full');
+  }
+
+  /** Not during a defragmentation, whose copy would grow too. */
+  #hasRoomFor(bytes: number): boolean {
+    const { view, mayGrow } = this.#options;
+    return !this.#defragmentRunning && (mayGrow?.(view.reader.stats().fileBytes, bytes) ?? true);
   }
 
   takePauseMs(): number {

@@ -84,3 +84,16 @@ test('nor twice in a minute', () => {
   harness.nowMs += 60_000;
   expect(entriesAfterReads(1)).toBe(150);
 });
+
+test.each<[string, (harness: Harness) => unknown]>([
+  ['the file has no room', (harness) => Object.assign(harness, { mayGrow: false })],
+  ['the file is being defragmented', ({ store }) => store.defragment(() => {})],
+])('nor while %s', (_, hinder) => {
+  const { harness, deleteFirst, entriesAfterReads } = sparseStore(10);
+  deleteFirst(40);
+  hinder(harness);
+  expect(entriesAfterReads(200)).toBe(240);
+  harness.mayGrow = true;
+  harness.nowMs += 60_000;
+  expect(entriesAfterReads(200)).toBe(160);
+});

@@ -171,14 +171,21 @@ export class HeadFlush {
   #merge(compactRevision: number): void {
     const isPurgeDue = this.#purgeAfter !== null && !this.#purgeAwaitsFlush && this.#manifest.merge === null;
     if (isPurgeDue) this.#purgeAfter = null;
-    const beginsPurge = isPurgeDue && planPurge(this.#manifest) !== null;
+    const beginsPurge = isPurgeDue && this.#canPurge();
     this.#merging = beginsPurge || hasMergeWork(this.#manifest, compactRevision);
     const maxKeys = this.#options.limits.mergeSliceKeys;
     if (!this.#merging) this.#settledAt = compactRevision;
     else
       this.#submit({ kind: 'merge', maxKeys, compactRevision, beginsPurge }, () => {
         this.#merging = false;
+        if (planPurge(this.#manifest) === null) this.#wastedKeys = 0;
       });
+  }
+
+  /** The new run needs room beside the old ones. Reads must not be what fills a disk. */
+  #canPurge(): boolean {
+    const inputs = planPurge(this.#manifest)?.inputs;
+    return inputs !== undefined && this.#options.hasRoomFor(inputs.reduce((sum, run) => sum + run.bytes, 0));
   }
 
   /** The manifest comes with the reply. The one on disk may already include heads that are still frozen. */

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { PutOperation, TxnOperation } from '../apply/operations.ts';
-import { costBytes, Quota } from './quota.ts';
+import { costBytes, hasSpareRoom, Quota } from './quota.ts';
 
 const put: PutOperation = {
   kind: 'put',
@@ -57,4 +57,13 @@ describe('quota', () => {
     expect(quota.fits(10, 100)).toBe(true);
     expect(quota.fits(10, 101)).toBe(false);
   });
+});
+
+test.each([
+  { quota: 2e9, freeDisk: 9e9, expected: true },
+  { quota: -1, freeDisk: null, expected: true },
+  { quota: 1.3e9, freeDisk: 9e9, expected: false },
+  { quota: 2e9, freeDisk: 0.6e9, expected: false },
+])('spare room for 100 MB more than 1 GB: %o', ({ quota, freeDisk, expected }) => {
+  expect(hasSpareRoom(quota, freeDisk, 1e9, 1e8)).toBe(expected);
 });

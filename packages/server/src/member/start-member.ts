@@ -33,6 +33,7 @@ import { MemberRemovedError } from './lifecycle.ts';
 import { Listeners } from './listeners.ts';
 import { Member } from './member.ts';
 import { limitsOf, type MemberConfig, type MemberIdentity, type World } from './member-config.ts';
+import { hasSpareRoom } from './quota.ts';
 import {
   bootstrap,
   checkLogMatchesStore,
@@ -109,6 +110,13 @@ export async function startMember(
       ...(failpoint === NO_FAILPOINTS ? {} : { failpoint }),
       mapSizeBytes: mapSizeFor(config.quotaBytes),
       memoryBytes: config.memoryBytes,
+      mayGrow: (fileBytes, addedBytes) =>
+        hasSpareRoom(
+          limitsOf(config).quotaBytes,
+          world.freeDiskBytes?.(folder.storeDirectory) ?? null,
+          fileBytes,
+          addedBytes,
+        ),
       ...(config.storeLimits === undefined ? {} : { limits: config.storeLimits }),
     });
     opened.push(() => store.close());
