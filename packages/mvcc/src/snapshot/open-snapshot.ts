@@ -18,6 +18,9 @@ import { FrameReader, FrameWriter } from '../writer/jobs.ts';
 import { CHUNK_HEADER_BYTES } from './chunks.ts';
 import type { MetaRow, SnapshotInfo, SnapshotRecord, StoreSnapshot } from './types.ts';
 
+/** The rest of a slice is for the caller, who hashes and sends what was read. */
+const READ_SHARE = 0.7;
+
 /** Protects an open snapshot's data from flushes and removal. */
 export interface SnapshotPin {
   readonly info: SnapshotInfo;
@@ -202,7 +205,7 @@ export class SnapshotReader implements SlicedWork<OpenSnapshot> {
   #visitRecords(maxBytes: number, visit: (record: SnapshotRecord) => void): boolean {
     this.#check();
     const { pin, monotonicMs, sliceMs } = this.#context;
-    const deadlineMs = monotonicMs() + sliceMs();
+    const deadlineMs = monotonicMs() + READ_SHARE * sliceMs();
     let bytes = 0;
     const outOfTime = (): boolean => monotonicMs() >= deadlineMs;
     const hasEnded = this.#records.scan(outOfTime, (main, sub, frame) => {

@@ -17,8 +17,8 @@ import {
 import type { SnapshotFile, SnapshotFiles } from './snapshot-files.ts';
 
 /** A rest may follow so much work. */
-const WORK_MS = 1.5;
-/** Busy writers keep four fifths of the time. See "Snapshots beside puts" in docs/performance/reads.md. */
+const WORK_MS = 1.2;
+/** Busy writers keep most of the time. See "Snapshots beside puts" in docs/performance/reads.md. */
 const MAX_REST_MS = 7;
 /** Writers that use a rest earn a longer one, and occasional ones cost little. */
 const REST_MS_PER_ENTRY = 3;
