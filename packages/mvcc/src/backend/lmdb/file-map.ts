@@ -67,6 +67,7 @@ export class FileMap {
    * Nobody may commit meanwhile.
    * @param maxBytes at most the size of the map that the file was opened with
    * @returns null if the map cannot be found for certain
+   * @internal
    */
   static of(file: LmdbFile, maxBytes: number): FileMap | null {
     try {
