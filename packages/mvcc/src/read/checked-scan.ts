@@ -3,6 +3,7 @@
  * scan would begin late or end early, and pass for complete.
  */
 import { type BackendReader, corruption, type RecordVisitor, type ScanRange } from '../backend/backend.ts';
+import { reusableFrame } from '../backend/reusable-frame.ts';
 import { compareBytes, EMPTY } from '../bytes.ts';
 import { isWellFormed } from '../format/log-record.ts';
 import { readMain, readSub, revisionKey } from '../format/revision.ts';
@@ -54,7 +55,7 @@ function scanFrom(reader: BackendReader, main: number, sub: number, visit: Recor
     mapped.scan(main, sub, visit);
     return;
   }
-  const frame = { bytes: EMPTY as Uint8Array, start: 0, end: 0, owner: null };
+  const frame = reusableFrame();
   reader.scanLog({ low: revisionKey(main, sub), high: null }, (keys, keyStart, values, valueBytes) => {
     frame.bytes = values;
     frame.end = valueBytes;

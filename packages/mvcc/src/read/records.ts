@@ -2,7 +2,7 @@
 
 import { assert, InvariantError } from '../assert.ts';
 import type { BackendReader, RecordFrame, RecordVisitor } from '../backend/backend.ts';
-import { EMPTY } from '../bytes.ts';
+import { reusableFrame } from '../backend/reusable-frame.ts';
 import { isWellFormed } from '../format/log-record.ts';
 import { REVISION_KEY_BYTES, writeRevisionKey } from '../format/revision.ts';
 import { LOG } from '../format/tables.ts';
@@ -18,7 +18,7 @@ const MAX_CACHED_SEGMENTS = 16;
 export class Records {
   reader: BackendReader;
   readonly #segments: RecordSegment[] = [new RecordSegment()];
-  readonly #peeked = { bytes: EMPTY as Uint8Array, start: 0, end: 0, owner: null };
+  readonly #peeked = reusableFrame();
   readonly #revisionKey = new Uint8Array(REVISION_KEY_BYTES);
   /** The segment being flushed. */
   sealed: RecordSegment | null = null;

@@ -1,4 +1,4 @@
-/** Copies records out of the memtable and LMDB's buffer, whose memory is freed or reused. */
+/** Copies records out of the memtable and LMDB's map or buffer, whose memory is freed or reused. */
 
 import type { RecordFrame } from '../backend/backend.ts';
 import { copyBytes, copyInto, EMPTY, freeBuffer } from '../bytes.ts';

@@ -4,9 +4,10 @@
  *
  * LMDB leaves a snapshot's pages alone only while a read transaction holds it. That is the owner's duty.
  */
-import { EMPTY } from '../../bytes.ts';
+
 import { REVISION_KEY_BYTES } from '../../format/revision.ts';
 import type { MappedLog, RecordFrame, RecordVisitor } from '../backend.ts';
+import { type ReusableFrame, reusableFrame } from '../reusable-frame.ts';
 import { type FileMap, offsetOf } from './file-map.ts';
 import { LogPage } from './log-page.ts';
 import {
@@ -24,16 +25,13 @@ import {
 const MAX_DEPTH = 32;
 const NO_ROOT = Number(NO_PAGE);
 
-const newFrame = () => ({ bytes: EMPTY as Uint8Array, start: 0, end: 0, owner: null });
-type Frame = ReturnType<typeof newFrame>;
-
 export class LogTree implements MappedLog {
   readonly #map: FileMap;
   readonly #damaged: (page: number) => Error;
   /** The pages of the last search, from the root down to `#depth`. */
   readonly #path: LogPage[];
   #depth = -1;
-  readonly #found = newFrame();
+  readonly #found = reusableFrame();
   #root: number | null = null;
   #pageCount = 0;
 
@@ -84,7 +82,7 @@ export class LogTree implements MappedLog {
   }
 
   scan(main: number, sub: number, visit: RecordVisitor): void {
-    const frame = newFrame();
+    const frame = reusableFrame();
     const walk = (number: number, depth: number, isFirst: boolean): boolean => {
       const page = new LogPage(this.#damaged);
       this.#open(page, number, depth);
@@ -112,7 +110,7 @@ export class LogTree implements MappedLog {
     page.open(this.#map.windowOf(number), number);
   }
 
-  #read(leaf: LogPage, node: number, into: Frame): Frame {
+  #read(leaf: LogPage, node: number, into: ReusableFrame): ReusableFrame {
     const start = keyStart(node) + REVISION_KEY_BYTES;
     const isLarge = (leaf.flags(node) & LARGE_VALUE) !== 0;
     const end = start + (isLarge ? EXTENT_BYTES : leaf.valueBytes(node));
@@ -125,7 +123,7 @@ export class LogTree implements MappedLog {
   }
 
   /** Such a value fills adjacent pages, of which only the first has a header. */
-  #readLarge(page: number, valueBytes: number, into: Frame): Frame {
+  #readLarge(page: number, valueBytes: number, into: ReusableFrame): ReusableFrame {
     const length = HEADER_BYTES + valueBytes;
     if (page + length / PAGE_BYTES > this.#pageCount) throw this.#damaged(page);
     const window = this.#map.windowOf(page);
