@@ -22,7 +22,6 @@ import { afterEach, beforeEach, describe, expect, onTestFinished, test } from 'v
 import { resolveConfig, type ServerConfig } from '../src/config/config.ts';
 import { findFlag } from '../src/config/flags.ts';
 import { parseValue, Settings } from '../src/config/settings.ts';
-import { yieldToEventLoop } from '../src/env.ts';
 import type { World } from '../src/member/member-config.ts';
 import { nodeWorld } from '../src/node/world.ts';
 import { type Server, startServer } from '../src/server.ts';
@@ -372,8 +371,12 @@ test('a busy member accepts many connections between two runs of its work', asyn
   const sockets = Array.from({ length: CONNECTIONS }, () => connect(port, '127.0.0.1').on('error', () => {}));
   let runs = 0;
   for (; accepted < CONNECTIONS; runs++) {
-    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 10);
-    await yieldToEventLoop(server.member.env);
+    // Inside the callback: what follows an `await` is not timed as work.
+    await new Promise((resolve) => {
+      server.member.env.afterPoll(() =>
+        resolve(Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 10)),
+      );
+    });
   }
   for (const socket of sockets) socket.destroy();
   expect(runs).toBeLessThan(CONNECTIONS);
