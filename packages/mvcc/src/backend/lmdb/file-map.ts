@@ -18,6 +18,14 @@ import { LAST_PAGE_AT, PAGE_BYTES, readCurrentMeta, readPageNumber } from './pag
 const MIN_WINDOW_PAGES = 1 << 12;
 const DOUBLINGS = 6;
 const MAX_WINDOW_PAGES = MIN_WINDOW_PAGES << DOUBLINGS;
+/**
+ * A start reads little, and should not wait for that collection. So the first reads beyond the first window
+ * get small ones, which together stay below what V8 tolerates.
+ */
+const SMALL_WINDOW_PAGES = 256;
+const MAX_SMALL_WINDOWS = 24;
+/** A value that crosses windows is copied, so they do not serve for good. */
+const MAX_SMALL_READS = 1 << 13;
 
 /** The binding exports these without typings. */
 interface Addon {
@@ -60,6 +68,9 @@ function firstPageOf(index: number): number {
 export class FileMap {
   readonly #address: number;
   readonly #windows: MapWindow[] = [];
+  /** By first page. */
+  readonly #smallWindows = new Map<number, MapWindow>();
+  #smallReads = 0;
   /** How many pages the windows can show. */
   maxPages: number;
 
@@ -97,7 +108,7 @@ export class FileMap {
   /** @throws RangeError if the map has no such window, or is closed */
   windowOf(page: number): MapWindow {
     const index = windowIndexOf(page);
-    return this.#windows[index] ?? this.#addWindow(index);
+    return this.#windows[index] ?? (index > 0 ? this.#smallWindowOf(page) : null) ?? this.#addWindow(index);
   }
 
   /** Copies `length` bytes from the start of `page`, across windows. */
@@ -117,20 +128,37 @@ export class FileMap {
   /** Call it before the file is closed. Every view becomes empty, so none can reach unmapped memory. */
   close(): void {
     this.maxPages = 0;
-    for (const { bytes } of Object.values(this.#windows.splice(0))) {
+    const windows = [...Object.values(this.#windows.splice(0)), ...this.#smallWindows.values()];
+    this.#smallWindows.clear();
+    for (const { bytes } of windows) {
       totalWindowBytes -= bytes.length;
       addon.detachBuffer(bytes.buffer);
     }
   }
 
+  /** Null once it is time for the large ones. */
+  #smallWindowOf(page: number): MapWindow | null {
+    if (this.#smallWindows.size === MAX_SMALL_WINDOWS || this.#smallReads++ >= MAX_SMALL_READS) return null;
+    const first = page - (page % SMALL_WINDOW_PAGES);
+    const window = this.#smallWindows.get(first) ?? this.#show(first, first + SMALL_WINDOW_PAGES);
+    this.#smallWindows.set(first, window);
+    return window;
+  }
+
   #addWindow(index: number): MapWindow {
-    const first = firstPageOf(index);
-    const pages = Math.min(firstPageOf(index + 1), this.maxPages) - first;
-    if (pages <= 0) throw new RangeError(`page ${first} is not mapped`);
-    const { buffer } = addon.createBufferForAddress(this.#address + first * PAGE_BYTES, pages * PAGE_BYTES);
-    totalWindowBytes += buffer.byteLength;
-    this.#windows[index] = { firstPage: first, bytes: new Uint8Array(buffer), view: new DataView(buffer) };
+    this.#windows[index] = this.#show(firstPageOf(index), firstPageOf(index + 1));
     return this.#windows[index];
+  }
+
+  #show(firstPage: number, endPage: number): MapWindow {
+    const pages = Math.min(endPage, this.maxPages) - firstPage;
+    if (pages <= 0) throw new RangeError(`page ${firstPage} is not mapped`);
+    const { buffer } = addon.createBufferForAddress(
+      this.#address + firstPage * PAGE_BYTES,
+      pages * PAGE_BYTES,
+    );
+    totalWindowBytes += buffer.byteLength;
+    return { firstPage, bytes: new Uint8Array(buffer), view: new DataView(buffer) };
   }
 }
 

@@ -140,6 +140,25 @@ test('a value that lies across windows is whole', () => {
   for (let main = 0; main < 10; main++) expect(find(reader, main) === latin1(valueAt(main))).toBe(true);
 });
 
+test('the first reads of a large file show V8 little of it, and later ones get large windows', () => {
+  const { backend, fill } = open();
+  const valueAt = (main: number) => Buffer.alloc(100_000, `value ${main}`);
+  fill(700, valueAt);
+  for (const mains of [Array.from({ length: 700 }, (_, main) => main), Array<number>(9_000).fill(699)]) {
+    const before = mappedBytes();
+    const reader = backend.openReader();
+    const mapped = reader.mappedLog!()!;
+    const early = mapped.find(699, 0)!.bytes;
+    expect(find(reader, 699)).toBe(latin1(valueAt(699)));
+    expect(mappedBytes() - before).toBeLessThan(20 * MIB);
+    for (const main of mains) mapped.find(main, 0);
+    expect(mapped.find(699, 0)!.bytes).toHaveLength(64 * MIB);
+    expect(find(reader, 699)).toBe(latin1(valueAt(699)));
+    reader.close();
+    expect([early.length, mappedBytes()]).toEqual([0, before]);
+  }
+});
+
 test.each([{ memoryBytes: MIB }, { mapSizeBytes: MIB }])(
   'a file that outgrows %o is left to the binding',
   (options) => {
