@@ -15,8 +15,14 @@ import { enableCompileCache, flushCompileCache, getCompileCacheDir } from 'node:
 import { homedir } from 'node:os';
 import { dirname, isAbsolute, join } from 'node:path';
 
-/** The diagnostics channel on which the program announces that its start-up code has run. */
+/** The diagnostics channel on which the program announces its `StartCoverage`, once it has started. */
 export const STARTED_CHANNEL = 'quorate:started';
+
+/**
+ * How much code a start has run. A cache from a member's first start lacks all of recovery, so a start that
+ * has run more replaces it.
+ */
+export const StartCoverage = { EMPTY_STORE: 0, RECOVERED: 1, RECOVERED_AND_APPLIED: 2 } as const;
 
 /** Call it before anything large is imported. Never throws. */
 export function keepCompiledCode(environment: NodeJS.ProcessEnv): void {

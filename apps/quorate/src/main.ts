@@ -23,7 +23,7 @@ import {
   UsageError,
   versionText,
 } from '@quorate/server';
-import { STARTED_CHANNEL } from './compiled-code.ts';
+import { STARTED_CHANNEL, StartCoverage } from './compiled-code.ts';
 import { endBySignal, exitAtOnce } from './exit.ts';
 import { handleLogSignals } from './log-signals.ts';
 import { governProcess } from './memory/govern-process.ts';
@@ -96,9 +96,10 @@ async function serve(config: ServerConfig): Promise<void> {
     exitAtOnce(config.forceNewCluster ? EXIT_FAILURE : exitStatusOf(error));
   }
   useServingFlags(youngGrowth);
+  const hadKeys = server.member.store.revision > 1;
   setTimeout(() => {
     // In this order: the governor changes a V8 flag, and a code cache is only valid for the same flags.
-    withStartFlags(youngGrowth, () => channel(STARTED_CHANNEL).publish(null));
+    withStartFlags(youngGrowth, () => channel(STARTED_CHANNEL).publish(coverageOf(server, hadKeys)));
     governProcess(config.memory.garbageBytes, youngGrowth, threads, server);
   }, SETTLE_MS).unref();
   server.whenJoined(() => announceReady(log));
@@ -107,6 +108,11 @@ async function serve(config: ServerConfig): Promise<void> {
   const error = await server.stopped;
   if (error !== null) exitAtOnce(exitStatusOf(error));
   if (signal.received !== null) endBySignal(signal.received);
+}
+
+function coverageOf({ member }: Server, hadKeys: boolean): number {
+  if (!hadKeys) return StartCoverage.EMPTY_STORE;
+  return member.activity.putBytes > 0 ? StartCoverage.RECOVERED_AND_APPLIED : StartCoverage.RECOVERED;
 }
 
 /** A service manager would restart a removed member for ever if that counted as a failure. */
