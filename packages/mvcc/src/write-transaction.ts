@@ -124,7 +124,9 @@ export class StoreTransaction implements WriteTransaction, WriteCounts {
     this.#append(key, entry, before, fields);
     this.puts++;
     this.putBytes += key.length + value.length;
-    if (!alive) this.createdKeys++;
+    if (alive) return;
+    this.createdKeys++;
+    this.#view.createRevision = this.revision;
   }
 
   deleteRange(range: KeyRange, deleted?: KeyRecord[]): number {

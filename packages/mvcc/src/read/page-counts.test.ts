@@ -31,12 +31,13 @@ function put(store: MvccStore, ...keys: readonly string[]): void {
   transaction.commit();
 }
 
-/** All keys have changed since `revision`. */
+/** All keys have changed since `revision`, and then one outside their range was created. */
 function overwrittenKeys(count: number) {
   const keys = numberedKeys(count);
   const { store, turns } = storeOfKeys(...keys);
   const { revision } = store;
   for (let at = 0; at < keys.length; at += 100) put(store, ...keys.slice(at, at + 100));
+  put(store, 'y');
   return { store, turns, revision };
 }
 
@@ -81,7 +82,7 @@ test('the next page of a list in the past need not count, also when the page bef
   const keys = numberedKeys(2_000);
   const { store, turns } = storeOfKeys(...keys);
   const { revision } = store;
-  put(store, ...keys);
+  put(store, ...keys, 'y');
 
   /** A page of 10, read as a server does that must know whether there are more. */
   const page = (from: string) =>
@@ -130,6 +131,29 @@ test('a count of the recent past takes back the changes since, instead of visiti
     store.range({ key: bytes('k'), end: bytes('l'), revision, limit: 1 }, done),
   );
   expect([result.count, turnCount]).toEqual([4_000, 0]);
+});
+
+test('a count of the past reads none of the updates that follow the last creation or deletion', () => {
+  const keys = numberedKeys(4_000);
+  const { store, turns } = storeOfKeys(...keys);
+  const counts = new Map([[store.revision, 4_000]]);
+  const updateAndCount = (): void => {
+    put(store, ...keys.slice(1));
+    for (const [revision, count] of counts) {
+      const { result, turnCount } = inTurns<RangeResult>(turns, (done) =>
+        store.range({ key: bytes('k'), end: bytes('l'), revision, limit: 0, countOnly: true }, done),
+      );
+      expect([result.count, turnCount === 0]).toEqual([count, revision >= store.revision - 2]);
+    }
+  };
+  put(store, 'k-new');
+  counts.set(store.revision, 4_001);
+  updateAndCount();
+  const transaction = store.begin(store.appliedIndex + 1, 1);
+  transaction.deleteRange({ key: bytes(keys[0]!), end: null });
+  transaction.commit();
+  counts.set(store.revision - 1, 4_001).set(store.revision, 4_000);
+  updateAndCount();
 });
 
 test('the last keys of a list are counted themselves, however early a page was read before', () => {

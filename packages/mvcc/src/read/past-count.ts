@@ -30,10 +30,12 @@ export function countPast(
   revision: number,
   earlier: Remainder | null,
 ): PastCount {
+  // Updates change no count.
+  const last = Math.min(view.revision, Math.max(view.createRevision, view.deleteRevision));
   const between = earlier === null ? Number.POSITIVE_INFINITY : view.heads.count(earlier.low, range.low);
   const current = between === 0 ? 0 : view.heads.count(range.low, range.high);
   if (earlier !== null && between <= current) return fromEarlierPage(view, range.low, revision, earlier);
-  return fromLog(view, range, revision, view.revision, current);
+  return fromLog(view, range, revision, last, current);
 }
 
 /** Subtracts the keys between the end of that page and `low`. */
@@ -51,20 +53,20 @@ function* fromEarlierPage(view: ReadView, low: Uint8Array, revision: number, ear
   return left;
 }
 
-/** Starts from the count at revision `now`, and takes back what was created and deleted after `revision`. */
+/** Starts from the count at revision `last`, and takes back what was created and deleted after `revision`. */
 function* fromLog(
   view: ReadView,
   { low, high }: ByteRange,
   revision: number,
-  now: number,
+  last: number,
   current: number,
 ): PastCount {
   const budget = current;
-  if (RECORD_COST * (now - revision) > budget) return -1;
+  if (RECORD_COST * (last - revision) > budget) return -1;
   let cost = 0;
   let isWorthIt = true;
   let count = current;
-  const log = new LogCursor(view.records, revision + 1, now);
+  const log = new LogCursor(view.records, revision + 1, last);
   const takeBack: RecordVisitor = (main, _sub, { bytes, start, end }) => {
     const { tombstone, keyValueStart } = log.header;
     readKeyValue(bytes, keyValueStart, end, parts);
@@ -74,7 +76,7 @@ function* fromLog(
         count += tombstone ? 1 : -1;
     }
     cost += RECORD_COST + (end - start) / BYTES_PER_COST;
-    const expectedCost = (cost * (now - revision)) / (main - revision);
+    const expectedCost = (cost * (last - revision)) / (main - revision);
     isWorthIt = cost <= SAMPLE_SHARE * budget || expectedCost <= budget;
     return isWorthIt;
   };

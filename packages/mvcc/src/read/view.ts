@@ -36,6 +36,8 @@ export class ReadView {
   compactRevision: number;
   /** No key has been deleted after this revision. */
   deleteRevision: number;
+  /** No key has been created after this one. */
+  createRevision: number;
   readonly rangeCache: RangeCache;
 
   constructor(reader: BackendReader, limits: StoreLimits) {
@@ -44,7 +46,7 @@ export class ReadView {
     this.heads = new Heads(reader, limits.headCacheBytes);
     this.meta = new MetaLayers(reader);
     this.records = new Records(reader, revision);
-    this.revision = this.deleteRevision = revision;
+    this.revision = this.deleteRevision = this.createRevision = revision;
     this.compactRevision = this.records.compactRevision = compactRevision;
     this.rangeCache = new RangeCache(limits.rangeCacheBytes, limits.encodedRangeKeys, revision);
   }
