@@ -42,10 +42,11 @@ import { DescriptorReserve } from './node/descriptor-reserve.ts';
 import { DiscoveryClient } from './node/discovery-client.ts';
 import { FREE_LIST_DISK_LIMITS, hasRoomForCopy, isDiskTight, wouldCopyFillDisk } from './node/disk-space.ts';
 import { warmPageCache } from './node/page-cache.ts';
-import { planThreads, thisMachine } from './node/thread-plan.ts';
+import { planThreads, type ThreadPlan, thisMachine } from './node/thread-plan.ts';
 import { isExpress } from './services/express-calls.ts';
 import { SnapshotFiles } from './services/maintenance/snapshot-files.ts';
 import { createServices, type Services } from './services/services.ts';
+import type { SpareWorkers } from './threads/spare-workers.ts';
 import type { ThreadPool } from './threads/thread-pool.ts';
 import type { TlsEndpoint } from './tls/endpoint.ts';
 import { listenOn, tryListening } from './tls/listen.ts';
@@ -95,16 +96,43 @@ const CUT_GRACE_MS = 200;
 export async function startServer(config: ServerConfig, world: World): Promise<Server> {
   for (const warning of config.warnings) world.env.log.log('warn', warning);
   const tls = await openServerTls(config.tls, world);
+  let planned: PlannedThreads | null = null;
   try {
-    return await serve(config, world, tls);
+    const walDirectory = walDirectoryOf(config.dataDir, config.walDir);
+    const isRestart = world.disk.exists(walDirectory) && hasLog(world.disk, walDirectory);
+    if (!isRestart) await checkPorts(config, world);
+    planned = await prepareThreads(config, world, isRestart);
+    return await serve(config, world, tls, planned);
   } catch (error) {
     tls.close();
+    await planned?.workers.release();
     throw error;
   }
 }
 
-async function serve(config: ServerConfig, world: World, tls: ServerTls): Promise<Server> {
-  await checkPortsAtFirstStart(config, world);
+interface PlannedThreads {
+  readonly plan: ThreadPlan;
+  readonly workers: SpareWorkers;
+}
+
+/** A new member has no clients yet that would wait for a thread. */
+async function prepareThreads(
+  config: ServerConfig,
+  { env }: World,
+  isRestart: boolean,
+): Promise<PlannedThreads | null> {
+  const plan = planThreads(config.transportThreads, env.log, thisMachine(config.memory.limitBytes));
+  if (plan === null) return null;
+  const { SpareWorkers } = await import('./threads/spare-workers.ts');
+  return { plan, workers: new SpareWorkers(isRestart || !plan.isOnDemand ? plan.count : 0) };
+}
+
+async function serve(
+  config: ServerConfig,
+  world: World,
+  tls: ServerTls,
+  planned: PlannedThreads | null,
+): Promise<Server> {
   const peers = peerWorld(config, world, tls.peer);
   const member = await startMember(memberConfig(config, peers), peers);
   // What is open so far; the newest closes first.
@@ -154,17 +182,16 @@ async function serve(config: ServerConfig, world: World, tls: ServerTls): Promis
       v2: await startV2(member, config, services.passwords, peers.peerTraffic),
     });
     opened.push(() => front.close(0));
-    const plan = planThreads(config.transportThreads, env.log, thisMachine(config.memory.limitBytes));
     const threads =
-      plan &&
+      planned &&
       new (await import('./threads/thread-pool.ts')).ThreadPool({
-        plan,
+        ...planned,
         member,
         config,
         requests: diagnostics.requests,
         http: front.handOver,
         tls: tls.client,
-        limits: transportLimits(config, plan.count),
+        limits: transportLimits(config, planned.plan.count),
       });
     const transport = createGrpcServer({
       handlers: diagnostics.requests.handlers,
@@ -219,9 +246,7 @@ function checkRunning(member: Member): void {
  * A first start writes its cluster into the log before it listens. If it failed only then, the next start
  * would ignore corrected `--initial-*` flags.
  */
-async function checkPortsAtFirstStart(config: ServerConfig, world: World): Promise<void> {
-  const walDirectory = walDirectoryOf(config.dataDir, config.walDir);
-  if (world.disk.exists(walDirectory) && hasLog(world.disk, walDirectory)) return;
+async function checkPorts(config: ServerConfig, world: World): Promise<void> {
   const lists = [config.listenClientUrls, config.listenClientHttpUrls, config.listenMetricsUrls];
   if (world.network === NO_PEERS && !config.peerListenerOptional) lists.push(config.listenPeerUrls);
   await tryListening(lists, config.reusePort);

@@ -192,6 +192,38 @@ test('on four cores the first connection starts no thread, and the others are sp
   expect((await metrics()).match(/^quorate_transport_thread_connections.* 2$/gm)).toHaveLength(2);
 });
 
+test('a restart loads its threads during recovery, and ends those that no client has needed', async () => {
+  vi.stubEnv('QUORATE_TEST_THREADS', undefined);
+  const flags = { 'transport-threads': '-1', 'data-dir': newPath() };
+  await (await start(flags)).server.stop();
+  const { port, workers } = await start(flags);
+  expect(workers).toHaveLength(2);
+  const ends = workers.map((worker) => once(worker, 'exit'));
+  const sockets = [connectTcp(port, '127.0.0.1'), connectTcp(port, '127.0.0.1')];
+  for (const socket of sockets) {
+    onTestFinished(() => void socket.destroy());
+    expect(await isServed(socket)).toBe(true);
+  }
+  await ends[1];
+  expect(workers.map(({ threadId }) => threadId > 0)).toEqual([true, false]);
+
+  const late = connectTcp(port, '127.0.0.1');
+  onTestFinished(() => void late.destroy());
+  expect(await isServed(late)).toBe(true);
+  expect(workers).toHaveLength(3);
+});
+
+test('neither a stop nor a failed start leaves a spare thread behind', async () => {
+  vi.stubEnv('QUORATE_TEST_THREADS', undefined);
+  const flags = { 'transport-threads': '-1', 'data-dir': newPath() };
+  await (await start(flags)).server.stop();
+  const { server, workers } = await start(flags);
+  await expect(start(flags)).rejects.toThrow('another process uses');
+  expect(workers.map(({ threadId }) => threadId > 0)).toEqual([true, true, false, false]);
+  await server.stop();
+  expect(workers.map(({ threadId }) => threadId)).toEqual([-1, -1, -1, -1]);
+});
+
 test('a thread that starts on demand knows what was revoked before', async () => {
   vi.stubEnv('QUORATE_TEST_THREADS', undefined);
   const [good, revoked] = [ca.issue('good'), ca.issue('revoked')];

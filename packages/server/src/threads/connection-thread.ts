@@ -2,7 +2,6 @@
 import { Socket, type SocketConstructorOpts } from 'node:net';
 import type { Transferable, Worker } from 'node:worker_threads';
 import { Channel, Dispatcher, type DispatcherOptions, InputBudget } from '@quorate/grpc-server/relay';
-import { startWorker } from '@quorate/mvcc';
 import type { Member } from '../member/member.ts';
 import type { Security } from '../tls/listen.ts';
 import type { Command, FromThread, Sample, ThreadData, ToThread } from './protocol.ts';
@@ -29,21 +28,16 @@ export class ConnectionThread {
   #isTerminating = false;
   #hasExited = false;
 
-  /** If the thread dies after it has started, the member ends. @throws Error if no thread can be created */
+  /** If the thread dies after it has started, the member ends. @param worker has had no message yet */
   constructor(
+    worker: Worker,
     member: Member,
     data: Omit<ThreadData, 'connections'>,
     dispatch: Omit<DispatcherOptions, 'channel'>,
   ) {
     this.#member = member;
-    // In a build, the worker is a separate entry point next to this module's chunk.
-    const file = import.meta.url.endsWith('.ts') ? './connection-worker.ts' : './connection-worker.js';
-    const workerData: ThreadData = { ...data, connections: this.#connections };
-    this.#worker = startWorker(new URL(file, import.meta.url), {
-      name: 'quorate-clients',
-      workerData,
-      resourceLimits: { maxYoungGenerationSizeMb: 12 },
-    });
+    this.#worker = worker;
+    worker.postMessage({ ...data, connections: this.#connections } satisfies ThreadData);
     this.#channel = new Channel(
       this.#worker,
       (callback) => member.turnEnd.afterPoll(callback),

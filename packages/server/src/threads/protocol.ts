@@ -9,7 +9,7 @@ import type { Labels } from '../http/metrics/source.ts';
 import type { CredentialsCopy } from '../tls/credentials.ts';
 import type { Security } from '../tls/listen.ts';
 
-/** A thread's `workerData`. */
+/** A thread's first message. */
 export interface ThreadData {
   readonly clusterId: bigint;
   readonly memberId: bigint;

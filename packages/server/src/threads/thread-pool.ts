@@ -17,6 +17,7 @@ import {
 import { Backlog, httpHandlers, InputBudget, methodsOf } from '@quorate/grpc-server/relay';
 import type { ServerConfig } from '../config/config.ts';
 import type { RequestMonitor } from '../diagnostics/request-monitor.ts';
+import type { Timer } from '../env.ts';
 import type { MetricsSink, MetricsSource } from '../http/metrics/source.ts';
 import type { Member } from '../member/member.ts';
 import type { ThreadPlan } from '../node/thread-plan.ts';
@@ -26,14 +27,18 @@ import { ConnectionThread } from './connection-thread.ts';
 import { KeyCacheWriter } from './key-cache.ts';
 import type { ToThread } from './protocol.ts';
 import { ReadPermits } from './read-permits.ts';
+import type { SpareWorkers } from './spare-workers.ts';
 import { PermitBoard } from './standing-permit.ts';
 
 const MIB = 1024 * 1024;
 /** Only the part that has been used takes memory. */
 const MAX_KEY_CACHE_BYTES = 64 * MIB;
+/** The clients of a restarted member are back by then. A spare worker takes 15 MiB. */
+const SPARE_MS = 10_000;
 
 export interface ThreadPoolOptions {
   readonly plan: ThreadPlan;
+  readonly workers: SpareWorkers;
   readonly member: Member;
   readonly config: ServerConfig;
   readonly requests: RequestMonitor;
@@ -51,15 +56,17 @@ export class ThreadPool implements ConnectionTaker, MetricsSource {
   readonly #permits: ReadPermits;
   readonly #permitBoard = new PermitBoard();
   readonly #serverQueueBytes: number;
+  readonly #spareTimer: Timer;
   #threads: ConnectionThread[] = [];
   #maxThreads: number;
   /** The connection that an on-demand pool has left to the main thread. */
   #kept: Socket | null = null;
 
   constructor(options: ThreadPoolOptions) {
-    const { member, config, requests, http, tls, plan } = options;
+    const { member, config, requests, http, tls, plan, workers } = options;
     this.#options = options;
     this.#maxThreads = plan.count;
+    this.#spareTimer = member.env.setTimer(SPARE_MS, () => void workers.release());
     this.#serverQueueBytes = options.limits.serverQueueBytes ?? defaultLimits.serverQueueBytes;
     this.#permits = new ReadPermits(member, newKeyCache(config), this.#permitBoard);
     this.#handlers = new Map([
@@ -103,7 +110,11 @@ export class ThreadPool implements ConnectionTaker, MetricsSource {
   }
 
   async terminate(): Promise<void> {
-    await Promise.all(this.#threads.map((thread) => thread.terminate()));
+    this.#spareTimer.cancel();
+    await Promise.all([
+      this.#options.workers.release(),
+      ...this.#threads.map((thread) => thread.terminate()),
+    ]);
   }
 
   /** A lower bound of the transport's `excessResponseBytes` that does not wait for the threads. */
@@ -158,8 +169,9 @@ export class ThreadPool implements ConnectionTaker, MetricsSource {
   }
 
   #startThread(): ConnectionThread {
-    const { member, config, requests, http, tls, limits } = this.#options;
+    const { member, config, requests, http, tls, limits, workers } = this.#options;
     const thread = new ConnectionThread(
+      workers.take(),
       member,
       {
         clusterId: member.clusterId,
