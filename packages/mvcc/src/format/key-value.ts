@@ -87,17 +87,19 @@ export class KeyValueParts {
   lease = 0n;
 }
 
-/** Decodes a trusted `KeyValue` into a reusable object. */
+/**
+ * Decodes a trusted `KeyValue` into a reusable object. Even a damaged one is not read beyond `end`: `source`
+ * may be the file's map, where that would lead to other records, or past the file and end the process.
+ */
 export function readKeyValue(source: Uint8Array, start: number, end: number, into: KeyValueParts): void {
   into.keyStart = into.keyEnd = into.valueStart = into.valueEnd = start;
   into.createRevision = into.modRevision = into.version = 0;
   into.lease = 0n;
   let at = start;
-  while (at < end) {
+  while (at + 1 < end) {
     const tag = source[at++]!;
     if (tag === 0x0a || tag === 0x2a) {
-      const length = readVarint(source, at);
-      // `source` may be the file's map, where a damaged length would lead to other records or past the end.
+      const length = readVarint(source, at, end);
       at = Math.min(varintEnd + length, end);
       if (tag === 0x0a) {
         into.keyStart = varintEnd;
@@ -107,10 +109,10 @@ export function readKeyValue(source: Uint8Array, start: number, end: number, int
         into.valueEnd = at;
       }
     } else if (tag === 0x30) {
-      into.lease = readVarint64(source, at);
+      into.lease = readVarint64(source, at, end);
       at = varintEnd;
     } else {
-      const value = readVarint(source, at);
+      const value = readVarint(source, at, end);
       at = varintEnd;
       if (tag === 0x10) into.createRevision = value;
       else if (tag === 0x18) into.modRevision = value;

@@ -148,9 +148,11 @@ export function readRecordHeader(source: Uint8Array, start: number, into: Record
 
 /** Whether `source[start, end)` is framed as a record. Damage inside a key or a value goes unnoticed. */
 export function isWellFormed(source: Uint8Array, start: number, end: number): boolean {
+  if (start >= end) return false;
   const flags = source[start]!;
   let at = start + FIXED_BYTES;
   if (flags & HAS_PREVIOUS) at += flags & HAS_JUMP ? 2 * POINTER_BYTES : POINTER_BYTES;
   if (flags & TOMBSTONE) at += 2;
-  return at < end && source[at] === 0x12 && readVarint(source, at + 1) === end - varintEnd;
+  if (at + 1 >= end || source[at] !== 0x12) return false;
+  return readVarint(source, at + 1, end) === end - varintEnd && varintEnd < end;
 }

@@ -51,13 +51,15 @@ export function writeVarint64(target: Uint8Array, offset: number, value: bigint)
 /** Where the last `readVarint` ended: returning a pair would allocate on the hottest path. */
 export let varintEnd = 0;
 
-/** Reads a safe integer. */
-export function readVarint(source: Uint8Array, offset: number): number {
+const NO_END = -1;
+
+/** Reads a safe integer. @param end lies after `offset`, and cuts off a number that would pass it */
+export function readVarint(source: Uint8Array, offset: number, end = NO_END): number {
   let at = offset;
   let byte = source[at++]!;
   let value = byte & 0x7f;
   let scale = 128;
-  while (byte & 0x80) {
+  while (byte & 0x80 && at !== end) {
     byte = source[at++]!;
     value += (byte & 0x7f) * scale;
     scale *= 128;
@@ -66,16 +68,17 @@ export function readVarint(source: Uint8Array, offset: number): number {
   return value;
 }
 
-export function readVarint64(source: Uint8Array, offset: number): bigint {
-  let end = offset;
-  while (source[end]! & 0x80) end++;
+/** @param end as for `readVarint` */
+export function readVarint64(source: Uint8Array, offset: number, end = NO_END): bigint {
+  let last = offset;
+  while (source[last]! & 0x80 && last + 1 !== end) last++;
   let high = 0;
   let low = 0;
-  for (let at = end; at >= offset; at--) {
+  for (let at = last; at >= offset; at--) {
     high = (high << 7) | (low >>> 25);
     low = (low << 7) | (source[at]! & 0x7f);
   }
-  varintEnd = end + 1;
+  varintEnd = last + 1;
   halves.setInt32(0, high);
   halves.setInt32(4, low);
   return halves.getBigInt64(0);
