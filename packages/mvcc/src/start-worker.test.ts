@@ -24,6 +24,7 @@ test("it inherits the preloads of Yarn's Plug'n'Play", () => {
   expect(inheritedOptions(`--require ${JSON.stringify(script)} --experimental-loader ${loader}`, [])).toEqual(
     ['--require', script, '--experimental-loader', loader],
   );
+  expect(inheritedOptions('', ['-r', './.pnp.cjs'])).toEqual(['-r', './.pnp.cjs']);
 });
 
 test('a thread starts after the working folder has been deleted', () => {

@@ -9,7 +9,7 @@ const INHERITED = [
   // How modules are found and read.
   /^(-C|--conditions|--preserve-symlinks|--experimental-(strip|transform)-types)\b/,
   // Yarn's Plug'n'Play finds packages by means of preloads.
-  /^--(require|experimental-loader)\b.*\.pnp\.(cjs|loader\.mjs)$/,
+  /^(-r|--require|--experimental-loader)\b.*\.pnp\.(cjs|loader\.mjs)$/,
   // Without these, the thread would be outside the permission model.
   /^--(permission|experimental-permission|allow-(fs|addons|worker|net))\b/,
   // Diagnostics.

@@ -4,9 +4,11 @@
  *
  * An app does not listen itself: `@quorate/grpc-server` hands it the connections that are not gRPC.
  */
+
 import type { IncomingMessage, Server, ServerResponse } from 'node:http';
 import type { Duplex } from 'node:stream';
 import { commonNameOf } from '@quorate/grpc-server';
+import { mappedBytes } from '@quorate/mvcc';
 import { etcdApi } from '@quorate/proto';
 import { type FastifyInstance, type FastifyReply, type FastifyRequest, fastify } from 'fastify';
 import { yieldToEventLoop } from '../env.ts';
@@ -367,10 +369,11 @@ class HttpRoutes {
   /** The subset of Go's expvar output that applies here. */
   #variables(): string {
     const { member } = this.#options;
+    const memory = process.memoryUsage();
     return JSON.stringify({
       // Arguments may hold passwords, and this page needs no login.
       cmdline: [process.argv0],
-      memstats: process.memoryUsage(),
+      memstats: { ...memory, external: memory.external - mappedBytes() },
       file_descriptor_limit: fdLimit() ?? 0,
       'raft.status': {
         id: member.memberId.toString(16),
