@@ -104,3 +104,22 @@ test.each([10, 8_000, 20_000, 300_000])('releasing a record of %i bytes frees on
   flush();
   expect(isFreed()).toBe(bytes >= 20_000);
 });
+
+test('past keys without their large values take one turn, if the records need no copy', () => {
+  const turns: (() => void)[] = [];
+  const store = openStore({
+    storage: { backend: memoryBackend() },
+    monotonicMs: () => 0,
+    afterPoll: (callback) => turns.push(callback),
+    limits: { sliceMs: 0, memtableBytes: 1 << 30, flushBytes: 1 << 30 },
+  });
+  for (let index = 1; index <= 3; index++) {
+    const transaction = store.begin(index, 1);
+    for (let i = 0; i < 30; i++) transaction.put(Buffer.from(`k${i}`), new Uint8Array(200_000), 0n);
+    transaction.commit();
+  }
+  const versions: number[] = [];
+  const past = { key: Buffer.from('k'), end: Buffer.from('l'), revision: 3, limit: 0, keysOnly: true };
+  store.range(past, (_error, result) => versions.push(...result!.records.map(({ version }) => version)));
+  expect(versions).toEqual(Array(30).fill(2));
+});

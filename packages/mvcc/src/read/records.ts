@@ -14,6 +14,8 @@ import { checkedScan, damageNear } from './checked-scan.ts';
  * records, and lengthens the search for an older one.
  */
 const MAX_CACHED_SEGMENTS = 16;
+/** The fields around a value lie in its first and its last page. */
+const SKIMMED_BYTES = 8 << 10;
 
 export class Records {
   reader: BackendReader;
@@ -25,7 +27,7 @@ export class Records {
   /** Greatest main revision whose records are all in `log`. */
   flushedMain: number;
   compactRevision = -1;
-  /** The records that `peek` has found, and their size. A scan resets them to measure its work. */
+  /** The records that were found, and their bytes that were read. A scan resets them to measure its work. */
   peekedCount = 0;
   peekedBytes = 0;
 
@@ -88,6 +90,16 @@ export class Records {
     if (frame === null) return null;
     this.peekedCount++;
     this.peekedBytes += frame.end - frame.start;
+    return frame;
+  }
+
+  /** Like `peek`, for a caller that leaves the value alone. That then costs nothing, unless it was copied. */
+  skim(main: number, sub: number): RecordFrame | null {
+    const frame = this.#find(main, sub);
+    if (frame === null) return null;
+    const bytes = frame.end - frame.start;
+    this.peekedCount++;
+    this.peekedBytes += frame === this.#peeked ? bytes : Math.min(bytes, SKIMMED_BYTES);
     return frame;
   }
 

@@ -90,8 +90,9 @@ export class ReadView {
   }
 
   #liveRecord(at: { main: number; sub: number } | null, isValueWanted: boolean): StoredRecord | null {
-    const frame = at === null ? null : this.records.peek(at.main, at.sub);
-    if (at === null || frame === null) return null;
+    if (at === null) return null;
+    const frame = isValueWanted ? this.records.peek(at.main, at.sub) : this.records.skim(at.main, at.sub);
+    if (frame === null) return null;
     const record = isValueWanted ? recordFromFrame(frame, at.sub) : lazyRecord(frame, at.sub, this.records);
     return record.tombstone ? null : record;
   }
@@ -136,7 +137,7 @@ export class ReadView {
     let main = fromMain;
     let sub = fromSub;
     while (main > revision) {
-      const frame = this.records.peek(main, sub);
+      const frame = this.records.skim(main, sub);
       if (frame === null) return null;
       readRecordHeader(frame.bytes, frame.start, header);
       if (header.previousMain === 0) return null;

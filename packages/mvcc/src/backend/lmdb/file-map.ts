@@ -18,6 +18,8 @@ import { LAST_PAGE_AT, PAGE_BYTES, readCurrentMeta, readPageNumber } from './pag
 const MIN_WINDOW_PAGES = 1 << 12;
 const DOUBLINGS = 6;
 const MAX_WINDOW_PAGES = MIN_WINDOW_PAGES << DOUBLINGS;
+/** Into the next window, so that a value of up to 2 MiB lies whole in the one where it begins. */
+const OVERLAP_PAGES = 512;
 /**
  * A start reads little, and should not wait for that collection. So the first reads beyond the first window
  * get small ones, which together stay below what V8 tolerates.
@@ -146,7 +148,7 @@ export class FileMap {
   }
 
   #addWindow(index: number): MapWindow {
-    this.#windows[index] = this.#show(firstPageOf(index), firstPageOf(index + 1));
+    this.#windows[index] = this.#show(firstPageOf(index), firstPageOf(index + 1) + OVERLAP_PAGES);
     return this.#windows[index];
   }
 

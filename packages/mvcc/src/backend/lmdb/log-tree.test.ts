@@ -140,6 +140,15 @@ test('a value that lies across windows is whole', () => {
   for (let main = 0; main < 10; main++) expect(find(reader, main) === latin1(valueAt(main))).toBe(true);
 });
 
+test('large windows lend a value of the usual limit without a copy, wherever it lies', () => {
+  const { reader, fill } = open();
+  fill(50, () => Buffer.alloc(1.5 * MIB));
+  const lentBytes = () =>
+    Array.from({ length: 50 }, (_, main) => reader.mappedLog!()!.find(main, 0)!.bytes.length);
+  lentBytes();
+  expect(Math.min(...lentBytes())).toBeGreaterThan(16 * MIB);
+});
+
 test('the first reads of a large file show V8 little of it, and later ones get large windows', () => {
   const { backend, fill } = open();
   const valueAt = (main: number) => Buffer.alloc(100_000, `value ${main}`);
@@ -152,7 +161,7 @@ test('the first reads of a large file show V8 little of it, and later ones get l
     expect(find(reader, 699)).toBe(latin1(valueAt(699)));
     expect(mappedBytes() - before).toBeLessThan(20 * MIB);
     for (const main of mains) mapped.find(main, 0);
-    expect(mapped.find(699, 0)!.bytes).toHaveLength(64 * MIB);
+    expect(mapped.find(699, 0)!.bytes).toHaveLength(66 * MIB);
     expect(find(reader, 699)).toBe(latin1(valueAt(699)));
     reader.close();
     expect([early.length, mappedBytes()]).toEqual([0, before]);
