@@ -58,8 +58,7 @@ export class ThreadHeaps {
 export function submitHeap(servesClients: boolean): void {
   const table = getEnvironmentData(TABLE_KEY) as Table;
   const row = Atomics.add(table.rows, 0, 1);
-  // So that the first tick collects the garbage of the thread's start.
-  let compactions = -1;
+  let compactions = Atomics.load(table.compactions, 0);
   function compactIfAsked(): void {
     const asked = Atomics.load(table.compactions, 0);
     if (asked === compactions || Atomics.exchange(table.lock, 0, 1) === 1) return;
