@@ -104,7 +104,7 @@ importers:
         specifier: workspace:*
         version: link:../../packages/server
       lmdb:
-        specifier: 3.5.9
+        specifier: ^3.5.9
         version: 3.5.9
     devDependencies:
       '@grpc/grpc-js':

@@ -7,7 +7,6 @@
  */
 import type { RolldownOptions } from 'rolldown';
 import { OUT_FOLDER } from '../../tsup.base.ts';
-import { lmdbPlugin } from './build/lmdb-plugin.ts';
 import { privateMembersPlugin } from './build/private-members.ts';
 import { governedPlugin, programPlugin } from './build/program-plugin.ts';
 
@@ -18,7 +17,7 @@ const SCRIPTS = {
   'mvcc/receiver-worker': '../../packages/mvcc/src/snapshot/receiver-worker.ts',
   'server/connection-worker': '../../packages/server/src/threads/connection-worker.ts',
 };
-const NATIVE = ['@node-rs/crc32', 'koffi'];
+const NATIVE = ['lmdb', '@node-rs/crc32', 'koffi'];
 
 const plugin = programPlugin('LICENCES.txt');
 
@@ -34,7 +33,6 @@ export default Object.entries(SCRIPTS).map(
     preserveEntrySignatures: false,
     plugins: [
       privateMembersPlugin,
-      lmdbPlugin(),
       plugin,
       name === 'mvcc/writer-worker' && governedPlugin(source, { servesClients: false }),
       name === 'server/connection-worker' && governedPlugin(source, { servesClients: true }),

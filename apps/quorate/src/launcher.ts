@@ -16,6 +16,8 @@ for (const signal of process.pid === 1 ? (['SIGTERM', 'SIGINT'] as const) : []) 
 process.env.UV_THREADPOOL_SIZE ??= '8';
 // The checksum addon's allocator would take a huge page, 2 MiB, for the few bytes that it needs.
 process.env.MIMALLOC_ALLOW_THP ??= '0';
+// lmdb would load a MessagePack addon into each thread, although the store only holds bytes.
+process.env.MSGPACKR_NATIVE_ACCELERATION_DISABLED ??= 'true';
 // This thread's heap is set up. Left in place, the flags would override the `resourceLimits` of workers.
 setFlagsFromString('--min-semi-space-size=0 --max-semi-space-size=0');
 
