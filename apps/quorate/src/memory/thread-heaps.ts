@@ -4,7 +4,7 @@
  *
  * The threads share a table, and look at it once a second. A `BroadcastChannel` would cost each 2.5 MiB.
  */
-import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads';
+import { getEnvironmentData, parentPort, setEnvironmentData } from 'node:worker_threads';
 import { compactHeap, heapFootprintBytes, tickWithUtilization } from './own-heap.ts';
 
 const TABLE_KEY = 'quorate:heaps';
@@ -56,6 +56,12 @@ export class ThreadHeaps {
  * @param servesClients whether its busy time is a sign of load. A wait for the disk is not.
  */
 export function submitHeap(servesClients: boolean): void {
+  // Until its first message, such a thread is a spare. If it were terminated, its row or lock would stay.
+  if (servesClients) parentPort!.once('message', () => takeRow(true));
+  else takeRow(false);
+}
+
+function takeRow(servesClients: boolean): void {
   const table = getEnvironmentData(TABLE_KEY) as Table;
   const row = Atomics.add(table.rows, 0, 1);
   let compactions = Atomics.load(table.compactions, 0);
