@@ -99,7 +99,9 @@ export class Records {
     if (frame === null) return null;
     const bytes = frame.end - frame.start;
     this.peekedCount++;
-    this.peekedBytes += frame === this.#peeked ? bytes : Math.min(bytes, SKIMMED_BYTES);
+    // A copy ends with its record, whereas the file's map goes on.
+    const isCopy = frame.owner === null && frame.end === frame.bytes.length;
+    this.peekedBytes += isCopy ? bytes : Math.min(bytes, SKIMMED_BYTES);
     return frame;
   }
 
