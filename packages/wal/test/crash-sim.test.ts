@@ -24,7 +24,8 @@ import {
 } from './log-model.ts';
 
 const SCALE = Number(process.env.QUORATE_TEST_SCALE ?? '1');
-const HISTORIES = Math.ceil(30 * SCALE);
+/** Fewer than six do not meet every kind of fault. */
+const HISTORIES = Math.max(6, Math.ceil(30 * SCALE));
 const metadata = Buffer.from('cluster 1 member 2');
 
 interface Totals {
