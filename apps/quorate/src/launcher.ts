@@ -18,8 +18,9 @@ process.env.UV_THREADPOOL_SIZE ??= '8';
 process.env.MIMALLOC_ALLOW_THP ??= '0';
 // lmdb would load a MessagePack addon into each thread, although the store only holds bytes.
 process.env.MSGPACKR_NATIVE_ACCELERATION_DISABLED ??= 'true';
-// This thread's heap is set up. Left in place, the flags would override the `resourceLimits` of workers.
-setFlagsFromString('--min-semi-space-size=0 --max-semi-space-size=0');
+// This thread's heap is set up. Left in place, the maximum would override the `resourceLimits` of workers.
+// With the minimum, connection threads start at their full size, and need no growth (`young-growth.ts`).
+setFlagsFromString('--min-semi-space-size=2 --max-semi-space-size=0');
 
 keepCompiledCode(process.env);
 const file = fileURLToPath(new URL('./main.cjs', import.meta.url));

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { YoungGrowth } from '../src/memory/young-growth.ts';
 
 test.each([
-  [3, '1'],
+  [6, '1'],
   [24, '121'],
 ])('beside a worker with a young generation of %i MB, the factors are %s', async (size, expected) => {
   let factors = '';

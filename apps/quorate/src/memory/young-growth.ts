@@ -4,7 +4,8 @@
  */
 import type { ResourceLimits } from 'node:worker_threads';
 
-const SMALL_YOUNG_MB = 3;
+/** V8 takes a third of it for a semi-space, and those of workers start at 2 MiB (`launcher.ts`). */
+const SMALL_YOUNG_MB = 6;
 
 export class YoungGrowth {
   readonly #setFlag: (flag: string) => void;

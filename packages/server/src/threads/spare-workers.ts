@@ -45,6 +45,6 @@ function startConnectionWorker(): Worker {
   const file = import.meta.url.endsWith('.ts') ? './connection-worker.ts' : './connection-worker.js';
   return startWorker(new URL(file, import.meta.url), {
     name: 'quorate-clients',
-    resourceLimits: { maxYoungGenerationSizeMb: 12 },
+    resourceLimits: { maxYoungGenerationSizeMb: 6 },
   });
 }
