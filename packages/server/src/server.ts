@@ -124,7 +124,7 @@ async function prepareThreads(
   const plan = planThreads(config.transportThreads, env.log, thisMachine(config.memory.limitBytes));
   if (plan === null) return null;
   const { SpareWorkers } = await import('./threads/spare-workers.ts');
-  return { plan, workers: new SpareWorkers(isRestart || !plan.isOnDemand ? plan.count : 0) };
+  return { plan, workers: new SpareWorkers(isRestart || !plan.isOnDemand ? plan.baseCount : 0) };
 }
 
 async function serve(

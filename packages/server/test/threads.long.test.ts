@@ -2,13 +2,15 @@
 import { execFileSync } from 'node:child_process';
 import { channel } from 'node:diagnostics_channel';
 import { once } from 'node:events';
-import { connect as connectTcp } from 'node:net';
+import { readSync } from 'node:fs';
+import { connect as connectTcp, type Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import type { Worker } from 'node:worker_threads';
 import { connect } from '@quorate/client';
 import { findProgram, startQuorate, type TestCertificate } from '@quorate/testing';
 import { expect, onTestFinished, test, vi } from 'vitest';
+import { CROWD } from '../src/threads/thread-load.ts';
 import { ask, call, portOf } from './support/http-server.ts';
 import {
   ca,
@@ -25,7 +27,7 @@ import {
   serve,
 } from './tls/support.ts';
 
-vi.mock('node:os', async (original) => ({ ...(await original<object>()), availableParallelism: () => 4 }));
+vi.mock('node:os', async (original) => ({ ...(await original<object>()), availableParallelism: () => 8 }));
 
 async function start(flags: Flags = {}) {
   const workers: Worker[] = [];
@@ -178,7 +180,31 @@ test('a thread that dies ends the member', async () => {
   expect((await server.stopped)?.message).toContain('a connection thread failed');
 });
 
-test('on four cores the first connection starts no thread, and the others are spread over two', async () => {
+/** Sends an empty SETTINGS frame, and tells whether anything has arrived after blocking for a second. */
+function isAnsweredWhileBlocked(socket: Socket): boolean {
+  socket.write(Uint8Array.of(0, 0, 0, 4, 0, 0, 0, 0, 0));
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1_000);
+  try {
+    return readSync((socket as Socket & { _handle: { fd: number } })._handle.fd, Buffer.alloc(1024)) > 0;
+  } catch (error) {
+    expect(error).toMatchObject({ code: 'EAGAIN' });
+    return false;
+  }
+}
+
+test('a thread falls silent while the main thread hangs, so that clients leave; then it goes on', async () => {
+  const { port } = await start();
+  const socket = connectTcp(port, '127.0.0.1');
+  onTestFinished(() => void socket.destroy());
+  socket.write('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n');
+  await once(socket, 'data');
+  let answers = 0;
+  while (answers < 20 && isAnsweredWhileBlocked(socket)) answers++;
+  expect(answers).toBeLessThan(20);
+  await once(socket, 'data');
+});
+
+test('by default the first connection starts no thread, and the others are spread over two', async () => {
   vi.stubEnv('QUORATE_TEST_THREADS', undefined);
   const { port, workers, metrics } = await start({ 'transport-threads': '-1' });
   const counts: number[] = [];
@@ -210,6 +236,37 @@ test('a restart loads its threads during recovery, and ends those that no client
   const late = connectTcp(port, '127.0.0.1');
   onTestFinished(() => void late.destroy());
   expect(await isServed(late)).toBe(true);
+  expect(workers).toHaveLength(3);
+});
+
+async function openConnections(port: number, count: number): Promise<void> {
+  for (let index = 0; index < count; index++) {
+    const socket = connectTcp(port, '127.0.0.1');
+    onTestFinished(() => void socket.destroy());
+    expect(await isServed(socket)).toBe(true);
+  }
+}
+
+/** A starved machine would make any thread look busy. */
+function pretendBusyShare(worker: Worker, share: number): void {
+  let seconds = 0;
+  vi.spyOn(worker.performance, 'eventLoopUtilization').mockImplementation(() => {
+    const ms = 1_000 * ++seconds;
+    return { active: share * ms, idle: (1 - share) * ms, utilization: share };
+  });
+}
+
+test.each([
+  { shares: [0.9, 0.1], quietConnections: 2 * CROWD - 2 },
+  { shares: [0.9, 0.9], quietConnections: 0 },
+])('a third thread starts when both others are crowded or busy: %j', async ({ shares, quietConnections }) => {
+  vi.stubEnv('QUORATE_TEST_THREADS', undefined);
+  const { port, workers } = await start({ 'transport-threads': '-1' });
+  await openConnections(port, 3);
+  for (const [index, worker] of workers.entries()) pretendBusyShare(worker, shares[index]!);
+  await openConnections(port, quietConnections);
+  expect(workers).toHaveLength(2);
+  await openConnections(port, 1);
   expect(workers).toHaveLength(3);
 });
 

@@ -14,7 +14,11 @@ test('the automatic setting starts at four cores', () => {
 
 test('a number holds whatever the cores, and is ignored aloud where sockets cannot move', () => {
   expect(planThreads(0, log, { ...MACHINE, cores: 8 })).toBeNull();
-  expect(planThreads(3, log, { ...MACHINE, cores: 1 })).toEqual({ count: 3, isOnDemand: false });
+  expect(planThreads(3, log, { ...MACHINE, cores: 1 })).toEqual({
+    count: 3,
+    baseCount: 3,
+    isOnDemand: false,
+  });
   expect(planThreads('auto', log, { ...MACHINE, cores: 8, transfersSockets: false })).toBeNull();
   expect(log.log).not.toHaveBeenCalled();
   expect(planThreads(3, log, { ...MACHINE, cores: 8, transfersSockets: false })).toBeNull();

@@ -5,6 +5,8 @@ import type { Logger } from '../env.ts';
 
 export interface ThreadPlan {
   readonly count: number;
+  /** Further ones start only once all others have a high load. */
+  readonly baseCount: number;
   /** Threads start as connections arrive, and one connection stays on the main thread. */
   readonly isOnDemand: boolean;
 }
@@ -35,12 +37,13 @@ export function planThreads(setting: number | 'auto', log: Logger, machine: Mach
   if (wanted === 'auto') {
     const affordable = Math.floor(memoryLimitBytes / MEMORY_LIMIT_BYTES_PER_THREAD);
     const count = Math.min(cores - RESERVED_CORES, affordable, MAX_AUTOMATIC_THREADS);
-    return transfersSockets && count >= MIN_AUTOMATIC_THREADS ? { count, isOnDemand: true } : null;
+    if (!transfersSockets || count < MIN_AUTOMATIC_THREADS) return null;
+    return { count, baseCount: MIN_AUTOMATIC_THREADS, isOnDemand: true };
   }
   if (wanted > 0 && !transfersSockets) {
     log.log('warn', '--transport-threads is ignored: this Node cannot move sockets between threads');
   }
-  return wanted > 0 && transfersSockets ? { count: wanted, isOnDemand: false } : null;
+  return wanted > 0 && transfersSockets ? { count: wanted, baseCount: wanted, isOnDemand: false } : null;
 }
 
 export function thisMachine(memoryLimitBytes: number): Machine {

@@ -5,6 +5,7 @@ import { Channel, Dispatcher, type DispatcherOptions, InputBudget } from '@quora
 import type { Member } from '../member/member.ts';
 import type { Security } from '../tls/listen.ts';
 import type { Command, FromThread, Sample, ThreadData, ToThread } from './protocol.ts';
+import { ThreadLoad } from './thread-load.ts';
 
 /** How long a thread that does not respond may delay a scrape or a shutdown. So may a slow HTTP client. */
 const PATIENCE_MS = 2_000;
@@ -24,6 +25,7 @@ export class ConnectionThread {
   readonly #channel: Channel<ToThread, FromThread>;
   readonly #connections = new Int32Array(new SharedArrayBuffer(4));
   readonly #commands = new Map<number, () => void>();
+  readonly #load = new ThreadLoad();
   #nextCommandId = 0;
   #isTerminating = false;
   #hasExited = false;
@@ -71,6 +73,11 @@ export class ConnectionThread {
 
   get connections(): number {
     return Atomics.load(this.#connections, 0);
+  }
+
+  /** Whether it is busy, or has many connections. */
+  hasHighLoad(): boolean {
+    return this.#load.isHigh(this.connections, this.#worker.performance.eventLoopUtilization());
   }
 
   /**

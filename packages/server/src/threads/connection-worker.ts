@@ -22,6 +22,7 @@ import { CachedGets } from './cached-gets.ts';
 import { KeyCacheReader } from './key-cache.ts';
 import { MirroredCredentials } from './mirrored-credentials.ts';
 import type { FromThread, Sample, ThreadData, ToThread } from './protocol.ts';
+import { followPulse } from './pulse.ts';
 import { PermitBoard } from './standing-permit.ts';
 
 const RANGE = services['etcdserverpb.KV'].Range.path;
@@ -33,6 +34,7 @@ function serve(data: ThreadData): void {
     log: (level, text, fields) => channel.post({ kind: 'log', line: [level, text, fields] }),
   });
   const channel: Channel<FromThread, ToThread> = new Channel(parentPort!, env.afterPoll);
+  followPulse(data.beats, env);
 
   const refusals = new RefusalMetrics(env);
   const onRefusal = (refusal: Refusal): void => refusals.add(refusal);

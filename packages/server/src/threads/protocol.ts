@@ -23,6 +23,8 @@ export interface ThreadData {
   readonly backlog: SharedArrayBuffer;
   readonly sharedGauges: SharedArrayBuffer;
   readonly permitBoard: SharedArrayBuffer;
+  /** See `Pulse`. */
+  readonly beats: Int32Array;
   /** One word: the connections that this thread was given and has not closed. */
   readonly connections: Int32Array;
 }

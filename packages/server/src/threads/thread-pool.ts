@@ -26,6 +26,7 @@ import type { ConnectionTaker, Security } from '../tls/listen.ts';
 import { ConnectionThread } from './connection-thread.ts';
 import { KeyCacheWriter } from './key-cache.ts';
 import type { ToThread } from './protocol.ts';
+import { Pulse } from './pulse.ts';
 import { ReadPermits } from './read-permits.ts';
 import type { SpareWorkers } from './spare-workers.ts';
 import { PermitBoard } from './standing-permit.ts';
@@ -55,6 +56,7 @@ export class ThreadPool implements ConnectionTaker, MetricsSource {
   readonly #backlog = new Backlog();
   readonly #permits: ReadPermits;
   readonly #permitBoard = new PermitBoard();
+  readonly #pulse = new Pulse();
   readonly #serverQueueBytes: number;
   readonly #spareTimer: Timer;
   #threads: ConnectionThread[] = [];
@@ -81,6 +83,7 @@ export class ThreadPool implements ConnectionTaker, MetricsSource {
   /** Starts the threads, unless they start on demand. @throws Error if one cannot start */
   async start(): Promise<void> {
     const { count, isOnDemand } = this.#options.plan;
+    this.#pulse.start(this.#options.member.env);
     if (isOnDemand) return;
     for (const { started } of Array.from({ length: count }, () => this.#startThread())) {
       const error = await started;
@@ -98,9 +101,16 @@ export class ThreadPool implements ConnectionTaker, MetricsSource {
   }
 
   #leastUsed(): ConnectionThread | undefined {
-    const areAllInUse = this.#threads.every(({ connections }) => connections > 0);
-    if (areAllInUse && this.#threads.length < this.#maxThreads) void this.#grow();
+    if (this.#needsAnotherThread()) void this.#grow();
     return this.#threads.toSorted((a, b) => a.connections - b.connections)[0];
+  }
+
+  #needsAnotherThread(): boolean {
+    const threads = this.#threads;
+    if (threads.length >= this.#maxThreads) return false;
+    if (threads.length < this.#options.plan.baseCount) return threads.every((each) => each.connections > 0);
+    // Each is asked, since that also starts its next period.
+    return threads.filter((each) => each.hasHighLoad()).length === threads.length;
   }
 
   /** As `GrpcServer.close`. HTTP/1.x connections stay open until `terminate`. */
@@ -115,6 +125,7 @@ export class ThreadPool implements ConnectionTaker, MetricsSource {
       this.#options.workers.release(),
       ...this.#threads.map((thread) => thread.terminate()),
     ]);
+    this.#pulse.stop();
   }
 
   /** A lower bound of the transport's `excessResponseBytes` that does not wait for the threads. */
@@ -186,6 +197,7 @@ export class ThreadPool implements ConnectionTaker, MetricsSource {
         backlog: this.#backlog.memory,
         sharedGauges: this.sharedGauges,
         permitBoard: this.#permitBoard.memory,
+        beats: this.#pulse.beats,
       },
       { handlers: this.#handlers, backlog: this.#backlog, env: member.env, observer: requests },
     );
