@@ -55,6 +55,9 @@ function requestVotes(
     term: type === MessageType.preVote ? raft.term + 1 : raft.term,
     index: raft.log.lastIndex,
     logTerm: raft.log.lastTerm,
+    // For `learnCommit`.
+    commit: raft.log.committed,
+    rejectHint: raft.log.term(raft.log.committed),
     context: reason === 'transfer' ? 1n : 0n,
   };
   for (const id of raft.tracker.progress.keys()) {
@@ -80,36 +83,44 @@ export function handleVoteRequest(raft: Raft, message: Message): void {
     (pre && message.term > raft.term);
   const granted = free && raft.log.isUpToDate(message.index, message.logTerm);
   const type = pre ? MessageType.preVoteResponse : MessageType.voteResponse;
+  // For `learnCommit`.
+  const response = { type, commit: raft.log.committed, logTerm: raft.log.term(raft.log.committed) };
   if (!granted) {
-    // Include the commit index for `commitFromRejection`.
-    const { committed } = raft.log;
-    raft.send(message.from, { type, reject: true, commit: committed, logTerm: raft.log.term(committed) });
+    raft.send(message.from, { ...response, reject: true });
     return;
   }
   if (pre) {
     // Reply with the requested term, or the pre-candidate would drop the response as stale.
-    raft.send(message.from, { type, term: message.term });
+    raft.send(message.from, { ...response, term: message.term });
     return;
   }
   raft.electionElapsed = 0;
   raft.vote = message.from;
-  raft.sendAfterPersist(message.from, { type });
+  raft.sendAfterPersist(message.from, response);
 }
 
 /**
- * Advances the commit index from a rejected vote or pre-vote. If this log has the entry that the sender
- * reports as committed, it is committed here too (Log Matching, thesis §3.5), whatever the message's term.
- * This avoids a deadlock:
+ * Advances the commit index from a vote, a pre-vote or a response to one. If this log has the entry that the
+ * sender reports as committed, it is committed here too (Log Matching, thesis §3.5), whatever the message's
+ * term.
+ *
+ * Otherwise the only node that can win might count votes in a former configuration, whose quorum is gone.
+ * The node that knows better may be one that it asks, or one that asks it:
  *
  *     1 led {1 2} and removed itself     1: x | remove 1 | y       commit 2, not a voter, never campaigns
  *     2 holds the change, unaware        2: x | remove 1           commit 1, asks 1, whose log is longer
+ *
+ *     1 led {1 2}, added 3 and died      3: x | add 3              commit 2, asks 2, whose log is longer
+ *     2 holds the change, unaware        2: x | add 3 | y          commit 1, asks only 1
  */
-export function commitFromRejection(raft: Raft, message: Message): void {
-  const { type, reject, commit, logTerm } = message;
-  if (!reject || (type !== MessageType.voteResponse && type !== MessageType.preVoteResponse)) return;
+export function learnCommit(raft: Raft, message: Message): void {
+  const { type, commit } = message;
+  const isRequest = type === MessageType.vote || type === MessageType.preVote;
+  if (!isRequest && type !== MessageType.voteResponse && type !== MessageType.preVoteResponse) return;
+  const commitTerm = isRequest ? message.rejectHint : message.logTerm;
   const { log } = raft;
   // A leader only advances its commit index by counting replicas, which its reads rely on.
-  if (raft.leading || commit <= log.committed || log.termOrUnknown(commit) !== logTerm) return;
+  if (raft.leading || commit <= log.committed || log.termOrUnknown(commit) !== commitTerm) return;
   log.maybeCommit(commit);
   // Abort the election if the configuration is about to change (see `campaign`). This node might not even be
   // a voter in the new one.

@@ -5,7 +5,7 @@
  *     equal term    handle by role
  *     lower term    ignore, or reject so that the sender learns the current term
  */
-import { commitFromRejection, handleVoteRequest } from './election.ts';
+import { handleVoteRequest, learnCommit } from './election.ts';
 import { type Message, MessageType } from './message.ts';
 import type { Raft } from './raft.ts';
 import { stepCandidate } from './roles/candidate.ts';
@@ -16,7 +16,7 @@ import { checkMessage } from './validity.ts';
 
 export function step(raft: Raft, message: Message): void {
   checkMessage(raft, message);
-  commitFromRejection(raft, message);
+  learnCommit(raft, message);
   if (message.term > raft.term) {
     if (!acceptHigherTerm(raft, message)) return;
   } else if (message.term < raft.term) {

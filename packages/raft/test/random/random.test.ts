@@ -3,7 +3,7 @@
  * `../mutants.long.test.ts` shows that the checks can fail.
  */
 import { describe, expect, it } from 'vitest';
-import { emptyTally, runSchedule } from './schedule.ts';
+import { emptyTally, runSchedule, runToBareQuorum } from './schedule.ts';
 
 const SEEDS = Number(process.env.RAFT_SEEDS ?? 150);
 const FIRST = Number(process.env.RAFT_FIRST_SEED ?? 1);
@@ -25,5 +25,14 @@ describe('random schedules', () => {
       for (const [what, count] of Object.entries(tally)) expect(count, what).toBeGreaterThan(SEEDS / 4);
     }
     console.log(`random schedules: ${JSON.stringify(tally)}`);
+  });
+
+  it('a bare quorum of a new configuration elects a leader', { timeout: 600_000 }, () => {
+    let changes = 0;
+    for (let seed = FIRST; seed < FIRST + SEEDS; seed += 1) {
+      const run = () => runToBareQuorum(seed, 1000) && changes++;
+      expect(run, `RAFT_FIRST_SEED=${seed} RAFT_SEEDS=1`).not.toThrow();
+    }
+    if (SEEDS >= 100) expect(changes).toBeGreaterThan(SEEDS / 2);
   });
 });

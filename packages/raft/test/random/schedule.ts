@@ -36,6 +36,10 @@ export function emptyTally(): Tally {
   };
 }
 
+function hasQuorum(voters: readonly bigint[], counts: (id: bigint) => boolean): boolean {
+  return voters.length === 0 || voters.filter(counts).length * 2 > voters.length;
+}
+
 class Schedule {
   readonly #draw: (bound: number) => number;
   readonly #nodes = new Map<bigint, ScenarioNode>();
@@ -79,6 +83,76 @@ class Schedule {
       this.#tally.events += 1;
     }
     this.#heal();
+  }
+
+  /**
+   * Liveness with only a quorum: just when a voter has learnt of a configuration change, all nodes are lost
+   * for good that its new configuration can spare. The others must elect a leader.
+   * @returns false if no change came about
+   * @throws Error when a property breaks
+   */
+  runToBareQuorum(events: number): boolean {
+    this.#calmUntil(() => this.#leader() !== undefined);
+    this.#check();
+    for (let count = 0; count < events; count += 1) {
+      const before = new Map(this.#confs);
+      if (count % 10 === 0) this.#changeIfLeading();
+      // Mostly progress, since the faults that matter here come after the change.
+      if (this.#draw(4) === 0) this.#event();
+      else this.#progress();
+      this.#check();
+      const informed = this.#running().find(({ id }) => {
+        const { voters } = this.#confs.get(id)!;
+        return voters.includes(id) && voters.join() !== before.get(id)!.voters.join();
+      });
+      if (informed === undefined || informed.raw.status().role === 'leader') continue;
+      this.#restartAll();
+      this.#loseSpareNodes(informed);
+      this.#expectLeader(informed);
+      return true;
+    }
+    return false;
+  }
+
+  #expectLeader(informed: ScenarioNode): void {
+    const { conf } = informed;
+    const hasRecovered = this.#calmUntil(() => {
+      this.#checks.after([...this.#nodes.values()]);
+      // A further change that was under way may need the nodes that are lost.
+      return this.#leader() !== undefined || informed.conf !== conf;
+    });
+    if (!hasRecovered) throw new Error(`no leader among (${this.#running().map(({ id }) => id)})`);
+  }
+
+  #progress(): void {
+    const node = this.#pick([...this.#nodes.values()]);
+    if (this.#draw(2) === 0) this.#deliver();
+    else if (node.running) this.#ready(node, false);
+  }
+
+  /** With an entry behind the change, so that logs differ in length. */
+  #changeIfLeading(): void {
+    const leader = this.#leader();
+    if (leader === undefined) return;
+    this.#confChange(leader);
+    leader.raw.propose(new TextEncoder().encode(`p${++this.#counter}`));
+  }
+
+  #loseSpareNodes(informed: ScenarioNode): void {
+    const { voters, votersOutgoing } = informed.raw.status().conf;
+    this.#network = [];
+    for (const node of this.#running()) {
+      const stays = (id: bigint) => id !== node.id && this.#nodes.get(id)!.running;
+      if (node !== informed && hasQuorum(voters, stays) && hasQuorum(votersOutgoing, stays)) node.crash();
+    }
+  }
+
+  #running(): ScenarioNode[] {
+    return [...this.#nodes.values()].filter((node) => node.running);
+  }
+
+  #leader(): ScenarioNode | undefined {
+    return this.#running().find((node) => node.raw.status().role === 'leader');
   }
 
   #pick<T>(items: readonly T[]): T {
@@ -230,9 +304,9 @@ class Schedule {
       if (storage.firstIndex() > index) return true;
       return storage.lastIndex() >= index && storage.term(index) === term;
     };
-    const agreed = (half: readonly bigint[]) =>
-      half.length === 0 || half.filter(holds).length * 2 > half.length;
-    if (![conf, before].some((each) => agreed(each.voters) && agreed(each.votersOutgoing))) {
+    const agreed = (each: ConfState) =>
+      hasQuorum(each.voters, holds) && hasQuorum(each.votersOutgoing, holds);
+    if (![conf, before].some(agreed)) {
       throw new Error(
         `entry ${index} is committed and not durable on a quorum of (${conf.voters.join(' ')})`,
       );
@@ -241,31 +315,44 @@ class Schedule {
 
   /** Liveness: once all faults are healed, a proposal is soon committed on every node. */
   #heal(): void {
+    this.#restartAll();
+    const isSettled = this.#calmUntil((round) => {
+      this.#check();
+      return round >= 30 && this.#settled();
+    });
+    if (!isSettled && !this.#stranded()) throw new Error('no agreement long after the faults ended');
+  }
+
+  #restartAll(): void {
     this.#cuts.clear();
     for (const node of this.#nodes.values()) {
       if (node.running) continue;
       this.#checks.restarted(node);
       node.restart();
     }
+  }
+
+  /** Runs without new faults. @returns whether `isDone` came true */
+  #calmUntil(isDone: (round: number) => boolean): boolean {
+    const running = this.#running();
     for (let round = 0; round < 200; round += 1) {
-      for (const node of this.#nodes.values()) {
+      for (const node of running) {
         node.jitter = [this.#draw(4)];
         node.raw.tick();
       }
       for (let turn = 0; turn < 30; turn += 1) {
-        for (const node of this.#nodes.values()) {
+        for (const node of running) {
           while (node.writing.length > 0) this.#send(node.finishWrite());
           while (node.raw.hasReady()) this.#ready(node, false);
         }
         const messages = this.#network;
         this.#network = [];
-        for (const message of messages) this.#nodes.get(message.to)?.raw.step(message);
+        for (const message of messages) running.find(({ id }) => id === message.to)?.raw.step(message);
         if (messages.length === 0) break;
       }
-      this.#check();
-      if (round >= 30 && this.#settled()) return;
+      if (isDone(round)) return true;
     }
-    if (!this.#stranded()) throw new Error('no agreement long after the faults ended');
+    return false;
   }
 
   /**
@@ -290,7 +377,7 @@ class Schedule {
   }
 
   #settled(): boolean {
-    const leader = [...this.#nodes.values()].find((node) => node.raw.status().role === 'leader');
+    const leader = this.#leader();
     if (leader === undefined) return false;
     const { conf, hardState, lastIndex } = leader.raw.status();
     if (hardState.commit !== lastIndex) return false;
@@ -302,4 +389,9 @@ class Schedule {
 /** Runs the schedule of `seed`. @throws Error when a property breaks */
 export function runSchedule(seed: number, events: number, rules: Partial<Rules>, tally = emptyTally()): void {
   new Schedule(seed, rules, tally).run(events);
+}
+
+/** See `Schedule.runToBareQuorum`. */
+export function runToBareQuorum(seed: number, events: number): boolean {
+  return new Schedule(seed, {}, emptyTally()).runToBareQuorum(events);
 }
