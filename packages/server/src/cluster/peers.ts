@@ -42,8 +42,7 @@ export class Peers {
 
   /** Whether its word ends this member. What a learner knows of the removal does not help the voters. */
   mayDismiss(peer: bigint): boolean {
-    const members = this.#members;
-    return !(members.isRemoved(this.#member.memberId) && members.get(peer)?.isLearner);
+    return !this.#members.get(peer)?.isLearner;
   }
 
   /** Call when the member list changes. An unlisted peer is kept, as its entry may be applied next. */

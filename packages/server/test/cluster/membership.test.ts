@@ -301,6 +301,29 @@ describe('removing', () => {
     expect(leader.members()).toHaveLength(2);
   });
 
+  test('a learner does not send away a voter whose removal no voter has saved', async () => {
+    const cluster = new SimCluster(1, ['a', 'b']);
+    await cluster.bootstrap();
+    await cluster.pass(6000);
+    const leader = await cluster.leader();
+    const removed = cluster.others(leader)[0]!;
+    const name = cluster.nameOf(leader);
+    await cluster.add(leader, 'learner', true);
+    await cluster.start('learner', undefined, { initialClusterState: 'existing' });
+    await cluster.pass(6000);
+    for (const voter of [leader, removed]) cluster.host(cluster.nameOf(voter)).diskDelayMs = 20;
+    const { committedIndex } = leader;
+    leader.cluster.remove(removed.memberId, Number.POSITIVE_INFINITY, () => {});
+    for (let ms = 0; ms < 100 && leader.committedIndex === committedIndex; ms++) cluster.env.advance(1);
+    // The learner has saved the commit index by now, and the leader has not.
+    cluster.env.advance(5);
+    cluster.crash(name);
+    await cluster.pass(5000);
+    const restarted = await cluster.start(name);
+    await cluster.eventually(() => restarted.isLeader);
+    expect(code(await cluster.until(removed.stopped))).toBe('MEMBER_REMOVED');
+  });
+
   test('err-ErrGRPCMemberNotEnoughStarted the last voter stays, whatever the flags say', async () => {
     for (const strictReconfigCheck of [true, false]) {
       const cluster = new SimCluster(13, ['a'], { strictReconfigCheck });
