@@ -56,6 +56,8 @@ const SPREAD_SHARE = 0.75;
 /** Random steps keep two members whose ids have met from drawing the same ones from then on. */
 const MAX_ID_STEP = 2 ** 30;
 const BARRIER_RETRY_MS = 500;
+/** A `pendingCheckpoint` that no proposal has as its number. */
+const UNKNOWN_CHECKPOINT = 0xffff_ffff;
 /** Otherwise one heavy transaction after another would keep a dead client's locks for ever. */
 const MAX_EXCUSED_MS = 30_000;
 /** The request size limit does not apply to the lessor's own proposals. */
@@ -298,6 +300,9 @@ export class Lessor {
     for (const lease of this.#leases.values()) {
       lease.expiryMs = fromMs + lease.ttlSec * 1000;
       lease.isRenewed = false;
+      // A restart may have made this member forget a checkpoint that the others still have.
+      if (!this.#storesCheckpoints && lease.ttlSec > this.#minRemainingSec)
+        lease.pendingCheckpoint = UNKNOWN_CHECKPOINT;
       slots.push(lease.slot);
       hasCheckpoints ||= lease.remainingSec > 0;
     }

@@ -327,6 +327,37 @@ describe('checkpoints', () => {
     }
   });
 
+  test.each(['memory', 'off'] as const)(
+    'a renewal clears a checkpoint that the leader has forgotten in a restart: %s',
+    async (leaseCheckpoints) => {
+      const { cluster, leader: first, followers } = await ofThree(5);
+      const name = cluster.nameOf(followers[0]);
+      const restart = async () => {
+        cluster.crash(name);
+        const member = await cluster.start(name, undefined, { leaseCheckpoints });
+        await cluster.pass(2000);
+        handlersOf(member);
+        return member;
+      };
+      const handOver = async (from: Member, to: Member) => {
+        await cluster.ask((done) => from.cluster.moveLeader(to.memberId, Number.POSITIVE_INFINITY, done));
+        await cluster.eventually(() => to.lessor.primary);
+        await cluster.pass(200);
+      };
+      await restart();
+      const ids = [ID, ID + 1n];
+      for (const id of ids) await cluster.propose(first, { kind: 'lease-grant', id, ttlSec: 600 });
+      cluster.env.advance(190_000);
+      await cluster.pass(1000);
+      const forgetful = await restart();
+      await handOver(first, forgetful);
+      const keepAlive = new KeepAlive(cluster, forgetful);
+      for (const id of ids) expect(await keepAlive.renew(id)).toBe(600n);
+      await handOver(forgetful, first);
+      for (const id of ids) expect(first.lessor.view(id)!.remainingMs).toBeGreaterThanOrEqual(600_000);
+    },
+  );
+
   test('a renewal goes to the next leader if the entry that clears its checkpoint is lost', async () => {
     const { cluster, leader, followers } = await ofThree(21);
     await grant(cluster, leader, 300);
