@@ -7,6 +7,7 @@
  */
 
 import { channel } from 'node:diagnostics_channel';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { setFlagsFromString } from 'node:v8';
 import {
   ConfigError,
@@ -40,6 +41,8 @@ const EXIT_USAGE = 2;
  * everything acknowledged is on disk.
  */
 const START_GRACE_MS = 3_000;
+/** How long a member that has halted may take to close its files. Cutting that short is as safe. */
+const CLOSE_GRACE_MS = 5_000;
 /**
  * By then the first requests have been answered and the store's thread has started. Much later, a member that
  * starts under load would already have a heap that V8 has shaped without the governor.
@@ -105,9 +108,18 @@ async function serve(config: ServerConfig): Promise<void> {
   server.whenJoined(() => announceReady(log));
   // A stop signal may have arrived during start-up.
   if (signal.received !== null) void server.stop();
-  const error = await server.stopped;
+  await server.member.halted;
+  const error = await Promise.race([server.stopped, giveUpClosing(log, signal.received !== null)]);
   if (error !== null) exitAtOnce(exitStatusOf(error));
   if (signal.received !== null) endBySignal(signal.received);
+}
+
+/** A disk or a thread that hangs must not keep the process, which a supervisor would restart. */
+async function giveUpClosing(log: Logger, isOnPurpose: boolean): Promise<Error | null> {
+  await sleep(CLOSE_GRACE_MS);
+  const error = new Error('closing takes too long; exiting without it');
+  log.log('error', error.message);
+  return isOnPurpose ? null : error;
 }
 
 function coverageOf({ member }: Server, hadKeys: boolean): number {

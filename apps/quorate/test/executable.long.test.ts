@@ -169,6 +169,20 @@ describe('signals', () => {
     },
   );
 
+  test('case-07 a thread that never ends does not keep it', async () => {
+    const stuck = join(folder, 'stuck.mjs');
+    writeFileSync(
+      stuck,
+      "import { Worker } from 'node:worker_threads';\nWorker.prototype.terminate = () => new Promise(() => {});\n",
+    );
+    const ended = await quorate([...(await flags()), '--transport-threads=1'], {
+      env: { NODE_OPTIONS: `--import=file://${stuck}` },
+      onOutput: onceReady('SIGTERM'),
+    });
+    expect(ended.signal).toBe('SIGTERM');
+    expect(ended.stderr).toContain('closing takes too long');
+  });
+
   test('more signals change nothing', async () => {
     const ended = await quorate(await flags(), { onOutput: onceReady('SIGTERM', 'SIGINT', 'SIGTERM') });
     expect(['SIGTERM', 'SIGINT']).toContain(ended.signal);

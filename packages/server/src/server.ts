@@ -326,14 +326,15 @@ class RunningServer implements Server {
     this.#threads = threads;
     this.#front = front;
     this.#backup = backup;
-    this.stopped = member.stopped.then(async (error) => {
+    // Not once it has stopped: a disk that hangs would keep clients at a member that serves nothing.
+    this.stopped = member.halted.then(async () => {
       // Those who wait are told why; that takes no longer than a turn.
       await front.close(this.#stopping === null ? CUT_GRACE_MS : STOP_GRACE_MS);
       // Stopped on purpose, the transport is closing already and waits for its last calls.
       await (this.#stopping === null ? this.#closeConnections(0) : this.#closeTransport);
       await threads?.terminate();
       await diagnostics.stopped;
-      return error;
+      return member.stopped;
     });
   }
 

@@ -95,6 +95,11 @@ export class ApplyLoop {
     return this.#queue[0]?.committedMs ?? null;
   }
 
+  /** The entry that waits for the store, if any. */
+  get blockedIndex(): number | null {
+    return this.#retry === null ? null : this.#appliedIndex + 1;
+  }
+
   get idle(): boolean {
     return this.#queue.length === 0;
   }

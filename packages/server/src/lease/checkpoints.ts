@@ -40,7 +40,7 @@ const OVERDUE_SHARE = 0.6;
 /** The pause after a sweep grows with its checkpoints, up to etcd's interval. */
 const PAUSE_MS_PER_CHECKPOINT = 2;
 const MAX_PAUSE_MS = 300_000;
-const MAX_PROPOSAL_NUMBER = 2 ** 32 - 1;
+const MAX_PROPOSAL_NUMBER = 2 ** 32 - 2;
 
 export class Checkpoints {
   readonly #env: Env;

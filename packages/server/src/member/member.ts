@@ -39,6 +39,7 @@ import { Driver } from '../consensus/driver.ts';
 import { ElectionTickAdvance } from '../consensus/election-tick-advance.ts';
 import { checkForwarded, encodeChecked } from '../consensus/entry-check.ts';
 import { EntryError } from '../consensus/entry-codec.ts';
+import { HangMonitor } from '../consensus/hang-monitor.ts';
 import { LogRetention } from '../consensus/log-retention.ts';
 import { PendingRevocations } from '../consensus/pending-revocations.ts';
 import { type ProposalDone, Proposals } from '../consensus/proposals.ts';
@@ -122,6 +123,7 @@ export class Member {
   readonly #installer: SnapshotInstaller;
   readonly #tickAdvance: ElectionTickAdvance | null;
   readonly #stallGuard: StallGuard;
+  readonly #hangMonitor: HangMonitor;
   readonly #replicationGuard: ReplicationGuard;
   readonly #peers: Peers;
   readonly #versionMonitor: VersionMonitor;
@@ -237,6 +239,7 @@ export class Member {
     this.#retention = new LogRetention(this, wal, snapshots, this.#confs, world);
     this.#tickAdvance = config.advanceFirstElection ? new ElectionTickAdvance(this, node) : null;
     this.#stallGuard = new StallGuard(this, this.#driver);
+    this.#hangMonitor = new HangMonitor(this, this.#driver);
     this.#replicationGuard = new ReplicationGuard(this, this.#driver);
 
     this.#peers = new Peers(this, members, resources);
@@ -599,6 +602,8 @@ export class Member {
   #onTick(nowMs: number): void {
     this.#tickAdvance?.tick(nowMs);
     this.#stallGuard.tick();
+    // Both log and store wait for an installation, which may take minutes.
+    if (!this.#installer.isInstalling) this.#hangMonitor.tick(this.#applyLoop.blockedIndex);
     this.#replicationGuard.tick();
     // A new leader renews no lease before it has applied the entries of earlier terms.
     if (!this.#applyLoop.idle && this.store.appliedTerm < this.term)

@@ -81,6 +81,40 @@ test('nor while its backlog shrinks', async () => {
   expect(leader.isLeader).toBe(true);
 });
 
+test.each(['follower', 'other'] as const)(
+  'case-21 a leader whose store hangs under few writes hands over to the one whose store works: %s',
+  async (role) => {
+    const { cluster, leader, write, [role]: sound } = await ofThree();
+    cluster.others(sound).forEach(stopApplying);
+    await write(sound, 90, 1);
+    expect(leader.isLeader).toBe(true);
+    await write(sound, 20, 1);
+    expect(sound.isLeader).toBe(true);
+  },
+);
+
+test('case-21 a log or a store that hangs is reported while it does, and a slow store is not', async () => {
+  const { cluster, leader, follower, other, write } = await ofThree();
+  const logs = [leader, follower, other].map((member) => vi.spyOn(member, 'log'));
+  const warnings = () =>
+    logs.map(({ mock }) => mock.calls.filter(([level]) => level === 'warn').map(([, message]) => message));
+  const begin = other.store.begin.bind(other.store);
+  let lastIndex = other.appliedIndex;
+  other.store.begin = (index, term) => {
+    if (index > lastIndex) throw new StoreBusyError('full');
+    return begin(index, term);
+  };
+  for (let round = 0; round < 3; round++, lastIndex++) await write(leader, 60, 1);
+  expect(warnings()).toEqual([[], [], []]);
+  cluster.host(cluster.nameOf(follower)).stalled = true;
+  await write(leader, 110, 1);
+  expect(warnings()).toEqual([
+    [],
+    ['a write to the log has not returned'],
+    ['a flush of the store has not returned'],
+  ]);
+});
+
 test('a follower whose disk hangs keeps nothing for the heartbeats meanwhile', async () => {
   const { cluster, leader, follower, write } = await ofThree();
   const host = cluster.host(cluster.nameOf(follower));

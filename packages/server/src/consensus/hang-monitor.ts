@@ -1,0 +1,68 @@
+/**
+ * Notices a log or a store that has stopped answering. Slow syncs are otherwise reported when they return,
+ * which a hung one never does.
+ *
+ * A leader whose store hangs goes on replicating, so clients of the others see little amiss. But it can
+ * neither end a lease nor renew a new one, so it hands over to a voter whose store works.
+ */
+import { callCatchUp } from '../cluster/catch-up-call.ts';
+import { formatId } from '../cluster/ids.ts';
+import type { Member } from '../member/member.ts';
+import { electionTicksOf } from '../member/member-config.ts';
+import type { Driver } from './driver.ts';
+
+/** In election timeouts. Under bulk writes, a sound store can take seconds for a flush. */
+const PATIENCE = 10;
+
+/** Counts the ticks in which the same thing is awaited. */
+class Wait {
+  #awaited: number | null = null;
+  #ticks = 0;
+
+  /** @returns true after each `patienceTicks` */
+  isOverdue(awaited: number | null, patienceTicks: number): boolean {
+    this.#ticks = awaited !== null && awaited === this.#awaited ? this.#ticks + 1 : 0;
+    this.#awaited = awaited;
+    return this.#ticks > 0 && this.#ticks % patienceTicks === 0;
+  }
+}
+
+export class HangMonitor {
+  readonly #member: Member;
+  readonly #driver: Driver;
+  readonly #log = new Wait();
+  readonly #store = new Wait();
+
+  constructor(member: Member, driver: Driver) {
+    this.#member = member;
+    this.#driver = driver;
+  }
+
+  /** @param blockedIndex the entry for which the store has no room, if any */
+  tick(blockedIndex: number | null): void {
+    const member = this.#member;
+    const patienceTicks = PATIENCE * electionTicksOf(member.config);
+    if (this.#log.isOverdue(this.#driver.awaitedSync, patienceTicks))
+      member.log('warn', 'a write to the log has not returned');
+    if (!this.#store.isOverdue(blockedIndex, patienceTicks)) return;
+    member.log('warn', 'a flush of the store has not returned', { index: blockedIndex });
+    if (member.isLeader) this.#handOver();
+  }
+
+  /** To the first voter that has applied all. Nothing happens if this store has recovered by then. */
+  #handOver(): void {
+    const member = this.#member;
+    const { appliedIndex, term } = member;
+    let hasSuccessor = false;
+    for (const { id, learner } of this.#driver.status().progress) {
+      if (id === member.memberId || learner) continue;
+      callCatchUp(member.network, id, member.limits.electionTimeoutMs, (error) => {
+        const isUnchanged = member.isLeader && member.term === term && member.appliedIndex === appliedIndex;
+        if (error !== null || hasSuccessor || member.ended || !isUnchanged) return;
+        hasSuccessor = true;
+        member.log('warn', 'the disk does not answer; handing over leadership', { to: formatId(id) });
+        this.#driver.transferLeadership(id);
+      });
+    }
+  }
+}
