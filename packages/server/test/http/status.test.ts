@@ -1,4 +1,5 @@
 /** Versions, health, metrics, access rules and listeners of a whole server. */
+import { once } from 'node:events';
 import { existsSync, readFileSync } from 'node:fs';
 import { Socket } from 'node:net';
 import { join } from 'node:path';
@@ -28,6 +29,34 @@ async function start(flags: Record<string, string> = {}): Promise<number> {
 }
 
 describe('status', () => {
+  test('case-16 a member that has failed sends its clients away, even if its store does not close', async () => {
+    const port = await start();
+    const { member } = http.server;
+    const socket = new Socket().connect(port, '127.0.0.1').on('error', () => {});
+    socket.write('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\x04\0\0\0\0\0');
+    await once(socket, 'data');
+    const close = member.store.close.bind(member.store);
+    // The store closes only after the client has gone.
+    const hasLeft = new Promise((resolve) => socket.on('close', resolve));
+    member.store.close = () => hasLeft.then(close);
+    const cause = new Error('the disk is gone');
+    member.abort(cause);
+    expect(await http.server.stopped).toBe(cause);
+  });
+
+  test('/debug/vars does not count the map of the store as memory', async () => {
+    const port = await start();
+    await call(port, 'kv/put', { key: b64('k') });
+    await call(port, 'maintenance/defragment', {});
+    await call(port, 'maintenance/hashkv', {});
+    const usage = vi
+      .spyOn(process, 'memoryUsage')
+      .mockReturnValue({ ...process.memoryUsage(), external: 1e9 });
+    const { memstats } = JSON.parse((await ask(port, '/debug/vars')).body);
+    usage.mockRestore();
+    expect(memstats.external).toBeLessThan(1e9);
+  });
+
   test('the coordination API is loaded again after that has failed', async () => {
     const port = await start();
     vi.doMock('../../src/http/recipes/api.ts', () => Promise.reject(new Error('EIO')));
