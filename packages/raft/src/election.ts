@@ -83,26 +83,26 @@ export function handleVoteRequest(raft: Raft, message: Message): void {
     (pre && message.term > raft.term);
   const granted = free && raft.log.isUpToDate(message.index, message.logTerm);
   const type = pre ? MessageType.preVoteResponse : MessageType.voteResponse;
-  // For `learnCommit`.
-  const response = { type, commit: raft.log.committed, logTerm: raft.log.term(raft.log.committed) };
   if (!granted) {
-    raft.send(message.from, { ...response, reject: true });
+    // Include the commit index for `learnCommit`.
+    const { committed } = raft.log;
+    raft.send(message.from, { type, reject: true, commit: committed, logTerm: raft.log.term(committed) });
     return;
   }
   if (pre) {
     // Reply with the requested term, or the pre-candidate would drop the response as stale.
-    raft.send(message.from, { ...response, term: message.term });
+    raft.send(message.from, { type, term: message.term });
     return;
   }
   raft.electionElapsed = 0;
   raft.vote = message.from;
-  raft.sendAfterPersist(message.from, response);
+  raft.sendAfterPersist(message.from, { type });
 }
 
 /**
- * Advances the commit index from a vote, a pre-vote or a response to one. If this log has the entry that the
- * sender reports as committed, it is committed here too (Log Matching, thesis §3.5), whatever the message's
- * term.
+ * Advances the commit index from a request for a vote or pre-vote, or from a rejection of one. If this log
+ * has the entry that the sender reports as committed, it is committed here too (Log Matching, thesis §3.5). A
+ * grant teaches nothing, since that would abort elections which are being won.
  *
  * Otherwise the only node that can win might count votes in a former configuration, whose quorum is gone.
  * The node that knows better may be one that it asks, or one that asks it:
@@ -114,14 +114,19 @@ export function handleVoteRequest(raft: Raft, message: Message): void {
  *     2 holds the change, unaware        2: x | add 3 | y          commit 1, asks only 1
  */
 export function learnCommit(raft: Raft, message: Message): void {
-  const { type, commit } = message;
+  const { type, reject, commit } = message;
   const isRequest = type === MessageType.vote || type === MessageType.preVote;
-  if (!isRequest && type !== MessageType.voteResponse && type !== MessageType.preVoteResponse) return;
+  const isRejection = reject && (type === MessageType.voteResponse || type === MessageType.preVoteResponse);
+  if (isRequest ? hasLiveLeader(raft) : !isRejection) return;
   const commitTerm = isRequest ? message.rejectHint : message.logTerm;
   const { log } = raft;
   // A leader only advances its commit index by counting replicas, which its reads rely on.
   if (raft.leading || commit <= log.committed || log.termOrUnknown(commit) !== commitTerm) return;
   log.maybeCommit(commit);
+  // A leader of an earlier term may have other entries there, so enter the sender's. For the other types,
+  // `step` does that.
+  if (type === MessageType.preVote && message.term - 1 > raft.term)
+    becomeFollower(raft, message.term - 1, NONE);
   // Abort the election if the configuration is about to change (see `campaign`). This node might not even be
   // a voter in the new one.
   if (raft.role !== 'follower' && hasUnappliedConfChange(raft)) becomeFollower(raft, raft.term, NONE);

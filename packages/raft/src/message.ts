@@ -40,7 +40,7 @@ export interface Message {
    * commit, the last durable index. Other responses: the index answered.
    */
   readonly index: number;
-  /** Term of the entry at `index`. In the response to a vote or pre-vote: of the entry at `commit`. */
+  /** Term of the entry at `index`. In a rejected vote or pre-vote: of the entry at `commit`. */
   readonly logTerm: number;
   readonly entries: readonly Entry[];
   /**
@@ -50,8 +50,8 @@ export interface Message {
   readonly commit: number;
   readonly reject: boolean;
   /**
-   * In a rejected append: the highest index that may match. `logTerm` is its term, or 0 if unknown. In a vote
-   * or pre-vote: the term of the entry at `commit`.
+   * In a rejected append: the highest index that may match. `logTerm` is its term, or 0 if unknown. In a
+   * request for a vote or pre-vote: the term of the entry at `commit`.
    */
   readonly rejectHint: number;
   readonly snapshot: Snapshot | null;
