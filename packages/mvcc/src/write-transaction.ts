@@ -35,6 +35,8 @@ type MetaChange = readonly [table: string, key: Uint8Array, value: Uint8Array | 
 const STEP_BYTES = 1024 * 1024;
 /** On a fast machine. */
 const DELETES_PER_MS = 400;
+/** A lease's keys cannot be counted in advance. One that has more than this is taken to have very many. */
+const MAX_SHORT_LEASE_KEYS = 4_096;
 
 export interface TransactionHost {
   readonly undo: UndoLog;
@@ -54,7 +56,7 @@ export class StoreTransaction implements WriteTransaction, WriteCounts {
   createdKeys = 0;
   deletedKeys = 0;
   isResumed = false;
-  /** The least time that its large deletes take, known as soon as they begin. */
+  /** The least time that its large deletes take, known soon after they begin. */
   foreseenMs = 0;
   readonly #host: TransactionHost;
   readonly #view: ReadView;
@@ -178,6 +180,7 @@ export class StoreTransaction implements WriteTransaction, WriteCounts {
       const keys = heads.leaseKeys(lease, at, deleteStepKeys + 1);
       at = keys.length > deleteStepKeys ? copyBytes(keys.pop()!) : undefined;
       for (const key of keys) this.#delete(key, heads.lookup(key)!);
+      if (this.deletedKeys > MAX_SHORT_LEASE_KEYS) this.foreseenMs = Number.MAX_VALUE;
       if (at !== undefined) yield;
     }
   }

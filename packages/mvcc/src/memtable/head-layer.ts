@@ -190,7 +190,7 @@ export class HeadLayer {
     else this.#store(entry, head);
     this.#flags[entry] = (this.#flags[entry]! & ~DIRTY) | (dirty ? DIRTY : 0);
     this.#noteDelta(entry, before);
-    if (head !== null && head.lease !== 0n) this.#leases.add(head.lease, entry);
+    if (head !== null && head.lease !== 0n) this.#leases.restore(head.lease, entry);
   }
 
   /** Begins a flush of the dirty entries. Returns how many of all entries are live. */

@@ -25,6 +25,12 @@ export class LeaseEntries {
     }
   }
 
+  /** As `add`, for an abort. That may bring back a great many, each of which would move all the others. */
+  restore(lease: bigint, entry: number): void {
+    if (!this.#entries.get(lease)?.has(entry)) this.#sorted.delete(lease);
+    this.add(lease, entry);
+  }
+
   /**
    * Visits the entries of `lease` in key order from `low` on, until `visit` returns false.
    * @param belongs an entry for which it is false is forgotten instead
