@@ -16,6 +16,7 @@ import { ChildrenRead } from './read/children-read.ts';
 import { readEvents } from './read/events.ts';
 import { HistoryHash } from './read/hash.ts';
 import type { HistoryPin, HistoryRead } from './read/history-pins.ts';
+import { skipQuiet } from './read/quiet-scan.ts';
 import { readEventsOf } from './read/range-events.ts';
 import { beginRange, readAtOnce } from './read/range-read.ts';
 import { OVERDUE_MS, upperBound } from './read/range-scan.ts';
@@ -328,14 +329,18 @@ export class MvccStore implements Store {
     unfinished?: UnfinishedRevision,
   ): { batches: readonly EventBatch[]; next: number } {
     this.#checkOpen();
+    return readEvents(this.#view, from, maxBytes, this.#beginSlice(), unfinished);
+  }
+
+  skipQuiet(ranges: readonly KeyRange[], from: number): number {
+    this.#checkOpen();
+    return skipQuiet(this.#view, ranges, from, this.#beginSlice());
+  }
+
+  /** @returns tells whether the slice is over */
+  #beginSlice(): () => boolean {
     const deadlineMs = this.#options.monotonicMs() + allowedMs(this.#options, this.limits.sliceMs);
-    return readEvents(
-      this.#view,
-      from,
-      maxBytes,
-      () => this.#options.monotonicMs() >= deadlineMs,
-      unfinished,
-    );
+    return () => this.#options.monotonicMs() >= deadlineMs;
   }
 
   readEventsOf(ranges: Iterable<KeyRange>, from: number, maxCost: number): readonly EventBatch[] | null {

@@ -7,7 +7,7 @@ import type { Watch } from './watch.ts';
 /** The part of a store that watches read. */
 export type WatchSource = Pick<
   Store,
-  'revision' | 'compactRevision' | 'readEvents' | 'readEventsOf' | 'getBefore'
+  'revision' | 'compactRevision' | 'readEvents' | 'readEventsOf' | 'skipQuiet' | 'getBefore'
 >;
 
 /** Clock, scheduling and randomness. The server's `Env` implements this. */

@@ -383,11 +383,13 @@ export class EventsOf extends Step {
       expect(read).toThrow('compacted');
       return;
     }
-    const batches = read();
-    if (batches === null && Number.isFinite(this.maxCost)) return;
     const wanted = harness.model
       .events(from)
       .filter(({ key }) => this.ranges.some((range) => inRange(key, ...range)));
+    const firstChange = wanted[0]?.main ?? Math.max(from, harness.store.revision + 1);
+    expect(harness.store.skipQuiet(ranges, from)).toBeLessThanOrEqual(firstChange);
+    const batches = read();
+    if (batches === null && Number.isFinite(this.maxCost)) return;
     expect(batches!.map(({ revision, events }) => [revision, events.map(describeEvent)])).toEqual(
       [...Map.groupBy(wanted, ({ main }) => main)].map(([main, events]) => [
         main,

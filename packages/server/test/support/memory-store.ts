@@ -23,6 +23,7 @@ type Needed = Pick<
   | 'appliedIndex'
   | 'readEvents'
   | 'readEventsOf'
+  | 'skipQuiet'
   | 'getAt'
   | 'getBefore'
   | 'get'
@@ -96,6 +97,10 @@ export class MemoryStore implements Needed {
 
   readEventsOf(): null {
     return null;
+  }
+
+  skipQuiet(_ranges: unknown, from: number): number {
+    return from;
   }
 
   getMeta(table: string, key: Uint8Array): Uint8Array | null {
