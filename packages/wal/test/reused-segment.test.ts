@@ -1,16 +1,22 @@
 import { Random, SimDisk } from '@quorate/testing';
 import { expect, test } from 'vitest';
-import { BLOCK_BYTES } from '../src/format/blocks.ts';
+import { BLOCK_BYTES, STAMP_BYTES, stampOf } from '../src/format/blocks.ts';
 import { FRAME_HEADER_BYTES, FrameKind, sealFrame } from '../src/format/frame.ts';
 import { openWalInline } from '../src/index.ts';
+import { inspectTail } from '../src/segments/segment-scan.ts';
 
 /** What precedes an entry's data in the first block of its frame. */
 const DATA_OFFSET = 56;
 
-/** A value that has a frame header at the start of every block. */
-function valueWithHeaders(sequence: number): Buffer {
+function headerOf(sequence: number): Buffer {
   const header = Buffer.alloc(FRAME_HEADER_BYTES);
   sealFrame(header, { kind: FrameKind.log, flags: 0, firstIndex: 0, entryCount: 0, sequence, previous: 0 });
+  return header;
+}
+
+/** A value that has a frame header at the start of every block. */
+function valueWithHeaders(sequence: number): Buffer {
+  const header = headerOf(sequence);
   const value = Buffer.alloc(15_000);
   for (let at = BLOCK_BYTES - DATA_OFFSET; at < value.length; at += BLOCK_BYTES) header.copy(value, at);
   return value;
@@ -31,3 +37,19 @@ test('an old value that looks like the next frame is the end of the log, not dam
     expect(openWalInline(options).wal.lastIndex()).toBe(values.length);
   }
 });
+
+test.each([
+  [20, 10 * BLOCK_BYTES],
+  [1_000, null],
+])(
+  'ten blocks after frame 10, a header and a stamp of frame %i give a later frame at %s',
+  (sequence, expected) => {
+    const bytes = Buffer.alloc(16 * BLOCK_BYTES);
+    bytes.writeUInt32LE(stampOf(3, sequence), 10 * BLOCK_BYTES);
+    headerOf(sequence).copy(bytes, 10 * BLOCK_BYTES + STAMP_BYTES);
+    const disk = new SimDisk(new Random(1));
+    const file = disk.open('/segment', 'create');
+    file.write(bytes, 0);
+    expect(inspectTail(file, 3, 0, 10).laterFrameAt).toBe(expected);
+  },
+);

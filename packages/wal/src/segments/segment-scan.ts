@@ -226,9 +226,10 @@ export function inspectTail(file: DiskFile, segment: number, from: number, seque
       continue;
     }
     const header = parseFrameHeader(window, inWindow + STAMP_BYTES);
-    // Check the stamp too: a client can store bytes that look like a header, but cannot control a stamp.
-    if (header !== null && header.sequence > sequence && found === stampOf(segment, header.sequence)) {
+    if (header === null || found !== stampOf(segment, header.sequence)) continue;
+    // An old value may look like a header, and any old stamp fits some sequence. But a frame takes a block.
+    const framesAhead = header.sequence - sequence;
+    if (framesAhead > 0 && framesAhead <= 1 + (at - from) / BLOCK_BYTES)
       return { laterFrameAt: at, residueEnd };
-    }
   }
 }
