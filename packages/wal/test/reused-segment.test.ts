@@ -40,7 +40,8 @@ test('an old value that looks like the next frame is the end of the log, not dam
 
 test.each([
   [20, 10 * BLOCK_BYTES],
-  [1_000, null],
+  [1_000, 10 * BLOCK_BYTES],
+  [1_000_000, null],
 ])(
   'ten blocks after frame 10, a header and a stamp of frame %i give a later frame at %s',
   (sequence, expected) => {
@@ -53,3 +54,14 @@ test.each([
     expect(inspectTail(file, 3, 0, 10).laterFrameAt).toBe(expected);
   },
 );
+
+test('a frame with an unwritten block is torn, even if its checksum does not tell', async () => {
+  const disk = new SimDisk(new Random(1));
+  const options = { directory: '/wal', metadata: Buffer.of(1), segmentBytes: 16_384, disk };
+  const { wal } = openWalInline(options);
+  const entries = [{ index: 1, term: 1, type: 0 as const, data: Buffer.alloc(4_000) }];
+  await new Promise((done) => wal.append({ entries, hardState: null, mustSync: true }, done));
+  await wal.close();
+  disk.open('/wal/0000000000000001.wal', 'write').write(Buffer.alloc(BLOCK_BYTES), 4 * BLOCK_BYTES);
+  expect(openWalInline(options).wal.lastIndex()).toBe(0);
+});

@@ -2,7 +2,8 @@
  * Reads a segment frame by frame and classifies its end. Where frame `n` with stamp `S` is expected:
  *
  *   header   stamp   body         other stamps   result
- *   valid    any     valid        any            a complete frame
+ *   valid    S       valid        all S          a complete frame; one byte of each stamp may differ
+ *   valid    any     valid        one is not S   torn: the checksum matches by chance or by design
  *   valid    any     invalid      one is not S   torn: that block was never written
  *   valid    any     invalid      all S          corrupt body, or torn if the end stamp is missing
  *   valid    any     past the end of the file    torn: the file was truncated
@@ -173,7 +174,7 @@ function readBody(
   const content = decodeBlocks(blocks, contentBytes, reader.scratch);
   const stamp = stampOf(segment, header.sequence);
   const marksEnd = hasEndStamp(contentBytes) ? endsWithStamp(blocks, stamp) : null;
-  if (bodyMatches(content, header)) {
+  if (bodyMatches(content, header) && areAllWritten(blocks, stamp)) {
     const frame = { header, body: content.subarray(FRAME_HEADER_BYTES), offset, bytes };
     return { kind: 'frame', frame, marksEnd };
   }
@@ -188,6 +189,18 @@ function readBody(
   return damaged(offset, 'damaged-body', `frame ${header.sequence} fails its checksum`);
 }
 
+/** A client can choose a value whose CRC stays the same when some of its blocks are left unwritten. */
+function areAllWritten(blocks: Buffer, stamp: number): boolean {
+  for (let at = 0; at < blocks.length; at += BLOCK_BYTES) {
+    let wrongBytes = 0;
+    for (let byte = 0; byte < STAMP_BYTES; byte++)
+      if (blocks[at + byte] !== ((stamp >>> (8 * byte)) & 0xff)) wrongBytes++;
+    // A flipped bit must not cost an acknowledged frame.
+    if (wrongBytes > 1) return false;
+  }
+  return true;
+}
+
 function foreignBlocks(blocks: Buffer, stamp: number): number {
   let foreign = 0;
   for (let at = 0; at < blocks.length; at += BLOCK_BYTES) if (blocks.readUInt32LE(at) !== stamp) foreign++;
@@ -197,6 +210,9 @@ function foreignBlocks(blocks: Buffer, stamp: number): number {
 function damaged(offset: number, as: CorruptionKind, detail: string): SegmentEnd {
   return { kind: 'damaged', offset, as, detail };
 }
+
+/** A copy from a failing disk may leave blocks out, which moves the later frames closer. */
+const MAX_DROPPED_BLOCKS = 4_096;
 
 export interface Tail {
   /** Offset of a frame later than `sequence`, or null. */
@@ -229,7 +245,7 @@ export function inspectTail(file: DiskFile, segment: number, from: number, seque
     if (header === null || found !== stampOf(segment, header.sequence)) continue;
     // An old value may look like a header, and any old stamp fits some sequence. But a frame takes a block.
     const framesAhead = header.sequence - sequence;
-    if (framesAhead > 0 && framesAhead <= 1 + (at - from) / BLOCK_BYTES)
+    if (framesAhead > 0 && framesAhead <= MAX_DROPPED_BLOCKS + (at - from) / BLOCK_BYTES)
       return { laterFrameAt: at, residueEnd };
   }
 }
