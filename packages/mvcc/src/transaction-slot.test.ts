@@ -130,11 +130,11 @@ test('a snapshot ends a suspended transaction', async () => {
 test('a lease with very many keys is given up for a second start early, however fast the machine is', () => {
   const harness = new Harness({ maxTransactionMs: 1e9 });
   const { store } = harness;
-  put(store, Object.fromEntries(Array.from({ length: 10_000 }, (_, key) => [`k${key}`, ''])), LEASE);
+  put(store, Object.fromEntries(Array.from({ length: 20_000 }, (_, key) => [`k${key}`, ''])), LEASE);
   const undone = vi.spyOn(HeadLayer.prototype, 'reset');
   const transaction = harness.runLong((open) => open.deleteLeasedInSteps(LEASE))!;
   expect(undone.mock.calls.length).toBeGreaterThan(0);
-  expect(undone.mock.calls.length).toBeLessThan(5_000);
+  expect(undone.mock.calls.length).toBeLessThan(1_000);
   undone.mockRestore();
-  expect(transaction.commit()!.events).toHaveLength(10_000);
+  expect(transaction.commit()!.events).toHaveLength(20_000);
 });

@@ -35,8 +35,8 @@ type MetaChange = readonly [table: string, key: Uint8Array, value: Uint8Array | 
 const STEP_BYTES = 1024 * 1024;
 /** On a fast machine. */
 const DELETES_PER_MS = 400;
-/** A lease's keys cannot be counted in advance. One that has more than this is taken to have very many. */
-const MAX_SHORT_LEASE_KEYS = 4_096;
+/** Counting a lease's keys means reading them. One that has so many is taken to have very many more. */
+const LONG_LEASE_KEYS = 16_384;
 
 export interface TransactionHost {
   readonly undo: UndoLog;
@@ -56,7 +56,7 @@ export class StoreTransaction implements WriteTransaction, WriteCounts {
   createdKeys = 0;
   deletedKeys = 0;
   isResumed = false;
-  /** The least time that its large deletes take, known soon after they begin. */
+  /** An estimate of the time that its large deletes take, known as soon as they begin. */
   foreseenMs = 0;
   readonly #host: TransactionHost;
   readonly #view: ReadView;
@@ -178,11 +178,17 @@ export class StoreTransaction implements WriteTransaction, WriteCounts {
     const { deleteStepKeys } = this.#host.limits;
     for (let at: Uint8Array | undefined = EMPTY; at !== undefined; ) {
       const keys = heads.leaseKeys(lease, at, deleteStepKeys + 1);
+      if (at === EMPTY && keys.length > deleteStepKeys) this.#expectLease(lease);
       at = keys.length > deleteStepKeys ? copyBytes(keys.pop()!) : undefined;
       for (const key of keys) this.#delete(key, heads.lookup(key)!);
-      if (this.deletedKeys > MAX_SHORT_LEASE_KEYS) this.foreseenMs = Number.MAX_VALUE;
       if (at !== undefined) yield;
     }
+  }
+
+  #expectLease(lease: bigint): void {
+    if (this.#private !== null) return;
+    const { length } = this.#view.heads.leaseKeys(lease, EMPTY, LONG_LEASE_KEYS);
+    if (length === LONG_LEASE_KEYS) this.foreseenMs = Number.MAX_VALUE;
   }
 
   #delete(key: Uint8Array, before: HeadEntry, visit?: (deleted: KeyRecord) => void): void {
