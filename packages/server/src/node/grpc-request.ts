@@ -72,6 +72,8 @@ function dial(url: EndpointUrl, { tls, addresses }: GrpcRequestOptions): Socket 
   const target = socketPath === null ? { host, port: Number(port), lookup } : { path: socketPath };
   if (!isSecure(url)) return connect(target).setNoDelay();
   const name = isIP(host) === 0 ? { servername: host || 'localhost' } : {};
-  const options = { ...target, ...name, ...tls, ALPNProtocols: ['h2'] };
+  // Given a path that fails at once, `tls.connect` throws and leaves a socket whose error ends the process.
+  const secured = socketPath === null ? target : { socket: connect(target) };
+  const options = { ...secured, ...name, ...tls, ALPNProtocols: ['h2'] };
   return process.getBuiltinModule('node:tls').connect(options).setNoDelay();
 }

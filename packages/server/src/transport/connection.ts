@@ -86,9 +86,10 @@ export function dial(url: string, protocol: Protocol, { tls = null, addresses }:
   const isFile = socketPath !== null;
   const lookup = addresses && answerWith(addresses);
   const target = isFile ? { path: socketPath } : { host, port: Number(port), noDelay: true, lookup };
-  return isSecure(parsed)
-    ? connectSecurely(target, isFile ? 'localhost' : host, protocol, tls)
-    : connect(target);
+  if (!isSecure(parsed)) return connect(target);
+  // Given a path that fails at once, `tls.connect` throws and leaves a socket whose error ends the process.
+  if (isFile) return connectSecurely({ socket: connect(target) }, 'localhost', protocol, tls);
+  return connectSecurely(target, host, protocol, tls);
 }
 
 /** Answers asynchronously, as sockets expect. */
