@@ -27,7 +27,7 @@ function leading() {
         calls.push({ to, request, done });
       },
     },
-    env: { log: { log: vi.fn() } },
+    env: { log: { log: vi.fn() }, monotonicMs: () => 0 },
     log() {},
     abort: vi.fn(),
     raiseCorruptAlarm: vi.fn(),

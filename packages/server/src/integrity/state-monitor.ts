@@ -10,6 +10,7 @@
  *   a member differs from a confirmed hash       it is notified at once, and stops
  *   a quorum agrees on another hash              the leader stops
  *   all voters answered and no quorum agrees     CORRUPT is raised
+ *   the same without those that stay absent      CORRUPT is raised after half a minute
  *
  * It always takes a quorum to stop a member. A restart does not help it, as the difference is found again.
  */
@@ -23,6 +24,8 @@ const METHOD = 'state-hash';
 /** After a timeout, the member is queried again about a later entry. */
 const CALL_TIMEOUT_MS = 5_000;
 const CLAIM_BYTES = 24;
+/** How long a difference waits for the voters that could decide it. */
+const ABSENT_VOTER_MS = 30_000;
 
 /** The data of this member differ from what a quorum of the cluster agrees on. */
 export class StateDivergedError extends Error {
@@ -56,6 +59,8 @@ export class StateMonitor {
   readonly #reported = new Set<bigint>();
   readonly #inFlight = new Set<bigint>();
   #lastQueriedIndex = 0;
+  /** Since when a difference has waited for a quorum to decide it. */
+  #undecidedSinceMs: number | null = null;
   /** At most one per querying member. */
   readonly #waiting = new Map<bigint, PendingQuery>();
 
@@ -74,6 +79,7 @@ export class StateMonitor {
     this.#reported.clear();
     this.#inFlight.clear();
     this.#lastQueriedIndex = 0;
+    this.#undecidedSinceMs = null;
   }
 
   tick(): void {
@@ -81,6 +87,7 @@ export class StateMonitor {
     const { memberId } = this.#member;
     const { index } = this.#hash.now;
     this.#forgetFormerMembers();
+    if (this.#differing.size === 0) this.#undecidedSinceMs = null;
     if (index === this.#lastQueriedIndex && this.#differing.size === 0) return;
     // Answers can be compared only if they are about the same entry, so the fast members wait for the slow.
     if (this.#inFlight.size > 0 && this.#hasUndecided()) return;
@@ -166,11 +173,18 @@ export class StateMonitor {
       }
       undecided = theirs;
     }
-    if (undecided === null) return;
+    if (undecided === null) {
+      this.#undecidedSinceMs = null;
+      return;
+    }
     const { index } = undecided;
     const heard = (id: bigint) =>
       (this.#agreed.get(id) ?? 0) >= index || this.#differing.get(id)?.index === index;
-    if (!voters.every(heard)) return;
+    const nowMs = this.#member.env.monotonicMs();
+    this.#undecidedSinceMs ??= nowMs;
+    if (!voters.every(heard) && nowMs - this.#undecidedSinceMs < ABSENT_VOTER_MS) return;
+    // Or it would be logged at each answer while a voter is absent.
+    this.#undecidedSinceMs = nowMs;
     this.#member.log('error', 'members differ in their state and nobody can tell who is right', { index });
     this.#member.raiseCorruptAlarm(UNKNOWN_MEMBER);
   }

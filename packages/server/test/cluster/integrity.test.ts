@@ -95,6 +95,18 @@ describe('the rolling hash', () => {
     await expect(cluster.put(leader, 'k', 'v')).rejects.toMatchObject({ code: 'CORRUPT_CLUSTER' });
   });
 
+  test('case-24 nor of three with one dead, which is awaited for a while', async () => {
+    const { cluster, leader, followers } = await of(THREE, 3);
+    cluster.crash(cluster.nameOf(followers[1]!));
+    applyDifferently(followers[0]!);
+    await cluster.put(leader, 'victim', 'right');
+    await cluster.pass(25_000);
+    expect(leader.alarms()).toEqual([]);
+    await cluster.pass(15_000);
+    expect(leader.alarms()).toEqual([{ memberId: 0n, alarm: CORRUPT }]);
+    expect(cluster.running).toHaveLength(2);
+  });
+
   test('a learner that applies differently stops on the word of the voters', async () => {
     const { cluster, leader } = await of(THREE, 4);
     await cluster.pass(6000);
