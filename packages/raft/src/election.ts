@@ -3,7 +3,7 @@
  *
  *     follower --timeout--> pre-candidate --majority of pre-votes--> candidate --majority of votes--> leader
  *
- * A pre-vote changes no node's term. Read next: `roles/candidate.ts`.
+ * No node enters the term that a pre-vote asks about. Read next: `roles/candidate.ts`.
  */
 import { hasUnappliedConfChange } from './membership.ts';
 import { type Message, MessageType } from './message.ts';

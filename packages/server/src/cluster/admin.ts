@@ -7,6 +7,7 @@
  */
 import { errorFacts } from '@quorate/proto';
 import { NONE } from '@quorate/raft';
+import type { Recheck } from '../consensus/config-changes.ts';
 import type { Driver } from '../consensus/driver.ts';
 import type { Timer } from '../env.ts';
 import type { Done } from '../errors.ts';
@@ -76,6 +77,7 @@ export class ClusterAdmin {
       { kind: 'add', id, peerUrls, isLearner, maxLearners },
       deadlineMs,
       (error) => done(error, id),
+      isLearner ? null : this.#recheck(id, (view) => refuseAdd(view, false)),
     );
   }
 
@@ -95,8 +97,9 @@ export class ClusterAdmin {
     const last = voters.length === 1 && voters[0]!.id === id;
     // Removing the last voter is refused even with the strict check turned off.
     const refusal = last || this.#member.config.strictReconfigCheck ? refuseRemove(view, id) : null;
-    if (!this.#refused('remove', refusal, done))
-      this.#member.proposeConfChange({ kind: 'remove', id }, deadlineMs, done);
+    if (this.#refused('remove', refusal, done)) return;
+    const recheck = this.#recheck(id, (later) => refuseRemove(later, id));
+    this.#member.proposeConfChange({ kind: 'remove', id }, deadlineMs, done, recheck);
   }
 
   update(id: bigint, peerUrls: readonly string[], deadlineMs: number, done: Done): void {
@@ -261,7 +264,10 @@ export class ClusterAdmin {
       const refusal = this.#member.config.strictReconfigCheck ? refusePromote(this.#view()) : null;
       if (this.#refused('promote', refusal, done)) return;
     }
-    this.#member.proposeConfChange({ kind: 'promote', id }, deadlineMs, done);
+    const recheck = this.#recheck(id, (view) =>
+      this.#members.get(id)?.isLearner ? refusePromote(view) : null,
+    );
+    this.#member.proposeConfChange({ kind: 'promote', id }, deadlineMs, done, recheck);
   }
 
   #refused(what: string, refusal: Refusal | null, done: Done): boolean {
@@ -272,6 +278,19 @@ export class ClusterAdmin {
     });
     done(new DomainError(refusal.code));
     return true;
+  }
+
+  /** Null without the strict check. */
+  #recheck(id: bigint, refuse: (view: QuorumView) => Refusal | null): Recheck | null {
+    if (!this.#member.config.strictReconfigCheck) return null;
+    return (formerLeader) => {
+      const view = this.#view();
+      // If the member that is removed counted as down, its removal would always pass.
+      const stablyConnected = (peer: bigint) =>
+        view.stablyConnected(peer) && (peer !== formerLeader || peer === id);
+      const refusal = refuse({ ...view, stablyConnected });
+      return refusal && new DomainError(refusal.code);
+    };
   }
 
   #view(): QuorumView {

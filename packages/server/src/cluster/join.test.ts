@@ -75,3 +75,15 @@ test('but no member whose start only the second peer has missed', async () => {
     'already been bootstrapped',
   );
 });
+
+test('a member joins though only the last of many peers knows of it', async () => {
+  const names = ['b', 'c', 'd', 'e'];
+  const listed = [MEMBERS[0]!, ...names.map((name) => ({ name, peerUrls: [`http://${name}:2380`] }))];
+  const { clusterId, memberId, members } = initialCluster('a', listed, 'token');
+  const fetchCluster = async (urls: readonly string[]) => ({
+    clusterId,
+    members: urls[0] === 'http://e:2380' ? members.map(unstartedMember) : [],
+  });
+  const joined = await joinCluster({ ...FLAGS, initialCluster: listed }, fetchCluster, hurried, undefined);
+  expect(joined.memberId).toBe(memberId);
+});

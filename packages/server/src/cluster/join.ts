@@ -18,7 +18,10 @@ const JOIN_ATTEMPT_MS = 5_000;
 /** Total time for all attempts. The cluster's members may be starting or busy. */
 const JOIN_TIMEOUT_MS = 30_000;
 const JOIN_RETRY_MS = 1_000;
-/** A lagging member may not know of the addition yet, so a mismatch is final only after this many tries. */
+/**
+ * A lagging member may not know of the addition yet, so a mismatch is final only after at least so many
+ * tries.
+ */
 const MATCH_ROUNDS = 3;
 const MATCH_RETRY_MS = 500;
 
@@ -115,7 +118,8 @@ export async function joinCluster(
       const memberId = ownId(flags, members, started);
       return { clusterId: running.clusterId, memberId, members, peers: running.members };
     } catch (error) {
-      if (round + 1 >= MATCH_ROUNDS) throw error;
+      // Each member is asked first once.
+      if (round + 1 >= Math.max(MATCH_ROUNDS, urls.length)) throw error;
       await sleep(env, MATCH_RETRY_MS);
     }
   }

@@ -22,6 +22,8 @@ export class Peers {
   #known: readonly MemberInfo[];
   /** URLs of removed members that stay connected for a while, so that they get the notification. */
   readonly #leaving = new Map<bigint, readonly string[]>();
+  /** The voters that have reported this member's removal. */
+  readonly #reporters = new Set<bigint>();
 
   constructor(member: Member, members: Members, { initialPeers, abandoned }: MemberResources) {
     this.#member = member;
@@ -31,18 +33,25 @@ export class Peers {
   }
 
   /** Calls `listener` when a peer reports that this member was removed. */
-  onRemoved(listener: () => void): void {
+  onRemoved(listener: (by: bigint) => void): void {
     this.#member.network.onCall(REMOVED_CALL, (from, _request, done) => {
       // Only a current member is believed, not one that has itself been removed.
       const known = this.#known.some(({ id }) => id === from);
       done(null, EMPTY);
-      if (known && this.mayDismiss(from)) listener();
+      if (known && this.mayDismiss(from)) listener(from);
     });
   }
 
   /** Whether its word ends this member. What a learner knows of the removal does not help the voters. */
   mayDismiss(peer: bigint): boolean {
     return !this.#members.get(peer)?.isLearner;
+  }
+
+  /** @returns whether every quorum of the remaining voters now has one that knows of this member's removal */
+  noteReport(reporter: bigint): boolean {
+    this.#reporters.add(reporter);
+    const rest = this.#members.list().filter(({ id, isLearner }) => !isLearner && this.#isPeer(id));
+    return 2 * this.#reporters.size >= rest.length;
   }
 
   /** Call when the member list changes. An unlisted peer is kept, as its entry may be applied next. */

@@ -3,16 +3,25 @@
  *
  * A change is proposed repeatedly until it is applied. Once a copy has succeeded, the others are refused.
  * But one can succeed after another was refused, so such a refusal is reported as a timeout.
+ *
+ * A change that was safe when it arrived may cost the quorum after another one, or after the leader's death.
+ * So it is checked again each time.
  */
-import { decodeConfChange, type RawNode } from '@quorate/raft';
+import { decodeConfChange, NONE, type NodeId, type RawNode } from '@quorate/raft';
 import type { Env } from '../env.ts';
 import type { Proposals } from './proposals.ts';
 
 /** The leader drops a forwarded change silently while another is pending, so it is sent again. */
 const CHANGE_RETRY_MS = 1_000;
 
+/** Why a change has become unsafe, or null. `formerLeader` may be dead, even if it still looks connected. */
+export type Recheck = (formerLeader: NodeId) => Error | null;
+
 interface PendingChange {
   readonly sequence: number;
+  readonly recheck: Recheck | null;
+  /** The leader when it arrived, or was last sent. */
+  leader: NodeId;
   /** When raft last accepted it; null if it has not yet. */
   sent: { readonly atMs: number; readonly term: number } | null;
 }
@@ -35,8 +44,8 @@ export class ConfigChanges {
   }
 
   /** Queues a change that is already registered in `Proposals`. */
-  add(sequence: number): void {
-    this.#waiting.push({ sequence, sent: null });
+  add(sequence: number, recheck: Recheck | null): void {
+    this.#waiting.push({ sequence, recheck, leader: this.#node.leader, sent: null });
   }
 
   /**
@@ -50,8 +59,18 @@ export class ConfigChanges {
         const { sent } = change;
         const mayArrive = sent !== null && sent.term >= appliedTerm;
         if (mayArrive && nowMs - sent.atMs < CHANGE_RETRY_MS) return;
+        const { leader } = this.#node;
+        if (leader === NONE) return;
+        const refusal = change.recheck?.(change.leader === leader ? NONE : change.leader) ?? null;
+        if (refusal !== null) {
+          // While a copy may take effect, it can only time out.
+          if (mayArrive || this.#proposals.isInDoubt(change.sequence)) return;
+          this.#proposals.take(this.#proposals.origin, change.sequence, data)?.(refusal, null);
+          continue;
+        }
         if (!this.#node.proposeConfChange(decodeConfChange(data)).accepted) return;
         if (mayArrive) this.#proposals.repeated(change.sequence);
+        change.leader = leader;
         change.sent = { atMs: nowMs, term: this.#node.term };
         this.#proposals.submitted(change.sequence, nowMs, false);
         return;

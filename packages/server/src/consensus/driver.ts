@@ -52,7 +52,7 @@ import type { OutgoingSnapshots } from '../snapshots/outgoing.ts';
 import type { MessageKind, Network, PeerReport } from '../transport/network.ts';
 import { CommitDelay } from './commit-delay.ts';
 import { CommitGate } from './commit-gate.ts';
-import { ConfigChanges } from './config-changes.ts';
+import { ConfigChanges, type Recheck } from './config-changes.ts';
 import { ProposalBatcher } from './proposal-batcher.ts';
 import type { Proposals } from './proposals.ts';
 import type { Reads } from './reads.ts';
@@ -226,8 +226,8 @@ export class Driver {
   }
 
   /** Queues a configuration change that is already registered in `Proposals`. */
-  proposeConfChange(sequence: number): void {
-    this.#changes.add(sequence);
+  proposeConfChange(sequence: number, recheck: Recheck | null): void {
+    this.#changes.add(sequence, recheck);
     this.scheduleTurn();
   }
 

@@ -19,6 +19,8 @@ type Phase = 'starting' | 'serving' | 'stopping' | 'ended';
 const REMOVED_DELAY_MS = 1_000;
 /** Election timeouts that a removed leader waits for a successor. */
 const REMOVED_LEADER_ROUNDS = 3;
+/** Election timeouts that a removed member stays while few voters know of that. */
+const UNSETTLED_ROUNDS = 10;
 /** How long a graceful stop waits for pending proposals. */
 const DRAIN_TIMEOUT_MS = 3000;
 
@@ -90,6 +92,20 @@ export class MemberLifecycle {
   /** A member that knows of its removal may have to stay for its vote, but is of no use to clients. */
   sendClientsAway(): void {
     this.#resolveLeaving();
+  }
+
+  /**
+   * A voter has reported this member's removal. If that voter is lost, the others may still need its vote.
+   * @param isSettled enough have reported it to rule that out
+   */
+  dismiss(isSettled: boolean): void {
+    const { env, limits } = this.#member;
+    this.sendClientsAway();
+    if (isSettled) this.leave();
+    else {
+      const timer = env.setTimer(UNSETTLED_ROUNDS * limits.electionTimeoutMs, () => this.leave());
+      void this.halted.then(() => timer.cancel());
+    }
   }
 
   /** Ends a member that was removed from the cluster. */

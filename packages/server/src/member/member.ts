@@ -35,6 +35,7 @@ import type { MemberInfo } from '../cluster/members.ts';
 import { Peers } from '../cluster/peers.ts';
 import { Publisher } from '../cluster/publisher.ts';
 import { VersionMonitor } from '../cluster/version-monitor.ts';
+import type { Recheck } from '../consensus/config-changes.ts';
 import { Driver } from '../consensus/driver.ts';
 import { ElectionTickAdvance } from '../consensus/election-tick-advance.ts';
 import { checkForwarded, encodeChecked } from '../consensus/entry-check.ts';
@@ -259,7 +260,7 @@ export class Member {
   /** Starts raft. Resolves when requests can be served, and rejects if the member ends before that. */
   start(): Promise<void> {
     return this.#lifecycle.start(() => {
-      this.#peers.onRemoved(() => this.#lifecycle.leave());
+      this.#peers.onRemoved((by) => this.#lifecycle.dismiss(this.#peers.noteReport(by)));
       this.#peers.update();
       this.#corruptionCheck.initial((error) => {
         if (error !== null) this.abort(error);
@@ -285,7 +286,7 @@ export class Member {
   removedBy(by: bigint): void {
     if (this.ended || !this.#peers.mayDismiss(by)) return;
     this.log('error', 'another member says that this one was removed from the cluster', { by: formatId(by) });
-    this.#lifecycle.leave();
+    this.#lifecycle.dismiss(this.#peers.noteReport(by));
   }
 
   /** Publishes client URLs that were not known at start-up. See `Publisher.advertise`. */
@@ -351,7 +352,12 @@ export class Member {
   }
 
   /** Proposes a membership change. Services go through `cluster`, which first checks that it is safe. */
-  proposeConfChange(change: MembershipChange, deadlineMs: number, done: Done): void {
+  proposeConfChange(
+    change: MembershipChange,
+    deadlineMs: number,
+    done: Done,
+    recheck: Recheck | null = null,
+  ): void {
     if (this.#lifecycle.isClosing) {
       done(new DomainError('SERVER_STOPPED'));
       return;
@@ -359,7 +365,7 @@ export class Member {
     const sequence = this.#proposals.nextSequence();
     const data = encodeConfChange(encodeChange({ origin: this.#proposals.origin, sequence }, change));
     this.#register(sequence, data, this.env.monotonicMs(), deadlineMs, (error) => done(error), null);
-    this.#driver.proposeConfChange(sequence);
+    this.#driver.proposeConfChange(sequence, recheck);
   }
 
   /**

@@ -229,9 +229,14 @@ describe.each(['leader', 'follower'] as const)('sem-092 while the leader cannot 
   });
 
   test('nor is a new lease called unknown', async () => {
-    const { cluster, follower, asked, keepAlive } = await lagging();
+    const { cluster, follower, keepAlive } = await lagging();
     await cluster.propose(follower, { kind: 'lease-grant', id: 8n, ttlSec: 60 });
     expect(await keepAlive.renew(8n)).toMatch('timed out');
+  });
+
+  test('also not when its time is asked for', async () => {
+    const { cluster, follower, asked } = await lagging();
+    await cluster.propose(follower, { kind: 'lease-grant', id: 8n, ttlSec: 60 });
     expect(await refusalOf(ask(cluster, asked, LeaseTimeToLive, { ID: 8n }))).not.toBe('no refusal');
   });
 

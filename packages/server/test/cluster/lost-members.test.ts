@@ -1,0 +1,64 @@
+/** Changes of members leave a working quorum, even if a member never comes back. */
+import { expect, test } from 'vitest';
+import type { Member } from '../../src/member/member.ts';
+import { SimCluster } from '../support/sim-cluster.ts';
+
+const NO_DEADLINE = Number.POSITIVE_INFINITY;
+
+async function clusterOf(size: number) {
+  const cluster = new SimCluster(1, ['a', 'b', 'c', 'd'].slice(0, size));
+  await cluster.bootstrap();
+  // Connections count once they have stood for the health interval.
+  await cluster.pass(6000);
+  const leader = await cluster.leader();
+  const answers: unknown[] = [];
+  const done = (error: Error | null) => void answers.push(error && (error as { code?: string }).code);
+  return { cluster, leader, followers: cluster.others(leader) as [Member, Member, Member], answers, done };
+}
+
+test('case-43 a removal that the leader took with it is not sent again if the quorum now needs that member', async () => {
+  const { cluster, leader, followers, answers, done } = await clusterOf(3);
+  const [asked, needed] = followers;
+  asked.cluster.remove(needed.memberId, NO_DEADLINE, done);
+  cluster.crash(cluster.nameOf(leader));
+  await cluster.pass(20_000);
+  expect(answers).toEqual(['UNHEALTHY_CLUSTER']);
+  await cluster.put(asked, 'k', 'v');
+});
+
+test('case-43 of two removals at once beside a dead voter, the second is refused', async () => {
+  const { cluster, leader, followers, answers, done } = await clusterOf(4);
+  const [dead, ...removed] = followers;
+  cluster.crash(cluster.nameOf(dead));
+  await cluster.pass(10_000);
+  for (const { memberId } of removed) leader.cluster.remove(memberId, NO_DEADLINE, done);
+  await cluster.pass(20_000);
+  expect(answers).toEqual([null, 'UNHEALTHY_CLUSTER']);
+  await cluster.put(leader, 'k', 'v');
+});
+
+test('case-43 of three additions at once, the one that would leave no majority is refused', async () => {
+  const { cluster, leader, answers, done } = await clusterOf(3);
+  for (const name of 'xyz') leader.cluster.add([`http://${name}:2380`], false, NO_DEADLINE, done);
+  await cluster.pass(20_000);
+  expect(answers).toEqual([null, null, 'MEMBER_NOT_ENOUGH_STARTED']);
+  await cluster.put(leader, 'k', 'v');
+});
+
+test('a removed member stays for an election if the only voter that knew of its removal is lost', async () => {
+  const { cluster, leader, followers, done } = await clusterOf(4);
+  const [removed, ...unaware] = followers;
+  const { committedIndex } = leader;
+  leader.cluster.remove(removed.memberId, NO_DEADLINE, done);
+  for (let ms = 0; ms < 100 && leader.committedIndex === committedIndex; ms++) cluster.env.advance(1);
+  cluster.network.partition(
+    [leader.memberId],
+    unaware.map(({ memberId }) => memberId),
+  );
+  cluster.env.advance(5);
+  cluster.crash(cluster.nameOf(leader));
+  cluster.network.heal();
+  await cluster.pass(20_000);
+  expect(removed.ended).toBe(true);
+  await cluster.put(unaware[0], 'k', 'v');
+});
