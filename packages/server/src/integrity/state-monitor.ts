@@ -182,7 +182,9 @@ export class StateMonitor {
       (this.#agreed.get(id) ?? 0) >= index || this.#differing.get(id)?.index === index;
     const nowMs = this.#member.env.monotonicMs();
     this.#undecidedSinceMs ??= nowMs;
-    if (!voters.every(heard) && nowMs - this.#undecidedSinceMs < ABSENT_VOTER_MS) return;
+    const hasWaited = nowMs - this.#undecidedSinceMs >= ABSENT_VOTER_MS;
+    // A learner that differs alone can wait for ever.
+    if (!voters.every(heard) && !(hasWaited && voters.some((id) => this.#differing.has(id)))) return;
     // Or it would be logged at each answer while a voter is absent.
     this.#undecidedSinceMs = nowMs;
     this.#member.log('error', 'members differ in their state and nobody can tell who is right', { index });

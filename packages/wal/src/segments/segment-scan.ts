@@ -174,7 +174,8 @@ function readBody(
   const content = decodeBlocks(blocks, contentBytes, reader.scratch);
   const stamp = stampOf(segment, header.sequence);
   const marksEnd = hasEndStamp(contentBytes) ? endsWithStamp(blocks, stamp) : null;
-  if (bodyMatches(content, header) && areAllWritten(blocks, stamp)) {
+  // The first frame is synced before the file gets its name. Other stamps there mean that the name is wrong.
+  if (bodyMatches(content, header) && (offset === 0 || areAllWritten(blocks, stamp))) {
     const frame = { header, body: content.subarray(FRAME_HEADER_BYTES), offset, bytes };
     return { kind: 'frame', frame, marksEnd };
   }
