@@ -176,6 +176,13 @@ describe.each(published)('%s, packed', (folder) => {
   });
 });
 
+test('quoratectl keeps compiled code in its own folder, and none where other users could replace it', () => {
+  const [shared, own] = ['shared', 'own'].map((name) => mkdtempSync(join(project, name)));
+  const env = { ...process.env, NODE_COMPILE_CACHE: '', TMPDIR: shared, XDG_CACHE_HOME: own };
+  execFileSync(process.execPath, [join(installed('@quorate/ctl'), 'bin/quoratectl.mjs'), 'version'], { env });
+  expect([readdirSync(shared!), readdirSync(own!)]).toEqual([[], ['quorate']]);
+});
+
 test('`npm start` works on the lowest Node that the README allows', () => {
   expect(manifestOf(ROOT).engines.node).toBe('>=18');
   const env = { ...process.env, PATH: `${dirname(installNode('18.0.0'))}:${process.env.PATH}` };

@@ -6,6 +6,7 @@ export default {
   entry: {
     index: 'src/index.ts',
     offline: 'src/offline/index.ts',
+    'compile-cache': 'src/node/compile-cache.ts',
     testing: 'src/testing.ts',
     'connection-worker': 'src/threads/connection-worker.ts',
   },
