@@ -6,6 +6,7 @@ import (
 	"log"
 	"math/rand/v2"
 	"net/http"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -119,4 +120,48 @@ func leaseKeys(j job, m *meter) {
 			log.Fatalf("expected %d keys, got %d", keys, found)
 		}
 	})(j, m)
+}
+
+// comparePrefixes guards a put with 50 compares. Half of the prefixes are empty, and the others have 16 keys.
+func comparePrefixes(client *clientv3.Client, keys int, value string) {
+	var compares []clientv3.Cmp
+	for range 25 {
+		some := key(rand.IntN(keys))
+		compares = append(compares,
+			clientv3.Compare(clientv3.Version(some+"/"), "=", 0).WithPrefix(),
+			clientv3.Compare(clientv3.Version(some[:len(some)-1]), ">", 0).WithPrefix())
+	}
+	if !must(client.Txn(ctx).If(compares...).Then(clientv3.OpPut("guarded", value)).Commit()).Succeeded {
+		log.Fatal("a compare failed")
+	}
+}
+
+// spareAll would delete all keys if its compare held.
+func spareAll(client *clientv3.Client, _ int, _ string) {
+	isMissing := clientv3.Compare(clientv3.Version(key(0)), "=", 0)
+	must(client.Txn(ctx).If(isMissing).Then(clientv3.OpDelete(prefix, clientv3.WithPrefix())).Commit())
+}
+
+// listLeases grants the job's leases. Its calls list them.
+func listLeases(j job, m *meter) {
+	client := j.connect(0)
+	job{Callers: 64}.forEach(j.Items, func(i int) { must(client.Grant(ctx, 3600+rand.Int64N(600))) })
+	closedLoop(func(client *clientv3.Client, _ int, _ string) {
+		if found := len(must(client.Leases(ctx)).Leases); found != j.Items {
+			log.Fatalf("expected %d leases, got %d", j.Items, found)
+		}
+	})(j, m)
+}
+
+// cycleLongKeys puts keys of 4 kB that differ only at their ends, and deletes them in one call.
+func cycleLongKeys(client *clientv3.Client, keys int, _ string) {
+	folder := key(int(queued.Add(1))) + strings.Repeat("/long", 800)
+	puts := make([]clientv3.Op, 100)
+	for first := 0; first < keys; first += len(puts) {
+		for i := range puts {
+			puts[i] = clientv3.OpPut(folder+key(first+i), "")
+		}
+		must(client.Txn(ctx).Then(puts...).Commit())
+	}
+	must(client.Delete(ctx, folder, clientv3.WithPrefix()))
 }

@@ -82,6 +82,10 @@ var workloads = map[string]func(job, *meter){
 	"hash":            closedLoop(hashFile),
 	"empty-gets":      closedLoop(onEmptyPrefixes(clientv3.OpGet)),
 	"empty-deletes":   closedLoop(onEmptyPrefixes(clientv3.OpDelete)),
+	"prefix-compares": closedLoop(comparePrefixes),
+	"untaken-delete":  closedLoop(spareAll),
+	"long-keys":       closedLoop(cycleLongKeys),
+	"list-leases":     listLeases,
 
 	"get-beside-scans":   beside(scanValues, get),
 	"put-beside-scans":   beside(scanValues, put),

@@ -89,8 +89,16 @@ export const goGroups: readonly Group[] = [
       go('store: Hash', 'hash', LONE),
       go('store: 100 gets of empty prefixes', 'empty-gets', { keys: 300 * K, callers: 8 }),
       go('store: 100 deletes of empty prefixes', 'empty-deletes', { keys: 300 * K, callers: 8 }),
+      go('store: 50 compares of prefixes', 'prefix-compares', { keys: 300 * K, callers: 8 }),
     ],
   },
+  // With this limit, the store is too large to take it for granted that any delete fits into memory.
+  alone(go('store: a prefix delete that is not taken', 'untaken-delete', LONE), {
+    fill: { keys: 300 * K },
+    ourFlags: ['--memory-limit=512MB'],
+  }),
+  alone(go('store: 1,000 keys of 4 kB come and go', 'long-keys', { ...LONE, keys: K })),
+  alone(go('store: a list of 100k leases', 'list-leases', { ...LONE, items: 100 * K })),
   alone(
     go('store: the past of 100 keys with 1,000 versions', 'list-past', { keys: 100, items: K, callers: 4 }),
   ),

@@ -40,6 +40,9 @@ const CLOSED_WORKLOADS = [
   'hash-kv',
   'empty-gets',
   'empty-deletes',
+  'prefix-compares',
+  'untaken-delete',
+  'long-keys',
 ];
 
 const { values } = parseArgs({
