@@ -297,6 +297,10 @@ export class MvccStore implements Store {
     return this.#view.heads.keyBytes(range.key, upperBound(range));
   }
 
+  keyBytesBound(keyCount: number): number {
+    return this.#view.heads.keyBytesBound(keyCount);
+  }
+
   /** Throws once the store is closed or replaced, or the caller has gone. */
   #checkValid(view: ReadView, caller?: Cancellable): void {
     this.#checkOpen();

@@ -336,6 +336,8 @@ export interface Store {
   rangeSync(options: RangeOptions): RangeResult;
   /** The total length of the current keys in `range`. Visits them in the index, without yielding. */
   keyBytes(range: KeyRange): number;
+  /** No `keyCount` of the current keys are longer than this in total. Visits none; may be `Infinity`. */
+  keyBytesBound(keyCount: number): number;
   /** Newest record of one key, null when it does not exist. */
   get(key: Uint8Array): KeyRecord | null;
   /** The record of `key` at `revision`, if any. Throws `CompactedError` or `FutureRevisionError`. */

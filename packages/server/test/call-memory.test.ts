@@ -165,6 +165,13 @@ test('the keys of a delete are not measured if the whole store would fit', async
   expect(keyBytes).not.toHaveBeenCalled();
 });
 
+test('nor are short keys, however large their values make the store', async () => {
+  await startWith40Megabytes();
+  const keyBytes = vi.spyOn(member.store, 'keyBytes');
+  expect((await ask(cluster, member, DeleteRange, first(40))).deleted).toBe(40n);
+  expect(keyBytes).not.toHaveBeenCalled();
+});
+
 test('nor are the ranges of a txn counted one by one', async () => {
   await start(['a']);
   for (let i = 0; i < 10; i++) await ask(cluster, member, Put, { key: keyOf(i) });

@@ -34,6 +34,8 @@ export interface RunInfo {
   delta: number;
   /** Size of its blocks. */
   bytes: number;
+  /** The length of its longest key. Runs that earlier builds began lack it. */
+  maxKeyBytes?: number;
   /** In the tree `deleted`: the main revisions of the oldest and the newest tombstone. */
   minRevision?: number;
   maxRevision?: number;

@@ -12,7 +12,7 @@ const RESTART_INTERVAL = 16;
 const LONG_FENCE_BYTES = 256;
 
 export function emptyRun(id: number, level: number, filtered: boolean): RunInfo {
-  return { id, level, filtered, segments: 0, entries: 0, delta: 0, bytes: 0 };
+  return { id, level, filtered, segments: 0, entries: 0, delta: 0, bytes: 0, maxKeyBytes: 0 };
 }
 
 export class SegmentWriter {
@@ -45,8 +45,10 @@ export class SegmentWriter {
       }
     }
     block.add(entry);
-    this.run.entries++;
-    if (this.run.filtered) this.#hashes.push(filterHash(entry.key, entry.keyLength));
+    const run = this.run;
+    run.entries++;
+    if (run.maxKeyBytes !== undefined) run.maxKeyBytes = Math.max(run.maxKeyBytes, entry.keyLength);
+    if (run.filtered) this.#hashes.push(filterHash(entry.key, entry.keyLength));
   }
 
   /** Writes the rest. Without entries there is no segment. */

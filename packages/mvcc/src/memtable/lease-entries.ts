@@ -5,29 +5,35 @@ import { radixSort } from './radix-sort.ts';
 /** Fewer entries are sorted anew each time, since there may be very many such leases. */
 const MIN_KEPT_SORTED = 16;
 
+/** Clients may choose lease ids. V8 hashes strings with a secret seed, so these cannot be made to collide. */
+type Label = string;
+const labelOf = (lease: bigint): Label => lease.toString(16);
+
 export class LeaseEntries {
   readonly #keys: KeyArena;
-  readonly #entries = new Map<bigint, Set<number>>();
+  readonly #entries = new Map<Label, Set<number>>();
   /** The same in key order, for large leases that have been read. */
-  readonly #sorted = new Map<bigint, number[]>();
+  readonly #sorted = new Map<Label, number[]>();
 
   constructor(keys: KeyArena) {
     this.#keys = keys;
   }
 
   add(lease: bigint, entry: number): void {
-    const entries = this.#entries.get(lease);
-    if (entries === undefined) this.#entries.set(lease, new Set([entry]));
+    const label = labelOf(lease);
+    const entries = this.#entries.get(label);
+    if (entries === undefined) this.#entries.set(label, new Set([entry]));
     else if (!entries.has(entry)) {
       entries.add(entry);
-      const sorted = this.#sorted.get(lease);
+      const sorted = this.#sorted.get(label);
       sorted?.splice(this.#lowerBound(sorted, this.#keys.key(entry)), 0, entry);
     }
   }
 
   /** As `add`, for an abort. That may bring back a great many, each of which would move all the others. */
   restore(lease: bigint, entry: number): void {
-    if (!this.#entries.get(lease)?.has(entry)) this.#sorted.delete(lease);
+    const label = labelOf(lease);
+    if (!this.#entries.get(label)?.has(entry)) this.#sorted.delete(label);
     this.add(lease, entry);
   }
 
@@ -41,12 +47,13 @@ export class LeaseEntries {
     belongs: (entry: number) => boolean,
     visit: (entry: number) => boolean,
   ): void {
-    const sorted = this.#sorted.get(lease) ?? this.#sort(lease);
+    const label = labelOf(lease);
+    const sorted = this.#sorted.get(label) ?? this.#sort(label);
     let at = this.#lowerBound(sorted, low);
     let kept = at;
     while (at < sorted.length) {
       const entry = sorted[at++]!;
-      if (!belongs(entry)) this.#entries.get(lease)!.delete(entry);
+      if (!belongs(entry)) this.#entries.get(label)!.delete(entry);
       else {
         sorted[kept++] = entry;
         if (!visit(entry)) break;
@@ -60,13 +67,13 @@ export class LeaseEntries {
     this.#sorted.clear();
   }
 
-  #sort(lease: bigint): number[] {
-    const unsorted = [...(this.#entries.get(lease) ?? [])];
+  #sort(label: Label): number[] {
+    const unsorted = [...(this.#entries.get(label) ?? [])];
     if (unsorted.length < 2) return unsorted;
     const entries = new Int32Array(unsorted);
     radixSort(this.#keys, entries);
     const sorted = [...entries];
-    if (sorted.length >= MIN_KEPT_SORTED) this.#sorted.set(lease, sorted);
+    if (sorted.length >= MIN_KEPT_SORTED) this.#sorted.set(label, sorted);
     return sorted;
   }
 

@@ -175,3 +175,13 @@ describe('the first keys of a lease', () => {
     expect(firstOf(store)).toEqual([0, 1_000]);
   });
 });
+
+test('the length of keys is bounded by the longest in a run, also after merges', () => {
+  const { store, flush } = filled();
+  const all = { key: Buffer.of(0), end: Buffer.of(0) };
+  expect(store.keyBytesBound(KEYS)).toBeLessThan(3 * store.keyBytes(all));
+  put(store, { ['long'.repeat(1_000)]: '' });
+  expect(store.keyBytesBound(1)).toBeGreaterThanOrEqual(4_000);
+  flush();
+  expect(store.keyBytesBound(2)).toBeGreaterThanOrEqual(8_000);
+});

@@ -256,6 +256,13 @@ export class Heads {
     return bytes;
   }
 
+  /** See `Store.keyBytesBound`. A key is in a run, in a layer, or in several. */
+  keyBytesBound(keyCount: number): number {
+    if (keyCount === 0) return 0;
+    const longest = this.#live.runs.map(({ info }) => info.maxKeyBytes ?? Number.POSITIVE_INFINITY);
+    return keyCount * Math.max(0, ...longest) + this.active.keyBytes + (this.sealed?.keyBytes ?? 0);
+  }
+
   /** Collects up to `max` heads of a `walk`, with their keys. */
   scan(low: Uint8Array, high: Uint8Array | null, deletedAfter: number, max: number): HeadScan {
     const items: HeadItem[] = [];

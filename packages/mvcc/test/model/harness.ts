@@ -224,6 +224,7 @@ export class Harness {
     const wanted = model.range('\0', '\0', model.revision);
     this.expectRange(store.rangeSync(range), wanted, 0);
     this.expectPage(store.rangePageSync(range), wanted, 0);
+    expect(store.keyBytesBound(wanted.length)).toBeGreaterThanOrEqual(store.keyBytes(range));
     const { count, bytes } = store.rangeCache;
     this.mostCachedRanges = Math.max(this.mostCachedRanges, count);
     expect(bytes).toBeLessThanOrEqual(store.limits.rangeCacheBytes);

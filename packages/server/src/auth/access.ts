@@ -51,11 +51,13 @@ export function accessOfStep(step: TxnStep): Access {
 
 /** Checking a lease scans all its keys, and a transaction may name the same one thousands of times. */
 function withoutRepeatedLeases(access: Access): Access {
-  const seen = new Set<bigint>();
+  // As strings, since clients choose the ids, and V8 hashes only strings with a secret seed.
+  const seen = new Set<string>();
   return access.filter((requirement) => {
     if (requirement.kind !== 'write-lease') return true;
-    if (seen.has(requirement.id)) return false;
-    seen.add(requirement.id);
+    const id = requirement.id.toString(16);
+    if (seen.has(id)) return false;
+    seen.add(id);
     return true;
   });
 }

@@ -70,8 +70,8 @@ export class Lessor {
   readonly #store: Pick<Store, 'scanMeta'>;
   readonly #expiryLimits: ExpiryLimits;
   readonly #leases: LeaseTable;
-  /** The latest expiry of each lease that `excuseStall` has extended since its last renewal. */
-  readonly #excused = new Map<bigint, number>();
+  /** The latest expiry of each lease that `excuseStall` has extended since its last renewal, by slot. */
+  readonly #excused = new Map<number, number>();
   #lastId: bigint;
   readonly #expiry: Expiry;
   readonly #checkpoints: Checkpoints | null;
@@ -189,7 +189,7 @@ export class Lessor {
     yield* transaction.deleteLeasedInSteps(id);
     transaction.removeMeta(LEASES_TABLE, leaseKey(id));
     this.#expiry.forget(lease);
-    this.#excused.delete(id);
+    this.#excused.delete(lease.slot);
     this.#leases.delete(lease);
   }
 
@@ -263,7 +263,7 @@ export class Lessor {
   /** Moves the expiry at once, so that the lease cannot run out while its checkpoint is being cleared. */
   #restartTtl(lease: Lease, done: Renewed): void {
     this.#expiry.set(lease, this.#env.monotonicMs() + lease.ttlSec * 1000);
-    if (this.#excused.size > 0) this.#excused.delete(lease.id);
+    if (this.#excused.size > 0) this.#excused.delete(lease.slot);
     lease.isRenewed = true;
     if (this.#mayHaveRemainder(lease)) {
       this.#clearCheckpoint(lease, done);
@@ -281,8 +281,8 @@ export class Lessor {
     if (!this.primary || this.#expiry.firstDueMs >= untilMs) return;
     for (const lease of this.#leases.values()) {
       if (lease.expiryMs <= sinceMs || lease.expiryMs >= untilMs) continue;
-      const latestMs = this.#excused.get(lease.id) ?? lease.expiryMs + MAX_EXCUSED_MS;
-      this.#excused.set(lease.id, latestMs);
+      const latestMs = this.#excused.get(lease.slot) ?? lease.expiryMs + MAX_EXCUSED_MS;
+      this.#excused.set(lease.slot, latestMs);
       this.#expiry.set(lease, Math.max(lease.expiryMs, Math.min(untilMs, latestMs)));
     }
   }

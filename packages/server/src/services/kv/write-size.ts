@@ -24,7 +24,7 @@ const KEYS_PER_RANGE = 250;
 
 const ALL_KEYS: KeyRange = { key: Uint8Array.of(0), end: Uint8Array.of(0) };
 
-type Sizes = Pick<Store, 'get' | 'rangeSync' | 'keyBytes' | 'sizes'>;
+type Sizes = Pick<Store, 'get' | 'rangeSync' | 'keyBytes' | 'keyBytesBound' | 'sizes'>;
 
 /** What a small request can make large. */
 interface Amplifiers {
@@ -75,15 +75,17 @@ function checkDeletes(
   ranges: KeyRange[],
   { maxCallBytes, maxRequestBytes }: MemberLimits,
 ): void {
-  const storeKeyBytes = KEY_COPIES * store.sizes().totalBytes;
+  const { totalBytes } = store.sizes();
+  // Only the keys' exact length needs a walk. None is longer than a request, nor are all larger than the
+  // store.
+  const mostBytes = (keys: number): number =>
+    keys * BYTES_PER_KEY +
+    KEY_COPIES * Math.min(keys * maxRequestBytes, totalBytes, store.keyBytesBound(keys));
   // A key is deleted only once. So if all of them would fit, one count does for any number of ranges.
-  if (ranges.length > 1 && countKeys(store, ALL_KEYS) * BYTES_PER_KEY + storeKeyBytes <= maxCallBytes) return;
-  const keys = ranges.reduce((sum, range) => sum + countKeys(store, range), 0);
-  let bytes = keys * BYTES_PER_KEY;
-  // Only their length needs a walk, and no key is longer than a request.
-  if (bytes + keys * KEY_COPIES * maxRequestBytes <= maxCallBytes) return;
-  // Nor are the keys of a range larger than the store.
-  if (bytes + ranges.length * storeKeyBytes <= maxCallBytes) return;
+  if (ranges.length > 1 && mostBytes(countKeys(store, ALL_KEYS)) <= maxCallBytes) return;
+  const counts = ranges.map((range) => countKeys(store, range));
+  if (counts.reduce((sum, keys) => sum + mostBytes(keys), 0) <= maxCallBytes) return;
+  let bytes = counts.reduce((sum, keys) => sum + keys * BYTES_PER_KEY, 0);
   for (const range of ranges) if (bytes <= maxCallBytes) bytes += KEY_COPIES * store.keyBytes(range);
   if (bytes > maxCallBytes) throw tooMuchMemory('delete', bytes, maxCallBytes);
 }
