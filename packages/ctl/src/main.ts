@@ -12,6 +12,9 @@ process.noDeprecation = true;
 // Node undoes what `nohup` does to the signal. That it has also taken the terminal away still shows.
 if (![0, 1, 2].some((descriptor) => isatty(descriptor))) process.on('SIGHUP', () => {});
 
+// Node would open a debugger to all local users. Go programs ignore this signal.
+process.on('SIGUSR1', () => {});
+
 const [stdout, stderr] = [standardOutput('stdout'), standardOutput('stderr')];
 
 // Exit quietly on a closed pipe (`quoratectl get ... | head -1`), like other Unix tools. The command may

@@ -278,22 +278,23 @@ test('make-mirror --rev 1 copies a source that has been compacted', async () => 
 });
 
 test.runIf(process.platform === 'linux')(
-  'pipes stay blocking for other programs, and SIGHUP is outlasted',
+  'pipes stay blocking for other programs, SIGHUP is outlasted, and SIGUSR1 opens no debugger',
   async () => {
     const server = await startQuorate();
     onTestFinished(() => server.stop());
     const main = fileURLToPath(new URL('../src/main.ts', import.meta.url));
     const command = [process.execPath, '--conditions=@quorate/source', main, '--endpoints', server.endpoint];
-    // After the first renewal, the shell sends a hangup, awaits the second, and prints the flags of the
+    // After the first renewal, the shell sends the signals, awaits the second, and prints the flags of the
     // pipes.
     const script = `
       lease=$("$@" lease grant 2 | cut -d' ' -f2)
       true | { "$@" lease keep-alive $lease <&3 & echo $!; wait; } 3<&0 2>&1 | {
-        read pid; read first; kill -HUP $pid; read second
-        cat /proc/$pid/fdinfo/[012] | sed -n 's/^flags:.//p'; kill $pid; }`;
+        read pid; read first; kill -HUP $pid; kill -USR1 $pid; read second
+        cat /proc/$pid/fdinfo/[012] | sed -n 's/^flags:.//p'; kill $pid; echo "$second"; }`;
     const { stdout } = await promisify(execFile)('sh', ['-c', script, 'sh', ...command]);
     const flags = stdout.split('\n', 3).map((octal) => Number.parseInt(octal, 8));
     expect(flags.map((bits) => bits & (constants.O_NONBLOCK | constants.O_WRONLY))).toEqual([0, 1, 1]);
+    expect(stdout).toContain('keepalived');
   },
 );
 

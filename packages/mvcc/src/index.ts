@@ -1,5 +1,6 @@
 export * from './backend/backend.ts';
 export { mappedBytes } from './backend/lmdb/file-map.ts';
+export { hasStore } from './backend/lmdb/folder.ts';
 export { type MemoryBackend, memoryBackend } from './backend/memory.ts';
 export {
   allowedMs,

@@ -59,7 +59,7 @@ async function backUpRunning(
   const context = new Context({ ...session.io, stdout() {} }, new FlagValues(globalFlags, new Map(given)));
   // Beside the target: the system's temporary folder may be too small.
   const prefix = `${resolve(target.dataDirectory)}.snapshot-`;
-  await mkdir(dirname(prefix), { recursive: true });
+  await mkdir(dirname(prefix), { recursive: true, mode: 0o700 });
   const scratch = await mkdtemp(prefix);
   try {
     const { header } = await (await context.client()).cluster.memberList();

@@ -1,5 +1,6 @@
 /** A copy of a stopped member's data folder, with its log and its identity. */
-import { copyFile, open, readdir } from 'node:fs/promises';
+import { copyFile, open, readdir, realpath } from 'node:fs/promises';
+import { sep } from 'node:path';
 import { nodeDisk, readWalMetadata } from '@quorate/wal';
 import { decodeLogMetadata, isLogMetadata } from '../cluster/log-metadata.ts';
 import { walDirectoryOf, writeFormat } from '../member/data-folder.ts';
@@ -38,6 +39,8 @@ export function clusterIdOf({ dataDirectory, walDirectory }: NewFolder): bigint 
 
 async function copyDurably(from: string, to: string): Promise<void> {
   nodeDisk.makeDirectory(to);
+  if ((await realpath(to)).startsWith((await realpath(from)) + sep))
+    throw new OfflineError('bad-target', `${from} cannot be copied into itself`);
   for (const entry of await readdir(from, { withFileTypes: true })) {
     const [source, target] = [`${from}/${entry.name}`, `${to}/${entry.name}`];
     if (entry.isDirectory()) await copyDurably(source, target);

@@ -1,7 +1,8 @@
 /** Opening, locking and building the files that the offline tools work on. */
-import { type Stats, statSync } from 'node:fs';
+import { lstatSync, type Stats, statSync } from 'node:fs';
 import {
   buildStore,
+  hasStore,
   mapSizeFor,
   openStore,
   type SnapshotInfo,
@@ -10,7 +11,7 @@ import {
 } from '@quorate/mvcc';
 import { DiskError, lockShared as lockFileShared, nodeDisk } from '@quorate/wal';
 import { completion } from '../errors.ts';
-import { type DataFolder, DataFolderError, openDataFolder } from '../member/data-folder.ts';
+import { type DataFolder, DataFolderError, openDataFolder, STORE_FOLDER } from '../member/data-folder.ts';
 import { nodeEnv } from '../node/env.ts';
 import { badSource, OfflineError } from './errors.ts';
 
@@ -49,15 +50,34 @@ export async function withStore<T>(
 
 /**
  * Locks a member's data folder and opens its store for the duration of `work`.
- * @throws OfflineError if it is not a data folder or a server is using it
+ * @throws OfflineError if it is not a data folder, a server is using it, or root would write into another's
  */
 export async function withMemberStore<T>(directory: string, work: (store: Store) => Promise<T>): Promise<T> {
+  checkDataFolder(directory);
+  checkOwner(`${directory}/${STORE_FOLDER}`);
   const folder = lockFolder(directory);
   try {
     return await withStore(folder.storeDirectory, work);
   } finally {
     folder.release();
   }
+}
+
+function checkDataFolder(directory: string): void {
+  const path = `${directory}/${STORE_FOLDER}`;
+  if (!statOrNull(path)?.isDirectory() || !hasStore(path))
+    throw new OfflineError('not-found', `${directory} is not the data folder of a member`);
+}
+
+/** Root would leave files that the member cannot open, and write wherever the member's user has put links. */
+function checkOwner(path: string): void {
+  if (process.geteuid?.() !== 0) return;
+  const owner = lstatSync(path).uid || statSync(path).uid;
+  if (owner !== 0)
+    throw new OfflineError(
+      'bad-source',
+      `${path} is not root's: run this as its owner, with sudo -u '#${owner}'`,
+    );
 }
 
 /** Creates a store in `directory`. @param sizeBytes upper bound on what `fill` adds */
@@ -85,8 +105,7 @@ export async function createStore(
 
 /** @throws OfflineError if it is not a data folder, or a server is using it */
 export function lockFolder(directory: string, { keepFormat = false } = {}): DataFolder {
-  if (statOrNull(`${directory}/store`) === null)
-    throw new OfflineError('not-found', `${directory} is not the data folder of a member`);
+  checkDataFolder(directory);
   try {
     return openDataFolder(
       { directory, walDirectory: null, keepFormat },

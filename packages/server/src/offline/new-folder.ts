@@ -6,7 +6,8 @@
  * failure removes the partial folder; after a crash, the `restoring` file stops a server from using it.
  */
 import { randomBytes } from 'node:crypto';
-import { existsSync, readdirSync, rmdirSync, rmSync } from 'node:fs';
+import { existsSync, lstatSync, mkdirSync, readdirSync, rmdirSync, rmSync } from 'node:fs';
+import { dirname } from 'node:path';
 import type { SnapshotInfo, StoreBuilder } from '@quorate/mvcc';
 import { type ConfState, EMPTY_CONF, NONE } from '@quorate/raft';
 import { nodeDisk, openWalInline } from '@quorate/wal';
@@ -21,6 +22,7 @@ import {
   FORMAT_FILE,
   openDataFolder,
   RESTORE_MARKER,
+  STORE_FOLDER,
 } from '../member/data-folder.ts';
 import { OfflineError } from './errors.ts';
 import { createStore, OFFLINE_ENV } from './files.ts';
@@ -69,23 +71,36 @@ export function makeFolder(
   });
 }
 
-/** Runs `fill` on a new, locked folder that no server starts from until it has succeeded. */
+/**
+ * Runs `fill` on a new, locked folder that no server starts from until it has succeeded. A failure removes
+ * only what this call has made.
+ */
 export async function fillFolder<T>(target: NewFolder, fill: (folder: DataFolder) => Promise<T>): Promise<T> {
   const { dataDirectory, walDirectory } = target;
   const unfinished = `${dataDirectory}/${RESTORE_MARKER}`;
   const existed = existsSync(dataDirectory);
-  if (existed && !isEmptyFolder(dataDirectory)) {
+  // Before any check, since `absent/../old` seems absent itself until its first part is made.
+  if (!existed) nodeDisk.makeDirectory(dataDirectory);
+  if (!isEmptyFolder(dataDirectory)) {
     const hint = existsSync(unfinished) ? ': another restore is running, or was interrupted' : '';
     throw new OfflineError('bad-target', `data-dir "${dataDirectory}" not empty or could not be read${hint}`);
   }
-  if (walDirectory !== null && existsSync(walDirectory))
-    throw new OfflineError(
-      'bad-target',
-      `wal-dir "${walDirectory}" exists: move it aside, or use a new folder inside it, for the member too`,
-    );
-  const { log } = OFFLINE_ENV;
-  const folder = openDataFolder({ directory: dataDirectory, walDirectory }, nodeDisk, () => null, log);
+  const made: string[] = [];
+  let folder: DataFolder | undefined;
   try {
+    // A link may lead to `member`, which opening the data folder makes.
+    const waitsForLink = walDirectory !== null && leadsNowhere(dirname(walDirectory));
+    if (walDirectory !== null && !waitsForLink) made.push(claimWalFolder(walDirectory));
+    folder = openDataFolder(
+      { directory: dataDirectory, walDirectory },
+      nodeDisk,
+      () => null,
+      OFFLINE_ENV.log,
+    );
+    for (const name of [STORE_FOLDER, FORMAT_FILE, ETCD_GUARD_FILE, RESTORE_MARKER, 'lock'])
+      made.push(`${dataDirectory}/${name}`);
+    if (walDirectory === null) made.push(folder.walDirectory);
+    else if (waitsForLink) made.unshift(claimWalFolder(walDirectory));
     const mark = nodeDisk.open(unfinished, 'create');
     mark.sync();
     mark.close();
@@ -96,15 +111,32 @@ export async function fillFolder<T>(target: NewFolder, fill: (folder: DataFolder
     folder.release();
     return result;
   } catch (error) {
-    folder.release();
-    const files = [FORMAT_FILE, ETCD_GUARD_FILE, RESTORE_MARKER, 'lock'].map(
-      (name) => `${dataDirectory}/${name}`,
-    );
-    for (const path of [folder.storeDirectory, folder.walDirectory, ...files])
-      rmSync(path, { recursive: true, force: true });
+    folder?.release();
+    for (const path of made) rmSync(path, { recursive: true, force: true });
     if (!existed) removeEmpty(dataDirectory);
     throw error;
   }
+}
+
+/** Only making it proves that it is new, whatever links, `..` or another restore do. @returns `path` */
+function claimWalFolder(path: string): string {
+  nodeDisk.makeDirectory(dirname(path));
+  try {
+    mkdirSync(path, { mode: 0o700 });
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error;
+    throw new OfflineError(
+      'bad-target',
+      `wal-dir "${path}" exists: move it aside, or use a new folder inside it, for the member too`,
+    );
+  }
+  return path;
+}
+
+/** Whether the path goes through a link to nothing. */
+function leadsNowhere(path: string): boolean {
+  if (existsSync(path) || path === dirname(path)) return false;
+  return leadsNowhere(dirname(path)) || lstatSync(path, { throwIfNoEntry: false }) !== undefined;
 }
 
 async function writeLog(

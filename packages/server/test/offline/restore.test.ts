@@ -4,6 +4,7 @@
 
 import { createHash } from 'node:crypto';
 import {
+  chownSync,
   existsSync,
   mkdirSync,
   mkdtempSync,
@@ -11,10 +12,12 @@ import {
   readFileSync,
   renameSync,
   rmSync,
+  statSync,
+  symlinkSync,
   writeFileSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { promisify } from 'node:util';
 import { openStore, runToEnd, type Store } from '@quorate/mvcc';
 import { User } from '@quorate/proto';
@@ -26,6 +29,7 @@ import { nodeEnv } from '../../src/node/env.ts';
 import { encodeRevisionKey, encodeUint64 } from '../../src/offline/etcd-format/schema.ts';
 import { encodeFile, measureFile } from '../../src/offline/etcd-format/snapshot-encoder.ts';
 import {
+  defragmentFolder,
   hashFile,
   OfflineError,
   type RestoreOptions,
@@ -267,6 +271,66 @@ describe('restore', () => {
     await restoreSnapshot(given);
     const elsewhere = options({ walDirectory: folder });
     await expect(restoreSnapshot(elsewhere)).rejects.toThrow(`wal-dir "${folder}" exists`);
+  });
+
+  test.each([
+    [
+      'wal-dir',
+      (absent: string, old: string) => ({ dataDirectory: absent, walDirectory: `${absent}/../${old}/wal` }),
+    ],
+    ['data-dir', (absent: string, old: string) => ({ dataDirectory: `${absent}/../${old}` })],
+  ])(
+    'a %s that leads through an absent folder to an old one is refused, and that stays',
+    async (flag, paths) => {
+      const old = options();
+      await restoreSnapshot(old);
+      const files = () => readdirSync(old.dataDirectory, { recursive: true });
+      const before = files();
+      const given = options(paths(options().dataDirectory, basename(old.dataDirectory)));
+      await expect(restoreSnapshot(given)).rejects.toThrow(new RegExp(`^${flag} .* (exists|not empty)`));
+      expect(files()).toEqual(before);
+    },
+  );
+
+  test('a wal-dir that is a link to a missing disk stays', async () => {
+    const given = options({ walDirectory: join(folder, 'unmounted') });
+    symlinkSync('nowhere', given.walDirectory!);
+    await expect(restoreSnapshot(given)).rejects.toThrow('exists');
+    expect(readdirSync(folder)).toContain('unmounted');
+    expect(existsSync(given.dataDirectory)).toBe(false);
+  });
+
+  test.each(['', 'member'])('a wal-dir may lie behind a link to "%s" in the new folder', async (inner) => {
+    const { dataDirectory } = options();
+    symlinkSync(join(dataDirectory, inner), `${dataDirectory}-link`);
+    await restoreSnapshot(options({ dataDirectory, walDirectory: `${dataDirectory}-link/log` }));
+    expect(readdirSync(join(dataDirectory, inner, 'log'))).not.toEqual([]);
+  });
+
+  test('no other user may read any of its files', async () => {
+    const given = options();
+    await restoreSnapshot(given);
+    await defragmentFolder(given.dataDirectory);
+    const names = readdirSync(given.dataDirectory, { recursive: true, encoding: 'utf8' });
+    expect(names.filter((name) => statSync(join(given.dataDirectory, name)).mode & 0o077)).toEqual([]);
+  });
+
+  test.skipIf(process.geteuid?.() !== 0)("root leaves another user's store alone", async () => {
+    const given = options();
+    await restoreSnapshot(given);
+    const path = join(given.dataDirectory, 'store');
+    chownSync(path, 1234, 1234);
+    const before = readdirSync(path);
+    await expect(hashFile(given.dataDirectory, 0)).rejects.toThrow("sudo -u '#1234'");
+    await expect(defragmentFolder(given.dataDirectory)).rejects.toThrow("sudo -u '#1234'");
+    expect(readdirSync(path)).toEqual(before);
+  });
+
+  test('a folder that has lost its store gets no empty one from a hash', async () => {
+    const { dataDirectory } = options();
+    mkdirSync(join(dataDirectory, 'store'), { recursive: true });
+    await expect(hashFile(dataDirectory, 0)).rejects.toThrow('is not the data folder of a member');
+    expect(readdirSync(dataDirectory, { recursive: true })).toEqual(['store']);
   });
 
   test.each([

@@ -16,7 +16,7 @@ export function reserveLockFile(path: string): void {
   const bytes = statSync(path, { throwIfNoEntry: false })?.size ?? 0;
   if (bytes >= MIN_BYTES) return;
   try {
-    appendFileSync(path, new Uint8Array(LOCK_FILE_BYTES - bytes), { mode: 0o664 });
+    appendFileSync(path, new Uint8Array(LOCK_FILE_BYTES - bytes), { mode: 0o600 });
   } catch (error) {
     rmSync(path, { force: true });
     throw error;

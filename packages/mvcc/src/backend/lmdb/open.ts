@@ -52,6 +52,7 @@ export function openFile(path: string, options: FileOptions, noSync = false): Lm
     root = open<Uint8Array, Uint8Array>({
       path,
       noSubdir: true,
+      permissionsMode: 0o600,
       mapSize: mapSizeBytes,
       maxDbs: TABLE_NAMES.length + FORMAT_1_TABLES.length + 1,
       overlappingSync: false,
