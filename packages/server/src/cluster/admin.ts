@@ -6,7 +6,7 @@
  * is called exactly once: after the change is applied here, or with the error.
  */
 import { errorFacts } from '@quorate/proto';
-import { NONE } from '@quorate/raft';
+import { decodeConfChange, type Entry, NONE } from '@quorate/raft';
 import type { Recheck } from '../consensus/config-changes.ts';
 import type { Driver } from '../consensus/driver.ts';
 import type { Timer } from '../env.ts';
@@ -14,6 +14,7 @@ import type { Done } from '../errors.ts';
 import { DomainError } from '../errors.ts';
 import type { Member } from '../member/member.ts';
 import { callCatchUp, onCatchUp } from './catch-up-call.ts';
+import { decodeChange, type MembershipChange } from './change.ts';
 import { downgradeTargetOf, majorMinor } from './cluster-version.ts';
 import { formatId, memberIdOf } from './ids.ts';
 import type { Members } from './members.ts';
@@ -23,6 +24,7 @@ import {
   type QuorumView,
   type Refusal,
   refuseAdd,
+  refuseChange,
   refusePromote,
   refuseRemove,
 } from './quorum-rules.ts';
@@ -73,11 +75,8 @@ export class ClusterAdmin {
     // As in etcd, the timestamp makes the id unique and the cluster token is left out.
     const id = memberIdOf(peerUrls, '', Math.floor(env.wallMs() / 1000));
     const { maxLearners } = config;
-    this.#member.proposeConfChange(
-      { kind: 'add', id, peerUrls, isLearner, maxLearners },
-      deadlineMs,
-      (error) => done(error, id),
-      isLearner ? null : this.#recheck(id, (view) => refuseAdd(view, false)),
+    this.#propose({ kind: 'add', id, peerUrls, isLearner, maxLearners }, deadlineMs, (error) =>
+      done(error, id),
     );
   }
 
@@ -98,8 +97,7 @@ export class ClusterAdmin {
     // Removing the last voter is refused even with the strict check turned off.
     const refusal = last || this.#member.config.strictReconfigCheck ? refuseRemove(view, id) : null;
     if (this.#refused('remove', refusal, done)) return;
-    const recheck = this.#recheck(id, (later) => refuseRemove(later, id));
-    this.#member.proposeConfChange({ kind: 'remove', id }, deadlineMs, done, recheck);
+    this.#propose({ kind: 'remove', id }, deadlineMs, done);
   }
 
   update(id: bigint, peerUrls: readonly string[], deadlineMs: number, done: Done): void {
@@ -264,32 +262,73 @@ export class ClusterAdmin {
       const refusal = this.#member.config.strictReconfigCheck ? refusePromote(this.#view()) : null;
       if (this.#refused('promote', refusal, done)) return;
     }
-    const recheck = this.#recheck(id, (view) =>
-      this.#members.get(id)?.isLearner ? refusePromote(view) : null,
-    );
-    this.#member.proposeConfChange({ kind: 'promote', id }, deadlineMs, done, recheck);
+    this.#propose({ kind: 'promote', id }, deadlineMs, done);
+  }
+
+  /**
+   * The leader's own check of a change that another member has let pass. That one may not have applied the
+   * previous change yet. New connections count here, since that member has judged their age.
+   */
+  admitsForwarded(entry: Entry): boolean {
+    const { change } = decodeChange(decodeConfChange(entry.data));
+    if (!this.#member.config.strictReconfigCheck || change === null || change.kind === 'bootstrap')
+      return true;
+    const view = this.#view();
+    const refusal = refuseChange({ ...view, stablyConnected: view.connected }, change);
+    if (refusal !== null) this.#logRefusal(change.kind, refusal);
+    return refusal === null;
   }
 
   #refused(what: string, refusal: Refusal | null, done: Done): boolean {
     if (refusal === null) return false;
-    this.#member.env.log.log('warn', 'refused a change of members that could cost the quorum', {
-      change: what,
-      reason: refusal.reason,
-    });
+    this.#logRefusal(what, refusal);
     done(new DomainError(refusal.code));
     return true;
   }
 
-  /** Null without the strict check. */
-  #recheck(id: bigint, refuse: (view: QuorumView) => Refusal | null): Recheck | null {
-    if (!this.#member.config.strictReconfigCheck) return null;
+  #logRefusal(change: string, { reason }: Refusal): void {
+    this.#member.env.log.log('warn', 'refused a change of members that could cost the quorum', {
+      change,
+      reason,
+    });
+  }
+
+  #propose(change: MembershipChange, deadlineMs: number, done: Done): void {
+    const recheck = this.#member.config.strictReconfigCheck ? this.#recheck(change) : null;
+    this.#member.proposeConfChange(change, deadlineMs, done, recheck);
+  }
+
+  /** If the change is safe only with the former leader, that has to answer first. */
+  #recheck(change: MembershipChange): Recheck {
+    const { network, limits } = this.#member;
+    const signsOfLife = new Map<bigint, 'awaited' | 'alive' | 'silent'>();
+    const signOf = (peer: bigint) => {
+      if (!signsOfLife.has(peer)) {
+        signsOfLife.set(peer, 'awaited');
+        callCatchUp(network, peer, limits.electionTimeoutMs, (error) => {
+          signsOfLife.set(peer, error === null ? 'alive' : 'silent');
+          this.#driver.scheduleTurn();
+        });
+      }
+      const sign = signsOfLife.get(peer);
+      // It holds for this attempt only.
+      if (sign === 'alive') signsOfLife.delete(peer);
+      return sign;
+    };
     return (formerLeader) => {
       const view = this.#view();
-      // If the member that is removed counted as down, its removal would always pass.
-      const stablyConnected = (peer: bigint) =>
-        view.stablyConnected(peer) && (peer !== formerLeader || peer === id);
-      const refusal = refuse({ ...view, stablyConnected });
-      return refusal && new DomainError(refusal.code);
+      let refusal = refuseChange(view, change);
+      // A member that is removed is subtracted already.
+      if (refusal === null && formerLeader !== change.id) {
+        const stablyConnected = (peer: bigint) => peer !== formerLeader && view.stablyConnected(peer);
+        const withoutIt = refuseChange({ ...view, stablyConnected }, change);
+        const sign = withoutIt === null ? null : signOf(formerLeader);
+        if (sign === 'awaited') return 'undecided';
+        if (sign === 'silent') refusal = withoutIt;
+      }
+      if (refusal === null) return null;
+      this.#logRefusal(change.kind, refusal);
+      return new DomainError(refusal.code);
     };
   }
 

@@ -9,6 +9,7 @@
  *                                          removing a live one leaves 1 of 2: refused
  */
 import type { ErrorCode } from '@quorate/proto';
+import type { MembershipChange } from './change.ts';
 import type { MemberInfo } from './members.ts';
 
 /** A connection counts as stable after this long (sem-164). */
@@ -84,6 +85,20 @@ export function refuseRemove(view: QuorumView, id: bigint): Refusal | null {
       `${connected} of ${voters.length} voters have been in contact for ${HEALTH_INTERVAL_MS / 1000} s; ` +
       `${wanted + 1} must be, so that a quorum of ${wanted} is left`,
   };
+}
+
+/** Why a change that has waited can no longer be made, or null. Adding a learner is always safe. */
+export function refuseChange(view: QuorumView, change: MembershipChange): Refusal | null {
+  switch (change.kind) {
+    case 'add':
+      return change.isLearner ? null : refuseAdd(view, false);
+    case 'promote':
+      return view.members.some(({ id, isLearner }) => id === change.id && isLearner)
+        ? refusePromote(view)
+        : null;
+    case 'remove':
+      return refuseRemove(view, change.id);
+  }
 }
 
 /** @param startedCount 1 if the new voter is already running, otherwise 0 */

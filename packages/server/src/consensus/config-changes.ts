@@ -5,7 +5,7 @@
  * But one can succeed after another was refused, so such a refusal is reported as a timeout.
  *
  * A change that was safe when it arrived may cost the quorum after another one, or after the leader's death.
- * So it is checked again each time.
+ * So it is checked again each time, and by the leader if it was forwarded.
  */
 import { decodeConfChange, NONE, type NodeId, type RawNode } from '@quorate/raft';
 import type { Env } from '../env.ts';
@@ -14,8 +14,11 @@ import type { Proposals } from './proposals.ts';
 /** The leader drops a forwarded change silently while another is pending, so it is sent again. */
 const CHANGE_RETRY_MS = 1_000;
 
-/** Why a change has become unsafe, or null. `formerLeader` may be dead, even if it still looks connected. */
-export type Recheck = (formerLeader: NodeId) => Error | null;
+/**
+ * Why a change has become unsafe, or null. `formerLeader` may be dead, even if it still looks connected.
+ * After `undecided`, it is asked again in a later turn.
+ */
+export type Recheck = (formerLeader: NodeId) => Error | null | 'undecided';
 
 interface PendingChange {
   readonly sequence: number;
@@ -62,10 +65,12 @@ export class ConfigChanges {
         const { leader } = this.#node;
         if (leader === NONE) return;
         const refusal = change.recheck?.(change.leader === leader ? NONE : change.leader) ?? null;
+        if (refusal === 'undecided') return;
         if (refusal !== null) {
+          this.#waiting.shift();
           // While a copy may take effect, it can only time out.
-          if (mayArrive || this.#proposals.isInDoubt(change.sequence)) return;
-          this.#proposals.take(this.#proposals.origin, change.sequence, data)?.(refusal, null);
+          if (!mayArrive && !this.#proposals.isInDoubt(change.sequence))
+            this.#proposals.take(this.#proposals.origin, change.sequence, data)?.(refusal, null);
           continue;
         }
         if (!this.#node.proposeConfChange(decodeConfChange(data)).accepted) return;

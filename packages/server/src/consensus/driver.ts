@@ -76,6 +76,8 @@ export interface DriverOptions {
   appliedTerm(): number;
   /** Validates proposals forwarded by a follower. @throws ProtocolError to keep them out of the log */
   checkForwarded?(entries: readonly Entry[]): void;
+  /** Whether a forwarded configuration change is safe now. If not, it is dropped. */
+  admitsChange?(entry: Entry): boolean;
   /** Receives each entry that this member appends as the leader, before any other member has it. */
   onLeaderAppend?(entries: readonly Entry[]): void;
   /** Receives each committed entry once, in order. Report progress through `Driver.applied`. */
@@ -379,7 +381,7 @@ export class Driver {
     // A forwarded proposal is never resent to the same leader. The next tick, at the latest, tries again.
     else if (role === 'follower' && network.isLogDown(leader)) this.#batcher.delay();
     else this.#batcher.submitTo(node, this.#options.appliedTerm(), role === 'leader');
-    this.#batcher.forwarded.drain(node, (message) => this.#stepNode(message));
+    this.#batcher.forwarded.drain(node, (message) => this.#stepNode(this.#withoutUnsafeChanges(message)));
   }
 
   #handleReady(ready: Ready): void {
@@ -548,6 +550,15 @@ export class Driver {
       this.#submitProposals();
       this.scheduleTurn();
     } else if (!this.#holdsProposals()) this.#batcher.collect();
+  }
+
+  #withoutUnsafeChanges(message: Message): Message {
+    const { admitsChange } = this.#options;
+    if (admitsChange === undefined || !message.entries.some(isConfChange)) return message;
+    return {
+      ...message,
+      entries: message.entries.filter((entry) => !isConfChange(entry) || admitsChange(entry)),
+    };
   }
 
   #stepNode(message: Message): void {

@@ -62,3 +62,42 @@ test('a removed member stays for an election if the only voter that knew of its 
   expect(removed.ended).toBe(true);
   await cluster.put(unaware[0], 'k', 'v');
 });
+
+test.each([0, 1, 2, 3, 40, 60])(
+  'case-43 two removals through different members, %i ms apart, leave a quorum beside a dead voter',
+  async (gapMs) => {
+    const { cluster, leader, followers, answers, done } = await clusterOf(4);
+    const [dead, asked, other] = followers;
+    cluster.crash(cluster.nameOf(dead));
+    await cluster.pass(10_000);
+    if (gapMs >= 40) cluster.host(cluster.nameOf(asked)).diskDelayMs = 30;
+    leader.cluster.remove(other.memberId, NO_DEADLINE, done);
+    for (let ms = 0; ms < gapMs; ms++) cluster.env.advance(1);
+    asked.cluster.remove(asked.memberId, NO_DEADLINE, done);
+    await cluster.pass(20_000);
+    expect(answers).toEqual([null, expect.any(String)]);
+    await cluster.put(leader, 'k', 'v');
+  },
+);
+
+test('a change that can only time out does not hold up the next', async () => {
+  const { cluster, leader, followers, answers, done } = await clusterOf(4);
+  const [dead, asked, other] = followers;
+  cluster.crash(cluster.nameOf(dead));
+  await cluster.pass(10_000);
+  leader.cluster.remove(other.memberId, NO_DEADLINE, () => {});
+  asked.cluster.remove(leader.memberId, NO_DEADLINE, () => {});
+  await cluster.pass(1_500);
+  asked.cluster.remove(dead.memberId, NO_DEADLINE, done);
+  await cluster.pass(500);
+  expect(answers).toEqual([null]);
+});
+
+test.each([2, 3])('a leader that has handed over still counts for a change among %i voters', async (size) => {
+  const { cluster, leader, followers, answers, done } = await clusterOf(size);
+  const [asked] = followers;
+  leader.cluster.moveLeader(asked.memberId, NO_DEADLINE, done);
+  asked.cluster.add(['http://x:2380'], false, NO_DEADLINE, done);
+  await cluster.pass(500);
+  expect(answers).toEqual([null, null]);
+});
