@@ -179,8 +179,12 @@ describe.each(published)('%s, packed', (folder) => {
 test('quoratectl keeps compiled code in its own folder, and none where other users could replace it', () => {
   const [shared, own] = ['shared', 'own'].map((name) => mkdtempSync(join(project, name)));
   const env = { ...process.env, NODE_COMPILE_CACHE: '', TMPDIR: shared, XDG_CACHE_HOME: own };
-  execFileSync(process.execPath, [join(installed('@quorate/ctl'), 'bin/quoratectl.mjs'), 'version'], { env });
+  const program = join(installed('@quorate/ctl'), 'bin/quoratectl.mjs');
+  execFileSync(process.execPath, [program, 'version'], { env });
   expect([readdirSync(shared!), readdirSync(own!)]).toEqual([[], ['quorate']]);
+  // A service's home may be the empty data folder of a restore.
+  execFileSync(process.execPath, [program, 'version'], { env: { ...env, XDG_CACHE_HOME: '', HOME: shared } });
+  expect(readdirSync(shared!)).toEqual([]);
 });
 
 test('`npm start` works on the lowest Node that the README allows', () => {

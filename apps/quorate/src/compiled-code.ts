@@ -14,7 +14,7 @@ export const StartCoverage = { EMPTY_STORE: 0, RECOVERED: 1, RECOVERED_AND_APPLI
 
 /** Call it before anything large is imported. Never throws. */
 export function keepCompiledCode(environment: NodeJS.ProcessEnv): void {
-  enablePrivateCompileCache(environment);
+  enablePrivateCompileCache(environment, { makesParents: true });
   // Node flushes on a normal exit, but a server usually ends by a signal.
   subscribe(STARTED_CHANNEL, () => flushCompileCache());
 }

@@ -12,7 +12,7 @@ import type { Member } from '../member/member.ts';
 import { loadBrokenIndex, saveBrokenIndex } from './broken-index.ts';
 import { listStream, type Segment, type Snapshot, type Stream, segmentPath, totalBytes } from './catalog.ts';
 import { findFork, readableEntries } from './fork.ts';
-import { BackupFileError, FileBuilder, readRecords } from './format.ts';
+import { BackupFileError, FileBuilder, readChecked, readRecords } from './format.ts';
 import { LogShipper } from './log-shipper.ts';
 import { agreesWithLog, newStream, type OpenStream, openStream } from './open-stream.ts';
 import {
@@ -272,10 +272,33 @@ export class Backup implements MetricsSource {
     const newestAgeMs = this.#member.env.monotonicMs() - this.#newestSinceMs;
     const kept = oldestToKeep(stream, stretches, this.#options.policy, newestAgeMs);
     if (kept === null) return stream;
+    const leavesOne =
+      kept !== stream.snapshots[0] && kept === stream.snapshots.findLast((each) => each.hasAllParts);
+    if (leavesOne && (await this.#removeDamagedPart(kept))) return this.#list(open);
     const paths = expiredPaths(stream, kept);
     await this.#remove(paths);
     await open.older.expire(kept.index, this.#storage, (older) => this.#remove(older));
     return paths.length === 0 && open.older.stretches === stretches ? stream : this.#list(open);
+  }
+
+  /**
+   * Reads a snapshot back before it becomes the only one. Without the part, listings show that it is useless.
+   * @returns whether there was one
+   */
+  async #removeDamagedPart({ path, partPaths }: Snapshot): Promise<boolean> {
+    for (const part of [...partPaths, path]) {
+      this.#tasks.checkCancelled();
+      try {
+        await readChecked(this.#storage, part);
+      } catch (error) {
+        if (!(error instanceof BackupFileError)) throw error;
+        this.#tasks.report('read back a snapshot', error);
+        await this.#storage.remove(part);
+        this.#requestMaintenance();
+        return true;
+      }
+    }
+    return false;
   }
 
   async #merge(name: string, run: readonly Segment[]): Promise<void> {

@@ -43,7 +43,7 @@ export async function spoolSnapshot(
     await write(partPath(stream, point, parts++));
     await write(snapshotPath(stream, point, parts));
   } catch (error) {
-    await clear(spool);
+    await clear(spool, stream);
     throw error;
   } finally {
     source.close();
@@ -73,9 +73,11 @@ export async function drainSpool(
     if (!(error instanceof BackupFileError)) throw error;
     tasks.report('read the spool', error);
   }
-  await clear(spool);
+  await clear(spool, stream);
 }
 
-async function clear(spool: BackupStorage): Promise<void> {
-  for (const { path } of await spool.list()) await spool.remove(path);
+/** Only of this member's streams, since the spool may be a link to a folder that has other files too. */
+async function clear(spool: BackupStorage, stream: string): Promise<void> {
+  const ofMember = stream.slice(0, stream.lastIndexOf('-') + 1);
+  for (const { path } of await spool.list()) if (path.startsWith(ofMember)) await spool.remove(path);
 }

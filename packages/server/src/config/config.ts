@@ -5,6 +5,7 @@ import { ValueError } from '@quorate/proto/flags';
 import type { CorruptionCheckOptions } from '../integrity/corruption-check.ts';
 import type { LeaseCheckpoints } from '../lease/lessor.ts';
 import type { AutoSpacePolicy } from '../member/auto-space.ts';
+import { dataDirectoryOf } from '../member/data-folder.ts';
 import { advertisedUrls } from './advertise.ts';
 import { adviceOn } from './advice.ts';
 import { type AuthConfig, authConfig } from './auth.ts';
@@ -118,7 +119,7 @@ export function resolveConfig(settings: Settings): ServerConfig {
   const listenClientUrls = listeners(settings);
   bindUrls(settings, 'listen-peer-urls');
   const name = settings.string('name');
-  const dataDir = settings.string('data-dir') || `${name}.etcd`;
+  const dataDir = dataDirectoryOf(settings.string('data-dir') || `${name}.etcd`);
   if (!settings.isGiven('data-dir'))
     warnings.push(`no data-dir provided, using default data-dir ./${dataDir}`);
   const config: ServerConfig = {

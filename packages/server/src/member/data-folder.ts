@@ -6,13 +6,14 @@
  *       format        the folder's format version, as a decimal number
  *       member        an empty file that keeps etcd out; `member/snap` if `member` has to be a folder
  *       wal/          the log (unless --wal-dir is given); its metadata holds the cluster and member ids
- *       store/        the key-value store; after a restore, it and the log share an empty file `restore-*`
+ *       store/        the key-value store; it and the log share the empty files `pair-*` and `restore-*`
  *       snapshot/     temporary snapshot files, `outgoing-N.tmp`; deleted at start-up
  *       backup-spool/ the state of the continuous backup, and a snapshot that awaits its upload
  *       restoring     present while a restore is incomplete
  *
  * A second process gets a `DataFolderError` at once (case 26). An etcd data folder is refused as well.
  */
+import { normalize } from 'node:path';
 import { type Disk, DiskError } from '@quorate/wal';
 import type { Logger } from '../env.ts';
 
@@ -32,6 +33,7 @@ export const DATA_FORMAT = 2;
 export const FORMAT_FILE = 'format';
 
 export interface DataFolder {
+  readonly directory: string;
   readonly walDirectory: string;
   readonly storeDirectory: string;
   /** The format that the folder had when it was opened. */
@@ -64,6 +66,14 @@ export interface DataFolderOptions {
   readonly walDirectory: string | null;
   /** Leaves an older format as it is. The caller must then open neither the log nor the store. */
   readonly keepFormat?: boolean;
+}
+
+/**
+ * Reads `..` in a data folder's path as text, as etcd does. After a link, the kernel and `path.join` would
+ * disagree about it, and one folder be locked while another is written.
+ */
+export function dataDirectoryOf(path: string): string {
+  return path.includes('..') ? normalize(path) : path;
 }
 
 /** Where the log is: in `--wal-dir` if that is given, or else inside the data folder. */
@@ -132,6 +142,7 @@ export function openDataFolder(
     throw error;
   }
   return {
+    directory,
     walDirectory: walDirectoryOf(directory, options.walDirectory),
     storeDirectory: `${directory}/${STORE_FOLDER}`,
     foundFormat,

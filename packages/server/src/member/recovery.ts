@@ -4,6 +4,7 @@
  *     finishInstall          completes a snapshot installation that a crash interrupted
  *     checkLogMatchesStore   refuses to start if one of the two was lost or replaced, since the member could
  *                            then vote twice or lose acknowledged writes (case 25)
+ *     checkSameOrigin        refuses the log of another member or of an earlier cluster
  *     checkRestored          refuses a restored store with the log from before the restore
  *     bootstrap              writes the first entries of a new cluster
  *     forceSingleMember      implements `--force-new-cluster`
@@ -22,6 +23,7 @@ import { completion } from '../errors.ts';
 import { clearIntent, readIntent } from '../snapshots/install-intent.ts';
 import { type DataFolder, DataFolderError, RESTORE_TAG } from './data-folder.ts';
 import type { MemberConfig, MemberIdentity, World } from './member-config.ts';
+import { haveDifferentTags } from './pair-tag.ts';
 
 /** Refuses data from a newer cluster version, which this server may not understand (sem-198). */
 export function checkVersion({ clusterVersion, downgradeTarget }: Members): void {
@@ -104,6 +106,12 @@ function mismatch(folder: DataFolder, what: string): DataFolderError {
 export function checkNoStore({ disk }: World, folder: DataFolder): void {
   if (disk.list(folder.storeDirectory).some((name) => name.endsWith('.mdb')))
     throw mismatch(folder, 'there is a store but no log: check --wal-dir');
+}
+
+/** Call it before the log is opened, which may repair it. */
+export function checkSameOrigin({ disk }: World, folder: DataFolder): void {
+  if (haveDifferentTags(disk, folder))
+    throw mismatch(folder, 'their files pair-* differ, so the log is that of another store: check --wal-dir');
 }
 
 /**

@@ -33,12 +33,14 @@ import { MemberRemovedError } from './lifecycle.ts';
 import { Listeners } from './listeners.ts';
 import { Member } from './member.ts';
 import { limitsOf, type MemberConfig, type MemberIdentity, type World } from './member-config.ts';
+import { addTags, removeTags } from './pair-tag.ts';
 import { hasSpareRoom } from './quota.ts';
 import {
   bootstrap,
   checkLogMatchesStore,
   checkNoStore,
   checkRestored,
+  checkSameOrigin,
   checkVersion,
   finishInstall,
   forceSingleMember,
@@ -82,7 +84,11 @@ export async function startMember(
     failpoint('startAfterLock');
     const walFailed = new Listeners<Error>();
     const found = hasLog(world.disk, folder.walDirectory);
-    if (!found) checkNoStore(world, folder);
+    if (found) checkSameOrigin(world, folder);
+    else {
+      checkNoStore(world, folder);
+      removeTags(world.disk, folder);
+    }
     const planned = found ? null : await plannedCluster(config, world);
     const owner = planned ?? PLACEHOLDER_IDENTITY;
     const { wal, recovered } = await openLog(config, world, folder, owner, (error) => walFailed.emit(error));
@@ -125,6 +131,7 @@ export async function startMember(
     const members = new Members(store);
     const restarted = await finishInstall(config, world, wal, recovered, store, members);
     checkLogMatchesStore(wal, recovered, store, folder);
+    if (!world.inThread?.backend) addTags(world.disk, env, folder);
     // If the previous start died right after creating the log, the log is empty and planning is repeated.
     const cluster = planned ?? (wal.lastIndex() > 0 ? null : await plannedCluster(config, world, identity));
     if (cluster !== null) checkOwner(identity, cluster, folder);

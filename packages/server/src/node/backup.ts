@@ -1,9 +1,12 @@
 /** Connects the backup to this machine. A member loads this module only if it has `--backup-to`. */
+import { lstatSync, realpathSync } from 'node:fs';
+import { resolve } from 'node:path';
 import { Backup } from '../backup/backup.ts';
 import type { BackupLocation } from '../backup/location.ts';
 import type { BackupStorage } from '../backup/storage.ts';
 import type { BackupConfig } from '../config/backup.ts';
 import type { Environment } from '../config/environment.ts';
+import { ConfigError } from '../config/errors.ts';
 import { SPOOL_FOLDER } from '../member/data-folder.ts';
 import type { Member } from '../member/member.ts';
 import { DirectoryStorage } from './directory-storage.ts';
@@ -22,10 +25,25 @@ export function openStorage(
 
 /** @throws ConfigError */
 export function startBackup(member: Member, config: BackupConfig): Backup {
+  const spool = `${member.config.dataDirectory}/${SPOOL_FOLDER}`;
+  const { location } = config;
+  if (location.kind === 'directory' && isSameFolder(spool, location.path))
+    throw new ConfigError(`--backup-to cannot be ${spool}, or where that leads: the member empties it`);
   return new Backup(member, {
     policy: config,
     openStorage: (signal) => openStorage(config.location, process.env, signal),
-    spool: new DirectoryStorage(`${member.config.dataDirectory}/${SPOOL_FOLDER}`),
+    spool: new DirectoryStorage(spool),
     hasRoomForCopy: () => hasRoomForCopy(member),
   });
+}
+
+/** Looks at the location only if the spool is a link, since it may be a mount that hangs. */
+function isSameFolder(spool: string, location: string): boolean {
+  if (resolve(spool) === resolve(location)) return true;
+  try {
+    return lstatSync(spool).isSymbolicLink() && realpathSync(spool) === realpathSync(location);
+  } catch {
+    // One of them does not exist yet.
+    return false;
+  }
 }

@@ -17,11 +17,14 @@ type Variables = Readonly<Record<string, string | undefined>>;
  * throws.
  * @param variables `NODE_COMPILE_CACHE=FOLDER` selects a folder without these checks, and
  *   `NODE_DISABLE_COMPILE_CACHE=1` disables the cache
+ * @param options.makesParents false: only if `~/.cache`, or what stands for it, exists. A service's home may
+ *   be its data folder, which has to stay empty for a restore.
  */
-export function enablePrivateCompileCache(variables: Variables): void {
+export function enablePrivateCompileCache(variables: Variables, { makesParents = false } = {}): void {
   if (variables.NODE_COMPILE_CACHE || variables.NODE_DISABLE_COMPILE_CACHE) return;
   try {
     const folder = cacheFolder(variables);
+    if (!makesParents && !existsSync(dirname(dirname(folder)))) return;
     // Under `sudo`, the home may be another user's, who could not remove what root makes there.
     if (!isGuarded(nearestExisting(folder))) return;
     mkdirSync(folder, { recursive: true, mode: 0o700 });

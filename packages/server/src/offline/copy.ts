@@ -3,7 +3,7 @@ import { copyFile, open, readdir, realpath } from 'node:fs/promises';
 import { sep } from 'node:path';
 import { nodeDisk, readWalMetadata } from '@quorate/wal';
 import { decodeLogMetadata, isLogMetadata } from '../cluster/log-metadata.ts';
-import { walDirectoryOf, writeFormat } from '../member/data-folder.ts';
+import { dataDirectoryOf, walDirectoryOf, writeFormat } from '../member/data-folder.ts';
 import { readIntent, writeIntent } from '../snapshots/install-intent.ts';
 import { OfflineError } from './errors.ts';
 import { lockFolder } from './files.ts';
@@ -15,13 +15,13 @@ export async function copyFolder(source: NewFolder, target: NewFolder): Promise<
   try {
     // A wrong folder for the log must fail now, and not when the copy is needed.
     clusterIdOf(source);
-    await fillFolder(target, async ({ storeDirectory, walDirectory }) => {
+    await fillFolder(target, async ({ directory, storeDirectory, walDirectory }) => {
       await copyDurably(locked.storeDirectory, storeDirectory);
       await copyDurably(source.walDirectory ?? locked.walDirectory, walDirectory);
       // Without it, a store that a snapshot has put ahead of the log would be refused.
-      const intent = readIntent(nodeDisk, source.dataDirectory);
-      if (intent !== null) writeIntent(nodeDisk, target.dataDirectory, intent);
-      writeFormat(nodeDisk, target.dataDirectory, locked.foundFormat);
+      const intent = readIntent(nodeDisk, locked.directory);
+      if (intent !== null) writeIntent(nodeDisk, directory, intent);
+      writeFormat(nodeDisk, directory, locked.foundFormat);
     });
   } finally {
     locked.release();
@@ -30,7 +30,7 @@ export async function copyFolder(source: NewFolder, target: NewFolder): Promise<
 
 /** Works on a running member, too. @throws OfflineError if there is no log */
 export function clusterIdOf({ dataDirectory, walDirectory }: NewFolder): bigint {
-  const directory = walDirectoryOf(dataDirectory, walDirectory);
+  const directory = walDirectoryOf(dataDirectoryOf(dataDirectory), walDirectory);
   const metadata = readWalMetadata(directory);
   if (metadata === null || !isLogMetadata(metadata))
     throw new OfflineError('not-found', `there is no log in ${directory}`);

@@ -11,7 +11,13 @@ import {
 } from '@quorate/mvcc';
 import { DiskError, lockShared as lockFileShared, nodeDisk } from '@quorate/wal';
 import { completion } from '../errors.ts';
-import { type DataFolder, DataFolderError, openDataFolder, STORE_FOLDER } from '../member/data-folder.ts';
+import {
+  type DataFolder,
+  DataFolderError,
+  dataDirectoryOf,
+  openDataFolder,
+  STORE_FOLDER,
+} from '../member/data-folder.ts';
 import { nodeEnv } from '../node/env.ts';
 import { badSource, OfflineError } from './errors.ts';
 
@@ -52,7 +58,8 @@ export async function withStore<T>(
  * Locks a member's data folder and opens its store for the duration of `work`.
  * @throws OfflineError if it is not a data folder, a server is using it, or root would write into another's
  */
-export async function withMemberStore<T>(directory: string, work: (store: Store) => Promise<T>): Promise<T> {
+export async function withMemberStore<T>(path: string, work: (store: Store) => Promise<T>): Promise<T> {
+  const directory = dataDirectoryOf(path);
   checkDataFolder(directory);
   checkOwner(`${directory}/${STORE_FOLDER}`);
   const folder = lockFolder(directory);
@@ -104,7 +111,8 @@ export async function createStore(
 }
 
 /** @throws OfflineError if it is not a data folder, or a server is using it */
-export function lockFolder(directory: string, { keepFormat = false } = {}): DataFolder {
+export function lockFolder(path: string, { keepFormat = false } = {}): DataFolder {
+  const directory = dataDirectoryOf(path);
   checkDataFolder(directory);
   try {
     return openDataFolder(

@@ -18,6 +18,7 @@ import { completion } from '../errors.ts';
 import {
   createEmptyFile,
   type DataFolder,
+  dataDirectoryOf,
   ETCD_GUARD_FILE,
   FORMAT_FILE,
   openDataFolder,
@@ -76,20 +77,24 @@ export function makeFolder(
  * only what this call has made.
  */
 export async function fillFolder<T>(target: NewFolder, fill: (folder: DataFolder) => Promise<T>): Promise<T> {
-  const { dataDirectory, walDirectory } = target;
+  const { walDirectory } = target;
+  const dataDirectory = dataDirectoryOf(target.dataDirectory);
   const unfinished = `${dataDirectory}/${RESTORE_MARKER}`;
   const existed = existsSync(dataDirectory);
-  // Before any check, since `absent/../old` seems absent itself until its first part is made.
+  // Before the log's folder, whose path may lead through it.
   if (!existed) nodeDisk.makeDirectory(dataDirectory);
   if (!isEmptyFolder(dataDirectory)) {
     const hint = existsSync(unfinished) ? ': another restore is running, or was interrupted' : '';
     throw new OfflineError('bad-target', `data-dir "${dataDirectory}" not empty or could not be read${hint}`);
   }
   const made: string[] = [];
+  const missingParents = walDirectory === null ? [] : missingParts(dirname(walDirectory));
   let folder: DataFolder | undefined;
   try {
     // A link may lead to `member`, which opening the data folder makes.
-    const waitsForLink = walDirectory !== null && leadsNowhere(dirname(walDirectory));
+    const waitsForLink = missingParents.some((path) =>
+      lstatSync(path, { throwIfNoEntry: false })?.isSymbolicLink(),
+    );
     if (walDirectory !== null && !waitsForLink) made.push(claimWalFolder(walDirectory));
     folder = openDataFolder(
       { directory: dataDirectory, walDirectory },
@@ -113,6 +118,7 @@ export async function fillFolder<T>(target: NewFolder, fill: (folder: DataFolder
   } catch (error) {
     folder?.release();
     for (const path of made) rmSync(path, { recursive: true, force: true });
+    for (const path of missingParents) removeEmpty(path);
     if (!existed) removeEmpty(dataDirectory);
     throw error;
   }
@@ -133,10 +139,9 @@ function claimWalFolder(path: string): string {
   return path;
 }
 
-/** Whether the path goes through a link to nothing. */
-function leadsNowhere(path: string): boolean {
-  if (existsSync(path) || path === dirname(path)) return false;
-  return leadsNowhere(dirname(path)) || lstatSync(path, { throwIfNoEntry: false }) !== undefined;
+/** The path and its ancestors, as far as they are absent or links to nothing. */
+function missingParts(path: string): string[] {
+  return existsSync(path) || path === dirname(path) ? [] : [path, ...missingParts(dirname(path))];
 }
 
 async function writeLog(

@@ -1,7 +1,12 @@
-import { cpSync, existsSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, mkdtempSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { describe, expect, test, vi } from 'vitest';
 import { listStreams, totalBytes } from '../../src/backup/catalog.ts';
 import { FileBuilder, readRecords } from '../../src/backup/format.ts';
+import type { BackupConfig } from '../../src/config/backup.ts';
+import type { Member } from '../../src/member/member.ts';
+import { startBackup } from '../../src/node/backup.ts';
+import { DirectoryStorage } from '../../src/node/directory-storage.ts';
 import { listBackup, verifyBackup } from '../../src/offline/index.ts';
 import { eventually, Rig, stateOf } from './rig.ts';
 
@@ -216,6 +221,38 @@ describe('damage', () => {
       expect(rig.warnings).toEqual([expect.stringContaining(part)]);
     },
   );
+
+  test('the last sound snapshot does not expire in favour of a damaged one', async () => {
+    const rig = await withSegments(1, {}, { retentionMs: DAY_MS });
+    await rig.nextSnapshot();
+    await rig.maintained();
+    rig.flipBit((await rig.stream()).snapshots[1]!.partPaths[0]!);
+    rig.timeMs++;
+    rig.skippedMs += DAY_MS;
+    await eventually(async () => expect((await rig.stream()).snapshots.at(-1)?.timeMs).toBe(rig.timeMs));
+    await rig.maintained();
+    expect(rig.metrics()).toMatchObject({ failures_total: 1, has_snapshot: 1 });
+    expect((await rig.restore()).state).toEqual(stateOf(rig.member.store));
+  });
+
+  test('files of others in the spool stay', async () => {
+    const rig = await withSegments(1);
+    const spool = new DirectoryStorage(join(rig.dataDirectory, 'backup-spool'));
+    await spool.put('2027-01-03/nightly.db', Buffer.from('kept'));
+    await rig.nextSnapshot();
+    await rig.maintained();
+    expect(await spool.list()).toEqual([{ path: '2027-01-03/nightly.db', bytes: 4 }]);
+  });
+
+  test.each(['itself', 'a link'])('the spool is refused as the location: %s', async (how) => {
+    const rig = await withSegments(1);
+    const dataDirectory = mkdtempSync(join(rig.folder, 'other'));
+    const spool = join(dataDirectory, 'backup-spool');
+    if (how === 'a link') symlinkSync(rig.source.location, spool);
+    const location = { kind: 'directory', path: how === 'a link' ? rig.source.location : spool };
+    const start = () => startBackup({ config: { dataDirectory } } as Member, { location } as BackupConfig);
+    expect(start).toThrow('--backup-to cannot be');
+  });
 
   test('a member takes a new snapshot when it finds a segment deleted or damaged', async () => {
     const rig = await withSegments(2);

@@ -36,7 +36,7 @@ import {
   restoreSnapshot,
   snapshotStatus,
 } from '../../src/offline/index.ts';
-import { makeFolder } from '../../src/offline/new-folder.ts';
+import { fillFolder, makeFolder } from '../../src/offline/new-folder.ts';
 import { runMember } from '../support/running-member.ts';
 import { writeBolt } from './etcd-files.ts';
 
@@ -291,6 +291,24 @@ describe('restore', () => {
       expect(files()).toEqual(before);
     },
   );
+
+  test('a data-dir with .. after a link is checked where it would be written', async () => {
+    const old = options();
+    await restoreSnapshot(old);
+    mkdirSync(join(folder, 'releases/1'), { recursive: true });
+    symlinkSync('releases/1', join(folder, 'current'));
+    const dataDirectory = `${folder}/current/../${basename(old.dataDirectory)}`;
+    await expect(restoreSnapshot(options({ dataDirectory }))).rejects.toThrow('not empty');
+    await defragmentFolder(dataDirectory);
+    expect(readdirSync(join(folder, 'releases'))).toEqual(['1']);
+  });
+
+  test('a failure also removes the parents that it made for the wal-dir', async () => {
+    const { dataDirectory } = options();
+    const target = { dataDirectory, walDirectory: join(dataDirectory, 'logs/etcd/wal') };
+    await expect(fillFolder(target, () => Promise.reject(new Error('failed')))).rejects.toThrow('failed');
+    expect(existsSync(dataDirectory)).toBe(false);
+  });
 
   test('a wal-dir that is a link to a missing disk stays', async () => {
     const given = options({ walDirectory: join(folder, 'unmounted') });

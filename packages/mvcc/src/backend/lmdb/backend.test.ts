@@ -272,3 +272,12 @@ test("a key that one reader lends can be another's first get", () => {
   one.close();
   other.close();
 });
+
+test('an older generation stays if the newest is damaged', () => {
+  const { directory, destroy } = withDirectory();
+  onTestFinished(destroy);
+  lmdbBackend({ directory, mapSizeBytes }).openReader().close();
+  writeFileSync(join(directory, 'store-000002.mdb'), Buffer.alloc(8192));
+  expect(() => lmdbBackend({ directory, mapSizeBytes })).toThrow('store-000002.mdb');
+  expect(readdirSync(directory)).toContain('store-000001.mdb');
+});

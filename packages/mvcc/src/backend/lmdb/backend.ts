@@ -19,6 +19,7 @@ import type {
   BackendWriter,
   StagingDatabase,
 } from '../backend.ts';
+import { checkLmdbFile } from './check-file.ts';
 import { copyFile } from './copy.ts';
 import { backendError, detectFullDisk } from './errors.ts';
 import { FileMap } from './file-map.ts';
@@ -51,6 +52,9 @@ export function lmdbBackend(options: LmdbOptions): Backend {
   const newest = newestOf(names);
   // The last run may have ended between renaming that file and syncing the folder.
   if (names.some((name) => !name.startsWith(fileName(newest)))) syncPath(options.directory);
+  // An operator may have put an older file beside a damaged one.
+  if (names.filter((name) => name.endsWith('.mdb')).length > 1)
+    checkLmdbFile(join(options.directory, `${fileName(newest)}.mdb`));
   for (const name of names) {
     if (!name.startsWith(`${fileName(newest)}.mdb`)) rmSync(join(options.directory, name));
   }
