@@ -62,6 +62,8 @@ export class Backup implements MetricsSource {
   #brokenIndex = 0;
   /** Segments that cannot be read. They stay out of merges, so each is reported once. */
   readonly #damagedPaths = new Set<string>();
+  #hasFailedReadBack = false;
+  #isReplacementDue = false;
   /** These two are as of the last listing. */
   #newestSnapshot: Snapshot | null = null;
   #listedBytes = 0;
@@ -194,15 +196,16 @@ export class Backup implements MetricsSource {
     await this.#uploadSnapshot(open);
     const { shippedIndex } = this.#shipper;
     const stream = await this.#list(open);
-    if (this.#hasSnapshot && !needsSnapshot(stream, shippedIndex, policy, this.#member.env.wallMs())) {
-      return this.#tidy(open, stream);
-    }
+    const isDue =
+      this.#isReplacementDue || needsSnapshot(stream, shippedIndex, policy, this.#member.env.wallMs());
+    if (this.#hasSnapshot && !isDue) return this.#tidy(open, stream);
     if (!hasRoomForCopy()) {
       await this.#tidy(open, stream);
       throw new Error('the disk of the data folder has no room for a snapshot');
     }
     await this.#expireOnFailure(open, spoolSnapshot(this.#member, spool, open.name, this.#tasks), []);
     await this.#uploadSnapshot(open);
+    this.#isReplacementDue = false;
     const withSnapshot = await this.#list(open);
     this.#member.log('info', 'backed up a snapshot', { file: withSnapshot.snapshots.at(-1)?.path });
     await this.#tidy(open, withSnapshot);
@@ -272,9 +275,10 @@ export class Backup implements MetricsSource {
     const newestAgeMs = this.#member.env.monotonicMs() - this.#newestSinceMs;
     const kept = oldestToKeep(stream, stretches, this.#options.policy, newestAgeMs);
     if (kept === null) return stream;
-    const leavesOne =
-      kept !== stream.snapshots[0] && kept === stream.snapshots.findLast((each) => each.hasAllParts);
-    if (leavesOne && (await this.#removeDamagedPart(kept))) return this.#list(open);
+    // After a failure, the snapshot that would be left may be the damaged one.
+    const newest = stream.snapshots.findLast((each) => each.hasAllParts)!;
+    const needsProof = kept !== stream.snapshots[0] && (kept === newest || this.#hasFailedReadBack);
+    if (needsProof && !(await this.#readBack(newest))) return stream;
     const paths = expiredPaths(stream, kept);
     await this.#remove(paths);
     await open.older.expire(kept.index, this.#storage, (older) => this.#remove(older));
@@ -282,23 +286,24 @@ export class Backup implements MetricsSource {
   }
 
   /**
-   * Reads a snapshot back before it becomes the only one. Without the part, listings show that it is useless.
-   * @returns whether there was one
+   * Whether a snapshot is sound. Only the first failure in a row brings the next one forward, since a storage
+   * may damage them all.
    */
-  async #removeDamagedPart({ path, partPaths }: Snapshot): Promise<boolean> {
-    for (const part of [...partPaths, path]) {
-      this.#tasks.checkCancelled();
-      try {
+  async #readBack({ path, partPaths }: Snapshot): Promise<boolean> {
+    try {
+      for (const part of [...partPaths, path]) {
+        this.#tasks.checkCancelled();
         await readChecked(this.#storage, part);
-      } catch (error) {
-        if (!(error instanceof BackupFileError)) throw error;
-        this.#tasks.report('read back a snapshot', error);
-        await this.#storage.remove(part);
-        this.#requestMaintenance();
-        return true;
       }
+    } catch (error) {
+      if (!(error instanceof BackupFileError)) throw error;
+      this.#tasks.report('read back a snapshot', error);
+      if (!this.#hasFailedReadBack) this.#isReplacementDue = true;
+      this.#hasFailedReadBack = true;
+      return false;
     }
-    return false;
+    this.#hasFailedReadBack = false;
+    return true;
   }
 
   async #merge(name: string, run: readonly Segment[]): Promise<void> {

@@ -14,7 +14,7 @@ import type { Done } from '../errors.ts';
 import { DomainError } from '../errors.ts';
 import type { Member } from '../member/member.ts';
 import { callCatchUp, onCatchUp } from './catch-up-call.ts';
-import { decodeChange, type MembershipChange } from './change.ts';
+import { type MembershipChange, strictChangeOf } from './change.ts';
 import { downgradeTargetOf, majorMinor } from './cluster-version.ts';
 import { formatId, memberIdOf } from './ids.ts';
 import type { Members } from './members.ts';
@@ -270,9 +270,8 @@ export class ClusterAdmin {
    * previous change yet. New connections count here, since that member has judged their age.
    */
   admitsForwarded(entry: Entry): boolean {
-    const { change } = decodeChange(decodeConfChange(entry.data));
-    if (!this.#member.config.strictReconfigCheck || change === null || change.kind === 'bootstrap')
-      return true;
+    const change = strictChangeOf(decodeConfChange(entry.data));
+    if (change === null) return true;
     const view = this.#view();
     const refusal = refuseChange({ ...view, stablyConnected: view.connected }, change);
     if (refusal !== null) this.#logRefusal(change.kind, refusal);

@@ -29,10 +29,11 @@ export interface DecodedChange {
     | null;
 }
 
-export function encodeChange(request: RequestId, change: MembershipChange): ConfChange {
+/** @param isStrict whether the leader is to repeat the strict check. Applying ignores it. */
+export function encodeChange(request: RequestId, change: MembershipChange, isStrict = false): ConfChange {
   const { origin, sequence } = request;
   const isLearner = change.kind === 'add' && change.isLearner;
-  const context = { origin, sequence, kind: change.kind };
+  const context = { origin, sequence, kind: change.kind, ...(isStrict ? { isStrict } : {}) };
   const kind = change.kind === 'remove' ? 'remove-node' : isLearner ? 'add-learner' : 'add-voter';
   const details = change.kind === 'add' ? { peerUrls: change.peerUrls, maxLearners: change.maxLearners } : {};
   return {
@@ -40,6 +41,13 @@ export function encodeChange(request: RequestId, change: MembershipChange): Conf
     steps: [{ kind, id: change.id }],
     context: Buffer.from(JSON.stringify({ ...context, ...details }), 'utf8'),
   };
+}
+
+/** The change, if `encodeChange` has marked it as strict. */
+export function strictChangeOf(confChange: ConfChange): MembershipChange | null {
+  const { change } = decodeChange(confChange);
+  if (change === null || change.kind === 'bootstrap') return null;
+  return JSON.parse(Buffer.from(confChange.context).toString('utf8')).isStrict === true ? change : null;
 }
 
 /** The change that adds one of a new cluster's initial members. */

@@ -149,6 +149,8 @@ export class Driver {
   /** Whether messages to the leader were dropped since the last tick. */
   #hasLostToLeader = false;
   #silentTicksLeft = 0;
+  /** The last term whose leader was reported for having another history. */
+  #contradictedTerm = 0;
   /** Set while a snapshot is being installed. */
   #paused = false;
   #ended = false;
@@ -511,7 +513,9 @@ export class Driver {
     const { network, snapshots, failpoint } = this.#options;
     failpoint(failpointName);
     for (const message of messages) {
-      if (message.type === MessageType.snapshot) snapshots.send(message, network);
+      // Sending it would only bring the same entries again, at once and without end.
+      if (refusesCommitted(message)) this.#reportContradiction(message);
+      else if (message.type === MessageType.snapshot) snapshots.send(message, network);
       else if (this.#silentTicksLeft === 0)
         network.send(
           message.to,
@@ -519,6 +523,13 @@ export class Driver {
           kindOf(message),
         );
     }
+  }
+
+  #reportContradiction({ index, term, to }: Message): void {
+    if (term === this.#contradictedTerm) return;
+    this.#contradictedTerm = term;
+    const fields = { leader: to.toString(16), index };
+    this.#options.env.log.log('error', 'the leader has another history than this member', fields);
   }
 
   #receive(from: NodeId, bytes: Uint8Array): void {
@@ -644,6 +655,11 @@ function kindOf(message: Message): MessageKind {
     default:
       return 'append';
   }
+}
+
+/** Every leader has all that is committed, so this one is of another cluster. A stale term names no index. */
+function refusesCommitted({ type, reject, index, commit }: Message): boolean {
+  return reject && type === MessageType.appendResponse && index > 0 && index === commit;
 }
 
 function isConfChange({ type }: Entry): boolean {

@@ -364,7 +364,8 @@ export class Member {
       return;
     }
     const sequence = this.#proposals.nextSequence();
-    const data = encodeConfChange(encodeChange({ origin: this.#proposals.origin, sequence }, change));
+    const request = { origin: this.#proposals.origin, sequence };
+    const data = encodeConfChange(encodeChange(request, change, recheck !== null));
     this.#register(sequence, data, this.env.monotonicMs(), deadlineMs, (error) => done(error), null);
     this.#driver.proposeConfChange(sequence, recheck);
   }

@@ -235,6 +235,24 @@ describe('damage', () => {
     expect((await rig.restore()).state).toEqual(stateOf(rig.member.store));
   });
 
+  test('a storage that damages every snapshot gets one more, and loses none', async () => {
+    const rig = await withSegments(1, {}, { retentionMs: DAY_MS });
+    const put = rig.storage.put.bind(rig.storage);
+    vi.spyOn(rig.storage, 'put').mockImplementation((path, bytes) => {
+      rig.timeMs++;
+      return put(path, path.includes('/part-') ? bytes.subarray(1) : bytes);
+    });
+    rig.timeMs += 1_000;
+    await eventually(async () => expect((await rig.stream()).snapshots).toHaveLength(2));
+    for (let day = 0; day < 3; day++) {
+      await rig.maintained();
+      rig.skippedMs += DAY_MS;
+    }
+    await rig.maintained();
+    expect((await rig.stream()).snapshots.map(({ hasAllParts }) => hasAllParts)).toEqual([true, true, true]);
+    expect((await rig.restore()).state).toEqual(stateOf(rig.member.store));
+  });
+
   test('files of others in the spool stay', async () => {
     const rig = await withSegments(1);
     const spool = new DirectoryStorage(join(rig.dataDirectory, 'backup-spool'));

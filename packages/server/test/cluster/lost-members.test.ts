@@ -101,3 +101,35 @@ test.each([2, 3])('a leader that has handed over still counts for a change among
   await cluster.pass(500);
   expect(answers).toEqual([null, null]);
 });
+
+test('a follower without the strict check can force a change past a leader that has it', async () => {
+  const { cluster, followers, answers, done } = await clusterOf(3);
+  const [asked, dead] = followers;
+  cluster.crash(cluster.nameOf(dead));
+  await cluster.pass(10_000);
+  Object.assign(asked.config, { strictReconfigCheck: false });
+  asked.cluster.add(['http://x:2380'], false, NO_DEADLINE, done);
+  await cluster.pass(500);
+  expect(answers).toEqual([null]);
+});
+
+test('members that began again with empty folders say so when one of the former cluster leads them', async () => {
+  const { cluster, followers } = await clusterOf(3);
+  const reports = () => cluster.env.logged.filter(({ message }) => message.includes('another history'));
+  for (const { memberId } of followers) {
+    const leader = await cluster.leader();
+    await cluster.ask((done) => leader.cluster.moveLeader(memberId, NO_DEADLINE, done));
+  }
+  for (let i = 0; i < 20; i++) await cluster.put(followers[0], 'k', 'old');
+  await cluster.settled();
+  expect(reports()).toEqual([]);
+
+  for (const name of 'abc') cluster.crash(name);
+  for (const name of 'ab') cluster.addHost(name);
+  await cluster.until(Promise.all([cluster.start('a'), cluster.start('b')]));
+  for (let i = 0; i < 3; i++) await cluster.put(await cluster.leader(), 'k', 'new');
+  await cluster.start('c');
+  await cluster.eventually(() => reports().length === 2);
+  await cluster.pass(2_000);
+  expect(reports()).toHaveLength(2);
+});

@@ -156,8 +156,9 @@ test('case-04 what a crash leaves beside the newest generation is removed at the
 
 test("an operator's copy of an older generation is not removed", () => {
   const { directory, destroy } = withDirectory();
-  for (const name of ['store-000001.mdb', 'store-000001.mdb.bak', 'store-000002.mdb'])
-    writeFileSync(join(directory, name), '');
+  filled(directory);
+  for (const name of ['store-000001.mdb.bak', 'store-000002.mdb'])
+    copyFileSync(join(directory, 'store-000001.mdb'), join(directory, name));
   lmdbBackend({ directory, mapSizeBytes });
   expect(readdirSync(directory).sort()).toEqual(['store-000001.mdb.bak', 'store-000002.mdb']);
   destroy();
@@ -273,11 +274,11 @@ test("a key that one reader lends can be another's first get", () => {
   other.close();
 });
 
-test('an older generation stays if the newest is damaged', () => {
+test.each([0, 8192])('an older generation stays if the newest is %i bytes of zeros', (bytes) => {
   const { directory, destroy } = withDirectory();
   onTestFinished(destroy);
   lmdbBackend({ directory, mapSizeBytes }).openReader().close();
-  writeFileSync(join(directory, 'store-000002.mdb'), Buffer.alloc(8192));
+  writeFileSync(join(directory, 'store-000002.mdb'), Buffer.alloc(bytes));
   expect(() => lmdbBackend({ directory, mapSizeBytes })).toThrow('store-000002.mdb');
   expect(readdirSync(directory)).toContain('store-000001.mdb');
 });

@@ -54,7 +54,7 @@ export function lmdbBackend(options: LmdbOptions): Backend {
   if (names.some((name) => !name.startsWith(fileName(newest)))) syncPath(options.directory);
   // An operator may have put an older file beside a damaged one.
   if (names.filter((name) => name.endsWith('.mdb')).length > 1)
-    checkLmdbFile(join(options.directory, `${fileName(newest)}.mdb`));
+    checkLmdbFile(join(options.directory, `${fileName(newest)}.mdb`), { mayBeEmpty: false });
   for (const name of names) {
     if (!name.startsWith(`${fileName(newest)}.mdb`)) rmSync(join(options.directory, name));
   }

@@ -4,12 +4,15 @@ import { BackendError } from '../backend.ts';
 import { readCurrentMeta } from './pages.ts';
 import { allPagesPresent } from './reachable-pages.ts';
 
-/** @throws BackendError with code CORRUPTED, naming the file */
-export function checkLmdbFile(path: string): void {
+/**
+ * @param mayBeEmpty as a crash leaves the first file, which LMDB then initialises
+ * @throws BackendError with code CORRUPTED, naming the file
+ */
+export function checkLmdbFile(path: string, { mayBeEmpty = true } = {}): void {
   const fd = openSync(path, 'r');
   try {
     const fileBytes = fstatSync(fd).size;
-    if (fileBytes === 0) return;
+    if (fileBytes === 0 && mayBeEmpty) return;
     const meta = readCurrentMeta(fd);
     if (meta === null) throw new BackendError('CORRUPTED', `${path}: no valid meta page`);
     const { pageBytes, lastPage, freeListRoot, tablesRoot } = meta;
