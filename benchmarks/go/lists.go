@@ -84,3 +84,16 @@ func streamAll(client *clientv3.Client, keys int, _ string) {
 		log.Fatalf("expected %d keys, got %d", keys, received)
 	}
 }
+
+// keysByChange lists all keys, the last changed first.
+var keysByChange = clientv3.OpGet(pods, clientv3.WithPrefix(), clientv3.WithKeysOnly(),
+	clientv3.WithSort(clientv3.SortByModRevision, clientv3.SortDescend))
+
+func listSortedKeys(client *clientv3.Client, keys int, _ string) {
+	expectKeys(must(client.Do(ctx, keysByChange)).Get(), keys)
+}
+
+func listSortedKeysInTxn(client *clientv3.Client, keys int, _ string) {
+	response := must(client.Txn(ctx).Then(keysByChange).Commit())
+	expectKeys((*clientv3.GetResponse)(response.Responses[0].GetResponseRange()), keys)
+}

@@ -86,6 +86,8 @@ var workloads = map[string]func(job, *meter){
 	"untaken-delete":  closedLoop(spareAll),
 	"long-keys":       closedLoop(cycleLongKeys),
 	"list-leases":     listLeases,
+	"list-sorted":     onPods(listSortedKeys),
+	"list-sorted-txn": onPods(listSortedKeysInTxn),
 
 	"get-beside-scans":   beside(scanValues, get),
 	"put-beside-scans":   beside(scanValues, put),

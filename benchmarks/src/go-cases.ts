@@ -40,6 +40,8 @@ export const goGroups: readonly Group[] = [
       go('lists: the oldest pod of a namespace', 'list-oldest', PODS),
       go('lists: the last of all pods', 'list-last', PODS),
       go('lists: all keys without values', 'list-keys', { ...PODS, callers: 1 }),
+      go('lists: sorted keys without values', 'list-sorted', { ...PODS, callers: 1 }),
+      go('lists: sorted keys in a transaction', 'list-sorted-txn', { ...PODS, callers: 1 }),
       go('lists: the count at an old revision', 'list-count', { ...PODS, callers: 1 }),
       go('lists: all pods as a stream', 'list-stream', { ...PODS, callers: 1 }),
       go('lists: all pods in a transaction', 'list-txn', { ...PODS, callers: 1 }),

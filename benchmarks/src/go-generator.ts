@@ -47,6 +47,8 @@ export interface GoLoad {
     | 'untaken-delete'
     | 'long-keys'
     | 'list-leases'
+    | 'list-sorted'
+    | 'list-sorted-txn'
     | 'resume'
     | 'replay'
     | 'count-gone'

@@ -174,7 +174,7 @@ export interface RangePage {
 }
 
 /** The whole range is scanned, whatever the limit. */
-export interface SelectionOptions extends Omit<PageOptions, 'keysOnly'>, Pick<RangeOptions, 'filter'> {
+export interface SelectionOptions extends PageOptions, Pick<RangeOptions, 'filter'> {
   /**
    * The lowest rank comes first, and ties are in key order. The rules of `rankBy` hold. Default: key order.
    */
@@ -184,6 +184,8 @@ export interface SelectionOptions extends Omit<PageOptions, 'keysOnly'>, Pick<Ra
 export interface Selection extends Omit<RangePage, 'lastKey'> {
   /** Whether the limit has left out records that pass the filter. */
   readonly more: boolean;
+  /** The size of the records that were read to choose among them. */
+  readonly scannedBytes: number;
 }
 
 /** The result has grown beyond `PageOptions.maxBytes`. */

@@ -336,7 +336,6 @@ test.each<Partial<StoreLimits>>([
       [all.length, ...wanted.map(({ row }) => row)].join('\n'),
     );
 
-    if (options.keysOnly) continue;
     let selected: unknown[] | undefined;
     store.select({ ...options, filter, orderBy: rankBy }, (_, page) => {
       selected = [page!.count, page!.more, ...rowsOf(page!)];

@@ -1,4 +1,4 @@
-import { b, del, type Fields, hashKv, INT64_MAX, INT64_MIN, put, range } from '../build.ts';
+import { b, del, type Fields, hashKv, INT64_MAX, INT64_MIN, op, put, range, txn } from '../build.ts';
 import type { Step } from '../exchange.ts';
 import type { Case } from './case.ts';
 
@@ -71,6 +71,13 @@ export const kvCases: readonly Case[] = [
       ),
       range('a', { ...all, sortOrder: 1, sortTarget: 4, keysOnly: true }),
       range('a', { ...all, sortOrder: 2, sortTarget: 1, keysOnly: true, limit: 1 }),
+      ...[0, 1, 2, 3].flatMap((sortTarget) =>
+        [false, true].flatMap((keysOnly) => {
+          const sorted = { ...all, sortOrder: 2, sortTarget, keysOnly };
+          const filtered = op.range('a', { ...all, minModRevision: 1n, keysOnly });
+          return [range('a', sorted), txn([], [op.range('a', sorted), filtered])];
+        }),
+      ),
     ],
   },
   {

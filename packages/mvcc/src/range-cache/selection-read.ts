@@ -1,44 +1,48 @@
 /**
  * A page of the records that pass a filter, in the order of a rank. It chooses and sorts by the heads, and
- * then copies each record once, straight into the page.
+ * then copies each record once, straight into the page. Without values, the heads are all that it reads.
  */
 import type { HeadEntry } from '../format/head-entry.ts';
 import { RecordHeader, readRecordHeader } from '../format/log-record.ts';
+import type { Entry } from '../lsm/block.ts';
 import { LOOKUPS_PER_CHECK, RangeScan } from '../read/range-scan.ts';
 import type { ReadView } from '../read/view.ts';
-import { type Steps, sortInSteps } from '../steps.ts';
+import { orderInSteps, type Steps } from '../steps.ts';
 import type { Selection, SelectionOptions } from '../types.ts';
 import { PageBuilder } from './page-builder.ts';
+import { StagedKeys } from './staged-keys.ts';
 
-/** A `Chosen`, and its places in the lists of the sort. */
+/** A chosen record's numbers, in lists that grow and in those of the sort. */
 const CHOSEN_BYTES = 80;
 /** Until the first record has been read. */
 const GUESSED_RECORD_BYTES = 256;
-
-interface Chosen {
-  readonly main: number;
-  readonly sub: number;
-  readonly rank: number;
-}
+/** Copying a staged key takes no lookup. */
+const STAGED_PER_CHECK = 256;
 
 const header = new RecordHeader();
 
 export class SelectionRead extends RangeScan<Selection> {
   readonly #options: SelectionOptions;
   readonly #page = new PageBuilder(this.view.rangeCache.pool);
-  #chosen: Chosen[] = [];
+  /** Of the chosen records, in key order. */
+  readonly #ranks: number[] = [];
+  /** Their main and sub revisions, unless they are staged. */
+  readonly #revisions: number[] = [];
+  readonly #staged: StagedKeys | null;
 
   constructor(view: ReadView, options: SelectionOptions) {
     super(view, { ...options, limit: 0 });
     this.#options = options;
+    this.#staged = options.keysOnly === true ? new StagedKeys() : null;
     this.afterScan = this.#sortAndCopy();
   }
 
   override expectedBytes(): number {
+    if (this.taken === 0 && this.#staged !== null) return 2 * super.expectedBytes();
     if (this.taken === 0)
       return (super.expectedBytes() * (CHOSEN_BYTES + GUESSED_RECORD_BYTES)) / CHOSEN_BYTES;
     const { limit } = this.#options;
-    const wanted = limit > 0 ? Math.min(limit, this.#chosen.length) : this.#chosen.length;
+    const wanted = limit > 0 ? Math.min(limit, this.#ranks.length) : this.#ranks.length;
     return (this.#page.bytes * wanted) / this.taken;
   }
 
@@ -48,38 +52,47 @@ export class SelectionRead extends RangeScan<Selection> {
 
   protected readBatch(at: Uint8Array): void {
     this.at = this.scanBatch(at, this.high);
-    this.heldBytes = CHOSEN_BYTES * this.#chosen.length;
+    this.heldBytes = CHOSEN_BYTES * this.#ranks.length + (this.#staged?.bytes ?? 0);
   }
 
-  protected take(head: HeadEntry): boolean {
+  protected take(head: HeadEntry, entry: Entry): boolean {
     const record = this.view.versionAt(head, this.revision);
     if (record === null) return false;
     const { filter, orderBy } = this.#options;
-    if (filter?.(record) !== false)
-      this.#chosen.push({
-        main: record.modRevision,
-        sub: record.sub,
-        rank: orderBy?.(record, this.counted) ?? 0,
-      });
+    if (filter?.(record) === false) return true;
+    this.#ranks.push(orderBy?.(record, this.counted) ?? 0);
+    if (this.#staged === null) this.#revisions.push(record.modRevision, record.sub);
+    else this.#staged.add(entry.borrowKey(), record);
     return true;
   }
 
   *#sortAndCopy(): Steps<void> {
     const { orderBy, limit } = this.#options;
-    if (orderBy !== undefined) this.#chosen = yield* sortInSteps(this.#chosen, (a, b) => a.rank - b.rank);
-    for (const { main, sub } of this.#chosen) {
-      const { bytes, start, end } = this.view.records.frame(main, sub);
+    const order = orderBy === undefined ? null : yield* orderInSteps(this.#ranks);
+    const wanted = limit > 0 ? Math.min(limit, this.#ranks.length) : this.#ranks.length;
+    const perCheck = this.#staged === null ? LOOKUPS_PER_CHECK : STAGED_PER_CHECK;
+    while (this.taken < wanted) {
+      this.#copy(order === null ? this.taken : order[this.taken]!);
+      if (++this.taken < wanted && (this.taken % perCheck === 0 || this.heldBytes >= this.roomBytes)) yield;
+    }
+  }
+
+  #copy(chosen: number): void {
+    const before = this.#page.bytes;
+    if (this.#staged === null) {
+      const { bytes, start, end } = this.view.records.frame(
+        this.#revisions[2 * chosen]!,
+        this.#revisions[2 * chosen + 1]!,
+      );
       readRecordHeader(bytes, start, header);
       this.#page.record(bytes, header.keyValueStart, end);
-      this.heldBytes += end - header.keyValueStart;
-      if (++this.taken === limit || this.taken === this.#chosen.length) return;
-      if (this.taken % LOOKUPS_PER_CHECK === 0 || this.heldBytes >= this.roomBytes) yield;
-    }
+    } else this.#staged.copyTo(this.#page, chosen);
+    this.heldBytes += this.#page.bytes - before;
   }
 
   protected result(count: number): Selection {
     const { bytes, release } = this.#page;
-    const more = this.taken < this.#chosen.length;
+    const more = this.taken < this.#ranks.length;
     return {
       chunks: this.#page.finish(),
       release,
@@ -88,6 +101,7 @@ export class SelectionRead extends RangeScan<Selection> {
       more,
       count,
       revision: this.now,
+      scannedBytes: this.scannedBytes,
     };
   }
 }

@@ -10,6 +10,7 @@ import {
   inBatches,
   type KeyRange,
   type KeyRecord,
+  orderInSteps,
   type PageOptions,
   type RangeOptions,
   type RangeResult,
@@ -18,7 +19,6 @@ import {
   runToEnd,
   type SelectionOptions,
   type Steps,
-  sortInSteps,
 } from '@quorate/mvcc';
 import {
   EMPTY_BYTES,
@@ -84,17 +84,17 @@ export function rangePageOptions(
   return { key, end, revision, limit, keysOnly, maxBytes, throttle };
 }
 
-/** Null unless the response may have many whole records, which the store can choose, sort and encode. */
+/** Null unless the response may have many records, which the store can choose, sort and encode. */
 export function selectionOptions(
   request: RangeOperation,
   maxBytes: number,
   throttle?: ReadThrottle,
 ): SelectionOptions | null {
-  if (request.rangeEnd.length === 0 || request.countOnly || request.keysOnly) return null;
-  const { key, end, revision, limit, filter } = rangeOptions(request);
+  if (request.rangeEnd.length === 0 || request.countOnly) return null;
+  const { key, end, revision, limit, filter, keysOnly = false } = rangeOptions(request);
   const orderBy = isSorted(request) ? rankOf(request) : undefined;
   if (limit > 0 || typeof orderBy === 'string') return null;
-  return { key, end, revision, limit: request.limit, filter, orderBy, maxBytes, throttle };
+  return { key, end, revision, limit: request.limit, keysOnly, filter, orderBy, maxBytes, throttle };
 }
 
 /** Sorts and limits what the store returned. */
@@ -160,8 +160,13 @@ function isSorted({ sortTarget, sortOrder }: RangeOperation): boolean {
 function* sortRecords(request: RangeOperation, records: readonly KeyRecord[]): Steps<KeyRecord[]> {
   if (request.sortTarget === SortTarget.KEY) return records.toReversed();
   const rank = rankOf(request);
-  if (typeof rank === 'function') return yield* sortInSteps(records, (a, b) => rank(a, 0) - rank(b, 0));
-  return yield* sortByValue(records, request.sortOrder === SortOrder.DESCEND ? -1 : 1);
+  if (typeof rank !== 'function')
+    return yield* sortByValue(records, request.sortOrder === SortOrder.DESCEND ? -1 : 1);
+  const order = yield* orderInSteps(
+    yield* inBatches(records, (batch) => batch.map((record) => rank(record, 0))),
+  );
+  let at = 0;
+  return yield* inBatches(records, (batch) => batch.map(() => records[order[at++]!]!));
 }
 
 /** The store finds the last keys without visiting the others. */

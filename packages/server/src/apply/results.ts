@@ -1,5 +1,5 @@
 /** The outcomes of applying operations. Services encode them as responses. */
-import type { KeyRecord, RangePage } from '@quorate/mvcc';
+import type { KeyRecord, RangePage, Selection } from '@quorate/mvcc';
 import type { V2Outcome } from '../v2/store/operations.ts';
 
 /** Filtered, sorted and limited. `revision` is the store's, for the header. */
@@ -7,7 +7,7 @@ export interface RangeOutcome {
   readonly kind: 'range';
   readonly records: readonly KeyRecord[];
   /** In place of `records`, if the store gave them in wire format. */
-  readonly page?: RangePage;
+  readonly page?: RangePage | Selection;
   readonly count: number;
   readonly more: boolean;
   readonly revision: number;

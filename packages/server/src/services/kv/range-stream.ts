@@ -89,7 +89,7 @@ function streamRange(
     first ??= { count: chunk.count, revision: chunk.revision };
     // There is no page for a single key or a count.
     const { page } = chunk;
-    if (page === undefined || page.lastKey === null || page.records === keysLeft) {
+    if (page === undefined || !('lastKey' in page) || page.lastKey === null || page.records === keysLeft) {
       writeParts(call, rangeStreamParts(header, { ...chunk, ...first }), page?.release);
       call.end();
       return;

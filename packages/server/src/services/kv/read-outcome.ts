@@ -1,7 +1,7 @@
 /** Reads a range that is part of a larger answer: a txn's, or a chunk of a stream. */
 
 import type { RangeOperation } from '../../apply/operations.ts';
-import { isPage, rangeOptions, rangePageOptions, shapeRange } from '../../apply/range.ts';
+import { isPage, rangeOptions, rangePageOptions, selectionOptions, shapeRange } from '../../apply/range.ts';
 import type { RangeBudget } from '../../apply/range-budget.ts';
 import type { RangeOutcome } from '../../apply/results.ts';
 import { type ReadContext, unlessGone, whenAdmitted } from '../scan-queue.ts';
@@ -41,6 +41,20 @@ function readNow(
         budget?.chargePage(page);
         const { count, revision } = page;
         done(null, { kind: 'range', records: [], page, count, more: count > page.records, revision });
+      },
+      call,
+    );
+    return;
+  }
+  const selection = budget && selectionOptions(range, maxBytes, throttle);
+  if (selection !== null) {
+    store.select(
+      selection,
+      (error, page) => {
+        if (page === null) return done(error, null);
+        budget?.chargeSelection(page);
+        const { count, more, revision } = page;
+        done(null, { kind: 'range', records: [], page, count, more, revision });
       },
       call,
     );
