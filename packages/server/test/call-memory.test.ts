@@ -136,6 +136,15 @@ test('a watch whose previous values do not fit ends as compacted, and no other d
   }
 });
 
+test('sorted keys without values count once', async () => {
+  await start(['a']);
+  for (let i = 0; i < 180; i++) await ask(cluster, member, Put, { key: keyOf(i, 1e5) });
+  const sorted = { sortTarget: SortTarget.MOD, keysOnly: true };
+  const read = (count: number) => ask(cluster, member, Range, { ...first(count), ...sorted });
+  expect((await read(150)).kvs.length).toBe(150);
+  expect(await refusalOf(read(180))).toEqual(exhausted('read it in pages'));
+});
+
 test('a delete of too many keys never reaches the log, and can be done in parts', async () => {
   await start(['a']);
   for (let from = 0; from < 4_000; from += 100) {

@@ -38,7 +38,7 @@ export class SelectionRead extends RangeScan<Selection> {
   }
 
   override expectedBytes(): number {
-    if (this.taken === 0 && this.#staged !== null) return 2 * super.expectedBytes();
+    if (this.#staged !== null) return super.expectedBytes();
     if (this.taken === 0)
       return (super.expectedBytes() * (CHOSEN_BYTES + GUESSED_RECORD_BYTES)) / CHOSEN_BYTES;
     const { limit } = this.#options;
@@ -77,17 +77,19 @@ export class SelectionRead extends RangeScan<Selection> {
     }
   }
 
+  /** A staged key has been counted. As with a `RangeRead`, the caller's bound allows for one more copy. */
   #copy(chosen: number): void {
-    const before = this.#page.bytes;
-    if (this.#staged === null) {
-      const { bytes, start, end } = this.view.records.frame(
-        this.#revisions[2 * chosen]!,
-        this.#revisions[2 * chosen + 1]!,
-      );
-      readRecordHeader(bytes, start, header);
-      this.#page.record(bytes, header.keyValueStart, end);
-    } else this.#staged.copyTo(this.#page, chosen);
-    this.heldBytes += this.#page.bytes - before;
+    if (this.#staged !== null) {
+      this.#staged.copyTo(this.#page, chosen);
+      return;
+    }
+    const { bytes, start, end } = this.view.records.frame(
+      this.#revisions[2 * chosen]!,
+      this.#revisions[2 * chosen + 1]!,
+    );
+    readRecordHeader(bytes, start, header);
+    this.#page.record(bytes, header.keyValueStart, end);
+    this.heldBytes += end - header.keyValueStart;
   }
 
   protected result(count: number): Selection {

@@ -62,7 +62,8 @@ export class Backup implements MetricsSource {
   #brokenIndex = 0;
   /** Segments that cannot be read. They stay out of merges, so each is reported once. */
   readonly #damagedPaths = new Set<string>();
-  #hasFailedReadBack = false;
+  /** Where the last reading of a snapshot failed, if it did. */
+  #failedPath: string | null = null;
   #isReplacementDue = false;
   /** These two are as of the last listing. */
   #newestSnapshot: Snapshot | null = null;
@@ -275,10 +276,7 @@ export class Backup implements MetricsSource {
     const newestAgeMs = this.#member.env.monotonicMs() - this.#newestSinceMs;
     const kept = oldestToKeep(stream, stretches, this.#options.policy, newestAgeMs);
     if (kept === null) return stream;
-    // After a failure, the snapshot that would be left may be the damaged one.
-    const newest = stream.snapshots.findLast((each) => each.hasAllParts)!;
-    const needsProof = kept !== stream.snapshots[0] && (kept === newest || this.#hasFailedReadBack);
-    if (needsProof && !(await this.#readBack(newest))) return stream;
+    if (kept !== stream.snapshots[0] && !(await this.#readBack(kept))) return stream;
     const paths = expiredPaths(stream, kept);
     await this.#remove(paths);
     await open.older.expire(kept.index, this.#storage, (older) => this.#remove(older));
@@ -290,19 +288,21 @@ export class Backup implements MetricsSource {
    * may damage them all.
    */
   async #readBack({ path, partPaths }: Snapshot): Promise<boolean> {
-    try {
-      for (const part of [...partPaths, path]) {
-        this.#tasks.checkCancelled();
-        await readChecked(this.#storage, part);
+    const failed = this.#failedPath;
+    // The one that failed comes first, or each attempt might read gigabytes.
+    for (const file of [...partPaths, path].sort((a, b) => Number(b === failed) - Number(a === failed))) {
+      this.#tasks.checkCancelled();
+      try {
+        await readChecked(this.#storage, file);
+      } catch (error) {
+        if (!(error instanceof BackupFileError)) throw error;
+        this.#tasks.report('read back a snapshot', error);
+        if (failed === null) this.#isReplacementDue = true;
+        this.#failedPath = file;
+        return false;
       }
-    } catch (error) {
-      if (!(error instanceof BackupFileError)) throw error;
-      this.#tasks.report('read back a snapshot', error);
-      if (!this.#hasFailedReadBack) this.#isReplacementDue = true;
-      this.#hasFailedReadBack = true;
-      return false;
     }
-    this.#hasFailedReadBack = false;
+    this.#failedPath = null;
     return true;
   }
 

@@ -49,8 +49,9 @@ export function oldestToKeep(
   policy: BackupPolicy,
   newestAgeMs: number,
 ): Snapshot | null {
-  // The sort is stable, so the log that ends at a snapshot counts as older than it.
-  const newestFirst = [...snapshots, ...older, ...segments].sort((a, b) => b.index - a.index);
+  // The sort is stable, so the log that ends at a snapshot counts as older than it, as does a snapshot
+  // that it has replaced.
+  const newestFirst = [...snapshots.toReversed(), ...older, ...segments].sort((a, b) => b.index - a.index);
   let oldest: Snapshot | null = null;
   let ageMs = newestAgeMs;
   let bytes = 0;

@@ -231,7 +231,10 @@ describe('damage', () => {
     rig.skippedMs += DAY_MS;
     await eventually(async () => expect((await rig.stream()).snapshots.at(-1)?.timeMs).toBe(rig.timeMs));
     await rig.maintained();
-    expect(rig.metrics()).toMatchObject({ failures_total: 1, has_snapshot: 1 });
+    expect(rig.metrics().failures_total).toBeGreaterThan(0);
+    expect((await rig.stream()).snapshots).toHaveLength(3);
+    rig.skippedMs += DAY_MS;
+    await eventually(async () => expect((await rig.stream()).snapshots).toHaveLength(1));
     expect((await rig.restore()).state).toEqual(stateOf(rig.member.store));
   });
 
