@@ -58,22 +58,13 @@ export async function withStore<T>(
  * Locks a member's data folder and opens its store for the duration of `work`.
  * @throws OfflineError if it is not a data folder, a server is using it, or root would write into another's
  */
-export async function withMemberStore<T>(path: string, work: (store: Store) => Promise<T>): Promise<T> {
-  const directory = dataDirectoryOf(path);
-  checkDataFolder(directory);
-  checkOwner(`${directory}/${STORE_FOLDER}`);
+export async function withMemberStore<T>(directory: string, work: (store: Store) => Promise<T>): Promise<T> {
   const folder = lockFolder(directory);
   try {
     return await withStore(folder.storeDirectory, work);
   } finally {
     folder.release();
   }
-}
-
-function checkDataFolder(directory: string): void {
-  const path = `${directory}/${STORE_FOLDER}`;
-  if (!statOrNull(path)?.isDirectory() || !hasStore(path))
-    throw new OfflineError('not-found', `${directory} is not the data folder of a member`);
 }
 
 /** Root would leave files that the member cannot open, and write wherever the member's user has put links. */
@@ -110,10 +101,16 @@ export async function createStore(
   }
 }
 
-/** @throws OfflineError if it is not a data folder, or a server is using it */
+/**
+ * @param options.keepFormat for a caller that only copies files, as root may
+ * @throws OfflineError as `withMemberStore` does
+ */
 export function lockFolder(path: string, { keepFormat = false } = {}): DataFolder {
   const directory = dataDirectoryOf(path);
-  checkDataFolder(directory);
+  const store = `${directory}/${STORE_FOLDER}`;
+  if (!statOrNull(store)?.isDirectory() || !hasStore(store))
+    throw new OfflineError('not-found', `${directory} is not the data folder of a member`);
+  if (!keepFormat) checkOwner(store);
   try {
     return openDataFolder(
       { directory, walDirectory: null, keepFormat },
