@@ -48,7 +48,8 @@ function parseTrace(trace: string): Call[] {
         'hex',
       ).toString();
       files.set(Number(result), {
-        store: path.endsWith('.mdb'),
+        // The file is begun under another name.
+        store: path.endsWith('.mdb') || path.endsWith('fresh-first.tmp'),
         durable: args.includes('O_DSYNC'),
         position: 0,
       });

@@ -154,6 +154,18 @@ test('case-04 what a crash leaves beside the newest generation is removed at the
   destroy();
 });
 
+test('case-22 the first file gets its name only once it is complete', () => {
+  const { directory, destroy } = withDirectory();
+  onTestFinished(destroy);
+  // This fails after LMDB has made its file.
+  expect(() => lmdbBackend({ directory, mapSizeBytes: 2 ** 50 }).openReader()).toThrow('address space');
+  expect(readdirSync(directory)).toEqual([]);
+  // A power loss there may leave the file's size without its contents.
+  writeFileSync(join(directory, 'fresh-first.tmp'), new Uint8Array(8192));
+  filled(directory);
+  expect(readdirSync(directory).sort()).toEqual(['store-000001.mdb', 'store-000001.mdb-lock']);
+});
+
 test("an operator's copy of an older generation is not removed", () => {
   const { directory, destroy } = withDirectory();
   filled(directory);

@@ -1,14 +1,14 @@
 /**
  * The LMDB backend. The folder holds `store-000001.mdb` and its lock file.
  *
- * A new generation is written to a `.tmp` file, synced and renamed to the next number; the old one is removed
+ * Each generation is written to a `.tmp` file, synced and renamed to the next number; the old one is removed
  * only after the folder is synced. At startup the highest number wins and the other files are removed.
  *
  * Correctness depends on three settings: no `useWritemap` (a full disk would raise SIGBUS), no overlapping
  * sync (a commit is durable when it returns), and a map size reserved up front.
  */
 
-import { renameSync, rmSync } from 'node:fs';
+import { existsSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Callback } from '../../types.ts';
 import type {
@@ -102,12 +102,30 @@ class LmdbBackend implements Backend {
 
   #open(path: string): [LmdbFile, PageLoader | null] {
     const { memoryBytes } = this.#options;
+    if (!existsSync(path)) this.#create(path);
     const opened = openFile(path, this.#options);
     try {
       return [opened, memoryBytes === undefined ? null : new PageLoader(path, memoryBytes)];
     } catch (error) {
       void opened.root.close();
       throw backendError(error);
+    }
+  }
+
+  /** LMDB would write the first pages in place, and a power loss leave what passes for a damaged store. */
+  #create(path: string): void {
+    const { directory } = this.#options;
+    const fresh = stagingPath(directory, 'first');
+    try {
+      // Nothing is pending, so it closes at once.
+      void openFile(fresh, this.#options, true).root.close();
+      syncPath(fresh);
+      renameSync(fresh, path);
+      syncPath(directory);
+    } catch (error) {
+      throw backendError(error);
+    } finally {
+      removeFiles(fresh);
     }
   }
 

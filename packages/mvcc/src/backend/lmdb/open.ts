@@ -77,7 +77,7 @@ export function openFile(path: string, options: FileOptions, noSync = false): Lm
   } catch (error) {
     void root?.close();
     const failure = detectFullDisk(openError(error, path, mapSizeBytes), dirname(path));
-    // Half of a new file would pass for a damaged store at every later start.
+    // Half of a new file is of no use, and takes the last of the room.
     if (!exists && failure.code === 'ENOSPC') removeFiles(path);
     throw failure;
   } finally {
