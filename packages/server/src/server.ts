@@ -30,7 +30,7 @@ import { serviceMetrics, trafficMetrics } from './http/metrics/server.ts';
 import { startAutoCompaction } from './member/auto-compaction.ts';
 import { AutoSpace, freeListLimits } from './member/auto-space.ts';
 import { ClientGate } from './member/client-gate.ts';
-import { SPOOL_FOLDER, STORE_FOLDER, walDirectoryOf } from './member/data-folder.ts';
+import { openDataFolder, SPOOL_FOLDER, STORE_FOLDER, walDirectoryOf } from './member/data-folder.ts';
 import { whenJoined } from './member/joined.ts';
 import type { Member } from './member/member.ts';
 import type { MemberConfig, World } from './member/member-config.ts';
@@ -95,7 +95,7 @@ const CUT_GRACE_MS = 200;
  */
 export async function startServer(config: ServerConfig, world: World): Promise<Server> {
   for (const warning of config.warnings) world.env.log.log('warn', warning);
-  const tls = await openServerTls(config.tls, world);
+  const tls = await openTls(config, world);
   let planned: PlannedThreads | null = null;
   try {
     const walDirectory = walDirectoryOf(config.dataDir, config.walDir);
@@ -107,6 +107,21 @@ export async function startServer(config: ServerConfig, world: World): Promise<S
     tls.close();
     await planned?.workers.release();
     throw error;
+  }
+}
+
+/**
+ * A self-signed key is written into the data folder, where a running member would pick it up. So a folder
+ * that is in use, or not ours, is refused first.
+ */
+async function openTls({ tls, dataDir, walDir }: ServerConfig, world: World): Promise<ServerTls> {
+  if (!tls.client?.selfSigned && !tls.peer?.selfSigned) return openServerTls(tls, world);
+  const options = { directory: dataDir, walDirectory: walDir, keepFormat: true };
+  const folder = openDataFolder(options, world.disk, () => null, world.env.log);
+  try {
+    return await openServerTls(tls, world);
+  } finally {
+    folder.release();
   }
 }
 

@@ -1,6 +1,6 @@
 /** The rules that hold on every listener of a whole server. */
 import { X509Certificate } from 'node:crypto';
-import { readFileSync, statSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { connect as connectTcp } from 'node:net';
 import { join } from 'node:path';
 import { connect } from '@quorate/client';
@@ -142,6 +142,19 @@ test('--auto-tls keeps its key private and its certificate across restarts', asy
   const days = (new X509Certificate(cert).validToDate.getTime() - Date.now()) / 86_400_000;
   expect(Math.round(days)).toBe(30 * 365);
   expect(await isServed(dial((await serve(flags)).address, null, { ca: cert }))).toBe(true);
+});
+
+test.each([
+  ['auto-tls', { 'listen-peer-urls': HTTP }],
+  ['peer-auto-tls', { 'cert-file': own.certFile, 'key-file': own.keyFile }],
+])('--%s writes no key into a folder that is refused', async (flag, others) => {
+  const [inUse, ofEtcd] = [newPath(), newPath()];
+  await serve({ ...mutualTls(), 'data-dir': inUse });
+  mkdirSync(join(ofEtcd, 'member/snap'), { recursive: true });
+  const start = (directory: string) => serve({ ...others, [flag]: 'true', 'data-dir': directory });
+  await expect(start(inUse)).rejects.toThrow('another process uses');
+  await expect(start(ofEtcd)).rejects.toThrow('of an etcd server');
+  for (const directory of [inUse, ofEtcd]) expect(readdirSync(directory)).not.toContain('fixtures');
 });
 
 test.each([
