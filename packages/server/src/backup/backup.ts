@@ -12,9 +12,11 @@ import type { Member } from '../member/member.ts';
 import { loadBrokenIndex, saveBrokenIndex } from './broken-index.ts';
 import { listStream, type Segment, type Snapshot, type Stream, segmentPath, totalBytes } from './catalog.ts';
 import { findFork, readableEntries } from './fork.ts';
-import { BackupFileError, FileBuilder, readChecked, readRecords } from './format.ts';
+import { BackupFileError, FileBuilder, readRecords } from './format.ts';
 import { LogShipper } from './log-shipper.ts';
+import type { Stretch } from './older-log.ts';
 import { agreesWithLog, newStream, type OpenStream, openStream } from './open-stream.ts';
+import { ReadBack } from './read-back.ts';
 import {
   type BackupPolicy,
   expiredPaths,
@@ -53,6 +55,7 @@ export class Backup implements MetricsSource {
   readonly #abort = new AbortController();
   readonly #storage: BackupStorage;
   readonly #tasks: Tasks;
+  readonly #readBack: ReadBack;
   readonly #shipper: LogShipper;
   readonly #shipping: Promise<void>;
   #maintaining = Promise.resolve();
@@ -62,8 +65,6 @@ export class Backup implements MetricsSource {
   #brokenIndex = 0;
   /** Segments that cannot be read. They stay out of merges, so each is reported once. */
   readonly #damagedPaths = new Set<string>();
-  /** Where the last reading of a snapshot failed, if it did. */
-  #failedPath: string | null = null;
   #isReplacementDue = false;
   /** These two are as of the last listing. */
   #newestSnapshot: Snapshot | null = null;
@@ -79,6 +80,7 @@ export class Backup implements MetricsSource {
     const storage = options.openStorage(this.#abort.signal);
     this.#storage = lastinglyUnreadableAsDamaged(storage, () => member.env.monotonicMs());
     this.#tasks = new Tasks(member, this.#abort.signal);
+    this.#readBack = new ReadBack(this.#storage, this.#tasks, () => member.env.monotonicMs());
     this.#shipper = new LogShipper(member, this.#storage, this.#tasks);
     this.#shipping = this.#run().catch((error) => this.#onLoopEnded(error));
     void member.stopped.then(() => this.#abort.abort());
@@ -273,10 +275,8 @@ export class Backup implements MetricsSource {
   /** Resolves with what is left. */
   async #expire(open: OpenStream, stream: Stream): Promise<Stream> {
     const { stretches } = open.older;
-    const newestAgeMs = this.#member.env.monotonicMs() - this.#newestSinceMs;
-    const kept = oldestToKeep(stream, stretches, this.#options.policy, newestAgeMs);
+    const kept = await this.#findCut(stream, stretches);
     if (kept === null) return stream;
-    if (kept !== stream.snapshots[0] && !(await this.#readBack(kept))) return stream;
     const paths = expiredPaths(stream, kept);
     await this.#remove(paths);
     await open.older.expire(kept.index, this.#storage, (older) => this.#remove(older));
@@ -284,26 +284,21 @@ export class Backup implements MetricsSource {
   }
 
   /**
-   * Whether a snapshot is sound. Only the first failure in a row brings the next one forward, since a storage
-   * may damage them all.
+   * The oldest snapshot to keep, which is sound if an older one is to go. A damaged one is passed over like
+   * one that lacks a part. To wait until it expires could take forever: a full storage takes no newer one.
    */
-  async #readBack({ path, partPaths }: Snapshot): Promise<boolean> {
-    const failed = this.#failedPath;
-    // The one that failed comes first, or each attempt might read gigabytes.
-    for (const file of [...partPaths, path].sort((a, b) => Number(b === failed) - Number(a === failed))) {
-      this.#tasks.checkCancelled();
-      try {
-        await readChecked(this.#storage, file);
-      } catch (error) {
-        if (!(error instanceof BackupFileError)) throw error;
-        this.#tasks.report('read back a snapshot', error);
-        if (failed === null) this.#isReplacementDue = true;
-        this.#failedPath = file;
-        return false;
-      }
+  async #findCut(stream: Stream, older: readonly Stretch[]): Promise<Snapshot | null> {
+    const newestAgeMs = this.#member.env.monotonicMs() - this.#newestSinceMs;
+    const isDamaged = (snapshot: Snapshot): boolean => this.#readBack.wasFoundDamaged(snapshot);
+    for (;;) {
+      const snapshots = stream.snapshots.map((one) =>
+        isDamaged(one) ? { ...one, hasAllParts: false } : one,
+      );
+      const kept = oldestToKeep({ ...stream, snapshots }, older, this.#options.policy, newestAgeMs);
+      if (kept === null || kept === stream.snapshots[0] || (await this.#readBack.isSound(kept))) return kept;
+      // Only a stream's first damaged snapshot brings the next forward, since a storage may damage them all.
+      if (stream.snapshots.filter(isDamaged).length === 1) this.#isReplacementDue = true;
     }
-    this.#failedPath = null;
-    return true;
   }
 
   async #merge(name: string, run: readonly Segment[]): Promise<void> {

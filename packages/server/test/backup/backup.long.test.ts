@@ -238,6 +238,41 @@ describe('damage', () => {
     expect((await rig.restore()).state).toEqual(stateOf(rig.member.store));
   });
 
+  test('a stream above its size limit is cut at a later snapshot if the oldest to keep is damaged', async () => {
+    const rig = await withSegments(1);
+    for (let more = 0; more < 2; more++) {
+      await rig.nextSnapshot();
+      await addSegments(rig, 1);
+    }
+    await rig.stop();
+    const { snapshots, segments } = await rig.stream();
+    rig.flipBit(snapshots[1]!.partPaths[0]!);
+    // The storage is full, so no new snapshot moves the cut.
+    rig.storage.refuses = /./;
+    const history = [...snapshots, ...segments.filter(({ index }) => index > snapshots[0]!.index)];
+    await rig.start({}, { retentionBytes: totalBytes(history) - 1 });
+    await eventually(async () => expect((await rig.stream()).snapshots).toEqual([snapshots[2]]));
+    expect((await rig.restore()).state).toEqual(stateOf(rig.member.store));
+  });
+
+  test('a storage that refuses to delete is not read again at each attempt', async () => {
+    const rig = await withSegments(1, {}, { retentionMs: DAY_MS });
+    await rig.nextSnapshot();
+    await rig.maintained();
+    const part = (await rig.stream()).snapshots[1]!.partPaths[0]!;
+    const get = vi.spyOn(rig.storage, 'get');
+    const remove = vi.spyOn(rig.storage, 'remove').mockRejectedValue(new Error('access denied'));
+    rig.skippedMs += DAY_MS;
+    await eventually(() => expect(remove.mock.calls.length).toBeGreaterThan(3));
+    expect(get.mock.calls.filter(([path]) => path === part)).toHaveLength(1);
+
+    // An old proof does not count.
+    rig.flipBit(part);
+    rig.timeMs++;
+    rig.skippedMs += DAY_MS;
+    await eventually(async () => expect((await rig.stream()).snapshots).toHaveLength(3));
+  });
+
   test('a storage that damages every snapshot gets one more, and loses none', async () => {
     const rig = await withSegments(1, {}, { retentionMs: DAY_MS });
     const put = rig.storage.put.bind(rig.storage);
