@@ -1,6 +1,7 @@
 /** Commands that are cut short do not report success, and leave no damage. */
 import { once } from 'node:events';
 import { mkdtempSync, readdirSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
+import { type AddressInfo, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
@@ -8,7 +9,7 @@ import { fileURLToPath } from 'node:url';
 import { connect } from '@quorate/client';
 import { type ServerProcess, startQuorate } from '@quorate/testing';
 import { spawnBound } from '@quorate/testing/child';
-import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { run } from '../src/index.ts';
 import { ours } from './harness.ts';
 
@@ -48,6 +49,52 @@ test('a watch prints no more until its reader has caught up', async () => {
     },
   });
   expect(steps.slice(0, 3)).toEqual(['printed', 'drained', 'went on']);
+});
+
+describe.skipIf(process.platform === 'win32')('a signal leaves no temporary files', () => {
+  function temporaryFolder(): string {
+    const folder = mkdtempSync(join(tmpdir(), 'quorate-signalled-'));
+    onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
+    return folder;
+  }
+
+  function start(words: string[], env = process.env) {
+    const main = fileURLToPath(new URL('../src/main.ts', import.meta.url));
+    const child = spawnBound(process.execPath, ['--conditions=@quorate/source', main, ...words], { env });
+    onTestFinished(() => void child.kill('SIGKILL'));
+    return { child, exited: once(child, 'exit') };
+  }
+
+  const soon = (check: () => void) => vi.waitFor(check, { timeout: 20_000, interval: 1 });
+
+  test('of hashkv', async () => {
+    const [file, folder] = [join(temporaryFolder(), 'db'), temporaryFolder()];
+    expect((await ours({ args: ['--endpoints', server.endpoint, 'snapshot', 'save', file] })).code).toBe(0);
+    const { child, exited } = start(['hashkv', file], { ...process.env, TMPDIR: folder });
+    const scratch = () => readdirSync(folder).filter((name) => name.startsWith('quorate-hash-'));
+    // A busy machine may miss the moment.
+    await soon(() =>
+      expect(child.exitCode === 0 || readdirSync(join(folder, scratch()[0]!)).length > 0).toBe(true),
+    );
+    child.kill('SIGINT');
+    await exited;
+    await soon(() => expect(scratch()).toEqual([]));
+  }, 60_000);
+
+  test('of a v2 backup', async () => {
+    const folder = temporaryFolder();
+    const silent = createServer((socket) => socket.on('error', () => {}).resume()).listen(0, '127.0.0.1');
+    onTestFinished(() => void silent.close());
+    await once(silent, 'listening');
+    const endpoint = `127.0.0.1:${(silent.address() as AddressInfo).port}`;
+    const folders = ['--data-dir', server.dataDirectory, '--backup-dir', join(folder, 'copy')];
+    const { child, exited } = start(['v2', '-C', endpoint, 'backup', ...folders]);
+    await once(silent, 'connection');
+    expect(readdirSync(folder)).toHaveLength(1);
+    child.kill('SIGTERM');
+    expect(await exited).toEqual([null, 'SIGTERM']);
+    await soon(() => expect(readdirSync(folder)).toEqual([]));
+  }, 60_000);
 });
 
 describe('a command under a lock', () => {

@@ -4,7 +4,7 @@
  * The files of a stopped member are copied. Those of a running one change while they are read, so it is asked
  * for a snapshot, which is then restored.
  */
-import { mkdir, mkdtemp, rm } from 'node:fs/promises';
+import { mkdir } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import { type OfflineApi, offline } from '../commands/offline.ts';
 import { save } from '../commands/snapshot.ts';
@@ -60,28 +60,30 @@ async function backUpRunning(
   // Beside the target: the system's temporary folder may be too small.
   const prefix = `${resolve(target.dataDirectory)}.snapshot-`;
   await mkdir(dirname(prefix), { recursive: true, mode: 0o700 });
-  const scratch = await mkdtemp(prefix);
-  try {
-    const { header } = await (await context.client()).cluster.memberList();
-    if (header.clusterId !== clusterId) throw new Error('it belongs to another cluster');
-    const file = join(scratch, 'db');
-    await save(context, { args: [file], separator: null, flags: session.flags });
-    await api.restoreSnapshot({
-      ...target,
-      snapshotPath: file,
-      name: 'default',
-      peerUrls: [PEER_URL],
-      initialCluster: api.parseInitialCluster(`default=${PEER_URL}`),
-      // The token makes the ids differ from those of the source.
-      initialClusterToken: crypto.randomUUID(),
-      skipHashCheck: false,
-      bumpRevision: 0,
-      markCompacted: false,
-    });
-  } catch (error) {
-    throw failure(`the member is running, and a backup through ${endpoint} failed: ${callErrorText(error)}`);
-  } finally {
-    context.close();
-    await rm(scratch, { recursive: true, force: true });
-  }
+  await api.withScratchFolder(prefix, async (scratch) => {
+    try {
+      const { header } = await (await context.client()).cluster.memberList();
+      if (header.clusterId !== clusterId) throw new Error('it belongs to another cluster');
+      const file = join(scratch, 'db');
+      await save(context, { args: [file], separator: null, flags: session.flags });
+      await api.restoreSnapshot({
+        ...target,
+        snapshotPath: file,
+        name: 'default',
+        peerUrls: [PEER_URL],
+        initialCluster: api.parseInitialCluster(`default=${PEER_URL}`),
+        // The token makes the ids differ from those of the source.
+        initialClusterToken: crypto.randomUUID(),
+        skipHashCheck: false,
+        bumpRevision: 0,
+        markCompacted: false,
+      });
+    } catch (error) {
+      throw failure(
+        `the member is running, and a backup through ${endpoint} failed: ${callErrorText(error)}`,
+      );
+    } finally {
+      context.close();
+    }
+  });
 }

@@ -1,10 +1,11 @@
 /** Computes HashKV offline, for a snapshot file, an etcd database file or one of our data folders. */
-import { mkdtempSync, rmSync, statSync } from 'node:fs';
+import { statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Store } from '@quorate/mvcc';
 import { withEtcdDatabase } from './etcd-format/etcd-database.ts';
 import { createStore, statOrNull, withMemberStore, withStore } from './files.ts';
+import { withScratchFolder } from './scratch.ts';
 
 export interface FileHash {
   readonly hash: number;
@@ -19,8 +20,7 @@ export interface FileHash {
 export async function hashFile(path: string, revision: number): Promise<FileHash> {
   if (statOrNull(path)?.isDirectory()) return withMemberStore(path, (store) => hashKv(store, revision));
   // Which records are hashed depends on compaction, so build a temporary store and let it decide.
-  const directory = mkdtempSync(join(tmpdir(), 'quorate-hash-'));
-  try {
+  return withScratchFolder(join(tmpdir(), 'quorate-hash-'), async (directory) => {
     await withEtcdDatabase(path, (database) =>
       createStore(directory, statSync(path).size, (builder) => ({
         appliedIndex: 1,
@@ -29,10 +29,8 @@ export async function hashFile(path: string, revision: number): Promise<FileHash
         compactRevision: database.compactRevision,
       })),
     );
-    return await withStore(directory, (store) => hashKv(store, revision), statSync(path).size);
-  } finally {
-    rmSync(directory, { recursive: true, force: true });
-  }
+    return withStore(directory, (store) => hashKv(store, revision), statSync(path).size);
+  });
 }
 
 function hashKv(store: Store, revision: number): Promise<FileHash> {

@@ -14,4 +14,5 @@ export { OfflineError, type OfflineProblem } from './errors.ts';
 export { hashFile } from './hash.ts';
 export { type MigrateOptions, migrateFromEtcd } from './migrate.ts';
 export { type Restored, type RestoreOptions, restoreSnapshot } from './restore.ts';
+export { withScratchFolder } from './scratch.ts';
 export { type SnapshotStatus, snapshotStatus } from './status.ts';
