@@ -2,6 +2,8 @@
 package main
 
 import (
+	"bytes"
+	"encoding/json"
 	"io"
 	"log"
 	"math/rand/v2"
@@ -90,11 +92,23 @@ func checkHealth(client *clientv3.Client, _ int, _ string) {
 	fetch(&prober, client.Endpoints()[0], "/health")
 }
 
+var gateway = http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: 1024}}
+
+// getAsJSON reads a key through the gateway, as Patroni and APISIX do.
+func getAsJSON(client *clientv3.Client, keys int, _ string) {
+	request := must(json.Marshal(map[string][]byte{"key": []byte(key(rand.IntN(keys)))}))
+	url := "http://" + client.Endpoints()[0] + "/v3/kv/range"
+	expectOK(must(gateway.Post(url, "application/json", bytes.NewReader(request))))
+}
+
 func fetch(client *http.Client, endpoint, path string) {
-	response := must(client.Get("http://" + endpoint + path))
+	expectOK(must(client.Get("http://" + endpoint + path)))
+}
+
+func expectOK(response *http.Response) {
 	defer response.Body.Close()
 	if response.StatusCode != http.StatusOK {
-		log.Fatalf("%s answered %s", path, response.Status)
+		log.Fatalf("%s answered %s", response.Request.URL.Path, response.Status)
 	}
 	must(io.Copy(io.Discard, response.Body))
 }

@@ -46,6 +46,7 @@ var workloads = map[string]func(job, *meter){
 	"queue":        closedLoop(useQueue),
 	"scrape":       closedLoop(scrape),
 	"health":       closedLoop(checkHealth),
+	"json-get":     closedLoop(getAsJSON),
 	"one-call":     oneCallEach,
 	"lock":         contend,
 	"renew":        renew,

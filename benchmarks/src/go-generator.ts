@@ -20,6 +20,7 @@ export interface GoLoad {
     | 'queue'
     | 'scrape'
     | 'health'
+    | 'json-get'
     | 'one-call'
     | 'lock'
     | 'renew'

@@ -32,6 +32,7 @@ const CLOSED_WORKLOADS = [
   'queue',
   'scrape',
   'health',
+  'json-get',
   'one-call',
   'lock',
   'renew',

@@ -158,12 +158,16 @@ test('sem-034 gets are confirmed again as soon as the only member has company', 
 });
 
 test('a stop waits for the bytes of an HTTP answer that a thread still holds', async () => {
-  const { server, port } = await start();
+  const { server, address } = await start({
+    'listen-client-urls': HTTPS,
+    'cert-file': save(own.cert),
+    'key-file': save(own.key),
+  });
   const responses = channel('http.server.response.finish');
   const { promise: answered, resolve } = Promise.withResolvers<unknown>();
   responses.subscribe(resolve);
   onTestFinished(() => void responses.unsubscribe(resolve));
-  const socket = connectTcp(port, '127.0.0.1').pause();
+  const socket = dial(address, null).pause();
   socket.write('GET /version HTTP/1.1\r\nHost: a\r\n\r\n');
   const { socket: tunnel } = (await answered) as { socket: Duplex };
   // Passes the tunnel's window, since how much the kernel takes is not known.
@@ -216,6 +220,53 @@ test('by default the first connection starts no thread, and the others are sprea
   }
   expect(counts).toEqual([0, 1, 2, 2, 2]);
   expect((await metrics()).match(/^quorate_transport_thread_connections.* 2$/gm)).toHaveLength(2);
+});
+
+test('plain HTTP/1 and probes of the port neither start a thread, nor take the place of the first client', async () => {
+  vi.stubEnv('QUORATE_TEST_THREADS', undefined);
+  const { port, workers } = await start({ 'transport-threads': '-1' });
+  for (let index = 0; index < 3; index++) {
+    const socket = connectTcp(port, '127.0.0.1');
+    onTestFinished(() => void socket.destroy());
+    socket.write('GET /version HTTP/1.1\r\nHost: a\r\n\r\n');
+    expect(String(await once(socket, 'data'))).toContain('200 OK');
+    await once(connectTcp(port, '127.0.0.1').end().resume(), 'close');
+  }
+  await openConnections(port, 1);
+  expect(workers).toHaveLength(0);
+});
+
+test('a thread gets all that its connection had sent while the thread started', async () => {
+  vi.stubEnv('QUORATE_TEST_THREADS', undefined);
+  const { port, workers } = await start({ 'transport-threads': '-1' });
+  await openConnections(port, 1);
+  const value = Buffer.alloc(300_000, 'v').toString('base64');
+  const body = JSON.stringify({ key: 'aw==', value });
+  const socket = connectTcp(port, '127.0.0.1');
+  // HTTP/2 begins with the same letter.
+  socket.write('P');
+  await vi.waitUntil(() => workers.length === 1, { interval: 1 });
+  const rest = `OST /v3/kv/put HTTP/1.0\r\nContent-Length: ${body.length}\r\n\r\n${body}`;
+  expect(await exchange(socket, rest)).toContain('200 OK');
+  expect((await call(port, 'kv/range', { key: 'aw==' })).json).toMatchObject({ kvs: [{ value }] });
+});
+
+test('a silent connection goes to a thread after a while, and a stop closes one that has not', async () => {
+  vi.stubEnv('QUORATE_TEST_THREADS', undefined);
+  const { server, port, workers } = await start({ 'transport-threads': '-1' });
+  await openConnections(port, 1);
+  const slow = connectTcp(port, '127.0.0.1');
+  await vi.waitUntil(() => workers.length === 1, { timeout: 60_000 });
+  expect(await exchange(slow, 'GET /version HTTP/1.0\r\n\r\n')).toContain('200 OK');
+
+  const accepted = channel('net.server.socket');
+  const { promise, resolve } = Promise.withResolvers<unknown>();
+  accepted.subscribe(resolve);
+  onTestFinished(() => void accepted.unsubscribe(resolve));
+  connectTcp(port, '127.0.0.1').resume();
+  const { socket } = (await promise) as { socket: Socket };
+  await server.stop();
+  expect(socket.destroyed).toBe(true);
 });
 
 test('a restart loads its threads during recovery, and ends those that no client has needed', async () => {

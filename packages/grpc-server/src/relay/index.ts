@@ -6,7 +6,9 @@
  * Read next: `protocol.ts`, `channel.ts`, `forwarder.ts`, `dispatcher.ts`.
  */
 
+export { looksLikeHttp2 } from '../http2/connection.ts';
 export { InputBudget } from '../input-budget.ts';
+export { SlotList } from '../slot-list.ts';
 export { Backlog } from './backlog.ts';
 export { Channel } from './channel.ts';
 export { Dispatcher, type DispatcherOptions } from './dispatcher.ts';

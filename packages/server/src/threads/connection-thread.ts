@@ -81,18 +81,26 @@ export class ConnectionThread {
   }
 
   /**
-   * Moves a paused TCP socket, from which nothing has been read, to the thread.
+   * Moves a paused TCP socket to the thread, with the input that it has buffered.
    * @param decline gets the connection instead if it cannot be moved
    */
   async adopt(socket: Socket, security: Security, decline: (socket: Socket) => void): Promise<void> {
     Atomics.add(this.#connections, 0, 1);
     if ((await this.started) !== null) return decline(socket);
+    // The client may have gone while the thread started.
+    if (socket.destroyed) return void Atomics.sub(this.#connections, 0, 1);
     const { _handle: handle } = socket as Socket & SocketInternals;
-    this.#channel.post({ kind: 'connection', socket, security }, [socket as unknown as Transferable]);
+    // A copy, since a message takes along all of the memory that its view is of.
+    const input = new Uint8Array(socket.readableLength > 0 ? socket.read() : []);
+    // Node refuses to move a socket that it has read from, lest that input be lost. Here it travels along.
+    Object.defineProperty(socket, 'bytesRead', { value: 0 });
+    this.#channel.post({ kind: 'connection', socket, input, security }, [socket as unknown as Transferable]);
     if (handle.fd < 0) return;
     // The transfer needs a second file descriptor. Without one, `socket` is spent and its handle open.
     Atomics.sub(this.#connections, 0, 1);
-    decline(new Socket({ handle } as unknown as SocketConstructorOpts));
+    const reopened = new Socket({ handle } as unknown as SocketConstructorOpts);
+    reopened.unshift(input);
+    decline(reopened);
   }
 
   post(message: ToThread): void {

@@ -81,7 +81,7 @@ function serve(data: ThreadData): void {
   channel.onObject = (message) => {
     switch (message.kind) {
       case 'connection':
-        accept(message.socket, message.security);
+        accept(message.socket, message.input, message.security);
         break;
       case 'credentials':
         credentials!.replace(message.credentials);
@@ -103,9 +103,10 @@ function serve(data: ThreadData): void {
     }
   };
 
-  function accept(socket: Socket, security: Security): void {
+  function accept(socket: Socket, input: Uint8Array, security: Security): void {
     socket.on('close', onClose);
     serveConnection(transport, tls, socket, security);
+    if (input.length > 0 && !socket.destroyed) socket.push(input);
   }
 
   function onClose(): void {

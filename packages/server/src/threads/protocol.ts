@@ -36,7 +36,13 @@ export type Command =
   | { readonly kind: 'close'; readonly graceMs: number };
 
 export type ToThread =
-  | { readonly kind: 'connection'; readonly socket: Socket; readonly security: Security }
+  /** `input` has been read from the socket already. */
+  | {
+      readonly kind: 'connection';
+      readonly socket: Socket;
+      readonly input: Uint8Array;
+      readonly security: Security;
+    }
   | { readonly kind: 'credentials'; readonly credentials: CredentialsCopy }
   /** Null turns them off, which only saves futile requests: `read-permits.ts` decides for every batch. */
   | { readonly kind: 'cached-gets'; readonly keyCache: SharedArrayBuffer | null }

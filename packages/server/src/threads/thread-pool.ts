@@ -14,7 +14,7 @@ import {
   type HttpHandOver,
   type Limits,
 } from '@quorate/grpc-server';
-import { Backlog, httpHandlers, InputBudget, methodsOf } from '@quorate/grpc-server/relay';
+import { Backlog, httpHandlers, InputBudget, looksLikeHttp2, methodsOf } from '@quorate/grpc-server/relay';
 import type { ServerConfig } from '../config/config.ts';
 import type { RequestMonitor } from '../diagnostics/request-monitor.ts';
 import type { Timer } from '../env.ts';
@@ -24,6 +24,7 @@ import type { ThreadPlan } from '../node/thread-plan.ts';
 import type { TlsEndpoint } from '../tls/endpoint.ts';
 import type { ConnectionTaker, Security } from '../tls/listen.ts';
 import { ConnectionThread } from './connection-thread.ts';
+import { FirstBytes, NO_BYTES } from './first-bytes.ts';
 import { KeyCacheWriter } from './key-cache.ts';
 import type { ToThread } from './protocol.ts';
 import { Pulse } from './pulse.ts';
@@ -54,6 +55,7 @@ export class ThreadPool implements ConnectionTaker, MetricsSource {
   readonly #options: ThreadPoolOptions;
   readonly #handlers: HandlerTable;
   readonly #backlog = new Backlog();
+  readonly #firstBytes: FirstBytes;
   readonly #permits: ReadPermits;
   readonly #permitBoard = new PermitBoard();
   readonly #pulse = new Pulse();
@@ -70,6 +72,7 @@ export class ThreadPool implements ConnectionTaker, MetricsSource {
     this.#maxThreads = plan.count;
     this.#spareTimer = member.env.setTimer(SPARE_MS, () => void workers.release());
     this.#serverQueueBytes = options.limits.serverQueueBytes ?? defaultLimits.serverQueueBytes;
+    this.#firstBytes = new FirstBytes(member.env);
     this.#permits = new ReadPermits(member, newKeyCache(config), this.#permitBoard);
     this.#handlers = new Map([
       ...requests.handlers,
@@ -92,15 +95,27 @@ export class ThreadPool implements ConnectionTaker, MetricsSource {
   }
 
   take(socket: Socket, security: Security, serveHere: (socket: Socket) => void): void {
-    // A lone client would gain nothing from a thread, and pay two wake-ups for every call.
-    if (this.#options.plan.isOnDemand && (this.#kept?.destroyed ?? true)) this.#kept = socket;
-    const thread = socket === this.#kept ? undefined : this.#leastUsed();
     const decline = (paused: Socket): void => serveHere(paused.resume());
-    if (thread === undefined) decline(socket);
-    else void thread.adopt(socket, security, decline);
+    const assign = (input: Uint8Array): void => {
+      // HTTP/1.x is parsed here in any case. Without TLS, a thread would do nothing but pass its bytes on.
+      const thread = looksLikeHttp2(input) ? this.#threadFor(socket) : undefined;
+      if (thread !== undefined) {
+        socket.pause().unshift(input);
+        void thread.adopt(socket, security, decline);
+        return;
+      }
+      decline(socket);
+      // Pushed and not put back, so that it counts against the transport's input budget.
+      if (input.length > 0 && !socket.destroyed) socket.push(input);
+    };
+    if (security === 'plain') this.#firstBytes.read(socket, assign);
+    else assign(NO_BYTES);
   }
 
-  #leastUsed(): ConnectionThread | undefined {
+  #threadFor(socket: Socket): ConnectionThread | undefined {
+    // A lone client would gain nothing from a thread, and pay two wake-ups for every call.
+    if (this.#options.plan.isOnDemand && (this.#kept?.destroyed ?? true)) this.#kept = socket;
+    if (socket === this.#kept) return undefined;
     if (this.#needsAnotherThread()) void this.#grow();
     return this.#threads.toSorted((a, b) => a.connections - b.connections)[0];
   }
@@ -116,11 +131,13 @@ export class ThreadPool implements ConnectionTaker, MetricsSource {
   /** As `GrpcServer.close`. HTTP/1.x connections stay open until `terminate`. */
   async close(graceMs: number): Promise<void> {
     this.#maxThreads = 0;
+    this.#firstBytes.close();
     await Promise.all(this.#threads.map((thread) => thread.close(graceMs)));
   }
 
   async terminate(): Promise<void> {
     this.#spareTimer.cancel();
+    this.#firstBytes.close();
     await Promise.all([
       this.#options.workers.release(),
       ...this.#threads.map((thread) => thread.terminate()),
