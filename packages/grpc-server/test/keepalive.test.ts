@@ -196,6 +196,21 @@ test('age: a connection is asked to go, and its calls may end', async () => {
   await peer.untilClosed();
 });
 
+test('a connection whose stream ids run out is asked to go, and its calls may take their time', async () => {
+  start({}, { maxAgeGraceMs: 5_000 });
+  const peer = attacker();
+  const streamId = 2 ** 31 - 2 ** 26 + 1;
+  peer.send(headers(streamId, grpcFields('/test.Test/Chat')));
+  await peer.ping();
+  advance(10_000);
+  await peer.ping();
+  expect(peer.frames.some((each) => each.type === FrameType.GOAWAY)).toBe(true);
+  advance(10_000);
+  peer.send(data(streamId, message('late'), true));
+  expect((await peer.answered(streamId)).fields.get('grpc-status')).toBe('0');
+  await peer.untilClosed();
+});
+
 test('close: two GOAWAYs, new streams are not served, running calls end, the deadline cuts the rest', async () => {
   const peer = attacker();
   peer.send(Buffer.concat([call(1, '/test.Test/Hold'), headers(3, grpcFields('/test.Test/Chat'))]));

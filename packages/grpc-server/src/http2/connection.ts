@@ -70,6 +70,11 @@ const LINGER_MS = 1_000;
 const LINGER_BYTES = 1024 * 1024;
 /** Maximum wait for the PING acknowledgement between the two GOAWAY frames. */
 const DRAIN_ROUND_TRIP_MS = 1_000;
+/**
+ * Stream ids end at 2^31 (§5.1.1). grpc-js then fails every call and never reconnects, so the peer is asked
+ * to go some million calls earlier.
+ */
+const SPENT_STREAM_ID = 2 ** 31 - 2 ** 26;
 /** About 4 MiB, twice what a socket can bring in a turn, so that a watcher keeps up on a busy server. */
 const MAX_WRITES_PER_TURN = 16;
 /** So many responses are worth a write before the turn ends: if no more are expected, and in any case. */
@@ -291,7 +296,7 @@ export class Connection implements ReceiverHost, StreamHost {
       const isIdle = this.#runningStreams === 0 && nowMs - this.#idleSinceMs >= maxIdleMs;
       const isOld = nowMs - this.#openedMs >= this.#maxAgeMs;
       if (isOld) this.#ageExceededMs = nowMs;
-      if (isIdle || isOld) this.drain();
+      if (isIdle || isOld || this.#receiver.lastStreamId > SPENT_STREAM_ID) this.drain();
     } else if (this.#phase === 'draining') {
       if (nowMs - this.#drainingSinceMs >= DRAIN_ROUND_TRIP_MS) this.#finishDrain();
       if (this.#ageExceededMs > 0 && nowMs - this.#ageExceededMs >= maxAgeGraceMs) this.destroy();
