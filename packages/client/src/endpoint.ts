@@ -179,6 +179,11 @@ export class Endpoint {
     return this.pendingReason;
   }
 
+  /** Open calls fail as they do when a connection is lost, and the next one makes a new connection. */
+  disconnect(): void {
+    this.handshakes.disconnect();
+  }
+
   close(): void {
     this.closed = true;
     this.channel.close();

@@ -116,6 +116,14 @@ export function connectionFailed(failures: readonly ConnectionFailure[]): Client
 /** How grpc-js words a reset stream or connection, as after too many pings. It is not the server's answer. */
 const RESET = /^(Bandwidth exhausted or memory limit exceeded$|Received RST_STREAM with code )/;
 
+/**
+ * Whether the call was not sent, because its connection has carried 2^30 before. grpc-js passes on only the
+ * words of Node's error.
+ */
+export function isOutOfStreams({ code, message }: ClientError): boolean {
+  return code === 'CONNECTION_LOST' && message.includes('internal client error: No stream ID is available');
+}
+
 /** Converts a gRPC status to a `ClientError`. */
 export function fromStatus(status: number, details: string, cause?: unknown): ClientError {
   const name = grpcStatusName(status);

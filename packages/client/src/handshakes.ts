@@ -16,6 +16,7 @@ export class HandshakeGuard extends ChannelCredentials {
   private readonly inner: ChannelCredentials;
   private readonly dials: DialGuard;
   private readonly onClose = new Set<() => void>();
+  private readonly sockets = new Set<experimental.SecureConnectResult['socket']>();
   private closed = false;
 
   /** @param dials is told of each socket that has connected */
@@ -28,6 +29,11 @@ export class HandshakeGuard extends ChannelCredentials {
   close(): void {
     this.closed = true;
     for (const endIfSilent of this.onClose) endIfSilent();
+  }
+
+  /** Drops the established connections, which grpc-js has no method for. */
+  disconnect(): void {
+    for (const socket of this.sockets) socket.destroy();
   }
 
   override _isSecure(): boolean {
@@ -65,8 +71,10 @@ export class HandshakeGuard extends ChannelCredentials {
     socket.once('close', () => {
       clearTimeout(timer);
       this.onClose.delete(endIfSilent);
+      if (result !== undefined) this.sockets.delete(result.socket);
     });
     result = await connect(socket);
+    if (!socket.destroyed) this.sockets.add(result.socket);
     return result;
   }
 }

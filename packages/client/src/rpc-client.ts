@@ -5,7 +5,8 @@
  * - Calls go round robin over the endpoints that are connected.
  * - A read is retried on another endpoint whenever one is unavailable, up to 100 times, with 25 ms between
  *   rounds.
- * - A write is retried only while no connection could be made: then nothing was sent.
+ * - A write is retried only while no connection could be made, or it has no stream ids left: then nothing
+ *   was sent.
  * - A call whose token is rejected is repeated with a new one. This is safe for writes too, because the
  *   server checks the token before it changes anything.
  * - A login that takes long is also sent to another endpoint, since all calls and renewals wait for it.
@@ -28,7 +29,7 @@ import { batchWriter } from './batch-writer.ts';
 import { cancelCall } from './cancel-call.ts';
 import { deferred } from './deferred.ts';
 import { Endpoint } from './endpoint.ts';
-import { ClientError, connectionFailed, fromServiceError, localError } from './errors.ts';
+import { ClientError, connectionFailed, fromServiceError, isOutOfStreams, localError } from './errors.ts';
 import { type CallOptions, defaults, type Settings } from './options.ts';
 import { type Token, TokenCache } from './token.ts';
 
@@ -225,8 +226,12 @@ export class RpcClient {
     this.avoided = { name, untilMs: performance.now() + AVOID_MS };
   }
 
-  /** @internal An endpoint that has failed may be worse than the one that is avoided. */
+  /** @internal Call it when a call or stream on that endpoint has failed. */
   onFailure(error: ClientError, name: string): void {
+    // grpc-js would keep the connection, and fail every further call on it.
+    if (isOutOfStreams(error))
+      for (const endpoint of this.endpoints) if (endpoint.name === name) endpoint.disconnect();
+    // An endpoint that has failed may be worse than the one that is avoided.
     if (error.status === 'UNAVAILABLE' && name !== this.avoided.name) this.avoided.untilMs = 0;
   }
 
@@ -280,7 +285,7 @@ export class RpcClient {
 
   /** @internal Whether a call that got no answer but `error` may be sent again. */
   shouldRetry(error: ClientError, kind: CallKind): boolean {
-    if (error.code === 'MEMBER_JOINING') return true;
+    if (error.code === 'MEMBER_JOINING' || isOutOfStreams(error)) return true;
     if (error.code === 'NOT_SUPPORTED_FOR_LEARNER') return this.endpoints.length > 1;
     return kind === 'read' && error.status === 'UNAVAILABLE';
   }

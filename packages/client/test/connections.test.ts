@@ -3,7 +3,7 @@
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { promises as dns } from 'node:dns';
 import { EventEmitter, once } from 'node:events';
-import { constants, type ServerHttp2Stream } from 'node:http2';
+import http2, { constants, type ServerHttp2Stream } from 'node:http2';
 import { connect as dial, type Socket } from 'node:net';
 import { setTimeout as sleep, setImmediate as turn } from 'node:timers/promises';
 import { Client as GrpcClient } from '@grpc/grpc-js';
@@ -254,6 +254,17 @@ test('calls that wait for a connection share the attempts to get one', async () 
   );
   expect(new Set(await Promise.all(calls))).toEqual(new Set(['CONNECTION_FAILED']));
   expect(attempts.mock.calls.length).toBeLessThan(calls.length);
+});
+
+test('a connection that has no stream ids left is replaced', async () => {
+  using connected = vi.spyOn(http2, 'connect');
+  await using client = connect(await grpcServer(answerRange));
+  await client.kv.get('k');
+  connected.mock.results[0]!.value.setNextStreamID(2 ** 31 - 1);
+  // It takes the last id. The writes are not sent, and can be repeated.
+  await client.kv.get('k');
+  await Promise.all(Array.from({ length: 10 }, () => client.kv.put('k', 'v')));
+  expect(connected).toHaveBeenCalledTimes(2);
 });
 
 test('a burst of calls is started over several turns', async () => {
