@@ -58,6 +58,18 @@ test.each([
   const { LeaseTimeToLive } = services['etcdserverpb.Lease'];
   expect(await tripsOf(() => new KeepAlive(cluster, follower).renew(ID))).toBeCloseTo(trips, 1);
   expect(await tripsOf(() => ask(cluster, follower, LeaseTimeToLive, { ID }))).toBeCloseTo(trips, 1);
+  const withKeys = () => ask(cluster, follower, LeaseTimeToLive, { ID, keys: true });
+  expect(await tripsOf(withKeys)).toBeCloseTo(trips, 1);
+});
+
+test('a query for the keys of a lease outlasts a change of leader', async () => {
+  const { cluster, leader, follower } = await farApart(3);
+  const { LeaseTimeToLive } = services['etcdserverpb.Lease'];
+  cluster.network.cut(follower.memberId, leader.memberId);
+  leader.cluster.moveLeader(cluster.others(leader)[1]!.memberId, Number.POSITIVE_INFINITY, () => {});
+  expect(await ask(cluster, follower, LeaseTimeToLive, { ID, keys: true })).toMatchObject({
+    grantedTTL: 60n,
+  });
 });
 
 test.each([

@@ -1,8 +1,10 @@
 import { SimEnv } from '@quorate/testing';
 import { expect, test } from 'vitest';
-import { RETRY_LATER } from '../../lease/lessor.ts';
+import { type LeaseView, RETRY_LATER } from '../../lease/lessor.ts';
 import { PeerError } from '../../transport/errors.ts';
+import type { CallHandler } from '../../transport/network.ts';
 import { type ForwarderMember, LeaseForwarder } from './forwarder.ts';
+import { type CalledMember, serveLeaderCalls } from './leader-calls.ts';
 
 /** A follower that applies a lease's revocation while the leader's answer to a renewal is on its way. */
 function renewAcrossRevocation(leaderAnswers: bigint[]): number[] {
@@ -16,7 +18,7 @@ function renewAcrossRevocation(leaderAnswers: bigint[]): number[] {
   return renewAtFollower(call, () => exists);
 }
 
-function renewAtFollower(call: ForwarderMember['network']['call'], exists = () => true): number[] {
+function atFollower(call: ForwarderMember['network']['call'], exists = () => true) {
   const env = new SimEnv(1, 0);
   const follower = {
     env,
@@ -29,8 +31,13 @@ function renewAtFollower(call: ForwarderMember['network']['call'], exists = () =
     network: { onCall() {}, call },
     onLeaderChange() {},
   } as unknown as ForwarderMember;
+  return { env, forwarder: new LeaseForwarder(follower) };
+}
+
+function renewAtFollower(call: ForwarderMember['network']['call'], exists = () => true): number[] {
+  const { env, forwarder } = atFollower(call, exists);
   const answers: number[] = [];
-  new LeaseForwarder(follower).renew(
+  forwarder.renew(
     7n,
     () => false,
     (error, ttlSec) => {
@@ -87,4 +94,38 @@ test('a leader of an older release is asked again without the term', () => {
     'lease-renew-in-term 00000000000000030000000000000007',
     'lease-renew 0000000000000007',
   ]);
+});
+
+test.each([
+  { refusal: null, later: [] },
+  { refusal: new PeerError('PEER_METHOD', 'an older release'), later: Array(3).fill('lease-time-to-live') },
+  { refusal: new Error('the leader lags'), later: Array(3).fill('lease-time-to-live-in-term') },
+])('the queries of one turn travel together, and alone after a refusal: $refusal', ({ refusal, later }) => {
+  const viewOf = (id: bigint) => (id === 2n ? null : { id, grantedTtlSec: Number(id), remainingMs: 500 });
+  const handlers = new Map<string, CallHandler>();
+  serveLeaderCalls({
+    appliedIndex: 5,
+    committedIndex: 5,
+    members: () => [{}],
+    readIndexFor: () => 5,
+    lessor: { primary: true, view: viewOf },
+    network: { onCall: (method: string, handler: CallHandler) => handlers.set(method, handler) },
+  } as unknown as CalledMember);
+  const calls: string[] = [];
+  const { env, forwarder } = atFollower((_to, method, request, _timeoutMs, done) => {
+    if (calls.push(method) === 1 && refusal !== null) done(refusal, null);
+    else handlers.get(method)!(1n, request, done);
+  });
+  const ids = [1n, 2n, 3n];
+  const answers: (Error | LeaseView | null)[] = [];
+  for (const id of ids)
+    forwarder.view(
+      id,
+      Number.POSITIVE_INFINITY,
+      () => false,
+      (error, view) => answers.push(error ?? view),
+    );
+  env.advance(1_000);
+  expect(answers).toEqual(ids.map(viewOf));
+  expect(calls).toEqual(['lease-times-to-live-in-term', ...later]);
 });

@@ -1,7 +1,7 @@
 /**
  * Lease renewals and TTL queries. Only the leader tracks lease time, so followers forward them (sem-091).
  *
- * Renewals from one turn are batched. While the leader is unknown or changing, requests are retried until the
+ * Requests from one turn are batched. While the leader is unknown or changing, requests are retried until the
  * request timeout. Read next: `leader-calls.ts`.
  */
 import { DomainError } from '../../errors.ts';
@@ -11,12 +11,15 @@ import { PeerError } from '../../transport/errors.ts';
 import {
   bufferOf,
   type CalledMember,
+  decodeView,
   ID_BYTES,
   IN_TERM,
   MAX_IDS_PER_CALL,
   RENEW,
   serveLeaderCalls,
   TIME_TO_LIVE,
+  TIMES_TO_LIVE,
+  VIEW_BYTES,
   withTerm,
 } from './leader-calls.ts';
 import { awaitsRevocation, confirmPrimary, outlivesBacklog } from './primary.ts';
@@ -27,6 +30,7 @@ export type ForwarderMember = CalledMember &
 const RETRY_MS = 50;
 
 interface PendingRequest {
+  readonly id: bigint;
   readonly expiresMs: number;
   readonly abandoned: () => boolean;
   /** Makes one attempt, which either completes the request or calls `#retry`. */
@@ -35,14 +39,18 @@ interface PendingRequest {
 }
 
 interface Renewal extends PendingRequest {
-  readonly id: bigint;
   readonly done: (error: Error | null, ttlSec: number) => void;
+}
+
+interface Query extends PendingRequest {
+  readonly done: (error: Error | null, view: LeaseView | null) => void;
 }
 
 export class LeaseForwarder {
   readonly #member: ForwarderMember;
-  /** Renewals of this turn. */
-  #queued: Renewal[] = [];
+  /** The requests of this turn. */
+  readonly #renewals: Renewal[] = [];
+  readonly #queries: Query[] = [];
   #scheduled = false;
   /** Batches sent to the current leader. */
   readonly #inFlight = new Set<readonly PendingRequest[]>();
@@ -66,7 +74,7 @@ export class LeaseForwarder {
       abandoned,
       attempt: () => {
         if (this.#member.lessor.primary) this.#renewLocally(renewal);
-        else this.#enqueue(renewal);
+        else this.#enqueue(this.#renewals, renewal);
       },
       fail: (error) => done(error, 0),
       done,
@@ -82,24 +90,30 @@ export class LeaseForwarder {
     done: (error: Error | null, view: LeaseView | null) => void,
   ): void {
     const { env, limits } = this.#member;
-    const pending: PendingRequest = {
+    let attempts = 0;
+    const query: Query = {
+      id,
       expiresMs: Math.min(deadlineMs, env.monotonicMs() + limits.requestTimeoutMs),
       abandoned,
       attempt: () => {
-        if (!this.#member.lessor.primary) this.#forwardTimeToLive(pending, id, done);
-        else this.#asPrimary(pending, null, () => done(null, this.#member.lessor.view(id)));
+        const { lessor } = this.#member;
+        if (lessor.primary) this.#asPrimary(query, null, () => done(null, lessor.view(id)));
+        // A batch fails as a whole, perhaps only because of another lease.
+        else if (attempts++ === 0 && this.#leaderTakesTerm) this.#enqueue(this.#queries, query);
+        else this.#forwardAlone(query);
       },
       fail: (error) => done(error, null),
+      done,
     };
-    this.#attempt(pending);
+    this.#attempt(query);
   }
 
   /** Fails all pending requests with SERVER_STOPPED. */
   close(): void {
     this.#closed = true;
-    const waiting = [...this.#retrying, ...this.#queued, ...[...this.#inFlight].flat()];
+    const queued = [...this.#renewals.splice(0), ...this.#queries.splice(0)];
+    const waiting = [...this.#retrying, ...queued, ...[...this.#inFlight].flat()];
     this.#retrying = [];
-    this.#queued = [];
     this.#inFlight.clear();
     for (const pending of waiting) {
       if (!pending.abandoned()) pending.fail(new DomainError('SERVER_STOPPED'));
@@ -162,26 +176,22 @@ export class LeaseForwarder {
     });
   }
 
-  #enqueue(renewal: Renewal): void {
-    this.#queued.push(renewal);
+  #enqueue<Request>(queue: Request[], request: Request): void {
+    queue.push(request);
     if (this.#scheduled) return;
     this.#scheduled = true;
     this.#member.env.afterPoll(() => {
       this.#scheduled = false;
-      const renewals = this.#queued;
-      this.#queued = [];
-      for (let at = 0; at < renewals.length; at += MAX_IDS_PER_CALL)
-        this.#forwardRenewals(renewals.slice(at, at + MAX_IDS_PER_CALL));
+      for (const batch of takeBatches(this.#renewals)) this.#forwardRenewals(batch);
+      for (const batch of takeBatches(this.#queries)) this.#forwardQueries(batch);
     });
   }
 
   #forwardRenewals(renewals: readonly Renewal[]): void {
     const { lessor } = this.#member;
     const existed = renewals.map(({ id }) => lessor.exists(id));
-    const request = Buffer.allocUnsafe(renewals.length * ID_BYTES);
-    for (const [at, { id }] of renewals.entries()) request.writeBigInt64BE(id, at * ID_BYTES);
-    this.#callLeader(RENEW, request, renewals, (response) => {
-      if (response.length !== request.length) return false;
+    this.#callLeader(RENEW, renewals, (response) => {
+      if (response.length !== renewals.length * ID_BYTES) return false;
       for (const [at, renewal] of renewals.entries()) {
         const ttlSec = Number(response.readBigInt64BE(at * ID_BYTES));
         // A success must not follow a revocation applied here (case-54). Nor is 0 sure to be right: the id
@@ -194,21 +204,20 @@ export class LeaseForwarder {
     });
   }
 
-  #forwardTimeToLive(
-    pending: PendingRequest,
-    id: bigint,
-    done: (error: Error | null, view: LeaseView | null) => void,
-  ): void {
-    const request = Buffer.allocUnsafe(ID_BYTES);
-    request.writeBigInt64BE(id);
-    this.#callLeader(TIME_TO_LIVE, request, [pending], (response) => {
-      if (response.length !== 0 && response.length !== 16) return false;
-      if (pending.abandoned()) return true;
-      if (response.length === 0) done(null, null);
-      else {
-        const grantedTtlSec = Number(response.readBigInt64BE(0));
-        done(null, { id, grantedTtlSec, remainingMs: Number(response.readBigInt64BE(8)) });
-      }
+  #forwardQueries(queries: readonly Query[]): void {
+    this.#callLeader(TIMES_TO_LIVE, queries, (response) => {
+      if (response.length !== queries.length * VIEW_BYTES) return false;
+      for (const [at, query] of queries.entries())
+        if (!query.abandoned()) query.done(null, decodeView(response, at, query.id));
+      return true;
+    });
+  }
+
+  #forwardAlone(query: Query): void {
+    this.#callLeader(TIME_TO_LIVE, [query], (response) => {
+      if (response.length !== 0 && response.length !== VIEW_BYTES) return false;
+      if (!query.abandoned())
+        query.done(null, response.length === 0 ? null : decodeView(response, 0, query.id));
       return true;
     });
   }
@@ -216,11 +225,12 @@ export class LeaseForwarder {
   /** @param onResponse returns false for a malformed response, which causes a retry */
   #callLeader(
     method: string,
-    request: Uint8Array,
     batch: readonly PendingRequest[],
     onResponse: (response: Buffer) => boolean,
   ): void {
     const { network, leader, env, term } = this.#member;
+    const request = Buffer.allocUnsafe(batch.length * ID_BYTES);
+    for (const [at, { id }] of batch.entries()) request.writeBigInt64BE(id, at * ID_BYTES);
     this.#inFlight.add(batch);
     const expiresMs = Math.max(...batch.map((pending) => pending.expiresMs));
     const timeoutMs = Math.max(1, expiresMs - env.monotonicMs());
@@ -235,6 +245,13 @@ export class LeaseForwarder {
       if (!isValid) for (const pending of batch) this.#retry(pending);
     });
   }
+}
+
+/** Empties `queue`. */
+function takeBatches<Request>(queue: Request[]): Request[][] {
+  const batches: Request[][] = [];
+  while (queue.length > 0) batches.push(queue.splice(0, MAX_IDS_PER_CALL));
+  return batches;
 }
 
 /** NO_LEADER means that an entry which the request needed was lost with the leadership. */

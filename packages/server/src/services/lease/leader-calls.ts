@@ -3,6 +3,7 @@
  *
  * `lease-renew`: ids -> the TTL of each in seconds, 0 if unknown, -1 to retry
  * `lease-time-to-live`: an id -> granted seconds and remaining milliseconds, or empty if unknown
+ * `lease-times-to-live`: ids -> those two numbers for each, with -1 seconds if unknown
  *
  * All numbers are 8 bytes. An expired lease answers "retry" until its revocation is applied, then 0
  * (sem-094).
@@ -11,14 +12,16 @@
  * with the caller's term. Among three voters that is confirmation enough, and saves a round trip.
  */
 import type { Timer } from '../../env.ts';
-import { RETRY_LATER } from '../../lease/lessor.ts';
+import { type LeaseView, RETRY_LATER } from '../../lease/lessor.ts';
 import type { Member } from '../../member/member.ts';
 import { confirmPrimary, outlivesBacklog, type PrimaryMember } from './primary.ts';
 
 export const RENEW = 'lease-renew';
 export const TIME_TO_LIVE = 'lease-time-to-live';
+export const TIMES_TO_LIVE = 'lease-times-to-live';
 export const IN_TERM = '-in-term';
 export const ID_BYTES = 8;
+export const VIEW_BYTES = 16;
 export const MAX_IDS_PER_CALL = 1_000;
 const TERM_BYTES = 8;
 /** How long finished renewals wait for those of their call that need a log entry. */
@@ -42,6 +45,7 @@ export function withTerm(term: number, request: Uint8Array): Uint8Array {
 export function serveLeaderCalls(member: CalledMember): void {
   serve(member, RENEW, MAX_IDS_PER_CALL, answerRenewals);
   serve(member, TIME_TO_LIVE, 1, answerTimeToLive);
+  serve(member, TIMES_TO_LIVE, MAX_IDS_PER_CALL, answerTimesToLive);
 }
 
 function serve(member: CalledMember, method: string, maxIds: number, answer: Answer): void {
@@ -110,14 +114,27 @@ function answerRenewals(
 
 function answerTimeToLive({ lessor }: CalledMember, id: Buffer, done: AnswerDone): void {
   const view = lessor.view(id.readBigInt64BE(0));
-  if (view === null) {
-    done(null, new Uint8Array(0));
-    return;
+  done(null, encodeViews(view === null ? [] : [view]));
+}
+
+function answerTimesToLive({ lessor }: CalledMember, ids: Buffer, done: AnswerDone): void {
+  done(null, encodeViews(idsOf(ids).map((id) => lessor.view(id))));
+}
+
+function encodeViews(views: readonly (LeaseView | null)[]): Buffer {
+  const bytes = Buffer.allocUnsafe(views.length * VIEW_BYTES);
+  for (const [at, view] of views.entries()) {
+    bytes.writeBigInt64BE(BigInt(view?.grantedTtlSec ?? -1), at * VIEW_BYTES);
+    bytes.writeBigInt64BE(BigInt(Math.floor(view?.remainingMs ?? 0)), at * VIEW_BYTES + 8);
   }
-  const answer = Buffer.alloc(16);
-  answer.writeBigInt64BE(BigInt(view.grantedTtlSec), 0);
-  answer.writeBigInt64BE(BigInt(Math.floor(view.remainingMs)), 8);
-  done(null, answer);
+  return bytes;
+}
+
+/** The lease at position `at` of an answer; null if it is unknown. */
+export function decodeView(answer: Buffer, at: number, id: bigint): LeaseView | null {
+  const grantedTtlSec = Number(answer.readBigInt64BE(at * VIEW_BYTES));
+  if (grantedTtlSec < 0) return null;
+  return { id, grantedTtlSec, remainingMs: Number(answer.readBigInt64BE(at * VIEW_BYTES + 8)) };
 }
 
 export function bufferOf(bytes: Uint8Array): Buffer {

@@ -15,7 +15,7 @@ import {
   sizeBigintField,
   sizeDelimited,
 } from '@quorate/proto';
-import { DomainError } from '../../errors.ts';
+import { DomainError, type Done } from '../../errors.ts';
 import type { LeaseView } from '../../lease/lessor.ts';
 import type { Member } from '../../member/member.ts';
 import { recheck } from '../auth/authorized-call.ts';
@@ -68,6 +68,8 @@ export function createLeaseService(member: LeaseServiceMember, header: ResponseH
   }
 
   function timeToLive(request: LeaseTimeToLiveRequest, call: UnaryCall): void {
+    // The leader supplies only the times. The keys are read locally, so this member catches up meanwhile.
+    const whenCaughtUp = request.keys && !member.lessor.primary ? startRead(member, call.deadlineMs) : null;
     leader.view(
       request.ID,
       call.deadlineMs,
@@ -76,17 +78,14 @@ export function createLeaseService(member: LeaseServiceMember, header: ResponseH
         if (error !== null) fail(call, error);
         else if (view === null || !request.keys) call.reply(timeToLiveOf(request, view));
         else if (member.lessor.primary) replyWithKeys(request, call, view);
-        else catchUpForKeys(request, call, view);
+        else {
+          (whenCaughtUp ?? startRead(member, call.deadlineMs))((readError) => {
+            if (readError !== null) fail(call, readError);
+            else replyWithKeys(request, call, view);
+          });
+        }
       },
     );
-  }
-
-  /** The leader supplies only the times; the keys are read locally after catching up. */
-  function catchUpForKeys(request: LeaseTimeToLiveRequest, call: UnaryCall, view: LeaseView): void {
-    member.confirmRead(call.deadlineMs, (error) => {
-      if (error !== null) fail(call, error);
-      else replyWithKeys(request, call, view);
-    });
   }
 
   function replyWithKeys(request: LeaseTimeToLiveRequest, call: UnaryCall, view: LeaseView): void {
@@ -151,6 +150,29 @@ export function createLeaseService(member: LeaseServiceMember, header: ResponseH
       leader.close();
       leaderLoss.close();
     },
+  };
+}
+
+/**
+ * Starts a linearizable read, and returns a function that waits for it, once. If a change of leader fails the
+ * read, that function makes another, as the query for the times survives the change too.
+ */
+function startRead(member: Pick<Member, 'confirmRead'>, deadlineMs: number): (done: Done) => void {
+  let outcome: Error | null | undefined;
+  let waiter: Done | undefined;
+  const join = (): void => {
+    if (outcome === undefined || waiter === undefined) return;
+    if (outcome instanceof DomainError && outcome.code === 'LEADER_CHANGED')
+      member.confirmRead(deadlineMs, waiter);
+    else waiter(outcome);
+  };
+  member.confirmRead(deadlineMs, (error) => {
+    outcome = error;
+    join();
+  });
+  return (done) => {
+    waiter = done;
+    join();
   };
 }
 
