@@ -3,10 +3,12 @@
  */
 import { once } from 'node:events';
 import { request } from 'node:http';
+import { connect as connectTcp } from 'node:net';
 import { text } from 'node:stream/consumers';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { connect, prefix } from '@quorate/client';
 import { type ServerProcess, serverCommand, startQuorate } from '@quorate/testing';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { installNode } from './support/node.ts';
 
 describe.each([
@@ -60,3 +62,24 @@ describe.each([
     expect(data).toContain('"created":true');
   });
 });
+
+test('Node 26 moves a connection that has sent several chunks while its thread started', async () => {
+  const { leading } = serverCommand('quorate');
+  const manyCores = `data:text/javascript,import os from "node:os"; import module from "node:module";
+    os.availableParallelism = () => 8; module.syncBuiltinESMExports(); delete process.env.QUORATE_TEST_THREADS`;
+  const command = { program: installNode('26.15.1'), leading: ['--import', manyCores, ...leading] };
+  const server = await startQuorate({ command });
+  onTestFinished(() => server.stop());
+  // The first connection stays on the main thread.
+  await using client = connect({ endpoints: server.endpoint });
+  await client.kv.put('k', 'v');
+
+  const { hostname: host, port } = new URL(`http://${server.endpoint}`);
+  const socket = connectTcp({ host, port: Number(port), noDelay: true });
+  // HTTP/2 begins with the same letter.
+  for (const chunk of ['P', 'OST ', '/v3/maintenance/status ', 'HTTP/1.0\r\n', '\r\n']) {
+    socket.write(chunk);
+    await sleep(5);
+  }
+  expect(await text(socket)).toContain('200 OK');
+}, 300_000);

@@ -90,8 +90,10 @@ export class ConnectionThread {
     // The client may have gone while the thread started.
     if (socket.destroyed) return void Atomics.sub(this.#connections, 0, 1);
     const { _handle: handle } = socket as Socket & SocketInternals;
+    // Without a length, Node 26 returns only the first chunk.
+    const buffered = socket.readableLength > 0 ? socket.read(socket.readableLength) : [];
     // A copy, since a message takes along all of the memory that its view is of.
-    const input = new Uint8Array(socket.readableLength > 0 ? socket.read() : []);
+    const input = new Uint8Array(buffered);
     // Node refuses to move a socket that it has read from, lest that input be lost. Here it travels along.
     Object.defineProperty(socket, 'bytesRead', { value: 0 });
     this.#channel.post({ kind: 'connection', socket, input, security }, [socket as unknown as Transferable]);
