@@ -1,7 +1,7 @@
 /** HTTP/1.1 clients that close their connection, or only its sending half, before they have an answer. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { b64, call, type HttpServer, RawSocket, startHttpServer } from '../support/http-server.ts';
+import { b64, call, type HttpServer, RawSocket, startWithThreads } from '../support/http-server.ts';
 
 const head = (path: string, bytes: number): string =>
   `POST /v3/${path} HTTP/1.1\r\nHost: localhost\r\nContent-Length: ${bytes}\r\n\r\n`;
@@ -13,7 +13,7 @@ const post = (path: string, message: object): string => {
 describe.each(['0', '2'])('with %s connection threads', (threads) => {
   let http: HttpServer;
   beforeAll(async () => {
-    http = await startHttpServer({ 'transport-threads': threads });
+    http = await startWithThreads(threads);
     await call(http.port, 'kv/range', { key: b64('ready') });
   });
   afterAll(() => http.stop());

@@ -1,6 +1,6 @@
 /** Several requests on one HTTP/1.1 connection, sent without waiting for the answers. */
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
-import { b64, call, type HttpServer, RawSocket, startHttpServer } from '../support/http-server.ts';
+import { b64, call, type HttpServer, RawSocket, startWithThreads } from '../support/http-server.ts';
 
 function post(path: string, message: object): string {
   const body = JSON.stringify(message);
@@ -12,7 +12,7 @@ const bodiesOf = ({ received }: RawSocket): string[] => received.match(/(?<=\r\n
 describe.each(['0', '2'])('with %s connection threads', (threads) => {
   let http: HttpServer;
   beforeAll(async () => {
-    http = await startHttpServer({ 'transport-threads': threads });
+    http = await startWithThreads(threads);
   });
   afterAll(() => http.stop());
 

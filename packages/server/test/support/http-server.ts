@@ -4,6 +4,7 @@ import { type IncomingHttpHeaders, request } from 'node:http';
 import { connect, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { freePorts } from '@quorate/testing';
 import { resolveConfig } from '../../src/config/config.ts';
 import { findFlag } from '../../src/config/flags.ts';
 import { parseValue, Settings } from '../../src/config/settings.ts';
@@ -43,6 +44,17 @@ export async function startHttpServer(
       rmSync(folder, { recursive: true, force: true });
     },
   };
+}
+
+/** Its port also takes TLS, since plain HTTP/1.x would otherwise stay on the main thread. */
+export async function startWithThreads(threads: string): Promise<HttpServer> {
+  if (threads === '0') return startHttpServer({ 'transport-threads': threads });
+  const [port] = await freePorts(1);
+  return startHttpServer({
+    'transport-threads': threads,
+    'listen-client-urls': `http://127.0.0.1:${port},https://127.0.0.1:${port}`,
+    'auto-tls': 'true',
+  });
 }
 
 export function portOf(address: string): number {
