@@ -251,6 +251,17 @@ test('a thread gets all that its connection had sent while the thread started', 
   expect((await call(port, 'kv/range', { key: 'aw==' })).json).toMatchObject({ kvs: [{ value }] });
 });
 
+test('a connection that Node refuses to move is served by the main thread', async () => {
+  const { port, workers, metrics } = await start();
+  const refusal = vi.spyOn(workers[0]!, 'postMessage').mockImplementation(() => {
+    throw new Error('not transferable');
+  });
+  await openConnections(port, 1);
+  expect(refusal).toHaveBeenCalled();
+  refusal.mockRestore();
+  expect(await metrics()).toContain('quorate_transport_thread_connections{thread="0"} 0');
+});
+
 test('a silent connection goes to a thread after a while, and a stop closes one that has not', async () => {
   vi.stubEnv('QUORATE_TEST_THREADS', undefined);
   const { server, port, workers } = await start({ 'transport-threads': '-1' });

@@ -89,20 +89,33 @@ export class ConnectionThread {
     if ((await this.started) !== null) return decline(socket);
     // The client may have gone while the thread started.
     if (socket.destroyed) return void Atomics.sub(this.#connections, 0, 1);
-    const { _handle: handle } = socket as Socket & SocketInternals;
     // Without a length, Node 26 returns only the first chunk.
     const buffered = socket.readableLength > 0 ? socket.read(socket.readableLength) : [];
     // A copy, since a message takes along all of the memory that its view is of.
     const input = new Uint8Array(buffered);
-    // Node refuses to move a socket that it has read from, lest that input be lost. Here it travels along.
-    Object.defineProperty(socket, 'bytesRead', { value: 0 });
-    this.#channel.post({ kind: 'connection', socket, input, security }, [socket as unknown as Transferable]);
-    if (handle.fd < 0) return;
-    // The transfer needs a second file descriptor. Without one, `socket` is spent and its handle open.
+    const left = this.#transfer(socket, input, security);
+    if (left === null) return;
     Atomics.sub(this.#connections, 0, 1);
-    const reopened = new Socket({ handle } as unknown as SocketConstructorOpts);
-    reopened.unshift(input);
-    decline(reopened);
+    left.unshift(input);
+    decline(left);
+  }
+
+  /** @returns null, or the connection if it is still in this thread */
+  #transfer(socket: Socket, input: Uint8Array, security: Security): Socket | null {
+    const { _handle: handle } = socket as Socket & SocketInternals;
+    // Node refuses to move a socket that it has read from, lest that input be lost. Here it travels along.
+    Object.defineProperty(socket, 'bytesRead', { value: 0, configurable: true });
+    try {
+      this.#channel.post({ kind: 'connection', socket, input, security }, [
+        socket as unknown as Transferable,
+      ]);
+    } catch {
+      // A later Node may check otherwise, which must not end the member.
+      Reflect.deleteProperty(socket, 'bytesRead');
+      return socket;
+    }
+    // The transfer needs a second file descriptor. Without one, `socket` is spent and its handle open.
+    return handle.fd < 0 ? null : new Socket({ handle } as unknown as SocketConstructorOpts);
   }
 
   post(message: ToThread): void {
