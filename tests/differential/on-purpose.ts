@@ -26,22 +26,14 @@ function cutsBeforeSorting({ sortTarget, sortOrder, limit }: Fields): boolean {
   return !isAbsent(sortTarget) && isAbsent(sortOrder) && !isAbsent(limit);
 }
 
-/**
- * 'A transaction that changes a key twice', where etcd may overlook it: in nested ones, and without an end.
- */
+/** 'A transaction that changes a key twice', where etcd overlooks it: in a deletion without an end. */
 function deletesWhatItPuts(txn: Fields): boolean {
   const steps = [...operations(txn)];
-  const overlooked = steps.some(
-    ({ requestTxn, requestDeleteRange }) =>
-      requestTxn !== undefined || text((requestDeleteRange as Fields | undefined)?.rangeEnd) === '\0',
-  );
-  if (!overlooked) return false;
   const puts = steps.flatMap(({ requestPut }) => (requestPut ? [text((requestPut as Fields).key)] : []));
   return steps.some(({ requestDeleteRange }) => {
     if (requestDeleteRange === undefined) return false;
     const { key, rangeEnd } = requestDeleteRange as Fields;
-    const [begin, end] = [text(key), text(rangeEnd)];
-    return puts.some((put) => (end === '' ? put === begin : put >= begin && (end === '\0' || put < end)));
+    return text(rangeEnd) === '\0' && puts.some((put) => put >= text(key));
   });
 }
 

@@ -155,6 +155,7 @@ describe.skipIf(!installed)(`same watches, same events as etcd (DIFFERENTIAL_SEE
     await both(put('w/b', '1'));
     await both(del('w/a'));
     await both(txn([], [op.put('w/a', '2'), op.put('w/b', '2'), op.del('w/c'), op.put('w/zz', '1')]));
+    await both(txn([], [op.txn([], [op.put('w/a', 'x')]), op.txn([], [op.del('w/a')])]));
     revision = await both(put('w/a', '3'));
     await expectEqual(observers, 'after writes');
     for (const observer of observers) {

@@ -97,7 +97,7 @@ export const compatibilityCases: readonly CompatibilityCase[] = [
       }
       return verdicts;
     },
-    ours: [DUPLICATE, DUPLICATE, DUPLICATE, DUPLICATE],
+    ours: [DUPLICATE, DUPLICATE, DUPLICATE, 'done'],
     theirs: [DUPLICATE, 'done', DUPLICATE, 'done'],
   },
   {

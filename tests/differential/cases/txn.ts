@@ -5,6 +5,7 @@ import {
   EQUAL,
   type Fields,
   GREATER,
+  grant,
   hashKv,
   INT64_MAX,
   INT64_MIN,
@@ -13,12 +14,15 @@ import {
   op,
   put,
   range,
+  revoke,
+  timeToLive,
   txn,
   when,
 } from '../build.ts';
 import type { Case } from './case.ts';
 
 const all = { rangeEnd: b('\0') };
+const eachNested = (...steps: Fields[]): Fields[] => steps.map((step) => op.txn([], [step]));
 const clean = del('\0', all);
 const many = (count: number, make: (i: number) => Fields): Fields[] =>
   Array.from({ length: count }, (_, i) => make(i));
@@ -149,6 +153,24 @@ export const txnCases: readonly Case[] = [
       txn([], [op.txn([], [op.del('a')]), op.put('a', '1')]),
       txn([], [op.put('a', '1'), op.range('a'), op.range('a', all)]),
       hashKv(),
+    ],
+  },
+  {
+    name: 'sem-060: a nested transaction deletes what an earlier one has put, as those of Dapr do',
+    steps: [
+      clean,
+      grant(60, 600),
+      put('a', '1'),
+      txn([], eachNested(op.put('a', '2', { lease: 60n }), op.del('a', { prevKv: true }), op.put('c', '1'))),
+      txn([], eachNested(op.put('b', '1'), op.range('a', all), op.del('b'), op.range('a', all))),
+      timeToLive(60),
+      (revision) => range('a', { ...all, revision }),
+      (revision) => range('a', { ...all, revision: revision - 2n }),
+      hashKv(),
+      revoke(60),
+      put('a', '3'),
+      (revision) => compact(revision, { physical: true }),
+      range('a', all),
     ],
   },
   {

@@ -146,22 +146,29 @@ interface Made {
   readonly requestTxn?: { readonly success: readonly Made[]; readonly failure: readonly Made[] };
 }
 
-/** Every sequence of plain operations that a list may come to, one for each choice of branches. */
-function ways([first, ...rest]: readonly Made[]): Made[][] {
-  if (first === undefined) return [[]];
-  const { requestTxn } = first;
-  const begins = requestTxn ? [...ways(requestTxn.success), ...ways(requestTxn.failure)] : [[first]];
-  return ways(rest).flatMap((way) => begins.map((begin) => [...begin, ...way]));
+/** The plain operations in a step, from all branches. */
+function plainOf(step: Made): Made[] {
+  const { requestTxn } = step;
+  return requestTxn ? [...requestTxn.success, ...requestTxn.failure].flatMap(plainOf) : [step];
 }
 
-function changesTwice(way: readonly Made[]): boolean {
-  const keys = way.flatMap(({ requestPut }) => (requestPut ? [String(requestPut.key)] : []));
-  const deletes = ({ requestDeleteRange }: Made, key: string) => {
-    if (!requestDeleteRange) return false;
-    const [begin, end] = [String(requestDeleteRange.key), String(requestDeleteRange.rangeEnd)];
-    return end === '' ? key === begin : key >= begin && (end === '\0' || key < end);
-  };
-  return new Set(keys).size < keys.length || keys.some((key) => way.some((step) => deletes(step, key)));
+function overwrites({ requestPut, requestDeleteRange }: Made, key: string): boolean {
+  if (!requestDeleteRange) return String(requestPut!.key) === key;
+  const [begin, end] = [String(requestDeleteRange.key), String(requestDeleteRange.rangeEnd)];
+  return end === '' ? key === begin : key >= begin && (end === '\0' || key < end);
+}
+
+/** Compares the puts of each step with the writes of every other. */
+function conflicts(list: readonly Made[]): boolean {
+  return list.some((step, at) => {
+    const { requestTxn } = step;
+    if (requestTxn && (conflicts(requestTxn.success) || conflicts(requestTxn.failure))) return true;
+    const keys = plainOf(step).flatMap(({ requestPut }) => (requestPut ? [String(requestPut.key)] : []));
+    return list
+      .filter((other, otherAt) => otherAt < at || (otherAt > at && !(requestTxn && other.requestTxn)))
+      .flatMap(plainOf)
+      .some((write) => keys.some((key) => overwrites(write, key)));
+  });
 }
 
 describe('overlaps within a branch', () => {
@@ -208,11 +215,13 @@ describe('overlaps within a branch', () => {
     expect(txn([get('a'), put('a'), get('a')])).toBe(null);
   });
 
-  test('sem-060: the order of nested txns does not matter, as it does in etcd', () => {
-    expect(txn([nest([put('a')]), nest([del('a')])])).toBe(duplicate);
+  test('sem-060: a nested txn may delete what an earlier one has put, but not put what it has deleted', () => {
+    expect(txn([nest([put('a')]), nest([del('a')])])).toBe(null);
+    expect(txn([nest([], [put('b')]), get('b'), nest([nest([del('a', 'c')])])])).toBe(null);
     expect(txn([nest([del('a')]), nest([put('a')])])).toBe(duplicate);
-    expect(txn([nest([], [put('b')]), get('b'), nest([nest([del('a', 'c')])])])).toBe(duplicate);
-    expect(txn([nest([put('a')]), nest([del('b')])])).toBe(null);
+    expect(txn([nest([put('a')]), nest([del('a')]), nest([put('a')])])).toBe(duplicate);
+    expect(txn([put('a'), nest([del('a')])])).toBe(duplicate);
+    expect(txn([nest([put('a')]), del('a')])).toBe(duplicate);
   });
 
   test('what excludes each other never collides, whatever is around it', () => {
@@ -234,11 +243,10 @@ describe('overlaps within a branch', () => {
         fc.tuple(branch, branch).map(([success, failure]) => nest(success, failure)),
       );
     };
-    const steps = fc.array(within(within(flat)), { maxLength: 3 });
+    const steps = fc.array(within(within(flat)), { maxLength: 6 });
     fc.assert(
       fc.property(steps, (list) => {
-        const refused = ways(list as Made[]).some((way) => changesTwice(way));
-        expect(txn(list)).toBe(refused ? duplicate : null);
+        expect(txn(list)).toBe(conflicts(list as Made[]) ? duplicate : null);
       }),
       { numRuns: 2_000 },
     );

@@ -80,16 +80,22 @@ function checkStep(step: TxnStep, opsLeft: number): ErrorCode | null {
   }
 }
 
+/** Sorts after the `keyText` of every key. */
+const NO_END = '\u0100';
+
 /** A deleted range, with keys as `keyText`. */
 interface Deletion {
   readonly begin: string;
-  /** Exclusive, or null if unbounded. A range that ends at or before `begin` is empty. */
-  readonly end: string | null;
-  /** Index of the operation in the current branch that contains this deletion. */
-  owner: number;
+  /** Exclusive. A range that ends at or before `begin` is empty. */
+  readonly end: string;
+  rank: number;
 }
 
-/** The writes of a branch, nested txns included. `puts` maps each key to its owner. */
+/**
+ * The writes of a branch, nested txns included. `puts` maps each key to its rank. A put conflicts with the
+ * deletions of lower ranks: the branch's own deletions have rank 0, then come its nested txns in order, and
+ * then its own puts.
+ */
 interface WriteSet {
   readonly puts: Map<string, number>;
   readonly deletions: Deletion[];
@@ -100,7 +106,8 @@ const MAX_MERGED_WRITES = 100_000;
 
 /**
  * A txn may not put a key twice, or put and delete it, at any depth (sem-057; see `docs/compatibility.md`).
- * The two branches of one txn exclude each other, so they never conflict (sem-058).
+ * The two branches of one txn exclude each other, so they never conflict (sem-058). As in etcd, a nested txn
+ * may delete what an earlier one has put (sem-060). Dapr relies on that.
  */
 function checkTxnOverlaps(operation: TxnOperation): ErrorCode | null {
   if (operation.success.length < 2 && operation.failure.length < 2 && !hasNested(operation)) return null;
@@ -122,29 +129,29 @@ class OverlapCheck {
   /** Returns the writes of a branch, or null if two of them conflict. */
   writeSet(steps: readonly TxnStep[]): WriteSet | null {
     const all: WriteSet = { puts: new Map(), deletions: [] };
-    for (const [owner, step] of steps.entries()) {
-      if (step.kind === 'delete-range') all.deletions.push(deletionOf(step, owner));
+    for (const [at, step] of steps.entries()) {
+      if (step.kind === 'delete-range') all.deletions.push(deletionOf(step));
       else if (step.kind === 'put') {
-        if (!addPut(all, keyText(step.key), owner)) return null;
+        if (!addPut(all, keyText(step.key), steps.length + at + 1)) return null;
       } else if (step.kind === 'txn') {
         for (const branch of [step.success, step.failure]) {
           const nested = this.writeSet(branch);
-          if (nested === null || !this.merge(nested, all, owner)) return null;
+          if (nested === null || !this.merge(nested, all, at + 1)) return null;
         }
       }
     }
-    return collide(all) ? null : all;
+    return collide(all, steps.length) ? null : all;
   }
 
-  private merge(nested: WriteSet, all: WriteSet, owner: number): boolean {
+  private merge(nested: WriteSet, all: WriteSet, rank: number): boolean {
     this.mergedCount += nested.puts.size + nested.deletions.length;
     if (this.mergedCount > MAX_MERGED_WRITES) {
       this.refusal = 'TOO_MANY_OPERATIONS';
       return false;
     }
-    for (const key of nested.puts.keys()) if (!addPut(all, key, owner)) return false;
+    for (const key of nested.puts.keys()) if (!addPut(all, key, rank)) return false;
     for (const deletion of nested.deletions) {
-      deletion.owner = owner;
+      deletion.rank = rank;
       all.deletions.push(deletion);
     }
     return true;
@@ -152,52 +159,39 @@ class OverlapCheck {
 }
 
 /** @returns false when another operation puts the key */
-function addPut({ puts }: WriteSet, key: string, owner: number): boolean {
+function addPut({ puts }: WriteSet, key: string, rank: number): boolean {
   const other = puts.get(key);
-  if (other !== undefined && other !== owner) return false;
-  puts.set(key, owner);
+  if (other !== undefined && other !== rank) return false;
+  puts.set(key, rank);
   return true;
 }
 
 /**
- * Whether a put falls inside another owner's deletion. Sweeps in key order, tracking the deletion that
- * reaches furthest and the furthest one of a different owner.
+ * Whether a put falls inside a deletion of a lower rank. Sweeps in key order, and keeps how far the deletions
+ * up to each rank reach in a Fenwick tree.
  */
-function collide({ puts, deletions }: WriteSet): boolean {
+function collide({ puts, deletions }: WriteSet, stepCount: number): boolean {
   if (puts.size === 0 || deletions.length === 0) return false;
   const ordered = deletions.toSorted((one, other) => compareText(one.begin, other.begin));
+  const ends = new Array<string>(stepCount + 2).fill('');
   let next = 0;
-  let furthest: Deletion | null = null;
-  let second: Deletion | null = null;
-  for (const [key, owner] of [...puts].sort(([one], [other]) => compareText(one, other))) {
+  for (const [key, rank] of [...puts].sort(([one], [other]) => compareText(one, other))) {
     for (; next < ordered.length && ordered[next]!.begin <= key; next++) {
       const deletion = ordered[next]!;
-      if (furthest === null || reachesBeyond(deletion, furthest.end)) {
-        if (furthest !== null && furthest.owner !== deletion.owner) second = furthest;
-        furthest = deletion;
-      } else if (
-        deletion.owner !== furthest.owner &&
-        (second === null || reachesBeyond(deletion, second.end))
-      ) {
-        second = deletion;
-      }
+      for (let at = deletion.rank + 1; at < ends.length && ends[at]! < deletion.end; at += at & -at)
+        ends[at] = deletion.end;
     }
-    const covering = furthest?.owner === owner ? second : furthest;
-    if (covering !== null && reachesBeyond(covering, key)) return true;
+    for (let at = Math.min(rank, stepCount + 1); at > 0; at -= at & -at) if (ends[at]! > key) return true;
   }
   return false;
-}
-
-function reachesBeyond({ end }: Deletion, key: string | null): boolean {
-  return key !== null && (end === null || end > key);
 }
 
 function compareText(one: string, other: string): number {
   return one < other ? -1 : one > other ? 1 : 0;
 }
 
-function deletionOf({ key, rangeEnd }: DeleteRangeOperation, owner: number): Deletion {
+function deletionOf({ key, rangeEnd }: DeleteRangeOperation): Deletion {
   const begin = keyText(key);
-  if (rangeEnd.length === 0) return { begin, end: `${begin}\0`, owner };
-  return { begin, end: rangeEnd.length === 1 && rangeEnd[0] === 0 ? null : keyText(rangeEnd), owner };
+  if (rangeEnd.length === 0) return { begin, end: `${begin}\0`, rank: 0 };
+  return { begin, end: rangeEnd.length === 1 && rangeEnd[0] === 0 ? NO_END : keyText(rangeEnd), rank: 0 };
 }
