@@ -203,12 +203,15 @@ export class Client {
         const draw = random.int(3);
         if (draw === 0) list.push({ kind: 'range', ...this.#span() });
         else {
-          // A key may be written once in a txn.
+          // A key may be written once in a txn, unless nested ones put and then delete it (sem-060).
           const key = this.#key();
           if (taken.has(key)) continue;
           taken.add(key);
-          if (draw === 1) list.push({ kind: 'delete', key, end: '', prevKv: random.chance(0.5) });
-          else list.push({ ...(this.#put() as Extract<TxnStep, { kind: 'put' }>), key });
+          const remove = (): TxnStep => ({ kind: 'delete', key, end: '', prevKv: random.chance(0.5) });
+          const put = (): TxnStep => ({ ...(this.#put() as Extract<TxnStep, { kind: 'put' }>), key });
+          if (draw === 2) list.push(put());
+          else if (random.chance(0.7)) list.push(remove());
+          else list.push(nested(put()), nested(remove()));
         }
       }
       return list;
@@ -254,4 +257,8 @@ export class Client {
     if (leases.length === 0) return 0n;
     return leases[Math.max(0, leases.length - 1 - this.#random.int(among))]!;
   }
+}
+
+function nested(step: TxnStep): TxnCall {
+  return { kind: 'txn', compare: [], success: [step], failure: [] };
 }
