@@ -64,6 +64,7 @@ const malformed = (fields: readonly FieldPair[]) => resets(E.PROTOCOL_ERROR, hea
 /** Stream 1 open and answered so that it is closed on both sides. */
 const closed = call(1, '/test.Test/Echo');
 const open = headers(1, chat);
+const cancel = frame(T.RST_STREAM, 0, 1, uint32(E.CANCEL));
 const halfClosed = headers(1, grpcFields('/test.Test/Paused'), true);
 
 export const cases: readonly Case[] = [
@@ -182,12 +183,19 @@ export const cases: readonly Case[] = [
     ...ok(join(closed, frame(T.PRIORITY, 0, 1, Buffer.from([0, 0, 0, 0, 1])), call(3, '/test.Test/Echo')), 3),
   },
   {
-    name: '§5.1 closed by RST_STREAM: DATA',
-    ...dies(E.STREAM_CLOSED, join(open, frame(T.RST_STREAM, 0, 1, uint32(E.CANCEL)), data(1, message('x')))),
+    name: '§5.1 closed by RST_STREAM: DATA is discarded, since grpc-java sends it',
+    ...ok(
+      join(open, cancel, data(1, message('x')), data(1, message('y'), true), call(3, '/test.Test/Echo')),
+      3,
+    ),
   },
   {
-    name: '§5.1 closed by RST_STREAM: HEADERS',
-    ...dies(E.STREAM_CLOSED, join(open, frame(T.RST_STREAM, 0, 1, uint32(E.CANCEL)), headers(1, echo))),
+    name: '§5.1 closed by RST_STREAM: HEADERS is discarded',
+    ...ok(join(open, cancel, headers(1, echo), call(3, '/test.Test/Echo')), 3),
+  },
+  {
+    name: '§5.1 closed by END_STREAM and RST_STREAM: DATA',
+    ...dies(E.STREAM_CLOSED, join(halfClosed, cancel, data(1, message('x')))),
   },
   {
     name: '§5.1 closed by our RST_STREAM: what was under way is discarded',

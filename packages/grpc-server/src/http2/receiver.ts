@@ -22,7 +22,7 @@ import type { Stream } from './stream.ts';
 import { canReceive } from './stream-state.ts';
 import type { StreamTable } from './stream-table.ts';
 
-/** How many locally reset streams to remember. The peer may still have frames in flight for them. */
+/** How many reset streams to remember. The peer may still have frames in flight for them. */
 const MAX_TOLERATED = 1_000;
 /** Window updates below this are counted as idle frames. */
 const SMALL_INCREMENT = 1_024;
@@ -87,7 +87,7 @@ export class Receiver implements FrameSink {
     return this.#block.streamId !== 0;
   }
 
-  /** Ignores further frames on a stream that we have reset. */
+  /** Ignores further frames on a stream that has been reset. */
   tolerate(streamId: number): void {
     if (this.#tolerated.size >= MAX_TOLERATED) {
       for (const oldest of this.#tolerated) {
@@ -434,6 +434,9 @@ export class Receiver implements FrameSink {
       this.#connection.chargeIdle();
       return;
     }
+    // In grpc-java a reset overtakes the DATA that is queued for its stream. That must not cost the other
+    // calls their connection, and §5.1 lets us discard frames on any closed stream.
+    if (canReceive(stream.state)) this.tolerate(streamId);
     this.#connection.receivedReset(stream);
   }
 
