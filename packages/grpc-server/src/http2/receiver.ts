@@ -22,7 +22,7 @@ import type { Stream } from './stream.ts';
 import { canReceive } from './stream-state.ts';
 import type { StreamTable } from './stream-table.ts';
 
-/** How many reset streams to remember. The peer may still have frames in flight for them. */
+/** How many locally reset streams to remember. The peer may still have frames in flight for them. */
 const MAX_TOLERATED = 1_000;
 /** Window updates below this are counted as idle frames. */
 const SMALL_INCREMENT = 1_024;
@@ -63,7 +63,7 @@ export class Receiver implements FrameSink {
   readonly #block: HeaderBlock;
   readonly #peer = initialPeerSettings();
   readonly #tolerated = new Set<number>();
-  /** The highest id evicted from `#tolerated`. Late frames are accepted for every id up to it. */
+  /** The highest id that left `#tolerated`, or that the peer reset. Late frames are accepted up to it. */
   #toleratedUpTo = 0;
   #settingsSeen = false;
   #settingsAcked = false;
@@ -87,7 +87,7 @@ export class Receiver implements FrameSink {
     return this.#block.streamId !== 0;
   }
 
-  /** Ignores further frames on a stream that has been reset. */
+  /** Ignores further frames on a stream that we have reset. */
   tolerate(streamId: number): void {
     if (this.#tolerated.size >= MAX_TOLERATED) {
       for (const oldest of this.#tolerated) {
@@ -436,7 +436,7 @@ export class Receiver implements FrameSink {
     }
     // In grpc-java a reset overtakes the DATA that is queued for its stream. That must not cost the other
     // calls their connection, and §5.1 lets us discard frames on any closed stream.
-    if (canReceive(stream.state)) this.tolerate(streamId);
+    if (canReceive(stream.state)) this.#toleratedUpTo = Math.max(this.#toleratedUpTo, streamId);
     this.#connection.receivedReset(stream);
   }
 
