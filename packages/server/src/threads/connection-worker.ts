@@ -19,6 +19,7 @@ import { isExpress } from '../services/express-calls.ts';
 import { TlsEndpoint } from '../tls/endpoint.ts';
 import { type Security, serveConnection } from '../tls/listen.ts';
 import { CachedGets } from './cached-gets.ts';
+import { replayInput } from './first-bytes.ts';
 import { KeyCacheReader } from './key-cache.ts';
 import { MirroredCredentials } from './mirrored-credentials.ts';
 import type { FromThread, Sample, ThreadData, ToThread } from './protocol.ts';
@@ -106,7 +107,7 @@ function serve(data: ThreadData): void {
   function accept(socket: Socket, input: Uint8Array, security: Security): void {
     socket.on('close', onClose);
     serveConnection(transport, tls, socket, security);
-    if (input.length > 0 && !socket.destroyed) socket.push(input);
+    replayInput(socket, input);
   }
 
   function onClose(): void {

@@ -8,6 +8,14 @@ const MAX_SILENCE_MS = 1_000;
 
 export const NO_BYTES = new Uint8Array();
 
+/**
+ * Gives a socket that is now served the bytes that were read from it before. They are pushed and not put
+ * back, so that they count against the transport's input budget.
+ */
+export function replayInput(socket: Socket, input: Uint8Array): void {
+  if (input.length > 0 && !socket.destroyed) socket.push(input);
+}
+
 export class FirstBytes {
   readonly #env: Pick<Env, 'setTimer'>;
   readonly #waiting = new SlotList<Socket>();

@@ -24,7 +24,7 @@ import type { ThreadPlan } from '../node/thread-plan.ts';
 import type { TlsEndpoint } from '../tls/endpoint.ts';
 import type { ConnectionTaker, Security } from '../tls/listen.ts';
 import { ConnectionThread } from './connection-thread.ts';
-import { FirstBytes, NO_BYTES } from './first-bytes.ts';
+import { FirstBytes, NO_BYTES, replayInput } from './first-bytes.ts';
 import { KeyCacheWriter } from './key-cache.ts';
 import type { ToThread } from './protocol.ts';
 import { Pulse } from './pulse.ts';
@@ -105,8 +105,7 @@ export class ThreadPool implements ConnectionTaker, MetricsSource {
         return;
       }
       decline(socket);
-      // Pushed and not put back, so that it counts against the transport's input budget.
-      if (input.length > 0 && !socket.destroyed) socket.push(input);
+      replayInput(socket, input);
     };
     if (security === 'plain') this.#firstBytes.read(socket, assign);
     else assign(NO_BYTES);
