@@ -176,6 +176,17 @@ test("an operator's copy of an older generation is not removed", () => {
   destroy();
 });
 
+test('Windows is refused with the way out, before any file is made', () => {
+  const { directory, destroy } = withDirectory();
+  const platform = vi.spyOn(process, 'platform', 'get').mockReturnValue('win32');
+  onTestFinished(() => {
+    platform.mockRestore();
+    destroy();
+  });
+  expect(() => lmdbBackend({ directory: join(directory, 'store'), mapSizeBytes })).toThrow('use WSL');
+  expect(readdirSync(directory)).toEqual([]);
+});
+
 test('a lack of address space is reported with its remedy', () => {
   const { directory, destroy } = withDirectory();
   expect(() => lmdbBackend({ directory, mapSizeBytes: 2 ** 50 }).openReader()).toThrow(

@@ -11,13 +11,14 @@
 import { existsSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Callback } from '../../types.ts';
-import type {
-  AdoptStep,
-  Backend,
-  BackendCopy,
-  BackendReader,
-  BackendWriter,
-  StagingDatabase,
+import {
+  type AdoptStep,
+  type Backend,
+  type BackendCopy,
+  BackendError,
+  type BackendReader,
+  type BackendWriter,
+  type StagingDatabase,
 } from '../backend.ts';
 import { checkLmdbFile } from './check-file.ts';
 import { copyFile } from './copy.ts';
@@ -45,8 +46,14 @@ export interface LmdbOptions extends FileOptions {
   readonly memoryBytes?: number | undefined;
 }
 
-/** Opens the folder at startup and removes crash leftovers, so it must not be in use. */
+/**
+ * Opens the folder at startup and removes crash leftovers, so it must not be in use.
+ * @throws BackendError with code UNSUPPORTED on Windows
+ */
 export function lmdbBackend(options: LmdbOptions): Backend {
+  // A new generation replaces a file that readers still have open, which Windows does not allow.
+  if (process.platform === 'win32')
+    throw new BackendError('UNSUPPORTED', 'the store does not run on Windows: use WSL or a container');
   makeDirectory(options.directory);
   const names = storeFiles(options.directory);
   const newest = newestOf(names);

@@ -11,6 +11,7 @@ import { removeFiles, syncPath } from './folder.ts';
 import { type FreeListOptions, shortFreeList } from './free-list.ts';
 import { reserveLockFile } from './lock-file.ts';
 import { KEY_IN_PLACE, VALUE_IN_PLACE } from './log-scan.ts';
+import { PAGE_BYTES } from './pages.ts';
 import { unregister } from './registry.ts';
 
 /** Scans return views into the buffers that lmdb-js reuses: copying would cost more than the scan. */
@@ -52,6 +53,7 @@ export function openFile(path: string, options: FileOptions, noSync = false): Lm
     root = open<Uint8Array, Uint8Array>({
       path,
       noSubdir: true,
+      pageSize: PAGE_BYTES,
       permissionsMode: 0o600,
       mapSize: mapSizeBytes,
       maxDbs: TABLE_NAMES.length + FORMAT_1_TABLES.length + 1,

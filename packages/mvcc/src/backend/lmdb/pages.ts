@@ -14,7 +14,10 @@
 import { readSync } from 'node:fs';
 import { joinWords } from '../../format/revision.ts';
 
-/** What the binding chooses for a new file on most machines. */
+/**
+ * That of every new file. The binding would take the machine's, which on ARM may be 16 or 64 KiB. Such a file
+ * can still be used, but its records are not read in place.
+ */
 export const PAGE_BYTES = 4096;
 export const HEADER_BYTES = 24;
 export const EXTENT_BYTES = 24;
