@@ -1,9 +1,11 @@
 /** What `startQuorate` needs, and does not need, of the program around it. */
 import { spawnSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
 import type { Worker } from 'node:worker_threads';
+import { build } from 'rolldown';
 import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest';
 import { startQuorate } from '../src/index.ts';
 
@@ -34,6 +36,21 @@ test("its threads run neither the host's preloads nor its entry options", () => 
     console.log(await server.stopped);`;
   const ended = runHost(program, { NODE_OPTIONS: '--require ./agent.cjs' });
   expect(ended).toMatchObject({ status: 0, stdout: 'null\n' });
+});
+
+test('bundled into its host, it refuses to start instead of failing at the first flush', async () => {
+  const input = fileURLToPath(new URL('../src/index.ts', import.meta.url));
+  await build({
+    input,
+    platform: 'node',
+    external: ['lmdb', '@node-rs/crc32'],
+    resolve: { conditionNames: ['@quorate/source', 'node'] },
+    output: { file: join(folder, 'bundle.mjs'), codeSplitting: false },
+  });
+  symlinkSync(join(input, '../../node_modules'), 'node_modules');
+  const program = "await (await import('./bundle.mjs')).startQuorate({ dataDir: 'data' }); process.exit(0);";
+  const ended = spawnSync(process.execPath, ['--input-type=module', '-e', program], { encoding: 'utf8' });
+  expect(ended.stderr).toContain("keep Quorate's packages out of your bundle");
 });
 
 test('an error in one of its timers ends the server and frees its folder, while the host goes on', () => {

@@ -57,7 +57,7 @@ import {
 import { upgradeFormat } from './upgrade.ts';
 import type { StoreTransaction } from './write-transaction.ts';
 import { lazyWriter } from './writer/lazy-writer.ts';
-import { inlineWriter, threadedWriter, type WriterPort } from './writer/port.ts';
+import { checkWriterScript, inlineWriter, threadedWriter, type WriterPort } from './writer/port.ts';
 
 /** Under constant compactions a very long read fails in the end, which is better than no answer. */
 const MAX_READ_ATTEMPTS = 3;
@@ -109,6 +109,8 @@ export class MvccStore implements Store {
       onCommit: (transaction) => this.#onCommit(transaction),
       onFree: () => this.#flusher.afterTransaction(),
     });
+    // The thread starts late, and the first flush must not be what finds its script missing.
+    if ('directory' in storage && options.inThread !== true) checkWriterScript();
     const backend =
       'backend' in storage ? storage.backend : lmdbBackend(this.#lmdbOptions(storage.directory));
     const reader = backend.openReader();

@@ -1,5 +1,6 @@
 /** The main thread's connection to the writer, which runs in a worker or, for tests, inline. */
 
+import { existsSync } from 'node:fs';
 import { BackendError } from '../backend/backend.ts';
 import { createExitLock, type ExitLock, removeExitLock, terminateWhenIdle } from '../backend/exit-lock.ts';
 import type { LmdbOptions } from '../backend/lmdb/backend.ts';
@@ -81,6 +82,19 @@ export const ANSWER_NONE = 0;
 export const ANSWER_CONTINUE = 1;
 export const ANSWER_THROW = 2;
 
+/** In the build, the worker's entry point is next to this module. */
+function writerScript(): URL {
+  const file = import.meta.url.endsWith('.ts') ? './writer-worker.ts' : './writer-worker.js';
+  return new URL(file, import.meta.url);
+}
+
+/** @throws Error if `threadedWriter` would fail because a bundler has moved this module */
+export function checkWriterScript(): void {
+  const script = writerScript();
+  if (!existsSync(script))
+    throw new Error(`the store's thread needs ${script}: keep Quorate's packages out of your bundle`);
+}
+
 export function threadedWriter(
   data: Omit<WriterData, 'failpoints' | 'exitLock'>,
   failpoint: ((name: MvccFailpoint) => void) | undefined,
@@ -89,12 +103,10 @@ export function threadedWriter(
   const answer = failpoint === undefined ? null : new Int32Array(new SharedArrayBuffer(4));
   const exitLock = createExitLock();
   const workerData: WriterData = { ...data, exitLock, failpoints: answer === null ? null : { answer } };
-  // In the build, the worker's entry point is next to this module.
-  const file = import.meta.url.endsWith('.ts') ? './writer-worker.ts' : './writer-worker.js';
   // The writer allocates little on the heap, so a small young generation saves memory at no cost.
   const resourceLimits = { maxYoungGenerationSizeMb: 3 };
   const name = 'quorate-mvcc';
-  const worker = startWorker(new URL(file, import.meta.url), { name, workerData, resourceLimits });
+  const worker = startWorker(writerScript(), { name, workerData, resourceLimits });
   const waiting = new Map<number, Callback<WriterResult>>();
   const spare = new SpareBuffer();
   let lastId = 0;
