@@ -83,8 +83,9 @@ async function removeAbandonedParts(path: string): Promise<void> {
   }
 }
 
-/** A rename survives a power loss only after its folder is synced. */
+/** A rename survives a power loss only after its folder is synced. Windows has no such call. */
 async function syncDirectory(path: string): Promise<void> {
+  if (process.platform === 'win32') return;
   const folder = await open(path, 'r');
   try {
     await folder.sync();
