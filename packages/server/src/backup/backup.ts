@@ -295,9 +295,15 @@ export class Backup implements MetricsSource {
         isDamaged(one) ? { ...one, hasAllParts: false } : one,
       );
       const kept = oldestToKeep({ ...stream, snapshots }, older, this.#options.policy, newestAgeMs);
-      if (kept === null || kept === stream.snapshots[0] || (await this.#readBack.isSound(kept))) return kept;
-      // Only a stream's first damaged snapshot brings the next forward, since a storage may damage them all.
-      if (stream.snapshots.filter(isDamaged).length === 1) this.#isReplacementDue = true;
+      const keepsAll = kept === null || kept === stream.snapshots[0];
+      if (keepsAll || (await this.#readBack.isSound(kept, stream.snapshots))) {
+        // Last, so that an outage that has ended meanwhile costs no history.
+        if (!(await this.#readBack.reconsider(stream.snapshots))) return kept;
+      } else if (stream.snapshots.filter(isDamaged).length === 1) {
+        // Only a stream's first damaged snapshot brings the next forward, since a storage may damage them
+        // all.
+        this.#isReplacementDue = true;
+      }
     }
   }
 

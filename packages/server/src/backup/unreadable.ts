@@ -6,6 +6,13 @@ import type { BackupStorage } from './storage.ts';
 const MIN_ATTEMPTS = 3;
 const MIN_FAILING_MS = 30_000;
 
+class UnreadableFileError extends BackupFileError {}
+
+/** Whether the storage has failed to deliver the file, which may pass. A wrong checksum does not. */
+export function isUndelivered(error: BackupFileError): boolean {
+  return error.isMissing || error instanceof UnreadableFileError;
+}
+
 /** @param isHopeless asked whenever reading a file fails with EIO */
 export function unreadableAsDamaged(
   storage: BackupStorage,
@@ -23,7 +30,7 @@ export function unreadableAsDamaged(
         return file;
       } catch (error) {
         if ((error as NodeJS.ErrnoException).code !== 'EIO' || !isHopeless(path)) throw error;
-        throw new BackupFileError(path, 'the storage cannot read it');
+        throw new UnreadableFileError(path, 'the storage cannot read it');
       }
     },
   };

@@ -255,6 +255,34 @@ describe('damage', () => {
     expect((await rig.restore()).state).toEqual(stateOf(rig.member.store));
   });
 
+  test.each([
+    { how: 'fail', files: /./, hasRoom: true },
+    { how: 'find nothing', files: /./, hasRoom: true },
+    // While it lasts, this cannot be told from damage. A replacement would move the cut.
+    { how: 'fail', files: /part-/, hasRoom: false },
+    { how: 'find nothing', files: /part-/, hasRoom: false },
+  ])('retention goes on after an outage in which reads of $files $how', async ({ how, files, hasRoom }) => {
+    const rig = await withSegments(1, {}, { retentionMs: DAY_MS });
+    await rig.nextSnapshot();
+    await rig.maintained();
+    const [, sound] = (await rig.stream()).snapshots;
+    rig.hasRoom = hasRoom;
+    // A network mount goes on listing from its cache.
+    const read = rig.storage.get.bind(rig.storage);
+    const get = vi.spyOn(rig.storage, 'get').mockImplementation(async (path) => {
+      if (!files.test(path)) return read(path);
+      rig.skippedMs += 60_000;
+      if (how === 'fail') throw Object.assign(new Error('i/o error'), { code: 'EIO' });
+      return null;
+    });
+    rig.timeMs++;
+    rig.skippedMs += DAY_MS;
+    await eventually(() => expect(get.mock.calls.length).toBeGreaterThan(7));
+    expect((await rig.stream()).snapshots).toHaveLength(2);
+    get.mockRestore();
+    await eventually(async () => expect((await rig.stream()).snapshots[0]).toEqual(sound));
+  });
+
   test('a storage that refuses to delete is not read again at each attempt', async () => {
     const rig = await withSegments(1, {}, { retentionMs: DAY_MS });
     await rig.nextSnapshot();
