@@ -16,15 +16,26 @@ interface Incarnation {
   readonly seen: Set<number>;
 }
 
+const keyOf = (from: NodeId, number: bigint): bigint => (from << 32n) | (number >> 32n);
+const counterOf = (number: bigint): number => Number(number & 0xffff_ffffn);
+const covers = ({ newest, seen }: Incarnation, counter: number): boolean =>
+  counter <= newest - WINDOW || seen.has(counter);
+
 export class ProposalDeduplicator {
   readonly #incarnations = new Map<bigint, Incarnation>();
+
+  /** As `seen`, but records nothing. */
+  has(from: NodeId, number: bigint): boolean {
+    const incarnation = this.#incarnations.get(keyOf(from, number));
+    return number !== 0n && incarnation !== undefined && covers(incarnation, counterOf(number));
+  }
 
   /** Records the message and returns whether it may be a duplicate. Number 0 is never one. */
   seen(from: NodeId, number: bigint): boolean {
     if (number === 0n) return false;
-    const incarnation = this.#incarnation((from << 32n) | (number >> 32n));
-    const counter = Number(number & 0xffff_ffffn);
-    if (counter <= incarnation.newest - WINDOW || incarnation.seen.has(counter)) return true;
+    const incarnation = this.#incarnation(keyOf(from, number));
+    const counter = counterOf(number);
+    if (covers(incarnation, counter)) return true;
     incarnation.seen.add(counter);
     if (counter > incarnation.newest) incarnation.newest = counter;
     if (incarnation.seen.size > 2 * WINDOW) {

@@ -25,6 +25,11 @@ export function receiveProposals(raft: Raft, message: Message): void {
   }
 }
 
+/** Whether `receiveProposals` would get this message, and for the first time. */
+export function isNewProposal(raft: Raft, { from, term, context }: Message): boolean {
+  return raft.role === 'leader' && term === raft.term && !raft.deduplicator.has(from, context);
+}
+
 function dropReason(raft: Raft, proposal: Proposal): ProposeDropReason | null {
   // This leader has been removed; see `maybeStepDown`.
   if (!raft.tracker.isVoter(raft.id)) return 'not-a-member';

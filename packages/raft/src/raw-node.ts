@@ -18,7 +18,7 @@ import { campaign } from './election.ts';
 import { requestTransfer } from './leader-transfer.ts';
 import { applyConfChange, maybeLeaveJoint } from './membership.ts';
 import type { Message } from './message.ts';
-import { isTooBusyFor, propose } from './proposals.ts';
+import { isNewProposal, isTooBusyFor, propose } from './proposals.ts';
 import { Raft } from './raft.ts';
 import { readIndexFor, requestRead } from './read-index.ts';
 import type { Ready } from './ready.ts';
@@ -74,6 +74,14 @@ export class RawNode {
    */
   isTooBusyFor(bytes: number): boolean {
     return isTooBusyFor(this.#raft, bytes);
+  }
+
+  /**
+   * Whether this is the leader that a message of forwarded proposals is meant for, and has not had it yet. If
+   * so, an entry that the host takes out before `step` is never appended, even if the network repeats it.
+   */
+  isNewProposal(message: Message): boolean {
+    return isNewProposal(this.#raft, message);
   }
 
   /** Advances time by one tick, driving elections, heartbeats, quorum checks and leases (thesis §3.4). */

@@ -28,6 +28,7 @@ import {
   refusePromote,
   refuseRemove,
 } from './quorum-rules.ts';
+import { callRefusal, onRefusal } from './refusal-call.ts';
 
 /** A learner can be promoted once it has this fraction of the leader's log (sem-167). */
 const LEARNER_READY_RATIO = 0.9;
@@ -55,6 +56,9 @@ export class ClusterAdmin {
     onPromote(member.network, (id, done) => this.#promoteCounted(id, Number.POSITIVE_INFINITY, done));
     onCatchUp(member.network, (done) =>
       member.confirmRead(member.env.monotonicMs() + member.limits.electionTimeoutMs, done),
+    );
+    onRefusal(member.network, ({ data, term, code }) =>
+      driver.confChangeRefused(data, term, new DomainError(code)),
     );
     member.onLeaderChange((leader) => {
       for (const transfer of [...this.#transfers])
@@ -269,13 +273,23 @@ export class ClusterAdmin {
    * The leader's own check of a change that another member has let pass. That one may not have applied the
    * previous change yet. New connections count here, since that member has judged their age.
    */
-  admitsForwarded(entry: Entry): boolean {
-    const change = strictChangeOf(decodeConfChange(entry.data));
+  admitsForwarded({ data }: Entry, from: bigint): boolean {
+    const change = strictChangeOf(decodeConfChange(data));
     if (change === null) return true;
-    const view = this.#view();
-    const refusal = refuseChange({ ...view, stablyConnected: view.connected }, change);
-    if (refusal !== null) this.#logRefusal(change.kind, refusal);
-    return refusal === null;
+    const check = (): Refusal | null => {
+      const view = this.#view();
+      return refuseChange({ ...view, stablyConnected: view.connected }, change);
+    };
+    const refusal = check();
+    if (refusal === null) return true;
+    this.#logRefusal(change.kind, refusal);
+    const { env, limits, network, term } = this.#member;
+    // The follower may have applied more than this member. Then it is not told, and its next copy passes.
+    this.#member.confirmRead(env.monotonicMs() + limits.electionTimeoutMs, (error) => {
+      const code = error === null ? check()?.code : undefined;
+      if (code !== undefined) callRefusal(network, from, { term, code, data }, limits.electionTimeoutMs);
+    });
+    return false;
   }
 
   #refused(what: string, refusal: Refusal | null, done: Done): boolean {

@@ -52,6 +52,16 @@ export class ConfigChanges {
   }
 
   /**
+   * The leader of `term` has dropped a copy of the change `data`. That ends the request only if there is no
+   * other copy.
+   */
+  refused(data: Uint8Array, term: number, error: Error): void {
+    const change = this.#waiting[0];
+    if (change?.sent?.term !== term || this.#proposals.isInDoubt(change.sequence)) return;
+    this.#proposals.take(this.#proposals.origin, change.sequence, data)?.(error, null);
+  }
+
+  /**
    * Offers the oldest change to raft. One that was sent before `appliedTerm` is lost, and sent again at once.
    */
   submit(appliedTerm: number): void {

@@ -76,8 +76,8 @@ export interface DriverOptions {
   appliedTerm(): number;
   /** Validates proposals forwarded by a follower. @throws ProtocolError to keep them out of the log */
   checkForwarded?(entries: readonly Entry[]): void;
-  /** Whether a forwarded configuration change is safe now. If not, it is dropped. */
-  admitsChange?(entry: Entry): boolean;
+  /** Whether a forwarded configuration change is safe now. If not, that copy is dropped for good. */
+  admitsChange?(entry: Entry, from: NodeId): boolean;
   /** Receives each entry that this member appends as the leader, before any other member has it. */
   onLeaderAppend?(entries: readonly Entry[]): void;
   /** Receives each committed entry once, in order. Report progress through `Driver.applied`. */
@@ -232,6 +232,12 @@ export class Driver {
   /** Queues a configuration change that is already registered in `Proposals`. */
   proposeConfChange(sequence: number, recheck: Recheck | null): void {
     this.#changes.add(sequence, recheck);
+    this.scheduleTurn();
+  }
+
+  /** See `ConfigChanges.refused`. */
+  confChangeRefused(data: Uint8Array, term: number, error: Error): void {
+    this.#changes.refused(data, term, error);
     this.scheduleTurn();
   }
 
@@ -564,11 +570,13 @@ export class Driver {
   }
 
   #withoutUnsafeChanges(message: Message): Message {
-    const { admitsChange } = this.#options;
+    const { admitsChange, node } = this.#options;
     if (admitsChange === undefined || !message.entries.some(isConfChange)) return message;
+    // Raft ignores it. A refusal would be wrong if its first copy was accepted.
+    if (!node.isNewProposal(message)) return message;
     return {
       ...message,
-      entries: message.entries.filter((entry) => !isConfChange(entry) || admitsChange(entry)),
+      entries: message.entries.filter((entry) => !isConfChange(entry) || admitsChange(entry, message.from)),
     };
   }
 

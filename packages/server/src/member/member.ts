@@ -222,7 +222,7 @@ export class Member {
       tickMs: config.heartbeatMs,
       appliedTerm: () => store.appliedTerm,
       checkForwarded,
-      admitsChange: (entry) => this.cluster.admitsForwarded(entry),
+      admitsChange: (entry, from) => this.cluster.admitsForwarded(entry, from),
       onCommitted: (entries) => this.#applyLoop.push(entries),
       onSnapshot: (snapshot, restartLog) => {
         this.#applyLoop.clear();

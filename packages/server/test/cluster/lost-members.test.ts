@@ -1,5 +1,6 @@
 /** Changes of members leave a working quorum, even if a member never comes back. */
-import { expect, test } from 'vitest';
+import { PERFECT_LINK } from '@quorate/testing';
+import { describe, expect, test, vi } from 'vitest';
 import type { Member } from '../../src/member/member.ts';
 import { SimCluster } from '../support/sim-cluster.ts';
 
@@ -132,4 +133,115 @@ test('members that began again with empty folders say so when one of the former 
   await cluster.eventually(() => reports().length === 2);
   await cluster.pass(2_000);
   expect(reports()).toHaveLength(2);
+});
+
+describe('a forwarded change that only the leader finds unsafe', () => {
+  /** Once divided, the leader is in contact only with `asked`, which is in contact with all. */
+  async function dividedCluster() {
+    const rig = await clusterOf(3);
+    const [asked, other] = rig.followers;
+    return {
+      ...rig,
+      asked,
+      divide: () => rig.cluster.network.cut(rig.leader.memberId, other.memberId),
+      add: () => asked.cluster.add(['http://x:2380'], false, NO_DEADLINE, rig.done),
+    };
+  }
+
+  test('sem-164 is refused with its reason, and is not made later', async () => {
+    const { cluster, leader, answers, divide, add } = await dividedCluster();
+    divide();
+    add();
+    await cluster.pass(100);
+    cluster.network.heal();
+    await cluster.pass(20_000);
+    expect(answers).toEqual(['UNHEALTHY_CLUSTER']);
+    expect(leader.members()).toHaveLength(3);
+  });
+
+  test('times out if the follower is of a release that cannot be told', async () => {
+    const { cluster, leader, asked, answers, divide, add } = await dividedCluster();
+    asked.network.onCall('change-refused', (_from, _request, done) => done(new Error('no method'), null));
+    divide();
+    add();
+    await cluster.pass(20_000);
+    expect(answers).toEqual([expect.stringContaining('TIME')]);
+    await cluster.put(leader, 'k', 'v');
+  });
+
+  test('is not reported as refused while a later copy may be applied', async () => {
+    const { cluster, leader, answers, divide, add } = await dividedCluster();
+    const call = leader.network.call.bind(leader.network);
+    const held = vi.spyOn(leader.network, 'call').mockImplementationOnce(() => {});
+    const admits = vi.spyOn(leader.cluster, 'admitsForwarded');
+    divide();
+    add();
+    await cluster.pass(100);
+    cluster.network.heal();
+    await cluster.pass(100);
+    // Keeps the second copy from being committed.
+    cluster.network.cutAppends.add(leader.memberId);
+    admits.mockReturnValue(true);
+    await cluster.eventually(() => admits.mock.calls.length === 2);
+    call(...held.mock.calls[0]!);
+    await cluster.pass(50);
+    cluster.network.cutAppends.clear();
+    await cluster.pass(20_000);
+    expect(answers).toEqual([null]);
+  });
+
+  test('is not reported as refused by a former leader once it has gone to the next', async () => {
+    const { cluster, leader, followers, asked, answers, divide, add } = await dividedCluster();
+    const call = leader.network.call.bind(leader.network);
+    const held = vi.spyOn(leader.network, 'call').mockImplementationOnce(() => {});
+    const next = followers[1];
+    const admits = vi.spyOn(next.cluster, 'admitsForwarded').mockImplementation(() => {
+      cluster.network.cutAppends.add(next.memberId);
+      return true;
+    });
+    divide();
+    add();
+    await cluster.pass(100);
+    cluster.network.heal();
+    // The follower has kept its connections, so its own check still passes.
+    leader.cluster.moveLeader(next.memberId, NO_DEADLINE, () => {});
+    await cluster.eventually(() => admits.mock.calls.length === 1);
+    expect(held.mock.calls[0]!.slice(0, 2)).toEqual([asked.memberId, 'change-refused']);
+    call(...held.mock.calls[0]!);
+    await cluster.pass(50);
+    cluster.network.cutAppends.clear();
+    await cluster.pass(20_000);
+    expect(answers).toEqual([null]);
+  });
+
+  test('is not reported as refused if the network has repeated a copy that was accepted', async () => {
+    const { cluster, leader, answers, divide, add } = await dividedCluster();
+    const admits = leader.cluster.admitsForwarded.bind(leader.cluster);
+    vi.spyOn(leader.cluster, 'admitsForwarded').mockImplementationOnce((...forwarded) => {
+      const isAdmitted = admits(...forwarded);
+      cluster.network.cutAppends.add(leader.memberId);
+      divide();
+      return isAdmitted;
+    });
+    cluster.network.quality = { ...PERFECT_LINK, repeat: 1 };
+    add();
+    await cluster.pass(50);
+    cluster.network.cutAppends.clear();
+    cluster.network.heal();
+    await cluster.pass(20_000);
+    expect(answers).toEqual([null]);
+  });
+
+  test('is made if the leader finds it safe once it has caught up', async () => {
+    const { cluster, leader, answers, divide, add } = await dividedCluster();
+    const confirmRead = leader.confirmRead.bind(leader);
+    vi.spyOn(leader, 'confirmRead').mockImplementationOnce((...read) => {
+      cluster.network.heal();
+      confirmRead(...read);
+    });
+    divide();
+    add();
+    await cluster.pass(20_000);
+    expect(answers).toEqual([null]);
+  });
 });
