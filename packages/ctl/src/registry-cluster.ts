@@ -48,7 +48,7 @@ export const memberChanges: readonly Command[] = [
       force: {
         type: 'bool',
         default: 'false',
-        help: 'also when the old member still answers; the cluster is then a voter short for a while',
+        help: 'also when the old member may be alive; the cluster is then a voter short for a while',
       },
     },
     load: async () => (await import('./commands/member-replace.ts')).replace,

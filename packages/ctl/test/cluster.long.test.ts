@@ -1,8 +1,9 @@
 /**
  * Commands that change a cluster of three, and locks that outlive its leader: on a real etcd, and on our own.
  */
+import { Agent } from 'node:http';
 import { connect, lock, openLeaseSession, prefix } from '@quorate/client';
-import { Cluster, findEtcd } from '@quorate/testing';
+import { CLIENT, Cluster, findEtcd } from '@quorate/testing';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { ours } from './harness.ts';
 
@@ -114,6 +115,40 @@ describe.each(kinds)('a cluster of three: %s', (kind) => {
     expect(successor).not.toBe(old);
     expect((await ctl('member', 'remove', successor!)).code).toBe(0);
     expect(await list()).toHaveLength(3);
+  }, 60_000);
+
+  /** Prepares the replacement of a follower, which has `fault` until the test ends. */
+  async function replaceDuring(fault: (name: string, others: string[]) => void) {
+    const leader = await cluster.waitForLeader();
+    const target = cluster.members.find((member) => member !== leader)!;
+    fault(target.name, cluster.others(target));
+    onTestFinished(() => cluster.healAll());
+    const flags = ['--endpoints', leader.endpoint, '--peer-urls=http://127.0.0.1:13', '--wait=1s'];
+    return { target, run: () => ours({ args: ['member', 'replace', target.name, ...flags] }) };
+  }
+
+  test('member replace: not a member that only this machine cannot reach', async () => {
+    const { run } = await replaceDuring((name) => cluster.mesh.cut([CLIENT], [name]));
+    expect(await run()).toEqual({
+      code: 1,
+      stdout: '',
+      stderr: expect.stringContaining('is in contact with'),
+    });
+  }, 60_000);
+
+  test('member replace: not a member that answers without a leader', async () => {
+    const { target, run } = await replaceDuring((name, others) => cluster.mesh.cut(others, [name]));
+    await expect.poll(async () => (await cluster.status(target))?.leader).toBe('');
+    expect(await run()).toEqual({ code: 1, stdout: '', stderr: expect.stringContaining('it is not dead') });
+  }, 60_000);
+
+  test('member replace: not a silent member if the others cannot be asked about it', async () => {
+    const { run } = await replaceDuring((name) => cluster.mesh.cut([CLIENT], [name]));
+    vi.spyOn(Agent.prototype, 'createConnection').mockImplementation(() => {
+      throw new Error('HTTP is served elsewhere');
+    });
+    onTestFinished(() => void vi.restoreAllMocks());
+    expect(await run()).toEqual({ code: 1, stdout: '', stderr: expect.stringContaining('no /metrics') });
   }, 60_000);
 
   test('member replace: a dead member, and not one that lives', async () => {

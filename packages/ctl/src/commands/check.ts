@@ -7,14 +7,12 @@
  * What was written is deleted again. Texts, loads and limits are etcdctl's.
  */
 import { randomBytes } from 'node:crypto';
-import { get as httpGet, type IncomingMessage } from 'node:http';
-import { get as httpsGet } from 'node:https';
-import { text as readText } from 'node:stream/consumers';
 import { type Client, type TlsOptions, prefix as withPrefix } from '@quorate/client';
 import type { CommandLine, Run } from '../command.ts';
 import type { Context } from '../context.ts';
 import { CommandError, callErrorText, ExitCode } from '../exit.ts';
 import { interruption } from '../interrupt.ts';
+import { readMetrics } from '../metrics.ts';
 import { encodeRaw } from '../raw-text.ts';
 
 export interface PerfLoad {
@@ -201,35 +199,13 @@ export async function residentBytes(
   tls: TlsOptions | undefined,
 ): Promise<number> {
   for (const endpoint of endpoints) {
-    const url = /^https?:/.test(endpoint) ? endpoint : `${tls ? 'https' : 'http'}://${endpoint}`;
-    try {
-      const response = await request(`${url}/metrics`, tls);
-      const match = /^process_resident_memory_bytes (\S+)$/m.exec(await readText(response));
-      if (match !== null) return Number(match[1]);
-    } catch {
-      // The next endpoint may answer.
-    }
+    const match = /^process_resident_memory_bytes (\S+)$/m.exec(await readMetrics(endpoint, tls));
+    if (match !== null) return Number(match[1]);
   }
   throw new CommandError(
     ExitCode.ERROR,
     `could not read process_resident_memory_bytes from /metrics of ${endpoints.join(',')}`,
   );
-}
-
-/** `fetch` cannot be given certificates. */
-function request(url: string, tls: TlsOptions = {}): Promise<IncomingMessage> {
-  const [ca, cert, key] = [tls.ca, tls.cert, tls.key].map((pem) => pem && Buffer.from(pem));
-  const options = {
-    ca,
-    cert,
-    key,
-    servername: tls.serverName,
-    rejectUnauthorized: !tls.insecureSkipVerify,
-    agent: false,
-    signal: AbortSignal.timeout(5000),
-  };
-  const get = url.startsWith('https:') ? httpsGet : httpGet;
-  return new Promise((resolve, reject) => get(url, options, resolve).on('error', reject));
 }
 
 /** Runs `work` so many times at once. An interruption deletes the keys, which would block the next check. */

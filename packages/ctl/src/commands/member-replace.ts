@@ -1,8 +1,8 @@
 /**
  * member replace: replaces a permanently failed member.
  *
- * 1. Check that the member does not answer (unless --force), that the other voters form a quorum without it,
- *    and that nothing foreseeable would make step 3 fail.
+ * 1. Check that neither this machine nor the other voters reach the member (unless --force), that those form
+ *    a quorum without it, and that nothing foreseeable would make step 3 fail.
  * 2. Remove it.
  * 3. Add the new member as a learner.
  * 4. Wait until the operator has started it and it has caught up.
@@ -21,6 +21,7 @@ import type { Context } from '../context.ts';
 import { badArgs, CommandError, callErrorText, ExitCode } from '../exit.ts';
 import { hex } from '../go-values.ts';
 import { interruption } from '../interrupt.ts';
+import { readMetrics } from '../metrics.ts';
 import { listMembers, peerUrls, startEnvironment } from './member-change.ts';
 
 const { MemberAdd, MemberRemove, MemberPromote } = services['etcdserverpb.Cluster'];
@@ -131,14 +132,9 @@ async function refuseIfUnsafe(
   target: wire.Member,
   force: boolean,
 ): Promise<string[]> {
-  const answers = await Promise.all(members.map((member) => isHealthy(context, member)));
-  const answering = members.filter((_, index) => answers[index]);
-  if (answering.includes(target) && !force) {
-    throw new CommandError(
-      ExitCode.ERROR,
-      `member ${hex(target.ID)} (${target.name}) answers: it is not dead. With --force it is replaced all the same`,
-    );
-  }
+  const statuses = await Promise.all(members.map((member) => statusOf(context, member)));
+  if (statuses[members.indexOf(target)] !== null && !force) throw mayLive(target, 'answers: it is not dead');
+  const answering = members.filter((_, index) => (statuses[index]?.leader ?? 0n) !== 0n);
   const voters = members.filter((member) => member !== target && !member.isLearner);
   const alive = voters.filter((member) => answering.includes(member));
   // The server adds a member, even a learner, only if a quorum of the enlarged cluster is there (sem-164).
@@ -150,18 +146,42 @@ async function refuseIfUnsafe(
       `only ${alive.length} of the ${voters.length} other voters answer, and ${quorum} are needed: nothing was changed`,
     );
   }
+  if (!force) await refuseIfInContact(context, target, alive);
   return alive.flatMap((member) => member.clientURLs);
 }
 
-/** Whether the member responds and knows a leader. */
-async function isHealthy(context: Context, member: wire.Member): Promise<boolean> {
-  if (member.clientURLs.length === 0) return false;
+/** A firewall or a wrong client URL may hide a healthy member from this machine, so the others are asked. */
+async function refuseIfInContact(
+  context: Context,
+  target: wire.Member,
+  witnesses: readonly wire.Member[],
+): Promise<void> {
+  const urls = witnesses.flatMap((member) => member.clientURLs);
+  const { tls } = await context.connectOptions(urls);
+  const pages = await Promise.all(urls.map((url) => readMetrics(url, tls)));
+  const isActive = new RegExp(`^etcd_network_active_peers\\{.*Remote="${hex(target.ID)}".*\\} [1-9]`, 'm');
+  const witness = urls.find((_, index) => isActive.test(pages[index]!));
+  if (witness !== undefined)
+    throw mayLive(target, `does not answer here, but ${witness} is in contact with it: it is not dead`);
+  // etcd has no series of active peers until one has connected, so another one tells that these are metrics.
+  if (!pages.some((page) => /^etcd_server_has_leader /m.test(page)))
+    throw mayLive(target, 'does not answer here, but no /metrics of the others tell whether they reach it');
+}
+
+function mayLive({ ID, name }: wire.Member, why: string): CommandError {
+  const text = `member ${hex(ID)} (${name}) ${why}. With --force it is replaced all the same`;
+  return new CommandError(ExitCode.ERROR, text);
+}
+
+/** Null if the member does not answer, or another one does in its place. */
+async function statusOf(context: Context, member: wire.Member): Promise<wire.StatusResponse | null> {
+  if (member.clientURLs.length === 0) return null;
   try {
     const client = await context.client(member.clientURLs);
     const status = await client.call(Status, {}, 'read', { timeoutMs: PROBE_MS });
-    return status.leader !== 0n && status.header?.memberId === member.ID;
+    return status.header?.memberId === member.ID ? status : null;
   } catch (error) {
-    if (error instanceof ClientError) return false;
+    if (error instanceof ClientError) return null;
     throw error;
   }
 }

@@ -1,0 +1,31 @@
+/** Reads a member's `/metrics`, for what its gRPC services do not tell. */
+import { get as httpGet, type IncomingMessage } from 'node:http';
+import { get as httpsGet } from 'node:https';
+import { text as readText } from 'node:stream/consumers';
+import type { TlsOptions } from '@quorate/client';
+
+/** @returns whatever the endpoint answers, or '' if it does not */
+export async function readMetrics(endpoint: string, tls: TlsOptions | undefined): Promise<string> {
+  const url = /^https?:/.test(endpoint) ? endpoint : `${tls ? 'https' : 'http'}://${endpoint}`;
+  try {
+    return await readText(await request(`${url}/metrics`, tls));
+  } catch {
+    return '';
+  }
+}
+
+/** `fetch` cannot be given certificates. */
+function request(url: string, tls: TlsOptions = {}): Promise<IncomingMessage> {
+  const [ca, cert, key] = [tls.ca, tls.cert, tls.key].map((pem) => pem && Buffer.from(pem));
+  const options = {
+    ca,
+    cert,
+    key,
+    servername: tls.serverName,
+    rejectUnauthorized: !tls.insecureSkipVerify,
+    agent: false,
+    signal: AbortSignal.timeout(5000),
+  };
+  const get = url.startsWith('https:') ? httpsGet : httpGet;
+  return new Promise((resolve, reject) => get(url, options, resolve).on('error', reject));
+}
