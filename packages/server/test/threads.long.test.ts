@@ -3,13 +3,17 @@ import { execFileSync } from 'node:child_process';
 import { channel } from 'node:diagnostics_channel';
 import { once } from 'node:events';
 import { readSync } from 'node:fs';
+import { connect as connectHttp2 } from 'node:http2';
+import { request as httpsRequest } from 'node:https';
 import { connect as connectTcp, type Socket } from 'node:net';
-import type { Duplex } from 'node:stream';
+import { createInterface } from 'node:readline';
+import { type Duplex, PassThrough, type Readable, type Writable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import type { Worker } from 'node:worker_threads';
 import { connect } from '@quorate/client';
 import { findProgram, startQuorate, type TestCertificate } from '@quorate/testing';
 import { expect, onTestFinished, test, vi } from 'vitest';
+import { createWebSocketStream, WebSocket } from 'ws';
 import { CROWD } from '../src/threads/thread-load.ts';
 import { ask, call, portOf } from './support/http-server.ts';
 import {
@@ -177,6 +181,87 @@ test('a stop waits for the bytes of an HTTP answer that a thread still holds', a
   await server.member.stopped;
   expect((await buffer(socket)).length).toBeGreaterThan(tail.length);
 });
+
+/** A server whose HTTP passes through the tunnel from its one thread, and a put that does not. */
+async function startWithTunnel() {
+  const { server, port, metrics } = await start({
+    'listen-client-urls': `${HTTP},${HTTPS}`,
+    'cert-file': save(own.cert),
+    'key-file': save(own.key),
+  });
+  const gauges = async () => {
+    const text = await metrics();
+    const gauge = (name: string) => Number(new RegExp(`^${name}\\S* (\\d+)$`, 'm').exec(text)?.[1]);
+    return {
+      tunnels: gauge('quorate_transport_thread_connections'),
+      watches: gauge('etcd_debugging_mvcc_watcher_total'),
+    };
+  };
+  const put = (value: string) => call(port, 'kv/put', { key: 'aw==', value });
+  return { secure: server.addresses[1]!, gauges, put };
+}
+
+interface GatewayStream {
+  send(text: string): void;
+  readonly answers: Readable;
+  close(): void;
+}
+
+function linesOf(request: Writable, response: Promise<Readable>, close: () => void): GatewayStream {
+  const answers = new PassThrough({ objectMode: true });
+  void response.then((input) => {
+    createInterface({ input })
+      .on('line', (line) => answers.write(line))
+      .on('error', () => {});
+  });
+  return { send: (text) => void request.write(text), answers, close };
+}
+
+const WATCH_STREAMS: Record<string, (address: string) => Promise<GatewayStream>> = {
+  async 'a WebSocket'(address) {
+    const socket = new WebSocket(`wss://${address}/v3/watch`, { ca: ca.cert });
+    await once(socket, 'open');
+    const answers = createWebSocketStream(socket, { readableObjectMode: true });
+    return { send: (text) => socket.send(text), answers, close: () => socket.terminate() };
+  },
+  async 'HTTP/1.1'(address) {
+    const request = httpsRequest(`https://${address}/v3/watch`, {
+      method: 'POST',
+      ca: ca.cert,
+      agent: false,
+    });
+    const response = once(request, 'response').then(([incoming]) => incoming);
+    return linesOf(request, response, () => request.destroy());
+  },
+  async 'HTTP/2'(address) {
+    const session = connectHttp2(`https://${address}`, { ca: ca.cert });
+    const stream = session.request({ ':method': 'POST', ':path': '/v3/watch' });
+    return linesOf(stream, Promise.resolve(stream), () => session.destroy());
+  },
+};
+
+test.each(Object.entries(WATCH_STREAMS))(
+  'a watch over %s and TLS passes through a thread',
+  async (_, open) => {
+    const { secure, gauges, put } = await startWithTunnel();
+    const { send, answers, close } = await open(secure);
+    const iterator = answers[Symbol.asyncIterator]();
+    const next = async () => JSON.parse((await iterator.next()).value).result;
+    send('{"create_request":{"key":"aw=="}}');
+    expect(await next()).toMatchObject({ created: true });
+    // This request and the events are each larger than the tunnel's window.
+    const large = 'A'.repeat(1_000_000);
+    send(JSON.stringify({ create_request: { key: large } }));
+    expect(await next()).toMatchObject({ created: true, watch_id: '1' });
+    for (const value of [`BBBB${large}`, `CCCC${large}`]) {
+      await put(value);
+      expect((await next()).events[0].kv.value === value).toBe(true);
+    }
+    expect(await gauges()).toEqual({ tunnels: 1, watches: 2 });
+    close();
+    await expect.poll(gauges).toEqual({ tunnels: 0, watches: 0 });
+  },
+);
 
 test('a thread that dies ends the member', async () => {
   const { server, workers } = await start();
