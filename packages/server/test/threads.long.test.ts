@@ -5,15 +5,18 @@ import { once } from 'node:events';
 import { readSync } from 'node:fs';
 import { connect as connectHttp2 } from 'node:http2';
 import { request as httpsRequest } from 'node:https';
+import { Session } from 'node:inspector';
 import { connect as connectTcp, type Socket } from 'node:net';
 import { createInterface } from 'node:readline';
 import { type Duplex, PassThrough, type Readable, type Writable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
-import type { Worker } from 'node:worker_threads';
+import { BroadcastChannel, type Worker } from 'node:worker_threads';
 import { connect } from '@quorate/client';
 import { findProgram, startQuorate, type TestCertificate } from '@quorate/testing';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { createWebSocketStream, WebSocket } from 'ws';
+import { MAX_UNANSWERED_BEATS, Pulse } from '../src/threads/pulse.ts';
+import { SpareWorkers } from '../src/threads/spare-workers.ts';
 import { CROWD } from '../src/threads/thread-load.ts';
 import { ask, call, portOf } from './support/http-server.ts';
 import {
@@ -267,6 +270,81 @@ test('a thread that dies ends the member', async () => {
   const { server, workers } = await start();
   await workers[0]!.terminate();
   expect((await server.stopped)?.message).toContain('a connection thread failed');
+});
+
+/** Call it before `start`. The pulse then beats only when the test says so. */
+function takeOverPulse() {
+  const beat = Pulse.prototype.start;
+  const starts = vi.spyOn(Pulse.prototype, 'start').mockImplementation(() => {});
+  const followers = vi.spyOn(Pulse.prototype, 'addFollower');
+  onTestFinished(() => void vi.restoreAllMocks());
+  return {
+    beat(count: number): void {
+      const noTimers = { setTimer: () => ({ cancel() {} }) };
+      for (let index = 0; index < count; index++) beat.call(starts.mock.contexts[0], noTimers);
+    },
+    isAnswered: () => followers.mock.results[0]!.value.unanswered[0] === 0,
+  };
+}
+
+/** Sends a thread into an endless loop. Resolves once it is in there. */
+async function hang({ threadId }: Worker): Promise<void> {
+  const session = new Session();
+  session.connect();
+  onTestFinished(() => session.disconnect());
+  const { promise: looping, resolve } = Promise.withResolvers<unknown>();
+  const signal = new BroadcastChannel('hang');
+  signal.onmessage = resolve;
+  const expression = `new BroadcastChannel('hang').postMessage(0); for (;;);`;
+  const message = JSON.stringify({ id: 1, method: 'Runtime.evaluate', params: { expression } });
+  session.on('NodeWorker.attachedToWorker', ({ params: { sessionId, workerInfo } }) => {
+    if (workerInfo.title.startsWith(`[worker ${threadId}]`))
+      session.post('NodeWorker.sendMessageToWorker', { sessionId, message });
+  });
+  session.post('NodeWorker.enable', { waitForDebuggerOnStart: false });
+  await looping;
+  signal.close();
+}
+
+test('a thread that hangs ends the member, even if it cannot be terminated', async () => {
+  const pulse = takeOverPulse();
+  const { server, workers, lines } = await start();
+  const worker = workers[0]!;
+  for (let round = 0; round < 2; round++) {
+    pulse.beat(MAX_UNANSWERED_BEATS);
+    await expect.poll(pulse.isAnswered).toBe(true);
+  }
+  expect(server.member.ended).toBe(false);
+
+  await hang(worker);
+  const terminate = vi.spyOn(worker, 'terminate').mockReturnValue(new Promise(() => {}));
+  onTestFinished(async () => {
+    terminate.mockRestore();
+    await worker.terminate();
+  });
+  pulse.beat(MAX_UNANSWERED_BEATS + 1);
+  expect(server.member.ended).toBe(true);
+  expect(terminate).toHaveBeenCalled();
+  const error = await server.stopped;
+  expect(error?.message).toBe('a connection thread failed: it hangs');
+  expect(lines).toContainEqual(expect.objectContaining({ fields: expect.objectContaining({ error }) }));
+});
+
+test('a thread that hangs while it starts on demand leaves the connections to the main thread', async () => {
+  vi.stubEnv('QUORATE_TEST_THREADS', undefined);
+  const pulse = takeOverPulse();
+  const { server, port, workers } = await start({ 'transport-threads': '-1' });
+  await openConnections(port, 1);
+  // It never learns what to serve.
+  const { take } = SpareWorkers.prototype;
+  vi.spyOn(SpareWorkers.prototype, 'take').mockImplementation(function (this: SpareWorkers) {
+    return Object.assign(take.call(this), { postMessage() {} });
+  });
+  const waiting = openConnections(port, 1);
+  await vi.waitUntil(() => workers.length === 1, { timeout: 60_000 });
+  pulse.beat(MAX_UNANSWERED_BEATS + 1);
+  await waiting;
+  expect(server.member.ended).toBe(false);
 });
 
 /** Sends an empty SETTINGS frame, and tells whether anything has arrived after blocking for a second. */

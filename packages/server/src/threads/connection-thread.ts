@@ -5,6 +5,7 @@ import { Channel, Dispatcher, type DispatcherOptions, InputBudget } from '@quora
 import type { Member } from '../member/member.ts';
 import type { Security } from '../tls/listen.ts';
 import type { Command, FromThread, Sample, ThreadData, ToThread } from './protocol.ts';
+import type { Pulse } from './pulse.ts';
 import { ThreadLoad } from './thread-load.ts';
 
 /** How long a thread that does not respond may delay a scrape or a shutdown. So may a slow HTTP client. */
@@ -28,18 +29,28 @@ export class ConnectionThread {
   readonly #load = new ThreadLoad();
   #nextCommandId = 0;
   #isTerminating = false;
-  #hasExited = false;
+  /** It has exited, or was given up because it hangs. */
+  #isGone = false;
 
-  /** If the thread dies after it has started, the member ends. @param worker has had no message yet */
+  /**
+   * If the thread dies or hangs after it has started, the member ends.
+   * @param worker has had no message yet
+   */
   constructor(
     worker: Worker,
     member: Member,
-    data: Omit<ThreadData, 'connections'>,
+    pulse: Pulse,
+    data: Omit<ThreadData, 'connections' | 'pulse'>,
     dispatch: Omit<DispatcherOptions, 'channel'>,
   ) {
     this.#member = member;
     this.#worker = worker;
-    worker.postMessage({ ...data, connections: this.#connections } satisfies ThreadData);
+    const words = pulse.addFollower(() => {
+      // Its exit is not awaited: a thread that hangs in native code cannot be terminated.
+      void worker.terminate();
+      onGone('it hangs');
+    });
+    worker.postMessage({ ...data, connections: this.#connections, pulse: words } satisfies ThreadData);
     this.#channel = new Channel(
       this.#worker,
       (callback) => member.turnEnd.afterPoll(callback),
@@ -51,22 +62,24 @@ export class ConnectionThread {
     const { promise, resolve } = Promise.withResolvers<Error | null>();
     this.started = promise;
     let hasStarted = false;
-    let cause: unknown = 'it exited';
+    let failure: unknown = 'it exited';
     this.#worker.once('message', () => {
       hasStarted = true;
       resolve(null);
     });
     this.#worker.on('error', (error) => {
-      cause = error;
+      failure = error;
     });
-    this.#worker.on('exit', () => {
-      this.#hasExited = true;
+    const onGone = (cause: unknown): void => {
+      if (this.#isGone) return;
+      this.#isGone = true;
       const error = new Error(`a connection thread failed: ${cause}`, { cause });
       if (hasStarted && !this.#isTerminating) member.abort(error);
       resolve(error);
       dispatcher.close();
       for (const done of this.#commands.values()) done();
-    });
+    };
+    this.#worker.on('exit', () => onGone(failure));
     // Any answer shows that it has started.
     void this.#run({ kind: 'flush' }, PATIENCE_MS);
   }
@@ -136,12 +149,12 @@ export class ConnectionThread {
   async terminate(): Promise<void> {
     this.#isTerminating = true;
     await this.#run({ kind: 'flush' }, PATIENCE_MS);
-    await this.#worker.terminate();
+    if (!this.#isGone) await this.#worker.terminate();
   }
 
   /** Resolves when the command is done, the time is up, or the thread is gone. */
   async #run(command: Command, timeoutMs: number): Promise<void> {
-    if (this.#hasExited) return;
+    if (this.#isGone) return;
     const id = this.#nextCommandId++;
     const { promise, resolve } = Promise.withResolvers<void>();
     const timer = this.#member.env.setTimer(timeoutMs, resolve);

@@ -35,7 +35,7 @@ function serve(data: ThreadData): void {
     log: (level, text, fields) => channel.post({ kind: 'log', line: [level, text, fields] }),
   });
   const channel: Channel<FromThread, ToThread> = new Channel(parentPort!, env.afterPoll);
-  followPulse(data.beats, env);
+  followPulse(data.pulse, env);
 
   const refusals = new RefusalMetrics(env);
   const onRefusal = (refusal: Refusal): void => refusals.add(refusal);

@@ -8,6 +8,7 @@ import type { HistogramSnapshot } from '../http/metrics/histogram.ts';
 import type { Labels } from '../http/metrics/source.ts';
 import type { CredentialsCopy } from '../tls/credentials.ts';
 import type { Security } from '../tls/listen.ts';
+import type { PulseWords } from './pulse.ts';
 
 /** A thread's first message. */
 export interface ThreadData {
@@ -23,8 +24,7 @@ export interface ThreadData {
   readonly backlog: SharedArrayBuffer;
   readonly sharedGauges: SharedArrayBuffer;
   readonly permitBoard: SharedArrayBuffer;
-  /** See `Pulse`. */
-  readonly beats: Int32Array;
+  readonly pulse: PulseWords;
   /** One word: the connections that this thread was given and has not closed. */
   readonly connections: Int32Array;
 }

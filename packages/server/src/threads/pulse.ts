@@ -1,25 +1,51 @@
 /**
- * Halts the connection threads while the main thread hangs, as it does on a disk that never answers.
+ * Lets the main thread and the connection threads notice that the other side hangs.
  *
- * They would otherwise go on answering pings. Clients would then stay, and their watches be silent, instead
- * of moving to another member.
+ * The threads halt while the main thread hangs, as it does on a disk that never answers. They would otherwise
+ * go on answering pings. Clients would then stay, and their watches be silent, instead of moving to another
+ * member. A thread that hangs is reported.
+ *
+ * Both sides count beats instead of reading a clock, since a pause of the whole process is no hang.
  */
 import type { Env, Timer } from '../env.ts';
 
 const BEAT_MS = 1_000;
-/** Counted and not timed, since a pause of the whole process is no reason to halt. */
 const MAX_MISSED_BEATS = 3;
+/** Far more than a thread's longest turn or garbage collection, because a false alarm ends the member. */
+export const MAX_UNANSWERED_BEATS = 30;
+
+/** What the main thread and one connection thread share. Each is one word in shared memory. */
+export interface PulseWords {
+  /** Changes with each beat. */
+  readonly beats: Int32Array;
+  /** The beats since the connection thread has last reset it. */
+  readonly unanswered: Int32Array;
+}
+
+const newWord = (): Int32Array => new Int32Array(new SharedArrayBuffer(4));
 
 /** The main thread's end. */
 export class Pulse {
-  /** One word in shared memory, which changes with each beat. */
-  readonly beats = new Int32Array(new SharedArrayBuffer(4));
+  readonly #beats = newWord();
+  readonly #followers: { readonly unanswered: Int32Array; readonly onHang: () => void }[] = [];
   #timer: Timer | null = null;
 
   start(env: Pick<Env, 'setTimer'>): void {
-    Atomics.add(this.beats, 0, 1);
-    Atomics.notify(this.beats, 0);
+    Atomics.add(this.#beats, 0, 1);
+    Atomics.notify(this.#beats, 0);
     this.#timer = env.setTimer(BEAT_MS, () => this.start(env));
+    for (const { unanswered, onHang } of this.#followers)
+      if (Atomics.add(unanswered, 0, 1) === MAX_UNANSWERED_BEATS) onHang();
+  }
+
+  /**
+   * @param onHang called once the thread has stopped following, or if it never begins
+   * @returns what the thread must pass to `followPulse`
+   */
+  addFollower(onHang: () => void): PulseWords {
+    const unanswered = newWord();
+    this.#followers.push({ unanswered, onHang });
+    return { beats: this.#beats, unanswered };
   }
 
   /** Call it once the threads have ended. */
@@ -29,10 +55,11 @@ export class Pulse {
 }
 
 /** A connection thread's end. After some missed beats, it blocks the thread until the next one. */
-export function followPulse(beats: Int32Array, env: Pick<Env, 'setTimer'>): void {
+export function followPulse({ beats, unanswered }: PulseWords, env: Pick<Env, 'setTimer'>): void {
   let seen = 0;
   let missed = 0;
   function check(): void {
+    Atomics.store(unanswered, 0, 0);
     const latest = Atomics.load(beats, 0);
     missed = latest === seen ? missed + 1 : 0;
     seen = latest;

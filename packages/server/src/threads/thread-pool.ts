@@ -200,6 +200,7 @@ export class ThreadPool implements ConnectionTaker, MetricsSource {
     const thread = new ConnectionThread(
       workers.take(),
       member,
+      this.#pulse,
       {
         clusterId: member.clusterId,
         memberId: member.memberId,
@@ -213,7 +214,6 @@ export class ThreadPool implements ConnectionTaker, MetricsSource {
         backlog: this.#backlog.memory,
         sharedGauges: this.sharedGauges,
         permitBoard: this.#permitBoard.memory,
-        beats: this.#pulse.beats,
       },
       { handlers: this.#handlers, backlog: this.#backlog, env: member.env, observer: requests },
     );

@@ -1,0 +1,38 @@
+import { SimEnv } from '@quorate/testing';
+import { expect, test, vi } from 'vitest';
+import { followPulse, MAX_UNANSWERED_BEATS, Pulse } from './pulse.ts';
+
+/** Each thread has a clock of its own, so that one can stand still. */
+function twoThreads() {
+  const [main, thread] = [new SimEnv(), new SimEnv()];
+  const pulse = new Pulse();
+  const onHang = vi.fn();
+  pulse.start(main);
+  followPulse(pulse.addFollower(onHang), thread);
+  return { main, thread, onHang };
+}
+
+test('a thread that stops is reported, once', () => {
+  const { main, onHang } = twoThreads();
+  main.advance(10 * MAX_UNANSWERED_BEATS * 1_000);
+  expect(onHang).toHaveBeenCalledOnce();
+});
+
+test('a thread that is starved but gets a turn now and then is not', () => {
+  const { main, thread, onHang } = twoThreads();
+  for (let round = 0; round < 10; round++) {
+    main.advance(MAX_UNANSWERED_BEATS * 1_000);
+    thread.advance(1_000);
+  }
+  expect(onHang).not.toHaveBeenCalled();
+});
+
+test('a pause of the process or of the main thread counts as one beat, however long it is', () => {
+  const clock = new SimEnv();
+  const pulse = new Pulse();
+  const onHang = vi.fn();
+  pulse.addFollower(onHang);
+  pulse.start({ setTimer: (_delayMs, callback) => clock.setTimer(3_600_000, callback) });
+  clock.advance(3_600_000);
+  expect(onHang).not.toHaveBeenCalled();
+});
