@@ -38,7 +38,11 @@ vi.mock('node:os', async (original) => ({ ...(await original<object>()), availab
 
 async function start(flags: Flags = {}) {
   const workers: Worker[] = [];
-  const onWorker = (worker: Worker) => void (worker.threadName === 'quorate-clients' && workers.push(worker));
+  const onWorker = (worker: Worker): void => {
+    if (worker.threadName !== 'quorate-clients') return;
+    workers.push(worker);
+    pretendBusyShare(worker, 0);
+  };
   process.on('worker', onWorker);
   onTestFinished(() => void process.off('worker', onWorker));
   const served = await serve({
