@@ -107,3 +107,19 @@ test('one connection leaves half of the room to others', async () => {
   for (const peer of peers) await begin(peer, [1, 3, 5]);
   expect(await Promise.all(peers.map(started))).toEqual([[1, 3], [1], [1], []]);
 });
+
+test.each([WINDOW_BYTES, request.length])(
+  'a request of %i bytes leaves its window open, or nghttp2 would not send the empty frame that ends it',
+  async (bytes) => {
+    const peer = connect();
+    const whole = message(new Uint8Array(bytes - 5));
+    peer.send(Buffer.concat([frame(FrameType.HEADERS, 4, 1, block), data(1, whole.subarray(0, 500))]));
+    await peer.ping();
+    peer.send(data(1, whole.subarray(500)));
+    await peer.ping();
+    const granted = peer.frames
+      .filter(({ type, streamId }) => type === FrameType.WINDOW_UPDATE && streamId === 1)
+      .reduce((sum, { payload }) => sum + payload.readUInt32BE(0), WINDOW_BYTES);
+    expect(granted).toBe(bytes + 1);
+  },
+);

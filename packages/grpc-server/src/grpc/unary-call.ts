@@ -18,6 +18,11 @@ type Phase = 'receiving' | 'running' | 'abandoned' | 'answered';
 
 /** The parts of a shorter response are joined, so that it goes out in one frame. */
 const PARTS_FROM_BYTES = 8 * 1024;
+/**
+ * A proxy may end a request with an empty frame. That needs no window, but nghttp2 does not send it without
+ * one.
+ */
+const END_WINDOW_BYTES = 1;
 
 export class UnaryCallImpl extends Call implements UnaryCall, StreamConsumer {
   readonly #handler: UnaryHandler;
@@ -98,7 +103,7 @@ export class UnaryCallImpl extends Call implements UnaryCall, StreamConsumer {
     // A place in line costs half a window, so that nobody fills it with mere claims.
     if (isWaiting && (uploads.hasRoomFor(this.connection) || 2 * held >= limits.streamWindowBytes))
       uploads.add(this.#upload!);
-    else this.stream.replenishWindow(held, isWaiting ? 0 : needed);
+    else this.stream.replenishWindow(held, isWaiting ? 0 : needed + END_WINDOW_BYTES);
   }
 
   #beginUpload(reader: MessageReader): Upload {
@@ -108,7 +113,7 @@ export class UnaryCallImpl extends Call implements UnaryCall, StreamConsumer {
       bytes: reader.held + reader.needed,
       start: () => {
         reader.expectedBytes = Number.POSITIVE_INFINITY;
-        this.stream.replenishWindow(reader.held, reader.needed);
+        this.stream.replenishWindow(reader.held, reader.needed + END_WINDOW_BYTES);
       },
     };
   }
