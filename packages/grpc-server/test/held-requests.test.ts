@@ -104,6 +104,32 @@ describe('the body of an HTTP exchange', () => {
     expect(heldBytes()).toBe(0);
   });
 
+  test('may come to its end after an early answer, for which HAProxy waits', async () => {
+    let answer = (): void => {};
+    const http = nodeHttpHandOver(
+      createServer((_, response) => {
+        answer = () => response.end();
+      }),
+    );
+    start({ streamWindowBytes: 1_000 }, { minTimeMs: 0 }, { http });
+    const peer = attacker();
+    const grants = () =>
+      peer.frames.filter(({ type, streamId }) => type === FrameType.WINDOW_UPDATE && streamId === 1).length;
+    peer.send(Buffer.concat([headers(1, httpFields()), data(1, Buffer.alloc(1_000))]));
+    await peer.ping();
+    answer();
+    await peer.answered(1);
+    await peer.ping();
+    expect(grants()).toBe(1);
+    peer.send(data(1, Buffer.alloc(1_000)));
+    await peer.ping();
+    expect(grants()).toBe(2);
+    peer.send(data(1, Buffer.alloc(1_000), true));
+    await peer.ping();
+    expect(peer.resetCode(1)).toBeUndefined();
+    expect(server.stats()).toMatchObject({ streams: 0, heldRequestBytes: 0 });
+  });
+
   test('needs no room if it is small, or read as it comes', async () => {
     const peer = serve(
       (request, response) => request.on('data', () => {}).on('end', () => response.end()),

@@ -66,7 +66,10 @@ export class Http2Exchange implements HttpExchange, StreamConsumer {
   onMessageTimeout(): void {}
 
   onData(bytes: Buffer, start: number, end: number, endStream: boolean): void {
-    if (this.#ended) return;
+    if (this.#ended) {
+      this.#discardBody();
+      return;
+    }
     if (end > start) this.#deliver(bytes.subarray(start, end));
     if (endStream) this.#listener?.onBodyEnd();
   }
@@ -117,6 +120,12 @@ export class Http2Exchange implements HttpExchange, StreamConsumer {
     if (this.#ended) return;
     this.#markEnded();
     this.#stream.finish('data');
+    this.#discardBody();
+  }
+
+  /** Lets the rest of an unwanted body come. HAProxy would otherwise hold up requests until the reset. */
+  #discardBody(): void {
+    this.#stream.replenishWindow(0, 0);
   }
 
   abort(): void {

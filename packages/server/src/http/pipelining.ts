@@ -12,9 +12,12 @@ import type { Env, Timer } from '../env.ts';
 const MAX_PIPELINED_REQUESTS = 2_048;
 /** Added to a request's timeout, so that only watches, locks and the like take as long. */
 const UNREAD_GRACE_MS = 3_000;
+/** The rest of an unwanted body is awaited until nothing has come in a period of this length. */
+const BODY_SILENCE_MS = 2_000;
 const PROBE_PATH = /^\/(health|livez|readyz|metrics)\b/;
 /** A property of the socket. As values of a `WeakMap`, closed connections would outlive every scavenge. */
 const PIPELINE = Symbol('pipeline');
+type PipelinedSocket = Socket & { [PIPELINE]?: Pipeline };
 
 /** The response that is being written to `socket`, if any. Node has no public way to ask. */
 export function currentResponse(socket: Socket): ServerResponse | null {
@@ -43,13 +46,27 @@ export function serveInTurn(response: ServerResponse, env: Env, serve: () => voi
   );
 }
 
+/**
+ * Sends the rest of a response now, but over HTTP/1.x ends it only after the request. Closing a socket with
+ * unread bytes resets it, and a proxy that is still sending then loses the answer.
+ */
+export function endAfterRequest(response: ServerResponse, body: string | Buffer): void {
+  const pipeline = (response.req.socket as PipelinedSocket)[PIPELINE];
+  if (pipeline === undefined) response.end(body);
+  else {
+    response.write(body);
+    pipeline.discardBody(response);
+  }
+}
+
 export function limitPipelining(server: Server, env: Env, requestTimeoutMs: number): void {
   // Otherwise Node ends every socket at a half-close. With this, it does so after the last response.
   Object.assign(server, { httpAllowHalfOpen: true });
-  server.on('request', ({ socket }, response) => {
+  // Before the routes, which may answer at once.
+  server.prependListener('request', ({ socket }, response) => {
     // The transport limits HTTP/2 streams. `httpVersion` cannot identify them, since the client chooses it.
     if (!(response instanceof ServerResponse)) return;
-    const owner: Socket & { [PIPELINE]?: Pipeline } = socket;
+    const owner: PipelinedSocket = socket;
     owner[PIPELINE] ??= new Pipeline(socket, env, requestTimeoutMs + UNREAD_GRACE_MS);
     owner[PIPELINE].add(response);
   });
@@ -84,6 +101,22 @@ class Pipeline {
     });
     if (this.#open.length > MAX_PIPELINED_REQUESTS) this.#socket.destroy();
     else if (this.#timer === null) this.#restartTimer();
+  }
+
+  /** Ends `response` when its request has ended or stalled. */
+  discardBody(response: ServerResponse): void {
+    let isArriving = false;
+    const check = (): void => {
+      if (isArriving) timer = this.#env.setTimer(BODY_SILENCE_MS, check);
+      else response.end();
+      isArriving = false;
+    };
+    let timer = this.#env.setTimer(BODY_SILENCE_MS, check);
+    response.once('close', () => timer.cancel());
+    response.req.on('data', () => {
+      isArriving = true;
+    });
+    response.req.once('end', () => response.end()).resume();
   }
 
   #restartTimer(): void {

@@ -74,6 +74,24 @@ describe.each(['0', '2'])('with %s connection threads', (threads) => {
     expect(socket.received.match(/HTTP\/1\.1 \d+/g)).toEqual(['HTTP/1.1 200']);
   });
 
+  test('an answer that comes before the body has ended is not followed by a reset', async () => {
+    // More than the kernel buffers, so that the write ends only if the server reads.
+    const body = Buffer.alloc(24 * 1024 * 1024);
+    const client = send(
+      `POST /nowhere HTTP/1.1\r\nHost: localhost\r\nContent-Length: ${body.length}\r\n\r\n`,
+    );
+    expect(await new Promise((resolve) => client.socket.write(body, resolve))).toBeFalsy();
+    await client.until(({ closed }) => closed);
+    expect(client.socket.errored).toBeNull();
+    expect(client.received).toMatch(/^HTTP\/1\.1 404 .*page not found\n$/s);
+  });
+
+  test('nor does its connection stay if the body never comes', async () => {
+    const client = send('POST /nowhere HTTP/1.1\r\nHost: localhost\r\nContent-Length: 10\r\n\r\n');
+    await client.until(({ closed }) => closed);
+    expect(client.received).toContain('page not found');
+  });
+
   test('a target may be a whole URL', async () => {
     expect(
       await answers(send(post('http://localhost/v3beta/kv/put', { key: b64('whole') })), 1),

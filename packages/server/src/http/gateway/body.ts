@@ -14,8 +14,8 @@ const LONG_WAIT_MS = 1_000;
 /** Its close is queued behind the body, and is given this long to show once that has been read. */
 const CLOSE_NOTICE_MS = 100;
 
-/** How much of an oversized body is discarded so that its sender can still read the error. */
-const MAX_DROPPED_BYTES = 32 * 1024 * 1024;
+/** How much of an unwanted body is discarded so that its sender can still read the error. */
+export const MAX_DROPPED_BYTES = 32 * 1024 * 1024;
 
 /** Fragments of an object are joined at this count, because each has a fixed memory overhead. */
 const MAX_PARTS = 1_024;

@@ -29,8 +29,9 @@ import { ChunkQueue } from '../chunk-queue.ts';
 import { decodeJson, type Fields } from '../json/decode.ts';
 import { encodingOf, jsonChunks, jsonText } from '../json/encode.ts';
 import { JsonError } from '../json/syntax.ts';
+import { endAfterRequest } from '../pipelining.ts';
 import type { WorkScheduler } from '../work-scheduler.ts';
-import { type BodyProblem, ByteBudget, readBody } from './body.ts';
+import { type BodyProblem, ByteBudget, MAX_DROPPED_BYTES, readBody } from './body.ts';
 import type { CallOptions } from './call.ts';
 import { type BufferedResponse, ResponseMemoryLimiter } from './memory-limiter.ts';
 import { HeaderError } from './metadata.ts';
@@ -408,7 +409,10 @@ export function send(
   if (response.headersSent || response.destroyed) return;
   closeUnlessRead(response);
   response.writeHead(code, { ...fields, 'Content-Length': Buffer.byteLength(body) });
-  response.end(body);
+  const { complete, headers } = response.req;
+  const declaredBytes = complete ? 0 : Number(headers['content-length'] ?? 0);
+  if (declaredBytes === 0 || declaredBytes > MAX_DROPPED_BYTES) response.end(body);
+  else endAfterRequest(response, body);
 }
 
 /** Sends a large body no faster than the client reads it. Its `bytes` count in `limiter` until then. */
