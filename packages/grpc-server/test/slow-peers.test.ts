@@ -3,6 +3,7 @@ import { Duplex } from 'node:stream';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { Connection } from '../src/http2/connection.ts';
 import { ErrorCode, FrameType } from '../src/http2/frame.ts';
+import type { Limits } from '../src/index.ts';
 import {
   advance,
   attacker,
@@ -179,7 +180,64 @@ test('they are not held for ever', async () => {
   peer.end();
 });
 
-test('express calls pass them, until their own answers pile up', async () => {
+/** A peer with shut windows and an unread answer on stream 1, for which the call on stream 3 waits. */
+async function withWaitingCall(limits: Partial<Limits> = {}): Promise<RawPeer> {
+  start({ connectionQueueBytes: 1_000, ...limits }, { minTimeMs: 0 });
+  const peer = attacker();
+  peer.send(settings(setting(4, 0)));
+  for (const id of [1, 3]) peer.send(call(id, '/test.Test/Big', '2000'));
+  await peer.ping();
+  return peer;
+}
+
+/** Lets a tick pass, and acknowledges the PING that it brings, after the frames in `before`. */
+async function answerPing(peer: RawPeer, ...before: Buffer[]): Promise<void> {
+  const seen = peer.frames.length;
+  advance(1_000);
+  await peer.ping();
+  const pings = peer.frames.slice(seen).filter(({ type, flags }) => type === FrameType.PING && flags === 0);
+  peer.send(Buffer.concat([...before, ...pings.map(({ payload }) => frame(FrameType.PING, 1, 0, payload))]));
+  // The second lets the flush that follows the first go by.
+  await peer.ping();
+  await peer.ping();
+}
+
+const begun = (peer: RawPeer) =>
+  peer.frames
+    .filter(({ type, flags }) => type === FrameType.HEADERS && (flags & 1) === 0)
+    .map(({ streamId }) => streamId);
+
+test("an answer that a proxy's client does not read holds up no other call for long", async () => {
+  const peer = await withWaitingCall();
+  expect(begun(peer)).toEqual([1]);
+  await answerPing(peer);
+  expect(begun(peer)).toEqual([1, 3]);
+  // Whether such an answer is read after all or cancelled, it leaves no room behind.
+  await answerPing(peer);
+  peer.send(frame(FrameType.WINDOW_UPDATE, 0, 1, uint32(3_000)));
+  expect((await peer.answered(1)).body).toHaveLength(2_005);
+  peer.send(frame(FrameType.RST_STREAM, 0, 3, uint32(ErrorCode.CANCEL)));
+  for (const id of [5, 7]) peer.send(call(id, '/test.Test/Big', '2000'));
+  await peer.ping();
+  expect(begun(peer)).toEqual([1, 3, 5]);
+  peer.end();
+});
+
+test('it still does if its window was only on the way', async () => {
+  const peer = await withWaitingCall();
+  await answerPing(peer, frame(FrameType.WINDOW_UPDATE, 0, 1, uint32(10)));
+  expect(begun(peer)).toEqual([1]);
+  peer.end();
+});
+
+test('and while the server is short of memory', async () => {
+  const peer = await withWaitingCall({ serverQueueBytes: 2_000 });
+  await answerPing(peer);
+  expect(begun(peer)).toEqual([1]);
+  peer.end();
+});
+
+test('express calls pass such requests, until their own answers pile up', async () => {
   start({ connectionQueueBytes: 8_000 }, {}, { isExpress: (_path, request) => request.length !== 4 });
   const peer = attacker();
   const ask = (id: number, bytes: number) => peer.send(call(id, '/test.Test/Big', `${bytes}`));

@@ -88,6 +88,12 @@ const MIN_GAIN_BYTES = 256 * 1024;
 /** Payload of our keepalive PING, and of the one that follows a first GOAWAY. */
 const KEEPALIVE_PING = Buffer.from('quorate?', 'latin1');
 const DRAIN_PING = Buffer.from('going...', 'latin1');
+/**
+ * Asks a peer with a full lane whether it still reads. The answer follows the window updates that are due.
+ */
+const READING_PING = Buffer.from('reading?', 'latin1');
+/** A window that has been shut for less may be about to open, whatever that answer says. */
+const MIN_SHUT_MS = 100;
 
 export class Connection implements ReceiverHost, StreamHost {
   readonly host: ConnectionHost;
@@ -131,6 +137,8 @@ export class Connection implements ReceiverHost, StreamHost {
   #ageExceededMs = 0;
   #endingSinceMs = 0;
   #idleSinceMs: number;
+  /** When the unanswered `READING_PING` was sent; 0 if there is none. */
+  #readingPingMs = 0;
 
   /** @param ageFactor jitter in [0.9, 1.1), so that connections opened together do not expire together */
   constructor(host: ConnectionHost, wire: Wire, peer: PeerInfo, ageFactor: number) {
@@ -288,6 +296,22 @@ export class Connection implements ReceiverHost, StreamHost {
     }
     this.#tickAge(nowMs);
     this.#advanceLanes();
+    this.#askIfReading();
+  }
+
+  #askIfReading(): void {
+    if (this.#readingPingMs > 0 || this.isClosing || !(this.lane.isFull || this.expressLane.isFull)) return;
+    this.#readingPingMs = this.nowMs;
+    this.#sendPing(READING_PING);
+  }
+
+  /** The peer has read all that we sent, so a window that is still shut waits for a client behind it. */
+  #setStalledAside(): void {
+    if (this.#readingPingMs === 0) return;
+    const sinceMs = this.#readingPingMs - MIN_SHUT_MS;
+    this.#readingPingMs = 0;
+    for (const stream of this.streams.values()) this.sender.setAsideIfStalled(stream, sinceMs);
+    this.#wantFlush();
   }
 
   #tickAge(nowMs: number): void {
@@ -577,6 +601,7 @@ export class Connection implements ReceiverHost, StreamHost {
   receivedPing(opaque: Uint8Array, isAck: boolean): void {
     if (isAck) {
       if (this.#phase === 'draining' && DRAIN_PING.equals(opaque)) this.#finishDrain();
+      else if (READING_PING.equals(opaque)) this.#setStalledAside();
       return;
     }
     this.host.counters.pingsReceivedTotal++;

@@ -156,6 +156,14 @@ export class SendQueue implements StreamSender {
     if (stream.queuedBytes > 0 && stream.sendWindow.available > 0) this.#ready.add(stream);
   }
 
+  /** Sets a finished response aside (see `call-lane.ts`), if its own window has been shut since `sinceMs`. */
+  setAsideIfStalled(stream: Stream, sinceMs: number): void {
+    if (stream.isAside || stream.sendEnd === 'none' || stream.sendWindow.available > 0) return;
+    if (stream.stalledSinceMs === 0 || stream.stalledSinceMs > sinceMs) return;
+    stream.isAside = true;
+    stream.lane.asideBytes += stream.queuedBytes;
+  }
+
   /** Discards the queued data of a closed stream. */
   drop(stream: Stream): void {
     this.#uncount(stream, stream.queuedBytes);
@@ -314,6 +322,7 @@ export class SendQueue implements StreamSender {
 
   #uncount(stream: Stream, bytes: number): void {
     if (stream.sendEnd !== 'none') stream.lane.unreadBytes -= bytes;
+    if (stream.isAside) stream.lane.asideBytes -= bytes;
     this.queuedBytes -= bytes;
     this.#counters.queuedResponseBytes -= bytes;
   }

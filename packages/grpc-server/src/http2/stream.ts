@@ -107,6 +107,8 @@ export class Stream {
   /** To be called once the whole queue has been written. */
   onSent: (() => void) | undefined;
   sendEnd: SendEnd = 'none';
+  /** Its queued bytes count in its lane's `asideBytes`. */
+  isAside = false;
   wantsDrain = false;
   isReady = false;
   nextReady: Stream | undefined;
