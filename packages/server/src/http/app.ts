@@ -17,6 +17,7 @@ import type { V2Api } from '../v2/api.ts';
 import { Access, type AccessRules, hostRefusal } from './access.ts';
 import { cleanPath, normalizeUrl, redirectPage } from './clean-path.ts';
 import { onClientError } from './client-error.ts';
+import { isRefusedUnread } from './gateway/body.ts';
 import { Gateway, type GatewayOptions, send } from './gateway/gateway.ts';
 import { ResponseMemoryLimiter } from './gateway/memory-limiter.ts';
 import { PREFIX } from './gateway/routes.ts';
@@ -105,9 +106,8 @@ export async function createHttpApp(options: HttpAppOptions): Promise<HttpApp> {
     else socket.destroy();
   });
   server.on('checkContinue', (request: IncomingMessage, response: ServerResponse) => {
-    // Do not invite a body that would be refused.
-    if (Number(request.headers['content-length'] ?? 0) <= routes.maxBodyBytes(request))
-      response.writeContinue();
+    // Even a body that will be discarded is invited: Java 17's client hangs on an error in place of that.
+    if (!isRefusedUnread(request, routes.maxBodyBytes(request))) response.writeContinue();
     server.emit('request', request, response);
   });
   let openCount = 0;

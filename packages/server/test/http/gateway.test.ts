@@ -166,6 +166,18 @@ describe('calls', () => {
     expect(await askHttp2(port, '/v3/kv/put', value(20 * limit))).toEqual(refusal);
   });
 
+  test('a body that is too large is still invited, as Java waits for that', async () => {
+    const body = ' '.repeat(2_000_000);
+    const raw = new RawSocket(port).send(
+      `POST /v3/kv/put HTTP/1.1\r\nHost: localhost\r\nExpect: 100-continue\r\nContent-Length: ${body.length}\r\n\r\n`,
+    );
+    await raw.until(({ received }) => received.includes('\r\n\r\n'));
+    expect(raw.received).toBe('HTTP/1.1 100 Continue\r\n\r\n');
+    await raw.send(body).until(({ received }) => received.includes('request body is too large'));
+    expect(raw.received).toContain('HTTP/1.1 429');
+    raw.end();
+  });
+
   test('large values come back alone and in a sorted list', async () => {
     const kvs = ['large/2', 'large/1'].map((key) => ({ key: b64(key), value: b64(key.repeat(10_000)) }));
     const post = async (method: string, request: object) =>

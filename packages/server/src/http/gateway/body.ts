@@ -84,6 +84,11 @@ export class BodyBuffer {
   }
 }
 
+/** Whether the announced body is so far above `maxBytes` that it is not even discarded. */
+export function isRefusedUnread({ headers }: IncomingMessage, maxBytes: number): boolean {
+  return Number(headers['content-length'] ?? 0) > maxBytes + MAX_DROPPED_BYTES;
+}
+
 /** Reads a whole body as text and calls `done` exactly once. */
 export function readBody(
   request: IncomingMessage,
@@ -93,8 +98,7 @@ export function readBody(
   done: (problem: BodyProblem | null, text: string) => void,
 ): void {
   const declared = Number(request.headers['content-length'] ?? 0);
-  const expectsContinue = request.headers.expect !== undefined;
-  if (declared > (expectsContinue ? maxBytes : maxBytes + MAX_DROPPED_BYTES)) {
+  if (isRefusedUnread(request, maxBytes)) {
     done('too-large', '');
     return;
   }
