@@ -8,7 +8,7 @@ import protobuf from 'protobufjs';
 export interface FileDescriptor {
   readonly name: string;
   readonly dependencies: readonly string[];
-  /** Full names of messages, enums, services and methods that it defines. */
+  /** Full names of all that it defines, down to fields and the values of enums. */
   readonly symbols: readonly string[];
   readonly services: readonly string[];
   readonly bytes: Uint8Array;
@@ -59,7 +59,11 @@ function describeFile(
     symbols.push(fullName(item));
     if (item instanceof protobuf.Type) {
       for (const field of item.fieldsArray) uses(field.resolvedType);
+      symbols.push(...[...item.fieldsArray, ...item.oneofsArray].map(fullName));
       item.nestedArray.forEach(visit);
+    } else if (item instanceof protobuf.Enum) {
+      // Protobuf names the values like siblings of their enum.
+      symbols.push(...Object.keys(item.values).map((value) => `${fullName(item.parent!)}.${value}`));
     } else if (item instanceof protobuf.Service) {
       services.push(fullName(item));
       for (const method of item.methodsArray) {

@@ -25,7 +25,7 @@ export function fileDescriptor(name: string): Uint8Array | null {
   return bytesByName.get(name) ?? null;
 }
 
-/** The file that defines a message, enum, service or method; null when none does. */
+/** The file that defines a symbol, such as a service or a field; null when none does. */
 export function fileContaining(symbol: string): string | null {
   return bySymbol.get(symbol) ?? null;
 }

@@ -66,6 +66,13 @@ test('every call is found by its name, with files that need no others', () => {
   expect(fileDescriptor('nothing')).toBeNull();
 });
 
+test('fields, oneofs and the values of enums are found by their names', () => {
+  // The value of an enum is named like a sibling of that enum.
+  for (const symbol of ['RangeRequest.key', 'Compare.target_union', 'Compare.EQUAL', 'NOSPACE'])
+    expect(fileContaining(`etcdserverpb.${symbol}`), symbol).toBe('rpc.proto');
+  expect(fileContaining('etcdserverpb.RangeRequest.nothing')).toBeNull();
+});
+
 test('a descriptor is decoded once', () => {
   expect(fileWithDependencies('rpc.proto')[0]).toBe(fileDescriptor('rpc.proto'));
 });
