@@ -83,6 +83,13 @@ describe('GOAWAY', () => {
   });
 });
 
+test('a server that answers with HTTP/1.x is called so', () => {
+  const server = new FakeServer();
+  const { ends } = server.call(request);
+  server.say(Buffer.from('HTTP/1.1 400 Bad Request\r\n\r\n'));
+  expect(ends).toEqual([[Status.UNAVAILABLE, 'the peer does not speak HTTP/2']]);
+});
+
 describe('the end of a call', () => {
   test.each([
     [ErrorCode.NO_ERROR, Status.INTERNAL],

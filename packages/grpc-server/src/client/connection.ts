@@ -28,6 +28,7 @@ const MAX_HELD_BYTES = 64 * 1024 * 1024;
 /** Limit on PING and SETTINGS acknowledgements that the server has not read. */
 const MAX_UNREAD_ANSWER_BYTES = 64 * 1024;
 const ANSWER_BYTES = 17;
+const HTTP_1 = 'HTTP/1.';
 /** §5.1.1: stream ids have 31 bits and are never reused. */
 const MAX_STREAM_ID = 2 ** 31 - 1;
 
@@ -196,6 +197,11 @@ export class ClientConnection implements ClientCallHost, ClientReceiverHost {
 
   #receive(chunk: Buffer): void {
     if (this.closed) return;
+    // Otherwise its status line would pass for a frame that is too long.
+    if (this.#reader.frames === 0 && chunk.toString('latin1', 0, HTTP_1.length) === HTTP_1) {
+      this.destroy(new Error('the peer does not speak HTTP/2'));
+      return;
+    }
     this.#receiving = true;
     try {
       this.#reader.push(chunk);
