@@ -14,6 +14,8 @@ const MAX_PIPELINED_REQUESTS = 2_048;
 const UNREAD_GRACE_MS = 3_000;
 /** The rest of an unwanted body is awaited until nothing has come in a period of this length. */
 const BODY_SILENCE_MS = 2_000;
+/** And no longer than this, however it drips. */
+const DISCARD_TIMEOUT_MS = 30_000;
 const PROBE_PATH = /^\/(health|livez|readyz|metrics)\b/;
 /** A property of the socket. As values of a `WeakMap`, closed connections would outlive every scavenge. */
 const PIPELINE = Symbol('pipeline');
@@ -103,11 +105,12 @@ class Pipeline {
     else if (this.#timer === null) this.#restartTimer();
   }
 
-  /** Ends `response` when its request has ended or stalled. */
+  /** Ends `response` when its request has ended, stalls or takes too long. */
   discardBody(response: ServerResponse): void {
+    const untilMs = this.#env.monotonicMs() + DISCARD_TIMEOUT_MS;
     let isArriving = false;
     const check = (): void => {
-      if (isArriving) timer = this.#env.setTimer(BODY_SILENCE_MS, check);
+      if (isArriving && this.#env.monotonicMs() < untilMs) timer = this.#env.setTimer(BODY_SILENCE_MS, check);
       else response.end();
       isArriving = false;
     };
