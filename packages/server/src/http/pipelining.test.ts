@@ -32,3 +32,8 @@ test('an unwanted body that drips is not awaited for ever', async () => {
   }
   expect(seconds).toBe(30);
 });
+
+test('the answer to a HEAD does not wait for its body', async () => {
+  const { client } = await answerEarly('HEAD');
+  expect(String(await once(client, 'data'))).toMatch(/^HTTP\/1\.1 404 /);
+});

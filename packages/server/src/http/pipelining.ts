@@ -57,6 +57,8 @@ export function endAfterRequest(response: ServerResponse, body: string | Buffer)
   if (pipeline === undefined) response.end(body);
   else {
     response.write(body);
+    // Node ignores that write if the answer has no body, as that to a HEAD.
+    response.flushHeaders();
     pipeline.discardBody(response);
   }
 }
