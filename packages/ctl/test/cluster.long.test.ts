@@ -132,7 +132,7 @@ describe.each(kinds)('a cluster of three: %s', (kind) => {
     expect(await run()).toEqual({
       code: 1,
       stdout: '',
-      stderr: expect.stringContaining('is in contact with'),
+      stderr: expect.stringContaining('it may be alive'),
     });
   }, 60_000);
 

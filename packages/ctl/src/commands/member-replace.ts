@@ -162,7 +162,7 @@ async function refuseIfInContact(
   const isActive = new RegExp(`^etcd_network_active_peers\\{.*Remote="${hex(target.ID)}".*\\} [1-9]`, 'm');
   const witness = urls.find((_, index) => isActive.test(pages[index]!));
   if (witness !== undefined)
-    throw mayLive(target, `does not answer here, but ${witness} is in contact with it: it is not dead`);
+    throw mayLive(target, `does not answer here, but ${witness} is still connected to it: it may be alive`);
   // etcd has no series of active peers until one has connected, so another one tells that these are metrics.
   if (!pages.some((page) => /^etcd_server_has_leader /m.test(page)))
     throw mayLive(target, 'does not answer here, but no /metrics of the others tell whether they reach it');
