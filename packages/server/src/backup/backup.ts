@@ -290,6 +290,8 @@ export class Backup implements MetricsSource {
   async #findCut(stream: Stream, older: readonly Stretch[]): Promise<Snapshot | null> {
     const newestAgeMs = this.#member.env.monotonicMs() - this.#newestSinceMs;
     const isDamaged = (snapshot: Snapshot): boolean => this.#readBack.wasFoundDamaged(snapshot);
+    // Once is enough: a file that comes and goes must cost neither endless reads nor a snapshot each time.
+    let hasReconsidered = false;
     for (;;) {
       const snapshots = stream.snapshots.map((one) =>
         isDamaged(one) ? { ...one, hasAllParts: false } : one,
@@ -298,8 +300,9 @@ export class Backup implements MetricsSource {
       const keepsAll = kept === null || kept === stream.snapshots[0];
       if (keepsAll || (await this.#readBack.isSound(kept, stream.snapshots))) {
         // Last, so that an outage that has ended meanwhile costs no history.
-        if (!(await this.#readBack.reconsider(stream.snapshots))) return kept;
-      } else if (stream.snapshots.filter(isDamaged).length === 1) {
+        if (hasReconsidered || !(await this.#readBack.reconsider(stream.snapshots))) return kept;
+        hasReconsidered = true;
+      } else if (!hasReconsidered && stream.snapshots.filter(isDamaged).length === 1) {
         // Only a stream's first damaged snapshot brings the next forward, since a storage may damage them
         // all.
         this.#isReplacementDue = true;

@@ -283,6 +283,25 @@ describe('damage', () => {
     await eventually(async () => expect((await rig.stream()).snapshots[0]).toEqual(sound));
   });
 
+  test('a part that comes and goes does not keep retention reading it for ever', async () => {
+    const rig = await withSegments(1, {}, { retentionMs: DAY_MS });
+    await rig.nextSnapshot();
+    await rig.maintained();
+    const part = (await rig.stream()).snapshots[1]!.partPaths[0]!;
+    const read = rig.storage.get.bind(rig.storage);
+    let reads = 0;
+    vi.spyOn(rig.storage, 'get').mockImplementation(async (path) =>
+      path === part && ++reads % 2 === 1 ? null : read(path),
+    );
+    rig.timeMs++;
+    rig.skippedMs += DAY_MS;
+    await eventually(async () => expect((await rig.stream()).snapshots.at(-1)?.timeMs).toBe(rig.timeMs));
+    const { snapshots } = await rig.stream();
+    rig.timeMs++;
+    await rig.maintained();
+    expect((await rig.stream()).snapshots.at(-1)).toEqual(snapshots.at(-1));
+  });
+
   test('a storage that refuses to delete is not read again at each attempt', async () => {
     const rig = await withSegments(1, {}, { retentionMs: DAY_MS });
     await rig.nextSnapshot();
