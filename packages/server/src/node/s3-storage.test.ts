@@ -105,3 +105,37 @@ test.each([
   const put = (await servedBy(server)).put('file', new Uint8Array(bytes));
   expect(await put.then(() => 'stored', String)).toContain(outcome);
 });
+
+/** A storage whose server lists these pages of names in the stream `s`, whatever it is asked for. */
+function listing(...pages: string[][]): Promise<S3Storage> {
+  const server = createServer(({ url = '' }, response) => {
+    const at = Number(/continuation-token=(\d+)/.exec(url)?.[1] ?? 0);
+    // The client joins short pages, so each but the last is filled up with its first name.
+    const names = pages[at]!;
+    const filler = Array<string>(at + 1 < pages.length ? 1_000 - names.length : 0).fill(names[0]!);
+    const objects = [...filler, ...names].map(
+      (name) => `<Contents><Key>s/${name}</Key><Size>1</Size></Contents>`,
+    );
+    const next = `<IsTruncated>${at + 1 < pages.length}</IsTruncated><NextContinuationToken>${at + 1}</NextContinuationToken>`;
+    response.end(`<ListBucketResult>${objects.join('')}${next}</ListBucketResult>`);
+  });
+  return servedBy(server);
+}
+
+test.each([
+  [
+    'has an object once that the server repeats',
+    [
+      ['a', 'b'],
+      ['a', 'c'],
+    ],
+    'abc',
+  ],
+  ['looks past a later name in a page', [['a', 'x', 'b']], 'ab'],
+  ['looks past a later name at the end of a page', [['a', 'x'], ['b']], 'ab'],
+  ['is read to its end if it is not sorted', [['b', 'a'], ['x'], ['c']], 'abc'],
+  ['that is sorted so far ends at a page of later names', [['a', 'b'], ['x'], ['c']], 'ab'],
+])('a listing %s', async (_what, pages, names) => {
+  const files = await (await listing(...pages)).list('s', { from: 'a', to: 'm' });
+  expect(files.map(({ path }) => path).sort()).toEqual([...names].map((name) => `s/${name}`));
+});

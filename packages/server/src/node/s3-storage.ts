@@ -5,7 +5,7 @@ import { request as httpsRequest } from 'node:https';
 import { buffer } from 'node:stream/consumers';
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
 import { S3mini } from 's3mini';
-import { ALL_NAMES, type BackupStorage, type StoredFile } from '../backup/storage.ts';
+import { ALL_NAMES, type BackupStorage, isInRange, type StoredFile } from '../backup/storage.ts';
 import type { Environment } from '../config/environment.ts';
 import { ConfigError } from '../config/errors.ts';
 
@@ -85,19 +85,26 @@ export class S3Storage implements BackupStorage {
     const folder = this.#prefix + (stream ? `${stream}/` : '');
     // S3 starts after the name given, so give one that comes just before.
     const query = range.from === '' ? {} : { 'start-after': folder + range.from.slice(0, -1) };
-    const files: StoredFile[] = [];
+    // A server may repeat an object, and the second copy of a segment would be deleted as unused.
+    const files = new Map<string, StoredFile>();
+    let previous = '';
+    let isSorted = true;
     let token: string | undefined;
     do {
       const page = await this.#client.listObjectsPaged('/', folder, PAGE_OBJECTS, token, query);
       if (!page?.objects) throw new Error(`the bucket ${this.#bucket} does not exist`);
       for (const { Key, Size } of page.objects) {
         const name = Key.slice(folder.length);
-        if (range.to !== null && name >= range.to) return files;
-        if (name >= range.from) files.push({ path: Key.slice(this.#prefix.length), bytes: Size });
+        isSorted &&= name >= previous;
+        previous = name;
+        if (isInRange(name, range)) files.set(name, { path: Key.slice(this.#prefix.length), bytes: Size });
       }
+      // Some servers list by age, so one name beyond the range does not show that the rest are beyond it too.
+      const first = page.objects[0]?.Key.slice(folder.length) ?? '';
+      if (isSorted && range.to !== null && first >= range.to) break;
       token = page.nextContinuationToken;
     } while (token);
-    return files;
+    return [...files.values()];
   }
 
   async remove(path: string): Promise<void> {
