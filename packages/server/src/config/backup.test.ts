@@ -15,6 +15,8 @@ test.each([
   ['backup-to', 's3:/bucket'],
   ['backup-to', 's3:bucket/prefix'],
   ['backup-to', 's3://bucket/prod(eu)'],
+  ['backup-to', 's3://bucket/ prod'],
+  ['backup-to', 's3://bucket/prod\\eu'],
   ['backup-to', 's3://user:password@bucket'],
   ['backup-to', 's3://bucket/../other'],
   ['backup-snapshot-interval', '0s'],
