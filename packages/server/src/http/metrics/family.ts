@@ -129,6 +129,12 @@ function samplesOf(name: string, labels: Labels, bounds: readonly number[] | nul
     line: '',
   });
   if (bounds === null) return [sample('')];
-  const buckets = [...bounds, '+Inf'].map((bound) => sample('_bucket', { le: String(bound) }));
+  const buckets = [...bounds.map(boundText), '+Inf'].map((le) => sample('_bucket', { le }));
   return [...buckets, sample('_sum'), sample('_count')];
+}
+
+/** As Go's client spells it: to Prometheus 2, `1048576` and `1.048576e+06` are different buckets. */
+function boundText(bound: number): string {
+  if (bound === 0 || (bound >= 1e-4 && bound < 1e6)) return String(bound);
+  return bound.toExponential().replace(/(?<=e[+-])\d$/, '0$&');
 }

@@ -87,3 +87,18 @@ test('a source that throws fails one scrape, and leaves nothing for the next', a
   await expect(registry.scrape()).rejects.toThrow('broken');
   expect(`${await registry.scrape()}`).toContain('\nquorate_leases 5\n');
 });
+
+test('the bounds of buckets are spelled as in Go, since Prometheus 2 compares them as text', async () => {
+  const bounds = [0.000025, 0.0001, 524_288, 1_000_000, 1_048_576];
+  const histogram = { bounds, counts: [0, 0, 0, 0, 0, 0], sum: 0 };
+  const collect = (sink: MetricsSink) => sink.histogram('etcd_debugging_lease_ttl_total', histogram);
+  const text = String(await new MetricsRegistry([{ collect }], env).scrape());
+  expect(text.match(/(?<=\{le=")[^"]+/g)).toEqual([
+    '2.5e-05',
+    '0.0001',
+    '524288',
+    '1e+06',
+    '1.048576e+06',
+    '+Inf',
+  ]);
+});
