@@ -18,3 +18,9 @@ test.each([
   expect(stderr).toContain(message);
   expect(code).not.toBe(0);
 });
+
+test('an S3 server that is down is not mistaken for a member', async () => {
+  const env = { AWS_ENDPOINT_URL: 'http://127.0.0.1:1', AWS_ACCESS_KEY_ID: 'a', AWS_SECRET_ACCESS_KEY: 'b' };
+  const { stderr } = await ours({ args: ['backup', 'list', 's3://bucket'], env });
+  expect(stderr).toContain('S3 network error: ECONNREFUSED');
+});

@@ -22,6 +22,8 @@ export async function offline<T>(work: (api: OfflineApi) => Promise<T>): Promise
 function plainText(error: Error & { code?: unknown; operation?: string; path?: string }): string {
   const system = systemErrorText(error);
   if (system !== null) return system;
+  // A bare "connection refused" would seem to be about a member.
+  if (error.message.startsWith('S3 ')) return error.message;
   const [, text] = [...getSystemErrorMap().values()].find(([name]) => name === error.code) ?? [];
   if (text === undefined) return error.message;
   const { operation, path } = error;
