@@ -5,8 +5,8 @@
 import { createPublicKey, createSecretKey, type KeyObject } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { parseDurationMs } from '@quorate/proto/flags';
+import { parsePrivateKey, parsePublicKey } from '@quorate/proto/tls';
 import type { JwtOptions } from '../auth/jwt-tokens.ts';
-import { parsePrivateKey, parsePublicKey } from '../tls/keys.ts';
 import { ConfigError } from './errors.ts';
 import type { Settings } from './settings.ts';
 

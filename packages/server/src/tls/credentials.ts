@@ -5,18 +5,12 @@
  */
 import { constants, type X509Certificate } from 'node:crypto';
 import { createSecureContext, type SecureContext, type SecureContextOptions } from 'node:tls';
+import { type KeyPair, parseBundle, parseKeyPair } from '@quorate/proto/tls';
 import type { KeyPairFiles, TlsConfig } from '../config/tls.ts';
 import type { Env, Timer } from '../env.ts';
 import type { MetricsSink, MetricsSource } from '../http/metrics/source.ts';
 import { ThrottledLog } from '../transport/throttled-log.ts';
-import {
-  DAY_MS,
-  EXPIRY_WARNING_MS,
-  expiryMs,
-  type KeyPair,
-  parseBundle,
-  parseKeyPair,
-} from './certificates.ts';
+import { DAY_MS, EXPIRY_WARNING_MS, expiryMs } from './certificates.ts';
 import { parseCrl } from './crl.ts';
 import { Reloadable } from './reloadable.ts';
 

@@ -5,8 +5,9 @@
 import { X509Certificate } from 'node:crypto';
 import type { DetailedPeerCertificate, TLSSocket } from 'node:tls';
 import { commonNameIn } from '@quorate/grpc-server';
+import { coversHost } from '@quorate/proto/tls';
 import type { TlsConfig } from '../config/tls.ts';
-import { coversHost, isSelfIssued, signedChain } from './certificates.ts';
+import { isSelfIssued, signedChain } from './certificates.ts';
 import type { CredentialSource } from './credentials.ts';
 import { serialOf } from './crl.ts';
 

@@ -4,10 +4,10 @@ import { readFile, rm, writeFile } from 'node:fs/promises';
 import { isIP } from 'node:net';
 import { AsnConvert, OctetString } from '@peculiar/asn1-schema';
 import * as x509 from '@peculiar/asn1-x509';
+import { encodePem, parseKeyPair } from '@quorate/proto/tls';
 import type { KeyPairFiles, SelfSignedOptions } from '../config/tls.ts';
 import type { Env } from '../env.ts';
-import { DAY_MS, EXPIRY_WARNING_MS, expiryMs, parseKeyPair } from './certificates.ts';
-import { encodePem } from './pem.ts';
+import { DAY_MS, EXPIRY_WARNING_MS, expiryMs } from './certificates.ts';
 
 const ECDSA_WITH_SHA256 = '1.2.840.10045.4.3.2';
 const ORGANIZATION = '2.5.4.10';
