@@ -6,14 +6,16 @@
  * is how a retry knows that nothing was sent.
  */
 import { isIP } from 'node:net';
-import { checkServerIdentity, type PeerCertificate } from 'node:tls';
+import { createSecureContext } from 'node:tls';
 import {
   type ChannelCredentials,
   type ChannelOptions,
   Client,
   connectivityState,
   credentials,
+  type VerifyOptions,
 } from '@grpc/grpc-js';
+import { checkHost, dialOptions } from '@quorate/proto/tls';
 import { DialGuard, GUARDED_SCHEME } from './dials.ts';
 import { HandshakeGuard } from './handshakes.ts';
 import type { Settings, TlsOptions } from './options.ts';
@@ -73,24 +75,15 @@ function channelCredentials(
   address: string | null,
 ): ChannelCredentials {
   if (!secure) return credentials.createInsecure();
-  const buffer = (bytes: Uint8Array | undefined): Buffer | null =>
-    bytes === undefined ? null : Buffer.from(bytes);
-  return credentials.createSsl(buffer(tls?.ca), buffer(tls?.key), buffer(tls?.cert), {
+  const verification: VerifyOptions = {
     rejectUnauthorized: !(tls?.insecureSkipVerify ?? false),
-    checkServerIdentity: (name, certificate) =>
-      address === null && hasWildcardFor(certificate, name)
-        ? undefined
-        : checkServerIdentity(address ?? name, certificate),
-  });
-}
-
-/** Unlike Node, Go takes a wildcard before a single label: `*.etcd` for the pods of a StatefulSet. */
-function hasWildcardFor({ subjectaltname = '' }: PeerCertificate, host: string): boolean {
-  const domain = /^\w[\w-]*(\.[a-z][\w-]*)\.?$/i.exec(host)?.[1];
-  // Node escapes commas inside a name, so the separator is unambiguous.
-  return (
-    domain !== undefined && subjectaltname.toLowerCase().split(', ').includes(`dns:*${domain.toLowerCase()}`)
-  );
+    checkServerIdentity: (name, certificate) => checkHost(address ?? name, certificate),
+  };
+  const options = dialOptions(tls ?? {});
+  // Only grpc-js knows which CAs its environment variables name.
+  if (options.ca === undefined) return credentials.createSsl(null, options.key, options.cert, verification);
+  const context = createSecureContext({ ...options, ciphers: process.env.GRPC_SSL_CIPHER_SUITES });
+  return credentials.createFromSecureContext(context, verification);
 }
 
 export class Endpoint {

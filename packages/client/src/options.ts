@@ -2,7 +2,7 @@
 import { limits } from '@quorate/proto';
 
 export interface TlsOptions {
-  /** Trusted CA certificates (PEM). Default: Node's trust store. */
+  /** Trusted CA certificates (PEM), roots or not. Default: Node's trust store. */
   readonly ca?: Uint8Array;
   /** PEM: our certificate and its key. */
   readonly cert?: Uint8Array;

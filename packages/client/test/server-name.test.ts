@@ -23,6 +23,11 @@ test.each([
   ['DNS:*.test', { serverName: 'a.member.test' }, 'a.member.test', false],
   ['DNS:*.test', { serverName: 'member.other' }, 'member.other', false],
   ['DNS:*.invalid', {}, 'ip-address.invalid', false],
+  ['DNS:m*.etcd.test', { serverName: 'member.etcd.test' }, 'member.etcd.test', false],
+  ['DNS:member.test.', { serverName: 'member.test.' }, 'member.test.', true],
+  // The common name is `server`.
+  ['', { serverName: 'server' }, 'server', false],
+  ['IP:127.0.0.1', { serverName: 'server' }, 'server', false],
 ])('a certificate for %s with options %j: sends %s, connects: %s', async (names, tls, sent, connects) => {
   const { cert, key } = authority.issue('server', { names });
   const seen = new Set<string>();

@@ -3,6 +3,7 @@ import { get as httpGet, type IncomingMessage } from 'node:http';
 import { get as httpsGet } from 'node:https';
 import { text as readText } from 'node:stream/consumers';
 import type { TlsOptions } from '@quorate/client';
+import { dialOptions } from '@quorate/proto/tls';
 
 /** @returns whatever the endpoint answers, or '' if it does not */
 export async function readMetrics(endpoint: string, tls: TlsOptions | undefined): Promise<string> {
@@ -16,11 +17,8 @@ export async function readMetrics(endpoint: string, tls: TlsOptions | undefined)
 
 /** `fetch` cannot be given certificates. */
 function request(url: string, tls: TlsOptions = {}): Promise<IncomingMessage> {
-  const [ca, cert, key] = [tls.ca, tls.cert, tls.key].map((pem) => pem && Buffer.from(pem));
   const options = {
-    ca,
-    cert,
-    key,
+    ...dialOptions(tls),
     servername: tls.serverName,
     rejectUnauthorized: !tls.insecureSkipVerify,
     agent: false,

@@ -29,6 +29,8 @@ export function plainReason(raw: string): string {
     .replace(/^No connection established\. Last error: /, '')
     .replace(/\.? *Resolution note:.*$/, '')
     .replace(/^(?:\w*Error(?: \[(?!ERR_SOCKET)\w+\])?: )/, '')
+    // Node's advice names a flag of its own, which this program does not have.
+    .replace(/; if the root CA is installed locally.*$/, '')
     .trim();
   for (const [pattern, plain] of REASONS) if (pattern.test(bare)) return bare.replace(pattern, plain);
   return bare;

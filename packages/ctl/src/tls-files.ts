@@ -1,6 +1,7 @@
 /** Reads and validates the certificate and key files named by flags, with etcdctl's error messages. */
-import { createPrivateKey, X509Certificate } from 'node:crypto';
+import type { KeyObject, X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
+import { parseCertificates, parsePrivateKey } from '@quorate/proto/tls';
 import { badArgs, systemErrorText } from './exit.ts';
 
 export interface TlsPaths {
@@ -40,15 +41,15 @@ function read(path: string): Buffer {
 
 function certificateIn(bytes: Buffer, path: string): X509Certificate {
   try {
-    return new X509Certificate(bytes);
+    return parseCertificates(bytes)[0]!;
   } catch {
     throw badArgs(`tls: failed to find a certificate in ${path}`);
   }
 }
 
-function privateKeyIn(bytes: Buffer, path: string): ReturnType<typeof createPrivateKey> {
+function privateKeyIn(bytes: Buffer, path: string): KeyObject {
   try {
-    return createPrivateKey(bytes);
+    return parsePrivateKey(bytes);
   } catch {
     throw badArgs(`tls: failed to find an unencrypted private key in ${path}`);
   }

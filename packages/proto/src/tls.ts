@@ -8,5 +8,6 @@ export {
   parseKeyPair,
   withoutEnd,
 } from './tls/certificates.ts';
+export { checkHost, type DialFiles, type DialOptions, dialOptions } from './tls/dial.ts';
 export { parsePrivateKey, parsePublicKey } from './tls/keys.ts';
 export { decodePem, encodePem } from './tls/pem.ts';

@@ -1,4 +1,6 @@
 /** What a v2 command runs with: its command line, the streams, and a client made from the global options. */
+
+import { dialOptions } from '@quorate/proto/tls';
 import type { Io } from '../context.ts';
 import { discover } from '../discovery.ts';
 import type { FlagValues } from '../flags.ts';
@@ -101,15 +103,13 @@ function tlsOf(session: Session): ClientOptions['tls'] {
   // DNS answers can be forged, so a discovered server must have a certificate for the domain itself.
   const servername = acceptsInsecure(session) ? '' : option(session, 'discovery-srv');
   try {
-    const { ca, cert, key } = readTlsFiles({
+    const files = readTlsFiles({
       cacert: option(session, 'ca-file'),
       cert: option(session, 'cert-file'),
       key: option(session, 'key-file'),
     });
     return {
-      ca: ca && Buffer.from(ca),
-      cert: cert && Buffer.from(cert),
-      key: key && Buffer.from(key),
+      ...dialOptions(files),
       ...(servername !== '' && { servername }),
     };
   } catch (error) {

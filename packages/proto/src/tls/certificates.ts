@@ -68,6 +68,8 @@ export function coversHost(certificate: X509Certificate, host: string): boolean 
   if (host === '' || host.startsWith('.')) return false;
   const name = host.replace(/\.$/, '');
   if (certificate.checkHost(name, { subject: 'never', partialWildcards: false }) !== undefined) return true;
+  // Go also takes a name that ends in a dot, if the host is written the same way.
+  if (alternativeNames(certificate, 'DNS').includes(host.toLowerCase())) return true;
   // Unlike OpenSSL, Go takes a wildcard before a single label: `*.etcd` for the pods of a StatefulSet.
   const domain = /^\w[\w-]*((?:\.\w[\w-]*)+)$/.exec(name)?.[1];
   return domain !== undefined && alternativeNames(certificate, 'DNS').includes(`*${domain.toLowerCase()}`);

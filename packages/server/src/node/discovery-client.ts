@@ -11,6 +11,7 @@ import {
   RangeResponse,
   services,
 } from '@quorate/proto';
+import { dialOptions } from '@quorate/proto/tls';
 import { BootstrapError } from '../cluster/bootstrap.ts';
 import type { DiscoveryKey, DiscoveryService } from '../cluster/discovery.ts';
 import type { DiscoveryConfig } from '../config/discovery.ts';
@@ -26,12 +27,12 @@ export class DiscoveryClient implements DiscoveryService {
   #failures = 0;
   #credentials: ReadonlyMap<string, string> | null = null;
 
-  /** @throws system errors if a TLS file cannot be read */
+  /** @throws Error if a TLS file cannot be read or used */
   constructor(config: DiscoveryConfig) {
     this.#config = config;
     const files = Object.entries(config.tlsFiles).filter(([, path]) => path !== '');
     this.#tls = {
-      ...Object.fromEntries(files.map(([option, path]) => [option, readFileSync(path)])),
+      ...dialOptions(Object.fromEntries(files.map(([option, path]) => [option, readFileSync(path)]))),
       rejectUnauthorized: config.verifyServer,
     };
   }

@@ -1,0 +1,59 @@
+/** quoratectl takes the files that etcdctl takes, in each of the ways in which it reaches a server. */
+import { createPrivateKey } from 'node:crypto';
+import { once } from 'node:events';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { createSecureServer } from 'node:http2';
+import type { AddressInfo } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { encodePem } from '@quorate/proto/tls';
+import { TestCertificate } from '@quorate/testing';
+import { afterAll, expect, onTestFinished, test } from 'vitest';
+import { readMetrics } from '../src/metrics.ts';
+import { readTlsFiles } from '../src/tls-files.ts';
+import { ours } from './harness.ts';
+
+const folder = mkdtempSync(join(tmpdir(), 'ctl-certificates-'));
+afterAll(() => rmSync(folder, { recursive: true, force: true }));
+const root = TestCertificate.authority(folder, 'root');
+const intermediate = root.issue('intermediate', { isCa: true });
+const member = intermediate.issue('member');
+const user = root.issue('user');
+const REACHED = 'reached';
+
+/** Answers every request of a trusted caller with `REACHED`, as a gRPC error and as a body. */
+async function serve(): Promise<string> {
+  const cert = member.cert + intermediate.cert;
+  const options = { cert, key: member.key, ca: root.cert, requestCert: true, allowHTTP1: true };
+  const server = createSecureServer(options, (request, response) => {
+    if (request.httpVersionMajor === 2) response.addTrailers({ 'grpc-status': '3', 'grpc-message': REACHED });
+    response.end(request.httpVersionMajor === 2 ? '' : REACHED);
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  onTestFinished(() => void server.close());
+  return `https://127.0.0.1:${(server.address() as AddressInfo).port}`;
+}
+
+const spaced = (pem: string) => pem.replaceAll('\n', '\n\n');
+const pkcs8 = createPrivateKey(user.key).export({ type: 'pkcs8', format: 'der' });
+
+test.each([
+  ['an intermediate as the only CA', { cacert: intermediate.cert }, true],
+  ["the server's own certificate as the CA", { cacert: member.cert }, true],
+  ['blank lines', { cacert: spaced(root.cert), cert: spaced(user.cert), key: spaced(user.key) }, true],
+  ['a key under the wrong label', { key: encodePem(pkcs8, 'RSA PRIVATE KEY') }, true],
+  ['another intermediate of the same root', { cacert: root.issue('other', { isCa: true }).cert }, false],
+])('%s', async (_what, files, isReached) => {
+  const own = mkdtempSync(join(folder, 'files-'));
+  const paths = { cacert: join(own, 'cacert'), cert: join(own, 'cert'), key: join(own, 'key') };
+  const contents = { cacert: root.cert, cert: user.cert, key: user.key, ...files };
+  for (const [name, text] of Object.entries(contents)) writeFileSync(join(own, name), text);
+  const url = await serve();
+
+  const flags = Object.entries(paths).map(([name, path]) => `--${name}=${path}`);
+  const timeout = `--command-timeout=${isReached ? 30 : 1}s`;
+  const { stderr } = await ours({ args: ['get', 'k', `--endpoints=${url}`, timeout, ...flags] });
+  expect(stderr.includes(REACHED), stderr).toBe(isReached);
+  expect(stderr).not.toContain('--use-system-ca');
+  expect(await readMetrics(url, readTlsFiles(paths))).toBe(isReached ? REACHED : '');
+});

@@ -1,0 +1,42 @@
+/** Options with which Node accepts the same servers as Go does. */
+import { X509Certificate } from 'node:crypto';
+import { checkServerIdentity, type PeerCertificate } from 'node:tls';
+import { coversHost, parseBundle, parseKeyPair } from './certificates.ts';
+
+/** The contents of PEM files. */
+export interface DialFiles {
+  readonly ca?: Uint8Array | undefined;
+  readonly cert?: Uint8Array | undefined;
+  readonly key?: Uint8Array | undefined;
+}
+
+export interface DialOptions {
+  readonly ca?: string[];
+  readonly cert?: Buffer;
+  readonly key?: Buffer;
+  readonly allowPartialTrustChain?: boolean;
+  readonly checkServerIdentity: typeof checkServerIdentity;
+}
+
+/** @throws Error if a file is unusable, or a certificate comes without its key */
+export function dialOptions({ ca, cert, key }: DialFiles): DialOptions {
+  if ((cert === undefined) !== (key === undefined))
+    throw new Error('a certificate and its key must be given together');
+  const pair = cert && key && parseKeyPair(Buffer.from(cert), Buffer.from(key));
+  return {
+    ...(pair && { cert: pair.cert, key: pair.key }),
+    // Any certificate of the bundle ends a chain. Vault, for one, hands out the intermediate as the CA.
+    ...(ca && { ca: parseBundle(Buffer.from(ca)).map(String), allowPartialTrustChain: true }),
+    checkServerIdentity: checkHost,
+  };
+}
+
+/** Node's own check takes the common name for a host, so a user's certificate could pass for a server's. */
+export function checkHost(host: string, peer: PeerCertificate): Error | undefined {
+  if (coversHost(new X509Certificate(peer.raw), host)) return undefined;
+  // Node's error comes first, since callers know its code.
+  return (
+    checkServerIdentity(host, peer) ??
+    new Error(`no subject alternative name of the certificate covers ${host}`)
+  );
+}
