@@ -1,7 +1,6 @@
 /** Key pairs, CA bundles, and the hosts that a certificate is for. */
 import { X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
-import { createSecureContext } from 'node:tls';
 import { parsePrivateKey } from './keys.ts';
 import { decodePem } from './pem.ts';
 
@@ -56,7 +55,7 @@ export function parseKeyPair(certFile: Buffer, keyFile: Buffer): KeyPair {
   const cert = Buffer.from(chain.join(''));
   const key = Buffer.from(privateKey.export({ type: 'pkcs8', format: 'pem' }));
   // OpenSSL has rules of its own, such as a minimum key size.
-  createSecureContext({ cert, key });
+  process.getBuiltinModule('node:tls').createSecureContext({ cert, key });
   return { cert, key, chain };
 }
 
