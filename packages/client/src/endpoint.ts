@@ -15,7 +15,7 @@ import {
   credentials,
   type VerifyOptions,
 } from '@grpc/grpc-js';
-import { checkHost, dialOptions } from '@quorate/proto/tls';
+import { dialOptions } from '@quorate/proto/tls';
 import { DialGuard, GUARDED_SCHEME } from './dials.ts';
 import { HandshakeGuard } from './handshakes.ts';
 import type { Settings, TlsOptions } from './options.ts';
@@ -75,11 +75,11 @@ function channelCredentials(
   address: string | null,
 ): ChannelCredentials {
   if (!secure) return credentials.createInsecure();
+  const { checkServerIdentity, ...options } = dialOptions(tls ?? {});
   const verification: VerifyOptions = {
     rejectUnauthorized: !(tls?.insecureSkipVerify ?? false),
-    checkServerIdentity: (name, certificate) => checkHost(address ?? name, certificate),
+    checkServerIdentity: (name, certificate) => checkServerIdentity(address ?? name, certificate),
   };
-  const options = dialOptions(tls ?? {});
   // Only grpc-js knows which CAs its environment variables name.
   if (options.ca === undefined) return credentials.createSsl(null, options.key, options.cert, verification);
   const context = createSecureContext({ ...options, ciphers: process.env.GRPC_SSL_CIPHER_SUITES });

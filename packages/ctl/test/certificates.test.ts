@@ -19,6 +19,8 @@ const root = TestCertificate.authority(folder, 'root');
 const intermediate = root.issue('intermediate', { isCa: true });
 const member = intermediate.issue('member');
 const user = root.issue('user');
+const { key } = intermediate;
+const notCa = root.issue('intermediate', { key, extensions: 'keyUsage = keyCertSign' });
 const REACHED = 'reached';
 
 /** Answers every request of a trusted caller with `REACHED`, as a gRPC error and as a body. */
@@ -43,6 +45,8 @@ test.each([
   ['blank lines', { cacert: spaced(root.cert), cert: spaced(user.cert), key: spaced(user.key) }, true],
   ['a key under the wrong label', { key: encodePem(pkcs8, 'RSA PRIVATE KEY') }, true],
   ['another intermediate of the same root', { cacert: root.issue('other', { isCa: true }).cert }, false],
+  ['an issuer that does not say it is a CA', { cacert: notCa.cert }, false],
+  ['a certificate that is no CA beside the root', { cacert: root.issue('x').cert + root.cert }, true],
 ])('%s', async (_what, files, isReached) => {
   const own = mkdtempSync(join(folder, 'files-'));
   const paths = { cacert: join(own, 'cacert'), cert: join(own, 'cert'), key: join(own, 'key') };

@@ -185,7 +185,7 @@ export class TlsEndpoint implements MetricsSource {
     if (socket === null || socket.destroyed || !needsCertificate) return socket;
     await this.#verifications.waitForTurn();
     if (socket.destroyed) return null;
-    const peer = verifyClient(socket, this.#config.crlFile !== null);
+    const peer = verifyClient(socket, this.#policy.needsIssuers);
     this.#policy.admit(socket, peer, this.#env.wallMs());
     if (!this.#config.verifiesCallerAddress || !isTcp) return socket;
     if (address !== undefined && (await this.#addressCheck.matches(new X509Certificate(peer.raw), address)))

@@ -5,9 +5,8 @@
 import { X509Certificate } from 'node:crypto';
 import type { DetailedPeerCertificate, TLSSocket } from 'node:tls';
 import { commonNameIn } from '@quorate/grpc-server';
-import { coversHost } from '@quorate/proto/tls';
+import { coversHost, isSelfIssued, mayIssue, signedChain } from '@quorate/proto/tls';
 import type { TlsConfig } from '../config/tls.ts';
-import { isSelfIssued, signedChain } from './certificates.ts';
 import type { CredentialSource } from './credentials.ts';
 import { serialOf } from './crl.ts';
 
@@ -35,13 +34,19 @@ export class CertificatePolicy {
     this.#credentials = credentials;
   }
 
+  /** Whether `admit` has to follow the issuers of a certificate. */
+  get needsIssuers(): boolean {
+    return this.#config.crlFile !== null || !this.#credentials.trusted.every(mayIssue);
+  }
+
   /** Checks the certificate, and remembers the connection for `revokedConnections`. @throws TlsRefusal */
   admit(socket: TLSSocket, peer: DetailedPeerCertificate, nowMs: number): void {
     this.#checkNames(peer);
-    if (this.#config.crlFile === null) return;
+    if (!this.needsIssuers) return;
     const chain = signedChain(peer, this.#credentials.trusted, nowMs);
     if (chain === null)
       throw new TlsRefusal('untrusted', 'the certificate chain does not lead to a trusted CA');
+    if (this.#config.crlFile === null) return;
     // A root cannot be revoked, and often has the same serial number as the first certificate it issued.
     const revocable = chain.length > 1 && isSelfIssued(chain.at(-1)!) ? chain.slice(0, -1) : chain;
     const serials = revocable.map(({ raw }) => serialOf(raw));

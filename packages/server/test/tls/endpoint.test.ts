@@ -485,3 +485,15 @@ describe('reloading', () => {
     }
   });
 });
+
+test('a trusted certificate that does not say it is a CA vouches only for itself', async () => {
+  const extensions = 'keyUsage = digitalSignature,keyCertSign\nsubjectAltName = IP:127.0.0.1';
+  const pinned = TestCertificate.authority(folder, 'pinned', { extensions });
+  const intermediate = ca.issue('intermediate', { isCa: true });
+  const server = await open({ 'peer-trusted-ca-file': save(ca.cert + pinned.cert) });
+  expect(await server.admits(pinned)).toBe(true);
+  expect(await server.admits(chainOf(intermediate.issue('leaf'), intermediate))).toBe(true);
+  expect(await server.admits(pinned.issue('leaf'))).toBe(false);
+  expect(await server.reaches(await open(presenting(pinned)))).toBe(true);
+  expect(await server.reaches(await open(presenting(pinned.issue('leaf'))))).toBe(false);
+});

@@ -12,6 +12,8 @@ export interface CertificateOptions {
   readonly isCa?: boolean;
   /** Extended key usage; both by default. */
   readonly usage?: 'serverAuth' | 'clientAuth';
+  /** In OpenSSL's syntax, in place of all those that the other options give. */
+  readonly extensions?: string;
   /** Hexadecimal, an even number of digits; random by default. */
   readonly serial?: string;
   /** PEM; a new P-256 key by default. */
@@ -64,7 +66,7 @@ export class TestCertificate {
       config: CA_CONFIG,
       index: '',
       serial,
-      extensions: extensions(options),
+      extensions: options.extensions ?? extensions(options),
     };
     for (const [name, text] of Object.entries(files)) writeFileSync(join(this.#folder, name), text);
     this.#openssl(

@@ -3,10 +3,9 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { DetailedPeerCertificate } from 'node:tls';
-import { coversHost, encodePem, parseBundle, parseKeyPair, withoutEnd } from '@quorate/proto/tls';
 import { TestCertificate } from '@quorate/testing';
 import { afterAll, expect, test } from 'vitest';
-import { signedChain } from './certificates.ts';
+import { coversHost, encodePem, parseBundle, parseKeyPair, signedChain, withoutEnd } from '../tls.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'quorate-names-'));
 afterAll(() => rmSync(folder, { recursive: true }));
