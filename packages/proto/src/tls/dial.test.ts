@@ -18,3 +18,7 @@ test('issuers are followed without the dates that Node 20 lacks', () => {
   const { checkServerIdentity } = dialOptions({ ca: Buffer.from(root.issue('no CA').cert + root.cert) });
   expect(checkServerIdentity('localhost', peer)).toBeUndefined();
 });
+
+test('a check that cannot be made refuses the server, and does not throw', () => {
+  expect(dialOptions({}).checkServerIdentity('local\0host', peer)).toBeInstanceOf(Error);
+});

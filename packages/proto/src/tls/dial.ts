@@ -29,7 +29,14 @@ export function dialOptions({ ca, cert, key }: DialFiles): DialOptions {
     ...(pair && { cert: pair.cert, key: pair.key }),
     // Any certificate of the bundle ends a chain. Vault, for one, hands out the intermediate as the CA.
     ...(ca && { ca: trusted.map(String), allowPartialTrustChain: true }),
-    checkServerIdentity: (host, peer) => checkHost(host, peer) ?? checkIssuers(peer, trusted),
+    checkServerIdentity(host, peer) {
+      try {
+        return checkHost(host, peer) ?? checkIssuers(peer, trusted);
+      } catch (error) {
+        // Node would not catch it, and the process would end.
+        return error as Error;
+      }
+    },
   };
 }
 
