@@ -22,3 +22,7 @@ test('issuers are followed without the dates that Node 20 lacks', () => {
 test('a check that cannot be made refuses the server, and does not throw', () => {
   expect(dialOptions({}).checkServerIdentity('local\0host', peer)).toBeInstanceOf(Error);
 });
+
+test.each([new Uint8Array(), ''])("an empty CA (%j) does not stand for Node's own", (ca) => {
+  expect(() => dialOptions({ ca: ca as Uint8Array })).toThrow('no PEM certificate');
+});

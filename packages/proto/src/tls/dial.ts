@@ -24,7 +24,7 @@ export function dialOptions({ ca, cert, key }: DialFiles): DialOptions {
   if ((cert === undefined) !== (key === undefined))
     throw new Error('a certificate and its key must be given together');
   const pair = cert && key && parseKeyPair(Buffer.from(cert), Buffer.from(key));
-  const trusted = ca ? parseBundle(Buffer.from(ca)) : [];
+  const trusted = ca === undefined ? [] : parseBundle(Buffer.from(ca));
   return {
     ...(pair && { cert: pair.cert, key: pair.key }),
     // Any certificate of the bundle ends a chain. Vault, for one, hands out the intermediate as the CA.
