@@ -11,10 +11,11 @@ import {
   RangeResponse,
   services,
 } from '@quorate/proto';
-import { dialOptions } from '@quorate/proto/tls';
+import { type DialOptions, dialOptions } from '@quorate/proto/tls';
 import { BootstrapError } from '../cluster/bootstrap.ts';
 import type { DiscoveryKey, DiscoveryService } from '../cluster/discovery.ts';
 import type { DiscoveryConfig } from '../config/discovery.ts';
+import { ConfigError } from '../config/errors.ts';
 import { GrpcRequestError, grpcRequest } from './grpc-request.ts';
 
 const { Range, Put } = services['etcdserverpb.KV'];
@@ -27,14 +28,10 @@ export class DiscoveryClient implements DiscoveryService {
   #failures = 0;
   #credentials: ReadonlyMap<string, string> | null = null;
 
-  /** @throws Error if a TLS file cannot be read or used */
+  /** @throws ConfigError if a TLS file cannot be read or used */
   constructor(config: DiscoveryConfig) {
     this.#config = config;
-    const files = Object.entries(config.tlsFiles).filter(([, path]) => path !== '');
-    this.#tls = {
-      ...dialOptions(Object.fromEntries(files.map(([option, path]) => [option, readFileSync(path)]))),
-      rejectUnauthorized: config.verifyServer,
-    };
+    this.#tls = { ...loadTlsFiles(config.tlsFiles), rejectUnauthorized: config.verifyServer };
   }
 
   async list(folder: string): Promise<readonly DiscoveryKey[]> {
@@ -81,6 +78,16 @@ export class DiscoveryClient implements DiscoveryService {
     const { endpoints, dialTimeoutMs, requestTimeoutMs } = this.#config;
     const url = endpoints[this.#failures % endpoints.length]!;
     return grpcRequest(url, path, request, { dialTimeoutMs, requestTimeoutMs, metadata, tls: this.#tls });
+  }
+}
+
+function loadTlsFiles(paths: DiscoveryConfig['tlsFiles']): DialOptions {
+  const files = Object.entries(paths).filter(([, path]) => path !== '');
+  try {
+    return dialOptions(Object.fromEntries(files.map(([option, path]) => [option, readFileSync(path)])));
+  } catch (cause) {
+    const names = files.map(([, path]) => path).join(' and ');
+    throw new ConfigError(`discovery: cannot load ${names}: ${(cause as Error).message}`, { cause });
   }
 }
 
