@@ -23,11 +23,15 @@ const { key } = intermediate;
 const notCa = root.issue('intermediate', { key, extensions: 'keyUsage = keyCertSign' });
 const REACHED = 'reached';
 
-/** Answers every request of a trusted caller with `REACHED`, as a gRPC error and as a body. */
-async function serve(): Promise<string> {
+/**
+ * Answers every request of a trusted caller with `REACHED`, as a gRPC error and as a body.
+ * @param asked gets the paths of the requests
+ */
+async function serve(asked: string[]): Promise<string> {
   const cert = member.cert + intermediate.cert;
   const options = { cert, key: member.key, ca: root.cert, requestCert: true, allowHTTP1: true };
   const server = createSecureServer(options, (request, response) => {
+    asked.push(request.url.replace(/\?.*/, ''));
     if (request.httpVersionMajor === 2) response.addTrailers({ 'grpc-status': '3', 'grpc-message': REACHED });
     response.end(request.httpVersionMajor === 2 ? '' : REACHED);
   });
@@ -52,7 +56,8 @@ test.each([
   const paths = { cacert: join(own, 'cacert'), cert: join(own, 'cert'), key: join(own, 'key') };
   const contents = { cacert: root.cert, cert: user.cert, key: user.key, ...files };
   for (const [name, text] of Object.entries(contents)) writeFileSync(join(own, name), text);
-  const url = await serve();
+  const asked: string[] = [];
+  const url = await serve(asked);
 
   const flags = Object.entries(paths).map(([name, path]) => `--${name}=${path}`);
   const timeout = `--command-timeout=${isReached ? 30 : 1}s`;
@@ -60,4 +65,8 @@ test.each([
   expect(stderr.includes(REACHED), stderr).toBe(isReached);
   expect(stderr).not.toContain('--use-system-ca');
   expect(await readMetrics(url, readTlsFiles(paths))).toBe(isReached ? REACHED : '');
+
+  const v2Flags = [`--ca-file=${paths.cacert}`, `--cert-file=${paths.cert}`, `--key-file=${paths.key}`];
+  const v2 = await ours({ args: ['v2', `--endpoints=${url}`, '--no-sync', ...v2Flags, 'get', '/k'] });
+  expect(asked.includes('/v2/keys/k'), v2.stderr).toBe(isReached);
 });
