@@ -8,7 +8,7 @@ const VERSION_TAG = 0xa0;
 
 /**
  * Whether a trusted certificate vouches for others, and not only for itself. As in Go, it must say that it is
- * a CA, unless it is of version 1 and cannot. OpenSSL is content with a key usage of `keyCertSign`.
+ * a CA, unless it is of version 1 and cannot.
  */
 export function mayIssue({ ca, raw }: X509Certificate): boolean {
   const contentAt = (at: number): number => at + 2 + Math.max(0, raw[at + 1]! - 0x80);

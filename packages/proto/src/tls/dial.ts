@@ -40,7 +40,7 @@ export function dialOptions({ ca, cert, key }: DialFiles): DialOptions {
   };
 }
 
-/** Node's own check takes the common name for a host, so a user's certificate could pass for a server's. */
+/** As in Go, only subject alternative names count. */
 function checkHost(host: string, peer: PeerCertificate): Error | undefined {
   if (coversHost(new X509Certificate(peer.raw), host)) return undefined;
   // Node's error comes first, since callers know its code.
