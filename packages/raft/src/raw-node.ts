@@ -77,8 +77,9 @@ export class RawNode {
   }
 
   /**
-   * Whether this is the leader that a message of forwarded proposals is meant for, and has not had it yet. If
-   * so, an entry that the host takes out before `step` is never appended, even if the network repeats it.
+   * Whether this is the leader that a message of forwarded proposals (thesis §6.2) is meant for, and has not
+   * had it yet. If so, an entry that the host takes out before `step` is never appended, even if the network
+   * repeats it.
    */
   isNewProposal(message: Message): boolean {
     return isNewProposal(this.#raft, message);
