@@ -9,7 +9,6 @@ export {
   parseBundle,
   parseCertificates,
   parseKeyPair,
-  withoutEnd,
 } from './tls/certificates.ts';
 export { isSelfIssued, mayIssue, signedChain } from './tls/chain.ts';
 export { type DialFiles, type DialOptions, dialOptions } from './tls/dial.ts';

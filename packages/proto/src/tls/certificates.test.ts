@@ -5,7 +5,8 @@ import { join } from 'node:path';
 import type { DetailedPeerCertificate } from 'node:tls';
 import { TestCertificate } from '@quorate/testing';
 import { afterAll, expect, test } from 'vitest';
-import { coversHost, encodePem, parseBundle, parseKeyPair, signedChain, withoutEnd } from '../tls.ts';
+import { coversHost, encodePem, parseBundle, parseKeyPair, signedChain } from '../tls.ts';
+import { withoutEnd } from './certificates.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'quorate-names-'));
 afterAll(() => rmSync(folder, { recursive: true }));
