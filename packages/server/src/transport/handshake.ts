@@ -7,6 +7,8 @@
  *     quorate-to            the intended receiver
  *     quorate-version       the caller's server version
  *     quorate-min-version   the oldest server version that the caller works with
+ *     quorate-incarnation   optional: tells the caller's process from others with its id
+ *                           (`duplicate-guard.ts`)
  *     quorate-channel       message streams only: `control` or `log`
  *     quorate-peer-urls     message streams only, optional: where to reach the caller (see `peer-network.ts`)
  *     quorate-dials-back    control streams only, optional: `1` if the caller takes `dialBack` frames
@@ -43,6 +45,8 @@ export interface Identity {
   readonly clusterId: bigint;
   readonly memberId: bigint;
   readonly serverVersion: string;
+  /** Random, in the form of an id, and new at each start. */
+  readonly incarnation?: string;
   /** This member's URLs in the applied member list. Default: none. */
   readonly peerUrls?: () => readonly string[];
 }
@@ -50,6 +54,8 @@ export interface Identity {
 export interface Caller {
   readonly from: bigint;
   readonly serverVersion: string;
+  /** Empty if the caller names none. */
+  readonly incarnation: string;
   readonly channel: string;
   /** The URLs that the caller advertises, if any. */
   readonly peerUrls: readonly string[];
@@ -106,8 +112,11 @@ export function checkHandshake(
   const serverVersion = text('quorate-version');
   const versions = checkVersions(serverVersion, text('quorate-min-version'), own.serverVersion);
   if (versions !== null) return refuse('PEER_VERSION', versions);
+  const incarnation = text('quorate-incarnation');
+  if (incarnation !== '' && parseId(incarnation) === null)
+    return refuse('PEER_HANDSHAKE', 'the incarnation of the caller cannot be read');
   const dialsBack = text('quorate-dials-back') === '1';
-  return { from, serverVersion, channel: text('quorate-channel'), peerUrls, dialsBack };
+  return { from, serverVersion, incarnation, channel: text('quorate-channel'), peerUrls, dialsBack };
 }
 
 /** @returns why two servers do not work together, or null */
@@ -137,6 +146,7 @@ export function handshakeMetadata(
   metadata.set('quorate-to', formatId(to));
   metadata.set('quorate-version', own.serverVersion);
   metadata.set('quorate-min-version', MIN_SERVER_VERSION);
+  if (own.incarnation !== undefined) metadata.set('quorate-incarnation', own.incarnation);
   if (channel !== undefined) {
     metadata.set('quorate-channel', channel);
     const urls = (own.peerUrls?.() ?? []).filter(isAdvertisable).slice(0, MAX_ADVERTISED_URLS);
@@ -150,6 +160,7 @@ export function welcomeFrame(own: Identity): Frame {
   return jsonFrame(FrameKind.welcome, {
     memberId: formatId(own.memberId),
     serverVersion: own.serverVersion,
+    incarnation: own.incarnation,
   });
 }
 

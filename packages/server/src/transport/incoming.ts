@@ -51,6 +51,8 @@ export interface PeerDirectory {
   /** Whether `id` is a member or an admitted remote. */
   isKnown(id: bigint): boolean;
   isRemoved(id: bigint): boolean;
+  /** Why this process is not taken for the member `from`, or null. */
+  checkIncarnation(from: bigint, incarnation: string): Refusal | null;
   /** Registers the URLs that a caller advertises. @returns false if it cannot be admitted */
   admit(from: bigint, peerUrls: readonly string[]): boolean;
   onStreamOpened(from: bigint): void;
@@ -357,7 +359,8 @@ export class PeerHandlers {
 
   #checkCaller(metadata: Pick<Metadata, 'get'>, address: string, allowRemote: boolean): Caller | Refusal {
     const { own, logger } = this.#context;
-    const caller = checkHandshake(metadata, own, this.#peers, allowRemote);
+    let caller = checkHandshake(metadata, own, this.#peers, allowRemote);
+    if (!isRefusal(caller)) caller = this.#peers.checkIncarnation(caller.from, caller.incarnation) ?? caller;
     if (isRefusal(caller)) {
       const { code, message, from } = caller;
       const name = from === null ? 'unknown' : formatId(from);

@@ -13,6 +13,7 @@
  * none of them leads to the peer, it is asked to dial back.
  */
 import type { Timer } from '../env.ts';
+import type { LinkedProcess } from './duplicate-guard.ts';
 import { PeerError, REFUSAL_STATUS } from './errors.ts';
 import { encodeFrames, type Frame, FrameKind, frameMessages, numberFrame, readNumber } from './frames.ts';
 import type { Channel } from './handshake.ts';
@@ -91,6 +92,13 @@ export class Link {
     return this.#openSinceMs === null ? null : this.#stream;
   }
 
+  /** Null unless the stream is open. Only the control link keeps `aliveMs` up to date. */
+  get process(): LinkedProcess | null {
+    const { stream } = this;
+    if (stream === null) return null;
+    return { incarnation: stream.incarnation, aliveMs: this.#lastAckedPingMs, isDialled: !this.#isReversed };
+  }
+
   /** The route in use or tried next. */
   get route(): Route {
     return { url: this.#urls[this.#urlIndex] ?? '', isReversed: this.#isReversed };
@@ -110,7 +118,7 @@ export class Link {
     this.#dialNow();
   }
 
-  /** Skips the backoff, unless the peer refused the last attempt. */
+  /** Skips the backoff, unless the peer refused the last attempt for a lasting reason. */
   retryNow(): void {
     if (this.#retry !== null && !this.#lastRefused) this.#dialNow();
   }
@@ -199,7 +207,7 @@ export class Link {
     this.#stream = null;
     this.#openSinceMs = null;
     this.#pingTimer?.cancel();
-    this.#lastRefused = Object.hasOwn(REFUSAL_STATUS, error.code);
+    this.#lastRefused = Object.hasOwn(REFUSAL_STATUS, error.code) && error.code !== 'PEER_BUSY';
     const dropped = this.#queue.clear();
     if (this.#closed) return;
     if (wasOpen && this.#channel === 'control') traffic.disconnects++;

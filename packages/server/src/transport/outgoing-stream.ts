@@ -41,6 +41,7 @@ export class OutgoingStream {
   #calls = new Map<object, (error: Error) => void>();
   /** Total request size of the calls in flight. */
   #callBytes = 0;
+  #incarnation = '';
 
   constructor(context: PeerContext, route: Route, purpose: Purpose, listener: OutgoingStreamListener) {
     const { limits } = context;
@@ -117,6 +118,11 @@ export class OutgoingStream {
 
   get isOpen(): boolean {
     return this.#state === 'open';
+  }
+
+  /** The peer's, from its welcome. Empty if it names none. */
+  get incarnation(): string {
+    return this.#incarnation;
   }
 
   get hasRoom(): boolean {
@@ -197,11 +203,12 @@ export class OutgoingStream {
 
   #welcome(frame: Frame): void {
     if (this.#state === 'open') throw new PeerError('PEER_PROTOCOL', 'a second welcome');
-    const { memberId } = readTexts(frame, 'memberId');
+    const { memberId, incarnation } = readTexts(frame, 'memberId', 'incarnation');
     if (parseId(memberId) !== this.#context.to) {
       throw new PeerError('PEER_OTHER_MEMBER', `this is member ${memberId.slice(0, 32)}`);
     }
     this.#timer?.cancel();
+    this.#incarnation = incarnation;
     this.#state = 'open';
     this.#listener.onOpen();
   }

@@ -90,6 +90,7 @@ export class PeerNetwork implements Network {
       clusterId,
       memberId,
       serverVersion,
+      incarnation: Buffer.from(env.randomBytes(8)).toString('hex'),
       peerUrls: () =>
         options.describe().members.find(({ id }) => id === memberId)?.peerUrls ?? initialPeerUrls,
     };
@@ -100,6 +101,7 @@ export class PeerNetwork implements Network {
     this.#incoming = new PeerHandlers(this.#context, {
       isKnown: (id) => this.#isKnown(id),
       isRemoved: options.isRemoved,
+      checkIncarnation: (from, incarnation) => this.#peers.get(from)?.checkIncarnation(incarnation) ?? null,
       admit: (from, peerUrls) => this.#admit(from, peerUrls),
       onStreamOpened: (from) => this.#peers.get(from)?.retryNow(),
       onLastStreamClosed: (from) => this.#onLastStreamClosed(from),

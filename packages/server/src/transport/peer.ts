@@ -1,9 +1,10 @@
 /** Everything outgoing to one peer: the control and log links, calls, and the snapshot in transfer. */
 import { formatId } from '../cluster/ids.ts';
 import type { Done } from '../errors.ts';
+import { DuplicateGuard } from './duplicate-guard.ts';
 import { errorOf, PeerError } from './errors.ts';
 import { decodeFrames, encodeFrames, FrameKind, frame, readTexts } from './frames.ts';
-import type { Channel } from './handshake.ts';
+import type { Channel, Refusal } from './handshake.ts';
 import { Link } from './link.ts';
 import type { CallDone, MessageKind, OutgoingMessage, SnapshotContent } from './network.ts';
 import type { PeerContext, Route } from './options.ts';
@@ -21,6 +22,7 @@ export class Peer {
   readonly #listener: PeerListener;
   readonly #controlLink: Link;
   readonly #logLink: Link;
+  readonly #duplicates = new DuplicateGuard();
   #snapshot: SnapshotSender | null = null;
   /** The last snapshot's, if that got no connection. An open link may have outlived its route. */
   #failedRoute: Route | null = null;
@@ -39,6 +41,18 @@ export class Peer {
 
   get isLogDown(): boolean {
     return this.#logLink.openSinceMs === null || this.#logLink.isInDoubt;
+  }
+
+  /** Why a caller with this peer's id is not taken for the peer, or null. */
+  checkIncarnation(incarnation: string): Refusal | null {
+    const { env, to: from } = this.#context;
+    const verdict = this.#duplicates.judge(incarnation, this.#controlLink.process, env.monotonicMs());
+    if (verdict === 'admitted') return null;
+    const member = `member ${formatId(from)}`;
+    if (verdict === 'undecided')
+      return { code: 'PEER_BUSY', message: `still connected to an earlier process of ${member}`, from };
+    const message = `two processes have run as ${member} at once: stop the one with the copied data folder`;
+    return { code: 'PEER_DUPLICATE', message, from };
   }
 
   setUrls(urls: readonly string[]): void {
@@ -153,6 +167,9 @@ export class Peer {
         const message = wasOpen ? 'lost the connection to a peer' : 'cannot connect to a peer';
         const { code, message: reason } = error;
         logger.log(`down ${cause}`, 'warn', message, { ...this.#logFields(), channel, url, code, reason });
+        // The line above is held back, since the attempts before this one have failed too.
+        if (code === 'PEER_DUPLICATE')
+          logger.log(code, 'error', 'a peer refuses this process', { ...this.#logFields(), code, reason });
         if (code === 'PEER_REMOVED') this.#listener.onRemoved();
         if (channel === 'control' && code === 'PEER_TIMEOUT') this.#logLink.closeIfSilent();
       },
