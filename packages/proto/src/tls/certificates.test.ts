@@ -28,6 +28,16 @@ test.each([
   expect(coversHost(certificate, host)).toBe(isCovered);
 });
 
+test('only an IPv6 address can have a zone', () => {
+  const addresses = new X509Certificate(ca.issue('ip', { names: 'IP:127.0.0.1,IP:fe80::1' }).cert);
+  const hosts = ['127.0.0.1', '127.0.0.1%eth0', 'fe80::1', 'fe80::1%br_lan', 'fe80::2%eth0'];
+  expect(hosts.filter((host) => coversHost(addresses, host))).toEqual([
+    '127.0.0.1',
+    'fe80::1',
+    'fe80::1%br_lan',
+  ]);
+});
+
 const other = TestCertificate.authority(folder, 'other');
 const subjectsIn = (bundle: string) => parseBundle(Buffer.from(bundle)).map(({ subject }) => subject);
 

@@ -61,7 +61,8 @@ export function parseKeyPair(certFile: Buffer, keyFile: Buffer): KeyPair {
 
 /** Whether a subject alternative name covers the host name or IP address. The common name does not count. */
 export function coversHost(certificate: X509Certificate, host: string): boolean {
-  const address = host.replace(/%.*$/, '');
+  // A certificate names an IPv6 address without its zone.
+  const address = host.includes(':') ? host.replace(/%.*$/, '') : host;
   if (isIP(address) !== 0) return certificate.checkIP(address) !== undefined;
   // OpenSSL would read a leading dot as "any subdomain".
   if (host === '' || host.startsWith('.')) return false;
