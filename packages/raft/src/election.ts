@@ -92,11 +92,21 @@ export function handleVoteRequest(raft: Raft, message: Message): void {
   if (pre) {
     // Reply with the requested term, or the pre-candidate would drop the response as stale.
     raft.send(message.from, { type, term: message.term });
+    if (raft.role === 'pre-candidate' && outranks(message, raft)) becomeFollower(raft, raft.term, NONE);
     return;
   }
   raft.electionElapsed = 0;
   raft.vote = message.from;
   raft.sendAfterPersist(message.from, { type });
+}
+
+/**
+ * Two pre-candidates that support each other would both campaign, and split the vote. So one makes way: the
+ * one with the shorter log, or else with the higher id.
+ * @param request a granted pre-vote, so its log is at least as long as this node's
+ */
+function outranks(request: Message, { id, log }: Raft): boolean {
+  return request.logTerm !== log.lastTerm || request.index !== log.lastIndex || request.from < id;
 }
 
 /**

@@ -35,6 +35,7 @@ export {
   type Network,
   NO_PEERS,
   type PeerReport,
+  type Presence,
   type SnapshotContent,
   type SnapshotListener,
 } from './transport/network.ts';

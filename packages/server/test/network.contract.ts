@@ -371,6 +371,14 @@ export function networkContract(open: () => Promise<NetworkWorld>): void {
     });
   });
 
+  test('a peer that has closed is said to be gone, and no other', async () => {
+    const gone = new Set<bigint>();
+    one.onPresence((peer, presence) => presence === 'gone' && gone.add(peer));
+    await two.close();
+    await world.until(() => gone.size > 0);
+    expect([...gone]).toEqual([2n]);
+  });
+
   test('a closed network does nothing more, and closing again changes nothing', async () => {
     const came: string[] = [];
     two.onMessage((from) => came.push(`${from}`));

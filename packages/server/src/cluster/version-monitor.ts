@@ -48,7 +48,7 @@ export class VersionMonitor {
     member.network.onCall(METHOD, (_from, _request, done) => done(null, Buffer.from(serverVersion, 'utf8')));
   }
 
-  /** Call when this member gains or loses leadership. */
+  /** Call when this member gains or loses leadership, or connects to another. */
   reset(): void {
     this.#nextMs = 0;
   }

@@ -37,6 +37,7 @@ import { Publisher } from '../cluster/publisher.ts';
 import { VersionMonitor } from '../cluster/version-monitor.ts';
 import type { Recheck } from '../consensus/config-changes.ts';
 import { Driver } from '../consensus/driver.ts';
+import { EarlyElection } from '../consensus/early-election.ts';
 import { ElectionTickAdvance } from '../consensus/election-tick-advance.ts';
 import { checkForwarded, encodeChecked } from '../consensus/entry-check.ts';
 import { EntryError } from '../consensus/entry-codec.ts';
@@ -59,7 +60,7 @@ import { StateMonitor } from '../integrity/state-monitor.ts';
 import type { Lessor } from '../lease/lessor.ts';
 import { SnapshotInstaller } from '../snapshots/installer.ts';
 import { OutgoingSnapshots } from '../snapshots/outgoing.ts';
-import type { Network } from '../transport/network.ts';
+import type { Network, Presence } from '../transport/network.ts';
 import type { Alarm } from './alarms.ts';
 import type { Failpoint } from './failpoints.ts';
 import { MemberLifecycle } from './lifecycle.ts';
@@ -122,6 +123,7 @@ export class Member {
   readonly #applyLoop: ApplyLoop;
   readonly #retention: LogRetention;
   readonly #installer: SnapshotInstaller;
+  readonly #earlyElection: EarlyElection | null;
   readonly #tickAdvance: ElectionTickAdvance | null;
   readonly #stallGuard: StallGuard;
   readonly #hangMonitor: HangMonitor;
@@ -239,7 +241,9 @@ export class Member {
     this.#installer.storeReplaced.add((meta) => this.#reloadState(meta));
     this.#installer.installed.add((meta) => this.#onSnapshotInstalled(meta));
     this.#retention = new LogRetention(this, wal, snapshots, this.#confs, world);
-    this.#tickAdvance = config.advanceFirstElection ? new ElectionTickAdvance(this, node) : null;
+    this.#earlyElection = config.preVote ? new EarlyElection(this, node, this.#driver) : null;
+    this.#tickAdvance =
+      config.advanceFirstElection && !config.preVote ? new ElectionTickAdvance(this, node) : null;
     this.#stallGuard = new StallGuard(this, this.#driver);
     this.#hangMonitor = new HangMonitor(this, this.#driver);
     this.#replicationGuard = new ReplicationGuard(this, this.#driver);
@@ -268,6 +272,8 @@ export class Member {
         if (this.ended) return;
         this.#installer.listen();
         this.#driver.start();
+        this.#earlyElection?.start();
+        this.network.onPresence((peer, presence) => this.#onPresence(peer, presence));
         this.#maybeServe();
       });
     });
@@ -628,6 +634,15 @@ export class Member {
     this.#publisher.maybePublish();
   }
 
+  #onPresence(peer: bigint, presence: Presence): void {
+    if (this.ended) return;
+    this.#earlyElection?.onPresence(peer, presence);
+    if (presence !== 'connected') return;
+    // A new cluster elects before its last member is there, and has no version until that one has answered.
+    this.#versionMonitor.reset();
+    this.#versionMonitor.tick(this.env.monotonicMs());
+  }
+
   #onSoftState({ leader }: SoftState, previous: SoftState): void {
     this.#statusListeners.emit();
     if (leader !== previous.leader) {
@@ -741,6 +756,7 @@ export class Member {
   #halt(): void {
     this.#statusListeners.emit();
     this.#driver.end();
+    this.#earlyElection?.close();
     this.#installer.close();
     this.#applyLoop.end();
     this.lessor.close();

@@ -27,6 +27,7 @@ export type CallMetadata = ReadonlyMap<string, string>;
 
 export class Connection {
   readonly #client: GrpcClient;
+  #foundNoListener = false;
 
   /** Starts connecting, or throws if `url` is malformed. */
   constructor(url: string, options: ConnectionOptions) {
@@ -34,13 +35,22 @@ export class Connection {
     const { host, port, socketPath } = parsed;
     const isFile = socketPath !== null;
     const authority = host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
-    this.#client = new GrpcClient(options.socket ?? dial(url, 'h2', options), {
+    const socket = options.socket ?? dial(url, 'h2', options);
+    socket.once('error', (error) => {
+      this.#foundNoListener = isNoListener(error);
+    });
+    this.#client = new GrpcClient(socket, {
       scheme: isSecure(parsed) ? 'https' : 'http',
       authority: isFile ? 'localhost' : authority,
       maxMessageBytes: options.maxMessageBytes,
       // The peer is shutting down, so do not wait for the streams to drain.
       onGoaway: (reason) => this.#client.destroy(new Error(reason)),
     });
+  }
+
+  /** Whether the host answered that nothing listens at the URL. */
+  get foundNoListener(): boolean {
+    return this.#foundNoListener;
   }
 
   stream(path: string, metadata: CallMetadata, listener: ClientCallListener): ClientCall {
@@ -75,6 +85,11 @@ export class Connection {
   destroy(): void {
     this.#client.destroy(new Error('this side has closed'));
   }
+}
+
+function isNoListener(error: NodeJS.ErrnoException): boolean {
+  if (error instanceof AggregateError) return error.errors.every(isNoListener);
+  return error.code === 'ECONNREFUSED' || error.code === 'ENOENT';
 }
 
 type Protocol = 'h2' | 'http/1.1';

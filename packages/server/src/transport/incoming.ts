@@ -120,6 +120,10 @@ export class PeerHandlers {
     }
   }
 
+  hasStreamFrom(peer: bigint): boolean {
+    return this.#snapshots.has(peer) || [...this.#streams.values()].some(({ from }) => from === peer);
+  }
+
   dialBackOffer(peer: bigint): MessageStream | null {
     const stream = this.#streams.get(streamKey(peer, 'control'));
     return stream?.dialsBack ? stream : null;
@@ -391,9 +395,7 @@ export class PeerHandlers {
   }
 
   #reportIfLastStream(from: bigint): void {
-    if (this.#snapshots.has(from)) return;
-    for (const open of this.#streams.values()) if (open.from === from) return;
-    this.#peers.onLastStreamClosed(from);
+    if (!this.hasStreamFrom(from)) this.#peers.onLastStreamClosed(from);
   }
 
   /** Decodes one gRPC message. On a protocol violation it ends the stream and returns null. */

@@ -28,6 +28,8 @@ export interface LinkListener {
   onOpen(route: Route): void;
   /** An attempt failed, or an open stream ended. */
   onDown(error: PeerError, url: string, wasOpen: boolean): void;
+  /** After `onDown`, if the host answered that nothing listens at the URL. */
+  onNoListener(): void;
 }
 
 /** On the log channel a ping may be queued behind many entries, and older members send no pongs unasked. */
@@ -202,6 +204,7 @@ export class Link {
     const { env, limits, traffic } = this.#context;
     const { url } = this.route;
     const wasOpen = this.#openSinceMs !== null;
+    const foundNoListener = this.#stream?.foundNoListener;
     // Only a connection that lasted resets the backoff, so a flapping one keeps backing off.
     if (wasOpen && env.monotonicMs() - this.#openSinceMs! >= limits.maxReconnectMs) this.#attempts = 0;
     this.#stream = null;
@@ -217,6 +220,7 @@ export class Link {
     // Messages in flight may have been lost.
     if (wasOpen) this.#listener.onDrop();
     this.#listener.onDown(error, url, wasOpen);
+    if (foundNoListener) this.#listener.onNoListener();
   }
 
   /**

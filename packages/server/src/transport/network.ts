@@ -26,6 +26,13 @@ export interface PeerReport {
   readonly what: 'unreachable' | 'snapshot-ok' | 'snapshot-failed';
 }
 
+/**
+ * `connected`: `connectedSince` has a value again. `gone`: the peer's connections are closed and its host
+ * refuses new ones, so its process has almost certainly ended. That may be repeated, and a host that fails
+ * as a whole causes none.
+ */
+export type Presence = 'connected' | 'gone';
+
 export type CallDone = (error: Error | null, response: Uint8Array | null) => void;
 
 /** Handles a call. It must call `done` exactly once. */
@@ -61,6 +68,7 @@ export interface Network {
   onCall(method: string, handler: CallHandler): void;
   /** Reports dropped messages and snapshot outcomes, which raft uses for flow control. */
   onReport(listener: (report: PeerReport) => void): void;
+  onPresence(listener: (peer: bigint, presence: Presence) => void): void;
 
   /** Sets the other members and their URLs. Former members are disconnected. */
   setPeers(peers: ReadonlyMap<bigint, readonly string[]>): void;
@@ -84,6 +92,7 @@ export const NO_PEERS: Network = {
   onSnapshot() {},
   onCall() {},
   onReport() {},
+  onPresence() {},
   setPeers() {},
   connectedSince: () => null,
   isLogDown: () => false,

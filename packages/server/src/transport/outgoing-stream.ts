@@ -125,6 +125,10 @@ export class OutgoingStream {
     return this.#incarnation;
   }
 
+  get foundNoListener(): boolean {
+    return this.#connection?.foundNoListener ?? false;
+  }
+
   get hasRoom(): boolean {
     return this.#call !== null && this.#call.unsentBytes < this.#maxUnsentBytes;
   }

@@ -27,6 +27,7 @@ import type {
   Network,
   OutgoingMessage,
   PeerReport,
+  Presence,
   SnapshotContent,
   SnapshotListener,
 } from './network.ts';
@@ -76,6 +77,7 @@ export class PeerNetwork implements Network {
   #http: HttpServer | null = null;
   readonly #server: GrpcServer;
   #onReport: ((report: PeerReport) => void) | null = null;
+  #onPresence: (peer: bigint, presence: Presence) => void = () => {};
   /** Peers whose drops are reported at the end of this turn. */
   readonly #dropped = new Set<bigint>();
   /** The peers that have reported this member's removal. */
@@ -213,6 +215,10 @@ export class PeerNetwork implements Network {
     this.#onReport = listener;
   }
 
+  onPresence(listener: (peer: bigint, presence: Presence) => void): void {
+    this.#onPresence = listener;
+  }
+
   setPeers(peers: ReadonlyMap<bigint, readonly string[]>): void {
     if (this.#closed !== null) return;
     const before = this.#members;
@@ -327,6 +333,11 @@ export class PeerNetwork implements Network {
     };
     return new Peer(context, {
       onDrop: () => this.#drop(to),
+      onConnected: () => this.#onPresence(to, 'connected'),
+      onNoListener: () => {
+        // Otherwise it runs, and the URL is wrong or a firewall is closed one way.
+        if (!this.#incoming.hasStreamFrom(to)) this.#onPresence(to, 'gone');
+      },
       onRemoved: () => {
         // A remote's membership is unverified, so it cannot make this member stop. Nor can a removed member,
         // which is still dialled for a moment: it may have been forced into a cluster of its own.

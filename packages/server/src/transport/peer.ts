@@ -15,6 +15,10 @@ export interface PeerListener {
   onDrop(): void;
   /** The peer reports that this member was removed from the cluster. */
   onRemoved(): void;
+  /** The control link has opened. */
+  onConnected(): void;
+  /** The control link has found that nothing listens at one of the peer's URLs. */
+  onNoListener(): void;
 }
 
 export class Peer {
@@ -160,7 +164,12 @@ export class Peer {
           logger.log(`up ${cause}`, 'warn', 'a peer that could not be dialled has dialled back', fields);
         else logger.log(`up ${cause}`, 'info', 'connected to a peer', fields);
         logger.forget(`down ${cause}`);
-        if (channel === 'control') this.#snapshot?.cancelIfSilent();
+        if (channel !== 'control') return;
+        this.#snapshot?.cancelIfSilent();
+        this.#listener.onConnected();
+      },
+      onNoListener: () => {
+        if (channel === 'control') this.#listener.onNoListener();
       },
       onDown: (error, url, wasOpen) => {
         logger.forget(`up ${cause}`);

@@ -158,9 +158,11 @@ describe('Maintenance', () => {
   test('err-ErrGRPCClusterVersionUnavailable err-ErrGRPCDowngradeInProcess a downgrade needs a version, and is begun once', async () => {
     const names = ['a', 'b', 'c'];
     const cluster = new SimCluster(12, names);
-    for (const name of names) await cluster.start(name, names);
     // There is no version until the members have told theirs.
+    cluster.network.quality = { ...cluster.network.quality, loss: 1 };
+    for (const name of names) await cluster.start(name, names);
     for (const { network } of cluster.running) network.onCall('version', () => {});
+    cluster.network.quality = { ...cluster.network.quality, loss: 0 };
     const leader = await cluster.leader();
     const handlers = handlersOf(leader);
     const enable = () =>

@@ -32,6 +32,14 @@ function write(
   });
 }
 
+/** Crashes the leader, and keeps `member` from finding the next one until it has noticed. */
+async function untilLeaderless(cluster: SimCluster, leader: Member, member: Member): Promise<void> {
+  cluster.crash(cluster.nameOf(leader));
+  for (const other of cluster.others(member)) cluster.network.cut(member.memberId, other.memberId);
+  await cluster.eventually(() => member.leader === 0n);
+  cluster.network.heal();
+}
+
 const versionAt = (member: Member) => member.store.get(Buffer.from('k'))?.version;
 
 test('a write that the leader never passed on goes to the next leader', async () => {
@@ -77,8 +85,7 @@ test('a lost Lock call that is cancelled during the election never joins the que
   const handler = handlersOf(asked).get(Lock.path);
   const call = new TestUnaryCall(Lock.path, {});
   if (handler?.kind === 'unary') handler.handle(Lock.request.encode({ name, lease: 7n }), call);
-  cluster.crash(cluster.nameOf(leader));
-  await cluster.eventually(() => asked.leader === 0n);
+  await untilLeaderless(cluster, leader, asked);
   call.cancel();
   await cluster.eventually(() => call.failure !== null);
   expect(asked.store.revision).toBe(1);
@@ -96,8 +103,7 @@ test('so do writes that are cancelled during the election, whether lost or still
   const { cluster, leader, asked } = await ofThree(4);
   const call = { cancelled: false };
   const lost = write(asked, 'lost', call);
-  cluster.crash(cluster.nameOf(leader));
-  await cluster.eventually(() => asked.leader === 0n);
+  await untilLeaderless(cluster, leader, asked);
   const queued = write(asked, 'queued', call);
   call.cancelled = true;
   expect(await cluster.until(Promise.all([lost, queued]), 5_000)).toEqual(['NO_LEADER', 'NO_LEADER']);
@@ -142,8 +148,7 @@ test('a write that the next leader has inherited is not repeated', async () => {
 test('a later write does not overtake a lost one', async () => {
   const { cluster, leader, asked } = await ofThree(4);
   const first = write(asked, 'first');
-  cluster.crash(cluster.nameOf(leader));
-  await cluster.eventually(() => asked.leader === 0n);
+  await untilLeaderless(cluster, leader, asked);
   await cluster.until(Promise.all([first, write(asked, 'second')]));
   expect(await cluster.get(asked, 'k')).toBe('second');
   expect(versionAt(asked)).toBe(2);

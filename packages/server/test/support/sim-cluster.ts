@@ -180,6 +180,12 @@ export class SimCluster {
     host.backend = host.backend.reopen();
   }
 
+  /** Like `crash`, but the others notice at once, as when only the process ends. */
+  kill(name: string): void {
+    this.network.kill(this.host(name).id);
+    this.crash(name);
+  }
+
   /** The member that a majority follows; time passes until there is one. */
   async leader(): Promise<Member> {
     await this.eventually(() => this.#leader() !== undefined);

@@ -68,6 +68,17 @@ test('a peer that is not in its own list yet is dialled at its initial URL, and 
   await connected();
 });
 
+test('a peer that is heard is not said to be gone, although nothing listens at its URL', async () => {
+  const { one, two, dial, connected } = await pair();
+  const told: string[] = [];
+  one.onPresence((_peer, presence) => told.push(presence));
+  dial(NOWHERE);
+  await connected();
+  expect(told).toEqual(['connected']);
+  await two.close();
+  await until(() => told.includes('gone'));
+});
+
 test('a peer dials back when its old address belongs to another member', async () => {
   const { dial, connected, hasReversed } = await pair();
   dial(urlOf((await open(3n)).network));

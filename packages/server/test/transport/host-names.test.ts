@@ -40,7 +40,12 @@ function dial(env: SimEnv, resolver: HostResolver, urls: readonly string[]): str
     serve() {},
   };
   const opened: string[] = [];
-  const link = new Link(context, 'log', { onOpen: ({ url }) => opened.push(url), onDrop() {}, onDown() {} });
+  const link = new Link(context, 'log', {
+    onOpen: ({ url }) => opened.push(url),
+    onDrop() {},
+    onDown() {},
+    onNoListener() {},
+  });
   onTestFinished(() => link.close());
   link.setUrls(urls);
   return opened;

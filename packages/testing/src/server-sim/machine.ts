@@ -248,7 +248,7 @@ export class Machine {
     if (incarnation === null) return;
     this.wasInTransition = incarnation.state !== 'serving';
     this.durableIndex = incarnation.member?.store.durableIndex ?? this.durableIndex;
-    this.#over(incarnation);
+    this.#over(incarnation, power);
     if (power) this.disk.crash();
     else this.disk.kill();
     this.#host.onDown(this, why, downMs);
@@ -308,11 +308,12 @@ export class Machine {
     });
   }
 
-  #over(incarnation: Incarnation): void {
+  #over(incarnation: Incarnation, hasLostPower = false): void {
     incarnation.state = 'over';
     incarnation.env.end();
     this.incarnation = null;
-    this.#host.network.crash(this.id);
+    if (hasLostPower) this.#host.network.crash(this.id);
+    else this.#host.network.kill(this.id);
     // A crashed member must not commit any more transactions.
     this.backend.beforeCommit = () => {
       throw new Crashed('a dead member commits nothing');

@@ -102,6 +102,8 @@ export interface Plan {
   readonly preVote: boolean;
   /** Disks report no free space, so members keep as little log as they can. */
   readonly isDiskLow?: boolean;
+  /** See `SimNetwork.doCutsRefuse`. */
+  readonly doCutsRefuse?: boolean;
   /**
    * Per machine, wrapping around for those that join later. At most 1, because leases are checked against the
    * simulator's clock.
@@ -226,6 +228,7 @@ function drawBasePlan(seed: string): Plan {
     mix: drawMix(random),
     faults: drawFaults(random, seed, members, durationMs),
     isDiskLow: random.chance(0.15),
+    doCutsRefuse: random.chance(0.3),
   };
 }
 

@@ -75,6 +75,7 @@ export class Simulation {
     this.env = new SimEnv(`${plan.seed}/world`);
     this.network = new SimNetwork(this.env, new Random(plan.seed, 'network'));
     this.network.quality = plan.quality;
+    this.network.doCutsRefuse = plan.doCutsRefuse ?? false;
     this.recorder = new HistoryRecorder({ nowNs: () => Math.round(this.env.monotonicMs() * 1e6) });
     this.leases = new LeaseTimes(this.recorder);
     this.connections = new Connections(this.env, new Random(plan.seed, 'connections'));

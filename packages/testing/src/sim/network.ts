@@ -17,6 +17,7 @@ import type {
   Network,
   NetworkOwner,
   PeerReport,
+  Presence,
   SnapshotListener,
 } from '@quorate/server';
 import type { SimEnv } from './env.ts';
@@ -40,6 +41,8 @@ export interface LinkQuality {
 }
 
 export const PERFECT_LINK: LinkQuality = { delayMs: 1, jitterMs: 0, loss: 0, repeat: 0 };
+
+const MAX_REDIAL_MS = 50;
 
 /** Counts of network faults, so that a run can assert that some occurred. */
 export interface NetworkTally {
@@ -74,6 +77,7 @@ export interface Port {
   open: boolean;
   onMessage: ((from: bigint, message: Uint8Array) => void) | null;
   onReport: ((report: PeerReport) => void) | null;
+  onPresence: ((peer: bigint, presence: Presence) => void) | null;
   onSnapshot: SnapshotListener | null;
   readonly calls: Map<string, CallHandler>;
   /** Null until `setPeers` is called; every member then counts as a peer. */
@@ -102,6 +106,8 @@ export class SimNetwork {
   quality: LinkQuality = PERFECT_LINK;
   /** Members whose `append` messages are cut off while the others pass, as behind a wrong MTU. */
   readonly cutAppends = new Set<bigint>();
+  /** Whether a cut refuses connections, as a firewall may, so that a running member seems to be gone. */
+  doCutsRefuse = false;
   readonly env: SimEnv;
   readonly random: Random;
   readonly #ports = new Map<bigint, Port>();
@@ -126,6 +132,7 @@ export class SimNetwork {
       open: true,
       onMessage: null,
       onReport: null,
+      onPresence: null,
       onSnapshot: null,
       calls: new Map(),
       peers: null,
@@ -165,6 +172,9 @@ export class SimNetwork {
       onReport: (listener) => {
         port.onReport = listener;
       },
+      onPresence: (listener) => {
+        port.onPresence = listener;
+      },
       setPeers: (peers) => {
         for (const known of port.peers ?? []) if (!peers.has(known)) port.gone.add(known);
         for (const peer of peers.keys()) port.gone.delete(peer);
@@ -180,10 +190,17 @@ export class SimNetwork {
       },
       isLogDown: (to) => port.missed.has(to) && !this.#connected.has(pairOf(id, to)),
       close: async () => {
-        if (this.#ports.get(id) === port) this.crash(id);
+        if (this.#ports.get(id) === port) this.kill(id);
         port.open = false;
       },
     };
+  }
+
+  /** Like `crash`, but the member's host goes on, and tells those who dial it that nothing listens. */
+  kill(id: bigint): void {
+    const peers = [...this.#ports.keys()].filter((peer) => this.#connected.has(pairOf(id, peer)));
+    this.crash(id);
+    for (const peer of peers) this.#announce(peer, id, 'gone');
   }
 
   /** Disconnects the member in both directions. */
@@ -293,6 +310,17 @@ export class SimNetwork {
     });
   }
 
+  /** Tells member `to` about `peer`, as its next attempt to dial would. */
+  #announce(to: bigint, peer: bigint, presence: Presence): void {
+    const port = this.#ports.get(to)!;
+    this.env.setTimer(this.quality.delayMs + this.random.int(MAX_REDIAL_MS), () =>
+      port.run(() => {
+        const isCurrent = this.#connected.has(pairOf(to, peer)) === (presence === 'connected');
+        if (port.open && isCurrent && knows(port, peer)) port.onPresence?.(peer, presence);
+      }),
+    );
+  }
+
   /** Recomputes the connections from the running members and the cut links. */
   #reconnect(): void {
     const nowMs = this.env.monotonicMs();
@@ -300,10 +328,14 @@ export class SimNetwork {
     const up = new Set<string>();
     for (const [position, one] of ids.entries()) {
       for (const other of ids.slice(position + 1)) {
-        if (this.#cut.has(`${one}>${other}`) || this.#cut.has(`${other}>${one}`)) continue;
         const pair = pairOf(one, other);
-        up.add(pair);
-        if (!this.#connected.has(pair)) this.#connected.set(pair, nowMs);
+        const isUp = !this.#cut.has(`${one}>${other}`) && !this.#cut.has(`${other}>${one}`);
+        if (isUp) up.add(pair);
+        if (isUp === this.#connected.has(pair)) continue;
+        if (isUp) this.#connected.set(pair, nowMs);
+        else if (!this.doCutsRefuse) continue;
+        this.#announce(one, other, isUp ? 'connected' : 'gone');
+        this.#announce(other, one, isUp ? 'connected' : 'gone');
       }
     }
     for (const pair of this.#connected.keys()) if (!up.has(pair)) this.#connected.delete(pair);
