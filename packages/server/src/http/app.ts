@@ -45,7 +45,7 @@ export interface HttpAppOptions {
 export interface HttpApp {
   /** Takes connections; see `nodeHttpHandOver`. */
   readonly server: Server;
-  /** Waits up to `graceMs` for open requests, then closes all connections. */
+  /** Waits up to `graceMs` for open requests and WebSockets, then closes all connections. */
   close(graceMs: number): Promise<void>;
 }
 
@@ -112,11 +112,16 @@ export async function createHttpApp(options: HttpAppOptions): Promise<HttpApp> {
   });
   let openCount = 0;
   let onIdle: () => void = () => {};
-  server.on('request', (_request: IncomingMessage, response: ServerResponse) => {
+  const countUntilClosed = (answer: ServerResponse | Duplex): void => {
     openCount++;
-    response.once('close', () => {
+    answer.once('close', () => {
       if (--openCount === 0) onIdle();
     });
+  };
+  server.on('request', (_request: IncomingMessage, response: ServerResponse) => countUntilClosed(response));
+  // A WebSocket needs the grace too, for its last message and the closing handshake.
+  server.on('upgrade', (request: IncomingMessage, socket: Duplex) => {
+    if (offersWebSocket(request)) countUntilClosed(socket);
   });
   return {
     server,

@@ -5,7 +5,7 @@ import { once } from 'node:events';
 import { connect } from 'node:http2';
 import { promisify } from 'node:util';
 import { methods } from '@quorate/proto';
-import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { WebSocket } from 'ws';
 import { GATEWAY_ROUTES } from '../../src/http/gateway/routes.ts';
 import { ask, b64, call, type HttpServer, RawSocket, startHttpServer } from '../support/http-server.ts';
@@ -368,7 +368,7 @@ describe('WebSockets', () => {
     const closed = new Promise<number>((resolve) => socket.once('close', resolve));
     socket.send('{"oops"');
     socket.send('}');
-    expect(await closed).toBe(1000);
+    expect(await closed).toBe(1011);
     expect(JSON.parse(messages[2]!)).toMatchObject({ error: { code: 3 } });
   });
 
@@ -389,6 +389,36 @@ describe('WebSockets', () => {
     expect(send.mock.calls.length).toBe(frames);
     send.mockRestore();
     socket.terminate();
+  });
+
+  test('a stream that is complete closes normally', async () => {
+    const socket = await open('/v3/maintenance/snapshot');
+    socket.send('{}');
+    expect((await once(socket, 'close'))[0]).toBe(1000);
+  });
+
+  test('a member that stops tells each of them so, and closes them as failed', async () => {
+    const own = await startHttpServer();
+    onTestFinished(() => own.stop());
+    const watchers = Array.from({ length: 200 }, async () => {
+      const socket = new WebSocket(`ws://127.0.0.1:${own.port}/v3/watch`);
+      await once(socket, 'open');
+      socket.send('{"create_request":{"key":"YQ=="}}');
+      await once(socket, 'message');
+      return socket;
+    });
+    const endings = (await Promise.all(watchers)).map(async (socket) => {
+      let last = '';
+      socket.on('message', (data) => {
+        last = String(data);
+      });
+      const [code] = await once(socket, 'close');
+      return `${code} ${last}`;
+    });
+    await own.server.stop();
+    expect(new Set(await Promise.all(endings))).toEqual(
+      new Set(['1011 {"error":{"code":14,"message":"etcdserver: server stopped"}}']),
+    );
   });
 
   test('only for streams that exist', async () => {

@@ -27,6 +27,8 @@ export interface LineSink extends TextSink {
   begin(status: Status, hasMessages: boolean): void;
   /** For a sink that must know the size of the next line, if that comes in several writes. */
   announceLine?(bytes: number): void;
+  /** For a sink that ends in another way after an error. */
+  announceFailure?(): void;
   /** Drops the connection. */
   abort(): void;
   pause(): void;
@@ -284,6 +286,7 @@ export class GatewayStreamCall extends GatewayCall implements StreamCall {
   protected refuse(status: Status, message: string): void {
     if (!this.markEnded(status) || this.#queue.isClosed) return;
     this.#begin(status, false);
+    this.#sink.announceFailure?.();
     this.#queue.push([errorLine(status, message)].values(), message.length);
     this.#queue.end();
   }

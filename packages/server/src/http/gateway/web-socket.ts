@@ -27,6 +27,9 @@ const MAX_CHUNKS_PER_FRAME = 8_192;
 const CONTROL_FRAME_HEADER_BYTES = 6;
 /** Input that may be buffered during the closing handshake. */
 const MAX_BYTES_AFTER_CLOSE = 64 * 1024;
+/** RFC 6455, 7.4.1. Clients take the first as a reason not to dial again. */
+const CLOSE_NORMAL = 1000;
+const CLOSE_FAILED = 1011;
 
 export class WebSocketStreams {
   readonly #gateway: Gateway;
@@ -86,6 +89,7 @@ class WebSocketSink implements LineSink {
   readonly #connection: Duplex;
   readonly #unfinished: UnfinishedMessage;
   #isEnded = false;
+  #closeCode = CLOSE_NORMAL;
   /** What is unsent of the current line, which must arrive as one message. Kept off the heap. */
   readonly #line: Buffer[] = [];
   #lineBytes = 0;
@@ -100,7 +104,12 @@ class WebSocketSink implements LineSink {
 
   begin(_status: Status): void {}
 
+  announceFailure(): void {
+    this.#closeCode = CLOSE_FAILED;
+  }
+
   refuse(status: Status, message: string): void {
+    this.announceFailure();
     this.write(errorLine(status, message));
     this.end();
   }
@@ -131,7 +140,7 @@ class WebSocketSink implements LineSink {
 
   end(): void {
     this.#isEnded = true;
-    this.#socket.close(1000);
+    this.#socket.close(this.#closeCode);
     // A stream may end while it is paused, and the client's close frame still has to be read.
     this.#socket.resume();
     this.closeIfOverLimit();
