@@ -112,6 +112,8 @@ export class Cluster {
       ...this.#options.envOf?.(name),
     });
     member.command = this.#options.command;
+    // The others take a refusal for the end of the process, which a proxy would hide.
+    member.onRunningChange = () => this.mesh.setRefusing(member.place.peerPort, !member.isRunning);
     await this.mesh.proxy(name, clientPort, ownClientPort, 'clients');
     await this.mesh.proxy(name, peerPort, ownPeerPort, 'members');
     this.members.push(member);

@@ -44,6 +44,8 @@ export class ClusterMember {
   #asked = false;
   /** Another build to run from the next start on. Undefined: the usual program of its kind. */
   command: ServerCommand | undefined;
+  /** Called when a process has been started, and when it has exited. */
+  onRunningChange: () => void = () => {};
 
   constructor(
     kind: ServerKind,
@@ -127,10 +129,12 @@ export class ClusterMember {
     this.#child = child;
     this.#paused = false;
     this.#asked = false;
+    this.onRunningChange();
     const incarnation = ++this.incarnation;
     this.#ended = new Promise((resolve) => {
       child.once('exit', (code, signal) => {
         if (!this.#asked) this.unexpectedEnds.push({ incarnation, code, signal });
+        this.onRunningChange();
         resolve(code);
       });
       child.once('error', () => resolve(-1));

@@ -16,6 +16,7 @@ export const CLIENT = 'client';
 export class Mesh {
   readonly #links = new Map<string, Link>();
   readonly #servers = new Map<number, Server>();
+  readonly #refusing = new Set<Server>();
   readonly #calls = new Map<number, number>();
   readonly #sockets = new Set<Socket>();
   /** Names of members by process id, as of now. */
@@ -65,6 +66,14 @@ export class Mesh {
   unlisten(port: number): void {
     this.#servers.get(port)?.close();
     this.#servers.delete(port);
+  }
+
+  /** Has the proxy on `port` refuse connections, as a host does whose program has ended, or accept them again. */
+  setRefusing(port: number, isRefusing: boolean): void {
+    const server = this.#servers.get(port);
+    if (server === undefined || isRefusing === this.#refusing.has(server)) return;
+    if (isRefusing) this.#refusing.add(server.close());
+    else this.#refusing.delete(server.listen(port, '127.0.0.1'));
   }
 
   async #callerOf(socket: Socket, port: number): Promise<string> {
