@@ -21,7 +21,7 @@ import { type RegistryConfig, registryConfig } from './registry.ts';
 import type { Settings } from './settings.ts';
 import { type TlsConfig, type TlsScope, tlsConfigs } from './tls.ts';
 import { type TracingConfig, tracingConfig } from './tracing.ts';
-import { checkBindUrl, type EndpointUrl } from './urls.ts';
+import { checkBindUrl, type EndpointUrl, isSecure } from './urls.ts';
 
 export interface ServerConfig extends ClusterConfig {
   readonly name: string;
@@ -149,7 +149,7 @@ export function resolveConfig(settings: Settings): ServerConfig {
     maxRequestBytes: Math.min(settings.number('max-request-bytes'), MAX_REQUEST_BYTES),
     maxConcurrentStreams: maxConcurrentStreams(settings),
     keepalive: {
-      minTimeMs: Math.max(0, settings.number('grpc-keepalive-min-time')),
+      minTimeMs: minPingIntervalMs(settings, listenClientUrls),
       intervalMs: Math.max(0, settings.number('grpc-keepalive-interval')),
       timeoutMs: Math.max(0, settings.number('grpc-keepalive-timeout')),
     },
@@ -264,6 +264,17 @@ function watchProgress(settings: Settings, warnings: string[]): number {
 }
 
 /** Zero and the default both mean "no limit" to etcd. The transport's own bound holds then. */
+/**
+ * etcd does not limit pings on a TLS port that also serves HTTP, whatever the flag says. Clients that were
+ * set up for such a port may ping more often than the default allows.
+ */
+function minPingIntervalMs(settings: Settings, listenClientUrls: readonly EndpointUrl[]): number {
+  const isShared = settings.urls('listen-client-http-urls').length === 0;
+  const isExempt =
+    isShared && listenClientUrls.some(isSecure) && !settings.isGiven('grpc-keepalive-min-time');
+  return isExempt ? 0 : Math.max(0, settings.number('grpc-keepalive-min-time'));
+}
+
 function maxConcurrentStreams(settings: Settings): number {
   const count = settings.number('max-concurrent-streams');
   return count === 0 || count === 2 ** 32 - 1 ? defaultLimits.maxConcurrentStreams : count;

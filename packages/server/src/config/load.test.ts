@@ -502,3 +502,13 @@ describe('what comes of it', () => {
     }
   });
 });
+
+test.each([
+  ['--listen-client-urls=http://127.0.0.1:1', 5_000],
+  ['--listen-client-urls=https://127.0.0.1:1', 0],
+  ['--listen-client-urls=https://127.0.0.1:1 --grpc-keepalive-min-time=5s', 5_000],
+  ['--listen-client-urls=https://127.0.0.1:1 --listen-client-http-urls=https://127.0.0.1:2', 5_000],
+])('with %s, clients may ping every %i ms', async (flags, minTimeMs) => {
+  const others = ['--auto-tls', '--advertise-client-urls=https://127.0.0.1:1'];
+  expect((await config([...flags.split(' '), ...others])).keepalive.minTimeMs).toBe(minTimeMs);
+});
