@@ -58,7 +58,7 @@ const GROUPS = {
     'election-timeout': used('uint', '1000',
       'Milliseconds without a leader before an election; at least 5 heartbeats.'),
     'initial-election-tick-advance': used('bool', 'true',
-      'Whether a member that starts waits less before its first election.'),
+      'Whether a member waits less for an election once it reaches a quorum.'),
     'listen-peer-urls': used('urls', 'http://localhost:2380', 'Where other members connect.'),
     'listen-client-urls': used('urls', 'http://localhost:2379',
       'Where clients connect: http[s]://IP:PORT or unix[s]:///PATH, separated by commas.'),

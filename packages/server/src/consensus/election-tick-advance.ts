@@ -1,9 +1,10 @@
 /**
- * Speeds up the first election after a start (`--initial-election-tick-advance`).
+ * Speeds up the first election after a start (`--initial-election-tick-advance`) without pre-vote. With it,
+ * `early-election.ts` does better.
  *
  * When all members start together, waiting a full election timeout is needless downtime. So, as in etcd, the
  * election clock jumps forward once a majority is connected. Two ticks remain for an existing leader to be
- * heard, and pre-vote limits the harm if it is not. Reads stay safe because they never depend on this clock.
+ * heard. Reads stay safe because they never depend on this clock.
  */
 import { NONE, type RawNode } from '@quorate/raft';
 import type { Member } from '../member/member.ts';

@@ -40,7 +40,7 @@ export interface MemberConfig {
   readonly electionMs: number;
   /** Ask before an election whether it could be won (Raft thesis §9.6). */
   readonly preVote: boolean;
-  /** Wait less before the first election after a start (`../consensus/election-tick-advance.ts`). */
+  /** Wait less for an election once a quorum is connected (`../consensus/early-election.ts`). */
   readonly advanceFirstElection: boolean;
   /** Refuse changes of members that endanger the quorum (sem-163 to sem-165). */
   readonly strictReconfigCheck: boolean;

@@ -68,7 +68,9 @@ export class Mesh {
     this.#servers.delete(port);
   }
 
-  /** Has the proxy on `port` refuse connections, as a host does whose program has ended, or accept them again. */
+  /**
+   * Has the proxy on `port` refuse connections, as a host does whose program has ended, or accept them again.
+   */
   setRefusing(port: number, isRefusing: boolean): void {
     const server = this.#servers.get(port);
     if (server === undefined || isRefusing === this.#refusing.has(server)) return;
