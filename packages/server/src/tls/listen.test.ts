@@ -26,6 +26,12 @@ test('a name stands for its IPv4 address, whichever the resolver lists first', a
   expect(bind.mock.calls).toMatchObject([[{ host: '127.0.0.1' }]]);
 });
 
+test('[::] leaves the family to Node, which takes IPv4 on a system without IPv6', async () => {
+  const bind = vi.spyOn(transport, 'listen');
+  expect(await listen('::')).toMatch(/^\[::\]:\d+$/);
+  expect(bind.mock.calls[0]![0]).not.toHaveProperty('host');
+});
+
 test.runIf(hasIpv6)('0.0.0.0 accepts callers of both families', async () => {
   const [host, port] = (await listen('0.0.0.0')).split(':');
   expect(host).toBe('0.0.0.0');

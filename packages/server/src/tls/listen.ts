@@ -121,8 +121,8 @@ async function bind(
     return url.socketPath;
   }
   const host = await firstAddress(url.host);
-  // In Go, 0.0.0.0 includes IPv6 if the machine has it. Node does that when it is given no host.
-  const where = host === '0.0.0.0' ? {} : { host };
+  // In Go, either wildcard means all the families that the machine has. In Node, no host means that.
+  const where = host === '0.0.0.0' || host === '::' ? {} : { host };
   const { port } = await transport.listen({ ...options, ...where, port: Number(url.port) });
   return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
 }
