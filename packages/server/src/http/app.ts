@@ -8,7 +8,6 @@
 import type { IncomingMessage, Server, ServerResponse } from 'node:http';
 import type { Duplex } from 'node:stream';
 import { commonNameOf } from '@quorate/grpc-server';
-import { mappedBytes } from '@quorate/mvcc';
 import { etcdApi } from '@quorate/proto';
 import { type FastifyInstance, type FastifyReply, type FastifyRequest, fastify } from 'fastify';
 import { yieldToEventLoop } from '../env.ts';
@@ -23,7 +22,7 @@ import { ResponseMemoryLimiter } from './gateway/memory-limiter.ts';
 import { PREFIX } from './gateway/routes.ts';
 import { WebSocketStreams } from './gateway/web-socket.ts';
 import { Health, type HealthCheck } from './health.ts';
-import { fdLimit } from './metrics/process.ts';
+import { fdLimit, memoryFigures } from './metrics/process.ts';
 import { MetricsRegistry } from './metrics/registry.ts';
 import type { MetricsSource } from './metrics/source.ts';
 import { currentResponse, limitPipelining, serveInTurn } from './pipelining.ts';
@@ -374,11 +373,10 @@ class HttpRoutes {
   /** The subset of Go's expvar output that applies here. */
   #variables(): string {
     const { member } = this.#options;
-    const memory = process.memoryUsage();
     return JSON.stringify({
       // Arguments may hold passwords, and this page needs no login.
       cmdline: [process.argv0],
-      memstats: { ...memory, external: memory.external - mappedBytes() },
+      memstats: memoryFigures(),
       file_descriptor_limit: fdLimit() ?? 0,
       'raft.status': {
         id: member.memberId.toString(16),

@@ -5,6 +5,7 @@
  * POSIX always hands out the lowest free descriptor. So if connections are refused once that number is near
  * the limit, the numbers above it stay free for files, and nothing has to be counted.
  */
+import { spawnSync } from 'node:child_process';
 import { closeSync, openSync, readSync } from 'node:fs';
 import { setTimeout as sleep, setImmediate as turn } from 'node:timers/promises';
 import type { Env, Timer } from '../env.ts';
@@ -13,6 +14,7 @@ import type { Env, Timer } from '../env.ts';
 const RESERVED_DESCRIPTORS = 128;
 /** The per-process and the system-wide limit. */
 const EXHAUSTED_CODES = new Set(['EMFILE', 'ENFILE']);
+const LIMITS_FILE = '/proc/self/limits';
 const INTERVAL_MS = 1_000;
 const DIAL_RETRY_MS = 50;
 /** An operator can change the limit at any time, but reading it costs a tenth of a short connection. */
@@ -46,18 +48,29 @@ export function probeDescriptors(nowMs = performance.now()): Descriptors | null 
   return descriptors;
 }
 
-function readDescriptors(): Descriptors | null {
+function readDescriptors(path = process.platform === 'linux' ? LIMITS_FILE : '/'): Descriptors | null {
   let fd: number | undefined;
   try {
-    fd = openSync(process.platform === 'linux' ? '/proc/self/limits' : '/', 'r');
+    fd = openSync(path, 'r');
+    if (path !== LIMITS_FILE) return { lowestFree: fd, limit: inheritedLimit() };
     const limit = /^Max open files\s+(\d+)/m.exec(page.toString('latin1', 0, readSync(fd, page)))?.[1];
     return { lowestFree: fd, limit: Number(limit ?? Number.POSITIVE_INFINITY) };
   } catch (error) {
     if (EXHAUSTED_CODES.has((error as NodeJS.ErrnoException).code ?? '')) return null;
+    if (path === LIMITS_FILE) return readDescriptors('/');
     return { lowestFree: fd ?? 0, limit: Number.POSITIVE_INFINITY };
   } finally {
     if (fd !== undefined) closeSync(fd);
   }
+}
+
+let shellLimit: number | undefined;
+
+/** gVisor lacks the file of limits, and Node has no call for them. So a shell is asked, once. */
+function inheritedLimit(): number {
+  if (process.platform !== 'linux') return Number.POSITIVE_INFINITY;
+  shellLimit ??= Number(spawnSync('/bin/sh', ['-c', 'ulimit -n'], { encoding: 'latin1' }).stdout);
+  return shellLimit || Number.POSITIVE_INFINITY;
 }
 
 /** Peers and monitoring may use half of the reserve, so that clients cannot lock them out. */

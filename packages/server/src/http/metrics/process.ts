@@ -11,7 +11,8 @@ export function processMetrics(startedMs: number): MetricsSource {
       const { user, system } = process.cpuUsage();
       sink.value('process_cpu_seconds_total', (user + system) / 1e6);
       sink.value('process_start_time_seconds', startedMs / 1000);
-      sink.value('process_resident_memory_bytes', process.memoryUsage.rss());
+      const resident = unlessUnknown(process.memoryUsage.rss);
+      if (resident !== null) sink.value('process_resident_memory_bytes', resident);
       const status = readProc('status');
       const virtual = /^VmSize:\s+(\d+) kB$/m.exec(status)?.[1];
       if (virtual !== undefined) sink.value('process_virtual_memory_bytes', Number(virtual) * 1024);
@@ -55,6 +56,21 @@ function collectRuntime(sink: MetricsSink, status: string): void {
   const anonymous = /^RssAnon:\s+(\d+) kB$/m.exec(status)?.[1];
   if (anonymous !== undefined) sink.value('quorate_anonymous_memory_bytes', Number(anonymous) * 1024);
   sink.value('quorate_event_loop_busy_seconds_total', performance.eventLoopUtilization().active / 1000);
+}
+
+/** Node reads the resident size from `/proc`, and throws if that is missing or no descriptor is left. */
+function unlessUnknown<T>(measure: () => T): T | null {
+  try {
+    return measure();
+  } catch {
+    return null;
+  }
+}
+
+/** Node's figures without the store's map, or none if the system does not tell. */
+export function memoryFigures(): Partial<NodeJS.MemoryUsage> {
+  const memory = unlessUnknown(process.memoryUsage);
+  return memory === null ? {} : { ...memory, external: memory.external - mappedBytes() };
 }
 
 /** The soft limit on open files, or null if unknown. */
