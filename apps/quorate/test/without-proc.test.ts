@@ -1,4 +1,4 @@
-/** The built program where `/proc` is missing, as in a jail. gVisor lacks a part of it. */
+/** The built program where `/proc` is missing, as in a jail. Older gVisor lacks a part of it. */
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { connect } from 'node:net';
