@@ -350,6 +350,22 @@ describe.skipIf(!installed)('HTTP: same requests, same answers as etcd', () => {
     expect([...ours!.keys()].filter((name) => name.startsWith('etcd_') && !theirs!.has(name))).toEqual([]);
   });
 
+  it.each([
+    ...['gzip', 'deflate, gzip, br', 'gzip;q=0.001', 'gzip ; q=1.0', 'identity;q=0.5, gzip', 'gzip, *;q=0'],
+    ...['', '*', 'br', 'GZIP', 'x-gzip', 'gzip;q=0', 'gzip;q=2', 'gzip;q=', 'gzip, identity', 'gzip, *'],
+    ...['gzip;q=0.5, identity;q=0.6', 'gzip;q=0, *', 'identity;q=0', 'identity;q=0, *', 'gzip;q=0, gzip'],
+  ])('metrics have the same encoding for "%s"', async (accepted) => {
+    const [ours, theirs] = await Promise.all(
+      processes.map(async ({ endpoint }) => {
+        const headers = { 'Accept-Encoding': accepted };
+        const response = await fetch(`http://${endpoint}/metrics`, { headers });
+        expect(await response.text()).toContain('etcd_server_has_leader');
+        return response.headers.get('Content-Encoding');
+      }),
+    );
+    expect(ours).toBe(theirs);
+  });
+
   it('every known difference explains something', () => {
     expect([...used].sort()).toEqual(HTTP_DIFFERENCES.map(({ name }) => name).sort());
   });

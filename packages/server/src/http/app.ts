@@ -22,6 +22,7 @@ import { ResponseMemoryLimiter } from './gateway/memory-limiter.ts';
 import { PREFIX } from './gateway/routes.ts';
 import { WebSocketStreams } from './gateway/web-socket.ts';
 import { Health, type HealthCheck } from './health.ts';
+import { prefersGzip } from './metrics/gzip.ts';
 import { fdLimit, memoryFigures } from './metrics/process.ts';
 import { MetricsRegistry } from './metrics/registry.ts';
 import type { MetricsSource } from './metrics/source.ts';
@@ -195,10 +196,12 @@ class HttpRoutes {
     this.#addHealth();
     const registry = new MetricsRegistry(this.#options.metrics, this.#options.member.env);
     // Any method is accepted, as by Prometheus's Go handler.
-    this.#app.all('/metrics', (_request, reply) => {
+    this.#app.all('/metrics', (request, reply) => {
       reply.hijack();
-      registry.scrape().then(
-        (body) => send(reply.raw, 200, { 'Content-Type': registry.contentType }, body),
+      const isGzip = prefersGzip(request.headers['accept-encoding']);
+      const fields = { 'Content-Type': registry.contentType, ...(isGzip && { 'Content-Encoding': 'gzip' }) };
+      registry.scrape(isGzip ? 'gzip' : 'text').then(
+        (body) => send(reply.raw, 200, fields, body),
         (error: Error) => send(reply.raw, 500, ERROR_TEXT, `${error.message}\n`),
       );
     });

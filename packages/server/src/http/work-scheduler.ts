@@ -13,12 +13,13 @@ export class WorkScheduler extends RoundRobin {
   }
 
   /** Runs `steps` as one task. Rejects with what they throw. */
-  run(steps: Steps<void>): Promise<void> {
+  run<Result>(steps: Steps<Result>): Promise<Result> {
     return new Promise((resolve, reject) => {
       this.add(() => {
         try {
-          if (!steps.next().done) return true;
-          resolve();
+          const step = steps.next();
+          if (!step.done) return true;
+          resolve(step.value);
         } catch (error) {
           reject(error);
         }

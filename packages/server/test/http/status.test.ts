@@ -238,6 +238,15 @@ describe('metrics', () => {
     }
   });
 
+  test('a scraper that asks for gzip gets it', async () => {
+    const url = `http://127.0.0.1:${await start()}/metrics`;
+    const response = await fetch(url, { headers: { 'Accept-Encoding': 'gzip' } });
+    const text = await response.text();
+    expect(text).toContain('\netcd_server_has_leader 1\n');
+    expect(response.headers.get('Content-Encoding')).toBe('gzip');
+    expect(Number(response.headers.get('Content-Length'))).toBeLessThan(text.length / 3);
+  });
+
   test('what a gRPC client was refused is counted by the limit that it met', async () => {
     const port = await start();
     const client = new Client(http.server.addresses[0]!, credentials.createInsecure());

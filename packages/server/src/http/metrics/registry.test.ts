@@ -1,3 +1,4 @@
+import { gunzipSync } from 'node:zlib';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { MetricsRegistry } from './registry.ts';
@@ -34,6 +35,17 @@ test('scrapes that arrive during a rendering share the next one, which sees what
   slow.resolve();
   await Promise.all(scrapes);
   expect(renderings).toBe(2);
+});
+
+test('scrapes that arrive together share one compression, and each gets its encoding', async () => {
+  const registry = new MetricsRegistry([], env);
+  const [text, first, second] = await Promise.all([
+    registry.scrape(),
+    registry.scrape('gzip'),
+    registry.scrape('gzip'),
+  ]);
+  expect(second).toBe(first);
+  expect(String(gunzipSync(first))).toBe(String(text));
 });
 
 test('a scrape has the sum of its own reports, and nothing of an earlier one', async () => {

@@ -5,10 +5,17 @@ import { yieldToEventLoop } from '../../env.ts';
 import { WorkScheduler } from '../work-scheduler.ts';
 import { METRICS } from './catalogue.ts';
 import { MetricFamily } from './family.ts';
+import { gzipInSteps } from './gzip.ts';
 import type { HistogramSnapshot } from './histogram.ts';
 import type { Labels, MetricsSink, MetricsSource } from './source.ts';
 
 const NO_LABELS: Labels = {};
+
+interface Rendering {
+  readonly text: Buffer;
+  /** Null unless one of its scrapes asked for it. */
+  readonly gzip: Buffer | null;
+}
 
 export class MetricsRegistry implements MetricsSink {
   readonly contentType: string = prometheusContentType;
@@ -19,9 +26,10 @@ export class MetricsRegistry implements MetricsSink {
   #inFlight = 0;
   readonly #served = { 200: 0, 500: 0 };
   /** The rendering that began last. */
-  #current: Promise<Buffer> | null = null;
+  #current: Promise<Rendering> | null = null;
   /** Shared by the scrapes that wait. It has not begun, so it will see all that happened before them. */
-  #next: Promise<Buffer> | null = null;
+  #next: Promise<Rendering> | null = null;
+  #nextNeedsGzip = false;
 
   /** @param sources read at each scrape: more may be added later */
   constructor(sources: readonly MetricsSource[], env: TurnClock) {
@@ -31,11 +39,12 @@ export class MetricsRegistry implements MetricsSink {
   }
 
   /** The text in UTF-8. Scrapes that share a rendering share its bytes. */
-  async scrape(): Promise<Buffer> {
+  async scrape(encoding: 'text' | 'gzip' = 'text'): Promise<Buffer> {
     this.#inFlight++;
     try {
       this.#next ??= this.#renderNext();
-      const body = await this.#next;
+      this.#nextNeedsGzip ||= encoding === 'gzip';
+      const body = (await this.#next)[encoding]!;
       this.#served[200]++;
       return body;
     } catch (error) {
@@ -47,21 +56,23 @@ export class MetricsRegistry implements MetricsSink {
   }
 
   /** Waits a turn, so that scrapes which arrive together share the rendering. */
-  async #renderNext(): Promise<Buffer> {
+  async #renderNext(): Promise<Rendering> {
     await Promise.allSettled([this.#current]);
     await yieldToEventLoop(this.#env);
     this.#next = null;
-    this.#current = this.#render();
+    this.#current = this.#render(this.#nextNeedsGzip);
+    this.#nextNeedsGzip = false;
     return this.#current;
   }
 
-  async #render(): Promise<Buffer> {
+  async #render(needsGzip: boolean): Promise<Rendering> {
     await Promise.all(this.#sources.map((source) => source.prepare?.()));
     await this.#scheduler.run(this.#collect());
     const texts: Uint8Array[] = [];
     for (const family of this.#families.values()) texts.push(family.text ?? (await family.format()));
     // No empty line follows the last family.
-    return Buffer.concat(texts).subarray(0, -1);
+    const text = Buffer.concat(texts).subarray(0, -1);
+    return { text, gzip: needsGzip ? await this.#scheduler.run(gzipInSteps(text)) : null };
   }
 
   /** The values of one source are of the same moment. */
