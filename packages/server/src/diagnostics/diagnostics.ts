@@ -31,6 +31,7 @@ export async function startDiagnostics(
     collect(sink) {
       requests.collect(sink);
       cluster.collect(sink);
+      traces?.collect(sink);
       for (const [name, { stage }] of Object.entries(FEATURE_GATES)) {
         const isEnabled = config.featureGates.has(name as GateName);
         sink.value('etcd_server_feature_enabled', Number(isEnabled), { name, stage });

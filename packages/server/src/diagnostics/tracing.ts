@@ -41,13 +41,16 @@ export class Tracing {
   readonly #tracer: Tracer;
   readonly #env: Env;
   readonly #samplesPerMillion: number;
+  readonly #reserve: (spanCount: number) => boolean;
   #second = 0;
   #slowInSecond = 0;
 
-  constructor(tracer: Tracer, env: Env, samplesPerMillion: number) {
+  /** @param reserve takes room in the queue of spans, or returns false */
+  constructor(tracer: Tracer, env: Env, samplesPerMillion: number, reserve: (spanCount: number) => boolean) {
     this.#tracer = tracer;
     this.#env = env;
     this.#samplesPerMillion = samplesPerMillion;
+    this.#reserve = reserve;
   }
 
   /** Slow calls are traced. Others follow their caller's decision, or else the sampling rate. */
@@ -60,6 +63,8 @@ export class Tracing {
 
   /** @param steps at least one */
   record(call: CallContext, status: Status, steps: readonly Step[]): void {
+    // All or none: steps without their call would be of no use.
+    if (!this.#reserve(steps.length + 1)) return;
     const epochMs = this.#env.wallMs() - this.#env.monotonicMs();
     const [, service, method] = call.path.split('/');
     const attributes = {

@@ -1,4 +1,4 @@
-/** Sends traces to an OpenTelemetry collector, as OTLP over gRPC. A full queue drops spans. */
+/** Sends traces to an OpenTelemetry collector, as OTLP over gRPC. Dropped spans are counted and logged. */
 import { promisify } from 'node:util';
 import { ExportResultCode, getStringFromEnv, parseKeyPairsIntoRecord } from '@opentelemetry/core';
 import { ProtobufTraceSerializer } from '@opentelemetry/otlp-transformer';
@@ -12,6 +12,7 @@ import {
 import type { TracingConfig } from '../config/tracing.ts';
 import { Tracing } from '../diagnostics/tracing.ts';
 import type { Env } from '../env.ts';
+import type { MetricsSource } from '../http/metrics/source.ts';
 import { HostResolver } from '../transport/host-resolver.ts';
 import { ThrottledLog } from '../transport/throttled-log.ts';
 import { grpcRequest } from './grpc-request.ts';
@@ -20,8 +21,9 @@ const EXPORT_PATH = '/opentelemetry.proto.collector.trace.v1.TraceService/Export
 /** Short, because a stopping member waits for its last export. */
 const TIMEOUTS = { dialTimeoutMs: 2000, requestTimeoutMs: 3000 };
 const LOG_INTERVAL_MS = 60_000;
+const MAX_QUEUED_SPANS = 2048;
 
-export interface TraceExport {
+export interface TraceExport extends MetricsSource {
   readonly tracing: Tracing;
   /** Sends the queued spans. Never rejects. */
   close(): Promise<void>;
@@ -37,17 +39,31 @@ export function startTraceExport(config: TracingConfig, env: Env): TraceExport {
     const addresses = await promisify(resolver.find).call(resolver, collector.host, TIMEOUTS.dialTimeoutMs);
     await grpcRequest(collector, EXPORT_PATH, request, { ...TIMEOUTS, metadata, addresses });
   };
+  const dropped = { 'queue-full': 0, 'export-failed': 0 };
+  // Counted here, because the processor drops what it has no room for without a word.
+  let queuedCount = 0;
+  const reserve = (spanCount: number): boolean => {
+    if (queuedCount + spanCount <= MAX_QUEUED_SPANS) {
+      queuedCount += spanCount;
+      return true;
+    }
+    dropped['queue-full'] += spanCount;
+    const hint = 'the collector does not keep up: check it, or lower --distributed-tracing-sampling-rate';
+    log.log('queue', 'warn', 'traces were dropped', { hint });
+    return false;
+  };
   const exporter: SpanExporter = {
     export(spans, done) {
+      queuedCount -= spans.length;
       const request = ProtobufTraceSerializer.serializeRequest(spans) ?? new Uint8Array();
-      send(request).then(
-        () => done({ code: ExportResultCode.SUCCESS }),
-        (error: Error) => {
+      send(request)
+        .catch((error: Error) => {
+          dropped['export-failed'] += spans.length;
           const hint = 'check that --distributed-tracing-address accepts OTLP over gRPC';
           log.log('export', 'warn', 'traces were dropped', { error, hint });
-          done({ code: ExportResultCode.FAILED, error });
-        },
-      );
+        })
+        // Told of a failure, the processor loses track of its next export and runs more beside it.
+        .then(() => done({ code: ExportResultCode.SUCCESS }));
     },
     async shutdown() {},
   };
@@ -60,10 +76,15 @@ export function startTraceExport(config: TracingConfig, env: Env): TraceExport {
     ),
     // `Tracing` has already decided by the time it starts a span.
     sampler: new AlwaysOnSampler(),
-    spanProcessors: [new BatchSpanProcessor({ exporter })],
+    spanProcessors: [new BatchSpanProcessor({ exporter, maxQueueSize: MAX_QUEUED_SPANS })],
   });
   return {
-    tracing: new Tracing(provider.getTracer('quorate'), env, config.samplesPerMillion),
+    tracing: new Tracing(provider.getTracer('quorate'), env, config.samplesPerMillion, reserve),
+    collect(sink) {
+      for (const [reason, count] of Object.entries(dropped)) {
+        sink.value('quorate_trace_spans_dropped_total', count, { reason });
+      }
+    },
     // The exporter has logged any failure.
     close: () => provider.shutdown().catch(() => {}),
   };

@@ -274,6 +274,7 @@ describe('metrics', () => {
       'etcd_server_apply_duration_seconds',
       'etcd_debugging_server_alarms',
       'quorate_grpc_refused_total',
+      'quorate_trace_spans_dropped_total',
     ];
     const { body } = await ask(port, '/metrics');
     const missing = METRICS.filter(

@@ -117,6 +117,7 @@ quorate_anonymous_memory_bytes | gauge | - | Resident memory without mapped file
 quorate_memory_bytes | gauge | consumer | Data held by each queue and cache.
 quorate_memory_limit_bytes | gauge | - | The limit that queues and caches are sized for, or 0.
 quorate_slow_requests_total | counter | step | Calls slower than --warning-unary-request-duration, by longest step.
+quorate_trace_spans_dropped_total | counter | reason | Spans that found their queue full, or whose export failed.
 quorate_cluster_members | gauge | role | Voters and learners in the cluster.
 quorate_peer_clock_offset_seconds | gauge | To | How far the clock of another member is ahead, at least.
 quorate_raft_term | gauge | - | Current raft term.
