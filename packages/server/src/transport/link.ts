@@ -28,7 +28,7 @@ export interface LinkListener {
   onOpen(route: Route): void;
   /** An attempt failed, or an open stream ended. */
   onDown(error: PeerError, url: string, wasOpen: boolean): void;
-  /** After `onDown`, if the host answered that nothing listens at the URL. */
+  /** After `onDown`, if each of the URLs has answered in turn that nothing listens there. */
   onNoListener(): void;
 }
 
@@ -52,6 +52,8 @@ export class Link {
   /** Dials in a row that have not reached a peer that was connected to us, and when the first one began. */
   #missedDials = 0;
   #firstMissMs = 0;
+  /** Attempts in a row at which nothing listened. */
+  #noListenerDials = 0;
   #isReversed = false;
   #pingsWithoutOffer = 0;
   #stream: OutgoingStream | null = null;
@@ -116,6 +118,7 @@ export class Link {
     this.#stream?.end(new PeerError('PEER_CLOSED', 'the URLs of the peer changed'));
     this.#urlIndex = 0;
     this.#missedDials = 0;
+    this.#noListenerDials = 0;
     this.#isReversed = false;
     this.#dialNow();
   }
@@ -204,7 +207,7 @@ export class Link {
     const { env, limits, traffic } = this.#context;
     const { url } = this.route;
     const wasOpen = this.#openSinceMs !== null;
-    const foundNoListener = this.#stream?.foundNoListener;
+    this.#noListenerDials = this.#stream?.foundNoListener ? this.#noListenerDials + 1 : 0;
     // Only a connection that lasted resets the backoff, so a flapping one keeps backing off.
     if (wasOpen && env.monotonicMs() - this.#openSinceMs! >= limits.maxReconnectMs) this.#attempts = 0;
     this.#stream = null;
@@ -220,7 +223,8 @@ export class Link {
     // Messages in flight may have been lost.
     if (wasOpen) this.#listener.onDrop();
     this.#listener.onDown(error, url, wasOpen);
-    if (foundNoListener) this.#listener.onNoListener();
+    // One URL may never have worked, and is tried first after a mere reset.
+    if (this.#noListenerDials >= Math.max(1, this.#urls.length)) this.#listener.onNoListener();
   }
 
   /**

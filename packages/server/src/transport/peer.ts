@@ -17,7 +17,7 @@ export interface PeerListener {
   onRemoved(): void;
   /** The control link has opened. */
   onConnected(): void;
-  /** The control link has found that nothing listens at one of the peer's URLs. */
+  /** The control link has found that nothing listens at any of the peer's URLs. */
   onNoListener(): void;
 }
 

@@ -79,6 +79,22 @@ test('a peer that is heard is not said to be gone, although nothing listens at i
   await until(() => told.includes('gone'));
 });
 
+test('after a reset, a peer is not said to be gone while one of its URLs still answers', async () => {
+  const { network: one } = await open(1n);
+  const { network: two } = await open(2n);
+  two.setPeers(new Map([[1n, []]]));
+  const proxy = await proxyTo(portOf(two.addresses[0]!));
+  const told: string[] = [];
+  one.onPresence((_peer, presence) => told.push(presence));
+  one.setPeers(new Map([[2n, [proxy.url, NOWHERE]]]));
+  await until(() => told.length > 0);
+  proxy.resetAll();
+  await until(() => told.length > 1);
+  expect(told).toEqual(['connected', 'connected']);
+  await proxy.close();
+  await until(() => told.includes('gone'));
+});
+
 test('a peer dials back when its old address belongs to another member', async () => {
   const { dial, connected, hasReversed } = await pair();
   dial(urlOf((await open(3n)).network));
