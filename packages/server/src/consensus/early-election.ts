@@ -24,15 +24,21 @@ export class EarlyElection {
   readonly #node: RawNode;
   readonly #driver: Driver;
   #timer: Timer | null = null;
+  /** The term at the start, or that of the latest leader. In a later one, an election may be under way. */
+  #settledTerm: number;
 
   constructor(member: Member, node: RawNode, driver: Driver) {
     this.#member = member;
     this.#node = node;
     this.#driver = driver;
+    this.#settledTerm = node.term;
   }
 
   /** Call it once raft runs. Members may have connected before. */
   start(): void {
+    this.#member.onLeaderChange((leader) => {
+      if (leader !== NONE) this.#settledTerm = this.#node.term;
+    });
     this.#onConnected(null);
   }
 
@@ -42,6 +48,7 @@ export class EarlyElection {
     else if (peer === this.#node.leader) {
       this.#member.log('info', "the leader's process is gone: not waiting for the election timeout");
       this.#node.forgetLeader();
+      this.#driver.scheduleTurn();
       this.#begin();
     }
   }
@@ -52,14 +59,22 @@ export class EarlyElection {
 
   /** A voter beyond the quorum changes nothing, and a second campaign could upset the one under way. */
   #onConnected(peer: NodeId | null): void {
-    const { config, memberId, network } = this.#member;
-    if (!config.advanceFirstElection) return;
+    if (!this.#member.config.advanceFirstElection || this.#node.term !== this.#settledTerm) return;
+    const last = this.#lastOfQuorum();
+    if (last === undefined) return;
+    const { network } = this.#member;
+    if (peer === null || network.connectedSince(peer) === network.connectedSince(last)) this.#begin();
+  }
+
+  /** The voter whose connection has completed a quorum, if there is one. */
+  #lastOfQuorum(): NodeId | undefined {
+    const { memberId, network } = this.#member;
     const { voters } = this.#node.status().conf;
-    const sinceMs = (id: NodeId) => network.connectedSince(id) ?? Number.POSITIVE_INFINITY;
-    const others = voters.filter((id) => id !== memberId);
-    const quorumSinceMs = others.map(sinceMs).sort((a, b) => a - b)[Math.floor(voters.length / 2) - 1];
-    if (quorumSinceMs === undefined || quorumSinceMs === Number.POSITIVE_INFINITY) return;
-    if (peer === null || (others.includes(peer) && sinceMs(peer) === quorumSinceMs)) this.#begin();
+    return voters
+      .filter((id) => id !== memberId && network.connectedSince(id) !== null)
+      .sort((a, b) => network.connectedSince(a)! - network.connectedSince(b)!)[
+      Math.floor(voters.length / 2) - 1
+    ];
   }
 
   #begin(): void {
@@ -72,6 +87,8 @@ export class EarlyElection {
     const { env, config } = this.#member;
     const node = this.#node;
     if (node.leader !== NONE || node.role === 'candidate' || node.term !== term) return;
+    // Without a quorum it cannot win, but a rival that can would make way for it.
+    if (this.#lastOfQuorum() === undefined) return;
     node.campaign();
     this.#driver.scheduleTurn();
     const hasAsked = node.role === 'pre-candidate';

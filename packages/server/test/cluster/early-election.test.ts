@@ -37,6 +37,21 @@ describe('case-06 members that start together', () => {
     expect(Math.max(...(await timesMs({})))).toBeLessThan(100);
   });
 
+  test('elect only once, although one has voted before it notices its connections', async () => {
+    for (const seed of SEEDS) {
+      const { cluster, leader } = await bootstrap(seed);
+      const { term } = leader;
+      for (const name of THREE) cluster.crash(name);
+      for (const name of THREE) {
+        cluster.host(name).diskDelayMs = 30;
+        await cluster.start(name);
+        await cluster.pass(10 * (seed % 4));
+      }
+      await cluster.pass(500);
+      expect((await cluster.leader()).term).toBe(term + 1);
+    }
+  });
+
   test('wait for part of the timeout without pre-vote', async () => {
     const times = await timesMs({ preVote: false });
     expect(times[0]).toBeGreaterThan(100);
@@ -108,6 +123,18 @@ describe("when the leader's process ends", () => {
       cluster.network.heal();
       cluster.kill(cluster.nameOf(leader));
       expect(await electionMs(cluster)).toBeLessThan(120);
+    }
+  });
+
+  test('followers that reach no quorum do not hold up the one that does', async () => {
+    for (const seed of SEEDS) {
+      const { cluster, leader } = await bootstrap(seed, {}, FIVE);
+      const ids = cluster.others(leader).map(({ memberId }) => memberId);
+      const apart = ids.sort((a, b) => (a < b ? -1 : 1)).slice(0, -1);
+      for (const from of apart) for (const to of apart) if (from !== to) cluster.network.cut(from, to);
+      cluster.network.quality = { delayMs: 20, jitterMs: 0, loss: 0, repeat: 0, ordered: true };
+      cluster.kill(cluster.nameOf(leader));
+      expect(await electionMs(cluster)).toBeLessThan(300);
     }
   });
 
