@@ -1,5 +1,5 @@
 /** Elections that do not wait for the timeout of one second, in virtual time. */
-import { describe, expect, test } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 import type { MemberConfig } from '../../src/member/member-config.ts';
 import { SimCluster } from '../support/sim-cluster.ts';
 import { put } from '../support/sim-member.ts';
@@ -171,5 +171,27 @@ test('a follower to which the leader only seems gone deposes nobody', async () =
     cluster.network.heal();
     await cluster.pass(200);
     expect([leader.term, misled.leader]).toEqual([term, leader.memberId]);
+  }
+});
+
+test('such a follower stops asking after two election timeouts', async () => {
+  const { cluster, leader } = await bootstrap(1);
+  const misled = cluster.others(leader)[0]!;
+  cluster.network.doCutsRefuse = true;
+  cluster.network.cut(leader.memberId, misled.memberId);
+  await cluster.pass(2100);
+  const send = vi.spyOn(misled.network, 'send');
+  await cluster.pass(800);
+  expect(send).not.toHaveBeenCalled();
+});
+
+test('a follower whose process ends costs no election', async () => {
+  for (const seed of SEEDS) {
+    const { cluster, leader } = await bootstrap(seed, {}, FIVE);
+    const onLeaderChange = vi.fn();
+    for (const member of cluster.running) member.onLeaderChange(onLeaderChange);
+    cluster.kill(cluster.nameOf(cluster.others(leader)[0]!));
+    await cluster.pass(300);
+    expect(onLeaderChange).not.toHaveBeenCalled();
   }
 });
