@@ -29,6 +29,8 @@ export function campaign(raft: Raft, reason: CampaignReason): void {
   // With a committed change unapplied, votes would be counted in an outdated configuration, whose quorum
   // might not overlap the current one.
   if (hasUnappliedConfChange(raft)) return;
+  // A node whose disk hangs can never win, but each term that it entered would depose the leader.
+  if (reason === 'timeout' && raft.durableTerm < raft.term) return;
   if (reason !== 'transfer' && raft.config.preVote) {
     becomePreCandidate(raft);
     requestVotes(raft, MessageType.preVote, reason);
@@ -92,7 +94,7 @@ export function handleVoteRequest(raft: Raft, message: Message): void {
   if (pre) {
     // Reply with the requested term, or the pre-candidate would drop the response as stale.
     raft.send(message.from, { type, term: message.term });
-    if (raft.role === 'pre-candidate' && outranks(message, raft)) becomeFollower(raft, raft.term, NONE);
+    if (raft.role === 'pre-candidate' && outranks(message, raft)) makeWay(raft);
     return;
   }
   raft.electionElapsed = 0;
@@ -107,6 +109,14 @@ export function handleVoteRequest(raft: Raft, message: Message): void {
  */
 function outranks(request: Message, { id, log }: Raft): boolean {
   return request.logTerm !== log.lastTerm || request.index !== log.lastIndex || request.from < id;
+}
+
+/**
+ * The rival may be unable to win. If it can, its request for the vote comes within a round trip and a sync.
+ */
+function makeWay(raft: Raft): void {
+  becomeFollower(raft, raft.term, NONE);
+  raft.electionElapsed = raft.electionTimeout - Math.ceil(raft.config.electionTicks / 4);
 }
 
 /**

@@ -300,6 +300,17 @@ export class Driver {
     return result;
   }
 
+  /** See `RawNode.campaign`, which may read the log. */
+  campaign(): void {
+    if (this.#ended) return;
+    try {
+      this.#options.node.campaign();
+    } catch (error) {
+      this.#fail(error as Error);
+    }
+    this.scheduleTurn();
+  }
+
   /** Sends nothing until another member leads, for at most `ticks`. To raft, that is a partition. */
   fallSilent(ticks: number): void {
     this.#silentTicksLeft = ticks;

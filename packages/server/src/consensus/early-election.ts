@@ -70,11 +70,9 @@ export class EarlyElection {
   #lastOfQuorum(): NodeId | undefined {
     const { memberId, network } = this.#member;
     const { voters } = this.#node.status().conf;
-    return voters
-      .filter((id) => id !== memberId && network.connectedSince(id) !== null)
-      .sort((a, b) => network.connectedSince(a)! - network.connectedSince(b)!)[
-      Math.floor(voters.length / 2) - 1
-    ];
+    const connected = voters.filter((id) => id !== memberId && network.connectedSince(id) !== null);
+    connected.sort((a, b) => network.connectedSince(a)! - network.connectedSince(b)!);
+    return connected[Math.floor(voters.length / 2) - 1];
   }
 
   #begin(): void {
@@ -89,8 +87,8 @@ export class EarlyElection {
     if (node.leader !== NONE || node.role === 'candidate' || node.term !== term) return;
     // Without a quorum it cannot win, but a rival that can would make way for it.
     if (this.#lastOfQuorum() === undefined) return;
-    node.campaign();
-    this.#driver.scheduleTurn();
+    this.#driver.campaign();
+    if (this.#member.ended) return;
     const hasAsked = node.role === 'pre-candidate';
     this.#timer = env.setTimer(Math.ceil(config.heartbeatMs / ATTEMPTS_PER_HEARTBEAT), () => {
       // It was refused, or has made way for a rival. Asking again could split the vote.
