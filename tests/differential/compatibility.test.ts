@@ -24,6 +24,7 @@ if (!installed) console.warn('SKIPPED: there is no etcd here, so nothing was com
 const SHOWN_ELSEWHERE: Readonly<Record<string, string>> = {
   'The time of a lease after a restart': '../interop/lease-restart.long.test.ts',
   'Renewing a lease where the leader has just changed': '../../packages/server/test/services/lease.test.ts',
+  'Elections before the timeout': '../interop/early-election.long.test.ts',
   'Writes that a leader takes with it': '../../packages/server/test/cluster/lost-writes.test.ts',
   'Streams and permissions': '../../packages/server/test/auth/races.test.ts',
   'Passwords and tokens': '../../packages/server/test/auth/tokens.test.ts',
