@@ -393,6 +393,20 @@ describe('LeaseKeepAlive', () => {
     expect(patient.ended).toBeNull();
     expect(keepAlive({ hasleader: 'true' }).ended?.message).toBe('etcdserver: no leader');
   });
+
+  it('a renewal that was waiting on such a stream is not made when a leader returns', () => {
+    grant({ ID: 1n, TTL: 60n });
+    world.lessor.demote();
+    const stream = keepAlive({ hasleader: 'true' });
+    member.leader = 0n;
+    onLeaderChange(0n);
+    ask(stream, 1n);
+    world.env.advance(3_001);
+    expect(stream.ended?.message).toBe('etcdserver: no leader');
+    world.promote(0);
+    world.env.advance(500);
+    expect(world.lessor.renewedTotal).toBe(0);
+  });
 });
 
 describe('keep-alive bytes', () => {

@@ -25,7 +25,7 @@ export const STOPPED = resumableStatusOf(new DomainError('SERVER_STOPPED'));
 
 export type Renew = (
   id: bigint,
-  call: StreamCall,
+  isAbandoned: () => boolean,
   done: (error: Error | null, ttlSec: number) => void,
 ) => void;
 
@@ -54,6 +54,10 @@ export class KeepAliveCall implements StreamListener {
   #paused = false;
   #halfClosed = false;
   #ended = false;
+  /**
+   * Also if this side has ended the stream: a late renewal would prolong a lease that its owner has given up.
+   */
+  readonly #isAbandoned = (): boolean => this.#ended;
 
   constructor(call: StreamCall, options: KeepAliveOptions) {
     this.#call = call;
@@ -108,7 +112,7 @@ export class KeepAliveCall implements StreamListener {
     const renewal: Renewal = { result: null };
     this.#inFlight.push(renewal);
     let isAsync = false;
-    renew(id, this.#call, (error, ttlSec) => {
+    renew(id, this.#isAbandoned, (error, ttlSec) => {
       renewal.result = error ?? encodeLeaseResponse(header, revision, id, ttlSec);
       this.#answer();
       if (isAsync) this.#run();

@@ -116,7 +116,7 @@ export function createLeaseService(member: LeaseServiceMember, header: ResponseH
     });
   }
 
-  const renew: Renew = (id, call, done) => leader.renew(id, () => call.cancelled || open.closed, done);
+  const renew: Renew = (id, isAbandoned, done) => leader.renew(id, isAbandoned, done);
 
   function openKeepAlive(call: StreamCall): StreamListener {
     if (open.closed) {
