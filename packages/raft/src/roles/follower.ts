@@ -66,6 +66,8 @@ export function tickFollower(raft: Raft): void {
     if (raft.leader !== NONE) loseLeader(raft);
     return;
   }
+  // So must a voter that does not campaign because its disk hangs.
+  if (raft.leader !== NONE && raft.durableTerm < raft.term) loseLeader(raft);
   raft.electionElapsed = 0;
   campaign(raft, 'timeout');
 }
