@@ -263,7 +263,6 @@ function watchProgress(settings: Settings, warnings: string[]): number {
   return MIN_WATCH_PROGRESS_MS;
 }
 
-/** Zero and the default both mean "no limit" to etcd. The transport's own bound holds then. */
 /**
  * etcd does not limit pings on a TLS port that also serves HTTP, whatever the flag says. Clients that were
  * set up for such a port may ping more often than the default allows.
@@ -275,6 +274,7 @@ function minPingIntervalMs(settings: Settings, listenClientUrls: readonly Endpoi
   return isExempt ? 0 : Math.max(0, settings.number('grpc-keepalive-min-time'));
 }
 
+/** Zero and the default both mean "no limit" to etcd. The transport's own bound holds then. */
 function maxConcurrentStreams(settings: Settings): number {
   const count = settings.number('max-concurrent-streams');
   return count === 0 || count === 2 ** 32 - 1 ? defaultLimits.maxConcurrentStreams : count;
