@@ -66,7 +66,9 @@ function readDescriptors(path = process.platform === 'linux' ? LIMITS_FILE : '/'
 
 let shellLimit: number | undefined;
 
-/** Jails and older gVisor lack the file of limits, and Node has no call for them. A shell is asked once. */
+/**
+ * Jails and older gVisor lack the file of limits, and Node has no cheap call for them. A shell is asked once.
+ */
 function inheritedLimit(): number {
   if (process.platform !== 'linux') return Number.POSITIVE_INFINITY;
   shellLimit ??= Number(spawnSync('/bin/sh', ['-c', 'ulimit -n'], { encoding: 'latin1' }).stdout);
