@@ -51,16 +51,17 @@ describe('mutants', () => {
 
     if (!QUICK.has(mutant.name)) continue;
     it(`fails a random schedule: ${mutant.name}`, () => {
+      // "No agreement" is only a liveness failure; the mutant must violate safety.
+      const inconclusive = /^$|^no agreement/;
       let caught = '';
-      for (let seed = 1; seed <= QUICK_SEEDS && caught === ''; seed += 1) {
+      for (let seed = 1; seed <= QUICK_SEEDS && inconclusive.test(caught); seed += 1) {
         try {
           runSchedule(seed, 1500, mutant.rules);
         } catch (error) {
           caught = (error as Error).message;
         }
       }
-      // "No agreement" is only a liveness failure; the mutant must violate safety.
-      expect(caught, mutant.breaks).not.toMatch(/^$|^no agreement/);
+      expect(caught, mutant.breaks).not.toMatch(inconclusive);
     });
   }
 });
