@@ -16,6 +16,8 @@ export interface Group {
   readonly members?: number;
   /** Added between the members by a proxy. Clients connect directly. */
   readonly roundTripMs?: number;
+  /** One member, which gets this role, has its data in that folder. */
+  readonly slowDisk?: { readonly role: 'leader' | 'follower'; readonly volume: string };
   readonly fill?: Fill;
   /** The load of this group, which has one member, connects over TLS. */
   readonly tls?: true;

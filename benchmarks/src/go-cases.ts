@@ -151,6 +151,7 @@ export const goGroups: readonly Group[] = [
       go('cluster: one lock, 32 clients', 'lock', { callers: 32 }, 'turns'),
     ],
   },
+  ...oneSlowDisk(process.env.QUORATE_SLOW_VOLUME),
   {
     name: 'apart: three members, 10 ms a round trip',
     members: 3,
@@ -306,3 +307,21 @@ export const goGroups: readonly Group[] = [
     repeats: 1,
   }),
 ];
+
+/**
+ * @param volume a folder on a slow disk, as `slow-disk/run` names one. Without it, there are no such groups.
+ */
+function oneSlowDisk(volume: string | undefined): Group[] {
+  if (volume === undefined) return [];
+  return (['leader', 'follower'] as const).map((role) => ({
+    name: `slow ${role}: three members`,
+    members: 3,
+    slowDisk: { role, volume },
+    fill: { keys: K },
+    cases: [
+      go(`slow ${role}: put at a follower, 1 client`, 'put', { ...LONE, keys: K }),
+      go(`slow ${role}: put, 64 clients`, 'put', { keys: K }),
+      go(`slow ${role}: gets and puts, 64 clients`, 'mixed', { keys: K }),
+    ],
+  }));
+}

@@ -52,6 +52,8 @@ const SCATTER = 7_919;
 
 export async function runGroup(group: Group, name: ServerName, settings: Settings): Promise<void> {
   const folder = mkdtempSync(join(settings.dataDirectory, `bench-${name}-`));
+  const { slowDisk } = group;
+  const slow = slowDisk && { role: slowDisk.role, folder: mkdtempSync(join(slowDisk.volume, 'bench-')) };
   const backup = group.backup ? [`--backup-to=${join(folder, 'backup')}`] : [];
   const ourFlags = name === 'quorate' ? [...backup, ...(group.ourFlags ?? []), ...settings.ourFlags] : [];
   let server: ServerUnderTest | undefined;
@@ -61,6 +63,7 @@ export async function runGroup(group: Group, name: ServerName, settings: Setting
         name,
         members: group.members ?? 1,
         roundTripMs: group.roundTripMs ?? 0,
+        slow,
         tls: group.tls ?? false,
         folder,
         command: settings.command,
@@ -97,6 +100,7 @@ export async function runGroup(group: Group, name: ServerName, settings: Setting
     if (settings.profileDirectory !== null) await server?.end('SIGTERM');
     await server?.end('SIGKILL');
     rmSync(folder, { recursive: true, force: true });
+    if (slow !== undefined) rmSync(slow.folder, { recursive: true, force: true });
   }
 }
 

@@ -2,13 +2,14 @@
  * Starts the benchmark's target: a single member or a local cluster.
  *
  * Members use the default heartbeat and election timeout. Their data folders share a
- * parent, so all logs are on the same disk.
+ * parent, so all logs are on the same disk, unless one is to be `slow`.
  */
 import { once } from 'node:events';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { connect } from '@quorate/client';
+import { services } from '@quorate/proto';
 import {
   CLIENT,
   ClusterMember,
@@ -45,6 +46,8 @@ export interface StartOptions<Name extends ServerName = 'quorate' | 'etcd'> {
   readonly members: number;
   /** Added between the members; with 0 they connect directly. */
   readonly roundTripMs?: number;
+  /** The last member of a cluster gets this role, and has its data in this folder. */
+  readonly slow?: { readonly role: 'leader' | 'follower'; readonly folder: string } | undefined;
   /** For one member only. */
   readonly tls?: boolean;
   readonly folder: string;
@@ -138,7 +141,7 @@ async function startOne(
 }
 
 async function startCluster(options: StartOptions): Promise<ServerUnderTest> {
-  const { name, folder, flags, env, roundTripMs = 0 } = options;
+  const { name, folder, flags, env, slow, roundTripMs = 0 } = options;
   const mesh = new Mesh(() => new Map());
   const ports = await freePorts(options.members * 3);
   const members = Array.from({ length: options.members }, (_, i) => {
@@ -150,7 +153,7 @@ async function startCluster(options: StartOptions): Promise<ServerUnderTest> {
       peerPort,
       ownClientPort: clientPort,
       ownPeerPort: roundTripMs > 0 ? (ports[3 * i + 2] as number) : peerPort,
-      folder: join(folder, `m${i + 1}`),
+      folder: join(slow && i === options.members - 1 ? slow.folder : folder, `m${i + 1}`),
     };
     const member = new ClusterMember(name, place, flags, env);
     member.command = options.command;
@@ -166,8 +169,10 @@ async function startCluster(options: StartOptions): Promise<ServerUnderTest> {
     for (const member of members) member.start({ initial, state: 'new' });
     const giveUpMs = performance.now() + options.readyTimeoutMs;
     const leads = await Promise.all(members.map((member) => untilServing(member, giveUpMs)));
-    const leader = leads.indexOf(true);
-    if (leader < 0) throw new Error('the leader changed while the cluster was starting');
+    const elected = leads.indexOf(true);
+    if (elected < 0) throw new Error('the leader changed while the cluster was starting');
+    const leader = slow === undefined ? elected : slow.role === 'leader' ? members.length - 1 : 0;
+    if (leader !== elected) await moveLeader(members[elected]!, members[leader]!);
     const ordered = [...members.slice(leader), ...members.slice(0, leader)].map(({ endpoint }) => endpoint);
     const pids = members.map(({ pid }) => pid);
     const output = () => members.map((member) => member.output().slice(-OUTPUT_CHARACTERS)).join('\n');
@@ -183,6 +188,20 @@ function delayPeersOf({ place }: ClusterMember, mesh: Mesh, roundTripMs: number)
   const ends = [CLIENT, place.name];
   mesh.cut(ends, ends, { delayMs: roundTripMs / 2 });
   return mesh.proxy(place.name, place.peerPort, place.ownPeerPort, 'clients');
+}
+
+async function moveLeader(from: ClusterMember, to: ClusterMember): Promise<void> {
+  const [leader, successor] = [connect(from.endpoint), connect(to.endpoint)];
+  try {
+    const { header } = await successor.maintenance.status();
+    await leader.call(
+      services['etcdserverpb.Maintenance'].MoveLeader,
+      { targetID: header.memberId },
+      'write',
+    );
+  } finally {
+    await Promise.all([leader.close(), successor.close()]);
+  }
 }
 
 /** @returns whether this member leads */

@@ -4,6 +4,7 @@ import type { Backend } from './backend/backend.ts';
 import type { Background } from './background.ts';
 import { PASS_RECORDS } from './compaction/removal.ts';
 import type { MvccFailpoint } from './failpoints.ts';
+import type { Done } from './types.ts';
 
 export interface StoreOptions {
   /** A folder for LMDB's files (made when missing, mode 0700), or a backend such as `memoryBackend()`. */
@@ -32,6 +33,11 @@ export interface StoreOptions {
     readonly key: Uint8Array;
     readonly value: Uint8Array;
   } | null;
+  /**
+   * The write-ahead rule, for a host that applies entries before its log has them on disk. A flush up to that
+   * entry waits for `done`, which may be called at once. An error fails the store. Default: no wait.
+   */
+  readonly whenLogged?: (index: number, term: number, done: Done) => void;
   /** Reports the duration of each writer job, including queueing, for metrics. */
   readonly onCommit?: (elapsedMs: number) => void;
   /** Reports each committed transaction, for metrics. */

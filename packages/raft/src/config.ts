@@ -69,6 +69,12 @@ export interface RaftConfig {
    * before the leader could tell it. It takes effect between the nodes that set it. Default false.
    */
   readonly earlyCommit?: boolean;
+  /**
+   * Hands out committed entries without waiting until they are durable on this node too, so that a slow disk
+   * delays no answer (thesis §10.2.1). The host must then keep its state machine from becoming durable ahead
+   * of the log. Configuration changes still wait. Default false.
+   */
+  readonly earlyApply?: boolean;
 }
 
 /** `RaftConfig` with every default filled in. */
@@ -92,6 +98,7 @@ export const DEFAULTS = {
   maxPendingReads: 65_536,
   forwardProposals: true,
   earlyCommit: false,
+  earlyApply: false,
 } as const;
 
 /** Fills in defaults. @throws RangeError for a configuration that cannot work, naming the field. */

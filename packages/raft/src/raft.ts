@@ -98,6 +98,7 @@ export class Raft {
       commit: hardState.commit,
       applied: config.applied,
       maxTailBytes: this.config.maxTailBytes,
+      earlyApply: this.config.earlyApply,
     });
     assert(this.term >= this.log.lastTerm, 'storage: no entry is newer than the term of its node', this.term);
     this.confScannedTo = this.log.applied;

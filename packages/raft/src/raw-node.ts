@@ -23,7 +23,7 @@ import { Raft } from './raft.ts';
 import { readIndexFor, requestRead } from './read-index.ts';
 import type { Ready } from './ready.ts';
 import { ReadyBuilder } from './ready-builder.ts';
-import { maybeCommitEarly } from './replication/early-commit.ts';
+import { isStraggler, maybeCommitEarly } from './replication/early-commit.ts';
 import { advanceOwnMatch } from './replication/leader.ts';
 import { reportSnapshot, reportUnreachable } from './replication/reports.ts';
 import type { ProposeResult, ReadIndexResult, TransferResult } from './results.ts';
@@ -194,6 +194,26 @@ export class RawNode {
    */
   forgetLeader(): void {
     forgetLeader(this.#raft);
+  }
+
+  /**
+   * Whether this leader has committed entries without a follower, and has not told it. Announcements replace
+   * the message with the commit index (thesis §3.5), since that follower's disk is usually about to finish.
+   */
+  get hasStragglers(): boolean {
+    const raft = this.#raft;
+    if (!raft.leading) return false;
+    for (const [id, progress] of raft.tracker.progress) if (isStraggler(raft, id, progress)) return true;
+    return false;
+  }
+
+  /** Sends them the commit index (thesis §3.5). Call it if `hasStragglers` lasts and they apply early. */
+  notifyStragglers(): void {
+    const raft = this.#raft;
+    if (!raft.leading) return;
+    for (const [id, progress] of raft.tracker.progress) {
+      if (isStraggler(raft, id, progress)) progress.appendWanted = raft.replicationDue = true;
+    }
   }
 
   /** A message to `id` was probably not delivered: stop sending optimistically (thesis §10.2.1) and probe. */

@@ -7,7 +7,8 @@
  *    membership changes rely on the commit index (`membership.ts`). Only then send `messagesAfterPersist` and
  *    call `persisted(sequence)`, which covers all earlier sequences. Even if a `Ready` has nothing to
  *    persist, its `messagesAfterPersist` must wait for the earlier writes.
- * 3. `committedEntries` are durable here and on a quorum, and may be applied at once. Apply them in order,
+ * 3. `committedEntries` are durable on a quorum, and may be applied at once. Without `earlyApply` they are
+ *    durable here too; with it, their effects must not become durable before they do. Apply them in order,
  *    call `applyConfChange` for each configuration change, then call `applied(index)`. Install a `snapshot`
  *    once it is durable and before any later entry, and report it with `applied` too. Until then, entries
  *    from before it may be applied or skipped.

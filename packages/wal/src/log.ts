@@ -115,6 +115,13 @@ export class WriteAheadLog implements Wal {
     );
   }
 
+  whenDurable(done: WalDone): void {
+    const failure = this.#failure;
+    const last = this.#inFlight.at(-1);
+    if (last !== undefined) last.callbacks.push(done);
+    else queueMicrotask(() => done(failure));
+  }
+
   get pendingBytes(): number {
     return this.#pendingBytes;
   }
@@ -224,9 +231,7 @@ export class WriteAheadLog implements Wal {
       this.#deferred = batch.hardState;
       this.#hardState = batch.hardState;
     }
-    const last = this.#inFlight.at(-1);
-    if (last !== undefined) last.callbacks.push(done);
-    else queueMicrotask(() => done(null));
+    this.whenDurable(done);
   }
 
   #flushDeferred(hardState: HardState): void {

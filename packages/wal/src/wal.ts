@@ -122,6 +122,8 @@ export interface Wal {
    * @throws RangeError for an invalid batch (a gap, an entry over `MAX_ENTRY_BYTES`); nothing changes
    */
   append(batch: WalBatch, done: WalDone): void;
+  /** Calls `done` asynchronously, once all batches so far are durable or have failed. Also while closing. */
+  whenDurable(done: WalDone): void;
   /** Bytes appended but not yet durable, for backpressure. */
   readonly pendingBytes: number;
   /** Bytes of frames that became durable since the log was opened. */

@@ -44,6 +44,26 @@ it('an entry that rots while the log is open is not handed out', () => {
   expect(() => wal.entries(2, 3, 1e6)).toThrow(WalCorruptionError);
 });
 
+describe('whenDurable', () => {
+  const second = { entries: [entry(2, 1)], hardState: null, mustSync: true };
+
+  it('waits for the batches before it, even while the log closes', async () => {
+    const { wal } = setUp();
+    wal.append(second, () => {});
+    void wal.close();
+    const outcome = await new Promise((done) => wal.whenDurable((error) => done([error, wal.lastIndex()])));
+    expect(outcome).toEqual([null, 2]);
+  });
+
+  it('reports their failure, then and later', async () => {
+    const { disk, wal } = setUp();
+    disk.inject({ operation: 'sync' });
+    wal.append(second, () => {});
+    for (let time = 0; time < 2; time++)
+      expect(await new Promise((done) => wal.whenDurable(done))).toMatchObject({ code: 'WAL_FAILED' });
+  });
+});
+
 describe('a hard state that needs no sync', () => {
   const commitOnly = { entries: [], hardState: hardState(1, 1), mustSync: false };
 

@@ -228,18 +228,35 @@ export class Flusher {
     this.#sealedState = state;
     this.#dirty = false;
     failpoint?.('mvccAfterSeal');
-    const records = segment.pack((bytes) => port.buffer(bytes));
-    this.#submit({ kind: 'log', records, meta: changes, state }, () => {
-      view.reader.refresh();
-      failpoint?.('mvccBeforeDropSealed');
-      view.records.flushedMain = state.revision;
-      view.records.dropSealed(this.#options.limits.recordCacheBytes);
-      view.meta.dropSealed();
-      this.#durable = state;
-      this.#sealedState = null;
-      for (const { done } of takeWhere(this.#waitingFlush, ({ index }) => index <= state.index)) done(null);
-      this.advance();
+    this.#whenLogged(state, () => {
+      const records = segment.pack((bytes) => port.buffer(bytes));
+      this.#submit({ kind: 'log', records, meta: changes, state }, () => this.#onLogFlushed(state));
     });
+  }
+
+  #whenLogged({ index, term }: AppliedState, then: () => void): void {
+    const { whenLogged } = this.#options;
+    if (whenLogged === undefined) then();
+    else {
+      whenLogged(index, term, (error) => {
+        if (this.#failed !== null || this.#replaced) return;
+        if (error !== null) this.fail(error);
+        else then();
+      });
+    }
+  }
+
+  #onLogFlushed(state: AppliedState): void {
+    const { view, limits, failpoint } = this.#options;
+    view.reader.refresh();
+    failpoint?.('mvccBeforeDropSealed');
+    view.records.flushedMain = state.revision;
+    view.records.dropSealed(limits.recordCacheBytes);
+    view.meta.dropSealed();
+    this.#durable = state;
+    this.#sealedState = null;
+    for (const { done } of takeWhere(this.#waitingFlush, ({ index }) => index <= state.index)) done(null);
+    this.advance();
   }
 
   /** The compact revision of the oldest open snapshot. */

@@ -5,7 +5,8 @@
  *
  * - `persisted`: durable on this node.
  * - `persisting`: handed to the host to write (thesis §10.2.1).
- * - `applying`: handed to the host to apply; never beyond `persisted` or `committed`.
+ * - `applying`: handed to the host to apply; never beyond `committed`, nor, without `earlyApply`,
+ *   `persisted`.
  *
  * Durable, committed entries stay in the tail while they fit in `maxTailBytes`. After that, slow followers
  * and a slow state machine are served from storage. Read next: `persistence.ts`.
@@ -22,12 +23,14 @@ export interface RaftLogStart {
   readonly commit: number;
   readonly applied: number | undefined;
   readonly maxTailBytes: number;
+  readonly earlyApply: boolean;
 }
 
 export class RaftLog {
   readonly storage: Storage;
   readonly #rules: Rules;
   readonly #maxTailBytes: number;
+  readonly #earlyApply: boolean;
   readonly #tail: Tail;
   #committed: number;
   #applied: number;
@@ -44,6 +47,7 @@ export class RaftLog {
     this.storage = storage;
     this.#rules = start.rules;
     this.#maxTailBytes = start.maxTailBytes;
+    this.#earlyApply = start.earlyApply;
     this.#applied = start.applied ?? base;
     assert(
       this.#applied >= base,
@@ -252,7 +256,10 @@ export class RaftLog {
 
   /** Last index that may be handed out for application now. */
   get appliable(): number {
-    return Math.min(this.#committed, this.#persisted);
+    // A snapshot is installed first, and a node never acts on a configuration that it could forget.
+    const mayRunAhead =
+      this.#earlyApply && this.#incoming === null && this.#tail.confChangeBound <= this.#persisted;
+    return mayRunAhead ? this.#committed : Math.min(this.#committed, this.#persisted);
   }
 
   /**

@@ -38,6 +38,15 @@ function allVotersKeepUp({ tracker, config }: Raft): boolean {
   return true;
 }
 
+/**
+ * Leader: whether others have committed entries that this follower could only commit by itself, once its
+ * disk has them.
+ */
+export function isStraggler(raft: Raft, id: NodeId, { state, match, next, toldCommit }: Progress): boolean {
+  const untold = Math.min(raft.log.committed, next - 1);
+  return id !== raft.id && state === 'replicate' && Math.max(match, toldCommit) < untold;
+}
+
 /** Follower: commits what is durable both here and on the leader, and serves the reads that waited for it. */
 export function maybeCommitEarly(raft: Raft): void {
   raft.log.maybeCommit(raft.rules.earlyCommit(raft.announced, raft.log.persisted));

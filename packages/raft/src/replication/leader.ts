@@ -66,6 +66,7 @@ function sendAppend(raft: Raft, to: NodeId, progress: Progress): boolean {
   for (const entry of entries) bytes += entry.data.byteLength;
   progress.sent(entries.length, last, bytes);
   progress.sentCommit = Math.max(progress.sentCommit, Math.min(committable, last));
+  progress.toldCommit = Math.max(progress.toldCommit, Math.min(log.committed, last));
   progress.announced = Math.max(progress.announced, announced);
   return entries.length > 0 && progress.state === 'replicate';
 }

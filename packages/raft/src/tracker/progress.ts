@@ -40,6 +40,8 @@ export class Progress {
   lossChecked = false;
   /** Highest index that it was told is committed, or that was announced; never more than it was sent. */
   sentCommit = 0;
+  /** The same without announcements, which are of no use to it until its own copy is durable. */
+  toldCommit = 0;
   /** Highest commit index that the follower has reported. */
   knownCommit = 0;
   /** Highest read round it has answered (thesis §6.4). */

@@ -128,6 +128,7 @@ export class World {
     },
     campaign: (words) => this.node(words[0]).raw.campaign(),
     forget: (words) => this.node(words[0]).raw.forgetLeader(),
+    notify: (words) => this.node(words[0]).raw.notifyStragglers(),
     tick: (words) => {
       for (let count = Number(words[1] ?? 1); count > 0; count -= 1) this.node(words[0]).raw.tick();
     },
@@ -287,6 +288,8 @@ export class World {
         return String(status.persistedIndex);
       case 'applied':
         return node.applied.join(',') || 'none';
+      case 'stragglers':
+        return String(node.raw.hasStragglers);
       case 'reads':
         return node.answered.map((read) => `${read.context}@${read.index}`).join(',') || 'none';
       case 'voters':

@@ -448,11 +448,13 @@ describe('a cluster of three', () => {
     const sizes: number[] = [];
     let isHeld = true;
     const held: (() => void)[] = [];
-    const append = own.wal.append.bind(own.wal);
-    own.wal.append = (batch, done) => {
-      sizes.push(batch.entries.length);
-      append(batch, (error) => (isHeld ? held.push(() => done(error)) : done(error)));
-    };
+    for (const { wal } of members) {
+      const append = wal.append.bind(wal);
+      wal.append = (batch, done) => {
+        if (wal === own.wal) sizes.push(batch.entries.length);
+        append(batch, (error) => (isHeld ? held.push(() => done(error)) : done(error)));
+      };
+    }
     own.propose('first');
     env.settle();
     for (const member of members) member.propose('later');
@@ -470,7 +472,7 @@ describe('a cluster of three', () => {
     env.advance(5030);
     const own = leader();
     // The first append does not end.
-    own.wal.append = () => {};
+    for (const { wal } of members) wal.append = () => {};
     own.propose('first');
     env.settle();
     const taken: number[] = [];

@@ -16,12 +16,14 @@
  *   - An entry on a quorum before it is committed, and so before it is applied and answered. A leader counts
  *     its own copy only after step 3: between 2b and 3 is where a write waits for the disk. Among three
  *     voters it then tells the followers, which commit what they hold too (decision 0021).
+ *   - An entry in the WAL before its effects in the store. It may be applied earlier, if others have
+ *     committed it, so the store asks before it flushes (decision 0026).
  *   - A snapshot in the store before the WAL restarts after it (`../snapshots/installer.ts`).
  *   - The commit index before nothing: it can be learned again, so it is saved with the next append. That of
  *     a membership change is saved at once, and a removal is applied only after that (`commit-gate.ts`).
  *
  * Proposals that arrive during a leader's append wait and form the next one (group commit).
- * Read next: `proposal-batcher.ts`, `commit-delay.ts`, `../apply/apply-loop.ts`.
+ * Read next: `proposal-batcher.ts`, `commit-delay.ts`, `stragglers.ts`, `../apply/apply-loop.ts`.
  */
 import {
   ConfChangeError,
@@ -57,6 +59,7 @@ import { ProposalBatcher } from './proposal-batcher.ts';
 import type { Proposals } from './proposals.ts';
 import type { Reads } from './reads.ts';
 import { RecentMinimum } from './recent-minimum.ts';
+import { Stragglers } from './stragglers.ts';
 import type { WalStorage } from './wal-storage.ts';
 
 export interface DriverOptions {
@@ -93,7 +96,9 @@ export interface DriverOptions {
   onFatal(error: Error): void;
 }
 
-/** The followers commit without the leader's disk, so nothing else bounds what waits for it. */
+/**
+ * Of full batches. The followers commit without the leader's disk, so raft does not bound what waits for it.
+ */
 const MAX_OVERLAPPING_APPENDS = 2;
 
 /** A `Ready` whose messages are held back until it and all earlier ones are durable. */
@@ -123,6 +128,7 @@ export class Driver {
   readonly #batcher: ProposalBatcher;
   readonly #commitDelay: CommitDelay;
   readonly #commitGate: CommitGate;
+  readonly #stragglers: Stragglers;
   readonly #fastestSync = new RecentMinimum();
   readonly #changes: ConfigChanges;
   readonly #pending: PendingReady[] = [];
@@ -130,6 +136,7 @@ export class Driver {
   #appendsInFlight = 0;
   /** When a read last coincided with an append, as those of a lone client never do. */
   #concurrentReadMs = Number.NEGATIVE_INFINITY;
+  #slowSyncEndedMs = Number.NEGATIVE_INFINITY;
   #lastForwarder = NONE;
   /** A hard state in which only the commit index changed. It is saved with the next append. */
   #unsavedHardState: HardState | null = null;
@@ -160,6 +167,7 @@ export class Driver {
     this.#options = options;
     this.#batcher = new ProposalBatcher(env, proposals, () => this.#turn());
     this.#commitDelay = new CommitDelay(env, () => this.scheduleTurn());
+    this.#stragglers = new Stragglers(node, options.wal, env, () => this.scheduleTurn());
     this.#changes = new ConfigChanges(node, proposals, env);
     const status = node.status();
     this.#term = status.hardState.term;
@@ -226,7 +234,8 @@ export class Driver {
    * follower's must not: its appends are paced by the leader, and may overlap without end.
    */
   #holdsProposals(): boolean {
-    return (this.#appendsInFlight > 0 || this.#commitDelay.isHolding) && this.role === 'leader';
+    const awaitsDisk = this.#appendsInFlight > 0 && !this.#stragglers.mayPassOwnDisk;
+    return (awaitsDisk || this.#commitDelay.isHolding) && this.role === 'leader';
   }
 
   /** Queues a configuration change that is already registered in `Proposals`. */
@@ -322,6 +331,7 @@ export class Driver {
     this.#tick?.cancel();
     this.#nextRound?.cancel();
     this.#commitDelay.cancel();
+    this.#stragglers.close();
     this.#options.snapshots.close();
   }
 
@@ -348,6 +358,7 @@ export class Driver {
       // A round may just have ended, and the next turn be a heartbeat away.
       if (reads.hasWaiting && !this.#ended) this.#runRaft();
       this.#armNextRound();
+      if (!this.#ended) this.#stragglers.afterTurn(this.#committedIndex);
       snapshots.reclaimUnsent();
       if (storage.exhausted || reads.hasReady) this.scheduleTurn();
     } catch (error) {
@@ -473,10 +484,12 @@ export class Driver {
     const flushAtOnce = isAlone && entries.length <= SMALL_BATCH_ENTRIES;
     const startedMs = env.monotonicMs();
     if (reads.size > 0) this.#concurrentReadMs = startedMs;
+    this.#stragglers.appendStarted(entries, startedMs);
     wal.append(batch, (error) => {
       this.#observeSync(startedMs, env.monotonicMs());
       this.#appendsInFlight--;
-      if (this.role === 'leader' && !this.#ended)
+      const wasPassed = this.#stragglers.appendEnded(entries);
+      if (this.role === 'leader' && !this.#ended && !wasPassed)
         this.#commitDelay.begin(entries, this.#batcher.count, this.#fastestSync.ms);
       if (error !== null) this.#fail(error);
       else if (flushAtOnce) turnEnd.runAndFlush(() => this.#onDurable(pending, then));
@@ -494,7 +507,9 @@ export class Driver {
     const elapsedMs = endedMs - startedMs;
     this.#fastestSync.observe(startedMs, endedMs);
     this.syncSeconds.observe(elapsedMs / 1000);
-    if (elapsedMs <= SLOW_SYNC_MS) return;
+    // Thousands of appends may have waited for the same sync.
+    if (elapsedMs <= SLOW_SYNC_MS || startedMs < this.#slowSyncEndedMs) return;
+    this.#slowSyncEndedMs = endedMs;
     const hint = 'put --wal-dir on an SSD that nothing else writes to';
     this.#options.env.log.log('warn', 'slow fdatasync', { 'took-ms': Math.round(elapsedMs), hint });
   }

@@ -2,7 +2,7 @@
  * Hands leadership over when this member's disk hangs while those of the others work (case 21).
  *
  * Syncs run on another thread, so such a leader goes on sending heartbeats and nobody would replace it. But
- * it takes no further proposal and applies no entry, which stops all writes, reads and lease renewals.
+ * it can get only so far ahead of its disk (`stragglers.ts`), and then all writes stop.
  * A leader whose store is slower than the others' falls behind without bound, and hands over too.
  */
 import { NONE } from '@quorate/raft';
@@ -25,6 +25,8 @@ export class StallGuard {
   #awaitedSync: number | null = null;
   /** Ticks until the hand-over, unless that sync ends. */
   #patienceTicks = 0;
+  /** The end of the log at the previous tick of that sync. */
+  #earlierIndex = 0;
   /** The ticks of the present backlog in which another member took writes. */
   #overrunTicks = 0;
   /** The backlog at the first of them. */
@@ -64,13 +66,14 @@ export class StallGuard {
 
   #checkSync(electionTicks: number): void {
     const awaitedSync = this.#member.isLeader ? this.#driver.awaitedSync : null;
-    if (awaitedSync === null || awaitedSync !== this.#awaitedSync) {
-      this.#awaitedSync = awaitedSync;
-      this.#patienceTicks = electionTicks;
-      return;
-    }
+    const isSameSync = awaitedSync === this.#awaitedSync;
+    this.#awaitedSync = awaitedSync;
+    if (awaitedSync === null) return;
     const { hardState, lastIndex } = this.#driver.status();
-    if (hardState.commit < lastIndex) {
+    const areFollowersSlow = hardState.commit < this.#earlierIndex;
+    this.#earlierIndex = lastIndex;
+    if (!isSameSync) this.#patienceTicks = electionTicks;
+    else if (areFollowersSlow) {
       this.#patienceTicks = Math.min(
         this.#patienceTicks + PATIENCE_PER_FOLLOWER_TICK,
         MAX_PATIENCE * electionTicks,
@@ -80,12 +83,12 @@ export class StallGuard {
 
   #handOver(): void {
     const { network, memberId } = this.#member;
-    const { progress, lastIndex } = this.#driver.status();
+    const { progress, hardState } = this.#driver.status();
     // If the transfer fails, the count starts again.
     this.#awaitedSync = null;
     const successor = progress.find(
       ({ id, learner, match }) =>
-        id !== memberId && !learner && match === lastIndex && network.connectedSince(id) !== null,
+        id !== memberId && !learner && match >= hardState.commit && network.connectedSince(id) !== null,
     );
     if (successor === undefined) return;
     this.#member.log('warn', 'the disk does not answer; handing over leadership', {

@@ -48,6 +48,7 @@ import { type ProposalDone, Proposals } from '../consensus/proposals.ts';
 import { Reads, type Urgency } from '../consensus/reads.ts';
 import { ReplicationGuard } from '../consensus/replication-guard.ts';
 import { StallGuard } from '../consensus/stall-guard.ts';
+import { MAX_UNSYNCED_APPENDS } from '../consensus/stragglers.ts';
 import { timeoutError } from '../consensus/timeout-reason.ts';
 import { WalStorage } from '../consensus/wal-storage.ts';
 import { STEP_HINTS, type Timeline } from '../diagnostics/timeline.ts';
@@ -182,6 +183,8 @@ export class Member {
       heartbeatTicks: 1,
       preVote: config.preVote,
       earlyCommit: true,
+      earlyApply: true,
+      maxInflightMessages: MAX_UNSYNCED_APPENDS,
       maxTailBytes: config.raftTailBytes ?? DEFAULT_TAIL_BYTES,
     });
     this.#storage = storage;

@@ -5,7 +5,7 @@ import { RETRY_LATER } from '../../src/lease/lessor.ts';
 import type { Member } from '../../src/member/member.ts';
 import { withTerm } from '../../src/services/lease/leader-calls.ts';
 import { ask, handlersOf, KeepAlive } from '../support/cluster-clients.ts';
-import { SimCluster } from '../support/sim-cluster.ts';
+import { SimCluster, stopApplying } from '../support/sim-cluster.ts';
 import { put } from '../support/sim-member.ts';
 
 const TRIP_MS = 80;
@@ -112,8 +112,9 @@ test('a caller in another term, or of an older release, does not confirm the lea
 
 test('nor does a leader answer at once while it has not applied the end of the lease', async () => {
   const { cluster, leader, follower, callLeader } = await farApart(3);
-  cluster.host(cluster.nameOf(leader)).stalled = true;
+  stopApplying(leader);
   await cluster.propose(follower, { kind: 'lease-revoke', id: ID });
+  await cluster.pass(TRIP_MS);
   expect(leader.lessor.exists(ID)).toBe(true);
   await expect(callLeader('lease-time-to-live-in-term', withTerm(leader.term, ID_BYTES))).rejects.toThrow();
 });

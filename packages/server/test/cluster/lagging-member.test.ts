@@ -3,7 +3,7 @@ import { StoreBusyError } from '@quorate/mvcc';
 import { RawNode } from '@quorate/raft';
 import { afterEach, expect, test, vi } from 'vitest';
 import type { Member } from '../../src/member/member.ts';
-import { SimCluster } from '../support/sim-cluster.ts';
+import { SimCluster, stopApplying } from '../support/sim-cluster.ts';
 import { put } from '../support/sim-member.ts';
 
 afterEach(() => vi.restoreAllMocks());
@@ -27,13 +27,6 @@ async function ofThree() {
     }
   }
   return { cluster, leader, follower, other, write };
-}
-
-function stopApplying({ store }: Member): void {
-  const busy = new StoreBusyError('full');
-  store.begin = () => {
-    throw busy;
-  };
 }
 
 test('a follower with the longest log is elected at once, however much of it is unapplied', async () => {

@@ -127,6 +127,20 @@ describe('a slow member', () => {
     expect(await keepAlive.renew(7n)).toBe(3n);
   });
 
+  test('case-21 it does so under constant writes too, which go on meanwhile', async () => {
+    const { cluster, leader, followers } = await ofThree(3);
+    cluster.host(cluster.nameOf(leader)).stalled = true;
+    const answeredMs: number[] = [];
+    const send = (): void =>
+      followers[0].propose(put('k', 'v'), 0, Number.POSITIVE_INFINITY, (error) => {
+        if (error === null) answeredMs.push(cluster.env.monotonicMs());
+        send();
+      });
+    send();
+    await cluster.eventually(() => followers.some(({ isLeader }) => isLeader), 1_500);
+    expect(answeredMs.length).toBeGreaterThan(100);
+  });
+
   test('case-21 so does one whose hanging sync holds no entry, but the commit of a new member', async () => {
     const { cluster, leader, followers } = await ofThree(3);
     const host = cluster.host(cluster.nameOf(leader));

@@ -1,5 +1,6 @@
 /** What writes and reads wait for when the disk is slow, in virtual time. */
-import { expect, test, vi } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
+import { MAX_UNSYNCED_APPENDS } from '../../src/consensus/stragglers.ts';
 import type { Member } from '../../src/member/member.ts';
 import { SimCluster } from '../support/sim-cluster.ts';
 import { put } from '../support/sim-member.ts';
@@ -73,4 +74,112 @@ test('a slow sync may block the main thread only while no other client reads', a
   expect(await mayPutBlock()).toBe(false);
   await cluster.pass(200);
   expect(await mayPutBlock()).toBe(true);
+});
+
+async function withOneSlowDisk(role: 'leader' | 'follower') {
+  const cluster = new SimCluster(1, ['a', 'b', 'c'], { storeLimits: { flushAfterMs: 50 } });
+  await cluster.bootstrap();
+  const leader = await cluster.leader();
+  await cluster.pass(1_000);
+  const slow = role === 'leader' ? leader : cluster.others(leader)[0]!;
+  const host = cluster.host(cluster.nameOf(slow));
+  host.diskDelayMs = 500;
+  return { cluster, slow, host };
+}
+
+describe.each(['leader', 'follower'] as const)('case-21 the only slow disk is that of the %s', (role) => {
+  test('writes and reads at every member do not wait for it', async () => {
+    const { cluster, slow } = await withOneSlowDisk(role);
+    for (const member of cluster.running) {
+      for (const clients of [1, 5])
+        expect(await meanLatencyMs(cluster, member, clients, 400)).toBeLessThan(10);
+      await cluster.put(member, 'last', cluster.nameOf(member));
+      const askedMs = cluster.env.monotonicMs();
+      expect(await cluster.get(slow, 'last')).toBe(cluster.nameOf(member));
+      expect(cluster.env.monotonicMs() - askedMs).toBeLessThanOrEqual(10);
+    }
+    expect(slow.isLeader).toBe(role === 'leader');
+  });
+
+  test('its store does not get ahead of its log, so it starts again after a power cut', async () => {
+    const { cluster, slow, host } = await withOneSlowDisk(role);
+    await cluster.put(slow, 'key', 'value');
+    await cluster.pass(300);
+    expect(slow.appliedIndex).toBeGreaterThan(host.wal!.lastIndex());
+    cluster.crash(host.name);
+    const again = await cluster.start(host.name);
+    await cluster.leader();
+    expect(await cluster.get(again, 'key')).toBe('value');
+  });
+
+  test('a stop waits for the log, and then flushes the store', async () => {
+    const { cluster, slow } = await withOneSlowDisk(role);
+    await cluster.put(slow, 'key', 'value');
+    void slow.stop();
+    expect(await cluster.until(slow.stopped)).toBeNull();
+    expect(slow.store.durableIndex).toBe(slow.appliedIndex);
+  });
+
+  test('case-16 a failed sync stops the member, whose store keeps nothing that the log has lost', async () => {
+    const { cluster, slow, host } = await withOneSlowDisk(role);
+    const loggedIndex = host.wal!.lastIndex();
+    host.disk.inject({ operation: 'sync' });
+    await cluster.put(slow, 'key', 'value');
+    expect(await cluster.until(slow.stopped)).toMatchObject({ code: 'WAL_FAILED' });
+    expect(slow.store.durableIndex).toBeLessThanOrEqual(loggedIndex);
+  });
+});
+
+test('a leader whose disk was late once goes back to one append at a time', async () => {
+  const { cluster, leader } = await start(['a', 'b', 'c']);
+  const host = cluster.host(cluster.nameOf(leader));
+  host.diskDelayMs = 200;
+  cluster.env.setTimer(100, () => {
+    host.diskDelayMs = SYNC_MS + 5;
+  });
+  const wal = host.wal!;
+  const append = wal.append.bind(wal);
+  const overlaps: boolean[] = [];
+  wal.append = (batch, done) => {
+    if (batch.entries.length > 0) overlaps.push(wal.pendingBytes > 0);
+    append(batch, done);
+  };
+  await meanLatencyMs(cluster, leader, 5, 30);
+  expect(overlaps.slice(0, 10)).toContain(true);
+  expect(overlaps.slice(15)).not.toContain(true);
+});
+
+test.each([
+  { what: 'appends', valueBytes: 1, puts: MAX_UNSYNCED_APPENDS },
+  { what: 'bytes', valueBytes: 1 << 20, puts: 8 },
+])('a leader gets ahead of its disk by a bounded number of $what', async ({ valueBytes, puts }) => {
+  // No hand-over within the test.
+  const cluster = new SimCluster(1, ['a', 'b', 'c'], { electionMs: 50_000, storeLimits: {} });
+  await cluster.bootstrap();
+  const leader = await cluster.leader();
+  await cluster.pass(1_000);
+  const host = cluster.host(cluster.nameOf(leader));
+  host.stalled = true;
+  const follower = cluster.others(leader)[0]!;
+  const operation = put('key', 'v'.repeat(valueBytes));
+  let answered = 0;
+  const send = () =>
+    follower.propose(operation, 0, Number.POSITIVE_INFINITY, () => {
+      if (++answered <= puts) send();
+    });
+  send();
+  await cluster.eventually(() => answered >= puts);
+  await cluster.pass(1_000);
+  expect(answered).toBe(puts);
+  host.stalled = false;
+  await cluster.eventually(() => answered > puts, 100);
+});
+
+test('one slow sync is logged once, however many appends have waited for it', async () => {
+  const { cluster, slow, host } = await withOneSlowDisk('follower');
+  const log = vi.spyOn(slow.env.log, 'log');
+  host.diskDelayMs = 2_000;
+  await meanLatencyMs(cluster, slow, 1, 20);
+  await cluster.pass(2_500);
+  expect(log.mock.calls.filter(([, message]) => message === 'slow fdatasync')).toHaveLength(1);
 });

@@ -5,7 +5,7 @@
  * takes a member away without a word, as a power cut does, and `start` boots the next one from what the disk
  * kept.
  */
-import { type MemoryBackend, memoryBackend } from '@quorate/mvcc';
+import { type MemoryBackend, memoryBackend, StoreBusyError } from '@quorate/mvcc';
 import { Random, SimDisk, SimEnv, SimNetwork } from '@quorate/testing';
 import type { Wal } from '@quorate/wal';
 import type { Operation } from '../../src/apply/operations.ts';
@@ -310,6 +310,14 @@ export class SimCluster {
     }
     throw new Error('could not retrieve cluster information from the given URLs');
   }
+}
+
+/** As if the member's store had no room for another entry. */
+export function stopApplying({ store }: Member): void {
+  const busy = new StoreBusyError('full');
+  store.begin = () => {
+    throw busy;
+  };
 }
 
 async function drainMicrotasks(): Promise<void> {

@@ -51,6 +51,7 @@ function schedule(
     raft: {
       preVote: true,
       earlyCommit: true,
+      earlyApply: false,
       checkQuorum: true,
       readOnly: 'safe',
       maxInflightMessages: 64,

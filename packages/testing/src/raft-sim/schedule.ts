@@ -73,6 +73,7 @@ export interface Schedule {
     readonly preVote: boolean;
     readonly checkQuorum: boolean;
     readonly earlyCommit: boolean;
+    readonly earlyApply: boolean;
     readonly readOnly: 'safe' | 'lease';
     readonly maxInflightMessages: number;
     readonly maxInflightBytes: number;
@@ -135,6 +136,7 @@ function drawBaseSchedule(seed: string): Schedule {
       preVote: random.chance(0.75),
       checkQuorum: lease || random.chance(0.75),
       earlyCommit: new Random(seed, 'early commit').chance(0.75),
+      earlyApply: new Random(seed, 'early apply').chance(0.5),
       readOnly: lease ? 'lease' : 'safe',
       maxInflightMessages: small ? random.between(1, 4) : 64,
       maxInflightBytes: small ? random.pick([64, 1024]) : 1_000_000,

@@ -86,6 +86,8 @@ export class SimNode implements Observed {
   #toApply: Ready[] = [];
   #applying = false;
   #applied = 0;
+  /** Of the last entry that was applied. */
+  #appliedTerm = 0;
   #state = 0;
   /** The persisted state machine, which survives a crash. */
   #saved: { applied: number; state: number; conf: ConfState } | null = null;
@@ -244,6 +246,8 @@ export class SimNode implements Observed {
   perform(): void {
     const { raft } = this;
     if (raft === null) return;
+    if (this.#schedule.raft.earlyApply && raft.hasStragglers && this.#habits.chance(0.2))
+      raft.notifyStragglers();
     for (let rounds = 0; raft.hasReady(); rounds++) {
       if (rounds > 1000) throw new Error('the core always has more to do');
       this.#performOne(raft, raft.ready());
@@ -369,8 +373,11 @@ export class SimNode implements Observed {
     for (const entry of head.committedEntries.slice(0, most)) this.#apply(raft, entry);
     const left = head.committedEntries.slice(most);
     if (left.length > 0) this.#toApply.unshift({ ...head, snapshot: null, committedEntries: left });
-    // A durable store may flush at any time, but only between entries.
-    if (this.#schedule.host.durableState && this.#habits.chance(0.5)) {
+    const logged = this.durableTerm(this.#applied);
+    const isLogged = logged === 'snapshot' || logged === this.#appliedTerm;
+    if (!isLogged) this.#host.count('applied ahead of the disk');
+    // A durable store may flush at any time, but only between entries, and never ahead of the log.
+    if (this.#schedule.host.durableState && this.#habits.chance(0.5) && isLogged) {
       this.#saved = { applied: this.#applied, state: this.#state, conf: this.#stateConf };
     }
     raft.applied(this.#applied);
@@ -385,6 +392,7 @@ export class SimNode implements Observed {
   #apply(raft: RawNode, entry: Entry): void {
     this.#state = this.#host.invariants.applied(this.id, entry, this.#state, this.#term);
     this.#applied = entry.index;
+    this.#appliedTerm = entry.term;
     const request = requestOf(entry);
     if (request !== null) this.#host.invariants.requested(request, entry.index);
     if (entry.type === EntryType.confChange && entry.data.length > 0) {

@@ -223,7 +223,8 @@ export class Machine {
           storeMs === 0
             ? options.afterPoll
             : (callback) => void env.setTimer(env.randomInt(storeMs + 1), callback);
-        const store = mutations.store(openStore({ ...options, afterPoll: later }), incarnation.env);
+        const opened = openStore(mutations.storeOptions({ ...options, afterPoll: later }));
+        const store = mutations.store(opened, incarnation.env);
         host.onStore(this, store);
         return store;
       },

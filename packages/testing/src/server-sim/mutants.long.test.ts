@@ -35,7 +35,7 @@ describe(`mutants of the server (SIM_SEED=${base})`, () => {
     console.log(`${killed.join('\n')}\n${killed.length}/${SERVER_MUTANTS.length} mutants caught`);
   });
 
-  test('there are 25 of them', () => {
-    expect(SERVER_MUTANTS).toHaveLength(25);
+  test('there are 26 of them', () => {
+    expect(SERVER_MUTANTS).toHaveLength(26);
   });
 });

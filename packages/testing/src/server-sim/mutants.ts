@@ -202,6 +202,21 @@ export const SERVER_MUTANTS: readonly ServerMutant[] = [
     breaks: 'acknowledged writes are lost in a restart',
     caughtBy: { server: { ...SOUND, backend: dataLater } },
   },
+  {
+    name: 'flushes the store ahead of the log',
+    breaks: 'a member with a slow disk does not start again after a crash',
+    adjustPlan: (plan) =>
+      withFaults(plan, (machine, atMs) => [
+        { atMs, fault: { kind: 'slow-disk', machine, latencyMs: 2_000, forMs: 1_200 } },
+        { atMs: atMs + 1_200, fault: { kind: 'crash', machine, power: true, downMs: 50 } },
+      ]),
+    caughtBy: {
+      server: {
+        ...SOUND,
+        storeOptions: (options) => ({ ...options, whenLogged: (_index, _term, done) => done(null) }),
+      },
+    },
+  },
 ];
 
 /** Adds faults on one machine after the other, all through the run. */

@@ -6,7 +6,7 @@
  * `mutants.ts`.
  */
 import type { HandlerTable } from '@quorate/grpc-server';
-import type { Backend, Store } from '@quorate/mvcc';
+import type { Backend, Store, StoreOptions } from '@quorate/mvcc';
 import type { RaftConfig, RawNode } from '@quorate/raft';
 import type { Env, Member, Network } from '@quorate/server';
 import type { Lessor } from '@quorate/server/testing';
@@ -17,6 +17,7 @@ export interface Mutations {
   /** @param visit marks a failpoint, where the member may crash */
   backend(backend: Backend, visit: (failpoint: string) => void): Backend;
   network(network: Network): Network;
+  storeOptions(options: StoreOptions): StoreOptions;
   store<S extends Store>(store: S, env: Env): S;
   lessor(lessor: Lessor): Lessor;
   /** Asks the member whether a read may be answered. */
@@ -30,6 +31,7 @@ export const SOUND: Mutations = {
   disk: (disk) => disk,
   backend: (backend) => backend,
   network: (network) => network,
+  storeOptions: (options) => options,
   store: (store) => store,
   lessor: (lessor) => lessor,
   confirmRead: (member, deadlineMs, done) => member.confirmRead(deadlineMs, done),

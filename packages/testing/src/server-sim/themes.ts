@@ -1,7 +1,7 @@
 /** Themes add coordinated faults that chance alone rarely produces. A third of all plans get one. */
 import { listFailpoints } from '@quorate/server';
 import type { Random } from '../sim/random.ts';
-import type { Plan, TimedFault } from './plan.ts';
+import type { Fault, Plan, TimedFault } from './plan.ts';
 
 const INSTALLING = listFailpoints().filter((name) => /install|image/i.test(name));
 const SAVING = ['raftBeforeSave', 'walBeforeSync', 'walAfterSync', 'raftAfterSave', 'raftBeforeFollowerSend'];
@@ -63,6 +63,26 @@ const THEMES: Readonly<Record<string, Theme>> = {
         : { atMs, fault: { kind: 'partition', side: [machine], oneWay: random.chance(0.4), forMs: 2_000 } },
       { atMs: atMs + 50, fault: { kind: 'move-leader', to: (machine + 1) % plan.members } },
     ]),
+  }),
+  /** A member gets ahead of its slow disk, and then ends or sees another leader. */
+  straggler: (plan, random) => ({
+    thinkMs: 15,
+    faults: rounds(plan, 2_500, (machine, atMs) => {
+      const latencyMs = random.pick([30, 300, 2_000]);
+      const next = (machine + 1) % plan.members;
+      const sequel = random.pick<Fault>([
+        { kind: 'crash', machine, power: random.chance(0.5), downMs: 100 },
+        { kind: 'crash', machine: next, power: true, downMs: 300 },
+        { kind: 'stop', machine, downMs: 100 },
+        { kind: 'disk-error', machine, operation: 'sync', downMs: 100 },
+        { kind: 'partition', side: [machine], oneWay: false, forMs: 1_000 },
+        { kind: 'move-leader', to: random.pick([machine, next]) },
+      ]);
+      return [
+        { atMs, fault: { kind: 'slow-disk', machine, latencyMs, forMs: 2_000 } },
+        { atMs: atMs + random.int(1_500), fault: sequel },
+      ];
+    }),
   }),
   /** The cluster is rebuilt member by member. */
   rebuilding: (plan, random) => ({
