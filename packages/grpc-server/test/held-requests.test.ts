@@ -7,7 +7,7 @@ import { describe, expect, test } from 'vitest';
 import type { FieldPair } from '../src/hpack/encoder.ts';
 import { ErrorCode, FrameType } from '../src/http2/frame.ts';
 import { nodeHttpHandOver } from '../src/index.ts';
-import { attacker, goodIsServed, odd, refusals, server, start } from './support/attacked-server.ts';
+import { advance, attacker, goodIsServed, odd, refusals, server, start } from './support/attacked-server.ts';
 import {
   data,
   frame,
@@ -128,6 +128,28 @@ describe('the body of an HTTP exchange', () => {
     await peer.ping();
     expect(peer.resetCode(1)).toBeUndefined();
     expect(server.stats()).toMatchObject({ streams: 0, heldRequestBytes: 0 });
+  });
+
+  test('is not discarded for ever while the early answer stays unread', async () => {
+    const http = nodeHttpHandOver(createServer((_, response) => response.end('no')));
+    start({ messageTimeoutMs: 60_000 }, { minTimeMs: 0 }, { http });
+    const peer = attacker();
+    peer.send(settings(setting(INITIAL_WINDOW_SIZE, 0)));
+    for (const id of [1, 3]) peer.send(headers(id, httpFields()));
+    await expect.poll(() => server.stats().queuedResponseBytes).toBe(4);
+    peer.send(Buffer.concat([data(1, Buffer.alloc(10)), data(1, Buffer.alloc(10), true)]));
+    for (let round = 0; round < 3; round++) {
+      expect(server.stats().streams).toBe(2);
+      peer.send(data(3, Buffer.alloc(10)));
+      await peer.ping();
+      advance(21_000);
+    }
+    await peer.ping();
+    expect(peer.resetCode(3)).toBe(ErrorCode.CANCEL);
+    expect(refusals).toEqual(new Set(['messageTimeoutMs']));
+    // A body that has ended leaves its answer to be read at leisure.
+    expect(peer.resetCode(1)).toBeUndefined();
+    expect(server.stats().streams).toBe(1);
   });
 
   test('needs no room if it is small, or read as it comes', async () => {

@@ -61,12 +61,18 @@ export class Http2Exchange implements HttpExchange, StreamConsumer {
     return this.#stream.connection.peer.socket;
   }
 
-  /** No message timeout here: the HTTP handler enforces its own. */
-  readonly waitingSinceMs = Number.POSITIVE_INFINITY;
-  onMessageTimeout(): void {}
+  /** Runs only while a body is discarded. Until the response, the HTTP handler enforces its own timeout. */
+  waitingSinceMs = Number.POSITIVE_INFINITY;
+
+  /** The response is still unread: once it has left, the connection ends the stream much sooner. */
+  onMessageTimeout(): void {
+    this.#stream.reset(ErrorCode.CANCEL);
+  }
 
   onData(bytes: Buffer, start: number, end: number, endStream: boolean): void {
     if (this.#ended) {
+      const { nowMs } = this.#stream.connection;
+      this.waitingSinceMs = endStream ? Number.POSITIVE_INFINITY : Math.min(this.waitingSinceMs, nowMs);
       this.#discardBody();
       return;
     }
