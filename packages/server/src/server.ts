@@ -194,6 +194,7 @@ async function serve(
     const front = createHttpFront(member, diagnostics.requests, {
       ...httpConfig(config),
       transport: everywhere,
+      hasStalledThread: (): boolean => threads?.hasStalledThread ?? false,
       v2: await startV2(member, config, services.passwords, peers.peerTraffic),
     });
     opened.push(() => front.close(0));
@@ -495,7 +496,7 @@ function discoverer(config: ServerConfig, discovery: DiscoveryConfig, { env }: W
   };
 }
 
-function httpConfig(config: ServerConfig): Omit<HttpFrontConfig, 'transport' | 'v2'> {
+function httpConfig(config: ServerConfig): Omit<HttpFrontConfig, 'transport' | 'v2' | 'hasStalledThread'> {
   return {
     hasOwnListeners: config.listenClientHttpUrls.length > 0,
     hasMetricsListeners: config.listenMetricsUrls.length > 0,

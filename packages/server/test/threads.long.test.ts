@@ -15,7 +15,7 @@ import { connect } from '@quorate/client';
 import { findProgram, startQuorate, type TestCertificate } from '@quorate/testing';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { createWebSocketStream, WebSocket } from 'ws';
-import { MAX_UNANSWERED_BEATS, Pulse } from '../src/threads/pulse.ts';
+import { MAX_UNANSWERED_BEATS, Pulse, STALLED_BEATS } from '../src/threads/pulse.ts';
 import { SpareWorkers } from '../src/threads/spare-workers.ts';
 import { CROWD } from '../src/threads/thread-load.ts';
 import { ask, call, portOf } from './support/http-server.ts';
@@ -332,6 +332,23 @@ test('a thread that hangs ends the member, even if it cannot be terminated', asy
   const error = await server.stopped;
   expect(error?.message).toBe('a connection thread failed: it hangs');
   expect(lines).toContainEqual(expect.objectContaining({ fields: expect.objectContaining({ error }) }));
+});
+
+test('long before that, the member is live but not ready, and new connections avoid the thread', async () => {
+  const pulse = takeOverPulse();
+  const { address, port, workers, lines } = await start();
+  const worker = workers[0]!;
+  const paths = ['/readyz', '/health', '/livez', '/health?serializable=true'];
+  const probe = () => Promise.all(paths.map(async (path) => (await ask(port, path)).status));
+  await hang(worker);
+  onTestFinished(async () => void (await worker.terminate()));
+  expect(await probe()).toEqual([200, 200, 200, 200]);
+
+  pulse.beat(STALLED_BEATS);
+  expect(await probe()).toEqual([503, 503, 200, 200]);
+  expect((await ask(port, '/readyz')).body).toContain('a connection thread does not respond');
+  expect(JSON.stringify(lines)).toContain('a connection thread does not respond');
+  expect(await clientOf(address).kv.get('k')).toBeFalsy();
 });
 
 test('a thread that hangs while it starts on demand leaves the connections to the main thread', async () => {

@@ -38,6 +38,8 @@ export interface HttpAppOptions {
   readonly v2: V2Api | null;
   readonly access: AccessRules;
   readonly metrics: readonly MetricsSource[];
+  /** See `Health`. */
+  readonly hasStalledThread: () => boolean;
   /** Receives each result of `/health` and of the checks behind `/livez` and `/readyz`. */
   readonly onHealthCheck: (type: 'health' | 'livez' | 'readyz', name: string, isHealthy: boolean) => void;
 }
@@ -157,7 +159,7 @@ class HttpRoutes {
     this.#app = app;
     this.#options = options;
     this.#access = new Access(options.access);
-    this.#health = new Health(options.member);
+    this.#health = new Health(options.member, options.hasStalledThread);
     this.#gateway = options.gateway && new Gateway(options.gateway);
     this.#webSockets = this.#gateway && new WebSocketStreams(this.#gateway);
     this.#recipeLimiter = new ResponseMemoryLimiter(options.member.env);

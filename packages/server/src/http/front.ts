@@ -40,6 +40,8 @@ export interface HttpFrontConfig {
   readonly access: AccessRules;
   readonly extensiveMetrics: boolean;
   readonly maxMessageBytes: number;
+  /** See `Health`. */
+  readonly hasStalledThread: () => boolean;
   /** Client limits and the refusal callback, shared by all listeners. */
   readonly transport: Pick<GrpcServerOptions, 'limits' | 'onRefusal'>;
 }
@@ -102,6 +104,7 @@ export function createHttpFront(
       access,
       gateway: surface === 'client' && enableGateway ? gateway : null,
       metrics: sources,
+      hasStalledThread: config.hasStalledThread,
       onHealthCheck: (type, name, isHealthy) => healthChecks.add(type, name, isHealthy),
     });
   };

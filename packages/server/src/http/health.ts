@@ -24,9 +24,12 @@ export interface HealthQuery {
 export class Health {
   readonly checks: Readonly<Record<'livez' | 'readyz', ReadonlyMap<string, HealthCheck>>>;
   readonly #member: Member;
+  readonly #hasStalledThread: () => boolean;
 
-  constructor(member: Member) {
+  /** @param hasStalledThread whether a connection thread leaves its clients without answers */
+  constructor(member: Member, hasStalledThread = () => false) {
     this.#member = member;
+    this.#hasStalledThread = hasStalledThread;
     const isCorrupt = () => member.alarms().some(({ alarm }) => alarm === AlarmType.CORRUPT);
     this.checks = {
       livez: new Map<string, HealthCheck>([['serializable_read', (done) => this.#readLocal(done)]]),
@@ -95,7 +98,12 @@ export class Health {
     else this.#readLocal(done);
   }
 
+  /** A stalled thread fails no liveness probe: it may recover, and otherwise the member ends by itself. */
   #readLinearizable(done: (reason: string | null) => void): void {
+    if (this.#hasStalledThread()) {
+      done('a connection thread does not respond');
+      return;
+    }
     const { env, limits } = this.#member;
     confirmPublished(this.#member, env.monotonicMs() + limits.requestTimeoutMs, (error) => {
       if (error === null) this.#readLocal(done);

@@ -5,7 +5,7 @@ import { Channel, Dispatcher, type DispatcherOptions, InputBudget } from '@quora
 import type { Member } from '../member/member.ts';
 import type { Security } from '../tls/listen.ts';
 import type { Command, FromThread, Sample, ThreadData, ToThread } from './protocol.ts';
-import type { Pulse } from './pulse.ts';
+import { isStalled, type Pulse, type PulseWords } from './pulse.ts';
 import { ThreadLoad } from './thread-load.ts';
 
 /** How long a thread that does not respond may delay a scrape or a shutdown. So may a slow HTTP client. */
@@ -26,6 +26,7 @@ export class ConnectionThread {
   readonly #channel: Channel<ToThread, FromThread>;
   readonly #connections = new Int32Array(new SharedArrayBuffer(4));
   readonly #commands = new Map<number, () => void>();
+  readonly #pulseWords: PulseWords;
   readonly #load = new ThreadLoad();
   #nextCommandId = 0;
   #isTerminating = false;
@@ -45,11 +46,18 @@ export class ConnectionThread {
   ) {
     this.#member = member;
     this.#worker = worker;
-    const words = pulse.addFollower(() => {
+    const onHang = (): void => {
       // Its exit is not awaited: a thread that hangs in native code cannot be terminated.
       void worker.terminate();
       onGone('it hangs');
+    };
+    const words = pulse.addFollower(onHang, () => {
+      if (this.#isGone) return;
+      member.log('warn', 'a connection thread does not respond: the member is not ready', {
+        hint: 'check whether the member is short of CPU or swaps',
+      });
     });
+    this.#pulseWords = words;
     worker.postMessage({ ...data, connections: this.#connections, pulse: words } satisfies ThreadData);
     this.#channel = new Channel(
       this.#worker,
@@ -86,6 +94,11 @@ export class ConnectionThread {
 
   get connections(): number {
     return Atomics.load(this.#connections, 0);
+  }
+
+  /** Whether it has had no turn for some seconds, so that its clients get nothing. */
+  get isStalled(): boolean {
+    return isStalled(this.#pulseWords);
   }
 
   /** Whether it is busy, or has many connections. */

@@ -1,16 +1,29 @@
 import { SimEnv } from '@quorate/testing';
 import { expect, test, vi } from 'vitest';
-import { followPulse, MAX_UNANSWERED_BEATS, Pulse } from './pulse.ts';
+import { followPulse, isStalled, MAX_UNANSWERED_BEATS, Pulse, STALLED_BEATS } from './pulse.ts';
 
 /** Each thread has a clock of its own, so that one can stand still. */
 function twoThreads() {
   const [main, thread] = [new SimEnv(), new SimEnv()];
   const pulse = new Pulse();
   const onHang = vi.fn();
+  const onStall = vi.fn();
   pulse.start(main);
-  followPulse(pulse.addFollower(onHang), thread);
-  return { main, thread, onHang };
+  const words = pulse.addFollower(onHang, onStall);
+  followPulse(words, thread);
+  return { main, thread, words, onHang, onStall };
 }
+
+test('a thread is stalled after a few beats, and until its next turn', () => {
+  const { main, thread, words, onStall } = twoThreads();
+  main.advance((STALLED_BEATS - 1) * 1_000);
+  expect(isStalled(words)).toBe(false);
+  main.advance(3_000);
+  expect(isStalled(words)).toBe(true);
+  thread.advance(1_000);
+  expect(isStalled(words)).toBe(false);
+  expect(onStall).toHaveBeenCalledOnce();
+});
 
 test('a thread that stops is reported, once', () => {
   const { main, onHang } = twoThreads();

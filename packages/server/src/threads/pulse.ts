@@ -11,6 +11,8 @@ import type { Env, Timer } from '../env.ts';
 
 const BEAT_MS = 1_000;
 const MAX_MISSED_BEATS = 3;
+/** A thread that leaves so many unanswered is stalled. It may still recover. */
+export const STALLED_BEATS = 5;
 /** Far more than a thread's longest turn or garbage collection, because a false alarm ends the member. */
 export const MAX_UNANSWERED_BEATS = 30;
 
@@ -22,29 +24,44 @@ export interface PulseWords {
   readonly unanswered: Int32Array;
 }
 
+interface Follower {
+  readonly unanswered: Int32Array;
+  readonly onHang: () => void;
+  readonly onStall: (() => void) | undefined;
+}
+
+/** Whether the thread has left `STALLED_BEATS` unanswered. That ends with its next turn. */
+export function isStalled({ unanswered }: PulseWords): boolean {
+  return Atomics.load(unanswered, 0) >= STALLED_BEATS;
+}
+
 const newWord = (): Int32Array => new Int32Array(new SharedArrayBuffer(4));
 
 /** The main thread's end. */
 export class Pulse {
   readonly #beats = newWord();
-  readonly #followers: { readonly unanswered: Int32Array; readonly onHang: () => void }[] = [];
+  readonly #followers: Follower[] = [];
   #timer: Timer | null = null;
 
   start(env: Pick<Env, 'setTimer'>): void {
     Atomics.add(this.#beats, 0, 1);
     Atomics.notify(this.#beats, 0);
     this.#timer = env.setTimer(BEAT_MS, () => this.start(env));
-    for (const { unanswered, onHang } of this.#followers)
-      if (Atomics.add(unanswered, 0, 1) === MAX_UNANSWERED_BEATS) onHang();
+    for (const { unanswered, onHang, onStall } of this.#followers) {
+      const earlier = Atomics.add(unanswered, 0, 1);
+      if (earlier + 1 === STALLED_BEATS) onStall?.();
+      if (earlier === MAX_UNANSWERED_BEATS) onHang();
+    }
   }
 
   /**
    * @param onHang called once the thread has stopped following, or if it never begins
+   * @param onStall called each time that `isStalled` becomes true
    * @returns what the thread must pass to `followPulse`
    */
-  addFollower(onHang: () => void): PulseWords {
+  addFollower(onHang: () => void, onStall?: () => void): PulseWords {
     const unanswered = newWord();
-    this.#followers.push({ unanswered, onHang });
+    this.#followers.push({ unanswered, onHang, onStall });
     return { beats: this.#beats, unanswered };
   }
 

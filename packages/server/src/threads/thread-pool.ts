@@ -116,7 +116,7 @@ export class ThreadPool implements ConnectionTaker, MetricsSource {
     if (this.#options.plan.isOnDemand && (this.#kept?.destroyed ?? true)) this.#kept = socket;
     if (socket === this.#kept) return undefined;
     if (this.#needsAnotherThread()) void this.#grow();
-    return this.#threads.toSorted((a, b) => a.connections - b.connections)[0];
+    return this.#threads.filter((each) => !each.isStalled).sort((a, b) => a.connections - b.connections)[0];
   }
 
   #needsAnotherThread(): boolean {
@@ -147,6 +147,10 @@ export class ThreadPool implements ConnectionTaker, MetricsSource {
   /** A lower bound of the transport's `excessResponseBytes` that does not wait for the threads. */
   get excessResponseBytes(): number {
     return Math.max(0, this.#backlog.offeredBytes - this.#serverQueueBytes);
+  }
+
+  get hasStalledThread(): boolean {
+    return this.#threads.some((each) => each.isStalled);
   }
 
   get keyCacheBytes(): number {
