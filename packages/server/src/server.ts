@@ -81,7 +81,7 @@ const GRPC_OVERHEAD_BYTES = 512 * 1024;
 /** About 20,000 deleted keys. A shorter entry would not repay starting again after a flush. */
 const MAX_TRANSACTION_MS = 100;
 /** What calls under way have to finish. */
-const STOP_GRACE_MS = 3_000;
+export const STOP_GRACE_MS = 3_000;
 /** For the other members to hear of a new leader, once this one has. */
 const NEW_LEADER_NOTICE_MS = 100;
 /** From serving until what is loaded late is loaded. */

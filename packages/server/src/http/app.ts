@@ -129,6 +129,7 @@ export async function createHttpApp(options: HttpAppOptions): Promise<HttpApp> {
     server,
     async close(graceMs) {
       if (openCount > 0 && graceMs > 0) {
+        routes.drain();
         await new Promise<void>((resolve) => {
           const timer = options.member.env.setTimer(graceMs, resolve);
           onIdle = () => {
@@ -161,12 +162,16 @@ class HttpRoutes {
     this.#access = new Access(options.access);
     this.#health = new Health(options.member, options.hasStalledThread);
     this.#gateway = options.gateway && new Gateway(options.gateway);
-    this.#webSockets = this.#gateway && new WebSocketStreams(this.#gateway);
+    this.#webSockets = this.#gateway && new WebSocketStreams(this.#gateway, options.member.env);
     this.#recipeLimiter = new ResponseMemoryLimiter(options.member.env);
   }
 
   maxBodyBytes({ url = '' }: IncomingMessage): number {
     return (V2_PATH.test(url) ? this.#options.v2 : this.#gateway)?.maxBodyBytes ?? 0;
+  }
+
+  drain(): void {
+    this.#webSockets?.drain();
   }
 
   close(): void {

@@ -8,6 +8,7 @@ import { methods } from '@quorate/proto';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { WebSocket } from 'ws';
 import { GATEWAY_ROUTES } from '../../src/http/gateway/routes.ts';
+import { STOP_GRACE_MS } from '../../src/server.ts';
 import { ask, b64, call, type HttpServer, RawSocket, startHttpServer } from '../support/http-server.ts';
 
 const run = promisify(execFile);
@@ -354,6 +355,10 @@ describe('WebSockets', () => {
     });
   }
 
+  const handshake = (path: string, upgrade = 'websocket'): string =>
+    `GET ${path} HTTP/1.1\r\nHost: x\r\nConnection: Upgrade\r\nUpgrade: ${upgrade}\r\n` +
+    'Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==\r\n\r\n';
+
   test('watch: a text message for each request and each answer', async () => {
     const socket = await open('/v3/watch', { protocols: ['Bearer', 'abc.1'] });
     expect(socket.protocol).toBe('Bearer');
@@ -419,6 +424,37 @@ describe('WebSockets', () => {
     expect(new Set(await Promise.all(endings))).toEqual(
       new Set(['1011 {"error":{"code":14,"message":"etcdserver: server stopped"}}']),
     );
+  });
+
+  test.each([
+    ['has sent no request to observe', '/v3/election/observe'],
+    ['has sent no request for a snapshot', '/v3/maintenance/snapshot'],
+    ['watches nothing', '/v3/watch'],
+  ])('a stop does not wait out its grace for a silent client that %s', async (_, path) => {
+    const own = await startHttpServer();
+    onTestFinished(() => own.stop());
+    const client = new RawSocket(own.port).send(handshake(path));
+    onTestFinished(() => client.end());
+    await client.until(({ received }) => received.includes('Switching Protocols'));
+    // A stop that needs the grace to run out never ends.
+    const { env } = own.server.member;
+    const setTimer = env.setTimer.bind(env);
+    vi.spyOn(env, 'setTimer').mockImplementation((delayMs, callback) =>
+      delayMs === STOP_GRACE_MS ? { cancel() {} } : setTimer(delayMs, callback),
+    );
+    await own.server.stop();
+    await client.until(({ closed }) => closed);
+    expect(client.received).toContain('etcdserver: server stopped');
+  });
+
+  test('a stop lets a snapshot that is under way finish', async () => {
+    const own = await startHttpServer();
+    onTestFinished(() => own.stop());
+    await call(own.port, 'kv/put', { key: b64('k'), value: 'A'.repeat(1_000_000) });
+    const socket = new WebSocket(`ws://127.0.0.1:${own.port}/v3/maintenance/snapshot`);
+    await once(socket, 'open');
+    socket.once('message', () => void own.server.stop()).send('{}');
+    expect((await once(socket, 'close'))[0]).toBe(1000);
   });
 
   test('only for streams that exist', async () => {

@@ -12,6 +12,7 @@ import {
 } from '@quorate/grpc-server';
 import { type MessageSchema, type MethodDescriptor, schemaOf } from '@quorate/proto';
 import type { Timer } from '../../env.ts';
+import { statusOfCode } from '../../services/error-map.ts';
 import { ChunkQueue, type TextSink } from '../chunk-queue.ts';
 import { decodeJson } from '../json/decode.ts';
 import { isSplitAtFields, jsonChunks, jsonText } from '../json/encode.ts';
@@ -73,6 +74,7 @@ export class GatewayStreamCall extends GatewayCall implements StreamCall {
   #bodyEnded = false;
   #halfCloseDelivered = false;
   #begun = false;
+  #hasRequest = false;
 
   constructor(
     options: CallOptions,
@@ -100,6 +102,13 @@ export class GatewayStreamCall extends GatewayCall implements StreamCall {
 
   open(handler: StreamHandler): void {
     this.#listener = handler.open(this);
+  }
+
+  /** For a member that stops. Services end the streams that they serve, but wait for a first request. */
+  endIfUnused(): void {
+    if (this.#hasRequest) return;
+    const { status, message } = statusOfCode('SERVER_STOPPED');
+    this.abort('cancelled', status, message);
   }
 
   /** Charges the budget for input that the WebSocket library buffers until the next `feed`. */
@@ -206,6 +215,7 @@ export class GatewayStreamCall extends GatewayCall implements StreamCall {
         const message = this.#method.request.encode(decodeJson(text, this.#request) as never);
         if (message.length > this.#maxMessageBytes) throw new JsonError('request is too large');
         this.observer?.messageReceived?.(this.path, message.length);
+        this.#hasRequest = true;
         this.#listener?.onMessage(message);
       }
       if (!this.#bodyEnded || this.#isWaiting || this.isEnded || this.#halfCloseDelivered) return;

@@ -9,6 +9,7 @@ import type { Duplex } from 'node:stream';
 import type { Status } from '@quorate/grpc-server';
 import type { MethodDescriptor } from '@quorate/proto';
 import { type RawData, type WebSocket, WebSocketServer } from 'ws';
+import type { Env, Timer } from '../../env.ts';
 import type { Gateway } from './gateway.ts';
 import { errorLine } from './status.ts';
 import type { LineSink } from './stream-call.ts';
@@ -27,6 +28,8 @@ const MAX_CHUNKS_PER_FRAME = 8_192;
 const CONTROL_FRAME_HEADER_BYTES = 6;
 /** Input that may be buffered during the closing handshake. */
 const MAX_BYTES_AFTER_CLOSE = 64 * 1024;
+/** How long a member that stops waits for the answer to its close frame, after an error. */
+const CLOSE_REPLY_MS = 200;
 /** RFC 6455, 7.4.1. Clients take the first as a reason not to dial again. */
 const CLOSE_NORMAL = 1000;
 const CLOSE_FAILED = 1011;
@@ -34,9 +37,13 @@ const CLOSE_FAILED = 1011;
 export class WebSocketStreams {
   readonly #gateway: Gateway;
   readonly #server: WebSocketServer;
+  readonly #env: Pick<Env, 'setTimer'>;
+  /** What `drain` does, for each open connection. */
+  readonly #drainers = new Set<() => void>();
 
-  constructor(gateway: Gateway) {
+  constructor(gateway: Gateway, env: Pick<Env, 'setTimer'>) {
     this.#gateway = gateway;
+    this.#env = env;
     this.#server = new WebSocketServer({
       noServer: true,
       maxPayload: gateway.maxBodyBytes,
@@ -54,8 +61,14 @@ export class WebSocketStreams {
       // Always followed by 'close'.
       webSocket.on('error', () => {});
       const unfinished = new UnfinishedMessage();
-      const sink = new WebSocketSink(webSocket, socket, unfinished);
+      const sink = new WebSocketSink(webSocket, socket, unfinished, this.#env);
       const call = this.#gateway.openStream(method, request, sink);
+      const drain = (): void => {
+        call?.endIfUnused();
+        sink.drain();
+      };
+      this.#drainers.add(drain);
+      webSocket.on('close', () => this.#drainers.delete(drain));
       if (call === null) return;
       // Count the bytes before `ws` consumes them.
       socket.prependListener('data', (part: Buffer) => {
@@ -77,6 +90,11 @@ export class WebSocketStreams {
     });
   }
 
+  /** Begins a stop: lets go of the connections that have nothing under way. */
+  drain(): void {
+    for (const drain of this.#drainers) drain();
+  }
+
   /** Drops all remaining connections. */
   close(): void {
     for (const webSocket of this.#server.clients) webSocket.terminate();
@@ -88,7 +106,10 @@ class WebSocketSink implements LineSink {
   readonly #socket: WebSocket;
   readonly #connection: Duplex;
   readonly #unfinished: UnfinishedMessage;
+  readonly #env: Pick<Env, 'setTimer'>;
   #isEnded = false;
+  #isDraining = false;
+  #closeTimer: Timer | null = null;
   #closeCode = CLOSE_NORMAL;
   /** What is unsent of the current line, which must arrive as one message. Kept off the heap. */
   readonly #line: Buffer[] = [];
@@ -96,10 +117,17 @@ class WebSocketSink implements LineSink {
   #unsentBytes = 0;
   #drainListener: (() => void) | null = null;
 
-  constructor(socket: WebSocket, connection: Duplex, unfinished: UnfinishedMessage) {
+  constructor(
+    socket: WebSocket,
+    connection: Duplex,
+    unfinished: UnfinishedMessage,
+    env: Pick<Env, 'setTimer'>,
+  ) {
     this.#socket = socket;
     this.#connection = connection;
     this.#unfinished = unfinished;
+    this.#env = env;
+    socket.on('close', () => this.#closeTimer?.cancel());
   }
 
   begin(_status: Status): void {}
@@ -144,11 +172,28 @@ class WebSocketSink implements LineSink {
     // A stream may end while it is paused, and the client's close frame still has to be read.
     this.#socket.resume();
     this.closeIfOverLimit();
+    this.#hurryClose();
+  }
+
+  /** From now on, a stream that has failed waits only briefly for the closing handshake. */
+  drain(): void {
+    this.#isDraining = true;
+    this.#hurryClose();
+  }
+
+  /** Not for a complete stream: a ping that meets a closed socket could cost a snapshot its unread end. */
+  #hurryClose(): void {
+    if (!this.#isDraining || !this.#isEnded || this.#closeCode !== CLOSE_FAILED) return;
+    this.#closeTimer ??= this.#env.setTimer(CLOSE_REPLY_MS, () => this.#hangUp());
   }
 
   /** `ws` waits 30 s for the closing handshake; the client must not fill our memory meanwhile. */
   closeIfOverLimit(): void {
-    if (!this.#isEnded || this.#unfinished.heldBytes <= MAX_BYTES_AFTER_CLOSE) return;
+    if (this.#isEnded && this.#unfinished.heldBytes > MAX_BYTES_AFTER_CLOSE) this.#hangUp();
+  }
+
+  /** Closes the connection once all output has left. */
+  #hangUp(): void {
     this.#connection.end(() => this.#socket.terminate());
   }
 
