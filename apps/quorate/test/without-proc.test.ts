@@ -21,6 +21,7 @@ const FLAGS = [
   '--listen-peer-urls=http://127.0.0.1:0',
   '--advertise-client-urls=unix://client.sock',
 ];
+const UNKNOWN_LIMIT = 'the limit on file descriptors is unknown';
 const PATIENCE = { timeout: 60_000 };
 
 describe.runIf(spawnSync('unshare', [...JAIL, 'true']).status === 0)('without /proc', () => {
@@ -54,5 +55,14 @@ describe.runIf(spawnSync('unshare', [...JAIL, 'true']).status === 0)('without /p
       for (const socket of sockets) socket.destroy();
     });
     await expect.poll(member.output, PATIENCE).toContain('"limit":200,"msg":"no file descriptors left');
+    expect(member.output()).not.toContain(UNKNOWN_LIMIT);
+  });
+
+  test('without a shell too, the member warns that it keeps none', async () => {
+    const hideShell = ['sh', '-c', 'mount --bind /dev/null /bin/sh && exec "$@"', '-'];
+    const cwd = mkdtempSync(join(folder, 'no-shell-'));
+    const { output } = start(['unshare', ...JAIL, ...hideShell, ...programs[0]![1]!], FLAGS, { cwd });
+    await expect.poll(output, PATIENCE).toContain('ready to serve');
+    expect(output()).toContain(UNKNOWN_LIMIT);
   });
 });

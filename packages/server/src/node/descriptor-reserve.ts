@@ -117,6 +117,12 @@ export class DescriptorReserve {
   constructor(env: Pick<Env, 'setTimer' | 'log'>, probe = probeDescriptors) {
     this.#env = env;
     this.#probe = probe;
+    // Linux always has a limit, so neither its file nor a shell has told it.
+    if (process.platform === 'linux' && probe()?.limit === Number.POSITIVE_INFINITY) {
+      env.log.log('warn', 'the limit on file descriptors is unknown, so none are kept for the log', {
+        hint: 'mount /proc, or keep the limit far above the number of connections',
+      });
+    }
     this.#timer = env.setTimer(INTERVAL_MS, () => this.#check());
   }
 
