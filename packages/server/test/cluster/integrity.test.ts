@@ -107,6 +107,30 @@ describe('the rolling hash', () => {
     expect(cluster.running).toHaveLength(2);
   });
 
+  test.each([
+    { catchUp: 'the log', writes: 0, survivor: 'right' },
+    { catchUp: "the leader's snapshot", writes: 250, survivor: 'wrong' },
+  ])(
+    'case-24 the alarm outlasts the verdict of a late voter, which leaves the $survivor value after $catchUp',
+    async ({ writes, survivor }) => {
+      const shortLog = { snapshotCount: 20, snapshotCatchUpEntries: 10, walSegmentBytes: 16 * 1024 };
+      const { cluster, leader, followers } = await of(THREE, 3, shortLog);
+      const late = cluster.nameOf(followers[1]!);
+      cluster.crash(late);
+      applyDifferently(leader);
+      await cluster.put(leader, 'victim', 'right');
+      for (let n = 0; n < writes; n++) await cluster.put(leader, 'k', 'v'.repeat(300));
+      await cluster.pass(40_000);
+      await cluster.start(late);
+      await cluster.eventually(() => cluster.running.length === 2);
+      await cluster.pass(5000);
+      for (const member of cluster.running) {
+        expect(await cluster.get(member, 'victim')).toBe(survivor);
+        expect(member.alarms()).toEqual([{ memberId: 0n, alarm: CORRUPT }]);
+      }
+    },
+  );
+
   test('a learner that applies differently stops on the word of the voters', async () => {
     const { cluster, leader } = await of(THREE, 4);
     await cluster.pass(6000);
