@@ -439,7 +439,8 @@ class HttpRoutes {
 }
 
 function offersWebSocket(request: IncomingMessage): boolean {
-  return request.headers.upgrade?.toLowerCase() === 'websocket';
+  const offers = request.headers.upgrade?.split(',') ?? [];
+  return offers.some((offer) => offer.trim().toLowerCase() === 'websocket');
 }
 
 function parameters(request: FastifyRequest): URLSearchParams {

@@ -41,6 +41,8 @@ it('a WebSocket carries it in a header, as a subprotocol, or in a cookie of our 
   expect(await mayWatch({ authorization: token })).toBe(true);
   expect(await mayWatch({}, ['Bearer', token])).toBe(true);
   expect(await mayWatch({ cookie, origin: `http://${server.endpoint}` })).toBe(true);
+  expect(await mayWatch({ cookie: `a=b; token="${token}"` })).toBe(true);
+  expect(await mayWatch({ cookie: `token="${token}` })).toBe(false);
   expect(await mayWatch({ cookie, origin: 'http://elsewhere.example' })).toBe(false);
 });
 

@@ -457,6 +457,18 @@ describe('WebSockets', () => {
     expect((await once(socket, 'close'))[0]).toBe(1000);
   });
 
+  test.each([
+    ['websocket, h2c', 101],
+    ['h2c,WebSocket', 101],
+    ['h2c\r\nUpgrade: websocket', 101],
+    ['websocket/13', 501],
+  ])('an offer of %j is answered with %i, as by etcd', async (upgrade, status) => {
+    const client = new RawSocket(port).send(handshake('/v3/watch', upgrade));
+    await client.until(({ received }) => received.includes('\r\n'));
+    client.end();
+    expect(client.received).toMatch(`HTTP/1.1 ${status} `);
+  });
+
   test('only for streams that exist', async () => {
     await expect(open('/v3/nope')).rejects.toThrow('404');
     await expect(open('/v3/kv/put')).rejects.toThrow('400');

@@ -57,6 +57,8 @@ export class WebSocketStreams {
   upgrade(method: MethodDescriptor, request: IncomingMessage, socket: Duplex, head: Buffer): void {
     const token = tokenOf(request);
     if (token !== null) request.headers.authorization = `Bearer ${token}`;
+    // The client may have offered other protocols too, which `ws` would refuse.
+    request.headers.upgrade = 'websocket';
     this.#server.handleUpgrade(request, socket, head, (webSocket) => {
       // Always followed by 'close'.
       webSocket.on('error', () => {});
@@ -217,8 +219,10 @@ function tokenOf(request: IncomingMessage): string | null {
     .map((part) => part.trim());
   if (name === 'Bearer' && token) return token;
   for (const cookie of (request.headers.cookie ?? '').split(';')) {
-    const [key, ...value] = cookie.trim().split('=');
-    if (key === 'token' && value.join('=') !== '') return value.join('=');
+    const [key, ...parts] = cookie.trim().split('=');
+    // RFC 6265, 4.1.1 allows quotes around a value.
+    const value = parts.join('=').replace(/^"(.*)"$/, '$1');
+    if (key === 'token' && value !== '') return value;
   }
   return null;
 }
