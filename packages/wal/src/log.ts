@@ -122,6 +122,12 @@ export class WriteAheadLog implements Wal {
     else queueMicrotask(() => done(failure));
   }
 
+  isDurable(index: number, term: number): boolean {
+    const replacesIt = ({ runs, restartAt }: InFlightBatch) =>
+      restartAt !== null || runs.some(({ firstIndex }) => firstIndex <= index);
+    return this.term(index) === term && !this.#inFlight.some(replacesIt);
+  }
+
   get pendingBytes(): number {
     return this.#pendingBytes;
   }

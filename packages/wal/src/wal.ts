@@ -124,6 +124,11 @@ export interface Wal {
   append(batch: WalBatch, done: WalDone): void;
   /** Calls `done` asynchronously, once all batches so far are durable or have failed. Also while closing. */
   whenDurable(done: WalDone): void;
+  /**
+   * Whether this entry is durable and no pending batch replaces it. A later batch may bring the same entry
+   * back, but a crash can come between the two.
+   */
+  isDurable(index: number, term: number): boolean;
   /** Bytes appended but not yet durable, for backpressure. */
   readonly pendingBytes: number;
   /** Bytes of frames that became durable since the log was opened. */

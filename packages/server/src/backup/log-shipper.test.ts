@@ -39,6 +39,7 @@ async function ship({ gapMs, entryBytes, lengthMs, uploadMs, memoryBytes = 8e9, 
     onStoreReplaced() {},
     onLeaderChange() {},
     retainLogFrom() {},
+    whenLogged: (done: () => void) => done(),
     logEntries: (low: number, high: number, maxBytes: number) =>
       Array.from({ length: Math.min(high - low, Math.ceil(maxBytes / entryBytes)) }, (_, at) => ({
         index: low + at,

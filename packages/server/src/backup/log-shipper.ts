@@ -230,6 +230,9 @@ export class LogShipper {
     const file = builder.finish(path);
     this.#uploadingSinceMs = this.#waitingSinceMs;
     this.#waitingSinceMs = this.#marks[0]?.timeMs ?? null;
+    // After a crash, a stream that ends beyond the log would be taken for another history's. A failure of
+    // the log ends the member, and with it the upload.
+    await new Promise((done) => this.#member.whenLogged(done));
     const { env } = this.#member;
     const beganMs = env.monotonicMs();
     const { stream } = this;

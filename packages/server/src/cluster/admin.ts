@@ -55,7 +55,9 @@ export class ClusterAdmin {
     this.#driver = driver;
     onPromote(member.network, (id, done) => this.#promoteCounted(id, Number.POSITIVE_INFINITY, done));
     onCatchUp(member.network, (done) =>
-      member.confirmRead(member.env.monotonicMs() + member.limits.electionTimeoutMs, done),
+      member.confirmRead(member.env.monotonicMs() + member.limits.electionTimeoutMs, (error) =>
+        error === null ? member.whenLogged(done) : done(error),
+      ),
     );
     onRefusal(member.network, ({ data, term, code }) =>
       driver.confChangeRefused(data, term, new DomainError(code)),

@@ -1,4 +1,7 @@
-/** The call that returns once a member has applied all that was committed before it. It carries no data. */
+/**
+ * The call that returns once a member has applied and logged all that was committed before it. It carries no
+ * data.
+ */
 import type { Done } from '../errors.ts';
 import type { Network } from '../transport/network.ts';
 

@@ -19,6 +19,10 @@ class Wait {
   #awaited: number | null = null;
   #ticks = 0;
 
+  get ticks(): number {
+    return this.#ticks;
+  }
+
   /** @returns true after each `patienceTicks` */
   isOverdue(awaited: number | null, patienceTicks: number): boolean {
     this.#ticks = awaited !== null && awaited === this.#awaited ? this.#ticks + 1 : 0;
@@ -30,26 +34,34 @@ class Wait {
 export class HangMonitor {
   readonly #member: Member;
   readonly #driver: Driver;
+  readonly #patienceTicks: number;
   readonly #log = new Wait();
   readonly #store = new Wait();
 
   constructor(member: Member, driver: Driver) {
     this.#member = member;
     this.#driver = driver;
+    this.#patienceTicks = PATIENCE * electionTicksOf(member.config);
+  }
+
+  /** From the first warning until that write returns. */
+  get isLogHung(): boolean {
+    return this.#log.ticks >= this.#patienceTicks;
   }
 
   /** @param blockedIndex the entry for which the store has no room, if any */
   tick(blockedIndex: number | null): void {
     const member = this.#member;
-    const patienceTicks = PATIENCE * electionTicksOf(member.config);
-    if (this.#log.isOverdue(this.#driver.awaitedSync, patienceTicks))
+    if (this.#log.isOverdue(this.#driver.awaitedSync, this.#patienceTicks))
       member.log('warn', 'a write to the log has not returned');
-    if (!this.#store.isOverdue(blockedIndex, patienceTicks)) return;
+    if (!this.#store.isOverdue(blockedIndex, this.#patienceTicks)) return;
     member.log('warn', 'a flush of the store has not returned', { index: blockedIndex });
     if (member.isLeader) this.#handOver();
   }
 
-  /** To the first voter that has applied all. Nothing happens if this store has recovered by then. */
+  /**
+   * To the first voter that has applied and logged all. Nothing happens if this store has recovered by then.
+   */
   #handOver(): void {
     const member = this.#member;
     const { appliedIndex, term } = member;

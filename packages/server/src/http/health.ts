@@ -104,6 +104,11 @@ export class Health {
       done('a connection thread does not respond');
       return;
     }
+    // The read may succeed, but whoever trusts this check to restart another member would lose the quorum.
+    if (this.#member.isLogHung) {
+      done('a write to the log has not returned');
+      return;
+    }
     const { env, limits } = this.#member;
     confirmPublished(this.#member, env.monotonicMs() + limits.requestTimeoutMs, (error) => {
       if (error === null) this.#readLocal(done);

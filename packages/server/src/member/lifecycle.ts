@@ -132,7 +132,7 @@ export class MemberLifecycle {
     return this.#stopping;
   }
 
-  /** Ends at once. This is safe at any point, because every acknowledged write is already in the WAL. */
+  /** Ends at once. This is safe at any point, because every acknowledged write is in a quorum's WALs. */
   abort(error: Error): void {
     if (this.#phase === 'ended') return;
     this.#member.log('fatal', 'the member cannot go on', { error, stack: error.stack });

@@ -513,6 +513,11 @@ export class Member {
     return this.#lifecycle.phase === 'ended';
   }
 
+  /** Whether a write to the log is long overdue. Requests may still succeed, but its vote is missing. */
+  get isLogHung(): boolean {
+    return this.#hangMonitor.isLogHung;
+  }
+
   get pendingProposals(): number {
     return this.#proposals.size;
   }
@@ -554,6 +559,11 @@ export class Member {
   /** About `maxBytes` of the log entries in `[low, high)`; none if the log does not hold entry `low`. */
   logEntries(low: number, high: number, maxBytes: number): readonly Entry[] {
     return this.ended ? [] : this.#storage.unmetered(() => this.#node.entries(low, high, maxBytes));
+  }
+
+  /** Calls `done` once this member's own log has all that it has applied, or has failed. */
+  whenLogged(done: Done): void {
+    this.#wal.whenDurable(done);
   }
 
   /** Keeps the entries from `index` on in the log, up to `config.maxLogBacklogBytes` of them. */

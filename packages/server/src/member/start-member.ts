@@ -111,7 +111,7 @@ export async function startMember(
       quietStart: true,
       flushRow: () => stateHash.row(),
       // The same index and term mean the same entries before it too. The disk may still have older ones.
-      whenLogged: (index, term, done) => (wal.term(index) === term ? done(null) : wal.whenDurable(done)),
+      whenLogged: (index, term, done) => (wal.isDurable(index, term) ? done(null) : wal.whenDurable(done)),
       onWrite: (counts) => activity.written(counts),
       onCompaction: (progress) => activity.compacted(progress, env.wallMs()),
       onCommit: (elapsedMs) => commitSeconds.observe(elapsedMs / 1000),

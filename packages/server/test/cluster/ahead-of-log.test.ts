@@ -1,0 +1,99 @@
+/** What must still wait for a member's own log, although it applies entries that only others have synced. */
+import { EntryType, encodeMessage, MessageType, makeMessage } from '@quorate/raft';
+import { expect, test } from 'vitest';
+import { LogShipper } from '../../src/backup/log-shipper.ts';
+import type { BackupStorage } from '../../src/backup/storage.ts';
+import { Tasks } from '../../src/backup/tasks.ts';
+import { Health } from '../../src/http/health.ts';
+import type { Member } from '../../src/member/member.ts';
+import { SimCluster, stopApplying } from '../support/sim-cluster.ts';
+
+async function ofThree() {
+  const cluster = new SimCluster(1, ['a', 'b', 'c']);
+  await cluster.bootstrap();
+  await cluster.pass(1_000);
+  const leader = await cluster.leader();
+  const [follower, other] = cluster.others(leader) as [Member, Member];
+  const hostOf = (member: Member) => cluster.host(cluster.nameOf(member));
+  return { cluster, leader, follower, other, hostOf };
+}
+
+test('the store waits for an entry that is on disk, but that a pending write replaces for a while', async () => {
+  const { cluster, leader, follower, other, hostOf } = await ofThree();
+  const host = hostOf(follower);
+  const { term, appliedIndex: index, memberId: to } = follower;
+  for (const member of [leader, other]) cluster.crash(cluster.nameOf(member));
+  const from = leader.memberId;
+  const port = cluster.network.port(from);
+  async function append(leaderTerm: number, entryTerm: number, commit: number): Promise<void> {
+    const entries = [{ index: index + 1, term: entryTerm, type: EntryType.normal, data: new Uint8Array() }];
+    const fields = { from, to, term: leaderTerm, index, logTerm: term, entries, commit };
+    port.send(to, encodeMessage(makeMessage({ type: MessageType.append, ...fields })), 'append');
+    await cluster.pass(100);
+  }
+  // Three leaders in turn, as in figure 3.7 of the Raft thesis.
+  await append(term + 1, term + 1, index);
+  host.stalled = true;
+  await append(term + 2, term + 2, index);
+  await append(term + 3, term + 1, index + 1);
+  expect(follower.appliedIndex).toBe(index + 1);
+  host.disk.inject({ operation: 'write', nth: 2 });
+  host.stalled = false;
+  await cluster.until(follower.stopped);
+  cluster.crash(host.name);
+  await cluster.start(host.name);
+  expect(host.wal!.term(index + 1)).toBe(term + 2);
+});
+
+test('the backup does not get ahead of the log, or it would begin anew after a crash', async () => {
+  const { cluster, leader, follower, hostOf } = await ofThree();
+  const storage = { put: async () => {} } as unknown as BackupStorage;
+  const shipper = new LogShipper(follower, storage, new Tasks(follower, new AbortController().signal));
+  void shipper.run('stream', null, { onShipped() {}, onGap() {} });
+  const host = hostOf(follower);
+  host.stalled = true;
+  await cluster.put(leader, 'key', 'value');
+  await cluster.pass(2_000);
+  expect(shipper.shippedIndex).toBe(host.wal!.lastIndex());
+  host.stalled = false;
+  await cluster.eventually(() => shipper.shippedIndex === leader.appliedIndex, 1_000);
+});
+
+test('case-21 a member whose log hangs is live but not ready, although it still serves', async () => {
+  const { cluster, leader, follower, hostOf } = await ofThree();
+  const health = new Health(follower);
+  const reasons = () =>
+    cluster.until(
+      Promise.all([
+        new Promise(health.checks.livez.get('serializable_read')!),
+        new Promise(health.checks.readyz.get('linearizable_read')!),
+        new Promise((done) => health.overall({ exclude: [], serializable: false }, done)),
+      ]),
+    );
+  hostOf(follower).stalled = true;
+  await cluster.put(leader, 'key', 'value');
+  await cluster.pass(9_000);
+  expect(await reasons()).toEqual([null, null, null]);
+  await cluster.pass(2_000);
+  const reason = 'a write to the log has not returned';
+  expect(await reasons()).toEqual([null, reason, `RANGE ERROR:${reason}`]);
+  expect(await cluster.get(follower, 'key')).toBe('value');
+  hostOf(follower).stalled = false;
+  await cluster.pass(200);
+  expect(await reasons()).toEqual([null, null, null]);
+});
+
+test.each([
+  ['follower', 'other'],
+  ['other', 'follower'],
+] as const)(
+  'case-21 a leader whose store hangs passes over a voter whose log hangs: %s',
+  async (bad, good) => {
+    const { cluster, leader, hostOf, ...members } = await ofThree();
+    stopApplying(leader);
+    hostOf(members[bad]).stalled = true;
+    await cluster.put(members[good], 'key', 'value');
+    await cluster.pass(11_000);
+    expect(members[good].isLeader).toBe(true);
+  },
+);
