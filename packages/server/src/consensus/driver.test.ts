@@ -422,6 +422,20 @@ describe('a cluster of three', () => {
     expect(new Set(answers).size).toBe(4);
   });
 
+  test('a leader that ends while its disk is late cancels its timers', () => {
+    const { env, leader } = cluster(7);
+    env.advance(5030);
+    const own = leader();
+    own.wal.append = () => {};
+    own.propose('passed');
+    for (let ms = 0; ms < 30 && own.driver.committedIndex < 2; ms++) env.advance(1);
+    expect(own.driver.committedIndex).toBe(2);
+    const { timerCount } = env;
+    own.driver.end();
+    // That of the ticks, and that of the grace.
+    expect(timerCount - env.timerCount).toBe(2);
+  });
+
   test('evicted entries reach a follower from the log; those not yet applied stay in memory', () => {
     const { env, members, leader } = cluster(7);
     env.advance(5030);

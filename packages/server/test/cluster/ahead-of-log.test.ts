@@ -18,7 +18,8 @@ async function ofThree() {
   return { cluster, leader, follower, other, hostOf };
 }
 
-test('the store waits for an entry that is on disk, but that a pending write replaces for a while', async () => {
+/** A follower whose next entry comes from one leader after another. Terms count from the present one. */
+async function underChangingLeaders() {
   const { cluster, leader, follower, other, hostOf } = await ofThree();
   const host = hostOf(follower);
   const { term, appliedIndex: index, memberId: to } = follower;
@@ -26,16 +27,31 @@ test('the store waits for an entry that is on disk, but that a pending write rep
   const from = leader.memberId;
   const port = cluster.network.port(from);
   async function append(leaderTerm: number, entryTerm: number, commit: number): Promise<void> {
-    const entries = [{ index: index + 1, term: entryTerm, type: EntryType.normal, data: new Uint8Array() }];
-    const fields = { from, to, term: leaderTerm, index, logTerm: term, entries, commit };
+    const entries = [
+      { index: index + 1, term: term + entryTerm, type: EntryType.normal, data: new Uint8Array() },
+    ];
+    const fields = { from, to, term: term + leaderTerm, index, logTerm: term, entries, commit };
     port.send(to, encodeMessage(makeMessage({ type: MessageType.append, ...fields })), 'append');
     await cluster.pass(100);
   }
-  // Three leaders in turn, as in figure 3.7 of the Raft thesis.
-  await append(term + 1, term + 1, index);
+  return { cluster, follower, host, term, index, append };
+}
+
+test('the store waits for an entry whose index the log holds with an older term', async () => {
+  const { follower, host, index, append } = await underChangingLeaders();
+  await append(1, 1, index);
   host.stalled = true;
-  await append(term + 2, term + 2, index);
-  await append(term + 3, term + 1, index + 1);
+  await append(2, 2, index + 1);
+  expect([follower.appliedIndex, follower.store.durableIndex]).toEqual([index + 1, index]);
+});
+
+test('and for one that is on disk, but that a pending write replaces for a while', async () => {
+  const { cluster, follower, host, term, index, append } = await underChangingLeaders();
+  // As in figure 3.7 of the Raft thesis.
+  await append(1, 1, index);
+  host.stalled = true;
+  await append(2, 2, index);
+  await append(3, 1, index + 1);
   expect(follower.appliedIndex).toBe(index + 1);
   host.disk.inject({ operation: 'write', nth: 2 });
   host.stalled = false;

@@ -141,7 +141,17 @@ describe('a slow member', () => {
     expect(answeredMs.length).toBeGreaterThan(100);
   });
 
-  test('case-21 so does one whose hanging sync holds no entry, but the commit of a new member', async () => {
+  test.each([0, 1, 2, 3])('case-21 it passes over a follower whose disk hangs too: %d', async (position) => {
+    const cluster = new SimCluster(3, ['a', 'b', 'c', 'd', 'e']);
+    await cluster.bootstrap();
+    const leader = await cluster.leader();
+    for (const member of [leader, cluster.others(leader)[position]!])
+      cluster.host(cluster.nameOf(member)).stalled = true;
+    leader.propose(put('stuck', 'v'), 0, Number.POSITIVE_INFINITY, () => {});
+    await cluster.eventually(() => cluster.others(leader).some(({ isLeader }) => isLeader), 1_500);
+  });
+
+  test('case-21 a leader also hands over if its hanging sync holds no entry, but the commit of a new member', async () => {
     const { cluster, leader, followers } = await ofThree(3);
     const host = cluster.host(cluster.nameOf(leader));
     // Members are added only to a cluster that has been connected for a while.

@@ -2,6 +2,7 @@
 import { describe, expect, test, vi } from 'vitest';
 import { MAX_UNSYNCED_APPENDS } from '../../src/consensus/stragglers.ts';
 import type { Member } from '../../src/member/member.ts';
+import type { MemberConfig } from '../../src/member/member-config.ts';
 import { SimCluster } from '../support/sim-cluster.ts';
 import { put } from '../support/sim-member.ts';
 
@@ -76,8 +77,11 @@ test('a slow sync may block the main thread only while no other client reads', a
   expect(await mayPutBlock()).toBe(true);
 });
 
-async function withOneSlowDisk(role: 'leader' | 'follower') {
-  const cluster = new SimCluster(1, ['a', 'b', 'c'], { storeLimits: { flushAfterMs: 50 } });
+async function withOneSlowDisk(
+  role: 'leader' | 'follower',
+  config: Partial<MemberConfig> = { storeLimits: { flushAfterMs: 50 } },
+) {
+  const cluster = new SimCluster(1, ['a', 'b', 'c'], config);
   await cluster.bootstrap();
   const leader = await cluster.leader();
   await cluster.pass(1_000);
@@ -182,4 +186,30 @@ test('one slow sync is logged once, however many appends have waited for it', as
   await meanLatencyMs(cluster, slow, 1, 20);
   await cluster.pass(2_500);
   expect(log.mock.calls.filter(([, message]) => message === 'slow fdatasync')).toHaveLength(1);
+  await cluster.put(slow, 'key', 'value');
+  await cluster.pass(2_500);
+  expect(log.mock.calls.filter(([, message]) => message === 'slow fdatasync')).toHaveLength(2);
+});
+
+test('a follower gets ahead of its disk by a bounded number of appends too', async () => {
+  const { cluster, slow, host } = await withOneSlowDisk('follower', { storeLimits: {} });
+  const leader = await cluster.leader();
+  host.stalled = true;
+  await meanLatencyMs(cluster, leader, 1, MAX_UNSYNCED_APPENDS + 10);
+  expect(slow.appliedIndex - host.wal!.lastIndex()).toBe(MAX_UNSYNCED_APPENDS);
+  host.stalled = false;
+  await cluster.settled();
+});
+
+test('case-21 among five voters and a learner, three slow disks delay nobody', async () => {
+  const cluster = new SimCluster(1, ['a', 'b', 'c', 'd', 'e'], { storeLimits: {} });
+  await cluster.bootstrap();
+  const leader = await cluster.leader();
+  await cluster.pass(6_000);
+  await cluster.add(leader, 'f', true);
+  const learner = await cluster.start('f', undefined, { initialClusterState: 'existing' });
+  await cluster.pass(1_000);
+  const slow = [leader, cluster.others(leader)[0]!, learner];
+  for (const member of slow) cluster.host(cluster.nameOf(member)).diskDelayMs = 500;
+  for (const member of slow) expect(await meanLatencyMs(cluster, member, 1, 100)).toBeLessThan(10);
 });
