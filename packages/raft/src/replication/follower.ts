@@ -37,7 +37,7 @@ export function handleAppend(raft: Raft, message: Message): void {
     return;
   }
   const cut = log.appendAfterMatch(message.entries);
-  raft.persistence.truncateAfter(cut);
+  if (Number.isFinite(cut)) raft.persistence.truncateAfter(cut);
   const lastMatched = message.index + message.entries.length;
   log.maybeCommit(raft.rules.followerCommit(message.commit, lastMatched));
   raft.announced = Math.max(raft.announced, Math.min(announcedIndex(message.context), lastMatched));
