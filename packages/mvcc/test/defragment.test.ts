@@ -1,5 +1,5 @@
 /** A defragmentation beside other jobs, and one whose system calls fail. Crashes are in `crash/`. */
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, readdirSync, renameSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
@@ -41,6 +41,22 @@ test.each(['mvccBeforeDirectorySync', 'mvccAfterDirectorySync'] as const)(
   'a failure at %s is fatal, because the next start takes the renamed copy',
   async (step) => expect(await failAt(step)).toEqual({ isFatal: true, lostEntries: 0 }),
 );
+
+test('the millionth file of a store is found like those before it', async () => {
+  const directory = mkdtempSync(join(tmpdir(), 'quorate-defragment-'));
+  onTestFinished(() => rmSync(directory, { recursive: true }));
+  const first = open({ directory });
+  put(first, { key: 'x' });
+  await first.close();
+  renameSync(join(directory, 'store-000001.mdb'), join(directory, 'store-999999.mdb'));
+  for (const name of ['store-1000000.mdb', 'store-1000001.mdb']) {
+    const store = open({ directory });
+    await settled((done) => store.defragment(done));
+    expect(readdirSync(directory).sort()).toEqual([name, `${name}-lock`]);
+    expect(store.get(Buffer.from('key'))?.value).toEqual(Uint8Array.from(Buffer.from('x')));
+    await store.close();
+  }
+});
 
 /** One live key, and 20 deleted ones that have just been compacted. */
 function compacted(): Harness {

@@ -13,7 +13,7 @@ import {
 import { dirname, join, resolve } from 'node:path';
 
 /** Matches whole names, so that an operator's `store-000001.mdb.bak` is never taken for a leftover. */
-const STORE_FILE = /^(store-\d{6}\.(mdb|tmp)|fresh-\w+\.tmp)(-lock)?$/;
+const STORE_FILE = /^(store-\d{6,}\.(mdb|tmp)|fresh-\w+\.tmp)(-lock)?$/;
 
 /** Null if the file system does not say. */
 export function freeDiskBytes(directory: string): number | null {
@@ -51,7 +51,8 @@ export function storeFiles(directory: string): string[] {
 /** The generation to open. */
 export function newestOf(names: readonly string[]): number {
   let newest = 1;
-  for (const name of names) if (name.endsWith('.mdb')) newest = Math.max(newest, Number(name.slice(6, 12)));
+  for (const name of names)
+    if (name.endsWith('.mdb')) newest = Math.max(newest, Number(name.slice('store-'.length, -'.mdb'.length)));
   return newest;
 }
 
