@@ -509,16 +509,11 @@ export class MvccStore implements Store {
     this.#slot.discard();
     this.#flusher.stop();
     this.#port.submit({ kind: 'install', name: own.name }, (error) => {
-      const failure = this.#fatalError ?? error;
-      if (failure !== null) {
-        // The outcome on disk is unknown. The next start finds either the old state or the new one.
-        this.#flusher.fail(failure);
-        done(failure);
-        for (const callback of this.#afterInstall.splice(0)) callback();
-        return;
-      }
-      this.#swap();
-      done(null);
+      const failure = this.#fatalError ?? error ?? this.#swap();
+      // The outcome on disk is unknown. The next start finds either the old state or the new one.
+      if (failure !== null) this.#flusher.fail(failure);
+      for (const callback of this.#afterInstall.splice(0)) callback();
+      done(failure);
     });
   }
 
@@ -534,19 +529,24 @@ export class MvccStore implements Store {
     return goesBack ? 'the snapshot has a later entry but an earlier revision' : null;
   }
 
-  /** Switches reads to the new files while the writer is paused. */
-  #swap(): void {
-    this.#options.failpoint?.('mvccBeforeInstallSwap');
-    const view = new ReadView(this.#reopenBackend().openReader(), this.limits);
+  /** Switches reads to the new files while the writer is paused. @returns why it cannot, or null */
+  #swap(): Error | null {
     const previous = this.#flusher;
-    this.#flusher = this.#recover(view);
+    let view: ReadView;
+    try {
+      this.#options.failpoint?.('mvccBeforeInstallSwap');
+      view = new ReadView(this.#reopenBackend().openReader(), this.limits);
+      this.#flusher = this.#recover(view);
+    } catch (error) {
+      return error as Error;
+    }
     this.#view.reader.close();
     this.#view = view;
     this.#port.submit({ kind: 'resume' }, () => {});
     this.#installing = false;
     previous.handOver(this.#flusher);
     this.#flusher.advance();
-    for (const callback of this.#afterInstall.splice(0)) callback();
+    return null;
   }
 
   close(): Promise<void> {

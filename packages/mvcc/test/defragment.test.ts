@@ -42,6 +42,20 @@ test.each(['mvccBeforeDirectorySync', 'mvccAfterDirectorySync'] as const)(
   async (step) => expect(await failAt(step)).toEqual({ isFatal: true, lostEntries: 0 }),
 );
 
+test('the store fails, and nothing is thrown, if the defragmented file cannot be opened for reading', async () => {
+  const backend = memoryBackend();
+  const store = open({ backend });
+  const onFatal = vi.fn();
+  store.onFatal(onFatal);
+  const failure = new Error('too many open files');
+  vi.spyOn(backend, 'openReader').mockImplementation(() => {
+    throw failure;
+  });
+  await expect(settled((done) => store.defragment(done))).rejects.toBe(failure);
+  expect(onFatal.mock.calls).toEqual([[failure]]);
+  await expect(store.close()).rejects.toBe(failure);
+});
+
 test('the millionth file of a store is found like those before it', async () => {
   const directory = mkdtempSync(join(tmpdir(), 'quorate-defragment-'));
   onTestFinished(() => rmSync(directory, { recursive: true }));

@@ -422,12 +422,21 @@ export class Flusher {
         // An installed snapshot is newly built and needs no defragmentation.
         end(this.#replaced ? null : closed());
       } else if (error !== null) end(error);
-      else {
-        this.#options.view.useReader(this.#options.reopen());
-        this.#options.port.submit({ kind: 'resume' }, () => {});
-        end(null);
-      }
+      else end(this.#switchToCopy());
     });
+  }
+
+  /** A failure is fatal, since the writer has left the old file. @returns that failure, or null */
+  #switchToCopy(): Error | null {
+    const { view, reopen, port } = this.#options;
+    try {
+      view.useReader(reopen());
+    } catch (error) {
+      this.fail(error as Error);
+      return error as Error;
+    }
+    port.submit({ kind: 'resume' }, () => {});
+    return null;
   }
 
   /** Flushes and closes the writer after its queued jobs. Remaining waiters get `StoreClosedError`. */

@@ -261,15 +261,17 @@ test('case-49 a close during an install leaves the files to it: it comes to its 
   await Promise.all([from.close(), again.close()]);
 });
 
-test('case-49 an install that fails does not keep a close waiting', async () => {
+const FAILING_STEPS = ['mvccBeforeInstallRename', 'mvccBeforeInstallSwap'];
+
+test.each(FAILING_STEPS)('case-49 an install that fails at %s keeps no close waiting', async (step) => {
   const from = open({ backend: memoryBackend() });
   await live(from, 50);
   const store = open(
-    { directory: join(directory, 'failed') },
+    { directory: join(directory, step) },
     {
       inThread: true,
       failpoint: (name) => {
-        if (name === 'mvccBeforeInstallRename') throw new Error('the disk is gone');
+        if (name === step) throw new Error('the disk is gone');
       },
     },
   );
