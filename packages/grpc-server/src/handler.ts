@@ -72,6 +72,11 @@ export interface CallContext {
  * that a client cannot pile up work by cancelling.
  */
 export interface UnaryCall extends CallContext {
+  /**
+   * Whether its connection has so many unread responses that a large one should wait. Not every transport
+   * knows.
+   */
+  readonly isBackedUp?: boolean;
   /** @param response encoded message; the transport owns it from here on */
   reply(response: Uint8Array): void;
   /**

@@ -123,6 +123,25 @@ test('large responses are copied only as their client reads, and cancelled ones 
   expect(server.stats().queuedResponseBytes).toBe(0);
 });
 
+test('a call is backed up while its own connection leaves large responses unread', async () => {
+  const response = Buffer.alloc(8 * MiB);
+  const calls: UnaryCall[] = [];
+  const { session, port } = await serve(
+    { kind: 'unary', handle: (_, call) => calls.push(call) },
+    { limits: { connectionQueueBytes: MiB } },
+  );
+  const streams = Array.from({ length: 7 }, () => open(session).end(framed(0)));
+  await until(() => calls.length === streams.length);
+  open(dial(port)).end(framed(0));
+  await until(() => calls.length > streams.length);
+  const [own, other] = calls.splice(-2) as [UnaryCall, UnaryCall];
+  for (const call of calls) call.reply(response);
+  expect([own.isBackedUp, other.isBackedUp]).toEqual([true, false]);
+  for (const stream of streams) stream.resume();
+  await until(() => own.isBackedUp === false);
+  for (const call of [own, other]) call.reply(Buffer.alloc(0));
+});
+
 test.each([
   { callers: 8, least: 8, most: 9 },
   { callers: 80, least: 1, most: 40 },

@@ -180,6 +180,19 @@ test('they are not held for ever', async () => {
   peer.end();
 });
 
+test('a call that was admitted in time learns that its own connection is backed up', async () => {
+  start({ connectionQueueBytes: 1_000 });
+  const [stuck, other] = [attacker(), attacker()];
+  stuck.send(settings(setting(4, 0)));
+  for (const peer of [stuck, other]) {
+    peer.send(Buffer.concat([call(1, '/test.Test/Hold'), call(3, '/test.Test/Big', '2000')]));
+    await peer.ping();
+  }
+  await other.answered(3);
+  expect(handlers.held.map(({ isBackedUp }) => isBackedUp)).toEqual([true, false]);
+  for (const peer of [stuck, other]) peer.end();
+});
+
 /** A peer with shut windows and an unread answer on stream 1, for which the call on stream 3 waits. */
 async function withWaitingCall(limits: Partial<Limits> = {}): Promise<RawPeer> {
   start({ connectionQueueBytes: 1_000, ...limits }, { minTimeMs: 0 });

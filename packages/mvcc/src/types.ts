@@ -140,6 +140,11 @@ export interface PageOptions extends KeyRange {
   readonly maxBytes?: number | undefined;
   /** Paces a read of several keys, beyond its first 64 KiB. */
   readonly throttle?: ReadThrottle | undefined;
+  /**
+   * Gets a guess at the final size, when the result of a read of several keys reaches 64 KiB. That happens
+   * again if the read starts again. If it throws, the read fails with that error.
+   */
+  readonly onLarge?: ((expectedBytes: number) => void) | undefined;
 }
 
 /** Back-pressure from whoever takes the results of reads. */

@@ -141,6 +141,10 @@ export class UnaryCallImpl extends Call implements UnaryCall, StreamConsumer {
 
   // ── The response ─────────────────────────────────────────────────────────────────────────────────────────
 
+  get isBackedUp(): boolean {
+    return !this.lane.isOpen;
+  }
+
   reply(response: Uint8Array): void {
     if (!this.#claimResponse()) return;
     const { stream, request, environment } = this;

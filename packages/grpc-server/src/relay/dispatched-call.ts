@@ -9,6 +9,7 @@ import {
   type StreamListener,
   type UnaryCall,
 } from '../handler.ts';
+import { defaultLimits } from '../limits.ts';
 import { unpinned } from '../unpinned.ts';
 import type { Backlog } from './backlog.ts';
 import type { Caller } from './caller-slots.ts';
@@ -27,6 +28,8 @@ export interface DispatchLink {
   readonly channel: RecordChannel;
   readonly backlog: Backlog;
   readonly hotParts: HotParts;
+  /** `Backlog.offeredBytes` by the caller's address. */
+  readonly offeredByPeer: Map<string, number>;
   /**
    * Whether a response is copied at once. Otherwise it is offered, and copied when its connection has room.
    */
@@ -127,6 +130,11 @@ export class DispatchedUnary extends DispatchedCall implements UnaryCall {
   /** Null if all parts are copied. */
   #hotParts: HotParts | null = null;
 
+  /** The forwarder pulls no offers while the lane is closed, so they pile up here. */
+  get isBackedUp(): boolean {
+    return (this.link.offeredByPeer.get(this.peer) ?? 0) >= defaultLimits.connectionQueueBytes;
+  }
+
   reply(response: Uint8Array): void {
     if (!this.link.mayPush(response.length)) this.replyParts([response]);
     else if (this.#claimResponse(Status.OK)) {
@@ -141,7 +149,7 @@ export class DispatchedUnary extends DispatchedCall implements UnaryCall {
     if (!this.link.mayPush(bytes)) {
       this.#offered = parts.toReversed();
       this.#offeredBytes = bytes;
-      this.link.backlog.offeredBytes += bytes;
+      this.#countOffered(bytes);
       this.#onSent = onSent;
       this.link.channel.write(Kind.OFFER, this.id, bytes);
       // So that the PULL is here by the next turn.
@@ -165,9 +173,17 @@ export class DispatchedUnary extends DispatchedCall implements UnaryCall {
   }
 
   #endOffer(): void {
-    this.link.backlog.offeredBytes -= this.#offeredBytes;
+    this.#countOffered(-this.#offeredBytes);
     this.#offeredBytes = 0;
     this.#offered = null;
+  }
+
+  #countOffered(bytes: number): void {
+    const { backlog, offeredByPeer } = this.link;
+    backlog.offeredBytes += bytes;
+    const peerBytes = (offeredByPeer.get(this.peer) ?? 0) + bytes;
+    if (peerBytes > 0) offeredByPeer.set(this.peer, peerBytes);
+    else offeredByPeer.delete(this.peer);
   }
 
   /** Answers a PULL. */

@@ -38,6 +38,7 @@ export class Dispatcher implements RecordListener, DispatchLink {
   readonly channel: RecordChannel;
   readonly backlog: Backlog;
   readonly hotParts: HotParts;
+  readonly offeredByPeer = new Map<string, number>();
   readonly #options: DispatcherOptions;
   readonly #methods: readonly { readonly path: string; readonly handler: Handler }[];
   readonly #callers = new Map<number, Caller>();

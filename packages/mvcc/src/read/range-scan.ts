@@ -7,6 +7,7 @@ import { type KeyRange, type PageOptions, ReadTooLargeError } from '../types.ts'
 import type { HistoryRead } from './history-pins.ts';
 import type { Remainder } from './page-counts.ts';
 import { countPast, type PastCount } from './past-count.ts';
+import { SMALL_BYTES } from './sliced.ts';
 import type { ReadView } from './view.ts';
 
 /** The work between clock checks, in bytes of records. Finding a head or a record counts as bytes too. */
@@ -31,6 +32,8 @@ export abstract class RangeScan<T> implements HistoryRead<T> {
   /** What it has of the cache besides. That counts towards its size, but takes no further memory. */
   protected sharedBytes = 0;
   readonly #maxBytes: number | undefined;
+  /** Undefined once it has been called. */
+  #onLarge: PageOptions['onLarge'];
   /** That of the current step. */
   protected roomBytes = Number.POSITIVE_INFINITY;
   protected readonly view: ReadView;
@@ -60,6 +63,7 @@ export abstract class RangeScan<T> implements HistoryRead<T> {
   /** @throws CompactedError, FutureRevisionError */
   constructor(view: ReadView, options: PageOptions) {
     this.#maxBytes = options.maxBytes;
+    this.#onLarge = options.onLarge;
     this.view = view;
     this.now = view.revision;
     this.revision = options.revision <= 0 ? view.revision : options.revision;
@@ -102,14 +106,23 @@ export abstract class RangeScan<T> implements HistoryRead<T> {
 
   /** Assumes that the keys to come are like those so far. */
   expectedBytes(): number {
+    return this.#extrapolate(this.heldBytes);
+  }
+
+  #extrapolate(bytes: number): number {
     this.#presentCount ??= this.view.heads.count(this.low, this.high);
-    return (this.heldBytes * Math.min(this.limit, this.#presentCount)) / Math.max(1, this.counted);
+    return (bytes * Math.min(this.limit, this.#presentCount)) / Math.max(1, this.counted);
   }
 
   protected checkSize(): void {
     const bytes = this.heldBytes + this.sharedBytes;
     if (this.#maxBytes !== undefined && bytes > this.#maxBytes)
       throw new ReadTooLargeError(bytes, this.#maxBytes);
+    const onLarge = this.#onLarge;
+    if (onLarge === undefined || bytes < SMALL_BYTES) return;
+    this.#onLarge = undefined;
+    if (this.isComplete && this.afterScan === null) onLarge(bytes);
+    else onLarge(Math.max(bytes, this.expectedBytes() + this.#extrapolate(this.sharedBytes)));
   }
 
   /** Whether the slice has taken far longer than it should. */
@@ -132,7 +145,9 @@ export abstract class RangeScan<T> implements HistoryRead<T> {
   /** Takes and counts one batch of `[at, high)`. Returns the key to resume from, or null at `high`. */
   protected scanBatch(at: Uint8Array, high: Uint8Array | null): Uint8Array | null {
     const { heads, records } = this.view;
-    const maxPeekedBytes = Math.max(MIN_BATCH_BYTES, this.roomBytes - this.heldBytes);
+    // So that little is lost if `onLarge` ends the read.
+    const roomBytes = this.#onLarge === undefined ? this.roomBytes : SMALL_BYTES;
+    const maxPeekedBytes = Math.max(MIN_BATCH_BYTES, roomBytes - this.heldBytes);
     let visited = 0;
     let nextCheck = LOOKUPS_PER_CHECK;
     records.peekedCount = records.peekedBytes = 0;

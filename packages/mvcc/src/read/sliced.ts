@@ -35,7 +35,7 @@ const SLICES_PER_TURN = 4;
 /** While jobs have to wait, a new one starts with this share of a slice: enough for a small read. */
 const CROWDED_SHARE = 0.05;
 /** A job that holds less never waits for memory. */
-const SMALL_BYTES = 64 << 10;
+export const SMALL_BYTES = 64 << 10;
 /** Jobs that will stay below this size have memory of their own, and do not wait behind large ones. */
 const MEDIUM_BYTES = 1 << 20;
 const MEDIUM_SHARED_BYTES = 32 << 20;

@@ -78,10 +78,11 @@ export function rangePageOptions(
   request: RangeOperation,
   maxBytes?: number,
   throttle?: ReadThrottle,
+  onLarge?: PageOptions['onLarge'],
 ): PageOptions {
   const { key, end } = keyRange(request.key, request.rangeEnd);
   const { revision, limit, keysOnly } = request;
-  return { key, end, revision, limit, keysOnly, maxBytes, throttle };
+  return { key, end, revision, limit, keysOnly, maxBytes, throttle, onLarge };
 }
 
 /** Null unless the response may have many records, which the store can choose, sort and encode. */

@@ -129,6 +129,10 @@ class AuthorizedUnaryCall extends AuthorizedCall<UnaryCall> implements UnaryCall
     this.access = access;
   }
 
+  get isBackedUp(): boolean {
+    return this.inner.isBackedUp === true;
+  }
+
   reply(response: Uint8Array): void {
     const denial = this.recheck();
     if (denial !== null) refuse(this.inner, denial);

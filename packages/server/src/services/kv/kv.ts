@@ -8,7 +8,14 @@
  */
 
 import type { UnaryCall } from '@quorate/grpc-server';
-import { type RangeResult, type Slicer, type Steps, StoreReplacedError } from '@quorate/mvcc';
+import {
+  type RangePage,
+  type RangeResult,
+  type Selection,
+  type Slicer,
+  type Steps,
+  StoreReplacedError,
+} from '@quorate/mvcc';
 import { services } from '@quorate/proto';
 import type {
   CompactOperation,
@@ -34,6 +41,7 @@ import { type ResponseHeader, ResponseTooLargeError } from '../header.ts';
 import type { ReadAdmission } from '../read-admission.ts';
 import { createSlicer, ScanQueue } from '../scan-queue.ts';
 import { endIfAbandoned, fail, proposeFor, type Route, refuse, replyParts, unaryMethod } from '../unary.ts';
+import { ListLines } from './list-lines.ts';
 import { rangeStreamMethod } from './range-stream.ts';
 import { isReadOnly, isSerializable, readTxn } from './read-txn.ts';
 import {
@@ -73,6 +81,7 @@ interface Reader {
   readonly scans: ScanQueue;
   readonly throttle: ResponseThrottle;
   readonly values: SharedValues;
+  readonly lines: ListLines;
 }
 
 /** @param excessBytes see `GrpcServer.excessResponseBytes` */
@@ -89,7 +98,8 @@ export function kvHandlers(
   const localGets = new ScanQueue(env);
   const waiting = new WaitingKeys(member.store);
   const throttle = new ResponseThrottle(env, excessBytes, limits.maxCallBytes);
-  const reader: Reader = { member, header, slicer, scans, throttle, values: new SharedValues(env) };
+  const lines = new ListLines(member, scans);
+  const reader: Reader = { member, header, slicer, scans, throttle, values: new SharedValues(env), lines };
 
   function propose<Kind extends Outcome['kind']>(
     operation: Operation,
@@ -285,38 +295,45 @@ function startRange(reader: Reader, operation: RangeOperation, call: UnaryCall):
 
 /** Answers from the local store. */
 function readRange(reader: Reader, operation: RangeOperation, call: UnaryCall): void {
-  const { member, header, throttle } = reader;
+  const { member, header, throttle, lines } = reader;
   if (endIfAbandoned(call)) return;
   if (member.ended) {
     refuse(call, 'SERVER_STOPPED');
     return;
   }
-  const { store, limits } = member;
+  const { limits } = member;
   if (isPage(operation)) {
-    store.rangePage(
-      rangePageOptions(operation, limits.maxCallBytes, throttle),
+    lines.run<RangePage>(
+      call,
+      operation,
+      (onLarge, done) =>
+        member.store.rangePage(
+          rangePageOptions(operation, limits.maxCallBytes, throttle, onLarge),
+          done,
+          call,
+        ),
       (error, page) => {
         if (error !== null) retryOrFail(reader, operation, call, error);
         else answer(call, () => rangeParts(header, page!, page!.count > page!.records), page!.release);
       },
-      call,
     );
     return;
   }
   const maxBytes = Math.floor(limits.maxCallBytes / COPIES_OF_RECORDS);
   const selection = selectionOptions(operation, maxBytes, throttle);
   if (selection !== null) {
-    store.select(
-      selection,
+    lines.run<Selection>(
+      call,
+      operation,
+      (onLarge, done) => member.store.select({ ...selection, onLarge }, done, call),
       (error, page) => {
         if (error !== null) retryOrFail(reader, operation, call, error);
         else answer(call, () => rangeParts(header, page!, page!.more), page!.release);
       },
-      call,
     );
     return;
   }
-  store.range(
+  member.store.range(
     rangeOptions(operation, maxBytes, throttle),
     (error, result) => {
       if (error !== null) retryOrFail(reader, operation, call, error);

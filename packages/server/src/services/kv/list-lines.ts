@@ -1,0 +1,130 @@
+/**
+ * Makes the lists of one connection wait for each other, and for their client to read.
+ *
+ * The transport admits a whole burst before any of it is answered. If all of it ran, it would fill the memory
+ * that reads share, and then that of unread responses. The lists of other clients would wait for both.
+ *
+ * Only reading tells a list's size, so each one begins at once. If it then has to wait, it is dropped, and so
+ * holds neither memory nor history. It is read again later, which is as linearizable.
+ */
+import type { UnaryCall } from '@quorate/grpc-server';
+import type { Callback, PageOptions } from '@quorate/mvcc';
+import type { RangeOperation } from '../../apply/operations.ts';
+import type { Member } from '../../member/member.ts';
+import { type ScanQueue, whenAdmitted } from '../scan-queue.ts';
+
+/** A line starts no further list while its running ones are expected to take this much. */
+const WINDOW_BYTES = 16 * 1024 * 1024;
+/** How often a line checks whether its client has read. */
+const POLL_MS = 10;
+const DROPPED = new Error('the list has to wait');
+
+interface List {
+  readonly call: UnaryCall;
+  readonly bytes: number;
+  restart(): void;
+}
+
+/** The lists of one connection whose sizes are within a factor of four. So short ones pass long ones. */
+interface Line {
+  readonly name: string;
+  /** Oldest first. */
+  readonly waiting: Set<List>;
+  runningBytes: number;
+  isScheduled: boolean;
+}
+
+export class ListLines {
+  readonly #member: Member;
+  readonly #scans: ScanQueue;
+  readonly #lines = new Map<string, Line>();
+
+  constructor(member: Member, scans: ScanQueue) {
+    this.#member = member;
+    this.#scans = scans;
+  }
+
+  /** Calls `read` now, and perhaps once more later. `done` should answer the call. */
+  run<T>(
+    call: UnaryCall,
+    { limit }: RangeOperation,
+    read: (onLarge: PageOptions['onLarge'], done: Callback<T>) => void,
+    done: Callback<T>,
+  ): void {
+    // One record passes lists, as a get does. The connections of a Unix socket cannot be told apart.
+    if (limit === 1 || call.peer === 'local') {
+      read(undefined, done);
+      return;
+    }
+    let line: Line | null = null;
+    let bytes = 0;
+    const onEnd: Callback<T> = (error, result) => {
+      if (error === DROPPED) return;
+      done(error, result);
+      if (line === null) return;
+      line.runningBytes -= bytes;
+      this.#schedule(line);
+    };
+    const onLarge = (expectedBytes: number): void => {
+      if (line !== null) return;
+      bytes = Math.ceil(expectedBytes);
+      line = this.#lineOf(`${call.peer} ${Math.floor(Math.log2(bytes) / 2)}`);
+      if (line.waiting.size === 0 && line.runningBytes < WINDOW_BYTES && call.isBackedUp !== true) {
+        line.runningBytes += bytes;
+        return;
+      }
+      const context = { member: this.#member, scans: this.#scans, call };
+      const restart = () => whenAdmitted(context, onEnd, () => read(undefined, onEnd));
+      this.#wait(line, { call, bytes, restart });
+      throw DROPPED;
+    };
+    read(onLarge, onEnd);
+  }
+
+  #lineOf(name: string): Line {
+    let line = this.#lines.get(name);
+    if (line === undefined) {
+      line = { name, waiting: new Set(), runningBytes: 0, isScheduled: false };
+      this.#lines.set(name, line);
+    }
+    return line;
+  }
+
+  #wait(line: Line, list: List): void {
+    line.waiting.add(list);
+    // It then fails at once.
+    list.call.onCancel(() => this.#start(line, list));
+    this.#schedule(line);
+  }
+
+  #start(line: Line, list: List): void {
+    if (!line.waiting.delete(list)) return;
+    line.runningBytes += list.bytes;
+    list.restart();
+  }
+
+  #schedule(line: Line): void {
+    if (line.isScheduled) return;
+    if (line.waiting.size > 0) {
+      line.isScheduled = true;
+      this.#member.env.afterPoll(() => this.#advance(line));
+    } else if (line.runningBytes === 0) this.#lines.delete(line.name);
+  }
+
+  #advance(line: Line, hasPaused = false): void {
+    let mayPass = hasPaused;
+    for (const oldest of line.waiting) {
+      if (line.runningBytes >= WINDOW_BYTES) break;
+      if (oldest.call.isBackedUp === true && !this.#member.ended) {
+        this.#member.env.setTimer(POLL_MS, () => this.#advance(line, true));
+        return;
+      }
+      // Behind a proxy, the client that does not read may have sent all the lists but the newest.
+      if (mayPass) this.#start(line, [...line.waiting].at(-1)!);
+      mayPass = false;
+      this.#start(line, oldest);
+    }
+    line.isScheduled = false;
+    if (line.waiting.size === 0) this.#schedule(line);
+  }
+}
