@@ -116,6 +116,9 @@ const SHARED_ENTRY_BYTES = 8 * 1024;
 const SHORT_SYNC_MS = 1;
 /** For so long after a read by another client, more are expected. */
 const RECENT_READ_MS = 100;
+/** A disk that has taken this long for a sync is expected to do so again, for that long. */
+const STALLED_SYNC_MS = 100;
+const STALL_MEMORY_MS = 10 * 60_000;
 const SLOW_SYNC_MS = 1000;
 /** An election timeout has five ticks at least, so these heartbeats satisfy a member at full speed too. */
 const SLOW_TICK_FACTOR = 3;
@@ -136,6 +139,7 @@ export class Driver {
   #appendsInFlight = 0;
   /** When a read last coincided with an append, as those of a lone client never do. */
   #concurrentReadMs = Number.NEGATIVE_INFINITY;
+  #stalledMs = Number.NEGATIVE_INFINITY;
   #slowSyncEndedMs = Number.NEGATIVE_INFINITY;
   #lastForwarder = NONE;
   /** A hard state in which only the commit index changed. It is saved with the next append. */
@@ -499,14 +503,18 @@ export class Driver {
 
   /** Requests that arrive during a blocking sync wait for it, so a long one is only for a lone client. */
   #isBlockingHarmless(entries: readonly Entry[]): boolean {
+    const nowMs = this.#options.env.monotonicMs();
+    // A follower can serve during the next stall, since the others commit without it.
+    if (this.role !== 'leader' && nowMs - this.#stalledMs < STALL_MEMORY_MS) return false;
     if (this.#fastestSync.ms < SHORT_SYNC_MS) return true;
-    return entries.length === 1 && this.#options.env.monotonicMs() - this.#concurrentReadMs > RECENT_READ_MS;
+    return entries.length === 1 && nowMs - this.#concurrentReadMs > RECENT_READ_MS;
   }
 
   #observeSync(startedMs: number, endedMs: number): void {
     const elapsedMs = endedMs - startedMs;
     this.#fastestSync.observe(startedMs, endedMs);
     this.syncSeconds.observe(elapsedMs / 1000);
+    if (elapsedMs >= STALLED_SYNC_MS) this.#stalledMs = endedMs;
     // Thousands of appends may have waited for the same sync.
     if (elapsedMs <= SLOW_SYNC_MS || startedMs < this.#slowSyncEndedMs) return;
     this.#slowSyncEndedMs = endedMs;

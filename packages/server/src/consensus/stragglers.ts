@@ -27,6 +27,8 @@ export class Stragglers {
   readonly #scheduleTurn: () => void;
   #ownGrace: Timer | null = null;
   #followerGrace: Timer | null = null;
+  /** When the grace of the followers that are behind ends. */
+  #followersDueMs: number | null = null;
   #unsyncedAppends = 0;
   /** The end of the newest append, and when it began. */
   #lastIndex = 0;
@@ -107,16 +109,24 @@ export class Stragglers {
     this.#scheduleTurn();
   }
 
+  /** Some follower is briefly behind after most commits, and a timer for each would cost too much. */
   #watchFollowers(): void {
     if (!this.#node.hasStragglers) {
-      this.#followerGrace?.cancel();
-      this.#followerGrace = null;
+      this.#followersDueMs = null;
       return;
     }
-    this.#followerGrace ??= this.#env.setTimer(MIN_GRACE_MS, () => {
-      this.#followerGrace = null;
+    const nowMs = this.#env.monotonicMs();
+    this.#followersDueMs ??= nowMs + MIN_GRACE_MS;
+    if (nowMs >= this.#followersDueMs) {
+      this.#followersDueMs = null;
       this.#node.notifyStragglers();
       this.#scheduleTurn();
+      return;
+    }
+    // Node's timers may fire a millisecond early.
+    this.#followerGrace ??= this.#env.setTimer(MIN_GRACE_MS + 1, () => {
+      this.#followerGrace = null;
+      this.#watchFollowers();
     });
   }
 }

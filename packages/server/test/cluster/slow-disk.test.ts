@@ -213,3 +213,20 @@ test('case-21 among five voters and a learner, three slow disks delay nobody', a
   for (const member of slow) cluster.host(cluster.nameOf(member)).diskDelayMs = 500;
   for (const member of slow) expect(await meanLatencyMs(cluster, member, 1, 100)).toBeLessThan(10);
 });
+
+test('a follower whose disk has stalled keeps its syncs off the main thread for ten minutes', async () => {
+  const { cluster, slow, host } = await withOneSlowDisk('follower');
+  const leader = await cluster.leader();
+  const append = vi.spyOn(host.wal!, 'append');
+  const maySyncBlock = async () => {
+    await cluster.put(leader, 'key', 'value');
+    await cluster.eventually(() => host.wal!.lastIndex() === slow.committedIndex);
+    return append.mock.calls.findLast(([{ entries }]) => entries.length > 0)![0].mayBlock;
+  };
+  expect(await maySyncBlock()).toBe(true);
+  host.diskDelayMs = 0;
+  await cluster.pass(9 * 60_000);
+  expect(await maySyncBlock()).toBe(false);
+  await cluster.pass(60_000);
+  expect(await maySyncBlock()).toBe(true);
+});
