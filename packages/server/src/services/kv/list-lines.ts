@@ -51,11 +51,6 @@ export class ListLines {
     read: (onLarge: PageOptions['onLarge'], done: Callback<T>) => void,
     done: Callback<T>,
   ): void {
-    // One record passes lists, as a get does. The connections of a Unix socket cannot be told apart.
-    if (limit === 1 || call.peer === 'local') {
-      read(undefined, done);
-      return;
-    }
     let line: Line | null = null;
     let bytes = 0;
     const onEnd: Callback<T> = (error, result) => {
@@ -66,7 +61,8 @@ export class ListLines {
       this.#schedule(line);
     };
     const onLarge = (expectedBytes: number): void => {
-      if (line !== null) return;
+      // One record passes lists, as a get does. The connections of a Unix socket cannot be told apart.
+      if (line !== null || limit === 1 || call.peer === 'local') return;
       bytes = Math.ceil(expectedBytes);
       line = this.#lineOf(`${call.peer} ${Math.floor(Math.log2(bytes) / 2)}`);
       if (line.waiting.size === 0 && line.runningBytes < WINDOW_BYTES && call.isBackedUp !== true) {
