@@ -127,6 +127,41 @@ test("a burst that is read is passed by its connection's shorter lists, and by t
   for (const call of passing) expect(answered.indexOf(call)).toBeLessThan(20);
 });
 
+/** Its lists are answered in the turn in which they start, as cached ones are. */
+function quickConnection(): Connection {
+  vi.mocked(running.member.env.monotonicMs).mockReturnValue(running.member.env.monotonicMs());
+  const connection = new Connection('slow:1', 1);
+  connection.unread = 1;
+  return connection;
+}
+
+test('lists of different sizes take turns at a client that reads slowly', async () => {
+  const slow = quickConnection();
+  const burst = slow.burst(10, { limit: 2n });
+  const long = slow.list();
+  await settle();
+  for (let round = 0; round < 2; round++) {
+    slow.unread = 0;
+    await poll();
+  }
+  expect([isOpen(long), burst.some(isOpen)]).toEqual([false, true]);
+});
+
+test('new lists do not take all the room that a waiting one needs', async () => {
+  const slow = quickConnection();
+  const long = slow.list();
+  await settle();
+  // The transport starts a call that it has held back as soon as there is room.
+  slow.unread = 0;
+  const next = slow.list({ limit: 2n });
+  await poll();
+  expect(isOpen(long)).toBe(false);
+  slow.unread = 0;
+  await poll();
+  expect(isOpen(next)).toBe(false);
+  expect(timers).toEqual([]);
+});
+
 test('small lists, those of one record and those over a Unix socket never wait', async () => {
   const stuck = new Connection('stuck:1', 0);
   stuck.list({ keysOnly: true });

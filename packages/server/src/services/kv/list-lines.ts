@@ -15,7 +15,7 @@ import { type ScanQueue, whenAdmitted } from '../scan-queue.ts';
 
 /** A line starts no further list while its running ones are expected to take this much. */
 const WINDOW_BYTES = 16 * 1024 * 1024;
-/** How often a line checks whether its client has read. */
+/** How often paused lines check whether their client has read. */
 const POLL_MS = 10;
 const DROPPED = new Error('the list has to wait');
 
@@ -32,12 +32,17 @@ interface Line {
   readonly waiting: Set<List>;
   runningBytes: number;
   isScheduled: boolean;
+  /** Higher for a line that was made, or has started a list, more recently. */
+  turn: number;
 }
 
 export class ListLines {
   readonly #member: Member;
   readonly #scans: ScanQueue;
   readonly #lines = new Map<string, Line>();
+  /** Those that wait for their client to read, by its address. */
+  readonly #paused = new Map<string, Line[]>();
+  #turns = 0;
 
   constructor(member: Member, scans: ScanQueue) {
     this.#member = member;
@@ -65,7 +70,7 @@ export class ListLines {
       if (line !== null || limit === 1 || call.peer === 'local') return;
       bytes = Math.ceil(expectedBytes);
       line = this.#lineOf(`${call.peer} ${Math.floor(Math.log2(bytes) / 2)}`);
-      if (line.waiting.size === 0 && line.runningBytes < WINDOW_BYTES && call.isBackedUp !== true) {
+      if (line.waiting.size === 0 && line.runningBytes < WINDOW_BYTES && !this.#mustPause(call)) {
         line.runningBytes += bytes;
         return;
       }
@@ -80,7 +85,7 @@ export class ListLines {
   #lineOf(name: string): Line {
     let line = this.#lines.get(name);
     if (line === undefined) {
-      line = { name, waiting: new Set(), runningBytes: 0, isScheduled: false };
+      line = { name, waiting: new Set(), runningBytes: 0, isScheduled: false, turn: this.#turns++ };
       this.#lines.set(name, line);
     }
     return line;
@@ -96,6 +101,7 @@ export class ListLines {
   #start(line: Line, list: List): void {
     if (!line.waiting.delete(list)) return;
     line.runningBytes += list.bytes;
+    line.turn = this.#turns++;
     list.restart();
   }
 
@@ -111,8 +117,8 @@ export class ListLines {
     let mayPass = hasPaused;
     for (const oldest of line.waiting) {
       if (line.runningBytes >= WINDOW_BYTES) break;
-      if (oldest.call.isBackedUp === true && !this.#member.ended) {
-        this.#member.env.setTimer(POLL_MS, () => this.#advance(line, true));
+      if (this.#mustPause(oldest.call) && !this.#member.ended) {
+        this.#pause(line, oldest.call.peer);
         return;
       }
       // Behind a proxy, the client that does not read may have sent all the lists but the newest.
@@ -122,5 +128,21 @@ export class ListLines {
     }
     line.isScheduled = false;
     if (line.waiting.size === 0) this.#schedule(line);
+  }
+
+  /** Room goes to paused lines first. Otherwise other lists could take all of it between two polls. */
+  #mustPause(call: UnaryCall): boolean {
+    return call.isBackedUp === true || this.#paused.has(call.peer);
+  }
+
+  #pause(line: Line, peer: string): void {
+    const lines = this.#paused.get(peer) ?? [];
+    lines.push(line);
+    if (lines.length > 1) return;
+    this.#paused.set(peer, lines);
+    this.#member.env.setTimer(POLL_MS, () => {
+      this.#paused.delete(peer);
+      for (const next of lines.sort((a, b) => a.turn - b.turn)) this.#advance(next, true);
+    });
   }
 }
