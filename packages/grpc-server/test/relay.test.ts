@@ -124,7 +124,7 @@ test('large responses are copied only as their client reads, and cancelled ones 
 });
 
 test('a call is backed up while its own connection leaves large responses unread', async () => {
-  const response = Buffer.alloc(8 * MiB);
+  const response = Buffer.alloc(2 * MiB);
   const calls: UnaryCall[] = [];
   const { session, port } = await serve(
     { kind: 'unary', handle: (_, call) => calls.push(call) },

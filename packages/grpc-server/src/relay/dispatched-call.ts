@@ -9,7 +9,6 @@ import {
   type StreamListener,
   type UnaryCall,
 } from '../handler.ts';
-import { defaultLimits } from '../limits.ts';
 import { unpinned } from '../unpinned.ts';
 import type { Backlog } from './backlog.ts';
 import type { Caller } from './caller-slots.ts';
@@ -30,6 +29,7 @@ export interface DispatchLink {
   readonly hotParts: HotParts;
   /** `Backlog.offeredBytes` by the caller's address. */
   readonly offeredByPeer: Map<string, number>;
+  readonly connectionQueueBytes: number;
   /**
    * Whether a response is copied at once. Otherwise it is offered, and copied when its connection has room.
    */
@@ -132,7 +132,7 @@ export class DispatchedUnary extends DispatchedCall implements UnaryCall {
 
   /** The forwarder pulls no offers while the lane is closed, so they pile up here. */
   get isBackedUp(): boolean {
-    return (this.link.offeredByPeer.get(this.peer) ?? 0) >= defaultLimits.connectionQueueBytes;
+    return (this.link.offeredByPeer.get(this.peer) ?? 0) >= this.link.connectionQueueBytes;
   }
 
   reply(response: Uint8Array): void {

@@ -3,6 +3,7 @@
 import { RequestMetadata } from '../grpc/metadata.ts';
 import type { Handler, HandlerTable, Status } from '../handler.ts';
 import { HeaderField } from '../hpack/header-field.ts';
+import { defaultLimits, type Limits } from '../limits.ts';
 import type { CallObserver, TransportEnv } from '../options.ts';
 import type { Backlog } from './backlog.ts';
 import type { Caller } from './caller-slots.ts';
@@ -29,6 +30,8 @@ export interface DispatcherOptions {
   /** Names without a leading slash can be called by the forwarder's thread, and not by its clients. */
   readonly handlers: HandlerTable;
   readonly backlog: Backlog;
+  /** Those of the forwarder's transport. */
+  readonly limits?: Partial<Limits> | undefined;
   readonly env: Pick<TransportEnv, 'monotonicMs' | 'afterPoll' | 'setTimer'>;
   /** Sees the end of each client's call, with the `observerData` that its handler set. */
   readonly observer?: Pick<CallObserver, 'callEnded'>;
@@ -39,6 +42,7 @@ export class Dispatcher implements RecordListener, DispatchLink {
   readonly backlog: Backlog;
   readonly hotParts: HotParts;
   readonly offeredByPeer = new Map<string, number>();
+  readonly connectionQueueBytes: number;
   readonly #options: DispatcherOptions;
   readonly #methods: readonly { readonly path: string; readonly handler: Handler }[];
   readonly #callers = new Map<number, Caller>();
@@ -61,6 +65,7 @@ export class Dispatcher implements RecordListener, DispatchLink {
     this.#options = options;
     this.channel = options.channel;
     this.backlog = options.backlog;
+    this.connectionQueueBytes = options.limits?.connectionQueueBytes ?? defaultLimits.connectionQueueBytes;
     this.hotParts = new HotParts(options.channel, options.env);
     this.#methods = [...options.handlers].map(([path, handler]) => ({ path, handler }));
     this.#reclaimer = new ChunkReclaimer((callback) => options.env.afterPoll(callback));

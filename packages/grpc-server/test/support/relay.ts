@@ -37,6 +37,7 @@ export async function startRelay(table: HandlerTable, options: RelayOptions = {}
     channel: new Channel(port1, nodeEnv.afterPoll, new InputBudget(env)),
     handlers,
     backlog,
+    limits,
     env: nodeEnv,
   });
   const channel = new Channel(port2, nodeEnv.afterPoll);

@@ -219,7 +219,7 @@ export class ThreadPool implements ConnectionTaker, MetricsSource {
         sharedGauges: this.sharedGauges,
         permitBoard: this.#permitBoard.memory,
       },
-      { handlers: this.#handlers, backlog: this.#backlog, env: member.env, observer: requests },
+      { handlers: this.#handlers, backlog: this.#backlog, limits, env: member.env, observer: requests },
     );
     thread.post(this.#cachedGetsSwitch());
     this.#threads.push(thread);
