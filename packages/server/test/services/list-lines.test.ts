@@ -72,7 +72,12 @@ async function poll(): Promise<void> {
 beforeEach(async () => {
   // The store's thread would take longer to start than a test takes.
   const inThread = { backend: null, schedule: setImmediate };
-  running = await runMember({ storeLimits: { rangeCacheBytes: 0 } }, (world) => ({ ...world, inThread }));
+  running = await runMember({ storeLimits: { rangeCacheBytes: 0 } }, (world) => ({
+    ...world,
+    inThread,
+    // The scheduler goes by the real clock.
+    env: { ...world.env, background: undefined },
+  }));
   served = createServices(running.member, {});
   answered = [];
   const writer = new Connection('writer:1');
@@ -118,8 +123,13 @@ test.each([{}, { minModRevision: 1n }])('a burst waits for its own client to rea
 });
 
 test("a burst that is read is passed by its connection's shorter lists, and by those of others", async () => {
-  const busy = new Connection('busy:1');
+  const busy = new Connection('busy:1', 100);
+  // So that all of the burst has begun once, and waits in its line.
+  busy.unread = 100;
   const burst = busy.burst(40);
+  await settle();
+  busy.unread = 0;
+  for (const fire of timers.splice(0)) fire();
   for (let turn = 0; turn < 2_000 && answered.length === 0; turn++) await new Promise(setImmediate);
   const passing = [busy.list({ limit: 5n }), new Connection('other:1').list()];
   await settle();
