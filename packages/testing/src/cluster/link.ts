@@ -47,8 +47,12 @@ export class Link {
 
   /** Sets the given properties and resets the others to a healthy link. */
   set(quality: Partial<LinkQuality>): void {
+    const { bytesPerSec } = this.#quality;
     this.#quality = { ...CLEAR, ...quality };
-    for (const pump of this.#pumps) pump.drain();
+    for (const pump of this.#pumps) {
+      if (this.#quality.bytesPerSec !== bytesPerSec) pump.reschedule();
+      pump.drain();
+    }
   }
 
   /** Breaks every connection that sends over this link. */
@@ -96,14 +100,23 @@ class Pump {
     this.#sink.resetAndDestroy();
   }
 
+  /** What waits leaves at the link's present rate. At a former one, a full queue could take minutes. */
+  reschedule(): void {
+    this.#freeAtMs = 0;
+    for (const queued of this.#queue) queued.dueMs = this.#schedule(queued.chunk?.length ?? 0);
+  }
+
+  /** @returns when so many further bytes arrive */
+  #schedule(length: number): number {
+    const { delayMs, jitterMs, bytesPerSec } = this.#link.quality;
+    this.#freeAtMs = Math.max(this.#freeAtMs, performance.now()) + (length / bytesPerSec) * 1000;
+    return this.#freeAtMs + delayMs + Math.random() * jitterMs;
+  }
+
   #take(chunk: Buffer | null): void {
-    const { delayMs, jitterMs, bytesPerSec, held } = this.#link.quality;
-    const now = performance.now();
     const length = chunk?.length ?? 0;
-    if (held) this.#link.heldBytes += length;
-    this.#freeAtMs = Math.max(this.#freeAtMs, now) + (length / bytesPerSec) * 1000;
-    const dueMs = this.#freeAtMs + delayMs + Math.random() * jitterMs;
-    this.#queue.push({ chunk, dueMs });
+    if (this.#link.quality.held) this.#link.heldBytes += length;
+    this.#queue.push({ chunk, dueMs: this.#schedule(length) });
     this.#queuedBytes += length;
     if (this.#queuedBytes > MAX_QUEUED_BYTES) this.#source.pause();
     this.drain();

@@ -65,6 +65,15 @@ describe('links', () => {
     await expect.poll(() => heard).toBe('one two');
   });
 
+  it('what waits on a narrow link leaves at once when that is healed', async () => {
+    const { near, far } = await world();
+    mesh.cut([CLIENT], ['m1'], { held: true, bytesPerSec: 0.001 });
+    near.write('hours');
+    await expect.poll(() => mesh.link(CLIENT, 'm1').heldBytes).toBe(5);
+    mesh.healAll();
+    expect(await read(far)).toBe('hours');
+  });
+
   it('the end of a connection is no news over a cut link, until it heals', async () => {
     const { near, far } = await world();
     mesh.cut([CLIENT], ['m1']);
