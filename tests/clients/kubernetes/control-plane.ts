@@ -13,7 +13,7 @@ import { eventually, Program } from '../support/program.ts';
 const TOKEN = 'for-this-test';
 /** The API server requires a non-local address to advertise. Nothing connects to this documentation one. */
 const ADVERTISED = '192.0.2.1';
-/** The API server allows 250 streams on a connection. */
+/** The API server allows 100 streams on a connection. Further ones wait, behind watches for ever. */
 const CONNECTIONS = 4;
 /** With Node's default of 64 kB per connection, watchers would block each other. */
 const WINDOW_BYTES = 16 * 1024 * 1024;
@@ -35,7 +35,7 @@ export class ControlPlane {
   readonly #binaries: string;
   readonly #url: string;
   readonly #sessions: (ClientHttp2Session | undefined)[] = Array(CONNECTIONS);
-  #turn = 0;
+  readonly #openStreams: number[] = Array(CONNECTIONS).fill(0);
 
   private constructor(binaries: string, folder: string, port: number) {
     this.#binaries = binaries;
@@ -116,7 +116,7 @@ export class ControlPlane {
   }
 
   #request(method: string, path: string, body?: object) {
-    const turn = this.#turn++ % CONNECTIONS;
+    const turn = this.#openStreams.indexOf(Math.min(...this.#openStreams));
     let session = this.#sessions[turn];
     if (session === undefined || session.closed || session.destroyed) {
       session = connectHttp2(this.#url, {
@@ -134,6 +134,8 @@ export class ControlPlane {
       authorization: `Bearer ${TOKEN}`,
       'content-type': method === 'PATCH' ? 'application/merge-patch+json' : 'application/json',
     });
+    this.#openStreams[turn]!++;
+    stream.once('close', () => this.#openStreams[turn]!--);
     stream.end(body === undefined ? undefined : JSON.stringify(body));
     return stream;
   }
