@@ -18,6 +18,9 @@ const CONNECTIONS = 4;
 /** With Node's default of 64 kB per connection, watchers would block each other. */
 const WINDOW_BYTES = 16 * 1024 * 1024;
 
+/** The API server answers within 60 s even if its store does not. */
+const CALL_TIMEOUT_MS = 90_000;
+
 export interface KubernetesObject {
   readonly metadata: { readonly name: string; readonly resourceVersion: string };
   readonly spec?: Readonly<Record<string, unknown>>;
@@ -85,6 +88,10 @@ export class ControlPlane {
   /** @param path of the API @returns the answer; its body as text where it is no JSON */
   async call(method: string, path: string, body?: object): Promise<Answer> {
     const stream = this.#request(method, path, body);
+    stream.setTimeout(CALL_TIMEOUT_MS, () => {
+      const state = JSON.stringify({ streams: this.#openStreams, ...stream.session?.state });
+      stream.destroy(new Error(`the connection to the API server is stuck: ${state}`));
+    });
     let text = '';
     let status = 0;
     stream.on('response', (headers) => {
