@@ -47,7 +47,6 @@ import {
 } from '@quorate/raft';
 import type { Wal } from '@quorate/wal';
 import type { Env, Timer } from '../env.ts';
-import { exponentialBuckets, Histogram } from '../http/metrics/histogram.ts';
 import type { Failpoint } from '../member/failpoints.ts';
 import type { TurnEnd } from '../member/turn-end.ts';
 import type { OutgoingSnapshots } from '../snapshots/outgoing.ts';
@@ -58,8 +57,8 @@ import { ConfigChanges, type Recheck } from './config-changes.ts';
 import { ProposalBatcher } from './proposal-batcher.ts';
 import type { Proposals } from './proposals.ts';
 import type { Reads } from './reads.ts';
-import { RecentMinimum } from './recent-minimum.ts';
 import { Stragglers } from './stragglers.ts';
+import { SyncMonitor } from './sync-monitor.ts';
 import type { WalStorage } from './wal-storage.ts';
 
 export interface DriverOptions {
@@ -116,31 +115,22 @@ const SHARED_ENTRY_BYTES = 8 * 1024;
 const SHORT_SYNC_MS = 1;
 /** For so long after a read by another client, more are expected. */
 const RECENT_READ_MS = 100;
-/** A disk that has taken this long for a sync is expected to do so again, for that long. */
-const STALLED_SYNC_MS = 100;
-const STALL_MEMORY_MS = 10 * 60_000;
-const SLOW_SYNC_MS = 1000;
 /** An election timeout has five ticks at least, so these heartbeats satisfy a member at full speed too. */
 const SLOW_TICK_FACTOR = 3;
 const MAX_SLOW_TICKS_MS = 30_000;
 
 export class Driver {
-  /** Time from handing a batch to the WAL until it is durable, in etcd's buckets. */
-  readonly syncSeconds = new Histogram(exponentialBuckets(0.001, 2, 14));
+  readonly syncs: SyncMonitor;
   readonly #options: DriverOptions;
   readonly #batcher: ProposalBatcher;
   readonly #commitDelay: CommitDelay;
   readonly #commitGate: CommitGate;
   readonly #stragglers: Stragglers;
-  readonly #fastestSync = new RecentMinimum();
   readonly #changes: ConfigChanges;
   readonly #pending: PendingReady[] = [];
   readonly #recoveredCommit: number;
-  #appendsInFlight = 0;
   /** When a read last coincided with an append, as those of a lone client never do. */
   #concurrentReadMs = Number.NEGATIVE_INFINITY;
-  #stalledMs = Number.NEGATIVE_INFINITY;
-  #slowSyncEndedMs = Number.NEGATIVE_INFINITY;
   #lastForwarder = NONE;
   /** A hard state in which only the commit index changed. It is saved with the next append. */
   #unsavedHardState: HardState | null = null;
@@ -169,6 +159,7 @@ export class Driver {
   constructor(options: DriverOptions) {
     const { node, proposals, env, storage, snapshots } = options;
     this.#options = options;
+    this.syncs = new SyncMonitor(env);
     this.#batcher = new ProposalBatcher(env, proposals, () => this.#turn());
     this.#commitDelay = new CommitDelay(env, () => this.scheduleTurn());
     this.#stragglers = new Stragglers(node, options.wal, env, () => this.scheduleTurn());
@@ -252,6 +243,10 @@ export class Driver {
   confChangeRefused(data: Uint8Array, term: number, error: Error): void {
     this.#changes.refused(data, term, error);
     this.scheduleTurn();
+  }
+
+  get #appendsInFlight(): number {
+    return this.#stragglers.unsyncedAppends;
   }
 
   /** A copy of raft's state, including the followers' progress. Too costly to call for every request. */
@@ -481,7 +476,6 @@ export class Driver {
       snapshot === null && messages.length === 0 && proposals.size <= entries.length && reads.size === 0;
     const mayBlock = isAlone && this.#isBlockingHarmless(entries);
     failpoint('raftBeforeSave');
-    this.#appendsInFlight++;
     const hardState = this.#unsavedHardState;
     this.#unsavedHardState = null;
     const batch = { entries, hardState, mustSync: true, snapshotMarker: snapshot?.meta ?? null, mayBlock };
@@ -490,11 +484,10 @@ export class Driver {
     if (reads.size > 0) this.#concurrentReadMs = startedMs;
     this.#stragglers.appendStarted(entries, startedMs);
     wal.append(batch, (error) => {
-      this.#observeSync(startedMs, env.monotonicMs());
-      this.#appendsInFlight--;
+      this.syncs.observe(startedMs, env.monotonicMs());
       const wasPassed = this.#stragglers.appendEnded(entries);
       if (this.role === 'leader' && !this.#ended && !wasPassed)
-        this.#commitDelay.begin(entries, this.#batcher.count, this.#fastestSync.ms);
+        this.#commitDelay.begin(entries, this.#batcher.count, this.syncs.fastestMs);
       if (error !== null) this.#fail(error);
       else if (flushAtOnce) turnEnd.runAndFlush(() => this.#onDurable(pending, then));
       else this.#onDurable(pending, then);
@@ -505,21 +498,9 @@ export class Driver {
   #isBlockingHarmless(entries: readonly Entry[]): boolean {
     const nowMs = this.#options.env.monotonicMs();
     // A follower can serve during the next stall, since the others commit without it.
-    if (this.role !== 'leader' && nowMs - this.#stalledMs < STALL_MEMORY_MS) return false;
-    if (this.#fastestSync.ms < SHORT_SYNC_MS) return true;
+    if (this.role !== 'leader' && this.syncs.hasStalledRecently(nowMs)) return false;
+    if (this.syncs.fastestMs < SHORT_SYNC_MS) return true;
     return entries.length === 1 && nowMs - this.#concurrentReadMs > RECENT_READ_MS;
-  }
-
-  #observeSync(startedMs: number, endedMs: number): void {
-    const elapsedMs = endedMs - startedMs;
-    this.#fastestSync.observe(startedMs, endedMs);
-    this.syncSeconds.observe(elapsedMs / 1000);
-    if (elapsedMs >= STALLED_SYNC_MS) this.#stalledMs = endedMs;
-    // Thousands of appends may have waited for the same sync.
-    if (elapsedMs <= SLOW_SYNC_MS || startedMs < this.#slowSyncEndedMs) return;
-    this.#slowSyncEndedMs = endedMs;
-    const hint = 'put --wal-dir on an SSD that nothing else writes to';
-    this.#options.env.log.log('warn', 'slow fdatasync', { 'took-ms': Math.round(elapsedMs), hint });
   }
 
   #onDurable(pending: PendingReady, then: (() => void) | null): void {

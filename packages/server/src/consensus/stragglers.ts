@@ -51,6 +51,10 @@ export class Stragglers {
     this.#scheduleTurn = scheduleTurn;
   }
 
+  get unsyncedAppends(): number {
+    return this.#unsyncedAppends;
+  }
+
   /** Whether the next batch may begin during this leader's sync. The followers then set the pace. */
   get mayPassOwnDisk(): boolean {
     return (

@@ -239,7 +239,7 @@ export class Member {
       onTick: (nowMs) => this.#onTick(nowMs),
       onFatal,
     });
-    this.syncSeconds = this.#driver.syncSeconds;
+    this.syncSeconds = this.#driver.syncs.seconds;
     this.#installer = new SnapshotInstaller(this, this.#driver, world);
     this.#installer.storeReplaced.add((meta) => this.#reloadState(meta));
     this.#installer.installed.add((meta) => this.#onSnapshotInstalled(meta));
