@@ -158,7 +158,7 @@ export interface ServerStats {
   readonly writesTotal: number;
   /** Request bytes held because their message is incomplete, its handler paused, or their head is large. */
   readonly heldRequestBytes: number;
-  /** Response bytes waiting for windows or sockets. */
+  /** Response bytes waiting for windows or sockets. A message counts in full until all of it has gone. */
   readonly queuedResponseBytes: number;
   readonly resetsReceivedTotal: number;
   readonly resetsSentTotal: number;

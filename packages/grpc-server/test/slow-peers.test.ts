@@ -137,7 +137,7 @@ test('a stream whose window SETTINGS shrinks below zero waits until it is open a
   await peer.until(() => peer.find(FrameType.DATA, 1));
   peer.send(Buffer.concat([settings(setting(4, 0)), frame(FrameType.WINDOW_UPDATE, 0, 0, uint32(1 << 20))]));
   await peer.ping();
-  expect(server.stats().queuedResponseBytes).toBe(100_005 - 65_535);
+  expect(server.stats().queuedResponseBytes).toBe(100_005);
   peer.send(frame(FrameType.WINDOW_UPDATE, 0, 1, uint32(1 << 20)));
   expect((await peer.answered(1)).body).toHaveLength(100_005);
   peer.end();
@@ -279,11 +279,13 @@ test.each([
   for (let index = 0; index < 300; index++) peer.send(call(odd(index), '/test.Test/Hold'));
   await peer.ping();
   for (const held of handlers.held.slice(8)) held.reply(new Uint8Array(50_000));
+  const dataBytes = () =>
+    peer.frames.reduce((sum, { type, payload }) => sum + (type === FrameType.DATA ? payload.length : 0), 0);
   for (let second = 0; second < 8; second++) {
     handlers.held[second]!.reply(new Uint8Array(addedBytes));
     peer.send(frame(FrameType.WINDOW_UPDATE, 0, 0, uint32(bytesPerSecond)));
-    const leftBytes = Math.max(0, server.stats().queuedResponseBytes - bytesPerSecond);
-    await vi.waitUntil(() => server.stats().queuedResponseBytes <= leftBytes, { interval: 1 });
+    const grantedBytes = 65_535 + (second + 1) * bytesPerSecond;
+    await vi.waitUntil(() => dataBytes() === grantedBytes || refusals.size > 0, { interval: 1 });
     advance(1_000);
   }
   expect([...refusals]).toEqual(refused);

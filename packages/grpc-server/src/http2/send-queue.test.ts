@@ -1,4 +1,4 @@
-import { expect, test, vi } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 import type { Counters } from '../stats.ts';
 import { ChunkPool } from './chunk-pool.ts';
 import { FrameWriter } from './frame-writer.ts';
@@ -90,4 +90,41 @@ test('a reserved response adds to the backlog when it is announced, and not agai
   queue.reserve(stream, 0);
   queue.fill();
   expect(queue.takeGainedBytes()).toBe(50_005);
+});
+
+describe('what counts towards the memory of the server', () => {
+  function begin() {
+    const counters = { queuedResponseBytes: 0 } as Counters;
+    const queue = new SendQueue(HOST, new FrameWriter(new ChunkPool()), counters, 65_536);
+    const stream = new Stream({} as StreamHost, 1, 0, 0);
+    const countedAfter = (windowBytes: number): number => {
+      stream.sendWindow.increase(windowBytes);
+      queue.windowOpened(stream);
+      queue.fill();
+      return counters.queuedResponseBytes;
+    };
+    return { counters, queue, stream, countedAfter };
+  }
+
+  test('is each message in full, until its last byte has gone', () => {
+    const { queue, stream, countedAfter } = begin();
+    queue.message(stream, 0, new Uint8Array(39_995));
+    queue.parts(stream, [new Uint8Array(9_995), new Uint8Array(10_000)], 19_995);
+    expect([0, 30_000, 9_999, 2, 19_999].map(countedAfter)).toEqual([60_000, 60_000, 60_000, 20_000, 0]);
+  });
+
+  test('is nothing of a stream that was closed within a message', () => {
+    const { counters, queue, stream, countedAfter } = begin();
+    queue.message(stream, 0, new Uint8Array(39_995));
+    countedAfter(30_000);
+    queue.drop(stream);
+    expect(counters.queuedResponseBytes).toBe(0);
+  });
+
+  test('is only the unsent part of a body, which may never end', () => {
+    const { queue, stream, countedAfter } = begin();
+    queue.bytes(stream, new Uint8Array(20_000));
+    queue.bytes(stream, new Uint8Array(20_000));
+    expect([30_000, 10_000].map(countedAfter)).toEqual([10_000, 0]);
+  });
 });

@@ -8,7 +8,8 @@
  * Two messages never share a DATA frame. gRPC allows it, but grpc-go never does it, and Erlang's eetcd
  * decodes only one message for each frame.
  *
- * Invariant: the server's `queuedResponseBytes` includes the bytes of all streams.
+ * Invariant: the server's `queuedResponseBytes` includes the queued bytes of all streams, and what has been
+ * sent of their unfinished messages. A message keeps all its memory until its last byte has gone.
  */
 import type { Counters } from '../stats.ts';
 import { unpinned } from '../unpinned.ts';
@@ -167,6 +168,7 @@ export class SendQueue implements StreamSender {
   /** Discards the queued data of a closed stream. */
   drop(stream: Stream): void {
     this.#uncount(stream, stream.queuedBytes);
+    this.#counters.queuedResponseBytes -= sentOfMessage(stream);
     stream.queuedBytes = 0;
     stream.queue = [];
     stream.spare = null;
@@ -255,10 +257,12 @@ export class SendQueue implements StreamSender {
     const { queue } = stream;
     const { maxFrameBytes } = this.#writer;
     const allowed = Math.min(stream.queuedBytes, stream.sendWindow.available, this.window.available);
+    const sentBefore = sentOfMessage(stream);
     let sent = 0;
     let chunkIndex = 0;
     while (sent < allowed && sent < maxFrameBytes) {
-      stream.messageLeft ||= prefixedLength(queue[chunkIndex]!);
+      if (stream.messageLeft === 0)
+        stream.messageLeft = stream.messageBytes = prefixedLength(queue[chunkIndex]!);
       const length = Math.min(stream.messageLeft, maxFrameBytes, allowed - sent);
       chunkIndex = this.#sendFrame(stream, chunkIndex, length);
       sent += length;
@@ -268,6 +272,7 @@ export class SendQueue implements StreamSender {
     else if (chunkIndex > 0) queue.splice(0, chunkIndex);
     stream.stalledSinceMs = 0;
     this.#uncount(stream, sent);
+    this.#counters.queuedResponseBytes += sentOfMessage(stream) - sentBefore;
     this.#gainedBytes += sent;
     if (stream.queuedBytes > 0) return;
     stream.spare = null;
@@ -347,6 +352,11 @@ function allocateOwn(stream: Stream, bytes: number): Uint8Array {
   }
   stream.spareOffset += bytes;
   return new Uint8Array(spare, stream.spareOffset - bytes, bytes);
+}
+
+/** The part that has been sent of a message that has been begun but not finished. */
+function sentOfMessage({ messageBytes, messageLeft }: Stream): number {
+  return messageBytes === 0 || messageLeft === 0 ? 0 : messageBytes - messageLeft;
 }
 
 /** The size of a queued message with its prefix, which is always whole in its first chunk. */

@@ -104,6 +104,8 @@ export class Stream {
   queuedBytes = 0;
   /** Unsent bytes of the queued message that has been begun, or of a body without messages. */
   messageLeft = 0;
+  /** The size of that message with its prefix; 0 for a body. */
+  messageBytes = 0;
   /** To be called once the whole queue has been written. */
   onSent: (() => void) | undefined;
   sendEnd: SendEnd = 'none';
