@@ -145,6 +145,10 @@ export interface PageOptions extends KeyRange {
    * again if the read starts again. If it throws, the read fails with that error.
    */
   readonly onLarge?: ((expectedBytes: number) => void) | undefined;
+  /**
+   * Calls `onLarge` no sooner than at the end of the first slice, and not for a read that is done by then.
+   */
+  readonly defersOnLarge?: boolean | undefined;
 }
 
 /** Back-pressure from whoever takes the results of reads. */

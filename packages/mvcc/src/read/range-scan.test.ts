@@ -197,3 +197,22 @@ test.each(['lowest-value', 'highest-value'] as const)(
     }
   },
 );
+
+describe.each(['rangePage', 'select'] as const)('%s of 1 MB tells its size', (method) => {
+  function guesses(sliceMs: number, defersOnLarge: boolean): number {
+    const harness = new Harness({ sliceMs, rangeCacheBytes: 0 });
+    const value = 'x'.repeat(1_000);
+    put(harness.store, Object.fromEntries(Array.from({ length: KEYS }, (_, key) => [key, value])));
+    const onLarge = vi.fn();
+    const done = vi.fn();
+    const all = { key: Buffer.of(0), end: Buffer.of(0), limit: 0, revision: 0 };
+    harness.store[method]({ ...all, onLarge, defersOnLarge }, done);
+    harness.settle();
+    expect(done).toHaveBeenCalledExactlyOnceWith(null, expect.objectContaining({ count: KEYS }));
+    return onLarge.mock.calls.length;
+  }
+
+  test('once', () => expect(guesses(1e9, false)).toBe(1));
+  test('also if that is deferred', () => expect(guesses(0, true)).toBe(1));
+  test('unless it then ends in its first slice', () => expect(guesses(1e9, true)).toBe(0));
+});

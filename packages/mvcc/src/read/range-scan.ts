@@ -32,8 +32,9 @@ export abstract class RangeScan<T> implements HistoryRead<T> {
   /** What it has of the cache besides. That counts towards its size, but takes no further memory. */
   protected sharedBytes = 0;
   readonly #maxBytes: number | undefined;
-  /** Undefined once it has been called. */
+  /** Undefined while it is deferred, and once it has been called. */
   #onLarge: PageOptions['onLarge'];
+  #deferredOnLarge: PageOptions['onLarge'];
   /** That of the current step. */
   protected roomBytes = Number.POSITIVE_INFINITY;
   protected readonly view: ReadView;
@@ -63,7 +64,8 @@ export abstract class RangeScan<T> implements HistoryRead<T> {
   /** @throws CompactedError, FutureRevisionError */
   constructor(view: ReadView, options: PageOptions) {
     this.#maxBytes = options.maxBytes;
-    this.#onLarge = options.onLarge;
+    if (options.defersOnLarge === true) this.#deferredOnLarge = options.onLarge;
+    else this.#onLarge = options.onLarge;
     this.view = view;
     this.now = view.revision;
     this.revision = options.revision <= 0 ? view.revision : options.revision;
@@ -80,6 +82,16 @@ export abstract class RangeScan<T> implements HistoryRead<T> {
 
   /** See `SlicedWork.step`. Throws if the read is too large. */
   step(clockMs: () => number, deadlineMs: number, roomBytes = Number.POSITIVE_INFINITY): T | null {
+    const result = this.#advance(clockMs, deadlineMs, roomBytes);
+    if (result === null && this.#deferredOnLarge !== undefined) {
+      this.#onLarge = this.#deferredOnLarge;
+      this.#deferredOnLarge = undefined;
+      this.checkSize();
+    }
+    return result;
+  }
+
+  #advance(clockMs: () => number, deadlineMs: number, roomBytes: number): T | null {
     while (this.#pastCount !== null) {
       const { done, value } = this.#pastCount.next();
       if (done) {

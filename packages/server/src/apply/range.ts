@@ -79,10 +79,11 @@ export function rangePageOptions(
   maxBytes?: number,
   throttle?: ReadThrottle,
   onLarge?: PageOptions['onLarge'],
+  defersOnLarge?: boolean,
 ): PageOptions {
   const { key, end } = keyRange(request.key, request.rangeEnd);
   const { revision, limit, keysOnly } = request;
-  return { key, end, revision, limit, keysOnly, maxBytes, throttle, onLarge };
+  return { key, end, revision, limit, keysOnly, maxBytes, throttle, onLarge, defersOnLarge };
 }
 
 /** Null unless the response may have many records, which the store can choose, sort and encode. */

@@ -306,9 +306,9 @@ function readRange(reader: Reader, operation: RangeOperation, call: UnaryCall): 
     lines.run<RangePage>(
       call,
       operation,
-      (onLarge, done) =>
+      (done, onLarge, defersOnLarge) =>
         member.store.rangePage(
-          rangePageOptions(operation, limits.maxCallBytes, throttle, onLarge),
+          rangePageOptions(operation, limits.maxCallBytes, throttle, onLarge, defersOnLarge),
           done,
           call,
         ),
@@ -325,7 +325,8 @@ function readRange(reader: Reader, operation: RangeOperation, call: UnaryCall): 
     lines.run<Selection>(
       call,
       operation,
-      (onLarge, done) => member.store.select({ ...selection, onLarge }, done, call),
+      (done, onLarge, defersOnLarge) =>
+        member.store.select({ ...selection, onLarge, defersOnLarge }, done, call),
       (error, page) => {
         if (error !== null) retryOrFail(reader, operation, call, error);
         else answer(call, () => rangeParts(header, page!, page!.more), page!.release);

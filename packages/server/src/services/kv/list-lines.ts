@@ -53,7 +53,7 @@ export class ListLines {
   run<T>(
     call: UnaryCall,
     { limit }: RangeOperation,
-    read: (onLarge: PageOptions['onLarge'], done: Callback<T>) => void,
+    read: (done: Callback<T>, onLarge?: PageOptions['onLarge'], defersOnLarge?: boolean) => void,
     done: Callback<T>,
   ): void {
     let line: Line | null = null;
@@ -75,11 +75,13 @@ export class ListLines {
         return;
       }
       const context = { member: this.#member, scans: this.#scans, call };
-      const restart = () => whenAdmitted(context, onEnd, () => read(undefined, onEnd));
+      const restart = () => whenAdmitted(context, onEnd, () => read(onEnd));
       this.#wait(line, { call, bytes, restart });
       throw DROPPED;
     };
-    read(onLarge, onEnd);
+    // With nothing to wait for, its size matters only if it runs on beside later lists. Guessing it takes
+    // time.
+    read(onEnd, onLarge, this.#lines.size === 0 && call.isBackedUp !== true);
   }
 
   #lineOf(name: string): Line {
