@@ -15,6 +15,7 @@
  * It always takes a quorum to stop a member. A restart does not help it, as the difference is found again.
  */
 import type { ConfHistory } from '../cluster/conf-history.ts';
+import { AlarmKind } from '../member/alarms.ts';
 import type { Member } from '../member/member.ts';
 import type { CallDone } from '../transport/network.ts';
 import { UNKNOWN_MEMBER } from './outliers.ts';
@@ -58,6 +59,8 @@ export class StateMonitor {
   /** The members whose difference is in the log. */
   readonly #reported = new Set<bigint>();
   readonly #inFlight = new Set<bigint>();
+  /** The members whose latest query brought no hash that could be compared. */
+  readonly #silent = new Set<bigint>();
   #lastQueriedIndex = 0;
   /** Since when a difference has waited for a quorum to decide it. */
   #undecidedSinceMs: number | null = null;
@@ -78,8 +81,28 @@ export class StateMonitor {
     this.#differing.clear();
     this.#reported.clear();
     this.#inFlight.clear();
+    this.#silent.clear();
     this.#lastQueriedIndex = 0;
     this.#undecidedSinceMs = null;
+  }
+
+  /**
+   * Whether a voter contradicts this leader, and no quorum has decided. Whoever took its snapshot now would
+   * vote for it with a mere copy. A silent voter does not count: the quorum may need that snapshot instead.
+   */
+  get isDisputed(): boolean {
+    const voters = this.#voters();
+    if (voters === null) return false;
+    // A new leader knows of a dispute by the alarm, until the voters have answered.
+    const wasDisputed = this.#member
+      .alarms()
+      .some(({ alarm, memberId }) => alarm === AlarmKind.corrupt && memberId === UNKNOWN_MEMBER);
+    return voters.some((id) => {
+      if (id === this.#member.memberId || this.#silent.has(id)) return false;
+      const theirs = this.#differing.get(id);
+      if (theirs === undefined) return wasDisputed && !this.#agreed.has(id);
+      return theirs.index > this.#confirmedIndex(voters);
+    });
   }
 
   tick(): void {
@@ -129,7 +152,11 @@ export class StateMonitor {
       if (epoch !== this.#epoch || this.#member.ended) return;
       this.#inFlight.delete(id);
       const theirs = error === null && response !== null ? decodeClaim(response, 0) : null;
-      if (theirs === null || theirs.since !== claim.since || theirs.index !== claim.index) return;
+      if (theirs === null || theirs.since !== claim.since || theirs.index !== claim.index) {
+        this.#silent.add(id);
+        return;
+      }
+      this.#silent.delete(id);
       if (theirs.hash === claim.hash) {
         this.#agreed.set(id, Math.max(this.#agreed.get(id) ?? 0, theirs.index));
         this.#differing.delete(id);

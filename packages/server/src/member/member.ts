@@ -254,6 +254,7 @@ export class Member {
     this.#peers = new Peers(this, members, resources);
     this.#versionMonitor = new VersionMonitor(this, members, etcdApi.version, config.versionCheckMs);
     this.#stateMonitor = new StateMonitor(this, state.stateHash, this.#confs);
+    snapshots.withholdWhile(() => this.#stateMonitor.isDisputed);
     this.#corruptionCheck = new CorruptionCheck(this);
     this.cluster = new ClusterAdmin(this, members, this.#driver);
     this.#lifecycle = new MemberLifecycle(this, this.#proposals, resources, () => this.#halt());

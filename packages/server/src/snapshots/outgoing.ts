@@ -70,6 +70,7 @@ export class OutgoingSnapshots {
   readonly #env: Env;
   readonly #confs: ConfHistory;
   #onReady: () => void = () => {};
+  #isWithheld = (): boolean => false;
   #opening = false;
   #openCount = 0;
   #ready: OpenSnapshot | null = null;
@@ -99,12 +100,18 @@ export class OutgoingSnapshots {
     this.#onReady = listener;
   }
 
+  /** Begins no transfer while `condition` holds. Raft asks again at each heartbeat. */
+  withholdWhile(condition: () => boolean): void {
+    this.#isWithheld = condition;
+  }
+
   /**
    * Implements `Storage.snapshot`.
    * @param minIndex the index just before the log's first; an older snapshot would leave a gap
    * @throws StorageUnavailableError until a snapshot is open, and `to` may have another
    */
   take(to: NodeId, minIndex: number): Snapshot {
+    if (this.#isWithheld()) throw new StorageUnavailableError('snapshots are withheld');
     const failures = this.#failures.get(to);
     if (failures !== undefined && this.#env.monotonicMs() < failures.retryAtMs)
       throw new StorageUnavailableError('the last transfers have failed');

@@ -107,29 +107,65 @@ describe('the rolling hash', () => {
     expect(cluster.running).toHaveLength(2);
   });
 
+  /** The leader has diverged while one voter was down, which has missed `writes` since. */
+  async function disputed(writes: number, absentMs: number) {
+    const shortLog = { snapshotCount: 20, snapshotCatchUpEntries: 10, walSegmentBytes: 16 * 1024 };
+    const { cluster, leader, followers } = await of(THREE, 3, shortLog);
+    const [wrong, right, late] = [leader, ...followers].map((member) => cluster.nameOf(member));
+    cluster.crash(late!);
+    applyDifferently(leader);
+    await cluster.put(leader, 'victim', 'right');
+    for (let n = 0; n < writes; n++) await cluster.put(leader, 'k', 'v'.repeat(300));
+    await cluster.ask((done) => leader.store.flush(done));
+    await cluster.pass(absentMs);
+    return { cluster, wrong: wrong!, right: right!, late: late! };
+  }
+
+  async function expectSurvivors(cluster: SimCluster, value: string): Promise<void> {
+    expect(cluster.running).toHaveLength(2);
+    for (const member of cluster.running) {
+      expect(await cluster.get(member, 'victim')).toBe(value);
+      expect(member.alarms()).toEqual([{ memberId: 0n, alarm: CORRUPT }]);
+    }
+  }
+
+  test('case-24 a late voter decides if it catches up by the log, and the alarm stays', async () => {
+    const { cluster, late } = await disputed(0, 40_000);
+    await cluster.start(late);
+    await cluster.pass(10_000);
+    await expectSurvivors(cluster, 'right');
+  });
+
   test.each([
-    { catchUp: 'the log', writes: 0, survivor: 'right' },
-    { catchUp: "the leader's snapshot", writes: 250, survivor: 'wrong' },
-  ])(
-    'case-24 the alarm outlasts the verdict of a late voter, which leaves the $survivor value after $catchUp',
-    async ({ writes, survivor }) => {
-      const shortLog = { snapshotCount: 20, snapshotCatchUpEntries: 10, walSegmentBytes: 16 * 1024 };
-      const { cluster, leader, followers } = await of(THREE, 3, shortLog);
-      const late = cluster.nameOf(followers[1]!);
-      cluster.crash(late);
-      applyDifferently(leader);
-      await cluster.put(leader, 'victim', 'right');
-      for (let n = 0; n < writes; n++) await cluster.put(leader, 'k', 'v'.repeat(300));
-      await cluster.pass(40_000);
-      await cluster.start(late);
-      await cluster.eventually(() => cluster.running.length === 2);
-      await cluster.pass(5000);
-      for (const member of cluster.running) {
-        expect(await cluster.get(member, 'victim')).toBe(survivor);
-        expect(member.alarms()).toEqual([{ memberId: 0n, alarm: CORRUPT }]);
-      }
+    { absentMs: 1_000, stopped: 'wrong', survivor: 'right' },
+    { absentMs: 40_000, stopped: 'wrong', survivor: 'right' },
+    { absentMs: 40_000, stopped: 'right', survivor: 'wrong' },
+  ] as const)(
+    'case-24 one that needs a snapshot waits for the operator to stop a member: %o',
+    async (row) => {
+      const { cluster, ...names } = await disputed(250, row.absentMs);
+      await cluster.start(names.late);
+      await cluster.pass(60_000);
+      expect(cluster.running).toHaveLength(3);
+      expect(cluster.network.tally.snapshots).toBe(0);
+      cluster.crash(names[row.stopped]);
+      await cluster.pass(15_000);
+      await expectSurvivors(cluster, row.survivor);
     },
   );
+
+  test('case-24 so it does under a new leader', async () => {
+    const { cluster, late } = await disputed(250, 40_000);
+    await cluster.start(late);
+    for (let round = 0; round < 4; round++) {
+      const leader = await cluster.leader();
+      const other = cluster.others(leader).find((member) => cluster.nameOf(member) !== late)!;
+      await cluster.ask((done) => leader.cluster.moveLeader(other.memberId, Number.POSITIVE_INFINITY, done));
+      await cluster.pass(10_000);
+    }
+    expect(cluster.running).toHaveLength(3);
+    expect(cluster.network.tally.snapshots).toBe(0);
+  });
 
   test('a learner that applies differently stops on the word of the voters', async () => {
     const { cluster, leader } = await of(THREE, 4);
