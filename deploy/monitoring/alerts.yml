@@ -57,6 +57,16 @@ groups:
           summary: "Log syncs on {{ $labels.instance }} take {{ $value | humanizeDuration }}."
           description: Put --wal-dir on an SSD that nothing else writes to.
 
+      - alert: QuorateDiskHung
+        # A sync that never returns is in no histogram, and clients may notice nothing.
+        expr: quorate_disk_wait_seconds{job=~".*(etcd|quorate).*"} > 30
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "The {{ $labels.part }} of {{ $labels.instance }} has waited {{ $value | humanizeDuration }} for its disk."
+          description: Unless a long defragmentation runs, mend the disk or replace the member.
+
       - alert: QuorateSlowRequests
         expr: rate(quorate_slow_requests_total{job=~".*(etcd|quorate).*"}[5m]) > 1
         for: 10m

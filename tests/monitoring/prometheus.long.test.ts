@@ -144,6 +144,7 @@ const SCENARIOS: Record<string, [series: string, healthy: string, unhealthy: str
     ['etcd_disk_wal_fsync_duration_seconds_bucket{le="1.024",}', '0+100', '0+100'],
     ['etcd_disk_wal_fsync_duration_seconds_bucket{le="+Inf",}', '0+100', '0+100'],
   ],
+  DiskHung: [['quorate_disk_wait_seconds{}', '2+0', '0+60']],
   SlowRequests: [['quorate_slow_requests_total{}', '0+5', '0+100']],
   MainThreadBusy: [
     ['quorate_event_loop_busy_seconds_total{}', '0+56', '0+58'],

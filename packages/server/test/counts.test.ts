@@ -18,6 +18,7 @@ const QUIET = {
   logBytes: expect.any(Number),
   proposalBytes: 0,
   raftLogBytes: 0,
+  diskWaitMs: { log: 0, store: 0 },
   isInstalling: false,
   promotions: { successes: 0, failures: new Map() },
 };

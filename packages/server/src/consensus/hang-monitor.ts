@@ -49,6 +49,12 @@ export class HangMonitor {
     return this.#log.ticks >= this.#patienceTicks;
   }
 
+  /** How long the current write to the log, and the current wait for room in the store, have lasted. */
+  get waitedMs(): { readonly log: number; readonly store: number } {
+    const { heartbeatMs } = this.#member.config;
+    return { log: this.#log.ticks * heartbeatMs, store: this.#store.ticks * heartbeatMs };
+  }
+
   /** @param blockedIndex the entry for which the store has no room, if any */
   tick(blockedIndex: number | null): void {
     const member = this.#member;

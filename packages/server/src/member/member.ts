@@ -587,6 +587,7 @@ export class Member {
       proposalBytes: this.#proposals.bytes,
       raftLogBytes: this.#node.status().tailBytes,
       logBytes: this.#wal.writtenBytes,
+      diskWaitMs: this.#hangMonitor.waitedMs,
       isInstalling: this.#installer.isInstalling,
       promotions: this.cluster.promotions,
     };

@@ -106,6 +106,9 @@ test('case-21 a log or a store that hangs is reported while it does, and a slow 
     ['a write to the log has not returned'],
     ['a flush of the store has not returned'],
   ]);
+  const overdue = (member: Member) =>
+    Object.entries(member.counts().diskWaitMs).flatMap(([part, ms]) => (ms > 10_000 ? [part] : []));
+  expect([leader, follower, other].map(overdue)).toEqual([[], ['log'], ['store']]);
 });
 
 test('a follower whose disk hangs keeps nothing for the heartbeats meanwhile', async () => {

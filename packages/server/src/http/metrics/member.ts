@@ -52,6 +52,8 @@ function countsMetrics(member: Member, sink: MetricsSink): void {
   sink.value('etcd_server_slow_apply_total', counts.slowApplies);
   sink.value('etcd_server_heartbeat_send_failures_total', counts.lateHeartbeats);
   sink.value('etcd_disk_wal_write_bytes_total', counts.logBytes);
+  for (const [part, waitedMs] of Object.entries(counts.diskWaitMs))
+    sink.value('quorate_disk_wait_seconds', waitedMs / 1000, { part });
   sink.value('etcd_server_snapshot_apply_in_progress_total', Number(counts.isInstalling));
   const { successes, failures } = counts.promotions;
   sink.value('etcd_server_learner_promote_successes', successes);
