@@ -31,7 +31,6 @@ import {
   decodeMessage,
   type Entry,
   EntryType,
-  encodeMessageParts,
   type HardState,
   type Message,
   MessageType,
@@ -50,15 +49,17 @@ import type { Env, Timer } from '../env.ts';
 import type { Failpoint } from '../member/failpoints.ts';
 import type { TurnEnd } from '../member/turn-end.ts';
 import type { OutgoingSnapshots } from '../snapshots/outgoing.ts';
-import type { MessageKind, Network, PeerReport } from '../transport/network.ts';
+import type { Network, PeerReport } from '../transport/network.ts';
 import { CommitDelay } from './commit-delay.ts';
 import { CommitGate } from './commit-gate.ts';
 import { ConfigChanges, type Recheck } from './config-changes.ts';
+import { Outbox } from './outbox.ts';
 import { ProposalBatcher } from './proposal-batcher.ts';
 import type { Proposals } from './proposals.ts';
 import type { Reads } from './reads.ts';
 import { Stragglers } from './stragglers.ts';
 import { SyncMonitor } from './sync-monitor.ts';
+import { type Tick, Ticker } from './ticker.ts';
 import type { WalStorage } from './wal-storage.ts';
 
 export interface DriverOptions {
@@ -109,15 +110,10 @@ interface PendingReady {
 
 /** Up to this many entries, responses are flushed without polling the sockets first (see `TurnEnd`). */
 const SMALL_BATCH_ENTRIES = 8;
-/** Entries of this size go to the followers' sockets without a copy. */
-const SHARED_ENTRY_BYTES = 8 * 1024;
 /** A sync below this may block the main thread even if other clients are about. */
 const SHORT_SYNC_MS = 1;
 /** For so long after a read by another client, more are expected. */
 const RECENT_READ_MS = 100;
-/** An election timeout has five ticks at least, so these heartbeats satisfy a member at full speed too. */
-const SLOW_TICK_FACTOR = 3;
-const MAX_SLOW_TICKS_MS = 30_000;
 
 export class Driver {
   readonly syncs: SyncMonitor;
@@ -127,6 +123,8 @@ export class Driver {
   readonly #commitGate: CommitGate;
   readonly #stragglers: Stragglers;
   readonly #changes: ConfigChanges;
+  readonly #outbox: Outbox;
+  readonly #ticker: Ticker;
   readonly #pending: PendingReady[] = [];
   readonly #recoveredCommit: number;
   /** When a read last coincided with an append, as those of a lone client never do. */
@@ -138,20 +136,14 @@ export class Driver {
   #term: number;
   #committedIndex: number;
   #appliedIndex: number;
-  #tick: Timer | null = null;
   #nextRound: Timer | null = null;
   #nextRoundMs = Number.POSITIVE_INFINITY;
-  #lastTickMs = Number.POSITIVE_INFINITY;
-  #slowTicksLeft = 0;
   #lateHeartbeatsTotal = 0;
   #scheduled = false;
   #turning = false;
   #mayCampaign = true;
   /** Whether messages to the leader were dropped since the last tick. */
   #hasLostToLeader = false;
-  #silentTicksLeft = 0;
-  /** The last term whose leader was reported for having another history. */
-  #contradictedTerm = 0;
   /** Set while a snapshot is being installed. */
   #paused = false;
   #ended = false;
@@ -164,6 +156,8 @@ export class Driver {
     this.#commitDelay = new CommitDelay(env, () => this.scheduleTurn());
     this.#stragglers = new Stragglers(node, options.wal, env, () => this.scheduleTurn());
     this.#changes = new ConfigChanges(node, proposals, env);
+    this.#outbox = new Outbox(options.network, snapshots, env);
+    this.#ticker = new Ticker(env, options.tickMs, (tick) => this.#onTick(tick));
     const status = node.status();
     this.#term = status.hardState.term;
     this.#recoveredCommit = storage.initialState().hardState.commit;
@@ -213,7 +207,7 @@ export class Driver {
     const { network } = this.#options;
     network.onMessage((from, bytes) => this.#receive(from, bytes));
     network.onReport((report) => this.#report(report));
-    this.#armTick();
+    this.#ticker.start();
     this.#turn();
   }
 
@@ -286,10 +280,7 @@ export class Driver {
 
   /** Stretches raft's timeouts for a while longer, because the other members are expected to answer late. */
   slowTicksFor(durationMs: number): void {
-    const { tickMs } = this.#options;
-    const totalMs = Math.min(this.#slowTicksLeft * tickMs + durationMs, MAX_SLOW_TICKS_MS);
-    // A multiple of the factor, so that the next tick, with the overdue heartbeat, is not skipped.
-    this.#slowTicksLeft = SLOW_TICK_FACTOR * Math.ceil(totalMs / tickMs / SLOW_TICK_FACTOR);
+    this.#ticker.slowFor(durationMs);
   }
 
   /** Puts a committed configuration change into force. Returns null if raft rejects it. */
@@ -321,13 +312,13 @@ export class Driver {
 
   /** Sends nothing until another member leads, for at most `ticks`. To raft, that is a partition. */
   fallSilent(ticks: number): void {
-    this.#silentTicksLeft = ticks;
+    this.#outbox.silenceFor(ticks);
   }
 
   /** Stops turns, ticks and messages. Appends in flight still become durable. */
   end(): void {
     this.#ended = true;
-    this.#tick?.cancel();
+    this.#ticker.stop();
     this.#nextRound?.cancel();
     this.#commitDelay.cancel();
     this.#stragglers.close();
@@ -438,7 +429,7 @@ export class Driver {
   #setSoftState(state: SoftState): void {
     const previous = this.#softState;
     this.#softState = state;
-    if (state.leader !== NONE) this.#silentTicksLeft = 0;
+    if (state.leader !== NONE) this.#outbox.silenceFor(0);
     if (state.leader !== previous.leader && previous.leader !== NONE) this.#options.reads.leaderChanged();
     this.#options.onSoftState(state, previous);
   }
@@ -531,26 +522,8 @@ export class Driver {
 
   #send(messages: readonly Message[], failpointName: string): void {
     if (messages.length === 0) return;
-    const { network, snapshots, failpoint } = this.#options;
-    failpoint(failpointName);
-    for (const message of messages) {
-      // Sending it would only bring the same entries again, at once and without end.
-      if (refusesCommitted(message)) this.#reportContradiction(message);
-      else if (message.type === MessageType.snapshot) snapshots.send(message, network);
-      else if (this.#silentTicksLeft === 0)
-        network.send(
-          message.to,
-          encodeMessageParts(message, SHARED_ENTRY_BYTES, Buffer.allocUnsafe),
-          kindOf(message),
-        );
-    }
-  }
-
-  #reportContradiction({ index, term, to }: Message): void {
-    if (term === this.#contradictedTerm) return;
-    this.#contradictedTerm = term;
-    const fields = { leader: to.toString(16), index };
-    this.#options.env.log.log('error', 'the leader has another history than this member', fields);
+    this.#options.failpoint(failpointName);
+    for (const message of messages) this.#outbox.send(message);
   }
 
   #receive(from: NodeId, bytes: Uint8Array): void {
@@ -628,30 +601,19 @@ export class Driver {
     this.scheduleTurn();
   }
 
-  #armTick(): void {
-    const { env, node, tickMs } = this.#options;
-    this.#tick = env.setTimer(tickMs, () => {
-      env.afterPoll(() => {
-        if (this.#ended) return;
-        this.#armTick();
-        try {
-          if (this.#slowTicksLeft % SLOW_TICK_FACTOR === 0) node.tick();
-          if (this.#slowTicksLeft > 0) this.#slowTicksLeft--;
-          if (this.#silentTicksLeft > 0) this.#silentTicksLeft--;
-          const nowMs = env.monotonicMs();
-          if (this.role === 'leader' && nowMs - this.#lastTickMs > 2 * tickMs) this.#lateHeartbeatsTotal++;
-          this.#lastTickMs = nowMs;
-          // Not at once, or a link that is down would swallow one window after another.
-          if (this.#hasLostToLeader) this.#options.proposals.forgetInFlight();
-          this.#hasLostToLeader = false;
-          this.#options.onTick(nowMs);
-        } catch (error) {
-          this.#fail(error as Error);
-          return;
-        }
-        this.#turn();
-      });
-    });
+  #onTick({ nowMs, isSkipped, isLate }: Tick): void {
+    try {
+      if (!isSkipped) this.#options.node.tick();
+      this.#outbox.tick();
+      if (isLate && this.role === 'leader') this.#lateHeartbeatsTotal++;
+      // Not at once, or a link that is down would swallow one window after another.
+      if (this.#hasLostToLeader) this.#options.proposals.forgetInFlight();
+      this.#hasLostToLeader = false;
+      this.#options.onTick(nowMs);
+    } catch (error) {
+      this.#fail(error as Error);
+    }
+    this.#turn();
   }
 
   #fail(error: Error): void {
@@ -659,30 +621,6 @@ export class Driver {
     this.end();
     this.#options.onFatal(error);
   }
-}
-
-/** Each kind has its own queue in the transport, so that votes and heartbeats never wait behind entries. */
-function kindOf(message: Message): MessageKind {
-  switch (message.type) {
-    case MessageType.vote:
-    case MessageType.voteResponse:
-    case MessageType.preVote:
-    case MessageType.preVoteResponse:
-    case MessageType.timeoutNow:
-      return 'vote';
-    case MessageType.heartbeat:
-    case MessageType.heartbeatResponse:
-    case MessageType.readIndex:
-    case MessageType.readIndexResponse:
-      return 'heartbeat';
-    default:
-      return 'append';
-  }
-}
-
-/** Every leader has all that is committed, so this one is of another cluster. A stale term names no index. */
-function refusesCommitted({ type, reject, index, commit }: Message): boolean {
-  return reject && type === MessageType.appendResponse && index > 0 && index === commit;
 }
 
 function isConfChange({ type }: Entry): boolean {
