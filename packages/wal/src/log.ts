@@ -118,7 +118,7 @@ export class WriteAheadLog implements Wal {
   whenDurable(done: WalDone): void {
     const failure = this.#failure;
     const last = this.#inFlight.at(-1);
-    if (last !== undefined) last.callbacks.push(done);
+    if (last !== undefined && failure === null) last.callbacks.push(done);
     else queueMicrotask(() => done(failure));
   }
 
@@ -287,8 +287,8 @@ export class WriteAheadLog implements Wal {
     if (this.#failure !== null) return;
     const reason = cause instanceof Error ? cause.message : String(cause);
     this.#failure = new WalFailedError(`the log cannot be written any more: ${reason}`, cause);
-    const waiting = this.#inFlight.flatMap((batch) => batch.callbacks);
-    this.#inFlight = [];
+    // The batches stay for `isDurable`, since they may have reached the file.
+    const waiting = this.#inFlight.flatMap((batch) => batch.callbacks.splice(0));
     this.#pendingBytes = 0;
     const failure = this.#failure;
     runAll([() => this.#onFatal(failure), ...waiting], failure);

@@ -125,8 +125,8 @@ export interface Wal {
   /** Calls `done` asynchronously, once all batches so far are durable or have failed. Also while closing. */
   whenDurable(done: WalDone): void;
   /**
-   * Whether this entry is durable and no pending batch replaces it. A later batch may bring the same entry
-   * back, but a crash can come between the two.
+   * Whether this entry is durable and no pending or failed batch replaces it. A later batch may bring the
+   * same entry back, but a crash can come between the two.
    */
   isDurable(index: number, term: number): boolean;
   /** Bytes appended but not yet durable, for backpressure. */

@@ -6,10 +6,11 @@ import type { BackupStorage } from '../../src/backup/storage.ts';
 import { Tasks } from '../../src/backup/tasks.ts';
 import { Health } from '../../src/http/health.ts';
 import type { Member } from '../../src/member/member.ts';
+import type { MemberConfig } from '../../src/member/member-config.ts';
 import { SimCluster, stopApplying } from '../support/sim-cluster.ts';
 
-async function ofThree() {
-  const cluster = new SimCluster(1, ['a', 'b', 'c']);
+async function ofThree(config: Partial<MemberConfig> = {}) {
+  const cluster = new SimCluster(1, ['a', 'b', 'c'], config);
   await cluster.bootstrap();
   await cluster.pass(1_000);
   const leader = await cluster.leader();
@@ -19,8 +20,8 @@ async function ofThree() {
 }
 
 /** A follower whose next entry comes from one leader after another. Terms count from the present one. */
-async function underChangingLeaders() {
-  const { cluster, leader, follower, other, hostOf } = await ofThree();
+async function underChangingLeaders(config: Partial<MemberConfig> = {}) {
+  const { cluster, leader, follower, other, hostOf } = await ofThree(config);
   const host = hostOf(follower);
   const { term, appliedIndex: index, memberId: to } = follower;
   for (const member of [leader, other]) cluster.crash(cluster.nameOf(member));
@@ -57,6 +58,21 @@ test('and for one that is on disk, but that a pending write replaces for a while
   host.stalled = false;
   await cluster.until(follower.stopped);
   cluster.crash(host.name);
+  await cluster.start(host.name);
+  expect(host.wal!.term(index + 1)).toBe(term + 2);
+});
+
+test('case-16 nor does a closing store keep that entry if the write has failed, but reached the file', async () => {
+  const config = { storeLimits: { flushAfterMs: 60_000 } };
+  const { cluster, follower, host, term, index, append } = await underChangingLeaders(config);
+  await append(1, 1, index);
+  host.stalled = true;
+  await append(2, 2, index);
+  await append(3, 1, index + 1);
+  host.disk.inject({ operation: 'sync' });
+  host.stalled = false;
+  await cluster.until(follower.stopped);
+  host.backend = host.backend.reopen();
   await cluster.start(host.name);
   expect(host.wal!.term(index + 1)).toBe(term + 2);
 });
