@@ -227,6 +227,7 @@ export class LogShipper {
 
   async #upload(builder: FileBuilder, path: string, listener: ShippingListener): Promise<void> {
     const { index } = this.#copied;
+    const { stream } = this;
     const file = builder.finish(path);
     this.#uploadingSinceMs = this.#waitingSinceMs;
     this.#waitingSinceMs = this.#marks[0]?.timeMs ?? null;
@@ -235,7 +236,6 @@ export class LogShipper {
     await new Promise((done) => this.#member.whenLogged(done));
     const { env } = this.#member;
     const beganMs = env.monotonicMs();
-    const { stream } = this;
     await this.#tasks.retry('upload the log', async () => {
       // A stream that was left meanwhile is another writer's, and the new one's snapshot has these entries.
       if (this.stream === stream) await this.#storage.put(path, file);

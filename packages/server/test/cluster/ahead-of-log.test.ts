@@ -91,6 +91,23 @@ test('the backup does not get ahead of the log, or it would begin anew after a c
   await cluster.eventually(() => shipper.shippedIndex === leader.appliedIndex, 1_000);
 });
 
+test('a segment that waits for the log does not go into a stream that was left meanwhile', async () => {
+  const { cluster, leader, follower, hostOf } = await ofThree();
+  const folders: string[] = [];
+  const put = async (path: string) => void folders.push(path.split('/')[0]!);
+  const tasks = new Tasks(follower, new AbortController().signal);
+  const shipper = new LogShipper(follower, { put } as unknown as BackupStorage, tasks);
+  void shipper.run('shared', null, { onShipped() {}, onGap() {} });
+  hostOf(follower).stalled = true;
+  await cluster.put(leader, 'key', 'earlier');
+  await cluster.pass(1_000);
+  shipper.stream = 'own';
+  hostOf(follower).stalled = false;
+  await cluster.put(leader, 'key', 'later');
+  await cluster.pass(1_000);
+  expect(folders).toEqual(['own']);
+});
+
 test('case-21 a member whose log hangs is live but not ready, although it still serves', async () => {
   const { cluster, leader, follower, hostOf } = await ofThree();
   const health = new Health(follower);
