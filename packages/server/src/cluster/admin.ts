@@ -261,7 +261,9 @@ export class ClusterAdmin {
     // Promoting a voter is refused when the entry is applied.
     if (this.#members.get(id)?.isLearner) {
       const ownMatch = status.progress.find((peer) => peer.id === status.id)?.match ?? status.lastIndex;
-      if (progress.match < ownMatch * LEARNER_READY_RATIO || !progress.recentlyActive) {
+      // The others may have committed far more than this member's disk holds.
+      const wantedIndex = Math.max(ownMatch, status.hardState.commit);
+      if (progress.match < wantedIndex * LEARNER_READY_RATIO || !progress.recentlyActive) {
         done(new DomainError('LEARNER_NOT_READY'));
         return;
       }

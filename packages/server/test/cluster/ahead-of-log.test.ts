@@ -108,6 +108,17 @@ test('a segment that waits for the log does not go into a stream that was left m
   expect(folders).toEqual(['own']);
 });
 
+test('sem-167 a learner is measured against what is committed, however late the disk of the leader', async () => {
+  const { cluster, leader, hostOf } = await ofThree();
+  await cluster.pass(5_000);
+  const id = await cluster.add(leader, 'd', true);
+  const learner = await cluster.start('d', undefined, { initialClusterState: 'existing' });
+  await cluster.pass(1_000);
+  for (const member of [leader, learner]) hostOf(member).stalled = true;
+  for (let key = 0; key < 20; key++) await cluster.put(leader, `${key}`, 'value');
+  await expect(cluster.promote(leader, id)).rejects.toMatchObject({ code: 'LEARNER_NOT_READY' });
+});
+
 test('case-21 a member whose log hangs is live but not ready, although it still serves', async () => {
   const { cluster, leader, follower, hostOf } = await ofThree();
   const health = new Health(follower);
