@@ -29,6 +29,7 @@ import {
   refuseRemove,
 } from './quorum-rules.ts';
 import { callRefusal, onRefusal } from './refusal-call.ts';
+import { StuckLogs } from './stuck-logs.ts';
 
 /** A learner can be promoted once it has this fraction of the leader's log (sem-167). */
 const LEARNER_READY_RATIO = 0.9;
@@ -45,6 +46,7 @@ export class ClusterAdmin {
   readonly #member: Member;
   readonly #members: Members;
   readonly #driver: Driver;
+  readonly #stuckLogs: StuckLogs;
   readonly #transfers = new Set<LeaderTransfer>();
   #promotions = 0;
   readonly #promotionFailures = new Map<string, number>();
@@ -53,6 +55,7 @@ export class ClusterAdmin {
     this.#member = member;
     this.#members = members;
     this.#driver = driver;
+    this.#stuckLogs = new StuckLogs(HEALTH_INTERVAL_MS / member.config.heartbeatMs);
     onPromote(member.network, (id, done) => this.#promoteCounted(id, Number.POSITIVE_INFINITY, done));
     onCatchUp(member.network, (done) =>
       member.confirmRead(member.env.monotonicMs() + member.limits.electionTimeoutMs, (error) =>
@@ -66,6 +69,10 @@ export class ClusterAdmin {
       for (const transfer of [...this.#transfers])
         if (leader === transfer.to) this.#endTransfer(transfer, null);
     });
+  }
+
+  tick(): void {
+    if (!this.#member.isAlone) this.#stuckLogs.tick(this.#driver.status());
   }
 
   /** @param done gets the new member's id */
@@ -352,12 +359,13 @@ export class ClusterAdmin {
   #view(): QuorumView {
     const { env, network, memberId } = this.#member;
     const nowMs = env.monotonicMs();
+    const usefulSince = (id: bigint) => (this.#stuckLogs.has(id) ? null : network.connectedSince(id));
     return {
       members: this.#members.list(),
       self: memberId,
-      connected: (id) => network.connectedSince(id) !== null,
+      connected: (id) => usefulSince(id) !== null,
       stablyConnected: (id) => {
-        const sinceMs = network.connectedSince(id);
+        const sinceMs = usefulSince(id);
         return sinceMs !== null && nowMs - sinceMs >= HEALTH_INTERVAL_MS;
       },
     };

@@ -7,6 +7,8 @@
  *     three members, one never started     adding a fourth needs 3 of 4 started: refused
  *     three members, one down              removing the dead one leaves 2 of 2: allowed
  *                                          removing a live one leaves 1 of 2: refused
+ *
+ * Unlike etcd's, a leader also counts a member as down if its log is stuck (`stuck-logs.ts`).
  */
 import type { ErrorCode } from '@quorate/proto';
 import type { MembershipChange } from './change.ts';

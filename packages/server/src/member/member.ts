@@ -634,6 +634,7 @@ export class Member {
     // Both log and store wait for an installation, which may take minutes.
     if (!this.#installer.isInstalling) this.#hangMonitor.tick(this.#applyLoop.blockedIndex);
     this.#replicationGuard.tick();
+    this.cluster.tick();
     // A new leader renews no lease before it has applied the entries of earlier terms.
     if (!this.#applyLoop.idle && this.store.appliedTerm < this.term)
       this.lessor.excuseStall(nowMs, nowMs + this.limits.electionTimeoutMs);

@@ -1,6 +1,6 @@
 /** What must still wait for a member's own log, although it applies entries that only others have synced. */
 import { EntryType, encodeMessage, MessageType, makeMessage } from '@quorate/raft';
-import { expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { LogShipper } from '../../src/backup/log-shipper.ts';
 import type { BackupStorage } from '../../src/backup/storage.ts';
 import { Tasks } from '../../src/backup/tasks.ts';
@@ -155,5 +155,35 @@ test.each([
     await cluster.put(members[good], 'key', 'value');
     await cluster.pass(11_000);
     expect(members[good].isLeader).toBe(true);
+  },
+);
+
+describe.each(['leader', 'other'] as const)(
+  'sem-165 case-43 beside a voter whose log hangs, the %s',
+  (via) => {
+    async function withHungFollower() {
+      const three = await ofThree();
+      three.hostOf(three.follower).stalled = true;
+      await three.cluster.put(three.leader, 'key', 'value');
+      await three.cluster.pass(6_000);
+      return three;
+    }
+
+    test('refuses to remove a sound one, until that log goes on', async () => {
+      const { cluster, follower, other, hostOf, [via]: asked } = await withHungFollower();
+      await expect(cluster.remove(asked, other.memberId)).rejects.toMatchObject({
+        code: 'UNHEALTHY_CLUSTER',
+      });
+      await cluster.put(asked, 'key', 'again');
+      hostOf(follower).stalled = false;
+      await cluster.pass(500);
+      await cluster.remove(follower, other.memberId);
+    });
+
+    test('removes that voter', async () => {
+      const { cluster, follower, [via]: asked } = await withHungFollower();
+      await cluster.remove(asked, follower.memberId);
+      await cluster.put(asked, 'key', 'again');
+    });
   },
 );
