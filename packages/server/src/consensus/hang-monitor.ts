@@ -14,6 +14,9 @@ import type { Driver } from './driver.ts';
 /** In election timeouts. Under bulk writes, a sound store can take seconds for a flush. */
 const PATIENCE = 10;
 
+/** What the log, the health checks and `Status` say of it. */
+export const LOG_HUNG = 'a write to the log has not returned';
+
 /** Counts the ticks in which the same thing is awaited. */
 class Wait {
   #awaited: number | null = null;
@@ -58,8 +61,7 @@ export class HangMonitor {
   /** @param blockedIndex the entry for which the store has no room, if any */
   tick(blockedIndex: number | null): void {
     const member = this.#member;
-    if (this.#log.isOverdue(this.#driver.awaitedSync, this.#patienceTicks))
-      member.log('warn', 'a write to the log has not returned');
+    if (this.#log.isOverdue(this.#driver.awaitedSync, this.#patienceTicks)) member.log('warn', LOG_HUNG);
     if (!this.#store.isOverdue(blockedIndex, this.#patienceTicks)) return;
     member.log('warn', 'a flush of the store has not returned', { index: blockedIndex });
     if (member.isLeader) this.#handOver();

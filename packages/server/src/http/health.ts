@@ -4,7 +4,9 @@
  * Live means that local data is readable, so a restart would not help. Ready also needs a leader and a
  * quorum, and that the member has published its name and client URLs: etcd serves nothing before that.
  */
+
 import { AlarmType, enumName } from '@quorate/proto';
+import { LOG_HUNG } from '../consensus/hang-monitor.ts';
 import { confirmPublished } from '../member/joined.ts';
 import type { Member } from '../member/member.ts';
 import { statusOfError } from '../services/error-map.ts';
@@ -106,7 +108,7 @@ export class Health {
     }
     // The read may succeed, but whoever trusts this check to restart another member would lose the quorum.
     if (this.#member.isLogHung) {
-      done('a write to the log has not returned');
+      done(LOG_HUNG);
       return;
     }
     const { env, limits } = this.#member;

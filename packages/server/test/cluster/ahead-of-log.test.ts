@@ -1,4 +1,5 @@
 /** What must still wait for a member's own log, although it applies entries that only others have synced. */
+import { services } from '@quorate/proto';
 import { EntryType, encodeMessage, MessageType, makeMessage } from '@quorate/raft';
 import { describe, expect, test } from 'vitest';
 import { LogShipper } from '../../src/backup/log-shipper.ts';
@@ -7,6 +8,7 @@ import { Tasks } from '../../src/backup/tasks.ts';
 import { Health } from '../../src/http/health.ts';
 import type { Member } from '../../src/member/member.ts';
 import type { MemberConfig } from '../../src/member/member-config.ts';
+import { ask, refusalOf } from '../support/cluster-clients.ts';
 import { SimCluster, stopApplying } from '../support/sim-cluster.ts';
 
 async function ofThree(config: Partial<MemberConfig> = {}) {
@@ -138,8 +140,12 @@ test('case-21 a member whose log hangs is live but not ready, although it still 
   const reason = 'a write to the log has not returned';
   expect(await reasons()).toEqual([null, reason, `RANGE ERROR:${reason}`]);
   expect(await cluster.get(follower, 'key')).toBe('value');
+  const { Alarm, Status } = services['etcdserverpb.Maintenance'];
+  expect((await ask(cluster, follower, Status, {})).errors).toEqual([reason]);
+  expect(await refusalOf(ask(cluster, follower, Alarm, {}))).toEqual([14, 'etcdserver: request timed out']);
   hostOf(follower).stalled = false;
   await cluster.pass(200);
+  expect((await ask(cluster, follower, Alarm, {})).alarms).toEqual([]);
   expect(await reasons()).toEqual([null, null, null]);
 });
 

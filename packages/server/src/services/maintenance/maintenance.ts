@@ -26,6 +26,7 @@ import {
   StatusResponse,
   services,
 } from '@quorate/proto';
+import { LOG_HUNG } from '../../consensus/hang-monitor.ts';
 import { NoRoomForCopyError } from '../../errors.ts';
 import type { Member } from '../../member/member.ts';
 import type { ResponseHeader } from '../header.ts';
@@ -101,6 +102,8 @@ export function maintenanceHandlers(
     }
     member.confirmRead(call.deadlineMs, (error) => {
       if (error !== null) fail(call, error);
+      // As in etcd, where the list takes a log entry. `etcdctl endpoint health` has nothing else to go by.
+      else if (member.isLogHung) refuse(call, 'REQUEST_TIMED_OUT');
       else reply(request.action === AlarmAction.GET ? alarmsOfType(member.alarms(), request.alarm) : []);
     });
   }
@@ -161,6 +164,7 @@ export function maintenanceHandlers(
 function encodeStatus(member: Member, header: ResponseHeader): Uint8Array {
   const { totalBytes, inUseBytes } = member.store.sizes();
   const errors = member.alarms().map(alarmText);
+  if (member.isLogHung) errors.unshift(LOG_HUNG);
   if (member.leader === 0n) errors.unshift(errorFacts.NO_LEADER.message);
   return StatusResponse.encode({
     header: header.encode(member.store.revision),
