@@ -38,6 +38,7 @@ import { hasLog } from './member/recovery.ts';
 import { startMember } from './member/start-member.ts';
 import { defragmentAtStartup } from './member/startup-defragment.ts';
 import { bcryptHasher } from './node/bcrypt.ts';
+import { CpuLimitMonitor } from './node/cpu-limit.ts';
 import { DescriptorReserve } from './node/descriptor-reserve.ts';
 import { DiscoveryClient } from './node/discovery-client.ts';
 import { FREE_LIST_DISK_LIMITS, hasRoomForCopy, isDiskTight, wouldCopyFillDisk } from './node/disk-space.ts';
@@ -158,9 +159,11 @@ async function serve(
     const compaction = startAutoCompaction(member, config.autoCompaction);
     const { env } = world;
     const descriptors = new DescriptorReserve(env);
+    const cpuLimit = new CpuLimitMonitor(env);
     void member.stopped.then(() => {
       compaction.stop();
       descriptors.stop();
+      cpuLimit.stop();
     });
     const snapshotFiles = new SnapshotFiles(`${config.dataDir}/snapshot`);
     const { jwt, simpleTokenTtlMs, bcryptCost } = config.auth;
