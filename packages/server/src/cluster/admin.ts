@@ -359,15 +359,15 @@ export class ClusterAdmin {
   #view(): QuorumView {
     const { env, network, memberId } = this.#member;
     const nowMs = env.monotonicMs();
-    const usefulSince = (id: bigint) => (this.#stuckLogs.has(id) ? null : network.connectedSince(id));
     return {
       members: this.#members.list(),
       self: memberId,
-      connected: (id) => usefulSince(id) !== null,
+      connected: (id) => network.connectedSince(id) !== null,
       stablyConnected: (id) => {
-        const sinceMs = usefulSince(id);
+        const sinceMs = network.connectedSince(id);
         return sinceMs !== null && nowMs - sinceMs >= HEALTH_INTERVAL_MS;
       },
+      isStuck: (id) => this.#stuckLogs.has(id),
     };
   }
 }

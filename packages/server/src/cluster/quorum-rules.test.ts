@@ -1,6 +1,6 @@
 /**
  * The strict reconfiguration check. Capital letters are started members, lower-case ones unstarted; `!` means
- * unreachable, and `?` connected too recently.
+ * unreachable, `?` connected too recently, and `#` that its log is stuck.
  */
 import { expect, test } from 'vitest';
 import type { MemberInfo } from './members.ts';
@@ -25,6 +25,7 @@ function view(text: string): QuorumView {
     self: 1n,
     connected: (id) => !word(id).includes('!'),
     stablyConnected: (id) => !/[!?]/.test(word(id)),
+    isStuck: (id) => word(id).includes('#'),
   };
 }
 
@@ -36,6 +37,7 @@ test.each([
   ['A B C', null],
   ['A B c', 'MEMBER_NOT_ENOUGH_STARTED'],
   ['A B! C', 'UNHEALTHY_CLUSTER'],
+  ['A B# C', 'UNHEALTHY_CLUSTER'],
   ['A B? C', 'UNHEALTHY_CLUSTER'],
   ['A B C D E!', null],
   ['A B C D! E!', 'UNHEALTHY_CLUSTER'],
@@ -58,6 +60,10 @@ test.each([
   ['A B C!', 3, null],
   ['A B C!', 2, 'UNHEALTHY_CLUSTER'],
   ['A B C!', 1, 'UNHEALTHY_CLUSTER'],
+  ['A B C#', 3, null],
+  ['A B C#', 2, 'UNHEALTHY_CLUSTER'],
+  ['A B! C#', 3, 'UNHEALTHY_CLUSTER'],
+  ['A B! C#', 2, null],
   ['A B C D! E!', 2, 'UNHEALTHY_CLUSTER'],
   ['A B C D! E!', 5, null],
   ['A B (c)', 3, null],

@@ -8,7 +8,7 @@
  *     three members, one down              removing the dead one leaves 2 of 2: allowed
  *                                          removing a live one leaves 1 of 2: refused
  *
- * Unlike etcd's, a leader also counts a member as down if its log is stuck (`stuck-logs.ts`).
+ * Unlike etcd's, a leader does not count on a member whose log is stuck (`stuck-logs.ts`).
  */
 import type { ErrorCode } from '@quorate/proto';
 import type { MembershipChange } from './change.ts';
@@ -24,6 +24,8 @@ export interface QuorumView {
   /** Whether `id` has been connected for at least `HEALTH_INTERVAL_MS`. */
   readonly stablyConnected: (id: bigint) => boolean;
   readonly connected: (id: bigint) => boolean;
+  /** Unlike one that is down, it keeps a leader in office, which logs a change that may commit much later. */
+  readonly isStuck: (id: bigint) => boolean;
 }
 
 export interface Refusal {
@@ -80,12 +82,13 @@ export function refuseRemove(view: QuorumView, id: bigint): Refusal | null {
   if (id !== view.self && !view.connected(id)) return null;
   // Like etcd, subtract the member even if its connection is too recent to have been counted.
   const connected = countConnected(view, voters);
-  if (connected - 1 >= wanted) return null;
+  const needed = view.isStuck(id) ? wanted : wanted + 1;
+  if (connected >= needed) return null;
   return {
     code: 'UNHEALTHY_CLUSTER',
     reason:
       `${connected} of ${voters.length} voters have been in contact for ${HEALTH_INTERVAL_MS / 1000} s; ` +
-      `${wanted + 1} must be, so that a quorum of ${wanted} is left`,
+      `${needed} must be, so that a quorum of ${wanted} is left`,
   };
 }
 
@@ -118,5 +121,6 @@ function refuseEnlarged(voters: readonly MemberInfo[], startedCount: number): Re
 }
 
 function countConnected(view: QuorumView, voters: readonly MemberInfo[]): number {
-  return voters.filter(({ id }) => id === view.self || view.stablyConnected(id)).length;
+  return voters.filter(({ id }) => (id === view.self || view.stablyConnected(id)) && !view.isStuck(id))
+    .length;
 }

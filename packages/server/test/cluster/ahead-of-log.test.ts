@@ -164,6 +164,20 @@ test.each([
   },
 );
 
+test('sem-165 a voter whose log hangs is not removed while the cluster has no other to go on with', async () => {
+  const { cluster, leader, follower, other, hostOf } = await ofThree();
+  hostOf(follower).stalled = true;
+  await cluster.put(leader, 'key', 'value');
+  await cluster.pass(6_000);
+  cluster.crash(cluster.nameOf(other));
+  await cluster.pass(3_000);
+  await expect(cluster.remove(leader, follower.memberId)).rejects.toMatchObject({
+    code: 'UNHEALTHY_CLUSTER',
+  });
+  hostOf(follower).stalled = false;
+  await cluster.put(leader, 'key', 'again');
+});
+
 describe.each(['leader', 'other'] as const)(
   'sem-165 case-43 beside a voter whose log hangs, the %s',
   (via) => {
