@@ -1,6 +1,8 @@
 /**
  * Tells a leader whose logs have stopped growing, as on a disk that hangs. Such a member still answers
  * heartbeats and even clients, but adds nothing to a quorum.
+ *
+ * Nor does one that waits for a snapshot or installs it, and under writes that is where a hung log ends up.
  */
 import type { NodeId, Status } from '@quorate/raft';
 
@@ -11,7 +13,7 @@ interface Wait {
 
 export class StuckLogs {
   readonly #patienceTicks: number;
-  /** The members that answer, and lack a committed entry. */
+  /** The members that lack a committed entry. */
   #waits = new Map<NodeId, Wait>();
 
   constructor(patienceTicks: number) {
@@ -26,9 +28,8 @@ export class StuckLogs {
   tick({ progress, hardState }: Status): void {
     const former = this.#waits;
     this.#waits = new Map();
-    for (const { id, match, state, recentlyActive } of progress) {
-      // A snapshot shows no progress until it is installed.
-      if (match >= hardState.commit || !recentlyActive || state === 'snapshot') continue;
+    for (const { id, match } of progress) {
+      if (match >= hardState.commit) continue;
       const wait = former.get(id);
       this.#waits.set(id, { match, ticks: wait?.match === match ? wait.ticks + 1 : 0 });
     }

@@ -106,6 +106,8 @@ interface PendingReady {
   sequence: number;
   readonly messages: readonly Message[];
   durable: boolean;
+  /** Its snapshot goes into the store first, so the WAL has not been asked yet. */
+  awaitsStore: boolean;
 }
 
 /** Up to this many entries, responses are flushed without polling the sockets first (see `TurnEnd`). */
@@ -188,7 +190,8 @@ export class Driver {
 
   /** Identifies the oldest write to the WAL that is not durable yet; null if there is none. */
   get awaitedSync(): number | null {
-    return this.#pending[0]?.sequence ?? null;
+    const [oldest] = this.#pending;
+    return oldest === undefined || oldest.awaitsStore ? null : oldest.sequence;
   }
 
   /** How often this member, as leader, sent heartbeats more than one interval late. */
@@ -437,7 +440,12 @@ export class Driver {
   #persist(ready: Ready): void {
     const { sequence, messagesAfterPersist, snapshot } = ready;
     const mustSync = ready.mustSync || ready.committedEntries.some(isConfChange);
-    const pending = { sequence, messages: messagesAfterPersist, durable: !mustSync };
+    const pending = {
+      sequence,
+      messages: messagesAfterPersist,
+      durable: !mustSync,
+      awaitsStore: snapshot !== null,
+    };
     const last = this.#pending.at(-1);
     // Heartbeats must not pile up behind a sync that hangs.
     if (!mustSync && last?.durable && messagesAfterPersist.length === 0) last.sequence = sequence;
@@ -467,6 +475,7 @@ export class Driver {
       snapshot === null && messages.length === 0 && proposals.size <= entries.length && reads.size === 0;
     const mayBlock = isAlone && this.#isBlockingHarmless(entries);
     failpoint('raftBeforeSave');
+    pending.awaitsStore = false;
     const hardState = this.#unsavedHardState;
     this.#unsavedHardState = null;
     const batch = { entries, hardState, mustSync: true, snapshotMarker: snapshot?.meta ?? null, mayBlock };

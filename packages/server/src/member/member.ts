@@ -631,8 +631,8 @@ export class Member {
   #onTick(nowMs: number): void {
     this.#tickAdvance?.tick(nowMs);
     this.#stallGuard.tick();
-    // Both log and store wait for an installation, which may take minutes.
-    if (!this.#installer.isInstalling) this.#hangMonitor.tick(this.#applyLoop.blockedIndex);
+    // The store is busy with an installation, which may take minutes.
+    this.#hangMonitor.tick(this.#installer.isInstalling ? null : this.#applyLoop.blockedIndex);
     this.#replicationGuard.tick();
     this.cluster.tick();
     // A new leader renews no lease before it has applied the entries of earlier terms.

@@ -63,6 +63,43 @@ describe('a follower that is too far behind', () => {
     expect(await cluster.get(back, 'k')).toBe('new');
   });
 
+  /** Its log hangs at the write that would end the installation. */
+  async function hungInstalling() {
+    const { cluster, leader, name } = await lagging(1);
+    const back = await cluster.start(name);
+    const host = cluster.host(name);
+    host.failpoint = (at) => {
+      if (at === 'installBeforeLog') host.stalled = true;
+    };
+    await cluster.pass(15_000);
+    expect(back.counts().isInstalling).toBe(true);
+    return { cluster, leader, back, host };
+  }
+
+  test('sem-165 case-43 is not counted on when another voter is to be removed', async () => {
+    const { cluster, leader, back, host } = await hungInstalling();
+    const { memberId } = cluster.others(leader).find((member) => member !== back)!;
+    await expect(cluster.remove(leader, memberId)).rejects.toMatchObject({ code: 'UNHEALTHY_CLUSTER' });
+    host.stalled = false;
+    await cluster.pass(500);
+    await cluster.remove(leader, memberId);
+  });
+
+  test('case-21 notices a log that hangs during the installation', async () => {
+    const { back } = await hungInstalling();
+    expect(back.isLogHung).toBe(true);
+  });
+
+  test('case-21 does not take a long installation for a disk that hangs', async () => {
+    const { cluster, name } = await lagging(1);
+    const held = vi.spyOn(MvccStore.prototype, 'install').mockImplementationOnce(() => {});
+    const back = await cluster.start(name);
+    await cluster.eventually(() => held.mock.calls.length > 0);
+    held.mockRestore();
+    await cluster.pass(15_000);
+    expect(back.counts()).toMatchObject({ isInstalling: true, diskWaitMs: { log: 0, store: 0 } });
+  });
+
   test('case-40 case-48 gets a snapshot, holds the same, and goes on by the log', async () => {
     const { cluster, leader, name } = await lagging(1);
     const back = await cluster.start(name);
