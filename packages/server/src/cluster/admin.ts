@@ -311,9 +311,11 @@ export class ClusterAdmin {
   }
 
   #logRefusal(change: string, { reason }: Refusal): void {
+    const stuck = this.#members.list().filter(({ id, isLearner }) => !isLearner && this.#stuckLogs.has(id));
     this.#member.env.log.log('warn', 'refused a change of members that could cost the quorum', {
       change,
       reason,
+      ...(stuck.length > 0 && { 'stuck-logs': stuck.map(({ id }) => formatId(id)) }),
     });
   }
 

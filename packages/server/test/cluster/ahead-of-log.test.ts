@@ -194,6 +194,8 @@ describe.each(['leader', 'other'] as const)(
       await expect(cluster.remove(asked, other.memberId)).rejects.toMatchObject({
         code: 'UNHEALTHY_CLUSTER',
       });
+      const logged = cluster.env.logged.find(({ message }) => message.startsWith('refused a change'));
+      expect(logged?.fields).toMatchObject({ 'stuck-logs': [follower.memberId.toString(16)] });
       await cluster.put(asked, 'key', 'again');
       hostOf(follower).stalled = false;
       await cluster.pass(500);
