@@ -17,6 +17,13 @@ function fillSegment(wal: Wal): void {
   while (wal.segments().length < 2) appendNow(wal, { entries: [entry(wal.lastIndex() + 1, 1)] });
 }
 
+it('an entry is no longer durable once a snapshot that restarts the log is under way', () => {
+  const { wal } = setUp();
+  expect(wal.isDurable(1, 1)).toBe(true);
+  wal.append({ entries: [], hardState: null, snapshotMarker: snapshotAt(5, 1), mustSync: true }, () => {});
+  expect([wal.term(1), wal.isDurable(1, 1)]).toEqual([1, false]);
+});
+
 it('vote and snapshot marker outlive the segment that they were written to', () => {
   const { disk, wal } = setUp();
   appendNow(wal, { snapshotMarker: snapshotAt(1, 1) });
