@@ -9,6 +9,8 @@ const DEFRAGMENT = services['etcdserverpb.Maintenance'].Defragment.path;
 
 export class Faults {
   readonly #simulation: Simulation;
+  /** Runs once, at the next election. */
+  #onElected: ((leader: Machine) => void) | null = null;
 
   constructor(simulation: Simulation) {
     this.#simulation = simulation;
@@ -54,6 +56,13 @@ export class Faults {
         const to = this.#simulation.list[fault.to]!.id;
         this.#fired(fault);
         this.#cut(from, to, fault.forMs);
+        return;
+      }
+      case 'cut-leaders': {
+        const leader = this.#simulation.list.find(({ member }) => member?.isLeader);
+        if (leader === undefined) return;
+        this.#fired(fault);
+        this.#cutLeader(leader, machine!, fault.successors, fault.forMs);
         return;
       }
       case 'cut-clients':
@@ -122,6 +131,32 @@ export class Faults {
         this.#simulation.administrator.replace(machine!, () => this.#fired(fault));
         return;
     }
+  }
+
+  /** Called before a new leader has sent its first entry. */
+  elected(leader: Machine): void {
+    const onElected = this.#onElected;
+    this.#onElected = null;
+    if (!this.#simulation.healed) onElected?.(leader);
+  }
+
+  #cutLeader(leader: Machine, spared: Machine, successors: number, forMs: number): void {
+    const { list, network, env } = this.#simulation;
+    const others = list.filter((other) => other !== leader && other !== spared);
+    const setLinks = (action: 'cut' | 'mend'): void => {
+      for (const { id } of others) {
+        network[action](leader.id, id);
+        network[action](id, leader.id);
+      }
+    };
+    this.#simulation.note(`${leader.name} reaches only ${spared.name}`);
+    setLinks('cut');
+    const timer = env.setTimer(forMs, () => setLinks('mend'));
+    this.#onElected = (next) => {
+      timer.cancel();
+      setLinks('mend');
+      if (successors > 0) this.#cutLeader(next, spared, successors - 1, forMs);
+    };
   }
 
   #partition(side: readonly number[], oneWay: boolean, forMs: number): void {

@@ -32,7 +32,6 @@ const FAST_CHECKPOINTS = { minRemainingMs: 1_000, intervalMs: 100, minElapsedMs:
 /** Tiny limits, so that segment rotation, memtable flushes and head writes happen constantly. */
 const SMALL_STORE = {
   flushBytes: 4 * 1024,
-  flushAfterMs: 50,
   headEntries: 24,
   headPartEntries: 8,
   headCacheEntries: 40,
@@ -55,6 +54,8 @@ export interface MachineConfig {
   readonly catchUpEntries: number;
   readonly walSegmentBytes: number;
   readonly tailBytes: number;
+  readonly messageBytes: number;
+  readonly flushAfterMs: number;
   readonly electionMs: number;
   readonly progressIntervalMs: number;
   readonly clock: { readonly offsetMs: number; readonly rate: number };
@@ -229,7 +230,8 @@ export class Machine {
         return store;
       },
       createNode: (config) => {
-        const small = { ...config, maxTailBytes: this.config.tailBytes };
+        const { tailBytes, messageBytes } = this.config;
+        const small = { ...config, maxTailBytes: tailBytes, maxMessageBytes: messageBytes };
         return mutations.node?.(small) ?? new RawNode(small);
       },
     });
@@ -342,7 +344,7 @@ export class Machine {
       maxCatchUpBytes: config.catchUpEntries < 20 ? undefined : 1 << 20,
       watchProgressIntervalMs: config.progressIntervalMs,
       walSegmentBytes: config.walSegmentBytes,
-      storeLimits: SMALL_STORE,
+      storeLimits: { ...SMALL_STORE, flushAfterMs: config.flushAfterMs },
     };
   }
 

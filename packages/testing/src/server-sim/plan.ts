@@ -33,6 +33,16 @@ export type Fault =
       readonly forMs: number;
     }
   | { readonly kind: 'cut-link'; readonly from: number; readonly to: number; readonly forMs: number }
+  /**
+   * The leader reaches only this machine until another is elected, for at most `forMs`. So do its next
+   * `successors`, from the moment of their election. Each leaves entries there that the others lack.
+   */
+  | {
+      readonly kind: 'cut-leaders';
+      readonly machine: number;
+      readonly successors: number;
+      readonly forMs: number;
+    }
   | { readonly kind: 'cut-clients'; readonly machine: number; readonly forMs: number }
   | {
       readonly kind: 'slow-disk';
@@ -96,6 +106,10 @@ export interface Plan {
   readonly walSegmentBytes: number;
   /** Size of raft's in-memory log tail. Older entries are read from the WAL, or replaced by a snapshot. */
   readonly tailBytes: number;
+  /** Limit of raft's appends. A small one lets a follower apply only a part of what its leader has. */
+  readonly messageBytes?: number;
+  /** How long the store keeps a write in memory. */
+  readonly flushAfterMs?: number;
   readonly progressIntervalMs: number;
   readonly diskMs: number;
   readonly storeMs: number;
@@ -129,6 +143,7 @@ const KINDS = [
   'pause',
   'partition',
   'cut-link',
+  'cut-leaders',
   'cut-clients',
   'slow-disk',
   'disk-error',
@@ -154,6 +169,7 @@ const WEIGHTS: Readonly<Record<Fault['kind'], number>> = {
   pause: 4,
   partition: 6,
   'cut-link': 3,
+  'cut-leaders': 2,
   'cut-clients': 1,
   'slow-disk': 2,
   'disk-error': 1,
@@ -265,7 +281,13 @@ function drawFaults(random: Random, seed: string, members: number, durationMs: n
   return faults.sort((a, b) => a.atMs - b.atMs);
 }
 
-const NEEDS_OTHERS: ReadonlySet<Fault['kind']> = new Set(['partition', 'cut-link', 'move-leader', 'remove']);
+const NEEDS_OTHERS: ReadonlySet<Fault['kind']> = new Set([
+  'partition',
+  'cut-link',
+  'cut-leaders',
+  'move-leader',
+  'remove',
+]);
 
 function drawFault(random: Random, kind: Fault['kind'], members: number): Fault {
   const machine = random.int(members);
@@ -303,6 +325,8 @@ function drawFault(random: Random, kind: Fault['kind'], members: number): Fault 
       const to = (machine + random.between(1, Math.max(1, members - 1))) % members;
       return { kind, from: machine, to, forMs };
     }
+    case 'cut-leaders':
+      return { kind, machine, successors: random.int(3), forMs };
     case 'cut-clients':
       return { kind, machine, forMs };
     case 'slow-disk':

@@ -60,6 +60,7 @@ export class Simulation {
   readonly supervisor: Supervisor;
   readonly users: Users;
   readonly administrator: Administrator;
+  readonly faults = new Faults(this);
   readonly list: Machine[] = [];
   readonly counts: Record<string, number> = {};
   /** Faults are over. */
@@ -95,8 +96,7 @@ export class Simulation {
     try {
       for (const machine of this.list) machine.start();
       this.users.start();
-      const faults = new Faults(this);
-      for (const { atMs, fault } of plan.faults) this.env.setTimer(atMs, () => faults.strike(fault));
+      for (const { atMs, fault } of plan.faults) this.env.setTimer(atMs, () => this.faults.strike(fault));
       await this.pass(plan.durationMs);
       await heal(this);
     } catch (error) {
@@ -205,6 +205,8 @@ export class Simulation {
       catchUpEntries: plan.catchUpEntries,
       walSegmentBytes: plan.walSegmentBytes,
       tailBytes: plan.tailBytes,
+      messageBytes: plan.messageBytes ?? 1 << 20,
+      flushAfterMs: plan.flushAfterMs ?? 50,
       electionMs: plan.electionMs,
       progressIntervalMs: plan.progressIntervalMs,
       clock: { offsetMs: 1_000_000 * (number + 1), rate },

@@ -46,13 +46,14 @@ export class Supervisor implements MachineHost {
     this.#simulation.invariants.watchStore(machine.name, store, () => incarnation?.env.alive ?? false);
   }
 
-  onMember(_machine: Machine, member: Member): void {
+  onMember(machine: Machine, member: Member): void {
     let leads = false;
     member.onLeaderChange((leader) => {
       const now = leader === member.memberId;
       if (now && !leads) {
         this.#simulation.count('reigns');
         this.#simulation.leases.leads();
+        this.#simulation.faults.elected(machine);
       }
       leads = now;
     });

@@ -4,7 +4,8 @@ import type { Random } from '../sim/random.ts';
 import type { Fault, Plan, TimedFault } from './plan.ts';
 
 const INSTALLING = listFailpoints().filter((name) => /install|image/i.test(name));
-const SAVING = ['raftBeforeSave', 'walBeforeSync', 'walAfterSync', 'raftAfterSave', 'raftBeforeFollowerSend'];
+const SYNCING = ['walBeforeSync', 'walAfterSync'];
+const SAVING = ['raftBeforeSave', ...SYNCING, 'raftAfterSave', 'raftBeforeFollowerSend'];
 
 type Theme = (plan: Plan, random: Random) => Partial<Plan>;
 
@@ -81,6 +82,40 @@ const THEMES: Readonly<Record<string, Theme>> = {
       return [
         { atMs, fault: { kind: 'slow-disk', machine, latencyMs, forMs: 2_000 } },
         { atMs: atMs + random.int(1_500), fault: sequel },
+      ];
+    }),
+  }),
+  /**
+   * Leaders come and go during one sync of a member, and overwrite each other's entries there. That sync ends
+   * badly. It takes five members for an overwritten entry to come back (thesis figure 3.7).
+   */
+  overwritten: (plan, random) => ({
+    members: 5,
+    electionMs: 500,
+    // Otherwise the first election would be over before the sync begins.
+    doCutsRefuse: false,
+    clients: 6,
+    thinkMs: 60,
+    // The member catches up by single entries, and not by a snapshot.
+    catchUpEntries: 500,
+    messageBytes: 1,
+    // The store flushes at once, or only when it closes.
+    flushAfterMs: random.pick([50, 5_000]),
+    faults: rounds({ ...plan, members: 5 }, 3_500, (machine, atMs) => {
+      const successors = random.pick([1, 1, 1, 2]);
+      const latencyMs = random.between(2_000, 2_500);
+      const name = random.pick(SYNCING);
+      const ending = random.pick<Fault>([
+        { kind: 'disk-error', machine, operation: 'sync', downMs: 100 },
+        { kind: 'disk-error', machine, operation: random.pick(['sync', 'write'] as const), downMs: 100 },
+        { kind: 'failpoint', machine, name, nth: 1, power: random.chance(0.5), downMs: 100 },
+      ]);
+      return [
+        { atMs, fault: { kind: 'cut-leaders', machine, successors, forMs: 2_000 } },
+        { atMs: atMs + 300, fault: { kind: 'slow-disk', machine, latencyMs, forMs: 2_000 } },
+        // It misses the last election, and so gets entries that are committed already.
+        { atMs: atMs + 900, fault: { kind: 'pause', machine, forMs: random.between(600, 1_500) } },
+        { atMs: atMs + 1_800, fault: ending },
       ];
     }),
   }),
