@@ -67,10 +67,12 @@ function endFaults(simulation: Simulation): void {
   }
 }
 
-/** Whether all machines are serving and no call is open. */
+/** Whether all machines are serving and no call is open. One that has failed may still be closing. */
 function isQuiescent({ list, users, administrator }: Simulation): boolean {
   return (
-    list.every(({ serving, removed, leaving }) => serving || removed || leaving) &&
+    list.every(
+      ({ serving, member, removed, leaving }) => (serving && member !== null) || removed || leaving,
+    ) &&
     users.clients.every(({ busy }) => !busy) &&
     administrator.idle
   );

@@ -66,3 +66,14 @@ test.each([4_030, 4_100, 4_150, 4_200, 4_250, 4_300])(
     expect(installed).toBeGreaterThan(1);
   },
 );
+
+test('healing waits for a member that has failed, but is still closing its slow store', async () => {
+  const { violation, counts } = await runPlan({
+    ...SNAPSHOTS_END_EACH_OTHER,
+    members: 1,
+    durationMs: 1_000,
+    faults: [{ atMs: 950, fault: { kind: 'disk-error', machine: 0, operation: 'write', downMs: 200 } }],
+  });
+  expect(violation).toBeNull();
+  expect(counts['ended by a disk error']).toBe(1);
+});
