@@ -38,7 +38,7 @@ export class AllLeasesCheck {
   /** With many leases, it is false unless `prepare` has called back at this revision. */
   covers(ranges: KeyRanges): boolean {
     if (!this.#isKnown(ranges) && !this.#needsScan(ranges))
-      this.#remember(ranges, this.#allIn(ranges, this.#member.lessor.list()));
+      this.#remember(ranges, this.#allIn(ranges, [...this.#member.lessor.list()]));
     return this.#isKnown(ranges) && this.#verdicts.get(ranges)!.isCovered;
   }
 

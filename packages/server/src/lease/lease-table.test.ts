@@ -53,11 +53,11 @@ function tableOf(expiriesMs: readonly number[]): LeaseTable {
 }
 
 it('lists ids by expiry, and equal ones in the order of their slots', () => {
-  const anyTime = fc.oneof(fc.constantFrom(0, 1, Infinity), fc.double({ noNaN: true }));
+  const anyTime = fc.oneof(fc.constantFrom(-1, -0, 0, 1, Infinity), fc.double({ noNaN: true }));
   fc.assert(
     fc.property(fc.array(anyTime, { maxLength: 100, size: 'max' }), (times) => {
       const expected = [...times.keys()].sort((one, other) => times[one]! - times[other]! || 0);
-      expect(tableOf(times).idsByExpiry()).toEqual(expected.map(BigInt));
+      expect([...tableOf(times).idsByExpiry()]).toEqual(expected.map(BigInt));
     }),
   );
 });

@@ -5,9 +5,9 @@
  */
 
 import { regrown } from '@quorate/mvcc';
+import { ascendingOrder } from './ascending-order.ts';
 import { assert } from './assert.ts';
 import type { LeaseRecord } from './lease.ts';
-import { rank } from './rank.ts';
 
 const ID = 0;
 const TTL = 8;
@@ -150,19 +150,23 @@ export class LeaseTable {
     for (let slot = 0; slot < this.#end; slot++) if (generationOf(this.#rows, slot) & 1) yield this.at(slot);
   }
 
-  /** The ids of all leases, the first to expire first. */
-  idsByExpiry(): bigint[] {
+  /**
+   * The ids of all leases, the first to expire first. It runs in one turn, so it makes no object for each.
+   */
+  idsByExpiry(): BigInt64Array {
+    const { view } = this.#rows;
     const ids = new BigInt64Array(this.#size);
     const times = new Float64Array(this.#size);
     let count = 0;
-    for (const { id, expiryMs } of this.values()) {
-      ids[count] = id;
-      times[count++] = expiryMs;
+    for (let slot = 0; slot < this.#end; slot++) {
+      if ((generationOf(this.#rows, slot) & 1) === 0) continue;
+      ids[count] = view.getBigInt64(slot * ROW_BYTES + ID);
+      times[count++] = view.getFloat64(slot * ROW_BYTES + EXPIRY);
     }
-    const { places } = rank(times);
+    const order = ascendingOrder(times);
     const ordered = new BigInt64Array(count);
-    for (let at = 0; at < count; at++) ordered[places[at]!] = ids[at]!;
-    return Array.from(ordered);
+    for (let place = 0; place < count; place++) ordered[place] = ids[order[place]!]!;
+    return ordered;
   }
 
   /** Adds a lease whose id is not in the table. */

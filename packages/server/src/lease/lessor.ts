@@ -215,7 +215,7 @@ export class Lessor {
   }
 
   /** Lease ids, ordered by expiry on the primary. */
-  list(): readonly bigint[] {
+  list(): BigInt64Array {
     return this.#leases.idsByExpiry();
   }
 

@@ -106,7 +106,7 @@ describe('any life of leases', () => {
         }
         world.failure = null;
         pass(6_000 + 1_000 + 500 + 700 + 100);
-        expect(world.lessor.list()).toEqual([]);
+        expect(world.lessor.list()).toHaveLength(0);
       }),
       { numRuns: Number(process.env.LEASE_RUNS ?? 400) },
     );

@@ -65,7 +65,7 @@ describe('granting and revoking', () => {
     world.grant(1n, 30);
     world.grant(2n, 10);
     world.grant(3n, 20);
-    expect(world.lessor.list()).toEqual([2n, 3n, 1n]);
+    expect([...world.lessor.list()]).toEqual([2n, 3n, 1n]);
     world.renew(2n);
     world.env.advance(5_000);
     world.renew(3n);
@@ -123,7 +123,7 @@ describe('expiry', () => {
     for (let id = 1n; id <= 1000n; id++) world.grant(id, 10 + Number(id % 7n));
     expect(world.env.timerCount).toBe(1);
     world.env.advance(20_000);
-    expect(world.lessor.list()).toEqual([]);
+    expect(world.lessor.list()).toHaveLength(0);
     world.env.advance(100_000);
     expect(world.env.timerCount).toBe(0);
   });
@@ -180,7 +180,7 @@ describe('case-55 100,000 leases that end in one second', () => {
     world.env.advance(firstEndMs - world.env.monotonicMs() - 1);
     expect(world.proposed).toEqual([]);
     world.env.advance(30_000);
-    expect(world.lessor.list()).toEqual([]);
+    expect(world.lessor.list()).toHaveLength(0);
     expect(world.proposed).toHaveLength(count);
     expect(world.mostInFlight).toBeLessThanOrEqual(64);
     const perTenth = new Map<number, number>();
@@ -225,7 +225,7 @@ describe('leaders', () => {
     world.lessor.demote();
     for (let id = 1n; id <= 20_000n; id++) world.grant(id, 10);
     world.promote(0);
-    const ends = world.lessor.list().map((id) => world.lessor.view(id)!.remainingMs);
+    const ends = Array.from(world.lessor.list(), (id) => world.lessor.view(id)!.remainingMs);
     expect(ends[0]).toBe(10_000);
     for (let index = 3_750; index < ends.length; index++) {
       expect(ends[index]! - ends[index - 3_750]!).toBeGreaterThanOrEqual(1_000);
@@ -592,7 +592,7 @@ describe('a stall of the leader', () => {
         world.lessor.excuseStall(world.env.monotonicMs(), world.env.monotonicMs() + 3_000);
         world.env.advance(1_000);
       }
-      return world.lessor.list();
+      return [...world.lessor.list()];
     }
     world.grant(1n, 2);
     world.grant(2n, 2);

@@ -55,8 +55,7 @@ export async function judge(simulation: Simulation, { committedHistory, pass }: 
       })),
   }));
   sameEverywhere(simulation, 'leases', (member) =>
-    member.lessor
-      .list()
+    [...member.lessor.list()]
       .map(
         (id) => `${id}: ${member.lessor.view(id)?.grantedTtlSec} s, ${member.store.leaseKeyCount(id)} keys`,
       )

@@ -177,8 +177,9 @@ function startRead(member: Pick<Member, 'confirmRead'>, deadlineMs: number): (do
 }
 
 /** A `LeaseLeasesResponse`, without an object for each lease. */
-function encodeLeaseList(header: ResponseHeader, revision: number, ids: readonly bigint[]): Uint8Array {
-  const bytes = ids.reduce((sum, id) => sum + sizeDelimited(sizeBigintField(id)), 0);
+function encodeLeaseList(header: ResponseHeader, revision: number, ids: BigInt64Array): Uint8Array {
+  let bytes = 0;
+  for (const id of ids) bytes += sizeDelimited(sizeBigintField(id));
   const writer = header.begin(revision, bytes);
   for (const id of ids) {
     writer.beginDelimited(0x12, sizeBigintField(id));
