@@ -4,7 +4,7 @@
  */
 
 import type { RecordFrame } from './backend/backend.ts';
-import { BackendError, type BackendReader, corruption } from './backend/backend.ts';
+import { BackendError, type BackendReader, corruption, damageError } from './backend/backend.ts';
 import { EMPTY } from './bytes.ts';
 import { KeyValueParts, readKeyValue } from './format/key-value.ts';
 import { RecordFields, RecordHeader, readRecordHeader } from './format/log-record.ts';
@@ -30,7 +30,7 @@ export function checkFormat(reader: BackendReader): void {
     throw new BackendError('FORMAT', `the store has format ${applied.format}, this version reads ${FORMAT}`);
   }
   if (readManifest(reader).watermark > applied.revision) {
-    throw new BackendError('CORRUPTED', 'heads are newer than the records they point to');
+    throw damageError('heads are newer than the records they point to');
   }
 }
 

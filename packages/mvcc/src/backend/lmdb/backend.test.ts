@@ -63,7 +63,9 @@ test('case-23 a file shorter than its meta page says is refused, not mapped (it 
   filled(directory);
   const file = join(directory, 'store-000001.mdb');
   truncateSync(file, statSync(file).size >> 1);
-  expect(() => lmdbBackend({ directory, mapSizeBytes }).openReader()).toThrow(/its meta page speaks of/);
+  expect(() => lmdbBackend({ directory, mapSizeBytes }).openReader()).toThrow(
+    /the store's file is damaged: .*its meta page speaks of/,
+  );
   destroy();
 });
 
@@ -128,7 +130,7 @@ test('case-23 a file with both meta pages gone is refused with its name', () => 
   const file = join(directory, 'store-000001.mdb');
   writeFileSync(file, new Uint8Array(8192), { flag: 'r+' });
   expect(() => lmdbBackend({ directory, mapSizeBytes }).openReader()).toThrow(
-    /store-000001\.mdb: no valid meta page/,
+    /the store's file is damaged: .*store-000001\.mdb has no valid meta page/,
   );
   destroy();
 });

@@ -1,6 +1,6 @@
 /** Validates the size of an LMDB file before it is mapped: reading past its end would raise SIGBUS. */
 import { closeSync, fstatSync, openSync } from 'node:fs';
-import { BackendError } from '../backend.ts';
+import { damageError } from '../backend.ts';
 import { readCurrentMeta } from './pages.ts';
 import { allPagesPresent } from './reachable-pages.ts';
 
@@ -14,12 +14,12 @@ export function checkLmdbFile(path: string, { mayBeEmpty = true } = {}): void {
     const fileBytes = fstatSync(fd).size;
     if (fileBytes === 0 && mayBeEmpty) return;
     const meta = readCurrentMeta(fd);
-    if (meta === null) throw new BackendError('CORRUPTED', `${path}: no valid meta page`);
+    if (meta === null) throw damageError(`${path} has no valid meta page`);
     const { pageBytes, lastPage, freeListRoot, tablesRoot } = meta;
     const wanted = (lastPage + 1) * pageBytes;
     if (fileBytes >= wanted) return;
     if (!allPagesPresent(fd, pageBytes, [freeListRoot, tablesRoot], Math.floor(fileBytes / pageBytes))) {
-      throw new BackendError('CORRUPTED', `${path}: ${fileBytes} bytes, its meta page speaks of ${wanted}`);
+      throw damageError(`${path} has ${fileBytes} bytes, its meta page speaks of ${wanted}`);
     }
   } finally {
     closeSync(fd);
