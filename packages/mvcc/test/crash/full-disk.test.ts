@@ -110,6 +110,26 @@ describe.skipIf(!mounted)(`full disk${mounted ? '' : ': may not mount here'}`, (
     await store.close();
   });
 
+  test('case-18 what LMDB prints of a failed write does not run into the next line of the log', () => {
+    const folder = join(directory, 'printed');
+    const program = `
+      import { writeFileSync } from 'node:fs';
+      import { lmdbBackend } from '${import.meta.resolve('../../src/backend/lmdb/backend.ts')}';
+      const writer = lmdbBackend({ directory: '${folder}', mapSizeBytes: 1 << 30 }).openWriter();
+      try {
+        for (;;) writeFileSync('${folder}/junk', new Uint8Array(1 << 20), { flag: 'a' });
+      } catch {}
+      try {
+        writer.write((transaction) => transaction.put('${LOG}', Uint8Array.of(1), new Uint8Array(100_000)));
+      } catch (error) {
+        console.error(error.code);
+      }`;
+    const args = ['--conditions=@quorate/source', '--input-type=module', '-e', program];
+    const { stderr } = spawnSync(process.execPath, args, { encoding: 'utf8' });
+    rmSync(folder, { recursive: true });
+    expect(stderr).toMatch(/^Write error: .*\nENOSPC\n$/);
+  });
+
   test('case-18 a first start that finds too little room says so, and does not spoil the next', () => {
     const junk = join(directory, 'junk');
     for (let pages = 0; pages < 12; pages++) {

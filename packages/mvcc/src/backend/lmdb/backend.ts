@@ -22,7 +22,7 @@ import {
 } from '../backend.ts';
 import { checkLmdbFile } from './check-file.ts';
 import { copyFile } from './copy.ts';
-import { backendError, detectFullDisk } from './errors.ts';
+import { backendError, commitError } from './errors.ts';
 import { FileMap } from './file-map.ts';
 import {
   fileName,
@@ -159,7 +159,7 @@ class LmdbBackend implements Backend {
     return copyFile(...from, to, onCaughtUp, (error) => {
       if (error === null) done(null, copy);
       else {
-        const failure = detectFullDisk(backendError(error), this.#options.directory);
+        const failure = commitError(error, this.#options.directory);
         removeFiles(path);
         done(failure, null);
       }

@@ -1,3 +1,4 @@
+import { writeSync } from 'node:fs';
 import { constants } from 'node:os';
 import { BackendError, damageError } from '../backend.ts';
 import { freeDiskBytes } from './folder.ts';
@@ -10,6 +11,20 @@ export function detectFullDisk(error: BackendError, directory: string): BackendE
 }
 
 const NEARLY_FULL_BYTES = 1 << 20;
+
+/** The error of a failed write transaction. */
+export function commitError(error: unknown, directory: string): BackendError {
+  const failure = backendError(error);
+  // LMDB has then printed a note without a line end, which would spoil the log line that gives the cause.
+  if (failure.message.includes('Attempting to write page')) {
+    try {
+      writeSync(2, '\n');
+    } catch {
+      // Standard error may be on the same full disk.
+    }
+  }
+  return detectFullDisk(failure, directory);
+}
 
 /** When LMDB opens a file, ENOMEM means that the map did not fit, however much memory is free. */
 export function openError(error: unknown, path: string, mapSizeBytes: number): BackendError {

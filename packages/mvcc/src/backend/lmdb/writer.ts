@@ -1,7 +1,7 @@
 import { BackendError, type BackendTransaction, type BackendWriter } from '../backend.ts';
 import { appendTo, getFrom, scanOf } from './access.ts';
 import { Committer } from './commit.ts';
-import { backendError, detectFullDisk } from './errors.ts';
+import { commitError } from './errors.ts';
 import { scanLog } from './log-scan.ts';
 import type { LmdbFile } from './open.ts';
 import type { PageLoader } from './page-loader.ts';
@@ -36,7 +36,7 @@ export function lmdbWriter(
       try {
         committer.commit(() => work(transaction));
       } catch (error) {
-        throw detectFullDisk(backendError(error), directory);
+        throw commitError(error, directory);
       }
     },
     close() {
