@@ -62,7 +62,8 @@ export const snapshotCommands: CommandGroup = {
       summary: 'Restores a member snapshot to a data directory',
       description:
         'The file may come from this server or from an etcd server (3.4 or later). The new member belongs to a new cluster; restore every\n' +
-        'member of it from the same file, with the same --initial-cluster and --initial-cluster-token.',
+        'member of it from the same file, with the same --initial-cluster and --initial-cluster-token. With --skip-hash-check, the data folder\n' +
+        'of a stopped member can stand for the file. Writes that are only in its log are then lost.',
       flags: {
         ...newMember,
         'skip-hash-check': {

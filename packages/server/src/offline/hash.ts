@@ -33,7 +33,7 @@ export async function hashFile(path: string, revision: number): Promise<FileHash
   });
 }
 
-function hashKv(store: Store, revision: number): Promise<FileHash> {
+export function hashKv(store: Store, revision: number): Promise<FileHash> {
   return new Promise((resolve, reject) => {
     store.hashKv(revision, (error, result) => (error === null ? resolve(result!) : reject(error)));
   });

@@ -1,21 +1,29 @@
 /**
- * Creates a data folder from a snapshot file saved from Quorate or etcd (3.4 or later).
+ * Creates a data folder from a snapshot file saved from Quorate or etcd (3.4 or later), or from the store of
+ * another data folder.
  *
  * The cluster gets a new id; keys, revisions, leases, alarms and users come from the snapshot. Clients that
  * have seen later revisions would silently miss changes. `bumpRevision` with `markCompacted` prevents that by
  * making every old watch fail as compacted.
  */
 import { statSync } from 'node:fs';
-import { MAX_REVISION, type SnapshotInfo } from '@quorate/mvcc';
+import { hasStore, MAX_REVISION, type SnapshotInfo } from '@quorate/mvcc';
+import { AuthStore } from '../auth/auth-store.ts';
 import { BOOTSTRAP_TERM } from '../cluster/bootstrap.ts';
+import { StateHash } from '../integrity/state-hash.ts';
+import { STORE_FOLDER } from '../member/data-folder.ts';
 import { type ClusterPlan, planCluster } from './cluster-plan.ts';
-import { OfflineError } from './errors.ts';
+import { copyState } from './copy-state.ts';
+import { badSource, OfflineError } from './errors.ts';
 import { checkTrailer, digestOf, withEtcdDatabase } from './etcd-format/etcd-database.ts';
+import { statOrNull, withMemberStore } from './files.ts';
+import { hashKv } from './hash.ts';
 import { makeFolder, type NewFolder } from './new-folder.ts';
 
 export interface RestoreOptions extends NewFolder, ClusterPlan {
+  /** A snapshot file, etcd's database, or one of our data folders. */
   readonly snapshotPath: string;
-  /** Skips the SHA-256 check, for a database that was copied out of a data folder and has no trailer. */
+  /** Skips the SHA-256 check. Only a snapshot file has that checksum. */
   readonly skipHashCheck: boolean;
   /** Added to the snapshot's revision. */
   readonly bumpRevision: number;
@@ -36,6 +44,8 @@ export interface Restored {
 export async function restoreSnapshot(options: RestoreOptions): Promise<Restored> {
   const { snapshotPath, skipHashCheck } = options;
   checkBump(options);
+  if (statOrNull(snapshotPath)?.isDirectory() && hasStore(`${snapshotPath}/${STORE_FOLDER}`))
+    return restoreStore(options);
   const digest = digestOf(snapshotPath);
   const cluster = await planCluster(options, [digest.toString('hex'), options.bumpRevision]);
   if (!skipHashCheck) checkTrailer(snapshotPath, digest);
@@ -55,6 +65,35 @@ export async function restoreSnapshot(options: RestoreOptions): Promise<Restored
     const { clusterId, memberId } = cluster;
     const { revision, compactRevision } = info;
     return { clusterId, memberId, revision, compactRevision, authEnabled: database.authEnabled };
+  });
+}
+
+/** The last resort of a lone member whose log is damaged or lost, as `member/snap/db` is for etcd. */
+async function restoreStore(options: RestoreOptions): Promise<Restored> {
+  const { snapshotPath: source } = options;
+  if (!options.skipHashCheck) {
+    throw badSource(
+      `${source} is a data folder: --skip-hash-check restores its store, without what is only in its log`,
+    );
+  }
+  return withMemberStore(source, async (store) => {
+    if (store.appliedIndex === 0) throw badSource(`the store in ${source} is empty`);
+    const stateHash = new StateHash();
+    stateHash.reload(store);
+    // The state hash covers leases and users too, but does not show bytes that have changed on the disk.
+    const origin = [store.appliedIndex, `${stateHash.now.hash}`, (await hashKv(store, 0)).hash];
+    const cluster = await planCluster(options, [...origin, options.bumpRevision]);
+    const { revision, compactRevision } = await makeFolder(options, cluster, {
+      sizeBytes: store.sizes().totalBytes,
+      async fill(builder): Promise<SnapshotInfo> {
+        await copyState(store, builder);
+        // Indexes continue from the old log, because leases are identified by the index of their grant.
+        const appliedIndex = Math.max(store.appliedIndex, cluster.members.length);
+        return { appliedIndex, appliedTerm: store.appliedTerm, ...bumped(store, options) };
+      },
+    });
+    const { clusterId, memberId } = cluster;
+    return { clusterId, memberId, revision, compactRevision, authEnabled: new AuthStore(store).isEnabled };
   });
 }
 

@@ -408,6 +408,56 @@ describe('restore', () => {
   });
 });
 
+describe('from a data folder', () => {
+  /** A folder with the store of the snapshot, one more entry, and no log. */
+  async function withoutLog(value: string): Promise<string> {
+    const given = options();
+    await restoreSnapshot(given);
+    await withRestored(given, async (found) => {
+      const transaction = found.begin(found.appliedIndex + 1, 7);
+      transaction.put(text('last'), text(value), 9n);
+      transaction.putMeta('auth', text('authEnabled'), Uint8Array.of(1));
+      transaction.commit();
+      await done((callback) => found.flush(callback));
+    });
+    rmSync(join(given.dataDirectory, 'wal'), { recursive: true });
+    return given.dataDirectory;
+  }
+
+  test('a store whose log is lost becomes a member that starts', async () => {
+    const snapshotPath = await withoutLog('one');
+    const given = options({ snapshotPath, skipHashCheck: true });
+    const restored = await restoreSnapshot(given);
+    expect(restored).toMatchObject({ revision: store.revision + 1, compactRevision: 150, authEnabled: true });
+    expect(await hashFile(given.dataDirectory, 0)).toEqual(await hashFile(snapshotPath, 0));
+    const keys = [...store.leaseKeys(9n), Uint8Array.from(text('last'))].map(String);
+    await withRestored(given, (found) => expect(found.leaseKeys(9n).map(String)).toEqual(keys));
+    const { member, stop } = await runMember({ dataDirectory: given.dataDirectory });
+    expect(member.members().map(({ id }) => id)).toEqual([restored.memberId]);
+    await stop();
+  });
+
+  test('members from one store form a cluster, and those from different ones do not', async () => {
+    const idOf = async (snapshotPath: string) =>
+      (await restoreSnapshot(options({ snapshotPath, skipHashCheck: true }))).clusterId;
+    const [one, other] = [await withoutLog('one'), await withoutLog('other')];
+    expect(await idOf(one)).toBe(await idOf(one));
+    expect(await idOf(one)).not.toBe(await idOf(other));
+  });
+
+  test('it is refused without --skip-hash-check, while a member runs on it, or if its store is empty', async () => {
+    const { dataDirectory } = options();
+    const given = options({ snapshotPath: dataDirectory, skipHashCheck: true });
+    const running = await runMember({ dataDirectory });
+    await expect(restoreSnapshot(given)).rejects.toMatchObject({ code: 'in-use' });
+    await running.stop();
+    await expect(restoreSnapshot({ ...given, skipHashCheck: false })).rejects.toThrow('--skip-hash-check');
+    writeFileSync(join(dataDirectory, 'store/store-000001.mdb'), '');
+    await expect(restoreSnapshot(given)).rejects.toThrow('is empty');
+    expect(existsSync(given.dataDirectory)).toBe(false);
+  });
+});
+
 describe('files that are refused', () => {
   const refused = async (bytes: Uint8Array, change: Partial<RestoreOptions> = {}): Promise<string> => {
     const path = join(folder, `bad-${made++}.db`);

@@ -3,14 +3,14 @@
  * copied, without the tables that describe the old cluster.
  */
 import { rmSync } from 'node:fs';
-import { promisify } from 'node:util';
-import { mapSizeFor, type SnapshotInfo, type Store, type StoreBuilder } from '@quorate/mvcc';
+import { mapSizeFor, type SnapshotInfo, type StoreBuilder } from '@quorate/mvcc';
 import { type Chain, chainFrom, type Stream, totalBytes } from '../../backup/catalog.ts';
 import { BackupFileError, type Point } from '../../backup/format.ts';
 import type { BackupStorage } from '../../backup/storage.ts';
 import type { InitialCluster } from '../../cluster/bootstrap.ts';
 import { Alarms } from '../../member/alarms.ts';
 import { mixedId, planCluster } from '../cluster-plan.ts';
+import { copyState } from '../copy-state.ts';
 import { OfflineError } from '../errors.ts';
 import { OFFLINE_ENV } from '../files.ts';
 import { makeFolder } from '../new-folder.ts';
@@ -41,10 +41,6 @@ export interface RestoredBackup {
   /** The last recorded time at or before the restored state, in milliseconds since 1970. */
   readonly timeMs: number;
 }
-
-/** Alarms name the old members. If the new ones lack space, they raise their own. */
-const OLD_CLUSTER_TABLES = new Set(['members', 'members_removed', 'cluster', 'alarms', 'state-hash']);
-const COPY_BYTES = 1024 * 1024;
 
 /** @throws OfflineError, or an error that names a damaged file. Nothing is left in the folder then. */
 export async function restoreBackup(options: BackupRestoreOptions): Promise<RestoredBackup> {
@@ -140,23 +136,4 @@ async function restoreChain(
   const { revision } = await makeFolder(options, cluster, { sizeBytes, fill, clusterId });
   const { memberId } = cluster;
   return { clusterId: clusterId(), memberId, revision, stream: chain.stream.name, timeMs: replayed.timeMs };
-}
-
-async function copyState(store: Store, builder: StoreBuilder): Promise<void> {
-  const snapshot = (await promisify(store.openSnapshot.bind(store))())!;
-  try {
-    for (const table of snapshot.metaTables) {
-      if (OLD_CLUSTER_TABLES.has(table)) continue;
-      for (const { key, value } of snapshot.metaRows(table)) {
-        builder.putMeta(table, key, value);
-      }
-    }
-    for (;;) {
-      const records = snapshot.readRecords(COPY_BYTES);
-      if (records.length === 0) return;
-      builder.addRecords(records);
-    }
-  } finally {
-    snapshot.close();
-  }
 }

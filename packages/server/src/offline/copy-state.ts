@@ -1,0 +1,26 @@
+/** Copies a store into that of a new cluster, without the tables that describe the old one. */
+import { promisify } from 'node:util';
+import type { Store, StoreBuilder } from '@quorate/mvcc';
+
+/** Alarms name the old members. If the new ones lack space, they raise their own. */
+const OLD_CLUSTER_TABLES = new Set(['members', 'members_removed', 'cluster', 'alarms', 'state-hash']);
+const COPY_BYTES = 1024 * 1024;
+
+export async function copyState(store: Store, builder: StoreBuilder): Promise<void> {
+  const snapshot = (await promisify(store.openSnapshot.bind(store))())!;
+  try {
+    for (const table of snapshot.metaTables) {
+      if (OLD_CLUSTER_TABLES.has(table)) continue;
+      for (const { key, value } of snapshot.metaRows(table)) {
+        builder.putMeta(table, key, value);
+      }
+    }
+    for (;;) {
+      const records = snapshot.readRecords(COPY_BYTES);
+      if (records.length === 0) return;
+      builder.addRecords(records);
+    }
+  } finally {
+    snapshot.close();
+  }
+}
