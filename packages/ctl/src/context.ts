@@ -26,6 +26,7 @@ export class Context {
   private endpointList: string[] | undefined;
   /** Shared by all clients of the command, so that it prompts only once. */
   private credentials: Promise<Credentials | undefined> | undefined;
+  private hasWarnedOfExpiry = false;
 
   constructor(io: Io, globals: FlagValues) {
     this.io = io;
@@ -98,11 +99,16 @@ export class Context {
     for (const name of ['cert', 'key', 'cacert'])
       if (globals.has(name) && globals.string(name) === '')
         throw badArgs(`empty string is passed to --${name} option`);
-    const { cert, key, ca } = readTlsFiles({
+    const { cert, key, ca, isExpired } = readTlsFiles({
       cert: globals.string('cert'),
       key: globals.string('key'),
       cacert: globals.string('cacert'),
     });
+    // A server that refuses it only closes the connection, which says nothing of the cause.
+    if (isExpired && !this.hasWarnedOfExpiry) {
+      this.hasWarnedOfExpiry = true;
+      this.io.stderr(`Warning: the certificate in ${globals.string('cert')} has expired\n`);
+    }
     const insecureSkipVerify = globals.bool('insecure-skip-tls-verify');
     // DNS answers can be forged, so secure discovery checks certificates against the domain that was asked
     // for.

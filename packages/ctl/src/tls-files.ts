@@ -15,6 +15,8 @@ export interface TlsFiles {
   readonly cert?: Uint8Array;
   readonly key?: Uint8Array;
   readonly ca?: Uint8Array;
+  /** Whether `cert` has expired. */
+  readonly isExpired?: boolean;
 }
 
 /** @throws CommandError if a file is unreadable or malformed, or the key does not match the certificate */
@@ -28,7 +30,7 @@ export function readTlsFiles({ cert, key, cacert }: TlsPaths): TlsFiles {
   const certificate = certificateIn(pair.cert, cert);
   if (!certificate.checkPrivateKey(privateKeyIn(pair.key, key)))
     throw badArgs('tls: private key does not match public key');
-  return { ...pair, ...(ca && { ca }) };
+  return { ...pair, ...(ca && { ca }), isExpired: certificate.validToDate.getTime() < Date.now() };
 }
 
 function read(path: string): Buffer {

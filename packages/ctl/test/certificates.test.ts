@@ -70,3 +70,17 @@ test.each([
   const v2 = await ours({ args: ['v2', `--endpoints=${url}`, '--no-sync', ...v2Flags, 'get', '/k'] });
   expect(asked.includes('/v2/keys/k'), v2.stderr).toBe(isReached);
 });
+
+test('an expired certificate of our own is named once, since the server only closes the connection', async () => {
+  const run = async ({ certFile, keyFile }: TestCertificate) => {
+    const flags = [`--cacert=${root.certFile}`, `--cert=${certFile}`, `--key=${keyFile}`];
+    const endpoints = `--endpoints=${await serve([])},${await serve([])}`;
+    return (await ours({ args: ['endpoint', 'status', endpoints, '--command-timeout=300ms', ...flags] }))
+      .stderr;
+  };
+  const old = root.issue('old', { days: [-2, -1] });
+  expect((await run(old)).match(/^Warning: .*/gm)).toEqual([
+    `Warning: the certificate in ${old.certFile} has expired`,
+  ]);
+  expect(await run(user)).not.toContain('Warning');
+});
