@@ -79,7 +79,7 @@ const GROUPS = {
       'The database is written in the background, every second or 2 MiB.'),
     'max-txn-ops': used('uint', '128', 'Operations in one list of a transaction.'),
     'max-request-bytes': used('uint', '1572864', 'Largest request; messages may be 512 KiB larger.'),
-    'max-concurrent-streams': used('uint32', '4294967295', 'Calls that one connection may have open.'),
+    'max-concurrent-streams': used('uint32', '4294967295', 'Calls that one connection may have open. 0 and the default: 100,000.'),
     'grpc-keepalive-min-time': used('duration', '5s', 'Shortest time between pings of a client.'),
     'grpc-keepalive-interval': used('duration', '2h', 'Silence after which a client is pinged. 0: never.'),
     'grpc-keepalive-timeout': used('duration', '20s', 'Time to answer such a ping.'),
