@@ -89,7 +89,8 @@ describe('the tree', () => {
   });
 
   it('bounds its history by size, and ends a stream that falls behind it without skipping', async () => {
-    const unread = await open(server, 'GET keys/large?wait=true&stream=true');
+    // A new connection: the kernel may have given a used one a buffer as large as the whole history.
+    const unread = await open(server, 'GET keys/large?wait=true&stream=true', { agent: false });
     const first = Number(unread.headers['x-etcd-index']) + 1;
     for (let n = 0; n < 22; n++)
       await ask(server, `PUT keys/large noValueOnSuccess=true&value=${'x'.repeat(1_500_000)}`);

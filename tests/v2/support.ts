@@ -47,6 +47,8 @@ export interface Extras {
   readonly auth?: string | undefined;
   readonly headers?: Record<string, string>;
   readonly signal?: AbortSignal;
+  /** Opens a connection for this request alone. */
+  readonly agent?: false;
 }
 
 type Target = { readonly endpoint: string };
