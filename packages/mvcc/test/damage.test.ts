@@ -9,7 +9,8 @@ import { lmdbBackend } from '../src/backend/lmdb/backend.ts';
 import { memoryBackend } from '../src/backend/memory.ts';
 import { copyBytes, EMPTY } from '../src/bytes.ts';
 import { KeyValueParts, readKeyValue } from '../src/format/key-value.ts';
-import { POINTER_BYTES, readMain, revisionKey } from '../src/format/revision.ts';
+import { POINTER_BYTES, readMain, readPointerMain, revisionKey } from '../src/format/revision.ts';
+import { readManifest, TREE_NAMES, type TreeName } from '../src/format/state.ts';
 import { Part } from '../src/lsm/rows.ts';
 import { checkedScan } from '../src/read/checked-scan.ts';
 import type { MvccStore } from '../src/store.ts';
@@ -158,6 +159,53 @@ test('damage is still fatal after a defragmentation', async () => {
   const { store } = await openDamaged(blank(10));
   await settled((done) => store.defragment(done));
   await expectFatal(store, get);
+});
+
+/** A store with ten keys in its index, which has read none of them from there. */
+async function indexed() {
+  const backend = memoryBackend();
+  const reader = backend.openReader();
+  vi.spyOn(backend, 'openReader').mockReturnValueOnce(reader);
+  const store = open({ backend }, { limits: { headCacheBytes: 0 } });
+  onTestFinished(() => store.close().catch(() => {}));
+  const onFatal = vi.fn();
+  store.onFatal(onFatal);
+  for (let key = 0; key < 10; key++) put(store, { [key]: 'value' });
+  await settled((done) => store.flushHeads(done));
+  const getRow = reader.get.bind(reader);
+  /** From then on, the newest run of that tree has no rows. */
+  const loseRun = (tree: TreeName, after = -1): void => {
+    reader.get = (table, key) => {
+      const run = table === 'runs' ? readManifest(reader).trees[tree][0] : undefined;
+      const isLost = run !== undefined && run.id > after && run.id === readPointerMain(key, 0);
+      return isLost ? undefined : getRow(table, key);
+    };
+  };
+  return { store, reader, onFatal, loseRun };
+}
+
+test.each(TREE_NAMES)(
+  'a new run of %s keys that cannot be read stops the store, and throws at nobody',
+  async (tree) => {
+    const { store, reader, onFatal, loseRun } = await indexed();
+    put(store, { a: 'value', b: 'value' }, 1n);
+    remove(store, '0');
+    loseRun(tree, readManifest(reader).nextRun - 1);
+    await expect(settled((done) => store.flushHeads(done))).rejects.toThrow(DAMAGED);
+    expect(onFatal).toHaveBeenCalledOnce();
+    // The changes are still in memory, and must not count twice.
+    expect(store.rangeSync({ ...ALL, countOnly: true }).count).toBe(11);
+  },
+);
+
+test('so does damage that the beginning of a flush meets', async () => {
+  const { store, onFatal, loseRun } = await indexed();
+  put(store, { 0: 'again' });
+  loseRun('live');
+  const done = vi.fn();
+  store.flushHeads(done);
+  expect(onFatal).toHaveBeenCalledOnce();
+  expect(done.mock.calls).toEqual(onFatal.mock.calls);
 });
 
 test('a read of the past does not search for a tombstone that a compaction has removed', async () => {

@@ -9,7 +9,7 @@
  * to a snapshot that contains it; otherwise reads would briefly miss an acknowledged write.
  */
 
-import type { BackendReader } from '../backend/backend.ts';
+import { BackendError, type BackendReader } from '../backend/backend.ts';
 import { RemovalSchedule } from '../compaction/removal-schedule.ts';
 import { type AppliedState, FORMAT, readApplied } from '../format/state.ts';
 import type { StoreLimits, StoreOptions } from '../options.ts';
@@ -172,6 +172,16 @@ export class Flusher {
     this.#isAdvanceOwed = this.#options.isInTransaction();
     if (this.#isAdvanceOwed || this.#failed !== null || this.#closing || this.#replaced) return;
     this.#hasAdvanced = true;
+    try {
+      this.#startDue();
+    } catch (error) {
+      // Deciding what is due reads the index. The caller may be a timer, or the writer's reply.
+      if (!(error instanceof BackendError)) throw error;
+      this.fail(error);
+    }
+  }
+
+  #startDue(): void {
     const compactRevision = this.#keptRevision;
     const removalNeedsHeads = compactRevision > Math.max(this.#removal.finished, this.#heads.watermark);
     this.#heads.advance(this.#flushAll || removalNeedsHeads, compactRevision);
@@ -475,11 +485,14 @@ export class Flusher {
     const startedMs = this.#options.monotonicMs();
     this.#options.port.submit(job, (error, result) => {
       if (this.#failed !== null || this.#replaced) return;
-      if (error !== null) this.fail(error);
-      else {
+      try {
+        if (error !== null) throw error;
         this.#options.onCommit?.(this.#options.monotonicMs() - startedMs);
         done(result!);
         for (const again of this.#waitHeads.splice(0)) again();
+      } catch (failure) {
+        // Nothing catches what a thread's reply throws, so it would end a program that embeds the store.
+        this.fail(failure as Error);
       }
     });
   }

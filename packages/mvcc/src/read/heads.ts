@@ -66,9 +66,10 @@ export class Heads {
   /** Switches to the runs of a committed manifest. */
   adopt({ trees }: Manifest): void {
     this.reader.refresh();
-    this.#live.adopt(this.reader, trees.live);
     this.#deleted.adopt(this.reader, trees.deleted);
     this.#leased.adopt(this.reader, trees.leased);
+    // Last: after a failure the frozen heads stay, and would be counted in their new run too.
+    this.#live.adopt(this.reader, trees.live);
     this.#leaseGaps.clear();
     this.#live.cache(this.#cacheBytes);
   }
