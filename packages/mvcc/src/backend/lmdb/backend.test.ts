@@ -1,7 +1,9 @@
 import {
+  appendFileSync,
   copyFileSync,
   mkdtempSync,
   readdirSync,
+  readFileSync,
   rmSync,
   statSync,
   truncateSync,
@@ -14,6 +16,7 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { backendContract } from '../backend.contract.ts';
 import { lmdbBackend } from './backend.ts';
 import { openFile } from './open.ts';
+import { PAGE_BYTES } from './pages.ts';
 
 const mapSizeBytes = 2 ** 30;
 
@@ -306,4 +309,27 @@ test.each([0, 8192])('an older generation stays if the newest is %i bytes of zer
   writeFileSync(join(directory, 'store-000002.mdb'), Buffer.alloc(bytes));
   expect(() => lmdbBackend({ directory, mapSizeBytes })).toThrow('store-000002.mdb');
   expect(readdirSync(directory)).toContain('store-000001.mdb');
+});
+
+/** A store, and its file as the last commit left it. */
+function committedFile() {
+  const { directory, destroy } = withDirectory();
+  onTestFinished(destroy);
+  filled(directory);
+  const path = join(directory, 'store-000001.mdb');
+  return { directory, path, committed: readFileSync(path) };
+}
+
+test('case-16 a start cuts off the pages that a failed commit has added to the file', () => {
+  const { directory, path, committed } = committedFile();
+  appendFileSync(path, Buffer.alloc(3 * PAGE_BYTES + 100, 1));
+  lmdbBackend({ directory, mapSizeBytes });
+  expect(readFileSync(path).equals(committed)).toBe(true);
+});
+
+test.each([0, 1])('nothing is cut off if meta page %i is damaged', (page) => {
+  const { directory, path, committed } = committedFile();
+  writeFileSync(path, committed.fill(0, page * PAGE_BYTES, (page + 1) * PAGE_BYTES));
+  lmdbBackend({ directory, mapSizeBytes });
+  expect(readFileSync(path).equals(committed)).toBe(true);
 });

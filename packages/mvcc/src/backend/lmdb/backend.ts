@@ -38,6 +38,7 @@ import { type FileOptions, type LmdbFile, openFile } from './open.ts';
 import { PageLoader } from './page-loader.ts';
 import { LmdbReader } from './reader.ts';
 import { createStaging } from './staging.ts';
+import { cutUncommittedPages } from './uncommitted-pages.ts';
 import { lmdbWriter } from './writer.ts';
 
 export interface LmdbOptions extends FileOptions {
@@ -57,14 +58,15 @@ export function lmdbBackend(options: LmdbOptions): Backend {
   makeDirectory(options.directory);
   const names = storeFiles(options.directory);
   const newest = newestOf(names);
+  const path = join(options.directory, `${fileName(newest)}.mdb`);
   // The last run may have ended between renaming that file and syncing the folder.
   if (names.some((name) => !name.startsWith(fileName(newest)))) syncPath(options.directory);
   // An operator may have put an older file beside a damaged one.
-  if (names.filter((name) => name.endsWith('.mdb')).length > 1)
-    checkLmdbFile(join(options.directory, `${fileName(newest)}.mdb`), { mayBeEmpty: false });
+  if (names.filter((name) => name.endsWith('.mdb')).length > 1) checkLmdbFile(path, { mayBeEmpty: false });
   for (const name of names) {
     if (!name.startsWith(`${fileName(newest)}.mdb`)) rmSync(join(options.directory, name));
   }
+  if (existsSync(path)) cutUncommittedPages(path);
   return new LmdbBackend(options, newest);
 }
 

@@ -52,10 +52,15 @@ export interface Meta {
 
 /** Of the two meta pages, the one with the higher transaction number. Null if neither is valid. */
 export function readCurrentMeta(fd: number): Meta | null {
+  const [first, second] = readMetas(fd);
+  return first === null || (second !== null && second.transaction > first.transaction) ? second : first;
+}
+
+/** Both meta pages, with null for one that is not valid. */
+export function readMetas(fd: number): [Meta | null, Meta | null] {
   const first = readMeta(fd, 0);
   // If the first page is unreadable, assume the 4 KiB pages that we always write.
-  const second = readMeta(fd, first?.pageBytes ?? PAGE_BYTES);
-  return first === null || (second !== null && second.transaction > first.transaction) ? second : first;
+  return [first, readMeta(fd, first?.pageBytes ?? PAGE_BYTES)];
 }
 
 function readMeta(fd: number, offset: number): Meta | null {
