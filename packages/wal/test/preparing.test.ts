@@ -1,4 +1,5 @@
 /** The next segment is preallocated in small steps between writes, and is ready when needed. */
+import { setImmediate } from 'node:timers/promises';
 import { Random, SimDisk } from '@quorate/testing';
 import { expect, it, vi } from 'vitest';
 import { DiskError } from '../src/disk.ts';
@@ -12,8 +13,7 @@ import { DIRECTORY, entry, METADATA } from './images.ts';
 const SEGMENT_BYTES = 4 * 1024 * 1024;
 const STEP_BYTES = 256 * 1024;
 
-function setUp() {
-  const disk = new SimDisk(new Random('preparing', 'disk'));
+function setUp(disk = new SimDisk(new Random('preparing', 'disk'))) {
   void openWalInline({
     directory: DIRECTORY,
     metadata: METADATA,
@@ -92,4 +92,24 @@ it('case-69 without a file descriptor for the spare, the log goes on and makes i
   expect(runBlocking(disk, writer.prepareStep(true))).toBe(false);
   for (let round = 0; round < 5; round++) write(SEGMENT_BYTES / 4);
   expect(writer.state.segments).toEqual([1, 2]);
+});
+
+it.each([1, SEGMENT_BYTES / STEP_BYTES])(
+  'case-16 a spare is not kept if the sync of step %i fails',
+  (steps) => {
+    const { disk, writer, spareBytes } = setUp();
+    for (let step = 1; step < steps; step++) runBlocking(disk, writer.prepareStep(true));
+    disk.inject({ operation: 'sync', code: 'EIO' });
+    expect(() => runBlocking(disk, writer.prepareStep(true))).toThrow(/sync .*spare: EIO/);
+    expect(spareBytes()).toBe(0);
+  },
+);
+
+it('case-16 a partly filled spare is begun again after a restart, since its last sync may have failed', async () => {
+  const { disk, writer } = setUp();
+  runBlocking(disk, writer.prepareStep(true));
+  writer.close();
+  // The first log gives up its lock in a later turn.
+  await setImmediate();
+  expect(setUp(disk).spareBytes()).toBe(0);
 });

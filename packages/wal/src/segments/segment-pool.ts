@@ -4,6 +4,10 @@
  * Overwriting allocated blocks lets `fdatasync` skip the file system's journal, which halved sync time in ADR
  * 0002. A spare is either a released segment, whose stale blocks are recognised by their stamps
  * (`../format/blocks.ts`), or a new file that is zero-filled in small steps between writes.
+ *
+ * Blocks whose zeros may not have reached the disk are given up. If the first write of a block fails, ext4 on
+ * Linux 6.18 goes on counting the block as unwritten for as long as its page is cached. A frame that is
+ * written there syncs without an error, and reads as zeros after a reboot.
  */
 import { type Disk, DiskError, type DiskFile } from '../disk.ts';
 import type { DiskTask } from '../disk-task.ts';
@@ -40,7 +44,7 @@ export class SegmentPool {
     for (const name of this.#disk.list(this.#directory)) if (isSpareName(name)) this.#adoptFound(name);
   }
 
-  /** Reuses a spare from an earlier run. A partly filled one is resumed. */
+  /** Reuses a spare from an earlier run. A partly filled one is begun again. */
   #adoptFound(name: string): void {
     const path = joinPath(this.#directory, name);
     const file = this.#disk.open(path, 'write');
@@ -49,7 +53,8 @@ export class SegmentPool {
       this.#ready.push(path);
       file.close();
     } else if (bytes < this.segmentBytes && this.#filling === null) {
-      this.#filling = { file, bytes, fullBytes: this.segmentBytes };
+      this.#filling = { file, bytes: 0, fullBytes: this.segmentBytes };
+      if (bytes > 0) file.truncate(0);
     } else {
       file.close();
       this.#disk.remove(path);
@@ -123,7 +128,13 @@ export class SegmentPool {
     const bytes = Math.min(wanted, fullBytes);
     yield { kind: 'preallocate', file, length: bytes };
     // Synced step by step, so that the sync of a log write never waits for megabytes of zeros.
-    if (!this.#noSync) yield { kind: 'sync', file };
+    try {
+      if (!this.#noSync) yield { kind: 'sync', file };
+    } catch (error) {
+      // The next run would take a file of full length for a finished one.
+      yield* this.#abandonFilling();
+      throw error;
+    }
     this.#filling.bytes = bytes;
     if (bytes < fullBytes) return;
     this.#ready.push(file.path);
