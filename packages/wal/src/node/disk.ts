@@ -16,6 +16,7 @@ import {
   readSync,
   renameSync,
   rmSync,
+  statSync,
   writeSync,
 } from 'node:fs';
 import { dirname } from 'node:path';
@@ -121,7 +122,7 @@ export const nodeDisk: Disk = {
       // two steps, which leaves an empty folder, so sync that one's parent first.
       if (readdirSync(existing).length === 0) syncParent(existing);
       for (const folder of missing.reverse()) {
-        mkdirSync(folder, { recursive: true, mode: 0o700 });
+        makeFolder(folder);
         syncFolder(dirname(folder));
       }
     });
@@ -151,6 +152,16 @@ export const nodeDisk: Disk = {
     return lockFile(path);
   },
 };
+
+/** Not with `recursive`, which reports a read-only file system as ENOENT. */
+function makeFolder(path: string): void {
+  try {
+    mkdirSync(path, { mode: 0o700 });
+  } catch (error) {
+    // Another process may have made it meanwhile. For a link to nothing, `statSync` throws ENOENT.
+    if ((error as NodeJS.ErrnoException).code !== 'EEXIST' || !statSync(path).isDirectory()) throw error;
+  }
+}
 
 /** Ignores EACCES: if we cannot open the parent, we did not create the folder. */
 function syncParent(path: string): void {
