@@ -6,6 +6,7 @@ import type { CorruptionCheckOptions } from '../integrity/corruption-check.ts';
 import type { LeaseCheckpoints } from '../lease/lessor.ts';
 import type { AutoSpacePolicy } from '../member/auto-space.ts';
 import { dataDirectoryOf } from '../member/data-folder.ts';
+import { readMemoryLimitBytes } from '../node/control-groups.ts';
 import { advertisedUrls } from './advertise.ts';
 import { adviceOn } from './advice.ts';
 import { type AuthConfig, authConfig } from './auth.ts';
@@ -160,7 +161,7 @@ export function resolveConfig(settings: Settings): ServerConfig {
     stopServingOnDefragment: gates.has('StopGRPCServiceOnDefrag'),
     memory: memoryBudget(
       settings.string('memory-limit'),
-      process.constrainedMemory(),
+      readMemoryLimitBytes(),
       settings.number('max-request-bytes'),
     ),
     autoSpace: { defragment: settings.bool('auto-defrag'), disarm: settings.bool('auto-disarm') },

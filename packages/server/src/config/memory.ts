@@ -29,7 +29,7 @@ const SIZE = /^(\d+(?:\.\d+)?)(?:([KMGT])(I)?)?B?$/;
 
 /**
  * @param text the flag's value: a size, `0` for no limit, or empty for the container's
- * @param containerBytes as from `process.constrainedMemory`, which reports no limit as 0 or a huge number
+ * @param containerBytes the limit of the control groups; 0 or a huge number if there is none
  * @param maxRequestBytes requests of this size must pass under any limit
  * @throws ConfigError
  */

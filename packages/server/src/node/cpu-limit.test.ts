@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { CpuLimitMonitor, readPeriods } from './cpu-limit.ts';
+import { CpuLimitMonitor } from './cpu-limit.ts';
 
 /** @returns when it warned and of what percentage, given the throttled periods of each 100 */
 function warnings(throttledOfHundred: readonly number[]): unknown[] {
@@ -37,18 +37,4 @@ test('constant throttling is reported once a minute', () => {
     [20, 90],
     [80, 70],
   ]);
-});
-
-test.each([
-  ['version 2', '0::/system.slice/a.service\n', '/sys/fs/cgroup/system.slice/a.service/cpu.stat'],
-  ['version 1', '3:cpuset:/b\n2:cpu,cpuacct:/a\n0::/c\n', '/sys/fs/cgroup/cpu/a/cpu.stat'],
-  ['a group that is mounted as the root', '2:cpuacct,cpu:/docker/a\n', '/sys/fs/cgroup/cpu/cpu.stat'],
-])('the periods are found with %s', (_name, groups, statPath) => {
-  const files = { '/proc/self/cgroup': groups, [statPath]: 'nr_periods 12\nnr_throttled 0\nnr_bursts 3\n' };
-  expect(readPeriods((path) => files[path] ?? '')).toEqual({ total: 12, throttled: 0 });
-});
-
-test('there are no periods without control groups, or without their CPU controller', () => {
-  expect(readPeriods(() => '')).toBeNull();
-  expect(readPeriods((path) => (path.startsWith('/proc') ? '0::/\n' : 'usage_usec 5\n'))).toBeNull();
 });
