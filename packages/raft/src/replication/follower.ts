@@ -91,8 +91,9 @@ function restore(raft: Raft, snapshot: NonNullable<Message['snapshot']>): boolea
   const { log } = raft;
   const { index, term } = snapshot.meta;
   if (!raft.rules.mayRestore(index, log.committed)) return false;
-  if (log.incomingSnapshot === null && log.termOrUnknown(index) === term) {
-    // The log already has the snapshot's last entry, so just commit up to it.
+  if (log.termOrUnknown(index) === term) {
+    // The log already has the snapshot's last entry, so just commit up to it. The entries after it must stay
+    // even if they are not durable yet, since their acknowledgement waits only for that.
     log.maybeCommit(index);
     return false;
   }
