@@ -14,7 +14,7 @@ import { type Rules as CoreRules, SOUND_RULES } from './rules.ts';
 import { EntryType, NONE } from './types.ts';
 
 export { checkConf, EMPTY_CONF } from './confchange/conf.ts';
-export { SOUND_RULES } from './rules.ts';
+export { type LogEnd, SOUND_RULES } from './rules.ts';
 export { STORAGE_CONTRACT, type StorageContractCase, type StorageUnderTest } from './storage-contract.ts';
 
 /** The core's rules, plus a mistake that is made around the core instead of inside it. */
