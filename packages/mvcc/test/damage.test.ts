@@ -208,6 +208,22 @@ test('so does damage that the beginning of a flush meets', async () => {
   expect(done.mock.calls).toEqual(onFatal.mock.calls);
 });
 
+test('damage that one waiter for a flush meets leaves no other waiting, so the store still closes', async () => {
+  const { store, onFatal, loseRun } = await indexed();
+  put(store, { a: 'value' });
+  const other = vi.fn();
+  store.flush(() => {
+    loseRun('live');
+    store.rangeSync(ALL);
+  });
+  store.flush(other);
+  const onClosed = vi.fn();
+  store.close().catch(onClosed);
+  await vi.waitFor(() => expect(onFatal).toHaveBeenCalledOnce());
+  expect(other.mock.calls).toEqual(onFatal.mock.calls);
+  await vi.waitFor(() => expect(onClosed.mock.calls).toEqual(onFatal.mock.calls));
+});
+
 test('a read of the past does not search for a tombstone that a compaction has removed', async () => {
   const backend = memoryBackend();
   const reader = backend.openReader();

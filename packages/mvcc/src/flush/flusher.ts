@@ -265,7 +265,12 @@ export class Flusher {
     view.meta.dropSealed();
     this.#durable = state;
     this.#sealedState = null;
-    for (const { done } of takeWhere(this.#waitingFlush, ({ index }) => index <= state.index)) done(null);
+    // One at a time: if a callback throws, `fail` must still find the others, such as that of `close`.
+    for (;;) {
+      const at = this.#waitingFlush.findIndex(({ index }) => index <= state.index);
+      if (at < 0) break;
+      this.#waitingFlush.splice(at, 1)[0]!.done(null);
+    }
     this.advance();
   }
 
