@@ -7,10 +7,12 @@
  * making every old watch fail as compacted.
  */
 import { statSync } from 'node:fs';
+import { basename, dirname } from 'node:path';
 import { hasStore, MAX_REVISION, type SnapshotInfo } from '@quorate/mvcc';
 import { AuthStore } from '../auth/auth-store.ts';
 import { BOOTSTRAP_TERM } from '../cluster/bootstrap.ts';
 import { StateHash } from '../integrity/state-hash.ts';
+import { ALARMS_TABLE, Alarms, encodeAlarmKey } from '../member/alarms.ts';
 import { STORE_FOLDER } from '../member/data-folder.ts';
 import { type ClusterPlan, planCluster } from './cluster-plan.ts';
 import { copyState } from './copy-state.ts';
@@ -46,6 +48,7 @@ export async function restoreSnapshot(options: RestoreOptions): Promise<Restored
   checkBump(options);
   if (statOrNull(snapshotPath)?.isDirectory() && hasStore(`${snapshotPath}/${STORE_FOLDER}`))
     return restoreStore(options);
+  refusePartOfFolder(snapshotPath);
   const digest = digestOf(snapshotPath);
   const cluster = await planCluster(options, [digest.toString('hex'), options.bumpRevision]);
   if (!skipHashCheck) checkTrailer(snapshotPath, digest);
@@ -68,6 +71,15 @@ export async function restoreSnapshot(options: RestoreOptions): Promise<Restored
   });
 }
 
+/**
+ * With etcd, one names the database inside the folder. Ours is no bbolt file, and would be called damaged.
+ */
+function refusePartOfFolder(path: string): void {
+  const store = path.endsWith('.mdb') ? dirname(path) : path;
+  if (basename(store) === STORE_FOLDER && statOrNull(store)?.isDirectory() && hasStore(store))
+    throw badSource(`${path} is part of a data folder: give ${dirname(store)} instead`);
+}
+
 /** The last resort of a lone member whose log is damaged or lost, as `member/snap/db` is for etcd. */
 async function restoreStore(options: RestoreOptions): Promise<Restored> {
   const { snapshotPath: source } = options;
@@ -87,6 +99,9 @@ async function restoreStore(options: RestoreOptions): Promise<Restored> {
       sizeBytes: store.sizes().totalBytes,
       async fill(builder): Promise<SnapshotInfo> {
         await copyState(store, builder);
+        // As from a snapshot file. Without CORRUPT, disputed data would pass for sound.
+        for (const alarm of new Alarms(store).list())
+          builder.putMeta(ALARMS_TABLE, encodeAlarmKey(alarm), new Uint8Array(0));
         // Indexes continue from the old log, because leases are identified by the index of their grant.
         const appliedIndex = Math.max(store.appliedIndex, cluster.members.length);
         return { appliedIndex, appliedTerm: store.appliedTerm, ...bumped(store, options) };

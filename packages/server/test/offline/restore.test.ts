@@ -25,9 +25,11 @@ import { Random } from '@quorate/testing';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { initialCluster } from '../../src/cluster/bootstrap.ts';
 import { leaseRow } from '../../src/lease/lease.ts';
+import { AlarmKind, Alarms, encodeAlarmKey } from '../../src/member/alarms.ts';
 import { nodeEnv } from '../../src/node/env.ts';
 import { encodeRevisionKey, encodeUint64 } from '../../src/offline/etcd-format/schema.ts';
 import { encodeFile, measureFile } from '../../src/offline/etcd-format/snapshot-encoder.ts';
+import { withStore } from '../../src/offline/files.ts';
 import {
   defragmentFolder,
   hashFile,
@@ -435,6 +437,28 @@ describe('from a data folder', () => {
     const { member, stop } = await runMember({ dataDirectory: given.dataDirectory });
     expect(member.members().map(({ id }) => id)).toEqual([restored.memberId]);
     await stop();
+  });
+
+  test('its alarms come along, as from a snapshot file, so that disputed data do not pass for sound', async () => {
+    const snapshotPath = await withoutLog('one');
+    await withStore(join(snapshotPath, 'store'), async (found) => {
+      const transaction = found.begin(found.appliedIndex + 1, 7);
+      transaction.putMeta('alarms', encodeAlarmKey({ memberId: 5n, alarm: AlarmKind.corrupt }), text(''));
+      transaction.commit();
+    });
+    const given = options({ snapshotPath, skipHashCheck: true });
+    await restoreSnapshot(given);
+    await withRestored(given, (found) => expect(new Alarms(found).corrupt).toBe(true));
+  });
+
+  test('its store is not called damaged if named directly, and the error says what to give', async () => {
+    const source = await withoutLog('one');
+    const directory = join(source, 'store');
+    const file = readdirSync(directory).find((name) => name.endsWith('.mdb'))!;
+    for (const snapshotPath of [join(directory, file), directory]) {
+      const given = options({ snapshotPath, skipHashCheck: true });
+      await expect(restoreSnapshot(given)).rejects.toThrow(`give ${source} instead`);
+    }
   });
 
   test('members from one store form a cluster, and those from different ones do not', async () => {
