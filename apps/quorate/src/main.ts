@@ -18,6 +18,7 @@ import {
   listFailpoints,
   loadConfig,
   nodeWorld,
+  remedyFor,
   type Server,
   type ServerConfig,
   startServer,
@@ -94,7 +95,7 @@ async function serve(config: ServerConfig): Promise<void> {
   try {
     server = await startServer(config, { ...nodeWorld(log), isBundled: !import.meta.url.endsWith('.ts') });
   } catch (error) {
-    log.log('fatal', 'cannot start', { error });
+    log.log('fatal', 'cannot start', { error, ...remedyFor(error) });
     // A recovery that is refused must not look like a success to its script.
     exitAtOnce(config.forceNewCluster ? EXIT_FAILURE : exitStatusOf(error));
   }

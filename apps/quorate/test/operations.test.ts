@@ -53,6 +53,15 @@ test('config check answers with its exit status', async () => {
   }
 });
 
+test('a start on a corrupt log names the remedies', async () => {
+  await (await serve({ 'data-dir': 'data' })).end();
+  const path = join(folder, 'data/wal/0000000000000001.wal');
+  writeFileSync(path, readFileSync(path).fill(1, 20, 28));
+  const member = start(quorate, ['--config-file=f.json'], { cwd: folder });
+  expect(await member.ended).toBe(1);
+  expect(member.output()).toMatch(/log is corrupt.*"hint":".*member replace.*--skip-hash-check/);
+});
+
 test('signals change the level and reopen the file; a broken file changes nothing', async () => {
   const member = await serve({ 'log-outputs': ['m.log', 'systemd/journal'] });
   expect(member.output()).toMatch(/^<4>\{"level":"warn"/m);

@@ -11,6 +11,7 @@ export { isLogFile, type LoggerOptions } from './config/log.ts';
 export { withAbsolutePaths } from './config/paths.ts';
 export { type FlagValue, parseValue, Settings } from './config/settings.ts';
 // The member and its environment.
+export { remedyFor } from './diagnostics/remedy.ts';
 export type { Env, Logger, LogLevel, Timer } from './env.ts';
 export { DomainError } from './errors.ts';
 export { DataFolderError, type DataFolderProblem } from './member/data-folder.ts';

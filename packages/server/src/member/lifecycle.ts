@@ -9,6 +9,7 @@
  *     ended      nothing more is written or answered; network, WAL, store and data folder are closed
  */
 import type { Proposals } from '../consensus/proposals.ts';
+import { remedyFor } from '../diagnostics/remedy.ts';
 import { DomainError, type Done } from '../errors.ts';
 import type { Member } from './member.ts';
 import type { MemberResources } from './resources.ts';
@@ -135,7 +136,7 @@ export class MemberLifecycle {
   /** Ends at once. This is safe at any point, because every acknowledged write is in a quorum's WALs. */
   abort(error: Error): void {
     if (this.#phase === 'ended') return;
-    this.#member.log('fatal', 'the member cannot go on', { error, stack: error.stack });
+    this.#member.log('fatal', 'the member cannot go on', { error, ...remedyFor(error), stack: error.stack });
     void this.#end(error);
   }
 

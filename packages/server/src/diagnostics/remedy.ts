@@ -1,0 +1,29 @@
+/** What an operator should do about an error that ends a member or its start. The FAQ has the long form. */
+
+const FULL_DISK =
+  'enlarge the disk or delete other files, but none in the data folder or --wal-dir; ' +
+  'then start the member, compact and defragment';
+const REPLACE =
+  "keep the folder, check the disk, and replace this member with 'quoratectl member replace'; " +
+  'if it is the only one, restore a backup';
+
+const REMEDIES = new Map<unknown, string>([
+  ['ENOSPC', FULL_DISK],
+  ['EDQUOT', FULL_DISK],
+  ['WAL_CORRUPT', `${REPLACE}, or its store with 'quoratectl snapshot restore DATA-DIR --skip-hash-check'`],
+  ['CORRUPTED', REPLACE],
+]);
+
+/** Also ends the descent into circular causes. */
+const MAX_CAUSES = 6;
+
+/** The `hint` field of the error's log line, if it or one of its causes has a known remedy. */
+export function remedyFor(error: unknown): { hint?: string } {
+  let cause = error;
+  for (let depth = 0; depth < MAX_CAUSES && cause instanceof Error; depth++) {
+    const hint = REMEDIES.get((cause as { code?: unknown }).code);
+    if (hint !== undefined) return { hint };
+    cause = cause.cause;
+  }
+  return {};
+}

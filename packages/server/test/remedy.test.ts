@@ -1,0 +1,26 @@
+/** The last line of a member says what to do, where that is known. */
+import { DiskError, WalFailedError } from '@quorate/wal';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { runMember } from './support/running-member.ts';
+
+const failedWrite = (code: string) =>
+  new WalFailedError('the log failed', new DiskError({ code, operation: 'write', path: 'wal' }));
+
+test.each([
+  ['a full disk', failedWrite('ENOSPC'), expect.stringContaining('enlarge the disk')],
+  [
+    'a damaged store',
+    Object.assign(new Error('damaged'), { code: 'CORRUPTED' }),
+    expect.stringContaining('member replace'),
+  ],
+  ['another failure', failedWrite('EIO'), undefined],
+])('the hint for %s', async (_name, error, hint) => {
+  const log = vi.fn();
+  const { member, stop } = await runMember({}, (world) => ({
+    ...world,
+    env: { ...world.env, log: { log } },
+  }));
+  onTestFinished(stop);
+  member.abort(error);
+  expect(log.mock.calls.filter(([level]) => level === 'fatal').map((call) => call[2].hint)).toEqual([hint]);
+});
