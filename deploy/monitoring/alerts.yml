@@ -48,6 +48,16 @@ groups:
           summary: "{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its quota."
           description: Shorten --auto-compaction-retention or raise --quota-backend-bytes.
 
+      - alert: QuorateDiskNearlyFull
+        # Once for a member, since log and store usually share a disk. Lower it for disks of a few GiB.
+        expr: min without (part) (quorate_disk_free_bytes{job=~".*(etcd|quorate).*"}) < 1024 ^ 3
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "A disk of {{ $labels.instance }} has {{ $value | humanize1024 }}B left."
+          description: A full disk ends the member. Enlarge it, or delete files outside the data folder and --wal-dir.
+
       - alert: QuorateSlowDisk
         expr: histogram_quantile(0.99, sum by (job, instance, le) (rate(etcd_disk_wal_fsync_duration_seconds_bucket{job=~".*(etcd|quorate).*"}[5m]))) > 0.25
         for: 10m

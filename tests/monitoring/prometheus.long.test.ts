@@ -139,6 +139,10 @@ const SCENARIOS: Record<string, [series: string, healthy: string, unhealthy: str
     ['etcd_mvcc_db_total_size_in_bytes{}', '7+0', '9+0'],
     ['etcd_server_quota_backend_bytes{}', '10+0', '10+0'],
   ],
+  DiskNearlyFull: [
+    ['quorate_disk_free_bytes{part="log",}', '2000000000+0', '2000000000+0'],
+    ['quorate_disk_free_bytes{part="store",}', '2000000000+0', '2000000000-30000000'],
+  ],
   SlowDisk: [
     ['etcd_disk_wal_fsync_duration_seconds_bucket{le="0.008",}', '0+100', '0+90'],
     ['etcd_disk_wal_fsync_duration_seconds_bucket{le="1.024",}', '0+100', '0+100'],

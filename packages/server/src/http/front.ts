@@ -18,11 +18,13 @@ import {
 } from '@quorate/grpc-server';
 import type { RequestMonitor } from '../diagnostics/request-monitor.ts';
 import { yieldToEventLoop } from '../env.ts';
+import { STORE_FOLDER, walDirectoryOf } from '../member/data-folder.ts';
 import type { Member } from '../member/member.ts';
 import type { V2Api } from '../v2/api.ts';
 import type { AccessRules } from './access.ts';
 import type { HttpApp } from './app.ts';
 import { CallMetrics } from './metrics/calls.ts';
+import { diskSpaceMetrics } from './metrics/disk-space.ts';
 import { keyMetrics } from './metrics/keys.ts';
 import { memberMetrics } from './metrics/member.ts';
 import { processMetrics } from './metrics/process.ts';
@@ -73,6 +75,7 @@ export function createHttpFront(
   config: HttpFrontConfig,
 ): HttpFront {
   const { env } = member;
+  const { dataDirectory, walDirectory } = member.config;
   const observer = new CallMetrics(requests.handlers, config.extensiveMetrics, requests);
   const healthChecks = new HealthCheckMetrics();
   const startedMs = env.wallMs() - process.uptime() * 1000;
@@ -83,6 +86,8 @@ export function createHttpFront(
     observer,
     healthChecks,
     processMetrics(startedMs),
+    diskSpaceMetrics(env, 'log', walDirectoryOf(dataDirectory, walDirectory)),
+    diskSpaceMetrics(env, 'store', `${dataDirectory}/${STORE_FOLDER}`),
   ];
   let isClosed = false;
   const apps = new Map<'client' | 'metrics', Promise<HttpApp>>();

@@ -238,6 +238,17 @@ describe('metrics', () => {
     }
   });
 
+  test('a scrape tells the free space of both disks', async () => {
+    const port = await start();
+    await vi.waitFor(async () => {
+      const { body } = await ask(port, '/metrics');
+      expect(body.match(/(?<=^quorate_disk_free_bytes\{part=")\w+(?="\} [1-9])/gm)?.sort()).toEqual([
+        'log',
+        'store',
+      ]);
+    });
+  });
+
   test('a scraper that asks for gzip gets it', async () => {
     const url = `http://127.0.0.1:${await start()}/metrics`;
     const response = await fetch(url, { headers: { 'Accept-Encoding': 'gzip' } });
