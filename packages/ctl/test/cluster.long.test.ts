@@ -111,6 +111,10 @@ describe.each(kinds)('a cluster of three: %s', (kind) => {
       stdout: expect.stringContaining('It stays a learner'),
       stderr: '',
     });
+    // The same again must not give it a vote.
+    expect((await ctl('member', 'replace', old!, free, '--name=spare')).stdout).toContain(
+      'It stays a learner',
+    );
     const [successor] = await learners();
     expect(successor).not.toBe(old);
     expect((await ctl('member', 'remove', successor!)).code).toBe(0);
@@ -194,4 +198,50 @@ describe.each(kinds)('a cluster of three: %s', (kind) => {
       interval: 100,
     });
   }, 90_000);
+
+  test('member replace: run again after each of its steps, it goes on from there', async () => {
+    const leader = await cluster.waitForLeader();
+    const dead = cluster.running().find((member) => member !== leader)!;
+    const [oldId] = (await list()).find((row) => row[2] === dead.name)!;
+    dead.expectEnd();
+    await dead.end('SIGKILL');
+    const others = cluster.running();
+    const fresh = await cluster.prepare('m5');
+    const replace = (word: string, ...flags: string[]) =>
+      ctl('member', 'replace', word, `--peer-urls=${fresh.peerUrl}`, '--wait=1s', ...flags);
+    const again = () => replace(dead.name, '--name=m5');
+    const patiently = { timeout: 30_000, interval: 200 };
+    expect((await replace('mistyped')).stderr).toContain('no member has the name or ID "mistyped"');
+
+    await vi.waitFor(async () => expect((await ctl('member', 'remove', oldId!)).code).toBe(0), patiently);
+    expect((await replace(oldId!)).stderr).toContain('give one with --name');
+    const waiting = {
+      stdout: expect.stringContaining('ETCD_NAME="m5"'),
+      stderr: expect.stringContaining('has not caught up yet'),
+    };
+    expect(await again()).toMatchObject(waiting);
+    const [id] = (await list()).find((row) => row[5] === 'true')!;
+    expect(await again()).toMatchObject(waiting);
+
+    fresh.start({ initial: cluster.initialCluster([...others, fresh]), state: 'existing' });
+    const voters = ['--endpoints', others.map((member) => member.endpoint).join(',')];
+    await vi.waitFor(async () => {
+      const { stdout } = await ours({ args: [...voters, 'member', 'list'] });
+      expect(stdout).toContain(`${id}, started, m5,`);
+      expect(await cluster.status(fresh)).not.toBeNull();
+    }, patiently);
+    // As if the old member had been called m5 too.
+    const flags = [`--peer-urls=${fresh.peerUrl}`, '--force'];
+    expect(await ours({ args: [...voters, 'member', 'replace', 'm5', ...flags] })).toMatchObject({
+      code: 0,
+      stdout: expect.stringContaining(`Promoted member ${id}`),
+    });
+    await vi.waitFor(async () => {
+      expect(await again()).toMatchObject({
+        code: 0,
+        stdout: expect.stringMatching(/^Member .* is done\n$/),
+      });
+    }, patiently);
+    expect((await list()).map((row) => row[5])).toEqual(['false', 'false', 'false']);
+  }, 120_000);
 });

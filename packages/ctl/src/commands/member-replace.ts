@@ -12,6 +12,8 @@
  * dead, both survivors are needed before and after the removal, so nothing is lost. Adding a fourth voter
  * first would raise the quorum to three, and a mistake in its URLs would make the cluster unavailable. If
  * step 4 fails, the cluster runs on without the learner; finish with `member promote` or `member remove`.
+ *
+ * Run again after an interruption, it skips the steps that are done (`member-replace-progress.ts`).
  */
 import { ClientError } from '@quorate/client';
 import type * as wire from '@quorate/proto';
@@ -23,11 +25,16 @@ import { hex } from '../go-values.ts';
 import { interruption } from '../interrupt.ts';
 import { readMetrics } from '../metrics.ts';
 import { listMembers, peerUrls, startEnvironment } from './member-change.ts';
+import { addCommand, lacksVoter, progressOf } from './member-replace-progress.ts';
 
 const { MemberAdd, MemberRemove, MemberPromote } = services['etcdserverpb.Cluster'];
 const { Status } = services['etcdserverpb.Maintenance'];
 
+type Client = Awaited<ReturnType<Context['client']>>;
+
 const PEER_URL = /^(https?:\/\/[^/]+:\d+|unixs?:\/\/.+)$/;
+/** Ids are random 64-bit numbers, so a shorter word is a name. */
+const MEMBER_ID = /^[0-9a-f]{12,16}$/;
 const PROBE_MS = 5_000;
 const PROMOTE_PAUSE_MS = 1_000;
 const SETTLE_MS = 20_000;
@@ -40,46 +47,62 @@ export const replace: Run = async (context, { args, flags }) => {
   const peerURLs = peerUrls(flags.string('peer-urls'));
   const say = (text: string): void => context.io.stdout(`${text}\n`);
   const members = await listMembers(context);
-  const target = find(members, word);
-  const name = flags.string('name') || target.name;
+  const given = { word, name: flags.string('name') || (MEMBER_ID.test(word) ? '' : word), peerURLs };
+  const answers = async (member: wire.Member) => (await statusOf(context, member)) !== null;
+  const { target, successor } = await progressOf(members, given, answers);
+  if (successor?.isLearner === false) {
+    say(`Member ${hex(successor.ID)} has that peer URL, votes and answers: the replacement is done`);
+    return;
+  }
+  const name = flags.string('name') || (target?.name ?? (successor?.name || given.name));
   if (name === '') throw badArgs('the member has no name yet: give one with --name');
-  refuseIfNotAddable(
-    name,
-    peerURLs,
-    members.filter((member) => member !== target),
+  const staying = members.filter((member) => member !== target);
+  if (successor === undefined) refuseIfNotAddable(name, peerURLs, staying);
+  const client = await context.client(
+    target === undefined
+      ? members.flatMap((member) => (member.isLearner ? [] : member.clientURLs))
+      : await refuseIfUnsafe(context, members, target, flags.bool('force')),
   );
-  const others = await refuseIfUnsafe(context, members, target, flags.bool('force'));
-  const client = await context.client(others);
 
-  await client.call(MemberRemove, { ID: target.ID }, 'write');
-  say(`Removed member ${hex(target.ID)} (${target.name})`);
-  const added = await addWhenHealthy(client, peerURLs).catch((error: unknown) => {
-    throw new CommandError(
-      ExitCode.ERROR,
-      `the old member is removed, but the new one could not be added (${callErrorText(error)}): ` +
-        `try 'quoratectl member add ${name} --learner --peer-urls=${peerURLs.join(',')}'`,
-      { cause: error },
-    );
-  });
+  if (target === undefined) say(`Member ${word} is gone already: going on with its replacement`);
+  else {
+    await client.call(MemberRemove, { ID: target.ID }, 'write');
+    say(`Removed member ${hex(target.ID)} (${target.name})`);
+  }
+  const added = successor === undefined ? await add(client, name, peerURLs) : { member: successor, members };
   const id = added.member?.ID ?? 0n;
-  say(
-    `Added member ${hex(id)} as learner. Start it now, with an empty data folder (and --wal-dir, if any) and:`,
-  );
-  say('');
-  say(startEnvironment(name, id, peerURLs, added.members));
-  if (target.isLearner) {
-    say(`It stays a learner, like the old one. 'quoratectl member promote ${hex(id)}' makes it a voter.`);
+  // A member gets its name when it has started.
+  if (successor?.name) say(`Member ${hex(id)} has been added as learner, and started`);
+  else {
+    const start = successor === undefined ? 'Start it now' : 'Unless it runs, start it';
+    say(
+      `Added member ${hex(id)} as learner. ${start}, with an empty data folder (and --wal-dir, if any) and:`,
+    );
+    say('');
+    say(startEnvironment(name, id, peerURLs, added.members));
+  }
+  if (target?.isLearner ?? !lacksVoter(members)) {
+    const why = target === undefined ? 'since no voter seems to be missing' : 'like the old one';
+    say(`It stays a learner, ${why}. 'quoratectl member promote ${hex(id)}' makes it a voter.`);
     return;
   }
   await promoteWhenReady(context, client, id, flags.durationMs('wait'));
   say(`Promoted member ${hex(id)}: the replacement is done`);
 };
 
+function add(client: Client, name: string, peerURLs: readonly string[]): Promise<wire.MemberAddResponse> {
+  return addWhenHealthy(client, peerURLs).catch((error: unknown) => {
+    throw new CommandError(
+      ExitCode.ERROR,
+      `the old member is removed, but the new one could not be added (${callErrorText(error)}): ` +
+        `try ${addCommand({ name, peerURLs })}`,
+      { cause: error },
+    );
+  });
+}
+
 /** Retries, because a cluster refuses new members until its members have been connected for five seconds. */
-async function addWhenHealthy(
-  client: Awaited<ReturnType<Context['client']>>,
-  peerURLs: readonly string[],
-): Promise<wire.MemberAddResponse> {
+async function addWhenHealthy(client: Client, peerURLs: readonly string[]): Promise<wire.MemberAddResponse> {
   const untilMs = performance.now() + SETTLE_MS;
   for (;;) {
     try {
@@ -90,20 +113,6 @@ async function addWhenHealthy(
     }
     await new Promise((resolve) => setTimeout(resolve, SETTLE_PAUSE_MS));
   }
-}
-
-function find(members: readonly wire.Member[], word: string): wire.Member {
-  const found = members.filter((member) => member.name === word || hex(member.ID) === word);
-  const [only] = found;
-  if (only === undefined) {
-    const added = members.find(({ name, isLearner }) => isLearner && name === '');
-    const hint =
-      added &&
-      `; if a replacement was interrupted, start its learner and run 'quoratectl member promote ${hex(added.ID)}'`;
-    throw badArgs(`no member has the name or ID ${JSON.stringify(word)}${hint ?? ''}`);
-  }
-  if (found.length > 1) throw badArgs(`several members are called ${JSON.stringify(word)}: give the ID`);
-  return only;
 }
 
 function refuseIfNotAddable(
@@ -133,7 +142,8 @@ async function refuseIfUnsafe(
   force: boolean,
 ): Promise<string[]> {
   const statuses = await Promise.all(members.map((member) => statusOf(context, member)));
-  if (statuses[members.indexOf(target)] !== null && !force) throw mayLive(target, 'answers: it is not dead');
+  if (statuses[members.indexOf(target)] !== null && !force)
+    throw mayLive(target, 'answers: it is not dead, or is replaced already');
   const answering = members.filter((_, index) => (statuses[index]?.leader ?? 0n) !== 0n);
   const voters = members.filter((member) => member !== target && !member.isLearner);
   const alive = voters.filter((member) => answering.includes(member));
@@ -186,12 +196,7 @@ async function statusOf(context: Context, member: wire.Member): Promise<wire.Sta
   }
 }
 
-async function promoteWhenReady(
-  context: Context,
-  client: Awaited<ReturnType<Context['client']>>,
-  id: bigint,
-  waitMs: number,
-): Promise<void> {
+async function promoteWhenReady(context: Context, client: Client, id: bigint, waitMs: number): Promise<void> {
   const interrupt = interruption(context);
   const untilMs = performance.now() + waitMs;
   try {
