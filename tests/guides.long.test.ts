@@ -52,6 +52,36 @@ describe.skipIf(!canIsolate)('the commands work', () => {
     });
     expect(output).toMatch(OUTPUT['security.md']!);
   });
+
+  test('the steps for a lost root password, on one member of three', async () => {
+    const section = read('docs/operations/security.md')
+      .split('### A lost root password')[1]!
+      .split('\n#')[0]!;
+    const [makeCertificate, flags, setPassword] = section.match(/(?<=^\d\. [^`]*`)[^`\n]+/gm)!;
+    const output = await runIsolated(`
+      start() {
+        quorate --name m$1 --initial-cluster m1=http://127.0.0.1:12380,m2=http://127.0.0.1:22380,m3=http://127.0.0.1:32380 \\
+          --listen-peer-urls http://127.0.0.1:$12380 --initial-advertise-peer-urls http://127.0.0.1:$12380 \\
+          --advertise-client-urls http://127.0.0.1:$12379 \${2:---listen-client-urls http://127.0.0.1:$12379} 2> m$1.log &
+        until grep -q 'ready to serve' m$1.log || [ -n "$isFirst" ]; do sleep 0.2; done
+      }
+      restart() { kill $!; wait $! || true; : > m3.log; start 3 "$1"; }
+      at() { quoratectl --endpoints 127.0.0.1:$12379 "\${@:2}"; }
+      for n in 1 2 3; do isFirst=1 start $n; done
+      until at 3 put key kept; do sleep 0.2; done
+      at 3 user add root:lost
+      at 3 auth enable
+
+      ${makeCertificate}
+      restart '${flags}'
+      printf 'found\\nfound\\n' | ${setPassword}
+      restart
+
+      for n in 1 2 3; do at $n --user root:found get key; done
+! at 1 --user root:lost get key
+! at 3 get key`);
+    expect(output).toMatch(/(key\nkept\n){3}.*authentication failed.*user name is empty/s);
+  });
 });
 
 // In full they take half an hour, so each server meets one fault once.
