@@ -15,7 +15,9 @@ import { describe, expect, it } from 'vitest';
 
 class Counter implements StateMachine<number> {
   value = 0;
+  applies = 0;
   apply(data: Uint8Array): number {
+    this.applies += 1;
     this.value += data[0]!;
     return this.value;
   }
@@ -45,7 +47,8 @@ class Cluster {
       return true;
     };
     const driver = new RaftDriver({
-      node: { id, random: (bound) => Number(id) % bound },
+      // The leader would otherwise serve a late node from the entries that it keeps in memory.
+      node: { id, random: (bound) => Number(id) % bound, maxTailBytes: 1 },
       storage,
       machine,
       transport: {
@@ -105,6 +108,7 @@ describe('driver', () => {
     cluster.down.delete(3n);
     await cluster.ticks(3);
     expect(cluster.machines.get(3n)!.value).toBe(12);
+    expect(cluster.machines.get(3n)!.applies).toBeLessThan(5);
     cluster.down.add(1n);
     await cluster.ticks(40);
     const leader = [2n, 3n].find((id) => cluster.drivers.get(id)!.status().role === 'leader')!;

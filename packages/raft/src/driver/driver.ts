@@ -62,6 +62,8 @@ export class RaftDriver<Result> {
   #counter = 0;
   #applied: number;
   #snapshotAt: number;
+  /** A snapshot of ours that is ahead of the log on disk, as `earlyApply` allows. */
+  #unkept: Snapshot | null = null;
   #conf: ConfState;
   #readyScheduled = false;
   readonly #writes: GroupCommit<Ready>;
@@ -236,7 +238,7 @@ export class RaftDriver<Result> {
     for (const context of ready.droppedReads) {
       this.#reads.reject(context, new DriverError('UNAVAILABLE', 'leadership moved; read again'));
     }
-    if (ready.committedEntries.length > 0) this.#appliedUpTo(this.#applied);
+    if (ready.committedEntries.length > 0) this.#appliedUpTo(ready.committedEntries.at(-1)!);
     this.#serveReads();
   }
 
@@ -245,6 +247,7 @@ export class RaftDriver<Result> {
     for (const message of ready.messagesAfterPersist) this.#send(message);
     this.#node.persisted(ready.sequence);
     if (ready.snapshot !== null) this.#install(ready.snapshot);
+    this.#keepSnapshot();
     this.#scheduleReady();
   }
 
@@ -289,17 +292,26 @@ export class RaftDriver<Result> {
     this.#conf = snapshot.meta.conf;
     this.#applied = snapshot.meta.index;
     this.#snapshotAt = this.#applied;
+    this.#unkept = null;
     this.#node.applied(this.#applied);
     this.#serveReads();
   }
 
-  #appliedUpTo(index: number): void {
+  #appliedUpTo({ index, term }: Entry): void {
     this.#node.applied(index);
-    const { storage, machine, snapshotEvery = 10_000, keepEntries = 1_000 } = this.#config;
-    if (index - this.#snapshotAt < snapshotEvery) return;
+    const { machine, snapshotEvery = 10_000 } = this.#config;
+    if (index - this.#snapshotAt < snapshotEvery || this.#unkept !== null) return;
     this.#snapshotAt = index;
-    const meta = { index, term: storage.term(index), conf: this.#conf };
-    storage.keepSnapshot({ meta, data: machine.snapshot() }, Math.max(0, index - keepEntries));
+    this.#unkept = { meta: { index, term, conf: this.#conf }, data: machine.snapshot() };
+    this.#keepSnapshot();
+  }
+
+  #keepSnapshot(): void {
+    const snapshot = this.#unkept;
+    if (snapshot === null || snapshot.meta.index > this.#node.status().persistedIndex) return;
+    this.#unkept = null;
+    const { storage, keepEntries = 1_000 } = this.#config;
+    storage.keepSnapshot(snapshot, Math.max(0, snapshot.meta.index - keepEntries));
   }
 
   #serveReads(): void {
