@@ -1,11 +1,17 @@
 import { expect, test } from 'vitest';
 import { KeySet } from './key-set.ts';
+import { hashKey } from './memtable/key-arena.ts';
 
-const PADDING = 'x'.repeat(200);
+/** More keys for one slot than the arena will probe. */
+const colliding: string[] = [];
+for (let n = 0; colliding.length < 100; n++) {
+  const key = Buffer.from(`key ${n}`);
+  if ((hashKey(key, 0, key.length) & 0xfff) === 0x123) colliding.push(key.toString());
+}
 
 test.each([
   ['short keys and the empty one', (n: number) => (n === 0 ? '' : `${n}`)],
-  ['keys with one hash', (n: number) => `${PADDING}${1_000 + n}${PADDING}`],
+  ['keys whose hashes collide', (n: number) => colliding[n % 200] ?? `${n}`],
 ])('it counts like a Set: %s', (_name, keyOf) => {
   const keys = new KeySet();
   const model = new Set<string>();

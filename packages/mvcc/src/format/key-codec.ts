@@ -10,7 +10,7 @@
  */
 
 import type { BackendReader, BackendTransaction, TableName } from '../backend/backend.ts';
-import { type ByteRange, compareBytes, concat, copyBytes, EMPTY, latin1 } from '../bytes.ts';
+import { compareBytes, concat, copyBytes, EMPTY, latin1 } from '../bytes.ts';
 import { putRow, type Row, removeRow } from '../sorted-rows.ts';
 import type { RowVisitor } from '../types.ts';
 import { readVarint, varintBytes, varintEnd, writeVarint } from './varint.ts';
@@ -133,37 +133,20 @@ export class KeyTable {
     return bytes === undefined ? undefined : findInBucket(bytes, suffix);
   }
 
-  /** Visits `[low, high)` in key order until `visit` returns false; views are valid during the call only. */
-  scan(
-    reader: Pick<BackendReader, 'scan'>,
-    low: Uint8Array,
-    high: Uint8Array | null,
-    visit: RowVisitor,
-  ): void {
+  /** Visits the keys from `low` on until `visit` returns false; views are valid during the call only. */
+  scan(reader: Pick<BackendReader, 'scan'>, low: Uint8Array, visit: RowVisitor): void {
     const prefixBytes = this.#prefix.length;
-    reader.scan(this.name, this.physicalRange(low, high), (physical, value) => {
+    reader.scan(this.name, { low: this.tableKey(low), high: prefixEnd(this.#prefix) }, (physical, value) => {
       const own = physical.subarray(prefixBytes);
       if (own.length <= MAX_SHORT_KEY_BYTES) return visit(own, value);
       const head = own.subarray(0, MAX_SHORT_KEY_BYTES);
       for (const item of readBucket(value)) {
         const key = concat(head, item.key);
         if (compareBytes(key, low) < 0) continue;
-        if (high !== null && compareBytes(key, high) >= 0) return false;
         if (!visit(key, item.value)) return false;
       }
       return true;
     });
-  }
-
-  /** The table keys covering `[low, high)`. The buckets at either end may also hold keys outside it. */
-  physicalRange(low: Uint8Array, high: Uint8Array | null): ByteRange {
-    const from = this.tableKey(low);
-    if (high !== null) {
-      const to = this.tableKey(high);
-      // A long `high` lies inside its bucket, so the bucket itself is included.
-      return { low: from, high: isLongKey(high) ? concat(to, new Uint8Array(1)) : to };
-    }
-    return { low: from, high: prefixEnd(this.#prefix) };
   }
 
   put(transaction: BucketTransaction, key: Uint8Array, value: Uint8Array): void {

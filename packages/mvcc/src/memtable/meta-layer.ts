@@ -56,7 +56,7 @@ export class MetaLayers {
         if (value !== null) more = visit(fromLatin1(key), fromLatin1(value));
       }
     };
-    metaTable(table).scan(this.reader, EMPTY, null, (key, value) => {
+    metaTable(table).scan(this.reader, EMPTY, (key, value) => {
       if (at < changed.length) {
         const name = latin1(key);
         visitChanged(name);

@@ -142,7 +142,7 @@ export class SnapshotReader implements SlicedWork<OpenSnapshot> {
     const table = latin1(name);
     let untilClockCheck = ROWS_PER_CLOCK_CHECK;
     let ended = true;
-    metaTable(table).scan(reader, this.#rowFrom, null, (key, value) => {
+    metaTable(table).scan(reader, this.#rowFrom, (key, value) => {
       if (untilClockCheck-- === 0) {
         if (clockMs() >= deadlineMs) {
           this.#rowFrom = copyBytes(key);

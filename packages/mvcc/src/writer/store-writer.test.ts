@@ -116,7 +116,7 @@ test('the meta rows of one bucket of long keys are one write of it, however many
     expect(error).toBeNull(),
   );
   let keys = 0;
-  metaTable('m').scan(inner.openReader(), EMPTY, null, () => ++keys > 0);
+  metaTable('m').scan(inner.openReader(), EMPTY, () => ++keys > 0);
   expect([keys, writes]).toEqual([300, 1]);
 });
 
