@@ -214,6 +214,7 @@ describe.each(kinds)('a cluster of three: %s', (kind) => {
     expect((await replace('mistyped')).stderr).toContain('no member has the name or ID "mistyped"');
 
     await vi.waitFor(async () => expect((await ctl('member', 'remove', oldId!)).code).toBe(0), patiently);
+    expect((await replace('mistyped', '--force')).stderr).toContain('no member has the name or ID');
     expect((await replace(oldId!)).stderr).toContain('give one with --name');
     const waiting = {
       stdout: expect.stringContaining('ETCD_NAME="m5"'),

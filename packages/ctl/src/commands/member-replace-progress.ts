@@ -38,6 +38,7 @@ export async function progressOf(
   members: readonly wire.Member[],
   replacement: Replacement,
   answers: (member: wire.Member) => Promise<boolean>,
+  isForced: boolean,
 ): Promise<Progress> {
   const { word, name, peerURLs } = replacement;
   const found = members.filter((member) => member.name === word || hex(member.ID) === word);
@@ -55,9 +56,9 @@ export async function progressOf(
   }
   if (successor !== undefined && (successor.isLearner || (await answers(successor)))) return { successor };
   const added = members.find((member) => member.isLearner && member.name === '');
-  // If all answer, no dead member can have been meant.
-  if (added === undefined && lacksVoter(members) && (await Promise.all(members.map(answers))).every(Boolean))
-    return {};
+  // If all answer, no dead member can have been meant. With --force, a live one can.
+  const mayBeRemoved = added === undefined && !isForced && lacksVoter(members);
+  if (mayBeRemoved && (await Promise.all(members.map(answers))).every(Boolean)) return {};
   const next =
     added === undefined
       ? `run ${addCommand(replacement)} and then this command again`

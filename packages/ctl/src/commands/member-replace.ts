@@ -49,7 +49,7 @@ export const replace: Run = async (context, { args, flags }) => {
   const members = await listMembers(context);
   const given = { word, name: flags.string('name') || (MEMBER_ID.test(word) ? '' : word), peerURLs };
   const answers = async (member: wire.Member) => (await statusOf(context, member)) !== null;
-  const { target, successor } = await progressOf(members, given, answers);
+  const { target, successor } = await progressOf(members, given, answers, flags.bool('force'));
   if (successor?.isLearner === false) {
     say(`Member ${hex(successor.ID)} has that peer URL, votes and answers: the replacement is done`);
     return;
