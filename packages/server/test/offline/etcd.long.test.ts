@@ -215,7 +215,7 @@ describe.each(GENERATIONS)('a way in and a way back: $name', ({ start, ctl, file
 
       // More writes, a kill, and the older database: all of them are in the log alone.
       etcd = await start({ dataDirectory, readyTimeoutMs });
-      await withClient(etcd, (client) => fill(client, random, 40 * scale));
+      await withClient(etcd, (client) => fill(client, random, Math.max(20, 40 * scale)));
       const before = await withClient(etcd, historyOf);
       const inUse = name('in-use');
       await expect(
