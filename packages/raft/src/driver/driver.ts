@@ -18,7 +18,6 @@ import { RawNode } from '../raw-node.ts';
 import type { Ready } from '../ready.ts';
 import type { ProposeResult, TransferResult } from '../results.ts';
 import type { Status } from '../status.ts';
-import { StorageUnavailableError } from '../storage.ts';
 import { type ConfState, type Entry, EntryType, type NodeId, type Snapshot } from '../types.ts';
 import {
   DriverError,
@@ -29,6 +28,7 @@ import {
 } from './contracts.ts';
 import { GroupCommit } from './group-commit.ts';
 import { PendingRequests } from './pending-requests.ts';
+import { LocalSnapshots, newestSnapshot } from './snapshots.ts';
 import { idOf, TAG_BYTES, tag } from './tag.ts';
 
 /** The options of a driver (thesis §3.9, §5). */
@@ -61,9 +61,7 @@ export class RaftDriver<Result> {
   readonly #nonce: number;
   #counter = 0;
   #applied: number;
-  #snapshotAt: number;
-  /** A snapshot of ours that is ahead of the log on disk, as `earlyApply` allows. */
-  #unkept: Snapshot | null = null;
+  readonly #snapshots: LocalSnapshots;
   #conf: ConfState;
   #readyScheduled = false;
   readonly #writes: GroupCommit<Ready>;
@@ -71,13 +69,13 @@ export class RaftDriver<Result> {
 
   constructor(config: DriverConfig<Result>) {
     this.#config = config;
-    const { storage, machine, node } = config;
+    const { storage, node } = config;
+    this.#snapshots = new LocalSnapshots(config, () => this.#node.status().persistedIndex);
     // The snapshot may be ahead of the log's start, since older entries are kept for slow followers.
     const snapshot = newestSnapshot(storage, node.id);
-    if (snapshot !== null) machine.restore(snapshot.data);
+    if (snapshot !== null) this.#snapshots.restore(snapshot);
     this.#conf = snapshot?.meta.conf ?? storage.initialState().conf;
     this.#applied = snapshot?.meta.index ?? 0;
-    this.#snapshotAt = this.#applied;
     this.#writes = new GroupCommit(storage, (ready) => this.#onSaved(ready));
     this.#nonce = node.random(2 ** 32);
     const timeoutTicks = config.timeoutTicks ?? 50;
@@ -247,7 +245,7 @@ export class RaftDriver<Result> {
     for (const message of ready.messagesAfterPersist) this.#send(message);
     this.#node.persisted(ready.sequence);
     if (ready.snapshot !== null) this.#install(ready.snapshot);
-    this.#keepSnapshot();
+    this.#snapshots.keepIfLogged();
     this.#scheduleReady();
   }
 
@@ -288,30 +286,16 @@ export class RaftDriver<Result> {
   }
 
   #install(snapshot: Snapshot): void {
-    this.#config.machine.restore(snapshot.data);
+    this.#snapshots.restore(snapshot);
     this.#conf = snapshot.meta.conf;
     this.#applied = snapshot.meta.index;
-    this.#snapshotAt = this.#applied;
-    this.#unkept = null;
     this.#node.applied(this.#applied);
     this.#serveReads();
   }
 
   #appliedUpTo({ index, term }: Entry): void {
     this.#node.applied(index);
-    const { machine, snapshotEvery = 10_000 } = this.#config;
-    if (index - this.#snapshotAt < snapshotEvery || this.#unkept !== null) return;
-    this.#snapshotAt = index;
-    this.#unkept = { meta: { index, term, conf: this.#conf }, data: machine.snapshot() };
-    this.#keepSnapshot();
-  }
-
-  #keepSnapshot(): void {
-    const snapshot = this.#unkept;
-    if (snapshot === null || snapshot.meta.index > this.#node.status().persistedIndex) return;
-    this.#unkept = null;
-    const { storage, keepEntries = 1_000 } = this.#config;
-    storage.keepSnapshot(snapshot, Math.max(0, snapshot.meta.index - keepEntries));
+    this.#snapshots.takeIfDue({ index, term, conf: this.#conf });
   }
 
   #serveReads(): void {
@@ -334,16 +318,6 @@ export class RaftDriver<Result> {
     this.#proposals.rejectAll(error);
     this.#changes.rejectAll(error);
     this.#reads.rejectAll(error);
-  }
-}
-
-function newestSnapshot(storage: DriverStorage, ownId: NodeId): Snapshot | null {
-  try {
-    return storage.snapshot(ownId);
-  } catch (error) {
-    // Having no snapshot is only valid if the log starts at index 1.
-    if (error instanceof StorageUnavailableError && storage.firstIndex() === 1) return null;
-    throw error;
   }
 }
 
