@@ -88,6 +88,12 @@ test('an upload carries its checksum', async () => {
   expect(checksum).toBe(createHash('md5').update(bytes).digest('base64'));
 });
 
+test('removing an object that does not exist is no error, even if the server calls it one', async () => {
+  const storage = await answering(404, 403);
+  await storage.remove('missing');
+  await expect(storage.remove('forbidden')).rejects.toThrow('403');
+});
+
 test('a refusal is final', async () => {
   await expect((await answering(403, 200)).get('file')).rejects.toThrow('403');
 });

@@ -108,7 +108,10 @@ export class S3Storage implements BackupStorage {
   }
 
   async remove(path: string): Promise<void> {
-    await this.#client.deleteObject(this.#prefix + path);
+    await this.#client.deleteObject(this.#prefix + path).catch((error: { status?: number }) => {
+      // S3 itself answers 204 for an object that does not exist, but other servers need not.
+      if (error.status !== 404) throw error;
+    });
   }
 }
 
