@@ -23,11 +23,8 @@ function leader() {
     close: vi.fn(),
   };
   const env = new SimEnv();
-  const snapshots = new OutgoingSnapshots(
-    { openSnapshotSource: (done) => done(null, source as never) },
-    env,
-    new ConfHistory(0, EMPTY_CONF),
-  );
+  const openSnapshotSource = vi.fn((done: Callback<never>) => done(null, source as never));
+  const snapshots = new OutgoingSnapshots({ openSnapshotSource }, env, new ConfHistory(0, EMPTY_CONF));
   const network: Pick<Network, 'sendSnapshot'> = {
     sendSnapshot: (_to, _message, content) => content.next(() => {}),
   };
@@ -41,6 +38,7 @@ function leader() {
     for (; ; waitedSec++) {
       expect(() => snapshots.take(to, 0)).toThrow(StorageUnavailableError);
       if (isReady) break;
+      expect(waitedSec).toBeLessThan(100);
       env.advance(1_000);
     }
     const snapshot = snapshots.take(to, 0);
@@ -49,7 +47,7 @@ function leader() {
     if (outcome !== 'unanswered') snapshots.reported(to, outcome);
     return waitedSec;
   };
-  return { env, source, snapshots, transfer };
+  return { env, source, openSnapshotSource, snapshots, transfer };
 }
 
 /** Delivers a snapshot at index 100. Returns a tick, which gives the index after which the log is held. */
@@ -105,6 +103,20 @@ test('failures of long ago do not delay a retry', () => {
   env.advance(3_600_000);
   snapshots.tick(env.monotonicMs(), [], 0);
   expect([transfer('failed'), transfer('failed')]).toEqual([0, 0]);
+});
+
+test('a snapshot that cannot be opened is tried again each second, however often that fails', () => {
+  const { openSnapshotSource, transfer } = leader();
+  for (let count = 0; count < 3; count++)
+    openSnapshotSource.mockImplementationOnce((done) => done(new Error('busy'), null));
+  expect(transfer('delivered')).toBe(3);
+});
+
+test('one that was opened for a follower that has gone does not hold up compaction', () => {
+  const { env, source, snapshots } = leader();
+  expect(() => snapshots.take(FOLLOWER, 0)).toThrow('being opened');
+  snapshots.tick(env.monotonicMs() + 10_000, [], 0);
+  expect(source.close).toHaveBeenCalledOnce();
 });
 
 test('a follower that installs for ever holds up neither compaction nor, in the end, the log', () => {

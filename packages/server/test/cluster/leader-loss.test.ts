@@ -113,6 +113,28 @@ test('case-07 a waiter whose key cannot be deleted holds up a stop for a second 
   expect(cluster.env.monotonicMs() - beganMs).toBeLessThan(1_300);
 });
 
+test('a waiter whose turn has come keeps its place while no leader can confirm it', async () => {
+  const { cluster, leader, followers } = await ofThree(1);
+  const { Lock, Unlock } = services['v3lockpb.Lock'];
+  const follower = followers[0]!;
+  const name = Buffer.from('lock');
+  const held = await ask(cluster, leader, Lock, { name });
+  let answer: unknown = 'none';
+  void refusalOf(call(handlersOf(follower), Lock, { name })).then((got) => (answer = got));
+  await cluster.pass(100);
+  let isCutOff = false;
+  follower.onApplied(() => {
+    if (!isCutOff) cluster.network.partition([follower.memberId], [leader.memberId, followers[1]!.memberId]);
+    isCutOff = true;
+  });
+  await ask(cluster, leader, Unlock, { key: held.key });
+  await cluster.pass(follower.limits.requestTimeoutMs + 1000);
+  expect([isCutOff, answer]).toEqual([true, 'none']);
+  cluster.network.heal();
+  await cluster.pass(3000);
+  expect(answer).toBe('no refusal');
+});
+
 /** A valid request for each method. */
 const key = Buffer.from('k');
 const REQUESTS: Record<string, object> = {

@@ -4,12 +4,14 @@
  */
 
 import { MvccStore } from '@quorate/mvcc';
-import { WatchRequest, WatchResponse } from '@quorate/proto';
+import { services, WatchRequest, WatchResponse } from '@quorate/proto';
 import { describe, expect, test, vi } from 'vitest';
 import type { Member } from '../../src/member/member.ts';
 import { createServices } from '../../src/services/services.ts';
 import { WATCH_PATH } from '../../src/services/watch/watch.ts';
 import { TestStreamCall } from '../support/calls.ts';
+import { ask, handlersOf, openStream, refusalOf } from '../support/cluster-clients.ts';
+import { call } from '../support/direct-calls.ts';
 import { SimCluster } from '../support/sim-cluster.ts';
 import { put } from '../support/sim-member.ts';
 
@@ -29,13 +31,21 @@ async function expectEqual(cluster: SimCluster): Promise<void> {
   expect(hashes.size).toBe(1);
 }
 
-/** A follower that was away for so long that the leader's log no longer reaches back to it. */
-async function lagging(seed: number): Promise<{ cluster: SimCluster; leader: Member; name: string }> {
+/**
+ * A follower that was away for so long that the leader's log no longer reaches back to it.
+ * @param earlierKeys how many further keys it got before that
+ */
+async function lagging(
+  seed: number,
+  earlierKeys = 0,
+): Promise<{ cluster: SimCluster; leader: Member; name: string }> {
   const cluster = new SimCluster(seed, ['a', 'b', 'c'], SHORT_LOG);
   await cluster.bootstrap();
   const leader = await cluster.leader();
   const name = cluster.nameOf(cluster.others(leader)[0]!);
   await cluster.propose(leader, { kind: 'lease-grant', id: 7n, ttlSec: 1000 });
+  for (let number = 0; number < earlierKeys; number++)
+    leader.propose(put(`early${number}`, 'v'), 0, Number.POSITIVE_INFINITY, () => {});
   await write(cluster, leader, 0, 10);
   cluster.crash(name);
   await write(cluster, leader, 10, 250);
@@ -298,6 +308,83 @@ describe('what is open on a member whose state is replaced', () => {
     expect(fromTheStart()).toEqual(every(2));
     expect(fromNow()).toEqual(every(now + 1));
     expect(future()).toEqual(every(200));
+  });
+
+  test('case-48 long reads start again, and answer from the new state', async () => {
+    const { Range, Txn } = services['etcdserverpb.KV'];
+    const { cluster, leader, name } = await lagging(1, 1000);
+    const held = vi.spyOn(MvccStore.prototype, 'install').mockImplementationOnce(() => {});
+    const back = await cluster.start(name, undefined, { storeLimits: { sliceMs: 0 } });
+    await cluster.eventually(() => held.mock.calls.length > 0);
+    const [sink, installed] = held.mock.calls[0]!;
+    held.mockRestore();
+    const all = { key: Buffer.of(0), rangeEnd: Buffer.of(0), serializable: true };
+    const lists = [all, { ...all, minModRevision: 1n }, { ...all, minModRevision: 1n, limit: 2000n }];
+    const answers = Promise.all([
+      ...lists.map((list) => call(handlersOf(back), Range, list)),
+      call(handlersOf(back), Txn, { success: [{ requestRange: all }] }).then(
+        ({ responses }) => responses[0]!.responseRange!,
+      ),
+    ]);
+    back.store.install(sink, installed);
+    const { kvs } = await ask(cluster, leader, Range, all);
+    for (const answer of await cluster.until(answers)) expect(answer.kvs).toEqual(kvs);
+  });
+
+  const { Lock } = services['v3lockpb.Lock'];
+  const { Campaign, Observe } = services['v3electionpb.Election'];
+  const name = Buffer.from('queue');
+
+  /** The leases 1 to 4 exist. `revokeUnseen` ends some, which the follower learns from a snapshot. */
+  async function withLeases() {
+    const cluster = new SimCluster(6, ['a', 'b', 'c'], SHORT_LOG);
+    await cluster.bootstrap();
+    const leader = await cluster.leader();
+    const [follower, other] = cluster.others(leader) as [Member, Member];
+    for (const id of [1n, 2n, 3n, 4n])
+      await cluster.propose(leader, { kind: 'lease-grant', id, ttlSec: 1000 });
+    const revokeUnseen = async (...ids: bigint[]): Promise<void> => {
+      cluster.network.partition([follower.memberId], [leader.memberId, other.memberId]);
+      for (const id of ids) await cluster.propose(leader, { kind: 'lease-revoke', id });
+      await write(cluster, leader, 0, 250);
+      await cluster.pass(1000);
+      cluster.network.heal();
+      await cluster.settled();
+      await cluster.pass(500);
+      expect(cluster.network.tally.snapshots).toBeGreaterThan(0);
+    };
+    return { cluster, leader, follower, revokeUnseen };
+  }
+
+  test('case-48 case-57 of those who wait for a lock, one gets it, one has lost its lease, and one waits on', async () => {
+    const { cluster, leader, follower, revokeUnseen } = await withLeases();
+    await ask(cluster, leader, Lock, { name, lease: 1n });
+    const answers = new Map<bigint, unknown>();
+    for (const lease of [2n, 3n, 4n]) {
+      void refusalOf(call(handlersOf(follower), Lock, { name, lease })).then((got) =>
+        answers.set(lease, got),
+      );
+      await cluster.pass(100);
+    }
+    await revokeUnseen(1n, 3n);
+    expect(answers.get(2n)).toBe('no refusal');
+    expect(answers.get(3n)).toEqual([2, 'mutex: session is expired']);
+    expect(answers.has(4n)).toBe(false);
+    await cluster.propose(leader, { kind: 'lease-revoke', id: 2n });
+    await cluster.pass(500);
+    expect(answers.get(4n)).toBe('no refusal');
+  });
+
+  test('case-48 sem-206 an observer of an election hears of the new leader', async () => {
+    const { cluster, leader, follower, revokeUnseen } = await withLeases();
+    await ask(cluster, leader, Campaign, { name, lease: 1n, value: Buffer.from('old') });
+    void call(handlersOf(leader), Campaign, { name, lease: 2n, value: Buffer.from('new') });
+    const observer = openStream(follower, Observe.path);
+    observer.send(Observe.request.encode({ name }));
+    await cluster.pass(100);
+    await revokeUnseen(1n);
+    const heard = observer.take().map((message) => Observe.response.decode(message).kv!.value);
+    expect(heard.map((value) => Buffer.from(value).toString())).toEqual(['old', 'new']);
   });
 });
 

@@ -142,6 +142,19 @@ describe('Lock', () => {
     expect(text((await calls[2]!.response()).key)).toBe('line/4');
   });
 
+  test('the next caller moves up when the lease of the holder ends with many other keys', async () => {
+    for (const id of [1n, 2n]) await grant(id);
+    await lock('crowd', 1n);
+    const success = Array.from({ length: 100 }, (_, at) => ({
+      requestPut: { key: bytes(`k${at}`), lease: 1n },
+    }));
+    await call(handlers(), KV.Txn, { success });
+    const next = startLock('crowd', 2n);
+    await entered('crowd/2');
+    await revoke(1n);
+    expect(text((await next.response()).key)).toBe('crowd/2');
+  });
+
   test('sem-202 a key that is not there is released already; no key at all is an error', async () => {
     const { header } = await unlock(bytes('nothing/1'));
     expect(header?.revision).toBe(BigInt(running.member.store.revision));
