@@ -343,6 +343,23 @@ describe('comparing keys', () => {
     await cluster.start(name, THREE);
   });
 
+  test('sem-188 a member starts although the others have compacted its revision', async () => {
+    const { cluster, leader, followers } = await of(THREE, 14);
+    const name = cluster.nameOf(followers[0]!);
+    await cluster.put(leader, 'k', 'v');
+    await cluster.pass(1000);
+    cluster.crash(name);
+    for (const value of ['w', 'x']) await cluster.put(leader, 'k', value);
+    await cluster.propose(leader, { kind: 'compact', revision: leader.store.revision, physical: false });
+    await cluster.settled();
+    const corruptionChecks = { initial: true, periodMs: 0, compactPeriodMs: 0 };
+    expect(await cluster.get(await cluster.start(name, THREE, { corruptionChecks }), 'k')).toBe('x');
+    const skipped = cluster.env.logged.filter(({ message }) =>
+      message.includes('says nothing about the data'),
+    );
+    expect(skipped.map(({ fields }) => fields?.why)).toEqual(['compacted', 'compacted']);
+  });
+
   test('the initial check does not wait long for a peer that is down, and still asks the other', async () => {
     const { cluster, leader, followers } = await of(THREE, 5);
     await cluster.put(leader, 'victim', 'v');

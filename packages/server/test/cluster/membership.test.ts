@@ -596,6 +596,33 @@ describe('beginning and joining', () => {
     expect(await cluster.get(again, 'k2')).toBe('v2');
   });
 
+  test.each([
+    ['in its store', 20],
+    ['only in its log', 3_600_000],
+  ])(
+    'case-45 force-new-cluster makes a voter of a learner, whose addition is %s',
+    async (_, flushAfterMs) => {
+      const cluster = new SimCluster(33, ['a', 'b', 'c'], {
+        strictReconfigCheck: false,
+        storeLimits: { flushAfterMs },
+      });
+      await cluster.bootstrap();
+      const leader = await cluster.leader();
+      await cluster.add(leader, 'd', true);
+      await cluster.start('d', ['a', 'b', 'c', 'd'], { initialClusterState: 'existing' });
+      await cluster.put(leader, 'k', 'v');
+      await cluster.pass(500);
+      for (const each of ['a', 'b', 'c']) cluster.crash(each);
+      for (const forceNewCluster of [true, false]) {
+        cluster.crash('d');
+        const alone = await cluster.start('d', ['d'], { forceNewCluster });
+        expect(alone.members()).toMatchObject([{ name: 'd', isLearner: false }]);
+        expect(await cluster.get(alone, 'k')).toBe('v');
+        await cluster.put(alone, 'other', 'v');
+      }
+    },
+  );
+
   test('case-45 force-new-cluster leaves the old members alone, also when its log is replayed', async () => {
     const cluster = new SimCluster(37, ['a', 'b', 'c'], { storeLimits: { flushAfterMs: 3_600_000 } });
     await cluster.bootstrap();

@@ -1,6 +1,7 @@
 /**
  * Clusters of whole members in virtual time: beginning, replicating, losing members and getting them back.
  */
+import { EntryType, encodeMessage, MessageType, makeMessage } from '@quorate/raft';
 import { describe, expect, test } from 'vitest';
 import { SimCluster } from '../support/sim-cluster.ts';
 
@@ -46,6 +47,26 @@ describe('a cluster of three', () => {
     const back = await cluster.start(name);
     await cluster.settled();
     expect(await cluster.get(back, 'k')).toBe('2');
+  });
+
+  test('a message that the leader cannot use, such as a write of a newer release, is dropped', async () => {
+    const cluster = new SimCluster(4, ['a', 'b', 'c']);
+    await cluster.bootstrap();
+    const leader = await cluster.leader();
+    const [follower, other] = cluster.others(leader);
+    const route = { from: follower!.memberId, to: leader.memberId, term: leader.term };
+    const unknown = { index: 0, term: 0, type: EntryType.normal, data: Buffer.alloc(32, 0xff) };
+    const messages = [
+      Buffer.from('no message'),
+      encodeMessage(makeMessage({ ...route, type: MessageType.propose, entries: [unknown] })),
+      encodeMessage(makeMessage({ ...route, type: MessageType.heartbeat, from: other!.memberId, term: 99 })),
+    ];
+    for (const message of messages) follower!.network.send(leader.memberId, message, 'append');
+    await cluster.pass(100);
+    const dropped = cluster.env.logged.filter(({ message }) => message.startsWith('dropped a message'));
+    expect(dropped).toHaveLength(messages.length);
+    await cluster.put(follower!, 'k', 'v');
+    expect([leader.isLeader, leader.term]).toEqual([true, route.term]);
   });
 
   test('sem-197 the cluster counts as the lowest release once all have said theirs', async () => {
