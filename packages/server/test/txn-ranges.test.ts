@@ -1,6 +1,10 @@
 /** What the ranges of a txn may load: nothing where nobody waits, and a bounded amount elsewhere. */
-import { services } from '@quorate/proto';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import {
+  RangeRequest_SortOrder as SortOrder,
+  RangeRequest_SortTarget as SortTarget,
+  services,
+} from '@quorate/proto';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import type { TxnOperation } from '../src/apply/operations.ts';
 import type { Member } from '../src/member/member.ts';
 import { rangeOfKey } from '../src/services/kv/requests.ts';
@@ -40,6 +44,30 @@ test('only the member that answers a txn runs its ranges', async () => {
   await cluster.settled();
   expect(counters.map(({ ranges }) => ranges)).toEqual([1, 0, 0]);
   expect(new Set(members.map(({ stateHash }) => stateHash)).size).toBe(1);
+});
+
+test('a txn sorts and filters a range as a plain read does, whether or not it writes', async () => {
+  const { services, stop } = await runMember({ unsafeNoFsync: true });
+  onTestFinished(stop);
+  for (const [at, key] of [...'dbeacbdb'].entries())
+    await call(services.handlers, KV.Put, { key: Buffer.from(key), value: Buffer.of(at % 3) });
+  const requests = [{}, { limit: 2n }, { limit: 2000n }, { keysOnly: true }, { revision: 6n }].flatMap(
+    (extent) =>
+      [
+        { sortOrder: SortOrder.DESCEND },
+        { sortOrder: SortOrder.ASCEND, sortTarget: SortTarget.CREATE },
+        { sortOrder: SortOrder.DESCEND, sortTarget: SortTarget.VALUE },
+        { minModRevision: 5n },
+      ].map((shape) => ({ key: Buffer.from('a'), rangeEnd: Buffer.from('z'), ...extent, ...shape })),
+  );
+  const plain = await Promise.all(requests.map((request) => call(services.handlers, KV.Range, request)));
+  const success = requests.map((requestRange) => ({ requestRange }));
+  for (const failure of [[], [{ requestPut: { key: Buffer.from('k') } }]]) {
+    const { responses } = await call(services.handlers, KV.Txn, { success, failure });
+    expect(responses).toMatchObject(
+      plain.map(({ kvs, count, more }) => ({ responseRange: { kvs, count, more } })),
+    );
+  }
 });
 
 describe('ranges that would load 640 MiB', () => {

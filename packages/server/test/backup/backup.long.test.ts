@@ -1,12 +1,15 @@
 import { cpSync, existsSync, mkdtempSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { memoryBackend } from '@quorate/mvcc';
 import { describe, expect, test, vi } from 'vitest';
-import { listStreams, totalBytes } from '../../src/backup/catalog.ts';
+import { chainFrom, listStreams, totalBytes } from '../../src/backup/catalog.ts';
 import { FileBuilder, readRecords } from '../../src/backup/format.ts';
 import type { BackupConfig } from '../../src/config/backup.ts';
 import type { Member } from '../../src/member/member.ts';
 import { startBackup } from '../../src/node/backup.ts';
 import { DirectoryStorage } from '../../src/node/directory-storage.ts';
+import { ReplayStore, replayChain } from '../../src/offline/backup/replay.ts';
+import { OFFLINE_ENV } from '../../src/offline/files.ts';
 import { listBackup, verifyBackup } from '../../src/offline/index.ts';
 import { eventually, Rig, stateOf } from './rig.ts';
 
@@ -681,6 +684,27 @@ test('small segments are merged, and old history expires', async () => {
   await eventually(async () => expect(await rig.storage.list()).toHaveLength(3));
   expect(await problems(rig)).toEqual([]);
   expect((await rig.restore()).state).toEqual(stateOf(rig.member.store));
+});
+
+test('a restore goes on when the member merges the segments that it is reading', async () => {
+  const rig = await withSegments(3);
+  const wanted = stateOf(rig.member.store);
+  const stream = await rig.stream();
+  const chain = chainFrom(stream, stream.snapshots[0]!);
+  const { path: last } = chain.segments.at(-1)!;
+  const storage = new DirectoryStorage(rig.source.location);
+  storage.get = async (path) => {
+    if (path === last) {
+      await addSegments(rig, 6);
+      await eventually(async () => expect(await rig.storage.get(last)).toBeNull());
+    }
+    return rig.storage.get(path);
+  };
+  const store = new ReplayStore({ ...OFFLINE_ENV, storage: { backend: memoryBackend() } });
+  const limit = { index: Number.POSITIVE_INFINITY, revision: Number.POSITIVE_INFINITY };
+  await replayChain(storage, chain, store, { limit, skipHashCheck: false });
+  expect(stateOf(store)).toEqual(wanted);
+  await store.close();
 });
 
 test('a jump of the wall clock erases no history', async () => {
