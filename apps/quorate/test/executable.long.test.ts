@@ -1,12 +1,26 @@
 import { once } from 'node:events';
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import {
+  closeSync,
+  constants,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  openSync,
+  readFileSync,
+  readSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+  writeSync,
+} from 'node:fs';
 import { get } from 'node:https';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Client, credentials } from '@grpc/grpc-js';
 import { freePorts } from '@quorate/testing';
-import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
+import { spawnBound } from '@quorate/testing/child';
+import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { quorateVersion, startQuorate } from '../src/index.ts';
 import { mainArgs, node, quorate, run } from './support/run.ts';
 
@@ -256,6 +270,33 @@ describe('failures of its own', () => {
     expect(stdout).toMatch(/^flags:\s+01\n$/);
   });
 });
+
+test.runIf(process.platform === 'linux')(
+  'a member serves while the pipe of its log is full, and later says so',
+  async () => {
+    const path = join(folder, 'pipe');
+    await run('mkfifo', [path]);
+    const pipe = openSync(path, constants.O_RDWR | constants.O_NONBLOCK);
+    const buffer = Buffer.alloc(2 ** 21);
+    writeSync(pipe, buffer);
+    const args = await flags();
+    const member = spawnBound('sh', ['-c', 'exec "$@" 2>"$0"', path, node, ...mainArgs, ...args], {
+      stdio: 'ignore',
+    });
+    onTestFinished(() => {
+      member.kill('SIGKILL');
+      closeSync(pipe);
+    });
+    const health = `${args[1]!.split('=')[1]}/health`;
+    await vi.waitFor(async () => expect((await fetch(health)).status).toBe(200), { timeout: 30_000 });
+    readSync(pipe, buffer);
+    member.kill('SIGTERM');
+    await once(member, 'exit');
+    expect(buffer.toString('utf8', 0, readSync(pipe, buffer))).toMatch(
+      /"lines":\d+,"msg":"log lines were lost"/,
+    );
+  },
+);
 
 describe('listeners', () => {
   test('a Unix socket, also where an old one was left', async () => {
