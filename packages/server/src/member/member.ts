@@ -743,13 +743,14 @@ export class Member {
     this.#updateMembership();
     this.#applyLoop.restartAt(index);
     this.#retention.restartAt(index);
+    // Not only once the log has restarted, since clients read the new store meanwhile.
+    this.#storeReplacedListeners.emit();
   }
 
   #onSnapshotInstalled({ index }: SnapshotMeta): void {
     this.log('info', 'installed a snapshot', { index, revision: this.store.revision });
     this.#retention.releaseReplaced();
     this.#peers.update();
-    this.#storeReplacedListeners.emit();
     if (this.#state.members.isRemoved(this.memberId)) this.#lifecycle.leave();
     this.#maybeServe();
   }

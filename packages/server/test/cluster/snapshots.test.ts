@@ -331,6 +331,23 @@ describe('what is open on a member whose state is replaced', () => {
     for (const answer of await cluster.until(answers)) expect(answer.kvs).toEqual(kvs);
   });
 
+  test('case-48 what mirrors the store is told before a client can read the new state', async () => {
+    const { cluster, name } = await lagging(1);
+    const held = vi.spyOn(MvccStore.prototype, 'install').mockImplementationOnce(() => {});
+    const back = await cluster.start(name);
+    await cluster.eventually(() => held.mock.calls.length > 0);
+    const [sink, installed] = held.mock.calls[0]!;
+    held.mockRestore();
+    const order: string[] = [];
+    back.onStoreReplaced(() => order.push('told'));
+    back.store.install(sink, (error) => {
+      installed(error);
+      order.push('readable');
+    });
+    await cluster.settled();
+    expect(order).toEqual(['told', 'readable']);
+  });
+
   const { Lock } = services['v3lockpb.Lock'];
   const { Campaign, Observe } = services['v3electionpb.Election'];
   const name = Buffer.from('queue');
