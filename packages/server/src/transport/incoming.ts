@@ -253,7 +253,7 @@ export class PeerHandlers {
       recordOutcome(succeeded, env.monotonicMs());
     });
     const open = { from, call, content };
-    let hasMessage = false;
+    const isInOrder = snapshotFrameOrder();
     const forget = (): void => {
       if (this.#snapshots.get(from) !== open) return;
       this.#snapshots.delete(from);
@@ -278,14 +278,7 @@ export class PeerHandlers {
     });
     return {
       onMessage: (bytes) => {
-        const frames = this.#decode(call, caller, bytes, (part) => {
-          if (part.kind === FrameKind.message) return !hasMessage;
-          return (
-            hasMessage &&
-            !content.isComplete &&
-            (part.kind === FrameKind.chunk || part.kind === FrameKind.end)
-          );
-        });
+        const frames = this.#decode(call, caller, bytes, isInOrder);
         if (frames === null) {
           forget();
           content.fail(new PeerError('PEER_PROTOCOL', 'the snapshot stream was damaged'));
@@ -293,10 +286,8 @@ export class PeerHandlers {
         }
         for (const part of frames) {
           if (this.#snapshots.get(from) !== open) return;
-          if (part.kind === FrameKind.message) {
-            hasMessage = true;
-            listener(from, part.bytes, content, finish);
-          } else if (part.kind === FrameKind.chunk) content.add(part.bytes);
+          if (part.kind === FrameKind.message) listener(from, part.bytes, content, finish);
+          else if (part.kind === FrameKind.chunk) content.add(part.bytes);
           else {
             arrivedMs = env.monotonicMs();
             content.complete();
@@ -433,4 +424,17 @@ function streamKey(from: bigint, channel: string): string {
 
 function sendIfRead(call: StreamCall, reply: Frame): void {
   if (call.queuedBytes < MAX_UNREAD_BYTES) call.write(encodeFrames([reply]));
+}
+
+/** Accepts one message, then chunks, then one end. It must see each frame of a stream once. */
+function snapshotFrameOrder(): (frame: Frame) => boolean {
+  let previous: Frame['kind'] | null = null;
+  return ({ kind }) => {
+    const isInOrder =
+      previous === null
+        ? kind === FrameKind.message
+        : previous !== FrameKind.end && (kind === FrameKind.chunk || kind === FrameKind.end);
+    previous = kind;
+    return isInOrder;
+  };
 }

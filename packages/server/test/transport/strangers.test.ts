@@ -361,6 +361,8 @@ describe('peers that break the protocol', () => {
       encodeFrames([frame(FrameKind.message, Buffer.alloc(1_500_000))]),
     ],
     ['a chunk before the snapshot', Path.snapshot, encodeFrames([chunkFrame, messageFrame])],
+    ['two snapshots in one', Path.snapshot, encodeFrames([messageFrame, messageFrame])],
+    ['a chunk after the end', Path.snapshot, encodeFrames([messageFrame, frame(FrameKind.end), chunkFrame])],
   ];
 
   test.each(broken)('case-70 %s: the stream ends and nothing is delivered', async (_, path, bytes) => {
