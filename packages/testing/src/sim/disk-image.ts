@@ -8,6 +8,7 @@
 import type { Random } from './random.ts';
 
 const SECTOR_BYTES = 512;
+const BLOCK_BYTES = 4096;
 
 /** Counts of injected damage, so that a run can assert that some occurred. */
 export interface DiskTally {
@@ -73,10 +74,26 @@ export class Inode {
   visible = new Content();
   durable = new Content();
   waiting: FileOperation[] = [];
+  /** Blocks whose first write has failed. */
+  #unwritten: readonly { from: number; to: number }[] = [];
 
   apply(operation: FileOperation): void {
     this.visible.apply(operation);
     this.waiting.push(operation);
+    if (operation.kind !== 'truncate') return;
+    const end = blockEnd(operation.length);
+    this.#unwritten = this.#unwritten.map(({ from, to }) => ({ from, to: Math.min(to, end) }));
+  }
+
+  /**
+   * The kernel reports a failed write-back once and then treats the pages as clean. As on ext4, the blocks
+   * that it was to add stay unwritten until they are cut off: later syncs succeed, but a crash leaves zeros.
+   */
+  failSync(): void {
+    for (const operation of this.waiting) if (operation.kind === 'truncate') this.durable.apply(operation);
+    const added = { from: blockEnd(this.durable.length), to: blockEnd(this.visible.length) };
+    this.#unwritten = [...this.#unwritten, added];
+    this.waiting = [];
   }
 
   /** Makes the first `count` waiting operations durable; all of them by default. */
@@ -88,6 +105,11 @@ export class Inode {
   crash(random: Random, tally: DiskTally): void {
     for (const operation of this.waiting) settle(this.durable, operation, random, tally);
     this.waiting = [];
+    for (const { from, to } of this.#unwritten) {
+      const bytes = Math.min(to, this.durable.length) - from;
+      if (bytes > 0) this.durable.write(from, new Uint8Array(bytes));
+    }
+    this.#unwritten = [];
     this.visible = this.durable.copy();
   }
 
@@ -96,8 +118,13 @@ export class Inode {
     copy.visible = this.visible.copy();
     copy.durable = this.durable.copy();
     copy.waiting = [...this.waiting];
+    copy.#unwritten = this.#unwritten;
     return copy;
   }
+}
+
+function blockEnd(offset: number): number {
+  return Math.ceil(offset / BLOCK_BYTES) * BLOCK_BYTES;
 }
 
 /** Returns false if the operation's target is missing because an earlier operation was lost. */

@@ -104,6 +104,25 @@ describe('faults', () => {
     expect(disk.open('/d/a', 'read').size()).toBe(0);
   });
 
+  it.each([
+    { keptBytes: 8192, found: 0 },
+    { keptBytes: 4096, found: 7 },
+  ])('case-16 a block whose first write failed loses later ones, unless it is cut off: %o', (row) => {
+    const disk = diskWith(1);
+    const file = disk.open('/d/a', 'create');
+    disk.syncDirectory('/d');
+    file.preallocate(4096);
+    file.sync();
+    file.preallocate(8192);
+    disk.inject({ operation: 'sync' });
+    expect(() => file.sync()).toThrow(DiskError);
+    file.truncate(row.keptBytes);
+    file.write(new Uint8Array([7, 7]), 4095);
+    file.sync();
+    disk.crash();
+    expect([...disk.open('/d/a', 'read').read(4095, 2)]).toEqual([7, row.found]);
+  });
+
   it('case-18 a full disk refuses to grow a file, and takes overwrites', () => {
     const disk = diskWith(1, { capacityBytes: 1000 });
     const file = disk.open('/d/a', 'create');

@@ -9,7 +9,8 @@
  *   durable afterwards: sector 1 old or new, sector 2 there or not, the name a or b
  *
  * Faults: a failing call (`inject`), a full disk (`capacityBytes`), a flipped bit (`flipBit`). As on Linux, a
- * failed `sync` marks the pages clean, so a later `sync` succeeds without writing them.
+ * failed `sync` marks the pages clean, so a later `sync` succeeds without writing them. Blocks that it
+ * was to add to the file lose later writes too (`Inode.failSync`).
  *
  * New folders are durable immediately. All randomness comes from the given generator.
  */
@@ -171,8 +172,7 @@ export class SimDisk implements Disk {
         try {
           use('sync', false);
         } catch (error) {
-          // The kernel reports a failed write-back once and then treats the pages as clean.
-          if (incarnation === this.#incarnation) inode.waiting = [];
+          if (incarnation === this.#incarnation) inode.failSync();
           throw error;
         }
         inode.sync();
