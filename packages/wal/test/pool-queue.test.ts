@@ -163,7 +163,8 @@ it('a quiet log prepares its next segment, gives way to an append, and then need
   timers.shift()!();
   expect(append(10, true)).toEqual(['create', 'sync directory', 'preallocate', 'sync', 'sync']);
   timers.shift()!();
-  expect(drain()).toHaveLength(6);
+  // Three more steps, and the mark of a finished spare.
+  expect(drain()).toHaveLength(7);
   expect(timers).toEqual([]);
 });
 

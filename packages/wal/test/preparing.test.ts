@@ -95,13 +95,15 @@ it('case-69 without a file descriptor for the spare, the log goes on and makes i
 });
 
 it.each([1, SEGMENT_BYTES / STEP_BYTES])(
-  'case-16 a spare is not kept if the sync of step %i fails',
-  (steps) => {
-    const { disk, writer, spareBytes } = setUp();
+  'case-16 a spare is begun again if the sync of step %i fails',
+  async (steps) => {
+    const { disk, writer } = setUp();
     for (let step = 1; step < steps; step++) runBlocking(disk, writer.prepareStep(true));
     disk.inject({ operation: 'sync', code: 'EIO' });
     expect(() => runBlocking(disk, writer.prepareStep(true))).toThrow(/sync .*spare: EIO/);
-    expect(spareBytes()).toBe(0);
+    writer.close();
+    await setImmediate();
+    expect(setUp(disk).spareBytes()).toBe(0);
   },
 );
 
@@ -112,4 +114,12 @@ it('case-16 a partly filled spare is begun again after a restart, since its last
   // The first log gives up its lock in a later turn.
   await setImmediate();
   expect(setUp(disk).spareBytes()).toBe(0);
+});
+
+it('a finished spare is kept through a restart', async () => {
+  const { disk, writer } = setUp();
+  for (let step = 0; step < SEGMENT_BYTES / STEP_BYTES; step++) runBlocking(disk, writer.prepareStep(true));
+  writer.close();
+  await setImmediate();
+  expect(setUp(disk).spareBytes()).toBe(SEGMENT_BYTES);
 });

@@ -321,6 +321,10 @@ export function repairTail(
       file.preallocate(options.segmentBytes);
     }
     if (!options.noSync) file.sync();
+  } catch (error) {
+    // The next run must not take the new zeros for durable (`../segments/segment-pool.ts`).
+    if (extended !== null) file.truncate(contents.writer.offset);
+    throw error;
   } finally {
     file.close();
   }

@@ -5,9 +5,9 @@
  * 0002. A spare is either a released segment, whose stale blocks are recognised by their stamps
  * (`../format/blocks.ts`), or a new file that is zero-filled in small steps between writes.
  *
- * Blocks whose zeros may not have reached the disk are given up. If the first write of a block fails, ext4 on
- * Linux 6.18 goes on counting the block as unwritten for as long as its page is cached. A frame that is
- * written there syncs without an error, and reads as zeros after a reboot.
+ * Blocks whose zeros may not have reached the disk are given up. If the first write of a block fails, ext4
+ * goes on counting the block as unwritten for as long as its page is cached. A frame that is written there
+ * syncs without an error, and reads as zeros after a reboot.
  */
 import { type Disk, DiskError, type DiskFile } from '../disk.ts';
 import type { DiskTask } from '../disk-task.ts';
@@ -15,6 +15,11 @@ import { isSpareName, joinPath, spareName } from './segment-name.ts';
 
 /** One step of filling: under a millisecond of writing. */
 const STEP_BYTES = 256 * 1024;
+/**
+ * Begins a new spare once its zeros are durable, as a stamp begins a released segment. The length would not
+ * tell, since a process may be killed during a sync that fails. It needs no sync of its own.
+ */
+const FILLED_MARK = Uint8Array.of(1, 1, 1, 1);
 /** No room on the disk, or no file descriptor. */
 const SHORTAGES = new Set(['ENOSPC', 'EMFILE', 'ENFILE']);
 
@@ -44,15 +49,16 @@ export class SegmentPool {
     for (const name of this.#disk.list(this.#directory)) if (isSpareName(name)) this.#adoptFound(name);
   }
 
-  /** Reuses a spare from an earlier run. A partly filled one is begun again. */
+  /** Reuses a spare from an earlier run. An unfinished one is begun again. */
   #adoptFound(name: string): void {
     const path = joinPath(this.#directory, name);
     const file = this.#disk.open(path, 'write');
     const bytes = file.size();
-    if (bytes === this.segmentBytes && this.hasRoom) {
+    const isFilled = bytes === this.segmentBytes && file.read(0, FILLED_MARK.length).some((byte) => byte > 0);
+    if (isFilled && this.hasRoom) {
       this.#ready.push(path);
       file.close();
-    } else if (bytes < this.segmentBytes && this.#filling === null) {
+    } else if (!isFilled && bytes <= this.segmentBytes && this.#filling === null) {
       this.#filling = { file, bytes: 0, fullBytes: this.segmentBytes };
       if (bytes > 0) file.truncate(0);
     } else {
@@ -128,15 +134,10 @@ export class SegmentPool {
     const bytes = Math.min(wanted, fullBytes);
     yield { kind: 'preallocate', file, length: bytes };
     // Synced step by step, so that the sync of a log write never waits for megabytes of zeros.
-    try {
-      if (!this.#noSync) yield { kind: 'sync', file };
-    } catch (error) {
-      // The next run would take a file of full length for a finished one.
-      yield* this.#abandonFilling();
-      throw error;
-    }
+    if (!this.#noSync) yield { kind: 'sync', file };
     this.#filling.bytes = bytes;
     if (bytes < fullBytes) return;
+    yield { kind: 'write', file, data: FILLED_MARK, offset: 0 };
     this.#ready.push(file.path);
     file.close();
     this.#filling = null;

@@ -171,21 +171,16 @@ export class SegmentWriter {
     return this.#buffer.subarray(0, bytes);
   }
 
-  /** Cuts a segment; a frame larger than a segment gets a longer file. */
+  /** Cuts a segment that has room for a frame of this size. */
   *#makeRoom(bytes: number): DiskTask {
     const { segmentBytes, largeSegmentBytes } = this.#options;
     const hadLargeFrames = MIN_FRAMES * this.#appended.bytes > this.#appended.frames * segmentBytes;
-    yield* this.cut();
+    yield* this.cut(bytes);
     this.#spares.segmentBytes = hadLargeFrames ? largeSegmentBytes : segmentBytes;
-    const needed = this.#state.offset + bytes;
-    if (needed <= this.#capacity) return;
-    this.#capacity = roundUp(needed, ALLOCATION_BYTES);
-    yield { kind: 'preallocate', file: this.#file!, length: this.#capacity };
-    if (!this.#options.noSync) yield { kind: 'sync', file: this.#file! };
   }
 
-  /** Starts the next segment. Also creates the first. */
-  *cut(): DiskTask {
+  /** Starts the next segment, with at least `roomBytes` after its header. Also creates the first. */
+  *cut(roomBytes = 0): DiskTask {
     const { disk, directory, noSync } = this.#options;
     this.#failpoint('walBeforeSegmentCut');
     const segment = this.#segment + 1;
@@ -193,11 +188,17 @@ export class SegmentWriter {
     this.#file?.close();
     this.#segments.push(segment);
 
-    const spare = disk.open(sparePath, 'write');
     const header = this.#encodeHeader();
-    yield { kind: 'write', file: spare, data: header, offset: 0 };
-    if (!noSync) yield { kind: 'sync', file: spare };
-    spare.close();
+    const length = roundUp(header.length + roomBytes, ALLOCATION_BYTES);
+    const spare = disk.open(sparePath, 'write');
+    try {
+      // It grows as a spare: if the sync fails, the next run removes it for its length (`SegmentPool`).
+      if (length > spare.size()) yield { kind: 'preallocate', file: spare, length };
+      yield { kind: 'write', file: spare, data: header, offset: 0 };
+      if (!noSync) yield { kind: 'sync', file: spare };
+    } finally {
+      spare.close();
+    }
     this.#failpoint('walBeforeSegmentRename');
     yield { kind: 'rename', path: sparePath, to: joinPath(directory, segmentName(segment)) };
     this.#failpoint('walBeforeSegmentDirectorySync');
