@@ -38,7 +38,7 @@ import { type FileOptions, type LmdbFile, openFile } from './open.ts';
 import { PageLoader } from './page-loader.ts';
 import { LmdbReader } from './reader.ts';
 import { createStaging } from './staging.ts';
-import { cutUncommittedPages } from './uncommitted-pages.ts';
+import { discardUncommittedPages } from './uncommitted-pages.ts';
 import { lmdbWriter } from './writer.ts';
 
 export interface LmdbOptions extends FileOptions {
@@ -66,7 +66,7 @@ export function lmdbBackend(options: LmdbOptions): Backend {
   for (const name of names) {
     if (!name.startsWith(`${fileName(newest)}.mdb`)) rmSync(join(options.directory, name));
   }
-  if (existsSync(path)) cutUncommittedPages(path);
+  if (existsSync(path)) discardUncommittedPages(path);
   return new LmdbBackend(options, newest);
 }
 

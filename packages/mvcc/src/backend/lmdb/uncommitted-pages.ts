@@ -1,27 +1,111 @@
 /**
- * Removes what an unfinished commit has added to the end of the store's file.
+ * Undoes what an unfinished commit has left in the store's file, and in the kernel's cache of it.
  *
- * That commit may have ended with an I/O error. If the first write of a block fails, ext4 on Linux 6.18 goes
- * on counting the block as unwritten for as long as its page is cached. The next commit would use the same
- * pages, sync them without an error, and find zeros there after a reboot.
+ * That commit may have ended with an I/O error. If the first write of a block fails, ext4 goes on counting
+ * the block as unwritten for as long as its page is cached. The next commit would use the same pages, sync
+ * them without an error, and find zeros there after a reboot.
+ *
+ * Such pages lie at the end of the file or in its holes: LMDB never writes a page that it takes and frees in
+ * one transaction. Finding the holes means reading the whole file, so that is done only after an error.
  */
-import { closeSync, fdatasyncSync, fstatSync, ftruncateSync, openSync, readSync, writeSync } from 'node:fs';
-import { readMetas } from './pages.ts';
+import {
+  closeSync,
+  constants,
+  existsSync,
+  fdatasyncSync,
+  fstatSync,
+  ftruncateSync,
+  openSync,
+  readSync,
+  rmSync,
+  writeFileSync,
+  writeSync,
+} from 'node:fs';
+import { dirname, join } from 'node:path';
+import { PAGE_BYTES, readMetas } from './pages.ts';
+
+const FAILURE_NOTE = 'write-failed';
+const STEP_BYTES = 1 << 20;
+
+/** Tells the next start of an I/O error. The note needs no sync, since it matters only until a reboot. */
+export function noteFailedWrite(directory: string): void {
+  try {
+    writeFileSync(join(directory, FAILURE_NOTE), '', { mode: 0o600 });
+  } catch {
+    // Most likely the file system has shut down, and mounting it again empties the cache.
+  }
+}
 
 /** The file must not be in use. One with a damaged meta page is left as it is. */
-export function cutUncommittedPages(path: string): void {
+export function discardUncommittedPages(path: string): void {
+  const directory = dirname(path);
+  try {
+    if (!cutToLastCommit(path)) return;
+  } catch (error) {
+    // The sync may have reported the writes of a run that was killed.
+    noteFailedWrite(directory);
+    throw error;
+  }
+  const note = join(directory, FAILURE_NOTE);
+  if (!existsSync(note)) return;
+  try {
+    fillHoles(path);
+  } catch (error) {
+    // A file system without direct I/O, unlike ext4.
+    if ((error as NodeJS.ErrnoException).code !== 'EINVAL') throw error;
+  }
+  rmSync(note);
+}
+
+/** Returns false if a meta page is damaged. */
+function cutToLastCommit(path: string): boolean {
   const fd = openSync(path, 'r+');
   try {
     const [first, second] = readMetas(fd);
-    if (first === null || second === null || first.pageBytes !== second.pageBytes) return;
-    const usedBytes = (Math.max(first.lastPage, second.lastPage) + 1) * first.pageBytes;
-    if (fstatSync(fd).size <= usedBytes) return;
-    // After a failed write, the disk may hold a newer meta page than the cache, which needs those pages.
+    if (first === null || second === null || first.pageBytes !== second.pageBytes) return false;
+    // After a failed write, the disk may hold another meta page than the cache, and it needs other pages.
     const metas = new Uint8Array(2 * first.pageBytes);
     writeSync(fd, metas, 0, readSync(fd, metas, 0, metas.length, 0), 0);
     fdatasyncSync(fd);
-    ftruncateSync(fd, usedBytes);
+    const usedBytes = (Math.max(first.lastPage, second.lastPage) + 1) * first.pageBytes;
+    if (fstatSync(fd).size > usedBytes) ftruncateSync(fd, usedBytes);
+    return true;
   } finally {
     closeSync(fd);
+  }
+}
+
+/** Writes zeros wherever the disk has zeros. That goes past the cache, which then drops those pages. */
+function fillHoles(path: string): void {
+  const fd = openSync(path, constants.O_RDWR | (constants.O_DIRECT ?? 0));
+  try {
+    // V8 maps a resizable buffer by itself, so it begins at a page, as direct I/O needs.
+    const step = Buffer.from(new ArrayBuffer(STEP_BYTES, { maxByteLength: STEP_BYTES }));
+    const { size } = fstatSync(fd);
+    for (let at = 0; at < size; at += STEP_BYTES) {
+      const bytes = readSync(fd, step, 0, STEP_BYTES, at);
+      for (const [from, to] of zeroRuns(step, bytes)) {
+        try {
+          writeSync(fd, step, from, to - from, at + from);
+        } catch (error) {
+          // A member on a full disk has to start. The pages are dropped before blocks are sought for them.
+          if (!['ENOSPC', 'EDQUOT'].includes((error as NodeJS.ErrnoException).code ?? '')) throw error;
+        }
+      }
+    }
+  } finally {
+    closeSync(fd);
+  }
+}
+
+/** The runs of whole pages of zeros among the first `bytes` of `pages`. */
+function* zeroRuns(pages: Buffer, bytes: number): Generator<[from: number, to: number]> {
+  const zeros = new Uint8Array(PAGE_BYTES);
+  const isZero = (at: number): boolean =>
+    at + PAGE_BYTES <= bytes && pages.compare(zeros, 0, PAGE_BYTES, at, at + PAGE_BYTES) === 0;
+  for (let at = 0; at < bytes; at += PAGE_BYTES) {
+    const from = at;
+    while (isZero(at)) at += PAGE_BYTES;
+    if (at > from) yield [from, at];
   }
 }

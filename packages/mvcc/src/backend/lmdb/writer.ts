@@ -1,11 +1,12 @@
 import { BackendError, type BackendTransaction, type BackendWriter } from '../backend.ts';
 import { appendTo, getFrom, scanOf } from './access.ts';
 import { Committer } from './commit.ts';
-import { commitError } from './errors.ts';
+import { backendError, commitError } from './errors.ts';
 import { scanLog } from './log-scan.ts';
 import type { LmdbFile } from './open.ts';
 import type { PageLoader } from './page-loader.ts';
 import { repack } from './repack.ts';
+import { noteFailedWrite } from './uncommitted-pages.ts';
 
 export function lmdbWriter(
   file: LmdbFile,
@@ -36,6 +37,7 @@ export function lmdbWriter(
       try {
         committer.commit(() => work(transaction));
       } catch (error) {
+        if (backendError(error).code === 'EIO') noteFailedWrite(directory);
         throw commitError(error, directory);
       }
     },

@@ -1,0 +1,88 @@
+/** What a start writes after an I/O error. No test can make the kernel fail, so these watch the calls. */
+import * as fs from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { lmdbBackend } from './backend.ts';
+import { PAGE_BYTES } from './pages.ts';
+
+vi.mock('node:fs', { spy: true });
+
+const HOLE_PAGES = 300;
+const errorOf = (code: string, message = code) => Object.assign(new Error(message), { code });
+
+/** A store with a hole in its file. */
+function setUp() {
+  const directory = fs.mkdtempSync(join(tmpdir(), 'mvcc-uncommitted-'));
+  const path = join(directory, 'store-000001.mdb');
+  const open = () => lmdbBackend({ directory, mapSizeBytes: 2 ** 30 });
+  onTestFinished(() => {
+    vi.resetAllMocks();
+    fs.rmSync(directory, { recursive: true });
+  });
+  const writer = open().openWriter();
+  writer.write((tx) => {
+    tx.put('runs', Buffer.from('gone'), new Uint8Array(HOLE_PAGES * PAGE_BYTES).fill(1));
+    tx.put('runs', Buffer.from('kept'), new Uint8Array(20 * PAGE_BYTES).fill(2));
+    tx.remove('runs', Buffer.from('gone'));
+  });
+  writer.close();
+  const failCommit = (error: Error): void => {
+    const failing = open().openWriter();
+    expect(() =>
+      failing.write(() => {
+        throw error;
+      }),
+    ).toThrow();
+    failing.close();
+  };
+  /** Starts, and returns how many pages that wrote. */
+  const start = (): number => {
+    const before = fs.readFileSync(path);
+    const { mock } = vi.mocked(fs.writeSync).mockClear();
+    open();
+    expect(fs.readFileSync(path).equals(before)).toBe(true);
+    const written = mock.results.map(({ type, value }) => (type === 'return' ? value : 0));
+    return written.reduce((sum, bytes) => sum + bytes, 0) / PAGE_BYTES;
+  };
+  return { failCommit, start };
+}
+
+test('case-16 every start writes the meta pages again, since the disk may hold others than the cache', () => {
+  expect(setUp().start()).toBe(2);
+  expect(fs.fdatasyncSync).toHaveBeenCalled();
+});
+
+test('case-16 the start after an I/O error writes the holes of the file past the cache, and no other does', () => {
+  const { failCommit, start } = setUp();
+  failCommit(errorOf('ENOSPC'));
+  expect(start()).toBe(2);
+  failCommit(new Error('Input/output error'));
+  expect(start()).toBeGreaterThan(HOLE_PAGES);
+  const direct = fs.constants.O_RDWR | fs.constants.O_DIRECT;
+  expect(fs.openSync).toHaveBeenCalledWith(expect.stringMatching(/\.mdb$/), direct);
+  expect(start()).toBe(2);
+});
+
+test('case-16 so does the start after one whose own sync has failed', () => {
+  const { start } = setUp();
+  vi.mocked(fs.fdatasyncSync).mockThrowOnce(errorOf('EIO'));
+  expect(start).toThrow('EIO');
+  expect(start()).toBeGreaterThan(HOLE_PAGES);
+});
+
+test.each(['ENOSPC', 'EINVAL'])('case-18 a start goes on if a hole is refused with %s', (code) => {
+  const { failCommit, start } = setUp();
+  failCommit(errorOf('EIO'));
+  vi.mocked(fs.writeSync).mockReturnValueOnce(0).mockThrowOnce(errorOf(code));
+  start();
+  expect(start()).toBe(2);
+});
+
+test('case-16 if the holes cannot be written, the next start tries again', () => {
+  const { failCommit, start } = setUp();
+  failCommit(errorOf('EIO'));
+  vi.mocked(fs.writeSync).mockReturnValueOnce(0).mockThrowOnce(errorOf('EIO'));
+  expect(start).toThrow('EIO');
+  expect(start()).toBeGreaterThan(HOLE_PAGES);
+});
