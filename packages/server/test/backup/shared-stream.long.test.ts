@@ -1,0 +1,108 @@
+import { cpSync, renameSync, rmSync, symlinkSync } from 'node:fs';
+import { expect, test, vi } from 'vitest';
+import { listStreams } from '../../src/backup/catalog.ts';
+import { eventually, Rig, stateOf } from './rig.ts';
+import { addSegments, problems, revision, time, withSegments } from './scenarios.ts';
+
+/** A member whose uploads are held up, and a copy of its folder that has not been started. */
+async function withCopy(): Promise<{ rig: Rig; copy: Rig; shared: string }> {
+  const rig = await withSegments(1);
+  await rig.stop();
+  const copy = new Rig();
+  cpSync(rig.dataDirectory, copy.dataDirectory, { recursive: true });
+  symlinkSync(rig.source.location, copy.source.location);
+  rig.storage.refuses = /./;
+  await rig.start();
+  await rig.maintained();
+  return { rig, copy, shared: (await rig.stream()).name };
+}
+
+/** Lets the member upload again, and waits until a stream of its own has its state. */
+async function expectOwnStream(rig: Rig, shared: string): Promise<void> {
+  rig.storage.refuses = null;
+  await eventually(async () => expect(await listStreams(rig.storage)).toHaveLength(2));
+  await addSegments(rig, 1);
+  const { name } = (await listStreams(rig.storage)).find((stream) => stream.name !== shared)!;
+  expect((await rig.restore({ kind: 'latest' }, { stream: name })).state).toEqual(stateOf(rig.member.store));
+  await expect(rig.restore()).rejects.toThrow('choose with --stream');
+  await rig.start();
+  await addSegments(rig, 1);
+  expect((await rig.restore({ kind: 'latest' }, { stream: name })).state).toEqual(stateOf(rig.member.store));
+}
+
+test.each([0, 10])(
+  'a member with %i writes to upload finds later ones in its stream, and begins another',
+  async (puts) => {
+    const { rig, copy, shared } = await withCopy();
+    for (let number = 0; number < puts; number++) await rig.put('original');
+    await copy.start();
+    await addSegments(copy, 3);
+    await copy.stop();
+    await expectOwnStream(rig, shared);
+  },
+);
+
+test('so does one that has uploaded other entries than those, and only the common past can be restored', async () => {
+  const { rig, copy, shared } = await withCopy();
+  const list = vi.spyOn(rig.storage, 'list').mockRejectedValue(new Error('the storage is down'));
+  for (let number = 0; number < 10; number++) await rig.put('original');
+  await copy.start();
+  await addSegments(copy, 3);
+  await copy.nextSnapshot();
+  await copy.stop();
+  rig.storage.refuses = null;
+  await eventually(() => expect(rig.metrics().lag_seconds).toBe(0));
+  const before = await copy.storage.list(shared);
+  list.mockRestore();
+  await expectOwnStream(rig, shared);
+
+  expect(await rig.storage.list(shared)).toEqual(expect.arrayContaining(before));
+  expect(await problems(rig)).toEqual([expect.stringContaining('hold different histories')]);
+  for (const target of [{ kind: 'latest' } as const, time(copy.timeMs), revision(5)])
+    await expect(rig.restore(target, { stream: shared })).rejects.toThrow('it holds revisions 1 to 2');
+  expect((await rig.restore(revision(2), { stream: shared })).revision).toBe(2);
+  expect((await rig.restore(revision(5), { stream: shared, skipHashCheck: true })).revision).toBe(5);
+  expect(rig.warnings.at(-1)).toContain('the result may be either');
+});
+
+test('what it had not uploaded by then does not spoil the stream of the other', async () => {
+  const { rig, copy, shared } = await withCopy();
+  const list = vi.spyOn(rig.storage, 'list');
+  await rig.put('waiting');
+  await copy.start();
+  await addSegments(copy, 3);
+  await eventually(() => expect(list.mock.lastCall?.[0] ?? shared).not.toBe(shared));
+  await expectOwnStream(rig, shared);
+  expect((await rig.restore({ kind: 'latest' }, { stream: shared })).state).toEqual(
+    stateOf(copy.member.store),
+  );
+});
+
+test('segments that a merge has left behind are no second writer', async () => {
+  const rig = await withSegments(2);
+  const { path } = (await rig.stream()).segments.at(-1)!;
+  const file = (await rig.storage.get(path))!;
+  await addSegments(rig, 8);
+  await eventually(async () => expect(await rig.storage.get(path)).toBeNull());
+  await rig.stop();
+  await rig.storage.put(path, file);
+  expect(await problems(rig)).toEqual([]);
+  await rig.start();
+  await eventually(async () => expect(await rig.storage.get(path)).toBeNull());
+  expect(await listStreams(rig.storage)).toHaveLength(1);
+});
+
+test('a damaged last segment does not hide that the folder was rolled back', async () => {
+  const rig = await withSegments(1);
+  await rig.stop();
+  cpSync(rig.dataDirectory, `${rig.folder}/copy`, { recursive: true });
+  await rig.start();
+  await addSegments(rig, 4);
+  await rig.stop();
+  rig.flipBit((await rig.stream()).segments.at(-1)!.path);
+  rmSync(rig.dataDirectory, { recursive: true });
+  renameSync(`${rig.folder}/copy`, rig.dataDirectory);
+  await rig.start();
+  await rig.caughtUp();
+  expect(await listStreams(rig.storage)).toHaveLength(2);
+});
