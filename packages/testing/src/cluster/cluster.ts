@@ -37,6 +37,8 @@ export interface ClusterOptions {
    * Where a member keeps its data; by default a folder of the cluster. For folders on special file systems.
    */
   readonly folderOf?: (name: string) => string;
+  /** Where a member keeps its data alone, for a disk that must not take the member's output with it. */
+  readonly dataDirectoryOf?: (name: string) => Promise<string>;
   readonly readyTimeoutMs?: number;
 }
 
@@ -99,7 +101,16 @@ export class Cluster {
       number,
     ];
     const folder = this.#options.folderOf?.(name) ?? join(this.folder, name);
-    const place: MemberPlace = { name, clientPort, peerPort, ownClientPort, ownPeerPort, folder };
+    const dataDirectory = await this.#options.dataDirectoryOf?.(name);
+    const place: MemberPlace = {
+      name,
+      clientPort,
+      peerPort,
+      ownClientPort,
+      ownPeerPort,
+      folder,
+      dataDirectory,
+    };
     mkdirSync(folder, { recursive: true });
     const flags = [
       `--initial-cluster-token=${this.#token}`,

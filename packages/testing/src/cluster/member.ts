@@ -23,6 +23,8 @@ export interface MemberPlace {
   readonly ownClientPort: number;
   readonly ownPeerPort: number;
   readonly folder: string;
+  /** By default `data` in the folder. */
+  readonly dataDirectory?: string | undefined;
 }
 
 export class ClusterMember {
@@ -64,7 +66,7 @@ export class ClusterMember {
   }
 
   get dataDirectory(): string {
-    return join(this.place.folder, 'data');
+    return this.place.dataDirectory ?? join(this.place.folder, 'data');
   }
 
   get logFile(): string {

@@ -11,12 +11,8 @@
  * This covers native add-ons such as LMDB, unless they write through a shared mapping. The same library can
  * fail single calls: `environment({ fault: { call: 'fdatasync', code: 'EIO', nth: 3 } })`.
  */
-import { spawnSync } from 'node:child_process';
-import { createHash } from 'node:crypto';
-import { existsSync, readFileSync, renameSync } from 'node:fs';
-import { constants, tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { constants } from 'node:os';
+import { buildNative } from '../process/native.ts';
 
 export interface RecordedFault {
   /** `write` stands for all of write, writev, pwrite and pwritev. */
@@ -44,13 +40,8 @@ export interface Recorder {
  * compiler).
  */
 export function buildRecorder(): Recorder | null {
-  if (process.platform !== 'linux') return null;
-  const place = import.meta.url.endsWith('.ts') ? '../../native/recorder.c' : '../native/recorder.c';
-  const source = fileURLToPath(new URL(place, import.meta.url));
-  const digest = createHash('sha256').update(readFileSync(source)).digest('hex').slice(0, 16);
-  const user = process.getuid?.() ?? 0;
-  const library = join(tmpdir(), `quorate-recorder-${user}-${digest}.so`);
-  if (!existsSync(library) && !compile(source, library)) return null;
+  const library = buildNative('recorder', ['-shared', '-fPIC', '-ldl', '-lpthread']);
+  if (library === null) return null;
   return {
     environment({ root, logFile, fault }) {
       const variables: Record<string, string> = {
@@ -67,12 +58,4 @@ export function buildRecorder(): Recorder | null {
       return variables;
     },
   };
-}
-
-function compile(source: string, library: string): boolean {
-  const unfinished = `${library}.${process.pid}`;
-  const run = spawnSync('gcc', ['-O2', '-shared', '-fPIC', '-o', unfinished, source, '-ldl', '-lpthread']);
-  if (run.status !== 0) return false;
-  renameSync(unfinished, library);
-  return true;
 }

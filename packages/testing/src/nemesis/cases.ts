@@ -12,6 +12,7 @@ import { LEASES } from './cases/leases.ts';
 import { LINKS } from './cases/links.ts';
 import { MEMBERSHIP } from './cases/membership.ts';
 import { PARTITIONS } from './cases/partitions.ts';
+import { POWER, removeVolatileDisks } from './cases/power.ts';
 import { type Case, until } from './cases/script.ts';
 import { removeClocks, TIME } from './cases/time.ts';
 import type { WorkerKind } from './workload.ts';
@@ -20,6 +21,7 @@ import { inWorld, type Verdict, type World } from './world.ts';
 export const CASES: readonly Case[] = [
   ...CRASHES,
   ...DISKS,
+  ...POWER,
   ...PARTITIONS,
   ...LINKS,
   ...TIME,
@@ -29,9 +31,10 @@ export const CASES: readonly Case[] = [
 ].sort((a, b) => a.number - b.number);
 
 /** Releases the resources that the cases share. */
-export function cleanUp(): void {
+export async function cleanUp(): Promise<void> {
   removeClocks();
   unmountDisks();
+  await removeVolatileDisks();
 }
 
 const LOAD: readonly WorkerKind[] = ['register', 'bank', 'set'];

@@ -68,7 +68,7 @@ if (positionals[0] === 'cases') {
     if (!line.startsWith('ok') && !line.startsWith('skipped')) broken++;
     console.log(`case ${row.number} ${row.holds}: ${line}`);
   }
-  cleanUp();
+  await cleanUp();
   process.exit(broken > 0 ? 1 : 0);
 }
 
