@@ -13,7 +13,8 @@ test.each([
     Object.assign(new Error('damaged'), { code: 'CORRUPTED' }),
     expect.stringContaining('member replace'),
   ],
-  ['another failure', failedWrite('EIO'), undefined],
+  ['a failing disk', failedWrite('EIO'), expect.stringContaining("kernel's log")],
+  ['another failure', failedWrite('EBADF'), undefined],
 ])('the hint for %s', async (_name, error, hint) => {
   const log = vi.fn();
   const { member, stop } = await runMember({}, (world) => ({

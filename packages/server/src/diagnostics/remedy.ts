@@ -3,6 +3,8 @@
 const FULL_DISK =
   'enlarge the disk or delete other files, but none in the data folder or --wal-dir; ' +
   'then start the member, compact and defragment';
+const FAILED_DISK =
+  "read the kernel's log, repair the disk and mount it again; then start the member, or replace it if it refuses";
 const REPLACE =
   "keep the folder, check the disk, and replace this member with 'quoratectl member replace'; " +
   'if it is the only one, restore a backup';
@@ -10,6 +12,7 @@ const REPLACE =
 const REMEDIES = new Map<unknown, string>([
   ['ENOSPC', FULL_DISK],
   ['EDQUOT', FULL_DISK],
+  ['EIO', FAILED_DISK],
   ['WAL_CORRUPT', `${REPLACE}, or its store with 'quoratectl snapshot restore DATA-DIR --skip-hash-check'`],
   ['CORRUPTED', REPLACE],
 ]);

@@ -61,6 +61,13 @@ describe('logger', () => {
     expect(JSON.parse(text).error).toBe('file: disk full');
   });
 
+  test('nor is one that has a cause of its own', () => {
+    const cause = new Error('sync file', { cause: new Error('i/o error') });
+    const error = new Error('the log failed: sync file', { cause });
+    const text = logged('json', (log) => log.log('error', 'failed', { error }));
+    expect(JSON.parse(text).error).toBe('the log failed: sync file: i/o error');
+  });
+
   test('tab-separated columns for a console', () => {
     const text = logged('console', (log) => {
       log.log('info', 'plain');

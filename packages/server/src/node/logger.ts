@@ -137,14 +137,21 @@ function sanitize(value: unknown, depth: number): unknown {
   if (typeof value !== 'object' || value === null || value instanceof Date) return value;
   if (depth > MAX_DEPTH) return '...';
   if (ArrayBuffer.isView(value)) return `[${value.byteLength} bytes]`;
-  if (value instanceof Error) {
-    const cause = value.cause instanceof Error ? String(sanitize(value.cause, depth + 1)) : '';
-    const message = redactUrls(value.message);
-    // A wrapper often quotes its cause.
-    return message.includes(cause) ? message : `${message}: ${cause}`;
-  }
+  if (value instanceof Error) return withCauses(value);
   if (Array.isArray(value)) return value.map((item) => sanitize(item, depth + 1));
   // An instance may lead to anything, and the executable's have no private fields (decision 0017).
   const type = Object.getPrototypeOf(value)?.constructor ?? Object;
   return type === Object ? sanitizeFields(value, depth) : `[${type.name}]`;
+}
+
+function withCauses(error: Error): string {
+  let text = redactUrls(error.message);
+  let { cause } = error;
+  for (let depth = 0; depth < MAX_DEPTH && cause instanceof Error; depth++) {
+    const message = redactUrls(cause.message);
+    // A wrapper often quotes its cause.
+    if (!text.includes(message)) text += `: ${message}`;
+    cause = cause.cause;
+  }
+  return text;
 }

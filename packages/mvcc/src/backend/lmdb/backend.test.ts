@@ -149,6 +149,19 @@ test("an error of LMDB's at opening names the file", () => {
   destroy();
 });
 
+test('an error of a commit names the folder', () => {
+  const { directory, destroy } = withDirectory();
+  const writer = lmdbBackend({ directory, mapSizeBytes }).openWriter();
+  const fail = () => {
+    throw new Error('Input/output error');
+  };
+  expect(() => writer.write(fail)).toThrow(
+    expect.objectContaining({ code: 'EIO', message: `${directory}: Input/output error` }),
+  );
+  writer.close();
+  destroy();
+});
+
 test('case-04 what a crash leaves beside the newest generation is removed at the next start', () => {
   const { directory, destroy } = withDirectory();
   filled(directory);

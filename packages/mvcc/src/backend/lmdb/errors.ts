@@ -23,7 +23,7 @@ export function commitError(error: unknown, directory: string): BackendError {
       // Standard error may be on the same full disk.
     }
   }
-  return detectFullDisk(failure, directory);
+  return withPath(detectFullDisk(failure, directory), directory);
 }
 
 /** When LMDB opens a file, ENOMEM means that the map did not fit, however much memory is free. */
