@@ -1,11 +1,13 @@
-/** After a failed defragmentation, the writer continues with the old file. */
+/**
+ * After a failed defragmentation, the writer continues with the old file. After a failed commit, it stops.
+ */
 
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import type { Backend } from '../backend/backend.ts';
 import { memoryBackend } from '../backend/memory.ts';
 import { EMPTY } from '../bytes.ts';
 import { RecordFields } from '../format/log-record.ts';
-import { INITIAL_APPLIED, readManifest } from '../format/state.ts';
+import { INITIAL_APPLIED, readApplied, readManifest } from '../format/state.ts';
 import { metaTable } from '../format/tables.ts';
 import { HeadLayer } from '../memtable/head-layer.ts';
 import { MetaLogs } from '../memtable/meta-log.ts';
@@ -161,4 +163,21 @@ test('the inline writer replies in order, even if its callbacks run in reverse',
   for (const job of [1, 2, 3]) port.submit({ kind: 'merge', maxKeys: 1 }, () => replies.push(job));
   while (callbacks.length > 0) callbacks.pop()!();
   expect(replies).toEqual([1, 2, 3]);
+});
+
+test('case-16 jobs that were queued behind a failed commit fail too, and write nothing', () => {
+  const backend = memoryBackend();
+  const failpoint = vi.fn().mockThrowOnce(new Error('i/o error'));
+  const writer = new StoreWriter({ backend, blockKeys: 4, monotonicMs: () => 0, failpoint });
+  const outcomes: string[] = [];
+  const jobs: WriterJob[] = [
+    headOf('a', 2),
+    { kind: 'log', records: EMPTY, meta: [], state: { ...INITIAL_APPLIED, index: 7 } },
+    { kind: 'defragment' },
+    { kind: 'close' },
+  ];
+  for (const job of jobs)
+    writer.run(job, (error) => outcomes.push(`${job.kind}: ${error?.message ?? 'done'}`));
+  expect(outcomes).toEqual(['heads: i/o error', 'log: i/o error', 'defragment: i/o error', 'close: done']);
+  expect(readApplied(backend.openReader()).index).toBe(0);
 });

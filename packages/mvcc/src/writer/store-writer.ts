@@ -53,6 +53,8 @@ export class StoreWriter {
   #sequence = 0;
   /** Set from a file switch until `resume`: the main thread needs LMDB's write lock to open the new file. */
   #moved = false;
+  /** Why a write to the present file has failed. */
+  #failure: Error | null = null;
   #waiting: { job: WriterJob; done: Callback<WriterResult> }[] = [];
 
   constructor(options: StoreWriterOptions) {
@@ -89,18 +91,30 @@ export class StoreWriter {
       return;
     }
     try {
-      if (job.kind === 'defragment') this.#defragment(done);
-      else if (job.kind === 'install') done(null, this.#install(job.name));
+      if (job.kind === 'install') done(null, this.#install(job.name));
       else if (job.kind === 'close') {
         this.#writer.close();
         done(null, { kind: 'done' });
-      } else {
-        const result = this.#write(this.#writer, job, this.#sequence + 1);
-        if (this.#journal !== null) this.#remember(job);
-        done(null, result);
-      }
+      } else if (this.#failure !== null) throw this.#failure;
+      else if (job.kind === 'defragment') this.#defragment(done);
+      else done(null, this.#commit(job));
     } catch (error) {
       done(error as Error, null);
+    }
+  }
+
+  /**
+   * Other jobs may be queued already when one fails. They would reuse its pages, and a later sync can succeed
+   * although the disk has lost those.
+   */
+  #commit(job: WriteJob): WriterResult {
+    try {
+      const result = this.#write(this.#writer, job, this.#sequence + 1);
+      if (this.#journal !== null) this.#remember(job);
+      return result;
+    } catch (error) {
+      this.#failure = error as Error;
+      throw error;
     }
   }
 
@@ -252,6 +266,7 @@ export class StoreWriter {
       else this.#options.failpoint('mvccAfterInstallSync');
     });
     this.#switchTo(backend);
+    this.#failure = null;
     this.#loadSequence();
     this.#moved = true;
     return { kind: 'moved' };
