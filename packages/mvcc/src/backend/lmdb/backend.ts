@@ -25,6 +25,7 @@ import { copyFile } from './copy.ts';
 import { backendError, commitError } from './errors.ts';
 import { FileMap } from './file-map.ts';
 import {
+  discardFiles,
   fileName,
   holdFile,
   makeDirectory,
@@ -79,7 +80,7 @@ export function reopenLmdbBackend(options: LmdbOptions): Backend {
 export function removeStaging(directory: string, name: string): void {
   const path = stagingPath(directory, name);
   const release = holdFile(path);
-  removeFiles(path);
+  discardFiles(path);
   release();
 }
 
@@ -134,7 +135,7 @@ class LmdbBackend implements Backend {
     } catch (error) {
       throw backendError(error);
     } finally {
-      removeFiles(fresh);
+      discardFiles(fresh);
     }
   }
 
@@ -149,20 +150,20 @@ class LmdbBackend implements Backend {
       from = this.#open(this.#path);
     } catch (error) {
       void to?.root.close();
-      removeFiles(path);
+      discardFiles(path);
       throw error;
     }
     // A failed copy is freed at once: if it has filled the disk, the next flush needs the room.
     const copy: BackendCopy = {
       openWriter: () => this.openWriter(path),
       adopt: (visit) => this.#adopt(path, visit),
-      discard: () => removeFiles(path),
+      discard: () => discardFiles(path),
     };
     return copyFile(...from, to, onCaughtUp, (error) => {
       if (error === null) done(null, copy);
       else {
         const failure = commitError(error, this.#options.directory);
-        removeFiles(path);
+        discardFiles(path);
         done(failure, null);
       }
     });

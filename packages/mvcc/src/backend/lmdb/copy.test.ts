@@ -14,11 +14,11 @@ import { RecordSegment } from '../../memtable/record-segment.ts';
 import type { WriterJob } from '../../writer/jobs.ts';
 import { StoreWriter } from '../../writer/store-writer.ts';
 import { appendTo } from './access.ts';
-import { lmdbBackend, reopenLmdbBackend } from './backend.ts';
+import { lmdbBackend, removeStaging, reopenLmdbBackend } from './backend.ts';
 
 vi.mock('node:fs', async (original) => {
   const fs = await original<typeof import('node:fs')>();
-  return { ...fs, close: vi.fn(fs.close), fsyncSync: vi.fn(fs.fsyncSync) };
+  return { ...fs, close: vi.fn(fs.close), fsyncSync: vi.fn(fs.fsyncSync), rmSync: vi.fn(fs.rmSync) };
 });
 vi.mock('./access.ts', { spy: true });
 
@@ -126,4 +126,19 @@ test('a copy that lacks a row does not replace the original', async () => {
   vi.mocked(appendTo).mockReturnValueOnce(true);
   await expect(store.run({ kind: 'defragment' })).rejects.toThrow('of the 3 rows');
   await store.defragment();
+});
+
+test('case-20 a failed copy that cannot be removed ends with its own error', async () => {
+  const store = open();
+  store.append(1);
+  vi.mocked(appendTo).mockImplementationOnce(() => {
+    vi.mocked(rmSync).mockThrowOnce(new Error('read-only file system'));
+    throw new Error('i/o error');
+  });
+  await expect(store.run({ kind: 'defragment' })).rejects.toThrow('i/o error');
+});
+
+test('case-20 the remains of a snapshot that cannot be removed are left to the next start', () => {
+  vi.mocked(rmSync).mockThrowOnce(new Error('read-only file system'));
+  expect(() => removeStaging(tmpdir(), 'receive1')).not.toThrow();
 });

@@ -62,6 +62,18 @@ export function removeFiles(path: string): void {
 }
 
 /**
+ * Removes an unfinished file if the disk allows it. An error here would hide the one that ended the work, and
+ * the next start removes what is left.
+ */
+export function discardFiles(path: string): void {
+  try {
+    removeFiles(path);
+  } catch {
+    // The file system has turned read-only, say.
+  }
+}
+
+/**
  * Keeps a file open, so that it is freed in the background if it is removed. Freeing gigabytes takes seconds,
  * in the thread that lets go of them last.
  * @returns what lets go of it

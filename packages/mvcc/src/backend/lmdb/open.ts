@@ -7,7 +7,7 @@ import type { TableName } from '../backend.ts';
 import { type Table, writeBytes } from './access.ts';
 import { checkLmdbFile } from './check-file.ts';
 import { detectFullDisk, openError } from './errors.ts';
-import { removeFiles, syncPath } from './folder.ts';
+import { discardFiles, syncPath } from './folder.ts';
 import { type FreeListOptions, shortFreeList } from './free-list.ts';
 import { reserveLockFile } from './lock-file.ts';
 import { KEY_IN_PLACE, VALUE_IN_PLACE } from './log-scan.ts';
@@ -80,7 +80,7 @@ export function openFile(path: string, options: FileOptions, noSync = false): Lm
     void root?.close();
     const failure = detectFullDisk(openError(error, path, mapSizeBytes), dirname(path));
     // Half of a new file is of no use, and takes the last of the room.
-    if (!exists && failure.code === 'ENOSPC') removeFiles(path);
+    if (!exists && failure.code === 'ENOSPC') discardFiles(path);
     throw failure;
   } finally {
     unregister(path);

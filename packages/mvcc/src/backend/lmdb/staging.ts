@@ -3,7 +3,7 @@ import { rmSync } from 'node:fs';
 import { dirname } from 'node:path';
 import type { StagingDatabase } from '../backend.ts';
 import { backendError } from './errors.ts';
-import { removeFiles, syncPath } from './folder.ts';
+import { discardFiles, removeFiles, syncPath } from './folder.ts';
 import { type FileOptions, openFile } from './open.ts';
 import { LmdbReader } from './reader.ts';
 import { WriteBehind } from './write-behind.ts';
@@ -51,7 +51,7 @@ export function createStaging(path: string, options: FileOptions): StagingDataba
         .then(done),
     discard: () => {
       void close();
-      removeFiles(path);
+      discardFiles(path);
     },
   };
 }
