@@ -14,6 +14,7 @@ test.each([
     expect.stringContaining('member replace'),
   ],
   ['a failing disk', failedWrite('EIO'), expect.stringContaining("kernel's log")],
+  ['a read-only disk', failedWrite('EROFS'), expect.stringContaining('for writing')],
   ['another failure', failedWrite('EBADF'), undefined],
 ])('the hint for %s', async (_name, error, hint) => {
   const log = vi.fn();

@@ -5,6 +5,8 @@ const FULL_DISK =
   'then start the member, compact and defragment';
 const FAILED_DISK =
   "read the kernel's log, repair the disk and mount it again; then start the member, or replace it if it refuses";
+const READ_ONLY =
+  "mount the file system for writing; if the kernel's log shows errors, repair the disk first";
 const REPLACE =
   "keep the folder, check the disk, and replace this member with 'quoratectl member replace'; " +
   'if it is the only one, restore a backup';
@@ -13,6 +15,7 @@ const REMEDIES = new Map<unknown, string>([
   ['ENOSPC', FULL_DISK],
   ['EDQUOT', FULL_DISK],
   ['EIO', FAILED_DISK],
+  ['EROFS', READ_ONLY],
   ['WAL_CORRUPT', `${REPLACE}, or its store with 'quoratectl snapshot restore DATA-DIR --skip-hash-check'`],
   ['CORRUPTED', REPLACE],
 ]);
