@@ -124,6 +124,14 @@ export function isOutOfStreams({ code, message }: ClientError): boolean {
   return code === 'CONNECTION_LOST' && message.includes('internal client error: No stream ID is available');
 }
 
+/**
+ * Whether grpc-js found no connection for the call. Either it was never sent, or a server that is stopping
+ * has declared that it did not take it. grpc-js then tries again, but only at the same endpoint.
+ */
+export function foundNoConnection({ code, message }: ClientError): boolean {
+  return code === 'CONNECTION_LOST' && message.startsWith('No connection established.');
+}
+
 /** Converts a gRPC status to a `ClientError`. */
 export function fromStatus(status: number, details: string, cause?: unknown): ClientError {
   const name = grpcStatusName(status);

@@ -5,8 +5,8 @@
  * - Calls go round robin over the endpoints that are connected.
  * - A read is retried on another endpoint whenever one is unavailable, up to 100 times, with 25 ms between
  *   rounds.
- * - A write is retried only while no connection could be made, or it has no stream ids left: then nothing
- *   was sent.
+ * - A write is retried only if no server has taken it: no connection could be made, or it has no stream ids
+ *   left.
  * - A call whose token is rejected is repeated with a new one. This is safe for writes too, because the
  *   server checks the token before it changes anything.
  * - A login that takes long is also sent to another endpoint, since all calls and renewals wait for it.
@@ -29,7 +29,14 @@ import { batchWriter } from './batch-writer.ts';
 import { cancelCall } from './cancel-call.ts';
 import { deferred } from './deferred.ts';
 import { Endpoint } from './endpoint.ts';
-import { ClientError, connectionFailed, fromServiceError, isOutOfStreams, localError } from './errors.ts';
+import {
+  ClientError,
+  connectionFailed,
+  foundNoConnection,
+  fromServiceError,
+  isOutOfStreams,
+  localError,
+} from './errors.ts';
 import { type CallOptions, defaults, type Settings } from './options.ts';
 import { type Token, TokenCache } from './token.ts';
 
@@ -285,7 +292,7 @@ export class RpcClient {
 
   /** @internal Whether a call that got no answer but `error` may be sent again. */
   shouldRetry(error: ClientError, kind: CallKind): boolean {
-    if (error.code === 'MEMBER_JOINING' || isOutOfStreams(error)) return true;
+    if (error.code === 'MEMBER_JOINING' || foundNoConnection(error) || isOutOfStreams(error)) return true;
     if (error.code === 'NOT_SUPPORTED_FOR_LEARNER') return this.endpoints.length > 1;
     return kind === 'read' && error.status === 'UNAVAILABLE';
   }

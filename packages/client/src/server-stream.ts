@@ -28,6 +28,7 @@ export async function* readStream<Q, R>(
       return;
     } catch (error) {
       if (!(error instanceof ClientError)) throw error;
+      rpc.onFailure(error, stream.endpoint);
       const renewable = rpc.invalidateToken(error, stream.token);
       // Starting over after the first response would deliver data twice.
       if (started) throw error;

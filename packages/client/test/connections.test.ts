@@ -235,6 +235,47 @@ test('after a GOAWAY for too many pings, a watch resumes and a write is in doubt
   await resumed.promise;
 });
 
+/** A server whose connection ends when `leave` is called, and to which no other can be made. */
+async function leavingServer(onStream: (stream: ServerHttp2Stream) => void) {
+  const behind = await grpcServer(onStream);
+  const reached = deferred<Socket>();
+  let isGone = false;
+  const endpoint = await rawServer((socket) => {
+    if (isGone) return void socket.destroy();
+    isGone = true;
+    forward(socket, behind);
+    reached.resolve(socket);
+  });
+  return { endpoint, leave: async () => void (await reached.promise).destroy() };
+}
+
+test('a write that a stopping member has not taken goes to another', async () => {
+  const stopping = deferred<void>();
+  const first = await leavingServer((stream) => {
+    if (stream.id === 1) return answerRange(stream);
+    stream.session?.goaway(constants.NGHTTP2_NO_ERROR, 1);
+    stopping.resolve();
+  });
+  const healthy = await grpcServer(answerRange);
+  const second = await rawServer((socket) => stopping.promise.then(() => forward(socket, healthy)));
+  await using client = connect({ endpoints: [first.endpoint, second] });
+  await client.kv.get('k');
+  await client.kv.put('k', 'v');
+});
+
+test('a write whose member has gone during the login goes to another', async () => {
+  const asked = deferred<void>();
+  const first = await leavingServer(() => asked.resolve());
+  const healthy = await grpcServer(answerRange);
+  const left = asked.promise.then(first.leave);
+  const second = await rawServer((socket) => left.then(() => forward(socket, healthy)));
+  await using client = connect({
+    endpoints: [first.endpoint, second],
+    auth: { username: 'u', password: 'p' },
+  });
+  await client.kv.put('k', 'v');
+});
+
 test('a server may send 1 MiB in a round trip', async () => {
   let windowBytes: number | undefined;
   const endpoint = await grpcServer((stream) => {
@@ -264,6 +305,16 @@ test('a connection that has no stream ids left is replaced', async () => {
   // It takes the last id. The writes are not sent, and can be repeated.
   await client.kv.get('k');
   await Promise.all(Array.from({ length: 10 }, () => client.kv.put('k', 'v')));
+  expect(connected).toHaveBeenCalledTimes(2);
+});
+
+test('a snapshot replaces such a connection too', async () => {
+  using connected = vi.spyOn(http2, 'connect');
+  await using client = connect(await grpcServer(answerRange));
+  await client.kv.get('k');
+  connected.mock.results[0]!.value.setNextStreamID(2 ** 31 - 1);
+  await client.kv.get('k');
+  for await (const _ of client.maintenance.snapshot());
   expect(connected).toHaveBeenCalledTimes(2);
 });
 
