@@ -58,7 +58,7 @@ export class KeepAlive implements AsyncIterable<Renewal>, Disposable {
   /** Only the latest renewal is buffered for the reader. */
   private newest: Renewal | null = null;
   private end: { error: ClientError | null } | null = null;
-  private wake: (() => void) | null = null;
+  private readonly waitingReaders: (() => void)[] = [];
 
   constructor(id: bigint, hub: KeepAliveHub, deadlineMs: number, signal: AbortSignal | undefined) {
     this.id = id;
@@ -95,10 +95,7 @@ export class KeepAlive implements AsyncIterable<Renewal>, Disposable {
       else if (this.end) {
         if (this.end.error) throw this.end.error;
         return;
-      } else
-        await new Promise<void>((resolve) => {
-          this.wake = resolve;
-        });
+      } else await new Promise<void>((resolve) => this.waitingReaders.push(resolve));
     }
   }
 
@@ -130,9 +127,7 @@ export class KeepAlive implements AsyncIterable<Renewal>, Disposable {
   };
 
   private notify(): void {
-    const wake = this.wake;
-    this.wake = null;
-    wake?.();
+    for (const wake of this.waitingReaders.splice(0)) wake();
   }
 }
 

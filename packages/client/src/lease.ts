@@ -71,7 +71,8 @@ export class Leases {
     const hub = this.hubFor(options.requireLeader ?? settings.requireLeader);
     const deadlineMs = options.deadlineMs ?? performance.now() + settings.callTimeoutMs;
     // An untyped caller's bad id must fail here, and not in the timer that renews all leases.
-    const keepAlive = new KeepAlive(BigInt(id), hub, deadlineMs, options.signal);
+    // Answers are matched by their id, which is signed.
+    const keepAlive = new KeepAlive(BigInt.asIntN(64, BigInt(id)), hub, deadlineMs, options.signal);
     hub.add(keepAlive);
     return keepAlive;
   }

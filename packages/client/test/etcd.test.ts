@@ -234,6 +234,19 @@ describe.skipIf(!installed)('against etcd', () => {
     alive.stop();
   });
 
+  test('a lease is renewed under the unsigned id that it was granted with', async () => {
+    const id = 2n ** 63n + 5n;
+    await client.lease.grant(60, { id });
+    expect((await client.lease.keepAliveOnce(id, { timeoutMs: 3_000 })).ttlSec).toBe(60);
+    await client.lease.revoke(id);
+  });
+
+  test('every reader of a keep-alive learns of its end', async () => {
+    const alive = client.lease.keepAlive(404n);
+    const readers = [alive, alive].map((renewals) => code(renewals[Symbol.asyncIterator]().next()));
+    expect(await Promise.all(readers)).toEqual(['LEASE_NOT_FOUND', 'LEASE_NOT_FOUND']);
+  });
+
   test('sem-212 a lease kept alive outlives its time to live, and its loss is told', async () => {
     const { id, ttlSec } = await client.lease.grant(1);
     const alive = client.lease.keepAlive(id);
