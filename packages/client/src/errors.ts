@@ -20,7 +20,8 @@ import type { Header } from './response.ts';
 /**
  * Errors that no server text describes.
  * - `CONNECTION_FAILED`: no endpoint could be reached; nothing was sent.
- * - `CONNECTION_LOST`: the connection ended before the answer; a write may or may not have happened.
+ * - `CONNECTION_LOST`: the connection or stream ended before the answer; a write may or may not have
+ *   happened.
  * - `DEADLINE_EXCEEDED`: no answer in time; a write may or may not have happened.
  * - `CANCELLED`: the caller's signal.
  * - `BAD_RESPONSE`: the response is malformed.
@@ -113,6 +114,9 @@ export function connectionFailed(failures: readonly ConnectionFailure[]): Client
   return localError('CONNECTION_FAILED', `no connection to ${texts.join(', ')}`, failures);
 }
 
+/** How grpc-js words a stream that the other end has cancelled. Our own cancellations read differently. */
+const CANCELLED_BY_PEER = 'Call cancelled';
+
 /** How grpc-js words a reset stream or connection, as after too many pings. It is not the server's answer. */
 const RESET = /^(Bandwidth exhausted or memory limit exceeded$|Received RST_STREAM with code )/;
 
@@ -143,15 +147,20 @@ export function fromStatus(status: number, details: string, cause?: unknown): Cl
       fromServer: true,
       cause,
     });
-  if (status === GrpcStatus.UNAVAILABLE || RESET.test(details))
+  if (status === GrpcStatus.UNAVAILABLE || RESET.test(details) || details === CANCELLED_BY_PEER)
     return localError('CONNECTION_LOST', details, cause);
   if (status === GrpcStatus.DEADLINE_EXCEEDED) return localError('DEADLINE_EXCEEDED', details, cause);
   if (status === GrpcStatus.CANCELLED) return localError('CANCELLED', details, cause);
   return new ClientError('STATUS', details, { status: name, fromServer: true, cause });
 }
 
-/** @internal */
-export function fromServiceError(error: ServiceError): ClientError {
+/**
+ * @param deadline of the call, in epoch ms. etcd cancels the stream then, often before our own timer fires.
+ * @internal
+ */
+export function fromServiceError(error: ServiceError, deadline = Number.POSITIVE_INFINITY): ClientError {
+  if (error.details === CANCELLED_BY_PEER && Date.now() >= deadline)
+    return localError('DEADLINE_EXCEEDED', 'the call did not finish in time', error);
   return fromStatus(error.code, error.details, error);
 }
 

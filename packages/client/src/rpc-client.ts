@@ -207,6 +207,7 @@ export class RpcClient {
     );
     return {
       call,
+      deadline,
       decode: (bytes) => decodeResponse(method.response, bytes),
       endpoint: endpoint.name,
       token,
@@ -376,7 +377,7 @@ export class RpcClient {
         deadline === Number.POSITIVE_INFINITY ? {} : { deadline },
         (error, response) => {
           if (error) {
-            done(() => reject(fromServiceError(error)));
+            done(() => reject(fromServiceError(error, deadline)));
             return;
           }
           done(() => {
@@ -490,6 +491,8 @@ export interface BidiCall<Q, R> {
 export interface ServerStreamCall<R> {
   /** @internal */
   readonly call: ClientReadableStream<Buffer>;
+  /** In epoch ms. */
+  readonly deadline: number;
   readonly decode: (bytes: Buffer) => R;
   readonly endpoint: string;
   readonly token: Token;

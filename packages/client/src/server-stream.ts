@@ -42,7 +42,7 @@ export async function* readStream<Q, R>(
 
 async function* readResponses<R>(
   rpc: RpcClient,
-  { call, decode }: ServerStreamCall<R>,
+  { call, deadline, decode }: ServerStreamCall<R>,
   options: CallOptions,
 ): AsyncGenerator<R, void, void> {
   const abort = (): void => cancelCall(call);
@@ -56,7 +56,7 @@ async function* readResponses<R>(
   } catch (error) {
     if (options.signal?.aborted || rpc.closed.aborted) throw rpc.abortError(options.signal);
     if (error instanceof ClientError) throw error;
-    throw isServiceError(error) ? fromServiceError(error) : asClientError(error);
+    throw isServiceError(error) ? fromServiceError(error, deadline) : asClientError(error);
   } finally {
     options.signal?.removeEventListener('abort', abort);
     rpc.closed.removeEventListener('abort', abort);

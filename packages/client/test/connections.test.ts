@@ -276,6 +276,40 @@ test('a write whose member has gone during the login goes to another', async () 
   await client.kv.put('k', 'v');
 });
 
+describe('a stream that the other end cancels', () => {
+  test('leaves a write in doubt, while a read is repeated and a watch resumes', async () => {
+    const resumed = deferred<void>();
+    const seen = new Set<string>();
+    const endpoint = await grpcServer((stream, path) => {
+      if (!seen.has(path)) stream.close(constants.NGHTTP2_CANCEL);
+      else if (path.endsWith('Watch')) resumed.resolve();
+      else answerRange(stream);
+      seen.add(path);
+    });
+    await using client = connect(endpoint);
+    await expect(client.kv.put('k', 'v')).rejects.toMatchObject({
+      code: 'CONNECTION_LOST',
+      retry: 'if-idempotent',
+    });
+    expect(await client.kv.get('k')).toBeNull();
+    await Promise.race([resumed.promise, client.watch('k').created]);
+  });
+
+  test.each<[string, (client: Client) => Promise<unknown>]>([
+    ['a write', (client) => client.kv.put('k', 'v', { timeoutMs: 60_000 })],
+    ['a snapshot', (client) => client.maintenance.snapshot({ timeoutMs: 60_000 }).next()],
+  ])('at the deadline, as etcd does, is a timeout of %s', async (_name, call) => {
+    const lateMs = Date.now() + 120_000;
+    using now = vi.spyOn(Date, 'now');
+    const endpoint = await grpcServer((stream) => {
+      now.mockReturnValue(lateMs);
+      stream.close(constants.NGHTTP2_CANCEL);
+    });
+    await using client = connect(endpoint);
+    await expect(call(client)).rejects.toMatchObject({ code: 'DEADLINE_EXCEEDED', retry: 'if-idempotent' });
+  });
+});
+
 test('a server may send 1 MiB in a round trip', async () => {
   let windowBytes: number | undefined;
   const endpoint = await grpcServer((stream) => {
