@@ -56,7 +56,13 @@ export class Client implements AsyncDisposable {
     waitMs: number,
     signal?: AbortSignal,
   ): Promise<void> {
-    const watch = this.watch(selector, { startRevision: revision + 1, ...(signal && { signal }) });
+    const watch = this.watch(selector, {
+      startRevision: revision + 1,
+      // The timer below is the limit. A shorter one would fail the caller, who could read from another
+      // member.
+      establishTimeoutMs: Number.POSITIVE_INFINITY,
+      ...(signal && { signal }),
+    });
     const timer = setTimeout(() => watch.cancel(), Math.min(waitMs, MAX_TIMER_MS));
     try {
       for await (const batch of watch) if (batch.events.length > 0) return;

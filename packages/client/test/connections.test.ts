@@ -310,6 +310,11 @@ describe('a stream that the other end cancels', () => {
   });
 });
 
+test('a wait for a change lasts its own time, although a frozen member never creates the watch', async () => {
+  await using client = connect({ endpoints: await grpcServer(() => {}), callTimeoutMs: 20 });
+  await client.waitForChange('k', 1, 200);
+});
+
 test('a server may send 1 MiB in a round trip', async () => {
   let windowBytes: number | undefined;
   const endpoint = await grpcServer((stream) => {
