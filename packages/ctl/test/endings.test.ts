@@ -28,6 +28,15 @@ test('a closed pipe ends a command with the status of SIGPIPE', async () => {
   expect(await once(child, 'exit')).toEqual([141, null]);
 });
 
+test('an observer that cannot go on says why', async () => {
+  const args = ['--endpoints', server.endpoint, '--max-request-bytes=10', 'elect', '-l', 'election'];
+  expect(await ours({ args })).toEqual({
+    code: 1,
+    stdout: '',
+    stderr: expect.stringMatching(/^Error: elect: observer lost \(.*larger than.*\)\n$/),
+  });
+});
+
 test('a switch before the command does not take its name for a value', async () => {
   const args = ['--endpoints', server.endpoint, '--prefix', 'del', 'user'];
   expect(await ours({ args })).toEqual({ code: 0, stdout: '0\n', stderr: '' });

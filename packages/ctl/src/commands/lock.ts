@@ -104,7 +104,10 @@ async function follow(context: Context, client: Client, name: string, signal: Ab
       context.print(rangeReport({ ...wire.RangeResponse.empty(), header, kvs: [kv], count: 1n }, false));
     }
   } catch (error) {
-    if (!signal.aborted) throw new CommandError(ExitCode.ERROR, 'elect: observer lost', { cause: error });
+    if (signal.aborted) return;
+    throw new CommandError(ExitCode.ERROR, `elect: observer lost (${callErrorText(error)})`, {
+      cause: error,
+    });
   }
 }
 
