@@ -243,6 +243,13 @@ describe.each(kinds)('a cluster of three: %s', (kind) => {
         stdout: expect.stringMatching(/^Member .* is done\n$/),
       });
     }, patiently);
+    // Not even --force replaces the successor in its turn.
+    expect(await replace('m5', '--force')).toMatchObject({
+      code: 128,
+      stdout: '',
+      stderr: expect.stringContaining(`give its ID, ${id}`),
+    });
+    expect((await replace(oldId!, '--force')).stdout).toMatch(/^Member .* is done\n$/);
     expect((await list()).map((row) => row[5])).toEqual(['false', 'false', 'false']);
   }, 120_000);
 });

@@ -33,7 +33,7 @@ export function addCommand({ name, peerURLs }: Omit<Replacement, 'word'>): strin
   return `'quoratectl member add ${name || 'NAME'} --learner --peer-urls=${peerURLs.join(',')}'`;
 }
 
-/** @throws CommandError if the old member's name may as well be mistyped */
+/** @throws CommandError if the old member's name may as well be mistyped, or be its successor's */
 export async function progressOf(
   members: readonly wire.Member[],
   replacement: Replacement,
@@ -51,8 +51,14 @@ export async function progressOf(
   );
   if (target !== undefined) {
     // Once it has started, a successor may bear the old name. Not even --force may remove it in its turn.
-    const isNamesake = target === successor && target.name === word && target.isLearner;
-    return isNamesake && lacksVoter(members) && (await answers(target)) ? { successor } : { target };
+    if (target !== successor || target.name !== word) return { target };
+    if (target.isLearner && lacksVoter(members) && (await answers(target))) return { successor };
+    if (!isForced) return { target };
+    // An ID is never reused, so a command with one can be repeated.
+    throw badArgs(
+      `${JSON.stringify(word)} has that peer URL, and may be the successor from an earlier run: ` +
+        `to replace it with --force, give its ID, ${hex(target.ID)}`,
+    );
   }
   if (successor !== undefined && (successor.isLearner || (await answers(successor)))) return { successor };
   const added = members.find((member) => member.isLearner && member.name === '');

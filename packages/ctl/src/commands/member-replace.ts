@@ -179,7 +179,7 @@ async function refuseIfInContact(
 }
 
 function mayLive({ ID, name }: wire.Member, why: string): CommandError {
-  const text = `member ${hex(ID)} (${name}) ${why}. With --force it is replaced all the same`;
+  const text = `member ${hex(ID)} (${name}) ${why}. With its ID and --force it is replaced all the same`;
   return new CommandError(ExitCode.ERROR, text);
 }
 
