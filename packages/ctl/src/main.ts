@@ -1,7 +1,7 @@
 /** The executable: connects `run` to this process's arguments, streams and exit code. */
 import type { Writable } from 'node:stream';
 import { isatty } from 'node:tty';
-import { ExitCode } from './exit.ts';
+import { callErrorText, ExitCode } from './exit.ts';
 import { rawArguments } from './raw-text.ts';
 import { run } from './run.ts';
 import { standardOutput } from './standard-output.ts';
@@ -20,7 +20,9 @@ const [stdout, stderr] = [standardOutput('stdout'), standardOutput('stderr')];
 // Exit quietly on a closed pipe (`quoratectl get ... | head -1`), like other Unix tools. The command may
 // have work left, so this is not a success.
 stdout.on('error', (error: NodeJS.ErrnoException) => {
-  process.exit(error.code === 'EPIPE' ? ExitCode.BROKEN_PIPE : ExitCode.ERROR);
+  if (error.code === 'EPIPE') process.exit(ExitCode.BROKEN_PIPE);
+  stderr.write(`Error: ${callErrorText(Object.assign(error, { path: '/dev/stdout' }))}\n`);
+  process.exit(ExitCode.ERROR);
 });
 
 stderr.on('error', () => {

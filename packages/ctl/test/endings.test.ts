@@ -5,6 +5,7 @@ import { type AddressInfo, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
+import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
 import { connect } from '@quorate/client';
 import { type ServerProcess, startQuorate } from '@quorate/testing';
@@ -26,6 +27,14 @@ test('a closed pipe ends a command with the status of SIGPIPE', async () => {
   child.stdout.destroy();
   child.stdin.end('value');
   expect(await once(child, 'exit')).toEqual([141, null]);
+});
+
+test.runIf(process.platform === 'linux')('output that cannot be written fails with the reason', async () => {
+  const main = fileURLToPath(new URL('../src/main.ts', import.meta.url));
+  const command = [process.execPath, '--conditions=@quorate/source', main, 'version'];
+  const child = spawnBound('sh', ['-c', 'exec "$@" > /dev/full', 'sh', ...command]);
+  const [stderr, exit] = await Promise.all([text(child.stderr), once(child, 'exit')]);
+  expect([stderr, exit]).toEqual(['Error: write /dev/stdout: no space left on device\n', [1, null]]);
 });
 
 test('an observer that cannot go on says why', async () => {
