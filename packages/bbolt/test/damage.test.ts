@@ -7,6 +7,7 @@ import { PutRequest } from '@quorate/proto';
 import { findEtcd, Random, startEtcd } from '@quorate/testing';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { BoltError, BoltFile, bytesSource, checkFile } from '../src/index.ts';
+import { encodeMetaPage } from '../src/meta.ts';
 import { readEverything, readTree, writeTree } from './support.ts';
 
 const scale = Number(process.env.QUORATE_TEST_SCALE ?? 1);
@@ -110,6 +111,19 @@ describe('damaged pages', () => {
       /element 0 leads to page 1, outside \[2, /,
     ],
     ['a child beyond 2^53', (b) => b.writeUInt32LE(2 ** 31, branchOf(b) + 28), /leads to page beyond 2\^53/],
+    ['a branch without children', (b) => b.writeUInt16LE(0, branchOf(b) + 10), 'a branch without children'],
+    [
+      'a leaf that has lost its keys',
+      (b) => b.writeUInt16LE(0, LEAF + 10),
+      'page 3: an empty leaf inside a tree',
+    ],
+    [
+      'a freelist that is none',
+      (b) => b.writeUInt16LE(2, 2 * 512 + 8),
+      'page 2: is not the list of free pages',
+    ],
+    ['a freelist that is too long', (b) => b.writeUInt16LE(100, 2 * 512 + 10), 'lists more pages than fit'],
+    ['a free page that cannot be', (b) => b.writeUInt16LE(1, 2 * 512 + 10), 'lists a page outside the file'],
     [
       'a cycle',
       (b) => b.writeUInt32LE(branchOf(b) / 512, branchOf(b) + 24 + 16),
@@ -188,6 +202,14 @@ describe('meta pages', () => {
       bytes.fill(0xff, page * 512, page * 512 + 100);
       expect(refusal(bytes)).toBe('accepted');
     }
+  });
+
+  test.each([10, 11])('the newer one counts, in either place: transaction %i', (newer) => {
+    const bytes = sample();
+    const { meta } = new BoltFile(bytesSource(bytes));
+    for (const transactionId of [newer - 1, newer])
+      bytes.set(encodeMetaPage({ ...meta, transactionId }), (transactionId % 2) * 512);
+    expect(new BoltFile(bytesSource(bytes)).meta.transactionId).toBe(newer);
   });
 
   test('without both the file is none', () => {
