@@ -18,6 +18,7 @@ import {
 } from '../src/index.ts';
 import { defaults } from '../src/options.ts';
 import { Txn } from '../src/txn.ts';
+import { Watch } from '../src/watch.ts';
 
 const kinds = ['quorate', ...(findEtcd() === null ? [] : ['etcd'])];
 if (kinds.length === 1) console.warn('SKIPPED: etcd is not installed: locks are tested on our server alone');
@@ -385,6 +386,28 @@ describe.each(kinds)('on %s', (kind) => {
     expect(await leader(client, 'elect')).toBeNull();
     aborter.abort();
     await observing;
+  });
+
+  test('a second campaign of the leader proclaims its value', async () => {
+    await using own = await session();
+    const first = await campaign(own, 'again', 'a');
+    expect((await campaign(own, 'again', 'b')).revision).toBe(first.revision);
+    expect((await leader(client, 'again'))?.text).toBe('b');
+  });
+
+  test('an aborted observer fails, also when its leader has just resigned', async () => {
+    await using own = await session();
+    const leadership = await campaign(own, 'resigned', 'a');
+    const aborter = new AbortController();
+    const leaders = observe(client, 'resigned', { signal: aborter.signal });
+    await leaders.next();
+    const { cancel } = Watch.prototype;
+    vi.spyOn(Watch.prototype, 'cancel').mockImplementation(function (this: Watch) {
+      cancel.call(this);
+      aborter.abort();
+    });
+    await leadership.resign();
+    await expect(leaders.next()).rejects.toMatchObject({ code: 'CANCELLED' });
   });
 
   test('a mirror that stopped in the middle of a copy or of a revision leaves nothing out when it goes on', async () => {

@@ -101,6 +101,5 @@ export async function* observe(
       yield event.kv;
       last = event.kv;
     }
-    if (signal?.aborted) return;
   }
 }
