@@ -174,6 +174,24 @@ describe('coordination', () => {
     expect(revoke).toHaveBeenCalled();
   });
 
+  test('a consumer whose place in the line has expired joins it again', async () => {
+    const queue = new Queue(client, 'expired');
+    const taken = queue.take();
+    await eventually(async () => expect((await queue.stats()).waiting).toBe(1));
+    const [waiter] = (await client.kv.range(prefix('/quorate/queues/expired/waiters/'))).kvs;
+    await client.lease.revoke(waiter!.lease);
+    await eventually(async () => expect((await queue.stats()).waiting).toBe(1));
+    await queue.push('item');
+    expect(toText((await taken)!.value)).toBe('item');
+  });
+
+  test('of consumers that claim one item at once, only one gets it', async () => {
+    const queue = new Queue(client, 'raced');
+    await queue.push('item');
+    const deliveries = await Promise.all(upTo(4).map(() => queue.take({ waitMs: 0 })));
+    expect(deliveries.filter((delivery) => delivery !== null)).toMatchObject([{ attempt: 1 }]);
+  });
+
   test('a consumer that gives up while its lease is granted claims nothing', async () => {
     const queue = new Queue(client, 'given-up');
     await queue.push('item');

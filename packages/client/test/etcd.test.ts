@@ -1,4 +1,5 @@
 /** The client against the real etcd: every call, and what happens when the server goes away. */
+import { AlarmRequest_AlarmAction, AlarmType, services } from '@quorate/proto';
 import { findEtcd, freePorts, type ServerProcess, startEtcd } from '@quorate/testing';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import {
@@ -101,6 +102,20 @@ describe.skipIf(!installed)('against etcd', () => {
     expect(held?.kind === 'range' && held.kvs[0]?.text).toBe('me');
     expect(inner?.kind === 'txn' && inner.responses[0]?.kind).toBe('delete');
     await client.kv.delete('lock');
+  });
+
+  test('values and leases can be compared', async () => {
+    const { id } = await client.lease.grant(60);
+    await client.kv.put('compared', 'b', { lease: id });
+    const conditions = [
+      compare.value('compared', '=', 'b'),
+      compare.value('compared', '>', 'c'),
+      compare.lease('compared', '=', id),
+      compare.lease('compared', '=', 0n),
+    ];
+    const results = await Promise.all(conditions.map((one) => client.kv.txn().if(one).commit()));
+    expect(results.map(({ succeeded }) => succeeded)).toEqual([true, false, true, false]);
+    await client.lease.revoke(id);
   });
 
   test('err-ErrGRPCCompacted err-ErrGRPCFutureRev err-ErrGRPCEmptyKey err-ErrGRPCDuplicateKey: typed by their text', async () => {
@@ -267,8 +282,14 @@ describe.skipIf(!installed)('against etcd', () => {
     expect((await client.maintenance.hashKv()).hash).toBe((await client.maintenance.hashKv()).hash);
     expect((await client.maintenance.hash()).hash).toBeGreaterThan(0);
     await client.maintenance.defragment();
+    const raise = {
+      action: AlarmRequest_AlarmAction.ACTIVATE,
+      memberID: status.leader,
+      alarm: AlarmType.NOSPACE,
+    };
+    await client.call(services['etcdserverpb.Maintenance'].Alarm, raise, 'write');
+    expect(await client.maintenance.disarm()).toEqual([{ memberId: status.leader, kind: 'NOSPACE' }]);
     expect(await client.maintenance.alarms()).toEqual([]);
-    expect(await client.maintenance.disarm()).toEqual([]);
   });
 
   test('calls end at their deadline and at their signal', async () => {

@@ -181,6 +181,35 @@ describe('case-71 hostile servers', () => {
     for (const start of starts.slice(1)) expect(start).toBeGreaterThanOrEqual(6n);
   });
 
+  test('a watch whose creation is not answered moves to a new stream', async () => {
+    let streams = 0;
+    const endpoint = await grpcServer((stream) => {
+      stream.respond(HEADERS);
+      if (++streams > 1)
+        onRequest(stream, () => stream.write(frame(WatchResponse.encode({ created: true }))));
+    });
+    await using client = connect({ endpoints: endpoint, callTimeoutMs: 100 });
+    await client.watch('k', { establishTimeoutMs: Number.POSITIVE_INFINITY }).created;
+  });
+
+  test('a revision whose fragments are cut off arrives whole and once', async () => {
+    let streams = 0;
+    const endpoint = await grpcServer((stream) => {
+      const send = (key: string, fragment: boolean) => {
+        const events = [{ kv: { key: Buffer.from(key), modRevision: 6 } }];
+        stream.write(frame(WatchResponse.encode({ events, fragment })));
+      };
+      stream.respond(HEADERS);
+      stream.write(frame(WatchResponse.encode({ created: true, header: { revision: 5 } })));
+      send('a', true);
+      if (++streams === 1) stream.end();
+      else send('b', false);
+    });
+    await using client = connect(endpoint);
+    for await (const { events } of client.watch('k', { fragment: true }))
+      return expect(events.map(({ kv }) => kv.name)).toEqual(['a', 'b']);
+  });
+
   test('sem-211 progress with id -1 reaches every watch of the stream', async () => {
     const endpoint = await grpcServer((stream) => {
       stream.respond(HEADERS);
