@@ -1,7 +1,7 @@
 /**
  * One test for each claim of the thesis that a node must keep by itself, cited in the title.
  */
-import { MemoryStorage, RawNode } from '@quorate/raft';
+import { EntryType, MemoryStorage, MessageType, makeMessage, RawNode } from '@quorate/raft';
 import { EMPTY_CONF } from '@quorate/raft/testing';
 import { describe, expect, it } from 'vitest';
 import { World } from './scenario/world.ts';
@@ -116,6 +116,41 @@ describe('thesis', () => {
   it('§6.2 a leader that no quorum answers steps down', () => {
     const made = world('cluster 3', 'elect 1', 'isolate 1', 'tick 1 20');
     made.run('expect role@1=follower');
+  });
+
+  it('§6.2 a forwarded proposal is new only to the leader of its term, and only once', () => {
+    const made = world('cluster 3', 'elect 1');
+    const leader = made.node('1').raw;
+    const message = makeMessage({
+      type: MessageType.propose,
+      from: 2n,
+      to: 1n,
+      term: 1,
+      context: 7n,
+      entries: [{ index: 0, term: 0, type: EntryType.normal, data: Uint8Array.of(1) }],
+    });
+    expect(made.node('3').raw.isNewProposal(message)).toBe(false);
+    expect(leader.isNewProposal({ ...message, term: 2 })).toBe(false);
+    expect(leader.isNewProposal(message)).toBe(true);
+    leader.step(message);
+    expect(leader.isNewProposal(message)).toBe(false);
+    expect(leader.isNewProposal({ ...message, context: 8n })).toBe(true);
+  });
+
+  it('§6.4 a read needs no round only at a leader that is a quorum with a peer of its term', () => {
+    const three = world('cluster voters=1,2,3 learners=4', 'elect 1');
+    const leader = three.node('1').raw;
+    expect(leader.readIndexFor(2n, 1)).toBe(1);
+    expect(leader.readIndexFor(2n, 2)).toBeNull();
+    expect(leader.readIndexFor(4n, 1)).toBeNull();
+    expect(three.node('3').raw.readIndexFor(2n, 1)).toBeNull();
+    expect(world('cluster 5', 'elect 1').node('1').raw.readIndexFor(2n, 1)).toBeNull();
+  });
+
+  it('§6.4 a new leader names no read index before it has committed an entry of its own term', () => {
+    const made = world('cluster 3 preVote=off', 'campaign 1', 'ready 1', 'stabilize 2', 'deliver 1');
+    made.run('expect leader=1 commit=0');
+    expect(made.node('1').raw.readIndexFor(2n, 1)).toBeNull();
   });
 
   it('§6.4 a new leader serves no read before it has committed an entry of its own term', () => {
