@@ -196,13 +196,12 @@ export class RaftLog {
     return index - 1;
   }
 
-  /** Raises the commit index. Returns whether it changed. */
-  maybeCommit(index: number): boolean {
-    if (index <= this.#committed) return false;
+  /** Raises the commit index. */
+  maybeCommit(index: number): void {
+    if (index <= this.#committed) return;
     assert(index <= this.lastIndex, 'log: what is committed exists here', index, this.lastIndex);
     this.#committed = index;
     this.#trim();
-    return true;
   }
 
   /** Replaces the whole log by a snapshot that is ahead of it (thesis §5). */

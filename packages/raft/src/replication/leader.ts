@@ -152,16 +152,15 @@ export function handleHeartbeatResponse(raft: Raft, message: Message, progress: 
 }
 
 /** Commits what a quorum holds, but only through an entry of this term (thesis §3.6.2, figure 3.7). */
-export function maybeCommit(raft: Raft): boolean {
+export function maybeCommit(raft: Raft): void {
   const { log } = raft;
   const index = raft.rules.reached(raft.conf, raft.tracker.matched);
-  if (index <= log.committed) return false;
-  if (!raft.rules.commitsByCounting(log.term(index), raft.term)) return false;
+  if (index <= log.committed) return;
+  if (!raft.rules.commitsByCounting(log.term(index), raft.term)) return;
   log.maybeCommit(index);
   raft.replicationDue = true;
   startEarlyReads(raft);
   settleReads(raft);
-  return true;
 }
 
 /** Advances the leader's own match index to what is durable, and commits if possible. */
