@@ -3,7 +3,7 @@ import { Random, SimDisk } from '@quorate/testing';
 import { describe, expect, it } from 'vitest';
 import { BLOCK_BYTES } from '../src/format/blocks.ts';
 import { type Wal, WalCorruptionError } from '../src/index.ts';
-import { appendNow, DIRECTORY, entry, hardState, openOn } from './images.ts';
+import { appendNow, DIRECTORY, diskWith, edited, entry, hardState, openOn, takeFiles } from './images.ts';
 import { snapshotAt } from './log-model.ts';
 
 function setUp(): { disk: SimDisk; wal: Wal } {
@@ -16,6 +16,20 @@ function setUp(): { disk: SimDisk; wal: Wal } {
 function fillSegment(wal: Wal): void {
   while (wal.segments().length < 2) appendNow(wal, { entries: [entry(wal.lastIndex() + 1, 1)] });
 }
+
+function fillWithHardStates(wal: Wal): void {
+  while (wal.segments().length < 2) appendNow(wal, { hardState: hardState(2, 0) });
+}
+
+it('an entry is durable only in its own term, and no longer once its replacement is under way', () => {
+  const { wal } = setUp();
+  appendNow(wal, { entries: [entry(2, 1), entry(3, 1)] });
+  wal.append({ entries: [entry(2, 2)], hardState: null, mustSync: true }, () => {});
+  expect([1, 2, 3].map((index) => wal.isDurable(index, 1))).toEqual([true, false, false]);
+  expect(wal.isDurable(2, 2)).toBe(false);
+  wal.pump();
+  expect([1, 2].map((term) => wal.isDurable(2, term))).toEqual([false, true]);
+});
 
 it('an entry is no longer durable once a snapshot that restarts the log is under way', () => {
   const { wal } = setUp();
@@ -34,6 +48,35 @@ it('vote and snapshot marker outlive the segment that they were written to', () 
   const again = openOn(disk);
   expect(again.wal.segments()).toHaveLength(1);
   expect(again.recovered).toMatchObject({ hardState: hardState(1, 0), snapshot: snapshotAt(1, 1) });
+});
+
+it('a segment that ends in hard states is not released while its entries are needed', () => {
+  const { wal } = setUp();
+  fillWithHardStates(wal);
+  wal.release(0);
+  expect(wal.entries(1, 2, 1e6)).toHaveLength(1);
+});
+
+it('the term at which a snapshot restarted the log outlives its segment', () => {
+  const { disk, wal } = setUp();
+  appendNow(wal, { snapshotMarker: snapshotAt(5, 2) });
+  fillWithHardStates(wal);
+  wal.release(5);
+  wal.pump();
+  disk.crash();
+  const again = openOn(disk).wal;
+  expect([again.segments().length, again.lastIndex(), again.term(5)]).toEqual([1, 5, 2]);
+});
+
+it('a torn write is cleared, since the next frame will have the same stamp', () => {
+  const { disk, wal } = setUp();
+  const { file, usedBytes } = wal.segments()[0]!;
+  appendNow(wal, { entries: [entry(2, 1, Buffer.alloc(2_000, 1))] });
+  const files = edited(takeFiles(disk), file, (bytes) => bytes.fill(0, usedBytes, usedBytes + BLOCK_BYTES));
+  const torn = diskWith(files);
+  expect(openOn(torn).recovered.repaired).toMatchObject({ offset: usedBytes });
+  torn.crash();
+  expect(openOn(torn).recovered.repaired).toBeNull();
 });
 
 it('a marker of another term restarts the log even just before its first entry', () => {

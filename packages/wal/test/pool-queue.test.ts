@@ -143,6 +143,14 @@ it('releases keep up with groups that each fill several segments', async () => {
   expect(disk.list(DIRECTORY).filter((name) => name.endsWith('.wal')).length).toBeLessThan(5);
 });
 
+it('the timer for a quiet log starts nothing while a release is under way', async () => {
+  const { queue, timers, pooled, append } = await setUp(SEGMENT_BYTES);
+  for (const bytes of [6_000, 2_000]) append(bytes, false);
+  queue.release(2);
+  timers.shift()!();
+  expect(pooled).toHaveLength(1);
+});
+
 it('the first write into a page fills it, so that the page need not be read', async () => {
   const { append, writes } = await setUp();
   for (const bytes of [10, 3_300, 10, 2_700, 10]) append(bytes, false);
