@@ -85,6 +85,8 @@ describe('a member that lags', () => {
       const answers: Promise<unknown>[] = [
         cluster.begin('ann', KV.Range, keys('a'), follower),
         cluster.begin('ann', KV.Range, keys('a..b'), follower),
+        // Its own error would tell something about the store.
+        cluster.begin('ann', KV.Range, { ...keys('a'), revision: 99 }, follower),
         cluster.begin('ann', KV.Txn, { success: [{ requestRange: keys('a') }] }, follower),
         cluster.begin('ann', KV.Put, keys('a'), follower),
       ];
