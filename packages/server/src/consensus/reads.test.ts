@@ -220,3 +220,16 @@ test('reads that each wait for the disk end their slice after a few', () => {
   reads.applied(1);
   expect([nowMs, reads.hasReady]).toEqual([30, true]);
 });
+
+test('a member that stops ends every read, wherever it waits', () => {
+  const { reads, add, ask, ended } = world();
+  add('applying');
+  ask();
+  reads.confirmed(1n, 5);
+  add('in flight');
+  ask();
+  add('waiting');
+  reads.failAll(Object.assign(new Error(), { code: 'STOPPED' }));
+  expect(ended).toEqual(['applying: STOPPED', 'in flight: STOPPED', 'waiting: STOPPED']);
+  expect(reads.size).toBe(0);
+});
