@@ -315,7 +315,7 @@ export class CatchUp {
   #passCompaction(replay: Replay): void {
     const { compactRevision } = this.#options.source;
     for (const watch of replay.members) {
-      if (Math.max(watch.next, replay.cursor) < compactRevision) this.#options.onCompacted(watch);
+      if (watch.next < compactRevision) this.#options.onCompacted(watch);
     }
     replay.advanceTo(compactRevision);
   }

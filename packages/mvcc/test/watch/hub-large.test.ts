@@ -98,12 +98,27 @@ describe('catching up with such a revision', () => {
     expect([0, 1].map((id) => client.eventsOf(id).length)).toEqual([101, 101]);
   });
 
+  it('a watch that is cancelled meanwhile gets none of it', () => {
+    open(watching('other', { startRevision: 3 }));
+    stream.cancel(0);
+    env.settle();
+    expect(client.received).toEqual([]);
+  });
+
   it('a compaction does not cut it short', () => {
     put('k');
     store.compact(4);
     env.settle();
     expect(client.received[0]!.events.slice(0, 100)).toEqual(KEYS.map((key) => `put ${key}@2 = `));
   });
+});
+
+it('a revision that fills its response half-way through is caught up with whole', () => {
+  start({ sliceMs: 0, sliceEvents: 10 });
+  apply(...KEYS.map((key) => ({ put: key, value: 'v'.repeat(20_000) })));
+  open(prefix('k', { startRevision: 2 }));
+  env.settle();
+  expect(client.received.map(({ events }) => events.length)).toEqual([100]);
 });
 
 it('watches that keep coming from further back do not make another read a revision anew', () => {

@@ -27,6 +27,20 @@ describe('matching', () => {
     expect(client.received.filter((entry) => entry.id === zero.id)).toHaveLength(1);
   });
 
+  it('an end that only begins with a zero byte is a bound', () => {
+    open(watching('\0', { end: '\0b' }));
+    for (const key of ['\0a', 'secret']) put(key);
+    env.settle();
+    expect(client.eventsOf(0)).toEqual(['put \0a@2 = v']);
+  });
+
+  it('the watches of a closed stream leave the matcher', () => {
+    const watch = open(watching('k'));
+    stream.close();
+    env.settle();
+    expect(watch.entry).toBeNull();
+  });
+
   it('sem-119 filters drop puts or deletes, and what is fully filtered is not sent', () => {
     open(prefix('k', { id: 1, withoutPuts: true }));
     open(prefix('k', { id: 2, withoutDeletes: true }));

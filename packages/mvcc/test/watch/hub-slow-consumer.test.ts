@@ -45,6 +45,41 @@ describe('slow consumers', () => {
     expect(client.eventsOf(2)).toEqual(expected);
   });
 
+  it('a watch resumes at its first event, also if events of other watches lay between its own', () => {
+    for (const key of ['a', 'b', 'a']) put(key);
+    client.full = true;
+    open(watching('a', { startRevision: 2 }));
+    open(watching('b', { startRevision: 2 }));
+    env.settle();
+    client.full = false;
+    stream.resume();
+    env.settle();
+    expect(client.eventsOf(0)).toEqual(['put a@2 = v', 'put a@4 = v']);
+  });
+
+  it('no progress is reported past the events of a parked watch, even if there is room again', () => {
+    open(watching('k'));
+    client.full = true;
+    put('k');
+    env.settle();
+    client.full = false;
+    stream.requestProgress();
+    env.settle();
+    expect(client.received).toEqual([]);
+  });
+
+  it.each([0, 1])('requests for progress wait if the consumer fills up after %i answers', (capacity) => {
+    open(watching('k'));
+    stream.requestProgress();
+    stream.requestProgress();
+    client.capacity = capacity;
+    env.settle();
+    client.capacity = Number.POSITIVE_INFINITY;
+    stream.resume();
+    env.settle();
+    expect(client.received.map(({ kind }) => kind)).toEqual(['progress', 'progress']);
+  });
+
   it('a parked watch whose history is compacted ends when it resumes', () => {
     open(watching('k'));
     client.full = true;
@@ -69,6 +104,19 @@ describe('slow consumers', () => {
     stream.resume();
     env.settle();
     expect(client.eventsOf(0)).toEqual(['put k@52 = news']);
+  });
+
+  it('a parked watch that is cancelled does not come back when its stream resumes', () => {
+    open(watching('k', { id: 1 }));
+    open(watching('k', { id: 2 }));
+    client.full = true;
+    put('k');
+    env.settle();
+    stream.cancel(1);
+    client.full = false;
+    stream.resume();
+    env.settle();
+    expect(client.received.map(({ id }) => id)).toEqual([2]);
   });
 
   it('a parked watch can be cancelled, and its stream closed', () => {
