@@ -43,6 +43,12 @@ describe('thesis', () => {
     }
   });
 
+  it('§3.4 a voter gives its candidate a whole election timeout', () => {
+    const made = world('cluster 3 preVote=off', 'tick 1 9', 'inject type=vote from=2 to=1 term=1');
+    for (const command of ['deliver 1', 'ready 1', 'tick 1 9']) made.run(command);
+    made.run('expect role@1=follower term@1=1');
+  });
+
   it('§3.5 a leader checks for a lost append once a tick, however many reads it confirms', () => {
     const made = world('cluster 2', 'elect 1', 'slow 2', 'propose 1 x', 'stabilize');
     const checks = ['read 1 7', 'read 1 8', 'tick 1', 'read 1 9'].map((command) => {
