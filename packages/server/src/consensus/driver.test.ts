@@ -362,6 +362,20 @@ describe('a follower whose syncs take time', () => {
       expect(sent.splice(0)).toMatchObject([{ type: MessageType.appendResponse, index, reject: false }]);
     }
   });
+
+  test('takes no write for durable because it follows a heartbeat, which needs none', () => {
+    const { sent, receive, endSync } = follower();
+    receive({ type: MessageType.append, index: 0, logTerm: 0, entries: [entry(1)] });
+    for (const term of [1, 2]) {
+      receive({ type: MessageType.heartbeat, term });
+      receive({ type: MessageType.append, term, index: 1, logTerm: 1 });
+    }
+    sent.length = 0;
+    endSync();
+    expect(sent.splice(0).map(({ term }) => term)).toEqual([1, 1]);
+    endSync();
+    expect(sent.map(({ term }) => term)).toEqual([2]);
+  });
 });
 
 describe('a cluster of three', () => {
