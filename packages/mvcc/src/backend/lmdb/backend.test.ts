@@ -16,7 +16,7 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { backendContract } from '../backend.contract.ts';
 import { lmdbBackend } from './backend.ts';
 import { openFile } from './open.ts';
-import { PAGE_BYTES } from './pages.ts';
+import { LAST_PAGE_AT, PAGE_BYTES, PAGE_SIZE_AT } from './pages.ts';
 
 const mapSizeBytes = 2 ** 30;
 
@@ -345,4 +345,27 @@ test.each([0, 1])('nothing is cut off if meta page %i is damaged', (page) => {
   writeFileSync(path, committed.fill(0, page * PAGE_BYTES, (page + 1) * PAGE_BYTES));
   lmdbBackend({ directory, mapSizeBytes });
   expect(readFileSync(path).equals(committed)).toBe(true);
+});
+
+test('case-23 a page size of zero, one flipped bit away, is refused and leaves the file as it is', () => {
+  const { directory, path, committed } = committedFile();
+  committed.writeUInt32LE(0, PAGE_SIZE_AT);
+  writeFileSync(path, committed);
+  const backend = lmdbBackend({ directory, mapSizeBytes });
+  expect(readFileSync(path).equals(committed)).toBe(true);
+  expect(() => backend.openReader()).toThrow(/damaged: .* has no valid meta page/);
+});
+
+test.each([1, 100, 1000])('case-23 nothing is cut off if the last page reads %i too low', (pages) => {
+  const { directory, path } = committedFile();
+  const writer = lmdbBackend({ directory, mapSizeBytes }).openWriter();
+  writer.write((tx) => tx.put('runs', Buffer.from('large'), new Uint8Array(990 * PAGE_BYTES).fill(1)));
+  writer.close();
+  const file = readFileSync(path);
+  const lastPage = file.length / PAGE_BYTES - 1;
+  const at = file.readUInt32LE(LAST_PAGE_AT) === lastPage ? LAST_PAGE_AT : PAGE_BYTES + LAST_PAGE_AT;
+  file.writeUInt32LE(Math.max(1, lastPage - pages), at);
+  writeFileSync(path, file);
+  lmdbBackend({ directory, mapSizeBytes });
+  expect(statSync(path).size).toBe(file.length);
 });

@@ -1,7 +1,7 @@
 /** Validates the size of an LMDB file before it is mapped: reading past its end would raise SIGBUS. */
 import { closeSync, fstatSync, openSync } from 'node:fs';
 import { damageError } from '../backend.ts';
-import { readCurrentMeta } from './pages.ts';
+import { PAGE_BYTES, readCurrentMeta } from './pages.ts';
 import { allPagesPresent } from './reachable-pages.ts';
 
 /**
@@ -14,7 +14,7 @@ export function checkLmdbFile(path: string, { mayBeEmpty = true } = {}): void {
     const fileBytes = fstatSync(fd).size;
     if (fileBytes === 0 && mayBeEmpty) return;
     const meta = readCurrentMeta(fd);
-    if (meta === null) throw damageError(`${path} has no valid meta page`);
+    if (meta === null || meta.pageBytes < PAGE_BYTES) throw damageError(`${path} has no valid meta page`);
     const { pageBytes, lastPage, freeListRoot, tablesRoot } = meta;
     const wanted = (lastPage + 1) * pageBytes;
     if (fileBytes >= wanted) return;

@@ -21,6 +21,7 @@ import { joinWords } from '../../format/revision.ts';
 export const PAGE_BYTES = 4096;
 export const HEADER_BYTES = 24;
 export const EXTENT_BYTES = 24;
+export const PAGE_SIZE_AT = 48;
 export const LAST_PAGE_AT = 144;
 export const PAGE_FLAGS_AT = 18;
 export const NODE_TABLE_END_AT = 20;
@@ -68,7 +69,7 @@ function readMeta(fd: number, offset: number): Meta | null {
   if (readSync(fd, page, 0, META_BYTES, offset) < META_BYTES) return null;
   if (page.getUint32(24, true) !== MAGIC) return null;
   return {
-    pageBytes: page.getUint32(48, true),
+    pageBytes: page.getUint32(PAGE_SIZE_AT, true),
     freeListRoot: page.getBigUint64(88, true),
     tablesRoot: page.getBigUint64(136, true),
     lastPage: readPageNumber(page, LAST_PAGE_AT),

@@ -22,7 +22,7 @@ import {
   writeSync,
 } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { PAGE_BYTES, readMetas } from './pages.ts';
+import { type Meta, NO_PAGE, PAGE_BYTES, readMetas } from './pages.ts';
 
 const FAILURE_NOTE = 'write-failed';
 const STEP_BYTES = 1 << 20;
@@ -62,7 +62,7 @@ function cutToLastCommit(path: string): boolean {
   const fd = openSync(path, 'r+');
   try {
     const [first, second] = readMetas(fd);
-    if (first === null || second === null || first.pageBytes !== second.pageBytes) return false;
+    if (first === null || second === null || !arePlausible(first, second)) return false;
     // After a failed write, the disk may hold another meta page than the cache, and it needs other pages.
     const metas = new Uint8Array(2 * first.pageBytes);
     writeSync(fd, metas, 0, readSync(fd, metas, 0, metas.length, 0), 0);
@@ -73,6 +73,18 @@ function cutToLastCommit(path: string): boolean {
   } finally {
     closeSync(fd);
   }
+}
+
+/** Meta pages have no checksum, and a cut by a damaged number would destroy what could still be rescued. */
+function arePlausible(first: Meta, second: Meta): boolean {
+  const [older, newer] = second.transaction > first.transaction ? [first, second] : [second, first];
+  return (
+    first.pageBytes >= PAGE_BYTES &&
+    first.pageBytes === second.pageBytes &&
+    newer.lastPage >= older.lastPage &&
+    // Not those of the older one: a meta page whose write has failed keeps its new roots.
+    [newer.freeListRoot, newer.tablesRoot].every((root) => root === NO_PAGE || root <= newer.lastPage)
+  );
 }
 
 /** Writes zeros wherever the disk has zeros. That goes past the cache, which then drops those pages. */
