@@ -14,6 +14,7 @@ import {
   openWalInline,
   type WalFailedError,
 } from '../src/index.ts';
+import { spareName } from '../src/segments/segment-name.ts';
 import {
   applyBatch,
   EMPTY_STATE,
@@ -34,6 +35,7 @@ class FaultyDisk implements Disk {
   #calls = 0;
   /** The call that failed. */
   struck = '';
+  readonly openFiles = new Set<DiskFile>();
 
   constructor(disk: SimDisk, fault: { failAt: number; how: How; code: string }) {
     this.#disk = disk;
@@ -52,6 +54,7 @@ class FaultyDisk implements Disk {
 
   open(path: string, mode: 'create' | 'write' | 'read'): DiskFile {
     const file = this.#call('open', path, () => this.#disk.open(path, mode));
+    this.openFiles.add(file);
     return {
       path,
       write: (data, offset) =>
@@ -83,7 +86,11 @@ class FaultyDisk implements Disk {
             file.sync();
           },
         ),
-      close: () => this.#call('close', path, () => file.close()),
+      close: () => {
+        // As on Linux, also if the call fails.
+        this.openFiles.delete(file);
+        this.#call('close', path, () => file.close());
+      },
     };
   }
 
@@ -233,6 +240,8 @@ describe.each([
           expect(error, when).toMatchObject({ name: 'DiskError', code });
         }
         last = faulty.struck;
+        // An open file would keep a host from unmounting the disk.
+        expect(faulty.openFiles.size, `open files after ${last}, ${when}`).toBe(0);
         if (end === 'kill') disk.kill();
         else disk.crash();
         const opened = open(disk);
@@ -249,4 +258,23 @@ describe.each([
       expect(struck).toContain(operation);
     }
   });
+});
+
+it('case-16 whichever call fails while a log with spares is opened, no file stays open', async () => {
+  const { disk } = await used();
+  for (const number of [101, 102]) disk.open(`/d/wal/${spareName(number)}`, 'create').close();
+  for (let failAt = 1, struck = '?'; struck !== ''; failAt++) {
+    const faulty = new FaultyDisk(disk.copy(new Random(failAt, 'copy')), {
+      failAt,
+      how: 'not made',
+      code: 'EIO',
+    });
+    try {
+      await open(faulty).wal.close();
+    } catch (error) {
+      expect(error).toBeInstanceOf(DiskError);
+    }
+    struck = faulty.struck;
+    expect(faulty.openFiles.size, `after ${struck}, call ${failAt}`).toBe(0);
+  }
 });

@@ -1,5 +1,5 @@
 /** Makes the calls of `disk.ts` in libuv's thread pool. */
-import { close, fdatasync, fsync, openSync, rename, unlink, write, writeFile, writev } from 'node:fs';
+import { closeSync, fdatasync, fsync, openSync, rename, unlink, write, writeFile, writev } from 'node:fs';
 import { performance } from 'node:perf_hooks';
 import { assert } from '../assert.ts';
 import { DiskError, type DiskFile } from '../disk.ts';
@@ -12,7 +12,13 @@ type Done = (error: Error | null) => void;
 export const nodePool: IoPool = {
   start(call, done) {
     const path = 'file' in call ? call.file.path : call.path;
-    start(call, (cause) => done(cause ? diskError(call.kind, path, cause) : null));
+    const end = (cause: unknown): void => done(cause ? diskError(call.kind, path, cause) : null);
+    try {
+      start(call, end);
+    } catch (error) {
+      // The task must see the error too, or it would not close its files.
+      setImmediate(end, error);
+    }
   },
   nowMs: () => performance.now(),
   setTimer: (delayMs, callback) => void setTimeout(callback, delayMs).unref(),
@@ -63,16 +69,14 @@ function syncFolder(path: string, done: Done): void {
     return;
   }
   // Each trip through the pool waits for the busy main thread, so only the sync makes the task wait for one.
-  let descriptor: number;
-  try {
-    descriptor = openSync(path, 'r');
-  } catch (error) {
-    setImmediate(done, error as Error);
-    return;
-  }
+  const descriptor = openSync(path, 'r');
   fsync(descriptor, (error) => {
-    // Nothing was written through it, so a failure to close loses nothing.
-    close(descriptor, () => {});
+    try {
+      // Not in the pool: the log may end with this call, and its host then unmount the disk.
+      closeSync(descriptor);
+    } catch {
+      // Nothing was written through it, so nothing is lost.
+    }
     done(error);
   });
 }

@@ -8,7 +8,7 @@ import { callBlocking, type DiskCall } from '../disk-task.ts';
 import { nodeDisk } from './disk.ts';
 import { nodePool } from './pool.ts';
 
-// Every sync fails, and every write ends after one byte.
+// Every sync fails, every write ends after one byte, and the pool is late to close.
 vi.mock('node:fs', async (importOriginal) => {
   const real = await importOriginal<typeof fs>();
   const failure = Object.assign(new Error('i/o error'), { code: 'EIO' });
@@ -18,7 +18,8 @@ vi.mock('node:fs', async (importOriginal) => {
   };
   return {
     ...real,
-    fsync: fail,
+    close: (fd: number, done: () => void) => setImmediate(real.close, fd, done),
+    fsync: vi.fn(fail),
     fdatasync: fail,
     fsyncSync: vi.fn(failSync),
     fdatasyncSync: failSync,
@@ -49,10 +50,22 @@ describe.each([
     expect(await make({ kind: 'sync directory', path: directory })).toMatchObject({ code: 'EIO' });
   });
 
+  it('a size that cannot be read is reported like the call that needs it', async () => {
+    vi.spyOn(file, 'size').mockImplementation(() => {
+      throw Object.assign(new Error('i/o error'), { code: 'EIO' });
+    });
+    expect(await make({ kind: 'preallocate', file, length: 10 })).toMatchObject({ code: 'EIO' });
+  });
+
   it('a short write goes on where it ended', async () => {
     expect(await make({ kind: 'write', file, data: Buffer.from('abc'), offset: 1 })).toBeNull();
     expect(fs.readFileSync(file.path, 'utf8')).toBe('\0abc');
   });
+});
+
+it('a folder is closed when the pool reports its sync, so that a host can unmount the disk', async () => {
+  await new Promise((done) => nodePool.start({ kind: 'sync directory', path: directory }, done));
+  expect(() => fs.fstatSync(vi.mocked(fs.fsync).mock.lastCall![0])).toThrow('EBADF');
 });
 
 it('the parent of each new folder is synced, also that of one which a failed attempt left', () => {

@@ -46,24 +46,30 @@ export class SegmentPool {
     this.segmentBytes = options.segmentBytes;
     this.#limit = options.limit;
     this.#noSync = options.noSync;
-    for (const name of this.#disk.list(this.#directory)) if (isSpareName(name)) this.#adoptFound(name);
   }
 
-  /** Reuses a spare from an earlier run. An unfinished one is begun again. */
-  #adoptFound(name: string): void {
-    const path = joinPath(this.#directory, name);
+  /** Reuses the spares of an earlier run. An unfinished one is begun again. */
+  adoptFound(): void {
+    for (const name of this.#disk.list(this.#directory).filter(isSpareName)) {
+      const path = joinPath(this.#directory, name);
+      const { bytes, isFilled } = this.#inspect(path);
+      if (isFilled && this.hasRoom) this.#ready.push(path);
+      else if (!isFilled && bytes <= this.segmentBytes && this.#filling === null) {
+        this.#filling = { file: this.#disk.open(path, 'write'), bytes: 0, fullBytes: this.segmentBytes };
+        if (bytes > 0) this.#filling.file.truncate(0);
+      } else this.#disk.remove(path);
+    }
+  }
+
+  #inspect(path: string): { bytes: number; isFilled: boolean } {
     const file = this.#disk.open(path, 'write');
-    const bytes = file.size();
-    const isFilled = bytes === this.segmentBytes && file.read(0, FILLED_MARK.length).some((byte) => byte > 0);
-    if (isFilled && this.hasRoom) {
-      this.#ready.push(path);
+    try {
+      const bytes = file.size();
+      const isFilled =
+        bytes === this.segmentBytes && file.read(0, FILLED_MARK.length).some((byte) => byte > 0);
+      return { bytes, isFilled };
+    } finally {
       file.close();
-    } else if (!isFilled && bytes <= this.segmentBytes && this.#filling === null) {
-      this.#filling = { file, bytes: 0, fullBytes: this.segmentBytes };
-      if (bytes > 0) file.truncate(0);
-    } else {
-      file.close();
-      this.#disk.remove(path);
     }
   }
 

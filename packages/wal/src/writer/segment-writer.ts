@@ -80,7 +80,13 @@ export class SegmentWriter {
     this.#segments = [...state.segments];
     this.#state = { ...state, segments: this.#segments };
     this.#spares = new SegmentPool({ disk, directory, segmentBytes, limit: spareSegments, noSync });
-    if (this.#segments.length > 0) this.#openNewest();
+    try {
+      this.#spares.adoptFound();
+      if (this.#segments.length > 0) this.#openNewest();
+    } catch (error) {
+      this.close();
+      throw error;
+    }
   }
 
   get state(): WriterState {
@@ -268,9 +274,12 @@ export class SegmentWriter {
   }
 
   close(): void {
-    this.#file?.close();
-    this.#file = null;
-    this.#spares.close();
+    try {
+      this.#file?.close();
+    } finally {
+      this.#file = null;
+      this.#spares.close();
+    }
   }
 
   #openNewest(): void {
@@ -282,9 +291,11 @@ export class SegmentWriter {
 
   #sizeOf(path: string): number {
     const file = this.#options.disk.open(path, 'read');
-    const bytes = file.size();
-    file.close();
-    return bytes;
+    try {
+      return file.size();
+    } finally {
+      file.close();
+    }
   }
 
   #failpoint(name: WalFailpointName): void {
