@@ -1,8 +1,9 @@
 /** A defragmentation beside other jobs, and one whose system calls fail. Crashes are in `crash/`. */
-import { mkdtempSync, readdirSync, renameSync, rmSync } from 'node:fs';
+import { mkdtempSync, renameSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
+import { storeFiles } from '../src/backend/lmdb/folder.ts';
 import { memoryBackend } from '../src/backend/memory.ts';
 import type { MvccFailpoint } from '../src/failpoints.ts';
 import type { StoreSnapshot } from '../src/snapshot/types.ts';
@@ -66,7 +67,7 @@ test('the millionth file of a store is found like those before it', async () => 
   for (const name of ['store-1000000.mdb', 'store-1000001.mdb']) {
     const store = open({ directory });
     await settled((done) => store.defragment(done));
-    expect(readdirSync(directory).sort()).toEqual([name, `${name}-lock`]);
+    expect(storeFiles(directory).sort()).toEqual([name, `${name}-lock`]);
     expect(store.get(Buffer.from('key'))?.value).toEqual(Uint8Array.from(Buffer.from('x')));
     await store.close();
   }

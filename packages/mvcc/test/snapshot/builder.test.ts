@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { afterAll, describe, expect, test } from 'vitest';
+import { storeFiles } from '../../src/backend/lmdb/folder.ts';
 import { memoryBackend } from '../../src/backend/memory.ts';
 import { keyValueBytes, writeKeyValue } from '../../src/format/key-value.ts';
 import { readManifest } from '../../src/format/state.ts';
@@ -153,7 +154,7 @@ describe('case-23 records that no store could have had are refused', () => {
     expect(() => build.addRecords([record('4.0=a 5 1')])).toThrow('refused');
     expect(() => build.addRecords([record('6.0=b 6 1')])).toThrow('the builder has ended');
     await expect(settled((done) => build.finish(INFO, done))).rejects.toThrow('the builder has ended');
-    expect(readdirSync(join(directory, 'refused')).filter((name) => !name.endsWith('-lock'))).toEqual([]);
+    expect(storeFiles(join(directory, 'refused')).filter((name) => !name.endsWith('-lock'))).toEqual([]);
   });
 });
 

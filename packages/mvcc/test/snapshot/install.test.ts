@@ -3,6 +3,7 @@ import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
+import { storeFiles } from '../../src/backend/lmdb/folder.ts';
 import { memoryBackend } from '../../src/backend/memory.ts';
 import type { StoreOptions } from '../../src/options.ts';
 import type { SnapshotSource, StoreSnapshot } from '../../src/snapshot/types.ts';
@@ -237,11 +238,11 @@ test('case-04 a graceful close does not wait for a defragmentation: it is given 
   });
   await store.close();
   expect(outcome).toBe('STORE_CLOSED');
-  expect(readdirSync(folder).filter((name) => !name.endsWith('lock'))).toEqual(['store-000001.mdb']);
+  expect(storeFiles(folder).filter((name) => !name.endsWith('lock'))).toEqual(['store-000001.mdb']);
   const again = open({ directory: folder });
   expect(again.appliedIndex).toBe(500);
   await settled((done) => again.defragment(done));
-  expect(readdirSync(folder).filter((name) => !name.endsWith('lock'))).toEqual(['store-000002.mdb']);
+  expect(storeFiles(folder).filter((name) => !name.endsWith('lock'))).toEqual(['store-000002.mdb']);
   await again.close();
 });
 

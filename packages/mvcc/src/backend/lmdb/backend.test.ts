@@ -15,6 +15,7 @@ import * as lmdb from 'lmdb';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { backendContract } from '../backend.contract.ts';
 import { lmdbBackend } from './backend.ts';
+import { storeFiles } from './folder.ts';
 import { openFile } from './open.ts';
 import { LAST_PAGE_AT, PAGE_BYTES, PAGE_SIZE_AT } from './pages.ts';
 
@@ -177,11 +178,11 @@ test('case-22 the first file gets its name only once it is complete', () => {
   onTestFinished(destroy);
   // This fails after LMDB has made its file.
   expect(() => lmdbBackend({ directory, mapSizeBytes: 2 ** 50 }).openReader()).toThrow('address space');
-  expect(readdirSync(directory)).toEqual([]);
+  expect(storeFiles(directory)).toEqual([]);
   // A power loss there may leave the file's size without its contents.
   writeFileSync(join(directory, 'fresh-first.tmp'), new Uint8Array(8192));
   filled(directory);
-  expect(readdirSync(directory).sort()).toEqual(['store-000001.mdb', 'store-000001.mdb-lock']);
+  expect(storeFiles(directory).sort()).toEqual(['store-000001.mdb', 'store-000001.mdb-lock']);
 });
 
 test("an operator's copy of an older generation is not removed", () => {
@@ -190,7 +191,8 @@ test("an operator's copy of an older generation is not removed", () => {
   for (const name of ['store-000001.mdb.bak', 'store-000002.mdb'])
     copyFileSync(join(directory, 'store-000001.mdb'), join(directory, name));
   lmdbBackend({ directory, mapSizeBytes });
-  expect(readdirSync(directory).sort()).toEqual(['store-000001.mdb.bak', 'store-000002.mdb']);
+  expect(storeFiles(directory)).toEqual(['store-000002.mdb']);
+  expect(readdirSync(directory)).toContain('store-000001.mdb.bak');
   destroy();
 });
 

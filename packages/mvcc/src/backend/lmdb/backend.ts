@@ -67,7 +67,7 @@ export function lmdbBackend(options: LmdbOptions): Backend {
   for (const name of names) {
     if (!name.startsWith(`${fileName(newest)}.mdb`)) rmSync(join(options.directory, name));
   }
-  if (existsSync(path)) discardUncommittedPages(path);
+  discardUncommittedPages(path);
   return new LmdbBackend(options, newest);
 }
 

@@ -11,8 +11,15 @@ vi.mock('node:fs', { spy: true });
 const HOLE_PAGES = 300;
 const errorOf = (code: string, message = code) => Object.assign(new Error(message), { code });
 
-/** A store with a hole in its file. */
-function setUp() {
+const actual = await vi.importActual<typeof fs>('node:fs');
+
+/** A store with a hole in its file, on an ext4 that has so many warnings. */
+function setUp(mount = { warnings: 0 }) {
+  vi.mocked(fs.readlinkSync).mockReturnValue('../../devices/virtual/block/dm-7');
+  vi.mocked(fs.readFileSync).mockImplementation(((name: string, encoding: 'utf8') =>
+    name === '/sys/fs/ext4/dm-7/warning_count'
+      ? `${mount.warnings}\n`
+      : actual.readFileSync(name, encoding)) as never);
   const directory = fs.mkdtempSync(join(tmpdir(), 'mvcc-uncommitted-'));
   const path = join(directory, 'store-000001.mdb');
   const open = () => lmdbBackend({ directory, mapSizeBytes: 2 ** 30 });
@@ -85,4 +92,28 @@ test('case-16 if the holes cannot be written, the next start tries again', () =>
   vi.mocked(fs.writeSync).mockReturnValueOnce(0).mockThrowOnce(errorOf('EIO'));
   expect(start).toThrow('EIO');
   expect(start()).toBeGreaterThan(HOLE_PAGES);
+});
+
+test('case-16 a start after new warnings of ext4 writes the holes too, since a killed run notes nothing', () => {
+  const mount = { warnings: 3 };
+  const { start } = setUp(mount);
+  const fillsAt = (warnings: number): boolean => {
+    mount.warnings = warnings;
+    return start() > HOLE_PAGES;
+  };
+  expect([3, 4, 4].map(fillsAt)).toEqual([false, true, false]);
+  // Mounted again, twice.
+  expect([0, 4, 4, 1].map(fillsAt)).toEqual([false, true, false, true]);
+});
+
+test('case-16 case-18 warnings stay new until the holes are written and the count is kept', () => {
+  const mount = { warnings: 0 };
+  const { start } = setUp(mount);
+  mount.warnings = 1;
+  vi.mocked(fs.writeSync).mockReturnValueOnce(0).mockThrowOnce(errorOf('EIO'));
+  expect(start).toThrow('EIO');
+  vi.mocked(fs.writeFileSync).mockThrowOnce(errorOf('ENOSPC'));
+  expect(start()).toBeGreaterThan(HOLE_PAGES);
+  expect(start()).toBeGreaterThan(HOLE_PAGES);
+  expect(start()).toBe(2);
 });

@@ -6,7 +6,8 @@
  * them without an error, and find zeros there after a reboot.
  *
  * Such pages lie at the end of the file or in its holes: LMDB never writes a page that it takes and frees in
- * one transaction. Finding the holes means reading the whole file, so that is done only after an error.
+ * one transaction. Finding the holes means reading the whole file, so that is done only after an error:
+ * one that a commit has noted, or that the kernel has counted (`mount-warnings.ts`).
  */
 import {
   closeSync,
@@ -22,6 +23,7 @@ import {
   writeSync,
 } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { afterNewWarnings } from './mount-warnings.ts';
 import { type Meta, NO_PAGE, PAGE_BYTES, readMetas } from './pages.ts';
 
 const FAILURE_NOTE = 'write-failed';
@@ -36,24 +38,32 @@ export function noteFailedWrite(directory: string): void {
   }
 }
 
-/** The file must not be in use. One with a damaged meta page is left as it is. */
+/** The file need not exist, and must not be in use. One with a damaged meta page is left as it is. */
 export function discardUncommittedPages(path: string): void {
   const directory = dirname(path);
+  const exists = existsSync(path);
   try {
-    if (!cutToLastCommit(path)) return;
+    if (exists && !cutToLastCommit(path)) return;
   } catch (error) {
     // The sync may have reported the writes of a run that was killed.
     noteFailedWrite(directory);
     throw error;
   }
   const note = join(directory, FAILURE_NOTE);
+  let isFilled = !exists;
+  const fill = (): void => {
+    try {
+      if (!isFilled) fillHoles(path);
+    } catch (error) {
+      // A file system without direct I/O, unlike ext4.
+      if ((error as NodeJS.ErrnoException).code !== 'EINVAL') throw error;
+    }
+    isFilled = true;
+  };
+  // Only after the sync, which has waited for the last writes of a run that was killed.
+  afterNewWarnings(directory, fill);
   if (!existsSync(note)) return;
-  try {
-    fillHoles(path);
-  } catch (error) {
-    // A file system without direct I/O, unlike ext4.
-    if ((error as NodeJS.ErrnoException).code !== 'EINVAL') throw error;
-  }
+  fill();
   rmSync(note);
 }
 
