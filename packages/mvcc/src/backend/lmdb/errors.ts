@@ -51,7 +51,8 @@ export function backendError(error: unknown): BackendError {
   const text = error.message;
   let code = typeof coded.code === 'string' ? coded.code : 'UNKNOWN';
   if (/No space left/i.test(text)) code = 'ENOSPC';
-  else if (/Input\/output error/i.test(text)) code = 'EIO';
+  // The second wording is musl's.
+  else if (/Input\/output error|I\/O error/i.test(text)) code = 'EIO';
   else if (/Read-only file system/i.test(text)) code = 'EROFS';
   else {
     const named = /MDB_([A-Z_]+)/.exec(text);

@@ -117,3 +117,9 @@ test('case-16 case-18 warnings stay new until the holes are written and the coun
   expect(start()).toBeGreaterThan(HOLE_PAGES);
   expect(start()).toBe(2);
 });
+
+test("case-16 an I/O error is noted in musl's wording too", () => {
+  const { failCommit, start } = setUp();
+  failCommit(Object.assign(new Error('I/O error'), { code: 5 }));
+  expect(start()).toBeGreaterThan(HOLE_PAGES);
+});
