@@ -45,10 +45,10 @@ function setUp(mount = { warnings: 0 }) {
   };
   /** Starts, and returns how many pages that wrote. */
   const start = (): number => {
-    const before = fs.readFileSync(path);
+    const before = actual.readFileSync(path);
     const { mock } = vi.mocked(fs.writeSync).mockClear();
     open();
-    expect(fs.readFileSync(path).equals(before)).toBe(true);
+    expect(actual.readFileSync(path).equals(before)).toBe(true);
     const written = mock.results.map(({ type, value }) => (type === 'return' ? value : 0));
     return written.reduce((sum, bytes) => sum + bytes, 0) / PAGE_BYTES;
   };
@@ -121,5 +121,22 @@ test('case-16 case-18 warnings stay new until the holes are written and the coun
 test("case-16 an I/O error is noted in musl's wording too", () => {
   const { failCommit, start } = setUp();
   failCommit(Object.assign(new Error('I/O error'), { code: 5 }));
+  expect(start()).toBeGreaterThan(HOLE_PAGES);
+});
+
+test('case-16 a page that cannot be read does not prevent the start, nor the writing of the others', () => {
+  const { failCommit, start } = setUp();
+  failCommit(errorOf('EIO'));
+  const badAt = 100 * PAGE_BYTES;
+  vi.mocked(fs.readSync).mockImplementation(((
+    fd: number,
+    to: Buffer,
+    from: number,
+    length: number,
+    at: number,
+  ) => {
+    if (at !== null && at <= badAt && badAt < at + length) throw errorOf('EIO');
+    return actual.readSync(fd, to, from, length, at);
+  }) as never);
   expect(start()).toBeGreaterThan(HOLE_PAGES);
 });

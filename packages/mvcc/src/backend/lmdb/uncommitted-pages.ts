@@ -104,19 +104,31 @@ function fillHoles(path: string): void {
     // V8 maps a resizable buffer by itself, so it begins at a page, as direct I/O needs.
     const step = Buffer.from(new ArrayBuffer(STEP_BYTES, { maxByteLength: STEP_BYTES }));
     const { size } = fstatSync(fd);
-    for (let at = 0; at < size; at += STEP_BYTES) {
-      const bytes = readSync(fd, step, 0, STEP_BYTES, at);
-      for (const [from, to] of zeroRuns(step, bytes)) {
-        try {
-          writeSync(fd, step, from, to - from, at + from);
-        } catch (error) {
-          // A member on a full disk has to start. The pages are dropped before blocks are sought for them.
-          if (!['ENOSPC', 'EDQUOT'].includes((error as NodeJS.ErrnoException).code ?? '')) throw error;
-        }
-      }
-    }
+    for (let at = 0; at < size; at += STEP_BYTES) fillRange(fd, step, at);
   } finally {
     closeSync(fd);
+  }
+}
+
+/** Does that for as many bytes from `at` on as `buffer` holds. */
+function fillRange(fd: number, buffer: Buffer, at: number): void {
+  let bytes = 0;
+  try {
+    bytes = readSync(fd, buffer, 0, buffer.length, at);
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'EINVAL') throw error;
+    // A bad sector is no hole, and may lie in a free page. Only its neighbours matter here.
+    if (buffer.length === PAGE_BYTES) return;
+    const page = buffer.subarray(0, PAGE_BYTES);
+    for (let from = 0; from < buffer.length; from += PAGE_BYTES) fillRange(fd, page, at + from);
+  }
+  for (const [from, to] of zeroRuns(buffer, bytes)) {
+    try {
+      writeSync(fd, buffer, from, to - from, at + from);
+    } catch (error) {
+      // A member on a full disk has to start. The pages are dropped before blocks are sought for them.
+      if (!['ENOSPC', 'EDQUOT'].includes((error as NodeJS.ErrnoException).code ?? '')) throw error;
+    }
   }
 }
 
