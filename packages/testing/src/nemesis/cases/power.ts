@@ -40,7 +40,10 @@ async function cutPower(world: World, member: ClusterMember, nth: number, waitMs
   member.expectEnd();
   await Promise.race([disk.cutAtFlush(nth), sleep(waitMs, null, { ref: false })]);
   await disk.cutNow();
+  // Until the kill, the member meets a disk on which everything fails.
+  await Promise.race([member.ended, sleep(world.random.pick([0, 300]))]);
   await kill(world, member);
+  must(!member.output().includes('an error was not caught'), `${member.name} did not catch an error`);
   await disk.reboot();
 }
 
