@@ -44,6 +44,8 @@ export interface StoreOptions {
   readonly onWrite?: (counts: WriteCounts) => void;
   /** Reports the removal of compacted records, for metrics. Slices that run back to back count as one. */
   readonly onCompaction?: (progress: CompactionProgress) => void;
+  /** Called before opening reads the whole file, as it does once after a failure of the disk. */
+  readonly onScan?: (scan: { readonly reason: string; readonly fileBytes: number }) => void;
   /** See `MVCC_FAILPOINTS`. */
   readonly failpoint?: (name: MvccFailpoint) => void;
   /** Address space reserved for the file, and so its maximum size. Default: `mapSizeFor(0)`. */

@@ -112,7 +112,9 @@ export class MvccStore implements Store {
     // The thread starts late, and the first flush must not be what finds its script missing.
     if ('directory' in storage && options.inThread !== true) checkWriterScript();
     const backend =
-      'backend' in storage ? storage.backend : lmdbBackend(this.#lmdbOptions(storage.directory));
+      'backend' in storage
+        ? storage.backend
+        : lmdbBackend(this.#lmdbOptions(storage.directory), options.onScan);
     const reader = backend.openReader();
     checkRowCounts(reader);
     upgradeFormat(backend, reader, this.limits.blockKeys);

@@ -115,6 +115,8 @@ export async function startMember(
       onWrite: (counts) => activity.written(counts),
       onCompaction: (progress) => activity.compacted(progress, env.wallMs()),
       onCommit: (elapsedMs) => commitSeconds.observe(elapsedMs / 1000),
+      onScan: ({ reason, fileBytes }) =>
+        env.log.log('warn', 'reading the whole store before serving', { reason, bytes: fileBytes }),
       ...(failpoint === NO_FAILPOINTS ? {} : { failpoint }),
       mapSizeBytes: mapSizeFor(config.quotaBytes),
       memoryBytes: config.memoryBytes,

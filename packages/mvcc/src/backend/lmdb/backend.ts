@@ -39,7 +39,7 @@ import { type FileOptions, type LmdbFile, openFile } from './open.ts';
 import { PageLoader } from './page-loader.ts';
 import { LmdbReader } from './reader.ts';
 import { createStaging } from './staging.ts';
-import { discardUncommittedPages } from './uncommitted-pages.ts';
+import { discardUncommittedPages, type Scan } from './uncommitted-pages.ts';
 import { lmdbWriter } from './writer.ts';
 
 export interface LmdbOptions extends FileOptions {
@@ -52,7 +52,7 @@ export interface LmdbOptions extends FileOptions {
  * Opens the folder at startup and removes crash leftovers, so it must not be in use.
  * @throws BackendError with code UNSUPPORTED on Windows
  */
-export function lmdbBackend(options: LmdbOptions): Backend {
+export function lmdbBackend(options: LmdbOptions, onScan?: (scan: Scan) => void): Backend {
   // A new generation replaces a file that readers still have open, which Windows does not allow.
   if (process.platform === 'win32')
     throw new BackendError('UNSUPPORTED', 'the store does not run on Windows: use WSL or a container');
@@ -67,7 +67,7 @@ export function lmdbBackend(options: LmdbOptions): Backend {
   for (const name of names) {
     if (!name.startsWith(`${fileName(newest)}.mdb`)) rmSync(join(options.directory, name));
   }
-  discardUncommittedPages(path);
+  discardUncommittedPages(path, onScan);
   return new LmdbBackend(options, newest);
 }
 

@@ -22,7 +22,8 @@ function setUp(mount = { warnings: 0 }) {
       : actual.readFileSync(name, encoding)) as never);
   const directory = fs.mkdtempSync(join(tmpdir(), 'mvcc-uncommitted-'));
   const path = join(directory, 'store-000001.mdb');
-  const open = () => lmdbBackend({ directory, mapSizeBytes: 2 ** 30 });
+  const reasons: string[] = [];
+  const open = () => lmdbBackend({ directory, mapSizeBytes: 2 ** 30 }, ({ reason }) => reasons.push(reason));
   onTestFinished(() => {
     vi.resetAllMocks();
     fs.rmSync(directory, { recursive: true });
@@ -52,7 +53,7 @@ function setUp(mount = { warnings: 0 }) {
     const written = mock.results.map(({ type, value }) => (type === 'return' ? value : 0));
     return written.reduce((sum, bytes) => sum + bytes, 0) / PAGE_BYTES;
   };
-  return { failCommit, start };
+  return { failCommit, start, reasons };
 }
 
 test('case-16 every start writes the meta pages again, since the disk may hold others than the cache', () => {
@@ -104,6 +105,18 @@ test('case-16 a start after new warnings of ext4 writes the holes too, since a k
   expect([3, 4, 4].map(fillsAt)).toEqual([false, true, false]);
   // Mounted again, twice.
   expect([0, 4, 4, 1].map(fillsAt)).toEqual([false, true, false, true]);
+});
+
+test('a start that reads the whole file says why, once', () => {
+  const mount = { warnings: 0 };
+  const { failCommit, start, reasons } = setUp(mount);
+  start();
+  mount.warnings++;
+  start();
+  failCommit(errorOf('EIO'));
+  mount.warnings++;
+  start();
+  expect(reasons).toEqual([expect.stringContaining('ext4'), expect.stringContaining('I/O error')]);
 });
 
 test('case-16 case-18 warnings stay new until the holes are written and the count is kept', () => {

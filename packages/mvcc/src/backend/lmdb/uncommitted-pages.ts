@@ -19,6 +19,7 @@ import {
   openSync,
   readSync,
   rmSync,
+  statSync,
   writeFileSync,
   writeSync,
 } from 'node:fs';
@@ -29,6 +30,13 @@ import { type Meta, NO_PAGE, PAGE_BYTES, readMetas } from './pages.ts';
 const FAILURE_NOTE = 'write-failed';
 const STEP_BYTES = 1 << 20;
 
+/** A read of the whole file that delays a start. */
+export interface Scan {
+  /** For the operator. */
+  readonly reason: string;
+  readonly fileBytes: number;
+}
+
 /** Tells the next start of an I/O error. The note needs no sync, since it matters only until a reboot. */
 export function noteFailedWrite(directory: string): void {
   try {
@@ -38,8 +46,11 @@ export function noteFailedWrite(directory: string): void {
   }
 }
 
-/** The file need not exist, and must not be in use. One with a damaged meta page is left as it is. */
-export function discardUncommittedPages(path: string): void {
+/**
+ * The file need not exist, and must not be in use. One with a damaged meta page is left as it is.
+ * @param onScan is told before the whole file is read
+ */
+export function discardUncommittedPages(path: string, onScan?: (scan: Scan) => void): void {
   const directory = dirname(path);
   const exists = existsSync(path);
   try {
@@ -52,8 +63,11 @@ export function discardUncommittedPages(path: string): void {
   const note = join(directory, FAILURE_NOTE);
   let isFilled = !exists;
   const fill = (): void => {
+    if (isFilled) return;
+    const reason = existsSync(note) ? 'the store met an I/O error' : 'ext4 has warned; see the kernel log';
+    onScan?.({ reason, fileBytes: statSync(path).size });
     try {
-      if (!isFilled) fillHoles(path);
+      fillHoles(path);
     } catch (error) {
       // A file system without direct I/O, unlike ext4.
       if ((error as NodeJS.ErrnoException).code !== 'EINVAL') throw error;
