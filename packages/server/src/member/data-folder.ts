@@ -66,6 +66,8 @@ export interface DataFolderOptions {
   readonly walDirectory: string | null;
   /** Leaves an older format as it is. The caller must then open neither the log nor the store. */
   readonly keepFormat?: boolean;
+  /** The caller has made the folder's `RESTORE_MARKER` itself. */
+  readonly isRestoring?: boolean;
 }
 
 /**
@@ -106,7 +108,7 @@ export function openDataFolder(
       `${options.walDirectory} holds the log of an etcd server: choose another --wal-dir`,
     );
   }
-  if (disk.exists(`${directory}/${RESTORE_MARKER}`)) {
+  if (!options.isRestoring && disk.exists(`${directory}/${RESTORE_MARKER}`)) {
     throw new DataFolderError(
       'inconsistent',
       `a restore into ${directory} did not come to its end: remove the folder and restore again`,

@@ -18,15 +18,17 @@ import { completion } from '../errors.ts';
 import {
   createEmptyFile,
   type DataFolder,
+  DataFolderError,
   dataDirectoryOf,
   ETCD_GUARD_FILE,
   FORMAT_FILE,
   openDataFolder,
   RESTORE_MARKER,
-  STORE_FOLDER,
 } from '../member/data-folder.ts';
 import { OfflineError } from './errors.ts';
 import { createStore, OFFLINE_ENV } from './files.ts';
+
+const FILES_OF_OPENING = [ETCD_GUARD_FILE, FORMAT_FILE, `${FORMAT_FILE}.tmp`, 'lock'];
 
 export interface NewFolder {
   readonly dataDirectory: string;
@@ -88,28 +90,30 @@ export async function fillFolder<T>(target: NewFolder, fill: (folder: DataFolder
     throw new OfflineError('bad-target', `data-dir "${dataDirectory}" not empty or could not be read${hint}`);
   }
   const made: string[] = [];
+  let isMarked = false;
   const missingParents = walDirectory === null ? [] : missingParts(dirname(walDirectory));
   let folder: DataFolder | undefined;
   try {
+    // First of all, since a server would take a folder with only its `format` for that of a new member.
+    const mark = nodeDisk.open(unfinished, 'create');
+    isMarked = true;
+    mark.sync();
+    mark.close();
+    nodeDisk.syncDirectory(dataDirectory);
     // A link may lead to `member`, which opening the data folder makes.
     const waitsForLink = missingParents.some((path) =>
       lstatSync(path, { throwIfNoEntry: false })?.isSymbolicLink(),
     );
     if (walDirectory !== null && !waitsForLink) made.push(claimWalFolder(walDirectory));
     folder = openDataFolder(
-      { directory: dataDirectory, walDirectory },
+      { directory: dataDirectory, walDirectory, isRestoring: true },
       nodeDisk,
       () => null,
       OFFLINE_ENV.log,
     );
-    for (const name of [STORE_FOLDER, FORMAT_FILE, ETCD_GUARD_FILE, RESTORE_MARKER, 'lock'])
-      made.push(`${dataDirectory}/${name}`);
+    made.push(folder.storeDirectory);
     if (walDirectory === null) made.push(folder.walDirectory);
     else if (waitsForLink) made.unshift(claimWalFolder(walDirectory));
-    const mark = nodeDisk.open(unfinished, 'create');
-    mark.sync();
-    mark.close();
-    nodeDisk.syncDirectory(dataDirectory);
     const result = await fill(folder);
     nodeDisk.remove(unfinished);
     nodeDisk.syncDirectory(dataDirectory);
@@ -117,8 +121,12 @@ export async function fillFolder<T>(target: NewFolder, fill: (folder: DataFolder
     return result;
   } catch (error) {
     folder?.release();
+    // Opening may have failed halfway. But whoever else holds the lock owns those files.
+    const isTaken = folder === undefined && error instanceof DataFolderError && error.code === 'locked';
+    if (isMarked && !isTaken) made.push(...FILES_OF_OPENING.map((name) => `${dataDirectory}/${name}`));
     for (const path of made) rmSync(path, { recursive: true, force: true });
     for (const path of missingParents) removeEmpty(path);
+    if (isMarked) rmSync(unfinished, { force: true });
     if (!existed) removeEmpty(dataDirectory);
     throw error;
   }

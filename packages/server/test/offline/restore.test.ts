@@ -22,7 +22,8 @@ import { promisify } from 'node:util';
 import { openStore, runToEnd, type Store } from '@quorate/mvcc';
 import { User } from '@quorate/proto';
 import { Random } from '@quorate/testing';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { nodeDisk } from '@quorate/wal';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { initialCluster } from '../../src/cluster/bootstrap.ts';
 import { leaseRow } from '../../src/lease/lease.ts';
 import { AlarmKind, Alarms, encodeAlarmKey } from '../../src/member/alarms.ts';
@@ -241,6 +242,46 @@ describe('restore', () => {
       },
     });
     expect(readdirSync(dataDirectory).sort()).toEqual(['format', 'lock', 'member', 'store', 'wal']);
+  });
+
+  test('it says so before it holds anything else, and a failure of each early step leaves nothing', async () => {
+    const { syncDirectory } = nodeDisk;
+    const spy = vi.spyOn(nodeDisk, 'syncDirectory');
+    onTestFinished(() => spy.mockRestore());
+    const seen: string[][] = [];
+    for (const failing of [1, 2, 3]) {
+      const { dataDirectory } = options();
+      let calls = 0;
+      spy.mockImplementation((path) => {
+        if (path !== dataDirectory || ++calls < failing) return syncDirectory(path);
+        seen.push(readdirSync(dataDirectory).sort());
+        throw new Error('failed');
+      });
+      await expect(fillFolder({ dataDirectory, walDirectory: null }, async () => {})).rejects.toThrow(
+        'failed',
+      );
+      expect(existsSync(dataDirectory)).toBe(false);
+    }
+    expect(seen).toEqual([
+      ['restoring'],
+      ['format', 'lock', 'restoring'],
+      ['format', 'lock', 'member', 'restoring'],
+    ]);
+  });
+
+  test('a server that was quicker to lock the folder keeps its files, and can start again', async () => {
+    const { dataDirectory } = options();
+    const { lock } = nodeDisk;
+    const spy = vi.spyOn(nodeDisk, 'lock').mockImplementationOnce((path) => {
+      const held = lock(path);
+      onTestFinished(() => held.release());
+      return lock(path);
+    });
+    onTestFinished(() => spy.mockRestore());
+    await expect(fillFolder({ dataDirectory, walDirectory: null }, async () => {})).rejects.toThrow(
+      'another process uses',
+    );
+    expect(readdirSync(dataDirectory)).toEqual(['lock']);
   });
 
   test('the log can be where etcd has it', async () => {
