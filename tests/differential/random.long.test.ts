@@ -9,6 +9,7 @@ import { explain } from './differences.ts';
 import { Endpoint, type Step } from './exchange.ts';
 import { Generator } from './generator.ts';
 import { normalise, type Plain } from './normalise.ts';
+import { restoredAt } from './restored.ts';
 import { whenVersioned } from './versioned.ts';
 
 const installed = findEtcd() !== null;
@@ -32,24 +33,36 @@ describe.skipIf(!installed)(`random requests, same answers as etcd (DIFFERENTIAL
       expect(kinds.writes).toBeGreaterThan(REQUESTS * 0.2);
     },
   );
+
+  it.each([31, 32])('a history whose revision passes 2^%i', { timeout: 300_000 }, async (bits) => {
+    const kinds = { accepted: 0, refused: 0, writes: 0, explained: 0 };
+    const below = Math.ceil(REQUESTS * 0.1);
+    await compare(bits, new Generator(`${seed}/${bits}`), kinds, BigInt(2 ** bits - below));
+    expect(kinds.writes).toBeGreaterThan(below);
+  });
 });
 
 type Kinds = { accepted: number; refused: number; writes: number; explained: number };
 
-/** Runs a history on fresh servers. */
-async function compare(history: number, generator: Generator, kinds: Kinds): Promise<void> {
+/** Runs a history on fresh servers, which are at revision `first`. */
+async function compare(history: number, generator: Generator, kinds: Kinds, first = 1n): Promise<void> {
+  const folders = first > 1n ? (await restoredAt(first)).map((dataDirectory) => ({ dataDirectory })) : [];
   const processes: ServerProcess[] = await Promise.all(
-    [startQuorate, startEtcd].map((start) => whenVersioned(start({ flags: ['--unsafe-no-fsync'] }))),
+    [startQuorate, startEtcd].map((start, at) =>
+      whenVersioned(start({ flags: ['--unsafe-no-fsync'], ...folders[at] })),
+    ),
   );
   const [ours, theirs] = processes.map((server) => new Endpoint(server.name, server.endpoint)) as [
     Endpoint,
     Endpoint,
   ];
   try {
-    let revision = 1n;
-    let compacted = -1n;
+    let revision = first;
+    let compacted = first > 1n ? first : -1n;
     for (let i = 0; i < REQUESTS; i++) {
       const step = generator.next(revision, compacted);
+      // etcd's hash covers the empty key that etcdutl adds with a bump (see findings/).
+      if (first > 1n && step.call === 'Maintenance/HashKV') continue;
       let answers = await Promise.all([ours.call(step), theirs.call(step)]);
       const plain = (): [Plain, Plain] => [
         normalise(step, answers[0], ours.ownIds),

@@ -62,3 +62,20 @@ for (const [name, longKeys, maxTransactionMs, wrap] of [
     expect(resumptions > 0).toBe(Number.isFinite(maxTransactionMs));
   });
 }
+
+// A busy store gets there within days, and a restore with a bumped revision at once.
+test.each([31, 32, 40])(`the same while the revision passes 2^%i (seed ${seed})`, (bits) => {
+  let passed = 0;
+  const commandLists = fc.commands(arbitraryCommands(false), { maxCommands: 120, size: '+2' });
+  fc.assert(
+    fc.property(commandLists, fc.integer({ min: 1, max: 12 }), (commands, below) => {
+      const harness = new Harness({ ...TINY, maxTransactionMs: 0, deleteStepKeys: 2 });
+      harness.restoreAt(2 ** bits - below);
+      fc.modelRun(() => ({ model: {}, real: harness }), commands);
+      harness.settle();
+      if (harness.model.compactRevision > 2 ** bits) passed++;
+    }),
+    { seed, numRuns: Math.ceil(numRuns / 5) },
+  );
+  expect(passed).toBeGreaterThan(0);
+});

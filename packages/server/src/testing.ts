@@ -1,6 +1,9 @@
 /** `@quorate/server/testing`: internals for running members in a simulated `World`. Not a stable API. */
 
+export { initialCluster } from './cluster/bootstrap.ts';
 export { memberIdOf } from './cluster/ids.ts';
+export { encodeLogMetadata } from './cluster/log-metadata.ts';
+export { unstartedMember, writeInitialMembers } from './cluster/members.ts';
 export { Lessor } from './lease/lessor.ts';
 export { Member } from './member/member.ts';
 export { type ComponentFactories, startMember } from './member/start-member.ts';

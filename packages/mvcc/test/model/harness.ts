@@ -8,6 +8,7 @@ import { BackendError } from '../../src/backend/backend.ts';
 import type { MemoryBackend } from '../../src/backend/memory.ts';
 import { memoryBackend } from '../../src/backend/memory.ts';
 import type { StoreLimits } from '../../src/options.ts';
+import { buildStore } from '../../src/snapshot/store-builder.ts';
 import type { Steps } from '../../src/steps.ts';
 import { type MvccStore, openStore } from '../../src/store.ts';
 import {
@@ -71,6 +72,21 @@ export class Harness {
     this.#mutate = mutate;
     this.backend = memoryBackend((end) => this.#afterTurns(COPY_TURNS, end));
     this.store = this.open();
+  }
+
+  /** Replaces the empty store with one that a restore has left at this revision. */
+  restoreAt(revision: number): void {
+    this.turns = [];
+    this.backend = memoryBackend((end) => this.#afterTurns(COPY_TURNS, end));
+    const builder = buildStore({ storage: { backend: this.backend }, afterPoll: (done) => done() });
+    let outcome: Error | null | undefined;
+    builder.finish({ appliedIndex: 1, appliedTerm: 1, revision, compactRevision: revision }, (error) => {
+      outcome = error;
+    });
+    this.settle(() => outcome === null);
+    this.store = this.open();
+    Object.assign(this.model, { index: 1, revision, compactRevision: revision });
+    this.remember();
   }
 
   open(): MvccStore {

@@ -96,6 +96,14 @@ export interface Mix {
   readonly timeToLive: number;
 }
 
+/** Where a cluster's counters stand when the run begins. */
+export interface Age {
+  readonly index: number;
+  readonly term: number;
+  /** The reading of the members' monotonic clocks. */
+  readonly clockMs: number;
+}
+
 export interface Plan {
   readonly seed: string;
   readonly members: number;
@@ -116,6 +124,8 @@ export interface Plan {
   readonly preVote: boolean;
   /** Disks report no free space, so members keep as little log as they can. */
   readonly isDiskLow?: boolean;
+  /** Default: a new cluster. */
+  readonly age?: Age;
   /** See `SimNetwork.doCutsRefuse`. */
   readonly doCutsRefuse?: boolean;
   /**

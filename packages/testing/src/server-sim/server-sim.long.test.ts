@@ -1,7 +1,8 @@
 /** Runs hundreds of simulated clusters, and asserts minimum event counts to ensure coverage. */
 import { expect, test } from 'vitest';
 import { runCampaign } from './campaign.ts';
-import { FAULT_KINDS } from './plan.ts';
+import { drawPlan, FAULT_KINDS } from './plan.ts';
+import { runPlan } from './simulation.ts';
 
 const scale = Number(process.env.QUORATE_TEST_SCALE ?? 1);
 const LIFETIMES = Math.ceil(300 * scale);
@@ -44,4 +45,18 @@ test(`${LIFETIMES} lifetimes of clusters of 1, 3 and 5 members (SIM_SEED=${base}
   console.log(
     `${runs} lifetimes, ${events} events, ${Math.round(virtualMs / 1000)} s: ${JSON.stringify(counts)}`,
   );
+});
+
+// A busy cluster gets there within days, and each clock after 25 or 50 days.
+test.each([31, 32])('lifetimes in which the log index and the clocks pass 2^%i', async (bits) => {
+  // The term stays lower, since a member that joins refuses one that is 2^32 ahead.
+  const age = { index: 2 ** bits - 40, term: 2 ** 31 - 2, clockMs: 2 ** bits - 4_000 };
+  let installed = 0;
+  for (let number = 0; number < Math.ceil(15 * scale); number++) {
+    const seed = `${base}/aged ${bits}/${number}`;
+    const { violation, counts } = await runPlan({ ...drawPlan(seed), age });
+    expect(violation, seed).toBeNull();
+    installed += counts['snapshots installed'] ?? 0;
+  }
+  if (scale >= 1) expect(installed).toBeGreaterThan(0);
 });

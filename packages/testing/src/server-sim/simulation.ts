@@ -16,6 +16,7 @@ import { SimEnv } from '../sim/env.ts';
 import { SimNetwork } from '../sim/network.ts';
 import { Random } from '../sim/random.ts';
 import { Administrator } from './administrator.ts';
+import { restoreAt } from './age.ts';
 import { Connections } from './connection.ts';
 import { Faults } from './faults.ts';
 import { heal } from './healing.ts';
@@ -94,6 +95,7 @@ export class Simulation {
   async run(): Promise<RunResult> {
     const { plan } = this;
     try {
+      if (plan.age !== undefined) for (const machine of this.list) await restoreAt(machine, plan.age);
       for (const machine of this.list) machine.start();
       this.users.start();
       for (const { atMs, fault } of plan.faults) this.env.setTimer(atMs, () => this.faults.strike(fault));
@@ -209,7 +211,7 @@ export class Simulation {
       flushAfterMs: plan.flushAfterMs ?? 50,
       electionMs: plan.electionMs,
       progressIntervalMs: plan.progressIntervalMs,
-      clock: { offsetMs: 1_000_000 * (number + 1), rate },
+      clock: { offsetMs: plan.age?.clockMs ?? 1_000_000 * (number + 1), rate },
       diskMs: plan.diskMs,
       storeMs: plan.storeMs,
       preVote: plan.preVote,
