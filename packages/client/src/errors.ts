@@ -4,7 +4,7 @@
  * Server errors are identified by matching their entire message against the registry in `@quorate/proto`.
  * Transport failures have their own codes, which tell whether the request may have taken effect.
  */
-import type { ServiceError } from '@grpc/grpc-js';
+import type { Call, ServiceError } from '@grpc/grpc-js';
 import {
   type ErrorCode,
   errorCodeOf,
@@ -128,14 +128,6 @@ export function isOutOfStreams({ code, message }: ClientError): boolean {
   return code === 'CONNECTION_LOST' && message.includes('internal client error: No stream ID is available');
 }
 
-/**
- * Whether grpc-js found no connection for the call. Either it was never sent, or a server that is stopping
- * has declared that it did not take it. grpc-js then tries again, but only at the same endpoint.
- */
-export function foundNoConnection({ code, message }: ClientError): boolean {
-  return code === 'CONNECTION_LOST' && message.startsWith('No connection established.');
-}
-
 /** Converts a gRPC status to a `ClientError`. */
 export function fromStatus(status: number, details: string, cause?: unknown): ClientError {
   const name = grpcStatusName(status);
@@ -162,6 +154,22 @@ export function fromServiceError(error: ServiceError, deadline = Number.POSITIVE
   if (error.details === CANCELLED_BY_PEER && Date.now() >= deadline)
     return localError('DEADLINE_EXCEEDED', 'the call did not finish in time', error);
   return fromStatus(error.code, error.details, error);
+}
+
+/**
+ * Like `fromServiceError`, but `CONNECTION_FAILED` if grpc-js found no connection for the call. Either that
+ * was never sent, or a server that is stopping has declared that it did not take it.
+ * @internal
+ */
+export function fromFailedCall(
+  error: ServiceError,
+  { call, endpoint, deadline }: { call: Pick<Call, 'getAuthContext'>; endpoint: string; deadline: number },
+): ClientError {
+  // The words alone prove nothing: a proxy may pass them on after it has done the write. An attempt that
+  // got a stream has that connection's context, also without TLS.
+  if (error.details.startsWith('No connection established.') && call.getAuthContext() === null)
+    return connectionFailed([{ endpoint, reason: error.details.trim() }]);
+  return fromServiceError(error, deadline);
 }
 
 /** Wraps any thrown value, so that background work always fails with a typed error. */

@@ -29,14 +29,7 @@ import { batchWriter } from './batch-writer.ts';
 import { cancelCall } from './cancel-call.ts';
 import { deferred } from './deferred.ts';
 import { Endpoint } from './endpoint.ts';
-import {
-  ClientError,
-  connectionFailed,
-  foundNoConnection,
-  fromServiceError,
-  isOutOfStreams,
-  localError,
-} from './errors.ts';
+import { ClientError, connectionFailed, fromFailedCall, isOutOfStreams, localError } from './errors.ts';
 import { type CallOptions, defaults, type Settings } from './options.ts';
 import { type Token, TokenCache } from './token.ts';
 
@@ -293,7 +286,8 @@ export class RpcClient {
 
   /** @internal Whether a call that got no answer but `error` may be sent again. */
   shouldRetry(error: ClientError, kind: CallKind): boolean {
-    if (error.code === 'MEMBER_JOINING' || foundNoConnection(error) || isOutOfStreams(error)) return true;
+    if (error.code === 'MEMBER_JOINING' || error.code === 'CONNECTION_FAILED' || isOutOfStreams(error))
+      return true;
     if (error.code === 'NOT_SUPPORTED_FOR_LEARNER') return this.endpoints.length > 1;
     return kind === 'read' && error.status === 'UNAVAILABLE';
   }
@@ -377,7 +371,7 @@ export class RpcClient {
         deadline === Number.POSITIVE_INFINITY ? {} : { deadline },
         (error, response) => {
           if (error) {
-            done(() => reject(fromServiceError(error, deadline)));
+            done(() => reject(fromFailedCall(error, { call, endpoint: endpoint.name, deadline })));
             return;
           }
           done(() => {

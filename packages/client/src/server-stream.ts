@@ -2,7 +2,7 @@
 import type { ServiceError } from '@grpc/grpc-js';
 import type { Init, ServerStreamingMethod } from '@quorate/proto';
 import { cancelCall } from './cancel-call.ts';
-import { asClientError, ClientError, fromServiceError } from './errors.ts';
+import { asClientError, ClientError, fromFailedCall } from './errors.ts';
 import { type CallOptions, defaults } from './options.ts';
 import type { CallKind, RpcClient, ServerStreamCall } from './rpc-client.ts';
 
@@ -42,9 +42,10 @@ export async function* readStream<Q, R>(
 
 async function* readResponses<R>(
   rpc: RpcClient,
-  { call, deadline, decode }: ServerStreamCall<R>,
+  stream: ServerStreamCall<R>,
   options: CallOptions,
 ): AsyncGenerator<R, void, void> {
+  const { call, decode } = stream;
   const abort = (): void => cancelCall(call);
   options.signal?.addEventListener('abort', abort, { once: true });
   rpc.closed.addEventListener('abort', abort, { once: true });
@@ -56,7 +57,7 @@ async function* readResponses<R>(
   } catch (error) {
     if (options.signal?.aborted || rpc.closed.aborted) throw rpc.abortError(options.signal);
     if (error instanceof ClientError) throw error;
-    throw isServiceError(error) ? fromServiceError(error, deadline) : asClientError(error);
+    throw isServiceError(error) ? fromFailedCall(error, stream) : asClientError(error);
   } finally {
     options.signal?.removeEventListener('abort', abort);
     rpc.closed.removeEventListener('abort', abort);

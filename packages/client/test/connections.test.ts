@@ -7,7 +7,7 @@ import http2, { constants, type ServerHttp2Stream } from 'node:http2';
 import { connect as dial, type Socket } from 'node:net';
 import { setTimeout as sleep, setImmediate as turn } from 'node:timers/promises';
 import { Client as GrpcClient } from '@grpc/grpc-js';
-import { errorFacts, RangeResponse } from '@quorate/proto';
+import { errorFacts, RangeResponse, services } from '@quorate/proto';
 import { describe, expect, test, vi } from 'vitest';
 import { deferred } from '../src/deferred.ts';
 import { Endpoint } from '../src/endpoint.ts';
@@ -274,6 +274,23 @@ test('a write whose member has gone during the login goes to another', async () 
     auth: { username: 'u', password: 'p' },
   });
   await client.kv.put('k', 'v');
+});
+
+describe("a proxy that passes on grpc-js's words for a missing connection", () => {
+  test.each<[string, (client: Client) => Promise<unknown>]>([
+    ['a write', (client) => client.kv.put('k', 'v')],
+    ['a streamed call', (client) => client.stream(services['v3electionpb.Election'].Observe, {}).next()],
+  ])('may have done %s, which is therefore not repeated', async (_name, call) => {
+    let calls = 0;
+    const endpoint = await grpcServer((stream) => {
+      calls++;
+      const status = { 'grpc-status': '14', 'grpc-message': 'No connection established. Last error: none' };
+      stream.respond({ ...HEADERS, ...status }, { endStream: true });
+    });
+    await using client = connect(endpoint);
+    await expect(call(client)).rejects.toMatchObject({ code: 'CONNECTION_LOST', retry: 'if-idempotent' });
+    expect(calls).toBe(1);
+  });
 });
 
 describe('a stream that the other end cancels', () => {
