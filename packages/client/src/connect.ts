@@ -23,6 +23,8 @@ export class Client implements AsyncDisposable {
   readonly rpc: RpcClient;
   /** Keyed by `requireLeader`, which applies to a whole stream. */
   private readonly hubs = new Map<boolean, WatchHub>();
+  /** Those that have watches, including the ones that have split off. */
+  private readonly busyHubs = new Set<WatchHub>();
 
   constructor(options: ConnectOptions) {
     this.rpc = new RpcClient(resolveOptions(options));
@@ -40,7 +42,7 @@ export class Client implements AsyncDisposable {
     const requireLeader = options.requireLeader ?? this.rpc.settings.requireLeader;
     let hub = this.hubs.get(requireLeader);
     if (!hub) {
-      hub = new WatchHub(this.rpc, requireLeader);
+      hub = new WatchHub(this.rpc, requireLeader, this.busyHubs);
       this.hubs.set(requireLeader, hub);
     }
     return hub.watch(selector, options);
@@ -76,7 +78,7 @@ export class Client implements AsyncDisposable {
 
   /** Asks for a progress report on all watches; it comes as a batch without events. */
   requestWatchProgress(): void {
-    for (const hub of this.hubs.values()) hub.requestProgress();
+    for (const hub of this.busyHubs) hub.requestProgress();
   }
 
   /**

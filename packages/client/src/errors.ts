@@ -128,6 +128,11 @@ export function isOutOfStreams({ code, message }: ClientError): boolean {
   return code === 'CONNECTION_LOST' && message.includes('internal client error: No stream ID is available');
 }
 
+/** Whether a message was above a limit, of the sender or of the receiver. Each library has its own words. */
+export function isTooLarge({ status, message }: ClientError): boolean {
+  return status === 'RESOURCE_EXHAUSTED' && message.includes('larger than');
+}
+
 /** Converts a gRPC status to a `ClientError`. */
 export function fromStatus(status: number, details: string, cause?: unknown): ClientError {
   const name = grpcStatusName(status);

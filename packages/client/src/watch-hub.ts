@@ -10,6 +10,9 @@
  *                                 +------ broken -------+   pause 1 ms, 2 ms, ... 100 ms
  *
  * A permanent failure, such as a rejection or a malformed response, ends every watch with its error.
+ *
+ * A message that is too large ends the stream too, and nothing tells whose it was. So half of the watches
+ * move to a new hub, again and again, until the one at fault fails on a stream of its own.
  */
 import {
   errorFacts,
@@ -22,8 +25,9 @@ import {
 import { cancelCall } from './cancel-call.ts';
 import {
   asClientError,
-  type ClientError,
+  ClientError,
   fromServiceError,
+  isTooLarge,
   localError,
   WatchCanceledError,
 } from './errors.ts';
@@ -49,11 +53,14 @@ interface OpenStream {
   readonly earlierReports: WeakMap<Watch, { count: number; readonly maxRevision: bigint }>;
   /** Runs while a create request is unanswered. */
   creationTimer: NodeJS.Timeout | undefined;
+  /** The only watch that it has ever carried. One that has ended may still be the cause of a failure. */
+  sole: Watch | 'none' | 'several';
 }
 
 export class WatchHub implements WatchOwner {
   private readonly rpc: RpcClient;
   private readonly requireLeader: boolean;
+  private readonly busyHubs: Set<WatchHub>;
   private readonly watches = new Set<Watch>();
   private stream: OpenStream | null = null;
   private opening = false;
@@ -61,23 +68,45 @@ export class WatchHub implements WatchOwner {
   private progressWanted = false;
   private backoffMs: number = defaults.watchBackoffMs.first;
 
-  constructor(rpc: RpcClient, requireLeader: boolean) {
+  /** @param busyHubs the hub is in this set while it has watches */
+  constructor(rpc: RpcClient, requireLeader: boolean, busyHubs: Set<WatchHub>) {
     this.rpc = rpc;
     this.requireLeader = requireLeader;
-    rpc.closed.addEventListener('abort', () => this.failAll(localError('CLOSED', 'the client is closed')), {
-      once: true,
-    });
+    this.busyHubs = busyHubs;
   }
 
   watch(selector: KeySelector, options: WatchOptions): Watch {
     const timeoutMs = options.establishTimeoutMs ?? this.rpc.settings.callTimeoutMs;
     const watch = new Watch(selector, options, this, timeoutMs);
-    this.watches.add(watch);
-    if (this.rpc.closed.aborted) watch.fail(localError('CLOSED', 'the client is closed'));
-    else if (this.stream) this.create(this.stream, watch);
+    const refusal = this.refusalOf(watch);
+    if (refusal) {
+      watch.fail(refusal);
+      return watch;
+    }
+    this.add(watch);
+    if (this.stream) this.create(this.stream, watch);
     else void this.open();
     return watch;
   }
+
+  private refusalOf(watch: Watch): ClientError | null {
+    if (this.rpc.closed.aborted) return localError('CLOSED', 'the client is closed');
+    const { length } = METHOD.request.encode({ createRequest: watch.createRequest() });
+    const { maxSendBytes } = this.rpc.settings;
+    // To grpc-js, -1 means no limit.
+    if (length <= maxSendBytes || maxSendBytes === -1) return null;
+    const text = `the request for the watch is larger than maxSendBytes (${length} vs. ${maxSendBytes})`;
+    return new ClientError('MESSAGE_TOO_LARGE', text, { status: 'RESOURCE_EXHAUSTED' });
+  }
+
+  private add(watch: Watch): void {
+    watch.owner = this;
+    this.watches.add(watch);
+    this.busyHubs.add(this);
+    this.rpc.closed.addEventListener('abort', this.onClosed);
+  }
+
+  private readonly onClosed = (): void => this.failAll(localError('CLOSED', 'the client is closed'));
 
   /** Requests a progress report, which every watch receives once all are up to date. */
   requestProgress(): void {
@@ -100,6 +129,10 @@ export class WatchHub implements WatchOwner {
 
   remove(watch: Watch): void {
     this.watches.delete(watch);
+    if (this.watches.size === 0) {
+      this.busyHubs.delete(this);
+      this.rpc.closed.removeEventListener('abort', this.onClosed);
+    }
     const stream = this.stream;
     if (!stream) return;
     const id = stream.idOf.get(watch);
@@ -135,6 +168,7 @@ export class WatchHub implements WatchOwner {
       unansweredCount: 0,
       earlierReports: new WeakMap(),
       creationTimer: undefined,
+      sole: 'none',
     };
     this.stream = stream;
     bidi.call.on('data', (bytes: Buffer) => {
@@ -153,6 +187,7 @@ export class WatchHub implements WatchOwner {
   }
 
   private create(stream: OpenStream, watch: Watch): void {
+    stream.sole = stream.sole === 'none' || stream.sole === watch ? watch : 'several';
     stream.pending.push(watch);
     this.send(stream, { createRequest: watch.createRequest() });
     if (stream.pending.length === 1) this.resetCreationTimer(stream);
@@ -259,7 +294,10 @@ export class WatchHub implements WatchOwner {
     this.drop(stream);
     const { token, endpoint } = stream.bidi;
     this.rpc.onFailure(error, endpoint);
-    if (
+    if (isTooLarge(error) && stream.sole !== 'none') {
+      if (stream.sole === 'several') this.split();
+      else stream.sole.fail(error);
+    } else if (
       !isRetryable(error) &&
       !this.rpc.invalidateToken(error, token) &&
       !this.rpc.leavesLearner(error, endpoint)
@@ -268,6 +306,17 @@ export class WatchHub implements WatchOwner {
       return;
     }
     void this.pause().then(() => this.open());
+  }
+
+  /** Moves the older half of the watches to a new hub. New watches do not join them. */
+  private split(): void {
+    const other = new WatchHub(this.rpc, this.requireLeader, this.busyHubs);
+    other.progressWanted = this.progressWanted;
+    for (const watch of [...this.watches].slice(0, Math.ceil(this.watches.size / 2))) {
+      this.remove(watch);
+      other.add(watch);
+    }
+    void other.open();
   }
 
   private drop(stream: OpenStream): void {

@@ -68,9 +68,10 @@ export class Watch implements AsyncIterable<WatchBatch>, AsyncDisposable {
   next: bigint;
   /** Cancelled at the server until the consumer has drained the queue. */
   paused = false;
+  /** Changes when the watch moves to a stream of another hub. */
+  owner: WatchOwner;
 
   private readonly options: WatchOptions;
-  private readonly owner: WatchOwner;
   private readonly queue: WatchBatch[] = [];
   private queuedEvents = 0;
   private queuedBytes = 0;

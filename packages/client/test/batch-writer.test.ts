@@ -1,5 +1,6 @@
+import { once } from 'node:events';
 import { setImmediate as turn } from 'node:timers/promises';
-import { LeaseKeepAliveRequest } from '@quorate/proto';
+import { GrpcStatus, LeaseKeepAliveRequest, services } from '@quorate/proto';
 import { expect, test } from 'vitest';
 import { connect } from '../src/index.ts';
 import { cleanups, frame, grpcServer, useFakeServers } from './support/fake-servers.ts';
@@ -26,6 +27,7 @@ test("a stream's requests arrive once, in order, and many in a turn", async () =
 test('one that is too large does not slip through behind another', async () => {
   const client = connect({ endpoints: await grpcServer(() => {}), maxSendBytes: 100 });
   cleanups.push(() => client.close());
-  client.watch('small');
-  await expect(client.watch('k'.repeat(200)).created).rejects.toMatchObject({ status: 'RESOURCE_EXHAUSTED' });
+  const { call, send } = await client.rpc.openBidi(services['etcdserverpb.Watch'].Watch, {});
+  for (const bytes of [1, 200]) send({ createRequest: { key: new Uint8Array(bytes) } });
+  expect(await once(call, 'error')).toMatchObject([{ code: GrpcStatus.RESOURCE_EXHAUSTED }]);
 });

@@ -192,6 +192,25 @@ describe('case-71 hostile servers', () => {
     await client.watch('k', { establishTimeoutMs: Number.POSITIVE_INFINITY }).created;
   });
 
+  test('a late response that is too large, for a cancelled watch, does not end the one that is left', async () => {
+    let streams = 0;
+    const endpoint = await grpcServer((stream) => {
+      const isFirst = ++streams === 1;
+      let requests = 0;
+      stream.respond(HEADERS);
+      onRequest(stream, () => {
+        if (requests === 2) return void stream.write(frame(new Uint8Array(200)));
+        stream.write(frame(WatchResponse.encode({ created: true, watchId: requests++ })));
+        if (!isFirst) stream.write(frame(WatchResponse.encode({ events: [{ kv: { modRevision: 6 } }] })));
+      });
+    });
+    await using client = connect({ endpoints: endpoint, maxReceiveBytes: 100 });
+    const [left, cancelled] = [client.watch('a'), client.watch('b')];
+    await cancelled.created;
+    cancelled.cancel();
+    expect(await firstBatch(left)).toMatchObject({ value: { events: [{ kv: { modRevision: 6 } }] } });
+  });
+
   test('a revision whose fragments are cut off arrives whole and once', async () => {
     let streams = 0;
     const endpoint = await grpcServer((stream) => {
