@@ -41,7 +41,8 @@ export interface QuorateOptions {
   readonly log?: Logger;
 }
 
-export interface Quorate {
+/** `await using` stops it at the end of the block. */
+export interface Quorate extends AsyncDisposable {
   /** `127.0.0.1:PORT`, or the path of a socket, in the order of `listenClientUrls`. */
   readonly addresses: readonly string[];
   /** Finishes open requests and releases all resources. Idempotent. */
@@ -84,10 +85,12 @@ export async function startQuorate(options: QuorateOptions): Promise<Quorate> {
     texts[name] = String(value);
   }
   texts['advertise-client-urls'] ??= options.advertiseClientUrls?.join(',') ?? texts['listen-client-urls']!;
-  if (!texts['data-dir']) throw new TypeError('dataDir must name a folder');
+  if (typeof texts['data-dir'] !== 'string' || texts['data-dir'] === '')
+    throw new TypeError('dataDir must name a folder, as a string');
   const given = new Map(Object.entries(texts).map(([name, text]) => [name, parseFlag(name, text)]));
   const server = await startContained(resolveConfig(new Settings(given)), ignoringErrors(log));
-  return { addresses: server.addresses, stop: () => server.stop(), stopped: server.stopped };
+  const stop = (): Promise<void> => server.stop();
+  return { addresses: server.addresses, stop, stopped: server.stopped, [Symbol.asyncDispose]: stop };
 }
 
 /** Starts a server that an error in its own callbacks ends, instead of the process. */

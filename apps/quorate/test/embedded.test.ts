@@ -166,6 +166,16 @@ test.each(['config-file', 'log-outputs', 'log-level'])('%s, a flag of the execut
 
 test.each([undefined, ''])('a dataDir of %j is refused', (dataDir) =>
   expect(startQuorate({ dataDir: dataDir as string })).rejects.toThrow(
-    new TypeError('dataDir must name a folder'),
+    new TypeError('dataDir must name a folder, as a string'),
   ),
 );
+
+test('`await using` stops it, and a URL is not taken for its folder', async () => {
+  let stopped: Promise<Error | null>;
+  {
+    await using server = await startQuorate({ dataDir: 'data' });
+    stopped = server.stopped;
+  }
+  expect(await stopped).toBeNull();
+  await expect(startQuorate({ dataDir: new URL('file:///data') as never })).rejects.toThrow('as a string');
+});
