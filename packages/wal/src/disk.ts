@@ -32,6 +32,7 @@ export interface Disk {
   makeDirectory(path: string): void;
   /** Names in `path`, sorted; empty when the directory does not exist. Throws ENOTDIR for a file. */
   list(path: string): string[];
+  /** Throws if it cannot tell, as after EIO or EACCES. */
   exists(path: string): boolean;
   /** Atomically replaces `to`. */
   rename(from: string, to: string): void;

@@ -5,7 +5,6 @@
 import {
   closeSync,
   constants,
-  existsSync,
   fdatasyncSync,
   fstatSync,
   fsyncSync,
@@ -117,7 +116,7 @@ export const nodeDisk: Disk = {
     attempt('make directory', path, () => {
       const missing: string[] = [];
       let existing = path;
-      for (; !existsSync(existing); existing = dirname(existing)) missing.push(existing);
+      for (; !exists(existing); existing = dirname(existing)) missing.push(existing);
       // A new folder is durable only once its parent is synced. An earlier process may have died between the
       // two steps, which leaves an empty folder, so sync that one's parent first.
       if (readdirSync(existing).length === 0) syncParent(existing);
@@ -129,11 +128,11 @@ export const nodeDisk: Disk = {
   },
 
   list(path) {
-    return attempt('list', path, () => (existsSync(path) ? readdirSync(path).sort() : []));
+    return attempt('list', path, () => (exists(path) ? readdirSync(path).sort() : []));
   },
 
   exists(path) {
-    return existsSync(path);
+    return attempt('stat', path, () => exists(path));
   },
 
   rename(from, to) {
@@ -152,6 +151,16 @@ export const nodeDisk: Disk = {
     return lockFile(path);
   },
 };
+
+/** Not `existsSync`, which answers no after an error: a new log would then replace the one that is there. */
+function exists(path: string): boolean {
+  try {
+    return statSync(path, { throwIfNoEntry: false }) !== undefined;
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'ENOTDIR') return false;
+    throw error;
+  }
+}
 
 /** Not with `recursive`, which reports a read-only file system as ENOENT. */
 function makeFolder(path: string): void {

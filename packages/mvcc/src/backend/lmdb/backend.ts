@@ -8,7 +8,7 @@
  * sync (a commit is durable when it returns), and a map size reserved up front.
  */
 
-import { existsSync, renameSync, rmSync } from 'node:fs';
+import { renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Callback } from '../../types.ts';
 import {
@@ -30,6 +30,7 @@ import {
   holdFile,
   makeDirectory,
   newestOf,
+  pathExists,
   removeFiles,
   stagingPath,
   storeFiles,
@@ -112,7 +113,7 @@ class LmdbBackend implements Backend {
 
   #open(path: string): [LmdbFile, PageLoader | null] {
     const { memoryBytes } = this.#options;
-    if (!existsSync(path)) this.#create(path);
+    if (!pathExists(path)) this.#create(path);
     const opened = openFile(path, this.#options);
     try {
       return [opened, memoryBytes === undefined ? null : new PageLoader(path, memoryBytes)];

@@ -2,13 +2,13 @@
 import {
   close,
   closeSync,
-  existsSync,
   fsyncSync,
   mkdirSync,
   openSync,
   readdirSync,
   rmSync,
   statfsSync,
+  statSync,
 } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 
@@ -25,9 +25,14 @@ export function freeDiskBytes(directory: string): number | null {
   }
 }
 
+/** Not `existsSync`, which answers no after an error: an empty file would then replace the store. */
+export function pathExists(path: string): boolean {
+  return statSync(path, { throwIfNoEntry: false }) !== undefined;
+}
+
 /** Whether the folder holds a store. */
 export function hasStore(directory: string): boolean {
-  return existsSync(directory) && storeFiles(directory).some((name) => name.endsWith('.mdb'));
+  return pathExists(directory) && storeFiles(directory).some((name) => name.endsWith('.mdb'));
 }
 
 /** Makes the folder and its parents, so that their names survive a power loss too. */

@@ -1,5 +1,5 @@
 /** Opens a file with all tables, ready to be read and written as bytes. */
-import { existsSync, statSync } from 'node:fs';
+import { statSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { type Database, open, type RootDatabase } from 'lmdb';
 import { FORMAT_1_TABLES, LOG, TABLE_NAMES } from '../../format/tables.ts';
@@ -7,7 +7,7 @@ import type { TableName } from '../backend.ts';
 import { type Table, writeBytes } from './access.ts';
 import { checkLmdbFile } from './check-file.ts';
 import { detectFullDisk, openError } from './errors.ts';
-import { discardFiles, syncPath } from './folder.ts';
+import { discardFiles, pathExists, syncPath } from './folder.ts';
 import { type FreeListOptions, shortFreeList } from './free-list.ts';
 import { reserveLockFile } from './lock-file.ts';
 import { KEY_IN_PLACE, VALUE_IN_PLACE } from './log-scan.ts';
@@ -45,7 +45,7 @@ export interface FileOptions extends FreeListOptions {
 export function openFile(path: string, options: FileOptions, noSync = false): LmdbFile {
   const { mapSizeBytes } = options;
   let root: LmdbFile['root'] | undefined;
-  const exists = existsSync(path);
+  const exists = pathExists(path);
   try {
     if (exists) checkLmdbFile(path);
     reserveLockFile(`${path}-lock`);
