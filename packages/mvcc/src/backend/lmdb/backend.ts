@@ -22,7 +22,7 @@ import {
 } from '../backend.ts';
 import { checkLmdbFile } from './check-file.ts';
 import { copyFile } from './copy.ts';
-import { backendError, commitError } from './errors.ts';
+import { commitError, fileError } from './errors.ts';
 import { FileMap } from './file-map.ts';
 import {
   discardFiles,
@@ -57,19 +57,28 @@ export function lmdbBackend(options: LmdbOptions, onScan?: (scan: Scan) => void)
   // A new generation replaces a file that readers still have open, which Windows does not allow.
   if (process.platform === 'win32')
     throw new BackendError('UNSUPPORTED', 'the store does not run on Windows: use WSL or a container');
-  makeDirectory(options.directory);
-  const names = storeFiles(options.directory);
+  try {
+    return new LmdbBackend(options, recoverFolder(options.directory, onScan));
+  } catch (error) {
+    throw fileError(error, options.directory);
+  }
+}
+
+/** @returns the generation to open */
+function recoverFolder(directory: string, onScan?: (scan: Scan) => void): number {
+  makeDirectory(directory);
+  const names = storeFiles(directory);
   const newest = newestOf(names);
-  const path = join(options.directory, `${fileName(newest)}.mdb`);
+  const path = join(directory, `${fileName(newest)}.mdb`);
   // The last run may have ended between renaming that file and syncing the folder.
-  if (names.some((name) => !name.startsWith(fileName(newest)))) syncPath(options.directory);
+  if (names.some((name) => !name.startsWith(fileName(newest)))) syncPath(directory);
   // An operator may have put an older file beside a damaged one.
   if (names.filter((name) => name.endsWith('.mdb')).length > 1) checkLmdbFile(path, { mayBeEmpty: false });
   for (const name of names) {
-    if (!name.startsWith(`${fileName(newest)}.mdb`)) rmSync(join(options.directory, name));
+    if (!name.startsWith(`${fileName(newest)}.mdb`)) rmSync(join(directory, name));
   }
   discardUncommittedPages(path, onScan);
-  return new LmdbBackend(options, newest);
+  return newest;
 }
 
 /** Opens the newest generation in a folder that is already in use. Removes nothing. */
@@ -119,7 +128,7 @@ class LmdbBackend implements Backend {
       return [opened, memoryBytes === undefined ? null : new PageLoader(path, memoryBytes)];
     } catch (error) {
       void opened.root.close();
-      throw backendError(error);
+      throw fileError(error, path);
     }
   }
 
@@ -134,7 +143,7 @@ class LmdbBackend implements Backend {
       renameSync(fresh, path);
       syncPath(directory);
     } catch (error) {
-      throw backendError(error);
+      throw fileError(error, directory);
     } finally {
       discardFiles(fresh);
     }
@@ -192,7 +201,7 @@ class LmdbBackend implements Backend {
       // Readers that have the old file open keep it until they close it.
       removeFiles(this.#path);
     } catch (error) {
-      throw backendError(error);
+      throw fileError(error, this.#options.directory);
     }
     return next;
   }

@@ -28,12 +28,16 @@ export function commitError(error: unknown, directory: string): BackendError {
 
 /** When LMDB opens a file, ENOMEM means that the map did not fit, however much memory is free. */
 export function openError(error: unknown, path: string, mapSizeBytes: number): BackendError {
-  if ((error as { code?: unknown }).code !== constants.errno.ENOMEM)
-    return withPath(backendError(error), path);
+  if ((error as { code?: unknown }).code !== constants.errno.ENOMEM) return fileError(error, path);
   const message =
     `cannot reserve ${Math.ceil(mapSizeBytes / 2 ** 30)} GiB of address space for ${path}: ` +
     'raise "ulimit -v", or LimitAS under systemd';
   return new BackendError('ENOMEM', message, { cause: error });
+}
+
+/** Like `backendError`, and names the file or folder. */
+export function fileError(error: unknown, path: string): BackendError {
+  return withPath(backendError(error), path);
 }
 
 /** The errors of LMDB, and those of a write to an open file, do not say which file they are about. */

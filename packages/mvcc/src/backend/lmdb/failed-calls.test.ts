@@ -1,12 +1,20 @@
-import { existsSync, mkdtempSync, rmSync, statSync } from 'node:fs';
+import { existsSync, fdatasyncSync, fsyncSync, mkdtempSync, readSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { promisify } from 'node:util';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { lmdbBackend } from './backend.ts';
 
 vi.mock('node:fs', async (original) => {
   const fs = await original<typeof import('node:fs')>();
-  return { ...fs, existsSync: vi.fn(fs.existsSync), statSync: vi.fn(fs.statSync) };
+  return {
+    ...fs,
+    existsSync: vi.fn(fs.existsSync),
+    fdatasyncSync: vi.fn(fs.fdatasyncSync),
+    fsyncSync: vi.fn(fs.fsyncSync),
+    readSync: vi.fn(fs.readSync),
+    statSync: vi.fn(fs.statSync),
+  };
 });
 
 function failWithEio(): never {
@@ -19,11 +27,11 @@ function filledStore() {
     vi.resetAllMocks();
     rmSync(directory, { recursive: true });
   });
-  const open = () => lmdbBackend({ directory, mapSizeBytes: 2 ** 24 });
+  const open = () => lmdbBackend({ directory, mapSizeBytes: 2 ** 24, memoryBytes: 2 ** 24 });
   const writer = open().openWriter();
   writer.write((transaction) => transaction.put('runs', Buffer.from('key'), Buffer.from('value')));
   writer.close();
-  return { open, file: join(directory, 'store-000001.mdb') };
+  return { directory, open, file: join(directory, 'store-000001.mdb') };
 }
 
 test('a file whose lookup fails is not replaced by an empty one', () => {
@@ -35,4 +43,31 @@ test('a file whose lookup fails is not replaced by an empty one', () => {
   vi.mocked(statSync).mockImplementationOnce((path) => (path === file ? failWithEio() : undefined));
   expect(() => backend.openWriter()).toThrow(expect.objectContaining({ code: 'EIO' }));
   expect(statSync(file).ino).toBe(ino);
+});
+
+const naming = (path: string) =>
+  expect.objectContaining({ code: 'EIO', message: expect.stringContaining(path) });
+
+test('a failed sync at the start names the folder', () => {
+  const { directory, open } = filledStore();
+  vi.mocked(fdatasyncSync).mockImplementationOnce(failWithEio);
+  expect(open).toThrow(naming(directory));
+});
+
+test('a failed read of the meta pages names the file', () => {
+  const { open, file } = filledStore();
+  const reader = open().openReader();
+  onTestFinished(() => reader.close());
+  vi.mocked(readSync).mockImplementationOnce(failWithEio);
+  expect(() => reader.get('runs', Buffer.from('key'))).toThrow(naming(file));
+});
+
+test('a failed sync of a new generation names the folder', async () => {
+  const { directory, open } = filledStore();
+  const backend = open();
+  const [sealed, failed] = [backend.createStaging('sealed'), backend.createStaging('failed')];
+  await promisify(sealed.seal)();
+  vi.mocked(fsyncSync).mockImplementation(failWithEio);
+  await expect(promisify(failed.seal)()).rejects.toEqual(naming(directory));
+  expect(() => backend.adoptStaging('sealed', () => {})).toThrow(naming(directory));
 });

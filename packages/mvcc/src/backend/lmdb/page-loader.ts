@@ -8,8 +8,9 @@
  */
 import { closeSync, openSync } from 'node:fs';
 import type { TableName } from '../backend.ts';
+import { fileError } from './errors.ts';
 import { PageWalker } from './page-walker.ts';
-import { readCurrentMeta } from './pages.ts';
+import { type Meta, readCurrentMeta } from './pages.ts';
 
 /** Asking the kernel whether it has read from disk costs about as much as a get. */
 const ROWS_PER_CHECK = 16;
@@ -20,6 +21,7 @@ const FIRST_SCAN_ROWS = 8;
 const MAX_SCAN_ROWS = 128;
 
 export class PageLoader {
+  readonly #path: string;
   #fd: number | null;
   readonly #memoryBytes: number;
   readonly #countDiskReads: () => number;
@@ -32,6 +34,7 @@ export class PageLoader {
 
   /** @param countDiskReads returns a number that changes whenever the process reads from a disk */
   constructor(path: string, memoryBytes: number, countDiskReads = processDiskReads) {
+    this.#path = path;
     this.#fd = openSync(path, 'r');
     this.#memoryBytes = memoryBytes;
     this.#countDiskReads = countDiskReads;
@@ -87,12 +90,20 @@ export class PageLoader {
   #currentWalker(): PageWalker | null {
     if (!this.#isStale || this.#fd === null) return this.#walker;
     this.#isStale = false;
-    const meta = readCurrentMeta(this.#fd);
+    const meta = this.#readMeta(this.#fd);
     if (meta !== null && meta.lastPage * meta.pageBytes > this.#memoryBytes) {
       this.#walker ??= new PageWalker(this.#fd, meta.pageBytes);
       this.#walker.adopt(meta);
     }
     return this.#walker;
+  }
+
+  #readMeta(fd: number): Meta | null {
+    try {
+      return readCurrentMeta(fd);
+    } catch (error) {
+      throw fileError(error, this.#path);
+    }
   }
 }
 

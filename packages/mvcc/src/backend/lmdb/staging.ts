@@ -2,7 +2,7 @@
 import { rmSync } from 'node:fs';
 import { dirname } from 'node:path';
 import type { StagingDatabase } from '../backend.ts';
-import { backendError } from './errors.ts';
+import { fileError } from './errors.ts';
 import { discardFiles, removeFiles, syncPath } from './folder.ts';
 import { type FileOptions, openFile } from './open.ts';
 import { LmdbReader } from './reader.ts';
@@ -47,7 +47,10 @@ export function createStaging(path: string, options: FileOptions): StagingDataba
     },
     seal: (done) =>
       void seal()
-        .then(() => null, backendError)
+        .then(
+          () => null,
+          (error) => fileError(error, path),
+        )
         .then(done),
     discard: () => {
       void close();
