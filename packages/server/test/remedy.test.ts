@@ -15,6 +15,12 @@ test.each([
   ],
   ['a failing disk', failedWrite('EIO'), expect.stringContaining("kernel's log")],
   ['a read-only disk', failedWrite('EROFS'), expect.stringContaining('for writing')],
+  ['a lack of descriptors', failedWrite('EMFILE'), expect.stringContaining('LimitNOFILE')],
+  [
+    'a failed switch to a defragmented file',
+    Object.assign(new Error('cannot switch'), { code: 'MOVE_FAILED' }),
+    expect.stringContaining('goes on with the defragmented file'),
+  ],
   ['another failure', failedWrite('EBADF'), undefined],
 ])('the hint for %s', async (_name, error, hint) => {
   const log = vi.fn();

@@ -7,6 +7,10 @@ const FAILED_DISK =
   "read the kernel's log, repair the disk and mount it again; then start the member, or replace it if it refuses";
 const READ_ONLY =
   "mount the file system for writing; if the kernel's log shows errors, repair the disk first";
+const NO_DESCRIPTORS = 'raise "ulimit -n", or LimitNOFILE under systemd; then start the member';
+const MOVE_FAILED =
+  'remove the cause that the error names, but no file in the data folder; ' +
+  'then start the member, which goes on with the defragmented file';
 const REPLACE =
   "keep the folder, check the disk, and replace this member with 'quoratectl member replace'; " +
   'if it is the only one, restore a backup';
@@ -16,6 +20,8 @@ const REMEDIES = new Map<unknown, string>([
   ['EDQUOT', FULL_DISK],
   ['EIO', FAILED_DISK],
   ['EROFS', READ_ONLY],
+  ['EMFILE', NO_DESCRIPTORS],
+  ['MOVE_FAILED', MOVE_FAILED],
   ['WAL_CORRUPT', `${REPLACE}, or its store with 'quoratectl snapshot restore DATA-DIR --skip-hash-check'`],
   ['CORRUPTED', REPLACE],
 ]);
