@@ -22,10 +22,19 @@ const INHERITED = [
  */
 const EMPTY_PRELOAD = ['--require', 'node:path'];
 
+const NO_THREADS =
+  'cannot start a thread (EAGAIN): raise "ulimit -u", TasksMax under systemd, or the pids limit of the container';
+
 export function startWorker(file: URL, options: WorkerOptions): Worker {
   const { NODE_OPTIONS = '', ...env } = process.env;
   const execArgv = [...EMPTY_PRELOAD, ...inheritedOptions(NODE_OPTIONS, process.execArgv)];
-  return new Worker(file, { ...options, env, execArgv });
+  try {
+    return new Worker(file, { ...options, env, execArgv });
+  } catch (cause) {
+    // Node's whole message is this word.
+    if ((cause as Error).message !== 'EAGAIN') throw cause;
+    throw new Error(NO_THREADS, { cause });
+  }
 }
 
 export function inheritedOptions(nodeOptions: string, execArgv: readonly string[]): string[] {

@@ -14,6 +14,6 @@ test('a thread that cannot be started fails the transfer, and leaves nothing for
   const done = vi.fn();
   port.send(new Uint8Array(1), done);
   port.abort();
-  expect(done).toHaveBeenCalledExactlyOnceWith(failure, null);
+  expect(done).toHaveBeenCalledExactlyOnceWith(expect.objectContaining({ cause: failure }), null);
   expect(process.listenerCount('exit')).toBe(exitListeners);
 });
