@@ -14,8 +14,8 @@ import {
   readdirSync,
   readSync,
   renameSync,
-  rmSync,
   statSync,
+  unlinkSync,
   writeSync,
 } from 'node:fs';
 import { dirname } from 'node:path';
@@ -140,7 +140,8 @@ export const nodeDisk: Disk = {
   },
 
   remove(path) {
-    attempt('remove', path, () => rmSync(path));
+    // Not `rmSync`, which on Node 24 reports EIO and EROFS without their codes.
+    attempt('remove', path, () => unlinkSync(path));
   },
 
   syncDirectory(path) {
