@@ -1,5 +1,13 @@
 /** The log of an etcd server, byte by byte: what is read, what ends it, what is refused. */
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { LeaseGrantRequest, PutRequest } from '@quorate/proto';
@@ -179,6 +187,12 @@ describe('log files', () => {
     expect(() => read(0)).toThrow('does not reach back to entry 1');
     rmSync(folder, { recursive: true });
     expect(() => read(0)).toThrow('there is no log in');
+  });
+
+  test('a folder that cannot be read is not said to hold no log', () => {
+    const loop = join(folder, 'loop');
+    symlinkSync(loop, loop);
+    expect(() => readEtcdLog(loop, 0)).toThrow(expect.objectContaining({ code: 'ELOOP', path: loop }));
   });
 });
 

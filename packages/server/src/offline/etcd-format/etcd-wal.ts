@@ -82,6 +82,8 @@ function listFiles(directory: string): LogFile[] {
   try {
     names = readdirSync(directory);
   } catch (cause) {
+    const { code } = cause as NodeJS.ErrnoException;
+    if (code !== 'ENOENT' && code !== 'ENOTDIR') throw cause;
     throw new OfflineError('not-found', `there is no log in ${directory}`, { cause });
   }
   return names
