@@ -9,6 +9,7 @@ import { BackupFileError, type Point } from '../../backup/format.ts';
 import type { BackupStorage } from '../../backup/storage.ts';
 import type { InitialCluster } from '../../cluster/bootstrap.ts';
 import { Alarms } from '../../member/alarms.ts';
+import { dataDirectoryOf, STORE_FOLDER } from '../../member/data-folder.ts';
 import { mixedId, planCluster } from '../cluster-plan.ts';
 import { copyState } from '../copy-state.ts';
 import { OfflineError } from '../errors.ts';
@@ -105,7 +106,8 @@ async function restoreChain(
   cluster: InitialCluster,
   options: BackupRestoreOptions,
 ): Promise<RestoredBackup> {
-  const directory = `${options.dataDirectory}/replay`;
+  // Inside a folder that a failed restore removes, so that nothing is left in the way of the next attempt.
+  const directory = `${dataDirectoryOf(options.dataDirectory)}/${STORE_FOLDER}/replay`;
   const { segments } = chain;
   const last = segments.findIndex(({ index, revision }) => index >= limit.index || revision > limit.revision);
   const sizeBytes = chain.snapshot.bytes + totalBytes(last < 0 ? segments : segments.slice(0, last + 1));

@@ -1,0 +1,21 @@
+import { existsSync, mkdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test, vi } from 'vitest';
+import { withSegments } from './scenarios.ts';
+
+vi.mock('../../src/offline/backup/replay.ts', async (original) => ({
+  ...(await original<object>()),
+  ReplayStore: class {
+    constructor({ storage }: { storage: { directory: string } }) {
+      mkdirSync(storage.directory);
+      throw new Error('the disk is full');
+    }
+  },
+}));
+
+test('case-18 a restore whose scratch store cannot be opened leaves nothing behind', async () => {
+  const rig = await withSegments(1);
+  await rig.stop();
+  await expect(rig.restore()).rejects.toThrow('the disk is full');
+  expect(existsSync(join(rig.folder, 'restored'))).toBe(false);
+});
