@@ -15,19 +15,24 @@ const NEARLY_FULL_BYTES = 1 << 20;
 /** The error of a failed write transaction. */
 export function commitError(error: unknown, directory: string): BackendError {
   const failure = backendError(error);
-  // LMDB has then printed a note without a line end, which would spoil the log line that gives the cause.
-  if (failure.message.includes('Attempting to write page')) {
-    try {
-      writeSync(2, '\n');
-    } catch {
-      // Standard error may be on the same full disk.
-    }
-  }
+  endNote(failure);
   return withPath(detectFullDisk(failure, directory), directory);
+}
+
+/** If a write fails, LMDB prints a note without a line end, which would spoil the log line with the cause. */
+function endNote({ message }: Error): void {
+  if (!message.includes('Attempting to write page')) return;
+  try {
+    writeSync(2, '\n');
+  } catch {
+    // Standard error may be on the same full disk.
+  }
 }
 
 /** When LMDB opens a file, ENOMEM means that the map did not fit, however much memory is free. */
 export function openError(error: unknown, path: string, mapSizeBytes: number): BackendError {
+  // The tables of a new file are committed as it is opened.
+  endNote(backendError(error));
   if ((error as { code?: unknown }).code !== constants.errno.ENOMEM) return fileError(error, path);
   const message =
     `cannot reserve ${Math.ceil(mapSizeBytes / 2 ** 30)} GiB of address space for ${path}: ` +

@@ -1,9 +1,19 @@
-import { existsSync, fdatasyncSync, fsyncSync, mkdtempSync, readSync, rmSync, statSync } from 'node:fs';
+import {
+  existsSync,
+  fdatasyncSync,
+  fsyncSync,
+  mkdtempSync,
+  readSync,
+  rmSync,
+  statSync,
+  writeSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { lmdbBackend } from './backend.ts';
+import { openError } from './errors.ts';
 
 vi.mock('node:fs', async (original) => {
   const fs = await original<typeof import('node:fs')>();
@@ -14,6 +24,7 @@ vi.mock('node:fs', async (original) => {
     fsyncSync: vi.fn(fs.fsyncSync),
     readSync: vi.fn(fs.readSync),
     statSync: vi.fn(fs.statSync),
+    writeSync: vi.fn(fs.writeSync),
   };
 });
 
@@ -70,4 +81,10 @@ test('a failed sync of a new generation names the folder', async () => {
   vi.mocked(fsyncSync).mockImplementation(failWithEio);
   await expect(promisify(failed.seal)()).rejects.toEqual(naming(directory));
   expect(() => backend.adoptStaging('sealed', () => {})).toThrow(naming(directory));
+});
+
+test("LMDB's note about a failed write gets its line end also when a file is created", () => {
+  vi.mocked(writeSync).mockClear().mockReturnValueOnce(1);
+  openError(new Error('No space left on device: Attempting to write page at position 12288'), 'file', 1);
+  expect(writeSync).toHaveBeenCalledExactlyOnceWith(2, '\n');
 });
