@@ -12,7 +12,6 @@
 import {
   closeSync,
   constants,
-  existsSync,
   fdatasyncSync,
   fstatSync,
   ftruncateSync,
@@ -24,6 +23,7 @@ import {
   writeSync,
 } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { pathExists } from './folder.ts';
 import { afterNewWarnings } from './mount-warnings.ts';
 import { type Meta, NO_PAGE, PAGE_BYTES, readMetas } from './pages.ts';
 
@@ -52,7 +52,7 @@ export function noteFailedWrite(directory: string): void {
  */
 export function discardUncommittedPages(path: string, onScan?: (scan: Scan) => void): void {
   const directory = dirname(path);
-  const exists = existsSync(path);
+  const exists = pathExists(path);
   try {
     if (exists && !cutToLastCommit(path)) return;
   } catch (error) {
@@ -64,7 +64,7 @@ export function discardUncommittedPages(path: string, onScan?: (scan: Scan) => v
   let isFilled = !exists;
   const fill = (): void => {
     if (isFilled) return;
-    const reason = existsSync(note) ? 'the store met an I/O error' : 'ext4 has warned; see the kernel log';
+    const reason = pathExists(note) ? 'the store met an I/O error' : 'ext4 has warned; see the kernel log';
     onScan?.({ reason, fileBytes: statSync(path).size });
     try {
       fillHoles(path);
@@ -76,7 +76,7 @@ export function discardUncommittedPages(path: string, onScan?: (scan: Scan) => v
   };
   // Only after the sync, which has waited for the last writes of a run that was killed.
   afterNewWarnings(directory, fill);
-  if (!existsSync(note)) return;
+  if (!pathExists(note)) return;
   fill();
   rmSync(note);
 }
