@@ -6,6 +6,7 @@ import {
   decodeMessage,
   type Entry,
   EntryType,
+  encodeConfChange,
   type HardState,
   type Message,
   MessageType,
@@ -16,6 +17,7 @@ import {
 import { Random, SimDisk, SimEnv, SimNetwork } from '@quorate/testing';
 import { type Disk, type DiskFile, openWalInline } from '@quorate/wal';
 import { describe, expect, test } from 'vitest';
+import { encodeChange } from '../cluster/change.ts';
 import { ConfHistory } from '../cluster/conf-history.ts';
 import type { Env } from '../env.ts';
 import { TurnEnd } from '../member/turn-end.ts';
@@ -319,7 +321,7 @@ describe('a follower whose syncs take time', () => {
       ...NO_PEERS,
       send: (_to, parts) => void sent.push(decodeMessage(Buffer.concat([parts].flat()))),
     };
-    const { driver, wal, failures } = start({
+    const { driver, wal, failures, applied } = start({
       env,
       disk: new SimDisk(new Random(1)),
       ids: [1n, 2n, 3n],
@@ -332,7 +334,7 @@ describe('a follower whose syncs take time', () => {
       driver.step(makeMessage({ from: 2n, to: 1n, term: 1, ...fields }));
       env.settle();
     };
-    return { sent, failures, receive, endSync: () => held.shift()!() };
+    return { sent, failures, applied, receive, endSync: () => held.shift()!() };
   }
 
   test('gives its vote only once that is durable, however often it is asked', () => {
@@ -350,6 +352,19 @@ describe('a follower whose syncs take time', () => {
     receive({ type: MessageType.snapshot, snapshot: { meta, data: new Uint8Array(0) } });
     receive({ type: MessageType.append, index: 5, logTerm: 1, entries: [entry(6)] });
     expect({ sent, failures }).toEqual({ sent: [], failures: [] });
+  });
+
+  test('applies nothing that waited for a sync once a snapshot has taken its place', () => {
+    const { failures, applied, receive, endSync } = follower();
+    const data = encodeConfChange(encodeChange({ origin: 2, sequence: 1 }, { kind: 'remove', id: 3n }));
+    const removal = { ...entry(1), type: EntryType.confChange, data };
+    receive({ type: MessageType.append, entries: [removal, entry(2)] });
+    endSync();
+    receive({ type: MessageType.heartbeat, commit: 2 });
+    const meta = { index: 5, term: 1, conf: confOf([1n, 2n]) };
+    receive({ type: MessageType.snapshot, snapshot: { meta, data: new Uint8Array(0) } });
+    endSync();
+    expect({ applied, failures }).toEqual({ applied: [], failures: [] });
   });
 
   test('acknowledges each of two overlapping appends after its own sync', () => {

@@ -90,6 +90,19 @@ it('a new leader keeps trying to learn that the remainders count', () => {
   expect(world.lessor.exists(1n)).toBe(false);
 });
 
+it('a remainder counts even if the new leader replays it after its election', () => {
+  world.grant(1n, 1_000);
+  world.restart();
+  world.term = 2;
+  world.promote(0);
+  world.term = 1;
+  const checkpoints = [{ id: 1n, grantIndex: 0, remainingTtlSec: 500 }];
+  world.apply({ kind: 'lease-checkpoint', term: 1, checkpoints });
+  world.term = 2;
+  world.env.advance(501_000);
+  expect(world.lessor.exists(1n)).toBe(false);
+});
+
 it('a snapshot replaces the leases that a follower knew', () => {
   world.grant(1n, 10);
   const follower = new LeaseWorld({}, world.env, world.store).lessor;
