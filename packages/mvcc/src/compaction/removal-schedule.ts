@@ -67,14 +67,15 @@ export class RemovalSchedule {
 
   /**
    * Starts the next slice, if any. Removal never passes the flushed heads; stopping early is safe, because it
-   * leaves what an earlier compaction would have left. A removal in progress keeps its target.
+   * leaves what an earlier compaction would have left. A removal in progress keeps its target: a snapshot
+   * that opens meanwhile is compacted at least that far.
    * @param limit the lower of the compact revision and the head watermark
    * @param pinned compact revision of the oldest open snapshot
    */
   advance(limit: number, pinned: number, load: ForegroundLoad): void {
     if (this.#running) return;
     const target = this.#target > 0 ? this.#target : Math.min(limit, pinned);
-    if (target <= this.finished || target > pinned) return;
+    if (target <= this.finished) return;
     this.#running = true;
     this.#target = target;
     const {

@@ -267,15 +267,12 @@ export class RangeCache {
     return span.reads >= READS_BEFORE_CACHING * FULL_WEIGHT && span.cacheable && this.#admits(span);
   }
 
-  /**
-   * Makes the part of `[low, high)` inside span `index` its own span. Returns whether it is now cacheable.
-   */
-  split(index: number, low: Uint8Array, high: Uint8Array | null, isWide = false): boolean {
+  /** Makes the part of `[low, high)` inside the gap `index` a cacheable span, unless there are too many. */
+  split(index: number, low: Uint8Array, high: Uint8Array | null, isWide = false): void {
     const span = this.#spans[index]!;
-    if (span.cacheable) return true;
     if (this.#spans.length + 2 > MAX_SPANS || this.#bounds.bytes > MAX_BOUND_BYTES) {
       this.#mergeUncached();
-      return false;
+      return;
     }
     const to = this.to(index);
     const end = high !== null && (to === null || compareBytes(high, to) < 0) ? high : to;
@@ -286,7 +283,6 @@ export class RangeCache {
     middle.cacheable = true;
     middle.isWide = isWide;
     middle.reads = span.reads;
-    return true;
   }
 
   /**
