@@ -5,7 +5,8 @@
  * it; `6=a,6-a` does both in one revision.
  */
 
-import { describe, expect, test } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
+import { Harness } from '../../test/model/harness.ts';
 import { memoryBackend } from '../backend/memory.ts';
 import { EMPTY } from '../bytes.ts';
 import { RecordHeader, readRecordHeader } from '../format/log-record.ts';
@@ -114,6 +115,24 @@ describe('case-03 what compaction removes', () => {
         }
       });
     }
+  }
+});
+
+test.each([2, 100])('a crash in whichever turn leaves a removal that goes on (slices of %i)', (slice) => {
+  for (let turns = 0, isOver = false; !isOver; turns++) {
+    const harness = new Harness({ removeSliceRecords: slice, headPartEntries: 1 });
+    for (const revision of '2=a 3=a 4=b 5=c 6=d 7-b 8=a 9=e'.split(' ')) apply(harness.store, revision);
+    const compaction = harness.begin(9);
+    compaction.compact(9);
+    compaction.commit();
+    harness.turn(1 + turns);
+    isOver = harness.turns.length === 0;
+    harness.turns = [];
+    harness.backend = harness.backend.reopen();
+    const removed = vi.fn();
+    harness.open().whenCompacted(9, removed);
+    harness.settle();
+    expect([removed.mock.calls, logOf(harness.backend)]).toEqual([[[null]], '5c 6d 8a 9e']);
   }
 });
 

@@ -125,3 +125,14 @@ test('heads that are still unflushed are released too, and can be read afterward
   expect(store.memoryUsage().headBytes).toBeLessThan(before / 10);
   expect(store.get(Buffer.from('key 4999'))?.version).toBe(1);
 });
+
+test('a flush that is asked for during a transaction begins when that is aborted', () => {
+  const world = new World();
+  const store = world.open();
+  put(store);
+  const transaction = store.begin(2, 1);
+  store.flush(() => {});
+  transaction.abort();
+  world.advance(0);
+  expect(store.durableIndex).toBe(1);
+});

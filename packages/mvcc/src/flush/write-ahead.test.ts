@@ -34,3 +34,24 @@ test('it is dropped if a snapshot replaces the store meanwhile', async () => {
   await store.close();
   expect(open({ backend: backend.reopen() }).appliedIndex).toBe(2);
 });
+
+test('it writes nothing if the log fails, and the store refuses all further work', async () => {
+  const { backend, store, flushed, logged } = waiting();
+  const failure = new Error('the log has failed');
+  logged(failure);
+  await expect(flushed).rejects.toBe(failure);
+  expect(() => put(store, {})).toThrow(failure);
+  await expect(settled((done) => store.whenCompacted(1, done))).rejects.toBe(failure);
+  await expect(settled((done) => store.defragment(done))).rejects.toBe(failure);
+  expect(open({ backend: backend.reopen() }).appliedIndex).toBe(0);
+});
+
+test('the heads of its records wait with it, or a restart would find an index of nothing', () => {
+  const backend = memoryBackend();
+  const turns: (() => void)[] = [];
+  const store = open({ backend }, { afterPoll: (turn) => turns.push(turn), whenLogged: () => {} });
+  put(store, { key: 'value' });
+  store.releaseMemory();
+  for (const turn of turns) turn();
+  expect(open({ backend: backend.reopen() }).get(Buffer.from('key'))).toBeNull();
+});
