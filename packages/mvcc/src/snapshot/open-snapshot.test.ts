@@ -1,7 +1,8 @@
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
+import { Harness } from '../../test/model/harness.ts';
 import { asked, carry, compact, open, put, settled, sourceOf } from '../../test/snapshot/stores.ts';
 import { memoryBackend } from '../backend/memory.ts';
-import { ReadCancelledError } from '../types.ts';
+import { type Callback, ReadCancelledError } from '../types.ts';
 import type { StoreSnapshot } from './types.ts';
 
 test('compacted records that are not removed yet are passed in slices, and do not end a snapshot', async () => {
@@ -27,4 +28,28 @@ test('opening ends when its caller has gone, and holds up no compaction', async 
   compact(store, store.revision);
   await settled((done) => store.whenCompacted(store.revision, done));
   await store.close();
+});
+
+test('its meta rows are all of one entry, although flushes go on while they are copied in slices', () => {
+  const harness = new Harness({ sliceMs: 0 });
+  const { store } = harness;
+  const keys = Array.from({ length: 500 }, (_, row) => Buffer.from(`${row}`));
+  const rewriteRows = (): void => {
+    const index = store.appliedIndex + 1;
+    const transaction = store.begin(index, 1);
+    for (const key of keys) transaction.putMeta('t', key, Buffer.of(index));
+    transaction.commit();
+    // At first the next flush begins before the snapshot hears of the last one.
+    store.flush(index < 4 ? rewriteRows : () => {});
+    if (index >= 4 && index < 10) harness.turns.push(rewriteRows);
+  };
+  rewriteRows();
+  const opened = vi.fn<Callback<StoreSnapshot>>();
+  store.openSnapshot(opened);
+  harness.settle();
+  const snapshot = opened.mock.lastCall![1]!;
+  expect(snapshot.appliedIndex).toBeLessThan(9);
+  expect(Array.from(snapshot.metaRows('t'), ({ value }) => value[0])).toEqual(
+    keys.map(() => snapshot.appliedIndex),
+  );
 });

@@ -71,6 +71,7 @@ describe('case-23 records that no store could have had are refused', () => {
     { why: 'sub revisions out of order', records: ['5.1=a 5 1', '5.0=b 5 1'], says: /it comes after 5\.1/ },
     { why: 'revision 0', records: ['0.0=a 0 1'], says: /out of range/ },
     { why: 'a revision too large to compact', records: [`${2 ** 43}.0=a 5 1`], says: /out of range/ },
+    { why: 'a sub revision without a next', records: [`5.${2 ** 32 - 1}=a 5 1`], says: /out of range/ },
     { why: 'a version left out', records: ['5.0=a 5 1', '6.0=a 5 3'], says: /does not follow version 1/ },
     { why: 'another create revision', records: ['5.0=a 5 1', '6.0=a 4 2'], says: /does not follow/ },
     { why: 'a second birth', records: ['5.0=a 5 1', '6.0=a 6 1'], says: /does not follow/ },
@@ -82,6 +83,7 @@ describe('case-23 records that no store could have had are refused', () => {
     { why: 'a second death', records: ['5.0=a 5 1', '6.0-a', '7.0-a'], says: /deleted already/ },
     { why: 'version 1 that was created before', records: ['5.0=a 4 1'], says: /do not belong together/ },
     { why: 'version 0', records: ['5.0=a 5 0'], says: /do not belong together/ },
+    { why: 'created at revision 0', records: ['5.0=a 0 2'], says: /do not belong together/ },
     { why: 'created in the future', records: ['5.0=a 6 2'], says: /do not belong together/ },
     { why: 'a life without its beginning above C', records: ['10.0=a 4 2'], says: /lacks the one before it/ },
     { why: 'a tombstone above C for no key', records: ['10.0-a'], says: /lacks the one before it/ },
@@ -92,6 +94,7 @@ describe('case-23 records that no store could have had are refused', () => {
       says: /beyond revision 20/,
       info: { ...INFO, compactRevision: 21 },
     },
+    { why: 'a store at revision 0', records: [], says: /out of range/, info: { ...INFO, revision: 0 } },
     {
       why: 'a term that is no number',
       records: [],
@@ -128,7 +131,9 @@ describe('case-23 records that no store could have had are refused', () => {
     bad(Buffer.from([0x0a, 1, 0x61, 0x10, 5, 0x18, 5, 0x20, 1, 0x30, 0]), /not encoded as/);
     bad(Buffer.concat([Buffer.from([0x0a]), Buffer.alloc(10, 0xff)]), /cut short or too long/);
     bad(Buffer.from([0x0a, 0xff, 0xff, 0xff, 0xff, 0x0f, 0x61]), /cut short/);
-    bad(good, /a tombstone has a key/, true);
+    for (const bytes of [good, encoded('key', 0, 5, 0, 'value'), encoded('key', 0, 5, 0, '', 1n)])
+      bad(bytes, /a tombstone has a key/, true);
+    bad(encoded('key', 0, 6, 0, ''), /another revision/, true);
   });
 
   test(`any bytes at all are either refused or a KeyValue (seed ${seed})`, () => {
@@ -193,27 +198,33 @@ describe('buildStore', () => {
     await Promise.all([from.close(), built.close()]);
   });
 
-  test('records that a removal under way would have taken are accepted, and the store removes them', async () => {
-    const history = ['2.0=a 2 1', '3.0=a 2 2', '4.0=b 4 1', '5.0-b', '6.0=c 6 1', '9.0-c', '12.0=a 2 3'];
-    const clean = ['3.0=a 2 2', '9.0-c', '12.0=a 2 3'];
-    const stores = [];
-    for (const records of [history, clean]) {
-      const backend = memoryBackend();
-      const build = buildStore({ storage: { backend }, afterPoll });
-      build.addRecords(records.map(record));
-      await settled((done) => build.finish(INFO, done));
-      const store = open({ backend });
-      await settled((done) => store.whenCompacted(9, done));
-      const revisions: number[] = [];
-      backend
-        .openReader()
-        .scan('log', { low: new Uint8Array(0), high: null }, (key) => revisions.push(key[7]!) > 0);
-      expect(revisions).toEqual([3, 9, 12]);
-      stores.push(store);
-    }
-    expect(await dump(stores[0]!)).toEqual(await dump(stores[1]!));
-    await Promise.all(stores.map((store) => store.close()));
-  });
+  test.each([
+    { history: ['2.0=a 2 1', '3.1=a 2 2', '4.0=b 4 1', '5.0-b', '6.0=c 6 1', '9.0-c', '12.0=a 2 3'] },
+    { history: ['3.0=a 2 2', '3.1=a 2 3', '9.0-c', '12.0=a 2 4'] },
+    { history: ['3.1=a 2 2', '5.0-b', '9.0-c', '12.0=a 2 3'] },
+  ])(
+    'records that a removal under way would have taken are accepted, and removed: %$',
+    async ({ history }) => {
+      const clean = history.filter((text) => /^(3\.1|9|12)/.test(text));
+      const stores = [];
+      for (const records of [history, clean]) {
+        const backend = memoryBackend();
+        const build = buildStore({ storage: { backend }, afterPoll });
+        build.addRecords(records.map(record));
+        await settled((done) => build.finish(INFO, done));
+        const store = open({ backend });
+        await settled((done) => store.whenCompacted(9, done));
+        const revisions: number[] = [];
+        backend
+          .openReader()
+          .scan('log', { low: new Uint8Array(0), high: null }, (key) => revisions.push(key[7]!) > 0);
+        expect(revisions).toEqual([3, 9, 12]);
+        stores.push(store);
+      }
+      expect(await dump(stores[0]!)).toEqual(await dump(stores[1]!));
+      await Promise.all(stores.map((store) => store.close()));
+    },
+  );
 
   test('long keys go to the index before there are many of them', async () => {
     const backend = memoryBackend();

@@ -87,6 +87,19 @@ describe('case-49 damaged snapshots are refused', () => {
     }
   });
 
+  test('a second beginning, rows after records, or more after the end, although all are numbered well', async () => {
+    const [begin, rows, records] = chunks;
+    for (const sent of [
+      [begin!, begin!],
+      [begin!, records!, rows!],
+      [...chunks, chunks.at(-1)!],
+    ]) {
+      const renumbered = sent.map((chunk) => chunk.slice());
+      for (const [sequence, chunk] of renumbered.entries()) sealChunk(chunk, sequence, chunk[8]!);
+      expect(await refused(renumbered)).toMatch(/does not belong here/);
+    }
+  });
+
   test('a stream that is cut off after any chunk', async () => {
     for (let length = 0; length < chunks.length; length++) {
       expect(await refused(chunks.slice(0, length))).toMatch(/without its end/);
