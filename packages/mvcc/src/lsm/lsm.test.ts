@@ -97,6 +97,15 @@ test.each([
   },
 );
 
+test("a lease's keys between its former ones are found again", () => {
+  const { heads, change, flush } = world();
+  const keys = Array.from({ length: 100 }, (_, n) => `${100 + n}`);
+  for (const key of keys) change(key, false, 1n);
+  flush();
+  for (const key of keys) if (!key.endsWith('0')) change(key, true);
+  expect([1, 2].map(() => heads.leaseKeys(1n).length)).toEqual([10, 10]);
+});
+
 test('a scan yields among many deletion markers, and they vanish once they outweigh the keys', () => {
   const { backend, change, flush } = world();
   const changeAll = (from: number, to: number, tombstone: boolean): void => {

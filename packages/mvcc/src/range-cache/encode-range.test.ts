@@ -1,11 +1,13 @@
 /** The cost of encoding one range is bounded, however its keys are distributed. */
 import { expect, test } from 'vitest';
+import { Harness } from '../../test/model/harness.ts';
+import { put } from '../../test/snapshot/stores.ts';
 import { memoryBackend } from '../backend/memory.ts';
 import { EMPTY } from '../bytes.ts';
 import { RecordFields } from '../format/log-record.ts';
 import { DEFAULT_LIMITS } from '../options.ts';
 import { ReadView } from '../read/view.ts';
-import { encodeRange } from './encode-range.ts';
+import { encodeRange, MAX_ENTRY_BYTES } from './encode-range.ts';
 
 /** @param wereFlushed whether the keys are live below the memtable */
 function withDeletedKeys(wereFlushed: boolean): ReadView {
@@ -31,4 +33,13 @@ test.each([false, true])('an encoded range ends among many deleted keys (for the
     expect([encoded.count, end && `${Buffer.from(end)}`]).toEqual([0, wanted]);
     from = end!;
   }
+});
+
+test('a short read of large values does not load all their neighbours into the cache', () => {
+  const { store } = new Harness({});
+  const value = 'v'.repeat(MAX_ENTRY_BYTES / 2);
+  put(store, Object.fromEntries([...'abcdefgh'].map((key) => [key, value])));
+  const first = { key: Buffer.from('a'), end: Buffer.from('b'), revision: 0, limit: 0 };
+  for (let reads = 0; reads < 5; reads++) store.rangePageSync(first);
+  expect(Math.floor(store.rangeCache.bytes / value.length)).toBe(2);
 });

@@ -205,6 +205,17 @@ test('so are the bytes of their first keys', () => {
   expect(boundaries(rangeCache).join('').length).toBeLessThan(9 << 20);
 });
 
+test('if cached spans alone reach that bound, all are joined, and no entry is taken for the whole', () => {
+  const rangeCache = new RangeCache(1 << 20, 256, 5);
+  const key = (i: number): string => `k${100 + i}`.padEnd(200_000);
+  let count = 0;
+  do {
+    rangeCache.store(count, encodedOf('a'), bytes(key(count)), 5);
+    rangeCache.split(++count, bytes(''), null);
+  } while (rangeCache.spanCount > 1 && count < 100);
+  expect([rangeCache.spanCount, rangeCache.span(0).encoded, rangeCache.bytes]).toEqual([1, null, 0]);
+});
+
 test('spans that only writes still visit are merged, and keep their latest change', () => {
   const cache = new RangeCache(1_000, 8, 1);
   const key = (byte: number) => Uint8Array.of(byte);

@@ -1,4 +1,6 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
+import { Harness } from '../../test/model/harness.ts';
+import { compact, put } from '../../test/snapshot/stores.ts';
 import { memoryBackend } from '../backend/memory.ts';
 import { openStore } from '../store.ts';
 import type { WriteTransaction } from '../types.ts';
@@ -89,4 +91,23 @@ test('hashes that each remember many superseded records take turns at the memory
   expect(ends[0]!.entries).toBeLessThan(50_000);
   expect(ends[1]).toMatchObject({ hash: ends[0]!.hash });
   expect(ends[1]!.entries).toBeGreaterThanOrEqual(60_000);
+});
+
+test('a hash is the same however often it runs out of time', () => {
+  const keys = (prefix: string) =>
+    Object.fromEntries(Array.from({ length: 600 }, (_, key) => [`${prefix}${key}`, '']));
+  const [hurried, calm] = [0, 1e9].map((sliceMs) => {
+    const harness = new Harness({ sliceMs });
+    const { store } = harness;
+    put(store, keys('old'));
+    compact(store, 2);
+    put(store, keys('old'));
+    // The search for a key that was live at revision 3 has to pass these.
+    put(store, keys('new'));
+    const done = vi.fn();
+    store.hashKv(3, done);
+    harness.settle();
+    return done.mock.calls;
+  });
+  expect(hurried).toEqual(calm);
 });

@@ -2,6 +2,7 @@ import { describe, expect, test, vi } from 'vitest';
 import { Harness, TINY } from '../../test/model/harness.ts';
 import { compact, put } from '../../test/snapshot/stores.ts';
 import { CompactedError, type ReadThrottle } from '../types.ts';
+import { HistoryPins } from './history-pins.ts';
 
 const KEYS = 3_000;
 const ALL = { key: Buffer.of(0), end: Buffer.of(0), limit: 0, revision: 2 };
@@ -126,4 +127,12 @@ test('sem-185 a hash that a compaction overtakes is that of the history before i
   compact(world.store, world.store.revision);
   world.settle();
   expect(overtaken.mock.calls).toEqual(before.mock.calls);
+});
+
+test('history is kept for the oldest of several reads, whichever began first', () => {
+  const pins = new HistoryPins();
+  const [, oldest] = [5, 3, 7].map((revision) => pins.pin(revision));
+  expect(pins.keptRevision(9)).toBe(3);
+  pins.release(oldest!);
+  expect(pins.keptRevision(9)).toBe(5);
 });

@@ -207,6 +207,15 @@ test('long bounds push older ones out, and the bounds that are kept are copies',
   expect(counts.find(7, bytes('k\0'), bytes('z'))?.left).toBe(4);
 });
 
+test('a count serves only lists with the same end, and many short ones push it out too', () => {
+  const counts = new PageCounts();
+  const ends = [bytes('y'), bytes('z'), null];
+  for (const [left, end] of ends.entries()) counts.remember(1, bytes('k'), end, left);
+  expect(ends.map((end) => counts.find(1, bytes('l'), end)?.left)).toEqual([0, 1, 2]);
+  for (let page = 0; page < 1_000; page++) counts.remember(2, bytes('k'), null, 1);
+  expect(counts.find(1, bytes('l'), null)).toBeNull();
+});
+
 test('a count gives up on the log as soon as its first transactions show that it is too long', () => {
   const { store, turns, revision } = overwrittenKeys(8_000);
   const { result, turnCount } = inTurns<RangeResult>(turns, (done) =>

@@ -339,6 +339,7 @@ export class Events extends Step {
     const from = revisionOf(harness, this.back);
     if (from < harness.model.compactRevision) {
       expect(() => harness.store.readEvents(from, this.maxBytes)).toThrow('compacted');
+      expect(() => harness.store.skipQuiet([], from)).toThrow('compacted');
       return;
     }
     const seen: string[] = [];
