@@ -463,6 +463,17 @@ export const cases: readonly Case[] = [
     ...resets(E.PROTOCOL_ERROR, headers(1, withField(['content-length', '4']), true)),
   },
   {
+    name: '§8.1.1 content-length above a body that trailers end',
+    ...resets(
+      E.PROTOCOL_ERROR,
+      join(
+        headers(1, withField(['content-length', '100'])),
+        data(1, message('x')),
+        headers(1, [['a', 'b']], true),
+      ),
+    ),
+  },
+  {
     name: '§8.1.1 two content-lengths',
     ...malformed(withField(['content-length', '6'], ['content-length', '7'])),
   },
@@ -473,6 +484,10 @@ export const cases: readonly Case[] = [
   { name: '§8.2.1 an empty name', ...malformed(withField(['', '1'])) },
   { name: '§8.2.1 a name with a colon inside', ...malformed(withField(['x:y', '1'])) },
   { name: '§8.2.1 a value with CR LF', ...malformed(withField(['x-a', 'b\r\nx-c: d'])) },
+  {
+    name: '§8.2.1 trailers with CR LF',
+    ...resets(E.PROTOCOL_ERROR, join(open, headers(1, [['x-a', 'b\r\nx-c: d']], true))),
+  },
   { name: '§8.2.1 a value with NUL', ...malformed(withField(['x-a', 'b\0c'])) },
   { name: '§8.2.1 a value that begins with a space', ...malformed(withField(['x-a', ' b'])) },
   { name: '§8.2.1 a value that ends with a tab', ...malformed(withField(['x-a', 'b\t'])) },

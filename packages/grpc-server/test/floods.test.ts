@@ -185,6 +185,14 @@ test.each([
   expect(sent).toBeLessThan(2_000);
 });
 
+test('case-67 a header block is bounded by its bytes too, in however few frames', async () => {
+  start({ maxHeaderBlockBytes: 1_000 });
+  const peer = attacker();
+  peer.send(frame(FrameType.HEADERS, 0, 1, block));
+  peer.send(frame(FrameType.CONTINUATION, 0, 1, Buffer.alloc(1_000, 0x82)));
+  await expectCalm(peer, 'a header block is too long');
+});
+
 test('case-67 a connection that ends inside of a header block (CVE-2024-27983) leaves nothing', async () => {
   for (let round = 0; round < 1_000; round++) {
     const peer = attacker();
@@ -229,6 +237,19 @@ test('case-67 flood of empty DATA (CVE-2019-9518)', async () => {
   const peer = attacker();
   peer.send(headers(1, grpcFields('/test.Test/Chat')));
   await flood(peer, 100_000, () => data(1, Buffer.alloc(0)));
+  await expectCalm(peer, 'too many frames that do nothing');
+});
+
+test.each([
+  ['RST_STREAM', frame(FrameType.RST_STREAM, 0, 1, uint32(ErrorCode.CANCEL))],
+  ['WINDOW_UPDATE', frame(FrameType.WINDOW_UPDATE, 0, 1, uint32(65_535))],
+  ['DATA', data(1, message('x'))],
+])('case-67 flood of %s on a stream that was reset', async (_name, late) => {
+  start({ idleFrames: { burst: 100, perSecond: 0 } });
+  const peer = attacker();
+  peer.send(frame(FrameType.HEADERS, 4, 1, chatBlock));
+  peer.send(frame(FrameType.RST_STREAM, 0, 1, uint32(ErrorCode.CANCEL)));
+  await flood(peer, 500, () => late);
   await expectCalm(peer, 'too many frames that do nothing');
 });
 

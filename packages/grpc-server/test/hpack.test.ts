@@ -160,6 +160,15 @@ describe('RFC 7541 rules', () => {
     expect([decoder.table.length, decoder.table.capacityBytes]).toEqual([0, 4096]);
   });
 
+  test('§4.3 a smaller table stays small, and each change outdates the heads that were cached', () => {
+    const decoder = newDecoder();
+    const versions = ['82', '40 01 61 01 62', '3f 09', '40 01 63 01 64'].map((block) => {
+      decode(decoder, hex(block));
+      return decoder.table.version;
+    });
+    expect([tableOf(decoder), new Set(versions).size]).toEqual([['c: d'], 4]);
+  });
+
   test('an HPACK bomb is counted and not kept', () => {
     const decoder = newDecoder(4096, 16_384);
     const entry = Buffer.concat([hex('40 01 61 7f a1 1e'), Buffer.alloc(4000, 0x62)]);
