@@ -54,6 +54,14 @@ test('keys beyond the limit of LMDB are written, replaced, found and removed lik
   }
 });
 
+test('a removal hides its row before it is flushed', async () => {
+  const store = openOnDisk();
+  await write(store, 't', [['key', 'value']]);
+  const flushed = write(store, 't', [['key', null]]);
+  expect([store.getMeta('t', Buffer.from('key')), rowsOf(store, 't')]).toEqual([null, []]);
+  await flushed;
+});
+
 test('a snapshot and a hash that run out of time among the rows go on where they stopped', async () => {
   const rows = (prefix: string) =>
     Array.from({ length: 1_500 }, (_, n): [string, string] => [`${prefix}${1_000 + n}`, 'v'.repeat(n % 500)]);
