@@ -9,7 +9,7 @@
  */
 
 import { renameSync, rmSync } from 'node:fs';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import type { Callback } from '../../types.ts';
 import {
   type AdoptStep,
@@ -70,6 +70,9 @@ function recoverFolder(directory: string, onScan?: (scan: Scan) => void): number
   const names = storeFiles(directory);
   const newest = newestOf(names);
   const path = join(directory, `${fileName(newest)}.mdb`);
+  // An empty store would take the link's place.
+  if (names.includes(basename(path)) && !pathExists(path))
+    throw new BackendError('DANGLING', `${path} is a link to nothing: is its disk mounted?`);
   // The last run may have ended between renaming that file and syncing the folder.
   if (names.some((name) => !name.startsWith(fileName(newest)))) syncPath(directory);
   // An operator may have put an older file beside a damaged one.

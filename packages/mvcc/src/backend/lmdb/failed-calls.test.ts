@@ -3,9 +3,12 @@ import {
   fdatasyncSync,
   fsyncSync,
   mkdtempSync,
+  readlinkSync,
   readSync,
+  renameSync,
   rmSync,
   statSync,
+  symlinkSync,
   writeSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -54,6 +57,17 @@ test('a file whose lookup fails is not replaced by an empty one', () => {
   vi.mocked(statSync).mockImplementationOnce((path) => (path === file ? failWithEio() : undefined));
   expect(() => backend.openWriter()).toThrow(expect.objectContaining({ code: 'EIO' }));
   expect(statSync(file).ino).toBe(ino);
+});
+
+test('a link to a file on a disk that is not mounted is not replaced by an empty store', () => {
+  const { directory, open, file } = filledStore();
+  const [unmounted, target] = [join(directory, 'unmounted'), join(directory, 'target')];
+  renameSync(file, unmounted);
+  symlinkSync(target, file);
+  expect(() => open().openWriter().close()).toThrow(`${file} is a link to nothing`);
+  renameSync(unmounted, target);
+  open().openWriter().close();
+  expect(readlinkSync(file)).toBe(target);
 });
 
 const naming = (path: string) =>
