@@ -79,6 +79,18 @@ test('case-16 so does the start after one whose own sync has failed', () => {
   expect(start()).toBeGreaterThan(HOLE_PAGES);
 });
 
+test('a start that may not open the file does not make the next one read all of it', () => {
+  const { start, reasons } = setUp();
+  vi.mocked(fs.openSync).mockImplementation((path, flags, mode) => {
+    if (flags === 'r+') throw errorOf('EACCES');
+    return actual.openSync(path, flags, mode);
+  });
+  expect(start).toThrow('EACCES');
+  vi.mocked(fs.openSync).mockReset();
+  expect(start()).toBe(2);
+  expect(reasons).toEqual([]);
+});
+
 test.each(['ENOSPC', 'EINVAL'])('case-18 a start goes on if a hole is refused with %s', (code) => {
   const { failCommit, start } = setUp();
   failCommit(errorOf('EIO'));

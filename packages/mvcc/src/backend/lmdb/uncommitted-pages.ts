@@ -53,13 +53,7 @@ export function noteFailedWrite(directory: string): void {
 export function discardUncommittedPages(path: string, onScan?: (scan: Scan) => void): void {
   const directory = dirname(path);
   const exists = pathExists(path);
-  try {
-    if (exists && !cutToLastCommit(path)) return;
-  } catch (error) {
-    // The sync may have reported the writes of a run that was killed.
-    noteFailedWrite(directory);
-    throw error;
-  }
+  if (exists && !cutToLastCommit(path)) return;
   const note = join(directory, FAILURE_NOTE);
   let isFilled = !exists;
   const fill = (): void => {
@@ -94,6 +88,10 @@ function cutToLastCommit(path: string): boolean {
     const usedBytes = (Math.max(first.lastPage, second.lastPage) + 1) * first.pageBytes;
     if (fstatSync(fd).size > usedBytes) ftruncateSync(fd, usedBytes);
     return true;
+  } catch (error) {
+    // The sync may have reported the writes of a run that was killed.
+    noteFailedWrite(dirname(path));
+    throw error;
   } finally {
     closeSync(fd);
   }
