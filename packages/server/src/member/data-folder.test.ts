@@ -130,6 +130,24 @@ describe('data folder', () => {
     expect(() => open(base)).toThrow('move the whole data folder');
   });
 
+  const failingToList = (code: string): typeof nodeDisk => ({
+    ...nodeDisk,
+    list(path) {
+      throw new DiskError({ code, operation: 'list', path });
+    },
+  });
+
+  test('a member file whose listing fails is not taken for a folder', () => {
+    writeFileSync(join(base, 'member'), '');
+    expect(() => open(base, null, failingToList('EMFILE'))).toThrow('EMFILE');
+    expect(() => open(base)).toThrow('move the whole data folder');
+  });
+
+  test('a log in member/wal is used even if member is not ours to list', () => {
+    mkdirSync(join(base, 'member'));
+    open(base, join(base, 'member', 'wal'), failingToList('EACCES')).folder.release();
+  });
+
   test('a volume that is mounted on member gets a warning, since the data is not on it', () => {
     mkdirSync(join(base, 'data', 'member'), { recursive: true, mode: 0o700 });
     const { folder, warnings } = open(join(base, 'data'));

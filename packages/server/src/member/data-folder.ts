@@ -210,7 +210,9 @@ function isFile(disk: Disk, path: string): boolean {
     disk.list(path);
     return false;
   } catch (error) {
-    return error instanceof DiskError && error.code === 'ENOTDIR';
+    // A file gives ENOTDIR whatever its mode, so one that is denied is a folder.
+    if (!(error instanceof DiskError && ['ENOTDIR', 'EACCES'].includes(error.code))) throw error;
+    return error.code === 'ENOTDIR';
   }
 }
 
