@@ -1,5 +1,5 @@
 /** A defragmentation beside other jobs, and one whose system calls fail. Crashes are in `crash/`. */
-import { mkdtempSync, renameSync, rmSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, renameSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
@@ -55,6 +55,15 @@ test('the store fails, and nothing is thrown, if the defragmented file cannot be
   await expect(settled((done) => store.defragment(done))).rejects.toBe(failure);
   expect(onFatal.mock.calls).toEqual([[failure]]);
   await expect(store.close()).rejects.toBe(failure);
+});
+
+test("an error of Node in the writer's thread keeps its code", async () => {
+  const directory = mkdtempSync(join(tmpdir(), 'quorate-defragment-'));
+  onTestFinished(() => rmSync(directory, { recursive: true }));
+  const store = open({ directory }, { inThread: false });
+  mkdirSync(join(directory, 'store-000002.tmp'));
+  await expect(settled((done) => store.defragment(done))).rejects.toMatchObject({ code: 'ERR_FS_EISDIR' });
+  await store.close();
 });
 
 test('the millionth file of a store is found like those before it', async () => {

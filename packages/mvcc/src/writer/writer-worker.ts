@@ -3,6 +3,7 @@ import { parentPort, workerData } from 'node:worker_threads';
 import { BackendError } from '../backend/backend.ts';
 import { deferWithExitLock, useExitLock, withExitLock } from '../backend/exit-lock.ts';
 import { reopenLmdbBackend } from '../backend/lmdb/backend.ts';
+import { backendError } from '../backend/lmdb/errors.ts';
 import { freeBuffer } from '../bytes.ts';
 import type { MvccFailpoint } from '../failpoints.ts';
 import { monotonicMs } from '../node/clock.ts';
@@ -34,7 +35,7 @@ function run({ id, job, recordBytes }: ToWorker): void {
   if (job.kind === 'log') job.records = new Uint8Array(job.records.buffer, 0, recordBytes);
   writer.run(job, (error, result) => {
     if (error !== null) {
-      const code = error instanceof BackendError ? error.code : 'UNKNOWN';
+      const { code } = backendError(error);
       port.postMessage({ id, error: { code, message: error.message } } satisfies FromWorker);
     } else {
       const spent = job.kind === 'log' && !writer.keeps(job) ? (job.records.buffer as ArrayBuffer) : null;
