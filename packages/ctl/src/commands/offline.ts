@@ -27,7 +27,8 @@ function plainText(error: Error & { code?: unknown; operation?: string; path?: s
   const [, text] = [...getSystemErrorMap().values()].find(([name]) => name === error.code) ?? [];
   if (text === undefined) return error.message;
   const { operation, path } = error;
-  return operation === undefined ? text : `${operation} ${path}: ${text}`;
+  if (path === undefined) return text;
+  return `${operation === undefined ? '' : `${operation} `}${path}: ${text}`;
 }
 
 /** The member and cluster to create, as given by the flags. */

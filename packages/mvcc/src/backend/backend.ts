@@ -153,9 +153,12 @@ export class BackendError extends Error {
   override readonly name = 'BackendError';
   /** ENOSPC, EIO, MAP_FULL, CORRUPTED, ... */
   readonly code: string;
-  constructor(code: string, message: string, options?: { cause?: unknown }) {
+  /** The file or folder, if known. The message names it too. */
+  readonly path: string | undefined;
+  constructor(code: string, message: string, options?: { cause?: unknown; path?: string | undefined }) {
     super(message, options);
     this.code = code;
+    this.path = options?.path;
   }
 }
 

@@ -74,7 +74,7 @@ export type ToWorker = { readonly id: number; readonly job: WriterJob; readonly 
 export type FromWorker =
   /** `spent` returns the job's buffer for reuse. */
   | { readonly id: number; readonly result: WriterResult; readonly spent: ArrayBuffer | null }
-  | { readonly id: number; readonly error: { readonly code: string; readonly message: string } }
+  | { readonly id: number; readonly error: Pick<BackendError, 'code' | 'message' | 'path'> }
   | { readonly failpoint: MvccFailpoint };
 
 /** Values of the answer to a failpoint. */
@@ -133,8 +133,10 @@ export function threadedWriter(
     }
     const done = waiting.get(message.id)!;
     waiting.delete(message.id);
-    if ('error' in message) done(new BackendError(message.error.code, message.error.message), null);
-    else {
+    if ('error' in message) {
+      const { code, path } = message.error;
+      done(new BackendError(code, message.error.message, { path }), null);
+    } else {
       if (message.spent !== null) spare.give(message.spent);
       done(null, message.result);
     }

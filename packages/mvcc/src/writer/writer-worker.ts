@@ -35,8 +35,8 @@ function run({ id, job, recordBytes }: ToWorker): void {
   if (job.kind === 'log') job.records = new Uint8Array(job.records.buffer, 0, recordBytes);
   writer.run(job, (error, result) => {
     if (error !== null) {
-      const { code } = backendError(error);
-      port.postMessage({ id, error: { code, message: error.message } } satisfies FromWorker);
+      const { code, path } = backendError(error);
+      port.postMessage({ id, error: { code, path, message: error.message } } satisfies FromWorker);
     } else {
       const spent = job.kind === 'log' && !writer.keeps(job) ? (job.records.buffer as ArrayBuffer) : null;
       port.postMessage({ id, result: result!, spent } satisfies FromWorker, spent === null ? [] : [spent]);

@@ -7,7 +7,7 @@ import { freeDiskBytes } from './folder.ts';
 export function detectFullDisk(error: BackendError, directory: string): BackendError {
   if (error.code !== 'EIO') return error;
   if ((freeDiskBytes(directory) ?? Number.POSITIVE_INFINITY) > NEARLY_FULL_BYTES) return error;
-  return new BackendError('ENOSPC', `${directory}: the disk is full`, { cause: error });
+  return new BackendError('ENOSPC', `${directory}: the disk is full`, { cause: error, path: directory });
 }
 
 const NEARLY_FULL_BYTES = 1 << 20;
@@ -47,8 +47,8 @@ export function fileError(error: unknown, path: string): BackendError {
 
 /** The errors of LMDB, and those of a write to an open file, do not say which file they are about. */
 function withPath(error: BackendError, path: string): BackendError {
-  if (error.message.includes(path)) return error;
-  return new BackendError(error.code, `${path}: ${error.message}`, { cause: error });
+  if (error.path !== undefined || error.message.includes(path)) return error;
+  return new BackendError(error.code, `${path}: ${error.message}`, { cause: error, path });
 }
 
 /** Maps LMDB's error numbers and messages to a `BackendError` code. */
@@ -56,7 +56,7 @@ export function backendError(error: unknown): BackendError {
   if (error instanceof BackendError) return error;
   if (!(error instanceof Error)) return new BackendError('UNKNOWN', String(error), { cause: error });
   if (isDamage(error.message)) return damageError(error.message);
-  const coded = error as Error & { code?: string | number };
+  const coded = error as Error & { code?: string | number; path?: string };
   const text = error.message;
   let code = typeof coded.code === 'string' ? coded.code : 'UNKNOWN';
   if (/No space left/i.test(text)) code = 'ENOSPC';
@@ -67,7 +67,7 @@ export function backendError(error: unknown): BackendError {
     const named = /MDB_([A-Z_]+)/.exec(text);
     if (named !== null) code = named[1]!;
   }
-  return new BackendError(code, text, { cause: error });
+  return new BackendError(code, text, { cause: error, path: coded.path });
 }
 
 const DAMAGE = /^(MDB_(CORRUPTED|PAGE_NOTFOUND|CURSOR_FULL|BAD_TXN: .*Invalid dupdata)|Invalid key size)/;
