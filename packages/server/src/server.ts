@@ -274,7 +274,8 @@ async function checkPorts(config: ServerConfig, world: World): Promise<void> {
 /** The spool is not deleted, since the backup continues from it if it is turned on again. */
 function warnOfUnusedSpool({ dataDir }: ServerConfig, { disk, env }: World): void {
   const folder = `${dataDir}/${SPOOL_FOLDER}`;
-  if (!disk.exists(folder)) return;
+  // Not `exists`, which fails if the spool is a link to a disk that is closed to us, or broken.
+  if (!disk.list(dataDir).includes(SPOOL_FOLDER)) return;
   env.log.log('warn', 'the backup is off, but its spool is left and may hold a whole snapshot', { folder });
 }
 

@@ -7,6 +7,7 @@ import {
   readdirSync,
   readFileSync,
   rmSync,
+  symlinkSync,
   truncateSync,
   writeFileSync,
 } from 'node:fs';
@@ -300,6 +301,11 @@ describe('warnings about the data folder', () => {
   test('the spool of a backup that is turned off', async () => {
     const spool = join(folder, 'data/backup-spool');
     expect(await warningsAfter(() => mkdirSync(spool))).toEqual([{ folder: spool }]);
+  });
+
+  test('an unused spool whose link cannot be followed, which does not stop the start', async () => {
+    const spool = join(folder, 'data/backup-spool');
+    expect(await warningsAfter(() => symlinkSync(spool, spool))).toEqual([{ folder: spool }]);
   });
 });
 
