@@ -3,6 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
+import { offline } from '../src/commands/offline.ts';
 import { ours } from './harness.ts';
 
 test('a system error of the store names its path', async () => {
@@ -14,4 +15,9 @@ test('a system error of the store names its path', async () => {
   const outcome = await ours({ args: ['defrag', '--data-dir', data] });
   expect(outcome.code).toBe(1);
   expect(outcome.stderr).toContain(`(${file}: illegal operation on a directory)`);
+});
+
+test('an error without a known code keeps its message', async () => {
+  const error = Object.assign(new Error('what LMDB says'), { code: 'UNKNOWN' });
+  await expect(offline(() => Promise.reject(error))).rejects.toThrow('what LMDB says');
 });

@@ -25,7 +25,8 @@ function plainText(error: Error & { code?: unknown; operation?: string; path?: s
   // A bare "connection refused" would seem to be about a member.
   if (error.message.startsWith('S3 ')) return error.message;
   const [, text] = [...getSystemErrorMap().values()].find(([name]) => name === error.code) ?? [];
-  if (text === undefined) return error.message;
+  // The system has a text for UNKNOWN too, which says nothing.
+  if (text === undefined || error.code === 'UNKNOWN') return error.message;
   const { operation, path } = error;
   if (path === undefined) return text;
   return `${operation === undefined ? '' : `${operation} `}${path}: ${text}`;
