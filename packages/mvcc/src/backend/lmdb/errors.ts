@@ -58,7 +58,7 @@ export function backendError(error: unknown): BackendError {
   if (isDamage(error.message)) return damageError(error.message);
   const coded = error as Error & { code?: string | number; path?: string };
   const text = error.message;
-  let code = typeof coded.code === 'string' ? coded.code : 'UNKNOWN';
+  let code = typeof coded.code === 'string' ? coded.code : errnoName(coded.code);
   if (/No space left/i.test(text)) code = 'ENOSPC';
   // The second wording is musl's.
   else if (/Input\/output error|I\/O error/i.test(text)) code = 'EIO';
@@ -68,6 +68,10 @@ export function backendError(error: unknown): BackendError {
     if (named !== null) code = named[1]!;
   }
   return new BackendError(code, text, { cause: error, path: coded.path });
+}
+
+function errnoName(errno: number | undefined): string {
+  return Object.entries(constants.errno).find(([, number]) => number === errno)?.[0] ?? 'UNKNOWN';
 }
 
 const DAMAGE = /^(MDB_(CORRUPTED|PAGE_NOTFOUND|CURSOR_FULL|BAD_TXN: .*Invalid dupdata)|Invalid key size)/;

@@ -11,7 +11,7 @@ import {
   symlinkSync,
   writeSync,
 } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { constants, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { expect, onTestFinished, test, vi } from 'vitest';
@@ -101,4 +101,9 @@ test("LMDB's note about a failed write gets its line end also when a file is cre
   vi.mocked(writeSync).mockClear().mockReturnValueOnce(1);
   openError(new Error('No space left on device: Attempting to write page at position 12288'), 'file', 1);
   expect(writeSync).toHaveBeenCalledExactlyOnceWith(2, '\n');
+});
+
+test.each(['EMFILE', 'EDQUOT', 'EACCES'] as const)("LMDB's number for %s becomes that code", (code) => {
+  const error = Object.assign(new Error('as the C library words it'), { code: constants.errno[code] });
+  expect(openError(error, 'file', 1).code).toBe(code);
 });
