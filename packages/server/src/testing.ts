@@ -2,9 +2,10 @@
 
 export { initialCluster } from './cluster/bootstrap.ts';
 export { memberIdOf } from './cluster/ids.ts';
-export { encodeLogMetadata } from './cluster/log-metadata.ts';
 export { unstartedMember, writeInitialMembers } from './cluster/members.ts';
+export { completion } from './errors.ts';
 export { Lessor } from './lease/lessor.ts';
 export { Member } from './member/member.ts';
 export { type ComponentFactories, startMember } from './member/start-member.ts';
+export { writeLog } from './offline/new-log.ts';
 export { createServices, type Services } from './services/services.ts';

@@ -31,6 +31,8 @@ export const STORE_FOLDER = 'store';
  */
 export const DATA_FORMAT = 2;
 export const FORMAT_FILE = 'format';
+/** What `openDataFolder` may create in a folder, also if it fails. */
+export const FILES_OF_OPENING = [ETCD_GUARD_FILE, FORMAT_FILE, `${FORMAT_FILE}.tmp`, 'lock'];
 
 export interface DataFolder {
   readonly directory: string;

@@ -9,26 +9,22 @@ import { randomBytes } from 'node:crypto';
 import { existsSync, lstatSync, mkdirSync, readdirSync, rmdirSync, rmSync } from 'node:fs';
 import { dirname } from 'node:path';
 import type { SnapshotInfo, StoreBuilder } from '@quorate/mvcc';
-import { type ConfState, EMPTY_CONF, NONE } from '@quorate/raft';
-import { nodeDisk, openWalInline } from '@quorate/wal';
+import { EMPTY_CONF } from '@quorate/raft';
+import { nodeDisk } from '@quorate/wal';
 import type { InitialCluster } from '../cluster/bootstrap.ts';
-import { encodeLogMetadata } from '../cluster/log-metadata.ts';
 import { unstartedMember, writeInitialMembers } from '../cluster/members.ts';
-import { completion } from '../errors.ts';
 import {
   createEmptyFile,
   type DataFolder,
   DataFolderError,
   dataDirectoryOf,
-  ETCD_GUARD_FILE,
-  FORMAT_FILE,
+  FILES_OF_OPENING,
   openDataFolder,
   RESTORE_MARKER,
 } from '../member/data-folder.ts';
 import { OfflineError } from './errors.ts';
 import { createStore, OFFLINE_ENV } from './files.ts';
-
-const FILES_OF_OPENING = [ETCD_GUARD_FILE, FORMAT_FILE, `${FORMAT_FILE}.tmp`, 'lock'];
+import { writeLog } from './new-log.ts';
 
 export interface NewFolder {
   readonly dataDirectory: string;
@@ -65,7 +61,7 @@ export function makeFolder(
     });
     const last = await contents.continue?.(folder.storeDirectory);
     const info = last === undefined ? built : { ...built, appliedIndex: last.index, appliedTerm: last.term };
-    await writeLog(folder.walDirectory, { ...cluster, clusterId }, conf, info);
+    await writeLog(nodeDisk, folder.walDirectory, { ...cluster, clusterId }, conf, info);
     // See `RESTORE_TAG`. Random, because a second restore of the same file is otherwise like the first.
     const tag = `restore-${clusterId.toString(16)}-${randomBytes(8).toString('hex')}`;
     for (const directory of [folder.walDirectory, folder.storeDirectory])
@@ -150,22 +146,6 @@ function claimWalFolder(path: string): string {
 /** The path and its ancestors, as far as they are absent or links to nothing. */
 function missingParts(path: string): string[] {
   return existsSync(path) || path === dirname(path) ? [] : [path, ...missingParts(dirname(path))];
-}
-
-async function writeLog(
-  directory: string,
-  cluster: InitialCluster,
-  conf: ConfState,
-  { appliedIndex: index, appliedTerm: term }: SnapshotInfo,
-): Promise<void> {
-  const { wal } = openWalInline({ directory, metadata: encodeLogMetadata(cluster), disk: nodeDisk });
-  try {
-    const hardState = { term, vote: NONE, commit: index };
-    const batch = { entries: [], hardState, snapshotMarker: { index, term, conf }, mustSync: true };
-    await completion((done) => wal.append(batch, done));
-  } finally {
-    await wal.close();
-  }
 }
 
 function removeEmpty(path: string): void {
