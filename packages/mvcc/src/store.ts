@@ -169,6 +169,11 @@ export class MvccStore implements Store {
     for (const listener of this.#fatalListeners) listener(error);
   }
 
+  fail(error: Error): void {
+    this.#closed = true;
+    this.#flusher.fail(error);
+  }
+
   onFatal(listener: (error: Error) => void): void {
     this.#fatalListeners.push(listener);
     if (this.#fatalError !== null) listener(this.#fatalError);

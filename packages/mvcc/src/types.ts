@@ -449,6 +449,11 @@ export interface Store {
    * thread keeps the process alive.
    */
   close(): Promise<void>;
+  /**
+   * Ends running reads, and flushes nothing more: `close` then rejects. Call it when an unforeseen error,
+   * such as a failed allocation, may have left a change half done. Aborting the transaction cannot undo that.
+   */
+  fail(error: Error): void;
   /** Subscribes to unrecoverable failures (a failed commit or sync), after which the member must stop. */
   onFatal(listener: (error: Error) => void): void;
 }

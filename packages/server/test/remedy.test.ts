@@ -21,6 +21,11 @@ test.each([
     Object.assign(new Error('cannot switch'), { code: 'MOVE_FAILED' }),
     expect.stringContaining('goes on with the defragmented file'),
   ],
+  [
+    'a lack of memory',
+    new RangeError('Array buffer allocation failed'),
+    expect.stringContaining('overcommit'),
+  ],
   ['another failure', failedWrite('EBADF'), undefined],
 ])('the hint for %s', async (_name, error, hint) => {
   const log = vi.fn();

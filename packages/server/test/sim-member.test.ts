@@ -1,7 +1,7 @@
 /** The whole member in virtual time: power losses, quota, alarms, stopping, start-up refusals. */
-import { memoryBackend } from '@quorate/mvcc';
+import { memoryBackend, StoreClosedError } from '@quorate/mvcc';
 import { Random } from '@quorate/testing';
-import { describe, expect, test } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 import type { Operation } from '../src/apply/operations.ts';
 import { put, SimWorld } from './support/sim-member.ts';
 
@@ -12,6 +12,23 @@ test('sem-197 a new cluster has its version without waiting for a tick', async (
   const member = await world.start();
   await world.propose(member, put('a', '1'));
   expect(member.clusterVersion).toBe('3.7.0');
+});
+
+test('case-09 a member that cannot go on flushes nothing, and gets its writes back from the log', async () => {
+  const world = new SimWorld(1);
+  const member = await world.start({ storeLimits: { flushAfterMs: 60_000 } });
+  await world.propose(member, put('a', '1'));
+  const { appliedIndex, durableIndex } = member.store;
+  expect(durableIndex).toBeLessThan(appliedIndex);
+  const error = new RangeError('Array buffer allocation failed');
+  member.abort(error);
+  const onRead = vi.fn();
+  member.store.range({ key: Buffer.from('a'), end: Buffer.from('b'), revision: 0, limit: 0 }, onRead);
+  expect(await world.until(member.stopped)).toBe(error);
+  expect(onRead).toHaveBeenCalledWith(expect.any(StoreClosedError), null);
+  expect(member.store.durableIndex).toBe(durableIndex);
+  world.powerLoss();
+  expect((await world.start()).store.get(Buffer.from('a'))?.modRevision).toBe(2);
 });
 
 describe('case-22 power loss', () => {

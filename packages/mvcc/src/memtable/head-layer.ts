@@ -38,7 +38,7 @@ const group = new Int32Array(GROUP_SIZE);
 
 export class HeadLayer {
   readonly #keys = new KeyArena();
-  #order = new SortedEntries(this.#keys, (entry) => this.#delta(entry));
+  #order = this.#emptyOrder();
   /** The frozen heads of the entries that were set after `freeze`. */
   readonly #overwritten = new Map<number, HeadEntry>();
   /** Lists at least the entries that are not clean. */
@@ -80,7 +80,7 @@ export class HeadLayer {
   clear(): void {
     this.#keys.clear();
     this.#isUnsorted = false;
-    this.#order = new SortedEntries(this.#keys, (entry) => this.#delta(entry));
+    this.#order = this.#emptyOrder();
     this.#leases.clear();
     this.#dirtyCount = 0;
   }
@@ -122,9 +122,16 @@ export class HeadLayer {
   }
 
   #sorted(): SortedEntries {
-    if (this.#isUnsorted) this.#order.build(this.#keys.count);
+    if (!this.#isUnsorted) return this.#order;
+    // Anew, because an earlier read may have run out of memory halfway through.
+    this.#order = this.#emptyOrder();
+    this.#order.build(this.#keys.count);
     this.#isUnsorted = false;
     return this.#order;
+  }
+
+  #emptyOrder(): SortedEntries {
+    return new SortedEntries(this.#keys, (entry) => this.#delta(entry));
   }
 
   /** After `beginLoad`, finds or adds the key in `source[start, end)`. The caller must `set` the entry. */

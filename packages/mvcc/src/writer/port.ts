@@ -38,6 +38,7 @@ export function inlineWriter(
     afterPoll(() => replies.shift()!());
   };
   let scheduled = false;
+  let isClosing = false;
   const schedule = (): void => {
     if (scheduled || queue.length === 0) return;
     scheduled = true;
@@ -45,7 +46,7 @@ export function inlineWriter(
   };
   const runOne = (): void => {
     scheduled = false;
-    queue.shift()!();
+    queue.shift()?.();
     schedule();
   };
   return {
@@ -53,11 +54,17 @@ export function inlineWriter(
     buffer: (bytes) => new ArrayBuffer(bytes),
     releaseMemory: () => {},
     submit: (job, done) => {
+      isClosing ||= job.kind === 'close';
       // Answer a turn later, as a thread would, so that a commit can be visible before it is reported.
       queue.push(() => writer.run(job, (error, result) => reply(() => done(error, result))));
       schedule();
     },
-    terminate: () => Promise.resolve(),
+    terminate: async () => {
+      if (isClosing) return;
+      // The store has failed. A thread's end would release the file.
+      queue.length = 0;
+      for (const kind of ['cancel-copy', 'close'] as const) writer.run({ kind }, () => {});
+    },
   };
 }
 

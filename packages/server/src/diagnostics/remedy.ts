@@ -8,6 +8,9 @@ const FAILED_DISK =
 const READ_ONLY =
   "mount the file system for writing; if the kernel's log shows errors, repair the disk first";
 const NO_DESCRIPTORS = 'raise "ulimit -n", or LimitNOFILE under systemd; then start the member';
+const NO_MEMORY =
+  'the kernel refused memory: see "ulimit -v", "ulimit -d" and vm.overcommit_memory, or lower --memory-limit; ' +
+  'then start the member';
 const MOVE_FAILED =
   'remove the cause that the error names, but no file in the data folder; ' +
   'then start the member, which goes on with the defragmented file';
@@ -21,6 +24,10 @@ const REMEDIES = new Map<unknown, string>([
   ['EIO', FAILED_DISK],
   ['EROFS', READ_ONLY],
   ['EMFILE', NO_DESCRIPTORS],
+  ['ENOMEM', NO_MEMORY],
+  ['ERR_MEMORY_ALLOCATION_FAILED', NO_MEMORY],
+  // V8's error has no code.
+  ['Array buffer allocation failed', NO_MEMORY],
   ['MOVE_FAILED', MOVE_FAILED],
   ['WAL_CORRUPT', `${REPLACE}, or its store with 'quoratectl snapshot restore DATA-DIR --skip-hash-check'`],
   ['CORRUPTED', REPLACE],
@@ -33,7 +40,7 @@ const MAX_CAUSES = 6;
 export function remedyFor(error: unknown): { hint?: string } {
   let cause = error;
   for (let depth = 0; depth < MAX_CAUSES && cause instanceof Error; depth++) {
-    const hint = REMEDIES.get((cause as { code?: unknown }).code);
+    const hint = REMEDIES.get((cause as { code?: unknown }).code ?? cause.message);
     if (hint !== undefined) return { hint };
     cause = cause.cause;
   }

@@ -138,6 +138,8 @@ export class MemberLifecycle {
     if (this.#phase === 'ended') return;
     this.#member.log('fatal', 'the member cannot go on', { error, ...remedyFor(error), stack: error.stack });
     void this.#end(error);
+    // The error may have interrupted a change in memory, which a last flush would make permanent.
+    this.#resources.state.store.fail(error);
   }
 
   /** Lets a graceful stop continue if the last proposal has finished. */
@@ -180,7 +182,7 @@ export class MemberLifecycle {
         await resource.close();
       } catch (cause) {
         failure ??= cause as Error;
-        this.#member.log('error', 'closing failed', { error: cause });
+        if (cause !== error) this.#member.log('error', 'closing failed', { error: cause });
       }
     }
     folder.release();

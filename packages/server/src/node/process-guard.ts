@@ -2,6 +2,7 @@
  * Handles uncaught errors. The state of the process is unknown after one, so the member must stop at once.
  * Acknowledged writes are safe in the WAL.
  */
+import { remedyFor } from '../diagnostics/remedy.ts';
 import type { Logger } from '../env.ts';
 
 /**
@@ -11,7 +12,7 @@ import type { Logger } from '../env.ts';
 export function guardProcess(log: Logger, onUncaught: (error: Error) => void): () => void {
   const uncaught = (reason: unknown) => {
     const error = reason instanceof Error ? reason : new Error(String(reason));
-    log.log('fatal', 'an error was not caught', { error, stack: error.stack });
+    log.log('fatal', 'an error was not caught', { error, ...remedyFor(error), stack: error.stack });
     onUncaught(error);
   };
   process.on('uncaughtException', uncaught);

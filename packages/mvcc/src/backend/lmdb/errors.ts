@@ -29,14 +29,14 @@ function endNote({ message }: Error): void {
   }
 }
 
-/** When LMDB opens a file, ENOMEM means that the map did not fit, however much memory is free. */
+/** When LMDB opens a file, ENOMEM mostly means that the map did not fit, however much memory is free. */
 export function openError(error: unknown, path: string, mapSizeBytes: number): BackendError {
   // The tables of a new file are committed as it is opened.
   endNote(backendError(error));
   if ((error as { code?: unknown }).code !== constants.errno.ENOMEM) return fileError(error, path);
   const message =
     `cannot reserve ${Math.ceil(mapSizeBytes / 2 ** 30)} GiB of address space for ${path}: ` +
-    'raise "ulimit -v", or LimitAS under systemd';
+    'unless memory has run out, raise "ulimit -v", or LimitAS under systemd';
   return new BackendError('ENOMEM', message, { cause: error });
 }
 

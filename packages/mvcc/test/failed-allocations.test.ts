@@ -1,0 +1,93 @@
+/** A host that does not overcommit memory refuses allocations, and JavaScript then throws wherever it is. */
+import { expect, test, vi } from 'vitest';
+import type { StoreLimits } from '../src/options.ts';
+import { Entry, Leases } from './model/commands.ts';
+import { Harness } from './model/harness.ts';
+import { bytesOf } from './model/model-store.ts';
+
+const ALL = { key: bytesOf('\0'), end: bytesOf('\0'), revision: 0, limit: 0 };
+
+/**
+ * Runs `work`, whose `nth` allocation of a typed array fails. Returns that error, or null if it needed fewer.
+ */
+function failAllocation(nth: number, work: () => void): Error | null {
+  const refusal = new RangeError('Array buffer allocation failed');
+  const types = [Uint8Array, Int32Array, Uint32Array, Float64Array];
+  let left = nth;
+  for (const type of types) {
+    const failing = new Proxy(type, {
+      construct(target, parameters) {
+        // V8 keeps smaller ones in its heap.
+        if (parameters[0] * type.BYTES_PER_ELEMENT > 64 && --left === 0) throw refusal;
+        return Reflect.construct(target, parameters);
+      },
+    });
+    vi.stubGlobal(type.name, failing);
+    type.prototype.constructor = failing;
+  }
+  try {
+    work();
+  } catch (error) {
+    if (error !== refusal) throw error;
+  } finally {
+    vi.unstubAllGlobals();
+    for (const type of types) type.prototype.constructor = type;
+  }
+  return left <= 0 ? refusal : null;
+}
+
+/** Puts the keys from `first` on, out of order. */
+function putKeys(harness: Harness, first: number, count: number): void {
+  const puts = Array.from({ length: count }, (_, at) => {
+    return { kind: 'put', key: `k${first + ((at * 7) % count)}`, value: 'v', lease: BigInt(at % 3) } as const;
+  });
+  new Entry(puts, null, false).apply(harness);
+}
+
+const LIMITS: Partial<StoreLimits> = { maxTransactionMs: Number.POSITIVE_INFINITY };
+
+test('a read that fails at each of its allocations leaves later reads correct', () => {
+  let nth = 1;
+  for (; ; nth++) {
+    const harness = new Harness(LIMITS);
+    putKeys(harness, 0, 200);
+    harness.store.flushHeads(() => {});
+    harness.settle();
+    putKeys(harness, 100, 1_200);
+    harness.store.flush(() => {});
+    harness.settle();
+    // After a start, the first reads sort the keys and fill the caches.
+    harness.crash();
+    const error = failAllocation(nth, () => {
+      harness.store.leaseKeys(1n);
+      harness.store.rangePageSync({ ...ALL, limit: 300 });
+      harness.store.rangeSync(ALL);
+    });
+    if (error === null) break;
+    harness.expectSame();
+    new Leases().apply(harness);
+  }
+  expect(nth).toBeGreaterThan(10);
+});
+
+test('a store that is failed after a write could not allocate stores nothing of that write', () => {
+  let nth = 1;
+  for (; ; nth++) {
+    const harness = new Harness({ ...LIMITS, headEntries: 100 });
+    // The second flush of heads waits for the first, and would take whatever is in memory by then.
+    putKeys(harness, 0, 100);
+    putKeys(harness, 100, 100);
+    const transaction = harness.begin(3);
+    const error = failAllocation(nth, () => {
+      for (let at = 0; at < 600; at++) transaction.put(bytesOf(`new${at}`), bytesOf('v'), 0n);
+    });
+    if (error === null) break;
+    transaction.abort();
+    harness.store.fail(error);
+    harness.settle();
+    harness.fatal = null;
+    harness.crash();
+    harness.expectSame();
+  }
+  expect(nth).toBeGreaterThan(10);
+});
