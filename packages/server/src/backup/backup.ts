@@ -7,10 +7,19 @@
  * Members do not coordinate: each writes a stream of its own, whatever its role. A failing storage is retried
  * and reported, and never stops the member. `../offline/backup/` reads what is written here.
  */
+import { isDeepStrictEqual } from 'node:util';
 import type { MetricsSink, MetricsSource } from '../http/metrics/source.ts';
 import type { Member } from '../member/member.ts';
 import { loadBrokenIndex, saveBrokenIndex } from './broken-index.ts';
-import { listStream, type Segment, type Snapshot, type Stream, segmentPath, totalBytes } from './catalog.ts';
+import {
+  listStream,
+  type Segment,
+  SNAPSHOT_NAMES,
+  type Snapshot,
+  type Stream,
+  segmentPath,
+  totalBytes,
+} from './catalog.ts';
 import { findFork, readableEntries } from './fork.ts';
 import { BackupFileError, FileBuilder, readRecords } from './format.ts';
 import { LogShipper } from './log-shipper.ts';
@@ -278,9 +287,13 @@ export class Backup implements MetricsSource {
     const kept = await this.#findCut(stream, stretches);
     if (kept === null) return stream;
     const paths = expiredPaths(stream, kept);
+    if (paths.length === 0 && !stretches.some(({ index }) => index <= kept.index)) return stream;
+    // If the listing has missed a file of a snapshot, the rest of it and the log after it only look useless.
+    const { snapshots } = await listStream(this.#storage, open.name, SNAPSHOT_NAMES);
+    if (!isDeepStrictEqual(snapshots, stream.snapshots)) return stream;
     await this.#remove(paths);
     await open.older.expire(kept.index, this.#storage, (older) => this.#remove(older));
-    return paths.length === 0 && open.older.stretches === stretches ? stream : this.#list(open);
+    return this.#list(open);
   }
 
   /**

@@ -59,6 +59,9 @@ export function segmentsFrom(firstIndex: number): string {
   return `log-${padded(firstIndex)}`;
 }
 
+/** Snapshots and their parts sort after all segments. */
+export const SNAPSHOT_NAMES: NameRange = { from: 'part-', to: null };
+
 export function snapshotPath(stream: string, { index, revision, timeMs }: Point, parts: number): string {
   return `${stream}/snapshot-${padded(index)}-${revision}-${timeMs}-${parts}`;
 }

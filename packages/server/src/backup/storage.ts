@@ -23,7 +23,10 @@ export interface BackupStorage {
   put(path: string, bytes: Uint8Array): Promise<void>;
   /** Resolves with null if there is no such file. */
   get(path: string): Promise<Buffer | null>;
-  /** The files of all streams, or those of one that have these names, in no particular order. */
+  /**
+   * The files of all streams, or those of one that have these names, in no particular order. On rare
+   * occasions, a listing by names lacks some.
+   */
   list(stream?: string, names?: NameRange): Promise<StoredFile[]>;
   /** Removing a file that does not exist is not an error. */
   remove(path: string): Promise<void>;

@@ -1,9 +1,8 @@
 /** Backups in a directory. All I/O is asynchronous, because it may be a slow network mount. */
-import { mkdir, open, opendir, readFile, rename, rm, stat } from 'node:fs/promises';
+import { mkdir, open, opendir, readdir, readFile, rename, rm, stat } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import { STREAM_NAME } from '../backup/catalog.ts';
 import {
-  ALL_NAMES,
   type BackupStorage,
   isInRange,
   type NameRange,
@@ -36,7 +35,7 @@ export class DirectoryStorage implements BackupStorage {
     return readFile(join(this.#root, path)).catch(nullIfMissing);
   }
 
-  async list(stream?: string, range = ALL_NAMES): Promise<StoredFile[]> {
+  async list(stream?: string, range?: NameRange): Promise<StoredFile[]> {
     const names = await readNames(join(this.#root, stream ?? ''), range);
     if (stream === undefined) {
       const streams = names.filter((name) => STREAM_NAME.test(name));
@@ -57,8 +56,12 @@ export class DirectoryStorage implements BackupStorage {
   }
 }
 
-/** Unlike `readdir`, this neither blocks for nor holds the names that are not wanted. */
-async function readNames(path: string, range: NameRange): Promise<string[]> {
+/**
+ * Unlike `readdir`, `opendir` neither blocks for nor holds the names that are not wanted. But after an EINTR,
+ * which a network mount may give, it silently drops those of the current read.
+ */
+async function readNames(path: string, range: NameRange | undefined): Promise<string[]> {
+  if (range === undefined) return (await readdir(path).catch(nullIfMissing)) ?? [];
   const directory = await opendir(path, { bufferSize: NAMES_PER_READ }).catch(nullIfMissing);
   const names: string[] = [];
   for await (const { name } of directory ?? []) if (isInRange(name, range)) names.push(name);

@@ -165,8 +165,8 @@ export class Rig {
   /** Waits until the member has gone through its maintenance at least once from start to end. */
   async maintained(): Promise<void> {
     const { listings } = this.storage;
-    // One pass makes up to five listings.
-    const wanted = listings.length + 10;
+    // One pass makes up to six listings.
+    const wanted = listings.length + 12;
     await eventually(() => expect(listings.length).toBeGreaterThan(wanted));
   }
 
