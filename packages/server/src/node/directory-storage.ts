@@ -24,19 +24,22 @@ export class DirectoryStorage implements BackupStorage {
   async put(path: string, bytes: Uint8Array): Promise<void> {
     const target = join(this.#root, path);
     const created = await mkdir(dirname(target), { recursive: true, mode: 0o700 });
-    await this.#writer.write(target + TEMPORARY_SUFFIX, bytes);
-    await rename(target + TEMPORARY_SUFFIX, target);
+    const temporary = target + TEMPORARY_SUFFIX;
+    await naming(temporary, this.#writer.write(temporary, bytes));
+    await rename(temporary, target);
     for (let entry = target; entry.startsWith(created ?? target); entry = dirname(entry)) {
-      await syncDirectory(dirname(entry));
+      await naming(dirname(entry), syncDirectory(dirname(entry)));
     }
   }
 
   get(path: string): Promise<Buffer | null> {
-    return readFile(join(this.#root, path)).catch(nullIfMissing);
+    const file = join(this.#root, path);
+    return naming(file, readFile(file)).catch(nullIfMissing);
   }
 
   async list(stream?: string, range?: NameRange): Promise<StoredFile[]> {
-    const names = await readNames(join(this.#root, stream ?? ''), range);
+    const folder = join(this.#root, stream ?? '');
+    const names = await naming(folder, readNames(folder, range));
     if (stream === undefined) {
       const streams = names.filter((name) => STREAM_NAME.test(name));
       return (await Promise.all(streams.map((name) => this.list(name)))).flat();
@@ -76,6 +79,14 @@ async function syncDirectory(path: string): Promise<void> {
   } finally {
     await directory.close();
   }
+}
+
+/** Node's errors about an open file do not say which it is. */
+function naming<T>(path: string, work: Promise<T>): Promise<T> {
+  return work.catch((error: NodeJS.ErrnoException) => {
+    if (error.path === undefined) Object.assign(error, { path, message: `${error.message} '${path}'` });
+    throw error;
+  });
 }
 
 function nullIfMissing(error: NodeJS.ErrnoException): null {
