@@ -119,10 +119,10 @@ export const nodeDisk: Disk = {
       for (; !exists(existing); existing = dirname(existing)) missing.push(existing);
       // A new folder is durable only once its parent is synced. An earlier process may have died between the
       // two steps, which leaves an empty folder, so sync that one's parent first.
-      if (readdirSync(existing).length === 0) syncParent(existing);
+      if (unlessDenied(() => readdirSync(existing))?.length === 0) syncParent(existing);
       for (const folder of missing.reverse()) {
         makeFolder(folder);
-        syncFolder(dirname(folder));
+        syncParent(folder);
       }
     });
   },
@@ -173,12 +173,17 @@ function makeFolder(path: string): void {
   }
 }
 
-/** Ignores EACCES: if we cannot open the parent, we did not create the folder. */
+/** A parent that we may not read cannot be synced. The next best thing is the folder itself. */
 function syncParent(path: string): void {
+  if (unlessDenied(() => syncFolder(dirname(path))) === null) syncFolder(path);
+}
+
+function unlessDenied<T>(run: () => T): T | null {
   try {
-    syncFolder(dirname(path));
+    return run();
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'EACCES') throw error;
+    return null;
   }
 }
 
