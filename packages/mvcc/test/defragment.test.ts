@@ -62,7 +62,9 @@ test("an error of Node in the writer's thread keeps its code", async () => {
   onTestFinished(() => rmSync(directory, { recursive: true }));
   const store = open({ directory }, { inThread: false });
   mkdirSync(join(directory, 'store-000002.tmp'));
-  await expect(settled((done) => store.defragment(done))).rejects.toMatchObject({ code: 'ERR_FS_EISDIR' });
+  await expect(settled((done) => store.defragment(done))).rejects.toMatchObject({
+    code: expect.stringMatching(/^(EISDIR|EPERM)$/),
+  });
   await store.close();
 });
 

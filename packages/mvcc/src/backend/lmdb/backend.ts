@@ -8,7 +8,7 @@
  * sync (a commit is durable when it returns), and a map size reserved up front.
  */
 
-import { renameSync, rmSync } from 'node:fs';
+import { renameSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import type { Callback } from '../../types.ts';
 import {
@@ -31,6 +31,7 @@ import {
   makeDirectory,
   newestOf,
   pathExists,
+  removeFile,
   removeFiles,
   stagingPath,
   storeFiles,
@@ -78,7 +79,7 @@ function recoverFolder(directory: string, onScan?: (scan: Scan) => void): number
   // An operator may have put an older file beside a damaged one.
   if (names.filter((name) => name.endsWith('.mdb')).length > 1) checkLmdbFile(path, { mayBeEmpty: false });
   for (const name of names) {
-    if (!name.startsWith(`${fileName(newest)}.mdb`)) rmSync(join(directory, name));
+    if (!name.startsWith(`${fileName(newest)}.mdb`)) removeFile(join(directory, name));
   }
   discardUncommittedPages(path, onScan);
   return newest;

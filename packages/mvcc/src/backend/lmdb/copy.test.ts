@@ -1,5 +1,5 @@
 /** A defragmentation of a real file, beside writes. */
-import { close, fstatSync, fsyncSync, mkdtempSync, rmSync } from 'node:fs';
+import { close, fstatSync, fsyncSync, mkdtempSync, rmSync, unlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
@@ -18,7 +18,7 @@ import { lmdbBackend, removeStaging, reopenLmdbBackend } from './backend.ts';
 
 vi.mock('node:fs', async (original) => {
   const fs = await original<typeof import('node:fs')>();
-  return { ...fs, close: vi.fn(fs.close), fsyncSync: vi.fn(fs.fsyncSync), rmSync: vi.fn(fs.rmSync) };
+  return { ...fs, close: vi.fn(fs.close), fsyncSync: vi.fn(fs.fsyncSync), unlinkSync: vi.fn(fs.unlinkSync) };
 });
 vi.mock('./access.ts', { spy: true });
 
@@ -132,13 +132,13 @@ test('case-20 a failed copy that cannot be removed ends with its own error', asy
   const store = open();
   store.append(1);
   vi.mocked(appendTo).mockImplementationOnce(() => {
-    vi.mocked(rmSync).mockThrowOnce(new Error('read-only file system'));
+    vi.mocked(unlinkSync).mockThrowOnce(new Error('read-only file system'));
     throw new Error('i/o error');
   });
   await expect(store.run({ kind: 'defragment' })).rejects.toThrow('i/o error');
 });
 
 test('case-20 the remains of a snapshot that cannot be removed are left to the next start', () => {
-  vi.mocked(rmSync).mockThrowOnce(new Error('read-only file system'));
+  vi.mocked(unlinkSync).mockThrowOnce(new Error('read-only file system'));
   expect(() => removeStaging(tmpdir(), 'receive1')).not.toThrow();
 });

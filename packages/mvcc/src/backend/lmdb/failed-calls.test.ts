@@ -9,6 +9,8 @@ import {
   rmSync,
   statSync,
   symlinkSync,
+  unlinkSync,
+  writeFileSync,
   writeSync,
 } from 'node:fs';
 import { constants, tmpdir } from 'node:os';
@@ -27,6 +29,7 @@ vi.mock('node:fs', async (original) => {
     fsyncSync: vi.fn(fs.fsyncSync),
     readSync: vi.fn(fs.readSync),
     statSync: vi.fn(fs.statSync),
+    unlinkSync: vi.fn(fs.unlinkSync),
     writeSync: vi.fn(fs.writeSync),
   };
 });
@@ -76,6 +79,13 @@ const naming = (path: string) =>
 test('a failed sync at the start names the folder', () => {
   const { directory, open } = filledStore();
   vi.mocked(fdatasyncSync).mockImplementationOnce(failWithEio);
+  expect(open).toThrow(naming(directory));
+});
+
+test('a failed removal of a leftover keeps its code', () => {
+  const { directory, open } = filledStore();
+  writeFileSync(join(directory, 'fresh-left.tmp'), '');
+  vi.mocked(unlinkSync).mockImplementationOnce(failWithEio);
   expect(open).toThrow(naming(directory));
 });
 

@@ -6,9 +6,9 @@ import {
   mkdirSync,
   openSync,
   readdirSync,
-  rmSync,
   statfsSync,
   statSync,
+  unlinkSync,
 } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 
@@ -61,9 +61,18 @@ export function newestOf(names: readonly string[]): number {
   return newest;
 }
 
+/** If it exists. Not `rmSync`, which on Node 24 reports EIO and EROFS without their codes. */
+export function removeFile(path: string): void {
+  try {
+    unlinkSync(path);
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
+  }
+}
+
 export function removeFiles(path: string): void {
-  rmSync(path, { force: true });
-  rmSync(`${path}-lock`, { force: true });
+  removeFile(path);
+  removeFile(`${path}-lock`);
 }
 
 /**

@@ -2,7 +2,8 @@
  * Preallocates LMDB's lock file. LMDB would create it sparse and map it, so a full disk would raise SIGBUS on
  * the first write instead of ENOSPC. LMDB accepts a larger file and uses the room for more readers.
  */
-import { appendFileSync, rmSync, statSync } from 'node:fs';
+import { appendFileSync, statSync } from 'node:fs';
+import { removeFile } from './folder.ts';
 
 /** LMDB extends a shorter file before it uses it. */
 const MIN_BYTES = 8_272;
@@ -18,7 +19,7 @@ export function reserveLockFile(path: string): void {
   try {
     appendFileSync(path, new Uint8Array(LOCK_FILE_BYTES - bytes), { mode: 0o600 });
   } catch (error) {
-    rmSync(path, { force: true });
+    removeFile(path);
     throw error;
   }
 }

@@ -1,9 +1,8 @@
 /** A file that is bulk loaded beside the one in use. It counts for nothing until it is sealed. */
-import { rmSync } from 'node:fs';
 import { dirname } from 'node:path';
 import type { StagingDatabase } from '../backend.ts';
 import { fileError } from './errors.ts';
-import { discardFiles, removeFiles, syncPath } from './folder.ts';
+import { discardFiles, removeFile, removeFiles, syncPath } from './folder.ts';
 import { type FileOptions, openFile } from './open.ts';
 import { LmdbReader } from './reader.ts';
 import { WriteBehind } from './write-behind.ts';
@@ -30,7 +29,7 @@ export function createStaging(path: string, options: FileOptions): StagingDataba
     await close();
     syncPath(path);
     syncPath(directory);
-    rmSync(`${path}-lock`, { force: true });
+    removeFile(`${path}-lock`);
   };
   return {
     reader,

@@ -17,13 +17,12 @@ import {
   ftruncateSync,
   openSync,
   readSync,
-  rmSync,
   statSync,
   writeFileSync,
   writeSync,
 } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { pathExists } from './folder.ts';
+import { pathExists, removeFile } from './folder.ts';
 import { afterNewWarnings } from './mount-warnings.ts';
 import { type Meta, NO_PAGE, PAGE_BYTES, readMetas } from './pages.ts';
 
@@ -72,7 +71,7 @@ export function discardUncommittedPages(path: string, onScan?: (scan: Scan) => v
   afterNewWarnings(directory, fill);
   if (!pathExists(note)) return;
   fill();
-  rmSync(note);
+  removeFile(note);
 }
 
 /** Returns false if a meta page is damaged. */
