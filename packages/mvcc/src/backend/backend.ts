@@ -162,6 +162,9 @@ export class BackendError extends Error {
   }
 }
 
+/** The code for a file whose writer may no longer see its readers. The store must stop. */
+export const NOT_SHARED = 'NOT_SHARED';
+
 /** The error for a file whose contents cannot be right. */
 export function damageError(what: string): BackendError {
   return new BackendError('CORRUPTED', `the store's file is damaged: ${what}`);

@@ -9,7 +9,7 @@
  * to a snapshot that contains it; otherwise reads would briefly miss an acknowledged write.
  */
 
-import { BackendError, type BackendReader } from '../backend/backend.ts';
+import { BackendError, type BackendReader, NOT_SHARED } from '../backend/backend.ts';
 import { RemovalSchedule } from '../compaction/removal-schedule.ts';
 import { type AppliedState, FORMAT, readApplied } from '../format/state.ts';
 import type { StoreLimits, StoreOptions } from '../options.ts';
@@ -431,7 +431,7 @@ export class Flusher {
     this.#options.port.submit({ kind: 'defragment' }, (error) => {
       // Unless the writer has switched files, a failure leaves the old file as it was, and in use.
       const code = (error as { code?: string } | null)?.code;
-      if (code === MOVE_FAILED || code === 'CORRUPTED') this.fail(error!);
+      if (code === MOVE_FAILED || code === NOT_SHARED || code === 'CORRUPTED') this.fail(error!);
       if (this.#failed !== null) end(this.#failed);
       else if (code === 'CANCELLED') {
         // An installed snapshot is newly built and needs no defragmentation.

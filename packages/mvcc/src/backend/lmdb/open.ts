@@ -13,6 +13,7 @@ import { reserveLockFile } from './lock-file.ts';
 import { KEY_IN_PLACE, VALUE_IN_PLACE } from './log-scan.ts';
 import { PAGE_BYTES } from './pages.ts';
 import { unregister } from './registry.ts';
+import { checkShared } from './sharing.ts';
 
 /** Scans return views into the buffers that lmdb-js reuses: copying would cost more than the scan. */
 const KEY_VIEWS = {
@@ -50,7 +51,7 @@ export function openFile(path: string, options: FileOptions, noSync = false): Lm
     if (exists) checkLmdbFile(path);
     reserveLockFile(`${path}-lock`);
     const shortList = shortFreeList(path, exists ? statSync(path).size : 0, options);
-    root = open<Uint8Array, Uint8Array>({
+    const settings = {
       path,
       noSubdir: true,
       pageSize: PAGE_BYTES,
@@ -62,7 +63,10 @@ export function openFile(path: string, options: FileOptions, noSync = false): Lm
       ...shortList,
       keyEncoding: 'binary',
       encoding: 'binary',
-    } as Parameters<typeof open>[0]) as RootDatabase<Uint8Array, Uint8Array>;
+    } as Parameters<typeof open>[0];
+    const openRoot = () => open<Uint8Array, Uint8Array>(settings) as LmdbFile['root'];
+    root = openRoot();
+    checkShared(path, root, openRoot);
     const tables: Tables = {};
     for (const name of TABLE_NAMES) {
       tables[name] = root.openDB({ name, keyEncoder: KEY_VIEWS, encoder: VALUE_VIEWS } as never);
