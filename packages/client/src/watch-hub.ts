@@ -11,8 +11,9 @@
  *
  * A permanent failure, such as a rejection or a malformed response, ends every watch with its error.
  *
- * A message that is too large ends the stream too, and nothing tells whose it was. So half of the watches
- * move to a new hub, again and again, until the one at fault fails on a stream of its own.
+ * A message that is too large ends the stream too, and nothing tells whose it was. So the watches move to two
+ * new hubs, again and again, until the one at fault fails on a stream of its own. The others return once
+ * their stream has lasted, since a server or proxy may allow few streams.
  */
 import {
   errorFacts,
@@ -51,8 +52,8 @@ interface OpenStream {
    * the creation, although they do not count the watch. Their revisions are at most that of the creation.
    */
   readonly earlierReports: WeakMap<Watch, { count: number; readonly maxRevision: bigint }>;
-  /** Runs while a create request is unanswered. */
-  creationTimer: NodeJS.Timeout | undefined;
+  /** Runs while a create request is unanswered, and afterwards until the watches return home. */
+  timer: NodeJS.Timeout | undefined;
   /** The only watch that it has ever carried. One that has ended may still be the cause of a failure. */
   sole: Watch | 'none' | 'several';
 }
@@ -61,6 +62,8 @@ export class WatchHub implements WatchOwner {
   private readonly rpc: RpcClient;
   private readonly requireLeader: boolean;
   private readonly busyHubs: Set<WatchHub>;
+  /** The hub that the watches came from in the first split. Null for that hub itself. */
+  private readonly home: WatchHub | null;
   private readonly watches = new Set<Watch>();
   private stream: OpenStream | null = null;
   private opening = false;
@@ -69,23 +72,19 @@ export class WatchHub implements WatchOwner {
   private backoffMs: number = defaults.watchBackoffMs.first;
 
   /** @param busyHubs the hub is in this set while it has watches */
-  constructor(rpc: RpcClient, requireLeader: boolean, busyHubs: Set<WatchHub>) {
+  constructor(rpc: RpcClient, requireLeader: boolean, busyHubs: Set<WatchHub>, home: WatchHub | null = null) {
     this.rpc = rpc;
     this.requireLeader = requireLeader;
     this.busyHubs = busyHubs;
+    this.home = home;
   }
 
   watch(selector: KeySelector, options: WatchOptions): Watch {
     const timeoutMs = options.establishTimeoutMs ?? this.rpc.settings.callTimeoutMs;
     const watch = new Watch(selector, options, this, timeoutMs);
     const refusal = this.refusalOf(watch);
-    if (refusal) {
-      watch.fail(refusal);
-      return watch;
-    }
-    this.add(watch);
-    if (this.stream) this.create(this.stream, watch);
-    else void this.open();
+    if (refusal) watch.fail(refusal);
+    else this.add(watch);
     return watch;
   }
 
@@ -104,6 +103,8 @@ export class WatchHub implements WatchOwner {
     this.watches.add(watch);
     this.busyHubs.add(this);
     this.rpc.closed.addEventListener('abort', this.onClosed);
+    if (!this.stream) void this.open();
+    else if (!watch.paused) this.create(this.stream, watch);
   }
 
   private readonly onClosed = (): void => this.failAll(localError('CLOSED', 'the client is closed'));
@@ -167,7 +168,7 @@ export class WatchHub implements WatchOwner {
       idOf: new Map(),
       unansweredCount: 0,
       earlierReports: new WeakMap(),
-      creationTimer: undefined,
+      timer: undefined,
       sole: 'none',
     };
     this.stream = stream;
@@ -184,23 +185,34 @@ export class WatchHub implements WatchOwner {
       this.onStreamError(stream, localError('CONNECTION_LOST', 'the server ended the stream')),
     );
     for (const watch of this.watches) if (!watch.paused) this.create(stream, watch);
+    if (stream.pending.length === 0) this.resetTimer(stream);
   }
 
   private create(stream: OpenStream, watch: Watch): void {
     stream.sole = stream.sole === 'none' || stream.sole === watch ? watch : 'several';
     stream.pending.push(watch);
     this.send(stream, { createRequest: watch.createRequest() });
-    if (stream.pending.length === 1) this.resetCreationTimer(stream);
+    if (stream.pending.length === 1) this.resetTimer(stream);
   }
 
-  /** Treats the stream as failed if the server does not answer a create request in time. */
-  private resetCreationTimer(stream: OpenStream): void {
-    clearTimeout(stream.creationTimer);
-    if (stream.pending.length === 0) return;
+  /** A server that is in order answers a create request in this time, and sends what a watch has missed. */
+  private resetTimer(stream: OpenStream): void {
+    clearTimeout(stream.timer);
     const timeoutMs = Math.min(this.rpc.settings.callTimeoutMs, MAX_TIMER_MS);
-    stream.creationTimer = setTimeout(() => {
-      this.onStreamError(stream, localError('CONNECTION_LOST', 'the server does not answer watch requests'));
-    }, timeoutMs);
+    const { home } = this;
+    if (stream.pending.length > 0) {
+      stream.timer = setTimeout(() => {
+        this.onStreamError(
+          stream,
+          localError('CONNECTION_LOST', 'the server does not answer watch requests'),
+        );
+      }, timeoutMs);
+    } else if (home !== null) {
+      stream.timer = setTimeout(() => {
+        this.drop(stream);
+        this.move([...this.watches], home);
+      }, timeoutMs);
+    }
   }
 
   private onMessage(stream: OpenStream, response: WatchResponse): void {
@@ -242,7 +254,7 @@ export class WatchHub implements WatchOwner {
 
   private onCreated(stream: OpenStream, response: WatchResponse): void {
     const watch = stream.pending.shift();
-    this.resetCreationTimer(stream);
+    this.resetTimer(stream);
     if (response.canceled) {
       if (watch) this.onRejected(stream, watch, response);
       return;
@@ -308,19 +320,25 @@ export class WatchHub implements WatchOwner {
     void this.pause().then(() => this.open());
   }
 
-  /** Moves the older half of the watches to a new hub. New watches do not join them. */
   private split(): void {
-    const other = new WatchHub(this.rpc, this.requireLeader, this.busyHubs);
-    other.progressWanted = this.progressWanted;
-    for (const watch of [...this.watches].slice(0, Math.ceil(this.watches.size / 2))) {
-      this.remove(watch);
-      other.add(watch);
+    const watches = [...this.watches];
+    for (const half of [watches.splice(0, watches.length >> 1), watches]) {
+      const other = new WatchHub(this.rpc, this.requireLeader, this.busyHubs, this.home ?? this);
+      other.progressWanted = this.progressWanted;
+      this.move(half, other);
     }
-    void other.open();
+    this.progressWanted = false;
+  }
+
+  private move(watches: readonly Watch[], to: WatchHub): void {
+    for (const watch of watches) {
+      this.remove(watch);
+      to.add(watch);
+    }
   }
 
   private drop(stream: OpenStream): void {
-    clearTimeout(stream.creationTimer);
+    clearTimeout(stream.timer);
     if (this.stream === stream) this.stream = null;
     stream.bidi.call.removeAllListeners();
     // Cancelling emits one more error, which would be thrown without a listener.

@@ -1,7 +1,8 @@
 /** A message that is too large ends a whole stream. It must end only the watch that it belongs to. */
 import { getEventListeners } from 'node:events';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { findEtcd, type ServerProcess, startEtcd, startQuorate } from '@quorate/testing';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { type Client, connect, type Watch } from '../src/index.ts';
 
 const MiB = 2 ** 20;
@@ -63,6 +64,26 @@ describe.each([
       await expect(values(guilty)).rejects.toThrow('larger than max');
     });
     expect(getEventListeners(client.rpc.closed, 'abort')).toEqual([]);
+  });
+
+  test('the search, whose streams are then free for other calls', async () => {
+    const narrow = await start({ flags: ['--max-concurrent-streams=4'] });
+    onTestFinished(() => narrow.stop());
+    await using client = connect({ endpoints: narrow.endpoint, maxReceiveBytes: MiB, callTimeoutMs: 1_000 });
+    const patient = { establishTimeoutMs: Infinity };
+    const [timeoutMs, count] = [20_000, 15];
+    const others = Array.from({ length: count }, () => client.watch('small', patient));
+    const guilty = client.watch('large', patient);
+    await guilty.created;
+    await client.kv.put('small', 'before', { timeoutMs });
+    await client.kv.put('large', 'v'.repeat(MiB), { timeoutMs });
+    const failure = values(guilty).catch((error: Error) => error.message);
+    await client.kv.put('small', 'during', { timeoutMs });
+    expect(await Promise.race([failure, sleep(timeoutMs, 'stuck', { ref: false })])).toContain(
+      'larger than max',
+    );
+    await client.kv.put('small', 'end', { timeoutMs });
+    expect(await Promise.all(others.map(values))).toEqual(Array(count).fill(['before', 'during']));
   });
 
   test('a move to another stream, and still get progress reports and end with the client', async () => {
