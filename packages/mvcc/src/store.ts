@@ -564,7 +564,8 @@ export class MvccStore implements Store {
   async #close(): Promise<void> {
     // The caller may be a listener in the middle of a commit.
     if (this.#slot.isOpen) await Promise.resolve();
-    this.#slot.discard();
+    // After `fail`, a transaction may be half committed, and could not be aborted.
+    if (!this.#closed) this.#slot.discard();
     this.#sink?.abort();
     if (this.#installing && this.#fatalError === null) {
       await new Promise<void>((resolve) => this.#afterInstall.push(resolve));

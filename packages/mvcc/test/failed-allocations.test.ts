@@ -91,3 +91,13 @@ test('a store that is failed after a write could not allocate stores nothing of 
   }
   expect(nth).toBeGreaterThan(10);
 });
+
+test('it also closes after a commit that could not allocate', async () => {
+  const { store, backend } = new Harness(LIMITS);
+  const transaction = store.begin(1, 1);
+  for (let at = 0; at < 600; at++) transaction.put(bytesOf(`k${at}`), bytesOf('v'), 0n);
+  const error = failAllocation(1, () => transaction.commit())!;
+  store.fail(error);
+  await expect(store.close()).rejects.toBe(error);
+  expect(() => backend.openWriter()).not.toThrow();
+});
