@@ -1,5 +1,5 @@
 import fc from 'fast-check';
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { Channel } from './channel.ts';
 import { Kind } from './protocol.ts';
 
@@ -45,6 +45,20 @@ test('a busy receiver gets one message for many turns of the sender', () => {
   expect(messages).toHaveLength(1);
   deliver();
   expect(received).toHaveLength(102);
+});
+
+test('a flush that cannot allocate keeps its records for the next', () => {
+  const { sender, received, deliver, endTurn } = connect();
+  sender.write(Kind.MESSAGE, 1);
+  vi.stubGlobal('SharedArrayBuffer', undefined);
+  try {
+    expect(() => sender.flush()).toThrow();
+  } finally {
+    vi.unstubAllGlobals();
+  }
+  endTurn();
+  deliver();
+  expect(received).toMatchObject([{ id: 1 }]);
 });
 
 test('a sender that never pauses does not keep the receiver in one turn', () => {

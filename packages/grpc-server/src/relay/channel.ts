@@ -136,8 +136,12 @@ export class Channel<Sent extends object = never, Received = unknown> {
   flush(): void {
     const length = this.#length;
     if (length === PREFIX_BYTES) return;
+    if (length > MAX_MAILED_BYTES || !this.#mail(length)) this.#postBatch(length);
+    // Last, so that a failed allocation loses no records.
     this.#length = PREFIX_BYTES;
-    if (length <= MAX_MAILED_BYTES && this.#mail(length)) return;
+  }
+
+  #postBatch(length: number): void {
     const isShort = length < MIN_MOVED_BYTES;
     this.batch.writeUInt32LE(length, 0);
     const message = isShort ? this.batch.buffer.slice(0, length) : this.batch.buffer;

@@ -17,6 +17,16 @@ beforeEach(() => {
 const bytes = (text: string): Buffer => Buffer.from(text, 'latin1');
 const COMPACTED = 'etcdserver: mvcc: required revision has been compacted';
 
+it('an error in the transport is not taken for one of a single stream', () => {
+  caller.create('k');
+  caller.read();
+  caller.call.write = () => {
+    throw new RangeError('Array buffer allocation failed');
+  };
+  world.store.put('k', 'v');
+  expect(() => caller.read()).toThrow('allocation failed');
+});
+
 describe('creating', () => {
   it('sem-107 answers created with the revision, cluster, member and term, then events', () => {
     world.store.put('k', 'past');

@@ -140,16 +140,17 @@ export class WatchCall implements WatchConsumer, StreamListener {
 
   onEvents(watch: Watch, group: EventGroup, headerRevision: number): void {
     const { header } = this.#options;
+    let messages: Uint8Array[][];
+    // Not around the writes: an error in the transport may leave what its streams share in disorder.
     try {
-      if (watch.fragment) {
-        const fragments = encodeFragments(header, watch.id, headerRevision, group, this.#fragmentBytes);
-        for (const parts of fragments) this.#write(parts);
-      } else {
-        this.#write(encodeEventsResponse(header, watch.id, headerRevision, group));
-      }
+      messages = watch.fragment
+        ? encodeFragments(header, watch.id, headerRevision, group, this.#fragmentBytes)
+        : [encodeEventsResponse(header, watch.id, headerRevision, group)];
     } catch (error) {
       this.end(statusOfError(error as Error));
+      return;
     }
+    for (const parts of messages) this.#write(parts);
     if (this.#blocked && !this.#ended && watch.state === 'catching-up')
       this.#setBacklog(this.#call.queuedBytes);
   }
