@@ -178,8 +178,9 @@ export class TlsEndpoint implements MetricsSource {
   }
 
   async #secure(raw: Socket, address: string | undefined): Promise<TLSSocket | null> {
-    // The remote address alone is also missing after a TCP reset, so it cannot tell a Unix socket.
-    const isTcp = raw.localAddress !== undefined;
+    // Only a Unix socket has neither. The remote address is also missing after a TCP reset, and the local one
+    // if its system call fails.
+    const isTcp = address !== undefined || raw.localAddress !== undefined;
     const needsCertificate = this.#config.trustedCaFile !== null;
     const socket = await handshake(raw, this.#credentials.context('accept'), needsCertificate);
     if (socket === null || socket.destroyed || !needsCertificate) return socket;

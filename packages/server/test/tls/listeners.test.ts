@@ -1,11 +1,11 @@
 /** The rules that hold on every listener of a whole server. */
 import { X509Certificate } from 'node:crypto';
 import { mkdirSync, readdirSync, readFileSync, statSync } from 'node:fs';
-import { connect as connectTcp } from 'node:net';
+import { connect as connectTcp, Socket } from 'node:net';
 import { join } from 'node:path';
 import { connect } from '@quorate/client';
 import { freePorts, TestCertificate } from '@quorate/testing';
-import { describe, expect, onTestFinished, test } from 'vitest';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { ask, portOf } from '../support/http-server.ts';
 import { until } from '../support/peer-networks.ts';
 import {
@@ -114,6 +114,16 @@ test('an IPv4 caller of 0.0.0.0 is checked and logged by its plain address', asy
   expect(lines.map(({ fields }) => fields)).toContainEqual(
     expect.objectContaining({ 'remote-address': '127.0.0.1', reason: 'address' }),
   );
+});
+
+test("a caller's address is checked even if the system does not tell the local one", async () => {
+  const { peerAddresses } = await serve(mutualTls());
+  // What Node makes of a failed getsockname(2).
+  const lookUp = vi.spyOn(Socket.prototype as Socket & { _getsockname(): object }, '_getsockname');
+  lookUp.mockReturnValue({});
+  onTestFinished(() => lookUp.mockRestore());
+  expect(await isServed(dial(peerAddresses[0]!, ca.issue('here', { names: 'IP:127.0.0.1' })))).toBe(true);
+  expect(await isServed(dial(peerAddresses[0]!, ca.issue('far', { names: 'IP:10.0.0.1' })))).toBe(false);
 });
 
 test('case-67 plain text is not served on a TLS port, and a stop does not wait for handshakes', async () => {
