@@ -1,4 +1,5 @@
 import {
+  closeSync,
   existsSync,
   fdatasyncSync,
   fsyncSync,
@@ -24,6 +25,7 @@ vi.mock('node:fs', async (original) => {
   const fs = await original<typeof import('node:fs')>();
   return {
     ...fs,
+    closeSync: vi.fn(fs.closeSync),
     existsSync: vi.fn(fs.existsSync),
     fdatasyncSync: vi.fn(fs.fdatasyncSync),
     fsyncSync: vi.fn(fs.fsyncSync),
@@ -95,6 +97,15 @@ test('a failed read of the meta pages names the file', () => {
   onTestFinished(() => reader.close());
   vi.mocked(readSync).mockImplementationOnce(failWithEio);
   expect(() => reader.get('runs', Buffer.from('key'))).toThrow(naming(file));
+});
+
+test('a reader closes even if a descriptor that only read reports an error', () => {
+  const reader = filledStore().open().openReader();
+  vi.mocked(closeSync).mockImplementationOnce((fd) => {
+    closeSync(fd);
+    failWithEio();
+  });
+  expect(() => reader.close()).not.toThrow();
 });
 
 test('a failed sync of a new generation names the folder', async () => {

@@ -83,7 +83,11 @@ export class PageLoader {
   }
 
   close(): void {
-    if (this.#fd !== null) closeSync(this.#fd);
+    try {
+      if (this.#fd !== null) closeSync(this.#fd);
+    } catch {
+      // Nothing was written through it, and the descriptor is gone in spite of the error.
+    }
     this.#fd = this.#walker = null;
   }
 
