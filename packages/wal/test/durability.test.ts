@@ -31,6 +31,13 @@ it('an entry is durable only in its own term, and no longer once its replacement
   expect([1, 2].map((term) => wal.isDurable(2, term))).toEqual([false, true]);
 });
 
+it('nor after that replacement has failed, since it may have reached the file', () => {
+  const { disk, wal } = setUp();
+  disk.inject({ operation: 'sync' });
+  expect(() => appendNow(wal, { entries: [entry(1, 2)] })).toThrow('EIO');
+  expect(wal.isDurable(1, 1)).toBe(false);
+});
+
 it('an entry is no longer durable once a snapshot that restarts the log is under way', () => {
   const { wal } = setUp();
   expect(wal.isDurable(1, 1)).toBe(true);
