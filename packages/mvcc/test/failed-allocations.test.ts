@@ -1,6 +1,7 @@
 /** A host that does not overcommit memory refuses allocations, and JavaScript then throws wherever it is. */
 import { expect, test, vi } from 'vitest';
 import type { StoreLimits } from '../src/options.ts';
+import { SpanBounds } from '../src/range-cache/span-bounds.ts';
 import { Entry, Leases } from './model/commands.ts';
 import { Harness } from './model/harness.ts';
 import { bytesOf } from './model/model-store.ts';
@@ -68,6 +69,26 @@ test('a read that fails at each of its allocations leaves later reads correct', 
     new Leases().apply(harness);
   }
   expect(nth).toBeGreaterThan(10);
+});
+
+test.each([100, 1_100])('so does one that adds any of the first %i spans to the range cache', (count) => {
+  const bounds = new SpanBounds();
+  // The first one shares no prefix with the rest. A prefix that gets shorter would mend the damage.
+  const keys = Array.from({ length: 1_100 }, (_, at) => bytesOf(at === 0 ? 'a' : `k${1_000 + at}`));
+  for (const [at, key] of keys.entries()) {
+    let nth = at < count ? 1 : Number.POSITIVE_INFINITY;
+    while (failAllocation(nth, () => bounds.insert(at + 1, key)) !== null) nth++;
+  }
+  expect(keys.map((key) => bounds.find(key))).toEqual(keys.map((_, at) => at + 1));
+});
+
+test('a flush that cannot begin fails the store, whoever has asked for it', () => {
+  const harness = new Harness(LIMITS);
+  putKeys(harness, 0, 1);
+  const onFlushed = vi.fn();
+  const error = failAllocation(1, () => harness.store.flush(onFlushed));
+  expect(onFlushed).toHaveBeenCalledWith(error);
+  expect(harness.fatal).toBe(error);
 });
 
 test('a store that is failed after a write could not allocate stores nothing of that write', () => {

@@ -9,7 +9,7 @@
  * to a snapshot that contains it; otherwise reads would briefly miss an acknowledged write.
  */
 
-import { BackendError, type BackendReader, NOT_SHARED } from '../backend/backend.ts';
+import { type BackendReader, NOT_SHARED } from '../backend/backend.ts';
 import { RemovalSchedule } from '../compaction/removal-schedule.ts';
 import { type AppliedState, FORMAT, readApplied } from '../format/state.ts';
 import type { StoreLimits, StoreOptions } from '../options.ts';
@@ -175,9 +175,8 @@ export class Flusher {
     try {
       this.#startDue();
     } catch (error) {
-      // Deciding what is due reads the index. The caller may be a timer, or the writer's reply.
-      if (!(error instanceof BackendError)) throw error;
-      this.fail(error);
+      // A flush may be half begun. The caller may be a timer, or a read that would only pass the error on.
+      this.fail(error as Error);
     }
   }
 

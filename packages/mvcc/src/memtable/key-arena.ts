@@ -240,8 +240,9 @@ export class KeyArena {
   }
 
   #rehash(slots: number): void {
-    freeBuffer(this.#slots.buffer);
+    const former = this.#slots;
     this.#slots = new Int32Array(slots);
+    freeBuffer(former.buffer);
     this.#overflowed = false;
     for (let entry = 0; entry < this.#count; entry++) this.#place(entry);
   }

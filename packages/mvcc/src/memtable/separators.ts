@@ -24,8 +24,9 @@ export class Separators {
   /** Inserts `entry` as separator number `at`. */
   insert(at: number, entry: number): void {
     if (this.#count === this.#entries.length) {
-      this.#entries = grown(this.#entries, this.#count * 2);
+      // In this order, a failed allocation is repeated by the next insertion.
       this.#words = grown(this.#words, this.#count * 2);
+      this.#entries = grown(this.#entries, this.#count * 2);
     }
     this.#entries.copyWithin(at + 1, at, this.#count);
     this.#words.copyWithin(at + 1, at, this.#count);
