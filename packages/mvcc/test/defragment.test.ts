@@ -151,3 +151,17 @@ test('closing gives up a defragmentation, even if flushes have begun to wait for
   await expect(defragmenting).rejects.toThrow('the store is closed');
   await closing;
 });
+
+test.each([true, false])(
+  'a store that fails answers a running defragmentation (inThread: %s)',
+  async (inThread) => {
+    const directory = mkdtempSync(join(tmpdir(), 'quorate-defragment-'));
+    onTestFinished(() => rmSync(directory, { recursive: true }));
+    const store = open({ directory }, { inThread });
+    const [done, failure] = [vi.fn(), new Error('the log has failed')];
+    store.defragment(done);
+    store.fail(failure);
+    await expect(store.close()).rejects.toBe(failure);
+    expect(done.mock.calls).toEqual([[failure]]);
+  },
+);

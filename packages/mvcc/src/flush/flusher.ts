@@ -62,6 +62,8 @@ export class Flusher {
   #flushAll = false;
   readonly #waitingDefragments: WaitingDefragment[] = [];
   #defragmentRunning = false;
+  /** Those who wait for the running one. */
+  #runningDefragments: WaitingDefragment[] = [];
   readonly #waitingFlush: { index: number; done: Done }[] = [];
   readonly #waitHeads: (() => void)[] = [];
   readonly #waitingPins: { compactRevision: number; done: Callback<SnapshotPin> }[] = [];
@@ -422,9 +424,10 @@ export class Flusher {
     });
     if (waiting.length === 0) return;
     this.#defragmentRunning = true;
+    this.#runningDefragments = waiting;
     const end = (error: Error | null): void => {
       this.#defragmentRunning = false;
-      for (const { done } of waiting) done(error);
+      for (const { done } of waiting.splice(0)) done(error);
       this.advance();
     };
     this.#options.port.submit({ kind: 'defragment' }, (error) => {
@@ -508,6 +511,8 @@ export class Flusher {
     this.#stopTimers();
     this.#options.fatal(error);
     for (const { done } of this.#waitingFlush.splice(0)) done(error);
+    // The writer is about to be terminated, and may never answer.
+    for (const { done } of this.#runningDefragments.splice(0)) done(error);
     this.#rejectWaiters(error);
   }
 
