@@ -58,12 +58,22 @@ interface OpenStream {
   sole: Watch | 'none' | 'several';
 }
 
+/** A search for the watch whose message is too large. */
+interface Search {
+  /** The hub that the watches came from. */
+  readonly home: WatchHub;
+  /** How long a stream must last before its watches return. */
+  readonly stayMs: number;
+}
+
 export class WatchHub implements WatchOwner {
   private readonly rpc: RpcClient;
   private readonly requireLeader: boolean;
   private readonly busyHubs: Set<WatchHub>;
-  /** The hub that the watches came from in the first split. Null for that hub itself. */
-  private readonly home: WatchHub | null;
+  /** The search that this hub was made for, if there is one. */
+  private readonly search: Search | null;
+  /** That of the last search from this hub, until one has found its watch. */
+  private stayMs = 0;
   private readonly watches = new Set<Watch>();
   private stream: OpenStream | null = null;
   private opening = false;
@@ -72,11 +82,11 @@ export class WatchHub implements WatchOwner {
   private backoffMs: number = defaults.watchBackoffMs.first;
 
   /** @param busyHubs the hub is in this set while it has watches */
-  constructor(rpc: RpcClient, requireLeader: boolean, busyHubs: Set<WatchHub>, home: WatchHub | null = null) {
+  constructor(rpc: RpcClient, requireLeader: boolean, busyHubs: Set<WatchHub>, search: Search | null = null) {
     this.rpc = rpc;
     this.requireLeader = requireLeader;
     this.busyHubs = busyHubs;
-    this.home = home;
+    this.search = search;
   }
 
   watch(selector: KeySelector, options: WatchOptions): Watch {
@@ -195,11 +205,11 @@ export class WatchHub implements WatchOwner {
     if (stream.pending.length === 1) this.resetTimer(stream);
   }
 
-  /** A server that is in order answers a create request in this time, and sends what a watch has missed. */
+  /** Treats the stream as failed if a create request is not answered in time. Afterwards, ends a search. */
   private resetTimer(stream: OpenStream): void {
     clearTimeout(stream.timer);
     const timeoutMs = Math.min(this.rpc.settings.callTimeoutMs, MAX_TIMER_MS);
-    const { home } = this;
+    const { search } = this;
     if (stream.pending.length > 0) {
       stream.timer = setTimeout(() => {
         this.onStreamError(
@@ -207,11 +217,11 @@ export class WatchHub implements WatchOwner {
           localError('CONNECTION_LOST', 'the server does not answer watch requests'),
         );
       }, timeoutMs);
-    } else if (home !== null) {
+    } else if (search !== null) {
       stream.timer = setTimeout(() => {
         this.drop(stream);
-        this.move([...this.watches], home);
-      }, timeoutMs);
+        this.move([...this.watches], search.home);
+      }, search.stayMs);
     }
   }
 
@@ -308,7 +318,10 @@ export class WatchHub implements WatchOwner {
     this.rpc.onFailure(error, endpoint);
     if (isTooLarge(error) && stream.sole !== 'none') {
       if (stream.sole === 'several') this.split();
-      else stream.sole.fail(error);
+      else {
+        (this.search?.home ?? this).stayMs = 0;
+        stream.sole.fail(error);
+      }
     } else if (
       !isRetryable(error) &&
       !this.rpc.invalidateToken(error, token) &&
@@ -320,10 +333,17 @@ export class WatchHub implements WatchOwner {
     void this.pause().then(() => this.open());
   }
 
+  /** The last search may have ended before a slow server came to the message, so this one is more patient. */
+  private beginSearch(): Search {
+    this.stayMs = Math.min(Math.max(2 * this.stayMs, this.rpc.settings.callTimeoutMs), MAX_TIMER_MS);
+    return { home: this, stayMs: this.stayMs };
+  }
+
   private split(): void {
+    const search = this.search ?? this.beginSearch();
     const watches = [...this.watches];
     for (const half of [watches.splice(0, watches.length >> 1), watches]) {
-      const other = new WatchHub(this.rpc, this.requireLeader, this.busyHubs, this.home ?? this);
+      const other = new WatchHub(this.rpc, this.requireLeader, this.busyHubs, search);
       other.progressWanted = this.progressWanted;
       this.move(half, other);
     }

@@ -211,6 +211,26 @@ describe('case-71 hostile servers', () => {
     expect(await firstBatch(left)).toMatchObject({ value: { events: [{ kv: { modRevision: 6 } }] } });
   });
 
+  test('a watch whose response is too large ends, even if that takes longer to come than a call may', async () => {
+    const endpoint = await grpcServer((stream) => {
+      let watchId = 0;
+      stream.respond(HEADERS);
+      onRequest(stream, () =>
+        stream.write(frame(WatchResponse.encode({ created: true, watchId: watchId++ }))),
+      );
+      stream.on('data', (bytes: Buffer) => {
+        if (!bytes.includes('large')) return;
+        const timer = setTimeout(() => stream.write(frame(new Uint8Array(200))), 250);
+        stream.on('close', () => clearTimeout(timer));
+      });
+    });
+    await using client = connect({ endpoints: endpoint, maxReceiveBytes: 100, callTimeoutMs: 100 });
+    const patient = { establishTimeoutMs: Number.POSITIVE_INFINITY };
+    const [other, guilty] = [client.watch('small', patient), client.watch('large', patient)];
+    await expect(firstBatch(guilty)).rejects.toThrow('larger than max');
+    expect(other.ended).toBe(false);
+  });
+
   test('a revision whose fragments are cut off arrives whole and once', async () => {
     let streams = 0;
     const endpoint = await grpcServer((stream) => {
