@@ -61,9 +61,8 @@ export class Flusher {
   readonly #stall: WriteStall;
   #flushAll = false;
   readonly #waitingDefragments: WaitingDefragment[] = [];
-  #defragmentRunning = false;
-  /** Those who wait for the running one. */
-  #runningDefragments: WaitingDefragment[] = [];
+  /** Those who wait for the running one. Null if none runs. */
+  #runningDefragments: WaitingDefragment[] | null = null;
   readonly #waitingFlush: { index: number; done: Done }[] = [];
   readonly #waitHeads: (() => void)[] = [];
   readonly #waitingPins: { compactRevision: number; done: Callback<SnapshotPin> }[] = [];
@@ -113,6 +112,10 @@ export class Flusher {
     const full = view.records.active.bytes + view.meta.bytes >= limits.memtableBytes;
     if (full && this.#sealedState !== null) throw new StoreBusyError('both memtables are full');
     if (this.#heads.isFull) throw new StoreBusyError('both layers of heads are full');
+  }
+
+  get #defragmentRunning(): boolean {
+    return this.#runningDefragments !== null;
   }
 
   /** Not during a defragmentation, whose copy would grow too. */
@@ -423,10 +426,9 @@ export class Flusher {
       return refusal === null;
     });
     if (waiting.length === 0) return;
-    this.#defragmentRunning = true;
     this.#runningDefragments = waiting;
     const end = (error: Error | null): void => {
-      this.#defragmentRunning = false;
+      this.#runningDefragments = null;
       for (const { done } of waiting.splice(0)) done(error);
       this.advance();
     };
@@ -512,7 +514,7 @@ export class Flusher {
     this.#options.fatal(error);
     for (const { done } of this.#waitingFlush.splice(0)) done(error);
     // The writer is about to be terminated, and may never answer.
-    for (const { done } of this.#runningDefragments.splice(0)) done(error);
+    for (const { done } of this.#runningDefragments?.splice(0) ?? []) done(error);
     this.#rejectWaiters(error);
   }
 
