@@ -11,6 +11,7 @@
 import type { Proposals } from '../consensus/proposals.ts';
 import { remedyFor } from '../diagnostics/remedy.ts';
 import { DomainError, type Done } from '../errors.ts';
+import { StateDivergedError } from '../integrity/state-monitor.ts';
 import type { Member } from './member.ts';
 import type { MemberResources } from './resources.ts';
 
@@ -138,8 +139,9 @@ export class MemberLifecycle {
     if (this.#phase === 'ended') return;
     this.#member.log('fatal', 'the member cannot go on', { error, ...remedyFor(error), stack: error.stack });
     void this.#end(error);
-    // The error may have interrupted a change in memory, which a last flush would make permanent.
-    this.#resources.state.store.fail(error);
+    // The error may have interrupted a change in memory, which a last flush would make permanent. But a state
+    // that differs is evidence, and keeps the member out after a restart (docs/decisions/0008-state-hash.md).
+    if (!(error instanceof StateDivergedError)) this.#resources.state.store.fail(error);
   }
 
   /** Lets a graceful stop continue if the last proposal has finished. */

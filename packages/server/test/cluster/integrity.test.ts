@@ -179,8 +179,8 @@ describe('the rolling hash', () => {
     expect(cluster.running).toHaveLength(3);
   });
 
-  test('it does not come back with those data', async () => {
-    const { cluster, leader, followers } = await of(THREE, 5);
+  test('it does not come back with those data, even if they were only in memory', async () => {
+    const { cluster, leader, followers } = await of(THREE, 5, { storeLimits: { flushAfterMs: 60_000 } });
     const odd = followers[0]!;
     const name = cluster.nameOf(odd);
     applyDifferently(odd);
