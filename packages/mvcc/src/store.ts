@@ -88,7 +88,7 @@ export class MvccStore implements Store {
   #sink: StoreSink | null = null;
   #sinks = 0;
   #installing = false;
-  #afterInstall: (() => void)[] = [];
+  readonly #afterInstall: Done[] = [];
 
   constructor(options: StoreOptions) {
     this.#options = options;
@@ -515,12 +515,12 @@ export class MvccStore implements Store {
     this.#installing = true;
     this.#slot.discard();
     this.#flusher.stop();
+    this.#afterInstall.push(done);
     this.#port.submit({ kind: 'install', name: own.name }, (error) => {
       const failure = this.#fatalError ?? error ?? this.#swap();
       // The outcome on disk is unknown. The next start finds either the old state or the new one.
       if (failure !== null) this.#flusher.fail(failure);
-      for (const callback of this.#afterInstall.splice(0)) callback();
-      done(failure);
+      for (const callback of this.#afterInstall.splice(0)) callback(failure);
     });
   }
 
@@ -568,12 +568,15 @@ export class MvccStore implements Store {
     if (!this.#closed) this.#slot.discard();
     this.#sink?.abort();
     if (this.#installing && this.#fatalError === null) {
-      await new Promise<void>((resolve) => this.#afterInstall.push(resolve));
+      // First, since the installer's callback may throw.
+      await new Promise((resolve) => this.#afterInstall.unshift(resolve));
     }
     const error = await new Promise<Error | null>((resolve) => this.#flusher.close(resolve));
     this.#closed = true;
     this.#view.reader.close();
     await this.#port.terminate();
+    // A failed store does not wait for the writer's answer.
+    for (const callback of this.#afterInstall.splice(0)) callback(error);
     if (error !== null) throw error;
   }
 }

@@ -1,0 +1,31 @@
+/** A store that fails while it switches to another file. The writer then waits for a `resume` in vain. */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
+import { memoryBackend } from '../src/backend/memory.ts';
+import { chunksOf, fill, open, put } from './snapshot/stores.ts';
+
+const failure = new Error('the log has failed');
+
+function newFolder(): string {
+  const directory = mkdtempSync(join(tmpdir(), 'mvcc-switch-'));
+  onTestFinished(() => rmSync(directory, { recursive: true }));
+  return directory;
+}
+
+describe.each([true, false])('inThread: %s', (inThread) => {
+  test('an installation is answered by the time that the store has closed', async () => {
+    const from = open({ backend: memoryBackend() });
+    put(from, { key: 'value' });
+    const store = open({ directory: newFolder() }, { inThread });
+    const sink = store.receiveSnapshot();
+    await fill(sink, await chunksOf(from));
+    const done = vi.fn();
+    store.install(sink, done);
+    store.fail(failure);
+    await expect(store.close()).rejects.toBe(failure);
+    await from.close();
+    expect(done.mock.calls).toEqual([[failure]]);
+  });
+});
