@@ -3,8 +3,9 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
+import type { Backend } from '../src/backend/backend.ts';
 import { memoryBackend } from '../src/backend/memory.ts';
-import { chunksOf, fill, open, put } from './snapshot/stores.ts';
+import { chunksOf, fill, open, put, settled } from './snapshot/stores.ts';
 
 const failure = new Error('the log has failed');
 
@@ -28,4 +29,17 @@ describe.each([true, false])('inThread: %s', (inThread) => {
     await from.close();
     expect(done.mock.calls).toEqual([[failure]]);
   });
+});
+
+test('an inline writer that waits after the switch is closed with the store', async () => {
+  const backend = memoryBackend();
+  const openWriter = vi.spyOn(Object.getPrototypeOf(backend) as Backend, 'openWriter');
+  onTestFinished(() => openWriter.mockRestore());
+  const failpoint = (name: string) => void (name === 'mvccAfterDirectorySync' && store.fail(failure));
+  const store = open({ backend }, { failpoint });
+  await expect(settled((done) => store.defragment(done))).rejects.toBe(failure);
+  await expect(store.close()).rejects.toBe(failure);
+  const newest = openWriter.mock.contexts.at(-1) as Backend;
+  expect(newest).not.toBe(backend);
+  expect(() => newest.openWriter()).not.toThrow();
 });

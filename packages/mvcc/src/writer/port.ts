@@ -63,7 +63,7 @@ export function inlineWriter(
       if (isClosing) return;
       // The store has failed. A thread's end would release the file.
       queue.length = 0;
-      for (const kind of ['cancel-copy', 'close'] as const) writer.run({ kind }, () => {});
+      writer.abandon();
     },
   };
 }

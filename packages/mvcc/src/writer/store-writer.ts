@@ -103,6 +103,14 @@ export class StoreWriter {
     }
   }
 
+  /** Closes the file even during the pause after a switch. The jobs that wait are not run or answered. */
+  abandon(): void {
+    this.#waiting = [];
+    this.#moved = false;
+    this.#cancelCopy();
+    this.run({ kind: 'close' }, () => {});
+  }
+
   /**
    * Other jobs may be queued already when one fails. They would reuse its pages, and a later sync can succeed
    * although the disk has lost those.
