@@ -29,6 +29,17 @@ describe.each([true, false])('inThread: %s', (inThread) => {
     await from.close();
     expect(done.mock.calls).toEqual([[failure]]);
   });
+
+  test('a close that waits behind a defragmentation ends', async () => {
+    const directory = newFolder();
+    const failpoint = (name: string): void => {
+      if (name === 'mvccAfterCopy') store.close().catch(() => {});
+      else if (name === 'mvccAfterDirectorySync') store.fail(failure);
+    };
+    const store = open({ directory }, { inThread, failpoint });
+    await expect(settled((done) => store.defragment(done))).rejects.toBe(failure);
+    await expect(store.close()).rejects.toBe(failure);
+  });
 });
 
 test('an inline writer that waits after the switch is closed with the store', async () => {

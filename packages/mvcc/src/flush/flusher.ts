@@ -66,6 +66,8 @@ export class Flusher {
   readonly #waitingFlush: { index: number; done: Done }[] = [];
   readonly #waitHeads: (() => void)[] = [];
   readonly #waitingPins: { compactRevision: number; done: Callback<SnapshotPin> }[] = [];
+  /** Holds the caller of `close` while the writer closes. */
+  readonly #waitingClose: Done[] = [];
   #failed: Error | null = null;
   /** See `StoreOptions.quietStart`. */
   #hasAdvanced = false;
@@ -468,7 +470,10 @@ export class Flusher {
       this.#stopTimers();
       this.#rejectWaiters(closed());
       if (error !== null) done(error);
-      else this.#options.port.submit({ kind: 'close' }, (failure) => done(failure));
+      else {
+        this.#waitingClose.push(done);
+        this.#options.port.submit({ kind: 'close' }, (failure) => this.#waitingClose.pop()?.(failure));
+      }
     });
   }
 
@@ -515,6 +520,7 @@ export class Flusher {
     for (const { done } of this.#waitingFlush.splice(0)) done(error);
     // The writer is about to be terminated, and may never answer.
     for (const { done } of this.#runningDefragments?.splice(0) ?? []) done(error);
+    this.#waitingClose.pop()?.(error);
     this.#rejectWaiters(error);
   }
 

@@ -38,7 +38,7 @@ export function inlineWriter(
     afterPoll(() => replies.shift()!());
   };
   let scheduled = false;
-  let isClosing = false;
+  let isClosed = false;
   const schedule = (): void => {
     if (scheduled || queue.length === 0) return;
     scheduled = true;
@@ -54,13 +54,16 @@ export function inlineWriter(
     buffer: (bytes) => new ArrayBuffer(bytes),
     releaseMemory: () => {},
     submit: (job, done) => {
-      isClosing ||= job.kind === 'close';
-      // Answer a turn later, as a thread would, so that a commit can be visible before it is reported.
-      queue.push(() => writer.run(job, (error, result) => reply(() => done(error, result))));
+      const answer: Callback<WriterResult> = (error, result) => {
+        isClosed ||= job.kind === 'close';
+        // A turn later, as a thread would, so that a commit can be visible before it is reported.
+        reply(() => done(error, result));
+      };
+      queue.push(() => writer.run(job, answer));
       schedule();
     },
     terminate: async () => {
-      if (isClosing) return;
+      if (isClosed) return;
       // The store has failed. A thread's end would release the file.
       queue.length = 0;
       writer.abandon();
