@@ -23,7 +23,8 @@ test('case-68 thousands of idle connections cost little, and the next caller is 
   const peer = new RawPeer(server);
   peer.send(Buffer.concat([preface, call(1, '/test.Test/Echo')]));
   expect((await peer.answered(1)).fields.get('grpc-status')).toBe('0');
-  expect(server.stats().connections).toBeGreaterThanOrEqual(CONNECTIONS);
+  // A client is connected before the server has accepted it.
+  await expect.poll(() => server.stats().connections).toBeGreaterThanOrEqual(CONNECTIONS);
   globalThis.gc?.();
   // Both ends are in this process, with Node's own socket objects: the bound is on what a connection may pin.
   const now = process.memoryUsage();
