@@ -15,7 +15,7 @@
  */
 import { setMaxListeners } from 'node:events';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { type ClientDuplexStream, type ClientReadableStream, Metadata } from '@grpc/grpc-js';
+import { type ClientDuplexStream, type ClientReadableStream, Metadata, status } from '@grpc/grpc-js';
 import {
   type BidiStreamingMethod,
   type Codec,
@@ -171,7 +171,19 @@ export class RpcClient {
     const write = batchWriter(call, this.settings.maxSendBytes);
     return {
       call,
-      send: (request) => write(toBuffer(method.request.encode(request))),
+      send(request) {
+        try {
+          write(toBuffer(method.request.encode(request)));
+        } catch (cause) {
+          // Answers are matched to requests by their order, so the stream cannot go on without this one.
+          call.destroy(
+            Object.assign(new Error('a request was not sent', { cause }), {
+              code: status.INTERNAL,
+              details: String(cause),
+            }),
+          );
+        }
+      },
       decode: (bytes) => decodeResponse(method.response, bytes),
       endpoint: endpoint.name,
       token,
