@@ -105,3 +105,9 @@ describe('damaged rows are refused with the file, by status and by restore', () 
     });
   });
 });
+
+test('a sound file is not called damaged when memory is refused', async () => {
+  const refusal = new RangeError('Array buffer allocation failed');
+  const path = image({ key: [[encodeRevisionKey(2, 0, false), keyValue(2, 16_384)]] });
+  await expect(withEtcdDatabase(path, () => Promise.reject(refusal))).rejects.toBe(refusal);
+});

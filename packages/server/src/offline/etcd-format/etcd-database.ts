@@ -184,6 +184,8 @@ export async function withEtcdDatabase<T>(
 }
 
 function toOfflineError(path: string, error: unknown): unknown {
+  // This RangeError says nothing about the file, which may be somebody's only backup.
+  if (error instanceof RangeError && error.message === 'Array buffer allocation failed') return error;
   const name = error instanceof Error ? error.name : '';
   const damage = [BoltError, RangeError, DecodeError, WireError].some((kind) => error instanceof kind);
   if (damage || name === 'InvalidRecordError')
