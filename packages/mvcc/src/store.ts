@@ -477,9 +477,8 @@ export class MvccStore implements Store {
         afterPoll(() => done(error, null));
         return;
       }
-      // Start in this turn, while the tables on disk still match the pin.
-      const opening = new SnapshotReader({ view, pin, monotonicMs, sliceMs, check });
-      const begin = (): SnapshotReader => opening;
+      // The first slice runs in this turn, while the tables on disk still match the pin.
+      const begin = (): SnapshotReader => new SnapshotReader({ view, pin, monotonicMs, sliceMs, check });
       const checkOpening = (): void => this.#checkValid(view, caller);
       this.#slicer.run(begin, checkOpening, (failure, snapshot) => {
         if (failure !== null) pin.release();

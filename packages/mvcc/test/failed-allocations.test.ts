@@ -122,3 +122,20 @@ test('it also closes after a commit that could not allocate', async () => {
   await expect(store.close()).rejects.toBe(error);
   expect(() => backend.openWriter()).not.toThrow();
 });
+
+test('a snapshot that cannot be opened says so, and the store goes on', () => {
+  const harness = new Harness(LIMITS);
+  putKeys(harness, 0, 10);
+  harness.store.flush(() => {});
+  harness.settle();
+  const onOpened = vi.fn();
+  const error = failAllocation(1, () => harness.store.openSnapshot(onOpened));
+  harness.settle();
+  expect(onOpened).toHaveBeenCalledExactlyOnceWith(error, null);
+  // It would wait for ever if the snapshot still held the tables.
+  const onFlushed = vi.fn();
+  putKeys(harness, 10, 10);
+  harness.store.flush(onFlushed);
+  harness.settle();
+  expect(onFlushed).toHaveBeenCalledWith(null);
+});
