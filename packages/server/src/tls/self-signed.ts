@@ -35,7 +35,10 @@ async function isUsable({ certFile, keyFile }: KeyPairFiles, nowMs: number): Pro
   try {
     const { chain } = parseKeyPair(await readFile(certFile), await readFile(keyFile));
     return expiryMs(chain) - nowMs > EXPIRY_WARNING_MS;
-  } catch {
+  } catch (error) {
+    // A pair that cannot be read just now may be sound, and clients may trust only that certificate.
+    const { syscall, code } = error as NodeJS.ErrnoException;
+    if (syscall !== undefined && code !== 'ENOENT') throw error;
     return false;
   }
 }

@@ -1,7 +1,7 @@
 /** One TLS endpoint in front of an echo server: protocols, chains, deadlines, dialling and reloading. */
 import { generateKeyPairSync, X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
-import { readFileSync, rmSync } from 'node:fs';
+import { readFileSync, rmSync, symlinkSync } from 'node:fs';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import { Duplex } from 'node:stream';
 import { setImmediate } from 'node:timers/promises';
@@ -392,6 +392,27 @@ describe('CVE-2020-15136 dialling', () => {
     const { env, clock } = hurriedEnv();
     clock.offsetMs = 340 * DAY_MS;
     await open({ ...auto, 'data-dir': dataDir }, { env });
+    expect(read()).not.toBe(before);
+  });
+
+  test('--peer-auto-tls replaces a key that is missing, but not one that it fails to read', async () => {
+    const dataDir = newPath();
+    const flags = {
+      ...mutualTls('', '', ''),
+      'auto-tls': 'true',
+      'peer-auto-tls': 'true',
+      'data-dir': dataDir,
+    };
+    await open(flags);
+    const read = () => readFileSync(`${dataDir}/fixtures/peer/cert.pem`, 'utf8');
+    const before = read();
+    const keyFile = `${dataDir}/fixtures/peer/key.pem`;
+    rmSync(keyFile);
+    symlinkSync(keyFile, keyFile);
+    await expect(open(flags)).rejects.toThrow(/ELOOP.*key\.pem/);
+    expect(read()).toBe(before);
+    rmSync(keyFile);
+    await open(flags);
     expect(read()).not.toBe(before);
   });
 });
