@@ -1,5 +1,6 @@
 /** The ways in which a token reaches the built program over HTTP. */
 import { once } from 'node:events';
+import { connect } from 'node:net';
 import { type ServerProcess, startQuorate } from '@quorate/testing';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { WebSocket } from 'ws';
@@ -55,4 +56,30 @@ it('a WebSocket that is refused for its token closes at once', async () => {
   socket.send('{"ID":1}');
   expect(String((await once(socket, 'message'))[0])).toContain('invalid auth token');
   await expect.poll(() => socket.readyState, { timeout: 5_000 }).toBe(WebSocket.CLOSED);
+});
+
+it('a connection is still read after a stream has failed in the middle of its body', async () => {
+  const asRoot = { authorization: token };
+  const guest = { name: 'guest', password: 'secret' };
+  await post('auth/user/add', guest, asRoot);
+  await post('lease/grant', { ID: 2, TTL: 60 }, asRoot);
+  await post('kv/put', { key: 'Yg==', lease: 2 }, asRoot);
+  const login = (await (await post('auth/authenticate', guest)).json()) as { token: string };
+  const { hostname, port } = new URL(`http://${server.endpoint}`);
+  const socket = connect(Number(port), hostname);
+  onTestFinished(() => void socket.destroy());
+  let received = '';
+  socket.on('data', (part) => {
+    received += part;
+  });
+  const allowed = '{"ID":1}';
+  // The first of these pauses the stream. The others are more than Node buffers before it stops reading.
+  const denied = '{"ID":2}'.repeat(40_000);
+  socket.write(`POST /v3/lease/keepalive HTTP/1.1\r\nHost: localhost\r\nAuthorization: ${login.token}\r\n`);
+  socket.write(`Content-Length: ${allowed.length + denied.length}\r\n\r\n${allowed}`);
+  await expect.poll(() => received, { timeout: 5_000 }).toContain('"result"');
+  socket.write(denied);
+  await expect.poll(() => received, { timeout: 5_000 }).toContain('permission denied');
+  socket.end();
+  await expect.poll(() => socket.closed, { timeout: 5_000 }).toBe(true);
 });

@@ -353,6 +353,8 @@ export class ResponseSink implements LineSink {
 
   end(): void {
     this.#response.end();
+    // A stream may end while it is paused. A socket that is not read would never tell that it has closed.
+    this.resume();
   }
 
   abort(): void {
