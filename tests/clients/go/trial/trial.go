@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.uber.org/zap"
 	"google.golang.org/grpc"
@@ -169,6 +170,10 @@ func (t *Trial) Done(what string, err error) bool {
 
 func saysTryAgain(err error) bool {
 	if errors.Is(err, context.DeadlineExceeded) {
+		return true
+	}
+	// A member that returns refuses writes while it has over 5,000 entries to apply, as etcd does.
+	if errors.Is(rpctypes.Error(err), rpctypes.ErrTooManyRequests) {
 		return true
 	}
 	var coded interface{ Code() codes.Code } // etcd's own errors
