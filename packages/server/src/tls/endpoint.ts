@@ -41,7 +41,11 @@ export interface TlsEndpointOptions {
   readonly resolver?: Resolver;
 }
 
-/** Loads the files, and watches them until `close`. @throws ConfigError when one is missing or unusable */
+/**
+ * Loads the files, and watches them until `close`.
+ * @throws ConfigError when one is missing or unusable
+ * @throws Error from the system when a self-signed pair cannot be read or written
+ */
 export async function openTlsEndpoint(config: TlsConfig, options: TlsEndpointOptions): Promise<TlsEndpoint> {
   if (config.selfSigned !== null && config.keyPair !== null) {
     const { ensureSelfSigned } = await import('./self-signed.ts');

@@ -37,8 +37,9 @@ async function isUsable({ certFile, keyFile }: KeyPairFiles, nowMs: number): Pro
     return expiryMs(chain) - nowMs > EXPIRY_WARNING_MS;
   } catch (error) {
     // A pair that cannot be read just now may be sound, and clients may trust only that certificate.
-    const { syscall, code } = error as NodeJS.ErrnoException;
+    const { syscall, code, message } = error as NodeJS.ErrnoException;
     if (syscall !== undefined && code !== 'ENOENT') throw error;
+    if (message === 'Array buffer allocation failed') throw error;
     return false;
   }
 }

@@ -415,6 +415,26 @@ describe('CVE-2020-15136 dialling', () => {
     await open(flags);
     expect(read()).not.toBe(before);
   });
+
+  test('a self-signed pair is kept when memory is refused for checking it', async () => {
+    const dataDir = newPath();
+    const flags = {
+      ...mutualTls('', '', ''),
+      'auto-tls': 'true',
+      'peer-auto-tls': 'true',
+      'data-dir': dataDir,
+    };
+    await open(flags);
+    const read = () => readFileSync(`${dataDir}/fixtures/peer/cert.pem`, 'utf8');
+    const before = read();
+    const refusal = new RangeError('Array buffer allocation failed');
+    const check = vi.spyOn(X509Certificate.prototype, 'checkPrivateKey').mockImplementationOnce(() => {
+      throw refusal;
+    });
+    onTestFinished(() => check.mockRestore());
+    await expect(open(flags)).rejects.toBe(refusal);
+    expect(read()).toBe(before);
+  });
 });
 
 describe('reloading', () => {
