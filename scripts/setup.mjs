@@ -6,7 +6,8 @@
 // over the sources (build).
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
@@ -55,6 +56,27 @@ function run(command, args) {
   if (status !== 0) process.exit(status ?? 1);
 }
 
+/**
+ * The lockfile lists bcrypt's addon only for Linux with glibc. On other systems, npm fetches the one of the
+ * locked version. A failure does not stop the set-up, since only passwords need it.
+ */
+function addBcryptAddon() {
+  const require = createRequire(join(root, 'packages', 'server', 'package.json'));
+  const { name, version } = require('@node-rs/bcrypt/package.json');
+  try {
+    require(name);
+  } catch {
+    const prefix = join(stamps, 'bcrypt');
+    const args = ['install', '--prefix', prefix, '--ignore-scripts', '--no-audit', `${name}@${version}`];
+    const { status } = spawnSync('npm', args, { stdio: ['ignore', 2, 2] });
+    const scope = join('node_modules', '@node-rs');
+    const addons = status === 0 ? readdirSync(join(prefix, scope)).filter((each) => each !== 'bcrypt') : [];
+    for (const addon of addons)
+      cpSync(join(prefix, scope, addon), join(root, scope, addon), { recursive: true });
+    if (addons.length === 0) console.error(`${name} has no addon here, so passwords will not work.`);
+  }
+}
+
 const contents = (path) => readFileSync(join(root, path));
 const sizeAndTime = (path) => {
   const { size, mtimeMs } = statSync(join(root, path));
@@ -68,7 +90,10 @@ unlessDone(
   'installed',
   () => digest(manifests, contents),
   () => existsSync(join(bin, 'turbo')),
-  () => run('npx', ['-y', manifest.packageManager, 'install', '--frozen-lockfile']),
+  () => {
+    run('npx', ['-y', manifest.packageManager, 'install', '--frozen-lockfile']);
+    addBcryptAddon();
+  },
 );
 
 const { globalDependencies } = JSON.parse(contents('turbo.json'));

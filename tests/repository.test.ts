@@ -1,8 +1,8 @@
 /**
- * Repository rules that the compiler cannot check: allowed imports, and where I/O, time and randomness may be
- * used.
+ * Repository rules that the compiler cannot check: allowed imports, where I/O, time and randomness may be
+ * used, and what the lockfile must list.
  */
-import { readdirSync, readFileSync } from 'node:fs';
+import { globSync, readdirSync, readFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { describe, expect, it } from 'vitest';
 
@@ -178,5 +178,26 @@ describe('tests', () => {
       )
       .map(({ path }) => path);
     expect(wrong).toEqual([]);
+  });
+});
+
+describe('the lockfile', () => {
+  // pnpm silently leaves out an optional package that it cannot find, and a checkout then fails on that
+  // platform.
+  it('lists the addons of all platforms, except those that the set-up fetches', () => {
+    const lockfile = readFileSync(join(root, 'pnpm-lock.yaml'), 'utf8');
+    const locked = new Set(
+      Array.from(lockfile.matchAll(/^ {2}'?(@?[^@\s]+@[^':(]+)/gm), (match) => match[1]!),
+    );
+    const names = new Set(Array.from(locked, (id) => id.slice(0, id.lastIndexOf('@'))));
+    const incomplete = globSync(join(root, 'node_modules/.pnpm/*/node_modules/{,@*/}*/package.json'))
+      .map((path) => JSON.parse(readFileSync(path, 'utf8')))
+      .filter(({ name, version }) => locked.has(`${name}@${version}`))
+      .filter(({ optionalDependencies = {} }) =>
+        Object.keys(optionalDependencies).some((name) => !names.has(name)),
+      )
+      .map(({ name }) => name);
+    // When a newer lockfile completes bcrypt, remove `addBcryptAddon` from scripts/setup.mjs.
+    expect([...new Set(incomplete)]).toEqual(['@node-rs/bcrypt']);
   });
 });
