@@ -395,7 +395,8 @@ describe('CVE-2020-15136 dialling', () => {
     expect(read()).not.toBe(before);
   });
 
-  test('--peer-auto-tls replaces a key that is missing, but not one that it fails to read', async () => {
+  /** A data folder in which a first start has made its pairs. */
+  async function selfSigned() {
     const dataDir = newPath();
     const flags = {
       ...mutualTls('', '', ''),
@@ -405,8 +406,11 @@ describe('CVE-2020-15136 dialling', () => {
     };
     await open(flags);
     const read = () => readFileSync(`${dataDir}/fixtures/peer/cert.pem`, 'utf8');
-    const before = read();
-    const keyFile = `${dataDir}/fixtures/peer/key.pem`;
+    return { flags, keyFile: `${dataDir}/fixtures/peer/key.pem`, read, before: read() };
+  }
+
+  test('--peer-auto-tls replaces a key that is missing, but not one that it fails to read', async () => {
+    const { flags, keyFile, read, before } = await selfSigned();
     rmSync(keyFile);
     symlinkSync(keyFile, keyFile);
     await expect(open(flags)).rejects.toThrow(/ELOOP.*key\.pem/);
@@ -417,16 +421,7 @@ describe('CVE-2020-15136 dialling', () => {
   });
 
   test('a self-signed pair is kept when memory is refused for checking it', async () => {
-    const dataDir = newPath();
-    const flags = {
-      ...mutualTls('', '', ''),
-      'auto-tls': 'true',
-      'peer-auto-tls': 'true',
-      'data-dir': dataDir,
-    };
-    await open(flags);
-    const read = () => readFileSync(`${dataDir}/fixtures/peer/cert.pem`, 'utf8');
-    const before = read();
+    const { flags, read, before } = await selfSigned();
     const refusal = new RangeError('Array buffer allocation failed');
     const check = vi.spyOn(X509Certificate.prototype, 'checkPrivateKey').mockImplementationOnce(() => {
       throw refusal;
