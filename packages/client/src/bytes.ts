@@ -31,3 +31,13 @@ export function toText(value: Uint8Array): string {
 export function toCount(value: bigint): number {
   return Number(value);
 }
+
+/**
+ * For a revision, count or time that is to be sent. Ids are not checked, since they may be given unsigned.
+ * @throws RangeError outside int64. It would wrap around, and `Number.MAX_VALUE` would be sent as 0.
+ */
+export function checkInt64<T extends number | bigint | undefined>(value: T): T {
+  if (value !== undefined && (value < -(2 ** 63) || value >= 2 ** 63))
+    throw new RangeError(`${value} does not fit in a signed 64-bit integer`);
+  return value;
+}

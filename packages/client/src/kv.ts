@@ -1,6 +1,6 @@
 /** Keys and values: get, range, scan, put, delete, transactions, compaction. */
 import { services } from '@quorate/proto';
-import type { Bytes } from './bytes.ts';
+import { type Bytes, checkInt64 } from './bytes.ts';
 import type { CallOptions } from './options.ts';
 import { between, copyRange, type KeySelector } from './range.ts';
 import {
@@ -101,7 +101,7 @@ export class Kv {
     revision: number | bigint,
     options: { physical?: boolean } & CallOptions = {},
   ): Promise<Header> {
-    const request = { revision, physical: options.physical };
+    const request = { revision: checkInt64(revision), physical: options.physical };
     const { header } = await this.rpc.unary(KV.Compact, request, 'write', options);
     return toHeader(header);
   }

@@ -1,6 +1,6 @@
 /** The Lease service. Keys attached to a lease are deleted when it ends. IDs are signed 64-bit integers. */
 import { services } from '@quorate/proto';
-import { toCount } from './bytes.ts';
+import { checkInt64, toCount } from './bytes.ts';
 import { localError } from './errors.ts';
 import { KeepAlive, KeepAliveHub, type KeepAliveOptions } from './keep-alive.ts';
 import type { CallOptions } from './options.ts';
@@ -36,7 +36,7 @@ export class Leases {
 
   /** @param options.id the id to use; the server chooses one when absent */
   async grant(ttlSec: number, options: { id?: bigint } & CallOptions = {}): Promise<LeaseGrant> {
-    const request = { TTL: Math.ceil(ttlSec), ID: options.id };
+    const request = { TTL: checkInt64(Math.ceil(ttlSec)), ID: options.id };
     const response = await this.rpc.unary(LeaseService.LeaseGrant, request, 'write', options);
     return { header: toHeader(response.header), id: response.ID, ttlSec: toCount(response.TTL) };
   }

@@ -3,7 +3,7 @@
  * client with a single endpoint.
  */
 import { AlarmRequest_AlarmAction as Action, AlarmType, services } from '@quorate/proto';
-import { toCount } from './bytes.ts';
+import { checkInt64, toCount } from './bytes.ts';
 import type { CallOptions } from './options.ts';
 import { type Header, toHeader } from './response.ts';
 import type { RpcClient } from './rpc-client.ts';
@@ -96,7 +96,8 @@ export class Maintenance {
 
   /** Hash of every record up to `revision` (0 for now): equal on members with equal data and compaction. */
   async hashKv(revision: number | bigint = 0, options: CallOptions = {}): Promise<HashKv> {
-    const response = await this.rpc.unary(MaintenanceService.HashKV, { revision }, 'read', options);
+    const request = { revision: checkInt64(revision) };
+    const response = await this.rpc.unary(MaintenanceService.HashKV, request, 'read', options);
     return {
       header: toHeader(response.header),
       hash: response.hash,

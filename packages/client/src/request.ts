@@ -1,7 +1,7 @@
 /** Requests of the KV service, from options to wire messages. Plain calls and transactions share them. */
 import type * as wire from '@quorate/proto';
 import { RangeRequest_SortOrder as Order, RangeRequest_SortTarget as Target } from '@quorate/proto';
-import { type Bytes, toBytes } from './bytes.ts';
+import { type Bytes, checkInt64, toBytes } from './bytes.ts';
 import { type KeySelector, toRange } from './range.ts';
 
 export interface RangeOptions {
@@ -54,17 +54,17 @@ export function rangeRequest(
   return {
     key,
     rangeEnd: end,
-    limit: options.limit,
-    revision: options.revision,
+    limit: checkInt64(options.limit),
+    revision: checkInt64(options.revision),
     sortOrder: options.order === undefined ? Order.NONE : ORDERS[options.order],
     sortTarget: TARGETS[options.sortBy ?? 'key'],
     serializable: options.serializable,
     keysOnly: options.keysOnly,
     countOnly: options.countOnly,
-    minModRevision: options.minModRevision,
-    maxModRevision: options.maxModRevision,
-    minCreateRevision: options.minCreateRevision,
-    maxCreateRevision: options.maxCreateRevision,
+    minModRevision: checkInt64(options.minModRevision),
+    maxModRevision: checkInt64(options.maxModRevision),
+    minCreateRevision: checkInt64(options.minCreateRevision),
+    maxCreateRevision: checkInt64(options.maxCreateRevision),
   };
 }
 

@@ -11,7 +11,7 @@
  */
 import type * as wire from '@quorate/proto';
 import { Compare_CompareResult as Result, Compare_CompareTarget as Target } from '@quorate/proto';
-import { type Bytes, toBytes } from './bytes.ts';
+import { type Bytes, checkInt64, toBytes } from './bytes.ts';
 import type { CallOptions } from './options.ts';
 import { type KeySelector, toRange } from './range.ts';
 import {
@@ -57,7 +57,7 @@ export const compare = {
   version: (selector: KeySelector, relation: Relation, version: number | bigint): Comparison => ({
     ...comparison(selector, relation),
     target: Target.VERSION,
-    version,
+    version: checkInt64(version),
   }),
   createRevision: (
     selector: KeySelector,
@@ -66,12 +66,12 @@ export const compare = {
   ): Comparison => ({
     ...comparison(selector, relation),
     target: Target.CREATE,
-    createRevision,
+    createRevision: checkInt64(createRevision),
   }),
   modRevision: (selector: KeySelector, relation: Relation, modRevision: number | bigint): Comparison => ({
     ...comparison(selector, relation),
     target: Target.MOD,
-    modRevision,
+    modRevision: checkInt64(modRevision),
   }),
   /** Values compare as unsigned bytes. */
   value: (selector: KeySelector, relation: Relation, value: Bytes): Comparison => ({

@@ -12,6 +12,7 @@
  */
 import type * as wire from '@quorate/proto';
 import { WatchCreateRequest_FilterType as Filter, Event_EventType as Type } from '@quorate/proto';
+import { checkInt64 } from './bytes.ts';
 import { deferred } from './deferred.ts';
 import { type ClientError, localError } from './errors.ts';
 import { defaults } from './options.ts';
@@ -89,7 +90,7 @@ export class Watch implements AsyncIterable<WatchBatch>, AsyncDisposable {
     this.range = copyRange(selector);
     this.options = options;
     this.owner = owner;
-    this.next = BigInt(options.startRevision ?? 0);
+    this.next = BigInt(checkInt64(options.startRevision ?? 0));
     const { promise, resolve, reject } = deferred<Header>();
     this.created = promise;
     this.settleCreated = { resolve, reject };

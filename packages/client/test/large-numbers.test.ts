@@ -1,0 +1,45 @@
+/** Numbers at and beyond the ends of int64. On the wire, they would wrap around and mean something else. */
+import { type ServerProcess, startQuorate } from '@quorate/testing';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { type Client, compare, connect } from '../src/index.ts';
+
+let server: ServerProcess;
+let client: Client;
+beforeAll(async () => {
+  server = await startQuorate();
+  client = connect(server.endpoint);
+});
+afterAll(async () => {
+  client?.close();
+  await server?.stop();
+});
+
+const uses: Record<string, (value: number) => unknown> = {
+  "a lease's time": (value) => client.lease.grant(value),
+  'a compaction': (value) => client.kv.compact(value),
+  'a hash': (value) => client.maintenance.hashKv(value),
+  "a watch's start": (value) => client.watch('k', { startRevision: value }),
+};
+for (const target of ['version', 'createRevision', 'modRevision'] as const)
+  uses[`a compare's ${target}`] = (value) => compare[target]('k', '<', value);
+for (const option of [
+  'limit',
+  'revision',
+  'minModRevision',
+  'maxModRevision',
+  'minCreateRevision',
+  'maxCreateRevision',
+])
+  uses[`a range's ${option}`] = (value) => client.kv.range('k', { [option]: value });
+
+test.each(Object.entries(uses))('%s is refused outside int64', async (_, use) => {
+  for (const value of [2 ** 63, Number.MAX_VALUE, -(2 ** 64)])
+    await expect(async () => use(value)).rejects.toThrow('does not fit in a signed 64-bit integer');
+});
+
+test('the ends of int64 are sent as they are', async () => {
+  await client.kv.put('k', '');
+  const between = [compare.version('k', '>', -(2n ** 63n)), compare.version('k', '<', 2n ** 63n - 1n)];
+  const txn = client.kv.txn().if(...between);
+  expect(await txn.commit()).toMatchObject({ succeeded: true });
+});
