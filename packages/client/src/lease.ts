@@ -36,7 +36,8 @@ export class Leases {
 
   /** @param options.id the id to use; the server chooses one when absent */
   async grant(ttlSec: number, options: { id?: bigint } & CallOptions = {}): Promise<LeaseGrant> {
-    const request = { TTL: checkInt64(Math.ceil(ttlSec)), ID: options.id };
+    // The server refuses a time that is too long, as long as it does not wrap around on the way.
+    const request = { TTL: checkInt64(Math.min(Math.ceil(ttlSec), Number.MAX_SAFE_INTEGER)), ID: options.id };
     const response = await this.rpc.unary(LeaseService.LeaseGrant, request, 'write', options);
     return { header: toHeader(response.header), id: response.ID, ttlSec: toCount(response.TTL) };
   }

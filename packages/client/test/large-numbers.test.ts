@@ -15,7 +15,6 @@ afterAll(async () => {
 });
 
 const uses: Record<string, (value: number) => unknown> = {
-  "a lease's time": (value) => client.lease.grant(value),
   'a compaction': (value) => client.kv.compact(value),
   'a hash': (value) => client.maintenance.hashKv(value),
   "a watch's start": (value) => client.watch('k', { startRevision: value }),
@@ -35,6 +34,10 @@ for (const option of [
 test.each(Object.entries(uses))('%s is refused outside int64', async (_, use) => {
   for (const value of [2 ** 63, Number.MAX_VALUE, -(2 ** 64)])
     await expect(async () => use(value)).rejects.toThrow('does not fit in a signed 64-bit integer');
+});
+
+test.each([2 ** 63, Number.MAX_VALUE, Infinity])('a lease of %d s is too long', async (ttlSec) => {
+  await expect(client.lease.grant(ttlSec)).rejects.toMatchObject({ code: 'LEASE_TTL_TOO_LARGE' });
 });
 
 test('the ends of int64 are sent as they are', async () => {
