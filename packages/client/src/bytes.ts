@@ -33,11 +33,21 @@ export function toCount(value: bigint): number {
 }
 
 /**
- * For a revision, count or time that is to be sent. Ids are not checked, since they may be given unsigned.
+ * For a revision, count or time that is to be sent.
  * @throws RangeError outside int64. It would wrap around, and `Number.MAX_VALUE` would be sent as 0.
  */
 export function checkInt64<T extends number | bigint | undefined>(value: T): T {
   if (value !== undefined && (value < -(2 ** 63) || value >= 2 ** 63))
     throw new RangeError(`${value} does not fit in a signed 64-bit integer`);
   return value;
+}
+
+/**
+ * For the id of a lease or member that is to be sent. It may be given signed or unsigned.
+ * @throws RangeError beyond 64 bits. It would wrap around, and name another lease or member.
+ */
+export function checkId<T extends bigint | undefined>(id: T): T {
+  if (id !== undefined && (id < -(2n ** 63n) || id >= 2n ** 64n))
+    throw new RangeError(`the id ${id} does not fit in 64 bits`);
+  return id;
 }

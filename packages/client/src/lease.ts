@@ -1,6 +1,6 @@
 /** The Lease service. Keys attached to a lease are deleted when it ends. IDs are signed 64-bit integers. */
 import { services } from '@quorate/proto';
-import { checkInt64, toCount } from './bytes.ts';
+import { checkId, checkInt64, toCount } from './bytes.ts';
 import { localError } from './errors.ts';
 import { KeepAlive, KeepAliveHub, type KeepAliveOptions } from './keep-alive.ts';
 import type { CallOptions } from './options.ts';
@@ -37,19 +37,20 @@ export class Leases {
   /** @param options.id the id to use; the server chooses one when absent */
   async grant(ttlSec: number, options: { id?: bigint } & CallOptions = {}): Promise<LeaseGrant> {
     // The server refuses a time that is too long, as long as it does not wrap around on the way.
-    const request = { TTL: checkInt64(Math.min(Math.ceil(ttlSec), Number.MAX_SAFE_INTEGER)), ID: options.id };
+    const TTL = checkInt64(Math.min(Math.ceil(ttlSec), Number.MAX_SAFE_INTEGER));
+    const request = { TTL, ID: checkId(options.id) };
     const response = await this.rpc.unary(LeaseService.LeaseGrant, request, 'write', options);
     return { header: toHeader(response.header), id: response.ID, ttlSec: toCount(response.TTL) };
   }
 
   /** Ends a lease and deletes its keys. */
   async revoke(id: bigint, options: CallOptions = {}): Promise<Header> {
-    const { header } = await this.rpc.unary(LeaseService.LeaseRevoke, { ID: id }, 'write', options);
+    const { header } = await this.rpc.unary(LeaseService.LeaseRevoke, { ID: checkId(id) }, 'write', options);
     return toHeader(header);
   }
 
   async timeToLive(id: bigint, options: { keys?: boolean } & CallOptions = {}): Promise<LeaseInfo> {
-    const request = { ID: id, keys: options.keys };
+    const request = { ID: checkId(id), keys: options.keys };
     const response = await this.rpc.unary(LeaseService.LeaseTimeToLive, request, 'read', options);
     return {
       header: toHeader(response.header),
@@ -73,7 +74,7 @@ export class Leases {
     const deadlineMs = options.deadlineMs ?? performance.now() + settings.callTimeoutMs;
     // An untyped caller's bad id must fail here, and not in the timer that renews all leases.
     // Answers are matched by their id, which is signed.
-    const keepAlive = new KeepAlive(BigInt.asIntN(64, BigInt(id)), hub, deadlineMs, options.signal);
+    const keepAlive = new KeepAlive(BigInt.asIntN(64, checkId(BigInt(id))), hub, deadlineMs, options.signal);
     hub.add(keepAlive);
     return keepAlive;
   }

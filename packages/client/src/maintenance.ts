@@ -3,7 +3,7 @@
  * client with a single endpoint.
  */
 import { AlarmRequest_AlarmAction as Action, AlarmType, services } from '@quorate/proto';
-import { checkInt64, toCount } from './bytes.ts';
+import { checkId, checkInt64, toCount } from './bytes.ts';
 import type { CallOptions } from './options.ts';
 import { type Header, toHeader } from './response.ts';
 import type { RpcClient } from './rpc-client.ts';
@@ -119,7 +119,7 @@ export class Maintenance {
     for (const { memberId, kind } of targets) {
       const request = {
         action: Action.DEACTIVATE,
-        memberID: memberId,
+        memberID: checkId(memberId),
         alarm: typeof kind === 'number' ? kind : AlarmType[kind],
       };
       const { alarms } = await this.rpc.unary(MaintenanceService.Alarm, request, 'write', options);

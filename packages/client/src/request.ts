@@ -1,7 +1,7 @@
 /** Requests of the KV service, from options to wire messages. Plain calls and transactions share them. */
 import type * as wire from '@quorate/proto';
 import { RangeRequest_SortOrder as Order, RangeRequest_SortTarget as Target } from '@quorate/proto';
-import { type Bytes, checkInt64, toBytes } from './bytes.ts';
+import { type Bytes, checkId, checkInt64, toBytes } from './bytes.ts';
 import { type KeySelector, toRange } from './range.ts';
 
 export interface RangeOptions {
@@ -72,7 +72,7 @@ export function putRequest(key: Bytes, value: Bytes, options: PutOptions = {}): 
   return {
     key: toBytes(key),
     value: toBytes(value),
-    lease: options.lease,
+    lease: checkId(options.lease),
     prevKv: options.previous,
     ignoreValue: options.ignoreValue,
     ignoreLease: options.ignoreLease,

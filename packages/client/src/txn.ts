@@ -11,7 +11,7 @@
  */
 import type * as wire from '@quorate/proto';
 import { Compare_CompareResult as Result, Compare_CompareTarget as Target } from '@quorate/proto';
-import { type Bytes, checkInt64, toBytes } from './bytes.ts';
+import { type Bytes, checkId, checkInt64, toBytes } from './bytes.ts';
 import type { CallOptions } from './options.ts';
 import { type KeySelector, toRange } from './range.ts';
 import {
@@ -82,7 +82,7 @@ export const compare = {
   lease: (selector: KeySelector, relation: Relation, lease: bigint): Comparison => ({
     ...comparison(selector, relation),
     target: Target.LEASE,
-    lease,
+    lease: checkId(lease),
   }),
 };
 

@@ -46,3 +46,26 @@ test('the ends of int64 are sent as they are', async () => {
   const txn = client.kv.txn().if(...between);
   expect(await txn.commit()).toMatchObject({ succeeded: true });
 });
+
+test('an id beyond 64 bits does not name another lease or member', async () => {
+  const { id } = await client.lease.grant(60);
+  const uses: ((id: bigint) => unknown)[] = [
+    (id) => client.lease.grant(60, { id }),
+    (id) => client.lease.revoke(id),
+    (id) => client.lease.timeToLive(id),
+    (id) => client.lease.keepAliveOnce(id),
+    (lease) => client.kv.put('k', '', { lease }),
+    (lease) => compare.lease('k', '=', lease),
+    (memberId) => client.maintenance.disarm({ memberId, kind: 'NOSPACE' }),
+  ];
+  for (const use of uses)
+    for (const wrapped of [id + 2n ** 64n, id - 2n ** 64n])
+      await expect(async () => use(wrapped)).rejects.toThrow('does not fit in 64 bits');
+});
+
+test.each([
+  [2n ** 64n - 1n, -1n],
+  [-(2n ** 63n), -(2n ** 63n)],
+])('the id %d is the lease %d', async (given, id) => {
+  expect(await client.lease.grant(60, { id: given })).toMatchObject({ id });
+});
