@@ -13,6 +13,8 @@ import {
   Client,
   connectivityState,
   credentials,
+  type experimental,
+  Metadata,
   type VerifyOptions,
 } from '@grpc/grpc-js';
 import { dialOptions } from '@quorate/proto/tls';
@@ -84,6 +86,10 @@ function channelCredentials(
   if (options.ca === undefined) return credentials.createSsl(null, options.key, options.cert, verification);
   const context = createSecureContext({ ...options, ciphers: process.env.GRPC_SSL_CIPHER_SUITES });
   return credentials.createFromSecureContext(context, verification);
+}
+
+function oneLine(text: string): string {
+  return text.replace(/\s+/g, ' ').trim();
 }
 
 export class Endpoint {
@@ -164,12 +170,27 @@ export class Endpoint {
         (bytes: Buffer) => bytes,
         Buffer.alloc(0),
         { deadline: Date.now() + FAILURE_REASON_MS },
-        (error) => resolve(error?.details.replace(/\s+/g, ' ').trim() ?? ''),
+        (error) => resolve(oneLine(error?.details ?? '')),
       );
     }).finally(() => {
       this.pendingReason = null;
     });
     return this.pendingReason;
+  }
+
+  /**
+   * Like `failureReason`, for a caller that cannot wait; null while connected. It asks the picker that
+   * grpc-js would fail a call with. If a later version keeps that elsewhere, the reason is empty.
+   */
+  currentFailure(): string | null {
+    const channel = this.channel.getChannel();
+    const state = channel.getConnectivityState(false);
+    if (state === connectivityState.READY) return null;
+    if (state !== connectivityState.TRANSIENT_FAILURE) return 'still connecting';
+    const { internalChannel } = channel as {
+      internalChannel?: { doPick?(metadata: Metadata, info: object): experimental.PickResult };
+    };
+    return oneLine(internalChannel?.doPick?.(new Metadata(), {}).status?.details ?? '');
   }
 
   /** Open calls fail as they do when a connection is lost, and the next one makes a new connection. */

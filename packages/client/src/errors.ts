@@ -102,6 +102,14 @@ export function localError(code: LocalCode, message: string, cause?: unknown): C
   return new ClientError(code, message, { status: LOCAL_STATUS[code], retry, cause });
 }
 
+/**
+ * For background work that has run out of time.
+ * @param cause what kept it from succeeding, if that is known
+ */
+export function timedOut(message: string, cause: ClientError | undefined): ClientError {
+  return localError('DEADLINE_EXCEEDED', cause ? `${message}: ${cause.message}` : message, cause);
+}
+
 /** An unreachable endpoint and the reason that the transport gave. */
 export interface ConnectionFailure {
   readonly endpoint: string;

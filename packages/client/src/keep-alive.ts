@@ -16,7 +16,7 @@ import { toCount } from './bytes.ts';
 import { cancelCall } from './cancel-call.ts';
 import { deferred } from './deferred.ts';
 import type { Endpoint } from './endpoint.ts';
-import { asClientError, ClientError, fromServiceError, localError } from './errors.ts';
+import { asClientError, ClientError, fromServiceError, localError, timedOut } from './errors.ts';
 import { defaults } from './options.ts';
 import { type Header, toHeader } from './response.ts';
 import type { BidiCall, RpcClient } from './rpc-client.ts';
@@ -145,6 +145,8 @@ export class KeepAliveHub {
   private readonly suspects = new Set<KeepAlive>();
   /** Tokens rejected since the last response. */
   private rejectedTokens = 0;
+  /** The last failure since the last response. */
+  private lastFailure: ClientError | undefined;
   private timer: NodeJS.Timeout | undefined;
   private wakeMs = Number.POSITIVE_INFINITY;
 
@@ -171,6 +173,7 @@ export class KeepAliveHub {
     // The other leases may have waited for it.
     if (this.suspects.delete(lease)) this.wakeAt(0);
     if (this.leases.size > 0) return;
+    this.lastFailure = undefined;
     this.stopTimer();
     if (this.stream) this.drop(this.stream);
   }
@@ -181,7 +184,14 @@ export class KeepAliveHub {
     const now = performance.now();
     const restedMs = now + SWEEP_PAUSE_MS_PER_LEASE * this.leases.size;
     let wakeMs = Number.POSITIVE_INFINITY;
+    // In an outage, leases expire by the thousand, and an error for each would delay the last reports.
+    let expiry: ClientError | undefined;
     for (const lease of [...this.leases]) {
+      if (lease.deadlineMs <= now) {
+        expiry ??= this.expiryError();
+        lease.finish(expiry);
+        continue;
+      }
       // A loss must be reported on time.
       const dueMs = Math.min(Math.max(this.tend(lease, now), restedMs), lease.deadlineMs);
       if (!lease.ended) wakeMs = Math.min(wakeMs, dueMs);
@@ -192,13 +202,17 @@ export class KeepAliveHub {
   /** Does what is due for one lease. @returns when it needs attention again */
   private tend(lease: KeepAlive, now: number): number {
     if (lease.deadlineMs <= now) {
-      lease.finish(localError('DEADLINE_EXCEEDED', 'the lease was not renewed in time'));
+      lease.finish(this.expiryError());
       return Number.POSITIVE_INFINITY;
     }
     const waitsItsTurn = this.suspects.size > 0 && this.inFlight.size > 0 && !this.inFlight.has(lease);
     if (waitsItsTurn || this.stream === null) return lease.deadlineMs;
     if (lease.nextSendMs <= now) this.renew(this.stream, lease, now);
     return Math.min(lease.deadlineMs, lease.nextSendMs);
+  }
+
+  private expiryError(): ClientError {
+    return timedOut('the lease was not renewed in time', this.rpc.outage() ?? this.lastFailure);
   }
 
   /** Sets the timer, unless it is due earlier. */
@@ -251,6 +265,7 @@ export class KeepAliveHub {
         break;
       } catch (thrown) {
         const error = asClientError(thrown);
+        this.lastFailure = error;
         if (isPermanent(error)) this.failAll(error);
         endpoint = undefined;
         await this.pause();
@@ -288,6 +303,7 @@ export class KeepAliveHub {
       this.inFlight.delete(lease);
       this.suspects.delete(lease);
       this.rejectedTokens = 0;
+      this.lastFailure = undefined;
       // Leaving discards the responses on their way, so a slow server gets twice its last round trip.
       const now = performance.now();
       this.silentFromMs = now + Math.max(defaults.keepAliveRetryMs, 2 * (now - sentMs));
@@ -300,6 +316,7 @@ export class KeepAliveHub {
   private onStreamError(stream: Stream, error: ClientError): void {
     if (this.stream !== stream) return;
     this.drop(stream);
+    this.lastFailure = error;
     this.rpc.onFailure(error, stream.endpoint);
     // The server is healthy in the first two cases, and a pause could let a short lease expire.
     let immediately = false;

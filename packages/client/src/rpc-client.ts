@@ -234,6 +234,17 @@ export class RpcClient {
     return others.find((endpoint) => endpoint.isReady());
   }
 
+  /** @internal Why no endpoint is connected; undefined if one is. */
+  outage(): ClientError | undefined {
+    const failures = [];
+    for (const endpoint of this.endpoints) {
+      const reason = endpoint.currentFailure();
+      if (reason === null) return undefined;
+      failures.push({ endpoint: endpoint.name, reason });
+    }
+    return connectionFailed(failures);
+  }
+
   /** @internal Sends the next calls, such as the login for a new stream, to other endpoints. */
   avoid(name: string): void {
     this.avoided = { name, untilMs: performance.now() + AVOID_MS };

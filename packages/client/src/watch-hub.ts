@@ -77,6 +77,8 @@ export class WatchHub implements WatchOwner {
   private readonly watches = new Set<Watch>();
   private stream: OpenStream | null = null;
   private opening = false;
+  /** The last failure since a watch was created. */
+  private lastFailure: ClientError | undefined;
   /** A progress request is waiting to be sent. */
   private progressWanted = false;
   private backoffMs: number = defaults.watchBackoffMs.first;
@@ -133,6 +135,10 @@ export class WatchHub implements WatchOwner {
     this.send(stream, { progressRequest: {} });
   }
 
+  obstacle(): ClientError | undefined {
+    return this.rpc.outage() ?? this.lastFailure;
+  }
+
   resume(watch: Watch): void {
     watch.paused = false;
     if (this.stream) this.create(this.stream, watch);
@@ -141,6 +147,7 @@ export class WatchHub implements WatchOwner {
   remove(watch: Watch): void {
     this.watches.delete(watch);
     if (this.watches.size === 0) {
+      this.lastFailure = undefined;
       this.busyHubs.delete(this);
       this.rpc.closed.removeEventListener('abort', this.onClosed);
     }
@@ -163,6 +170,7 @@ export class WatchHub implements WatchOwner {
         break;
       } catch (thrown) {
         const error = asClientError(thrown);
+        this.lastFailure = error;
         if (!isRetryable(error) && error.retry !== 'later') this.failAll(error);
         await this.pause();
       }
@@ -270,6 +278,7 @@ export class WatchHub implements WatchOwner {
       return;
     }
     this.backoffMs = defaults.watchBackoffMs.first;
+    this.lastFailure = undefined;
     if (!watch || watch.ended) {
       this.send(stream, { cancelRequest: { watchId: response.watchId } });
       return;
@@ -314,6 +323,7 @@ export class WatchHub implements WatchOwner {
   private onStreamError(stream: OpenStream, error: ClientError): void {
     if (this.stream !== stream) return;
     this.drop(stream);
+    this.lastFailure = error;
     const { token, endpoint } = stream.bidi;
     this.rpc.onFailure(error, endpoint);
     if (isTooLarge(error) && stream.sole !== 'none') {

@@ -14,7 +14,7 @@ import type * as wire from '@quorate/proto';
 import { WatchCreateRequest_FilterType as Filter, Event_EventType as Type } from '@quorate/proto';
 import { checkInt64 } from './bytes.ts';
 import { deferred } from './deferred.ts';
-import { type ClientError, localError } from './errors.ts';
+import { type ClientError, localError, timedOut } from './errors.ts';
 import { defaults } from './options.ts';
 import { copyRange, type KeyRange, type KeySelector } from './range.ts';
 import { type Header, KeyValue, toHeader, toKeyValue } from './response.ts';
@@ -59,6 +59,8 @@ export interface WatchOwner {
   resume(watch: Watch): void;
   /** The watch is not wanted any more. */
   remove(watch: Watch): void;
+  /** What keeps watches from being created, if that is known. */
+  obstacle(): ClientError | undefined;
 }
 
 export class Watch implements AsyncIterable<WatchBatch>, AsyncDisposable {
@@ -98,7 +100,7 @@ export class Watch implements AsyncIterable<WatchBatch>, AsyncDisposable {
     promise.catch(() => {});
     if (Number.isFinite(establishTimeoutMs))
       this.establishTimer = setTimeout(
-        () => this.fail(localError('DEADLINE_EXCEEDED', 'the watch could not be created in time')),
+        () => this.fail(timedOut('the watch could not be created in time', this.owner.obstacle())),
         Math.min(establishTimeoutMs, MAX_TIMER_MS),
       );
     options.signal?.addEventListener('abort', this.onAbort, { once: true });

@@ -2,6 +2,7 @@
  * Rewrites connection errors from grpc-js and OpenSSL as advice that a user can act on. Unknown ones are
  * passed through.
  */
+import { ClientError, type ConnectionFailure } from '@quorate/client';
 
 const NO_AUTHORITY = 'name the authority that signed it with --cacert';
 
@@ -34,4 +35,14 @@ export function plainReason(raw: string): string {
     .trim();
   for (const [pattern, plain] of REASONS) if (pattern.test(bare)) return bare.replace(pattern, plain);
   return bare;
+}
+
+/** Which servers could not be reached, and why; empty when that is not the cause of `error`. */
+export function connectionProblem(error: unknown): string {
+  if (!(error instanceof Error)) return '';
+  if (!(error instanceof ClientError) || error.code !== 'CONNECTION_FAILED')
+    return connectionProblem(error.cause);
+  const failures = error.cause as readonly ConnectionFailure[];
+  const texts = failures.map(({ endpoint, reason }) => `${endpoint}: ${plainReason(reason)}`);
+  return `no connection to ${texts.join('; ')}`;
 }

@@ -3,14 +3,14 @@
  *
  * Nothing here ends the process; `main.ts` does, and tests call `run` directly.
  */
-import { ClientError, type ConnectionFailure } from '@quorate/client';
+import { ClientError } from '@quorate/client';
 import { type Command, type CommandGroup, findEntry, isGroup } from './command.ts';
 import { Context, type Io } from './context.ts';
 import { CommandError, callErrorText, ExitCode, systemErrorText } from './exit.ts';
 import { FlagError, type FlagSpecs, FlagValues, parseFlags } from './flags.ts';
 import { describeEnvironment, globalFlags, withEnvironment } from './globals.ts';
 import { commandHelp, groupHelp, programHelp } from './help.ts';
-import { plainReason } from './reasons.ts';
+import { connectionProblem } from './reasons.ts';
 import { entries, PROGRAM } from './registry.ts';
 
 export async function run(words: readonly string[], io: Io): Promise<number> {
@@ -33,15 +33,6 @@ export async function run(words: readonly string[], io: Io): Promise<number> {
     if (text !== '') io.stderr(`Error: ${text}${reason === '' ? '' : ` (${reason})`}\n`);
     return error instanceof CommandError ? error.exitCode : ExitCode.ERROR;
   }
-}
-
-/** Which servers could not be reached, and why; empty when that is not the problem. */
-function connectionProblem(error: unknown): string {
-  const client = error instanceof ClientError ? error : (error as Error).cause;
-  if (!(client instanceof ClientError) || client.code !== 'CONNECTION_FAILED') return '';
-  const failures = client.cause as readonly ConnectionFailure[];
-  const texts = failures.map(({ endpoint, reason }) => `${endpoint}: ${plainReason(reason)}`);
-  return `no connection to ${texts.join('; ')}`;
 }
 
 interface Found {

@@ -363,6 +363,19 @@ describe('without a server', () => {
     }
   });
 
+  test.each([
+    [['--once'], 2, '', /^Error: context deadline exceeded \(no connection to 127\.0\.0\.1:1: .+\)\n$/],
+    [
+      [],
+      0,
+      'lease 0000000000000001 expired or revoked.\n',
+      /^Warning: no connection to 127\.0\.0\.1:1: .+\n$/,
+    ],
+  ])('nobody there: lease keep-alive %j says so', async (flags, code, stdout, stderr) => {
+    const args = ['--endpoints=127.0.0.1:1', '--command-timeout=300ms', 'lease', 'keep-alive', '1', ...flags];
+    expect(await ours({ args })).toEqual({ code, stdout, stderr: expect.stringMatching(stderr) });
+  });
+
   test.each(['bash', 'zsh', 'fish', 'powershell'])('completion for %s knows the commands', async (shell) => {
     const { code, stdout } = await ours({ args: ['completion', shell] });
     expect(code).toBe(0);

@@ -8,6 +8,7 @@ import { hex, parseInt64 } from '../go-values.ts';
 import * as fields from '../output/fields.ts';
 import { type Json, messageToJson } from '../output/json.ts';
 import { join, type Report } from '../output/report.ts';
+import { connectionProblem } from '../reasons.ts';
 
 const Lease = services['etcdserverpb.Lease'];
 /** These commands have no time limit of their own. */
@@ -122,6 +123,9 @@ export const keepAlive: Run = async (context, { args, flags }) => {
     const over =
       error instanceof ClientError && ['LEASE_NOT_FOUND', 'DEADLINE_EXCEEDED'].includes(error.code);
     if (!over) return fail(ExitCode.BAD_CONNECTION, callErrorText(error), error);
+    // etcdctl's sentence alone would send the reader looking for who revoked the lease.
+    const problem = connectionProblem(error);
+    if (problem !== '') context.io.stderr(`Warning: ${problem}\n`);
   }
   // This sentence would break a reader of any other format.
   if (context.globals.string('write-out') === 'simple')

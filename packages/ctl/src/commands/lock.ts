@@ -56,7 +56,7 @@ export const lock: Run = async (context, { args, flags }) => {
 /** Fails if the lock was not held to the end. A loss since the last renewal shows only when unlocking. */
 async function release(held: HeldLock, onError: (error: unknown) => void): Promise<void> {
   const isLost = held.session.loss !== null || (await held.unlock().catch(onError)) === false;
-  if (isLost) throw new CommandError(ExitCode.ERROR, 'session expired');
+  if (isLost) throw new CommandError(ExitCode.ERROR, 'session expired', { cause: held.session.loss });
 }
 
 export const elect: Run = async (context, { args, flags }) => {
@@ -86,7 +86,8 @@ async function lead(
   const leadership = await campaign(session, encodeRaw(name), encodeRaw(proposal), { signal }).catch(failed);
   await show(context, client, leadership.key);
   await until(session.signal, signal);
-  if (session.loss !== null) throw new CommandError(ExitCode.ERROR, 'elect: session expired');
+  if (session.loss !== null)
+    throw new CommandError(ExitCode.ERROR, 'elect: session expired', { cause: session.loss });
   await leadership.resign().catch(failed);
 }
 
