@@ -186,7 +186,8 @@ export class Endpoint {
     const channel = this.channel.getChannel();
     const state = channel.getConnectivityState(false);
     if (state === connectivityState.READY) return null;
-    if (state !== connectivityState.TRANSIENT_FAILURE) return 'still connecting';
+    if (state === connectivityState.CONNECTING) return 'still connecting';
+    if (state !== connectivityState.TRANSIENT_FAILURE) return 'disconnected';
     const { internalChannel } = channel as {
       internalChannel?: { doPick?(metadata: Metadata, info: object): experimental.PickResult };
     };

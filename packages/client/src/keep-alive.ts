@@ -159,6 +159,7 @@ export class KeepAliveHub {
   }
 
   add(lease: KeepAlive): void {
+    if (this.leases.size === 0) this.lastFailure = undefined;
     this.leases.add(lease);
     if (this.rpc.closed.aborted) {
       this.failAll(localError('CLOSED', 'the client is closed'));
@@ -173,7 +174,6 @@ export class KeepAliveHub {
     // The other leases may have waited for it.
     if (this.suspects.delete(lease)) this.wakeAt(0);
     if (this.leases.size > 0) return;
-    this.lastFailure = undefined;
     this.stopTimer();
     if (this.stream) this.drop(this.stream);
   }
@@ -265,7 +265,8 @@ export class KeepAliveHub {
         break;
       } catch (thrown) {
         const error = asClientError(thrown);
-        this.lastFailure = error;
+        // Whether there is a connection is asked when it matters, since it may have come back by then.
+        if (error.code !== 'CONNECTION_FAILED') this.lastFailure = error;
         if (isPermanent(error)) this.failAll(error);
         endpoint = undefined;
         await this.pause();

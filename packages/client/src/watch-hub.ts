@@ -111,6 +111,7 @@ export class WatchHub implements WatchOwner {
   }
 
   private add(watch: Watch): void {
+    if (this.watches.size === 0) this.lastFailure = undefined;
     watch.owner = this;
     this.watches.add(watch);
     this.busyHubs.add(this);
@@ -147,7 +148,6 @@ export class WatchHub implements WatchOwner {
   remove(watch: Watch): void {
     this.watches.delete(watch);
     if (this.watches.size === 0) {
-      this.lastFailure = undefined;
       this.busyHubs.delete(this);
       this.rpc.closed.removeEventListener('abort', this.onClosed);
     }
@@ -170,7 +170,8 @@ export class WatchHub implements WatchOwner {
         break;
       } catch (thrown) {
         const error = asClientError(thrown);
-        this.lastFailure = error;
+        // Whether there is a connection is asked when it matters, since it may have come back by then.
+        if (error.code !== 'CONNECTION_FAILED') this.lastFailure = error;
         if (!isRetryable(error) && error.retry !== 'later') this.failAll(error);
         await this.pause();
       }

@@ -82,6 +82,15 @@ describe.each([
       cause: { code: 'NO_LEADER' },
     });
   });
+
+  test('does not blame what ended an earlier one', async () => {
+    const { endpoint, secondStream } = await refusingOnce();
+    const client = clientOf(endpoint);
+    const earlier = start(client);
+    await secondStream();
+    await failureOf(earlier);
+    expect(await failureOf(start(client))).toHaveProperty('message', text);
+  });
 });
 
 describe('a failure that has been overcome is not blamed', () => {
