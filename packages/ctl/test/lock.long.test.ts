@@ -376,6 +376,16 @@ describe('without a server', () => {
     expect(await ours({ args })).toEqual({ code, stdout, stderr: expect.stringMatching(stderr) });
   });
 
+  test('a lock that is lost with its server says who was not reached', async () => {
+    const server = await startQuorate();
+    onTestFinished(() => server.stop());
+    const holder = startOurs(server.endpoint, 'lock', '--ttl=3', 'job');
+    await shows(holder, /^job\//);
+    await server.stop();
+    expect(await holder.code).toBe(1);
+    expect(holder.errors()).toContain(`Error: session expired (no connection to ${server.endpoint}: `);
+  });
+
   test.each(['bash', 'zsh', 'fish', 'powershell'])('completion for %s knows the commands', async (shell) => {
     const { code, stdout } = await ours({ args: ['completion', shell] });
     expect(code).toBe(0);
