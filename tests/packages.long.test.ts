@@ -5,7 +5,7 @@
  * Dependencies are linked from this workspace, except in the one test that installs with npm. Everything runs
  * on the lowest Node that its manifest allows, or on the one that QUORATE_CHECK_NODE names. Needs a build.
  */
-import { execFileSync, spawn } from 'node:child_process';
+import { execFileSync, spawn, spawnSync } from 'node:child_process';
 import {
   existsSync,
   mkdirSync,
@@ -173,6 +173,20 @@ describe.each(published)('%s, packed', (folder) => {
   test.each(Object.entries(source.bin ?? {}))('%s runs', (_, path) => {
     const asked = source.name === 'quorate' ? ['--version'] : ['version'];
     expect(run(source.name, join(installed(source.name), path), ...asked)).toMatch(/version: \d+\.\d+\.\d+/i);
+  });
+});
+
+describe.each(['18.0.0', '20.19.0', '22.11.0'])('on Node %s', (version) => {
+  test.each([
+    ['quorate', 'quorate'],
+    ['quoratectl', '@quorate/ctl'],
+  ])('%s says which Node it needs', (command, name) => {
+    const { bin, engines } = manifestOf(installed(name));
+    const env = { PATH: dirname(installNode(version)) };
+    const ended = spawnSync(join(installed(name), bin![command]!), ['--help'], { env, encoding: 'utf8' });
+    expect(ended).toMatchObject({ status: 1, stdout: '' });
+    const needed = engines.node.replace('>=', '');
+    expect(ended.stderr).toContain(`${command} needs Node ${needed} or later, but this is v${version} (/`);
   });
 });
 

@@ -1,6 +1,12 @@
 #!/usr/bin/env node
-// The code that V8 compiled is kept between runs: most of the time of a short command is loading.
-import { enablePrivateCompileCache } from '@quorate/server/compile-cache';
+// npm only warns about `engines`, and an older Node would fail on the first function that it lacks.
+const [major, minor] = process.versions.node.split('.').map(Number);
+if (major < 22 || (major === 22 && minor < 12)) {
+  console.error(`quoratectl needs Node 22.12 or later, but this is ${process.version} (${process.execPath})`);
+  process.exit(1);
+}
 
+// The code that V8 compiled is kept between runs: most of the time of a short command is loading.
+const { enablePrivateCompileCache } = await import('@quorate/server/compile-cache');
 enablePrivateCompileCache(process.env);
 await import('../dist/main.js');
