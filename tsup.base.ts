@@ -4,7 +4,7 @@ import type { Options } from 'tsup';
 export const OUT_FOLDER = process.env.QUORATE_DIST ?? 'dist';
 
 /**
- * One build for every package: ESM for Node >= 22.
+ * One build for every package: ESM for Node >= 26.
  *
  * Relative imports name `.ts` files, so sources also run unbuilt (`node --conditions=@quorate/source`);
  * worker files must be listed as entries of their own, since they are loaded by URL and not by import.
@@ -16,7 +16,7 @@ export function packageBuild(options: { entry: string[] }): Options {
     entry: options.entry,
     outDir: OUT_FOLDER,
     format: 'esm',
-    target: 'node22',
+    target: 'node26',
     platform: 'node',
     dts: false,
     sourcemap: true,

@@ -13,8 +13,8 @@ export function complaints(
 ): string[] {
   const compilerOptions = {
     module: 'nodenext',
-    target: 'es2023',
-    lib: ['es2024', 'esnext.disposable'],
+    target: 'es2026',
+    lib: ['es2026', 'esnext.disposable'],
     strict: true,
     noEmit: true,
     types: ['node'],

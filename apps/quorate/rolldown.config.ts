@@ -28,7 +28,7 @@ export default Object.entries(SCRIPTS).map(
     platform: 'node',
     external: NATIVE,
     resolve: { conditionNames: ['@quorate/source', 'node'] },
-    transform: { target: 'node22' },
+    transform: { target: 'node26' },
     // What a script shares with its lazy parts stays in the script.
     preserveEntrySignatures: false,
     plugins: [

@@ -6,7 +6,7 @@
  * deliberately (those have their own cases).
  */
 import { type FieldInfo, messageFields, methods } from '@quorate/proto';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { HttpStep } from './http-exchange.ts';
 
 const ROUTES: Readonly<Record<string, string>> = {

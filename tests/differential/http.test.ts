@@ -5,7 +5,7 @@
  * Each known difference must explain at least one hand-picked answer. Authentication: `auth.long.test.ts`.
  */
 import { findEtcd, type ServerProcess, startEtcd, startQuorate } from '@quorate/testing';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { HTTP_DIFFERENCES, same } from './http-differences.ts';
 import { comparable, exchange, type HttpStep } from './http-exchange.ts';
@@ -372,7 +372,7 @@ describe.skipIf(!installed)('HTTP: same requests, same answers as etcd', () => {
 
   it('random requests', async () => {
     await fc.assert(
-      fc.asyncProperty(fc.array(randomRequest, { maxLength: 25 }), async (requests) => {
+      fc.property(fc.array(randomRequest, { maxLength: 25 }), async (requests) => {
         for (const request of requests) await compare(request);
       }),
       {

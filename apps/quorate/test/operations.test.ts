@@ -90,7 +90,7 @@ test.runIf(process.platform === 'linux' && findProgram('script'))('a terminal ge
 function fields(message: Uint8Array, ...[number, ...rest]: number[]): Buffer[] {
   if (number === undefined) return [Buffer.from(message)];
   const found: Buffer[] = [];
-  for (const reader = new WireReader(message); reader.more; ) {
+  for (const reader = new WireReader(message); reader.more;) {
     const tag = reader.tag('OTLP');
     if (tag === number * 8 + 2) found.push(...fields(reader.bytes(), ...rest));
     else reader.skip(tag);

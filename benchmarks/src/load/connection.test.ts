@@ -35,7 +35,7 @@ it('answers every PING, also where its memory for output begins anew', async () 
       },
     });
     socket.on('error', () => {});
-    socket.on('data', (bytes) => {
+    socket.on('data', (bytes: Buffer) => {
       const skipped = Math.min(preface, bytes.length);
       preface -= skipped;
       reader.push(bytes.subarray(skipped));

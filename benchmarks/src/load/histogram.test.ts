@@ -1,10 +1,10 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { Histogram } from './histogram.ts';
 
 describe('Histogram', () => {
-  it('reads quantiles with an error below 1 %, never above the maximum', () => {
-    fc.assert(
+  it('reads quantiles with an error below 1 %, never above the maximum', async () => {
+    await fc.assert(
       fc.property(
         fc.array(fc.integer({ min: 0, max: 0xffff_ffff }), { minLength: 1, maxLength: 200 }),
         fc.constantFrom(0.5, 0.9, 0.99, 0.999, 1),

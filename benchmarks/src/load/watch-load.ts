@@ -43,7 +43,7 @@ export async function runWatchLoad(
 
   const onMessage = (bytes: Buffer, start: number, end: number) => {
     const now = performance.now();
-    for (let at = bytes.indexOf(KEY_PREFIX, start); at >= 0 && at < end; ) {
+    for (let at = bytes.indexOf(KEY_PREFIX, start); at >= 0 && at < end;) {
       const number = Number.parseInt(bytes.toString('latin1', at + PREFIX_BYTES, at + PREFIX_BYTES + 8), 16);
       if (measurement.recording) events.record((now - (dueMs[number] as number)) * 1_000);
       at = bytes.indexOf(KEY_PREFIX, at + PREFIX_BYTES + 8);

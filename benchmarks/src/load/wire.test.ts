@@ -1,5 +1,5 @@
 /** Tests the generator's hand-written wire encoding and decoding. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { FrameReader } from './frame-reader.ts';
 import { encodeHeads, FrameType, frame } from './frames.ts';
@@ -19,14 +19,14 @@ function* cut(bytes: Buffer, places: readonly number[]): Generator<Buffer> {
 const places = fc.array(fc.nat(100_000), { maxLength: 20 });
 
 describe('FrameReader', () => {
-  it('reads the same frames however the bytes are cut', () => {
+  it('reads the same frames however the bytes are cut', async () => {
     const frames = [
       frame(FrameType.SETTINGS, 0, 0, Buffer.from([0, 4, 0, 1, 0, 0])),
       frame(FrameType.DATA, 0, 1, Buffer.alloc(300, 'a')),
       frame(FrameType.DATA, 1, 3, Buffer.alloc(0)),
       frame(FrameType.HEADERS, 5, 1, Buffer.from([0x88])),
     ];
-    fc.assert(
+    await fc.assert(
       fc.property(places, (cuts) => {
         const seen: string[] = [];
         let dataBytes = 0;
@@ -46,10 +46,10 @@ describe('FrameReader', () => {
 });
 
 describe('MessageSplitter', () => {
-  it('finds the same messages however the bytes are cut', () => {
+  it('finds the same messages however the bytes are cut', async () => {
     const messages = ['one', '', 'x'.repeat(5_000), 'four'];
     const bytes = Buffer.concat(messages.map((text) => withPrefix(Buffer.from(text))));
-    fc.assert(
+    await fc.assert(
       fc.property(places, (cuts) => {
         const seen: string[] = [];
         const splitter = new MessageSplitter((from, start, end) =>

@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { findEtcd } from '@quorate/testing';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, describe, expect, test } from 'vitest';
 import {
   type BoltBucket,
@@ -43,8 +43,8 @@ const file = fc.dictionary(key, bucket, { maxKeys: 6, noNullPrototype: true });
 const pageBytes = fc.constantFrom(512, 1024, 4096, 16_384);
 
 describe('round trip', () => {
-  test('the header alone is that of the whole file', () => {
-    fc.assert(
+  test('the header alone is that of the whole file', async () => {
+    await fc.assert(
       fc.property(file, pageBytes, (tree, bytes) => {
         const whole = writeTree(tree, bytes);
         expect(writeTree(tree, bytes, true).equals(whole.fill(0, 3 * bytes))).toBe(true);
@@ -52,10 +52,10 @@ describe('round trip', () => {
     );
   });
 
-  test('a scan of a real file lends what its entries are, also inside another scan', () => {
+  test('a scan of a real file lends what its entries are, also inside another scan', async () => {
     const path = join(folder, 'scanned.db');
     const textOf = ({ key, value, isBucket }: BoltEntry) => [key.join(), value.join(), isBucket];
-    fc.assert(
+    await fc.assert(
       fc.property(file, pageBytes, (tree, bytes) => {
         writeFileSync(path, writeTree(tree, bytes));
         const source = openFile(path);
@@ -76,8 +76,8 @@ describe('round trip', () => {
     );
   });
 
-  test('any tree of buckets reads back as it was written, and every page has one owner', () => {
-    fc.assert(
+  test('any tree of buckets reads back as it was written, and every page has one owner', async () => {
+    await fc.assert(
       fc.property(file, pageBytes, (tree, bytes) => {
         const written = writeTree(tree, bytes);
         expect(readTree(written)).toEqual(tree);
@@ -89,8 +89,8 @@ describe('round trip', () => {
     );
   });
 
-  test('seek lands where a search in the sorted keys lands', () => {
-    fc.assert(
+  test('seek lands where a search in the sorted keys lands', async () => {
+    await fc.assert(
       fc.property(
         fc.uniqueArray(key, { maxLength: 200 }),
         fc.array(key, { maxLength: 30 }),

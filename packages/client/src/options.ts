@@ -18,8 +18,7 @@ export interface TlsOptions {
  * as it is and never renewed.
  */
 export type Credentials =
-  | { readonly username: string; readonly password: string }
-  | { readonly token: string };
+  { readonly username: string; readonly password: string } | { readonly token: string };
 
 export interface ConnectOptions {
   /**

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { toBytes } from './bytes.ts';
 import { parseEndpoint } from './endpoint.ts';
@@ -24,9 +24,9 @@ describe('ranges', () => {
     expect(key.toString()).toBe('ab');
   });
 
-  test('sem-022 [start, prefixEnd) holds exactly the keys that start with it', () => {
+  test('sem-022 [start, prefixEnd) holds exactly the keys that start with it', async () => {
     const key = fc.uint8Array({ minLength: 1, maxLength: 4 });
-    fc.assert(
+    await fc.assert(
       fc.property(key, key, (start, other) => {
         const end = prefixEnd(start);
         const openEnded = end.length === 1 && end[0] === 0;

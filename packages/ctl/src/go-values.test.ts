@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import {
   formatBytes,
@@ -79,8 +79,8 @@ describe("values in Go's notation", () => {
     for (const [ms, text] of cases) expect(formatDuration(ms)).toBe(text);
   });
 
-  test('what is written is read back', () => {
-    fc.assert(
+  test('what is written is read back', async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: 0, max: 10 ** 13 }), (ns) => {
         expect(parseDurationMs(formatDuration(ns / 1e6))).toBeCloseTo(ns / 1e6, 5);
       }),
@@ -113,8 +113,8 @@ describe("values in Go's notation", () => {
     for (const [value, text] of cases) expect(quote(value)).toBe(text);
   });
 
-  test('what is quoted is unquoted again, whatever the bytes', () => {
-    fc.assert(
+  test('what is quoted is unquoted again, whatever the bytes', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 40 }), (value) => {
         expect(unquote(quote(value).slice(1, -1))).toEqual(value);
       }),

@@ -131,7 +131,7 @@ export function unquote(text: string): Uint8Array | null {
     '"': 34,
   };
   const out: number[] = [];
-  for (let i = 0; i < text.length; ) {
+  for (let i = 0; i < text.length;) {
     const char = String.fromCodePoint(text.codePointAt(i)!);
     if (char !== '\\') {
       out.push(...encodeRaw(char));

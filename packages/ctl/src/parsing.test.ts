@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { findEntry, isGroup } from './command.ts';
 import { parseCompare, parseOperation } from './commands/txn-grammar.ts';
@@ -137,8 +137,8 @@ describe('words of a line', () => {
     expect(splitWords('put\tk \u00a0v\u2028w')).toEqual(['put', 'k', '\u00a0v\u2028w']);
   });
 
-  test('any bytes can be written in double quotes', () => {
-    fc.assert(
+  test('any bytes can be written in double quotes', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 20 }), (bytes) => {
         const [word = ''] = splitWords(quote(bytes)) ?? [];
         expect(new Uint8Array(encodeRaw(word))).toEqual(bytes);
@@ -148,13 +148,13 @@ describe('words of a line', () => {
 });
 
 describe('text that keeps its bytes', () => {
-  test('round trip of any bytes, and of any text', () => {
-    fc.assert(
+  test('round trip of any bytes, and of any text', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 60 }), (bytes) => {
         expect(new Uint8Array(encodeRaw(decodeRaw(bytes)))).toEqual(bytes);
       }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.string({ unit: 'grapheme' }), (text) => {
         expect(decodeRaw(Buffer.from(text))).toBe(text);
       }),
@@ -201,8 +201,8 @@ describe('transaction grammar', () => {
     ]);
   });
 
-  test('any key and value can be compared', () => {
-    fc.assert(
+  test('any key and value can be compared', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 12 }), fc.uint8Array({ maxLength: 12 }), (key, value) => {
         expect(parseCompare(`value(${quote(key)}) = ${quote(value)}`)).toMatchObject({ key, value });
       }),
@@ -217,7 +217,7 @@ describe('transaction grammar', () => {
       fc.string({ unit: fc.constantFrom(...'put get del"\'\\-=<>!() modkv0x\n') }),
     );
     await fc.assert(
-      fc.asyncProperty(line, async (text) => {
+      fc.property(line, async (text) => {
         for (const parse of [parseCompare, operation]) {
           try {
             await parse(text);

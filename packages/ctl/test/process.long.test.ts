@@ -331,7 +331,7 @@ describe.skipIf(!installed)('quoratectl as a process', () => {
       const told = (reason: string) =>
         `Error: context deadline exceeded (no connection to 127.0.0.1:${nobody}: ${reason})\n`;
       // On a busy machine, the timeout may fire before the cause is known.
-      for (let stderr = told('no answer in time'); stderr === told('no answer in time'); ) {
+      for (let stderr = told('no answer in time'); stderr === told('no answer in time');) {
         const outcome = await ours({ args: [...args, ...globals] });
         expect(outcome).toMatchObject({ code: 1, stdout: '' });
         stderr = outcome.stderr;

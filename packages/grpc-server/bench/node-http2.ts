@@ -2,7 +2,7 @@
  * The same handlers over node:http2 with gRPC framing by hand: the second bar of the benchmark. Only what the
  * handlers use.
  */
-import { createServer } from 'node:http2';
+import { createServer, type ServerHttp2Stream } from 'node:http2';
 import type { AddressInfo } from 'node:net';
 import type { HandlerTable } from '../src/index.ts';
 
@@ -16,7 +16,7 @@ function framed(message: Uint8Array): Buffer {
 
 export async function startNodeHttp2(handlers: HandlerTable): Promise<{ port: number }> {
   const server = createServer();
-  server.on('stream', (stream, fields) => {
+  server.on('stream', (stream: ServerHttp2Stream, fields) => {
     const handler = handlers.get(String(fields[':path']));
     stream.on('error', () => {});
     stream.respond({ ':status': 200, 'content-type': 'application/grpc' }, { waitForTrailers: true });

@@ -5,7 +5,7 @@
  * afterwards, and releases its buffers. A conforming server receives every byte once, in order and within its
  * flow-control window.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { Flag, FrameType } from '../src/http2/frame.ts';
 import { Setting } from '../src/http2/settings.ts';
@@ -138,7 +138,7 @@ test(`${CONVERSATIONS} damaged conversations (seed ${seed})`, async () => {
   expect(survived).toBeGreaterThan(0);
 });
 
-test('bytes of any kind: the connection goes on or ends, and nothing is thrown', () => {
+test('bytes of any kind: the connection goes on or ends, and nothing is thrown', async () => {
   const pieces = fc.oneof(
     fc.uint8Array({ maxLength: 40 }).map((bytes) => Buffer.from(bytes)),
     fc
@@ -146,7 +146,7 @@ test('bytes of any kind: the connection goes on or ends, and nothing is thrown',
       .map(([type, flags, streamId, payload]) => frame(type, flags, streamId, payload)),
     fc.constantFrom(head(1), trailers(1), data(1, message('hello')), settings()),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(pieces, { maxLength: 12 }), (list) => {
       const server = new FakeServer({ maxMessageBytes: 1_000 });
       const { ends } = server.call();
@@ -161,7 +161,7 @@ test('bytes of any kind: the connection goes on or ends, and nothing is thrown',
   );
 });
 
-test('a server that keeps to the rules gets what was written, once, in order, and within its credit', () => {
+test('a server that keeps to the rules gets what was written, once, in order, and within its credit', async () => {
   const steps = fc.array(
     fc.oneof(
       fc.record({ what: fc.constant('write'), call: fc.nat(2), bytes: fc.nat(40_000) }),
@@ -176,7 +176,7 @@ test('a server that keeps to the rules gets what was written, once, in order, an
     ),
     { minLength: 1, maxLength: 30 },
   );
-  fc.assert(
+  await fc.assert(
     fc.property(steps, (list) => {
       const server = new FakeServer();
       const calls = [server.call(), server.call(), server.call()];

@@ -270,7 +270,7 @@ describe('the client', () => {
   test('a server that is no gRPC server: its HTTP status is the reason', async () => {
     const server = createServer();
     const streams: ServerHttp2Stream[] = [];
-    server.on('stream', (stream) => {
+    server.on('stream', (stream: ServerHttp2Stream) => {
       streams.push(stream);
       stream.respond({ ':status': 404, 'content-type': 'text/plain' });
       stream.end('not here');
@@ -294,7 +294,7 @@ async function speaker(...bytes: readonly Buffer[]): Promise<{ port: number; hea
     socket.once('data', () => {
       for (const each of bytes) socket.write(each);
     });
-    socket.on('data', (chunk) => heard.push(chunk));
+    socket.on('data', (chunk: Buffer) => heard.push(chunk));
     ends.push(() => socket.destroy());
   });
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
@@ -484,7 +484,7 @@ describe('sockets', () => {
 describe('node:http2 as a server', () => {
   test('without a table of headers, and with few streams at once', async () => {
     const server = createServer({ settings: { headerTableSize: 0, maxConcurrentStreams: 2 } });
-    server.on('stream', (stream) => {
+    server.on('stream', (stream: ServerHttp2Stream) => {
       stream.on('error', () => {});
       stream.respond({ ':status': 200, 'content-type': 'application/grpc' }, { waitForTrailers: true });
       stream.on('wantTrailers', () => stream.sendTrailers({ 'grpc-status': '0' }));

@@ -3,7 +3,7 @@
  * hide.
  */
 import { gzipSync } from 'node:zlib';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeEach, describe, expect, onTestFinished, test } from 'vitest';
 import { parseTimeout } from '../src/grpc/deadline.ts';
 import { percentEncode } from '../src/grpc/trailers.ts';
@@ -351,8 +351,8 @@ test('a paused handler stops the credit of its stream only', async () => {
 });
 
 describe('properties', () => {
-  test('grpc-message survives: printable ASCII in, the same text out', () => {
-    fc.assert(
+  test('grpc-message survives: printable ASCII in, the same text out', async () => {
+    await fc.assert(
       fc.property(fc.string({ unit: 'grapheme' }), (text) => {
         const encoded = percentEncode(text);
         expect(encoded).toMatch(/^[\x20-\x7e]*$/);
@@ -373,7 +373,7 @@ describe('properties', () => {
 
   test('streamed messages arrive the same however frames and writes are cut', async () => {
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.array(fc.uint8Array({ maxLength: 3_000 }), { maxLength: 12 }),
         fc.array(fc.integer({ min: 1, max: 2_000 }), { minLength: 1, maxLength: 8 }),
         async (messages, sizes) => {

@@ -1,5 +1,5 @@
 /** HPACK against RFC 7541: the examples of Appendix C, one test for each MUST, and round trips. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { HpackDecoder } from '../src/hpack/decoder.ts';
 import { encodeLiteral, type FieldPair, HpackEncoder, writeInteger } from '../src/hpack/encoder.ts';
@@ -212,8 +212,8 @@ describe('properties', () => {
     maxLength: 80,
   });
 
-  test('Huffman round trip, of the length announced', () => {
-    fc.assert(
+  test('Huffman round trip, of the length announced', async () => {
+    await fc.assert(
       fc.property(text, (original) => {
         const encoded = Buffer.alloc(original.length * 4 + 8);
         const length = huffmanEncode(original, encoded, 0);
@@ -224,8 +224,8 @@ describe('properties', () => {
     );
   });
 
-  test('literal blocks round trip', () => {
-    fc.assert(
+  test('literal blocks round trip', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.tuple(text, text), { maxLength: 12 }), (fields) => {
         expect(decode(newDecoder(), encodeLiteral(fields))).toEqual(
           fields.map(([name, value]) => `${name}: ${value}`),
@@ -234,8 +234,8 @@ describe('properties', () => {
     );
   });
 
-  test('any bytes decode or are refused; the table stays within its bounds', () => {
-    fc.assert(
+  test('any bytes decode or are refused; the table stays within its bounds', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.uint8Array({ maxLength: 60 }), { maxLength: 6 }), (blocks) => {
         const decoder = newDecoder(256, 1000);
         try {

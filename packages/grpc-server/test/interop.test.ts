@@ -14,7 +14,7 @@ import { Duplex } from 'node:stream';
 import { connect as tlsConnect } from 'node:tls';
 import { promisify } from 'node:util';
 import { findEtcd } from '@quorate/testing/child';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { createGrpcServer, type GrpcServer, type Handler, nodeHttpHandOver } from '../src/index.ts';
 import { testHandlers } from './support/handlers.ts';
@@ -130,7 +130,7 @@ test('node:http2: any metadata and bodies come back, calls in parallel', async (
   const name = fc.stringMatching(/^x-[a-z0-9-]{1,20}[a-z]$/).filter((each) => !each.endsWith('-bin'));
   const value = fc.stringMatching(/^[!-~]([ -~]{0,60}[!-~])?$/);
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.array(fc.tuple(fc.uint8Array({ maxLength: 40_000 }), fc.dictionary(name, value, { maxKeys: 8 })), {
         minLength: 1,
         maxLength: 6,

@@ -214,6 +214,7 @@ test.each([
   const session = connect('http://relay', {
     maxSessionMemory: 1000,
     settings: { initialWindowSize },
+    // @ts-expect-error Node's types allow only web streams in a pair.
     createConnection: () => Duplex.from({ readable: gate, writable: socket }),
   }).on('error', () => {});
   onTestFinished(() => session.destroy());

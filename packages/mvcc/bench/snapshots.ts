@@ -34,7 +34,7 @@ async function measure(name: string, work: () => Promise<unknown>): Promise<void
 
 async function exportTo(sink: SnapshotSink | null): Promise<void> {
   const source = (await promised<SnapshotSource | null>((done) => from.openSnapshotSource(done)))!;
-  for (megabytes = 0; ; ) {
+  for (megabytes = 0; ;) {
     const chunk = await promised<Uint8Array | null>((done) => source.next(done));
     if (chunk === null) break;
     megabytes += chunk.length / 2 ** 20;

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { KeyMap } from './key-map.ts';
 
@@ -11,9 +11,9 @@ test.each([1, 20_000])('keys of %d bytes that differ in the last one stay apart'
   expect([map.get(key('a')), map.get(key('b'))]).toEqual(['a', undefined]);
 });
 
-test('holds what a Map holds, while keys come and go', () => {
+test('holds what a Map holds, while keys come and go', async () => {
   const change = fc.tuple(fc.boolean(), fc.array(fc.nat(60), { maxLength: 100, size: 'max' }));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(change), (changes) => {
       const [map, model] = [new KeyMap<number>(), new Map<string, number>()];
       for (const [isSet, keys] of changes) {

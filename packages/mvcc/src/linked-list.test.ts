@@ -1,9 +1,9 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { LinkedList } from './linked-list.ts';
 
-test('it holds what a set would, whatever is added and removed, also twice', () => {
-  fc.assert(
+test('it holds what a set would, whatever is added and removed, also twice', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.option(fc.nat()), { size: 'medium' }), (steps) => {
       const [list, model] = [new LinkedList<number>(), new Set<number>()];
       const removers: (() => void)[] = [];

@@ -42,7 +42,7 @@ function indexLog(reader: BackendReader, loader: IndexLoader, revision: number):
   const { heads } = loader;
   const cursor = new LogCursor(new Records(reader, revision), 0, revision);
   const parts = new KeyValueParts();
-  for (let ended = false; !ended; ) {
+  for (let ended = false; !ended;) {
     // Lookups would overwrite the buffers of the scan, so the two take turns.
     const batch: [Uint8Array, HeadEntry][] = [];
     ended = cursor.scan(

@@ -147,7 +147,7 @@ export class StoreTransaction implements WriteTransaction, WriteCounts {
     const high = upperBound(range);
     if (isEmptyRange(range.key, high)) return 0;
     const before = this.deletedKeys;
-    for (let at: Uint8Array | null = range.key; at !== null; ) {
+    for (let at: Uint8Array | null = range.key; at !== null;) {
       const { items, next }: HeadScan = heads.scan(at, high, LIVE_ONLY, this.#host.limits.deleteStepKeys);
       // Most deletes end with their first scan, and need no count.
       if (at === range.key && next !== null) this.#expectDeletes(heads.count(at, high));
@@ -176,7 +176,7 @@ export class StoreTransaction implements WriteTransaction, WriteCounts {
     assert(this.#open, 'a transaction ends once');
     const { heads } = this.#view;
     const { deleteStepKeys } = this.#host.limits;
-    for (let at: Uint8Array | undefined = EMPTY; at !== undefined; ) {
+    for (let at: Uint8Array | undefined = EMPTY; at !== undefined;) {
       const keys = heads.leaseKeys(lease, at, deleteStepKeys + 1);
       if (at === EMPTY && keys.length > deleteStepKeys) this.#expectLease(lease);
       at = keys.length > deleteStepKeys ? copyBytes(keys.pop()!) : undefined;

@@ -9,7 +9,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { findEtcd, spawnBound } from '@quorate/testing/child';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { Harness, TINY } from './model/harness.ts';
 import { bytesOf } from './model/model-store.ts';
@@ -107,7 +107,7 @@ describe.skipIf(!found)(
      */
     test('sem-183, sem-184, sem-185, sem-186: every revision of one random history', {
       timeout: 120_000,
-    }, () => {
+    }, async () => {
       const harness = new Harness(TINY);
       const key = fc.constantFrom('a', 'b', 'c', 'd');
       const put = fc.record({
@@ -125,7 +125,7 @@ describe.skipIf(!found)(
         { arbitrary: del.map((operation) => [operation]), weight: 3 },
         { arbitrary: fc.uniqueArray(put, { selector: (o) => o.key, minLength: 1, maxLength: 3 }), weight: 2 },
       );
-      const steps = fc.sample(fc.record({ ops, compact: fc.nat(11), back: fc.nat(4) }), {
+      const steps = await fc.sample(fc.record({ ops, compact: fc.nat(11), back: fc.nat(4) }), {
         seed,
         numRuns: 90,
       });

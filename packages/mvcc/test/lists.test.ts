@@ -23,7 +23,7 @@ function rowsOf({ chunks }: Pick<RangePage, 'chunks'>): string[] {
   const bytes = Buffer.concat(chunks);
   const parts = new KeyValueParts();
   const rows: string[] = [];
-  for (let end = 0; end < bytes.length; ) {
+  for (let end = 0; end < bytes.length;) {
     end = readVarint(bytes, end + 1) + varintEnd;
     readKeyValue(bytes, varintEnd, end, parts);
     rows.push(

@@ -2,7 +2,7 @@
  * Backends broken on purpose. If the comparison with the model does not notice one of these, it proves
  * nothing.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { Backend, BackendTransaction } from '../src/backend/backend.ts';
 import { arbitraryCommands } from './model/commands.ts';
@@ -70,25 +70,24 @@ function stateFirst(backend: Backend): Backend {
 
 const seed = Number(process.env.MVCC_SEED ?? 20261121);
 
-function survives(mutate: (backend: Backend) => Backend): boolean {
-  const result = fc.check(
+function compare(mutate: (backend: Backend) => Backend): Promise<void> {
+  return fc.assert(
     fc.property(fc.commands(arbitraryCommands(false), { maxCommands: 60, size: '+1' }), (commands) => {
       const harness = new Harness(TINY, mutate);
       fc.modelRun(() => ({ model: {}, real: harness }), commands);
     }),
     { seed, numRuns: 200, endOnFailure: true },
   );
-  return !result.failed;
 }
 
-test(`the comparison notices a sealed memtable dropped before the read reset (seed ${seed})`, () => {
-  expect(survives(withoutRefresh)).toBe(false);
+test(`the comparison notices a sealed memtable dropped before the read reset (seed ${seed})`, async () => {
+  await expect(compare(withoutRefresh)).rejects.toThrow('Property failed');
 });
 
-test(`case-02 the comparison notices an applied index flushed without its data (seed ${seed})`, () => {
-  expect(survives(stateFirst)).toBe(false);
+test(`case-02 the comparison notices an applied index flushed without its data (seed ${seed})`, async () => {
+  await expect(compare(stateFirst)).rejects.toThrow('Property failed');
 });
 
-test(`the same wrapping without a fault survives (seed ${seed})`, { timeout: 120_000 }, () => {
-  expect(survives((backend) => backend)).toBe(true);
+test(`the same wrapping without a fault survives (seed ${seed})`, { timeout: 120_000 }, async () => {
+  await compare((backend) => backend);
 });

@@ -131,7 +131,7 @@ test('a list in pages goes on at its revision while every span changes', () => {
   const { records } = store.rangeSync({ key: keyOf(0), end: Buffer.from([0]), revision, limit: 0 });
   const pages: Uint8Array[] = [];
   let key: Uint8Array = keyOf(0);
-  for (let left = whole.count; left > 0; ) {
+  for (let left = whole.count; left > 0;) {
     const page = store.rangePageSync({ key, end: Buffer.from([0]), revision, limit: 100 });
     expect(page.count).toBe(left);
     pages.push(...page.chunks);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 /**
  * Keys from a small alphabet that includes extreme bytes, with prefixes of different lengths. They often

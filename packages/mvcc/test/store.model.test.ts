@@ -5,7 +5,7 @@
  * A failure prints its seed and its shortest list of commands; `MVCC_SEED` and `MVCC_RUNS` repeat or extend a
  * run.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { Backend, BackendWriter } from '../src/backend/backend.ts';
 import { arbitraryCommands } from './model/commands.ts';
@@ -44,10 +44,10 @@ for (const [name, longKeys, maxTransactionMs, wrap] of [
   ['some keys over 1,900 bytes', true, 0, undefined],
   ['long transactions', false, 0, undefined],
 ] as const) {
-  test(`sem-019..076: the store answers as the model does (${name}, seed ${seed}, ${numRuns} runs)`, () => {
+  test(`sem-019..076: the store answers as the model does (${name}, seed ${seed}, ${numRuns} runs)`, async () => {
     let cached = 0;
     let resumptions = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(fc.commands(arbitraryCommands(longKeys), { maxCommands: 120, size: '+2' }), (commands) => {
         const harness = new Harness({ ...TINY, maxTransactionMs, deleteStepKeys: 2 }, wrap);
         fc.modelRun(() => ({ model: {}, real: harness }), commands);
@@ -64,10 +64,10 @@ for (const [name, longKeys, maxTransactionMs, wrap] of [
 }
 
 // A busy store gets there within days, and a restore with a bumped revision at once.
-test.each([31, 32, 40])(`the same while the revision passes 2^%i (seed ${seed})`, (bits) => {
+test.each([31, 32, 40])(`the same while the revision passes 2^%i (seed ${seed})`, async (bits) => {
   let passed = 0;
   const commandLists = fc.commands(arbitraryCommands(false), { maxCommands: 120, size: '+2' });
-  fc.assert(
+  await fc.assert(
     fc.property(commandLists, fc.integer({ min: 1, max: 12 }), (commands, below) => {
       const harness = new Harness({ ...TINY, maxTransactionMs: 0, deleteStepKeys: 2 });
       harness.restoreAt(2 ** bits - below);

@@ -4,7 +4,7 @@
  */
 import { readdirSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import Long from 'long';
 import protobuf from 'protobufjs';
 import { describe, expect, test } from 'vitest';
@@ -111,9 +111,9 @@ function codecFor(type: protobuf.Type): proto.Codec<object> {
 
 describe('generated codecs equal protobufjs reflection', () => {
   for (const codec of codecs) {
-    test(codec.typeName, () => {
+    test(codec.typeName, async () => {
       const type = root.lookupType(codec.typeName);
-      fc.assert(
+      await fc.assert(
         fc.property(message(type, 3), (value) => {
           const theirs = type.encode(type.fromObject(value)).finish();
           const bytes = codec.encode(ours(type, value) as proto.Init<object>);

@@ -1,5 +1,5 @@
 /** Edges of the wire format: hostile bytes, depth, merging, unknown fields, 64-bit limits. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import protobuf from 'protobufjs/minimal.js';
 import { describe, expect, test } from 'vitest';
 import {
@@ -153,8 +153,8 @@ describe('wire format', () => {
     expect(failure(() => StatusResponse.decode(bytes(0x12, 2, 0xff, 0xfe))).code).toBe('MALFORMED');
   });
 
-  test('any bytes either decode or are refused with a DecodeError', () => {
-    fc.assert(
+  test('any bytes either decode or are refused with a DecodeError', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 64 }), (input) => {
         for (const codec of [RequestOp, TxnRequest, RangeResponse, Compare]) {
           try {

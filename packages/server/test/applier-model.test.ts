@@ -4,7 +4,7 @@
 
 import type { KeyRecord } from '@quorate/mvcc';
 import { EtcdModel, type ModelKeyValue } from '@quorate/testing';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { Operation, RangeOperation } from '../src/apply/operations.ts';
 import { rangeOptions, shapeRange } from '../src/apply/range.ts';
@@ -74,8 +74,8 @@ const steps = fc.array(fc.oneof({ weight: 3, arbitrary: operation }, { weight: 1
 const everything: RangeOperation = { ...rangeOfKey(Buffer.from([0])), rangeEnd: Buffer.from([0]) };
 
 describe('the applier', () => {
-  test('sem-019..sem-073 answers like the model, whatever comes', () => {
-    fc.assert(
+  test('sem-019..sem-073 answers like the model, whatever comes', async () => {
+    await fc.assert(
       fc.property(steps, fc.boolean(), fc.boolean(), (given, flushesOften, suspends) => {
         const state = appliedState(flushesOften ? { flushBytes: 200, suspends } : { suspends });
         const model = new EtcdModel();
@@ -93,8 +93,8 @@ describe('the applier', () => {
     );
   });
 
-  test('sem-186 the same entries give the same HashKV and state, decoded again, unanswered, suspended and flushed at other moments', () => {
-    fc.assert(
+  test('sem-186 the same entries give the same HashKV and state, decoded again, unanswered, suspended and flushed at other moments', async () => {
+    await fc.assert(
       fc.property(fc.array(operation, { minLength: 1, maxLength: 40 }), (given) => {
         const one = appliedState();
         const other = appliedState({ flushBytes: 150, suspends: true });

@@ -1,6 +1,6 @@
 /** Each small component against a naive reference. fast-check prints the seed on failure. */
 import { crc32c } from '@node-rs/crc32';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   BLOCK_BYTES,
@@ -29,8 +29,8 @@ const large = fc
   .map(([length, seed]) => Uint8Array.from({ length }, (_, i) => (i * seed + (i >>> 8)) & 0xff));
 
 describe('blocks', () => {
-  it('gather undoes spread, every block has the stamp, the last one twice if there is room, and the rest is zero', () => {
-    fc.assert(
+  it('gather undoes spread, every block has the stamp, the last one twice if there is room, and the rest is zero', async () => {
+    await fc.assert(
       fc.property(
         fc.oneof(fc.uint8Array({ minLength: 1, maxLength: 3000 }), large),
         fc.integer({ min: 1, max: 0xffffffff }),
@@ -65,7 +65,7 @@ describe('blocks', () => {
 });
 
 describe('markers', () => {
-  it('round trip', () => {
+  it('round trip', async () => {
     const id = fc.bigInt({ min: 0n, max: 2n ** 64n - 1n });
     const ids = fc.array(id, { maxLength: 9 });
     const conf = fc.record({
@@ -76,7 +76,7 @@ describe('markers', () => {
       autoLeave: fc.boolean(),
     });
     const counter = fc.nat({ max: Number.MAX_SAFE_INTEGER });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.record({ index: counter, term: counter, conf }), (meta) => {
         expect(decodeMarker(encodeMarker(meta))).toEqual(meta);
       }),
@@ -96,7 +96,7 @@ class SlowTerms {
 }
 
 describe('the term index', () => {
-  it('equals a plain list under any appends, replacements, trims and restarts', () => {
+  it('equals a plain list under any appends, replacements, trims and restarts', async () => {
     const command = fc.oneof(
       fc.record({
         kind: fc.constant('append' as const),
@@ -106,7 +106,7 @@ describe('the term index', () => {
       fc.record({ kind: fc.constant('trim' as const), part: fc.double({ min: 0, max: 1, noNaN: true }) }),
       fc.record({ kind: fc.constant('reset' as const), ahead: fc.nat(10) }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(command, { maxLength: 40 }), (commands) => {
         const fast = new TermIndex();
         const slow = new SlowTerms();
@@ -170,7 +170,7 @@ describe('groups', () => {
     });
     const waiting = [batch(7, 2), batch(9, 1), batch(9, 2), batch(11, 1), batch(12, 1, marker), batch(13, 1)];
     const frames: string[] = [];
-    for (let start = 0; start < waiting.length; ) {
+    for (let start = 0; start < waiting.length;) {
       const group = planGroup(waiting, start);
       const content = Buffer.alloc(group.contentBytes);
       fillGroup(content, group, waiting, start);
@@ -191,9 +191,9 @@ describe('groups', () => {
 });
 
 describe('batches', () => {
-  it('read back from the body of their frame, whatever the sizes and places of their entries', () => {
+  it('read back from the body of their frame, whatever the sizes and places of their entries', async () => {
     const entry = fc.record({ bytes: fc.integer({ min: 0, max: 700 }), skipped: fc.nat(9), term: fc.nat(3) });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(entry, { maxLength: 20 }), fc.boolean(), fc.boolean(), (kinds, marked, stated) => {
         const entries = kinds.map(({ bytes, skipped, term }, i) => {
           const data = Uint8Array.from({ length: skipped + bytes }, (_, k) => i + k).subarray(skipped);

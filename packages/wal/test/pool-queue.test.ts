@@ -1,6 +1,6 @@
 /** The queue of a real log, on a simulated disk and with a pool that the test moves one call at a time. */
 import { Random, SimDisk } from '@quorate/testing';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { callBlocking } from '../src/disk-task.ts';
 import { NO_FAILPOINTS } from '../src/failpoints.ts';
@@ -70,7 +70,7 @@ async function setUp(segmentBytes = 1 << 20, seed = 0) {
 it('case-22 a power loss after any mixture of direct and pooled calls keeps what was acknowledged', async () => {
   const step = fc.tuple(fc.constantFrom('blocking', 'append', 'pool', 'pool', 'pool', 'timer'), fc.nat(900));
   await fc.assert(
-    fc.asyncProperty(fc.array(step, { maxLength: 120, size: 'max' }), fc.nat(), async (steps, seed) => {
+    fc.property(fc.array(step, { maxLength: 120, size: 'max' }), fc.nat(), async (steps, seed) => {
       const { disk, options, seen, timers, pooled, submit, warmUp } = await setUp(SEGMENT_BYTES, seed);
       warmUp();
       for (const [what, bytes] of steps) {

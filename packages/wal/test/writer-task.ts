@@ -70,7 +70,7 @@ export function lastAck(lines: readonly string[]): number {
 
 /** The first entry that is not what the writer wrote, or null: compares everything in the log. */
 export function firstWrongEntry(wal: Wal): string | null {
-  for (let next = wal.firstIndex(); next <= wal.lastIndex(); ) {
+  for (let next = wal.firstIndex(); next <= wal.lastIndex();) {
     for (const entry of wal.entries(next, wal.lastIndex() + 1, 1024 * 1024)) {
       if (entry.index !== next) return `entry ${next} is ${entry.index}`;
       if (!Buffer.from(entryData(next)).equals(entry.data)) return `entry ${next} has other data`;

@@ -107,7 +107,7 @@ export class ServiceRegistry {
 
   /** Every waiter rechecks every few seconds, so that must not fetch and parse all the records. */
   private async whileUnchanged(range: KeyRange, count: number, since: number, wait: Wait): Promise<void> {
-    for (let revision = since; ; ) {
+    for (let revision = since; ;) {
       await wait.forChange(range, revision);
       if (wait.isOver) return;
       // The comparison notices a put, and the count a delete.
@@ -133,7 +133,7 @@ export class ServiceRegistry {
     name: string,
     options: InstanceFilter & AbortOptions = {},
   ): AsyncGenerator<Listing, never, void> {
-    for (let version = ''; ; ) {
+    for (let version = ''; ;) {
       const listing = await this.poll(name, version, options);
       version = listing.version;
       yield listing;

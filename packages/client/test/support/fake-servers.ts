@@ -73,7 +73,7 @@ export function grpcServer(
   onStream: (stream: ServerHttp2Stream, path: string, headers: IncomingHttpHeaders) => void,
 ): Promise<string> {
   const server = createHttp2Server();
-  server.on('stream', (stream, headers) => {
+  server.on('stream', (stream: ServerHttp2Stream, headers) => {
     stream.on('error', () => {});
     onStream(stream, String(headers[':path']), headers);
   });

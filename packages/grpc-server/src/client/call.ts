@@ -245,7 +245,7 @@ function prefixOf(length: number): Buffer {
 /** Writes the next `length` bytes of a message. */
 function writePayload(writer: FrameWriter, message: Waiting, length: number): void {
   message.leftBytes -= length;
-  for (let left = length; left > 0; ) {
+  for (let left = length; left > 0;) {
     const part = message.parts[message.index]!;
     const end = Math.min(part.length, message.offset + left);
     writer.payload(part, message.offset, end);

@@ -113,7 +113,7 @@ export class SendQueue implements StreamSender {
     let room = this.#beginFrame(stream, MESSAGE_PREFIX_BYTES + length) - MESSAGE_PREFIX_BYTES;
     this.#writer.messagePrefix(0, length);
     for (const part of parts) {
-      for (let at = 0; at < part.length; ) {
+      for (let at = 0; at < part.length;) {
         if (room === 0) room = this.#beginFrame(stream, left);
         const take = Math.min(room, part.length - at);
         this.#writer.payload(part, at, at + take);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test, vi } from 'vitest';
 import { Channel } from './channel.ts';
 import { Kind } from './protocol.ts';
@@ -73,7 +73,7 @@ test('a sender that never pauses does not keep the receiver in one turn', () => 
   expect(received).toHaveLength(100);
 });
 
-test('records of any size and objects arrive once, whole and in order', () => {
+test('records of any size and objects arrive once, whole and in order', async () => {
   const sizes = fc.constantFrom(0, 300, 15_000, 60_000, 300_000);
   const step = fc.oneof(sizes, fc.constantFrom('object', 'deliver', 'one', 'one', 'end', 'end'));
   const overflow = Array.from({ length: 20 }, () => [15_000, 'end', 300, 'end'] as const).flat();
@@ -96,5 +96,5 @@ test('records of any size and objects arrive once, whole and in order', () => {
     expect(received.map(({ id }) => id)).toEqual([...sent.keys()]);
     expect(received.every(({ id, payload }) => sent[id]?.equals(payload!) ?? true)).toBe(true);
   });
-  fc.assert(property, { examples: [[overflow]] });
+  await fc.assert(property, { examples: [[overflow]] });
 });

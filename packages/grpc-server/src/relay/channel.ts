@@ -6,7 +6,7 @@
  * it gets, however short the sender's turns are.
  */
 
-import type { MessagePort, Transferable } from 'node:worker_threads';
+import type { Transferable } from 'node:worker_threads';
 import type { InputBudget } from '../input-budget.ts';
 import { isPinning } from '../unpinned.ts';
 import { Mailbox } from './mailbox.ts';
@@ -40,6 +40,11 @@ export interface RecordListener {
   onTurnEnd?(): void;
 }
 
+interface Port {
+  postMessage(message: unknown): void;
+  postMessage(message: unknown, transfer: Transferable[]): void;
+}
+
 /** The part of a channel that carries records. */
 export type RecordChannel = Pick<
   Channel,
@@ -52,7 +57,7 @@ export class Channel<Sent extends object = never, Received = unknown> {
   /** Set both in the turn that creates the channel. */
   listener: RecordListener | null = null;
   onObject: ((message: Received) => void) | null = null;
-  readonly #port: Pick<MessagePort, 'postMessage'>;
+  readonly #port: Port;
   readonly #afterPoll: (callback: () => void) => void;
   /** Of `batch`. Buffer's own methods for numbers are several times slower. */
   #view = new DataView(NO_ROOM.buffer);
@@ -68,7 +73,7 @@ export class Channel<Sent extends object = never, Received = unknown> {
    * @param budget spreads a backlog of received batches over turns
    */
   constructor(
-    port: Pick<MessagePort, 'postMessage'> & {
+    port: Port & {
       on(event: 'message', listener: (message: Signal | Received) => void): unknown;
     },
     afterPoll: (callback: () => void) => void,
@@ -121,7 +126,7 @@ export class Channel<Sent extends object = never, Received = unknown> {
   }
 
   /** Sends an object now, after the records written so far. @throws what `postMessage` does */
-  post(message: Sent, transfer: readonly Transferable[] = []): void {
+  post(message: Sent, transfer: Transferable[] = []): void {
     this.flush();
     this.#post(message, transfer);
   }
@@ -160,7 +165,7 @@ export class Channel<Sent extends object = never, Received = unknown> {
     return place !== 'refused';
   }
 
-  #post(message: Sent | ArrayBuffer, transfer: readonly Transferable[]): void {
+  #post(message: Sent | ArrayBuffer, transfer: Transferable[]): void {
     this.#outbox?.seal();
     this.#port.postMessage(message, transfer);
   }
@@ -200,7 +205,7 @@ export class Channel<Sent extends object = never, Received = unknown> {
     const listener = this.listener!;
     const view = new DataView(batch.buffer, batch.byteOffset, to);
     listener.onBatchStart?.(view);
-    for (let at = from; at < to; ) {
+    for (let at = from; at < to;) {
       const start = at + HEADER_BYTES;
       const end = start + view.getUint32(at + 9, true);
       const id = view.getUint32(at + 1, true);

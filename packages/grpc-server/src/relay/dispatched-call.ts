@@ -198,7 +198,7 @@ export class DispatchedUnary extends DispatchedCall implements UnaryCall {
     if (offered === null) return false;
     const { channel } = this.link;
     let piece: Uint8Array[] = [];
-    for (let copiedBytes = 0; offered.length > 0 && copiedBytes < PIECE_BYTES; ) {
+    for (let copiedBytes = 0; offered.length > 0 && copiedBytes < PIECE_BYTES;) {
       const part = offered.pop()!;
       const roomBytes = PIECE_BYTES - copiedBytes;
       if (!this.#hotParts?.has(part)) copiedBytes += part.length;

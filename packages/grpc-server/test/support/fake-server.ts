@@ -75,7 +75,7 @@ export class FakeServer {
     const bytes = Buffer.concat(this.socket.written);
     if (!bytes.subarray(0, CLIENT_PREFACE.length).equals(CLIENT_PREFACE)) throw new Error('no preface');
     const frames: Frame[] = [];
-    for (let at = CLIENT_PREFACE.length; at < bytes.length; ) {
+    for (let at = CLIENT_PREFACE.length; at < bytes.length;) {
       const end = at + 9 + bytes.readUIntBE(at, 3);
       if (end > bytes.length) throw new Error('a frame is cut short');
       frames.push({

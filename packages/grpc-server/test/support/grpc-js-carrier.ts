@@ -1,4 +1,5 @@
 /** Serves a handler table with @grpc/grpc-js, for the contract suite and as the benchmark's baseline. */
+import type { EventEmitter } from 'node:events';
 import * as grpc from '@grpc/grpc-js';
 import type { CallContext, HandlerTable, Metadata, ResponseFields, StreamListener } from '../../src/index.ts';
 
@@ -35,7 +36,7 @@ function contextOf(
   const deadline = call.getDeadline();
   const listeners: ((reason: 'cancelled' | 'deadline') => void)[] = [];
   let cancelled = false;
-  call.on('cancelled', () => {
+  (call as EventEmitter).on('cancelled', () => {
     if (cancelled || isEnded()) return;
     cancelled = true;
     for (const listener of listeners) listener('cancelled');

@@ -31,7 +31,7 @@ function tableKey(key: Uint8Array): Uint8Array {
 
 function readBucket(bytes: Uint8Array): Row[] {
   const items: Row[] = [];
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const suffixBytes = readVarint(bytes, at);
     const suffix = bytes.subarray(varintEnd, varintEnd + suffixBytes);
     const valueBytes = readVarint(bytes, varintEnd + suffixBytes);
@@ -60,7 +60,7 @@ function writeBucket(items: readonly Row[]): Uint8Array {
 
 /** Looks up one item without decoding the whole bucket. */
 function findInBucket(bytes: Uint8Array, suffix: Uint8Array): Uint8Array | undefined {
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const suffixBytes = readVarint(bytes, at);
     const start = varintEnd;
     const valueBytes = readVarint(bytes, start + suffixBytes);

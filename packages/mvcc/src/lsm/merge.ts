@@ -82,7 +82,7 @@ function boundLink(low: Uint8Array, high: Uint8Array): Link {
 /** Moves on the sources from `first` up to `rest`. Returns the new start of the list. */
 function advance(reader: RowReader, first: Link, rest: Link | null): Link | null {
   let list = rest;
-  for (let link: Link | null = first; link !== null && link !== rest; ) {
+  for (let link: Link | null = first; link !== null && link !== rest;) {
     const next: Link | null = link.next;
     if (link.source!.next(reader)) list = insert(list, link);
     link = next;

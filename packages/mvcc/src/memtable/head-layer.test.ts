@@ -1,5 +1,5 @@
 /** A layer that is loaded in bulk, as a start does, against one that is built record by record. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { someKey } from '../../test/some-key.ts';
 import { compareBytes } from '../bytes.ts';
@@ -99,9 +99,9 @@ function check(changes: readonly Change[], later: readonly Change[], expected: n
   expectSame(loaded, built, keys);
 }
 
-test('a layer loaded in bulk equals one built record by record, and goes on as that one does', () => {
+test('a layer loaded in bulk equals one built record by record, and goes on as that one does', async () => {
   const seed = Number(process.env.MVCC_SEED ?? Date.now() % 2 ** 31);
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.array(someChange, { maxLength: 700 }),
       fc.array(someChange, { maxLength: 200 }),

@@ -42,7 +42,7 @@ export function readMetaLog(
   bytes: Uint8Array,
   visit: (key: Uint8Array, value: Uint8Array | null) => void,
 ): void {
-  for (const frames = new FrameReader(bytes); !frames.ended; ) {
+  for (const frames = new FrameReader(bytes); !frames.ended;) {
     const isPut = frames.byte() === 1;
     const key = frames.frame();
     const value = frames.frame();

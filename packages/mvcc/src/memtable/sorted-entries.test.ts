@@ -1,5 +1,5 @@
 /** Entries in key order against a plain sorted list. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { someKey } from '../../test/some-key.ts';
 import { compareBytes } from '../bytes.ts';
@@ -45,9 +45,9 @@ function check(keys: readonly Uint8Array[], wanted: readonly Uint8Array[]): void
   }
 }
 
-test('finds, scans and sums what a sorted list does, whatever the keys have in common', () => {
+test('finds, scans and sums what a sorted list does, whatever the keys have in common', async () => {
   const seed = Number(process.env.MVCC_SEED ?? Date.now() % 2 ** 31);
-  fc.assert(
+  await fc.assert(
     fc.property(plan, ([keys, wanted]) => check(keys, wanted)),
     { seed, numRuns: 60 },
   );

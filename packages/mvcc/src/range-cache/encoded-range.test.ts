@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { compareBytes } from '../bytes.ts';
 import { keyValueBytes, writeKeyValue } from '../format/key-value.ts';
@@ -24,13 +24,13 @@ function encodedOf(keys: readonly Uint8Array[]): { encoded: EncodedRange; record
   return { encoded: new EncodedRange(bytes, Uint32Array.from(starts)), records };
 }
 
-test(`a search in an encoded range finds what a look at each key would (seed ${seed})`, () => {
+test(`a search in an encoded range finds what a look at each key would (seed ${seed})`, async () => {
   const prefix = fc.constantFrom('', 'a', 'a\0', '/registry/pods/');
   const rest = fc.uint8Array({ minLength: 1, maxLength: 6 }).map((bytes) => bytes.map((b) => b % 3));
   const key = fc.tuple(prefix, rest).map(([p, r]) => Buffer.concat([Buffer.from(p), r]));
   const keys = fc.uniqueArray(key, { maxLength: 20, selector: (k) => k.toString('hex') });
   const wanted = fc.oneof(key, prefix.map(Buffer.from), fc.uint8Array({ maxLength: 8 }));
-  fc.assert(
+  await fc.assert(
     fc.property(keys, fc.array(wanted, { minLength: 1, maxLength: 10 }), (unordered, asked) => {
       const ordered = unordered.toSorted(compareBytes);
       const { encoded, records } = encodedOf(ordered);

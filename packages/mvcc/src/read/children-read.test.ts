@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { Harness, TINY } from '../../test/model/harness.ts';
 import { compact, put } from '../../test/snapshot/stores.ts';
@@ -29,11 +29,11 @@ function holding(keys: readonly string[]) {
 
 const below = (parent: string, count: number) => Array.from({ length: count }, (_, at) => `${parent}${at}/`);
 
-test('gives the keys of one level as they were when it began', () => {
+test('gives the keys of one level as they were when it began', async () => {
   // The neighbours of the delimiter are where a jump could go wrong.
   const key = fc.string({ unit: fc.constantFrom(...'./0'), minLength: 1, maxLength: 6 });
   const keys = fc.uniqueArray(key, { minLength: 1, maxLength: 300, size: 'max' });
-  fc.assert(
+  await fc.assert(
     fc.property(keys, keys, fc.constantFrom('/', './'), (before, meanwhile, parent) => {
       const { harness, store, write, list } = holding(before);
       const answer = list(parent);

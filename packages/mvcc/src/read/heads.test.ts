@@ -1,5 +1,5 @@
 /** Scans that skip keys: deleted ones, which the oldest run of the index still holds, or all but the last. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { Harness } from '../../test/model/harness.ts';
 import { put } from '../../test/snapshot/stores.ts';
@@ -61,10 +61,10 @@ test('the head of a queue is found without passing all that was taken from it', 
   expect(steps.mock.calls.length).toBeLessThan(6_000);
 });
 
-test('no key inside such a stretch is missed, whether flushed or not', () => {
+test('no key inside such a stretch is missed, whether flushed or not', async () => {
   const place = fc.noBias(fc.nat(5_999));
   const step = fc.record({ at: place, turns: fc.nat(6) });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 4 }), place, (steps, low) => {
       const { harness, store, remove, read } = filled();
       const before = store.revision;
@@ -106,11 +106,11 @@ describe('the last keys of a range', () => {
     expect(visits.mock.calls.length).toBeLessThan(600);
   });
 
-  test('are those that a scan of the whole range finds', () => {
+  test('are those that a scan of the whole range finds', async () => {
     const place = fc.noBias(fc.nat(KEYS + 2_000));
     const length = fc.noBias(fc.integer({ min: 1, max: 2_000 }));
     const step = fc.record({ at: place, length, isDelete: fc.boolean(), turns: fc.nat(6), low: place });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { minLength: 6 }), (steps) => {
         const { harness, store, remove } = filled();
         for (const { at, length, isDelete, turns, low } of steps) {

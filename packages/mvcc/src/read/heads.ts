@@ -248,7 +248,7 @@ export class Heads {
   /** The total length of the live keys in `[low, high)`. */
   keyBytes(low: Uint8Array, high: Uint8Array | null): number {
     let bytes = 0;
-    for (let at = isEmptyRange(low, high) ? null : low; at !== null; ) {
+    for (let at = isEmptyRange(low, high) ? null : low; at !== null;) {
       at = this.walk(at, high, LIVE_ONLY, (_, { keyLength }) => {
         bytes += keyLength;
         return true;

@@ -41,7 +41,7 @@ export function countPast(
 /** Subtracts the keys between the end of that page and `low`. */
 function* fromEarlierPage(view: ReadView, low: Uint8Array, revision: number, earlier: Remainder): PastCount {
   let { left } = earlier;
-  for (let at: Uint8Array | null = earlier.low; at !== null; ) {
+  for (let at: Uint8Array | null = earlier.low; at !== null;) {
     let visited = 0;
     at = view.heads.walk(at, low, view.deletedAfter(revision), (head) => {
       if (++visited > BATCH_KEYS) return false;

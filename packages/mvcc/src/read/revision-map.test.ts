@@ -1,12 +1,12 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { RevisionMap } from './revision-map.ts';
 
-test('it answers as a plain map does', () => {
+test('it answers as a plain map does', async () => {
   const near = (...starts: number[]) =>
     fc.tuple(fc.constantFrom(...starts), fc.nat(31)).map(([start, offset]) => start + offset);
   const change = fc.tuple(near(0, 960, 2 ** 32, 2 ** 44), fc.constantFrom(0, 1, 4_095, 4_096), fc.boolean());
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(change, { size: 'large' }), (changes) => {
       const map = new RevisionMap();
       const model = new Map<string, boolean>();

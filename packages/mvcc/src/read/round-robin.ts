@@ -39,7 +39,7 @@ export class RoundRobin {
 
   #runTurn(): void {
     const endMs = this.#clock.monotonicMs() + allowedMs(this.#clock, this.#turnMs);
-    for (let left = this.#tasks.length; left > 0; ) {
+    for (let left = this.#tasks.length; left > 0;) {
       const task = this.#tasks.shift()!;
       if (task()) this.#tasks.push(task);
       else left--;

@@ -194,7 +194,7 @@ export class SnapshotReader implements SlicedWork<OpenSnapshot> {
 
   #readRecords(maxBytes: number): SnapshotRecord[] {
     const records: SnapshotRecord[] = [];
-    for (let hasEnded = false; !hasEnded && records.length === 0; ) {
+    for (let hasEnded = false; !hasEnded && records.length === 0;) {
       hasEnded = this.#visitRecords(maxBytes, ({ main, sub, tombstone, encoded }) => {
         records.push({ main, sub, tombstone, encoded: retain(encoded, 0, encoded.length, null) });
       });

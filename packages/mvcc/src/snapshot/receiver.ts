@@ -82,7 +82,7 @@ export class ChunkReceiver {
   }
 
   #addRecords(payload: Uint8Array): void {
-    for (let at = 0; at < payload.length; ) {
+    for (let at = 0; at < payload.length;) {
       const start = at + RECORD_FRAME_BYTES;
       const end = start + (start <= payload.length ? readUint32(payload, at + 13) : Number.POSITIVE_INFINITY);
       if (end > payload.length) throw damaged(this.#sequence, 'a record in it is cut short');

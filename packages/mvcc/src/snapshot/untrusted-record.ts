@@ -10,7 +10,7 @@ const MAX_VARINT_BYTES = 10;
 /** Fills `into` and returns null, or returns a description of the problem. */
 export function readUntrustedKeyValue(bytes: Uint8Array, into: KeyValueParts): string | null {
   let lastTag = 0;
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const tag = bytes[at++]!;
     if (tag <= lastTag) return 'its fields are not in order';
     lastTag = tag;

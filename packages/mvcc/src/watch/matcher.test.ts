@@ -1,5 +1,5 @@
 /** The matcher against a linear scan of all watches. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it, vi } from 'vitest';
 import { WatchHub } from './hub.ts';
 import { type Interval, IntervalTree } from './interval-tree.ts';
@@ -14,13 +14,13 @@ function holds(interval: Interval, key: string): boolean {
 }
 
 describe('interval tree', () => {
-  it('finds what a scan of all intervals finds, through additions and removals', () => {
+  it('finds what a scan of all intervals finds, through additions and removals', async () => {
     const plan = fc.array(fc.record({ low: text, high, remove: fc.boolean() }), { maxLength: 60 });
-    fc.assert(
+    await fc.assert(
       fc.property(
         plan,
         fc.array(text, { minLength: 5, maxLength: 5 }),
-        fc.infiniteStream(fc.nat(2 ** 30 - 1)),
+        fc.iterator(fc.nat(2 ** 30 - 1), { minLength: Number.POSITIVE_INFINITY }),
         (steps, keys, draws) => {
           const tree = new IntervalTree<Interval>(() => draws.next().value!);
           const present = new Map<string, Interval>();
@@ -113,12 +113,12 @@ describe('matcher', () => {
     expect(hits).toHaveLength(1);
   });
 
-  it('single keys and ranges, many of the same, in and out', () => {
+  it('single keys and ranges, many of the same, in and out', async () => {
     const plan = fc.array(fc.record({ key: text, end: high, drop: fc.nat(9) }), {
       minLength: 1,
       maxLength: 80,
     });
-    fc.assert(
+    await fc.assert(
       fc.property(plan, text, (steps, key) => {
         let draw = 1;
         const matcher = new Matcher((bound) => {

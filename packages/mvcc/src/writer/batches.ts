@@ -19,7 +19,7 @@ export function appendRecords(transaction: BackendTransaction, packed: Uint8Arra
   const { buffer, byteOffset } = packed;
   // Two subarrays for each record would take a fifth of the time.
   const key = new Uint8Array(REVISION_KEY_BYTES);
-  for (let at = 0; at < packed.length; ) {
+  for (let at = 0; at < packed.length;) {
     copyInto(key, 0, packed, at, at + REVISION_KEY_BYTES);
     const length = readUint32(packed, at + REVISION_KEY_BYTES);
     const start = at + REVISION_KEY_BYTES + 4;

@@ -50,7 +50,7 @@ export class IndexWriter {
     const leases = new LeaseChanges();
     const entry = new BlockCursor();
     for (const part of parts) {
-      for (entry.open(part); entry.next(); ) {
+      for (entry.open(part); entry.next();) {
         const { lease, main } = headOf(entry);
         leases.note(entry, this.#storedLease(transaction, entry), lease);
         if (entry.present) writers.live.add(entry);
@@ -83,7 +83,7 @@ export class IndexWriter {
     { maxKeys, compactRevision = -1, beginsPurge }: MergeStep,
   ): Manifest {
     const manifest = this.#load(transaction);
-    for (let rows = REMOVE_SLICE_ROWS; rows > 0 && manifest.obsolete.length > 0; ) {
+    for (let rows = REMOVE_SLICE_ROWS; rows > 0 && manifest.obsolete.length > 0;) {
       rows -= removeRows(transaction, manifest.obsolete[0]!, rows);
       if (rows > 0) manifest.obsolete.shift();
     }

@@ -193,7 +193,7 @@ export class StoreWriter {
     const { monotonicMs } = this.#options;
     const deadlineMs = monotonicMs() + MAX_REMOVAL_MS;
     let records = 0;
-    for (let left = job.slices, slices = 1; ; ) {
+    for (let left = job.slices, slices = 1; ;) {
       const step = this.#removeStep(writer, write, { ...job, maxRecords: slices * job.maxRecords });
       records += step.records;
       left -= slices;

@@ -120,7 +120,7 @@ function turn(): void {
     say(`durable ${durable}`);
   }
   if (store.appliedIndex > firstIndex + Number(entries ?? 4_000)) stop = true;
-  if (stop && !installing) store.close().then(() => say('closed'));
+  if (stop && !installing) void store.close().then(() => say('closed'));
   else if (!installing && store.compactRevision > compactedBefore && store.appliedIndex >= lastRest + 500) {
     restUntilCompacted();
   } else setImmediate(turn);

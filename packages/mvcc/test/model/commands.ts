@@ -1,5 +1,5 @@
 /** The commands of the model test. Each runs on the model and on the store, and compares them. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect } from 'vitest';
 import type { Steps } from '../../src/steps.ts';
 import type { KeyRecord, RangeResult, WriteTransaction } from '../../src/types.ts';
@@ -344,7 +344,7 @@ export class Events extends Step {
     }
     const seen: string[] = [];
     const unfinished = this.back % 2 === 0 ? undefined : { events: [] };
-    for (let next = from; next <= harness.model.revision; ) {
+    for (let next = from; next <= harness.model.revision;) {
       const { batches, next: after } = harness.store.readEvents(next, this.maxBytes, unfinished);
       expect(after > next || unfinished!.events.length > 0).toBe(true);
       for (const { revision, events } of batches) {

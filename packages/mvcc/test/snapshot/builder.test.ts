@@ -2,7 +2,7 @@
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, describe, expect, test } from 'vitest';
 import { storeFiles } from '../../src/backend/lmdb/folder.ts';
 import { memoryBackend } from '../../src/backend/memory.ts';
@@ -136,10 +136,10 @@ describe('case-23 records that no store could have had are refused', () => {
     bad(encoded('key', 0, 6, 0, ''), /another revision/, true);
   });
 
-  test(`any bytes at all are either refused or a KeyValue (seed ${seed})`, () => {
+  test(`any bytes at all are either refused or a KeyValue (seed ${seed})`, async () => {
     const good = encoded('key', 5, 5, 1, 'value', 3n);
     const flip = fc.array(fc.tuple(fc.nat(good.length - 1), fc.nat(255)), { minLength: 1, maxLength: 4 });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.oneof(fc.uint8Array({ maxLength: 40 }), flip), (what) => {
         const bytes = what instanceof Uint8Array ? what : good.slice();
         if (!(what instanceof Uint8Array)) for (const [at, value] of what) bytes[at] = value;

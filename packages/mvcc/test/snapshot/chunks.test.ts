@@ -8,7 +8,7 @@ import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { performance } from 'node:perf_hooks';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { memoryBackend } from '../../src/backend/memory.ts';
 import { CHUNK_HEADER_BYTES, sealChunk } from '../../src/snapshot/chunks.ts';
@@ -54,7 +54,7 @@ describe('case-49 damaged snapshots are refused', () => {
       .nat(chunks.length - 1)
       .chain((n) => fc.tuple(fc.constant(n), fc.nat(Math.min(chunks[n]!.length, 4_000) - 1), fc.nat(7)));
     await fc.assert(
-      fc.asyncProperty(bit, async ([n, at, which]) => {
+      fc.property(bit, async ([n, at, which]) => {
         const damaged = chunks.slice();
         damaged[n] = chunks[n]!.slice();
         damaged[n]![at]! ^= 1 << which;
@@ -117,7 +117,7 @@ describe('case-49 damaged snapshots are refused', () => {
   test(`payloads of anything under a good checksum are refused without harm (seed ${seed}, ${numRuns} runs)`, async () => {
     const anything = fc.tuple(fc.constantFrom(2, 3, 4, 5), fc.uint8Array({ maxLength: 200 }));
     await fc.assert(
-      fc.asyncProperty(anything, async ([kind, payload]) => {
+      fc.property(anything, async ([kind, payload]) => {
         const chunk = new Uint8Array(CHUNK_HEADER_BYTES + payload.length);
         chunk.set(payload, CHUNK_HEADER_BYTES);
         sealChunk(chunk, 1, kind);

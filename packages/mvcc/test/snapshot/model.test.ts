@@ -4,7 +4,7 @@
  *
  * `MVCC_SEED` and `MVCC_RUNS` repeat or extend a run.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { readMain, readSub, readUint32 } from '../../src/format/revision.ts';
 import { CHUNK_RECORDS, openChunk } from '../../src/snapshot/chunks.ts';
@@ -87,7 +87,7 @@ function expectModel(harness: Harness, store: MvccStore, model: ModelStore): voi
     expect(hash!.hash).toBe(model.hash(revision));
   }
   const events: string[] = [];
-  for (let next = first; next <= model.revision; ) {
+  for (let next = first; next <= model.revision;) {
     const read = store.readEvents(next, 500);
     for (const batch of read.batches) {
       for (const { type, record } of batch.events)
@@ -110,10 +110,10 @@ function expectModel(harness: Harness, store: MvccStore, model: ModelStore): voi
 
 for (const longKeys of [false, true]) {
   const name = longKeys ? 'some keys over 1,900 bytes' : 'short keys';
-  test(`a snapshot of a random history is the model's state (${name}, seed ${seed}, ${numRuns} runs)`, () => {
+  test(`a snapshot of a random history is the model's state (${name}, seed ${seed}, ${numRuns} runs)`, async () => {
     const commands = (crashes: boolean) =>
       fc.commands(arbitraryCommands(longKeys, crashes), { maxCommands: 60, size: '+1' });
-    fc.assert(
+    await fc.assert(
       fc.property(
         commands(true),
         commands(false),

@@ -85,7 +85,7 @@ export async function dump(store: MvccStore, leases: readonly bigint[] = [1n, 2n
     states.push({ at, count, hash, records: records.map(describeRecord) });
   }
   const events: string[] = [];
-  for (let next = from; next <= revision; ) {
+  for (let next = from; next <= revision;) {
     const read = store.readEvents(next, 1 << 20);
     for (const batch of read.batches) {
       for (const { type, record } of batch.events)

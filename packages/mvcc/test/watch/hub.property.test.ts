@@ -8,7 +8,7 @@
  */
 import { BackgroundScheduler, WatchHub, type WatchRuntime } from '@quorate/mvcc';
 import { checkWatch, SimEnv, WatchHistory } from '@quorate/testing';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { type Change, ModelStore, type WatchedStore } from './model-store.ts';
 import { RealStore } from './real-store.ts';
@@ -207,23 +207,23 @@ function play(script: Script, open: (env: SimEnv) => WatchedStore): Watcher[] {
 }
 
 describe('any history, any watchers', () => {
-  it('case-48 case-58 case-59 case-60 case-61 every watcher sees exactly its part of history', () => {
-    fc.assert(
+  it('case-48 case-58 case-59 case-60 case-61 every watcher sees exactly its part of history', async () => {
+    await fc.assert(
       fc.property(world, (script) => void play(script, () => new ModelStore())),
       { numRuns: Math.ceil(500 * scale) },
     );
   });
 
-  it('case-48 case-58 case-59 case-60 case-61 the same on the real store, flushing, compacting and forgetting meanwhile', () => {
-    fc.assert(
+  it('case-48 case-58 case-59 case-60 case-61 the same on the real store, flushing, compacting and forgetting meanwhile', async () => {
+    await fc.assert(
       fc.property(world, (script) => void play(script, (env) => new RealStore(env))),
       { numRuns: Math.ceil(150 * scale) },
     );
   });
 
-  it('the scripts reach what they are for: ends by compaction, resumes, parking, progress', () => {
+  it('the scripts reach what they are for: ends by compaction, resumes, parking, progress', async () => {
     const seen = { compacted: 0, resumed: 0, progress: 0, batches: 0 };
-    const scripts = fc.sample(world, { numRuns: 300, seed: 20_26 });
+    const scripts = await fc.sample(world, { numRuns: 300, seed: 20_26 });
     for (const script of scripts) {
       for (const { sessions } of play(script, () => new ModelStore())) {
         seen.resumed += sessions.length - 1;

@@ -14,8 +14,7 @@ import { keyValueBytes, writeKeyValue } from '../../src/format/key-value.ts';
 import { varintBytes, writeVarint } from '../../src/format/varint.ts';
 
 export type Change =
-  | { readonly put: string; readonly value?: string; readonly lease?: bigint }
-  | { readonly delete: string };
+  { readonly put: string; readonly value?: string; readonly lease?: bigint } | { readonly delete: string };
 
 /** A store that tests can write to: this model, or the real one beside it. */
 export interface WatchedStore extends WatchSource {

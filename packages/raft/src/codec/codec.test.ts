@@ -1,5 +1,5 @@
 /** The byte formats: round trips, one encoding for one value, and hostile input. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { decodeConfChange, encodeConfChange } from '../confchange/codec.ts';
 import { canonicalConf, EMPTY_CONF } from '../confchange/conf.ts';
@@ -70,8 +70,8 @@ function strict<Value>(
 }
 
 describe('codec', () => {
-  it('a message in parts has the same bytes, and large entries are copied in neither direction', () => {
-    fc.assert(
+  it('a message in parts has the same bytes, and large entries are copied in neither direction', async () => {
+    await fc.assert(
       fc.property(message, (aMessage) => {
         const parts = encodeMessageParts(aMessage, 5);
         for (const { data } of aMessage.entries) expect(parts.includes(data)).toBe(data.length >= 5);
@@ -84,8 +84,8 @@ describe('codec', () => {
     );
   });
 
-  it('messages, entries, configurations and changes survive the round trip', () => {
-    fc.assert(
+  it('messages, entries, configurations and changes survive the round trip', async () => {
+    await fc.assert(
       fc.property(message, entry, conf, confChange, (aMessage, anEntry, aConf, aChange) => {
         expect(decodeMessage(encodeMessage(aMessage))).toEqual(aMessage);
         expect(decodeEntry(encodeEntry(anEntry))).toEqual(anEntry);
@@ -96,8 +96,8 @@ describe('codec', () => {
     );
   });
 
-  it('every truncation of a message is refused', () => {
-    fc.assert(
+  it('every truncation of a message is refused', async () => {
+    await fc.assert(
       fc.property(message, (aMessage) => {
         const bytes = encodeMessage(aMessage);
         for (let length = 0; length < bytes.length; length += 1) {
@@ -108,9 +108,9 @@ describe('codec', () => {
     );
   });
 
-  it('changed bytes are refused or are the one encoding of something else', () => {
+  it('changed bytes are refused or are the one encoding of something else', async () => {
     const change = fc.tuple(fc.nat({ max: 200 }), fc.nat({ max: 255 }));
-    fc.assert(
+    await fc.assert(
       fc.property(message, fc.array(change, { minLength: 1, maxLength: 3 }), (aMessage, changes) => {
         const bytes = Uint8Array.from(encodeMessage(aMessage));
         for (const [position, value] of changes) bytes[position % bytes.length] = value;
@@ -120,8 +120,8 @@ describe('codec', () => {
     );
   });
 
-  it('noise never becomes anything but a CodecError or the value it encodes', () => {
-    fc.assert(
+  it('noise never becomes anything but a CodecError or the value it encodes', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 60 }), (bytes) => {
         strict(bytes, decodeEntry, encodeEntry);
         strict(bytes, decodeConfChange, encodeConfChange);

@@ -1,7 +1,7 @@
 /**
  * Configuration changes: two ways of making a change agree, and every intermediate configuration is valid.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { ConfChangeError } from '../errors.ts';
 import type { ConfState } from '../types.ts';
@@ -30,8 +30,8 @@ function attempt(change: () => ConfState): ConfState | null {
 }
 
 describe('configuration changes', () => {
-  it('a simple change equals the same steps through a joint configuration (thesis §4.3), 5,000 times', () => {
-    fc.assert(
+  it('a simple change equals the same steps through a joint configuration (thesis §4.3), 5,000 times', async () => {
+    await fc.assert(
       fc.property(conf, fc.array(step, { maxLength: 4 }), (start, steps) => {
         const direct = attempt(() => simple(start, steps));
         if (direct === null) return;
@@ -41,13 +41,13 @@ describe('configuration changes', () => {
     );
   });
 
-  it('any sequence of changes keeps the rules of a configuration', () => {
+  it('any sequence of changes keeps the rules of a configuration', async () => {
     const change = fc.record({
       transition: fc.constantFrom('auto', 'joint-auto-leave', 'joint-explicit'),
       steps: fc.array(step, { maxLength: 4 }),
       context: fc.constant(new Uint8Array(0)),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(conf, fc.array(change, { maxLength: 12 }), (start, changes) => {
         let current = start;
         for (const each of changes) {
@@ -63,8 +63,8 @@ describe('configuration changes', () => {
     );
   });
 
-  it('a simple change never makes two disjoint majorities possible (thesis §4.1)', () => {
-    fc.assert(
+  it('a simple change never makes two disjoint majorities possible (thesis §4.1)', async () => {
+    await fc.assert(
       fc.property(conf, fc.array(step, { maxLength: 4 }), (start, steps) => {
         const next = attempt(() => simple(start, steps));
         if (next === null) return;

@@ -1,5 +1,5 @@
 /** The tail against a plain array: the same entries, bytes and slices after any sequence of operations. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { type Entry, EntryType } from '../types.ts';
 import { Tail } from './tail.ts';
@@ -18,8 +18,8 @@ const operation = fc.oneof(
 const sum = (entries: readonly Entry[]) => entries.reduce((total, entry) => total + entry.data.length, 0);
 
 describe('tail', () => {
-  it('behaves like an array', () => {
-    fc.assert(
+  it('behaves like an array', async () => {
+    await fc.assert(
       fc.property(fc.array(operation, { maxLength: 40 }), (operations) => {
         const tail = new Tail(1);
         let first = 1;

@@ -1,5 +1,5 @@
 /** Quorum arithmetic against an oracle that is obviously right and slow. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { describeReached } from './describe.ts';
 import { jointReached, jointVote } from './joint.ts';
@@ -28,8 +28,8 @@ function naiveVote(voters: readonly bigint[], vote: (id: bigint) => boolean | un
 }
 
 describe('quorum', () => {
-  it('reached equals the naive oracle, 50,000 times', () => {
-    fc.assert(
+  it('reached equals the naive oracle, 50,000 times', async () => {
+    await fc.assert(
       fc.property(ids, ids, numbers, (incoming, outgoing, values) => {
         const reached = (id: bigint) => values[Number(id)]!;
         expect(majorityReached(incoming, reached)).toBe(naiveReached(incoming, reached));
@@ -41,9 +41,9 @@ describe('quorum', () => {
     );
   });
 
-  it('votes equal the naive oracle, and a joint election is won in both halves, 50,000 times', () => {
+  it('votes equal the naive oracle, and a joint election is won in both halves, 50,000 times', async () => {
     const votes = fc.array(fc.constantFrom(true, false, undefined), { minLength: 10, maxLength: 10 });
-    fc.assert(
+    await fc.assert(
       fc.property(ids, ids, votes, (incoming, outgoing, answers) => {
         const vote = (id: bigint) => answers[Number(id)];
         const halves = [naiveVote(incoming, vote), naiveVote(outgoing, vote)];

@@ -1,5 +1,5 @@
 /** The inflight window against a plain list. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { Inflights } from './inflights.ts';
 
@@ -40,7 +40,7 @@ describe('inflights', () => {
     expect(() => inflights.add(10, 1)).toThrow('only while the window is open');
   });
 
-  it('agrees with a list after any sequence of appends, answers and resets', () => {
+  it('agrees with a list after any sequence of appends, answers and resets', async () => {
     const command = fc.oneof(
       { weight: 100, arbitrary: fc.record({ kind: fc.constant('add'), by: fc.integer({ min: 1, max: 3 }) }) },
       {
@@ -49,7 +49,7 @@ describe('inflights', () => {
       },
       { weight: 1, arbitrary: fc.record({ kind: fc.constant('reset'), by: fc.constant(0) }) },
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(command, { maxLength: 300 }), (commands) => {
         const limits = { maxCount: 80, maxBytes: 150 };
         const inflights = new Inflights(limits);

@@ -1,5 +1,5 @@
 /** The state machine described in `progress.ts`: each transition, then random sequences. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { Inflights } from './inflights.ts';
 import { Progress } from './progress.ts';
@@ -126,14 +126,14 @@ describe('always', () => {
     expect(progress.match).toBe(4);
   });
 
-  it('0 <= match < next, and the match never falls, whatever happens in whatever order', () => {
+  it('0 <= match < next, and the match never falls, whatever happens in whatever order', async () => {
     const index = fc.integer({ min: 0, max: 30 });
     const event = fc.tuple(
       fc.constantFrom('accept', 'refuse', 'send', 'probe', 'replicate', 'snapshot', 'failed'),
       index,
       index,
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.integer({ min: 1, max: 30 }), fc.array(event, { maxLength: 100 }), (next, events) => {
         const progress = progressAt(next);
         for (const [what, a, b] of events) {

@@ -66,11 +66,7 @@ export interface TxnOperation {
 
 /** `none` is an empty `RequestOp`, which validation refuses. */
 export type TxnStep =
-  | RangeOperation
-  | PutOperation
-  | DeleteRangeOperation
-  | TxnOperation
-  | { readonly kind: 'none' };
+  RangeOperation | PutOperation | DeleteRangeOperation | TxnOperation | { readonly kind: 'none' };
 
 export interface CompactOperation {
   readonly kind: 'compact';

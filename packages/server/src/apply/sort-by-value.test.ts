@@ -1,12 +1,12 @@
 import { runToEnd } from '@quorate/mvcc';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { sortByValue } from './sort-by-value.ts';
 
-test('the order is that of the bytes, and ties stay in place, whatever prefix the values share', () => {
+test('the order is that of the bytes, and ties stay in place, whatever prefix the values share', async () => {
   const tail = fc.array(fc.constantFrom(0, 0, 0, 1, 255), { maxLength: 9 });
   const prefixBytes = fc.constantFrom(0, 3, 253, 256, 300);
-  fc.assert(
+  await fc.assert(
     fc.property(prefixBytes, fc.array(tail), fc.constantFrom(1, -1), (bytes, tails, sign) => {
       const prefix = Buffer.alloc(bytes, 'ab');
       const items = tails.map((rest, id) => ({ id, value: Buffer.concat([prefix, Buffer.from(rest)]) }));

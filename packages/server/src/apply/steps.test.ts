@@ -1,6 +1,6 @@
 import type { KeyRecord, RangeResult } from '@quorate/mvcc';
 import { orderInSteps, runToEnd, Slicer, sortInSteps } from '@quorate/mvcc';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { Env } from '../env.ts';
 import type { RangeOperation } from './operations.ts';
@@ -101,8 +101,8 @@ describe('steps in slices', () => {
 });
 
 describe('sortInSteps', () => {
-  test('sorts as the built-in one does, ties included', () => {
-    fc.assert(
+  test('sorts as the built-in one does, ties included', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.integer({ min: 0, max: 50 }), { maxLength: 6_000, size: 'max' }), (numbers) => {
         const items = numbers.map((number, index) => ({ number, index }));
         const order = (a: { number: number }, b: { number: number }) => a.number - b.number;
@@ -143,8 +143,8 @@ describe('the shortcut for single records changes no result', () => {
     })
     .map((fields): KeyRecord => ({ ...fields, sub: 0, tombstone: false, encoded: new Uint8Array(1) }));
 
-  test('sem-025 sem-027 sem-030 sem-031 for every sort, filter and limit', () => {
-    fc.assert(
+  test('sem-025 sem-027 sem-030 sem-031 for every sort, filter and limit', async () => {
+    await fc.assert(
       fc.property(operation, fc.array(record, { maxLength: 2 }), (request, unsorted) => {
         const records = unsorted.toSorted((a, b) => Buffer.compare(a.key, b.key));
         const result: RangeResult = { records, count: records.length, revision: 9 };

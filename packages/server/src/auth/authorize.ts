@@ -14,11 +14,7 @@ import { scanLease } from './lease-scan.ts';
 import { isRegistryAccess, REGISTRY_CALLER } from './registry-caller.ts';
 
 export type Denial =
-  | 'USER_EMPTY'
-  | 'USER_NOT_FOUND'
-  | 'INVALID_AUTH_TOKEN'
-  | 'AUTH_OLD_REVISION'
-  | 'PERMISSION_DENIED';
+  'USER_EMPTY' | 'USER_NOT_FOUND' | 'INVALID_AUTH_TOKEN' | 'AUTH_OLD_REVISION' | 'PERMISSION_DENIED';
 
 export interface AuthorizationState {
   readonly auth: AuthStore;

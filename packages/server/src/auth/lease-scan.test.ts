@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { read } from './access.ts';
 import { KeyRanges } from './key-ranges.ts';
@@ -16,11 +16,11 @@ function storeOf(keys: readonly Uint8Array[]) {
   };
 }
 
-test('one foreign key is found wherever it lies among the permitted ones', () => {
+test('one foreign key is found wherever it lies among the permitted ones', async () => {
   const permission = fc
     .tuple(fc.constantFrom(...ALL), fc.integer({ min: -1, max: 20 }))
     .map(([key, width]) => (width < 0 ? read(key) : read(key, Uint8Array.of(width && key[0]! + width))));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(permission), fc.subarray(ALL), (permissions, wanted) => {
       const ranges = new KeyRanges(permissions);
       const permitted = wanted.filter((key) => ranges.covers(read(key)));

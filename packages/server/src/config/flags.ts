@@ -4,15 +4,7 @@
  */
 
 export type FlagKind =
-  | 'string'
-  | 'strings'
-  | 'bool'
-  | 'int'
-  | 'uint'
-  | 'uint32'
-  | 'duration'
-  | 'urls'
-  | 'choice';
+  'string' | 'strings' | 'bool' | 'int' | 'uint' | 'uint32' | 'duration' | 'urls' | 'choice';
 
 export interface Flag {
   readonly name: string;

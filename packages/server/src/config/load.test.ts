@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { MAX_ENTRY_BYTES } from '@quorate/wal';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, describe, expect, test, vi } from 'vitest';
 import type { ServerConfig } from './config.ts';
 import { FLAGS, findFlag, variableOf } from './flags.ts';
@@ -477,7 +477,7 @@ describe('what comes of it', () => {
       ...FLAGS.filter(({ name }) => name !== 'config-file').map(({ name }) => name),
     );
     await fc.assert(
-      fc.asyncProperty(names, texts, async (name, text) => {
+      fc.property(names, texts, async (name, text) => {
         try {
           const intent = await loadConfig([`--${name}=${text}`, '--advertise-client-urls='], {});
           if (intent.kind !== 'serve') return;

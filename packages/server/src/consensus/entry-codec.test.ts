@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { Operation, TxnOperation, TxnStep } from '../apply/operations.ts';
 import { MAX_TXN_DEPTH } from '../services/kv/requests.ts';
@@ -106,12 +106,12 @@ const plain = (value: unknown): unknown =>
   );
 
 describe('entry codec', () => {
-  test('every operation comes back as it went in', () => {
+  test('every operation comes back as it went in', async () => {
     const callers = fc.option(
       fc.record({ user: fc.string({ unit: 'grapheme' }), passwordId: fc.maxSafeNat() }),
       { freq: 2 },
     );
-    fc.assert(
+    await fc.assert(
       fc.property(uint32, uint32, operation, callers, (origin, sequence, given, caller) => {
         const decoded = decodeEntry(encodeEntry(origin, sequence, given, caller));
         expect(plain(decoded)).toEqual(plain({ origin, sequence, operation: given, caller }));
@@ -133,8 +133,8 @@ describe('entry codec', () => {
     expect(Buffer.from(encodeEntry(7, 3, given)).toString('hex')).toBe('01070000000300000001000261' + '0231');
   });
 
-  test('case-14 an entry cut anywhere is refused', () => {
-    fc.assert(
+  test('case-14 an entry cut anywhere is refused', async () => {
+    await fc.assert(
       fc.property(operation, (given) => {
         const whole = encodeEntry(1, 2, given);
         for (let length = 0; length < whole.length; length++) {
@@ -145,8 +145,8 @@ describe('entry codec', () => {
     );
   });
 
-  test('case-14 changed bytes decode to something or are refused, nothing else', () => {
-    fc.assert(
+  test('case-14 changed bytes decode to something or are refused, nothing else', async () => {
+    await fc.assert(
       fc.property(operation, fc.nat(), fc.nat(255), (given, at, value) => {
         const changed = Uint8Array.from(encodeEntry(1, 2, given));
         changed[at % changed.length] = value;
@@ -160,8 +160,8 @@ describe('entry codec', () => {
     );
   });
 
-  test('case-14 random bytes, huge counts and lengths are refused without allocating', () => {
-    fc.assert(
+  test('case-14 random bytes, huge counts and lengths are refused without allocating', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 64 }), (tail) => {
         const data = Uint8Array.from([1, 0, 0, 0, 0, 0, 0, 0, 0, 3, ...tail]);
         try {

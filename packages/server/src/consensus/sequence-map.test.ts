@@ -1,10 +1,10 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { SequenceMap } from './sequence-map.ts';
 
-test('behaves like a Map when keys compete for a slot', () => {
+test('behaves like a Map when keys compete for a slot', async () => {
   const key = fc.tuple(fc.nat(3), fc.nat(2)).map(([high, low]) => high * 2 ** 30 + low);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.tuple(key, fc.boolean()), { minLength: 30 }), (steps) => {
       const map = new SequenceMap();
       const model = new Set<number>();

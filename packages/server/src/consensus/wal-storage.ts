@@ -110,7 +110,7 @@ export class WalStorage implements Storage {
 
 /** The entries from index `from` to the end of the log, read in bounded batches. For use at start-up. */
 export function* entriesFrom(wal: Pick<Wal, 'entries' | 'lastIndex'>, from: number): Generator<Entry> {
-  for (let index = from; index <= wal.lastIndex(); ) {
+  for (let index = from; index <= wal.lastIndex();) {
     const entries = wal.entries(index, wal.lastIndex() + 1, TURN_BYTES);
     if (entries.length === 0) return;
     yield* entries;

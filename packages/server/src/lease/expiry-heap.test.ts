@@ -1,10 +1,10 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { ExpiryHeap } from './expiry-heap.ts';
 
-it('gives the earliest first, through additions, changes and removals, as a sorted list would', () => {
+it('gives the earliest first, through additions, changes and removals, as a sorted list would', async () => {
   const step = fc.tuple(fc.constantFrom('set', 'set', 'set', 'delete', 'pop'), fc.nat(40), fc.nat(50));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 200, size: 'max' }), (steps) => {
       const heap = new ExpiryHeap();
       const model = new Map<number, number>();

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it, vi } from 'vitest';
 import { HASH_KEY_BYTES, Lease, LeaseTable } from './lease-table.ts';
 import { spreadExpiries } from './spread.ts';
@@ -10,9 +10,9 @@ const SPREADING = COLLIDING.map((_, at) => Math.imul(at, 0x9e3779b1) >>> 24);
 it.each([
   ['spread', SPREADING],
   ['collide', COLLIDING],
-])('holds what a map holds while it grows and reuses slots, if ids %s', (_, hashKey) => {
+])('holds what a map holds while it grows and reuses slots, if ids %s', async (_, hashKey) => {
   const anyId = fc.oneof(fc.bigInt(-20n, 20n), fc.bigInt(-(2n ** 63n), 2n ** 63n - 1n));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(anyId, { maxLength: 400, size: 'max' }), (ids) => {
       const table = new LeaseTable(hashKey);
       const model = new Map<bigint, number>();
@@ -52,9 +52,9 @@ function tableOf(expiriesMs: readonly number[]): LeaseTable {
   return table;
 }
 
-it('lists ids by expiry, and equal ones in the order of their slots', () => {
+it('lists ids by expiry, and equal ones in the order of their slots', async () => {
   const anyTime = fc.oneof(fc.constantFrom(-1, -0, 0, 1, Infinity), fc.double({ noNaN: true }));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(anyTime, { maxLength: 100, size: 'max' }), (times) => {
       const expected = [...times.keys()].sort((one, other) => times[one]! - times[other]! || 0);
       expect([...tableOf(times).idsByExpiry()]).toEqual(expected.map(BigInt));

@@ -45,12 +45,7 @@ export interface DataFolder {
 }
 
 export type DataFolderProblem =
-  | 'locked'
-  | 'made-by-etcd'
-  | 'inconsistent'
-  | 'newer-format'
-  | 'wrong-cluster'
-  | 'newer-cluster';
+  'locked' | 'made-by-etcd' | 'inconsistent' | 'newer-format' | 'wrong-cluster' | 'newer-cluster';
 
 /** The folder cannot be used. The message is meant for the operator. */
 export class DataFolderError extends Error {

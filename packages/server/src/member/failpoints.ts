@@ -67,9 +67,7 @@ export class FailpointError extends Error {
 }
 
 export type FailpointAction =
-  | { readonly kind: 'kill' }
-  | { readonly kind: 'throw' }
-  | { readonly kind: 'sleep'; readonly ms: number };
+  { readonly kind: 'kill' } | { readonly kind: 'throw' } | { readonly kind: 'sleep'; readonly ms: number };
 
 export interface FailpointPlan {
   readonly name: string;

@@ -57,5 +57,5 @@ async function writeSynced(path: string, flags: number, write: (file: FileHandle
 
 /** `writeFile` would take a turn for every 512 KiB. */
 async function writeAll(file: FileHandle, bytes: Uint8Array): Promise<void> {
-  for (let at = 0; at < bytes.length; ) at += (await file.write(bytes, at)).bytesWritten;
+  for (let at = 0; at < bytes.length;) at += (await file.write(bytes, at)).bytesWritten;
 }

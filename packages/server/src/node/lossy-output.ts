@@ -40,7 +40,7 @@ export class LossyOutput {
 
   /** @returns whether all is written */
   #writeRest(retries: number): boolean {
-    for (let left = retries; this.#rest.length > 0; ) {
+    for (let left = retries; this.#rest.length > 0;) {
       try {
         this.#rest = this.#rest.subarray(this.#descriptor.write(this.#rest));
       } catch (error) {

@@ -48,7 +48,7 @@ export async function warmPageCache(
     const buffer = Buffer.allocUnsafeSlow(CHUNK_BYTES);
     let bytes = 0;
     let pageFaults = countPageFaults();
-    for (let position = 0; position < size; ) {
+    for (let position = 0; position < size;) {
       const startedMs = env.monotonicMs();
       const newFaults = countPageFaults() - pageFaults;
       pageFaults += newFaults;

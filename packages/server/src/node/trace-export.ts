@@ -56,7 +56,7 @@ export function startTraceExport(config: TracingConfig, env: Env): TraceExport {
     export(spans, done) {
       queuedCount -= spans.length;
       const request = ProtobufTraceSerializer.serializeRequest(spans) ?? new Uint8Array();
-      send(request)
+      void send(request)
         .catch((error: Error) => {
           dropped['export-failed'] += spans.length;
           const hint = 'check that --distributed-tracing-address accepts OTLP over gRPC';

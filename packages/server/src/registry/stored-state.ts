@@ -79,7 +79,7 @@ function copyOf({ key, value, modRevision }: KeyValue, withValue: boolean): KeyV
 async function* scan(kv: Reader, revision: number): AsyncGenerator<KeyValue> {
   let limit = MAX_PAGE_KEYS / 8;
   for (let { key, end } of PREFIXES) {
-    for (let hasMore = true; hasMore; ) {
+    for (let hasMore = true; hasMore;) {
       try {
         const page = await kv.range(between(key, end), { revision, limit });
         yield* page.kvs;

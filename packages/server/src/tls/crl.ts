@@ -61,7 +61,7 @@ function childrenOf(element: Element | undefined): Element[] {
 
 function elementsOf(bytes: Buffer): Element[] {
   const elements: Element[] = [];
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     if (at + 2 > bytes.length) throw new Error(MALFORMED);
     const tag = bytes[at++]!;
     let length = bytes[at++]!;

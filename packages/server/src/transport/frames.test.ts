@@ -29,16 +29,16 @@ describe('frames', () => {
     expect(encoded.toString('hex')).toBe('0100000003aabbcc020000000400000007');
   });
 
-  test('come back as they were', () => {
-    fc.assert(
+  test('come back as they were', async () => {
+    await fc.assert(
       fc.property(frames, (list) => {
         expect(plain(decodeFrames(encodeFrames(list)))).toEqual(plain(list));
       }),
     );
   });
 
-  test('cut anywhere are refused, unless the cut is between two', () => {
-    fc.assert(
+  test('cut anywhere are refused, unless the cut is between two', async () => {
+    await fc.assert(
       fc.property(frames, fc.nat(), (list, at) => {
         const encoded = encodeFrames(list);
         const cut = encoded.subarray(0, encoded.length === 0 ? 0 : at % encoded.length);
@@ -53,8 +53,8 @@ describe('frames', () => {
     );
   });
 
-  test('from bytes of any kind: frames or a PeerError', () => {
-    fc.assert(
+  test('from bytes of any kind: frames or a PeerError', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
         try {
           expect(encodeFrames(decodeFrames(bytes)).equals(bytes)).toBe(true);

@@ -37,13 +37,13 @@ test('old heartbeats make room for votes and for newer ones; votes make room for
   expect(labels(queue)).toEqual([2, 4, 6]);
 });
 
-test('never holds more than its bound, and keeps the order of each kind', () => {
+test('never holds more than its bound, and keeps the order of each kind', async () => {
   const step = fc.record({
     kind: fc.constantFrom<MessageKind>('vote', 'heartbeat', 'append'),
     length: fc.integer({ min: 1, max: 60 }),
     take: fc.boolean(),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 100 }), (steps) => {
       const queue = new SendQueue(200);
       const out: number[] = [];

@@ -34,7 +34,7 @@ export class SendQueue {
   push(kind: MessageKind, message: OutgoingMessage): number {
     let dropped = 0;
     if (kind !== 'append') {
-      for (let at = 0; at < this.#waiting.length && this.#bytes + cost(message) > this.#maxBytes; ) {
+      for (let at = 0; at < this.#waiting.length && this.#bytes + cost(message) > this.#maxBytes;) {
         const older = this.#waiting[at]!;
         if (older.kind !== 'heartbeat') {
           at++;

@@ -5,7 +5,7 @@
  */
 import { type MethodDescriptor, services } from '@quorate/proto';
 import { Random } from '@quorate/testing';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it, vi } from 'vitest';
 import { KeyRanges } from '../../src/auth/key-ranges.ts';
 import { TestUnaryCall } from '../support/calls.ts';
@@ -25,7 +25,7 @@ function contains(range: string, key: string): boolean {
   return end === undefined ? key === start : key >= start! && (end === '' || key < end);
 }
 
-it('sem-141 a union of ranges covers what a look at every key says (GHSA-xg4h)', () => {
+it('sem-141 a union of ranges covers what a look at every key says (GHSA-xg4h)', async () => {
   const letters = ['\0', 'a', 'b'];
   const longer = (words: string[]) => words.flatMap((word) => letters.map((letter) => word + letter));
   const bounds = [...letters, ...longer(letters)];
@@ -43,7 +43,7 @@ it('sem-141 a union of ranges covers what a look at every key says (GHSA-xg4h)',
     const expected = wanted.every((key) => granted.flat().some((one) => contains(one, key)));
     return unionOf(granted).covers(keys(asked)) === expected;
   });
-  fc.assert(property, { numRuns: 5_000 });
+  await fc.assert(property, { numRuns: 5_000 });
   const union = layers.map(unionOf);
   const sameIntervals = fc.property(layers, start, (granted, asked) => {
     const [layered, flat] = [granted, [granted.flat()]].map((ranges) => {
@@ -52,12 +52,12 @@ it('sem-141 a union of ranges covers what a look at every key says (GHSA-xg4h)',
     });
     expect(layered).toEqual(flat);
   });
-  fc.assert(sameIntervals, { numRuns: 5_000 });
+  await fc.assert(sameIntervals, { numRuns: 5_000 });
   const inclusion = fc.property(union, union, (outer, inner) => {
     const expected = everyKey.map(keys).every((key) => outer.covers(key) || !inner.covers(key));
     return outer.includes(inner) === expected;
   });
-  fc.assert(inclusion, { numRuns: 2_000 });
+  await fc.assert(inclusion, { numRuns: 2_000 });
 });
 
 it('what a shared role has lost is searched for once, not for each of its users', () => {

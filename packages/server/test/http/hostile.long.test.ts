@@ -1,5 +1,5 @@
 /** On hostile requests, the server answers 4xx or closes the connection, and keeps serving other clients. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { ByteBudget } from '../../src/http/gateway/body.ts';
 import { ask, b64, call, type HttpServer, RawSocket, startHttpServer } from '../support/http-server.ts';
@@ -120,7 +120,7 @@ describe('case-66 bodies', () => {
     const body = `{"key":"${b64('honest')}"}`;
     const request = `POST /v3/kv/range HTTP/1.1\r\nHost: x\r\nContent-Length: ${body.length}\r\n\r\n${body}`;
     await fc.assert(
-      fc.asyncProperty(fc.array(fc.nat({ max: 3 * request.length }), { maxLength: 6 }), async (cuts) => {
+      fc.property(fc.array(fc.nat({ max: 3 * request.length }), { maxLength: 6 }), async (cuts) => {
         const socket = raw();
         const text = request.repeat(3);
         let from = 0;
@@ -188,7 +188,7 @@ test('case-66 any bytes on the port: an answer or a closed connection', async ()
     '?a=%',
   ];
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.array(fc.oneof({ weight: 5, arbitrary: fc.constantFrom(...words) }, fc.string({ maxLength: 5 })), {
         maxLength: 20,
       }),

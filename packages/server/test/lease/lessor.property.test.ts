@@ -6,7 +6,7 @@
  * renewal answered) plus its TTL; every lease that is not renewed is gone soon after that; a renewal never
  * succeeds once the lease's end was visible. (Reliability notes, lease checker.)
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { DomainError } from '../../src/errors.ts';
 import { LeaseWorld } from '../support/lease-world.ts';
@@ -38,8 +38,8 @@ const step = fc.oneof(
 );
 
 describe('any life of leases', () => {
-  it('case-52 case-54 never early, never for ever, never renewed after the end', () => {
-    fc.assert(
+  it('case-52 case-54 never early, never for ever, never renewed after the end', async () => {
+    await fc.assert(
       fc.property(fc.array(step, { minLength: 5, maxLength: 60 }), (steps) => {
         const world = new LeaseWorld();
         world.promote(1_000);

@@ -15,7 +15,7 @@ import {
   LeaseTimeToLiveRequest,
   LeaseTimeToLiveResponse,
 } from '@quorate/proto';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { beforeEach, describe, expect, it, vi } from 'vitest';
 import { PendingRevocations } from '../../src/consensus/pending-revocations.ts';
 import { DomainError } from '../../src/errors.ts';
@@ -410,8 +410,8 @@ describe('LeaseKeepAlive', () => {
 });
 
 describe('keep-alive bytes', () => {
-  it('equal the generated codecs for any id', () => {
-    fc.assert(
+  it('equal the generated codecs for any id', async () => {
+    await fc.assert(
       fc.property(
         fc.bigInt({ min: -(2n ** 63n), max: 2n ** 63n - 1n }),
         fc.nat(),

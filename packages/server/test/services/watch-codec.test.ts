@@ -3,7 +3,7 @@
  */
 import { type EventGroup, EventGroup as Group } from '@quorate/mvcc';
 import { Event, schemaOf, WatchCreateRequest, WatchRequest, WatchResponse, WireError } from '@quorate/proto';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { isSplitAtFields, jsonChunks, jsonText } from '../../src/http/json/encode.ts';
 import { ResponseHeader } from '../../src/services/header.ts';
@@ -40,8 +40,8 @@ function saturated(value: bigint): number {
 const decodeParts = (parts: Uint8Array[]) => WatchResponse.decode(Buffer.concat(parts));
 
 describe('WatchRequest', () => {
-  it('create: equals the generated codec for any field values', () => {
-    fc.assert(
+  it('create: equals the generated codec for any field values', async () => {
+    await fc.assert(
       fc.property(create, (fields) => {
         const decoded = decodeWatchRequest(WatchRequest.encode({ createRequest: fields }));
         expect(decoded).toMatchObject({
@@ -64,8 +64,8 @@ describe('WatchRequest', () => {
     );
   });
 
-  it('cancel and progress', () => {
-    fc.assert(
+  it('cancel and progress', async () => {
+    await fc.assert(
       fc.property(int64, (watchId) => {
         const decoded = decodeWatchRequest(WatchRequest.encode({ cancelRequest: { watchId } }));
         expect(decoded.kind === 'cancel' && BigInt(decoded.watchId)).toBe(watchId);
@@ -104,8 +104,8 @@ describe('WatchRequest', () => {
     expect(decodeWatchRequest(Uint8Array.of(0x1a, 2, 0x08, 5))).toEqual({ kind: 'progress' });
   });
 
-  it('any bytes at all are decoded or refused with a WireError', () => {
-    fc.assert(
+  it('any bytes at all are decoded or refused with a WireError', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 60 }), (bytes) => {
         try {
           decodeWatchRequest(bytes);
@@ -135,7 +135,7 @@ describe('WatchRequest', () => {
 describe('WatchResponse', () => {
   const header = new ResponseHeader(0xfedc_ba98_7654_3210n, 7n, { term: 3 });
 
-  it('control messages equal the generated codec', () => {
+  it('control messages equal the generated codec', async () => {
     const response = fc.record({
       watchId: int64,
       revision: fc.nat(),
@@ -144,7 +144,7 @@ describe('WatchResponse', () => {
       compactRevision: fc.nat(),
       cancelReason: fc.constantFrom('', 'mvcc: watcher range is empty', 'gründlich'),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(response, ({ watchId, ...rest }) => {
         const id = Number.isSafeInteger(Number(watchId)) ? Number(watchId) : watchId;
         const bytes = encodeControl(header, { watchId: id, ...rest });
@@ -195,8 +195,8 @@ describe('WatchResponse', () => {
     { minLength: 1, maxLength: 12 },
   );
 
-  it('events with and without prev_kv decode to what happened', () => {
-    fc.assert(
+  it('events with and without prev_kv decode to what happened', async () => {
+    await fc.assert(
       fc.property(writes, fc.boolean(), int64, fc.nat(), (changes, withPrevious, watchId, revision) => {
         const store = storeWith(changes);
         const group = groupOf(store, withPrevious);
@@ -265,10 +265,10 @@ describe('WatchResponse', () => {
       expect(isLent(group)).toBe(false);
     });
 
-    it('give the same events in one response, in fragments and as JSON', () => {
+    it('give the same events in one response, in fragments and as JSON', async () => {
       const sizes = fc.array(fc.constantFrom(0, 1, 9_000, 70_000), { maxLength: 6 });
       const schema = schemaOf(WatchResponse.typeName);
-      fc.assert(
+      await fc.assert(
         fc.property(sizes, fc.boolean(), (rest, withPrevious) => {
           const group = groupOf(storeOf([70_000, ...rest]), withPrevious);
           const events = group.events().map((event) => {
@@ -312,8 +312,8 @@ describe('WatchResponse', () => {
     });
   });
 
-  it('sem-118 fragments: whole events, all but the last say that more follows, and together they are the response', () => {
-    fc.assert(
+  it('sem-118 fragments: whole events, all but the last say that more follows, and together they are the response', async () => {
+    await fc.assert(
       fc.property(
         writes,
         fc.integer({ min: 50, max: 600 }),

@@ -1,5 +1,5 @@
 /** Random operations on few keys, revisions and leases, so that they often conflict. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type {
   Compare,
   DeleteRangeOperation,

@@ -58,7 +58,7 @@ export class TcpProxy {
     keep(this.dialled, dialled);
     keep(this.accepted, accepted);
     let passedBytes = 0;
-    dialled.on('data', (bytes) => {
+    dialled.on('data', (bytes: Buffer) => {
       if (this.faults.swallow) return;
       const left = this.faults.resetAfterBytes - passedBytes;
       passedBytes += bytes.length;

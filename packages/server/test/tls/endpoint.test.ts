@@ -8,7 +8,7 @@ import { setImmediate } from 'node:timers/promises';
 import type { ConnectionOptions } from 'node:tls';
 import { TestCertificate } from '@quorate/testing';
 import { nodeDisk } from '@quorate/wal';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { TLS12_SUITES } from '../../src/config/cipher-suites.ts';
 import { CallerAddressCheck, type Resolver } from '../../src/tls/caller-address.ts';
@@ -236,11 +236,11 @@ describe('revocation lists', () => {
     expect([...parseCrl(list)]).toEqual(['7f', '0080']);
   });
 
-  test('a truncated list or another kind of file is never read as an empty list', () => {
+  test('a truncated list or another kind of file is never read as an empty list', async () => {
     for (let length = 0; length < list.length; length++)
       expect(() => parseCrl(list.subarray(0, length))).toThrow('not a cert');
     expect(() => parseCrl(new X509Certificate(own.cert).raw)).toThrow('not a cert');
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.uint8Array(),
         (bytes) => void expect(() => parseCrl(Buffer.from(bytes))).toThrow('not a cert'),

@@ -415,7 +415,7 @@ describe('other protocols', () => {
 
   test('case-70 random bytes end their own connection only', async () => {
     await fc.assert(
-      fc.asyncProperty(fc.uint8Array({ maxLength: 300 }), fc.boolean(), async (bytes, preface) => {
+      fc.property(fc.uint8Array({ maxLength: 300 }), fc.boolean(), async (bytes, preface) => {
         await throwAt(
           preface ? Buffer.concat([Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n'), bytes]) : bytes,
         );

@@ -3,7 +3,7 @@
  * corruption makes them fail, unless it is provably harmless. Both linearizability checkers agree on small
  * histories.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { EtcdModel } from '../model/etcd-model.ts';
 import { Random } from '../sim/random.ts';
@@ -205,8 +205,8 @@ describe(`seed ${seed}`, () => {
     clients: fc.integer({ min: 1, max: 5 }),
   });
 
-  it('what a perfect store gives passes', () => {
-    fc.assert(
+  it('what a perfect store gives passes', async () => {
+    await fc.assert(
       fc.property(worlds, ({ world, count, clients }) => {
         const { calls, committed } = perfectWorld(world, count, clients);
         expect(checkHistory(evidence(calls, committed))).toEqual([]);
@@ -215,9 +215,9 @@ describe(`seed ${seed}`, () => {
     );
   });
 
-  it('one lie is found, or is harmless', () => {
+  it('one lie is found, or is harmless', async () => {
     let [told, harmless] = [0, 0];
-    fc.assert(
+    await fc.assert(
       fc.property(worlds, fc.integer({ min: 1 }), ({ world, count, clients }, lieSeed) => {
         const honest = perfectWorld(world, Math.min(count, 14), Math.min(clients, 3));
         if (honest.calls.length === 0) return;
@@ -235,9 +235,9 @@ describe(`seed ${seed}`, () => {
     expect(told).toBeGreaterThan(50 * Math.min(1, scale));
   });
 
-  it('the search agrees with the check by revision', () => {
+  it('the search agrees with the check by revision', async () => {
     let refuted = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(worlds, fc.integer({ min: 1 }), ({ world, count, clients }, lieSeed) => {
         const honest = perfectWorld(world, Math.min(count, 14), Math.min(clients, 3));
         expect(checkBySearch(honest.calls)).toEqual([]);
@@ -253,8 +253,8 @@ describe(`seed ${seed}`, () => {
     expect(refuted).toBeGreaterThan(20 * Math.min(1, scale));
   });
 
-  it('a history survives its file', () => {
-    fc.assert(
+  it('a history survives its file', async () => {
+    await fc.assert(
       fc.property(worlds, ({ world, count, clients }) => {
         const { calls, committed } = perfectWorld(world, count, clients);
         const { history } = evidence(calls, committed);

@@ -82,7 +82,7 @@ class Pump {
     this.#link = link;
     this.#source = source;
     this.#sink = sink;
-    source.on('data', (chunk) => this.#take(chunk));
+    source.on('data', (chunk: Buffer) => this.#take(chunk));
     source.on('end', () => this.#take(null));
     sink.on('drain', () => this.drain());
     source.once('close', () => {

@@ -108,7 +108,7 @@ export function readRecording(logFile: string, root: string): Recording {
 /** Ignores a truncated last record, which a process leaves if it is killed while recording. */
 function parseLog(log: Buffer): RecordedStep[] {
   const steps: RecordedStep[] = [];
-  for (let at = 0; at + HEADER_BYTES <= log.length; ) {
+  for (let at = 0; at + HEADER_BYTES <= log.length;) {
     if (log.readUInt32LE(at) !== MAGIC) throw new Error(`the recording is damaged at byte ${at}`);
     const kind = log[at + 4]!;
     const pathBytes = log.readUInt16LE(at + 6);

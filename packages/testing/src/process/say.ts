@@ -4,7 +4,7 @@ import { writeSync } from 'node:fs';
 /** Writes a line to standard output before returning. Blocks and retries on EAGAIN or a short write. */
 export function sayLine(line: string): void {
   const bytes = Buffer.from(`${line}\n`);
-  for (let said = 0; said < bytes.length; ) {
+  for (let said = 0; said < bytes.length;) {
     try {
       said += writeSync(1, bytes, said);
     } catch (error) {

@@ -30,7 +30,7 @@ export function shrinkSchedule(
   attempt({ ...best, tickRates: best.tickRates.map(() => 1) });
 
   for (let chunk = Math.ceil(best.actions.length / 2); chunk >= 1; chunk = Math.floor(chunk / 2)) {
-    for (let start = 0; start < best.actions.length && runs < maxRuns; ) {
+    for (let start = 0; start < best.actions.length && runs < maxRuns;) {
       const actions = [...best.actions.slice(0, start), ...best.actions.slice(start + chunk)];
       if (!attempt({ ...best, actions })) start += chunk;
     }

@@ -64,7 +64,7 @@ export function readFrame(bytes: Uint8Array, trusting: boolean): Frame | null {
       ? { term: view.getUint32(9), vote: view.getBigUint64(13), commit: view.getUint32(21) }
       : null;
   const entries: Entry[] = [];
-  for (let at = HEADER_BYTES + STATE_BYTES; at + ENTRY_BYTES <= bytes.byteLength; ) {
+  for (let at = HEADER_BYTES + STATE_BYTES; at + ENTRY_BYTES <= bytes.byteLength;) {
     const [index, term, size] = [view.getUint32(at), view.getUint32(at + 4), view.getUint32(at + 9)];
     if (index === 0 || at + ENTRY_BYTES + size > bytes.byteLength) break;
     const data = bytes.slice(at + ENTRY_BYTES, at + ENTRY_BYTES + size);

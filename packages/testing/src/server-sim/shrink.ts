@@ -22,7 +22,7 @@ export async function shrinkPlan(
   };
 
   for (let chunk = Math.ceil(best.faults.length / 2); chunk >= 1; chunk = Math.floor(chunk / 2)) {
-    for (let start = 0; start < best.faults.length && runs < maxRuns; ) {
+    for (let start = 0; start < best.faults.length && runs < maxRuns;) {
       const faults = [...best.faults.slice(0, start), ...best.faults.slice(start + chunk)];
       if (!(await attempt({ ...best, faults }))) start += chunk;
     }

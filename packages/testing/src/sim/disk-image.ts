@@ -175,7 +175,7 @@ function settle(durable: Content, operation: FileOperation, random: Random, tall
 
 /** Keeps or drops each sector independently. */
 function tear(durable: Content, offset: number, data: Uint8Array, random: Random): void {
-  for (let from = 0; from < data.length; ) {
+  for (let from = 0; from < data.length;) {
     const to = Math.min(data.length, from + SECTOR_BYTES - ((offset + from) % SECTOR_BYTES));
     if (random.chance(0.5)) durable.write(offset + from, data.subarray(from, to));
     from = to;

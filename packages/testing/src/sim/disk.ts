@@ -28,15 +28,7 @@ import {
 import type { Random } from './random.ts';
 
 export type DiskOperation =
-  | 'open'
-  | 'write'
-  | 'read'
-  | 'truncate'
-  | 'preallocate'
-  | 'sync'
-  | 'rename'
-  | 'remove'
-  | 'sync directory';
+  'open' | 'write' | 'read' | 'truncate' | 'preallocate' | 'sync' | 'rename' | 'remove' | 'sync directory';
 
 export interface DiskFault {
   readonly operation: DiskOperation;

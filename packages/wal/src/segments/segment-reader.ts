@@ -34,7 +34,7 @@ export class SegmentReader {
   read(low: number, high: number, maxBytes: number): Entry[] {
     const found: Entry[] = [];
     let bytes = 0;
-    for (let next = low; next < high; ) {
+    for (let next = low; next < high;) {
       const { location, end } = this.#index.find(next);
       for (const entry of this.#frameEntries(location)) {
         if (entry.index < next || entry.index >= Math.min(end, high)) continue;

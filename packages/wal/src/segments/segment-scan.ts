@@ -106,8 +106,7 @@ export function* scanSegment(
 
 /** `marksEnd`: whether it ends with its stamp; null where it has no room for one. */
 type FrameResult =
-  | { readonly kind: 'frame'; readonly frame: ScannedFrame; readonly marksEnd: boolean | null }
-  | SegmentEnd;
+  { readonly kind: 'frame'; readonly frame: ScannedFrame; readonly marksEnd: boolean | null } | SegmentEnd;
 
 function readFrame(
   reader: WindowReader,

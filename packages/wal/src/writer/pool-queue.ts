@@ -104,7 +104,7 @@ export class PoolQueue implements WriteQueue {
   #run(task: DiskTask, error: Error | null, mayBlock: boolean): void {
     this.#isBusy = true;
     try {
-      for (let step = resume(task, error); step.done !== true; ) {
+      for (let step = resume(task, error); step.done !== true;) {
         const call = step.value;
         if (call.kind === 'write') this.#frameStartedMs = this.#pool.nowMs();
         if (!this.#isDirect(call, mayBlock)) {

@@ -105,7 +105,7 @@ export class SegmentWriter {
    */
   *flush(batches: readonly Batch[], releaseBelow: number, onFrame: (frame: WrittenFrame) => void): DiskTask {
     const segmentCount = this.#segments.length;
-    for (let start = 0; start < batches.length; ) {
+    for (let start = 0; start < batches.length;) {
       const frame = yield* this.#writeFrame(batches, start);
       onFrame(frame);
       start += frame.batchCount;

@@ -116,7 +116,7 @@ export class FileMap {
   /** Copies `length` bytes from the start of `page`, across windows. */
   copy(page: number, length: number): Uint8Array {
     const copy = new Uint8Array(length);
-    for (let done = 0; done < length; ) {
+    for (let done = 0; done < length;) {
       const from = page + done / PAGE_BYTES;
       const window = this.windowOf(from);
       const part = window.bytes.subarray(offsetOf(window, from)).subarray(0, length - done);

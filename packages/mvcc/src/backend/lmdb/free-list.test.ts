@@ -72,7 +72,7 @@ function age(options: Partial<FileOptions>, seed: number): string {
   const value = new Uint8Array(100_000);
   const heads: number[] = [];
   const garbage: number[] = [];
-  for (let revision = 1; revision < 8 * KEYS; ) {
+  for (let revision = 1; revision < 8 * KEYS;) {
     writer.write((transaction) => {
       for (let left = random(100); left >= 0; left--) {
         const key = random(KEYS);

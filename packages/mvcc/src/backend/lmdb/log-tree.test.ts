@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { EMPTY, latin1 } from '../../bytes.ts';
 import { readMain, readSub, revisionKey } from '../../format/revision.ts';
@@ -81,7 +81,7 @@ const commits = fc.array(
   { minLength: 1, maxLength: 5 },
 );
 
-test('finds and scans agree with LMDB through appends and removals', () => {
+test('finds and scans agree with LMDB through appends and removals', async () => {
   const { writer, reader } = open();
   const agrees = fc.property(commits, (history) => {
     writer.write((transaction) => transaction.clear(LOG));
@@ -112,7 +112,7 @@ test('finds and scans agree with LMDB through appends and removals', () => {
           expect(scan(reader, main, from, 3)).toEqual(scanThroughBinding(reader, revisionKey(main, from), 3));
     }
   });
-  fc.assert(agrees, { numRuns: Math.ceil(12 * Number(process.env.QUORATE_TEST_SCALE ?? 1)) });
+  await fc.assert(agrees, { numRuns: Math.ceil(12 * Number(process.env.QUORATE_TEST_SCALE ?? 1)) });
 });
 
 test.each(['a get', 'a scan'])(

@@ -32,7 +32,7 @@ export function allPagesPresent(
   const page = Buffer.allocUnsafe(pageBytes);
   const open = [...roots];
   // Trees share no pages, so visiting more than `pageCount` means a cycle.
-  for (let seen = 0; open.length > 0; ) {
+  for (let seen = 0; open.length > 0;) {
     const number = open.pop()!;
     if (number === NO_PAGE) continue;
     if (number >= BigInt(pageCount) || ++seen > pageCount) return false;

@@ -130,7 +130,7 @@ export function isSplitAtFields(parts: readonly Uint8Array[]): boolean {
 function* withContent(
   parts: readonly Uint8Array[],
 ): Generator<{ part: Uint8Array; content: Uint8Array[] | null }> {
-  for (let at = 0; at < parts.length; ) {
+  for (let at = 0; at < parts.length;) {
     const part = parts[at++]!;
     const first = at;
     let left = announcedBytes(part);

@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import * as proto from '@quorate/proto';
 import { type Codec, type MessageSchema, messageFields, methods, schemaOf } from '@quorate/proto';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { decodeBase64, decodeJson, MAX_JSON_VALUES, parseJsonInteger } from './decode.ts';
 import { jsonChunks, jsonText } from './encode.ts';
@@ -73,11 +73,11 @@ const range = schemaOf('etcdserverpb.RangeRequest');
 const decode = (text: string, schema: MessageSchema = range) => decodeJson(text, schema);
 
 describe('every message of the API', () => {
-  test.each(travelling)('%s is the same after a trip through JSON', (typeName) => {
+  test.each(travelling)('%s is the same after a trip through JSON', async (typeName) => {
     const codec = codecs.get(typeName)!;
     const schema = schemaOf(typeName);
     expect([...schema.byNumber.values()].filter(({ label }) => label === 'map')).toEqual([]);
-    fc.assert(
+    await fc.assert(
       fc.property(message(typeName, 3), (fields) => {
         const bytes = codec.encode(fields);
         const text = jsonText(bytes, schema);
@@ -90,10 +90,10 @@ describe('every message of the API', () => {
     );
   });
 
-  test('bytes in another order, and fields that come twice, give what the generated codec reads', () => {
+  test('bytes in another order, and fields that come twice, give what the generated codec reads', async () => {
     const codec = codecs.get(KV)!;
     const schema = schemaOf(KV);
-    fc.assert(
+    await fc.assert(
       fc.property(message(KV, 2), message(KV, 2), (first, second) => {
         const bytes = Buffer.concat([codec.encode(first), codec.encode(second)]);
         const merged = codec.encode(codec.decode(bytes));
@@ -278,7 +278,7 @@ describe('on the way in', () => {
     expect(parseJsonInteger('18446744073709551615', 'uint64')).toBe(2n ** 64n - 1n);
   });
 
-  test('case-66 whatever text: a message or a JsonError, and valid JSON is told from invalid as JSON.parse does', () => {
+  test('case-66 whatever text: a message or a JsonError, and valid JSON is told from invalid as JSON.parse does', async () => {
     const schema = schemaOf('etcdserverpb.TxnRequest');
     const names = fc.constantFrom(
       'compare',
@@ -313,7 +313,7 @@ describe('on the way in', () => {
         }),
       fc.string({ unit: fc.constantFrom(...'{}[]",:\\u0019eE+-. tfn\n'), maxLength: 40 }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(texts, (text) => {
         let error: unknown = null;
         try {
@@ -332,7 +332,7 @@ describe('on the way in', () => {
     );
   });
 
-  test('base64 as Go reads it', () => {
+  test('base64 as Go reads it', async () => {
     expect(decodeBase64('YW\nJj')).toEqual(Uint8Array.from(Buffer.from('abc')));
     expect(decodeBase64('YWJj\n\n\n\n')).toEqual(Uint8Array.from(Buffer.from('abc')));
     expect(decodeBase64('YQ=')).toBeUndefined();
@@ -340,7 +340,7 @@ describe('on the way in', () => {
     expect(decodeBase64('+_==')).toBeUndefined();
     expect(decodeBase64('=')).toBeUndefined();
     expect(decodeBase64('')).toEqual(new Uint8Array(0));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 50 }), (bytes) => {
         const text = Buffer.from(bytes).toString('base64');
         expect(decodeBase64(text)).toEqual(bytes);

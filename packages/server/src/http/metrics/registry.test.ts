@@ -1,5 +1,5 @@
 import { gunzipSync } from 'node:zlib';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { MetricsRegistry } from './registry.ts';
 import type { MetricsSink } from './source.ts';
@@ -73,7 +73,7 @@ test('the lines of a scrape are those that a new registry would format', async (
     for (const [consumer, bytes] of reported) sink.value('quorate_memory_bytes', bytes, { consumer });
   };
   const registry = new MetricsRegistry([{ collect }], env);
-  for (reported of fc.sample(reports, { numRuns: 100, seed: 1 }))
+  for (reported of await fc.sample(reports, { numRuns: 100, seed: 1 }))
     expect(await linesOf(registry)).toEqual(await linesOf(new MetricsRegistry([{ collect }], env)));
 });
 

@@ -56,7 +56,7 @@ export async function restoreBackup(options: BackupRestoreOptions): Promise<Rest
     limit.revision,
     options.bumpRevision,
   ]);
-  for (let { chains } = plan; ; ) {
+  for (let { chains } = plan; ;) {
     try {
       return await restoreChain(storage, chains[0]!, limit, cluster, options);
     } catch (error) {

@@ -57,7 +57,7 @@ export function recordFollows(bytes: Buffer, from: number): boolean {
 }
 
 function hasEmptySector(bytes: Buffer, start: number, end: number): boolean {
-  for (let at = start; at < end; ) {
+  for (let at = start; at < end;) {
     const next = Math.min(end, sectorAfter(at));
     if (isEmpty(bytes, at, next)) return true;
     at = next;

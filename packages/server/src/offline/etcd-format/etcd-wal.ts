@@ -101,7 +101,7 @@ function readFile(path: string, isLast: boolean, before: number | null, into: Lo
   const refuse = (at: number, what: string): OfflineError =>
     badSource(`the log is damaged: ${path} at ${at}: ${what}`);
   let crc = before;
-  for (let at = 0; at + FRAME_BYTES <= bytes.length; ) {
+  for (let at = 0; at + FRAME_BYTES <= bytes.length;) {
     const frame = readFrame(bytes, at);
     if (frame === null) {
       // In earlier segments, the checksum at the start of the next one reveals lost records.

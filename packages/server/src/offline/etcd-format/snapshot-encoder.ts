@@ -101,7 +101,7 @@ class Chunker {
   #open: Uint8Array | null = null;
 
   add(bytes: Uint8Array): void {
-    for (let at = 0; at < bytes.length; ) {
+    for (let at = 0; at < bytes.length;) {
       const used = this.totalBytes % CHUNK_BYTES;
       const part = bytes.subarray(at, at + CHUNK_BYTES - used);
       this.#open ??= Buffer.allocUnsafeSlow(CHUNK_BYTES);

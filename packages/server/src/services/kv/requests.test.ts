@@ -8,7 +8,7 @@ import {
   TxnRequest,
   WireError,
 } from '@quorate/proto';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { Compare, TxnOperation, TxnStep } from '../../apply/operations.ts';
 import {
@@ -158,8 +158,8 @@ function txnOf(message: TxnRequest): unknown {
 }
 
 describe('hand-written decoders equal the generated ones', () => {
-  test('RangeRequest', () => {
-    fc.assert(
+  test('RangeRequest', async () => {
+    await fc.assert(
       fc.property(rangeMessage, (message) => {
         const bytes = RangeRequest.encode(message);
         expect(plain(decodeRangeRequest(bytes))).toEqual(plain(rangeOf(RangeRequest.decode(bytes))));
@@ -167,8 +167,8 @@ describe('hand-written decoders equal the generated ones', () => {
     );
   });
 
-  test('PutRequest', () => {
-    fc.assert(
+  test('PutRequest', async () => {
+    await fc.assert(
       fc.property(putMessage, (message) => {
         const bytes = PutRequest.encode(message);
         expect(plain(decodePutRequest(bytes))).toEqual(plain({ kind: 'put', ...PutRequest.decode(bytes) }));
@@ -176,8 +176,8 @@ describe('hand-written decoders equal the generated ones', () => {
     );
   });
 
-  test('DeleteRangeRequest', () => {
-    fc.assert(
+  test('DeleteRangeRequest', async () => {
+    await fc.assert(
       fc.property(deleteMessage, (message) => {
         const bytes = DeleteRangeRequest.encode(message);
         expect(plain(decodeDeleteRangeRequest(bytes))).toEqual(
@@ -187,8 +187,8 @@ describe('hand-written decoders equal the generated ones', () => {
     );
   });
 
-  test('CompactionRequest', () => {
-    fc.assert(
+  test('CompactionRequest', async () => {
+    await fc.assert(
       fc.property(int64, fc.boolean(), (revision, physical) => {
         const bytes = CompactionRequest.encode({ revision, physical });
         expect(decodeCompactionRequest(bytes)).toEqual({
@@ -200,8 +200,8 @@ describe('hand-written decoders equal the generated ones', () => {
     );
   });
 
-  test('TxnRequest with nesting; sem-064 a union member that does not fit its target counts as absent', () => {
-    fc.assert(
+  test('TxnRequest with nesting; sem-064 a union member that does not fit its target counts as absent', async () => {
+    await fc.assert(
       fc.property(txnMessage, (message) => {
         const bytes = TxnRequest.encode(message as Parameters<typeof TxnRequest.encode>[0]);
         expect(plain(decodeTxnRequest(bytes, 128))).toEqual(plain(txnOf(TxnRequest.decode(bytes))));
@@ -306,8 +306,8 @@ describe('what it does not allow: texts as etcd 3.4.23 gives them', () => {
     }
   });
 
-  test('random bytes give a message or a WireError', () => {
-    fc.assert(
+  test('random bytes give a message or a WireError', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), (input) => {
         for (const decode of [
           decodeRangeRequest,

@@ -13,7 +13,7 @@ import {
   TxnResponse,
   WireWriter,
 } from '@quorate/proto';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { RangeOutcome, TxnOutcome } from '../../apply/results.ts';
 import { jsonChunks, jsonText } from '../../http/json/encode.ts';
@@ -132,8 +132,8 @@ function equalBytes(ours: Uint8Array, theirs: Uint8Array): void {
 }
 
 describe('hand-written encoders give the bytes of the generated ones', () => {
-  test('sem-001 the header, ids and term of any size', () => {
-    fc.assert(
+  test('sem-001 the header, ids and term of any size', async () => {
+    await fc.assert(
       fc.property(identity, revision, (id, at) => {
         equalBytes(headerOf(id).encode(at), HeaderMessage.encode(headerMessage(id, at)));
         equalBytes(
@@ -144,8 +144,8 @@ describe('hand-written encoders give the bytes of the generated ones', () => {
     );
   });
 
-  test('RangeResponse, in one go and in slices', () => {
-    fc.assert(
+  test('RangeResponse, in one go and in slices', async () => {
+    await fc.assert(
       fc.property(identity, rangeOutcome, (id, outcome) => {
         const { records, more, count } = outcome;
         const theirs = RangeResponse.encode({
@@ -163,8 +163,8 @@ describe('hand-written encoders give the bytes of the generated ones', () => {
     );
   });
 
-  test('RangeStreamResponse with and without a header', () => {
-    fc.assert(
+  test('RangeStreamResponse with and without a header', async () => {
+    await fc.assert(
       fc.property(identity, rangeOutcome, fc.boolean(), (id, outcome, last) => {
         const { records, more, count } = outcome;
         equalBytes(
@@ -182,8 +182,8 @@ describe('hand-written encoders give the bytes of the generated ones', () => {
     );
   });
 
-  test('PutResponse', () => {
-    fc.assert(
+  test('PutResponse', async () => {
+    await fc.assert(
       fc.property(identity, putOutcome, (id, outcome) => {
         const prevKv = outcome.previous === null ? undefined : kv(outcome.previous);
         equalBytes(
@@ -194,8 +194,8 @@ describe('hand-written encoders give the bytes of the generated ones', () => {
     );
   });
 
-  test('DeleteRangeResponse', () => {
-    fc.assert(
+  test('DeleteRangeResponse', async () => {
+    await fc.assert(
       fc.property(identity, deleteOutcome, (id, outcome) => {
         const { deleted, previous } = outcome;
         const header = headerMessage(id, outcome.revision);
@@ -207,8 +207,8 @@ describe('hand-written encoders give the bytes of the generated ones', () => {
     );
   });
 
-  test('DeleteRangeResponse in slices', () => {
-    const previous = fc.sample(record, 1_200);
+  test('DeleteRangeResponse in slices', async () => {
+    const previous = await fc.sample(record, { numRuns: 1_200 });
     const outcome = { kind: 'delete-range', revision: 9, deleted: previous.length, previous } as const;
     const header = headerOf([1n, 2n, 3]);
     const parts = runToEnd(encodeOutcomeParts(header, outcome));
@@ -216,8 +216,8 @@ describe('hand-written encoders give the bytes of the generated ones', () => {
     equalBytes(Buffer.concat(parts), encodeDeleteRangeResponse(header, outcome));
   });
 
-  test('sem-002 TxnResponse: inner headers with the revision alone, nested ones empty', () => {
-    fc.assert(
+  test('sem-002 TxnResponse: inner headers with the revision alone, nested ones empty', async () => {
+    await fc.assert(
       fc.property(identity, txnOutcome, (id, outcome) => {
         const header = headerMessage(id, outcome.revision);
         equalBytes(
@@ -228,9 +228,9 @@ describe('hand-written encoders give the bytes of the generated ones', () => {
     );
   });
 
-  test('TxnResponse in parts, which the gateway can convert', () => {
+  test('TxnResponse in parts, which the gateway can convert', async () => {
     const schema = schemaOf('etcdserverpb.TxnResponse');
-    fc.assert(
+    await fc.assert(
       fc.property(identity, txnOutcome, (id, outcome) => {
         const whole = encodeTxnResponse(headerOf(id), outcome);
         const parts = runToEnd(encodeOutcomeParts(headerOf(id), outcome));
@@ -259,19 +259,20 @@ describe('numbers', () => {
 });
 
 describe('large answers', () => {
-  test('a txn is split if it has many records, but not if it has many operations', () => {
+  test('a txn is split if it has many records, but not if it has many operations', async () => {
     const txn = (responses: TxnOutcome['responses']): TxnOutcome => ({
       kind: 'txn',
       revision: 9,
       succeeded: true,
       responses,
     });
+    const [deleted] = await fc.sample(record, { numRuns: 1 });
     const deletion = (count: number) =>
       ({
         kind: 'delete-range',
         revision: 9,
         deleted: count,
-        previous: Array(count).fill(fc.sample(record, 1)[0]),
+        previous: Array(count).fill(deleted),
       }) as const;
     const tree = txn(Array(30).fill(txn(Array(30).fill(txn([])))));
     expect(isBestInParts(txn([deletion(1)]))).toBe(false);

@@ -156,7 +156,7 @@ export function* encodeOutcomeParts(header: ResponseHeader, outcome: WriteOutcom
 function* inResponseBatches(records: readonly KeyRecord[]): Steps<{ batches: KeyRecord[][]; bytes: number }> {
   const batches: KeyRecord[][] = [];
   let bytes = 0;
-  for (let end = 0; end < records.length; ) {
+  for (let end = 0; end < records.length;) {
     const start = end;
     const maxEnd = Math.min(start + BATCH_RECORDS, records.length);
     const maxBytes = bytes + BATCH_BYTES;

@@ -7,7 +7,7 @@ import {
   type RequestOp,
   TxnRequest,
 } from '@quorate/proto';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import {
   decodeDeleteRangeRequest,
@@ -230,7 +230,7 @@ describe('overlaps within a branch', () => {
     expect(txn([nest([put('b')], [del('a', '\0')]), del('b', 'c')])).toBe(duplicate);
   });
 
-  test('any txn: the verdict is that of comparing every put with everything that may run along with it', () => {
+  test('any txn: the verdict is that of comparing every put with everything that may run along with it', async () => {
     const key = fc.constantFrom('a', 'b', 'c', 'd');
     const flat = fc.oneof(
       key.map((name) => put(name)),
@@ -244,7 +244,7 @@ describe('overlaps within a branch', () => {
       );
     };
     const steps = fc.array(within(within(flat)), { maxLength: 6 });
-    fc.assert(
+    await fc.assert(
       fc.property(steps, (list) => {
         expect(txn(list)).toBe(conflicts(list as Made[]) ? duplicate : null);
       }),

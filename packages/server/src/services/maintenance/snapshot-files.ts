@@ -72,7 +72,7 @@ export class SnapshotFile {
 
   /** @param offset default: the end */
   async write(bytes: Uint8Array, offset = this.#sizeBytes): Promise<void> {
-    for (let at = 0; at < bytes.length; )
+    for (let at = 0; at < bytes.length;)
       at += (await this.#handle.write(bytes, at, bytes.length - at, offset + at)).bytesWritten;
     this.#sizeBytes = Math.max(this.#sizeBytes, offset + bytes.length);
     if (!this.#isLarge || this.#sizeBytes - this.#syncedBytes < SYNC_BYTES) return;
