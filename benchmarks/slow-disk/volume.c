@@ -14,9 +14,9 @@
 #include <sys/mman.h>
 #include <time.h>
 
-static const off_t VOLUME_BYTES = 12LL << 30;
+constexpr off_t VOLUME_BYTES = 12LL << 30;
 /* Unused capacity is saved up for this long. */
-static const double BURST_SEC = 0.01;
+constexpr double BURST_SEC = 0.01;
 
 static char *content;
 static double latency_sec, iops, bytes_per_sec;
@@ -32,28 +32,28 @@ static void wait_for_volume(size_t bytes) {
   double done_sec = fmax(busy_until_sec, now_sec) + latency_sec;
   pthread_mutex_unlock(&queue);
   struct timespec done = {.tv_sec = done_sec, .tv_nsec = fmod(done_sec, 1) * 1e9};
-  clock_nanosleep(CLOCK_MONOTONIC, TIMER_ABSTIME, &done, NULL);
+  clock_nanosleep(CLOCK_MONOTONIC, TIMER_ABSTIME, &done, nullptr);
 }
 
 static void *on_init(struct fuse_conn_info *connection, struct fuse_config *config) {
   /* More than the block device's queue holds, so that only that one limits. */
   connection->max_background = connection->congestion_threshold = 128;
   config->direct_io = 1;
-  return NULL;
+  return nullptr;
 }
 
-static int on_getattr(const char *path, struct stat *status, struct fuse_file_info *file) {
+static int on_getattr(const char *, struct stat *status, struct fuse_file_info *) {
   *status = (struct stat){.st_mode = S_IFREG | 0600, .st_nlink = 1, .st_size = VOLUME_BYTES};
   return 0;
 }
 
-static int on_read(const char *path, char *data, size_t bytes, off_t at, struct fuse_file_info *file) {
+static int on_read(const char *, char *data, size_t bytes, off_t at, struct fuse_file_info *) {
   memcpy(data, content + at, bytes);
   wait_for_volume(bytes);
   return bytes;
 }
 
-static int on_write(const char *path, const char *data, size_t bytes, off_t at, struct fuse_file_info *file) {
+static int on_write(const char *, const char *data, size_t bytes, off_t at, struct fuse_file_info *) {
   memcpy(content + at, data, bytes);
   wait_for_volume(bytes);
   return bytes;
@@ -69,12 +69,12 @@ int main(int count, char **arguments) {
     fputs("usage: volume LATENCY_MS IOPS MB_PER_SECOND FILE\n", stderr);
     return 2;
   }
-  content = mmap(NULL, VOLUME_BYTES, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANON | MAP_NORESERVE, -1, 0);
+  content = mmap(nullptr, VOLUME_BYTES, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANON | MAP_NORESERVE, -1, 0);
   if (content == MAP_FAILED) {
     perror("mmap");
     return 1;
   }
   struct fuse_operations calls = {.init = on_init, .getattr = on_getattr, .read = on_read, .write = on_write};
-  char *options[] = {arguments[0], "-omax_threads=64", arguments[4], NULL};
-  return fuse_main(3, options, &calls, NULL);
+  char *options[] = {arguments[0], "-omax_threads=64", arguments[4], nullptr};
+  return fuse_main(3, options, &calls, nullptr);
 }

@@ -23,8 +23,8 @@ import { promisify } from 'node:util';
 const top = new URL('../..', import.meta.url).pathname;
 
 /** Fetched when the machine's own Go is older than `OLDEST_MINOR`. */
-const TOOLCHAIN = 'go1.26.8';
-const OLDEST_MINOR = 26;
+const TOOLCHAIN = 'go1.27.5';
+const OLDEST_MINOR = 27;
 
 /** Huge, and little of them runs. Without inlining they compile in three quarters of the time. */
 const BULKY = ['k8s.io/api', 'k8s.io/apiserver', 'k8s.io/client-go', 'github.com/aws'];

@@ -27,9 +27,9 @@
 #include <unistd.h>
 
 enum { OPEN = 1, WRITE = 2, TRUNCATE = 3, SYNC_BEGIN = 4, SYNC_END = 5, RENAME = 6, REMOVE = 7, MAKE_FOLDER = 8, GROW = 9 };
-#define FLAG_SYNCHRONOUS 1 /* a write through a descriptor opened with O_SYNC or O_DSYNC */
-#define FLAG_TRUNCATED 2   /* opened with O_TRUNC */
-#define FLAG_FOLDER 4
+constexpr int FLAG_SYNCHRONOUS = 1; /* a write through a descriptor opened with O_SYNC or O_DSYNC */
+constexpr int FLAG_TRUNCATED = 2;   /* opened with O_TRUNC */
+constexpr int FLAG_FOLDER = 4;
 
 struct header {
   uint32_t magic;
@@ -41,8 +41,8 @@ struct header {
   uint64_t length; /* of the data that follows, for WRITE; else a file length */
 };
 
-#define MAGIC 0x43524551u
-#define MAX_FD 65536
+constexpr uint32_t MAGIC = 0x43524551u;
+constexpr int MAX_FD = 65536;
 static struct { uint8_t tracked, synchronous, folder; uint64_t inode; } table[MAX_FD];
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static char root[PATH_MAX];
@@ -51,10 +51,10 @@ static int log_fd = -1;
 static char fault_call[32], fault_end[128];
 static int fault_errno, fault_left;
 
-#define REAL(name) ((__typeof__(&name))real(#name))
+#define REAL(name) ((typeof(&name))real(#name))
 static void *real(const char *name) { return dlsym(RTLD_NEXT, name); }
 
-__attribute__((constructor)) static void start(void) {
+[[gnu::constructor]] static void start() {
   const char *folder = getenv("QUORATE_RECORD_ROOT"), *log = getenv("QUORATE_RECORD_LOG"), *fault = getenv("QUORATE_FAULT");
   if (fault) sscanf(fault, "%31[^:]:%d:%d:%127s", fault_call, &fault_errno, &fault_left, fault_end);
   if (!folder || strlen(folder) >= sizeof root) return;
@@ -137,7 +137,7 @@ static int opened(int fd, int folder, const char *path, int flags) {
     table[fd].synchronous = (flags & O_DSYNC) != 0;
     table[fd].tracked = S_ISREG(st.st_mode) || S_ISDIR(st.st_mode);
     if (table[fd].tracked)
-      put(OPEN, (table[fd].folder ? FLAG_FOLDER : 0) | (flags & O_TRUNC ? FLAG_TRUNCATED : 0), st.st_ino, 0, st.st_size, full, NULL, NULL, 0);
+      put(OPEN, (table[fd].folder ? FLAG_FOLDER : 0) | (flags & O_TRUNC ? FLAG_TRUNCATED : 0), st.st_ino, 0, st.st_size, full, nullptr, nullptr, 0);
   }
   errno = keep;
   return fd;
@@ -159,28 +159,28 @@ int dup3(int fd, int to, int flags) { return copied(fd, REAL(dup3)(fd, to, flags
 static ssize_t wrote(int fd, ssize_t n, int64_t offset, const struct iovec *data, int count) {
   if (n <= 0 || !tracked(fd)) return n;
   if (offset < 0) { int keep = errno; offset = lseek(fd, 0, SEEK_CUR) - n; errno = keep; }
-  put(WRITE, table[fd].synchronous ? FLAG_SYNCHRONOUS : 0, table[fd].inode, offset, n, NULL, NULL, data, count);
+  put(WRITE, table[fd].synchronous ? FLAG_SYNCHRONOUS : 0, table[fd].inode, offset, n, nullptr, nullptr, data, count);
   return n;
 }
 #define ONE(p, n) (&(struct iovec){(void *)p, n}), 1
-ssize_t write(int fd, const void *p, size_t n) { if (tracked(fd) && fails("write", fd, NULL)) return -1; return wrote(fd, REAL(write)(fd, p, n), -1, ONE(p, n)); }
-ssize_t writev(int fd, const struct iovec *v, int c) { if (tracked(fd) && fails("write", fd, NULL)) return -1; return wrote(fd, REAL(writev)(fd, v, c), -1, v, c); }
-ssize_t pwrite(int fd, const void *p, size_t n, off_t o) { if (tracked(fd) && fails("write", fd, NULL)) return -1; return wrote(fd, REAL(pwrite)(fd, p, n, o), o, ONE(p, n)); }
-ssize_t pwrite64(int fd, const void *p, size_t n, off64_t o) { if (tracked(fd) && fails("write", fd, NULL)) return -1; return wrote(fd, REAL(pwrite64)(fd, p, n, o), o, ONE(p, n)); }
-ssize_t pwritev(int fd, const struct iovec *v, int c, off_t o) { if (tracked(fd) && fails("write", fd, NULL)) return -1; return wrote(fd, REAL(pwritev)(fd, v, c, o), o, v, c); }
-ssize_t pwritev64(int fd, const struct iovec *v, int c, off64_t o) { if (tracked(fd) && fails("write", fd, NULL)) return -1; return wrote(fd, REAL(pwritev64)(fd, v, c, o), o, v, c); }
+ssize_t write(int fd, const void *p, size_t n) { if (tracked(fd) && fails("write", fd, nullptr)) return -1; return wrote(fd, REAL(write)(fd, p, n), -1, ONE(p, n)); }
+ssize_t writev(int fd, const struct iovec *v, int c) { if (tracked(fd) && fails("write", fd, nullptr)) return -1; return wrote(fd, REAL(writev)(fd, v, c), -1, v, c); }
+ssize_t pwrite(int fd, const void *p, size_t n, off_t o) { if (tracked(fd) && fails("write", fd, nullptr)) return -1; return wrote(fd, REAL(pwrite)(fd, p, n, o), o, ONE(p, n)); }
+ssize_t pwrite64(int fd, const void *p, size_t n, off64_t o) { if (tracked(fd) && fails("write", fd, nullptr)) return -1; return wrote(fd, REAL(pwrite64)(fd, p, n, o), o, ONE(p, n)); }
+ssize_t pwritev(int fd, const struct iovec *v, int c, off_t o) { if (tracked(fd) && fails("write", fd, nullptr)) return -1; return wrote(fd, REAL(pwritev)(fd, v, c, o), o, v, c); }
+ssize_t pwritev64(int fd, const struct iovec *v, int c, off64_t o) { if (tracked(fd) && fails("write", fd, nullptr)) return -1; return wrote(fd, REAL(pwritev64)(fd, v, c, o), o, v, c); }
 
-static int resized(int fd, int result, int kind, int64_t length) { if (result == 0 && tracked(fd)) put(kind, 0, table[fd].inode, 0, length, NULL, NULL, NULL, 0); return result; }
-int ftruncate(int fd, off_t n) { if (tracked(fd) && fails("ftruncate", fd, NULL)) return -1; return resized(fd, REAL(ftruncate)(fd, n), TRUNCATE, n); }
-int ftruncate64(int fd, off64_t n) { if (tracked(fd) && fails("ftruncate", fd, NULL)) return -1; return resized(fd, REAL(ftruncate64)(fd, n), TRUNCATE, n); }
+static int resized(int fd, int result, int kind, int64_t length) { if (result == 0 && tracked(fd)) put(kind, 0, table[fd].inode, 0, length, nullptr, nullptr, nullptr, 0); return result; }
+int ftruncate(int fd, off_t n) { if (tracked(fd) && fails("ftruncate", fd, nullptr)) return -1; return resized(fd, REAL(ftruncate)(fd, n), TRUNCATE, n); }
+int ftruncate64(int fd, off64_t n) { if (tracked(fd) && fails("ftruncate", fd, nullptr)) return -1; return resized(fd, REAL(ftruncate64)(fd, n), TRUNCATE, n); }
 int fallocate(int fd, int mode, off_t o, off_t n) { int r = REAL(fallocate)(fd, mode, o, n); return mode == 0 ? resized(fd, r, GROW, o + n) : r; }
 int fallocate64(int fd, int mode, off64_t o, off64_t n) { int r = REAL(fallocate64)(fd, mode, o, n); return mode == 0 ? resized(fd, r, GROW, o + n) : r; }
 int posix_fallocate(int fd, off_t o, off_t n) { return resized(fd, REAL(posix_fallocate)(fd, o, n), GROW, o + n); }
 int posix_fallocate64(int fd, off64_t o, off64_t n) { return resized(fd, REAL(posix_fallocate64)(fd, o, n), GROW, o + n); }
 
-static void sync_record(int kind, int fd) { if (tracked(fd)) put(kind, table[fd].folder ? FLAG_FOLDER : 0, table[fd].inode, 0, 0, NULL, NULL, NULL, 0); }
+static void sync_record(int kind, int fd) { if (tracked(fd)) put(kind, table[fd].folder ? FLAG_FOLDER : 0, table[fd].inode, 0, 0, nullptr, nullptr, nullptr, 0); }
 #define SYNC(name, call) \
-  if (tracked(fd) && fails(#name, fd, NULL)) return -1; \
+  if (tracked(fd) && fails(#name, fd, nullptr)) return -1; \
   sync_record(SYNC_BEGIN, fd); int r = call; if (r == 0) sync_record(SYNC_END, fd); return r;
 int fsync(int fd) { SYNC(fsync, REAL(fsync)(fd)) }
 int fdatasync(int fd) { SYNC(fdatasync, REAL(fdatasync)(fd)) }
@@ -189,7 +189,7 @@ static int renamed(int result, int da, const char *a, int db, const char *b) {
   char from[PATH_MAX], to[PATH_MAX];
   if (result != 0) return result;
   absolute(da, a, from); absolute(db, b, to);
-  if (below_root(from) || below_root(to)) put(RENAME, 0, 0, 0, 0, from, to, NULL, 0);
+  if (below_root(from) || below_root(to)) put(RENAME, 0, 0, 0, 0, from, to, nullptr, 0);
   return result;
 }
 int rename(const char *a, const char *b) { if (fails("rename", -1, a)) return -1; return renamed(REAL(rename)(a, b), AT_FDCWD, a, AT_FDCWD, b); }
@@ -200,7 +200,7 @@ static int removed(int result, int d, const char *path) {
   char full[PATH_MAX];
   if (result != 0) return result;
   absolute(d, path, full);
-  if (below_root(full)) put(REMOVE, 0, 0, 0, 0, full, NULL, NULL, 0);
+  if (below_root(full)) put(REMOVE, 0, 0, 0, 0, full, nullptr, nullptr, 0);
   return result;
 }
 int unlink(const char *path) { return removed(REAL(unlink)(path), AT_FDCWD, path); }
@@ -211,7 +211,7 @@ int mkdir(const char *path, mode_t mode) {
   char full[PATH_MAX];
   int r = REAL(mkdir)(path, mode);
   absolute(AT_FDCWD, path, full);
-  if (r == 0 && below_root(full)) put(MAKE_FOLDER, 0, 0, 0, 0, full, NULL, NULL, 0);
+  if (r == 0 && below_root(full)) put(MAKE_FOLDER, 0, 0, 0, 0, full, nullptr, nullptr, 0);
   return r;
 }
 

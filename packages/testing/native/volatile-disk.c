@@ -19,7 +19,7 @@
 #include <unistd.h>
 
 /* File systems count on a block of their metadata being written whole. */
-#define BLOCK_BYTES 4096
+constexpr int BLOCK_BYTES = 4096;
 
 struct cached_write {
   struct cached_write *next;
@@ -39,7 +39,7 @@ static long flushes_until_cut;
 /* Empties the cache, in which each write has this chance to reach the medium. Returns how many did not. */
 static long drain(double chance) {
   long lost = 0;
-  while (oldest != NULL) {
+  while (oldest != nullptr) {
     struct cached_write *write = oldest;
     if (drand48() >= chance) lost++;
     else if (pwrite(medium, write->data, write->length, write->offset) != (ssize_t)write->length) abort();
@@ -51,14 +51,14 @@ static long drain(double chance) {
 }
 
 /* Losing just one block, or keeping just one, shows a missing flush better than losing half. */
-static void cut_power(void) {
+[[noreturn]] static void cut_power() {
   static const double chances[] = {0, 0.1, 0.5, 0.9};
   printf("%ld\n", drain(chances[lrand48() % 4]));
   fflush(stdout);
   _exit(0);
 }
 
-static void *obey(void *unused) {
+static void *obey(void *) {
   for (long flushes; scanf("%ld", &flushes) == 1;) {
     pthread_mutex_lock(&lock);
     flushes_until_cut = flushes;
@@ -66,19 +66,18 @@ static void *obey(void *unused) {
   }
   pthread_mutex_lock(&lock);
   cut_power();
-  return NULL;
 }
 
-static void *on_init(struct fuse_conn_info *connection, struct fuse_config *config) {
+static void *on_init(struct fuse_conn_info *, struct fuse_config *config) {
   pthread_t thread;
   config->direct_io = 1;
-  if (pthread_create(&thread, NULL, obey, NULL) != 0) abort();
+  if (pthread_create(&thread, nullptr, obey, nullptr) != 0) abort();
   puts("ready");
   fflush(stdout);
-  return NULL;
+  return nullptr;
 }
 
-static int on_getattr(const char *path, struct stat *attributes, struct fuse_file_info *file) {
+static int on_getattr(const char *, struct stat *attributes, struct fuse_file_info *) {
   *attributes = (struct stat){.st_mode = S_IFREG | 0600, .st_nlink = 1, .st_size = disk_bytes};
   return 0;
 }
@@ -87,21 +86,21 @@ static size_t within_disk(size_t length, off_t offset) {
   return offset >= disk_bytes ? 0 : offset + length > disk_bytes ? disk_bytes - offset : length;
 }
 
-static int on_read(const char *path, char *data, size_t length, off_t offset, struct fuse_file_info *file) {
+static int on_read(const char *, char *data, size_t length, off_t offset, struct fuse_file_info *) {
   length = within_disk(length, offset);
   memcpy(data, view + offset, length);
   return length;
 }
 
-static int on_write(const char *path, const char *data, size_t length, off_t offset, struct fuse_file_info *file) {
+static int on_write(const char *, const char *data, size_t length, off_t offset, struct fuse_file_info *) {
   length = within_disk(length, offset);
   memcpy(view + offset, data, length);
   pthread_mutex_lock(&lock);
   for (size_t done = 0; done < length;) {
     struct cached_write *write = malloc(sizeof *write);
-    if (write == NULL) abort();
+    if (write == nullptr) abort();
     size_t room = BLOCK_BYTES - (offset + done) % BLOCK_BYTES;
-    write->next = NULL;
+    write->next = nullptr;
     write->offset = offset + done;
     write->length = length - done < room ? length - done : room;
     memcpy(write->data, data + done, write->length);
@@ -113,7 +112,7 @@ static int on_write(const char *path, const char *data, size_t length, off_t off
   return length;
 }
 
-static int on_fsync(const char *path, int data_only, struct fuse_file_info *file) {
+static int on_fsync(const char *, int, struct fuse_file_info *) {
   pthread_mutex_lock(&lock);
   if (flushes_until_cut > 0 && --flushes_until_cut == 0) cut_power();
   drain(1);
@@ -124,11 +123,11 @@ static int on_fsync(const char *path, int data_only, struct fuse_file_info *file
 int main(int count, char **arguments) {
   if (count != 4 || (medium = open(arguments[1], O_RDWR)) < 0) return 2;
   disk_bytes = lseek(medium, 0, SEEK_END);
-  view = mmap(NULL, disk_bytes, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_NORESERVE, medium, 0);
+  view = mmap(nullptr, disk_bytes, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_NORESERVE, medium, 0);
   if (view == MAP_FAILED) return 2;
   srand48(atol(arguments[3]));
   const struct fuse_operations operations = {
       .init = on_init, .getattr = on_getattr, .read = on_read, .write = on_write, .fsync = on_fsync};
   /* In the foreground, and on one thread. */
-  return fuse_main(4, ((char *[]){arguments[0], "-f", "-s", arguments[2], NULL}), &operations, NULL);
+  return fuse_main(4, ((char *[]){arguments[0], "-f", "-s", arguments[2], nullptr}), &operations, nullptr);
 }

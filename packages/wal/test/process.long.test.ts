@@ -11,7 +11,7 @@ import { firstWrongEntry, lastAck, startWriter, TASK } from './writer-task.ts';
 const SCALE = Number(process.env.QUORATE_TEST_SCALE ?? '1');
 const IMAGES = Math.ceil(250 * SCALE);
 const recorder = buildRecorder();
-const needsGcc = recorder === null ? ' (skipped: no gcc on this machine)' : '';
+const needsGcc = recorder === null ? ' (skipped: no GCC 16 on this machine)' : '';
 const metadata = Buffer.from('writer');
 
 let folder: string;

@@ -59,7 +59,7 @@ describe.skipIf(!hasConda())(`the control plane of Kubernetes on ${KIND}`, () =>
 
   beforeAll(async () => {
     folder = mkdtempSync(join(tmpdir(), 'quorate-kubernetes-'));
-    const binaries = await installFromConda('kubernetes-server=1.34.0');
+    const binaries = await installFromConda('kubernetes-server=1.34.3');
     cluster = await Cluster.start({ kind: KIND, size: 3, readyTimeoutMs: 240_000 });
     const members = cluster.members.map(({ directEndpoint }) => `http://${directEndpoint}`);
     plane = await ControlPlane.start(binaries, join(folder, 'plane'), members);

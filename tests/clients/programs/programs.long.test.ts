@@ -92,7 +92,7 @@ describe(`programs that live on ${KIND}`, () => {
     });
 
     it('Traefik sends requests where the keys say', async () => {
-      const traefik = join(await installFromConda('traefik=3.6.12'), 'traefik');
+      const traefik = join(await installFromConda('traefik=3.7.1'), 'traefik');
       const [port] = (await freePorts(1)) as [number];
       const [first, second] = await Promise.all([serveText('first'), serveText('second')]);
       onTestFinished(() => void [first, second].map(({ server }) => server.close()));
@@ -117,7 +117,7 @@ describe(`programs that live on ${KIND}`, () => {
     });
 
     it('Vault keeps its secrets when a member dies, and its other host takes over', async () => {
-      const vault = join(await installFromConda('vault=1.21.3'), 'vault');
+      const vault = join(await installFromConda('vault=2.0.1'), 'vault');
       const hosts = await Promise.all(
         ['north', 'south'].map((name) => VaultHost.start(vault, join(folder, name), urls())),
       );

@@ -20,7 +20,7 @@ export function hasConda(): boolean {
 
 /**
  * Installs one package, unless it was before.
- * @param wanted its name and exact version: `vault=1.21.3`
+ * @param wanted its name and exact version: `vault=2.0.1`
  * @returns the folder of its programs
  * @throws Error with micromamba's words when it refuses
  */

@@ -77,7 +77,10 @@ async function builtOnce(name: string, build: (folder: string) => Promise<void>)
 export function pythonIn(name: string): Language {
   return {
     name,
-    tools: [{ command: ['python3', '-m', 'pip', '--version'], atLeast: '21.0' }],
+    tools: [
+      { command: ['python3', '--version'], atLeast: '3.15' },
+      { command: ['python3', '-m', 'pip', '--version'], atLeast: '21.0' },
+    ],
     async prepare() {
       const folder = await builtOnce(name, async (cwd) => {
         const options = ['--quiet', '--no-deps', '--only-binary=:all:', '--target=packages'];
@@ -113,8 +116,8 @@ export const node = nodeIn('node');
 export const java: Language = {
   name: 'java',
   tools: [
-    { command: ['javac', '--version'], atLeast: '17.0' },
-    { command: ['mvn', '--version'], atLeast: '3.6' },
+    { command: ['javac', '--version'], atLeast: '25.0' },
+    { command: ['mvn', '--version'], atLeast: '3.10' },
   ],
   async prepare() {
     const folder = await builtOnce('java', async (cwd) => {
@@ -130,7 +133,7 @@ export const java: Language = {
 export const rust: Language = {
   name: 'rust',
   tools: [
-    { command: ['cargo', '--version'], atLeast: '1.88' },
+    { command: ['cargo', '--version'], atLeast: '1.100' },
     // The client generates its messages when it is compiled.
     { command: ['protoc', '--version'], atLeast: '3.12' },
   ],
@@ -147,7 +150,7 @@ export const dotnet: Language = {
   name: 'dotnet',
   tools: [{ command: ['micromamba', '--version'], atLeast: '1.0' }],
   async prepare() {
-    const root = join(await installFromConda('dotnet-sdk=10.0.100'), '../lib/dotnet');
+    const root = join(await installFromConda('dotnet-sdk=10.0.401'), '../lib/dotnet');
     const program = join(root, 'dotnet');
     const env = { DOTNET_ROOT: root, DOTNET_CLI_TELEMETRY_OPTOUT: '1', DOTNET_NOLOGO: '1' };
     const folder = await builtOnce('dotnet', async (cwd) => {

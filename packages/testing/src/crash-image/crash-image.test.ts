@@ -7,7 +7,7 @@ import { buildRecorder } from './recorder.ts';
 import { type Recording, readRecording } from './recording.ts';
 
 const recorder = buildRecorder();
-const title = recorder === null ? 'crash images (skipped: no gcc on this machine)' : 'crash images';
+const title = recorder === null ? 'crash images (skipped: no GCC 16 on this machine)' : 'crash images';
 let folder: string;
 let root: string;
 let logFile: string;

@@ -29,7 +29,7 @@ export function volatileDiskSkipReason(fileSystem: FileSystem): string | null {
   if (process.platform !== 'linux' || process.getuid?.() !== 0) return 'mounting needs root on Linux';
   if (!existsSync('/dev/fuse') || !existsSync('/dev/loop-control')) return 'no FUSE or no loop devices';
   if (findProgram(`mkfs.${fileSystem}`) === null) return `mkfs.${fileSystem} is not installed`;
-  return buildDisk() === null ? 'gcc or libfuse3-dev is not installed' : null;
+  return buildDisk() === null ? 'GCC 16 or libfuse3-dev is not installed' : null;
 }
 
 export class VolatileDisk {

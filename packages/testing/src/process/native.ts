@@ -9,7 +9,7 @@ import { fileURLToPath } from 'node:url';
 /**
  * Compiles `native/<name>.c`, once per machine and source.
  * @param flags for gcc, after the source
- * @returns the path of the result; null if this is not Linux, or gcc or a library is missing
+ * @returns the path of the result; null if this is not Linux, or if GCC 16 or a library is missing
  */
 export function buildNative(name: string, flags: readonly string[]): string | null {
   if (process.platform !== 'linux') return null;
@@ -19,7 +19,7 @@ export function buildNative(name: string, flags: readonly string[]): string | nu
   const result = join(tmpdir(), `quorate-${name}-${process.getuid?.() ?? 0}-${digest}`);
   if (existsSync(result)) return result;
   const unfinished = `${result}.${process.pid}`;
-  if (spawnSync('gcc', ['-O2', '-o', unfinished, source, ...flags]).status !== 0) return null;
+  if (spawnSync('gcc', ['-std=gnu23', '-O2', '-o', unfinished, source, ...flags]).status !== 0) return null;
   renameSync(unfinished, result);
   return result;
 }

@@ -3,6 +3,7 @@ package wire
 import (
 	"context"
 	"fmt"
+	"maps"
 	"strings"
 	"sync"
 
@@ -38,9 +39,7 @@ func (s *Streams) EndedByServer() map[string]int {
 
 func copied(from map[string]int) map[string]int {
 	to := map[string]int{}
-	for name, count := range from {
-		to[name] = count
-	}
+	maps.Copy(to, from)
 	return to
 }
 

@@ -69,7 +69,7 @@ func open(ctx context.Context, members []string) (storage.Interface, error) {
 	resource := schema.GroupResource{Resource: "pods"}
 	newPod := func() runtime.Object { return &example.Pod{} }
 	newList := func() runtime.Object { return &example.PodList{} }
-	direct, _, err := factory.Create(*config.ForResource(resource), newPod, newList, resourcePrefix)
+	direct, _, err := factory.Create(*config.ForResource(resource), newPod, newList, nil, resourcePrefix)
 	if err != nil {
 		return nil, err
 	}

@@ -1,6 +1,6 @@
 module quorate.invalid/tests/confd
 
-go 1.26.0
+go 1.27.0
 
 tool github.com/kelseyhightower/confd
 

@@ -63,7 +63,7 @@ async fn call(channel: &Channel, path: &'static str, message: &'static [u8]) -> 
     client.unary(request(Bytes::from_static(message)), path, Plain).await.unwrap().into_inner()
 }
 
-async fn watch(channel: &Channel) -> impl Stream<Item = Result<Bytes, Status>> {
+async fn watch(channel: &Channel) -> impl Stream<Item = Result<Bytes, Status>> + use<> {
     let mut client = client(channel);
     client.ready().await.unwrap();
     let path = PathAndQuery::from_static("/etcdserverpb.Watch/Watch");
