@@ -1,5 +1,5 @@
 # From the top of the repository: docker build -f deploy/Dockerfile -t localhost/quorate .
-FROM node:24-bookworm AS build
+FROM node:26-bookworm AS build
 WORKDIR /src
 COPY . .
 RUN node scripts/setup.mjs && node scripts/bundle.mjs && sh deploy/make-root.sh

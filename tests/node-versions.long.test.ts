@@ -1,5 +1,5 @@
 /**
- * The transport relies on details of Node's sockets, so the executable is tried at both ends of its range.
+ * The transport relies on details of Node's sockets, so the executable is tried on its lowest Node too.
  */
 import { once } from 'node:events';
 import { request } from 'node:http';
@@ -12,9 +12,8 @@ import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vit
 import { installNode } from './support/node.ts';
 
 describe.each([
-  { version: '22.12.0', threads: 0 },
-  { version: '26.15.1', threads: 0 },
-  { version: '26.15.1', threads: 2 },
+  { version: '26.13.0', threads: 0 },
+  { version: '26.13.0', threads: 2 },
 ])('Node $version with $threads threads', ({ version, threads }) => {
   let server: ServerProcess;
   beforeAll(async () => {
@@ -63,11 +62,11 @@ describe.each([
   });
 });
 
-test('Node 26 moves a connection that has sent several chunks while its thread started', async () => {
+test('a connection is moved that has sent several chunks while its thread started', async () => {
   const { leading } = serverCommand('quorate');
   const manyCores = `data:text/javascript,import os from "node:os"; import module from "node:module";
     os.availableParallelism = () => 8; module.syncBuiltinESMExports(); delete process.env.QUORATE_TEST_THREADS`;
-  const command = { program: installNode('26.15.1'), leading: ['--import', manyCores, ...leading] };
+  const command = { program: process.execPath, leading: ['--import', manyCores, ...leading] };
   const server = await startQuorate({ command });
   onTestFinished(() => server.stop());
   // The first connection stays on the main thread.

@@ -176,7 +176,7 @@ describe.each(published)('%s, packed', (folder) => {
   });
 });
 
-describe.each(['18.0.0', '20.19.0', '22.11.0'])('on Node %s', (version) => {
+describe.each(['18.0.0', '24.24.0', '26.12.0'])('on Node %s', (version) => {
   test.each([
     ['quorate', 'quorate'],
     ['quoratectl', '@quorate/ctl'],
@@ -201,8 +201,7 @@ test('quoratectl keeps compiled code in its own folder, and none where other use
   expect(readdirSync(shared!)).toEqual([]);
 });
 
-test('`npm start` works on the lowest Node that the README allows', () => {
-  expect(manifestOf(ROOT).engines.node).toBe('>=18');
+test('`npm start` can be begun with Node 18, as the README says', () => {
   const env = { ...process.env, PATH: `${dirname(installNode('18.0.0'))}:${process.env.PATH}` };
   const printed = execFileSync('sh', [join(ROOT, 'scripts/start.sh'), '--version'], {
     env,

@@ -14,7 +14,6 @@ import {
 } from '@quorate/proto';
 import { toCount } from './bytes.ts';
 import { cancelCall } from './cancel-call.ts';
-import { deferred } from './deferred.ts';
 import type { Endpoint } from './endpoint.ts';
 import { asClientError, ClientError, fromServiceError, localError, timedOut } from './errors.ts';
 import { defaults } from './options.ts';
@@ -64,7 +63,7 @@ export class KeepAlive implements AsyncIterable<Renewal>, Disposable {
     this.id = id;
     this.hub = hub;
     this.deadlineMs = deadlineMs;
-    const { promise, resolve, reject } = deferred<void>();
+    const { promise, resolve, reject } = Promise.withResolvers<void>();
     promise.catch(() => {});
     this.lost = promise;
     this.settleLost = { resolve, reject };

@@ -27,7 +27,6 @@ import {
 } from '@quorate/proto';
 import { batchWriter } from './batch-writer.ts';
 import { cancelCall } from './cancel-call.ts';
-import { deferred } from './deferred.ts';
 import { Endpoint } from './endpoint.ts';
 import { ClientError, connectionFailed, fromFailedCall, isOutOfStreams, localError } from './errors.ts';
 import { type CallOptions, defaults, type Settings } from './options.ts';
@@ -110,7 +109,7 @@ export class RpcClient {
   private async sharedLogin(name: string, password: string): Promise<string> {
     const answered = new AbortController();
     const options = { signal: answered.signal };
-    const { promise, resolve, reject } = deferred<string>();
+    const { promise, resolve, reject } = Promise.withResolvers<string>();
     let timer: NodeJS.Timeout | undefined;
     const askAnother = (slow: string): void => {
       if (this.endpointAfter(slow) === undefined) {
@@ -341,7 +340,7 @@ export class RpcClient {
 
   /** Resolves when an endpoint has connected, or at the deadline. */
   private async waitForConnection(deadline: number, signal: AbortSignal | undefined): Promise<void> {
-    const { promise, resolve } = deferred<void>();
+    const { promise, resolve } = Promise.withResolvers<void>();
     const timer = setTimeout(resolve, delayUntil(deadline));
     this.onConnected.add(resolve);
     // It fails only when the client is closed, which ends the waiting calls too.
@@ -425,7 +424,7 @@ export class RpcClient {
     signal: AbortSignal | undefined,
     deadline: number = this.deadline({}),
   ): Promise<T> {
-    const timeout = deferred<never>();
+    const timeout = Promise.withResolvers<never>();
     const timer = setTimeout(
       () => timeout.reject(localError('DEADLINE_EXCEEDED', `${name} did not finish in time`)),
       delayUntil(deadline),

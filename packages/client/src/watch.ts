@@ -13,7 +13,6 @@
 import type * as wire from '@quorate/proto';
 import { WatchCreateRequest_FilterType as Filter, Event_EventType as Type } from '@quorate/proto';
 import { checkInt64 } from './bytes.ts';
-import { deferred } from './deferred.ts';
 import { type ClientError, localError, timedOut } from './errors.ts';
 import { defaults } from './options.ts';
 import { copyRange, type KeyRange, type KeySelector } from './range.ts';
@@ -93,7 +92,7 @@ export class Watch implements AsyncIterable<WatchBatch>, AsyncDisposable {
     this.options = options;
     this.owner = owner;
     this.next = BigInt(checkInt64(options.startRevision ?? 0));
-    const { promise, resolve, reject } = deferred<Header>();
+    const { promise, resolve, reject } = Promise.withResolvers<Header>();
     this.created = promise;
     this.settleCreated = { resolve, reject };
     // Awaiting `created` is optional, because the iterator reports the same failure.

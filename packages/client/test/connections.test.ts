@@ -9,7 +9,6 @@ import { setTimeout as sleep, setImmediate as turn } from 'node:timers/promises'
 import { Client as GrpcClient } from '@grpc/grpc-js';
 import { errorFacts, RangeResponse, services } from '@quorate/proto';
 import { describe, expect, test, vi } from 'vitest';
-import { deferred } from '../src/deferred.ts';
 import { Endpoint } from '../src/endpoint.ts';
 import { type Client, connect } from '../src/index.ts';
 import {
@@ -161,8 +160,8 @@ test.each<[string, (client: Client) => unknown]>([
         .catch(() => {}),
   ],
 ])('%s moves from a learner to a voter', async (method, open) => {
-  const arrived = deferred<void>();
-  const refused = deferred<void>();
+  const arrived = Promise.withResolvers<void>();
+  const refused = Promise.withResolvers<void>();
   const learner = await grpcServer((stream) => {
     refused.resolve();
     const message = errorFacts.NOT_SUPPORTED_FOR_LEARNER.message;
@@ -192,7 +191,7 @@ test.each(['MEMBER_JOINING', 'NO_LEADER'] as const)(
 );
 
 test('a login that a frozen member does not answer is sent to another', async () => {
-  const frozen = deferred<void>();
+  const frozen = Promise.withResolvers<void>();
   const first = await grpcServer(() => frozen.resolve());
   const healthy = await grpcServer(answerRange);
   const second = await rawServer((socket) => frozen.promise.then(() => forward(socket, healthy)));
@@ -202,7 +201,7 @@ test('a login that a frozen member does not answer is sent to another', async ()
 });
 
 test('a slow login succeeds although the other member is too busy', async () => {
-  const [asked, refused] = [deferred<void>(), deferred<void>()];
+  const [asked, refused] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
   const slow = await grpcServer((stream) => {
     asked.resolve();
     void refused.promise.then(() => sleep(200)).then(() => answerRange(stream));
@@ -219,7 +218,7 @@ test('a slow login succeeds although the other member is too busy', async () => 
 });
 
 test('after a GOAWAY for too many pings, a watch resumes and a write is in doubt', async () => {
-  const resumed = deferred<void>();
+  const resumed = Promise.withResolvers<void>();
   let watches = 0;
   const endpoint = await grpcServer((stream, path) => {
     if (path.endsWith('Watch') && ++watches === 2) resumed.resolve();
@@ -238,7 +237,7 @@ test('after a GOAWAY for too many pings, a watch resumes and a write is in doubt
 /** A server whose connection ends when `leave` is called, and to which no other can be made. */
 async function leavingServer(onStream: (stream: ServerHttp2Stream) => void) {
   const behind = await grpcServer(onStream);
-  const reached = deferred<Socket>();
+  const reached = Promise.withResolvers<Socket>();
   let isGone = false;
   const endpoint = await rawServer((socket) => {
     if (isGone) return void socket.destroy();
@@ -250,7 +249,7 @@ async function leavingServer(onStream: (stream: ServerHttp2Stream) => void) {
 }
 
 test('a write that a stopping member has not taken goes to another', async () => {
-  const stopping = deferred<void>();
+  const stopping = Promise.withResolvers<void>();
   const first = await leavingServer((stream) => {
     if (stream.id === 1) return answerRange(stream);
     stream.session?.goaway(constants.NGHTTP2_NO_ERROR, 1);
@@ -264,7 +263,7 @@ test('a write that a stopping member has not taken goes to another', async () =>
 });
 
 test('a write whose member has gone during the login goes to another', async () => {
-  const asked = deferred<void>();
+  const asked = Promise.withResolvers<void>();
   const first = await leavingServer(() => asked.resolve());
   const healthy = await grpcServer(answerRange);
   const left = asked.promise.then(first.leave);
@@ -295,7 +294,7 @@ describe("a proxy that passes on grpc-js's words for a missing connection", () =
 
 describe('a stream that the other end cancels', () => {
   test('leaves a write in doubt, while a read is repeated and a watch resumes', async () => {
-    const resumed = deferred<void>();
+    const resumed = Promise.withResolvers<void>();
     const seen = new Set<string>();
     const endpoint = await grpcServer((stream, path) => {
       if (!seen.has(path)) stream.close(constants.NGHTTP2_CANCEL);

@@ -1,5 +1,5 @@
 /** Leases whose server answers late or not at all. */
-import { EventEmitter, getMaxListeners, on, once, setMaxListeners } from 'node:events';
+import { EventEmitter, getMaxListeners, on, once } from 'node:events';
 import type { IncomingHttpHeaders, ServerHttp2Stream } from 'node:http2';
 import { setImmediate as turn } from 'node:timers/promises';
 import { LeaseGrantResponse, LeaseKeepAliveResponse, RangeResponse } from '@quorate/proto';
@@ -11,15 +11,6 @@ useFakeServers();
 
 test("many calls may wait on a session's signal without Node's warning of a leak", async () => {
   await using client = connect(await grpcServer(() => {}));
-  // As in Node 20.
-  class Limited extends AbortController {
-    constructor() {
-      super();
-      setMaxListeners(10, this.signal);
-    }
-  }
-  vi.stubGlobal('AbortController', Limited);
-  cleanups.push(vi.unstubAllGlobals);
   expect(getMaxListeners(new LeaseSession(client, 5n, {}).signal)).toBe(0);
 });
 

@@ -1,8 +1,8 @@
 #!/usr/bin/env node
 // npm only warns about `engines`, and an older Node would fail on the first function that it lacks.
 const [major, minor] = process.versions.node.split('.').map(Number);
-if (major < 22 || (major === 22 && minor < 12)) {
-  console.error(`quoratectl needs Node 22.12 or later, but this is ${process.version} (${process.execPath})`);
+if (major < 26 || (major === 26 && minor < 13)) {
+  console.error(`quoratectl needs Node 26.13 or later, but this is ${process.version} (${process.execPath})`);
   process.exit(1);
 }
 

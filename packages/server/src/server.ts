@@ -102,7 +102,7 @@ export async function startServer(config: ServerConfig, world: World): Promise<S
     const walDirectory = walDirectoryOf(config.dataDir, config.walDir);
     const isRestart = world.disk.exists(walDirectory) && hasLog(world.disk, walDirectory);
     if (!isRestart) await checkPorts(config, world);
-    planned = await prepareThreads(config, world, isRestart);
+    planned = await prepareThreads(config, isRestart);
     return await serve(config, world, tls, planned);
   } catch (error) {
     tls.close();
@@ -132,12 +132,8 @@ interface PlannedThreads {
 }
 
 /** A new member has no clients yet that would wait for a thread. */
-async function prepareThreads(
-  config: ServerConfig,
-  { env }: World,
-  isRestart: boolean,
-): Promise<PlannedThreads | null> {
-  const plan = planThreads(config.transportThreads, env.log, thisMachine(config.memory.limitBytes));
+async function prepareThreads(config: ServerConfig, isRestart: boolean): Promise<PlannedThreads | null> {
+  const plan = planThreads(config.transportThreads, thisMachine(config.memory.limitBytes));
   if (plan === null) return null;
   const { SpareWorkers } = await import('./threads/spare-workers.ts');
   return { plan, workers: new SpareWorkers(isRestart || !plan.isOnDemand ? plan.baseCount : 0) };

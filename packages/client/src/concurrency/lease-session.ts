@@ -2,7 +2,6 @@
  * A lease that is renewed automatically. Locks and leaderships are attached to it and are lost with it, which
  * aborts the session's `signal`.
  */
-import { setMaxListeners } from 'node:events';
 import type { Client } from '../connect.ts';
 import { asClientError, type ClientError } from '../errors.ts';
 import type { KeepAlive, KeepAliveOptions } from '../keep-alive.ts';
@@ -38,8 +37,6 @@ export class LeaseSession implements AsyncDisposable {
     this.client = client;
     this.leaseId = leaseId;
     this.signal = this.aborter.signal;
-    // Each waiting lock listens, and Node 20 takes more than ten for a leak.
-    setMaxListeners(0, this.signal);
     this.keepAlive = client.lease.keepAlive(leaseId, options);
     this.keepAlive.lost.then(
       () => this.aborter.abort(new Error('the session was closed')),

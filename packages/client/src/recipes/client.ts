@@ -1,5 +1,4 @@
 /** What the recipes need from a client, and the helpers they share. */
-import { deferred } from '../deferred.ts';
 import { ClientError, localError } from '../errors.ts';
 import type { Kv } from '../kv.ts';
 import type { KeySelector } from '../range.ts';
@@ -83,7 +82,7 @@ export function throwIfAborted(signal: AbortSignal | undefined): void {
 /** Stops waiting for `work` when `signal` is aborted. The work itself goes on, so it should not write. */
 export async function unlessAborted<T>(work: () => Promise<T>, signal: AbortSignal | undefined): Promise<T> {
   throwIfAborted(signal);
-  const aborted = deferred<void>();
+  const aborted = Promise.withResolvers<void>();
   const onAbort = (): void => aborted.resolve();
   signal?.addEventListener('abort', onAbort);
   try {

@@ -3,7 +3,6 @@
  * once, n callers would write n²/2 entries to the log. The callers of one client therefore take turns, and
  * random pauses keep those of different clients apart.
  */
-import { deferred } from '../deferred.ts';
 import { ClientError } from '../errors.ts';
 import { type RecipeClient, unlessAborted } from './client.ts';
 
@@ -47,7 +46,7 @@ async function inTurn<T>(
   signal: AbortSignal | undefined,
   work: () => Promise<T>,
 ): Promise<T> {
-  const turn = deferred<void>();
+  const turn = Promise.withResolvers<void>();
   const line = lines.get(key) ?? new Set();
   lines.set(key, line.add(turn.resolve));
   try {
@@ -73,7 +72,7 @@ async function backOff(losses: number, attemptMs: number, signal: AbortSignal | 
     (losses ** 2 * attemptMs) / 2,
     Math.max(MAX_PAUSE_MS, MAX_PAUSE_ATTEMPTS * attemptMs),
   );
-  const { promise, resolve } = deferred<void>();
+  const { promise, resolve } = Promise.withResolvers<void>();
   const timer = setTimeout(resolve, Math.random() * maxMs);
   await unlessAborted(() => promise, signal).finally(() => clearTimeout(timer));
 }

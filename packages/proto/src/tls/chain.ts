@@ -29,9 +29,8 @@ export function signedChain(
   trusted: readonly X509Certificate[],
   nowMs: number,
 ): X509Certificate[] | null {
-  // The client runs on Node 20, which has no `validFromDate`.
-  const isCurrent = ({ validFrom, validTo }: X509Certificate): boolean =>
-    Date.parse(validFrom) <= nowMs && nowMs <= Date.parse(validTo);
+  const isCurrent = ({ validFromDate, validToDate }: X509Certificate): boolean =>
+    validFromDate.getTime() <= nowMs && nowMs <= validToDate.getTime();
   const chain = [new X509Certificate(peer.raw)];
   let next: DetailedPeerCertificate | undefined = peer.issuerCertificate;
   let isTrusted = false;

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { TestCertificate } from '@quorate/testing';
-import { afterAll, expect, onTestFinished, test, vi } from 'vitest';
+import { afterAll, expect, test } from 'vitest';
 import { dialOptions } from './dial.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'quorate-dial-'));
@@ -11,10 +11,7 @@ afterAll(() => rmSync(folder, { recursive: true }));
 const root = TestCertificate.authority(folder, 'root');
 const peer = new X509Certificate(root.issue('member').cert).toLegacyObject();
 
-test('issuers are followed without the dates that Node 20 lacks', () => {
-  onTestFinished(() => void vi.restoreAllMocks());
-  for (const name of ['validFromDate', 'validToDate'] as const)
-    vi.spyOn(X509Certificate.prototype, name, 'get').mockReturnValue(undefined as never);
+test('the issuer is found among several trusted certificates', () => {
   const { checkServerIdentity } = dialOptions({ ca: Buffer.from(root.issue('no CA').cert + root.cert) });
   expect(checkServerIdentity('localhost', peer)).toBeUndefined();
 });

@@ -47,8 +47,7 @@ function effectiveValues(config: ServerConfig): Partial<Record<FlagName, FlagVal
     'snapshot-catchup-entries': config.snapshotCatchUpEntries,
     'max-concurrent-streams': config.maxConcurrentStreams,
     'memory-limit': Number.isFinite(limitBytes) ? limitBytes : 0,
-    'transport-threads':
-      planThreads(config.transportThreads, { log() {} }, thisMachine(limitBytes))?.count ?? 0,
+    'transport-threads': planThreads(config.transportThreads, thisMachine(limitBytes))?.count ?? 0,
     'bcrypt-cost': config.auth.bcryptCost,
     'auth-token-ttl': config.auth.simpleTokenTtlMs / 1000,
     'log-level': config.log.level,

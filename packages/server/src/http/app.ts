@@ -81,7 +81,13 @@ export async function createHttpApp(options: HttpAppOptions): Promise<HttpApp> {
       reply.hijack();
       send(reply.raw, 400, TEXT, '400 Bad Request');
     },
-    http: { headersTimeout: HEAD_TIMEOUT_MS, requestTimeout: 0, maxHeaderSize: 64 * 1024 },
+    http: {
+      headersTimeout: HEAD_TIMEOUT_MS,
+      requestTimeout: 0,
+      maxHeaderSize: 64 * 1024,
+      // Other offers, such as h2c, are ignored, and their requests served as they are.
+      shouldUpgradeCallback: offersWebSocket,
+    },
   });
   // The gateway reads bodies itself, under its own limits.
   app.removeAllContentTypeParsers();
@@ -100,8 +106,6 @@ export async function createHttpApp(options: HttpAppOptions): Promise<HttpApp> {
   server.keepAliveTimeout = 0;
   // A stream may be idle for days, so only TCP keep-alive detects a dead client.
   server.on('connection', (socket) => socket.setKeepAlive(true, KEEP_ALIVE_MS));
-  // Node 26 takes the body of a request that it upgrades, so `#withoutUpgrade` could not push that back.
-  Object.assign(server, { shouldUpgradeCallback: offersWebSocket });
   server.on('upgrade', (request: IncomingMessage, socket: Duplex, head: Buffer) => {
     // Node gives up the socket even if an earlier, pipelined request is still being answered on it.
     if (currentResponse(request.socket) === null) routes.upgrade(request, socket, head);
@@ -122,9 +126,7 @@ export async function createHttpApp(options: HttpAppOptions): Promise<HttpApp> {
   };
   server.on('request', (_request: IncomingMessage, response: ServerResponse) => countUntilClosed(response));
   // A WebSocket needs the grace too, for its last message and the closing handshake.
-  server.on('upgrade', (request: IncomingMessage, socket: Duplex) => {
-    if (offersWebSocket(request)) countUntilClosed(socket);
-  });
+  server.on('upgrade', (_request: IncomingMessage, socket: Duplex) => countUntilClosed(socket));
   return {
     server,
     async close(graceMs) {
@@ -305,13 +307,9 @@ class HttpRoutes {
     }
   }
 
-  /** Accepts WebSocket upgrades for streams. Other upgrade offers are ignored. */
+  /** Accepts WebSocket upgrades for streams. */
   upgrade(request: IncomingMessage, socket: Duplex, head: Buffer): void {
     const path = normalizeUrl(request.url ?? '').replace(/\?.*$/s, '');
-    if (!offersWebSocket(request)) {
-      this.#withoutUpgrade(request, socket, head);
-      return;
-    }
     const route = this.#gateway?.routes.find((each) => each.path === path);
     const refuse = (status: string): void => {
       socket.end(`HTTP/1.1 ${status}\r\nConnection: close\r\nContent-Length: 0\r\n\r\n`, () =>
@@ -326,23 +324,6 @@ class HttpRoutes {
     else if (route === undefined || this.#webSockets === null) refuse('404 Not Found');
     else if (!route.method.responseStream) refuse('400 Bad Request');
     else this.#webSockets.upgrade(route.method, request, socket, head);
-  }
-
-  /**
-   * Serves a request whose upgrade offer (such as h2c) we ignore. Node has already detached its parser, so
-   * the request is pushed back without the offer and the socket is handed in as a new connection. Only
-   * needed where Node has no `shouldUpgradeCallback`, as in 22.12.
-   */
-  #withoutUpgrade(request: IncomingMessage, socket: Duplex, head: Buffer): void {
-    const lines = [`${request.method} ${request.url} HTTP/1.1`];
-    const { rawHeaders } = request;
-    for (let at = 0; at + 1 < rawHeaders.length; at += 2) {
-      if (!/^(upgrade|connection|http2-settings)$/i.test(rawHeaders[at]!)) {
-        lines.push(`${rawHeaders[at]}: ${rawHeaders[at + 1]}`);
-      }
-    }
-    socket.unshift(Buffer.concat([Buffer.from(`${lines.join('\r\n')}\r\n\r\n`, 'latin1'), head]));
-    this.#app.server.emit('connection', socket);
   }
 
   /** Answers an unrouted request the way etcd's router or gateway would. */

@@ -1,33 +1,28 @@
 import { beforeEach, expect, test, vi } from 'vitest';
 import { planThreads } from './thread-plan.ts';
 
-const MACHINE = { cores: 8, memoryLimitBytes: Number.POSITIVE_INFINITY, transfersSockets: true };
-const log = { log: vi.fn() };
+const MACHINE = { cores: 8, memoryLimitBytes: Number.POSITIVE_INFINITY };
 beforeEach(() => void vi.stubEnv('QUORATE_TEST_THREADS', undefined));
 
 test('the automatic setting starts at four cores', () => {
   const counts = [1, 2, 3, 4, 5, 8, 64].map(
-    (cores) => planThreads('auto', log, { ...MACHINE, cores })?.count ?? 0,
+    (cores) => planThreads('auto', { ...MACHINE, cores })?.count ?? 0,
   );
   expect(counts).toEqual([0, 0, 0, 2, 3, 4, 4]);
 });
 
-test('a number holds whatever the cores, and is ignored aloud where sockets cannot move', () => {
-  expect(planThreads(0, log, { ...MACHINE, cores: 8 })).toBeNull();
-  expect(planThreads(3, log, { ...MACHINE, cores: 1 })).toEqual({
+test('a number holds whatever the cores', () => {
+  expect(planThreads(0, { ...MACHINE, cores: 8 })).toBeNull();
+  expect(planThreads(3, { ...MACHINE, cores: 1 })).toEqual({
     count: 3,
     baseCount: 3,
     isOnDemand: false,
   });
-  expect(planThreads('auto', log, { ...MACHINE, cores: 8, transfersSockets: false })).toBeNull();
-  expect(log.log).not.toHaveBeenCalled();
-  expect(planThreads(3, log, { ...MACHINE, cores: 8, transfersSockets: false })).toBeNull();
-  expect(log.log).toHaveBeenCalledOnce();
 });
 
 test('the automatic setting respects a memory limit', () => {
   const counts = [256e6, 512e6, 2e9].map(
-    (memoryLimitBytes) => planThreads('auto', log, { ...MACHINE, memoryLimitBytes })?.count ?? 0,
+    (memoryLimitBytes) => planThreads('auto', { ...MACHINE, memoryLimitBytes })?.count ?? 0,
   );
   expect(counts).toEqual([0, 2, 4]);
 });

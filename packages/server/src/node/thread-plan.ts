@@ -1,7 +1,5 @@
 /** Decides how many connection threads a server gets. */
-import { Socket } from 'node:net';
 import { availableParallelism } from 'node:os';
-import type { Logger } from '../env.ts';
 
 export interface ThreadPlan {
   readonly count: number;
@@ -16,7 +14,6 @@ export interface Machine {
   readonly cores: number;
   /** Infinity if there is none. */
   readonly memoryLimitBytes: number;
-  readonly transfersSockets: boolean;
 }
 
 /** One for the main thread; one for the disk threads and the garbage collector. */
@@ -29,31 +26,20 @@ const MAX_AUTOMATIC_THREADS = 4;
 const MEMORY_LIMIT_BYTES_PER_THREAD = 256_000_000;
 
 /** @param setting of --transport-threads. @returns null for no threads */
-export function planThreads(setting: number | 'auto', log: Logger, machine: Machine): ThreadPlan | null {
+export function planThreads(setting: number | 'auto', machine: Machine): ThreadPlan | null {
   // The test suites set this, so that what they test does not depend on the machine.
   const forced = process.env.QUORATE_TEST_THREADS;
   const wanted = setting === 'auto' && forced ? Number(forced) : setting;
-  const { cores, memoryLimitBytes, transfersSockets } = machine;
+  const { cores, memoryLimitBytes } = machine;
   if (wanted === 'auto') {
     const affordable = Math.floor(memoryLimitBytes / MEMORY_LIMIT_BYTES_PER_THREAD);
     const count = Math.min(cores - RESERVED_CORES, affordable, MAX_AUTOMATIC_THREADS);
-    if (!transfersSockets || count < MIN_AUTOMATIC_THREADS) return null;
+    if (count < MIN_AUTOMATIC_THREADS) return null;
     return { count, baseCount: MIN_AUTOMATIC_THREADS, isOnDemand: true };
   }
-  if (wanted > 0 && !transfersSockets) {
-    log.log('warn', '--transport-threads is ignored: this Node cannot move sockets between threads');
-  }
-  return wanted > 0 && transfersSockets ? { count: wanted, baseCount: wanted, isOnDemand: false } : null;
+  return wanted > 0 ? { count: wanted, baseCount: wanted, isOnDemand: false } : null;
 }
 
 export function thisMachine(memoryLimitBytes: number): Machine {
-  // Node has no public test for this, short of opening a connection and trying.
-  const isTransferable = Object.getOwnPropertySymbols(Socket.prototype).some(
-    ({ description }) => description === 'messaging_transfer_symbol',
-  );
-  return {
-    cores: availableParallelism(),
-    memoryLimitBytes,
-    transfersSockets: isTransferable && process.platform !== 'win32',
-  };
+  return { cores: availableParallelism(), memoryLimitBytes };
 }

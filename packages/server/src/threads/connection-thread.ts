@@ -115,7 +115,7 @@ export class ConnectionThread {
     if ((await this.started) !== null) return decline(socket);
     // The client may have gone while the thread started.
     if (socket.destroyed) return void Atomics.sub(this.#connections, 0, 1);
-    // Without a length, Node 26 returns only the first chunk.
+    // Without a length, Node returns only the first chunk.
     const buffered = socket.readableLength > 0 ? socket.read(socket.readableLength) : [];
     // A copy, since a message takes along all of the memory that its view is of.
     const input = new Uint8Array(buffered);

@@ -140,7 +140,7 @@ export const nodeDisk: Disk = {
   },
 
   remove(path) {
-    // Not `rmSync`, which on Node 24 reports EIO and EROFS without their codes.
+    // Not `rmSync`, which reports EIO and EROFS without their codes.
     attempt('remove', path, () => unlinkSync(path));
   },
 

@@ -61,7 +61,7 @@ export function newestOf(names: readonly string[]): number {
   return newest;
 }
 
-/** If it exists. Not `rmSync`, which on Node 24 reports EIO and EROFS without their codes. */
+/** If it exists. Not `rmSync`, which reports EIO and EROFS without their codes. */
 export function removeFile(path: string): void {
   try {
     unlinkSync(path);
