@@ -1,20 +1,63 @@
 import { execFileSync } from 'node:child_process';
 import { expect, test } from 'vitest';
-import { youngBuffersFlag } from '../src/memory/young-buffers.ts';
+import { YoungBuffers } from '../src/memory/young-buffers.ts';
 
-// It fails when the project moves to a Node without the flag, which then needs another way.
-test('V8 scavenges short-lived buffers at the given size, and needs no full collection', () => {
-  const flag = youngBuffersFlag(16 << 20, process.versions.v8);
-  const script = `v8.setFlagsFromString('${flag}'); for (let mib = 0; mib < 328; mib++) new Uint8Array(1 << 20);`;
-  const trace = execFileSync(
-    process.execPath,
-    ['--trace-gc', '--single-threaded-gc', '--min-semi-space-size=8', '--eval', script],
-    { encoding: 'utf8' },
-  );
-  expect(trace).not.toContain('Mark-Compact');
-  expect(trace.match(/Scavenge/g)?.length).toBeCloseTo(20, -1);
+const MIB = 1024 * 1024;
+
+/** A thread that has 100 MiB of lasting buffers, and a limit of 16 MiB for new ones. */
+function thread() {
+  let garbageMib = 0;
+  const seen = { checks: 0, scavenges: 0, peakMib: 0 };
+  const buffers = new YoungBuffers({
+    bufferBytes: () => (100 + garbageMib) * MIB,
+    scavenge() {
+      seen.scavenges++;
+      seen.peakMib = Math.max(seen.peakMib, garbageMib);
+      garbageMib = 0;
+    },
+  });
+  let waitMs = 0;
+  return (seconds: number, mibPerSec: number) => {
+    Object.assign(seen, { checks: 0, scavenges: 0, peakMib: 0 });
+    for (let ms = 0; ms < 1000 * seconds; ms++) {
+      garbageMib += mibPerSec / 1000;
+      if (--waitMs > 0) continue;
+      waitMs = buffers.check(16 * MIB);
+      seen.checks++;
+    }
+    return { ...seen };
+  };
+}
+
+test.each([10, 100, 1000])('at %i MiB a second, garbage stays below twice the limit', (mibPerSec) => {
+  const run = thread();
+  run(3, mibPerSec);
+  const { peakMib, scavenges } = run(20, mibPerSec);
+  expect(peakMib).toBeGreaterThanOrEqual(16);
+  expect(peakMib).toBeLessThan(32);
+  expect(scavenges).toBeLessThanOrEqual((20 * mibPerSec) / 16 + 1);
 });
 
-test('a V8 that would log an error gets no flag', () => {
-  expect(youngBuffersFlag(16 << 20, '14.6.202.34-node.59')).toBeNull();
+test('after a load, it checks once a second and does not scavenge', () => {
+  const run = thread();
+  run(3, 1000);
+  run(10, 0);
+  expect(run(10, 0)).toMatchObject({ checks: 10, scavenges: 0 });
+});
+
+test('V8 frees dead buffers when asked, without a full collection and without a global `gc`', () => {
+  const script = `import { limitYoungBuffers } from '${new URL('../src/memory/own-heap.ts', import.meta.url)}';
+    import { setTimeout as sleep } from 'node:timers/promises';
+    import { runInNewContext } from 'node:vm';
+    limitYoungBuffers(() => 8 << 20);
+    console.log('begin');
+    for (let mib = 0; mib < 20; mib++) new Uint8Array(1 << 20);
+    const before = process.memoryUsage().arrayBuffers;
+    await sleep(1100);
+    console.log('freed', (before - process.memoryUsage().arrayBuffers) >= (20 << 20), runInNewContext('typeof gc'));`;
+  const flags = ['--trace-gc', '--single-threaded-gc', '--min-semi-space-size=16', '--input-type=module'];
+  const printed = execFileSync(process.execPath, [...flags, '--eval', script], { encoding: 'utf8' });
+  expect(printed).toContain('freed true undefined');
+  expect(printed).toMatch(/Scavenge.*testing/);
+  expect(printed.slice(printed.indexOf('begin'))).not.toContain('Mark-Compact');
 });

@@ -5,9 +5,8 @@ import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from 'n
 import { mappedBytes, type Server } from '@quorate/server';
 import { glibcAllocator } from './allocator.ts';
 import { type Heap, MemoryGovernor } from './governor.ts';
-import { compactHeap, heapFootprintBytes, tickWithUtilization } from './own-heap.ts';
+import { compactHeap, heapFootprintBytes, limitYoungBuffers, tickWithUtilization } from './own-heap.ts';
 import type { ThreadHeaps } from './thread-heaps.ts';
-import { youngBuffersFlag } from './young-buffers.ts';
 import type { YoungGrowth } from './young-growth.ts';
 
 type GcEntry = PerformanceEntry & { readonly detail: { readonly kind: number } };
@@ -21,10 +20,7 @@ function v8Heap(youngGrowth: YoungGrowth, threads: ThreadHeaps, server: Server):
     youngBytes: () =>
       getHeapSpaceStatistics().find(({ space_name }) => space_name === 'new_space')?.space_size ?? 0,
     setYoungGrowth: (isAllowed) => youngGrowth.set(isAllowed),
-    setYoungBuffers(bytes) {
-      const flag = youngBuffersFlag(bytes, process.versions.v8);
-      if (flag !== null) setFlagsFromString(flag);
-    },
+    setYoungBuffers: (bytes) => threads.setYoungBuffers(bytes),
     compact() {
       compactHeap();
       threads.compact();
@@ -57,6 +53,8 @@ export function governProcess(
       else if (detail.kind === constants.NODE_PERFORMANCE_GC_MINOR) governor.scavenged(duration);
     }
   }).observe({ type: 'gc' });
+
+  limitYoungBuffers(() => threads.youngBufferBytes);
 
   let threadBytes = 0;
   tickWithUtilization((utilization) => {

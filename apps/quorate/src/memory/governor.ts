@@ -29,7 +29,7 @@ const MAX_SCAVENGE_SHARE = 0.05;
 /** That must last for this many ticks in a row. A short burst is not worth the memory. */
 const COSTLY_TICKS = 4;
 /** New buffers between two scavenges. With too few, those in flight survive into the old generation. */
-const YOUNG_BUFFER_BYTES = { min: 8 * MIB, max: 32 * MIB };
+const YOUNG_BUFFER_BYTES = { min: 8 * MIB, max: 32 * MIB, maxForPuts: 64 * MIB };
 
 /** Shares of the time that was spent working. */
 const IDLE_BELOW = 0.05;
@@ -177,8 +177,11 @@ export class MemoryGovernor {
   #planYoungBuffers(): void {
     const { heap, maxHeadroomBytes } = this.#options;
     // The buffers of large puts wait for the disk, so an early scavenge would free few of them.
-    const roomBytes = this.#putGarbageBytesPerMs > 0 ? maxHeadroomBytes : this.#headroomBytes;
-    const bytes = Math.max(YOUNG_BUFFER_BYTES.min, Math.min(roomBytes / 2, YOUNG_BUFFER_BYTES.max));
+    const wanted =
+      this.#putGarbageBytesPerMs > 0
+        ? Math.min(maxHeadroomBytes / 2, YOUNG_BUFFER_BYTES.maxForPuts)
+        : Math.min(this.#headroomBytes / 2, YOUNG_BUFFER_BYTES.max);
+    const bytes = Math.max(YOUNG_BUFFER_BYTES.min, wanted);
     if (bytes !== this.#youngBufferBytes) heap.setYoungBuffers(bytes);
     this.#youngBufferBytes = bytes;
   }

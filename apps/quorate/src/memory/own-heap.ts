@@ -1,5 +1,7 @@
 /** The heap and the load of the calling thread. */
 import { getHeapStatistics, setFlagsFromString } from 'node:v8';
+import { runInNewContext } from 'node:vm';
+import { YoungBuffers } from './young-buffers.ts';
 
 const TICK_MS = 1_000;
 /** V8 starts a collection when the memory outside its heap has grown by 64 MiB. */
@@ -30,4 +32,23 @@ export function compactHeap(): void {
     // Without address space to spare, the garbage waits for a regular collection.
   }
   setFlagsFromString('--no-optimize-for-size');
+}
+
+/** Scavenges whenever there are about `limitBytes()` of new buffers. It does not keep the thread alive. */
+export function limitYoungBuffers(limitBytes: () => number): void {
+  const buffers = new YoungBuffers({ bufferBytes: () => getHeapStatistics().external_memory, scavenge });
+  const check = (): void => void setTimeout(check, buffers.check(limitBytes())).unref();
+  check();
+}
+
+let gc: NodeJS.GCFunction | undefined;
+
+function scavenge(): void {
+  if (gc === undefined) {
+    // Only a new context gets the function. If another thread clears the flag first, the next call gets it.
+    setFlagsFromString('--expose-gc');
+    gc = runInNewContext('globalThis.gc');
+    setFlagsFromString('--no-expose-gc');
+  }
+  gc?.({ type: 'minor' });
 }

@@ -5,7 +5,7 @@
  * The threads share a table, and look at it once a second. A `BroadcastChannel` would cost each 2.5 MiB.
  */
 import { getEnvironmentData, parentPort, setEnvironmentData } from 'node:worker_threads';
-import { compactHeap, heapFootprintBytes, tickWithUtilization } from './own-heap.ts';
+import { compactHeap, heapFootprintBytes, limitYoungBuffers, tickWithUtilization } from './own-heap.ts';
 
 const TABLE_KEY = 'quorate:heaps';
 /** More than `--transport-threads` allows. */
@@ -17,6 +17,8 @@ interface Table {
   readonly compactions: Uint32Array;
   /** 1 while a worker starts its compaction, for which it sets a flag that all threads share. */
   readonly lock: Uint32Array;
+  /** One word: how many bytes of new buffers start a scavenge. */
+  readonly youngBufferBytes: Uint32Array;
   /** A row for each thread. */
   readonly footprintKib: Uint32Array;
   readonly busyPercent: Uint32Array;
@@ -28,6 +30,8 @@ export class ThreadHeaps {
     rows: sharedWords(1),
     compactions: sharedWords(1),
     lock: sharedWords(1),
+    // Left to V8 until the governor decides.
+    youngBufferBytes: sharedWords(1).fill(2 ** 32 - 1),
     footprintKib: sharedWords(MAX_THREADS),
     busyPercent: sharedWords(MAX_THREADS),
   };
@@ -43,6 +47,15 @@ export class ThreadHeaps {
   /** The share of its last second in which the busiest connection thread worked. */
   get utilization(): number {
     return Math.max(...this.#table.busyPercent) / 100;
+  }
+
+  get youngBufferBytes(): number {
+    return this.#table.youngBufferBytes[0]!;
+  }
+
+  /** Sets how many bytes of new buffers start a scavenge in each thread. */
+  setYoungBuffers(bytes: number): void {
+    this.#table.youngBufferBytes[0] = bytes;
   }
 
   /** Has each thread compact its heap at one of its next ticks. */
@@ -72,6 +85,7 @@ function takeRow(servesClients: boolean): void {
     compactHeap();
     Atomics.store(table.lock, 0, 0);
   }
+  limitYoungBuffers(() => table.youngBufferBytes[0]!);
   tickWithUtilization((utilization) => {
     table.footprintKib[row] = heapFootprintBytes() / 1024;
     if (servesClients) table.busyPercent[row] = 100 * utilization;
