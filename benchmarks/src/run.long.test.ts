@@ -60,7 +60,7 @@ const CASES = [
 it('pnpm bench --quick runs every kind of case', { timeout: 400_000 }, async () => {
   const out = mkdtempSync(join(tmpdir(), 'bench-test-'));
   try {
-    const escaped = CASES.map((name) => name.replace(/[.*+?^${}()|[\]\\]/g, '\\$&'));
+    const escaped = CASES.map((name) => RegExp.escape(name));
     await promisify(execFile)(process.execPath, [
       '--conditions=@quorate/source',
       fileURLToPath(new URL('./run.ts', import.meta.url)),

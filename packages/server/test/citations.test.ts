@@ -59,7 +59,7 @@ test.each([
 
 test('errors', () => {
   const isCited = (symbol: string) => {
-    const escaped = symbol.replace(/[.*+?^${}()|[\]\\]/g, '\\$&');
+    const escaped = RegExp.escape(symbol);
     const citation = new RegExp(`err-${escaped}(?![A-Za-z])`);
     return texts.some((text) => citation.test(text));
   };
