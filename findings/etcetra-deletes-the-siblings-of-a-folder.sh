@@ -14,7 +14,8 @@ go mod init finding 2>/dev/null
 go get go.etcd.io/etcd/server/v3@v3.7.4 2>/dev/null
 go build -trimpath -ldflags='-s -w' -o server go.etcd.io/etcd/server/v3
 ./server --version | grep 'etcd Version'
-python3 -m venv venv
+# etcetra pins a grpcio that has no build for newer versions of Python.
+python3.11 -m venv venv
 venv/bin/pip -q --disable-pip-version-check install etcetra==0.1.19 grpcio==1.62.2 protobuf==4.25.9
 venv/bin/pip freeze | grep etcetra
 

@@ -132,6 +132,12 @@ const CASES: Readonly<Record<string, readonly HttpStep[]>> = {
       '{"a":"\t"}',
       '[',
       '{"a":[1 2]}',
+      '{"a":1e}',
+      '{"a":-x}',
+      ...['\\', '\\u1', '\\ux', '\\ "}', '\\`"}', '\\\n"}', '\\é"}', '\\u1é2"}', '\\u123é"}', '\\u1 "}'].map(
+        (rest) => `{"a":"${rest}`,
+      ),
+      ...['é', '\u{1d11e}', '\u00a0', '\u{e0001}', '\x01', '\x7f', '\\'].map((each) => `{"a":${each}}`),
     ].map((text) => post('kv/range', text)),
     ...['[]', 'null', '1', '"x"', 'true'].map((text) => post('kv/range', text)),
     post('kv/range', '{"key":"YQ=="} trailing'),

@@ -1,7 +1,9 @@
 /**
  * Checks JSON syntax without recursing or building values, so that hostile input is cheap to refuse. Error
- * messages are those of Go's `encoding/json`, which etcd's clients know.
+ * messages are those of `encoding/json` in Go 1.27. An etcd that was built with an older Go words a few of
+ * them differently.
  */
+import { quoteCharacter, quoteStart } from './go-quote.ts';
 
 /** Go allows 10,000 levels; the deepest request that etcd accepts (128 nested txns) needs about 400. */
 export const MAX_JSON_DEPTH = 1_000;
@@ -95,19 +97,18 @@ export function endOfString(text: string, at: number): number {
     next = PLAIN_CHARACTERS.lastIndex;
     const character = text[next];
     if (character === '"') return next + 1;
-    if (character !== '\\') unexpected(text, next, 'in string literal');
+    if (character !== '\\') unexpected(text, next, 'in string');
+    const start = next;
     const escaped = text[next + 1];
     next += 2;
     if (escaped === 'u') {
       for (let digits = 0; digits < 4; digits++, next++) {
-        if (!isHexDigit(text.charCodeAt(next))) {
-          unexpected(text, next, 'in \\u hexadecimal character escape');
-        }
+        if (next >= text.length) unexpected(text, next, 'in string');
+        if (!isHexDigit(text.charCodeAt(next))) badEscape(text, start, 6);
       }
       next = endOfSurrogatePair(text, next);
-    } else if (escaped === undefined || !'bfnrt\\/"'.includes(escaped)) {
-      unexpected(text, next - 1, 'in string escape code');
-    }
+    } else if (escaped === undefined) unexpected(text, next, 'in string');
+    else if (!'bfnrt\\/"'.includes(escaped)) badEscape(text, start, 2);
   }
 }
 
@@ -125,13 +126,13 @@ export function endOfNumber(text: string, at: number): number {
   if (!isDigit(text[next])) unexpected(text, next, 'in numeric literal');
   next = text[next] === '0' ? next + 1 : endOfDigits(text, next);
   if (text[next] === '.') {
-    if (!isDigit(text[next + 1])) unexpected(text, next + 1, 'after decimal point in numeric literal');
+    if (!isDigit(text[next + 1])) unexpected(text, next + 1, 'in numeric literal');
     next = endOfDigits(text, next + 1);
   }
   if (text[next] === 'e' || text[next] === 'E') {
     next++;
     if (text[next] === '+' || text[next] === '-') next++;
-    if (!isDigit(text[next])) unexpected(text, next, 'in exponent of numeric literal');
+    if (!isDigit(text[next])) unexpected(text, next, 'in numeric literal');
     next = endOfDigits(text, next);
   }
   return next;
@@ -153,17 +154,11 @@ function isHexDigit(code: number): boolean {
 
 function unexpected(text: string, at: number, context: string): never {
   if (at >= text.length) throw new JsonError('unexpected EOF');
-  throw new JsonError(`invalid character ${quoted(text, at)} ${context}`);
+  throw new JsonError(`invalid character ${quoteCharacter(text.codePointAt(at)!)} ${context}`);
 }
 
-/** Quotes a byte as Go's error messages do. */
-function quoted(text: string, at: number): string {
-  const character = text[at]!;
-  if (character === "'") return "'\\''";
-  if (character >= ' ' && character <= '~') return character === '\\' ? "'\\\\'" : `'${character}'`;
-  const byte = Buffer.from(String.fromCodePoint(text.codePointAt(at)!), 'utf8')[0]!;
-  const short = { 7: 'a', 8: 'b', 9: 't', 10: 'n', 11: 'v', 12: 'f', 13: 'r' }[byte];
-  if (short !== undefined) return `'\\${short}'`;
-  if (byte < 0x80) return `'\\x${byte.toString(16).padStart(2, '0')}'`;
-  return byte < 0xa1 ? `'\\u00${byte.toString(16)}'` : `'${String.fromCharCode(byte)}'`;
+function badEscape(text: string, at: number, bytes: number): never {
+  throw new JsonError(
+    `invalid escape sequence ${quoteStart(text.slice(at, at + bytes + 1), bytes)} in string`,
+  );
 }
