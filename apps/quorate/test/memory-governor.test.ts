@@ -79,6 +79,13 @@ test('the buffers of large puts get as long to die as the budget allows', () => 
   expect(state.youngBuffersMib).toBe(8);
 });
 
+test("without a memory limit, the buffers of large puts get V8's own 64 MiB", () => {
+  const { state, tick } = simulate();
+  state.putMib += 100;
+  tick(1);
+  expect(state.youngBuffersMib).toBe(64);
+});
+
 test('the young generation doubles only when scavenges stay costly, within the budget', () => {
   const { governor, state, tick } = simulate(32 * MIB);
   const sizes = [6, 6, 6, 4, 6, 6, 6, 6, 6, 6, 6].map((scavengeMs) => {

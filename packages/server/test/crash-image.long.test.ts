@@ -21,7 +21,7 @@ const MIN_LINES = 1_500;
 const recorder = buildRecorder();
 
 describe('case-22 crash images', () => {
-  // Without gcc the recorder cannot be built.
+  // Without a gcc that knows C23 the recorder cannot be built.
   test.skipIf(recorder === null)(
     `${IMAGES} images of log and store open with everything acknowledged`,
     { timeout: 1_200_000 },

@@ -28,7 +28,10 @@ const MIN_YOUNG_BYTES = 8 * MIB;
 const MAX_SCAVENGE_SHARE = 0.05;
 /** That must last for this many ticks in a row. A short burst is not worth the memory. */
 const COSTLY_TICKS = 4;
-/** New buffers between two scavenges. With too few, those in flight survive into the old generation. */
+/**
+ * New buffers between two scavenges. With too few, those in flight survive into the old generation. Large
+ * puts ran 3 % slower at 32 MiB, so they get V8's own limit unless memory is short.
+ */
 const YOUNG_BUFFER_BYTES = { min: 8 * MIB, max: 32 * MIB, maxForPuts: 64 * MIB };
 
 /** Shares of the time that was spent working. */

@@ -1,7 +1,7 @@
 /**
  * Records a process's file operations, to reconstruct what a power loss at any moment could leave on disk.
  *
- *     const recorder = buildRecorder(); // null without gcc
+ *     const recorder = buildRecorder(); // null without a gcc that knows C23
  *     const env = { ...process.env, ...recorder.environment({ root, logFile }) };
  *     // Spawn the child with `env`. After each acknowledgement, note the size of `logFile`.
  *     const recording = readRecording(logFile, root);
