@@ -13,6 +13,7 @@ import (
 	"fmt"
 	"log"
 	"os"
+	"path"
 	"strconv"
 	"sync"
 	"sync/atomic"
@@ -69,7 +70,7 @@ func open(ctx context.Context, members []string) (storage.Interface, error) {
 	resource := schema.GroupResource{Resource: "pods"}
 	newPod := func() runtime.Object { return &example.Pod{} }
 	newList := func() runtime.Object { return &example.PodList{} }
-	direct, _, err := factory.Create(*config.ForResource(resource), newPod, newList, nil, resourcePrefix)
+	direct, _, err := factory.Create(*config.ForResource(resource), newPod, newList, nameOf, resourcePrefix)
 	if err != nil {
 		return nil, err
 	}
@@ -228,3 +229,6 @@ func list(ctx context.Context, store storage.Interface) (*example.PodList, error
 }
 
 func keyOf(name string) string { return resourcePrefix + namespace + "/" + name }
+
+// nameOf is the reverse of keyOf. The cache watches without previous values, so a deletion tells it only the key.
+func nameOf(key string) (string, string, error) { return path.Base(key), namespace, nil }
