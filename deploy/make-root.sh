@@ -12,7 +12,7 @@ for tool in sh readlink flock cat; do cp -L "$(command -v $tool)" $root/bin; don
 needed=$(find $root/bin out/quorate -type f \( -path "$root/*" -o -name node -o -name '*.node' \) -exec ldd {} \; 2>/dev/null)
 # The loader keeps its path. The libraries go where it looks without a cache, wherever they came from.
 echo "$needed" | awk '$1 ~ /^\// { print $1 }' | sort -u | xargs cp -L --parents -t $root
-echo "$needed" | awk '$2 == "=>" && $3 ~ /^\// { print $3 }' | sort -u | xargs cp -L -t $root/usr/lib
+echo "$needed" | awk '$2 == "=>" && $3 ~ /^\// && !seen[$1]++ { print $3 }' | xargs cp -L -t $root/usr/lib
 for package in dash coreutils util-linux libc6 libatomic1 libstdc++6; do
   cp -L --parents /usr/share/doc/$package/copyright $root
 done

@@ -19,6 +19,8 @@ const root = join(dirname(fileURLToPath(import.meta.url)), '..');
 const out = join(root, 'out/quorate');
 const PROGRAMS = { quorate: 'apps/quorate', quoratectl: 'packages/ctl' };
 const NOT_RUN = /\.(map|[cm]?ts|c|cc|cpp|h|hh)$|^(node_modules|tests?|docs?)$/;
+/** Addons for Node 20 and 22, and for musl. The bundle's Node is 26, built for glibc. */
+const OTHER_ADDONS = /\.abi(115|127)\.|\.musl\.node$|^musl_/;
 
 const manifestOf = (folder) => JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'));
 const inBundle = (path) => join(out, 'lib', relative(root, path));
@@ -28,7 +30,7 @@ function copyPackage(folder) {
   if (existsSync(inBundle(folder))) return;
   const { files, dependencies = {}, optionalDependencies = {} } = manifestOf(folder);
   const isOurs = !relative(root, folder).startsWith('node_modules');
-  const filter = (path) => !NOT_RUN.test(relative(folder, path));
+  const filter = (path) => ![NOT_RUN, OTHER_ADDONS].some((unwanted) => unwanted.test(relative(folder, path)));
   for (const part of isOurs ? ['package.json', ...files] : ['.'])
     cpSync(join(folder, part), inBundle(join(folder, part)), { recursive: true, filter });
 
