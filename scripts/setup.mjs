@@ -91,7 +91,9 @@ unlessDone(
   () => digest(manifests, contents),
   () => existsSync(join(bin, 'turbo')),
   () => {
-    run('npx', ['-y', manifest.packageManager, 'install', '--frozen-lockfile']);
+    // pnpm leaves out optional addons that do not suit the running Node, but the pinned one will load them.
+    const forPinnedNode = `--config.node-version=${manifest.devDependencies.node}`;
+    run('npx', ['-y', manifest.packageManager, 'install', '--frozen-lockfile', forPinnedNode]);
     addBcryptAddon();
   },
 );

@@ -201,14 +201,25 @@ test('quoratectl keeps compiled code in its own folder, and none where other use
   expect(readdirSync(shared!)).toEqual([]);
 });
 
-test('`npm start` can be begun with Node 18, as the README says', () => {
-  const env = { ...process.env, PATH: `${dirname(installNode('18.0.0'))}:${process.env.PATH}` };
-  const printed = execFileSync('sh', [join(ROOT, 'scripts/start.sh'), '--version'], {
-    env,
+test('`npm start` works in a fresh clone on Node 18, as the README says', () => {
+  const clone = mkdtempSync(join(tmpdir(), 'quorate-clone-'));
+  onTestFinished(() => rmSync(clone, { recursive: true, force: true }), 300_000);
+  execFileSync('sh', ['-c', 'git ls-files -zco --exclude-standard | xargs -0 cp --parents -t "$0"', clone], {
+    cwd: ROOT,
+  });
+  // Today's npm does not run on that Node.
+  const npm = mkdtempSync(join(project, 'npm-'));
+  mkdirSync(join(npm, 'lib'));
+  execFileSync('npm', [...QUIET_INSTALL, '--prefix', npm, 'npm@9']);
+  const PATH = `${dirname(installNode('18.0.0'))}:${npm}/node_modules/.bin:${process.env.PATH}`;
+  const env = Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith('npm_')));
+  const ended = spawnSync('npm', ['start', '--', '--version'], {
+    cwd: clone,
+    env: { ...env, PATH, npm_config_prefix: npm },
     encoding: 'utf8',
   });
-  expect(printed).toMatch(/version: \d+\.\d+\.\d+/i);
-});
+  expect(ended.stdout, ended.stderr).toMatch(/version: \d+\.\d+\.\d+/i);
+}, 600_000);
 
 test('the client watches, locks and renews leases on its lowest Node', async () => {
   const server = await startQuorate();
