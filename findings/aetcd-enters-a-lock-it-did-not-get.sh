@@ -2,7 +2,7 @@
 # One expects `async with client.lock(...)` of Python's aetcd to wait for the lock, or to raise. It does neither: it gives up after
 # ten seconds, drops the False that `acquire()` returns, and runs the block while the other party still holds the lock.
 #
-# Needs Go 1.26 and Python 3.11. Builds etcd 3.7.4 in a temporary folder; exits with 1 when this is no longer so.
+# Needs Go 1.27 and Python 3.15. Builds etcd 3.7.4 in a temporary folder; exits with 1 when this is no longer so.
 set -eu
 folder=$(mktemp -d)
 server=

@@ -2,7 +2,7 @@
 # In Python's async-etcd3gw, `revoke` of a lease returns True, but the server never hears of it. The lease lives on with its keys,
 # so a service that signs off this way stays listed until the TTL ends. The same request, posted through the same client, works.
 #
-# Needs Go 1.26 and Python 3.11. Builds etcd 3.7.4 in a temporary folder; exits with 1 when this is no longer so.
+# Needs Go 1.27 and Python 3.15. Builds etcd 3.7.4 in a temporary folder; exits with 1 when this is no longer so.
 set -eu
 folder=$(mktemp -d)
 server=

@@ -2,7 +2,7 @@
 # Deleting a bucket should free the pages of all buckets inside it. If the same transaction has first written to that bucket, bbolt
 # reports success but forgets a nested one, and its own check then calls the file inconsistent.
 #
-# Needs Go 1.26. Builds a program with bbolt 1.5.0 in a temporary folder; exits with 1 when this is no longer so.
+# Needs Go 1.27. Builds a program with bbolt 1.5.0 in a temporary folder; exits with 1 when this is no longer so.
 set -eu
 folder=$(mktemp -d)
 trap 'rm -rf "$folder"' EXIT

@@ -3,7 +3,7 @@
 # starts without the lead. A node that loses the lead later knows it (`isLeader` is false), but its route goes on beside that of
 # the new leader, also when it can reach etcd again. The policy has been deprecated since 4.9.0.
 #
-# Needs Go 1.26, Java 17 and Maven. Builds etcd 3.7.4 in a temporary folder; exits with 1 when this is no longer so.
+# Needs Go 1.27, Java 25 and Maven. Builds etcd 3.7.4 in a temporary folder; exits with 1 when this is no longer so.
 set -eu
 version=4.10.5
 folder=$(mktemp -d)

@@ -2,7 +2,7 @@
 # A server that cancels a running watch says why in `cancel_reason`, and etcd's Go client has `WatchResponse.Err()` to hand that
 # on. It does so only when the watch is refused at its creation. Cancelled later, the channel just closes: no response, no error.
 #
-# Needs Go 1.26. Builds a small Watch server beside the published client; exits with 1 when this is no longer so.
+# Needs Go 1.27. Builds a small Watch server beside the published client; exits with 1 when this is no longer so.
 set -eu
 folder=$(mktemp -d)
 trap 'rm -rf "$folder"' EXIT

@@ -2,7 +2,7 @@
 # With a password, etcd's Go client logs in before it opens or resumes a watch stream. If that login gets UNAVAILABLE, it tries
 # again, unless the text is one that etcd really sends, such as "leader changed". Then the watch ends for good.
 #
-# Needs Go 1.26. Builds a small server beside the published client; exits with 1 when this is no longer so.
+# Needs Go 1.27. Builds a small server beside the published client; exits with 1 when this is no longer so.
 set -eu
 folder=$(mktemp -d)
 trap 'rm -rf "$folder"' EXIT

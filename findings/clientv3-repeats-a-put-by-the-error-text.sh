@@ -3,7 +3,7 @@
 # that a server or proxy refuses with UNAVAILABLE and "there is no connection available" is sent again. With etcd's own
 # "no leader", which has the same code, it is not.
 #
-# Needs Go 1.26. Builds a small KV server beside the published client; exits with 1 when this is no longer so.
+# Needs Go 1.27. Builds a small KV server beside the published client; exits with 1 when this is no longer so.
 set -eu
 folder=$(mktemp -d)
 trap 'rm -rf "$folder"' EXIT

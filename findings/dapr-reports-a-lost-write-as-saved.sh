@@ -3,7 +3,7 @@
 # again in a transaction, but does not look at that transaction's outcome. So of writers that race with one ETag, several are told
 # that they have saved, though only one has. A counter that is raised in this way loses increments without an error.
 #
-# Needs Go 1.26. Builds etcd 3.7.4 in a temporary folder; exits with 1 when this is no longer so.
+# Needs Go 1.27. Builds etcd 3.7.4 in a temporary folder; exits with 1 when this is no longer so.
 set -eu
 folder=$(mktemp -d)
 server=
@@ -100,7 +100,8 @@ GO
 (
   cd user
   go mod init user 2>/dev/null
-  go get github.com/dapr/components-contrib@v1.18.0 2>/dev/null
+  # With the version of gRPC that Dapr names, the build fails on Go 1.27.
+  go get github.com/dapr/components-contrib@v1.18.0 google.golang.org/grpc@v1.86.0 2>/dev/null
   go mod tidy 2>/dev/null
   go build -trimpath -o ../program .
   go list -m github.com/dapr/components-contrib

@@ -3,7 +3,7 @@
 # stops reading its sockets once a fetch has its answer. TLS handshakes that are under way then stay unfinished, and etcd
 # closes those connections after 10 s. Later fetches pick them and fail, although the server is healthy. One endpoint is fine.
 #
-# Needs Go 1.26, Python 3.11 and OpenSSL. Builds etcd 3.7.4 in a temporary folder; exits with 1 when this is no longer so.
+# Needs Go 1.27, Python 3.15 and OpenSSL. Builds etcd 3.7.4 in a temporary folder; exits with 1 when this is no longer so.
 set -eu
 folder=$(mktemp -d)
 server=

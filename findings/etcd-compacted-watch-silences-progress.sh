@@ -2,7 +2,7 @@
 # etcd answers a watch of a compacted revision with `canceled`, so the watch seems to be over. But it stays on its stream until the
 # client cancels it too, and meanwhile no progress request on that stream is answered, however healthy the other watches are.
 #
-# Needs Go 1.26. Builds etcd 3.7.4 from its published modules in a temporary folder; exits with 1 when this is no longer so.
+# Needs Go 1.27. Builds etcd 3.7.4 from its published modules in a temporary folder; exits with 1 when this is no longer so.
 set -eu
 folder=$(mktemp -d)
 server=

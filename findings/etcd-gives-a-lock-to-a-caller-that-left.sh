@@ -2,7 +2,7 @@
 # When a call of the Lock service times out, etcd takes the caller out of the queue, but only while authentication is off.
 # With it on, the caller's key stays, even for root. It later holds the lock, unknown to its owner, until its lease ends.
 #
-# Needs Go 1.26 and curl. Builds etcd 3.7.4 from its published modules in a temporary folder; exits with 1 when this is no longer so.
+# Needs Go 1.27 and curl. Builds etcd 3.7.4 from its published modules in a temporary folder; exits with 1 when this is no longer so.
 set -eu
 folder=$(mktemp -d)
 server=

@@ -3,7 +3,7 @@
 # same key there, it gets the first 1,000 revisions and then only new ones, without an error. etcd replays in batches that all have
 # the store's revision in their header. The proxy takes that for the watch's position, and merges it with the one that is up to date.
 #
-# Needs Go 1.26. Builds etcd 3.7.4 from its published modules in a temporary folder; exits with 1 when this is no longer so.
+# Needs Go 1.27. Builds etcd 3.7.4 from its published modules in a temporary folder; exits with 1 when this is no longer so.
 set -eu
 folder=$(mktemp -d)
 started=

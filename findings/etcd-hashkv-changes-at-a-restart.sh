@@ -3,7 +3,7 @@
 # compaction. Until it restarts, a member answers with the hash of the history that it has compacted away. So healthy members
 # can disagree at a fixed revision; only `compact_revision` in the answer tells that their hashes are not comparable.
 #
-# Needs Go 1.26. Builds etcd 3.7.4 from its published modules in a temporary folder; exits with 1 when this is no longer so.
+# Needs Go 1.27. Builds etcd 3.7.4 from its published modules in a temporary folder; exits with 1 when this is no longer so.
 set -eu
 folder=$(mktemp -d)
 server=

@@ -2,7 +2,7 @@
 # Adding a member, removing it and adding its peer URL again fails with "member not found", if both additions fall into the same
 # second: the id is derived from the URL and the time in seconds, so it is that of the removed member. A second later it works.
 #
-# Needs Go 1.26. Builds etcd 3.7.4 from its published modules in a temporary folder; exits with 1 when this is no longer so.
+# Needs Go 1.27. Builds etcd 3.7.4 from its published modules in a temporary folder; exits with 1 when this is no longer so.
 set -eu
 folder=$(mktemp -d)
 server=

@@ -2,7 +2,7 @@
 # `member promote` is refused for a learner that has never run, but not for one that ran and has stopped: the leader only compares
 # how much of its log the learner once had. The cluster then counts a voter that is down, and the command reports success.
 #
-# Needs Go 1.26. Builds etcd 3.7.4 from its published modules in a temporary folder; exits with 1 when this is no longer so.
+# Needs Go 1.27. Builds etcd 3.7.4 from its published modules in a temporary folder; exits with 1 when this is no longer so.
 set -eu
 folder=$(mktemp -d)
 servers=

@@ -2,7 +2,7 @@
 # A renewal should give a lease its whole TTL. If etcd has once stored a checkpoint of the lease and is then started without the
 # feature gates, each keep-alive still answers with the whole TTL, but grants only what the checkpoint had left.
 #
-# Needs Go 1.26. Builds etcd 3.7.4 in a temporary folder and waits five minutes for a checkpoint; exits with 1 when this is no longer so.
+# Needs Go 1.27. Builds etcd 3.7.4 in a temporary folder and waits five minutes for a checkpoint; exits with 1 when this is no longer so.
 set -eu
 folder=$(mktemp -d)
 server=

@@ -2,7 +2,7 @@
 # A member that runs with `--wal-dir` is restored from a snapshot, and the restore is not given that flag. One expects etcd to refuse the
 # old log. It replays all of it on top of the snapshot instead: the mistake that was to be undone happens again, and earlier puts count twice.
 #
-# Needs Go 1.26. Builds etcd 3.7.4 in a temporary folder; exits with 1 when this is no longer so.
+# Needs Go 1.27. Builds etcd 3.7.4 in a temporary folder; exits with 1 when this is no longer so.
 set -eu
 folder=$(mktemp -d)
 server=

@@ -3,7 +3,7 @@
 # watch of the past is created right after the request, etcd can confirm that watch first, then send the report, and only then the
 # watch's older events. A client that takes the report as that watch's position skips them.
 #
-# Needs Go 1.26. Builds etcd 3.7.4 from its published modules in a temporary folder; exits with 1 when this is no longer so.
+# Needs Go 1.27. Builds etcd 3.7.4 from its published modules in a temporary folder; exits with 1 when this is no longer so.
 set -eu
 folder=$(mktemp -d)
 server=

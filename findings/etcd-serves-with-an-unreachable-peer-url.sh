@@ -2,7 +2,7 @@
 # A member whose advertised peer URL leads nowhere still takes writes and linearizable reads, and `endpoint health` calls it
 # healthy. Its peers' messages reach it on the connections that it has opened itself, so a wrong URL can go unnoticed.
 #
-# Needs Go 1.26. Builds etcd 3.7.4 from its published modules in a temporary folder; exits with 1 when this is no longer so.
+# Needs Go 1.27. Builds etcd 3.7.4 from its published modules in a temporary folder; exits with 1 when this is no longer so.
 set -eu
 folder=$(mktemp -d)
 servers=

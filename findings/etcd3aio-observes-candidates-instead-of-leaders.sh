@@ -3,7 +3,7 @@
 # candidate: one that only waits is announced while the leader is still in office, and nothing comes when the office changes
 # hands. An observer that believes the last announcement follows somebody who does not lead. `Election.leader()` is right.
 #
-# Needs Go 1.26 and Python 3.11. Builds etcd 3.7.4 in a temporary folder; exits with 1 when this is no longer so.
+# Needs Go 1.27 and Python 3.15. Builds etcd 3.7.4 in a temporary folder; exits with 1 when this is no longer so.
 set -eu
 folder=$(mktemp -d)
 server=

@@ -3,7 +3,7 @@
 # "cafés/" and "caféine". The end of the range is decoded as UTF-8 and encoded again as Latin-1, so c3 a9 becomes e9. Given as
 # text, the prefix is Latin-1 too and finds none of these keys.
 #
-# Needs Go 1.26 and Python 3.11. Builds etcd 3.7.4 in a temporary folder; exits with 1 when this is no longer so.
+# Needs Go 1.27 and Python 3.15. Builds etcd 3.7.4 in a temporary folder; exits with 1 when this is no longer so.
 set -eu
 folder=$(mktemp -d)
 server=

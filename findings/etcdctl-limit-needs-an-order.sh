@@ -2,7 +2,7 @@
 # `etcdctl get --sort-by=MODIFY --limit=2` does not give the two keys that were changed longest ago, though its help says that
 # the order is ascending by default: the first keys by name are taken, and then sorted. With `--order=ASCEND` it does.
 #
-# Needs Go 1.26. Builds etcd 3.7.4 from its published modules in a temporary folder; exits with 1 when this is no longer so.
+# Needs Go 1.27. Builds etcd 3.7.4 from its published modules in a temporary folder; exits with 1 when this is no longer so.
 set -eu
 folder=$(mktemp -d)
 server=

@@ -3,7 +3,7 @@
 # on `etcd_debugging_mvcc_keys_total` and `etcdutl snapshot status` say one key more than a read of all keys finds, also after a
 # compaction. So a check of a restore by its number of keys is off by one.
 #
-# Needs Go 1.26 and curl. Builds etcd 3.7.4 from its published modules in a temporary folder; exits with 1 when this is no longer so.
+# Needs Go 1.27 and curl. Builds etcd 3.7.4 from its published modules in a temporary folder; exits with 1 when this is no longer so.
 set -eu
 folder=$(mktemp -d)
 server=

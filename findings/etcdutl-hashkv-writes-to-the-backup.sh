@@ -2,7 +2,7 @@
 # `etcdutl hashkv FILE` looks like a question about a backup, and changes it: the file no longer fits the checksum at its end, and
 # `etcdutl snapshot restore` refuses it. `etcdutl snapshot status` only reads. Hash a copy.
 #
-# Needs Go 1.26. Builds etcd 3.7.4 from its published modules in a temporary folder; exits with 1 when this is no longer so.
+# Needs Go 1.27. Builds etcd 3.7.4 from its published modules in a temporary folder; exits with 1 when this is no longer so.
 set -eu
 folder=$(mktemp -d)
 server=

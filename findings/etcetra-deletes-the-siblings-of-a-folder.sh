@@ -3,7 +3,7 @@
 # "job/2/" instead of "job/10". So `get_prefix` also returns "job/10/state" and "job/2", and `delete_prefix` deletes them.
 # Without the slash the range is right, and leaves "job/2" alone.
 #
-# Needs Go 1.26 and Python 3.11. Builds etcd 3.7.4 in a temporary folder; exits with 1 when this is no longer so.
+# Needs Go 1.27 and Python 3.11. Builds etcd 3.7.4 in a temporary folder; exits with 1 when this is no longer so.
 set -eu
 folder=$(mktemp -d)
 server=

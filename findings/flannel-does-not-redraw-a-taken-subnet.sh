@@ -2,7 +2,7 @@
 # Flannel's `AcquireLease` has a loop for hosts that race for a subnet, but on etcd v3 the loser does not get another draw: it gets
 # the error "subnet already exists", although free subnets remain and a second call succeeds.
 #
-# Needs Go 1.26. Builds etcd and flannel's subnet manager from their published modules; exits with 1 when this is no longer so.
+# Needs Go 1.27. Builds etcd and flannel's subnet manager from their published modules; exits with 1 when this is no longer so.
 set -eu
 folder=$(mktemp -d)
 server=

@@ -3,7 +3,7 @@
 # `Register` closes the client's watch, so an Instancer that was made earlier keeps its last list for good. It offers servers
 # that have left, misses new ones, and neither reports nor logs an error.
 #
-# Needs Go 1.26. Builds etcd 3.7.4 in a temporary folder; exits with 1 when this is no longer so.
+# Needs Go 1.27. Builds etcd 3.7.4 in a temporary folder; exits with 1 when this is no longer so.
 set -eu
 folder=$(mktemp -d)
 server=

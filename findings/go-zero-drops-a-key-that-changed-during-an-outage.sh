@@ -3,7 +3,7 @@
 # value has changed meanwhile, as when a server with a fixed id comes back at another address, vanishes from Values(): the new
 # value is added, and then the old one is removed by the same key. Writing the same value again does not bring it back.
 #
-# Needs Go 1.26. Builds etcd 3.7.4 in a temporary folder; exits with 1 when this is no longer so.
+# Needs Go 1.27. Builds etcd 3.7.4 in a temporary folder; exits with 1 when this is no longer so.
 set -eu
 folder=$(mktemp -d)
 server=

@@ -3,7 +3,7 @@
 # RST_STREAM. A server that takes many resets for an attack ("rapid reset") meets several for each honest cancellation, and
 # more of them the slower the network.
 #
-# Needs Java 17 and Maven. Fetches grpc-java in a temporary folder; exits with 1 when this is no longer so.
+# Needs Java 25 and Maven. Fetches grpc-java in a temporary folder; exits with 1 when this is no longer so.
 set -eu
 folder=$(mktemp -d)
 trap 'rm -rf "$folder"' EXIT

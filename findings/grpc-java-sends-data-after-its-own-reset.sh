@@ -3,7 +3,7 @@
 # times out before its request was flushed: the reset overtakes the request. A server that ends the connection for that, as
 # RFC 9113 allows, fails all other calls of an honest client.
 #
-# Needs Java 17 and Maven. Fetches grpc-java in a temporary folder; exits with 1 when this is no longer so.
+# Needs Java 25 and Maven. Fetches grpc-java in a temporary folder; exits with 1 when this is no longer so.
 set -eu
 folder=$(mktemp -d)
 trap 'rm -rf "$folder"' EXIT

@@ -3,7 +3,7 @@
 # it does: when the server of an open call fails its health check, the put arrives at the next server too, and the caller sees
 # one success. Without that option it arrives once.
 #
-# Needs Go 1.26 and Debian 12. Builds two small KV servers beside the published client; exits with 1 when this is no longer so.
+# Needs Go 1.27 and Debian 12. Builds two small KV servers beside the published client; exits with 1 when this is no longer so.
 set -eu
 folder=$(mktemp -d)
 trap 'rm -rf "$folder"' EXIT

@@ -3,7 +3,7 @@
 # grpc-java may report the loss as UNKNOWN ("channel closed") instead of UNAVAILABLE. jetcd takes that status for final: it calls
 # the listener's onError as it does for any loss, then onCompleted, and the watch is over although the server is healthy.
 #
-# Needs Go 1.26, Java 17 and Maven. Builds etcd 3.7.4 in a temporary folder; exits with 1 when this is no longer so.
+# Needs Go 1.27, Java 25 and Maven. Builds etcd 3.7.4 in a temporary folder; exits with 1 when this is no longer so.
 set -eu
 folder=$(mktemp -d)
 server=

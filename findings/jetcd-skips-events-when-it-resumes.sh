@@ -3,7 +3,7 @@
 # the header of the "created" response instead, if that is higher. So a watch of the past that loses its connection between that
 # response and its first events skips them, and nothing tells the listener that events are missing.
 #
-# Needs Go 1.26, Java 17 and Maven. Builds etcd 3.7.4 in a temporary folder; exits with 1 when this is no longer so.
+# Needs Go 1.27, Java 25 and Maven. Builds etcd 3.7.4 in a temporary folder; exits with 1 when this is no longer so.
 set -eu
 folder=$(mktemp -d)
 server=

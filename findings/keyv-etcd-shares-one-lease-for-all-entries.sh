@@ -3,7 +3,7 @@
 # which is never renewed or replaced. An entry written late goes with the first one, and after that no `set` stores anything,
 # although the server is healthy. It resolves to false; the reason is only in an `error` event.
 #
-# Needs Go 1.26 and Node. Builds etcd 3.7.4 in a temporary folder; exits with 1 when this is no longer so.
+# Needs Go 1.27 and Node. Builds etcd 3.7.4 in a temporary folder; exits with 1 when this is no longer so.
 set -eu
 folder=$(mktemp -d)
 server=

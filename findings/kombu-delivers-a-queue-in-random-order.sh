@@ -3,7 +3,7 @@
 # keys, but lists them without `sorted` and takes the last. etcd's v2 store lists a folder in no order, so a single consumer
 # gets the messages of a single producer shuffled, and differently each time.
 #
-# Needs Debian 12 with current package lists, and Python 3.11. Unpacks Debian's etcd 3.4.23, for the v2 API, in a temporary
+# Needs Debian 12 with current package lists, and Python 3.15. Unpacks Debian's etcd 3.4.23, for the v2 API, in a temporary
 # folder; exits with 1 when this is no longer so.
 set -eu
 folder=$(mktemp -d)

@@ -3,7 +3,7 @@
 # after the caller has taken that first value, and names no revision. What is written between the return of Watch and that
 # moment never arrives, so the caller stays with the old value until the next write, without an error.
 #
-# Needs Go 1.26. Builds etcd 3.7.4 in a temporary folder; exits with 1 when this is no longer so.
+# Needs Go 1.27. Builds etcd 3.7.4 in a temporary folder; exits with 1 when this is no longer so.
 set -eu
 folder=$(mktemp -d)
 server=

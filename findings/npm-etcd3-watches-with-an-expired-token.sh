@@ -2,7 +2,7 @@
 # Node's etcd3 has the password, and logs in again when a get is refused for an expired token. It does not when a watch is:
 # the first watch of a client that has been idle fails with "invalid auth token".
 #
-# Needs Go 1.26 and Node. Builds etcd 3.7.4 in a temporary folder; exits with 1 when this is no longer so.
+# Needs Go 1.27 and Node. Builds etcd 3.7.4 in a temporary folder; exits with 1 when this is no longer so.
 set -eu
 folder=$(mktemp -d)
 server=

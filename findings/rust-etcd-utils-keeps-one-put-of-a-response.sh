@@ -3,7 +3,7 @@
 # server it yields only the last put, even if the others are of other keys. So most of a transaction is lost, and most of a replay.
 # `LogWatcher`, the reader of its append-only log, is built on it: of five entries written before the first `observe`, it gets the last.
 #
-# Needs Go 1.26, Rust and Python 3.11. Builds etcd 3.7.4 in a temporary folder; exits with 1 when this is no longer so.
+# Needs Go 1.27, Rust and Python 3.15. Builds etcd 3.7.4 in a temporary folder; exits with 1 when this is no longer so.
 set -eu
 folder=$(mktemp -d)
 server=

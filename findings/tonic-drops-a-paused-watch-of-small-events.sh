@@ -4,7 +4,7 @@
 # full. After about 13,000 small events the client closes its own connection with "too_many_data_frames". The watch ends with
 # RESOURCE_EXHAUSTED, which looks like a refusal by the server.
 #
-# Needs Go 1.26, Rust and Python 3.11. Builds etcd 3.7.4 in a temporary folder; exits with 1 when this is no longer so.
+# Needs Go 1.27, Rust and Python 3.15. Builds etcd 3.7.4 in a temporary folder; exits with 1 when this is no longer so.
 set -eu
 folder=$(mktemp -d)
 server=

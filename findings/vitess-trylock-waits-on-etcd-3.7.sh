@@ -2,7 +2,7 @@
 # Vitess's TryLock is meant to fail at once when somebody holds the lock. On etcd 3.7 it waits for the holder, as Lock does.
 # It knows a held lock by the lease of its key, which it reads with a keys-only range, and there 3.7 reports no lease.
 #
-# Needs Go 1.26. Builds etcd 3.7.4 in a temporary folder; exits with 1 when this is no longer so.
+# Needs Go 1.27. Builds etcd 3.7.4 in a temporary folder; exits with 1 when this is no longer so.
 set -eu
 folder=$(mktemp -d)
 server=
