@@ -24,6 +24,7 @@ import { freePorts, startQuorate } from '@quorate/testing';
 import { publint } from 'publint';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { complaints } from './compile.ts';
+import { copyCheckout } from './support/checkout.ts';
 import { canIsolate, codeBlocks, runIsolated, START_MEMBER } from './support/guide.ts';
 import { installNode } from './support/node.ts';
 
@@ -204,9 +205,7 @@ test('quoratectl keeps compiled code in its own folder, and none where other use
 test('`npm start` works in a fresh clone on Node 18, as the README says', () => {
   const clone = mkdtempSync(join(tmpdir(), 'quorate-clone-'));
   onTestFinished(() => rmSync(clone, { recursive: true, force: true }), 300_000);
-  execFileSync('sh', ['-c', 'git ls-files -zco --exclude-standard | xargs -0 cp --parents -t "$0"', clone], {
-    cwd: ROOT,
-  });
+  copyCheckout(clone);
   // Today's npm does not run on that Node.
   const npm = mkdtempSync(join(project, 'npm-'));
   mkdirSync(join(npm, 'lib'));

@@ -75,7 +75,6 @@ async function bundleNull(folder: string): Promise<string> {
     outDir: folder,
     outExtension: () => ({ js: '.mjs' }),
     format: 'esm',
-    target: 'node26',
     noExternal: [/./],
     esbuildOptions: (options) => {
       options.conditions = ['@quorate/source'];

@@ -8,6 +8,7 @@ import { join, resolve } from 'node:path';
 import { findProgram } from '@quorate/testing';
 import { onTestFinished } from 'vitest';
 import { Program } from '../clients/support/program.ts';
+import { copyCheckout } from '../support/checkout.ts';
 
 export const ROOT = new URL('../..', import.meta.url).pathname;
 
@@ -53,8 +54,7 @@ export function buildImage(folder: string): Image {
         mkdirSync(join(image.root, rest), { recursive: true });
         break;
       case 'COPY':
-        if (rest === '. .')
-          shell(`git ls-files -zco --exclude-standard | xargs -0 cp --parents -t '${here}'`, ROOT);
+        if (rest === '. .') copyCheckout(here);
         else copyFromStage(rest, folder, image.root);
         break;
       case 'RUN':
