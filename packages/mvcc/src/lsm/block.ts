@@ -9,7 +9,7 @@
  *
  * A search bisects the restarts and walks on from there.
  */
-import { copyInto, EMPTY, grown } from '../bytes.ts';
+import { copyInto, EMPTY, grown, LONG_KEY_BYTES, matchLength } from '../bytes.ts';
 import { writeUint32 } from '../format/revision.ts';
 import { readVarint, varintEnd, writeVarint } from '../format/varint.ts';
 
@@ -54,12 +54,9 @@ export class Entry {
 
   /** Like `setKey`, and sets `shared`. */
   stepTo(source: Uint8Array, start: number, end: number, kept: number): void {
-    const { key, keyLength } = this;
-    let shared = kept;
-    let at = start;
-    for (; at < end && shared < keyLength && source[at] === key[shared]; at++) shared++;
-    this.shared = shared;
-    this.setKey(source, at, end, shared);
+    const more = matchLength(source, start, this.key, kept, Math.min(end - start, this.keyLength - kept));
+    this.shared = kept + more;
+    this.setKey(source, start + more, end, kept + more);
   }
 
   /** A view of the key, valid until that changes. */
@@ -71,10 +68,10 @@ export class Entry {
   /** Length of the prefix that both keys have in common, known to be at least `from`. */
   sharedWith(other: Entry, from = 0): number {
     const shorter = Math.min(this.keyLength, other.keyLength);
+    const wordsEnd = shorter - from < LONG_KEY_BYTES ? shorter : from;
     let at = from;
-    while (at + 4 <= shorter && this.#words.getInt32(at, true) === other.#words.getInt32(at, true)) at += 4;
-    while (at < shorter && this.key[at] === other.key[at]) at++;
-    return at;
+    while (at + 4 <= wordsEnd && this.#words.getInt32(at, true) === other.#words.getInt32(at, true)) at += 4;
+    return at + matchLength(this.key, at, other.key, at, shorter - at);
   }
 
   /** The order of two keys whose common prefix ends at `at`. */
@@ -173,7 +170,7 @@ export function findRestart(block: Uint8Array, key: Uint8Array, bracket: Bracket
     const start = varintEnd;
     const shorter = Math.min(length, key.length);
     let at = Math.min(sharedLow, sharedHigh);
-    while (at < shorter && block[start + at] === key[at]) at++;
+    at += matchLength(block, start + at, key, at, shorter - at);
     if (at < shorter ? block[start + at]! < key[at]! : length <= key.length) {
       low = middle + 1;
       sharedLow = at;
@@ -236,7 +233,7 @@ export class BlockCursor extends Entry {
       if (shared === matched) {
         const shorter = Math.min(length, key.length);
         matched = Math.max(matched, known);
-        while (matched < shorter && bytes[start + matched] === key[matched]) matched++;
+        matched += matchLength(bytes, start + matched, key, matched, shorter - matched);
         const order = matched < shorter ? bytes[start + matched]! - key[matched]! : length - key.length;
         if (order >= 0) return order === 0;
       }

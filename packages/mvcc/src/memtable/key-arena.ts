@@ -4,7 +4,8 @@
  * To resist hash flooding, a lookup gives up after `MAX_PROBES` and returns `UNKNOWN`. The caller then uses
  * binary search, so the worst case is logarithmic.
  */
-import { copyInto, freeBuffer, regrown } from '../bytes.ts';
+import { copyInto, freeBuffer, LONG_KEY_BYTES, matchLength, regrown } from '../bytes.ts';
+import { crcOver } from '../format/crc.ts';
 import { consume } from '../prefetch.ts';
 
 const CHUNK_BYTES = 64 << 10;
@@ -134,9 +135,7 @@ export class KeyArena {
     const length = end - start;
     if (this.#rows[entry * ROW + LENGTH] !== length) return false;
     const chunk = this.#chunks[this.#rows[entry * ROW + CHUNK]!]!;
-    const from = this.#rows[entry * ROW + START]!;
-    for (let i = 0; i < length; i++) if (chunk[from + i] !== source[start + i]) return false;
-    return true;
+    return matchLength(chunk, this.#rows[entry * ROW + START]!, source, start, length) === length;
   }
 
   /** A view of the key: it never changes. */
@@ -170,8 +169,7 @@ export class KeyArena {
     const start = this.#rows[entry * ROW + START]!;
     const length = this.#rows[entry * ROW + LENGTH]!;
     const shorter = Math.min(length, key.length);
-    let i = from;
-    while (i < shorter && chunk[start + i] === key[i]) i++;
+    const i = from + matchLength(chunk, start + from, key, from, shorter - from);
     this.common = i;
     return i < shorter ? chunk[start + i]! - key[i]! : length - key.length;
   }
@@ -180,13 +178,11 @@ export class KeyArena {
   commonPrefix(entry: number, key: Uint8Array, from: number, max: number): number {
     const chunk = this.#chunks[this.#rows[entry * ROW + CHUNK]!]!;
     const start = this.#rows[entry * ROW + START]!;
-    const shorter = Math.min(this.#rows[entry * ROW + LENGTH]!, max);
-    let i = from;
-    while (i < shorter && chunk[start + i] === key[i]) i++;
-    return i;
+    const shorter = Math.min(this.#rows[entry * ROW + LENGTH]!, key.length, max);
+    return from + matchLength(chunk, start + from, key, from, shorter - from);
   }
 
-  /** Length of the common prefix of two entries, rounded down to a multiple of four. */
+  /** Length of the common prefix of two entries, or up to three bytes less. */
   #commonWords(one: number, other: number): number {
     const rows = this.#rows;
     const a = this.#words[rows[one * ROW + CHUNK]!]!;
@@ -194,6 +190,7 @@ export class KeyArena {
     const startA = rows[one * ROW + START]!;
     const startB = rows[other * ROW + START]!;
     const shorter = Math.min(rows[one * ROW + LENGTH]!, rows[other * ROW + LENGTH]!);
+    if (shorter >= LONG_KEY_BYTES) return this.commonPrefix(one, this.key(other), 0, shorter);
     let at = 0;
     while (at + 4 <= shorter && a.getInt32(startA + at, true) === b.getInt32(startB + at, true)) at += 4;
     return at;
@@ -272,7 +269,7 @@ export function keyWord(bytes: Uint8Array, start: number, end: number, from: num
 
 /** The hash is never stored, so it may change between releases. */
 export function hashKey(source: Uint8Array, start: number, end: number): number {
-  let hash = mix(Math.imul(end - start, 0x9e3779b1), source, start, end);
+  let hash = end - start < LONG_KEY_BYTES ? mix(source, start, end) : crcOver(0, source.subarray(start, end));
   hash ^= hash >>> 15;
   hash = Math.imul(hash, 0x85ebca6b);
   hash ^= hash >>> 13;
@@ -280,8 +277,8 @@ export function hashKey(source: Uint8Array, start: number, end: number): number 
 }
 
 /** Takes four bytes at a time, because each multiplication has to wait for the one before. */
-function mix(seed: number, source: Uint8Array, start: number, end: number): number {
-  let hash = seed;
+function mix(source: Uint8Array, start: number, end: number): number {
+  let hash = Math.imul(end - start, 0x9e3779b1);
   let at = start;
   for (; at + 4 <= end; at += 4) {
     const word = source[at]! | (source[at + 1]! << 8) | (source[at + 2]! << 16) | (source[at + 3]! << 24);
