@@ -10,7 +10,7 @@ const SPREADING = COLLIDING.map((_, at) => Math.imul(at, 0x9e3779b1) >>> 24);
 it.each([
   ['spread', SPREADING],
   ['collide', COLLIDING],
-])('holds what a map holds while it grows and reuses slots, if ids %s', async (_, hashKey) => {
+])('holds what a map holds while it reuses slots, if ids %s', async (_, hashKey) => {
   const anyId = fc.oneof(fc.bigInt(-20n, 20n), fc.bigInt(-(2n ** 63n), 2n ** 63n - 1n));
   await fc.assert(
     fc.property(fc.array(anyId, { maxLength: 400, size: 'max' }), (ids) => {
@@ -28,6 +28,18 @@ it.each([
       expect([...table.values()].map(({ id }) => id).sort()).toEqual([...model.keys()].sort());
     }),
   );
+});
+
+it('leases and references to them last while the table grows', () => {
+  const table = new LeaseTable(SPREADING);
+  const indexes = Array.from({ length: 5_000 }, (_, index) => index);
+  const leases = indexes.map((index) => table.add(record(BigInt(-index), index)));
+  for (const lease of leases) lease.expiryMs = -lease.grantIndex;
+  for (const lease of leases) if (lease.grantIndex % 3 === 0) table.delete(lease);
+  const kept = indexes.filter((index) => index % 3 !== 0);
+  expect(indexes.filter((index) => table.get(BigInt(-index))?.grantIndex === index)).toEqual(kept);
+  expect([...table.values()].map(({ grantIndex }) => grantIndex)).toEqual(kept);
+  expect([...table.idsByExpiry()]).toEqual(kept.map((index) => BigInt(-index)).reverse());
 });
 
 it('a reference to a deleted lease does not reach the next one with its id and slot', () => {

@@ -1,10 +1,10 @@
 /**
- * All leases of a member: a hash table whose rows lie in one buffer. A lease takes 60 bytes here. As an
- * object in a `Map` it would take 180, which every full garbage collection has to visit. Rows are reused, and
- * the buffer never shrinks.
+ * All leases of a member: a hash table whose rows lie in buffers. A lease takes 60 bytes here. As an object
+ * in a `Map` it would take 180, which every full garbage collection has to visit. The table grows by chunks,
+ * so rows are never copied. They are reused, and the table never shrinks.
  */
 
-import { regrown } from '@quorate/mvcc';
+import { freeBuffer } from '@quorate/mvcc';
 import { ascendingOrder } from './ascending-order.ts';
 import { assert } from './assert.ts';
 import type { LeaseRecord } from './lease.ts';
@@ -23,32 +23,32 @@ const NEXT = 52;
 const ROW_BYTES = 56;
 
 const NONE = -1;
-const FIRST_CAPACITY = 64;
+const CHUNK_BITS = 10;
+const CHUNK_ROWS = 1 << CHUNK_BITS;
 
-interface Rows {
-  view: DataView<ArrayBuffer>;
-}
+/** Where a slot's row begins in its chunk. */
+const rowOf = (slot: number): number => (slot & (CHUNK_ROWS - 1)) * ROW_BYTES;
 
 /** A reference to a row. Once the lease is deleted, everything except `exists` throws. */
 export class Lease implements LeaseRecord {
   /** A small number that no other existing lease has. */
   readonly slot: number;
-  readonly #rows: Rows;
+  readonly #chunk: DataView;
   readonly #generation: number;
 
-  constructor(rows: Rows, slot: number) {
+  constructor(chunk: DataView, slot: number) {
     this.slot = slot;
-    this.#rows = rows;
-    this.#generation = generationOf(rows, slot);
+    this.#chunk = chunk;
+    this.#generation = generationOf(chunk, slot);
   }
 
   /** Stays false if the id is granted again. */
   get exists(): boolean {
-    return generationOf(this.#rows, this.slot) === this.#generation;
+    return generationOf(this.#chunk, this.slot) === this.#generation;
   }
 
   get id(): bigint {
-    return this.#rows.view.getBigInt64(this.#offset() + ID);
+    return this.#chunk.getBigInt64(this.#offset() + ID);
   }
 
   get ttlSec(): number {
@@ -64,47 +64,47 @@ export class Lease implements LeaseRecord {
   }
 
   set remainingSec(value: number) {
-    this.#rows.view.setFloat64(this.#offset() + REMAINING, value);
+    this.#chunk.setFloat64(this.#offset() + REMAINING, value);
   }
 
   /** When it ends, on the monotonic clock; Infinity where this member is not the primary. */
   get expiryMs(): number {
-    return this.#rows.view.getFloat64(this.#offset() + EXPIRY);
+    return this.#chunk.getFloat64(this.#offset() + EXPIRY);
   }
 
   set expiryMs(value: number) {
-    this.#rows.view.setFloat64(this.#offset() + EXPIRY, value);
+    this.#chunk.setFloat64(this.#offset() + EXPIRY, value);
   }
 
   /** Number of the primary's checkpoint proposal that may still be in flight, or 0. It has 32 bits. */
   get pendingCheckpoint(): number {
-    return this.#rows.view.getUint32(this.#offset() + PENDING_CHECKPOINT);
+    return this.#chunk.getUint32(this.#offset() + PENDING_CHECKPOINT);
   }
 
   set pendingCheckpoint(value: number) {
-    this.#rows.view.setUint32(this.#offset() + PENDING_CHECKPOINT, value);
+    this.#chunk.setUint32(this.#offset() + PENDING_CHECKPOINT, value);
   }
 
   /** Whether this primary has renewed it in its term. */
   get isRenewed(): boolean {
-    return this.#rows.view.getUint8(this.#offset() + IS_RENEWED) !== 0;
+    return this.#chunk.getUint8(this.#offset() + IS_RENEWED) !== 0;
   }
 
   set isRenewed(value: boolean) {
-    this.#rows.view.setUint8(this.#offset() + IS_RENEWED, Number(value));
+    this.#chunk.setUint8(this.#offset() + IS_RENEWED, Number(value));
   }
 
   #integer(field: number): number {
-    return Math.trunc(this.#rows.view.getFloat64(this.#offset() + field));
+    return Math.trunc(this.#chunk.getFloat64(this.#offset() + field));
   }
 
   #offset(): number {
     assert(this.exists, 'a deleted lease is not used', this.slot);
-    return this.slot * ROW_BYTES;
+    return rowOf(this.slot);
   }
 }
 
-const generationOf = ({ view }: Rows, slot: number): number => view.getInt32(slot * ROW_BYTES + GENERATION);
+const generationOf = (chunk: DataView, slot: number): number => chunk.getInt32(rowOf(slot) + GENERATION);
 
 /** Splits an id into bytes without arithmetic on bigints. */
 const scratch = new DataView(new ArrayBuffer(8));
@@ -113,10 +113,10 @@ const scratch = new DataView(new ArrayBuffer(8));
 export const HASH_KEY_BYTES = 8 * 256 * 4;
 
 export class LeaseTable {
-  readonly #rows: Rows = { view: new DataView(new ArrayBuffer(FIRST_CAPACITY * ROW_BYTES)) };
+  readonly #chunks: DataView[] = [];
   readonly #hashKey: DataView;
-  /** The first slot of each chain. There are as many as rows. */
-  #buckets = new Int32Array(FIRST_CAPACITY).fill(NONE);
+  /** The first slot of each chain. There are at least as many as rows. */
+  #buckets = new Int32Array(CHUNK_ROWS).fill(NONE);
   /** Slots from here on have never been used. */
   #end = 0;
   #free = NONE;
@@ -142,26 +142,25 @@ export class LeaseTable {
 
   /** @param slot of an existing lease */
   at(slot: number): Lease {
-    return new Lease(this.#rows, slot);
+    return new Lease(this.#chunkOf(slot), slot);
   }
 
   /** The table may change meanwhile. Leases that are added then may or may not be visited. */
   *values(): Generator<Lease> {
-    for (let slot = 0; slot < this.#end; slot++) if (generationOf(this.#rows, slot) & 1) yield this.at(slot);
+    for (let slot = 0; slot < this.#end; slot++) if (this.#isUsed(slot)) yield this.at(slot);
   }
 
   /**
    * The ids of all leases, the first to expire first. It runs in one turn, so it makes no object for each.
    */
   idsByExpiry(): BigInt64Array {
-    const { view } = this.#rows;
     const ids = new BigInt64Array(this.#size);
     const times = new Float64Array(this.#size);
     let count = 0;
     for (let slot = 0; slot < this.#end; slot++) {
-      if ((generationOf(this.#rows, slot) & 1) === 0) continue;
-      ids[count] = view.getBigInt64(slot * ROW_BYTES + ID);
-      times[count++] = view.getFloat64(slot * ROW_BYTES + EXPIRY);
+      if (!this.#isUsed(slot)) continue;
+      ids[count] = this.#idAt(slot);
+      times[count++] = this.#chunkOf(slot).getFloat64(rowOf(slot) + EXPIRY);
     }
     const order = ascendingOrder(times);
     const ordered = new BigInt64Array(count);
@@ -172,10 +171,10 @@ export class LeaseTable {
   /** Adds a lease whose id is not in the table. */
   add({ id, ttlSec, remainingSec, grantIndex }: LeaseRecord): Lease {
     const slot = this.#takeSlot();
-    const { view } = this.#rows;
-    view.setBigInt64(slot * ROW_BYTES + ID, id);
-    view.setFloat64(slot * ROW_BYTES + TTL, ttlSec);
-    view.setFloat64(slot * ROW_BYTES + GRANT_INDEX, grantIndex);
+    const chunk = this.#chunkOf(slot);
+    chunk.setBigInt64(rowOf(slot) + ID, id);
+    chunk.setFloat64(rowOf(slot) + TTL, ttlSec);
+    chunk.setFloat64(rowOf(slot) + GRANT_INDEX, grantIndex);
     this.#link(slot);
     this.#raiseGeneration(slot);
     this.#size++;
@@ -189,7 +188,7 @@ export class LeaseTable {
 
   delete({ slot, exists }: Lease): void {
     assert(exists, 'a lease is deleted once', slot);
-    const bucket = this.#bucketOf(this.#rows.view, slot * ROW_BYTES + ID);
+    const bucket = this.#bucketOf(this.#chunkOf(slot), rowOf(slot) + ID);
     let before = this.#buckets[bucket]!;
     if (before === slot) this.#buckets[bucket] = this.#next(slot);
     else {
@@ -205,8 +204,7 @@ export class LeaseTable {
   #find(id: bigint): number {
     scratch.setBigInt64(0, id);
     let slot = this.#buckets[this.#bucketOf(scratch, 0)]!;
-    while (slot !== NONE && this.#rows.view.getBigInt64(slot * ROW_BYTES + ID) !== id)
-      slot = this.#next(slot);
+    while (slot !== NONE && this.#idAt(slot) !== id) slot = this.#next(slot);
     return slot;
   }
 
@@ -223,33 +221,48 @@ export class LeaseTable {
       this.#free = this.#next(slot);
       return slot;
     }
-    if (this.#end === this.#buckets.length) this.#grow();
+    if (this.#end === this.#buckets.length) this.#rehash();
+    if (this.#end === this.#chunks.length * CHUNK_ROWS)
+      this.#chunks.push(new DataView(new ArrayBuffer(CHUNK_ROWS * ROW_BYTES)));
     return this.#end++;
   }
 
-  #grow(): void {
-    const capacity = 2 * this.#end;
-    const rows = regrown(new Uint8Array(this.#rows.view.buffer), capacity * ROW_BYTES);
-    this.#rows.view = new DataView(rows.buffer);
-    this.#buckets = new Int32Array(capacity).fill(NONE);
+  /** Doubles the buckets. No slot is free. */
+  #rehash(): void {
+    const former = this.#buckets;
+    this.#buckets = new Int32Array(2 * former.length).fill(NONE);
+    freeBuffer(former.buffer);
     for (let slot = 0; slot < this.#end; slot++) this.#link(slot);
   }
 
   #link(slot: number): void {
-    const bucket = this.#bucketOf(this.#rows.view, slot * ROW_BYTES + ID);
+    const bucket = this.#bucketOf(this.#chunkOf(slot), rowOf(slot) + ID);
     this.#setNext(slot, this.#buckets[bucket]!);
     this.#buckets[bucket] = slot;
   }
 
+  #chunkOf(slot: number): DataView {
+    return this.#chunks[slot >> CHUNK_BITS]!;
+  }
+
+  #isUsed(slot: number): boolean {
+    return (generationOf(this.#chunkOf(slot), slot) & 1) === 1;
+  }
+
+  #idAt(slot: number): bigint {
+    return this.#chunkOf(slot).getBigInt64(rowOf(slot) + ID);
+  }
+
   #next(slot: number): number {
-    return this.#rows.view.getInt32(slot * ROW_BYTES + NEXT);
+    return this.#chunkOf(slot).getInt32(rowOf(slot) + NEXT);
   }
 
   #setNext(slot: number, next: number): void {
-    this.#rows.view.setInt32(slot * ROW_BYTES + NEXT, next);
+    this.#chunkOf(slot).setInt32(rowOf(slot) + NEXT, next);
   }
 
   #raiseGeneration(slot: number): void {
-    this.#rows.view.setInt32(slot * ROW_BYTES + GENERATION, generationOf(this.#rows, slot) + 1);
+    const chunk = this.#chunkOf(slot);
+    chunk.setInt32(rowOf(slot) + GENERATION, generationOf(chunk, slot) + 1);
   }
 }
