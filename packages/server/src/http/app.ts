@@ -107,6 +107,8 @@ export async function createHttpApp(options: HttpAppOptions): Promise<HttpApp> {
   // A stream may be idle for days, so only TCP keep-alive detects a dead client.
   server.on('connection', (socket) => socket.setKeepAlive(true, KEEP_ALIVE_MS));
   server.on('upgrade', (request: IncomingMessage, socket: Duplex, head: Buffer) => {
+    // While a body is outstanding, this is a wrapper of the socket, and nothing else listens for its errors.
+    socket.on('error', () => {});
     // Node gives up the socket even if an earlier, pipelined request is still being answered on it.
     if (currentResponse(request.socket) === null) routes.upgrade(request, socket, head);
     else socket.destroy();

@@ -1,6 +1,7 @@
 /** The rules that hold on every listener of a whole server. */
 import { X509Certificate } from 'node:crypto';
-import { mkdirSync, readdirSync, readFileSync, statSync } from 'node:fs';
+import { once } from 'node:events';
+import { mkdirSync, readdirSync, readFileSync, statSync, writeSync } from 'node:fs';
 import { connect as connectTcp, Socket } from 'node:net';
 import { join } from 'node:path';
 import { connect } from '@quorate/client';
@@ -229,4 +230,22 @@ describe('HTTP on every listener', () => {
       }
     }
   });
+});
+
+test('a connection that fails while its upgrade is refused does not end the member', async () => {
+  const { address } = await serve({ ...mutualTls(), 'listen-client-urls': HTTPS });
+  const raw = plain(address).setNoDelay();
+  const socket = dial(address, own, { socket: raw, servername: 'localhost' });
+  socket.write('GET /version HTTP/1.1\r\nHost: localhost\r\n\r\n');
+  await once(socket, 'data');
+  const upgrade = 'Connection: upgrade\r\nUpgrade: websocket\r\nContent-Length: 1\r\n';
+  const closed = exchange(socket, `GET /nope HTTP/1.1\r\nHost: localhost\r\n${upgrade}\r\n`);
+  // A record that cannot be decrypted, which the member reads together with the request.
+  const { fd } = (raw as Socket & { _handle: { fd: number } })._handle;
+  writeSync(fd, Buffer.concat([Buffer.from('1703030020', 'hex'), Buffer.alloc(32)]));
+  const uncaught = vi.fn();
+  process.on('uncaughtExceptionMonitor', uncaught);
+  onTestFinished(() => void process.off('uncaughtExceptionMonitor', uncaught));
+  await closed;
+  expect(uncaught).not.toHaveBeenCalled();
 });
