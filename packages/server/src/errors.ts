@@ -27,6 +27,13 @@ export class NoRoomForCopyError extends Error {
   }
 }
 
+/** V8's error for a failed allocation has no code, and that of `Buffer.allocUnsafe` has another text. */
+export function isMemoryRefusal(error: unknown): boolean {
+  if (!(error instanceof Error)) return false;
+  const { code, message } = error as NodeJS.ErrnoException;
+  return code === 'ERR_MEMORY_ALLOCATION_FAILED' || message === 'Array buffer allocation failed';
+}
+
 /** Completion callback of an operation that has no result. `error` is null on success. */
 export type Done = (error: Error | null) => void;
 

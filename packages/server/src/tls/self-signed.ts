@@ -7,6 +7,7 @@ import * as x509 from '@peculiar/asn1-x509';
 import { encodePem, parseKeyPair } from '@quorate/proto/tls';
 import type { KeyPairFiles, SelfSignedOptions } from '../config/tls.ts';
 import type { Env } from '../env.ts';
+import { isMemoryRefusal } from '../errors.ts';
 import { DAY_MS, EXPIRY_WARNING_MS, expiryMs } from './certificates.ts';
 
 const ECDSA_WITH_SHA256 = '1.2.840.10045.4.3.2';
@@ -37,9 +38,9 @@ async function isUsable({ certFile, keyFile }: KeyPairFiles, nowMs: number): Pro
     return expiryMs(chain) - nowMs > EXPIRY_WARNING_MS;
   } catch (error) {
     // A pair that cannot be read just now may be sound, and clients may trust only that certificate.
-    const { syscall, code, message } = error as NodeJS.ErrnoException;
+    const { syscall, code } = error as NodeJS.ErrnoException;
     if (syscall !== undefined && code !== 'ENOENT') throw error;
-    if (message === 'Array buffer allocation failed') throw error;
+    if (isMemoryRefusal(error)) throw error;
     return false;
   }
 }

@@ -7,6 +7,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { withEtcdDatabase } from '../../src/offline/etcd-format/etcd-database.ts';
 import { encodeRevisionKey } from '../../src/offline/etcd-format/schema.ts';
 import { restoreSnapshot, snapshotStatus } from '../../src/offline/index.ts';
+import { MEMORY_REFUSALS } from '../support/memory-refusals.ts';
 import { type Rows, writeBolt } from './etcd-files.ts';
 
 let folder: string;
@@ -106,8 +107,7 @@ describe('damaged rows are refused with the file, by status and by restore', () 
   });
 });
 
-test('a sound file is not called damaged when memory is refused', async () => {
-  const refusal = new RangeError('Array buffer allocation failed');
+test.for(MEMORY_REFUSALS)('a sound file is not called damaged after "$message"', async (refusal) => {
   const path = image({ key: [[encodeRevisionKey(2, 0, false), keyValue(2, 16_384)]] });
   await expect(withEtcdDatabase(path, () => Promise.reject(refusal))).rejects.toBe(refusal);
 });

@@ -16,6 +16,7 @@ import { DAY_MS } from '../../src/tls/certificates.ts';
 import { Credentials } from '../../src/tls/credentials.ts';
 import { parseCrl } from '../../src/tls/crl.ts';
 import { openTlsEndpoint, type TlsEndpointOptions } from '../../src/tls/endpoint.ts';
+import { MEMORY_REFUSALS } from '../support/memory-refusals.ts';
 import { until } from '../support/peer-networks.ts';
 import {
   ca,
@@ -420,9 +421,8 @@ describe('CVE-2020-15136 dialling', () => {
     expect(read()).not.toBe(before);
   });
 
-  test('a self-signed pair is kept when memory is refused for checking it', async () => {
+  test.for(MEMORY_REFUSALS)('a self-signed pair is kept if its check meets "$message"', async (refusal) => {
     const { flags, read, before } = await selfSigned();
-    const refusal = new RangeError('Array buffer allocation failed');
     const check = vi.spyOn(X509Certificate.prototype, 'checkPrivateKey').mockImplementationOnce(() => {
       throw refusal;
     });

@@ -9,6 +9,7 @@ import { createHash } from 'node:crypto';
 import { BoltError, BoltFile, type BoltFileHandle, openFile } from '@quorate/bbolt';
 import type { StoreBuilder } from '@quorate/mvcc';
 import { DecodeError, Role, User, WireError } from '@quorate/proto';
+import { isMemoryRefusal } from '../../errors.ts';
 import { LEASES_TABLE } from '../../lease/lease.ts';
 import { ALARMS_TABLE } from '../../member/alarms.ts';
 import { badSource, OfflineError } from '../errors.ts';
@@ -185,7 +186,7 @@ export async function withEtcdDatabase<T>(
 
 function toOfflineError(path: string, error: unknown): unknown {
   // This RangeError says nothing about the file, which may be somebody's only backup.
-  if (error instanceof RangeError && error.message === 'Array buffer allocation failed') return error;
+  if (isMemoryRefusal(error)) return error;
   const name = error instanceof Error ? error.name : '';
   const damage = [BoltError, RangeError, DecodeError, WireError].some((kind) => error instanceof kind);
   if (damage || name === 'InvalidRecordError')
