@@ -141,7 +141,9 @@ export function threadedWriter(
       Atomics.notify(answer!, 0);
       return;
     }
-    const done = waiting.get(message.id)!;
+    const done = waiting.get(message.id);
+    // Node may report a thread's error before its last replies, whose jobs have then failed already.
+    if (done === undefined) return;
     waiting.delete(message.id);
     if ('error' in message) {
       const { code, path } = message.error;
