@@ -28,6 +28,10 @@ const EXCLUSIVE: Kind = {
 /** `O_SHLOCK` of the BSDs. */
 const SHARED: Kind = { openFlags: constants.O_RDONLY, option: '-s', bsdFlags: 0x10 | 0x4, windowsFlags: 0 };
 
+/** With these, no process could be started, so installing the command would not help. */
+const LIMIT_CODES = new Set(['EAGAIN', 'EMFILE', 'ENFILE', 'ENOMEM']);
+const NO_PROCESSES = 'raise "ulimit -u", TasksMax under systemd, or the pids limit of the container';
+
 /** Takes an exclusive lock, creating the file if needed. */
 export function lockFile(path: string): { release(): void } {
   return lock(path, EXCLUSIVE);
@@ -61,7 +65,12 @@ function openAndFlock(path: string, { openFlags, option }: Kind): number {
     throw new DiskError({ code: 'LOCKED', operation: 'lock', path });
   }
   const cause = run.error ?? new Error(`flock ended with ${run.signal ?? run.status}`);
-  const code = (cause as NodeJS.ErrnoException).code === 'ENOENT' ? 'NO_FLOCK_COMMAND' : 'LOCK_FAILED';
+  const reason = (cause as NodeJS.ErrnoException).code ?? '';
+  if (LIMIT_CODES.has(reason)) {
+    const explained = reason === 'EAGAIN' ? new Error(NO_PROCESSES, { cause }) : cause;
+    throw new DiskError({ code: reason, operation: 'start flock to lock', path, cause: explained });
+  }
+  const code = reason === 'ENOENT' ? 'NO_FLOCK_COMMAND' : 'LOCK_FAILED';
   throw new DiskError({ code, operation: 'lock (flock of util-linux or busybox is needed)', path, cause });
 }
 
