@@ -62,6 +62,14 @@ test('a start on a corrupt log names the remedies', async () => {
   expect(member.output()).toMatch(/log is corrupt.*"hint":".*member replace.*--skip-hash-check/);
 });
 
+test('a start under too low a limit on the size of files names the limit', async () => {
+  configure({ 'data-dir': 'data' });
+  const limited = ['sh', '-c', 'ulimit -f 1024 && exec "$@"', '-', ...quorate];
+  const member = start(limited, ['--config-file=f.json'], { cwd: folder });
+  expect(await member.ended).toBe(1);
+  expect(member.output()).toMatch(/EFBIG.*"hint":".*ulimit -f/);
+});
+
 test('signals change the level and reopen the file; a broken file changes nothing', async () => {
   const member = await serve({ 'log-outputs': ['m.log', 'systemd/journal'] });
   expect(member.output()).toMatch(/^<4>\{"level":"warn"/m);

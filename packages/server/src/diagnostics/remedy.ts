@@ -8,6 +8,7 @@ const FAILED_DISK =
 const READ_ONLY =
   "mount the file system for writing; if the kernel's log shows errors, repair the disk first";
 const NO_DESCRIPTORS = 'raise "ulimit -n", or LimitNOFILE under systemd; then start the member';
+const FILE_TOO_LARGE = 'raise "ulimit -f", or LimitFSIZE under systemd; then start the member';
 const NO_MEMORY =
   'the kernel refused memory: see "ulimit -v", "ulimit -d" and vm.overcommit_memory, or lower --memory-limit; ' +
   'then start the member';
@@ -24,6 +25,7 @@ const REMEDIES = new Map<unknown, string>([
   ['EIO', FAILED_DISK],
   ['EROFS', READ_ONLY],
   ['EMFILE', NO_DESCRIPTORS],
+  ['EFBIG', FILE_TOO_LARGE],
   ['ENOMEM', NO_MEMORY],
   ['ERR_MEMORY_ALLOCATION_FAILED', NO_MEMORY],
   // V8's error has no code.

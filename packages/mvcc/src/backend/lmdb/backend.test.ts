@@ -1,3 +1,4 @@
+import { spawnSync } from 'node:child_process';
 import {
   appendFileSync,
   copyFileSync,
@@ -162,6 +163,32 @@ test('an error of a commit names the folder', () => {
   writer.close();
   destroy();
 });
+
+test.runIf(process.platform === 'linux')(
+  'a commit that "ulimit -f" cuts short is not blamed on the disk',
+  () => {
+    const { directory, destroy } = withDirectory();
+    onTestFinished(destroy);
+    const program = `
+    import { lmdbBackend } from '${new URL('./backend.ts', import.meta.url)}';
+    const writer = lmdbBackend(${JSON.stringify({ directory, mapSizeBytes })}).openWriter();
+    try {
+      writer.write((tx) => tx.put('runs', Buffer.from('key'), new Uint8Array(16 << 20)));
+    } catch (error) {
+      console.log(error.code);
+    }`;
+    const args = [
+      '-c',
+      'ulimit -f 8192 && exec "$@"',
+      '-',
+      process.execPath,
+      '--input-type=module',
+      '-e',
+      program,
+    ];
+    expect(spawnSync('sh', args, { encoding: 'utf8' }).stdout).toBe('EFBIG\n');
+  },
+);
 
 test('case-04 what a crash leaves beside the newest generation is removed at the next start', () => {
   const { directory, destroy } = withDirectory();

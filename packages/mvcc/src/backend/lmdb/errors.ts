@@ -1,11 +1,15 @@
 import { writeSync } from 'node:fs';
 import { constants } from 'node:os';
 import { BackendError, damageError } from '../backend.ts';
-import { freeDiskBytes } from './folder.ts';
+import { freeDiskBytes, isAtFileSizeLimit } from './folder.ts';
 
-/** LMDB reports a short write as EIO. This turns it into ENOSPC if the disk is in fact full. */
-export function detectFullDisk(error: BackendError, directory: string): BackendError {
+/** LMDB reports a short write as EIO. This turns it into EFBIG or ENOSPC if the file could not grow. */
+export function explainShortWrite(error: BackendError, directory: string): BackendError {
   if (error.code !== 'EIO') return error;
+  if (isAtFileSizeLimit(directory)) {
+    const message = `${directory}: a file has reached the limit on its size`;
+    return new BackendError('EFBIG', message, { cause: error, path: directory });
+  }
   if ((freeDiskBytes(directory) ?? Number.POSITIVE_INFINITY) > NEARLY_FULL_BYTES) return error;
   return new BackendError('ENOSPC', `${directory}: the disk is full`, { cause: error, path: directory });
 }
@@ -16,7 +20,7 @@ const NEARLY_FULL_BYTES = 1 << 20;
 export function commitError(error: unknown, directory: string): BackendError {
   const failure = backendError(error);
   endNote(failure);
-  return withPath(detectFullDisk(failure, directory), directory);
+  return withPath(explainShortWrite(failure, directory), directory);
 }
 
 /** If a write fails, LMDB prints a note without a line end, which would spoil the log line with the cause. */

@@ -6,6 +6,7 @@ import {
   mkdirSync,
   openSync,
   readdirSync,
+  readFileSync,
   statfsSync,
   statSync,
   unlinkSync,
@@ -22,6 +23,17 @@ export function freeDiskBytes(directory: string): number | null {
     return bavail * bsize;
   } catch {
     return null;
+  }
+}
+
+/** Whether a file of the store is as long as `ulimit -f` allows. False if the system does not say. */
+export function isAtFileSizeLimit(directory: string): boolean {
+  try {
+    const limit = /^Max file size\s+(\d+)/m.exec(readFileSync('/proc/self/limits', 'latin1'))?.[1];
+    if (limit === undefined) return false;
+    return storeFiles(directory).some((name) => statSync(join(directory, name)).size >= Number(limit));
+  } catch {
+    return false;
   }
 }
 

@@ -6,7 +6,7 @@ import { FORMAT_1_TABLES, LOG, TABLE_NAMES } from '../../format/tables.ts';
 import type { TableName } from '../backend.ts';
 import { type Table, writeBytes } from './access.ts';
 import { checkLmdbFile } from './check-file.ts';
-import { detectFullDisk, openError } from './errors.ts';
+import { explainShortWrite, openError } from './errors.ts';
 import { discardFiles, pathExists, syncPath } from './folder.ts';
 import { type FreeListOptions, shortFreeList } from './free-list.ts';
 import { reserveLockFile } from './lock-file.ts';
@@ -82,7 +82,7 @@ export function openFile(path: string, options: FileOptions, noSync = false): Lm
     };
   } catch (error) {
     void root?.close();
-    const failure = detectFullDisk(openError(error, path, mapSizeBytes), dirname(path));
+    const failure = explainShortWrite(openError(error, path, mapSizeBytes), dirname(path));
     // Half of a new file is of no use, and takes the last of the room.
     if (!exists && failure.code === 'ENOSPC') discardFiles(path);
     throw failure;
