@@ -86,7 +86,7 @@ export async function createHttpApp(options: HttpAppOptions): Promise<HttpApp> {
       requestTimeout: 0,
       maxHeaderSize: 64 * 1024,
       // Other offers, such as h2c, are ignored, and their requests served as they are.
-      shouldUpgradeCallback: offersWebSocket,
+      shouldUpgradeCallback: claimUpgrade,
     },
   });
   // The gateway reads bodies itself, under its own limits.
@@ -107,7 +107,7 @@ export async function createHttpApp(options: HttpAppOptions): Promise<HttpApp> {
   // A stream may be idle for days, so only TCP keep-alive detects a dead client.
   server.on('connection', (socket) => socket.setKeepAlive(true, KEEP_ALIVE_MS));
   server.on('upgrade', (request: IncomingMessage, socket: Duplex, head: Buffer) => {
-    // While a body is outstanding, this is a wrapper of the socket, and nothing else listens for its errors.
+    // Node no longer listens for its errors.
     socket.on('error', () => {});
     // Node gives up the socket even if an earlier, pipelined request is still being answered on it.
     if (currentResponse(request.socket) === null) routes.upgrade(request, socket, head);
@@ -419,6 +419,16 @@ class HttpRoutes {
       else send(reply.raw, 503, ERROR_TEXT, `${lines.join('')}\n`);
     });
   }
+}
+
+/**
+ * What follows the head of a WebSocket upgrade is frames, as in etcd, even if a body was announced. Node
+ * would wait for that body behind a wrapper of the socket, and take the frames for it.
+ */
+function claimUpgrade(request: IncomingMessage): boolean {
+  if (!offersWebSocket(request)) return false;
+  request.complete = true;
+  return true;
 }
 
 function offersWebSocket(request: IncomingMessage): boolean {

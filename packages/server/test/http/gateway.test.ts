@@ -469,6 +469,18 @@ describe('WebSockets', () => {
     expect(client.received).toMatch(`HTTP/1.1 ${status} `);
   });
 
+  test.each(['Content-Length: 5', 'Content-Length: 5000', 'Transfer-Encoding: chunked'])(
+    'frames are not taken for the body of an upgrade with %j, as by etcd',
+    async (field) => {
+      const client = new RawSocket(port).send(handshake('/v3/watch', `websocket\r\n${field}`));
+      onTestFinished(() => client.end());
+      await client.until(({ received }) => received.includes('Switching Protocols'));
+      const message = Buffer.from('{"create_request":{"key":"YQ=="}}');
+      client.send(Buffer.concat([Buffer.of(0x81, 0x80 | message.length, 0, 0, 0, 0), message]));
+      await expect.poll(() => client.received, { timeout: 20_000 }).toContain('"created":true');
+    },
+  );
+
   test('only for streams that exist', async () => {
     await expect(open('/v3/nope')).rejects.toThrow('404');
     await expect(open('/v3/kv/put')).rejects.toThrow('400');
