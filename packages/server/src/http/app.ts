@@ -26,7 +26,7 @@ import { prefersGzip } from './metrics/gzip.ts';
 import { fdLimit, memoryFigures } from './metrics/process.ts';
 import { MetricsRegistry } from './metrics/registry.ts';
 import type { MetricsSource } from './metrics/source.ts';
-import { currentResponse, limitPipelining, serveInTurn } from './pipelining.ts';
+import { currentResponse, pipelinedResponses, serveInTurn } from './pipelining.ts';
 import type { RecipeApi } from './recipes/api.ts';
 
 export interface HttpAppOptions {
@@ -70,6 +70,7 @@ const KEEP_ALIVE_MS = 30_000;
 const RECIPE_PATH = /^\/(services|sessions|keys|barriers|queues|counters)([/?]|$)/;
 
 export async function createHttpApp(options: HttpAppOptions): Promise<HttpApp> {
+  const { env, limits } = options.member;
   const app = fastify({
     logger: false,
     exposeHeadRoutes: false,
@@ -85,6 +86,7 @@ export async function createHttpApp(options: HttpAppOptions): Promise<HttpApp> {
       headersTimeout: HEAD_TIMEOUT_MS,
       requestTimeout: 0,
       maxHeaderSize: 64 * 1024,
+      ServerResponse: pipelinedResponses(env, limits.requestTimeoutMs),
       // Other offers, such as h2c, are ignored, and their requests served as they are.
       shouldUpgradeCallback: claimUpgrade,
     },
@@ -94,14 +96,14 @@ export async function createHttpApp(options: HttpAppOptions): Promise<HttpApp> {
   app.addContentTypeParser('*', (_request, _payload, done) => done(null));
 
   // Each of these steps takes 10 to 20 ms.
-  const { env } = options.member;
   await yieldToEventLoop(env);
   const routes = new HttpRoutes(app, options);
   routes.addRoutes();
   await yieldToEventLoop(env);
   await app.ready();
   const { server } = app;
-  limitPipelining(server, env, options.member.limits.requestTimeoutMs);
+  // Otherwise Node ends every socket at a half-close. With this, it does so after the last response.
+  Object.assign(server, { httpAllowHalfOpen: true });
   // etcd closes no idle connection, and a client cannot safely repeat a POST that meets a closed one.
   server.keepAliveTimeout = 0;
   // A stream may be idle for days, so only TCP keep-alive detects a dead client.

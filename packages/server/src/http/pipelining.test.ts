@@ -3,13 +3,12 @@ import { createServer, type IncomingMessage, type ServerResponse } from 'node:ht
 import { type AddressInfo, connect } from 'node:net';
 import { SimEnv } from '@quorate/testing';
 import { expect, onTestFinished, test } from 'vitest';
-import { endAfterRequest, limitPipelining } from './pipelining.ts';
+import { endAfterRequest, pipelinedResponses } from './pipelining.ts';
 
 /** Answers a request of whose body nothing has come yet. Time passes only when the test says so. */
 async function answerEarly(method: string) {
   const env = new SimEnv();
-  const server = createServer().listen(0, '127.0.0.1');
-  limitPipelining(server, env, 0);
+  const server = createServer({ ServerResponse: pipelinedResponses(env, 0) }).listen(0, '127.0.0.1');
   await once(server, 'listening');
   const client = connect((server.address() as AddressInfo).port, '127.0.0.1');
   onTestFinished(() => {

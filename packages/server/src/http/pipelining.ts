@@ -5,7 +5,7 @@
  * A half-close looks the same as a client that has gone, so it ends calls too, as in etcd. Probes are still
  * answered: they end by themselves, and some versions of `nc` half-close after the request.
  */
-import { type Server, ServerResponse } from 'node:http';
+import { type IncomingMessage, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import type { Env, Timer } from '../env.ts';
 
@@ -63,17 +63,20 @@ export function endAfterRequest(response: ServerResponse, body: string | Buffer)
   }
 }
 
-export function limitPipelining(server: Server, env: Env, requestTimeoutMs: number): void {
-  // Otherwise Node ends every socket at a half-close. With this, it does so after the last response.
-  Object.assign(server, { httpAllowHalfOpen: true });
-  // Before the routes, which may answer at once.
-  server.prependListener('request', ({ socket }, response) => {
-    // The transport limits HTTP/2 streams. `httpVersion` cannot identify them, since the client chooses it.
-    if (!(response instanceof ServerResponse)) return;
-    const owner: PipelinedSocket = socket;
-    owner[PIPELINE] ??= new Pipeline(socket, env, requestTimeoutMs + UNREAD_GRACE_MS);
-    owner[PIPELINE].add(response);
-  });
+/**
+ * The `ServerResponse` option of a server, which limits its HTTP/1.x connections. A listener for 'request'
+ * would miss those that Node refuses by itself, for a missing Host or an unknown Expect.
+ */
+export function pipelinedResponses(env: Env, requestTimeoutMs: number): typeof ServerResponse {
+  return class<Request extends IncomingMessage> extends ServerResponse<Request> {
+    // Node passes more than its types declare.
+    constructor(...parameters: [request: Request]) {
+      super(...parameters);
+      const socket: PipelinedSocket = this.req.socket;
+      socket[PIPELINE] ??= new Pipeline(socket, env, requestTimeoutMs + UNREAD_GRACE_MS);
+      socket[PIPELINE].add(this);
+    }
+  };
 }
 
 /** The unanswered requests of one connection. */

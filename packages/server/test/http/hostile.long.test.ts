@@ -217,13 +217,20 @@ describe('case-66 pipelined streams', () => {
     await expect.poll(openStreams, patience).toBe(0);
   });
 
-  test('end with a client that has gone, although a large request keeps its connection from being read', async () => {
-    const put = `POST /v3/kv/put HTTP/1.1\r\nHost: x\r\nContent-Length: 400000\r\n\r\n${' '.repeat(400_000)}`;
-    const socket = raw(WATCH + put);
-    await expect.poll(openStreams, patience).toBe(1);
-    socket.end();
-    await expect.poll(openStreams, patience).toBe(0);
-  });
+  test.each([
+    ['a large request', 'Host: x\r\n'],
+    ['one with an unknown expectation', 'Host: x\r\nExpect: x\r\n'],
+    ['one without a host', ''],
+  ])(
+    'end with a client that has gone, although %s keeps its connection from being read',
+    async (_, fields) => {
+      const put = `POST /v3/kv/put HTTP/1.1\r\n${fields}Content-Length: 400000\r\n\r\n${' '.repeat(400_000)}`;
+      const socket = raw(WATCH + put);
+      await expect.poll(openStreams, patience).toBe(1);
+      socket.end();
+      await expect.poll(openStreams, patience).toBe(0);
+    },
+  );
 
   test('end with their connection, also after an upgrade', async () => {
     const socket = raw(WATCH.repeat(2));
