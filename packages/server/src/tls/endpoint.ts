@@ -23,6 +23,7 @@ import { CallerAddressCheck, type Resolver, systemResolver } from './caller-addr
 import { type CredentialSource, Credentials, type CredentialsCopy } from './credentials.ts';
 import { handshake, verifyClient } from './handshake.ts';
 import { CertificatePolicy, TlsRefusal, type TlsRefusalReason } from './policy.ts';
+import { StuckWrites } from './stuck-writes.ts';
 
 const LOG_INTERVAL_MS = 60_000;
 /** A handshake takes milliseconds. Thousands in one turn would stop the heartbeats, and cause an election. */
@@ -70,6 +71,7 @@ export class TlsEndpoint implements MetricsSource {
   readonly #verifications: SlicedQueue;
   readonly #refusals = new Map<TlsRefusalReason, number>();
   readonly #accepted = new Set<Socket>();
+  readonly #stuckWrites: StuckWrites;
 
   constructor(config: TlsConfig, credentials: CredentialSource, options: Omit<TlsEndpointOptions, 'disk'>) {
     this.#config = config;
@@ -81,6 +83,7 @@ export class TlsEndpoint implements MetricsSource {
     this.#log = new ThrottledLog(options.env, LOG_INTERVAL_MS);
     this.#handshakes = new SlicedQueue(options.env, SLICE_MS);
     this.#verifications = new SlicedQueue(options.env, SLICE_MS);
+    this.#stuckWrites = new StuckWrites(options.env, this.#timeoutMs);
     credentials.watch(() => {
       for (const [socket, refusal] of this.#policy.revokedConnections()) this.#refuse(socket, refusal);
       this.reloaded.emit();
@@ -132,6 +135,7 @@ export class TlsEndpoint implements MetricsSource {
       }
       if (socket.destroyed || raw.destroyed) return;
       deadline.cancel();
+      if (socket !== raw) this.#stuckWrites.watch(socket);
       serve(socket);
       socket.resume();
     } catch (error) {
@@ -178,6 +182,7 @@ export class TlsEndpoint implements MetricsSource {
    */
   close(): void {
     this.#credentials.close();
+    this.#stuckWrites.close();
     for (const socket of this.#accepted) socket.destroy();
   }
 

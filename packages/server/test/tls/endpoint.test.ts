@@ -533,3 +533,39 @@ test('a trusted certificate that does not say it is a CA vouches only for itself
   expect(await server.reaches(await open(presenting(pinned)))).toBe(true);
   expect(await server.reaches(await open(presenting(pinned.issue('leaf'))))).toBe(false);
 });
+
+test('a write that never ends does not keep a connection that the caller has reset', async () => {
+  const { env } = hurriedEnv();
+  const options = { env, disk: nodeDisk, handshakeTimeoutMs: 2_000 };
+  const endpoint = await openTlsEndpoint(configOf(mutualTls()).tls.peer!, options);
+  const served: Socket[] = [];
+  const stall = (socket: Socket): void => {
+    // As in Node, once a message that TLS sends by itself has met a reset.
+    socket._write = () => {};
+    socket.write('x');
+    // Input that nobody takes stops the reading, which would notice the reset.
+    queueMicrotask(() => socket.pause());
+    served.push(socket);
+  };
+  const listener = createServer((raw) => endpoint.accept(raw, stall, false)).listen(0, '127.0.0.1');
+  onTestFinished(() => {
+    listener.close();
+    endpoint.close();
+  });
+  await once(listener, 'listening');
+  const { port } = listener.address() as AddressInfo;
+  const call = async (): Promise<Socket> => {
+    const count = served.length;
+    const raw = connect(port, '127.0.0.1');
+    const socket = dial(`127.0.0.1:${port}`, own, { socket: raw, servername: 'localhost' });
+    await until(() => served.length > count);
+    socket.write(Buffer.alloc(512 * 1024));
+    await until(() => served[count]!.readableLength >= served[count]!.readableHighWaterMark);
+    return raw;
+  };
+  await call();
+  (await call()).resetAndDestroy();
+  await expect
+    .poll(() => served.map(({ destroyed }) => destroyed), { timeout: 20_000 })
+    .toEqual([false, true]);
+});
