@@ -94,6 +94,13 @@ test('removing an object that does not exist is no error, even if the server cal
   await expect(storage.remove('forbidden')).rejects.toThrow('403');
 });
 
+test('a server that switches protocols fails the request', async () => {
+  const server = createServer((_request, response) => {
+    response.writeHead(101, { connection: 'upgrade', upgrade: 'other' }).end();
+  });
+  await expect((await servedBy(server)).remove('file')).rejects.toThrow('no usable response');
+});
+
 test('a refusal is final', async () => {
   await expect((await answering(403, 200)).get('file')).rejects.toThrow('403');
 });

@@ -154,6 +154,8 @@ async function send(url: string, init: RequestInit, signal: AbortSignal | undefi
   let timer = setTimeout(timeOut, timeoutMs(init.body instanceof Uint8Array ? init.body.length : 0));
   try {
     const response = await new Promise<IncomingMessage>((resolve, reject) => {
+      // After a status 101, Node closes the request without an error, and the timeout could no longer end it.
+      request.on('close', () => reject(new Error('the S3 server gave no usable response')));
       request.on('response', resolve).on('error', reject).end(init.body);
     });
     clearTimeout(timer);
