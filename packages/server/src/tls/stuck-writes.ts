@@ -1,16 +1,20 @@
-/**
- * Closes TLS connections that wait for a write although the caller has reset them.
- *
- * Node reports no error if the reset meets a message that TLS sends by itself, and no later write ends then.
- * `node:http` would wait for that write, and so keep the file descriptor for ever.
- */
+/** Closes connections that are stuck on messages which TLS sends by itself. Node does not report those. */
 import type { Socket } from 'node:net';
 import { constants } from 'node:os';
 import type { Env, Timer } from '../env.ts';
 
+/** Far more than the tickets and alerts of a connection. */
+const MAX_OWN_BYTES = 256 * 1024;
+/** `writableLength` counts a string in characters of up to three bytes, and each record adds a little. */
+const MAX_BYTES_PER_UNIT = 4;
+
 interface Internals {
-  /** Only that of a TCP socket can tell its peer. */
-  readonly _handle: { getpeername?(address: object): number } | null;
+  readonly _handle: {
+    /** Encrypted bytes that have not left yet. */
+    readonly writeQueueSize: number;
+    /** Only over TCP. */
+    getpeername?(address: object): number;
+  } | null;
 }
 
 export class StuckWrites {
@@ -36,12 +40,22 @@ export class StuckWrites {
   }
 
   #check(): void {
-    for (const socket of this.#sockets) if (socket.writableLength > 0 && isReset(socket)) socket.destroy();
+    for (const socket of this.#sockets) if (waitsInVain(socket) || isPilingUp(socket)) socket.destroy();
     this.#timer = this.#sockets.size === 0 ? null : this.#env.setTimer(this.#intervalMs, () => this.#check());
   }
 }
 
-/** Asks the system, because `remoteAddress` keeps its first answer. */
-function isReset(socket: Socket): boolean {
+/**
+ * If such a message meets a reset, no later write ends. `node:http` would wait for that, and so keep the file
+ * descriptor for ever. The system is asked, because `remoteAddress` keeps its first answer.
+ */
+function waitsInVain(socket: Socket): boolean {
+  if (socket.writableLength === 0) return false;
   return (socket as Socket & Internals)._handle?.getpeername?.({}) === -constants.errno.ENOTCONN;
+}
+
+/** No backpressure applies to them, so they could fill the memory while a caller does not read. */
+function isPilingUp(socket: Socket): boolean {
+  const queuedBytes = (socket as Socket & Internals)._handle?.writeQueueSize ?? 0;
+  return queuedBytes > MAX_OWN_BYTES + MAX_BYTES_PER_UNIT * socket.writableLength;
 }

@@ -534,38 +534,53 @@ test('a trusted certificate that does not say it is a CA vouches only for itself
   expect(await server.reaches(await open(presenting(pinned.issue('leaf'))))).toBe(false);
 });
 
-test('a write that never ends does not keep a connection that the caller has reset', async () => {
-  const { env } = hurriedEnv();
-  const options = { env, disk: nodeDisk, handshakeTimeoutMs: 2_000 };
-  const endpoint = await openTlsEndpoint(configOf(mutualTls()).tls.peer!, options);
-  const served: Socket[] = [];
-  const stall = (socket: Socket): void => {
-    // As in Node, once a message that TLS sends by itself has met a reset.
-    socket._write = () => {};
-    socket.write('x');
-    // Input that nobody takes stops the reading, which would notice the reset.
-    queueMicrotask(() => socket.pause());
-    served.push(socket);
-  };
-  const listener = createServer((raw) => endpoint.accept(raw, stall, false)).listen(0, '127.0.0.1');
-  onTestFinished(() => {
-    listener.close();
-    endpoint.close();
+describe('messages that TLS sends by itself', () => {
+  /** An endpoint that looks at its connections every two seconds, and callers that read nothing. */
+  async function openForCalls() {
+    const options = { env: hurriedEnv().env, disk: nodeDisk, handshakeTimeoutMs: 2_000 };
+    const endpoint = await openTlsEndpoint(configOf(mutualTls()).tls.peer!, options);
+    const served: Socket[] = [];
+    const listener = createServer((raw) => endpoint.accept(raw, (socket) => served.push(socket), false));
+    onTestFinished(() => {
+      listener.close();
+      endpoint.close();
+    });
+    await once(listener.listen(0, '127.0.0.1'), 'listening');
+    const { port } = listener.address() as AddressInfo;
+    return {
+      async call() {
+        const count = served.length;
+        const raw = connect(port, '127.0.0.1');
+        const caller = dial(`127.0.0.1:${port}`, own, { socket: raw, servername: 'localhost' });
+        await until(() => served.length > count);
+        return { raw, caller, socket: served[count]! };
+      },
+      closed: () => expect.poll(() => served.map(({ destroyed }) => destroyed), { timeout: 20_000 }),
+    };
+  }
+
+  test('a write that never ends does not keep a connection that the caller has reset', async () => {
+    const { call, closed } = await openForCalls();
+    const stall = async (): Promise<Socket> => {
+      const { raw, caller, socket } = await call();
+      // As in Node, once such a message has met a reset.
+      socket._write = () => {};
+      socket.pause().write('x');
+      // Input that nobody takes stops the reading, which would notice the reset.
+      caller.write(Buffer.alloc(512 * 1024));
+      await until(() => socket.readableLength >= socket.readableHighWaterMark);
+      return raw;
+    };
+    await stall();
+    (await stall()).resetAndDestroy();
+    await closed().toEqual([false, true]);
   });
-  await once(listener, 'listening');
-  const { port } = listener.address() as AddressInfo;
-  const call = async (): Promise<Socket> => {
-    const count = served.length;
-    const raw = connect(port, '127.0.0.1');
-    const socket = dial(`127.0.0.1:${port}`, own, { socket: raw, servername: 'localhost' });
-    await until(() => served.length > count);
-    socket.write(Buffer.alloc(512 * 1024));
-    await until(() => served[count]!.readableLength >= served[count]!.readableHighWaterMark);
-    return raw;
-  };
-  await call();
-  (await call()).resetAndDestroy();
-  await expect
-    .poll(() => served.map(({ destroyed }) => destroyed), { timeout: 20_000 })
-    .toEqual([false, true]);
+
+  test('they may not pile up, but a large response may wait', async () => {
+    const { call, closed } = await openForCalls();
+    (await call()).socket.write('€'.repeat(8_000_000));
+    const { _handle: handle } = (await call()).socket as Socket & { _handle: object };
+    Object.defineProperty(handle, 'writeQueueSize', { value: 1024 * 1024 });
+    await closed().toEqual([false, true]);
+  });
 });
