@@ -249,3 +249,17 @@ test('a connection that fails while its upgrade is refused does not end the memb
   await closed;
   expect(uncaught).not.toHaveBeenCalled();
 });
+
+test('a request starts no call once an upgrade behind it has closed the connection', async () => {
+  const { address } = await serve({ ...mutualTls(), 'transport-threads': '2' });
+  const head = 'POST /v3/maintenance/snapshot HTTP/1.1\r\nHost: localhost\r\nContent-Length: 2\r\n';
+  const upgrade = 'GET / HTTP/1.1\r\nHost: localhost\r\nConnection: upgrade\r\nUpgrade: websocket\r\n\r\n';
+  const snapshot = () => exchange(dial(address, own), `${head}Connection: close\r\n\r\n{}`);
+  // A snapshot of several chunks waits for its client.
+  const body = JSON.stringify({ key: 'YQ==', value: 'A'.repeat(1_800_000) });
+  const put = `POST /v3/kv/put HTTP/1.1\r\nHost: localhost\r\nContent-Length: ${body.length}\r\n`;
+  await exchange(dial(address, own), `${put}Connection: close\r\n\r\n${body}`);
+  // More than the snapshots that may run at a time.
+  for (let i = 0; i < 8; i++) await exchange(dial(address, own), `${head}\r\n{}${upgrade}`);
+  await expect.poll(async () => (await snapshot()).slice(0, 12), { timeout: 5_000 }).toBe('HTTP/1.1 200');
+});

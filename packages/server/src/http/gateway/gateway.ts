@@ -177,6 +177,8 @@ export class Gateway {
    * Decodes before the call starts, so that a bad request gets a plain HTTP error even on a streaming method.
    */
   #handleBody(method: MethodDescriptor, handler: Handler, text: string, response: ServerResponse): void {
+    // A body can end after its connection has closed, and nothing would end that call.
+    if (response.destroyed) return;
     const { maxMessageBytes } = this.#options;
     try {
       const fields = decodeJson(text, schemaOf(method.request.typeName));
