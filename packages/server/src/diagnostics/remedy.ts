@@ -1,4 +1,5 @@
 /** What an operator should do about an error that ends a member or its start. The FAQ has the long form. */
+import { isMemoryRefusal } from '../errors.ts';
 
 const FULL_DISK =
   'enlarge the disk or delete other files, but none in the data folder or --wal-dir; ' +
@@ -27,9 +28,6 @@ const REMEDIES = new Map<unknown, string>([
   ['EMFILE', NO_DESCRIPTORS],
   ['EFBIG', FILE_TOO_LARGE],
   ['ENOMEM', NO_MEMORY],
-  ['ERR_MEMORY_ALLOCATION_FAILED', NO_MEMORY],
-  // V8's error has no code.
-  ['Array buffer allocation failed', NO_MEMORY],
   ['MOVE_FAILED', MOVE_FAILED],
   ['WAL_CORRUPT', `${REPLACE}, or its store with 'quoratectl snapshot restore DATA-DIR --skip-hash-check'`],
   ['CORRUPTED', REPLACE],
@@ -42,7 +40,7 @@ const MAX_CAUSES = 6;
 export function remedyFor(error: unknown): { hint?: string } {
   let cause = error;
   for (let depth = 0; depth < MAX_CAUSES && cause instanceof Error; depth++) {
-    const hint = REMEDIES.get((cause as { code?: unknown }).code ?? cause.message);
+    const hint = isMemoryRefusal(cause) ? NO_MEMORY : REMEDIES.get((cause as { code?: unknown }).code);
     if (hint !== undefined) return { hint };
     cause = cause.cause;
   }
