@@ -1,25 +1,28 @@
-/** V8 features that cost memory from the first requests on. */
+/** V8 defaults that cost memory or CPU time from the first requests on. */
 import { setFlagsFromString } from 'node:v8';
 import type { YoungGrowth } from './young-growth.ts';
 
-const FEATURES = [
+const FLAGS = [
   // If one scavenge finds most requests in flight, V8 would allocate all later ones in the old generation.
-  'allocation-site-pretenuring',
+  { start: '--allocation-site-pretenuring', serving: '--no-allocation-site-pretenuring' },
   // Finished compilations would be freed only when no other waits: 40 MiB when a load begins.
-  'maglev-destroy-on-background',
+  { start: '--maglev-destroy-on-background', serving: '--no-maglev-destroy-on-background' },
+  // A full collection seldom finds an instance of a class that lives for one call. The third in a row would
+  // free its hidden class, and with that all optimised code that has seen it.
+  { start: '--retain-maps-for-n-gc=2', serving: '--retain-maps-for-n-gc=100' },
 ];
 
-/** Turns them off. Call it after the start, because a code cache is only valid for the same flags. */
+/** Call it after the start, because a code cache is only valid for the same flags. */
 export function useServingFlags(youngGrowth: YoungGrowth): void {
   // Until the governor decides. It could not undo a doubling.
   youngGrowth.set(false);
-  for (const feature of FEATURES) setFlagsFromString(`--no-${feature}`);
+  for (const { serving } of FLAGS) setFlagsFromString(serving);
 }
 
 /** Runs `work` with the flags of the start. */
 export function withStartFlags(youngGrowth: YoungGrowth, work: () => void): void {
   youngGrowth.set(true);
-  for (const feature of FEATURES) setFlagsFromString(`--${feature}`);
+  for (const { start } of FLAGS) setFlagsFromString(start);
   work();
   useServingFlags(youngGrowth);
 }
