@@ -58,6 +58,11 @@ test('connection threads return their key cache and their garbage when the membe
   expect(await metric('quorate_transport_cached_gets_total')).toBe(cachedGets + 1);
 });
 
+test("no loop makes V8 compile the script's top level, which runs only once", async () => {
+  const { metric } = await start();
+  expect(await metric('quorate_heap_space_bytes{space="code_large_object_space"}')).toBe(0);
+});
+
 test('--memory-limit bounds the range cache', async () => {
   const { client, metric } = await start(['--memory-limit=128MB']);
   const value = Buffer.alloc(2_000);

@@ -61,35 +61,39 @@ function buildTree(): Int16Array {
   return children;
 }
 
-const children = buildTree();
-
-const steps = new Uint32Array(256 * 16);
-/** Whether a string may end in each state: the padding must be at most seven bits, all ones. */
-const mayEnd = new Uint8Array(256);
-
-for (let state = 0; state < 256; state++) {
-  for (let nibble = 0; nibble < 16; nibble++) {
-    let node = state;
-    let step = 0;
-    for (let bit = 3; bit >= 0; bit--) {
-      const next = children[node * 2 + ((nibble >>> bit) & 1)]!;
-      if (next >= 0) {
-        node = next;
-        continue;
-      }
-      const symbol = -1 - next;
-      // RFC 7541 §5.2: "A Huffman-encoded string literal containing the EOS symbol MUST be treated as a
-      // decoding error."
-      step |= symbol === EOS ? FAILED : HAS_SYMBOL | (symbol << 8);
-      node = 0;
+/** What four bits do in a state: the next state, and a symbol if they complete one. */
+function stepOf(children: Int16Array, state: number, nibble: number): number {
+  let node = state;
+  let step = 0;
+  for (let bit = 3; bit >= 0; bit--) {
+    const next = children[node * 2 + ((nibble >>> bit) & 1)]!;
+    if (next >= 0) {
+      node = next;
+      continue;
     }
-    steps[state * 16 + nibble] = step | node;
+    const symbol = -1 - next;
+    // RFC 7541 §5.2: "A Huffman-encoded string literal containing the EOS symbol MUST be treated as a
+    // decoding error."
+    step |= symbol === EOS ? FAILED : HAS_SYMBOL | (symbol << 8);
+    node = 0;
   }
+  return step | node;
 }
-for (let node = 0, ones = 0; ones <= 7; ones++) {
-  mayEnd[node] = 1;
-  node = children[node * 2 + 1]!;
+
+/** Whether a string may end in each state: the padding must be at most seven bits, all ones. */
+function endStates(children: Int16Array): Uint8Array {
+  const mayEnd = new Uint8Array(256);
+  for (let node = 0, ones = 0; ones <= 7; ones++) {
+    mayEnd[node] = 1;
+    node = children[node * 2 + 1]!;
+  }
+  return mayEnd;
 }
+
+const tree = buildTree();
+// A long loop outside any function would make V8 compile the whole top level of a bundle.
+const steps = new Uint32Array(256 * 16).map((_, at) => stepOf(tree, at >>> 4, at & 15));
+const mayEnd = endStates(tree);
 
 /** Longest text that `byteCount` encoded bytes can hold: no code is shorter than five bits. */
 export function huffmanBound(byteCount: number): number {
