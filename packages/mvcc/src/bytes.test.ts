@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { LONG_KEY_BYTES, matchLength } from './bytes.ts';
+import { copyInto, LONG_KEY_BYTES, matchLength } from './bytes.ts';
 
 test.each([0, 1, 100, LONG_KEY_BYTES - 1, LONG_KEY_BYTES, 1_500])(
   'the first difference among %i bytes is found wherever it lies',
@@ -18,3 +18,17 @@ test.each([0, 1, 100, LONG_KEY_BYTES - 1, LONG_KEY_BYTES, 1_500])(
     }
   },
 );
+
+test('a copy of any length changes only its own bytes of the target', () => {
+  const source = Uint8Array.from({ length: 210 }, (_, at) => at).subarray(1);
+  for (let length = 0; length <= 200; length++) {
+    const memory = new Uint8Array(length + 6);
+    copyInto(memory.subarray(2), 3, source, 4, 4 + length);
+    expect([...memory]).toEqual([0, 0, 0, 0, 0, ...source.subarray(4, 4 + length), 0]);
+  }
+});
+
+test('a long copy that exceeds its target or its source is not cut short in silence', () => {
+  expect(() => copyInto(new Uint8Array(100), 1, new Uint8Array(100), 0, 100)).toThrow(RangeError);
+  expect(() => copyInto(new Uint8Array(100), 0, new Uint8Array(100), 1, 101)).toThrow(RangeError);
+});

@@ -111,7 +111,7 @@ export function regrown<T extends { buffer: ArrayBufferLike; set(from: T): void 
 }
 
 /** Below this length a loop is faster than a native copy. */
-const NATIVE_COPY_FROM = 96;
+const NATIVE_COPY_FROM = 48;
 
 /** Copies `source[start, end)` to `target` at `at`. */
 export function copyInto(
@@ -121,8 +121,14 @@ export function copyInto(
   start: number,
   end: number,
 ): void {
-  if (end - start >= NATIVE_COPY_FROM) target.set(source.subarray(start, end), at);
+  if (end - start >= NATIVE_COPY_FROM) copyNatively(target, at, source, start, end);
   else for (let i = start, to = at; i < end; i++, to++) target[to] = source[i]!;
+}
+
+/** Unlike `set`, Node's copy needs no view of the source. But it would drop what does not fit. */
+function copyNatively(target: Uint8Array, at: number, source: Uint8Array, start: number, end: number): void {
+  if (Buffer.prototype.copy.call(source, target, at, start, end) !== end - start)
+    throw new RangeError('a copy exceeds its source or its target');
 }
 
 /** The inverse of `latin1`. */
