@@ -69,4 +69,26 @@ describe('tail', () => {
       { numRuns: 1_000 },
     );
   });
+
+  it.each([1, 2 ** 31 - 50_000, 2 ** 32 - 50_000, 2 ** 50])(
+    'keeps its entries from index %i on while backlogs come and go',
+    (firstIndex) => {
+      const tail = new Tail(firstIndex);
+      const data = new Uint8Array(3);
+      for (const backlog of [5, 16, 17, 40_000, 9_000, 3, 20_000, 0, 8_192, 8_193, 100]) {
+        for (let pushed = 0; pushed < Math.max(backlog, 11); pushed += 1)
+          tail.push({ index: tail.nextIndex, term: 1, type: EntryType.normal, data });
+        tail.dropFront(tail.nextIndex, backlog * data.length);
+        const first = tail.nextIndex - backlog;
+        const entries = tail.slice(first, tail.nextIndex, Number.POSITIVE_INFINITY);
+        expect([tail.firstIndex, tail.bytes, entries.length]).toEqual([
+          first,
+          backlog * data.length,
+          backlog,
+        ]);
+        expect(entries.filter(({ index }, at) => index !== first + at)).toEqual([]);
+        expect(tail.slice(first, tail.nextIndex, 300)).toEqual(entries.slice(0, 100));
+      }
+    },
+  );
 });

@@ -1,25 +1,32 @@
 /**
  * The newest entries, `[firstIndex, nextIndex)`, in memory. Prefix sums of their sizes give the size of any
  * range in constant time. `raft-log.ts` decides what may be evicted.
+ *
+ * They lie in a ring buffer, which a steady load never replaces. A discarded array in V8's old generation
+ * would keep the entries that it last held, and their data, until a full collection.
  */
 import { assert } from '../errors.ts';
 import { type Entry, EntryType } from '../types.ts';
 
-/** Placeholder for an evicted entry, so that its data can be collected before the array is compacted. */
-const DROPPED: Entry = { index: 0, term: 0, type: EntryType.normal, data: new Uint8Array(0) };
+/** Fills the slots that are not in use. */
+const NO_ENTRY: Entry = { index: 0, term: 0, type: EntryType.normal, data: new Uint8Array(0) };
+/** Capacities are powers of two. */
+const MIN_CAPACITY = 16;
+/** The ring shrinks no further, so that it stays in place while the usual batches come and go. */
+const KEPT_CAPACITY = 8_192;
 
 export class Tail {
   #entries: Entry[] = [];
+  /** The running sum up to and including the entry in the same slot. */
   #sums: number[] = [];
-  /** Position of the first live entry. The arrays are compacted only occasionally. */
-  #start = 0;
   #firstIndex: number;
+  #nextIndex: number;
   /** Running sum at the entry before `firstIndex`. */
   #baseSum = 0;
   #confChangeBound: number;
 
   constructor(firstIndex: number) {
-    this.#firstIndex = firstIndex;
+    this.#firstIndex = this.#nextIndex = firstIndex;
     this.#confChangeBound = firstIndex - 1;
   }
 
@@ -34,7 +41,7 @@ export class Tail {
 
   /** Index after the last entry; equal to `firstIndex` when empty. */
   get nextIndex(): number {
-    return this.#firstIndex + this.#entries.length - this.#start;
+    return this.#nextIndex;
   }
 
   get bytes(): number {
@@ -42,82 +49,94 @@ export class Tail {
   }
 
   has(index: number): boolean {
-    return index >= this.#firstIndex && index < this.nextIndex;
+    return index >= this.#firstIndex && index < this.#nextIndex;
   }
 
   at(index: number): Entry {
-    const entry = this.#entries[this.#start + index - this.#firstIndex];
-    assert(entry !== undefined, 'tail: the entry is in memory', index);
-    return entry;
+    assert(this.has(index), 'tail: the entry is in memory', index);
+    return this.#entries[this.#slotOf(index)]!;
   }
 
   /** Bytes of all entries after `index`; entries no longer in memory count nothing. */
   bytesAfter(index: number): number {
-    if (this.#entries.length === this.#start) return 0;
-    const last = this.#lastSum();
-    if (index < this.#firstIndex) return last - this.#baseSum;
-    if (index >= this.nextIndex) return 0;
-    return last - this.#sums[this.#start + index - this.#firstIndex]!;
-  }
-
-  /** Reading index -1 just once would make this a slow lookup by name for good. */
-  #lastSum(): number {
-    return this.#sums.length === 0 ? this.#baseSum : this.#sums[this.#sums.length - 1]!;
+    return index < this.#nextIndex ? this.#sumAt(this.#nextIndex - 1) - this.#sumAt(index) : 0;
   }
 
   /** Adds an entry at `nextIndex`. */
   push(entry: Entry): void {
-    assert(entry.index === this.nextIndex, 'tail: entries follow each other', entry.index, this.nextIndex);
-    if (entry.type === EntryType.confChange) this.#confChangeBound = entry.index;
-    this.#entries.push(entry);
-    this.#sums.push(this.#lastSum() + entry.data.byteLength);
+    const { index } = entry;
+    assert(index === this.#nextIndex, 'tail: entries follow each other', index, this.#nextIndex);
+    const capacity = this.#entries.length;
+    if (index - this.#firstIndex === capacity) this.#resize(Math.max(MIN_CAPACITY, 2 * capacity));
+    if (entry.type === EntryType.confChange) this.#confChangeBound = index;
+    this.#entries[this.#slotOf(index)] = entry;
+    this.#sums[this.#slotOf(index)] = this.#sumAt(index - 1) + entry.data.byteLength;
+    this.#nextIndex += 1;
   }
 
   /** Drops `index` and everything after it. */
   truncateFrom(index: number): void {
     assert(index >= this.#firstIndex, 'tail: what is truncated is in memory', index, this.#firstIndex);
-    const keep = Math.min(this.#start + index - this.#firstIndex, this.#entries.length);
-    this.#entries.length = keep;
-    this.#sums.length = keep;
-    // If only evicted entries remain, start afresh.
-    if (keep === this.#start) this.restartAt(index);
+    while (this.#nextIndex > index) {
+      this.#nextIndex -= 1;
+      this.#entries[this.#slotOf(this.#nextIndex)] = NO_ENTRY;
+    }
   }
 
   /** Drops entries from the front, up to and including `limitIndex`, until at most `maxBytes` remain. */
   dropFront(limitIndex: number, maxBytes: number): void {
-    let excess = this.bytes - maxBytes;
-    while (excess > 0 && this.#firstIndex <= limitIndex && this.#start < this.#entries.length) {
-      excess -= this.#entries[this.#start]!.data.byteLength;
-      this.#baseSum = this.#sums[this.#start]!;
-      this.#entries[this.#start] = DROPPED;
-      this.#start += 1;
-      this.#firstIndex += 1;
+    const lastSum = this.#sumAt(this.#nextIndex - 1);
+    const endIndex = Math.min(limitIndex + 1, this.#nextIndex);
+    for (; this.#firstIndex < endIndex && lastSum - this.#baseSum > maxBytes; this.#firstIndex += 1) {
+      const slot = this.#slotOf(this.#firstIndex);
+      this.#baseSum = this.#sums[slot]!;
+      this.#entries[slot] = NO_ENTRY;
     }
-    if (this.#start > 1024 && this.#start * 2 > this.#entries.length) {
-      this.#entries = this.#entries.slice(this.#start);
-      this.#sums = this.#sums.slice(this.#start);
-      this.#start = 0;
-    }
+    let capacity = this.#entries.length;
+    while (capacity > KEPT_CAPACITY && 4 * (this.#nextIndex - this.#firstIndex) < capacity) capacity /= 2;
+    if (capacity < this.#entries.length) this.#resize(capacity);
   }
 
   /** Empties it; the next entry is `firstIndex`. */
   restartAt(firstIndex: number): void {
     this.#entries = [];
     this.#sums = [];
-    this.#start = 0;
-    this.#firstIndex = firstIndex;
+    this.#firstIndex = this.#nextIndex = firstIndex;
     this.#baseSum = 0;
   }
 
   /** Entries in `[low, high)`, up to `maxBytes`, but at least one if there is any. */
   slice(low: number, high: number, maxBytes: number): readonly Entry[] {
-    const first = this.#start + low - this.#firstIndex;
-    const end = this.#start + Math.min(high, this.nextIndex) - this.#firstIndex;
-    if (first >= end) return [];
-    const before = first === this.#start ? this.#baseSum : this.#sums[first - 1]!;
-    if (this.#sums[end - 1]! - before <= maxBytes) return this.#entries.slice(first, end);
-    let stop = first + 1;
-    while (stop < end && this.#sums[stop]! - before <= maxBytes) stop += 1;
-    return this.#entries.slice(first, stop);
+    assert(low >= this.#firstIndex, 'tail: what is read is in memory', low, this.#firstIndex);
+    const end = Math.min(high, this.#nextIndex);
+    if (low >= end) return [];
+    const maxSum = this.#sumAt(low - 1) + maxBytes;
+    let stop = this.#sumAt(end - 1) <= maxSum ? end : low + 1;
+    while (stop < end && this.#sumAt(stop) <= maxSum) stop += 1;
+    const first = this.#slotOf(low);
+    const entries = this.#entries.slice(first, first + stop - low);
+    const wrapped = stop - low - entries.length;
+    return wrapped === 0 ? entries : entries.concat(this.#entries.slice(0, wrapped));
+  }
+
+  /** The mask also works for indexes beyond 32 bits, since it only needs their lowest. */
+  #slotOf(index: number, capacity = this.#entries.length): number {
+    return index & (capacity - 1);
+  }
+
+  /** @param index below `nextIndex` */
+  #sumAt(index: number): number {
+    return index < this.#firstIndex ? this.#baseSum : this.#sums[this.#slotOf(index)]!;
+  }
+
+  #resize(capacity: number): void {
+    const entries = new Array<Entry>(capacity).fill(NO_ENTRY);
+    const sums = new Array<number>(capacity).fill(0);
+    for (let index = this.#firstIndex; index < this.#nextIndex; index += 1) {
+      entries[this.#slotOf(index, capacity)] = this.at(index);
+      sums[this.#slotOf(index, capacity)] = this.#sumAt(index);
+    }
+    this.#entries = entries;
+    this.#sums = sums;
   }
 }
