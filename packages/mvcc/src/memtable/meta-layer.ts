@@ -69,15 +69,15 @@ export class MetaLayers {
     visitChanged(null);
   }
 
-  /** @returns the changes to flush */
+  /** @returns the changes to flush, as copies, since reads need them until `dropSealed` */
   seal(): PackedMeta {
     this.#sealed = this.#active;
     this.#active = new MetaLogs();
     this.#bytes = 0;
-    return this.#sealed.pack();
+    return this.#sealed.pack().map(([table, changes]) => [table, copyBytes(changes)]);
   }
 
   dropSealed(): void {
-    this.#sealed = new MetaLogs();
+    this.#sealed.free();
   }
 }

@@ -35,6 +35,10 @@ export class MetaLog {
     }
     return this.#rows;
   }
+
+  free(): void {
+    this.#frames.free();
+  }
 }
 
 /** Visits the changes, oldest first, as views of `bytes`. */
@@ -61,5 +65,11 @@ export class MetaLogs {
 
   pack(): PackedMeta {
     return [...this.tables].map(([table, log]) => [table, log.bytes]);
+  }
+
+  /** They have mostly lived too long for a minor garbage collection. Empties what `pack` has returned. */
+  free(): void {
+    for (const log of this.tables.values()) log.free();
+    this.tables.clear();
   }
 }

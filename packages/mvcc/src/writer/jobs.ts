@@ -1,6 +1,6 @@
 /** The messages between the main thread and the writer. Jobs run in order. */
 
-import { grown } from '../bytes.ts';
+import { freeBuffer, regrown } from '../bytes.ts';
 import { readUint32, writeUint32 } from '../format/revision.ts';
 import type { AppliedState, Manifest } from '../format/state.ts';
 
@@ -75,13 +75,19 @@ export class FrameWriter {
     this.#used += end - start;
   }
 
+  /** A view, which is valid until the next write. */
   finish(): Uint8Array<ArrayBuffer> {
     return this.#bytes.subarray(0, this.#used);
   }
 
+  /** The writer must not be used afterwards. */
+  free(): void {
+    freeBuffer(this.#bytes.buffer);
+  }
+
   #ensure(size: number): void {
     if (this.#bytes.length - this.#used >= size) return;
-    this.#bytes = grown(this.#bytes, Math.max(this.#bytes.length * 2, this.#used + size));
+    this.#bytes = regrown(this.#bytes, Math.max(this.#bytes.length * 2, this.#used + size));
   }
 }
 

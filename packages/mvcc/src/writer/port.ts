@@ -174,7 +174,8 @@ export function threadedWriter(
         done(error, result);
       });
       const recordBytes = job.kind === 'log' ? job.records.length : 0;
-      worker.postMessage({ id, job, recordBytes } satisfies ToWorker, buffersOf(job));
+      const buffers = bytesOf(job).map(({ buffer }) => buffer as ArrayBuffer);
+      worker.postMessage({ id, job, recordBytes } satisfies ToWorker, buffers);
     },
     terminate: async () => {
       ended = true;
@@ -209,9 +210,8 @@ class SpareBuffer {
   }
 }
 
-/** Those to transfer. Meta changes are cloned, because reads need them until the job is done. */
-function buffersOf(job: WriterJob): ArrayBuffer[] {
-  if (job.kind === 'log') return [job.records.buffer as ArrayBuffer];
-  if (job.kind === 'heads') return job.parts.map((part) => part.buffer as ArrayBuffer);
-  return [];
+/** The bytes that a job owns, and that move to the thread. */
+function bytesOf(job: WriterJob): readonly Uint8Array[] {
+  if (job.kind === 'log') return [job.records, ...job.meta.map(([, changes]) => changes)];
+  return job.kind === 'heads' ? job.parts : [];
 }
