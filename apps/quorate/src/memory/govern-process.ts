@@ -5,7 +5,13 @@ import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from 'n
 import { mappedBytes, type Server } from '@quorate/server';
 import { glibcAllocator } from './allocator.ts';
 import { type Heap, MemoryGovernor } from './governor.ts';
-import { compactHeap, heapFootprintBytes, limitYoungBuffers, tickWithUtilization } from './own-heap.ts';
+import {
+  compactHeap,
+  heapFootprintBytes,
+  limitYoungBuffers,
+  tickWithUtilization,
+  useSmallSlabs,
+} from './own-heap.ts';
 import type { ThreadHeaps } from './thread-heaps.ts';
 import type { YoungGrowth } from './young-growth.ts';
 
@@ -54,6 +60,7 @@ export function governProcess(
     }
   }).observe({ type: 'gc' });
 
+  useSmallSlabs();
   limitYoungBuffers(() => threads.youngBufferBytes);
 
   let threadBytes = 0;

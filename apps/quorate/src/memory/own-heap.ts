@@ -4,6 +4,7 @@ import { runInNewContext } from 'node:vm';
 import { YoungBuffers } from './young-buffers.ts';
 
 const TICK_MS = 1_000;
+const SLAB_BYTES = 16 * 1024;
 /** V8 starts a collection when the memory outside its heap has grown by 64 MiB. */
 const PRESSURE_BYTES = 65 * 1024 * 1024;
 
@@ -32,6 +33,14 @@ export function compactHeap(): void {
     // Without address space to spare, the garbage waits for a regular collection.
   }
   setFlagsFromString('--no-optimize-for-size');
+}
+
+/**
+ * Small buffers are cut from a slab. Node's slabs of 64 KiB last for 1,500 answers, so many outlive two
+ * scavenges, after which only a full collection frees them.
+ */
+export function useSmallSlabs(): void {
+  Buffer.poolSize = SLAB_BYTES;
 }
 
 /** Scavenges whenever there are about `limitBytes()` of new buffers. It does not keep the thread alive. */

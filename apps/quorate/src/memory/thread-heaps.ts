@@ -5,7 +5,13 @@
  * The threads share a table, and look at it once a second. A `BroadcastChannel` would cost each 2.5 MiB.
  */
 import { getEnvironmentData, parentPort, setEnvironmentData } from 'node:worker_threads';
-import { compactHeap, heapFootprintBytes, limitYoungBuffers, tickWithUtilization } from './own-heap.ts';
+import {
+  compactHeap,
+  heapFootprintBytes,
+  limitYoungBuffers,
+  tickWithUtilization,
+  useSmallSlabs,
+} from './own-heap.ts';
 
 const TABLE_KEY = 'quorate:heaps';
 /** More than `--transport-threads` allows. */
@@ -85,6 +91,7 @@ function takeRow(servesClients: boolean): void {
     compactHeap();
     Atomics.store(table.lock, 0, 0);
   }
+  useSmallSlabs();
   limitYoungBuffers(() => table.youngBufferBytes[0]!);
   tickWithUtilization((utilization) => {
     table.footprintKib[row] = heapFootprintBytes() / 1024;
