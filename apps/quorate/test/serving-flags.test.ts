@@ -12,7 +12,8 @@ const PRELUDE = `
 `;
 
 async function printed(program: string): Promise<unknown> {
-  const flags = ['--allow-natives-syntax', '--input-type=module'];
+  // On a stalled machine the memory reducer would run, whose collections keep no hidden class.
+  const flags = ['--allow-natives-syntax', '--no-memory-reducer', '--input-type=module'];
   const { code, stdout, stderr } = await run(node, flags, { input: PRELUDE + program });
   expect({ code, stderr }).toEqual({ code: 0, stderr: '' });
   return JSON.parse(stdout);
