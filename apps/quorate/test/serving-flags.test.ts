@@ -12,8 +12,9 @@ const PRELUDE = `
 `;
 
 async function printed(program: string): Promise<unknown> {
-  // On a stalled machine the memory reducer would run, whose collections keep no hidden class.
-  const flags = ['--allow-natives-syntax', '--no-memory-reducer', '--input-type=module'];
+  // Collections that shrink the heap keep no hidden class. They come from the memory reducer, or from a new
+  // buffer while helper threads are still busy with the last collection.
+  const flags = ['--allow-natives-syntax', '--no-memory-reducer', '--single-threaded', '--input-type=module'];
   const { code, stdout, stderr } = await run(node, flags, { input: PRELUDE + program });
   expect({ code, stderr }).toEqual({ code: 0, stderr: '' });
   return JSON.parse(stdout);
@@ -40,9 +41,10 @@ const TEN_COLLECTIONS = `
       if (detail.kind === constants.NODE_PERFORMANCE_GC_MAJOR) collections++;
   }).observe({ type: 'gc' });
   while (collections < 10) {
-    // Unlike gc(), this starts an ordinary collection.
+    const before = collections;
+    // Unlike gc(), this starts an ordinary collection, unless one is under way.
     Buffer.allocUnsafeSlow(65 << 20).buffer.transfer(0);
-    await sleep(5);
+    while (collections === before) await sleep(1);
   }
   console.log(%ActiveTierIsTurbofan(decode));
 `;
