@@ -4,6 +4,7 @@ import { get as httpsGet } from 'node:https';
 import { text as readText } from 'node:stream/consumers';
 import type { TlsOptions } from '@quorate/client';
 import { dialOptions } from '@quorate/proto/tls';
+import { responseTo } from './http-response.ts';
 
 /** @returns whatever the endpoint answers, or '' if it does not */
 export async function readMetrics(endpoint: string, tls: TlsOptions | undefined): Promise<string> {
@@ -25,5 +26,5 @@ function request(url: string, tls: TlsOptions = {}): Promise<IncomingMessage> {
     signal: AbortSignal.timeout(5000),
   };
   const get = url.startsWith('https:') ? httpsGet : httpGet;
-  return new Promise((resolve, reject) => get(url, options, resolve).on('error', reject));
+  return responseTo(get(url, options));
 }

@@ -1,9 +1,10 @@
 /** HTTP requests to a cluster's v2 API, with failover between its endpoints. */
-import { request as httpRequest, type IncomingMessage } from 'node:http';
+import { request as httpRequest } from 'node:http';
 import { request as httpsRequest, type RequestOptions } from 'node:https';
 import { buffer } from 'node:stream/consumers';
 import { getSystemErrorMessage } from 'node:util';
 import { quote } from '../go-values.ts';
+import { responseTo } from '../http-response.ts';
 import { encodeRaw } from '../raw-text.ts';
 import { RequestError, UnavailableError } from './errors.ts';
 
@@ -94,19 +95,17 @@ export class V2Client {
     let isConnected = false;
     let timer: NodeJS.Timeout | undefined;
     try {
-      const incoming = await new Promise<IncomingMessage>((resolve, reject) => {
-        const options = { ...tls, method, headers, signal, agent: false };
-        const outgoing = (isTls ? httpsRequest : httpRequest)(urlOf(endpoint, request), options, resolve);
-        outgoing.on('error', reject).on('socket', (socket) => {
-          socket.once(isTls ? 'secureConnect' : 'connect', () => {
-            isConnected = true;
-          });
+      const options = { ...tls, method, headers, signal, agent: false };
+      const outgoing = (isTls ? httpsRequest : httpRequest)(urlOf(endpoint, request), options);
+      outgoing.on('socket', (socket) => {
+        socket.once(isTls ? 'secureConnect' : 'connect', () => {
+          isConnected = true;
         });
-        const giveUp = () =>
-          outgoing.destroy(new Error(`client: endpoint ${endpoint} exceeded header timeout`));
-        if (headerTimeoutMs > 0) timer = setTimeout(giveUp, Math.min(headerTimeoutMs, MAX_TIMER_MS));
-        outgoing.end(bodyOf(request));
-      }).finally(() => clearTimeout(timer));
+      });
+      const giveUp = () =>
+        outgoing.destroy(new Error(`client: endpoint ${endpoint} exceeded header timeout`));
+      if (headerTimeoutMs > 0) timer = setTimeout(giveUp, Math.min(headerTimeoutMs, MAX_TIMER_MS));
+      const incoming = await responseTo(outgoing.end(bodyOf(request))).finally(() => clearTimeout(timer));
       const index = Number(incoming.headers['x-etcd-index'] ?? 0);
       if (incoming.statusCode === 200) request.onIndex?.(index);
       return { status: incoming.statusCode ?? 0, index, body: String(await buffer(incoming)) };
