@@ -33,6 +33,11 @@ test('a check fails when the connection ends without a response', async () => {
   expect(await verdictOn('http', EARLY_HINTS)).toBe('no HTTP response');
 });
 
+test('a check fails at once when the instance switches protocols', async () => {
+  const reply = 'HTTP/1.1 101 Switching Protocols\r\nConnection: upgrade\r\nUpgrade: other\r\n\r\n';
+  expect(await verdictOn('http', reply)).toBe('HTTP status 101');
+});
+
 test.each([
   ['http', EARLY_HINTS.repeat(1_000) + OK],
   ['grpc', SETTINGS_FRAME + UNKNOWN_FRAME.repeat(3_000)],

@@ -1,5 +1,5 @@
 /** Runs one health check on its own connection. No redirect is followed and no response text is kept. */
-import { get } from 'node:http';
+import { get, type IncomingMessage } from 'node:http';
 import { connect, type Socket } from 'node:net';
 import { hostPort } from '@quorate/client/recipes';
 import { GrpcClient, Status } from '@quorate/grpc-server';
@@ -56,9 +56,11 @@ function connectWithBudget(host: string, port: number, done: Done): Socket {
 function probeHttp(socket: Socket, host: string, path: string, done: Done): void {
   const headers = { host, 'user-agent': 'quorate-health-check' };
   // Only the status counts, and small endpoints often get line ends or lengths wrong.
-  get({ createConnection: () => socket, path, headers, insecureHTTPParser: true }, ({ statusCode = 0 }) =>
-    done(statusCode >= 200 && statusCode < 300 ? null : `HTTP status ${statusCode}`),
-  ).on('error', () => done('no HTTP response'));
+  const judge = ({ statusCode = 0 }: IncomingMessage): void =>
+    done(statusCode >= 200 && statusCode < 300 ? null : `HTTP status ${statusCode}`);
+  get({ createConnection: () => socket, path, headers, insecureHTTPParser: true }, judge)
+    .on('upgrade', judge)
+    .on('error', () => done('no HTTP response'));
 }
 
 function probeGrpc(socket: Socket, authority: string, service: string, done: Done): void {
