@@ -23,10 +23,8 @@ export interface GrpcRequest {
 
 /** Whether a content type is gRPC's: `application/grpc`, perhaps with `+proto`, `+json` or parameters. */
 export function isGrpcContentType(contentType: string): boolean {
-  if (!contentType.startsWith('application/grpc')) return false;
-  const next = contentType.charCodeAt(16);
-  // The end, '+' or ';'. `application/grpc-web` is another protocol.
-  return Number.isNaN(next) || next === 0x2b || next === 0x3b;
+  // `application/grpc-web` is another protocol.
+  return contentType === 'application/grpc' || /^application\/grpc[+;]/.test(contentType);
 }
 
 /** @returns the request, or the block of a trailers-only answer */

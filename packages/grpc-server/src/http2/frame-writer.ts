@@ -200,13 +200,9 @@ export class FrameWriter {
 /** For short copies a loop is faster than a native call. */
 function copyBytes(from: Uint8Array, start: number, end: number, to: Buffer, offset: number): void {
   const length = end - start;
-  if (length <= 32) {
-    for (let index = 0; index < length; index++) to[offset + index] = from[start + index]!;
-  } else if (start === 0 && end === from.length) {
-    to.set(from, offset);
-  } else {
-    to.set(from.subarray(start, end), offset);
-  }
+  const isWhole = length === from.length;
+  if (length > (isWhole ? 12 : 32)) to.set(isWhole ? from : from.subarray(start, end), offset);
+  else for (let index = 0; index < length; index++) to[offset + index] = from[start + index]!;
 }
 
 function writeFrameHeader(
