@@ -5,9 +5,10 @@
 
 import { createServer, type Server, type Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
+import { isGrpcContentType } from './grpc/content-type.ts';
 import { DeadlineWheel } from './grpc/deadline.ts';
 import { ReassemblyPool } from './grpc/reassembly-pool.ts';
-import { isGrpcContentType, readGrpcRequest } from './grpc/request.ts';
+import { readGrpcRequest } from './grpc/request.ts';
 import { StreamCallImpl } from './grpc/stream-call.ts';
 import { recurringFields, trailersOnly } from './grpc/trailers.ts';
 import { UnaryCallImpl } from './grpc/unary-call.ts';

@@ -1,4 +1,5 @@
 /** One client call: sends and receives its messages and reports its status. */
+import { isGrpcContentType } from '../grpc/content-type.ts';
 import { MessageReader } from '../grpc/message.ts';
 import { Status } from '../handler.ts';
 import type { HeaderField } from '../hpack/header-field.ts';
@@ -34,7 +35,6 @@ interface Waiting {
 export const NO_STREAM = 0;
 
 /** Must not match gRPC-Web, whose content type has the same prefix. */
-const CONTENT_TYPE = /^application\/grpc(?:[+;]|$)/;
 
 export class ClientCallImpl implements ClientCall {
   /** The stream's send window. */
@@ -185,7 +185,7 @@ export class ClientCallImpl implements ClientCall {
       // Skip informational responses, unless they end the stream.
       if (http.startsWith('1') && !isLast) return;
       this.#hasHead = true;
-      if (!CONTENT_TYPE.test(value('content-type')) || (http !== '200' && status === '')) {
+      if (!isGrpcContentType(value('content-type')) || (http !== '200' && status === '')) {
         this.finish(statusOfHttp(http), `the server answered HTTP status ${http.slice(0, 8)}, not gRPC`);
         return;
       }

@@ -21,12 +21,6 @@ export interface GrpcRequest {
   readonly replyGzip: boolean;
 }
 
-/** Whether a content type is gRPC's: `application/grpc`, perhaps with `+proto`, `+json` or parameters. */
-export function isGrpcContentType(contentType: string): boolean {
-  // `application/grpc-web` is another protocol.
-  return contentType === 'application/grpc' || /^application\/grpc[+;]/.test(contentType);
-}
-
 /** @returns the request, or the block of a trailers-only answer */
 export function readGrpcRequest(head: RequestHead, handlers: HandlerTable): GrpcRequest | Buffer {
   if (head.method !== 'POST') {

@@ -10,6 +10,8 @@ import type { Wire } from './wire.ts';
 
 /** From this size on, a separate buffer in the write is cheaper than a copy. */
 const LARGE_PAYLOAD_BYTES = 4 * 1024;
+/** Up to this size, a loop copies faster than a native call. For a part, that call needs a view too. */
+const MAX_LOOP_BYTES = { whole: 12, part: 32 };
 /** gRPC's five bytes in front of a message: compressed flag and length. */
 export const MESSAGE_PREFIX_BYTES = 5;
 
@@ -197,11 +199,11 @@ export class FrameWriter {
   }
 }
 
-/** For short copies a loop is faster than a native call. */
 function copyBytes(from: Uint8Array, start: number, end: number, to: Buffer, offset: number): void {
   const length = end - start;
   const isWhole = length === from.length;
-  if (length > (isWhole ? 12 : 32)) to.set(isWhole ? from : from.subarray(start, end), offset);
+  const maxLoopBytes = isWhole ? MAX_LOOP_BYTES.whole : MAX_LOOP_BYTES.part;
+  if (length > maxLoopBytes) to.set(isWhole ? from : from.subarray(start, end), offset);
   else for (let index = 0; index < length; index++) to[offset + index] = from[start + index]!;
 }
 
