@@ -4,7 +4,7 @@ import { get as httpsGet } from 'node:https';
 import { text as readText } from 'node:stream/consumers';
 import type { TlsOptions } from '@quorate/client';
 import { dialOptions } from '@quorate/proto/tls';
-import { responseTo } from './http-response.ts';
+import { responseTo } from '@quorate/server/http-response';
 
 /** @returns whatever the endpoint answers, or '' if it does not */
 export async function readMetrics(endpoint: string, tls: TlsOptions | undefined): Promise<string> {

@@ -1,6 +1,6 @@
 /** Backups in an S3 bucket, configured by the environment variables that AWS's own tools read. */
 import { createHash, getFips } from 'node:crypto';
-import { request as httpRequest, type IncomingMessage } from 'node:http';
+import { request as httpRequest } from 'node:http';
 import { request as httpsRequest } from 'node:https';
 import { buffer } from 'node:stream/consumers';
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
@@ -8,6 +8,7 @@ import { S3mini } from 's3mini';
 import { ALL_NAMES, type BackupStorage, isInRange, type StoredFile } from '../backup/storage.ts';
 import type { Environment } from '../config/environment.ts';
 import { ConfigError } from '../config/errors.ts';
+import { responseTo } from './http-response.ts';
 
 const REQUEST_TIMEOUT_MS = 60_000;
 /** A large file gets longer, so that it still passes a link of 170 kB/s. */
@@ -153,11 +154,7 @@ async function send(url: string, init: RequestInit, signal: AbortSignal | undefi
   const timeOut = () => request.destroy(new Error('the S3 server did not answer in time'));
   let timer = setTimeout(timeOut, timeoutMs(init.body instanceof Uint8Array ? init.body.length : 0));
   try {
-    const response = await new Promise<IncomingMessage>((resolve, reject) => {
-      // After a status 101, Node closes the request without an error, and the timeout could no longer end it.
-      request.on('close', () => reject(new Error('the S3 server gave no usable response')));
-      request.on('response', resolve).on('error', reject).end(init.body);
-    });
+    const response = await responseTo(request.end(init.body), 'the S3 server');
     clearTimeout(timer);
     timer = setTimeout(timeOut, timeoutMs(Number(response.headers['content-length'] ?? 0)));
     const body = await buffer(response);
