@@ -34,8 +34,6 @@ interface Waiting {
 /** The stream id of a call that was refused before anything was sent. */
 export const NO_STREAM = 0;
 
-/** Must not match gRPC-Web, whose content type has the same prefix. */
-
 export class ClientCallImpl implements ClientCall {
   /** The stream's send window. */
   readonly window: SendWindow;
