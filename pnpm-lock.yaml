@@ -20,7 +20,7 @@ importers:
         specifier: ^3.2.0
         version: 3.2.0
       '@grpc/grpc-js':
-        specifier: ^1.14.7
+        specifier: 1.14.7
         version: 1.14.7
       '@quorate/bbolt':
         specifier: workspace:*
@@ -104,11 +104,11 @@ importers:
         specifier: workspace:*
         version: link:../../packages/server
       lmdb:
-        specifier: ^3.5.12
+        specifier: 3.5.12
         version: 3.5.12
     devDependencies:
       '@grpc/grpc-js':
-        specifier: ^1.14.7
+        specifier: 1.14.7
         version: 1.14.7
       '@quorate/testing':
         specifier: workspace:*
@@ -127,7 +127,7 @@ importers:
   benchmarks:
     dependencies:
       '@grpc/grpc-js':
-        specifier: ^1.14.7
+        specifier: 1.14.7
         version: 1.14.7
       '@quorate/client':
         specifier: workspace:*
@@ -162,7 +162,7 @@ importers:
   packages/client:
     dependencies:
       '@grpc/grpc-js':
-        specifier: ^1.14.7
+        specifier: 1.14.7
         version: 1.14.7
       '@quorate/proto':
         specifier: workspace:*
@@ -189,7 +189,7 @@ importers:
   packages/grpc-server:
     devDependencies:
       '@grpc/grpc-js':
-        specifier: ^1.14.7
+        specifier: 1.14.7
         version: 1.14.7
       hpack.js:
         specifier: ^2.1.6
@@ -201,7 +201,7 @@ importers:
         specifier: ^1.10.8
         version: 1.10.8
       lmdb:
-        specifier: ^3.5.12
+        specifier: 3.5.12
         version: 3.5.12
 
   packages/proto:
@@ -298,7 +298,7 @@ importers:
         version: 2.9.1
     devDependencies:
       '@grpc/grpc-js':
-        specifier: ^1.14.7
+        specifier: 1.14.7
         version: 1.14.7
       '@types/dns-packet':
         specifier: ^5.6.5
@@ -310,7 +310,7 @@ importers:
   packages/testing:
     dependencies:
       '@grpc/grpc-js':
-        specifier: ^1.14.7
+        specifier: 1.14.7
         version: 1.14.7
       '@quorate/client':
         specifier: workspace:*

@@ -182,6 +182,21 @@ describe('tests', () => {
 });
 
 describe('the lockfile', () => {
+  // We use internals of these, which any release may change, and users do not install from our lockfile.
+  it.each(['lmdb', '@grpc/grpc-js'])('has the one version of %s that every manifest names', (name) => {
+    const lockfile = readFileSync(join(root, 'pnpm-lock.yaml'), 'utf8');
+    const locked = lockfile.matchAll(new RegExp(`^ {2}'?${name}@([^':(]+)`, 'gm'));
+    const named = globSync(join(root, '{,benchmarks/,{apps,examples,packages}/*/}package.json'))
+      .map((path) => JSON.parse(readFileSync(path, 'utf8')))
+      .flatMap((manifest) =>
+        Object.keys(manifest)
+          .filter((key) => /dependencies$/i.test(key))
+          .map((key) => manifest[key][name]),
+      )
+      .filter((range) => range !== undefined);
+    expect(new Set(named)).toEqual(new Set(Array.from(locked, (match) => match[1])));
+  });
+
   // pnpm silently leaves out an optional package that it cannot find, and a checkout then fails on that
   // platform.
   it('lists the addons of all platforms, except those that the set-up fetches', () => {
