@@ -4,8 +4,9 @@
  */
 import { type Init, Permission_Type, type ResponseHeader, services, type UnaryMethod } from '@quorate/proto';
 import { toCount } from './bytes.ts';
+import { checkOptions, is } from './check-options.ts';
 import { localError } from './errors.ts';
-import type { CallOptions } from './options.ts';
+import { type CallOptions, callOptions } from './options.ts';
 import { type KeyRange, type KeySelector, toRange } from './range.ts';
 import { type Header, toHeader } from './response.ts';
 import type { RpcClient } from './rpc-client.ts';
@@ -76,7 +77,7 @@ export class Auth {
       AuthService.AuthStatus,
       {},
       'read',
-      options,
+      callOptions(options),
     );
     return { header: toHeader(header), enabled, authRevision: toCount(authRevision) };
   }
@@ -86,16 +87,16 @@ export class Auth {
    * noticed early. Does nothing if the client already has a token or has no password.
    * @throws ClientError AUTH_FAILED
    */
-  login(options: CallOptions = {}): Promise<void> {
-    return this.rpc.login(options);
+  async login(options: CallOptions = {}): Promise<void> {
+    return this.rpc.login(callOptions(options));
   }
 
   /**
    * Exchanges a password for a token to hand to another program. This client's identity does not change.
    * @throws ClientError AUTH_FAILED, AUTH_NOT_ENABLED
    */
-  authenticate(name: string, password: string, options: CallOptions = {}): Promise<string> {
-    return this.rpc.authenticate(name, password, options);
+  async authenticate(name: string, password: string, options: CallOptions = {}): Promise<string> {
+    return this.rpc.authenticate(name, password, callOptions(options));
   }
 
   /**
@@ -109,13 +110,13 @@ export class Auth {
 
   /** @throws ClientError USER_NOT_FOUND */
   async getUser(name: string, options: CallOptions = {}): Promise<User> {
-    const { roles } = await this.rpc.unary(AuthService.UserGet, { name }, 'read', options);
+    const { roles } = await this.rpc.unary(AuthService.UserGet, { name }, 'read', callOptions(options));
     return { name, roles };
   }
 
   /** The names of all users, sorted. */
   async listUsers(options: CallOptions = {}): Promise<readonly string[]> {
-    return (await this.rpc.unary(AuthService.UserList, {}, 'read', options)).users;
+    return (await this.rpc.unary(AuthService.UserList, {}, 'read', callOptions(options))).users;
   }
 
   /**
@@ -150,7 +151,7 @@ export class Auth {
 
   /** @throws ClientError ROLE_NOT_FOUND */
   async getRole(name: string, options: CallOptions = {}): Promise<Role> {
-    const { perm } = await this.rpc.unary(AuthService.RoleGet, { role: name }, 'read', options);
+    const { perm } = await this.rpc.unary(AuthService.RoleGet, { role: name }, 'read', callOptions(options));
     const permissions = perm.map(({ permType, key, rangeEnd }) => ({
       access: toAccess(permType),
       range: { key, end: rangeEnd },
@@ -160,7 +161,7 @@ export class Auth {
 
   /** The names of all roles, sorted. */
   async listRoles(options: CallOptions = {}): Promise<readonly string[]> {
-    return (await this.rpc.unary(AuthService.RoleList, {}, 'read', options)).roles;
+    return (await this.rpc.unary(AuthService.RoleList, {}, 'read', callOptions(options))).roles;
   }
 
   /**
@@ -172,13 +173,14 @@ export class Auth {
   }
 
   /** @throws ClientError ROLE_NOT_FOUND; INVALID_AUTH_MANAGEMENT for an empty range */
-  grantPermission(
+  async grantPermission(
     role: string,
     access: Access,
     keys: KeySelector,
     options: CallOptions = {},
   ): Promise<Header> {
     const { key, end } = toRange(keys);
+    checkOptions({ access }, { access: is.oneOf(...Object.keys(PERMISSION_TYPES)) });
     const perm = { permType: PERMISSION_TYPES[access], key, rangeEnd: end };
     return this.write(AuthService.RoleGrantPermission, { name: role, perm }, options);
   }
@@ -197,6 +199,6 @@ export class Auth {
     request: Init<Q>,
     options: CallOptions,
   ): Promise<Header> {
-    return toHeader((await this.rpc.unary(method, request, 'write', options)).header);
+    return toHeader((await this.rpc.unary(method, request, 'write', callOptions(options))).header);
   }
 }

@@ -19,6 +19,18 @@ export function copyBytes(value: Bytes): Uint8Array {
   return new Uint8Array(toBytes(value));
 }
 
+export function concatBytes(first: Uint8Array, second: Uint8Array): Uint8Array {
+  const both = new Uint8Array(first.length + second.length);
+  both.set(first);
+  both.set(second, first.length);
+  return both;
+}
+
+/** A text that stands for these bytes in a `Map`. Such texts sort as their bytes do. */
+export function idOf(value: Bytes): string {
+  return toBytes(value).toHex();
+}
+
 /** Decodes UTF-8. Invalid bytes become replacement characters, and a leading byte order mark is kept. */
 export function toText(value: Uint8Array): string {
   return decoder.decode(value);

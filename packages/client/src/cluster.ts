@@ -1,6 +1,7 @@
 /** The Cluster service: membership. */
 import { services } from '@quorate/proto';
-import type { CallOptions } from './options.ts';
+import { checkOptions, is } from './check-options.ts';
+import { CALL_RULES, type CallOptions } from './options.ts';
 import { type Header, toHeader } from './response.ts';
 import type { RpcClient } from './rpc-client.ts';
 
@@ -27,6 +28,7 @@ export class Cluster {
   async memberList(
     options: { serializable?: boolean } & CallOptions = {},
   ): Promise<{ header: Header; members: readonly Member[] }> {
+    checkOptions(options, { serializable: is.boolean, ...CALL_RULES });
     const request = { linearizable: !(options.serializable ?? false) };
     const response = await this.rpc.unary(
       services['etcdserverpb.Cluster'].MemberList,

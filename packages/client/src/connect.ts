@@ -1,16 +1,17 @@
 /** The client: one object with the services on it. */
 import type { Init, ServerStreamingMethod, UnaryMethod } from '@quorate/proto';
 import { Auth } from './auth.ts';
+import { checkOptions } from './check-options.ts';
 import { Cluster } from './cluster.ts';
 import { WatchCanceledError } from './errors.ts';
 import { Kv } from './kv.ts';
 import { Leases } from './lease.ts';
 import { Maintenance } from './maintenance.ts';
-import { type CallOptions, type ConnectOptions, resolveOptions } from './options.ts';
+import { type CallOptions, type ConnectOptions, callOptions, resolveOptions } from './options.ts';
 import type { KeySelector } from './range.ts';
 import { type CallKind, MAX_TIMER_MS, RpcClient } from './rpc-client.ts';
 import { readStream } from './server-stream.ts';
-import type { Watch, WatchOptions } from './watch.ts';
+import { WATCH_RULES, type Watch, type WatchOptions } from './watch.ts';
 import { WatchHub } from './watch-hub.ts';
 
 export class Client implements AsyncDisposable {
@@ -39,6 +40,7 @@ export class Client implements AsyncDisposable {
    * Watches one key or a range. The watch begins at once and goes on until it is cancelled or fails for good.
    */
   watch(selector: KeySelector, options: WatchOptions = {}): Watch {
+    checkOptions(options, WATCH_RULES);
     const requireLeader = options.requireLeader ?? this.rpc.settings.requireLeader;
     let hub = this.hubs.get(requireLeader);
     if (!hub) {
@@ -92,7 +94,7 @@ export class Client implements AsyncDisposable {
     kind: CallKind,
     options: CallOptions = {},
   ): Promise<R> {
-    return this.rpc.unary(method, request, kind, options);
+    return this.rpc.unary(method, request, kind, callOptions(options));
   }
 
   /**
@@ -105,7 +107,7 @@ export class Client implements AsyncDisposable {
     options: CallOptions = {},
   ): AsyncGenerator<R, void, void> {
     // Nothing is known about the method, so it may have an effect.
-    return readStream(this.rpc, method, request, 'write', options);
+    return readStream(this.rpc, method, request, 'write', callOptions(options));
   }
 
   /** Fails all open calls, watches and keep-alives with CLOSED. */

@@ -1,13 +1,17 @@
 /** Keys and values: get, range, scan, put, delete, transactions, compaction. */
 import { services } from '@quorate/proto';
 import { type Bytes, checkInt64 } from './bytes.ts';
-import type { CallOptions } from './options.ts';
+import { checkOptions, is } from './check-options.ts';
+import { CALL_RULES, type CallOptions, callOptions } from './options.ts';
 import { between, copyRange, type KeySelector } from './range.ts';
 import {
+  DELETE_RULES,
   type DeleteOptions,
   deleteRequest,
+  PUT_RULES,
   type PutOptions,
   putRequest,
+  RANGE_RULES,
   type RangeOptions,
   rangeRequest,
 } from './request.ts';
@@ -28,6 +32,15 @@ import { Txn } from './txn.ts';
 
 const KV = services['etcdserverpb.KV'];
 
+const RULES = {
+  range: { ...RANGE_RULES, ...CALL_RULES },
+  count: { revision: is.integer, serializable: is.boolean, ...CALL_RULES },
+  scan: { pageSize: is.integer, revision: is.integer, keysOnly: is.boolean, ...CALL_RULES },
+  put: { ...PUT_RULES, ...CALL_RULES },
+  delete: { ...DELETE_RULES, ...CALL_RULES },
+  compact: { physical: is.boolean, ...CALL_RULES },
+};
+
 export class Kv {
   private readonly rpc: Pick<RpcClient, 'unary'>;
 
@@ -43,6 +56,7 @@ export class Kv {
 
   /** All keys of a range in one answer. For ranges that may be large see `scan`. */
   async range(selector: KeySelector, options: RangeOptions & CallOptions = {}): Promise<RangeResult> {
+    checkOptions(options, RULES.range);
     return toRangeResult(await this.rpc.unary(KV.Range, rangeRequest(selector, options), 'read', options));
   }
 
@@ -51,6 +65,7 @@ export class Kv {
     selector: KeySelector,
     options: Pick<RangeOptions, 'revision' | 'serializable'> & CallOptions = {},
   ): Promise<number> {
+    checkOptions(options, RULES.count);
     return (await this.range(selector, { ...options, countOnly: true })).count;
   }
 
@@ -62,7 +77,7 @@ export class Kv {
     selector: KeySelector,
     options: { pageSize?: number; revision?: number | bigint; keysOnly?: boolean } & CallOptions = {},
   ): AsyncGenerator<KeyValue, void, void> {
-    const { pageSize = 1000, ...rest } = options;
+    const { pageSize = 1000, ...rest } = checkOptions(options, RULES.scan);
     let { key, end } = copyRange(selector);
     let revision = options.revision ?? 0;
     for (;;) {
@@ -77,10 +92,12 @@ export class Kv {
   }
 
   async put(key: Bytes, value: Bytes, options: PutOptions & CallOptions = {}): Promise<PutResult> {
+    checkOptions(options, RULES.put);
     return toPutResult(await this.rpc.unary(KV.Put, putRequest(key, value, options), 'write', options));
   }
 
   async delete(selector: KeySelector, options: DeleteOptions & CallOptions = {}): Promise<DeleteResult> {
+    checkOptions(options, RULES.delete);
     return toDeleteResult(
       await this.rpc.unary(KV.DeleteRange, deleteRequest(selector, options), 'write', options),
     );
@@ -89,7 +106,9 @@ export class Kv {
   /** Starts a transaction; nothing is sent before `commit`. */
   txn(): Txn {
     return new Txn(async (txn, options) =>
-      toTxnResult(await this.rpc.unary(KV.Txn, txn.request(), txn.readOnly ? 'read' : 'write', options)),
+      toTxnResult(
+        await this.rpc.unary(KV.Txn, txn.request(), txn.readOnly ? 'read' : 'write', callOptions(options)),
+      ),
     );
   }
 
@@ -101,6 +120,7 @@ export class Kv {
     revision: number | bigint,
     options: { physical?: boolean } & CallOptions = {},
   ): Promise<Header> {
+    checkOptions(options, RULES.compact);
     const request = { revision: checkInt64(revision), physical: options.physical };
     const { header } = await this.rpc.unary(KV.Compact, request, 'write', options);
     return toHeader(header);

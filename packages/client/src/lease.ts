@@ -1,9 +1,10 @@
 /** The Lease service. Keys attached to a lease are deleted when it ends. IDs are signed 64-bit integers. */
 import { services } from '@quorate/proto';
 import { checkId, checkInt64, toCount } from './bytes.ts';
+import { checkOptions, is, type Rules } from './check-options.ts';
 import { localError } from './errors.ts';
 import { KeepAlive, KeepAliveHub, type KeepAliveOptions } from './keep-alive.ts';
-import type { CallOptions } from './options.ts';
+import { CALL_RULES, type CallOptions, callOptions } from './options.ts';
 import { type Header, toHeader } from './response.ts';
 import type { RpcClient } from './rpc-client.ts';
 
@@ -26,6 +27,12 @@ export interface LeaseInfo {
   readonly keys: readonly Uint8Array[];
 }
 
+const KEEP_ALIVE_RULES: Rules<KeepAliveOptions> = {
+  signal: is.signal,
+  requireLeader: is.boolean,
+  deadlineMs: is.number,
+};
+
 export class Leases {
   private readonly rpc: RpcClient;
   private readonly hubs = new Map<boolean, KeepAliveHub>();
@@ -36,6 +43,8 @@ export class Leases {
 
   /** @param options.id the id to use; the server chooses one when absent */
   async grant(ttlSec: number, options: { id?: bigint } & CallOptions = {}): Promise<LeaseGrant> {
+    checkOptions({ ttlSec }, { ttlSec: is.number });
+    checkOptions(options, { id: is.id, ...CALL_RULES });
     // The server refuses a time that is too long, as long as it does not wrap around on the way.
     const TTL = checkInt64(Math.min(Math.ceil(ttlSec), Number.MAX_SAFE_INTEGER));
     const request = { TTL, ID: checkId(options.id) };
@@ -45,11 +54,17 @@ export class Leases {
 
   /** Ends a lease and deletes its keys. */
   async revoke(id: bigint, options: CallOptions = {}): Promise<Header> {
-    const { header } = await this.rpc.unary(LeaseService.LeaseRevoke, { ID: checkId(id) }, 'write', options);
+    const { header } = await this.rpc.unary(
+      LeaseService.LeaseRevoke,
+      { ID: checkId(id) },
+      'write',
+      callOptions(options),
+    );
     return toHeader(header);
   }
 
   async timeToLive(id: bigint, options: { keys?: boolean } & CallOptions = {}): Promise<LeaseInfo> {
+    checkOptions(options, { keys: is.boolean, ...CALL_RULES });
     const request = { ID: checkId(id), keys: options.keys };
     const response = await this.rpc.unary(LeaseService.LeaseTimeToLive, request, 'read', options);
     return {
@@ -63,12 +78,13 @@ export class Leases {
 
   /** The IDs of all leases, soonest expiry first. */
   async list(options: CallOptions = {}): Promise<readonly bigint[]> {
-    const { leases } = await this.rpc.unary(LeaseService.LeaseLeases, {}, 'read', options);
+    const { leases } = await this.rpc.unary(LeaseService.LeaseLeases, {}, 'read', callOptions(options));
     return leases.map((lease) => lease.ID);
   }
 
   /** Keeps a lease alive until `stop`, the signal, or its loss. Renewed every third of its time. */
   keepAlive(id: bigint, options: KeepAliveOptions = {}): KeepAlive {
+    checkOptions(options, KEEP_ALIVE_RULES);
     const { settings } = this.rpc;
     const hub = this.hubFor(options.requireLeader ?? settings.requireLeader);
     const deadlineMs = options.deadlineMs ?? performance.now() + settings.callTimeoutMs;
@@ -81,7 +97,7 @@ export class Leases {
 
   /** Renews a lease once. @throws ClientError LEASE_NOT_FOUND when it is gone */
   async keepAliveOnce(id: bigint, options: CallOptions = {}): Promise<LeaseGrant> {
-    const { signal, requireLeader, timeoutMs = this.rpc.settings.callTimeoutMs } = options;
+    const { signal, requireLeader, timeoutMs = this.rpc.settings.callTimeoutMs } = callOptions(options);
     const keepAlive = this.keepAlive(id, {
       signal,
       requireLeader,

@@ -4,7 +4,7 @@
  */
 import { AlarmRequest_AlarmAction as Action, AlarmType, services } from '@quorate/proto';
 import { checkId, checkInt64, toCount } from './bytes.ts';
-import type { CallOptions } from './options.ts';
+import { type CallOptions, callOptions } from './options.ts';
 import { type Header, toHeader } from './response.ts';
 import type { RpcClient } from './rpc-client.ts';
 import { readStream } from './server-stream.ts';
@@ -67,7 +67,7 @@ export class Maintenance {
   }
 
   async status(options: CallOptions = {}): Promise<Status> {
-    const s = await this.rpc.unary(MaintenanceService.Status, {}, 'read', options);
+    const s = await this.rpc.unary(MaintenanceService.Status, {}, 'read', callOptions(options));
     return {
       header: toHeader(s.header),
       version: s.version,
@@ -90,14 +90,14 @@ export class Maintenance {
 
   /** Hash of the whole database file: for tests; not comparable between members. */
   async hash(options: CallOptions = {}): Promise<{ header: Header; hash: number }> {
-    const { header, hash } = await this.rpc.unary(MaintenanceService.Hash, {}, 'read', options);
+    const { header, hash } = await this.rpc.unary(MaintenanceService.Hash, {}, 'read', callOptions(options));
     return { header: toHeader(header), hash };
   }
 
   /** Hash of every record up to `revision` (0 for now): equal on members with equal data and compaction. */
   async hashKv(revision: number | bigint = 0, options: CallOptions = {}): Promise<HashKv> {
     const request = { revision: checkInt64(revision) };
-    const response = await this.rpc.unary(MaintenanceService.HashKV, request, 'read', options);
+    const response = await this.rpc.unary(MaintenanceService.HashKV, request, 'read', callOptions(options));
     return {
       header: toHeader(response.header),
       hash: response.hash,
@@ -108,7 +108,7 @@ export class Maintenance {
 
   async alarms(options: CallOptions = {}): Promise<readonly Alarm[]> {
     const request = { action: Action.GET, memberID: 0, alarm: AlarmType.NONE };
-    const { alarms } = await this.rpc.unary(MaintenanceService.Alarm, request, 'read', options);
+    const { alarms } = await this.rpc.unary(MaintenanceService.Alarm, request, 'read', callOptions(options));
     return alarms.map((one) => ({ memberId: one.memberID, kind: alarmKind(one.alarm) }));
   }
 
@@ -122,7 +122,12 @@ export class Maintenance {
         memberID: checkId(memberId),
         alarm: typeof kind === 'number' ? kind : AlarmType[kind],
       };
-      const { alarms } = await this.rpc.unary(MaintenanceService.Alarm, request, 'write', options);
+      const { alarms } = await this.rpc.unary(
+        MaintenanceService.Alarm,
+        request,
+        'write',
+        callOptions(options),
+      );
       disarmed.push(...alarms.map((one) => ({ memberId: one.memberID, kind: alarmKind(one.alarm) })));
     }
     return disarmed;
@@ -130,7 +135,7 @@ export class Maintenance {
 
   /** Shrinks the member's database file. The member may be slow or unresponsive meanwhile. */
   async defragment(options: CallOptions = {}): Promise<void> {
-    await this.rpc.unary(MaintenanceService.Defragment, {}, 'write', options);
+    await this.rpc.unary(MaintenanceService.Defragment, {}, 'write', callOptions(options));
   }
 
   /**
@@ -138,7 +143,13 @@ export class Maintenance {
    * end.
    */
   async *snapshot(options: CallOptions = {}): AsyncGenerator<SnapshotPart, void, void> {
-    for await (const part of readStream(this.rpc, MaintenanceService.Snapshot, {}, 'read', options)) {
+    for await (const part of readStream(
+      this.rpc,
+      MaintenanceService.Snapshot,
+      {},
+      'read',
+      callOptions(options),
+    )) {
       yield { remainingBytes: toCount(part.remainingBytes), bytes: part.blob, version: part.version };
     }
   }

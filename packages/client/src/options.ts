@@ -1,5 +1,6 @@
 /** How to connect, and every default in one place with its reason. */
 import { limits } from '@quorate/proto';
+import { checkOptions, is, type Rules } from './check-options.ts';
 
 export interface TlsOptions {
   /** Trusted CA certificates (PEM), roots or not. Default: Node's trust store. */
@@ -79,6 +80,38 @@ export interface CallOptions {
   readonly requireLeader?: boolean;
 }
 
+export const CALL_RULES: Rules<CallOptions> = {
+  timeoutMs: is.number,
+  signal: is.signal,
+  requireLeader: is.boolean,
+};
+
+/** For a method that has no options of its own. */
+export function callOptions(options: CallOptions): CallOptions {
+  return checkOptions(options, CALL_RULES);
+}
+
+const CONNECT_RULES: Rules<ConnectOptions> = {
+  endpoints: is.anything,
+  tls: is.object,
+  auth: is.object,
+  callTimeoutMs: is.number,
+  connectTimeoutMs: is.number,
+  keepaliveTimeMs: is.number,
+  keepaliveTimeoutMs: is.number,
+  maxSendBytes: is.number,
+  maxReceiveBytes: is.number,
+  requireLeader: is.boolean,
+};
+
+const TLS_RULES: Rules<TlsOptions> = {
+  ca: is.bytes,
+  cert: is.bytes,
+  key: is.bytes,
+  insecureSkipVerify: is.boolean,
+  serverName: is.string,
+};
+
 export interface Settings {
   readonly endpoints: readonly string[];
   readonly tls: TlsOptions | undefined;
@@ -93,6 +126,9 @@ export interface Settings {
 }
 
 export function resolveOptions(options: ConnectOptions): Settings {
+  const { tls = {}, auth = {} } = checkOptions(options, CONNECT_RULES);
+  checkOptions(tls, TLS_RULES);
+  checkOptions(auth, 'token' in auth ? { token: is.string } : { username: is.string, password: is.string });
   const endpoints = typeof options.endpoints === 'string' ? [options.endpoints] : [...options.endpoints];
   if (endpoints.length === 0) throw new TypeError('at least one endpoint is needed');
   return {

@@ -2,6 +2,7 @@
 import type * as wire from '@quorate/proto';
 import { RangeRequest_SortOrder as Order, RangeRequest_SortTarget as Target } from '@quorate/proto';
 import { type Bytes, checkId, checkInt64, toBytes } from './bytes.ts';
+import { is, type Rules } from './check-options.ts';
 import { type KeySelector, toRange } from './range.ts';
 
 export interface RangeOptions {
@@ -45,6 +46,29 @@ const TARGETS = {
   mod: Target.MOD,
   value: Target.VALUE,
 } as const;
+
+export const RANGE_RULES: Rules<RangeOptions> = {
+  limit: is.integer,
+  revision: is.integer,
+  order: is.oneOf(...Object.keys(ORDERS)),
+  sortBy: is.oneOf(...Object.keys(TARGETS)),
+  serializable: is.boolean,
+  keysOnly: is.boolean,
+  countOnly: is.boolean,
+  minModRevision: is.integer,
+  maxModRevision: is.integer,
+  minCreateRevision: is.integer,
+  maxCreateRevision: is.integer,
+};
+
+export const PUT_RULES: Rules<PutOptions> = {
+  lease: is.id,
+  previous: is.boolean,
+  ignoreValue: is.boolean,
+  ignoreLease: is.boolean,
+};
+
+export const DELETE_RULES: Rules<DeleteOptions> = { previous: is.boolean };
 
 export function rangeRequest(
   selector: KeySelector,

@@ -12,13 +12,18 @@
 import type * as wire from '@quorate/proto';
 import { Compare_CompareResult as Result, Compare_CompareTarget as Target } from '@quorate/proto';
 import { type Bytes, checkId, checkInt64, toBytes } from './bytes.ts';
+import { checkOptions } from './check-options.ts';
+import { localError } from './errors.ts';
 import type { CallOptions } from './options.ts';
 import { type KeySelector, toRange } from './range.ts';
 import {
+  DELETE_RULES,
   type DeleteOptions,
   deleteRequest,
+  PUT_RULES,
   type PutOptions,
   putRequest,
+  RANGE_RULES,
   type RangeOptions,
   rangeRequest,
 } from './request.ts';
@@ -88,18 +93,30 @@ export const compare = {
 
 /** Operations of a branch. */
 export const op = {
-  get: (selector: KeySelector, options?: RangeOptions): Op => ({
-    requestRange: rangeRequest(selector, options),
+  get: (selector: KeySelector, options: RangeOptions = {}): Op => ({
+    requestRange: rangeRequest(selector, checkOptions(options, RANGE_RULES)),
   }),
-  put: (key: Bytes, value: Bytes, options?: PutOptions): Op => ({
-    requestPut: putRequest(key, value, options),
+  put: (key: Bytes, value: Bytes, options: PutOptions = {}): Op => ({
+    requestPut: putRequest(key, value, checkOptions(options, PUT_RULES)),
   }),
-  delete: (selector: KeySelector, options?: DeleteOptions): Op => ({
-    requestDeleteRange: deleteRequest(selector, options),
+  delete: (selector: KeySelector, options: DeleteOptions = {}): Op => ({
+    requestDeleteRange: deleteRequest(selector, checkOptions(options, DELETE_RULES)),
   }),
   /** A transaction inside the transaction; its conditions see the store as it was before the outer one. */
   txn: (inner: Txn): Op => ({ requestTxn: inner.request() }),
 };
+
+/** Anything else would be sent as an empty condition. */
+function checkComparison(given: Comparison): Comparison {
+  if (given?.key !== undefined) return given;
+  throw localError('INVALID_ARGUMENT', 'if() takes conditions made by `compare`, one for each argument');
+}
+
+function checkOp(given: Op): Op {
+  if (given?.requestRange ?? given?.requestPut ?? given?.requestDeleteRange ?? given?.requestTxn)
+    return given;
+  throw localError('INVALID_ARGUMENT', 'do() and else() take operations made by `op`, one for each argument');
+}
 
 export class Txn {
   private readonly send: (txn: Txn, options: CallOptions) => Promise<TxnResult>;
@@ -113,19 +130,19 @@ export class Txn {
 
   /** Adds conditions; all must hold. With none at all the `do` branch runs. */
   if(...comparisons: readonly Comparison[]): this {
-    this.comparisons.push(...comparisons);
+    this.comparisons.push(...comparisons.map(checkComparison));
     return this;
   }
 
   /** What to do when they hold. (Not `then`: `await` would take the builder for a promise.) */
   do(...ops: readonly Op[]): this {
-    this.success.push(...ops);
+    this.success.push(...ops.map(checkOp));
     return this;
   }
 
   /** What to do when one of them does not. */
   else(...ops: readonly Op[]): this {
-    this.failure.push(...ops);
+    this.failure.push(...ops.map(checkOp));
     return this;
   }
 

@@ -13,6 +13,7 @@
 import type * as wire from '@quorate/proto';
 import { WatchCreateRequest_FilterType as Filter, Event_EventType as Type } from '@quorate/proto';
 import { checkInt64 } from './bytes.ts';
+import { is, type Rules } from './check-options.ts';
 import { type ClientError, localError, timedOut } from './errors.ts';
 import { defaults } from './options.ts';
 import { copyRange, type KeyRange, type KeySelector } from './range.ts';
@@ -38,6 +39,17 @@ export interface WatchOptions {
   readonly establishTimeoutMs?: number;
   readonly signal?: AbortSignal;
 }
+
+export const WATCH_RULES: Rules<WatchOptions> = {
+  startRevision: is.integer,
+  previous: is.boolean,
+  without: is.oneOf('puts', 'deletes'),
+  progress: is.boolean,
+  fragment: is.boolean,
+  requireLeader: is.boolean,
+  establishTimeoutMs: is.number,
+  signal: is.signal,
+};
 
 export interface WatchEvent {
   readonly type: 'put' | 'delete';
