@@ -478,6 +478,7 @@ function memberConfig(config: ServerConfig, world: World): MemberConfig {
     watchProgressIntervalMs: config.watchProgressIntervalMs,
     timeApplies: config.extensiveMetrics,
     versionCheckMs: config.versionCheckMs,
+    holdFeatureLevel: config.holdFeatureLevel,
     slowApplyMs: config.slowApplyMs,
     corruptionChecks: config.corruptionChecks,
     leaseCheckpoints: config.leaseCheckpoints,

@@ -144,6 +144,7 @@ export interface DowngradeOperation {
 
 export interface ClusterVersionOperation {
   readonly kind: 'cluster-version';
+  /** It carries the feature level too (`withLevel`). */
   readonly version: string;
 }
 

@@ -2,12 +2,13 @@
  * The member list. It is kept in the store, cached here, and changed only by applying entries.
  *
  * Removed ids are remembered and never reused (sem-162). The `cluster` table holds raft's configuration as of
- * the applied index, the cluster version and the downgrade target.
+ * the applied index, the cluster version with its feature level, and the downgrade target.
  */
 import type { Store, StoreBuilder, WriteTransaction } from '@quorate/mvcc';
 import { type ConfState, decodeConf, encodeConf } from '@quorate/raft';
 import { DomainError } from '../errors.ts';
 import type { DecodedChange } from './change.ts';
+import { FEATURE_LEVEL, type Feature, levelOfFeature, splitLevel, whyTooOld, withLevel } from './features.ts';
 import { decodeId, encodeId } from './ids.ts';
 
 const MEMBERS = 'members';
@@ -35,6 +36,7 @@ export class Members {
   readonly #removed = new Set<bigint>();
   #conf: ConfState | null = null;
   #version: string | null = null;
+  #featureLevel = 0;
   #downgradeTarget: string | null = null;
   readonly #store: Store;
 
@@ -59,7 +61,10 @@ export class Members {
     });
     const conf = store.getMeta(CLUSTER, CONF_KEY);
     this.#conf = conf === null ? null : decodeConf(conf);
-    this.#version = textOf(store.getMeta(CLUSTER, VERSION_KEY));
+    const stored = textOf(store.getMeta(CLUSTER, VERSION_KEY));
+    const agreed = stored === null ? null : splitLevel(stored);
+    this.#version = agreed?.version ?? null;
+    this.#featureLevel = agreed?.level ?? 0;
     this.#downgradeTarget = textOf(store.getMeta(CLUSTER, DOWNGRADE_KEY));
   }
 
@@ -84,6 +89,15 @@ export class Members {
   /** Null until the members agreed on one. */
   get clusterVersion(): string | null {
     return this.#version;
+  }
+
+  /** See `features.ts`. */
+  get featureLevel(): number {
+    return this.#featureLevel;
+  }
+
+  hasFeature(feature: Feature): boolean {
+    return this.#featureLevel >= levelOfFeature(feature);
   }
 
   /** The target version of the downgrade in progress, or null. */
@@ -155,9 +169,15 @@ export class Members {
     transaction.putMeta(CLUSTER, CONF_KEY, encodeConf(conf));
   }
 
-  applyVersion(transaction: WriteTransaction, version: string): void {
+  /** @throws Error, which stops the member, if the entries from here on may be beyond this release */
+  applyVersion(transaction: WriteTransaction, versionWithLevel: string): void {
+    const { version, level } = splitLevel(versionWithLevel);
+    const tooOld = whyTooOld(FEATURE_LEVEL, level);
+    if (tooOld !== null) throw new Error(tooOld);
     this.#version = version;
-    transaction.putMeta(CLUSTER, VERSION_KEY, Buffer.from(version, 'utf8'));
+    // The proposal of a former leader may arrive late.
+    this.#featureLevel = Math.max(this.#featureLevel, level);
+    transaction.putMeta(CLUSTER, VERSION_KEY, Buffer.from(withLevel(version, this.#featureLevel), 'utf8'));
   }
 
   /** @param target null ends the downgrade */

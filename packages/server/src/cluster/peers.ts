@@ -7,12 +7,18 @@
  * One that has applied that entry waits for this too. Until the others know that the removal is committed,
  * they count it as a voter, and may be unable to elect a leader without it.
  */
+import type { Operation } from '../apply/operations.ts';
 import type { Member } from '../member/member.ts';
 import type { MemberResources } from '../member/resources.ts';
 import type { MemberInfo, Members } from './members.ts';
 
 const REMOVED_CALL = 'member-removed';
 const EMPTY = new Uint8Array(0);
+
+/** Whether applying it can change where the peers are, or which of them are let in. */
+export function concernsPeers({ kind }: Operation): boolean {
+  return kind === 'member-update' || kind === 'cluster-version';
+}
 
 export class Peers {
   readonly #member: Member;

@@ -1,5 +1,5 @@
 /**
- * Maintains the cluster version, which is the lowest version among the members (sem-197).
+ * Maintains the cluster version and the feature level, which are the lowest among the members (sem-197).
  *
  * The leader polls every member. Until all have answered once, the cluster version is 3.0.0. After that it
  * only rises, except during a downgrade, which ends once every member runs the target version (sem-196).
@@ -13,6 +13,7 @@ import {
   parseVersion,
   type Version,
 } from './cluster-version.ts';
+import { splitLevel, withLevel } from './features.ts';
 import type { Members } from './members.ts';
 
 const METHOD = 'version';
@@ -27,17 +28,20 @@ type LocalMember = Pick<Member, 'env' | 'network' | 'memberId' | 'isLeader' | 'e
 interface Range {
   readonly lowest: Version;
   readonly highest: Version;
+  readonly lowestLevel: number;
 }
 
 export class VersionMonitor {
   readonly #member: LocalMember;
   readonly #members: Members;
   readonly #own: Version;
+  readonly #ownLevel: number;
   #nextMs = 0;
   #fetching = false;
   #proposing = false;
   readonly #intervalMs: number;
 
+  /** @param serverVersion with the feature level that this member offers (`withLevel`) */
   constructor(member: LocalMember, members: Members, serverVersion: string, intervalMs = INTERVAL_MS) {
     this.#intervalMs = intervalMs > 0 ? intervalMs : INTERVAL_MS;
     this.#member = member;
@@ -45,6 +49,7 @@ export class VersionMonitor {
     const own = parseVersion(serverVersion);
     if (own === null) throw new Error('the release of this server has no such form');
     this.#own = own;
+    this.#ownLevel = splitLevel(serverVersion).level;
     member.network.onCall(METHOD, (_from, _request, done) => done(null, Buffer.from(serverVersion, 'utf8')));
   }
 
@@ -78,38 +83,44 @@ export class VersionMonitor {
     const { memberId, network } = this.#member;
     const others = this.#members.list().filter(({ id }) => id !== memberId);
     const versions: Version[] = [this.#own];
+    let lowestLevel = this.#ownLevel;
     let waiting = others.length;
     const end = (): void => {
       versions.sort(compareVersions);
       const complete = versions.length === others.length + 1;
-      done(complete ? { lowest: versions[0]!, highest: versions.at(-1)! } : null);
+      done(complete ? { lowest: versions[0]!, highest: versions.at(-1)!, lowestLevel } : null);
     };
     if (waiting === 0) end();
     for (const { id } of others) {
       network.call(id, METHOD, EMPTY, CALL_TIMEOUT_MS, (_error, response) => {
-        const release = response !== null ? parseVersion(Buffer.from(response).toString()) : null;
+        const answer = Buffer.from(response ?? EMPTY).toString();
+        const release = parseVersion(answer);
         if (release !== null) versions.push(release);
+        lowestLevel = Math.min(lowestLevel, splitLevel(answer).level);
         if (--waiting === 0) end();
       });
     }
   }
 
   #decide(answers: Range | null): Operation | null {
-    const { clusterVersion, downgradeTarget } = this.#members;
-    if (clusterVersion === null) {
-      return version(answers === null ? LOWEST_CLUSTER_VERSION : clusterVersionOf(answers.lowest));
-    }
-    if (answers === null) return null;
+    const { clusterVersion, downgradeTarget, featureLevel } = this.#members;
+    const level = Math.max(featureLevel, answers?.lowestLevel ?? 0);
+    const change = (version: string): Operation | null =>
+      version === clusterVersion && level === featureLevel
+        ? null
+        : { kind: 'cluster-version', version: withLevel(version, level) };
+    if (answers === null) return change(clusterVersion ?? LOWEST_CLUSTER_VERSION);
     const { lowest, highest } = answers;
+    if (clusterVersion === null) return change(clusterVersionOf(lowest));
     const target = downgradeTarget === null ? null : parseVersion(downgradeTarget);
     if (target !== null) {
       const arrived = compareVersions(lowest, target) === 0 && compareVersions(highest, target) === 0;
       if (arrived) return { kind: 'downgrade', target: null };
-      return clusterVersion === downgradeTarget ? null : version(clusterVersionOf(target));
+      return change(clusterVersionOf(target));
     }
     const current = parseVersion(clusterVersion);
     const rises = current === null || compareVersions(current, lowest) < 0;
-    return rises ? version(clusterVersionOf(lowest)) : null;
+    return change(rises ? clusterVersionOf(lowest) : clusterVersion);
   }
 
   #propose(operation: Operation): void {
@@ -119,8 +130,4 @@ export class VersionMonitor {
       if (error === null) this.#nextMs = 0;
     });
   }
-}
-
-function version(text: string): Operation {
-  return { kind: 'cluster-version', version: text };
 }

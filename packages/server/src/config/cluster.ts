@@ -29,6 +29,7 @@ export interface ClusterConfig {
   readonly discovery: DiscoveryConfig | null;
   /** How often the leader checks the versions of the members. */
   readonly versionCheckMs: number;
+  readonly holdFeatureLevel: boolean;
   readonly forceNewCluster: boolean;
   readonly preVote: boolean;
   readonly advanceFirstElection: boolean;
@@ -60,6 +61,7 @@ export function clusterConfig(settings: Settings, name: string): ClusterConfig {
     discoverySrv: domain === '' ? null : { domain, serviceSuffix: settings.string('discovery-srv-name') },
     discovery,
     versionCheckMs: settings.number('downgrade-check-time'),
+    holdFeatureLevel: settings.bool('hold-feature-level'),
     forceNewCluster: settings.bool('force-new-cluster'),
     preVote: settings.bool('pre-vote'),
     advanceFirstElection: settings.bool('initial-election-tick-advance'),

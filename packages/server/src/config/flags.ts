@@ -251,6 +251,8 @@ const GROUPS = {
     'max-learners': used('int', '1', 'Max learner members.'),
     'downgrade-check-time': used('duration', '5s',
       'How often the leader checks the versions of the members.'),
+    'hold-feature-level': used('bool', 'false',
+      'Keep the features of a new release off in the whole cluster, so that the upgrade can be taken back.'),
   },
   unsafe: {
     'force-new-cluster': used('bool', 'false', 'Make a cluster of one member from its data.'),

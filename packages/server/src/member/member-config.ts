@@ -71,6 +71,8 @@ export interface MemberConfig {
   readonly timeApplies?: boolean;
   /** How often the leader checks the versions of the members once they agree. Default: 5 s. */
   readonly versionCheckMs?: number;
+  /** Keeps the cluster's feature level from rising, so that an upgrade can be taken back. */
+  readonly holdFeatureLevel?: boolean;
   /** Default: `stored` (sem-101). */
   readonly leaseCheckpoints?: LeaseCheckpoints;
   /** Default: no checks. */
@@ -151,6 +153,8 @@ export interface NetworkOwner extends MemberIdentity {
   isRemoved(id: bigint): boolean;
   /** The locally applied state, which may be stale. */
   describe(): { readonly clusterVersion: string | null; readonly members: readonly MemberInfo[] };
+  /** The cluster's feature level as applied here. Older releases are kept out. */
+  clusterLevel(): number;
   /** Called when the peer `by` reports that this member was removed. */
   onRemoved(by: bigint): void;
 }

@@ -30,9 +30,10 @@ import type { AuthStore } from '../auth/auth-store.ts';
 import { ClusterAdmin } from '../cluster/admin.ts';
 import { type DecodedChange, encodeChange, type MembershipChange } from '../cluster/change.ts';
 import { ConfHistory } from '../cluster/conf-history.ts';
+import { FEATURE_LEVEL, type Feature, levelOfOperation, withLevel } from '../cluster/features.ts';
 import { formatId } from '../cluster/ids.ts';
 import type { MemberInfo } from '../cluster/members.ts';
-import { Peers } from '../cluster/peers.ts';
+import { concernsPeers, Peers } from '../cluster/peers.ts';
 import { Publisher } from '../cluster/publisher.ts';
 import { VersionMonitor } from '../cluster/version-monitor.ts';
 import type { Recheck } from '../consensus/config-changes.ts';
@@ -252,7 +253,8 @@ export class Member {
     this.#replicationGuard = new ReplicationGuard(this, this.#driver);
 
     this.#peers = new Peers(this, members, resources);
-    this.#versionMonitor = new VersionMonitor(this, members, etcdApi.version, config.versionCheckMs);
+    const offered = withLevel(etcdApi.version, config.holdFeatureLevel ? 0 : FEATURE_LEVEL);
+    this.#versionMonitor = new VersionMonitor(this, members, offered, config.versionCheckMs);
     this.#stateMonitor = new StateMonitor(this, state.stateHash, this.#confs);
     snapshots.withholdWhile(() => this.#stateMonitor.isDisputed);
     this.#corruptionCheck = new CorruptionCheck(this);
@@ -349,6 +351,10 @@ export class Member {
     call: Cancellable | null = null,
     nowMs = this.env.monotonicMs(),
   ): void {
+    if (levelOfOperation(operation) > this.featureLevel) {
+      done(new DomainError('NOT_CAPABLE'), null);
+      return;
+    }
     const sequence = this.#proposals.nextSequence();
     let data: Uint8Array;
     try {
@@ -432,7 +438,7 @@ export class Member {
   /** Runs for every applied operation, and answers the request if it is waiting on this member. */
   #respond(origin: number, sequence: number, data: Uint8Array, operation: Operation, applied: Applied): void {
     const { refusal, outcome } = applied;
-    if (operation.kind === 'member-update' && refusal === null) this.#peers.update();
+    if (refusal === null && concernsPeers(operation)) this.#peers.update();
     if (refusal === null) this.activity.applied(operation, this.isLeader);
     const { committedMs } = this.#applyLoop;
     const done = this.#proposals.take(origin, sequence, data, committedMs);
@@ -526,6 +532,16 @@ export class Member {
   /** The version the members agreed on, such as `3.7.0`; null until they have. */
   get clusterVersion(): string | null {
     return this.#state.members.clusterVersion;
+  }
+
+  /** The level that the members agreed on, as applied here. See `../cluster/features.ts`. */
+  get featureLevel(): number {
+    return this.#state.members.featureLevel;
+  }
+
+  /** Whether every member has the feature. A request that needs one without is refused with NOT_CAPABLE. */
+  hasFeature(feature: Feature): boolean {
+    return this.#state.members.hasFeature(feature);
   }
 
   /** The target version of the downgrade in progress, or null. */

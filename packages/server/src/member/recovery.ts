@@ -15,6 +15,7 @@ import { EMPTY_CONF, type HardState, NONE } from '@quorate/raft';
 import type { Disk, Recovered, Wal, WalBatch } from '@quorate/wal';
 import { bootstrapEntries } from '../cluster/bootstrap.ts';
 import { clusterVersionOf, compareVersions, parseVersion } from '../cluster/cluster-version.ts';
+import { FEATURE_LEVEL, whyTooOld } from '../cluster/features.ts';
 import { forceNewCluster } from '../cluster/force-new.ts';
 import type { Members } from '../cluster/members.ts';
 import type { PlannedCluster } from '../cluster/plan.ts';
@@ -25,8 +26,12 @@ import { type DataFolder, DataFolderError, RESTORE_TAG } from './data-folder.ts'
 import type { MemberConfig, MemberIdentity, World } from './member-config.ts';
 import { haveDifferentTags } from './pair-tag.ts';
 
-/** Refuses data from a newer cluster version, which this server may not understand (sem-198). */
-export function checkVersion({ clusterVersion, downgradeTarget }: Members): void {
+/**
+ * Refuses data from a newer cluster version or feature level, which this server may not understand (sem-198).
+ */
+export function checkVersion({ clusterVersion, downgradeTarget, featureLevel }: Members): void {
+  const tooOld = whyTooOld(FEATURE_LEVEL, featureLevel);
+  if (tooOld !== null) throw new DataFolderError('newer-cluster', tooOld);
   const own = parseVersion(etcdApi.version);
   const agreed = clusterVersion === null ? null : parseVersion(clusterVersion);
   if (own === null || agreed === null || compareVersions(own, agreed) >= 0) return;

@@ -210,6 +210,7 @@ function openNetwork(
     env,
     isRemoved: (id) => members.isRemoved(id) || abandoned.has(id),
     describe: () => ({ clusterVersion: members.clusterVersion, members: members.list() }),
+    clusterLevel: () => members.featureLevel,
     onRemoved: (by) => removed.emit(by),
   });
 }

@@ -5,13 +5,14 @@
  * `/members`, the description is available to anyone who can reach the peer port.
  */
 import type { LookupAddress } from 'node:dns';
+import { FEATURE_LEVEL } from '../cluster/features.ts';
 import { parseUrl } from '../config/urls.ts';
 import type { Env } from '../env.ts';
 import type { TlsEndpoint } from '../tls/endpoint.ts';
 import { decodeCluster, MAX_VIEW_BYTES } from './cluster-view.ts';
 import { Connection } from './connection.ts';
 import { PeerError } from './errors.ts';
-import { Path, PROTOCOL } from './handshake.ts';
+import { LEVEL_FIELD, Path, PROTOCOL } from './handshake.ts';
 import type { HostResolver } from './host-resolver.ts';
 import type { ClusterView } from './options.ts';
 
@@ -59,7 +60,10 @@ function ask(
       connection?.destroy();
       resolve(result);
     };
-    const metadata = new Map([['quorate-protocol', PROTOCOL]]);
+    const metadata = new Map([
+      ['quorate-protocol', PROTOCOL],
+      [LEVEL_FIELD, `${FEATURE_LEVEL}`],
+    ]);
     try {
       connection = new Connection(url, { maxMessageBytes: MAX_VIEW_BYTES, tls, addresses });
       connection.unary(Path.cluster, metadata, Buffer.alloc(0), (error, response) => {

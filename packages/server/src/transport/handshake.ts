@@ -7,6 +7,7 @@
  *     quorate-to            the intended receiver
  *     quorate-version       the caller's server version
  *     quorate-min-version   the oldest server version that the caller works with
+ *     quorate-feature-level the level of the caller's release; 0 if it is missing
  *     quorate-incarnation   optional: tells the caller's process from others with its id
  *                           (`duplicate-guard.ts`)
  *     quorate-channel       message streams only: `control` or `log`
@@ -16,6 +17,7 @@
  * As in etcd, each side refuses a peer that is older than its minimum version or that requires a newer one.
  */
 import type { Metadata as RequestMetadata } from '@quorate/grpc-server';
+import { whyTooOld } from '../cluster/features.ts';
 import { formatId } from '../cluster/ids.ts';
 import { parseUrl } from '../config/urls.ts';
 import type { RefusalCode } from './errors.ts';
@@ -24,6 +26,8 @@ import { type Frame, FrameKind, jsonFrame } from './frames.ts';
 export const PROTOCOL = '1';
 /** The previous minor version, to allow rolling upgrades. */
 export const MIN_SERVER_VERSION = '3.6.0';
+
+export const LEVEL_FIELD = 'quorate-feature-level';
 
 /** Limits on `quorate-peer-urls`, for both sending and receiving. */
 const MAX_ADVERTISED_URLS = 8;
@@ -45,6 +49,8 @@ export interface Identity {
   readonly clusterId: bigint;
   readonly memberId: bigint;
   readonly serverVersion: string;
+  /** The level of this release (`../cluster/features.ts`). Default: 0. */
+  readonly featureLevel?: number;
   /** Random, in the form of an id, and new at each start. */
   readonly incarnation?: string;
   /** This member's URLs in the applied member list. Default: none. */
@@ -54,6 +60,7 @@ export interface Identity {
 export interface Caller {
   readonly from: bigint;
   readonly serverVersion: string;
+  readonly featureLevel: number;
   /** Empty if the caller names none. */
   readonly incarnation: string;
   readonly channel: string;
@@ -116,7 +123,25 @@ export function checkHandshake(
   if (incarnation !== '' && parseId(incarnation) === null)
     return refuse('PEER_HANDSHAKE', 'the incarnation of the caller cannot be read');
   const dialsBack = text('quorate-dials-back') === '1';
-  return { from, serverVersion, incarnation, channel: text('quorate-channel'), peerUrls, dialsBack };
+  const featureLevel = parseLevel(metadata.get(LEVEL_FIELD));
+  return {
+    from,
+    serverVersion,
+    featureLevel,
+    incarnation,
+    channel: text('quorate-channel'),
+    peerUrls,
+    dialsBack,
+  };
+}
+
+export function parseLevel(text: unknown): number {
+  return typeof text === 'string' && /^\d{1,6}$/.test(text) ? Number(text) : 0;
+}
+
+export function checkLevel(from: bigint | null, releaseLevel: number, clusterLevel: number): Refusal | null {
+  const message = whyTooOld(releaseLevel, clusterLevel);
+  return message === null ? null : { code: 'PEER_VERSION', message, from };
 }
 
 /** @returns why two servers do not work together, or null */
@@ -146,6 +171,7 @@ export function handshakeMetadata(
   metadata.set('quorate-to', formatId(to));
   metadata.set('quorate-version', own.serverVersion);
   metadata.set('quorate-min-version', MIN_SERVER_VERSION);
+  metadata.set(LEVEL_FIELD, `${own.featureLevel ?? 0}`);
   if (own.incarnation !== undefined) metadata.set('quorate-incarnation', own.incarnation);
   if (channel !== undefined) {
     metadata.set('quorate-channel', channel);
@@ -160,6 +186,7 @@ export function welcomeFrame(own: Identity): Frame {
   return jsonFrame(FrameKind.welcome, {
     memberId: formatId(own.memberId),
     serverVersion: own.serverVersion,
+    featureLevel: `${own.featureLevel ?? 0}`,
     incarnation: own.incarnation,
   });
 }

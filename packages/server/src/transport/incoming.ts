@@ -34,8 +34,11 @@ import {
 import {
   type Caller,
   checkHandshake,
+  checkLevel,
   isRefusal,
+  LEVEL_FIELD,
   Path,
+  parseLevel,
   type Refusal,
   refusalFrame,
   removedRefusal,
@@ -66,6 +69,7 @@ const MAX_UNREAD_BYTES = 64 * 1024;
 
 interface OpenStream {
   readonly from: bigint;
+  readonly caller: Caller;
   readonly call: StreamCall;
 }
 
@@ -102,22 +106,33 @@ export class PeerHandlers {
       [Path.messages, { kind: 'stream', open: (call) => this.#openMessages(call) }],
       [Path.snapshot, { kind: 'stream', open: (call) => this.#openSnapshot(call) }],
       [Path.call, { kind: 'unary', handle: (request, call) => this.#handleCall(request, call) }],
-      [
-        Path.cluster,
-        { kind: 'unary', handle: (_, call) => call.reply(encodeCluster(this.#peers.describe())) },
-      ],
+      [Path.cluster, { kind: 'unary', handle: (_, call) => this.#describeTo(call) }],
     ]);
   }
 
   /** Ends the streams of callers that are no longer peers, with a refusal that says why. */
   membershipChanged(): void {
-    for (const { from, call } of [...this.#streams.values(), ...this.#snapshots.values()]) {
-      if (this.#peers.isKnown(from)) continue;
-      const refusal: Refusal = this.#peers.isRemoved(from)
-        ? removedRefusal(from)
-        : { code: 'PEER_UNKNOWN', message: `${formatId(from)} is not a member of this cluster`, from };
-      this.#refuse(call, refusal);
+    for (const { caller, call } of [...this.#streams.values(), ...this.#snapshots.values()]) {
+      const refusal = this.#recheck(caller);
+      if (refusal !== null) this.#refuse(call, refusal);
     }
+  }
+
+  #recheck({ from, featureLevel }: Caller): Refusal | null {
+    if (this.#peers.isKnown(from)) return checkLevel(from, featureLevel, this.#context.clusterLevel());
+    if (this.#peers.isRemoved(from)) return removedRefusal(from);
+    return { code: 'PEER_UNKNOWN', message: `${formatId(from)} is not a member of this cluster`, from };
+  }
+
+  /** A release that is too old learns so here, before it writes a data folder for this cluster. */
+  #describeTo(call: UnaryCall): void {
+    const refusal = checkLevel(
+      null,
+      parseLevel(call.metadata.get(LEVEL_FIELD)),
+      this.#context.clusterLevel(),
+    );
+    if (refusal === null) call.reply(encodeCluster(this.#peers.describe()));
+    else call.fail(REFUSAL_STATUS[refusal.code], refusal.message);
   }
 
   hasStreamFrom(peer: bigint): boolean {
@@ -184,7 +199,7 @@ export class PeerHandlers {
     const key = streamKey(from, channel);
     this.#streams.get(key)?.call.end(Status.ABORTED, 'replaced by a newer stream');
     const openedMs = env.monotonicMs();
-    const open = { from, call, channel, dialsBack, openedMs, heardMs: openedMs, wasPinged: false };
+    const open = { from, caller, call, channel, dialsBack, openedMs, heardMs: openedMs, wasPinged: false };
     this.#streams.set(key, open);
     const forget = (): void => {
       if (this.#streams.get(key) !== open) return;
@@ -252,7 +267,7 @@ export class PeerHandlers {
       if (!succeeded) traffic.receivedFailures++;
       recordOutcome(succeeded, env.monotonicMs());
     });
-    const open = { from, call, content };
+    const open = { from, caller, call, content };
     const isInOrder = snapshotFrameOrder();
     const forget = (): void => {
       if (this.#snapshots.get(from) !== open) return;
@@ -355,6 +370,8 @@ export class PeerHandlers {
   #checkCaller(metadata: Pick<Metadata, 'get'>, address: string, allowRemote: boolean): Caller | Refusal {
     const { own, logger } = this.#context;
     let caller = checkHandshake(metadata, own, this.#peers, allowRemote);
+    if (!isRefusal(caller))
+      caller = checkLevel(caller.from, caller.featureLevel, this.#context.clusterLevel()) ?? caller;
     if (!isRefusal(caller)) caller = this.#peers.checkIncarnation(caller.from, caller.incarnation) ?? caller;
     if (isRefusal(caller)) {
       const { code, message, from } = caller;

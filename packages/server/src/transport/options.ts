@@ -39,6 +39,10 @@ export interface PeerNetworkOptions {
   readonly isRemoved: (id: bigint) => boolean;
   /** Supplies the answer for joining members and for `/members`. */
   readonly describe: () => Pick<ClusterView, 'clusterVersion' | 'members'>;
+  /** The cluster's feature level. After it has risen, `setPeers` disconnects older peers. Default: 0. */
+  readonly clusterLevel?: () => number;
+  /** The level of this release, unless a test stands in for another. */
+  readonly featureLevel?: number;
   /** Called once for each peer `by` that reports that this member was removed. */
   readonly onRemoved?: (by: bigint) => void;
   /** Secures `https` and `unixs` URLs, both those listened on and those dialled. */
@@ -54,6 +58,7 @@ export interface PeerNetworkOptions {
 export interface TransportContext {
   readonly env: Env;
   readonly own: Identity;
+  readonly clusterLevel: () => number;
   readonly limits: PeerLimits;
   readonly logger: ThrottledLog;
   readonly resolver: HostResolver;

@@ -14,7 +14,7 @@ import { Connection, type ConnectionOptions } from './connection.ts';
 import { BackDialer } from './dial-back.ts';
 import { PeerError } from './errors.ts';
 import { decodeFrames, type Frame, FrameKind, readTexts } from './frames.ts';
-import { type Channel, handshakeMetadata, Path, parseId } from './handshake.ts';
+import { type Channel, checkLevel, handshakeMetadata, Path, parseId, parseLevel } from './handshake.ts';
 import type { CallDone } from './network.ts';
 import type { PeerContext, Route } from './options.ts';
 
@@ -42,6 +42,7 @@ export class OutgoingStream {
   /** Total request size of the calls in flight. */
   #callBytes = 0;
   #incarnation = '';
+  #featureLevel = 0;
 
   constructor(context: PeerContext, route: Route, purpose: Purpose, listener: OutgoingStreamListener) {
     const { limits } = context;
@@ -176,6 +177,18 @@ export class OutgoingStream {
     return this.#callBytes;
   }
 
+  /** Ends an open stream if the peer would no longer be let in. */
+  recheck(): void {
+    const objection = this.isOpen ? this.#objection() : null;
+    if (objection !== null) this.end(objection);
+  }
+
+  #objection(): PeerError | null {
+    const { to, clusterLevel } = this.#context;
+    const refusal = checkLevel(to, this.#featureLevel, clusterLevel());
+    return refusal && new PeerError(refusal.code, refusal.message);
+  }
+
   end(error: PeerError): void {
     if (this.#state === 'ended') return;
     this.#state = 'ended';
@@ -207,10 +220,18 @@ export class OutgoingStream {
 
   #welcome(frame: Frame): void {
     if (this.#state === 'open') throw new PeerError('PEER_PROTOCOL', 'a second welcome');
-    const { memberId, incarnation } = readTexts(frame, 'memberId', 'incarnation');
+    const { memberId, incarnation, featureLevel } = readTexts(
+      frame,
+      'memberId',
+      'incarnation',
+      'featureLevel',
+    );
     if (parseId(memberId) !== this.#context.to) {
       throw new PeerError('PEER_OTHER_MEMBER', `this is member ${memberId.slice(0, 32)}`);
     }
+    this.#featureLevel = parseLevel(featureLevel);
+    const objection = this.#objection();
+    if (objection !== null) throw objection;
     this.#timer?.cancel();
     this.#incarnation = incarnation;
     this.#state = 'open';

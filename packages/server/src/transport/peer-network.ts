@@ -13,6 +13,7 @@
  */
 import type { Server as HttpServer } from 'node:http';
 import { createGrpcServer, type GrpcServer, nodeHttpHandOver } from '@quorate/grpc-server';
+import { FEATURE_LEVEL } from '../cluster/features.ts';
 import { formatId } from '../cluster/ids.ts';
 import { listenOn } from '../tls/listen.ts';
 import { PeerError } from './errors.ts';
@@ -92,14 +93,24 @@ export class PeerNetwork implements Network {
       clusterId,
       memberId,
       serverVersion,
+      featureLevel: options.featureLevel ?? FEATURE_LEVEL,
       incarnation: Buffer.from(env.randomBytes(8)).toString('hex'),
       peerUrls: () =>
         options.describe().members.find(({ id }) => id === memberId)?.peerUrls ?? initialPeerUrls,
     };
     const limits = peerLimits(options.electionMs, options.limits, options.maxRequestBytes);
     const logger = new ThrottledLog(env, LOG_INTERVAL_MS);
-    const { snapshotBytesPerSec = Number.POSITIVE_INFINITY } = options;
-    this.#context = { env, own, limits, logger, resolver: new HostResolver(env), tls, snapshotBytesPerSec };
+    const { snapshotBytesPerSec = Number.POSITIVE_INFINITY, clusterLevel = () => 0 } = options;
+    this.#context = {
+      env,
+      own,
+      clusterLevel,
+      limits,
+      logger,
+      resolver: new HostResolver(env),
+      tls,
+      snapshotBytesPerSec,
+    };
     this.#incoming = new PeerHandlers(this.#context, {
       isKnown: (id) => this.#isKnown(id),
       isRemoved: options.isRemoved,
@@ -231,6 +242,7 @@ export class PeerNetwork implements Network {
       peer.close();
     }
     for (const id of peers.keys()) this.#updateUrls(id);
+    for (const peer of this.#peers.values()) peer.recheck();
     this.#incoming.membershipChanged();
   }
 

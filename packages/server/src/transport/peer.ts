@@ -64,6 +64,13 @@ export class Peer {
     this.#logLink.setUrls(urls);
   }
 
+  /** Ends the streams to a peer that would no longer be let in. */
+  recheck(): void {
+    this.#controlLink.stream?.recheck();
+    this.#logLink.stream?.recheck();
+    this.#snapshot?.recheck();
+  }
+
   /** Skips the reconnection backoff. Used when the peer has connected to us, and so is probably up. */
   retryNow(): void {
     this.#controlLink.retryNow();

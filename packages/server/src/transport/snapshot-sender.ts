@@ -72,6 +72,10 @@ export class SnapshotSender {
     this.#stream.end(error);
   }
 
+  recheck(): void {
+    this.#stream.recheck();
+  }
+
   /**
    * Used when the peer is reachable again. If it hung up meanwhile, TCP's backoff hides that for long. One
    * that was only paused gets time to show life, since a new transfer starts from the beginning.

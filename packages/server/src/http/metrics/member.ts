@@ -1,5 +1,6 @@
 /** Metrics of the member and its store. */
 import { AlarmType, enumName, etcdApi } from '@quorate/proto';
+import { FEATURE_LEVEL } from '../../cluster/features.ts';
 import { formatId } from '../../cluster/ids.ts';
 import type { Member } from '../../member/member.ts';
 import type { MetricsSink, MetricsSource } from './source.ts';
@@ -20,6 +21,8 @@ export function memberMetrics(member: Member): MetricsSource {
       if (clusterVersion !== null) {
         sink.value('etcd_cluster_version', 1, { cluster_version: clusterVersion.split('.', 2).join('.') });
       }
+      sink.value('quorate_cluster_feature_level', member.featureLevel);
+      sink.value('quorate_server_feature_level', FEATURE_LEVEL);
       sink.value('etcd_server_has_leader', Number(member.leader !== 0n));
       sink.value('etcd_server_is_leader', Number(member.leader === member.memberId));
       sink.value('etcd_server_is_learner', Number(member.isLearner));

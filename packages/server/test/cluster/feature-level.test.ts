@@ -1,0 +1,59 @@
+/** Members agree on a feature level through the log, and keep out releases that are too old for it. */
+import { expect, test } from 'vitest';
+import { parseVersion } from '../../src/cluster/cluster-version.ts';
+import { FEATURE_LEVEL, withLevel } from '../../src/cluster/features.ts';
+import { SimCluster } from '../support/sim-cluster.ts';
+
+const NAMES = ['a', 'b', 'c'];
+const levels = (cluster: SimCluster) => cluster.running.map(({ featureLevel }) => featureLevel);
+
+/** A member that holds the level reports the same as a release of level 0. */
+async function withOneHolding(): Promise<SimCluster> {
+  const cluster = new SimCluster(1, NAMES);
+  for (const name of NAMES) await cluster.start(name, NAMES, { holdFeatureLevel: name === 'c' });
+  await cluster.eventually(() => cluster.running.every(({ clusterVersion }) => clusterVersion === '3.7.0'));
+  return cluster;
+}
+
+async function restart(cluster: SimCluster, name: string, holdFeatureLevel = false): Promise<void> {
+  await cluster.until(cluster.member(name).stop());
+  await cluster.start(name, NAMES, { holdFeatureLevel });
+}
+
+test('the level rises once every member offers it, and not while one is away', async () => {
+  const cluster = await withOneHolding();
+  await cluster.until(cluster.member('c').stop());
+  await cluster.pass(12_000);
+  expect(levels(cluster)).toEqual([0, 0]);
+  expect(cluster.member('a').hasFeature('member-keys')).toBe(false);
+
+  await cluster.start('c');
+  await cluster.eventually(() => levels(cluster).every((level) => level === FEATURE_LEVEL));
+  expect(cluster.member('a').hasFeature('member-keys')).toBe(true);
+  expect(cluster.member('a').clusterVersion).toBe('3.7.0');
+});
+
+test('the level outlasts restarts, a late proposal and a member that holds it afterwards', async () => {
+  const cluster = new SimCluster(2, NAMES);
+  await cluster.bootstrap();
+  await cluster.eventually(() => levels(cluster).every((level) => level === FEATURE_LEVEL));
+  await cluster.propose(await cluster.leader(), { kind: 'cluster-version', version: '3.7.0' });
+  for (const name of NAMES) await restart(cluster, name, true);
+  await cluster.pass(6_000);
+  expect(levels(cluster)).toEqual(NAMES.map(() => FEATURE_LEVEL));
+});
+
+test('a release that is too old for its own data says so, at once and at every start', async () => {
+  const cluster = new SimCluster(3, ['a']);
+  await cluster.bootstrap();
+  const member = cluster.member('a');
+  const newer = { kind: 'cluster-version', version: withLevel('3.7.0', FEATURE_LEVEL + 1) } as const;
+  await cluster.propose(member, newer).catch(() => {});
+  const reason = `level ${FEATURE_LEVEL} is too old for this cluster, which has level ${FEATURE_LEVEL + 1}`;
+  expect((await cluster.until(member.stopped))?.message).toContain(reason);
+  await expect(cluster.start('a')).rejects.toThrow(reason);
+});
+
+test('a version with a level is one that releases of level 0 can read', () => {
+  expect(parseVersion(withLevel('3.7.0', 12))).toEqual({ major: 3, minor: 7 });
+});
