@@ -87,6 +87,8 @@ test.skipIf(!hasHistory).each([
     seed: 'upgrade',
     command: previous,
     load,
+    // Keeps the way back open. Earlier builds ignore a variable that they do not know, unlike a flag.
+    env: { ETCD_HOLD_FEATURE_LEVEL: 'true' },
   } as const;
   const { violations } = await inWorld(options, async (world) => {
     const { cluster } = world;
