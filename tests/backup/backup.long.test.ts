@@ -52,7 +52,9 @@ async function writeUntil(client: Client, durationMs: number, interrupt: () => P
 }
 
 async function expectSameHistory(restored: Client, original: Client, revision: number): Promise<void> {
-  expect(Number((await restored.kv.range('any')).header.revision)).toBe(revision);
+  // The hash of the newest revision shows that nothing follows.
+  const newest = (await restored.kv.range('any')).header.revision;
+  expect(await hashAt(restored, newest)).toBe(await hashAt(original, revision));
   expect(await hashAt(restored, revision)).toBe(await hashAt(original, revision));
 }
 

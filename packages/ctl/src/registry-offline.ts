@@ -32,7 +32,7 @@ const bump: FlagSpecs = {
   'bump-revision': {
     type: 'int',
     default: '0',
-    help: 'How much to increase the latest revision after restore',
+    help: 'How much to increase the latest revision after restore. Without this flag, the new cluster skips all revisions that clients may have seen',
   },
   'mark-compacted': {
     type: 'bool',

@@ -21,6 +21,7 @@ export { DEFAULT_LIMITS, mapSizeFor, type StoreLimits, type StoreOptions } from 
 export { RoundRobin } from './read/round-robin.ts';
 export { type SlicedWork, Slicer, type SlicerOptions } from './read/sliced.ts';
 export { heldBytesOf } from './read/stored-record.ts';
+export { GAPS_TABLE, gapRow, type RevisionGaps } from './revision-gaps.ts';
 export { InvalidRecordError } from './snapshot/bulk-loader.ts';
 export { CorruptSnapshotError } from './snapshot/chunks.ts';
 export { type BuildOptions, buildStore } from './snapshot/store-builder.ts';

@@ -41,11 +41,13 @@ export function replayLogTail(view: ReadView): number {
   const parts = new KeyValueParts();
   const head = new RecordFields();
   let walked = 0;
-  // An empty store is at revision 1. Nothing above the watermark is removed, so each later one has a record.
+  // An empty store is at revision 1. Nothing above the watermark is removed, so each later one has a record
+  // or lies in a gap.
   let lastMain = Math.max(1, watermark);
-  if (view.revision > watermark) layer.beginLoad(view.revision - watermark);
+  const { gaps } = view;
+  if (view.revision > watermark) layer.beginLoad(view.revision - gaps.reachedFrom(watermark));
   view.records.walk(watermark + 1, 0, view.revision, (main, sub, frame) => {
-    if (main > lastMain + 1) return false;
+    if (main > gaps.reachedFrom(lastMain) + 1) return false;
     lastMain = main;
     walked++;
     readHead(main, sub, frame, parts, head);
@@ -54,7 +56,7 @@ export function replayLogTail(view: ReadView): number {
     layer.set(layer.loadEntry(frame.bytes, parts.keyStart, parts.keyEnd, liveBelow), head);
     return true;
   });
-  if (lastMain < view.revision) throw damageNear(view.reader, lastMain);
+  if (gaps.reachedFrom(lastMain) < view.revision) throw damageNear(view.reader, lastMain);
   return walked;
 }
 

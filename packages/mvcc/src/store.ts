@@ -24,6 +24,7 @@ import { Slicer } from './read/sliced.ts';
 import { TableHash } from './read/table-hash.ts';
 import { ReadView } from './read/view.ts';
 import { checkFormat, checkRowCounts, replayLogTail } from './recovery.ts';
+import type { RevisionGaps } from './revision-gaps.ts';
 import { type OpenSnapshot, SnapshotReader } from './snapshot/open-snapshot.ts';
 import { inlineReceiver, StoreSink, threadedReceiver } from './snapshot/sink.ts';
 import { chunkSource } from './snapshot/source.ts';
@@ -185,6 +186,10 @@ export class MvccStore implements Store {
 
   get compactRevision(): number {
     return this.#view.compactRevision;
+  }
+
+  get gaps(): RevisionGaps {
+    return this.#view.gaps;
   }
 
   get appliedIndex(): number {

@@ -9,6 +9,7 @@
  * therefore `bigint`. Nothing here knows of gRPC, Raft or etcd's requests.
  */
 
+import type { RevisionGaps } from './revision-gaps.ts';
 import type { SnapshotSink, SnapshotSource, StoreSnapshot } from './snapshot/types.ts';
 import type { Steps } from './steps.ts';
 
@@ -291,6 +292,11 @@ export interface WriteTransaction {
   /** Makes revisions below `revision` unreadable on commit. Physical removal follows in the background. */
   compact(revision: number): void;
   /**
+   * Raises the store's revision without a write, which leaves a gap. It must be the transaction's only
+   * change.
+   */
+  skipTo(revision: number): void;
+  /**
    * @param fold called with the changes before any flush can start, to update `StoreOptions.flushRow`.
    *   The commit holds even if it throws.
    * @returns the changes, or null if no key changed
@@ -304,6 +310,8 @@ export interface Store {
   readonly revision: number;
   /** Lowest readable revision; -1 if the store was never compacted. */
   readonly compactRevision: number;
+  /** The revisions that were skipped. Reading one fails with `CompactedError`. */
+  readonly gaps: RevisionGaps;
   /** Last log entry that was applied (visible), and its term. */
   readonly appliedIndex: number;
   readonly appliedTerm: number;

@@ -17,6 +17,7 @@ import { upperBound } from './read/range-scan.ts';
 import { StoredEvent } from './read/stored-event.ts';
 import { recordFromHead } from './read/stored-record.ts';
 import type { ReadView } from './read/view.ts';
+import { GAPS_TABLE, gapRow } from './revision-gaps.ts';
 import { runToEnd, type Steps } from './steps.ts';
 import {
   CompactedError,
@@ -254,6 +255,13 @@ export class StoreTransaction implements WriteTransaction, WriteCounts {
     this.#compactRevision = revision;
   }
 
+  skipTo(revision: number): void {
+    const view = this.#view;
+    assert(this.changeCount === 0 && revision >= view.revision, 'revisions are skipped forward and alone');
+    this.putMeta(GAPS_TABLE, ...gapRow(view.gaps.openAfter ?? view.revision, revision));
+    view.revision = revision;
+  }
+
   commit(fold?: (batch: EventBatch | null) => void): EventBatch | null {
     assert(this.#open, 'a transaction ends once');
     const batch = this.changeCount === 0 ? null : this.#batch();
@@ -270,6 +278,8 @@ export class StoreTransaction implements WriteTransaction, WriteCounts {
   #finish(): void {
     const view = this.#view;
     for (const [table, key, value] of this.#meta) view.meta.apply(table, key, value);
+    if (this.changeCount === 0 && this.#meta.some(([table]) => table === GAPS_TABLE))
+      view.gaps = view.readGaps();
     view.compactRevision = view.records.compactRevision = this.#compactRevision;
     this.#host.end(this);
   }

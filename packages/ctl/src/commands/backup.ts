@@ -5,8 +5,8 @@ import type { Context } from '../context.ts';
 import { badArgs, CommandError, ExitCode } from '../exit.ts';
 import { formatBytes, hex } from '../go-values.ts';
 import { checkFormat } from '../output/report.ts';
-import { clusterPlan, offline, unsigned } from './offline.ts';
-import { targetOf } from './snapshot.ts';
+import { clusterPlan, offline } from './offline.ts';
+import { bumpOf, targetOf } from './snapshot.ts';
 
 const HEADER = ['stream', 'from revision', 'to revision', 'from time', 'to time', 'snapshots', 'size'];
 /** The zone is required: the members of a new cluster may be restored on machines in different ones. */
@@ -54,8 +54,7 @@ export const restore: Run = async (context, line) => {
     ...sourceOf(context, line),
     ...targetOf(line),
     target: pointOf(line),
-    bumpRevision: unsigned(line, 'bump-revision'),
-    markCompacted: line.flags.bool('mark-compacted'),
+    ...bumpOf(line),
     skipHashCheck: line.flags.bool('skip-hash-check'),
     warn: (message: string) => context.io.stderr(`Warning: ${message}\n`),
   };

@@ -145,9 +145,7 @@ export const restore: Run = async (context, line) => {
   const [snapshotPath] = line.args;
   if (snapshotPath === undefined || line.args.length !== 1)
     throw badArgs('snapshot restore requires exactly one argument');
-  const bumpRevision = unsigned(line, 'bump-revision');
-  const markCompacted = line.flags.bool('mark-compacted');
-  if (bumpRevision > 0 !== markCompacted) throw badArgs('--mark-compacted required if --revision-bump > 0');
+  const bump = bumpOf(line);
   const target = targetOf(line);
   const restored = await offline(async (api) =>
     api.restoreSnapshot({
@@ -155,12 +153,19 @@ export const restore: Run = async (context, line) => {
       ...clusterPlan(api, line),
       snapshotPath,
       skipHashCheck: line.flags.bool('skip-hash-check'),
-      bumpRevision,
-      markCompacted,
+      ...bump,
     }),
   );
   logNewMember(context, `restored ${snapshotPath} to ${target.dataDirectory}`, restored);
 };
+
+export function bumpOf(line: CommandLine): { bumpRevision: number | undefined; markCompacted: boolean } {
+  const bumpRevision = line.flags.has('bump-revision') ? unsigned(line, 'bump-revision') : undefined;
+  const markCompacted = line.flags.bool('mark-compacted');
+  if ((bumpRevision ?? 0) > 0 !== markCompacted)
+    throw badArgs('--mark-compacted required if --revision-bump > 0');
+  return { bumpRevision, markCompacted };
+}
 
 /** Folder of the new member: `NAME.etcd` when none is given, as in etcd. */
 export function targetOf({ flags }: CommandLine): { dataDirectory: string; walDirectory: string | null } {

@@ -75,8 +75,6 @@ async function backUpRunning(
         // The token makes the ids differ from those of the source.
         initialClusterToken: crypto.randomUUID(),
         skipHashCheck: false,
-        bumpRevision: 0,
-        markCompacted: false,
       });
     } catch (error) {
       throw failure(

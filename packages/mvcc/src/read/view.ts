@@ -13,6 +13,7 @@ import { readApplied } from '../format/state.ts';
 import { MetaLayers } from '../memtable/meta-layer.ts';
 import type { StoreLimits } from '../options.ts';
 import { RangeCache } from '../range-cache/range-cache.ts';
+import { RevisionGaps } from '../revision-gaps.ts';
 import { CompactedError, FutureRevisionError } from '../types.ts';
 import { damageNear } from './checked-scan.ts';
 import { Heads, LIVE_ONLY } from './heads.ts';
@@ -34,6 +35,7 @@ export class ReadView {
   /** Newest main revision, including the writes of an open transaction. */
   revision: number;
   compactRevision: number;
+  gaps: RevisionGaps;
   /** No key has been deleted after this revision. */
   deleteRevision: number;
   /** No key has been created after this one. */
@@ -45,10 +47,15 @@ export class ReadView {
     this.reader = reader;
     this.heads = new Heads(reader, limits.headCacheBytes);
     this.meta = new MetaLayers(reader);
+    this.gaps = this.readGaps();
     this.records = new Records(reader, revision);
     this.revision = this.deleteRevision = this.createRevision = revision;
     this.compactRevision = this.records.compactRevision = compactRevision;
     this.rangeCache = new RangeCache(limits.rangeCacheBytes, limits.encodedRangeKeys, revision);
+  }
+
+  readGaps(): RevisionGaps {
+    return new RevisionGaps((table, visit) => this.meta.scan(table, visit));
   }
 
   /** Switches to a defragmented file with the same contents, and closes the old reader. */
@@ -68,6 +75,7 @@ export class ReadView {
   checkReadable(revision: number): void {
     if (revision > this.revision) throw new FutureRevisionError('the revision is in the future');
     if (revision < this.compactRevision) throw new CompactedError('the revision was compacted');
+    if (this.gaps.has(revision)) throw new CompactedError('the revision was skipped');
   }
 
   /** The `deletedAfter` with which `Heads.walk` finds every key that has existed since `revision`. */

@@ -39,6 +39,7 @@ import { applyDeleteRange, applyPut } from './kv.ts';
 import type { DeleteRangeOperation, Operation } from './operations.ts';
 import { RangeBudget } from './range-budget.ts';
 import type { Outcome } from './results.ts';
+import { applyRevisionJump } from './revision-jump.ts';
 import { applyTxn } from './txn.ts';
 
 /** The result of one entry. Exactly one of `outcome` and `refusal` is set. */
@@ -191,10 +192,14 @@ export class Applier {
       case 'txn':
         return applyTxn(transaction, leases, store, operation, this.#budget(isAwaited), this.#failpoint);
       case 'compact':
-        if (operation.revision <= store.compactRevision) throw new DomainError('COMPACTED');
+        if (operation.revision <= store.compactRevision || store.gaps.has(operation.revision))
+          throw new DomainError('COMPACTED');
         if (operation.revision > store.revision) throw new DomainError('FUTURE_REVISION');
         transaction.compact(operation.revision);
         return { kind: 'compact', revision: store.revision };
+      case 'revision-jump':
+        applyRevisionJump(store, transaction, operation);
+        return DONE;
       case 'lease-grant':
         leases.applyGrant(transaction, operation.id, operation.ttlSec, index);
         return { kind: 'lease-grant', id: operation.id, ttlSec: operation.ttlSec };

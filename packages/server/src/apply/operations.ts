@@ -155,11 +155,21 @@ export interface LoginOperation {
   readonly secretDigest: Uint8Array;
 }
 
+/** See `revision-jump.ts`. */
+export interface RevisionJumpOperation {
+  readonly kind: 'revision-jump';
+  /** Whether it jumps although no restore has opened a gap. */
+  readonly isForced: boolean;
+  /** What the proposer's clock says. */
+  readonly revision: number;
+}
+
 export type Operation =
   | PutOperation
   | DeleteRangeOperation
   | TxnOperation
   | CompactOperation
+  | RevisionJumpOperation
   | LeaseGrantOperation
   | LeaseRevokeOperation
   | LeaseExpireOperation

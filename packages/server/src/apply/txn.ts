@@ -12,7 +12,7 @@
  *
  * Passes 1 and 3 yield wherever their work depends on the store's size, and within long lists of steps.
  */
-import { ReadTooLargeError, type Steps, type WriteTransaction } from '@quorate/mvcc';
+import { ReadTooLargeError, type Steps, type Store, type WriteTransaction } from '@quorate/mvcc';
 import { DomainError } from '../errors.ts';
 import type { Failpoint } from '../member/failpoints.ts';
 import { compareRange, compareRecord, counterexampleOptions } from './compare.ts';
@@ -33,10 +33,7 @@ interface TxnPath {
 }
 
 /** State before the txn, for checks. */
-interface StoreRevisions {
-  readonly revision: number;
-  readonly compactRevision: number;
-}
+type StoreRevisions = Pick<Store, 'revision' | 'compactRevision' | 'gaps'>;
 
 /**
  * @param budget null if nobody waits for the answer
@@ -105,7 +102,7 @@ function check(transaction: WriteTransaction, leases: Leases, before: StoreRevis
 export function checkRevision(before: StoreRevisions, revision: number): void {
   if (revision === 0) return;
   if (revision > before.revision) throw new DomainError('FUTURE_REVISION');
-  if (revision < before.compactRevision) throw new DomainError('COMPACTED');
+  if (revision < before.compactRevision || before.gaps.has(revision)) throw new DomainError('COMPACTED');
 }
 
 function* run(

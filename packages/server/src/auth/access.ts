@@ -117,6 +117,7 @@ export function accessOfOperation(operation: Operation): Access | null {
     case 'auth':
       return ROOT_ONLY;
     case 'compact':
+    case 'revision-jump':
     case 'alarm':
     case 'lease-expire':
     case 'v2-expire':

@@ -21,6 +21,8 @@ import {
   NONE,
 } from '@quorate/raft';
 import type { Wal } from '@quorate/wal';
+import { revisionJump } from '../apply/revision-jump.ts';
+import { encodeEntry } from '../consensus/entry-codec.ts';
 import { entriesFrom } from '../consensus/wal-storage.ts';
 import { MemberRemovedError } from '../member/lifecycle.ts';
 import { BootstrapError } from './bootstrap.ts';
@@ -47,6 +49,7 @@ export function forceNewCluster(
   self: bigint,
   applied: { readonly index: number; readonly conf: ConfState },
   hardState: HardState,
+  wallMs: number,
 ): ForcedCluster {
   const last = wal.lastIndex();
   // Every id that may be a member at the end of the log.
@@ -81,6 +84,9 @@ export function forceNewCluster(
       data: encodeConfChange(encodeChange(NO_REQUEST, change)),
     }),
   );
+  // The others may have committed more than this log holds, and clients may have seen that.
+  const jump = encodeEntry(NO_REQUEST.origin, NO_REQUEST.sequence, revisionJump(wallMs, true));
+  appended.push({ index: last + 1 + appended.length, term, type: EntryType.normal, data: jump });
   const vote = term === hardState.term ? hardState.vote : NONE;
   return {
     entries: [...rewritten, ...appended],

@@ -70,6 +70,7 @@ const KIND = {
   login: 17,
   'v2-write': 18,
   'v2-expire': 19,
+  'revision-jump': 21,
 } as const satisfies Record<Operation['kind'], number>;
 
 const OLD_CHECKPOINT = 7;
@@ -144,6 +145,10 @@ function writeOperation(out: Writer, operation: Operation): void {
       return;
     case 'compact':
       out.byte(flags(operation.physical));
+      out.number(operation.revision);
+      return;
+    case 'revision-jump':
+      out.byte(flags(operation.isForced));
       out.number(operation.revision);
       return;
     case 'lease-grant':
@@ -231,6 +236,8 @@ function readOperation(input: Reader): Operation {
       const physical = flag(input.byte(), 0);
       return { kind: 'compact', physical, revision: input.number() };
     }
+    case KIND['revision-jump']:
+      return { kind: 'revision-jump', isForced: flag(input.byte(), 0), revision: input.number() };
     case KIND['lease-grant']:
       return { kind: 'lease-grant', id: input.int64(), ttlSec: input.number() };
     case KIND['lease-revoke']:

@@ -23,6 +23,7 @@ function world(policy: CompactionPolicy | null) {
       return state.leader;
     },
     store: {
+      gaps: { before: (revision: number, count: number) => revision - count },
       get revision() {
         return state.revision();
       },

@@ -38,7 +38,10 @@ export function startAutoCompaction(
   const schedule: Schedule =
     policy.mode === 'periodic'
       ? periodicSchedule(member, policy.periodMs)
-      : { intervalMs: REVISION_INTERVAL_MS, next: () => store.revision - policy.retainedRevisions };
+      : {
+          intervalMs: REVISION_INTERVAL_MS,
+          next: () => store.gaps.before(store.revision, policy.retainedRevisions),
+        };
   let compacted = 0;
   let busy = false;
   const tick = (): void => {

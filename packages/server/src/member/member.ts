@@ -25,6 +25,7 @@ import type { Wal } from '@quorate/wal';
 import type { Applied } from '../apply/applier.ts';
 import { ApplyLoop } from '../apply/apply-loop.ts';
 import type { Operation } from '../apply/operations.ts';
+import { revisionJump } from '../apply/revision-jump.ts';
 import type { Caller } from '../auth/access.ts';
 import type { AuthStore } from '../auth/auth-store.ts';
 import { ClusterAdmin } from '../cluster/admin.ts';
@@ -145,6 +146,7 @@ export class Member {
   #isLearner = true;
   #isAlone = false;
   #isStale = false;
+  #isJumping = false;
   #isHopeless = (): boolean => false;
 
   constructor(config: MemberConfig, world: World, resources: MemberResources) {
@@ -335,6 +337,7 @@ export class Member {
   ): void {
     const nowMs = this.env.monotonicMs();
     if (this.#lifecycle.isClosing) done(new DomainError('SERVER_STOPPED'), null);
+    else if (this.#awaitsJump) done(new DomainError('MEMBER_JOINING'), null);
     else if (encodedBytes > this.limits.maxRequestBytes) done(new DomainError('REQUEST_TOO_LARGE'), null);
     else if (this.#admission.isOverloaded(operation)) done(new DomainError('TOO_MANY_REQUESTS'), null);
     else if (this.#admission.isFutile(operation)) done(new DomainError('CORRUPT_CLUSTER'), null);
@@ -439,6 +442,7 @@ export class Member {
   #respond(origin: number, sequence: number, data: Uint8Array, operation: Operation, applied: Applied): void {
     const { refusal, outcome } = applied;
     if (refusal === null && concernsPeers(operation)) this.#peers.update();
+    if (operation.kind === 'revision-jump') this.#onRevisionJump();
     if (refusal === null) this.activity.applied(operation, this.isLeader);
     const { committedMs } = this.#applyLoop;
     const done = this.#proposals.take(origin, sequence, data, committedMs);
@@ -486,7 +490,12 @@ export class Member {
 
   /** The store may be older than what clients have seen, so serializable reads and watches are refused. */
   get isStale(): boolean {
-    return this.#isStale;
+    return this.#isStale || this.#awaitsJump;
+  }
+
+  /** The cluster was restored, and its next revision may still be one that clients have seen before. */
+  get #awaitsJump(): boolean {
+    return this.store.gaps.openAfter !== null;
   }
 
   /** Stale, and not about to catch up: a call that needs the cluster would only time out here. */
@@ -632,7 +641,10 @@ export class Member {
     this.#progressListeners.add(listener);
   }
 
-  /** Reports that a snapshot has replaced the store's content. `onApplied` does not report those changes. */
+  /**
+   * Reports that a snapshot has replaced the store's content, or its revision has jumped. `onApplied` does
+   * not.
+   */
   onStoreReplaced(listener: () => void): void {
     this.#storeReplacedListeners.add(listener);
   }
@@ -663,6 +675,7 @@ export class Member {
     this.#versionMonitor.tick(nowMs);
     this.#stateMonitor.tick();
     this.#corruptionCheck.tick(nowMs);
+    this.#maybeJump();
     this.#publisher.maybePublish();
   }
 
@@ -689,8 +702,23 @@ export class Member {
       this.#stateMonitor.reset();
       this.#corruptionCheck.reset();
     }
+    this.#maybeJump();
     this.#maybeServe();
     this.#publisher.maybePublish();
+  }
+
+  #maybeJump(): void {
+    if (!this.isLeader || this.#isJumping || !this.#awaitsJump) return;
+    this.#isJumping = true;
+    this.proposeInternal(revisionJump(this.env.wallMs(), false), Number.POSITIVE_INFINITY, () => {
+      this.#isJumping = false;
+    });
+  }
+
+  #onRevisionJump(): void {
+    this.log('info', 'skipped the revisions that may have been lost', { revision: this.store.revision });
+    this.#statusListeners.emit();
+    this.#storeReplacedListeners.emit();
   }
 
   #onApplyProgress(index: number): void {
@@ -779,7 +807,8 @@ export class Member {
     const { appliedIndex } = this;
     if (this.#lifecycle.phase !== 'starting' || appliedIndex < this.#recovered.commit) return;
     const isSoleVoter = !this.#isLearner && this.#confs.current?.voters.length === 1;
-    if (isSoleVoter && (!this.isLeader || appliedIndex < this.#recovered.lastIndex)) return;
+    if (isSoleVoter && (!this.isLeader || appliedIndex < this.#recovered.lastIndex || this.#awaitsJump))
+      return;
     this.log('info', 'applied the recovered log', { 'applied-index': appliedIndex });
     this.#lifecycle.serve();
     this.#publisher.maybePublish();

@@ -92,7 +92,7 @@ export async function forceSingleMember(
   env: Env,
 ): Promise<HardState> {
   const applied = { index: store.appliedIndex, conf: members.conf ?? EMPTY_CONF };
-  const forced = forceNewCluster(wal, memberId, applied, hardState);
+  const forced = forceNewCluster(wal, memberId, applied, hardState, env.wallMs());
   const { entries, removedCount } = forced;
   env.log.log('warn', 'forcing a new cluster of this member alone', { removed: removedCount });
   await append(wal, { entries, hardState: forced.hardState, mustSync: true });

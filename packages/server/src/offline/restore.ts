@@ -2,13 +2,19 @@
  * Creates a data folder from a snapshot file saved from Quorate or etcd (3.4 or later), or from the store of
  * another data folder.
  *
- * The cluster gets a new id; keys, revisions, leases, alarms and users come from the snapshot. Clients that
- * have seen later revisions would silently miss changes. `bumpRevision` with `markCompacted` prevents that by
- * making every old watch fail as compacted.
+ * The cluster gets a new id; keys, revisions, leases, alarms and users come from the snapshot. Clients may
+ * have seen later revisions, so the new cluster skips those (`../apply/revision-jump.ts`).
  */
 import { statSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
-import { hasStore, MAX_REVISION, type SnapshotInfo } from '@quorate/mvcc';
+import {
+  GAPS_TABLE,
+  gapRow,
+  hasStore,
+  MAX_REVISION,
+  type SnapshotInfo,
+  type StoreBuilder,
+} from '@quorate/mvcc';
 import { AuthStore } from '../auth/auth-store.ts';
 import { BOOTSTRAP_TERM } from '../cluster/bootstrap.ts';
 import { StateHash } from '../integrity/state-hash.ts';
@@ -27,10 +33,12 @@ export interface RestoreOptions extends NewFolder, ClusterPlan {
   readonly snapshotPath: string;
   /** Skips the SHA-256 check. Only a snapshot file has that checksum. */
   readonly skipHashCheck: boolean;
-  /** Added to the snapshot's revision. */
-  readonly bumpRevision: number;
+  /**
+   * Added to the snapshot's revision, as by etcdutl. By default, the new cluster skips ahead at its start.
+   */
+  readonly bumpRevision?: number | undefined;
   /** As in etcdutl, must be set exactly when `bumpRevision` is positive. */
-  readonly markCompacted: boolean;
+  readonly markCompacted?: boolean;
 }
 
 export interface Restored {
@@ -50,7 +58,7 @@ export async function restoreSnapshot(options: RestoreOptions): Promise<Restored
     return restoreStore(options);
   refusePartOfFolder(snapshotPath);
   const digest = digestOf(snapshotPath);
-  const cluster = await planCluster(options, [digest.toString('hex'), options.bumpRevision]);
+  const cluster = await planCluster(options, [digest.toString('hex'), `${options.bumpRevision}`]);
   if (!skipHashCheck) checkTrailer(snapshotPath, digest);
   return withEtcdDatabase(snapshotPath, async (database) => {
     const info = await makeFolder(options, cluster, {
@@ -61,7 +69,7 @@ export async function restoreSnapshot(options: RestoreOptions): Promise<Restored
           // The store already holds the members, so the bootstrap entries count as applied.
           appliedIndex: cluster.members.length,
           appliedTerm: BOOTSTRAP_TERM,
-          ...bumped({ revision, compactRevision: database.compactRevision }, options),
+          ...bumped(builder, { revision, compactRevision: database.compactRevision }, options),
         };
       },
     });
@@ -94,7 +102,7 @@ async function restoreStore(options: RestoreOptions): Promise<Restored> {
     stateHash.reload(store);
     // The state hash covers leases and users too, but does not show bytes that have changed on the disk.
     const origin = [store.appliedIndex, `${stateHash.now.hash}`, (await hashKv(store, 0)).hash];
-    const cluster = await planCluster(options, [...origin, options.bumpRevision]);
+    const cluster = await planCluster(options, [...origin, `${options.bumpRevision}`]);
     const { revision, compactRevision } = await makeFolder(options, cluster, {
       sizeBytes: store.sizes().totalBytes,
       async fill(builder): Promise<SnapshotInfo> {
@@ -104,7 +112,7 @@ async function restoreStore(options: RestoreOptions): Promise<Restored> {
           builder.putMeta(ALARMS_TABLE, encodeAlarmKey(alarm), new Uint8Array(0));
         // Indexes continue from the old log, because leases are identified by the index of their grant.
         const appliedIndex = Math.max(store.appliedIndex, cluster.members.length);
-        return { appliedIndex, appliedTerm: store.appliedTerm, ...bumped(store, options) };
+        return { appliedIndex, appliedTerm: store.appliedTerm, ...bumped(builder, store, options) };
       },
     });
     const { clusterId, memberId } = cluster;
@@ -116,13 +124,24 @@ type Bump = Pick<RestoreOptions, 'bumpRevision' | 'markCompacted'>;
 type Revisions = Pick<SnapshotInfo, 'revision' | 'compactRevision'>;
 
 /** @throws OfflineError unless both options are set, or neither */
-export function checkBump({ bumpRevision, markCompacted }: Bump): void {
+export function checkBump({ bumpRevision = 0, markCompacted = false }: Bump): void {
   if (bumpRevision > 0 !== markCompacted)
     throw new OfflineError('bad-flags', '--mark-compacted required if --revision-bump > 0');
 }
 
-/** The revisions that the restored store starts with. @throws OfflineError */
-export function bumped(source: Revisions, { bumpRevision, markCompacted }: Bump): Revisions {
+/**
+ * The revisions that the restored store starts with. By default, it opens a gap after them.
+ * @throws OfflineError
+ */
+export function bumped(
+  builder: StoreBuilder,
+  source: Revisions,
+  { bumpRevision, markCompacted }: Bump,
+): Revisions {
+  if (bumpRevision === undefined) {
+    builder.putMeta(GAPS_TABLE, ...gapRow(source.revision, null));
+    return { revision: source.revision, compactRevision: source.compactRevision };
+  }
   // The other half is for the writes that follow.
   const maxBump = Math.floor(Math.max(MAX_REVISION - source.revision, 0) / 2);
   if (bumpRevision > maxBump) throw new OfflineError('bad-flags', `--bump-revision is at most ${maxBump}`);

@@ -53,8 +53,6 @@ test('case-51 members restored from one snapshot form one cluster', async () => 
           initialClusterToken: CLUSTER_TOKEN,
           peerUrls: [member.peerUrl],
           skipHashCheck: false,
-          bumpRevision: 0,
-          markCompacted: false,
         }),
       );
     }
@@ -83,6 +81,9 @@ test('case-51 members restored from one snapshot form one cluster', async () => 
     await cluster.waitUntilServing([joining]);
     const joined = connect(joining.endpoint);
     expect((await joined.maintenance.hashKv(revision)).hash).toBe(hash);
+    await expect(joined.kv.get('key-0', { revision: revision + 1 })).rejects.toMatchObject({
+      code: 'COMPACTED',
+    });
     joined.close();
   } finally {
     await cluster.stop();

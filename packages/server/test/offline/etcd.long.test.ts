@@ -17,7 +17,7 @@ import {
   startOldEtcd,
   startQuorate,
 } from '@quorate/testing';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { withStore } from '../../src/offline/files.ts';
 import {
   migrateFromEtcd,
@@ -266,6 +266,35 @@ describe.each(GENERATIONS)('a way in and a way back: $name', ({ start, ctl, file
       } finally {
         await again.stop();
       }
+    },
+    120_000,
+  );
+
+  test.skipIf(!isInstalled)(
+    'etcd takes the snapshot of a cluster that has skipped revisions',
+    async () => {
+      const save = async (server: Parameters<typeof withClient>[0]) => {
+        const snapshotPath = name('saved');
+        run(ctl, `--endpoints=${server.endpoint}`, 'snapshot', 'save', snapshotPath);
+        await server.stop();
+        return snapshotPath;
+      };
+      const source = await start({ readyTimeoutMs });
+      await withClient(source, (client) => client.kv.put('k', 'kept'));
+      const [restored, returned] = [name('restored'), name('returned')];
+      const snapshotPath = await save(source);
+      await restoreSnapshot({ ...plan, bumpRevision: undefined, snapshotPath, dataDirectory: restored });
+      const ours = await startQuorate({ dataDirectory: restored, readyTimeoutMs });
+      const { revision } = (await withClient(ours, (client) => client.kv.range('k'))).header;
+      run(files, 'snapshot', 'restore', await save(ours), `--data-dir=${returned}`);
+      const again = await start({ dataDirectory: returned, readyTimeoutMs });
+      onTestFinished(() => again.stop());
+      await withClient(again, async (client) => {
+        expect((await client.kv.get('k', { revision: 2 }))?.text).toBe('kept');
+        expect((await client.kv.put('after', '1')).header.revision).toBe(revision + 1);
+        await client.kv.compact(revision + 1, { physical: true });
+        expect(await client.kv.count(prefix(''))).toBe(2);
+      });
     },
     120_000,
   );

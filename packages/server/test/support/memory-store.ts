@@ -41,6 +41,7 @@ const bytesOf = (text: string): Uint8Array => Buffer.from(text, 'latin1');
 export class MemoryStore implements Needed {
   revision = 1;
   compactRevision = -1;
+  readonly gaps = { has: () => false };
   appliedIndex = 0;
   readonly history: EventBatch[] = [];
   readonly #versions = new Map<string, KeyRecord[]>();

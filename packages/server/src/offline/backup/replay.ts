@@ -116,7 +116,7 @@ function entryApplier(
   const applier = new Applier(state, (place) => {
     const { transaction } = store;
     if (place !== 'beforeStoreCommit' || transaction === null) return;
-    if (transaction.changeCount === 0 || transaction.revision <= maxRevision) return;
+    if (store.revision <= maxRevision) return;
     transaction.abort();
     throw limitReached;
   });

@@ -54,7 +54,7 @@ export async function restoreBackup(options: BackupRestoreOptions): Promise<Rest
     oldClusterId,
     limit.index,
     limit.revision,
-    options.bumpRevision,
+    `${options.bumpRevision}`,
   ]);
   for (let { chains } = plan; ;) {
     try {
@@ -124,11 +124,18 @@ async function restoreChain(
     });
     try {
       replayed = await replayChain(storage, chain, store, { limit, skipHashCheck: options.skipHashCheck });
+      if (Number.isFinite(limit.revision) && store.revision < limit.revision) {
+        throw new OfflineError(
+          'not-found',
+          `this cluster skipped revision ${limit.revision} when it was restored or forced at revision ` +
+            `${store.revision}: look for it in a stream from before that`,
+        );
+      }
       if (new Alarms(store).corrupt) options.warn('the cluster had a CORRUPT alarm at that point');
       await copyState(store, builder);
       // Indexes continue from the old log, because leases are identified by the index of their grant.
       const appliedIndex = Math.max(store.appliedIndex, cluster.members.length);
-      return { appliedIndex, appliedTerm: store.appliedTerm, ...bumped(store, options) };
+      return { appliedIndex, appliedTerm: store.appliedTerm, ...bumped(builder, store, options) };
     } finally {
       await store.close().finally(() => rmSync(directory, { recursive: true, force: true }));
     }

@@ -7,7 +7,7 @@
 import { isUtf8 } from 'node:buffer';
 import { createHash } from 'node:crypto';
 import { BoltError, BoltFile, type BoltFileHandle, openFile } from '@quorate/bbolt';
-import type { StoreBuilder } from '@quorate/mvcc';
+import { GAPS_TABLE, type StoreBuilder } from '@quorate/mvcc';
 import { DecodeError, Role, User, WireError } from '@quorate/proto';
 import { isMemoryRefusal } from '../../errors.ts';
 import { LEASES_TABLE } from '../../lease/lease.ts';
@@ -115,6 +115,10 @@ export class EtcdDatabase {
     };
     table(Bucket.lease, LEASES_TABLE, leaseFromRow);
     table(Bucket.alarm, ALARMS_TABLE, alarmFromRow);
+    for (const { key, value } of this.file.bucket(Bucket.revisionGaps)?.entries() ?? []) {
+      // An open gap is left out, since etcd may have used its revisions meanwhile.
+      if (value.length > 0) builder.putMeta(GAPS_TABLE, key, value);
+    }
     this.#checkNames(Bucket.authRoles, 'role');
     this.#checkNames(Bucket.authUsers, 'user');
     // A user or role that cannot be decoded would keep the new member from starting.

@@ -31,6 +31,8 @@ export const Bucket = {
   members: 'members',
   membersRemoved: 'members_removed',
   meta: 'meta',
+  /** Ours alone. */
+  revisionGaps: 'quorate_revision_gaps',
 } as const;
 
 /** Tables that we store in etcd's own encoding, so they need no conversion. */

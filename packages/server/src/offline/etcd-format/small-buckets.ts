@@ -1,5 +1,5 @@
 /** Builds every bucket of a snapshot file except `key` from the store's metadata tables. */
-import type { StoreSnapshot } from '@quorate/mvcc';
+import { GAPS_TABLE, type StoreSnapshot } from '@quorate/mvcc';
 import { etcdApi } from '@quorate/proto';
 import { decodeConf } from '@quorate/raft';
 import { LEASES_TABLE } from '../../lease/lease.ts';
@@ -41,6 +41,9 @@ export function smallBuckets(snapshot: StoreSnapshot): SmallBucket[] {
     { name: Bucket.meta, rows: sorted(metaBucketRows(snapshot)) },
     ...VERBATIM_TABLES.map((name) => ({ name, rows: snapshot.metaRows(name) })),
   ];
+  // etcd ignores a bucket that it does not know.
+  if (snapshot.metaTables.includes(GAPS_TABLE))
+    buckets.push({ name: Bucket.revisionGaps, rows: snapshot.metaRows(GAPS_TABLE) });
   return buckets.toSorted((a, b) => (a.name < b.name ? -1 : 1));
 }
 

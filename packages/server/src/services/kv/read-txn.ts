@@ -43,7 +43,7 @@ export function readTxn(context: ReadContext, operation: TxnOperation, done: Txn
 
 function attemptTxn(context: ReadContext, operation: TxnOperation, done: TxnDone, attempt: number): void {
   const { store } = context.member;
-  const { revision, compactRevision } = store;
+  const { revision, compactRevision, gaps } = store;
   function fail(error: Error): void {
     const isOvertaken =
       error instanceof StoreReplacedError ||
@@ -54,7 +54,7 @@ function attemptTxn(context: ReadContext, operation: TxnOperation, done: TxnDone
   evaluateCompares(context, operation.compare, revision, fail, (succeeded) => {
     const steps = (succeeded ? operation.success : operation.failure).filter(isRange);
     try {
-      for (const step of steps) checkRevision({ revision, compactRevision }, step.revision);
+      for (const step of steps) checkRevision({ revision, compactRevision, gaps }, step.revision);
     } catch (error) {
       fail(error as Error);
       return;

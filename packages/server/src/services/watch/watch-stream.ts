@@ -222,10 +222,22 @@ export class WatchCall implements WatchConsumer, StreamListener {
     });
     if (watch instanceof Watch) {
       this.#answer({ watchId: watch.id, created: true, revision: this.#revision() });
+      this.#endIfSkipped(watch, request.startRevision);
     } else {
       if (watch === 'NO_MEMORY') this.#options.onNoMemory(this.#call.peer, this.#stream.size);
       this.#refuse(REFUSAL_REASONS[watch]);
     }
+  }
+
+  /**
+   * Also at the first revision of a gap. Its client may have seen nothing that was lost, but etcd's Go client
+   * resumes a watch without events at the revision that it saw last, not after it.
+   */
+  #endIfSkipped(watch: Watch, startRevision: number): void {
+    const { gaps, compactRevision } = this.#options.member.store;
+    if (!gaps.has(startRevision)) return;
+    this.#stream.endCompacted(watch);
+    this.onCompacted(watch, Math.max(compactRevision, gaps.reachedFrom(startRevision)));
   }
 
   /** A refusal is one response with both `created` and `canceled` set (sem-106). */

@@ -65,6 +65,18 @@ export function appendEvents(
   transaction.put(INDEX_KEY, Buffer.from(String(index)), 0n);
 }
 
+/**
+ * Drops the history and raises the index, so that a wait for one that a restore has lost fails as cleared.
+ */
+export function skipIndexes(store: HistoryStore, transaction: WriteTransaction, target: number): void {
+  const before = readBounds(store);
+  if (before === INITIAL) return;
+  for (let index = before.oldest; index <= before.index; index++)
+    transaction.removeMeta(TABLE, eventKey(index));
+  const index = Math.max(before.index, target);
+  transaction.putMeta(TABLE, BOUNDS_KEY, Buffer.from(JSON.stringify({ index, oldest: index + 1, bytes: 0 })));
+}
+
 function eventKey(index: number): Buffer {
   const key = Buffer.allocUnsafe(8);
   key.writeBigUInt64BE(BigInt(index));
