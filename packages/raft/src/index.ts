@@ -43,6 +43,7 @@ export {
   type Transport,
 } from './driver/contracts.ts';
 export { type DriverConfig, RaftDriver } from './driver/driver.ts';
+export { type Awaitable, isPromiseLike } from './driver/machine-queue.ts';
 export { MemoryDriverStorage } from './driver/memory.ts';
 // Errors
 export { CodecError, ConfChangeError, InvariantError, ProtocolError } from './errors.ts';

@@ -6,6 +6,8 @@ import {
   EMPTY_CONF,
   MemoryDriverStorage,
   type Message,
+  MessageType,
+  makeMessage,
   type NodeId,
   RaftDriver,
   type SaveStep,
@@ -237,5 +239,96 @@ describe('driver', () => {
     broken = true;
     for (let calls = 0; calls < 30; calls += 1) driver[event]();
     expect(driver.stopped).toMatchObject({ code: 'STOPPED', cause: { message: 'no randomness' } });
+  });
+});
+
+describe('driver with an asynchronous machine', () => {
+  const pause = async (turns: number) => {
+    for (; turns > 0; turns -= 1) await Promise.resolve();
+  };
+
+  /** A larger value takes longer to apply, and the list is empty during a restore. */
+  class SlowList implements StateMachine<number> {
+    values: number[] = [];
+    async apply(data: Uint8Array): Promise<number> {
+      await pause(data[0]!);
+      return this.values.push(data[0]!);
+    }
+    async snapshot(): Promise<Uint8Array> {
+      await pause(20);
+      return Uint8Array.from(this.values);
+    }
+    async restore(data: Uint8Array): Promise<void> {
+      this.values = [];
+      await pause(100);
+      this.values = [...data];
+    }
+  }
+
+  const alone = () => new MemoryDriverStorage({ ...EMPTY_CONF, voters: [1n] });
+
+  async function start(storage: MemoryDriverStorage, machine: StateMachine<number>) {
+    const driver = new RaftDriver({
+      node: { id: 1n, random: () => 0 },
+      storage,
+      machine,
+      transport: { send() {}, async sendSnapshot() {} },
+      snapshotEvery: 3,
+      keepEntries: 0,
+    });
+    driver.campaign();
+    await pause(30);
+    return driver;
+  }
+
+  it('applies in order, and a read waits for the entries before it', async () => {
+    const machine = new SlowList();
+    const driver = await start(alone(), machine);
+    const results = Promise.all([90, 50, 1].map((value) => driver.propose(add(value))));
+    await pause(30);
+    await driver.read();
+    expect(machine.values).toEqual([90, 50, 1]);
+    expect(await results).toEqual([1, 2, 3]);
+  });
+
+  it('snapshots the state at the index that it names, and restores it before anything else', async () => {
+    const storage = alone();
+    const first = await start(storage, new SlowList());
+    await Promise.all([9, 5, 7].map((value) => first.propose(add(value))));
+    await first.propose(add(1));
+    first.stop();
+    expect(storage.snapshot()).toMatchObject({ meta: { index: 4 }, data: Uint8Array.of(9, 5, 7) });
+    const machine = new SlowList();
+    await (await start(storage, machine)).read();
+    expect(machine.values).toEqual([9, 5, 7, 1]);
+  });
+
+  it("keeps a leader's snapshot that arrives while its own is being taken", async () => {
+    const conf = { ...EMPTY_CONF, voters: [1n, 2n] };
+    const storage = new MemoryDriverStorage(conf);
+    const own = Promise.withResolvers<Uint8Array>();
+    const machine = Object.assign(new SlowList(), { snapshot: () => own.promise });
+    const driver = await start(storage, machine);
+    const header = { from: 2n, to: 1n, term: 1 };
+    const entries = [1, 2, 3].map((index) => ({ index, term: 1, type: 0, data: add(0) }) as const);
+    driver.receive(makeMessage({ ...header, type: MessageType.append, entries, commit: 3 }));
+    await pause(50);
+    const snapshot = { meta: { index: 9, term: 1, conf }, data: Uint8Array.of(4, 2) };
+    driver.receive(makeMessage({ ...header, type: MessageType.snapshot, snapshot }));
+    await pause(50);
+    own.resolve(new Uint8Array());
+    await pause(200);
+    expect([storage.snapshot(), machine.values, driver.status().applied]).toEqual([snapshot, [4, 2], 9]);
+  });
+
+  it.each(['apply', 'snapshot', 'keepSnapshot'])('stops if %s rejects', async (method) => {
+    const cause = new Error('no room');
+    const failing = { [method]: () => Promise.reject(cause) };
+    const [storage, machine] = [alone(), new SlowList()];
+    Object.assign(method === 'keepSnapshot' ? storage : machine, failing);
+    const driver = await start(storage, machine);
+    await Promise.allSettled([1, 2, 3].map((value) => driver.propose(add(value))));
+    await pause(100);
+    expect(driver.stopped).toMatchObject({ code: 'STOPPED', cause });
   });
 });

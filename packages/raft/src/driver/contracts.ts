@@ -3,6 +3,7 @@ import type { Message } from '../message.ts';
 import type { Ready } from '../ready.ts';
 import type { Storage } from '../storage.ts';
 import type { Snapshot } from '../types.ts';
+import type { Awaitable } from './machine-queue.ts';
 
 /** What has to become durable together, from one `Ready` or several. Thesis §3.8. */
 export type SaveStep = Pick<Ready, 'snapshot' | 'entries' | 'hardState' | 'mustSync'>;
@@ -15,8 +16,11 @@ export interface DriverStorage extends Storage {
    * @returns once the step is durable when `mustSync` is set. A rejection is final for the driver
    */
   save(step: SaveStep): void | Promise<void>;
-  /** Stores a local snapshot and drops entries through `compactTo`. May be called during a `save`. */
-  keepSnapshot(snapshot: Snapshot, compactTo: number): void;
+  /**
+   * Stores a local snapshot and drops entries through `compactTo`. May be called during a `save`, and a
+   * `save` may begin before it has settled. A rejection is final for the driver.
+   */
+  keepSnapshot(snapshot: Snapshot, compactTo: number): void | Promise<void>;
 }
 
 /**
@@ -30,17 +34,20 @@ export interface Transport {
   sendSnapshot(message: Message): Promise<void>;
 }
 
-/** The replicated state machine, which must be deterministic (thesis §2.1). */
+/**
+ * The replicated state machine, which must be deterministic (thesis §2.1). Each method may return a promise,
+ * and the next call waits for it. An exception or a rejection stops the driver.
+ */
 export interface StateMachine<Result> {
-  /** @param data what was proposed; a view that is valid during the call only */
-  apply(data: Uint8Array): Result;
+  /** @param data what was proposed; a view that is valid until the call has settled */
+  apply(data: Uint8Array): Awaitable<Result>;
   /** The whole state as bytes, which must not change afterwards. */
-  snapshot(): Uint8Array;
+  snapshot(): Awaitable<Uint8Array>;
   /**
    * Replaces the whole state by what `snapshot` of some node returned.
    * @param data also kept by the storage, so it must not be changed
    */
-  restore(data: Uint8Array): void;
+  restore(data: Uint8Array): unknown;
 }
 
 /** Why a request failed (thesis §6.2, §6.3). */

@@ -27,6 +27,7 @@ import {
   type Transport,
 } from './contracts.ts';
 import { GroupCommit } from './group-commit.ts';
+import { type Awaitable, after, MachineQueue } from './machine-queue.ts';
 import { PendingRequests } from './pending-requests.ts';
 import { LocalSnapshots, newestSnapshot } from './snapshots.ts';
 import { idOf, TAG_BYTES, tag } from './tag.ts';
@@ -62,6 +63,9 @@ export class RaftDriver<Result> {
   #counter = 0;
   #applied: number;
   readonly #snapshots: LocalSnapshots;
+  readonly #queue = new MachineQueue((error) => this.#fail(error));
+  /** Snapshots that the machine has yet to restore. It must not be read in the middle of that. */
+  #unrestored = 0;
   #conf: ConfState;
   #readyScheduled = false;
   readonly #writes: GroupCommit<Ready>;
@@ -73,7 +77,6 @@ export class RaftDriver<Result> {
     this.#snapshots = new LocalSnapshots(config, () => this.#node.status().persistedIndex);
     // The snapshot may be ahead of the log's start, since older entries are kept for slow followers.
     const snapshot = newestSnapshot(storage, node.id);
-    if (snapshot !== null) this.#snapshots.restore(snapshot);
     this.#conf = snapshot?.meta.conf ?? storage.initialState().conf;
     this.#applied = snapshot?.meta.index ?? 0;
     this.#writes = new GroupCommit(storage, (ready) => this.#onSaved(ready));
@@ -83,6 +86,10 @@ export class RaftDriver<Result> {
     this.#changes = new PendingRequests(timeoutTicks);
     this.#reads = new PendingRequests(timeoutTicks);
     this.#node = new RawNode({ ...node, storage, applied: this.#applied, conf: this.#conf });
+    if (snapshot === null) return;
+    // Called outside the queue, so that an exception reaches the caller.
+    const restored = config.machine.restore(snapshot.data);
+    this.#install(snapshot, () => restored);
   }
 
   /** Advances time by one tick (thesis §3.9). */
@@ -228,15 +235,14 @@ export class RaftDriver<Result> {
     for (const message of ready.messages) this.#send(message);
     if (this.#stopped !== null) return;
     this.#writes.add(ready).catch((error: unknown) => this.#fail(error));
-    for (const entry of ready.committedEntries) {
-      this.#apply(entry);
-      if (this.#stopped !== null) return;
-    }
+    for (const entry of ready.committedEntries) this.#queue.add(() => this.#apply(entry));
+    if (this.#stopped !== null) return;
     for (const read of ready.readStates) this.#confirmed.push(read);
     for (const context of ready.droppedReads) {
       this.#reads.reject(context, new DriverError('UNAVAILABLE', 'leadership moved; read again'));
     }
-    if (ready.committedEntries.length > 0) this.#appliedUpTo(ready.committedEntries.at(-1)!);
+    const last = ready.committedEntries.at(-1);
+    if (last !== undefined) this.#queue.add(() => this.#appliedUpTo(last));
     this.#serveReads();
   }
 
@@ -244,8 +250,9 @@ export class RaftDriver<Result> {
     if (this.#stopped !== null) return;
     for (const message of ready.messagesAfterPersist) this.#send(message);
     this.#node.persisted(ready.sequence);
-    if (ready.snapshot !== null) this.#install(ready.snapshot);
-    this.#snapshots.keepIfLogged();
+    const { snapshot } = ready;
+    if (snapshot !== null) this.#install(snapshot, () => this.#config.machine.restore(snapshot.data));
+    this.#queue.add(() => this.#snapshots.keepIfLogged());
     this.#scheduleReady();
   }
 
@@ -262,15 +269,13 @@ export class RaftDriver<Result> {
     );
   }
 
-  #apply(entry: Entry): void {
-    this.#applied = entry.index;
-    if (entry.type === EntryType.confChange) {
-      this.#applyChange(entry);
-    } else if (entry.data.byteLength >= TAG_BYTES) {
-      const result = this.#config.machine.apply(entry.data.subarray(TAG_BYTES));
+  #apply(entry: Entry): Awaitable<void> {
+    if (entry.type === EntryType.confChange) return this.#applyChange(entry);
+    if (entry.data.byteLength < TAG_BYTES) return;
+    return after(this.#config.machine.apply(entry.data.subarray(TAG_BYTES)), (result) => {
       const id = idOf(entry.data, this.#config.node.id);
       if (id !== null) this.#proposals.resolve(id, result);
-    }
+    });
   }
 
   #applyChange(entry: Entry): void {
@@ -285,21 +290,32 @@ export class RaftDriver<Result> {
     }
   }
 
-  #install(snapshot: Snapshot): void {
-    this.#snapshots.restore(snapshot);
-    this.#conf = snapshot.meta.conf;
-    this.#applied = snapshot.meta.index;
-    this.#node.applied(this.#applied);
-    this.#serveReads();
+  #install({ meta }: Snapshot, restore: () => unknown): void {
+    this.#snapshots.noteStored(meta);
+    this.#unrestored += 1;
+    this.#queue.add(() =>
+      after(restore(), () => {
+        this.#unrestored -= 1;
+        this.#conf = meta.conf;
+        this.#advanceTo(meta.index);
+      }),
+    );
   }
 
-  #appliedUpTo({ index, term }: Entry): void {
+  #appliedUpTo({ index, term }: Entry): Awaitable<void> {
+    this.#advanceTo(index);
+    return this.#snapshots.takeIfDue({ index, term, conf: this.#conf });
+  }
+
+  #advanceTo(index: number): void {
+    this.#applied = index;
     this.#node.applied(index);
-    this.#snapshots.takeIfDue({ index, term, conf: this.#conf });
+    this.#serveReads();
+    if (this.#node.hasReady()) this.#scheduleReady();
   }
 
   #serveReads(): void {
-    if (this.#confirmed.length === 0) return;
+    if (this.#confirmed.length === 0 || this.#unrestored > 0) return;
     const waiting = this.#confirmed.filter((read) => read.index > this.#applied);
     for (const read of this.#confirmed)
       if (read.index <= this.#applied) this.#reads.resolve(read.context, undefined);
@@ -315,6 +331,7 @@ export class RaftDriver<Result> {
     if (this.#stopped !== null) return;
     this.#stopped = error;
     this.#writes.dropWaiting();
+    this.#queue.stop();
     this.#proposals.rejectAll(error);
     this.#changes.rejectAll(error);
     this.#reads.rejectAll(error);

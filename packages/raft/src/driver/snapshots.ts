@@ -2,6 +2,7 @@
 import { StorageUnavailableError } from '../storage.ts';
 import type { NodeId, Snapshot, SnapshotMeta } from '../types.ts';
 import type { DriverStorage, StateMachine } from './contracts.ts';
+import { type Awaitable, after } from './machine-queue.ts';
 
 /** See `DriverConfig`. */
 interface Options {
@@ -23,28 +24,30 @@ export class LocalSnapshots {
     this.#persistedIndex = persistedIndex;
   }
 
-  /** Replaces the machine's state by a snapshot that the storage already has. */
-  restore({ meta, data }: Snapshot): void {
-    this.#options.machine.restore(data);
+  /** Notes a snapshot that the storage already has, so that no older one takes its place. */
+  noteStored(meta: SnapshotMeta): void {
     this.#newestIndex = meta.index;
     this.#unkept = null;
   }
 
   /** @param meta of the machine's present state */
-  takeIfDue(meta: SnapshotMeta): void {
+  takeIfDue(meta: SnapshotMeta): Awaitable<void> {
     const { machine, snapshotEvery = 10_000 } = this.#options;
     if (meta.index - this.#newestIndex < snapshotEvery || this.#unkept !== null) return;
     this.#newestIndex = meta.index;
-    this.#unkept = { meta, data: machine.snapshot() };
-    this.keepIfLogged();
+    return after(machine.snapshot(), (data) => {
+      if (this.#newestIndex !== meta.index) return;
+      this.#unkept = { meta, data };
+      return this.keepIfLogged();
+    });
   }
 
-  keepIfLogged(): void {
+  keepIfLogged(): Awaitable<void> {
     const snapshot = this.#unkept;
     if (snapshot === null || snapshot.meta.index > this.#persistedIndex()) return;
     this.#unkept = null;
     const { storage, keepEntries = 1_000 } = this.#options;
-    storage.keepSnapshot(snapshot, Math.max(0, snapshot.meta.index - keepEntries));
+    return storage.keepSnapshot(snapshot, Math.max(0, snapshot.meta.index - keepEntries));
   }
 }
 
