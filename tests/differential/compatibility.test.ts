@@ -28,6 +28,7 @@ const SHOWN_ELSEWHERE: Readonly<Record<string, string>> = {
   'Writes that a leader takes with it': '../../packages/server/test/cluster/lost-writes.test.ts',
   'Streams and permissions': '../../packages/server/test/auth/races.test.ts',
   'Passwords and tokens': '../../packages/server/test/auth/tokens.test.ts',
+  'Web pages': '../../packages/server/test/http/web-pages.test.ts',
 };
 
 const { Put } = services['etcdserverpb.KV'];

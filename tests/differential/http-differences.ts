@@ -56,9 +56,9 @@ export const HTTP_DIFFERENCES: readonly HttpDifference[] = [
       refusal(theirs).startsWith('429 8 grpc: received message larger than max'),
   },
   {
-    name: 'pages of other origins must send JSON',
-    reason: 'a browser sends forms and plain text elsewhere without asking (CVE-2018-1098)',
-    explains: (step, _, ours) => step.headers?.Origin !== undefined && ours.status === 415,
+    name: 'pages of other origins are refused unless --cors allows them',
+    reason: 'any web page could otherwise read and write a member that its visitor can reach',
+    explains: (step, _, ours) => step.headers?.Origin !== undefined && ours.status === 403,
   },
   {
     name: 'a stream says what it cannot read',

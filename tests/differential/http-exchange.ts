@@ -18,12 +18,12 @@ export interface HttpOutcome {
   readonly body: unknown;
 }
 
-/** Compared; everything else (dates, lengths, how the connection ends) is the library's own. */
+/**
+ * Compared. The rest (dates, lengths, how the connection ends) is the library's own, or the CORS headers that
+ * only etcd sends by default.
+ */
 const HEADERS = [
   'content-type',
-  'access-control-allow-origin',
-  'access-control-allow-methods',
-  'access-control-allow-headers',
   'grpc-metadata-content-type',
   'x-content-type-options',
   'allow',

@@ -252,7 +252,7 @@ const CASES: Readonly<Record<string, readonly HttpStep[]>> = {
       { method: 'DELETE', path },
     ]),
     get('/health'),
-    get('/health', { origin: 'http://some.where' }),
+    get('/health', { Origin: 'http://some.where' }),
     get('/livez'),
     ...['/readyz', '/readyz/linearizable_read?verbose', '/readyz/nope', '/livez?verbose&exclude=x'].map(
       (path) => get(path),

@@ -259,7 +259,7 @@ describe('discovery', () => {
 
   test('refuses large bodies and forged cross-origin requests', async () => {
     expect(await status('POST /queues/q', { value: 'x'.repeat(70_000) })).toBe(400);
-    expect(await status('POST /services', instance, { headers: { origin: 'http://other.test' } })).toBe(415);
+    expect(await status('POST /services', instance, { headers: { origin: 'http://other.test' } })).toBe(403);
   });
 
   test('long polls and streams follow the list', async () => {

@@ -51,6 +51,8 @@ const CLOSE_GRACE_MS = 5_000;
 const SETTLE_MS = 200;
 
 async function main(): Promise<void> {
+  // Node would open a debugger to all local users.
+  process.on('SIGUSR1', () => {});
   const intent = await loadConfig(process.argv.slice(2), process.env);
   switch (intent.kind) {
     case 'help':

@@ -70,8 +70,12 @@ test('a start under too low a limit on the size of files names the limit', async
   expect(member.output()).toMatch(/EFBIG.*"hint":".*ulimit -f/);
 });
 
-test('signals change the level and reopen the file; a broken file changes nothing', async () => {
-  const member = await serve({ 'log-outputs': ['m.log', 'systemd/journal'] });
+test('signals change the level and reopen the file, but open no debugger; a broken file changes nothing', async () => {
+  const member = await serve(
+    { 'log-outputs': ['m.log', 'systemd/journal'] },
+    { NODE_OPTIONS: '--inspect-port=0' },
+  );
+  process.kill(member.pid, 'SIGUSR1');
   expect(member.output()).toMatch(/^<4>\{"level":"warn"/m);
   const signal = (name: NodeJS.Signals, text: string) =>
     process.kill(member.pid, name) && until(member.output, text);
@@ -83,6 +87,7 @@ test('signals change the level and reopen the file; a broken file changes nothin
   configure({ 'log-level': 'loud' });
   await signal('SIGHUP', 'unrecognized level');
   expect(await member.end()).toBe('SIGTERM');
+  expect(member.output()).not.toContain('Debugger listening');
   const reopened = readFileSync(join(folder, 'm.log'), 'utf8');
   expect(reopened).toContain('"to":"error"');
   expect(reopened).not.toContain('shutting down');

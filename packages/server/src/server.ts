@@ -505,6 +505,7 @@ function httpConfig(config: ServerConfig): Omit<HttpFrontConfig, 'transport' | '
     access: {
       hosts: config.hostWhitelist,
       origins: config.corsOrigins,
+      ownUrls: config.advertiseClientUrls,
       clientCertAuth: config.clientCertAuth,
     },
     extensiveMetrics: config.extensiveMetrics,

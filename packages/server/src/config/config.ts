@@ -42,9 +42,9 @@ export interface ServerConfig extends ClusterConfig {
   readonly registry: RegistryConfig | null;
   /** Null for a scope that does not use TLS. */
   readonly tls: Readonly<Record<TlsScope, TlsConfig | null>>;
-  /** Allowed CORS origins. An empty list or `*` allows all. */
+  /** See `AccessRules.origins`. */
   readonly corsOrigins: readonly string[];
-  /** Allowed Host values of plain HTTP requests. An empty list or `*` allows all. */
+  /** See `AccessRules.hosts`. */
   readonly hostWhitelist: readonly string[];
   /** Whether call durations are recorded too. */
   readonly extensiveMetrics: boolean;

@@ -197,8 +197,9 @@ const GROUPS = {
     'cipher-suites': used('strings', '', 'Cipher suites of TLS 1.2, by IANA name. Default: ECDHE with AEAD.'),
     'tls-min-version': used('string', 'TLS1.2', 'Lowest TLS version: TLS1.2 or TLS1.3.'),
     'tls-max-version': used('string', '', 'Highest TLS version: TLS1.2 or TLS1.3, the default.'),
-    cors: used('strings', '*', 'Allowed CORS origins; empty or * = all.'),
-    'host-whitelist': used('strings', '*', 'Allowed Host values on plain HTTP; empty or * = all.'),
+    cors: used('strings', '', 'Other origins whose web pages may use this member; * = all. Default: none.'),
+    'host-whitelist': used('strings', '',
+      'Allowed Host values on plain HTTP; * = all. Default: browsers only under our own or private names.'),
   },
   auth: {
     'auth-token': used('string', 'simple',
@@ -231,7 +232,7 @@ const GROUPS = {
   },
   metrics: {
     'enable-pprof': ignored('bool', 'false',
-      'There is no Go runtime to profile; send SIGUSR1 and attach a Node inspector instead.'),
+      'There is no Go runtime to profile; start with NODE_OPTIONS=--inspect instead.'),
     metrics: used('string', 'basic', 'Basic or extensive (adds histograms).'),
     'listen-metrics-urls': used('urls', '', 'Extra listeners for /metrics and health paths.'),
   },

@@ -2,6 +2,7 @@
 
 import { clampToSafeInteger } from '@quorate/proto';
 import { parseBool, parseDurationMs, parseInteger, ValueError } from '@quorate/proto/flags';
+import { parseOrigin } from '../http/access.ts';
 import { CHOICES, FLAGS, type Flag, type FlagName, findFlag } from './flags.ts';
 import { type EndpointUrl, parseUrls } from './urls.ts';
 
@@ -35,10 +36,11 @@ function parseStrings(text: string): string[] {
   return text === '' ? [] : text.split(',');
 }
 
-/** Origins are URLs with an explicit port, or `*`. */
 function corsOrigins(text: string): string[] {
   const origins = parseStrings(text).map((origin) => origin.trim());
-  if (!origins.includes('*')) parseUrls(text);
+  const wrong = origins.find((origin) => origin !== '*' && parseOrigin(origin) === null);
+  if (wrong !== undefined)
+    throw new ValueError(`"${wrong}" is neither * nor an origin such as https://app.example`);
   return origins;
 }
 

@@ -13,7 +13,7 @@ import { type FastifyInstance, type FastifyReply, type FastifyRequest, fastify }
 import { yieldToEventLoop } from '../env.ts';
 import type { Member } from '../member/member.ts';
 import type { V2Api } from '../v2/api.ts';
-import { Access, type AccessRules, hostRefusal } from './access.ts';
+import { Access, type AccessRules } from './access.ts';
 import { cleanPath, normalizeUrl, redirectPage } from './clean-path.ts';
 import { onClientError } from './client-error.ts';
 import { isRefusedUnread } from './gateway/body.ts';
@@ -202,8 +202,9 @@ class HttpRoutes {
       this.#get('/debug/vars', (reply) => send(reply.raw, 200, JSON_TYPE, this.#variables()));
     } else {
       this.#app.addHook('onRequest', (request, reply, done) => {
-        if (this.#access.allowsProbe(request.raw)) done();
-        else send(reply.hijack().raw, 421, ERROR_TEXT, hostRefusal(request.raw.headers));
+        const refusal = this.#access.refusal(request.raw, true);
+        if (refusal === null) done();
+        else send(reply.hijack().raw, refusal.status, ERROR_TEXT, refusal.text);
       });
     }
     this.#addHealth();
@@ -226,15 +227,16 @@ class HttpRoutes {
 
   /** Handles Host, CORS and OPTIONS before routing. Returns false if it answered the request. */
   #admit(request: IncomingMessage, response: ServerResponse): boolean {
-    if (!this.#access.allowsHost(request)) {
-      send(response, 421, ERROR_TEXT, hostRefusal(request.headers));
+    const refusal = this.#access.refusal(request);
+    if (refusal !== null) {
+      send(response, refusal.status, ERROR_TEXT, refusal.text);
       return false;
     }
     if (this.#wouldIgnoreCommonName(request)) {
       send(response, 400, ERROR_TEXT, COMMON_NAME_REFUSAL);
       return false;
     }
-    for (const [name, value] of this.#access.corsHeaders(request.headers)) response.setHeader(name, value);
+    for (const [name, value] of this.#access.responseHeaders(request)) response.setHeader(name, value);
     if (request.method !== 'OPTIONS') return true;
     send(response, 200, {}, '');
     return false;
@@ -253,8 +255,7 @@ class HttpRoutes {
     const { v2 } = this.#options;
     if (v2 === null) return;
     this.#app.addHook('onRequest', ({ raw }, reply, done) => {
-      if (V2_PATH.test(raw.url ?? ''))
-        v2.handle(raw, reply.hijack().raw, this.#access.isForgeable(raw.headers));
+      if (V2_PATH.test(raw.url ?? '')) v2.handle(raw, reply.hijack().raw, this.#access.isForgeable(raw));
       else done();
     });
   }
@@ -275,7 +276,7 @@ class HttpRoutes {
     this.#app.addHook('onRequest', ({ raw: request }, reply, next) => {
       if (!RECIPE_PATH.test(request.url ?? '')) return next();
       const response = reply.hijack().raw;
-      if (this.#access.isForgeable(request.headers)) return refuseForgeable(response);
+      if (this.#access.isForgeable(request)) return refuseForgeable(response);
       api ??= import('./recipes/api.ts').then(
         ({ RecipeApi }) => new RecipeApi(gateway, this.#recipeLimiter),
         (error: unknown) => {
@@ -303,7 +304,7 @@ class HttpRoutes {
         // Runs before Fastify checks the content type, which etcd ignores.
         onRequest: (request, reply, _next) => {
           reply.hijack();
-          if (this.#access.isForgeable(request.raw.headers)) refuseForgeable(reply.raw);
+          if (this.#access.isForgeable(request.raw)) refuseForgeable(reply.raw);
           else gateway.handle(method, request.raw, reply.raw);
         },
         handler: () => {},
@@ -321,10 +322,10 @@ class HttpRoutes {
       );
     };
     // A browser adds our cookies for any page, so they prove nothing about a page of another origin.
-    if (!this.#access.allowsOrigin(request.headers, false)) delete request.headers.cookie;
-    if (!this.#access.allowsHost(request)) refuse('421 Misdirected Request');
+    if (!this.#access.trustsOrigin(request)) delete request.headers.cookie;
+    const refusal = this.#access.refusal(request);
+    if (refusal !== null) refuse(refusal.status === 421 ? '421 Misdirected Request' : '403 Forbidden');
     else if (this.#wouldIgnoreCommonName(request)) refuse('400 Bad Request');
-    else if (!this.#access.allowsOrigin(request.headers, true)) refuse('403 Forbidden');
     else if (route === undefined || this.#webSockets === null) refuse('404 Not Found');
     else if (!route.method.responseStream) refuse('400 Bad Request');
     else this.#webSockets.upgrade(route.method, request, socket, head);

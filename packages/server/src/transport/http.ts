@@ -2,7 +2,7 @@
 import type { IncomingMessage, Server, ServerResponse } from 'node:http';
 import { formatId } from '../cluster/ids.ts';
 import { etcdMemberJson } from '../cluster/members.ts';
-import { Access, hostRefusal } from '../http/access.ts';
+import { Access } from '../http/access.ts';
 import type { ClusterView } from './options.ts';
 
 const HEADERS_TIMEOUT_MS = 10_000;
@@ -23,8 +23,9 @@ export function createPeerHttp(describe: () => ClusterView, hosts: readonly stri
       maxHeaderSize: MAX_HEADER_BYTES,
     },
     (request, response) => {
-      if (access.allowsProbe(request)) answer(request, response, describe());
-      else send(response, 421, 'text/plain; charset=utf-8', hostRefusal(request.headers));
+      const refusal = access.refusal(request, true);
+      if (refusal === null) answer(request, response, describe());
+      else send(response, refusal.status, 'text/plain; charset=utf-8', refusal.text);
     },
   );
 }

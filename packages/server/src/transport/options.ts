@@ -47,7 +47,7 @@ export interface PeerNetworkOptions {
   readonly onRemoved?: (by: bigint) => void;
   /** Secures `https` and `unixs` URLs, both those listened on and those dialled. */
   readonly tls?: TlsEndpoint | null;
-  /** Host names that plain HTTP requests may use; all by default. */
+  /** See `AccessRules.hosts`. */
   readonly hostWhitelist?: readonly string[];
   /** Rate limit for a snapshot to one peer. Default: unlimited. */
   readonly snapshotBytesPerSec?: number;

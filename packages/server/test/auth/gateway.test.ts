@@ -11,7 +11,7 @@ const post = (path: string, body: object, headers = {}) =>
   fetch(`http://${server.endpoint}/v3/${path}`, { method: 'POST', headers, body: JSON.stringify(body) });
 
 beforeAll(async () => {
-  server = await startQuorate({ flags: ['--bcrypt-cost=4'] });
+  server = await startQuorate({ flags: ['--bcrypt-cost=4', '--cors=*'] });
   const root = { name: 'root', password: 'secret' };
   await post('auth/user/add', root);
   await post('auth/user/grant', { user: 'root', role: 'root' });

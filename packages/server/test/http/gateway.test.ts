@@ -485,6 +485,7 @@ describe('WebSockets', () => {
     await expect(open('/v3/nope')).rejects.toThrow('404');
     await expect(open('/v3/kv/put')).rejects.toThrow('400');
     await expect(open('/nope')).rejects.toThrow('404');
-    (await open('/v3beta/lease/keepalive', { origin: 'http://else.where' })).terminate();
+    await expect(open('/v3/watch', { origin: 'http://else.where' })).rejects.toThrow('403');
+    (await open('/v3beta/lease/keepalive')).terminate();
   });
 });

@@ -361,10 +361,13 @@ describe('metrics', () => {
 describe('access', () => {
   const body = `{"key":"${b64('a')}"}`;
 
-  test('by default every host and every origin; OPTIONS anywhere', async () => {
-    const port = await start();
+  test('* allows every host and every origin; OPTIONS anywhere', async () => {
+    const port = await start({ cors: '*', 'host-whitelist': '*' });
     for (const path of ['/health', '/nope', '/v3/kv/nope']) {
-      const { headers } = await ask(port, { path, headers: { host: 'any.thing:1' } });
+      const { headers } = await ask(port, {
+        path,
+        headers: { host: 'any.thing:1', origin: 'http://a.example' },
+      });
       expect(headers).toMatchObject({
         'access-control-allow-origin': '*',
         'access-control-allow-methods': 'POST, GET, OPTIONS, PUT, DELETE',
@@ -374,8 +377,8 @@ describe('access', () => {
     expect(await ask(port, { path: '/nope', method: 'OPTIONS' })).toMatchObject({ status: 200, body: '' });
   });
 
-  test('a page of another origin cannot send a form or a text (CVE-2018-1098)', async () => {
-    const port = await start();
+  test('a page that only * allows cannot send a form or a text (CVE-2018-1098)', async () => {
+    const port = await start({ cors: '*' });
     for (const type of [
       'text/plain',
       'application/x-www-form-urlencoded',
@@ -411,11 +414,11 @@ describe('access', () => {
     expect((await ask(port, { path: '/health', headers: { host: '[::1]:2379' } })).status).toBe(200);
     const good = await ask(port, {
       path: '/health',
-      headers: { ...local, origin: 'http://good.example:80' },
+      headers: { ...local, origin: 'http://good.example' },
     });
-    expect(good.headers['access-control-allow-origin']).toBe('http://good.example:80');
+    expect(good.headers['access-control-allow-origin']).toBe('http://good.example');
     const bad = await ask(port, { path: '/health', headers: { ...local, origin: 'http://bad.example' } });
-    expect(bad.status).toBe(200);
+    expect(bad.status).toBe(403);
     expect(bad.headers['access-control-allow-origin']).toBeUndefined();
     const upgrade = {
       ...local,

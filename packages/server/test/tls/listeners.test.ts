@@ -216,7 +216,7 @@ describe('HTTP on every listener', () => {
     }
     const headers = { host: 'localhost', origin: 'https://other.example', 'content-type': 'text/plain' };
     const answer = await ask(portOf(all[0]![1]), { path: '/v3/kv/put', body: '{"key":"YQ=="}', headers });
-    expect(answer.status).toBe(415);
+    expect(answer.status).toBe(403);
   });
 
   test('a head is bounded, and a body that nobody asked for is not waited for', async () => {
