@@ -26,6 +26,7 @@ const SHOWN_ELSEWHERE: Readonly<Record<string, string>> = {
   'Renewing a lease where the leader has just changed': '../../packages/server/test/services/lease.test.ts',
   'Elections before the timeout': '../interop/early-election.long.test.ts',
   'Writes that a leader takes with it': '../../packages/server/test/cluster/lost-writes.test.ts',
+  'The keys of a lock or election': '../../packages/server/test/services/lock.test.ts',
   'Streams and permissions': '../../packages/server/test/auth/races.test.ts',
   'Passwords and tokens': '../../packages/server/test/auth/tokens.test.ts',
   'Web pages': '../../packages/server/test/http/web-pages.test.ts',

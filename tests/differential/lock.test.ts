@@ -58,7 +58,7 @@ const steps: readonly Step[] = [
   revoke(0x2b),
   under('a'),
   // A key put there by hand is a holder like any other, and a key of one's own may have a value.
-  step(Put, { key: b('hand/1a'), value: b('v') }),
+  step(Put, { key: b('hand/1a'), value: b('v'), lease: 0x1an }),
   lock('hand', 0x1a),
   step(Leader, { name: b('e') }),
   campaign('e', 0x1a, 'one'),

@@ -229,6 +229,47 @@ describe('coordination', () => {
     expect(await client.kv.count(prefix('/quorate/queues/q/'))).toBe(1);
   });
 
+  test.each([
+    ['POST /counters/strict?delta=10', undefined, 'it belongs in the JSON body'],
+    ['POST /queues/strict/take', { wait: 1 }, 'it belongs in the query'],
+    ['POST /queues/strict/take?ttlSec=1', undefined, 'ttlSec'],
+    ['POST /queues/strict', { value: 'a', valueBase64: 'YQ==' }, 'not both'],
+    ['POST /queues/strict', { value: '\ud800' }, 'valid Unicode'],
+    ['POST /queues/strict', { valueBase64: '*' }, 'base64'],
+    ['POST /barriers/strict?session=1', undefined, 'session'],
+    ['POST /barriers/strict', [], 'JSON object'],
+    ['GET /barriers/strict?wait=1&wait=2', undefined, 'wait'],
+    ['GET /barriers/strict?timeout=1', undefined, 'it takes wait'],
+    ['POST /sessions/1/heartbeat', { ttlSec: 5 }, 'it takes none'],
+    ['GET /services/strict?tags=a', undefined, 'tags'],
+    ['GET /services/strict?all=1', undefined, 'true or false'],
+    ['GET /services/strict?stream=true&wait=1', undefined, 'neither'],
+    ['GET /keys?key=a&sequence=a', undefined, 'either'],
+    ['DELETE /keys?key=a&prefix=true', undefined, 'prefix'],
+    ['DELETE /keys?key=%ff', undefined, 'not UTF-8'],
+  ])('%s with %j is refused', async (line, body, message) => {
+    expect(await call(line, body)).toMatchObject({
+      status: 400,
+      body: { message: expect.stringContaining(message) },
+    });
+  });
+
+  test('bytes that are not UTF-8 pass through JSON as base64', async () => {
+    const bytes = Uint8Array.of(0xff, 0, 0xfe);
+    const queue = new Queue(client, 'bytes');
+    for (const _ of upTo(2)) await queue.push(bytes);
+    await call('POST /queues/bytes', { valueBase64: '/wD+' });
+    await call('POST /keys', { key: '/bytes-', sequential: true, valueBase64: '/wD+' });
+    for (const json of [
+      (await call('POST /queues/bytes/take')).body,
+      JSON.parse(await ctl('queue take bytes -w json')),
+      (await call<{ keys: object[] }>('GET /keys?sequence=/bytes-')).body.keys[0],
+      JSON.parse(await ctl('sequence /bytes- -w json')).keys[0],
+    ])
+      expect([json.value, json.valueBase64]).toEqual([undefined, '/wD+']);
+    expect([...(await queue.take())!.value]).toEqual([...bytes]);
+  });
+
   test('a wait that is cancelled while its stream opens leaves no uncaught error', async () => {
     await expect(client.waitForChange('x', 1, 1e9, AbortSignal.abort())).rejects.toMatchObject({
       code: 'CANCELLED',
@@ -368,6 +409,28 @@ describe('discovery', () => {
     expect(await client.kv.count(prefix('/skydns/test/db'))).toBe(0);
     for (const id of Object.keys(checks)) await registry.deregister('db', id);
     await eventually(async () => expect(await client.kv.count(prefix('/quorate/services/db/'))).toBe(0));
+  });
+
+  test('an instance that registers again stays listed, unless its check is a new one or fails', async () => {
+    let code = 200;
+    const { port } = await startTarget(() => code);
+    const check = { type: 'http', intervalMs: 100, failures: 3, timeoutMs: 10_000 } as const;
+    const again = { name: 'again', id: 'a', address: '127.0.0.1', port, ttlSec: 600, check };
+    const statusAfter = async (change: object) => {
+      await registry.register({ ...again, ...change });
+      return (await registry.list('again', { all: true })).instances[0]!.status;
+    };
+    await eventually(async () => expect(await statusAfter({})).toBe('passing'));
+    const endpoint = () => client.kv.get('/quorate/services/again/endpoints/a');
+    const published = (await endpoint())!.createRevision;
+    for (const change of [{}, { tags: ['v2'] }, {}]) expect(await statusAfter(change)).toBe('passing');
+    expect((await endpoint())?.createRevision).toBe(published);
+    code = 503;
+    await eventually(async () => expect(await statusAfter({})).not.toBe('passing'));
+    code = 200;
+    await eventually(async () => expect(await statusAfter({})).toBe('passing'));
+    expect(await statusAfter({ port: 1 })).not.toBe('passing');
+    await registry.deregister('again', 'a');
   });
 
   test('DNS serves the exposed services and nothing else', async () => {

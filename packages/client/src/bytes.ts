@@ -36,6 +36,17 @@ export function toText(value: Uint8Array): string {
   return decoder.decode(value);
 }
 
+const strictDecoder = new TextDecoder('utf-8', { ignoreBOM: true, fatal: true });
+
+/** Bytes in JSON, without loss: `{ NAME: text }`, or `{ NAMEBase64: ... }` if they are not UTF-8. */
+export function jsonField(name: string, bytes: Uint8Array): Record<string, string> {
+  try {
+    return { [name]: strictDecoder.decode(bytes) };
+  } catch {
+    return { [`${name}Base64`]: bytes.toBase64() };
+  }
+}
+
 /**
  * Revisions, versions and counts are numbers here: a store would need centuries at a million writes a second
  * to leave the safe integers. Ids stay `bigint`.

@@ -27,6 +27,7 @@ import type { Header } from './response.ts';
  * - `BAD_RESPONSE`: the response is malformed.
  * - `CLOSED`: the client was closed.
  * - `INVALID_ARGUMENT`: refused before anything was sent.
+ * - `LOCK_LOST`: the key of a held lock or leadership was deleted.
  * - `STATUS`: a gRPC status with a text that is not in the registry: see `status` and `message`.
  */
 export type LocalCode =
@@ -37,6 +38,7 @@ export type LocalCode =
   | 'BAD_RESPONSE'
   | 'CLOSED'
   | 'INVALID_ARGUMENT'
+  | 'LOCK_LOST'
   | 'STATUS';
 
 export type ClientErrorCode = ErrorCode | WatchCancelCode | LocalCode;
@@ -89,6 +91,7 @@ const LOCAL_STATUS: Record<LocalCode, GrpcStatusName> = {
   BAD_RESPONSE: 'INTERNAL',
   CLOSED: 'CANCELLED',
   INVALID_ARGUMENT: 'INVALID_ARGUMENT',
+  LOCK_LOST: 'ABORTED',
   STATUS: 'UNKNOWN',
 };
 const LOCAL_RETRY: Partial<Record<LocalCode, RetryHint>> = {

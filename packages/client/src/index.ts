@@ -21,6 +21,7 @@ export type { LeaseGrant, LeaseInfo, Leases } from './lease.ts';
 export type { Alarm, AlarmKind, HashKv, Maintenance, SnapshotPart, Status } from './maintenance.ts';
 export { type MirrorOptions, type MirrorStep, mirror } from './mirror.ts';
 export {
+  type AbortOptions,
   type CallOptions,
   type ConnectOptions,
   type Credentials,

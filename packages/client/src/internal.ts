@@ -1,11 +1,11 @@
 /** What a member needs to run the recipes in-process. It loads no gRPC library and is not a stable API. */
-export { toText } from './bytes.ts';
+export { jsonField, toText } from './bytes.ts';
 export { ClientError, fromStatus, localError } from './errors.ts';
 export { Kv } from './kv.ts';
 export { between, type KeyRange, type KeySelector, prefix, toRange } from './range.ts';
-export { throwIfAborted } from './recipes/client.ts';
 export { type ListingRead, type ListingReader, listedRange, readListing } from './recipes/listing.ts';
 export {
+  checkTarget,
   type HealthRecord,
   parseRegistration,
   parseServiceKey,
@@ -16,3 +16,4 @@ export {
 export { parseRecord, validate } from './recipes/validation.ts';
 export { KeyValue } from './response.ts';
 export { compare, op } from './txn.ts';
+export { throwIfAborted } from './waiting.ts';

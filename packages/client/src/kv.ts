@@ -3,7 +3,7 @@ import { services } from '@quorate/proto';
 import { type Bytes, checkInt64 } from './bytes.ts';
 import { checkOptions, is } from './check-options.ts';
 import { CALL_RULES, type CallOptions, callOptions } from './options.ts';
-import { between, copyRange, type KeySelector } from './range.ts';
+import { between, copyRange, type KeySelector, keyAfter } from './range.ts';
 import {
   DELETE_RULES,
   type DeleteOptions,
@@ -86,8 +86,7 @@ export class Kv {
       const last = page.kvs.at(-1);
       if (!page.more || !last) return;
       if (Number(revision) <= 0) revision = page.header.revision;
-      // The smallest key after `last`: itself and one zero byte.
-      key = Uint8Array.from([...last.key, 0]);
+      key = keyAfter(last.key);
     }
   }
 

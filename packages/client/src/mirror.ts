@@ -9,12 +9,15 @@
  *
  * Resume a stopped mirror with `revision: last.revision + 1`. If that fails with COMPACTED, clear the
  * destination and start over, because the deletions in between are lost. Within one cluster, the destination
- * must lie outside the prefix.
+ * must lie outside the prefix. The destination's user needs to read as well as write.
  */
-import { copyBytes } from './bytes.ts';
+
+import { concatBytes, copyBytes, idOf } from './bytes.ts';
+import { checkOptions, is, type Rules } from './check-options.ts';
 import type { Client } from './connect.ts';
-import { allKeys, prefix as withPrefix } from './range.ts';
-import { type Op, op } from './txn.ts';
+import { allKeys, between, keyAfter, prefix as withPrefix } from './range.ts';
+import { compare, op } from './txn.ts';
+import { throughOutages } from './waiting.ts';
 
 export interface MirrorOptions {
   /** Keys that are copied; all when empty. */
@@ -25,7 +28,7 @@ export interface MirrorOptions {
   readonly revision?: number;
   /** Changes in one transaction, at most. */
   readonly maxTxnOps?: number;
-  /** For each read and write. `Infinity` waits for a cluster that is away. Default: the client's. */
+  /** How long each read and write may wait for a cluster that is away. Default: without limit. */
   readonly timeoutMs?: number;
   readonly signal?: AbortSignal;
 }
@@ -37,6 +40,16 @@ export interface MirrorStep {
   readonly keys: number;
 }
 
+const RULES: Rules<MirrorOptions> = {
+  prefix: is.bytes,
+  destinationPrefix: is.bytes,
+  revision: is.integer,
+  maxTxnOps: is.number,
+  timeoutMs: is.number,
+  signal: is.signal,
+};
+
+const PAGE_KEYS = 1_000;
 const DEFAULT_TXN_OPS = 128;
 /** A request may hold 1.5 MiB; a page of large values is written in several. */
 const MAX_TXN_BYTES = 1024 * 1024;
@@ -47,33 +60,52 @@ export async function* mirror(
   destination: Client,
   options: MirrorOptions = {},
 ): AsyncGenerator<MirrorStep, void, void> {
-  const { signal, timeoutMs, maxTxnOps = DEFAULT_TXN_OPS } = options;
+  const {
+    signal,
+    timeoutMs = Number.POSITIVE_INFINITY,
+    maxTxnOps = DEFAULT_TXN_OPS,
+  } = checkOptions(options, RULES);
   const from = copyBytes(options.prefix ?? '');
   const to = options.destinationPrefix === undefined ? from : copyBytes(options.destinationPrefix);
   const selector = from.length === 0 ? allKeys() : withPrefix(from);
-  const rename = (key: Uint8Array): Uint8Array =>
-    Uint8Array.from(Buffer.concat([to, key.subarray(from.length)]));
-  const call = { ...(signal && { signal }), ...(timeoutMs !== undefined && { timeoutMs }) };
-  const write = (ops: readonly Op[]) =>
+  const rename = (key: Uint8Array): Uint8Array => concatBytes(to, key.subarray(from.length));
+  const call = { ...(signal && { signal }), timeoutMs };
+  const patiently = <T>(attempt: () => Promise<T>): Promise<T> =>
+    throughOutages(attempt, { signal, deadlineMs: performance.now() + timeoutMs });
+  let destinationRevision = 0;
+  // An attempt that got no answer may still arrive, so each one spares the keys that were written after it
+  // was sent.
+  const tryWrite = (changes: readonly Change[]) =>
     destination.kv
       .txn()
-      .do(...ops)
+      .if(...changes.map(({ key }) => compare.modRevision(key, '<', destinationRevision + 1)))
+      .do(...changes.map(({ key, value }) => (value === null ? op.delete(key) : op.put(key, value))))
       .commit(call);
+  const write = async (changes: readonly Change[]): Promise<void> => {
+    for (;;) {
+      const { succeeded, header } = await patiently(() => tryWrite(changes));
+      destinationRevision = header.revision;
+      if (succeeded) return;
+    }
+  };
 
   let next = options.revision ?? 0;
   if (next <= 0) {
-    const { header } = await source.kv.range(selector, { limit: 1, keysOnly: true, ...call });
     const batch = new Batch(maxTxnOps);
-    for await (const kv of source.kv.scan(selector, { revision: header.revision, ...call })) {
-      const target = rename(kv.key);
-      const bytes = target.length + kv.value.length;
-      if (!batch.fits(bytes)) {
-        yield await flush(batch, 0, write);
+    let revision = 0;
+    for (let rest = selector, hasMore = true; hasMore;) {
+      const page = await patiently(() => source.kv.range(rest, { revision, limit: PAGE_KEYS, ...call }));
+      revision ||= page.header.revision;
+      hasMore = page.more;
+      if (hasMore) rest = between(keyAfter(page.kvs.at(-1)!.key), rest.end);
+      for (const { key, value } of page.kvs) {
+        const change = { key: rename(key), value };
+        if (!batch.fits(change)) yield await flush(batch, 0, write);
+        batch.add(change);
       }
-      batch.add(op.put(target, kv.value), bytes);
     }
-    yield await flush(batch, header.revision, write);
-    next = header.revision + 1;
+    yield await flush(batch, revision, write);
+    next = revision + 1;
   }
   await using watch = source.watch(selector, {
     startRevision: next,
@@ -82,7 +114,7 @@ export async function* mirror(
     // Otherwise the last revision of a quiet prefix is soon compacted, and the mirror cannot be resumed.
     progress: true,
     ...(signal && { signal }),
-    ...(timeoutMs !== undefined && { establishTimeoutMs: timeoutMs }),
+    establishTimeoutMs: timeoutMs,
   });
   for await (const { header, events } of watch) {
     if (events.length === 0 && header.revision >= next) yield { revision: header.revision, keys: 0 };
@@ -90,11 +122,10 @@ export async function* mirror(
     const batch = new Batch(maxTxnOps);
     const written = new Set<string>();
     for (const { type, kv } of events) {
-      const name = Buffer.from(kv.key).toString('latin1');
-      const target = rename(kv.key);
-      const bytes = target.length + kv.value.length;
+      const name = idOf(kv.key);
+      const change = { key: rename(kv.key), value: type === 'put' ? kv.value : null };
       // Keep a revision in one transaction if possible. A transaction cannot write a key twice.
-      const full = !batch.fits(bytes) || written.has(name);
+      const full = !batch.fits(change) || written.has(name);
       if (batch.size > 0 && (kv.modRevision !== revision || full)) {
         // A revision that is split counts as copied only after its last part.
         yield await flush(batch, kv.modRevision === revision ? revision - 1 : revision, write);
@@ -102,7 +133,7 @@ export async function* mirror(
       }
       revision = kv.modRevision;
       written.add(name);
-      batch.add(type === 'put' ? op.put(target, kv.value) : op.delete(target), bytes);
+      batch.add(change);
     }
     if (batch.size > 0) yield await flush(batch, revision, write);
   }
@@ -111,16 +142,27 @@ export async function* mirror(
 async function flush(
   batch: Batch,
   revision: number,
-  write: (ops: readonly Op[]) => Promise<unknown>,
+  write: (changes: readonly Change[]) => Promise<unknown>,
 ): Promise<MirrorStep> {
-  const ops = batch.take();
-  if (ops.length > 0) await write(ops);
-  return { revision, keys: ops.length };
+  const changes = batch.take();
+  if (changes.length > 0) await write(changes);
+  return { revision, keys: changes.length };
+}
+
+/** A put in the destination, or a deletion if the value is null. */
+interface Change {
+  readonly key: Uint8Array;
+  readonly value: Uint8Array | null;
+}
+
+/** The key is sent twice: in the condition and in the operation. */
+function sizeOf({ key, value }: Change): number {
+  return 2 * key.length + (value?.length ?? 0);
 }
 
 class Batch {
   readonly #maxOps: number;
-  #ops: Op[] = [];
+  #changes: Change[] = [];
   #bytes = 0;
 
   constructor(maxOps: number) {
@@ -128,22 +170,22 @@ class Batch {
   }
 
   get size(): number {
-    return this.#ops.length;
+    return this.#changes.length;
   }
 
-  fits(bytes: number): boolean {
-    return this.size === 0 || (this.size < this.#maxOps && this.#bytes + bytes <= MAX_TXN_BYTES);
+  fits(change: Change): boolean {
+    return this.size === 0 || (this.size < this.#maxOps && this.#bytes + sizeOf(change) <= MAX_TXN_BYTES);
   }
 
-  add(change: Op, bytes: number): void {
-    this.#ops.push(change);
-    this.#bytes += bytes;
+  add(change: Change): void {
+    this.#changes.push(change);
+    this.#bytes += sizeOf(change);
   }
 
-  take(): Op[] {
-    const ops = this.#ops;
-    this.#ops = [];
+  take(): Change[] {
+    const changes = this.#changes;
+    this.#changes = [];
     this.#bytes = 0;
-    return ops;
+    return changes;
   }
 }

@@ -80,6 +80,13 @@ export interface CallOptions {
   readonly requireLeader?: boolean;
 }
 
+export interface AbortOptions {
+  /** Aborting it fails the call with CANCELLED. Writes that are under way, and clean-ups, are awaited. */
+  readonly signal?: AbortSignal | undefined;
+}
+
+export const ABORT_RULES: Rules<AbortOptions> = { signal: is.signal };
+
 export const CALL_RULES: Rules<CallOptions> = {
   timeoutMs: is.number,
   signal: is.signal,

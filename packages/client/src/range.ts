@@ -5,7 +5,7 @@
  * key from `key` on.
  */
 import { EMPTY_BYTES } from '@quorate/proto';
-import { type Bytes, copyBytes, toBytes } from './bytes.ts';
+import { type Bytes, concatBytes, copyBytes, toBytes } from './bytes.ts';
 
 export interface KeyRange {
   readonly key: Uint8Array;
@@ -58,6 +58,11 @@ export function prefixEnd(start: Uint8Array): Uint8Array {
     return end;
   }
   return FROM_KEY;
+}
+
+/** The smallest key after `key`: itself and one zero byte. */
+export function keyAfter(key: Uint8Array): Uint8Array {
+  return concatBytes(key, Uint8Array.of(0));
 }
 
 export function toRange(selector: KeySelector): KeyRange {

@@ -109,15 +109,86 @@ describe.each(kinds)('on %s', (kind) => {
     expect((await next).revision).toBeGreaterThan(held.revision);
   });
 
-  test('the same session holds the same lock; another one is told that it is taken', async () => {
+  test('the tasks of one session hold the lock one at a time', async () => {
+    await using shared = await session();
+    const increment = async (): Promise<boolean> => {
+      await using held = await lock(shared, 'shared');
+      const count = Number((await client.kv.get('shared-count'))?.text ?? 0);
+      const put = op.put('shared-count', `${count + 1}`);
+      return (await client.kv.txn().if(held.guard).do(put).commit()).succeeded;
+    };
+    expect(await Promise.all(Array.from({ length: 30 }, increment))).not.toContain(false);
+    expect((await client.kv.get('shared-count'))?.text).toBe('30');
+  });
+
+  test("tryLock fails in any session, and a former holder's guard is false", async () => {
     await using mine = await session();
     await using other = await session();
-    const held = await lock(mine, 'again');
-    expect((await lock(mine, 'again')).revision).toBe(held.revision);
-    expect(await tryLock(other, 'again')).toBeNull();
+    const first = await lock(mine, 'again');
+    expect([await tryLock(mine, 'again'), await tryLock(other, 'again')]).toEqual([null, null]);
     await waiters('again', 1);
-    await held.unlock();
-    expect(await tryLock(other, 'again')).not.toBeNull();
+    await first.unlock();
+    expect(first.signal.aborted).toBe(true);
+    const second = (await tryLock(mine, 'again'))!;
+    expect((await client.kv.txn().if(first.guard).commit()).succeeded).toBe(false);
+    expect(await first.unlock()).toBe(false);
+    expect(second.signal.aborted).toBe(false);
+    expect(await second.unlock()).toBe(true);
+  });
+
+  test('only keys that are named after their lease stand in a queue', async () => {
+    await using mine = await session();
+    await using other = await session();
+    await client.kv.put('orders/schedule', 'data');
+    await client.kv.put('orders/42', 'data');
+    await client.kv.put('orders/694d7e3a5f2b1c04', 'data', { lease: other.leaseId });
+    await using _inner = await lock(other, 'orders/7');
+    expect(await leader(client, 'orders')).toBeNull();
+    const observed = observe(client, 'orders').next();
+    const leadership = await campaign(mine, 'orders', 'me');
+    expect((await leader(client, 'orders'))?.text).toBe('me');
+    expect((await observed).value?.text).toBe('me');
+    await client.kv.put('orders/43', 'data');
+    expect(await tryLock(other, 'orders')).toBeNull();
+    await leadership.resign();
+    expect(await tryLock(other, 'orders')).not.toBeNull();
+  });
+
+  test("the keys of npm's etcd3, and of a Go leader that has moved to a new lease, count too", async () => {
+    await using mine = await session();
+    await using other = await session();
+    await client.kv.put(`decimal/${other.leaseId}`, '', { lease: other.leaseId });
+    for (const _ of [1, 2]) await client.kv.put('moved/694d7e3a5f2b1c04', '', { lease: other.leaseId });
+    expect([await tryLock(mine, 'decimal'), await tryLock(mine, 'moved')]).toEqual([null, null]);
+  });
+
+  test.each([
+    ['deleted', (key: Uint8Array) => client.kv.delete(key)],
+    ['taken from its lease', (key: Uint8Array) => client.kv.put(key, 'data')],
+  ])('a leader whose key is %s is told, and can campaign again', async (_, remove) => {
+    await using mine = await session();
+    const first = await campaign(mine, 'told', 'a');
+    await remove(first.key);
+    await vi.waitFor(() => expect(first.signal.reason).toMatchObject({ code: 'LOCK_LOST' }), 10_000);
+    const second = await campaign(mine, 'told', 'b');
+    expect(second.revision).toBeGreaterThan(first.revision);
+    await mine.close();
+    expect(second.signal.aborted).toBe(true);
+  });
+
+  test('a session that takes a lease over keeps its lock', async () => {
+    const first = await session();
+    const held = await campaign(first, 'heir', 'a');
+    first.orphan();
+    await using heir = await openLeaseSession(client, { leaseId: first.leaseId });
+    expect((await campaign(heir, 'heir', 'b')).revision).toBe(held.revision);
+    expect((await leader(client, 'heir'))?.text).toBe('b');
+  });
+
+  test('a lock is taken although its first writes get no answer', async () => {
+    await using mine = await session();
+    planTransactions('request lost', 'response lost');
+    expect(await (await lock(mine, 'patient')).unlock()).toBe(true);
   });
 
   test('case-57 a holder whose lease is gone writes nothing more', async () => {
@@ -159,8 +230,8 @@ describe.each(kinds)('on %s', (kind) => {
     await using mine = await session();
     const held = await lock(mine, 'kept');
     const aborter = new AbortController();
-    duringNextRead(async () => aborter.abort());
     const second = lock(mine, 'kept', { signal: aborter.signal });
+    aborter.abort();
     await expect(second).rejects.toMatchObject({ code: 'CANCELLED' });
     expect(await held.unlock()).toBe(true);
   });
@@ -213,7 +284,7 @@ describe.each(kinds)('on %s', (kind) => {
     expect(get).not.toHaveBeenCalled();
   });
 
-  test('a call that never writes still does the clean-up that another call left to it', async () => {
+  test('a failed call cleans up, also if the next one of its session gives up', async () => {
     await using mine = await session();
     const old = await lock(mine, 'inherited');
     await old.unlock();
@@ -235,13 +306,13 @@ describe.each(kinds)('on %s', (kind) => {
     await using mine = await session();
     planTransactions('request lost');
     vi.spyOn(client.kv, 'get').mockReturnValueOnce(new Promise(() => {}));
-    await expect(lock(mine, 'prompt')).rejects.toMatchObject({ code: 'CONNECTION_LOST' });
+    await expect(tryLock(mine, 'prompt')).rejects.toMatchObject({ code: 'CONNECTION_LOST' });
   });
 
   test('a call whose first write gets no response leaves no key', async () => {
     await using mine = await session();
     planTransactions('response lost');
-    await expect(lock(mine, 'orphan')).rejects.toMatchObject({ code: 'CONNECTION_LOST' });
+    await expect(tryLock(mine, 'orphan')).rejects.toMatchObject({ code: 'CONNECTION_LOST' });
     await waiters('orphan', 0);
   });
 
@@ -249,7 +320,7 @@ describe.each(kinds)('on %s', (kind) => {
     await using own = await session();
     planTransactions('request lost');
     const reads = vi.spyOn(client.kv, 'get');
-    await expect(lock(own, 'late')).rejects.toMatchObject({ code: 'CONNECTION_LOST' });
+    await expect(tryLock(own, 'late')).rejects.toMatchObject({ code: 'CONNECTION_LOST' });
     expect(await reads.mock.results[0]!.value).toBeNull();
     await client.kv.put(`late/${own.leaseId.toString(16)}`, '', { lease: own.leaseId });
     await waiters('late', 0);
@@ -307,7 +378,7 @@ describe.each(kinds)('on %s', (kind) => {
   test('the key of a failed call is deleted even if the first attempts are lost', async () => {
     await using mine = await session();
     planTransactions('response lost', 'request lost', 'request lost');
-    await expect(campaign(mine, 'stubborn', 'a')).rejects.toMatchObject({ code: 'CONNECTION_LOST' });
+    await expect(tryLock(mine, 'stubborn')).rejects.toMatchObject({ code: 'CONNECTION_LOST' });
     await waiters('stubborn', 0);
   });
 
@@ -341,7 +412,7 @@ describe.each(kinds)('on %s', (kind) => {
     await campaign(mine, 'led', 'b');
     expect((await leaders.next()).value?.text).toBe('b');
     await leaders.return();
-    expect(watch.mock.calls.map(([, options]) => options?.requireLeader)).toEqual([true, true]);
+    expect(watch.mock.calls.map(([, options]) => options?.requireLeader)).toEqual([true, true, true]);
   });
 
   test.each(['NO_LEADER', 'MEMBER_JOINING'] as const)(
@@ -388,11 +459,32 @@ describe.each(kinds)('on %s', (kind) => {
     await observing;
   });
 
-  test('a second campaign of the leader proclaims its value', async () => {
+  test('a second campaign of one session waits for the first to resign', async () => {
     await using own = await session();
-    const first = await campaign(own, 'again', 'a');
-    expect((await campaign(own, 'again', 'b')).revision).toBe(first.revision);
-    expect((await leader(client, 'again'))?.text).toBe('b');
+    const first = await campaign(own, 'twice', 'a');
+    const second = campaign(own, 'twice', 'b');
+    await first.proclaim('still a');
+    expect((await leader(client, 'twice'))?.text).toBe('still a');
+    await first.resign();
+    expect((await second).revision).toBeGreaterThan(first.revision);
+    await expect(first.proclaim('late')).rejects.toMatchObject({ code: 'ELECTION_NOT_LEADER' });
+  });
+
+  test("a mirror's write that arrives late does not replace a newer value", async () => {
+    await client.kv.put('late-from/a', 'old');
+    const { commit } = Txn.prototype;
+    const delayed: Txn[] = [];
+    vi.spyOn(Txn.prototype, 'commit').mockImplementation(async function (this: Txn, options) {
+      if (delayed.length === 2) return commit.call(this, options);
+      delayed.push(this);
+      throw localError('CONNECTION_LOST', 'no answer');
+    });
+    const steps = mirror(client, client, { prefix: 'late-from/', destinationPrefix: 'late-to/' });
+    await steps.next();
+    await client.kv.put('late-from/a', 'new');
+    for await (const { keys } of steps) if (keys > 0) break;
+    for (const txn of delayed) await txn.commit();
+    expect((await client.kv.get('late-to/a'))?.text).toBe('new');
   });
 
   test('an aborted observer fails, also when its leader has just resigned', async () => {
@@ -448,11 +540,11 @@ describe.each(kinds)('on %s', (kind) => {
     expect(watch.mock.calls.map(([, options]) => options?.requireLeader)).toEqual([true]);
   });
 
-  test("a mirror's timeout covers the creation of its watch", async () => {
+  test('a mirror waits without limit for the creation of its watch', async () => {
     const { revision } = (await client.kv.put('patient-from/a', '1')).header;
     const watch = vi.spyOn(client, 'watch');
     const options = { prefix: 'patient-from/', destinationPrefix: 'patient-to/', revision };
-    const steps = mirror(client, client, { ...options, timeoutMs: Number.POSITIVE_INFINITY });
+    const steps = mirror(client, client, options);
     await steps.next();
     await steps.return();
     expect(watch.mock.lastCall?.[1]?.establishTimeoutMs).toBe(Number.POSITIVE_INFINITY);

@@ -2,11 +2,13 @@
  * What a JavaScript caller can get wrong. No server listens, so a call that is not refused fails otherwise.
  */
 import { expect, test } from 'vitest';
+import * as sdk from '../src/index.ts';
 import { compare, connect, op, prefix } from '../src/index.ts';
+import * as recipes from '../src/recipes/index.ts';
 
 // biome-ignore lint/suspicious/noExplicitAny: these calls are what the types forbid.
 type Untyped = any;
-const loose: Untyped = { connect, op };
+const loose: Untyped = { ...sdk, ...recipes };
 
 const mistakes: [string, (client: Untyped) => unknown][] = [
   ['unknown option "ttl"', (client) => client.kv.put('k', 'v', { ttl: 1 })],
@@ -43,6 +45,24 @@ const mistakes: [string, (client: Untyped) => unknown][] = [
   ['unknown option "hosts"', () => loose.connect({ hosts: '127.0.0.1:1' })],
   ['unknown option "cacert"', () => loose.connect({ endpoints: '127.0.0.1:1', tls: { cacert: '' } })],
   ['unknown option "user"', () => loose.connect({ endpoints: '127.0.0.1:1', auth: { user: 'u' } })],
+  ['unknown option "ttl"', (client) => loose.openLeaseSession(client, { ttl: 1 })],
+  ['unknown option "waitMs"', (client) => loose.lock({ client }, 'l', { waitMs: 1 })],
+  ['unknown option "waitMs"', (client) => loose.tryLock({ client }, 'l', { waitMs: 1 })],
+  ['unknown option "x"', (client) => loose.campaign({ client }, 'l', '', { x: 1 })],
+  ['unknown option "x"', (client) => loose.leader(client, 'l', { x: 1 })],
+  ['unknown option "x"', (client) => loose.observe(client, 'l', { x: 1 }).next()],
+  ['unknown option "destPrefix"', (client) => loose.mirror(client, client, { destPrefix: '' }).next()],
+  ['"session" must be a session', (client) => loose.createKey(client, 'k', '', { session: 1n })],
+  ['"session" must be a session', (client) => loose.createKey(client, 'k', '', { session: { id: 1n } })],
+  ['unknown option "lease"', (client) => loose.createSequentialKey(client, 'k', '', { lease: 1n })],
+  ['unknown option "leaseId"', (client) => new loose.Barrier(client, 'b').hold({ leaseId: 1n })],
+  ['unknown option "wait"', (client) => new loose.Barrier(client, 'b').wait({ wait: 1 })],
+  ['unknown option "delta"', (client) => new loose.Counter(client, 'c').add(1, { delta: 1 })],
+  ['unknown option "ttlSec"', (client) => new loose.Queue(client, 'q').push('', { ttlSec: 1 })],
+  ['unknown option "timeoutMs"', (client) => new loose.Queue(client, 'q').take({ timeoutMs: 1 })],
+  ['unknown option "ttlSec"', (client) => new loose.ServiceRegistry(client).register({}, { ttlSec: 1 })],
+  ['unknown option "tag"', (client) => new loose.ServiceRegistry(client).list('s', { tag: 'a' })],
+  ['"tags" must be', (client) => new loose.ServiceRegistry(client).watch('s', { tags: 'a' }).next()],
 ];
 
 test.each(mistakes)('is refused at once: %s', async (message, mistake) => {

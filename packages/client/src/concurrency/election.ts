@@ -4,15 +4,18 @@
  */
 import { errorFacts } from '@quorate/proto';
 import { type Bytes, copyBytes } from '../bytes.ts';
+import { checkOptions } from '../check-options.ts';
 import type { Client } from '../connect.ts';
 import { ClientError } from '../errors.ts';
-import type { CallOptions } from '../options.ts';
-import type { KeyRange } from '../range.ts';
+import { eventsAfter, readWithLeader } from '../following.ts';
+import { ABORT_RULES, type AbortOptions, type CallOptions, callOptions } from '../options.ts';
 import type { KeyValue } from '../response.ts';
 import { op } from '../txn.ts';
 import type { LeaseSession } from './lease-session.ts';
-import { eventsAfter, joinQueue, QueueEntry, queueRange, readWithLeader, waitForHead } from './wait-queue.ts';
+import { QueueKeys } from './queue-keys.ts';
+import { QueueEntry, reachHead } from './wait-queue.ts';
 
+/** It lasts until `resign`, the end of its `await using` scope, or the end of its session. */
 export class Leadership extends QueueEntry implements AsyncDisposable {
   /** Updates the leader's value. @throws ClientError ELECTION_NOT_LEADER if leadership has been lost */
   async proclaim(value: Bytes): Promise<void> {
@@ -34,43 +37,27 @@ export class Leadership extends QueueEntry implements AsyncDisposable {
   }
 }
 
-/** Waits until this session leads. */
+/**
+ * Waits until the caller leads. Callers of one session wait for each other, as they do for a lock.
+ * @throws ClientError SESSION_EXPIRED, CANCELLED
+ */
 export async function campaign(
   session: LeaseSession,
   name: Bytes,
   value: Bytes,
-  options: { readonly signal?: AbortSignal } = {},
+  options: AbortOptions = {},
 ): Promise<Leadership> {
-  const proclaimed = copyBytes(value);
-  return joinQueue(session, name, proclaimed, options.signal, async ({ entry, found, queue }) => {
-    const leadership = new Leadership(session, entry.key, entry.revision);
-    if (found !== null) await leadership.proclaim(proclaimed);
-    await waitForHead(queue, entry, options.signal);
-    return leadership;
-  });
+  const { signal } = checkOptions(options, ABORT_RULES);
+  return new Leadership((await reachHead(session, { name, value: copyBytes(value), signal, waits: true }))!);
 }
 
 /** The current leader's key and value, or null if there is no leader. */
 export async function leader(
   client: Client,
   name: Bytes,
-  options: { readonly signal?: AbortSignal } = {},
+  options: CallOptions = {},
 ): Promise<KeyValue | null> {
-  return (await first(client, queueRange(name), options)).kv;
-}
-
-async function first(
-  client: Client,
-  queue: KeyRange,
-  options: CallOptions,
-): Promise<{ kv: KeyValue | null; revision: number }> {
-  const { kvs, header } = await client.kv.range(queue, {
-    limit: 1,
-    sortBy: 'create',
-    order: 'ascend',
-    ...options,
-  });
-  return { kv: kvs[0] ?? null, revision: header.revision };
+  return (await new QueueKeys(client, name).head(callOptions(options))).kv;
 }
 
 /**
@@ -81,23 +68,27 @@ async function first(
 export async function* observe(
   client: Client,
   name: Bytes,
-  options: { readonly signal?: AbortSignal } = {},
+  options: AbortOptions = {},
 ): AsyncGenerator<KeyValue, void, void> {
-  const { signal } = options;
+  const { signal } = checkOptions(options, ABORT_RULES);
   const watching = signal === undefined ? {} : { signal };
-  const queue = queueRange(name);
+  const queue = new QueueKeys(client, name);
   let last: KeyValue | null = null;
   for (;;) {
-    const { kv, revision } = await readWithLeader((call) => first(client, queue, call), signal);
+    const { kv, revision } = await readWithLeader((call) => queue.head(call), signal);
     if (kv === null) {
-      for await (const _ of eventsAfter(client, queue, revision, { without: 'deletes', ...watching })) break;
+      for await (const event of eventsAfter(client, queue.range, revision, {
+        without: 'deletes',
+        ...watching,
+      }))
+        if (queue.includes(event.kv)) break;
       continue;
     }
     // After a compaction, the read may find what has been yielded already.
     if (kv.name !== last?.name || kv.modRevision !== last.modRevision) yield kv;
     last = kv;
     for await (const event of eventsAfter(client, kv.key, revision, watching)) {
-      if (event.type === 'delete') break;
+      if (!queue.includes(event.kv)) break;
       yield event.kv;
       last = event.kv;
     }

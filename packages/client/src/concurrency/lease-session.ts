@@ -2,6 +2,7 @@
  * A lease that is renewed automatically. Locks and leaderships are attached to it and are lost with it, which
  * aborts the session's `signal`.
  */
+import { checkOptions, is, type Rules } from '../check-options.ts';
 import type { Client } from '../connect.ts';
 import { asClientError, type ClientError } from '../errors.ts';
 import type { KeepAlive, KeepAliveOptions } from '../keep-alive.ts';
@@ -17,6 +18,8 @@ export interface LeaseSessionOptions {
   /** Stops the renewals. The lease then runs out, unless `close` revokes it. */
   readonly signal?: AbortSignal;
 }
+
+const RULES: Rules<LeaseSessionOptions> = { ttlSec: is.number, leaseId: is.id, signal: is.signal };
 
 /** The default of etcd's Go client. */
 const DEFAULT_TTL_SEC = 60;
@@ -86,7 +89,7 @@ export async function openLeaseSession(
   client: Client,
   options: LeaseSessionOptions = {},
 ): Promise<LeaseSession> {
-  const { ttlSec = DEFAULT_TTL_SEC, leaseId, signal } = options;
+  const { ttlSec = DEFAULT_TTL_SEC, leaseId, signal } = checkOptions(options, RULES);
   const call = signal === undefined ? {} : { signal };
   let sentMs = performance.now();
   let lease =

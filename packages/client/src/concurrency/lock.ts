@@ -14,9 +14,12 @@
  * `held.revision` is a fencing token: it is greater for every later holder.
  */
 import type { Bytes } from '../bytes.ts';
+import { checkOptions } from '../check-options.ts';
+import { ABORT_RULES, type AbortOptions } from '../options.ts';
 import type { LeaseSession } from './lease-session.ts';
-import { findPredecessor, joinQueue, QueueEntry, sessionExpired, waitForHead } from './wait-queue.ts';
+import { QueueEntry, reachHead } from './wait-queue.ts';
 
+/** A lock that is held until `unlock`, the end of its `await using` scope, or the end of its session. */
 export class HeldLock extends QueueEntry implements AsyncDisposable {
   /** @returns whether it was still held */
   unlock(): Promise<boolean> {
@@ -28,26 +31,27 @@ export class HeldLock extends QueueEntry implements AsyncDisposable {
   }
 }
 
-/** Waits for the lock; a second lock of the same name and session is the same lock. */
-export function lock(
+/**
+ * Waits for the lock, through any outage that the session survives. Callers of one session wait for each
+ * other too, so a holder that asks for the same lock again waits for itself.
+ * @throws ClientError SESSION_EXPIRED, CANCELLED
+ */
+export async function lock(
   session: LeaseSession,
   name: Bytes,
-  options: { readonly signal?: AbortSignal } = {},
+  options: AbortOptions = {},
 ): Promise<HeldLock> {
-  return joinQueue(session, name, '', options.signal, async ({ entry, queue }) => {
-    await waitForHead(queue, entry, options.signal);
-    return new HeldLock(session, entry.key, entry.revision);
-  });
+  const { signal } = checkOptions(options, ABORT_RULES);
+  return new HeldLock((await reachHead(session, { name, value: '', signal, waits: true }))!);
 }
 
-/** Takes the lock if it is free now; null if somebody else has it. */
-export function tryLock(session: LeaseSession, name: Bytes): Promise<HeldLock | null> {
-  return joinQueue(session, name, '', undefined, async ({ entry, queue }) => {
-    if ((await findPredecessor(session.client, queue, entry)).kv !== null) return null;
-    const own = await session.client.kv.get(entry.key);
-    if (own?.createRevision !== entry.revision) throw sessionExpired();
-    // The lease may outlive the session, but nobody renews it.
-    if (session.signal.aborted) throw sessionExpired(session.signal.reason);
-    return new HeldLock(session, entry.key, entry.revision);
-  });
+/** Takes the lock if it is free now. @returns null if any caller, of whatever session, holds it or waits */
+export async function tryLock(
+  session: LeaseSession,
+  name: Bytes,
+  options: AbortOptions = {},
+): Promise<HeldLock | null> {
+  const { signal } = checkOptions(options, ABORT_RULES);
+  const head = await reachHead(session, { name, value: '', signal, waits: false });
+  return head && new HeldLock(head);
 }

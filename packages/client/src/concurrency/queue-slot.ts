@@ -1,45 +1,50 @@
 /**
- * A session has one key in a queue, which all its calls for that name share. The slot decides when the key is
- * deleted: when a holder releases it, or when the last call has ended and nobody holds it.
+ * A session has one key in a queue, so its callers for that name use it one after the other. Each creates the
+ * key anew, and so gets a revision of its own, which makes the guards of those before it false.
  *
- * A deletion without an answer may still take effect. So it is repeated until it is answered, and new calls
- * wait for that: otherwise they could adopt a key that is about to vanish.
+ * A deletion without an answer may still take effect. So it is repeated until it is answered, and the next
+ * caller waits for that: otherwise it could adopt a key that is about to vanish.
  *
  * A write without an answer may land after the clean-up, and block the queue for as long as the session
  * lasts. So the clean-up is then repeated at growing intervals.
  */
-import { setTimeout as sleep } from 'node:timers/promises';
-import { asClientError } from '../errors.ts';
+import { idOf } from '../bytes.ts';
 import { compare, op } from '../txn.ts';
+import { isOutage, throughOutages } from '../waiting.ts';
 import type { LeaseSession } from './lease-session.ts';
 
-const RETRY_PAUSE_MS = 100;
 const LATE_WRITE_PAUSES_MS = [500, 1_000, 2_000, 4_000, 8_000, 16_000, 32_000];
 
-/** The slots in use, by their key in hexadecimal. */
 const slotsBySession = new WeakMap<LeaseSession, Map<string, QueueSlot>>();
 
+/** The caller must use the slot at once, since an unused one is forgotten. */
 export function slotOf(session: LeaseSession, key: Uint8Array): QueueSlot {
   const slots = slotsBySession.get(session) ?? new Map<string, QueueSlot>();
   slotsBySession.set(session, slots);
-  const id = Buffer.from(key).toString('hex');
-  const slot = slots.get(id) ?? new QueueSlot(session, key, () => slots.delete(id));
+  const id = idOf(key);
+  const slot: QueueSlot =
+    slots.get(id) ?? new QueueSlot(session, key, () => slots.get(id) === slot && slots.delete(id));
   slots.set(id, slot);
   return slot;
 }
 
-class QueueSlot {
+/** One caller's claim to the slot. */
+export interface Ticket {
+  /** Resolves when the earlier callers have left, and their key is gone. */
+  readonly admitted: Promise<unknown>;
+  /** Lets the next caller in. It may be called again. */
+  leave(): void;
+}
+
+export class QueueSlot {
   private readonly session: LeaseSession;
   private readonly key: Uint8Array;
   private readonly forget: () => void;
+  /** What admits each caller, in order. The first one may use the key. */
+  private readonly callers = new Set<() => void>();
   private readonly deletions = new Set<Promise<void>>();
-  private calls = 0;
-  /** Whether a call may have written the key since the slot last had no calls. */
-  private attempted = false;
-  /** Create revision of the key that a caller holds, or 0. */
-  private heldRevision = 0;
   /** Set while the clean-up is still to be repeated. */
-  private lateTimer: NodeJS.Timeout | undefined;
+  private lateTimer: ReturnType<typeof setTimeout> | undefined;
 
   constructor(session: LeaseSession, key: Uint8Array, forget: () => void) {
     this.session = session;
@@ -47,36 +52,40 @@ class QueueSlot {
     this.forget = forget;
   }
 
-  /** Runs `attempt`, which creates or adopts the key and returns its entry if the caller now holds it. */
-  async acquire<T extends { readonly revision: number } | null>(
-    attempt: () => Promise<T>,
-    signal?: AbortSignal,
-  ): Promise<T> {
-    this.calls++;
-    try {
-      await this.session.client.rpc.waitFor(Promise.all(this.deletions), 'an earlier deletion', signal);
-      this.attempted = true;
-      const entry = await attempt();
-      this.heldRevision = Math.max(this.heldRevision, entry?.revision ?? 0);
-      await this.endCall(entry !== null);
-      return entry;
-    } catch (error) {
-      const cleanUp = this.endCall(false);
-      // A server that has just failed to answer would keep the caller for a second timeout.
-      if (!isTransient(error)) await cleanUp;
-      throw error;
-    }
+  /** Whether a caller of this session holds the key or waits for it. */
+  get isTaken(): boolean {
+    return this.callers.size > 0;
+  }
+
+  enter(): Ticket {
+    const { promise, resolve } = Promise.withResolvers<void>();
+    if (this.callers.add(resolve).size === 1) resolve();
+    const leave = (): void => {
+      this.callers.delete(resolve);
+      const [admitNext] = this.callers;
+      admitNext?.();
+      this.forgetIfUnused();
+    };
+    return { admitted: promise.then(() => Promise.all(this.deletions)), leave };
   }
 
   /** Deletes the key that was created at `revision`. @returns whether it still existed */
   release(revision: number): Promise<boolean> {
-    if (this.heldRevision === revision) this.heldRevision = 0;
     return this.persist(() => this.delete(revision));
+  }
+
+  /** Reads the key first, because a call whose write got no response does not know the revision. */
+  async cleanUp(): Promise<void> {
+    const deletion = async (): Promise<void> => {
+      const own = await this.session.client.kv.get(this.key);
+      if (own !== null && own.lease !== 0n) await this.delete(own.createRevision);
+    };
+    await this.persist(deletion).catch(() => {});
   }
 
   /** Notes that a write of the key has failed with `error`. */
   writeFailed(error: unknown): void {
-    if (isTransient(error)) this.cleanUpLater(0);
+    if (isOutage(error)) this.cleanUpLater(0);
   }
 
   private cleanUpLater(round: number): void {
@@ -86,29 +95,14 @@ class QueueSlot {
       if (this.session.signal.aborted) return;
       if (round + 1 < LATE_WRITE_PAUSES_MS.length) this.cleanUpLater(round + 1);
       // An open call adopts the key or cleans up.
-      if (this.calls === 0 && this.deletions.size === 0)
-        this.persist(() => this.deleteUnheld()).catch(() => {});
-    }, LATE_WRITE_PAUSES_MS[round]).unref();
-  }
-
-  /** The last call cleans up for all that overlapped with it. Never rejects. */
-  private async endCall(holdsKey: boolean): Promise<void> {
-    if (--this.calls > 0) return;
-    const needsCleanUp = this.attempted && !holdsKey;
-    this.attempted = false;
-    if (needsCleanUp) await this.persist(() => this.deleteUnheld()).catch(() => {});
-    else this.forgetIfUnused();
+      if (!this.isTaken && this.deletions.size === 0) void this.cleanUp();
+    }, LATE_WRITE_PAUSES_MS[round]);
+    // In a browser, a timer is a number.
+    this.lateTimer.unref?.();
   }
 
   private forgetIfUnused(): void {
-    const isCleaning = this.deletions.size > 0 || this.lateTimer !== undefined;
-    if (this.calls === 0 && this.heldRevision === 0 && !isCleaning) this.forget();
-  }
-
-  /** Reads the key first, because a call whose write got no response does not know the revision. */
-  private async deleteUnheld(): Promise<void> {
-    const own = await this.session.client.kv.get(this.key);
-    if (own !== null && own.createRevision !== this.heldRevision) await this.delete(own.createRevision);
+    if (!this.isTaken && this.deletions.size === 0 && this.lateTimer === undefined) this.forget();
   }
 
   private async delete(revision: number): Promise<boolean> {
@@ -116,26 +110,21 @@ class QueueSlot {
     return (await this.session.client.kv.txn().if(guard).do(op.delete(this.key)).commit()).succeeded;
   }
 
-  /** Returns the outcome of the first attempt. The caller does not wait for the retries. */
+  /**
+   * Returns the outcome of the first attempt; the caller does not wait for the others. They stop with the
+   * session, whose lease then takes the key with it.
+   */
   private persist<T>(deletion: () => Promise<T>): Promise<T> {
     const first = deletion();
-    const finished = this.retry(first, deletion).then(() => {
+    let attempts = 0;
+    const finish = (): void => {
       this.deletions.delete(finished);
       this.forgetIfUnused();
-    });
+    };
+    const finished = throughOutages(() => (attempts++ === 0 ? first : deletion()), {
+      signal: this.session.signal,
+    }).then(finish, finish);
     this.deletions.add(finished);
     return first;
   }
-
-  /** Stops with the session, whose lease then takes the key with it. */
-  private async retry(first: Promise<unknown>, deletion: () => Promise<unknown>): Promise<void> {
-    for (let attempt = first; await attempt.then(() => false, isTransient); attempt = deletion()) {
-      await sleep(RETRY_PAUSE_MS);
-      if (this.session.signal.aborted) return;
-    }
-  }
-}
-
-function isTransient(error: unknown): boolean {
-  return asClientError(error).retry !== 'no';
 }

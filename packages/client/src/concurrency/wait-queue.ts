@@ -1,37 +1,62 @@
 /**
- * The wait queue behind locks and elections: keys `name/LEASE`, ordered by create revision.
- *
- * The layout is that of etcd's client library, so holders of either kind wait for each other. Each caller
- * watches only the key created just before its own.
+ * The wait queue behind locks and elections. A caller waits first for the others of its session
+ * (`queue-slot.ts`), and then in the cluster (`queue-keys.ts`), where it watches only the key ahead of its
+ * own.
  */
-import { setTimeout as sleep } from 'node:timers/promises';
 import { errorFacts } from '@quorate/proto';
-import { type Bytes, toBytes } from '../bytes.ts';
-import type { Client } from '../connect.ts';
+import { type Bytes, idOf } from '../bytes.ts';
 import { ClientError, localError } from '../errors.ts';
-import { type CallOptions, defaults } from '../options.ts';
-import { type KeyRange, type KeySelector, prefix } from '../range.ts';
-import { isTimeout, throwIfAborted } from '../recipes/client.ts';
+import { eventsAfter, readWithLeader } from '../following.ts';
+import type { CallOptions } from '../options.ts';
 import type { KeyValue } from '../response.ts';
 import { type Comparison, compare, op } from '../txn.ts';
-import type { WatchEvent, WatchOptions } from '../watch.ts';
+import { isOutage, throughOutages, throwIfAborted, unlessAborted } from '../waiting.ts';
 import type { LeaseSession } from './lease-session.ts';
-import { slotOf } from './queue-slot.ts';
+import { type Found, QueueKeys } from './queue-keys.ts';
+import { type QueueSlot, slotOf, type Ticket } from './queue-slot.ts';
 
-/** For a read that is repeated, however early its timeout was reported. */
-const MIN_RETRY_TIMEOUT_MS = 1_000;
+/** @internal A key that has reached the head of its queue. */
+export interface Head {
+  readonly session: LeaseSession;
+  readonly queue: QueueKeys;
+  readonly ticket: Ticket;
+  readonly key: Uint8Array;
+  readonly createRevision: number;
+  /** The revision at which it was seen there. */
+  readonly seenRevision: number;
+}
 
-/** A key in the queue. The revision distinguishes it from a later key of the same name. */
+/** What a held lock and a leadership have in common: a key at the head of a queue. */
 export class QueueEntry {
   readonly session: LeaseSession;
   readonly key: Uint8Array;
-  /** Revision at which the key was created: greater for every later holder, and so a fencing token. */
+  /** The revision at which the key was created: greater for every later holder, and so a fencing token. */
   readonly revision: number;
+  /** Aborted once this is no longer held: it was released, its key was deleted, or its session has ended. */
+  readonly signal: AbortSignal;
+  private readonly aborter = new AbortController();
+  private readonly ticket: Ticket;
 
-  constructor(session: LeaseSession, key: Uint8Array, revision: number) {
+  /** @internal */
+  constructor({ session, queue, ticket, key, createRevision, seenRevision }: Head) {
     this.session = session;
     this.key = key;
-    this.revision = revision;
+    this.revision = createRevision;
+    this.ticket = ticket;
+    this.signal = this.aborter.signal;
+    const onSessionEnd = (): void => this.end(sessionExpired(session.signal.reason));
+    session.signal.addEventListener('abort', onSessionEnd, { signal: this.signal });
+    if (session.signal.aborted) onSessionEnd();
+    void this.untilLost(queue, seenRevision)
+      .then(
+        () => localError('LOCK_LOST', 'the key of the lock or leadership is gone'),
+        (error: unknown) => error,
+      )
+      .then((reason) => {
+        if (this.signal.aborted) return;
+        // The key may still exist, if it has left the queue or can no longer be watched.
+        this.release(reason).catch(() => {});
+      });
   }
 
   /** True while this entry exists. Add it to every transaction that the lock or leadership protects. */
@@ -41,163 +66,135 @@ export class QueueEntry {
 
   /** Deletes the key unless it has been re-created since. @returns whether this entry still existed */
   leave(): Promise<boolean> {
-    return slotOf(this.session, this.key).release(this.revision);
+    return this.release(localError('CANCELLED', 'the lock or leadership was released'));
+  }
+
+  private release(reason: unknown): Promise<boolean> {
+    const deleted = slotOf(this.session, this.key).release(this.revision);
+    this.end(reason);
+    return deleted;
+  }
+
+  private end(reason: unknown): void {
+    this.ticket.leave();
+    this.aborter.abort(reason);
+  }
+
+  private async untilLost(queue: QueueKeys, seenRevision: number): Promise<void> {
+    const { session, key, signal } = this;
+    for (let revision = seenRevision; !signal.aborted;) {
+      for await (const { kv } of eventsAfter(session.client, key, revision, { signal }))
+        if (!isEntry(queue, kv, this.revision)) return;
+      const own = await readWithLeader((call) => readKey(session, key, call), signal);
+      if (!isEntry(queue, own.kv, this.revision)) return;
+      revision = own.revision;
+    }
   }
 }
 
-/** `name/` and the lease in hexadecimal without padding. */
-function queueKey(queue: KeyRange, leaseId: bigint): Uint8Array {
-  return Uint8Array.from(Buffer.concat([queue.key, toBytes(leaseId.toString(16))]));
-}
-
-/** All keys of the queue. It shares no memory with `name`, which the caller may reuse while it waits. */
-export function queueRange(name: Bytes): KeyRange {
-  return prefix(Uint8Array.from(Buffer.concat([toBytes(name), toBytes('/')])));
+/** @internal */
+export interface Request {
+  readonly name: Bytes;
+  readonly value: Bytes;
+  readonly signal?: AbortSignal | undefined;
+  /** Whether to wait for other holders and for the end of an outage. */
+  readonly waits: boolean;
 }
 
 /**
- * Joins the queue and runs `takeTurn`, which returns what the caller then holds. If it fails or returns null,
- * the key is deleted, unless another call of the session waits with it or holds it.
+ * Joins the queue. A call that does not reach its head deletes its key again.
+ * @returns null if the request does not wait, and somebody else is ahead
+ * @throws ClientError SESSION_EXPIRED if the session ended or its key was deleted; CANCELLED
+ * @internal
  */
-export async function joinQueue<T extends QueueEntry | null>(
-  session: LeaseSession,
-  name: Bytes,
-  value: Bytes,
-  signal: AbortSignal | undefined,
-  takeTurn: (joined: Joined) => Promise<T>,
-): Promise<T> {
+export async function reachHead(session: LeaseSession, request: Request): Promise<Head | null> {
+  const { name, signal, waits } = request;
   throwIfAborted(signal);
-  const queue = queueRange(name);
-  const key = queueKey(queue, session.leaseId);
-  const join = async (): Promise<T> => takeTurn({ queue, ...(await enqueue(session, key, value)) });
-  return slotOf(session, key).acquire(join, signal);
+  const queue = new QueueKeys(session.client, name);
+  const key = queue.keyOf(session.leaseId);
+  const slot = slotOf(session, key);
+  if (slot.isTaken && !waits) return null;
+  const ticket = slot.enter();
+  const either = signal === undefined ? session.signal : AbortSignal.any([session.signal, signal]);
+  const leave = (): Promise<void> => {
+    const cleanUp = slot.cleanUp();
+    ticket.leave();
+    return cleanUp;
+  };
+  let mayHaveKey = false;
+  try {
+    if (waits) await unlessAborted(() => ticket.admitted, either);
+    else await session.client.rpc.waitFor(ticket.admitted, 'an earlier deletion', either);
+    mayHaveKey = true;
+    const join = () => enqueue(session, slot, key, request.value);
+    const createRevision = await (waits ? throughOutages(join, { signal: either }) : join());
+    const read = (once: (call: CallOptions) => Promise<Found>): Promise<Found> =>
+      waits ? readWithLeader(once, either) : once({ signal: either });
+    for (;;) {
+      const { kv, revision } = await read((call) => queue.before(createRevision, call));
+      if (kv === null) break;
+      if (!waits) return await leave().then(() => null);
+      // The watch starts where the key was last seen, because its creation may have been compacted.
+      for await (const event of eventsAfter(session.client, kv.key, revision, { signal: either }))
+        if (!queue.includes(event.kv)) break;
+    }
+    // The lease may have expired during the wait, so check that the key still exists.
+    const own = await read((call) => readKey(session, key, call));
+    if (!isEntry(queue, own.kv, createRevision)) throw sessionExpired();
+    throwIfAborted(either);
+    return { session, queue, ticket, key, createRevision, seenRevision: own.revision };
+  } catch (error) {
+    const reason = session.signal.aborted && !signal?.aborted ? sessionExpired(session.signal.reason) : error;
+    if (!mayHaveKey) ticket.leave();
+    // A server that has just failed to answer would keep the caller for a second timeout.
+    else if (isOutage(error) || session.loss !== null) void leave();
+    else await leave();
+    throw reason;
+  }
 }
 
-interface Joined {
-  readonly queue: KeyRange;
-  readonly entry: QueueEntry;
-  /** The entry's record, if it already existed. */
-  readonly found: KeyValue | null;
-}
-
-/** Creates the key or finds it. It takes no signal: an aborted write could land after the clean-up. */
-async function enqueue(session: LeaseSession, key: Uint8Array, value: Bytes): Promise<Omit<Joined, 'queue'>> {
-  const { succeeded, header, responses } = await session.client.kv
-    .txn()
-    .if(compare.createRevision(key, '=', 0))
-    .do(op.put(key, value, { lease: session.leaseId }))
-    .else(op.get(key))
-    .commit()
-    .catch((error: unknown) => {
-      slotOf(session, key).writeFailed(error);
-      throw error;
-    });
-  if (succeeded) return { entry: new QueueEntry(session, key, header.revision), found: null };
-  const [response] = responses;
-  const found = response?.kind === 'range' ? (response.kvs[0] ?? null) : null;
-  if (found === null) throw localError('BAD_RESPONSE', 'a key that exists was not found');
-  return { entry: new QueueEntry(session, key, found.createRevision), found };
-}
-
-/** The key directly ahead of `entry` (null at the head), and the revision at which it was read. */
-export async function findPredecessor(
-  client: Client,
-  queue: KeyRange,
-  entry: QueueEntry,
-  options: CallOptions = {},
-): Promise<{ readonly kv: KeyValue | null; readonly revision: number }> {
-  const { header, kvs } = await client.kv.range(queue, {
-    limit: 1,
-    sortBy: 'create',
-    order: 'descend',
-    maxCreateRevision: entry.revision - 1,
-    ...options,
+/**
+ * Creates the key, or adopts that of an attempt without an answer or of the lease's former session. It takes
+ * no signal: an aborted write could land after the clean-up.
+ * @returns its create revision
+ */
+async function enqueue(
+  session: LeaseSession,
+  slot: QueueSlot,
+  key: Uint8Array,
+  value: Bytes,
+): Promise<number> {
+  const { kv } = session.client;
+  const put = op.put(key, value, { lease: session.leaseId });
+  const putIfCreatedAt = (revision: number) =>
+    kv
+      .txn()
+      .if(compare.createRevision(key, '=', revision))
+      .do(put)
+      .else(op.get(key))
+      .commit();
+  const { succeeded, header, responses } = await putIfCreatedAt(0).catch((error: unknown) => {
+    slot.writeFailed(error);
+    throw error;
   });
+  if (succeeded) return header.revision;
+  const found = responses[0]?.kind === 'range' ? responses[0].kvs[0] : undefined;
+  if (found === undefined) throw localError('BAD_RESPONSE', 'a key that exists was not found');
+  if (found.lease === 0n) throw localError('INVALID_ARGUMENT', `the key ${found.name} holds other data`);
+  if (idOf(found.value) !== idOf(value)) await putIfCreatedAt(found.createRevision);
+  return found.createRevision;
+}
+
+async function readKey({ client }: LeaseSession, key: Uint8Array, call: CallOptions): Promise<Found> {
+  const { kvs, header } = await client.kv.range(key, call);
   return { kv: kvs[0] ?? null, revision: header.revision };
 }
 
-/**
- * Waits until `entry` is first in the queue.
- * @throws ClientError SESSION_EXPIRED if its key was deleted meanwhile; CANCELLED if the signal aborts
- */
-export async function waitForHead(queue: KeyRange, entry: QueueEntry, signal?: AbortSignal): Promise<void> {
-  const { session } = entry;
-  const { client } = session;
-  const both = signal === undefined ? session.signal : AbortSignal.any([session.signal, signal]);
-  try {
-    for (;;) {
-      const before = await readWithLeader((options) => findPredecessor(client, queue, entry, options), both);
-      if (before.kv === null) break;
-      await waitForDeletion(client, before.kv.key, before.revision, both);
-    }
-    // The lease may have expired during the wait, so check that the key still exists.
-    const own = await readWithLeader((options) => client.kv.get(entry.key, options), both);
-    if (own?.createRevision !== entry.revision) throw sessionExpired();
-  } catch (error) {
-    if (session.loss !== null) throw sessionExpired(session.loss);
-    throw error;
-  }
+/** The record of a deletion has no create revision and no lease, so it is no entry. */
+function isEntry(queue: QueueKeys, kv: KeyValue | null, createRevision: number): boolean {
+  return kv?.createRevision === createRevision && queue.includes(kv);
 }
 
-/** The error for an entry whose lease has ended. */
-export function sessionExpired(cause?: unknown): ClientError {
+function sessionExpired(cause?: unknown): ClientError {
   return new ClientError('SESSION_EXPIRED', errorFacts.SESSION_EXPIRED.message, { status: 'UNKNOWN', cause });
-}
-
-/** Watches from `revision`, when the key was last seen, because its creation may have been compacted. */
-async function waitForDeletion(
-  client: Client,
-  key: Uint8Array,
-  revision: number,
-  signal: AbortSignal,
-): Promise<void> {
-  for await (const _ of eventsAfter(client, key, revision, { without: 'puts', signal })) return;
-}
-
-/**
- * Reads from a member that has a leader, and waits for one. A partitioned member would time out. A frozen one
- * does so until a ping ends its connection, so the read is then repeated on the next.
- */
-export async function readWithLeader<T>(
-  read: (options: CallOptions) => Promise<T>,
-  signal: AbortSignal | undefined,
-): Promise<T> {
-  let options: CallOptions = { requireLeader: true, ...(signal && { signal }) };
-  for (;;) {
-    const beganMs = performance.now();
-    try {
-      return await read(options);
-    } catch (error) {
-      // No pause is needed: the read has made many attempts, with pauses.
-      if (error instanceof ClientError && (error.code === 'NO_LEADER' || error.code === 'MEMBER_JOINING'))
-        continue;
-      if (!isTimeout(error)) throw error;
-      // Thousands of waiters that scan their queue at once might never finish within the same time.
-      const doubledMs = Math.ceil(2 * (performance.now() - beganMs));
-      options = { ...options, timeoutMs: Math.max(options.timeoutMs ?? MIN_RETRY_TIMEOUT_MS, doubledMs) };
-      // A proxy may report a timeout at once.
-      await sleep(defaults.retryPauseMs);
-    }
-  }
-}
-
-/** The events after `revision`. They end if the history has been compacted: the caller then reads again. */
-export async function* eventsAfter(
-  client: Client,
-  selector: KeySelector,
-  revision: number,
-  options: Pick<WatchOptions, 'without' | 'signal'>,
-): AsyncGenerator<WatchEvent, void, void> {
-  const watch = client.watch(selector, {
-    ...options,
-    startRevision: revision + 1,
-    // A partitioned member would stay silent, so move to one with a leader, however long that takes.
-    requireLeader: true,
-    establishTimeoutMs: Number.POSITIVE_INFINITY,
-  });
-  try {
-    yield* watch.events();
-  } catch (error) {
-    if (!(error instanceof ClientError && error.code === 'COMPACTED')) throw error;
-  }
 }

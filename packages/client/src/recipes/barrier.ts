@@ -1,4 +1,5 @@
-import { type RecipeClient, type SessionOptions, Wait, type WaitOptions } from './client.ts';
+import { checkOptions } from '../check-options.ts';
+import { type RecipeClient, type SessionOptions, WAIT_RULES, Wait, type WaitOptions } from './client.ts';
 import { createKey } from './keys.ts';
 import { Name } from './schemas.ts';
 import { validate } from './validation.ts';
@@ -28,7 +29,7 @@ export class Barrier {
    * @returns false if the time ran out first
    */
   async wait(options: WaitOptions = {}): Promise<boolean> {
-    const wait = new Wait(this.client, options);
+    const wait = new Wait(this.client, checkOptions(options, WAIT_RULES));
     let heldSince: number | undefined;
     for (;;) {
       const {

@@ -1,8 +1,11 @@
 /** What the recipes need from a client, and the helpers they share. */
+import { is, type Rules } from '../check-options.ts';
 import { ClientError, localError } from '../errors.ts';
 import type { Kv } from '../kv.ts';
+import type { AbortOptions } from '../options.ts';
 import type { KeySelector } from '../range.ts';
 import type { KeyValue, RangeResult, TxnResult } from '../response.ts';
+import { isHistoryLost, throughOutages, unlessAborted } from '../waiting.ts';
 
 /** A `Client` is one. A member has its own, in-process, to run the same recipes for HTTP callers. */
 export interface RecipeClient {
@@ -14,17 +17,17 @@ export interface RecipeClient {
   };
   /** Clients of one group take turns at a key that they contend for. Default: a group of its own. */
   readonly group?: object;
+  /** Set if it cannot turn to another member. Waits then fail in an outage, so that their callers can. */
+  readonly isLocal?: boolean;
   /** See `Client.waitForChange`. */
   waitForChange(selector: KeySelector, revision: number, waitMs: number, signal?: AbortSignal): Promise<void>;
 }
 
-export interface AbortOptions {
-  /** Aborting it fails the call with CANCELLED. Writes that are under way, and clean-ups, are awaited. */
-  readonly signal?: AbortSignal | undefined;
-}
-
 export interface WaitOptions extends AbortOptions {
-  /** How long to wait for others. Each request still has its own timeout. Default: without limit. */
+  /**
+   * How long to wait for others, or for an outage to end. Each request still has its own timeout. Default:
+   * without limit.
+   */
   readonly waitMs?: number | undefined;
 }
 
@@ -32,6 +35,19 @@ export interface SessionOptions {
   /** Ties the key to a session, such as a `LeaseSession`: it is deleted when the session ends. */
   readonly session?: { readonly leaseId: bigint } | undefined;
 }
+
+export const WAIT_RULES: Rules<WaitOptions> = { waitMs: is.number, signal: is.signal };
+
+export const SESSION_RULES: Rules<SessionOptions> = {
+  session: {
+    expected: 'a session, or { leaseId }',
+    accepts: (value) => {
+      const leaseId = (value as SessionOptions['session'] | null)?.leaseId;
+      // The id 0 means no lease, and so a key that stays for ever.
+      return is.id.accepts(leaseId) && Number(leaseId) !== 0;
+    },
+  },
+};
 
 /** A watch on a partitioned member stays silent, so waiters repeat their linearizable read this often. */
 const RECHECK_MS = 3_000;
@@ -52,46 +68,25 @@ export class Wait {
     return !(performance.now() < this.deadlineMs);
   }
 
-  /** Repeats `read` once if it times out, as it does at a frozen member until a ping ends that connection. */
-  async read<T>(read: () => Promise<T>): Promise<T> {
-    try {
-      return await unlessAborted(read, this.signal);
-    } catch (error) {
-      if (!isTimeout(error) || this.isOver) throw error;
-      return unlessAborted(read, this.signal);
-    }
+  /** Repeats `step`, which must be safe to repeat, until an outage or the time is over. */
+  persist<T>(step: () => Promise<T>): Promise<T> {
+    return throughOutages(step, {
+      signal: this.signal,
+      deadlineMs: this.client.isLocal ? 0 : this.deadlineMs,
+    });
+  }
+
+  /** Like `persist`, but an abort does not wait for the answer. */
+  read<T>(read: () => Promise<T>): Promise<T> {
+    return this.persist(() => unlessAborted(read, this.signal));
   }
 
   /** Resolves when it is time to read again. */
-  forChange(selector: KeySelector, revision: number): Promise<void> {
+  async forChange(selector: KeySelector, revision: number): Promise<void> {
     const waitMs = Math.max(0, Math.min(RECHECK_MS, this.deadlineMs - performance.now()));
-    return this.client.waitForChange(selector, revision, waitMs, this.signal);
-  }
-}
-
-/** Whether a call used up its time. Either side may notice that first. */
-export function isTimeout(error: unknown): boolean {
-  const code = error instanceof ClientError ? error.code : null;
-  return code === 'DEADLINE_EXCEEDED' || code === 'CONTEXT_DEADLINE_EXCEEDED';
-}
-
-export function throwIfAborted(signal: AbortSignal | undefined): void {
-  if (signal?.aborted) throw localError('CANCELLED', 'the call was cancelled', signal.reason);
-}
-
-/** Stops waiting for `work` when `signal` is aborted. The work itself goes on, so it should not write. */
-export async function unlessAborted<T>(work: () => Promise<T>, signal: AbortSignal | undefined): Promise<T> {
-  throwIfAborted(signal);
-  const aborted = Promise.withResolvers<void>();
-  const onAbort = (): void => aborted.resolve();
-  signal?.addEventListener('abort', onAbort);
-  try {
-    const working = work();
-    await Promise.race([working, aborted.promise]);
-    throwIfAborted(signal);
-    return await working;
-  } finally {
-    signal?.removeEventListener('abort', onAbort);
+    await this.client.waitForChange(selector, revision, waitMs, this.signal).catch((error: unknown) => {
+      if (!isHistoryLost(error)) throw error;
+    });
   }
 }
 

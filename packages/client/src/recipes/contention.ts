@@ -4,7 +4,8 @@
  * random pauses keep those of different clients apart.
  */
 import { ClientError } from '../errors.ts';
-import { type RecipeClient, unlessAborted } from './client.ts';
+import { sleep, unlessAborted } from '../waiting.ts';
+import type { RecipeClient } from './client.ts';
 
 const MAX_PAUSE_MS = 1_000;
 /** Or as long as this many attempts: under overload, a fixed limit would let the retries keep it up. */
@@ -72,7 +73,5 @@ async function backOff(losses: number, attemptMs: number, signal: AbortSignal | 
     (losses ** 2 * attemptMs) / 2,
     Math.max(MAX_PAUSE_MS, MAX_PAUSE_ATTEMPTS * attemptMs),
   );
-  const { promise, resolve } = Promise.withResolvers<void>();
-  const timer = setTimeout(resolve, Math.random() * maxMs);
-  await unlessAborted(() => promise, signal).finally(() => clearTimeout(timer));
+  await sleep(Math.random() * maxMs, signal);
 }

@@ -1,7 +1,10 @@
+import { checkOptions } from '../check-options.ts';
 import { localError } from '../errors.ts';
+import { ABORT_RULES, type AbortOptions } from '../options.ts';
 import type { KeyValue } from '../response.ts';
 import { compare, op } from '../txn.ts';
-import { type AbortOptions, type RecipeClient, unlessAborted } from './client.ts';
+import { unlessAborted } from '../waiting.ts';
+import type { RecipeClient } from './client.ts';
 import { contend } from './contention.ts';
 import { Name } from './schemas.ts';
 import { validate } from './validation.ts';
@@ -25,6 +28,7 @@ export class Counter {
    * @throws ClientError INVALID_ARGUMENT unless `delta` and the sum are safe integers
    */
   async add(delta = 1, options: AbortOptions = {}): Promise<number> {
+    checkOptions(options, ABORT_RULES);
     const { client, key } = this;
     return contend(client, key, options.signal, async () => {
       const current = await unlessAborted(() => client.kv.get(key), options.signal);

@@ -1,10 +1,13 @@
 /** Ephemeral and sequential keys, after ZooKeeper's `create`. */
 import type { Bytes } from '../bytes.ts';
+import { checkOptions } from '../check-options.ts';
 import { localError } from '../errors.ts';
+import { ABORT_RULES, type AbortOptions } from '../options.ts';
 import { between } from '../range.ts';
 import type { KeyValue } from '../response.ts';
 import { compare, op, type Txn } from '../txn.ts';
-import { type AbortOptions, type RecipeClient, type SessionOptions, unlessAborted } from './client.ts';
+import { unlessAborted } from '../waiting.ts';
+import { type RecipeClient, SESSION_RULES, type SessionOptions } from './client.ts';
 import { contend } from './contention.ts';
 
 export interface CreatedKey {
@@ -23,6 +26,7 @@ export async function createKey(
   value: Bytes,
   options: SessionOptions = {},
 ): Promise<CreatedKey | null> {
+  checkOptions(options, SESSION_RULES);
   const { succeeded, header } = await creation(client, key, value, options).commit();
   return succeeded ? { key, revision: header.revision } : null;
 }
@@ -37,6 +41,7 @@ export async function createSequentialKey(
   value: Bytes,
   options: SessionOptions & AbortOptions = {},
 ): Promise<CreatedKey> {
+  checkOptions(options, { ...SESSION_RULES, ...ABORT_RULES });
   const sequence = `${prefix}~sequence`;
   const attempt = async (): Promise<CreatedKey | null> => {
     const next = (await unlessAborted(() => client.kv.get(sequence), options.signal))?.version ?? 0;

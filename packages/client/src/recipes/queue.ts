@@ -11,16 +11,19 @@
  * takes the n-th unclaimed item, so waiters do not compete, and a dead one delays only a single item.
  */
 import type { Bytes } from '../bytes.ts';
+import { checkOptions, is } from '../check-options.ts';
 import { localError } from '../errors.ts';
+import { type CallOptions, callOptions } from '../options.ts';
 import { prefix } from '../range.ts';
 import { compare, type Op, op } from '../txn.ts';
+import { hasCode, throwIfAborted } from '../waiting.ts';
 import {
   countRead,
   discard,
   keysRead,
   type RecipeClient,
   renew,
-  throwIfAborted,
+  WAIT_RULES,
   Wait,
   type WaitOptions,
 } from './client.ts';
@@ -61,35 +64,49 @@ export class Queue {
   }
 
   /** @returns the item's id, which is greater than that of every push that finished before this one began */
-  async push(value: Bytes): Promise<string> {
-    const { header } = await this.client.kv.put(`${this.root}sequence`, '');
+  async push(value: Bytes, options: CallOptions = {}): Promise<string> {
+    callOptions(options);
+    const { header } = await this.client.kv.put(`${this.root}sequence`, '', options);
     const id = String(header.revision).padStart(ID_DIGITS, '0');
-    await this.client.kv.put(this.key('items', id), value);
+    await this.client.kv.put(this.key('items', id), value, options);
     return id;
   }
 
   /** @returns the oldest item that no earlier consumer is waiting for, or null if the time ran out */
   async take(options: TakeOptions = {}): Promise<Delivery | null> {
     const { client } = this;
+    checkOptions(options, { ttlSec: is.number, ...WAIT_RULES });
     const ttlSec = validate(TtlSec, options.ttlSec ?? DEFAULT_TTL_SEC);
     const wait = new Wait(client, options);
     let waiter = 0n;
+    let isInLine = false;
+    /** @returns undefined if it is to be called again */
+    const step = async (): Promise<Delivery | null | undefined> => {
+      const { id, revision } = await wait.read(() => this.findItem(waiter));
+      const delivery = id === undefined ? null : await this.claim(id, ttlSec, waiter, options);
+      if (delivery !== null) {
+        // The delivery's time is running, and the claim has already removed the waiter's key.
+        if (waiter !== 0n) void discard(client, waiter);
+        waiter = 0n;
+        return delivery;
+      }
+      if (id === undefined && wait.isOver) return null;
+      if (waiter === 0n || !(await renew(client, waiter))) {
+        waiter = (await client.lease.grant(WAITER_TTL_SEC)).id;
+        isInLine = false;
+      }
+      if (isInLine) await wait.forChange(prefix(this.root), revision);
+      else await client.kv.put(this.key('waiters', waiter), '', { lease: waiter });
+      isInLine = true;
+      return undefined;
+    };
     try {
       for (;;) {
-        const { id, revision } = await wait.read(() => this.findItem(waiter));
-        const delivery = id === undefined ? null : await this.claim(id, ttlSec, waiter, options);
-        if (delivery !== null) {
-          // The delivery's time is running, and the claim has already removed the waiter's key.
-          if (waiter !== 0n) void discard(client, waiter);
-          waiter = 0n;
-          return delivery;
-        }
-        if (id === undefined && wait.isOver) return null;
-        if (waiter !== 0n && (await renew(client, waiter))) await wait.forChange(prefix(this.root), revision);
-        else {
-          waiter = (await client.lease.grant(WAITER_TTL_SEC)).id;
-          await client.kv.put(this.key('waiters', waiter), '', { lease: waiter });
-        }
+        const result = await wait.persist(step).catch((error: unknown) => {
+          // An outage can last from the grant of a lease to beyond its end.
+          if (!hasCode(error, 'LEASE_NOT_FOUND')) throw error;
+        });
+        if (result !== undefined) return result;
       }
     } finally {
       if (waiter !== 0n) await discard(client, waiter);

@@ -16,12 +16,15 @@ export const SERVICES_PREFIX = '/quorate/services/';
 export interface HealthRecord {
   /** The revision of the registration that was checked. */
   readonly revision: number;
+  /** The `checkTarget` of that registration. Records of earlier releases have none. */
+  readonly target?: string | undefined;
   readonly status: 'passing' | 'failing';
   readonly reason: string;
 }
 
 const Health: v.GenericSchema<HealthRecord> = v.object({
   revision: v.number(),
+  target: v.optional(v.string()),
   status: v.picklist(['passing', 'failing']),
   reason: text(256),
 });
@@ -56,7 +59,18 @@ export function toInstance(
   const instance = { ...fields, name, id, revision: registration.modRevision, reason: '' };
   if (fields.check === undefined) return { ...instance, status: 'passing' };
   const result = parseRecord(Health, health);
-  return result?.revision === instance.revision
-    ? { ...instance, ...result }
+  // A pass still counts after the instance has registered again, unless it was removed in between. A failure
+  // does not, because registering is how a service that has restarted asks for a new check.
+  const stillPasses =
+    result?.status === 'passing' &&
+    result.revision >= registration.createRevision &&
+    result.target === checkTarget(fields);
+  return result?.revision === instance.revision || stillPasses
+    ? { ...instance, status: result.status, reason: result.reason }
     : { ...instance, status: 'pending' };
+}
+
+/** Everything of a registration that the result of its check depends on. */
+export function checkTarget({ address, port, check }: Registration): string {
+  return JSON.stringify([address, port, check]);
 }

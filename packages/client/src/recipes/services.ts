@@ -1,15 +1,18 @@
 /** Registers and finds service instances. The keys are described in `service-records.ts`. */
 
+import { checkOptions, is, type Rules } from '../check-options.ts';
 import { ClientError, localError } from '../errors.ts';
+import { ABORT_RULES, type AbortOptions } from '../options.ts';
 import { type KeyRange, prefix } from '../range.ts';
 import { compare, op } from '../txn.ts';
+import { isTimeout } from '../waiting.ts';
 import {
-  type AbortOptions,
   discard,
-  isTimeout,
   type RecipeClient,
   renew,
+  SESSION_RULES,
   type SessionOptions,
+  WAIT_RULES,
   Wait,
   type WaitOptions,
 } from './client.ts';
@@ -24,6 +27,8 @@ import {
 import { Label, RegistrationSchema } from './schemas.ts';
 import { parseServiceKey, SERVICES_PREFIX, serviceKey } from './service-records.ts';
 import { validate } from './validation.ts';
+
+const FILTER_RULES: Rules<InstanceFilter> = { tags: is.strings, all: is.boolean };
 
 export class ServiceRegistry {
   private readonly client: RecipeClient;
@@ -41,9 +46,10 @@ export class ServiceRegistry {
    */
   async register(
     registration: Registration,
-    { session }: SessionOptions = {},
+    options: SessionOptions = {},
   ): Promise<{ name: string; id: string }> {
     const { client } = this;
+    const { session } = checkOptions(options, SESSION_RULES);
     const fields = validate(RegistrationSchema, registration);
     const { name, address, port, ttlSec, check } = fields;
     if ((ttlSec ?? session ?? check) === undefined)
@@ -85,11 +91,12 @@ export class ServiceRegistry {
 
   /** The passing instances of a service, ordered by id. The read is linearizable. */
   async list(name: string, filter: InstanceFilter = {}): Promise<Listing> {
-    return (await this.read(this.client.kv, name, filter)).listing;
+    return (await this.read(this.client.kv, name, checkOptions(filter, FILTER_RULES))).listing;
   }
 
   /** Like `list`, but waits until the list differs from `version` or the time runs out. */
   async poll(name: string, version: string, options: InstanceFilter & WaitOptions = {}): Promise<Listing> {
+    checkOptions(options, { ...FILTER_RULES, ...WAIT_RULES });
     const wait = new Wait(this.client, options);
     const range = listedRange(name);
     // A function of its own, because a suspended one keeps its variables, and thousands may wait.
@@ -127,12 +134,13 @@ export class ServiceRegistry {
 
   /**
    * Yields the list now and after each change. A slow consumer skips to the latest one.
-   * @throws ClientError when the list can no longer be confirmed, for example without a quorum
+   * It outlasts an outage, during which it yields nothing.
    */
   async *watch(
     name: string,
     options: InstanceFilter & AbortOptions = {},
   ): AsyncGenerator<Listing, never, void> {
+    checkOptions(options, { ...FILTER_RULES, ...ABORT_RULES });
     for (let version = ''; ;) {
       const listing = await this.poll(name, version, options);
       version = listing.version;

@@ -46,7 +46,7 @@ export const lock: Run = async (context, { args, flags }) => {
       return;
     }
     if (!(await show(context, client, held.key))) throw new CommandError(ExitCode.ERROR, 'lock lost on init');
-    await until(session.signal, interrupt.signal);
+    await until(held.signal, interrupt.signal);
     await release(held, failed);
   } finally {
     interrupt.stop();
@@ -55,7 +55,7 @@ export const lock: Run = async (context, { args, flags }) => {
 
 /** Fails if the lock was not held to the end. A loss since the last renewal shows only when unlocking. */
 async function release(held: HeldLock, onError: (error: unknown) => void): Promise<void> {
-  const isLost = held.session.loss !== null || (await held.unlock().catch(onError)) === false;
+  const isLost = held.signal.aborted || (await held.unlock().catch(onError)) === false;
   if (isLost) throw new CommandError(ExitCode.ERROR, 'session expired', { cause: held.session.loss });
 }
 
@@ -85,14 +85,16 @@ async function lead(
   await using session = await openSession(client, SESSION_TTL_SEC);
   const leadership = await campaign(session, encodeRaw(name), encodeRaw(proposal), { signal }).catch(failed);
   await show(context, client, leadership.key);
-  await until(session.signal, signal);
-  if (session.loss !== null)
+  await until(leadership.signal, signal);
+  if (leadership.signal.aborted)
     throw new CommandError(ExitCode.ERROR, 'elect: session expired', { cause: session.loss });
   await leadership.resign().catch(failed);
 }
 
 async function follow(context: Context, client: Client, name: string, signal: AbortSignal): Promise<void> {
   try {
+    // A wrong address fails here, since the observer would wait for it.
+    await client.cluster.memberList({ serializable: true, signal });
     for await (const leader of observe(client, encodeRaw(name), { signal })) {
       const header = { clusterId: 0n, memberId: 0n, revision: BigInt(leader.modRevision), raftTerm: 0n };
       const { key, value, lease } = leader;
@@ -141,7 +143,7 @@ function until(...signals: readonly AbortSignal[]): Promise<void> {
 }
 
 /**
- * Runs the command with the lock's key and revision in its environment, and sends it SIGTERM if the session
+ * Runs the command with the lock's key and revision in its environment, and sends it SIGTERM if the lock
  * is lost. An interruption is not passed on: it would end a shell script, and free the lock, but not end the
  * program that the script is running.
  * @returns its exit code and Go's description of it
@@ -149,13 +151,13 @@ function until(...signals: readonly AbortSignal[]): Promise<void> {
 async function runCommand(
   context: Context,
   [program = '', ...args]: readonly string[],
-  { key, revision, session }: HeldLock,
+  { key, revision, signal: lost }: HeldLock,
 ): Promise<{ code: number; text: string }> {
   const env = { ...context.io.env, ETCD_LOCK_KEY: Buffer.from(key).toString(), ETCD_LOCK_REV: `${revision}` };
   const output = context.io.inheritStdio ? 'inherit' : 'pipe';
   const child = await startProgram(program, args, { env, stdio: ['ignore', output, output] });
   if (typeof child === 'string') return { code: ExitCode.ERROR, text: child };
-  void until(session.signal).then(() => child.kill('SIGTERM'));
+  void until(lost).then(() => child.kill('SIGTERM'));
   child.stdout?.on('data', (bytes: Buffer) => context.io.stdout(bytes));
   child.stderr?.on('data', (bytes: Buffer) => context.io.stderr(bytes.toString()));
   return new Promise((resolve) => {

@@ -36,8 +36,6 @@ export const makeMirror: Run = async (context, line) => {
       // In etcdctl, 1 also begins with a copy, and so works after a compaction.
       revision: flags.int('rev') > 1 ? Number(flags.int('rev')) : 0,
       maxTxnOps: Number(flags.int('max-txn-ops')),
-      // As in etcdctl. A mirror that is started anew never learns of the deletions that it missed.
-      timeoutMs: Number.POSITIVE_INFINITY,
       signal: interrupt.signal,
       ...(cut || destinationPrefix !== '' ? { destinationPrefix: encodeRaw(destinationPrefix) } : {}),
     });

@@ -1,5 +1,6 @@
 /** The command-line form of each recipe. With `-w json` the output is that of the HTTP API. */
-import { type Client, toText } from '@quorate/client';
+import type { Client } from '@quorate/client';
+import { jsonField } from '@quorate/client/internal';
 import {
   Barrier,
   Counter,
@@ -29,6 +30,8 @@ interface Invocation {
 
 type Action = (invocation: Invocation, ...args: string[]) => Promise<unknown>;
 
+const WAITING: readonly string[] = ['barrier wait', 'queue take', 'service watch'];
+
 export async function runAction(
   name: keyof typeof actions,
   context: Context,
@@ -49,6 +52,8 @@ export async function runAction(
   };
   const action: Action = actions[name];
   try {
+    // A wrong address fails here, since the recipe would wait for it.
+    if (WAITING.includes(name)) await client.cluster.memberList({ serializable: true });
     await action({ client, flags, catchSignals, print }, ...args);
   } finally {
     stop();
@@ -71,7 +76,11 @@ export const actions = {
   },
   async sequence({ client, print }, prefix) {
     const kvs = await listSequentialKeys(client, textKey(prefix));
-    const keys = kvs.map((kv) => ({ key: kv.name, value: kv.text, revision: kv.createRevision }));
+    const keys = kvs.map((kv) => ({
+      key: kv.name,
+      ...jsonField('value', kv.value),
+      revision: kv.createRevision,
+    }));
     print(
       { keys },
       kvs.flatMap(({ key, value }) => [key, value]),
@@ -104,7 +113,8 @@ export const actions = {
   async 'queue take'({ client, flags, catchSignals, print }, name) {
     const options = { ...waitOf(flags), ttlSec: Number(flags.int('ttl')), signal: catchSignals() };
     const delivery = await orFail(new Queue(client, name).take(options), 'no item is ready');
-    print({ ...delivery, value: toText(delivery.value) }, [delivery.receipt, delivery.value]);
+    const { id, value, ...rest } = delivery;
+    print({ id, ...jsonField('value', value), ...rest }, [delivery.receipt, value]);
   },
   'queue ack': onDelivery('ack'),
   'queue release': onDelivery('release'),

@@ -1,5 +1,5 @@
 /** Schedules the leader's health checks and keeps their latest results. */
-import type { HealthRecord } from '@quorate/client/internal';
+import { checkTarget, type HealthRecord } from '@quorate/client/internal';
 import type { HealthCheck, Instance } from '@quorate/client/recipes';
 import type { Env, Timer } from '../env.ts';
 
@@ -11,13 +11,16 @@ export type Probe = (
   signal: AbortSignal,
 ) => Promise<string | null>;
 
+type Verdict = Pick<HealthRecord, 'status' | 'reason'>;
+
 interface ScheduledCheck {
-  readonly instance: Instance;
+  /** Its latest registration. */
+  instance: Instance;
   readonly check: HealthCheck;
   readonly aborter: AbortController;
   timer: Timer | null;
   failures: number;
-  result: HealthRecord | null;
+  result: Verdict | null;
 }
 
 interface Lane {
@@ -29,7 +32,13 @@ interface Lane {
 /** Bounds the sockets that registrations can make a member open. */
 export const MAX_CONCURRENT_PROBES = 256;
 
-const keyOf = ({ name, id, revision }: Instance) => `${name}/${id}/${revision}`;
+const keyOf = ({ name, id }: Instance) => `${name}/${id}`;
+
+/** A check goes on while its instance stays listed. Otherwise frequent registrations would hide failures. */
+function covers({ instance: checked }: ScheduledCheck, instance: Instance): boolean {
+  if (checked.revision === instance.revision) return true;
+  return instance.status === 'passing' && checkTarget(checked) === checkTarget(instance);
+}
 
 export class Checks {
   readonly #env: Env;
@@ -50,7 +59,12 @@ export class Checks {
   assign(instances: readonly Instance[]): void {
     const wanted = new Map(instances.map((instance) => [keyOf(instance), instance]));
     for (const [key, scheduled] of this.#checks) {
-      if (wanted.has(key)) continue;
+      const instance = wanted.get(key);
+      if (instance !== undefined && covers(scheduled, instance)) {
+        // The status stays, since it decides the lane until there is a verdict.
+        scheduled.instance = { ...scheduled.instance, revision: instance.revision };
+        continue;
+      }
       scheduled.timer?.cancel();
       scheduled.aborter.abort();
       this.#laneOf(scheduled).due.delete(scheduled);
@@ -76,8 +90,9 @@ export class Checks {
   }
 
   /** Null until this member has a verdict of its own. */
-  resultOf(instance: Instance): HealthRecord | null {
-    return this.#checks.get(keyOf(instance))?.result ?? null;
+  resultOf(instance: Instance): Verdict | null {
+    const scheduled = this.#checks.get(keyOf(instance));
+    return scheduled !== undefined && covers(scheduled, instance) ? scheduled.result : null;
   }
 
   #laneOf({ result, instance }: ScheduledCheck): Lane {
@@ -106,7 +121,7 @@ export class Checks {
   }
 
   #record(scheduled: ScheduledCheck, failure: string | null): void {
-    const { instance, check } = scheduled;
+    const { check } = scheduled;
     scheduled.timer = this.#env.setTimer(check.intervalMs, () => {
       this.#laneOf(scheduled).due.add(scheduled);
       this.#startDue();
@@ -115,7 +130,7 @@ export class Checks {
     if (failure !== null && scheduled.failures < check.failures) return;
     const status = failure === null ? 'passing' : 'failing';
     if (status === scheduled.result?.status) return;
-    scheduled.result = { revision: instance.revision, status, reason: failure ?? '' };
+    scheduled.result = { status, reason: failure ?? '' };
     this.#onChange();
   }
 }

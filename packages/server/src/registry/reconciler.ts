@@ -6,7 +6,7 @@
  * an instance change in one transaction, which requires that none of its keys changed since they were read.
  * A deposed leader therefore cannot revive a removed instance or overwrite what its successor wrote.
  */
-import { ClientError, compare, op, serviceKey } from '@quorate/client/internal';
+import { ClientError, checkTarget, compare, op, serviceKey } from '@quorate/client/internal';
 import { hostPort, type Instance, type RecipeClient } from '@quorate/client/recipes';
 import type { Zone } from '../config/registry.ts';
 import { type Env, sleep } from '../env.ts';
@@ -100,12 +100,16 @@ export class Reconciler {
   }
 
   #derive(instance: Instance, { records, derived }: StoredState): Wanted {
-    const { name, id, address, port, check } = instance;
-    const { revision, status, reason } = this.#checks.resultOf(instance) ?? instance;
+    const { name, id, address, port, check, revision } = instance;
+    const { status, reason } = this.#checks.resultOf(instance) ?? instance;
+    const target = checkTarget(instance);
     const hasResult = check !== undefined && status !== 'pending';
     const isPassing = status === 'passing';
     const wanted: Wanted = new Map([
-      [serviceKey(name, 'health', id), hasResult ? JSON.stringify({ revision, status, reason }) : null],
+      [
+        serviceKey(name, 'health', id),
+        hasResult ? JSON.stringify({ revision, target, status, reason }) : null,
+      ],
       [
         serviceKey(name, 'endpoints', id),
         isPassing ? JSON.stringify({ Op: 0, Addr: hostPort(address, port) }) : null,

@@ -55,6 +55,8 @@ const READ_ATTEMPTS = 5;
 export class LocalClient implements RecipeClient {
   readonly #options: LocalClientOptions;
 
+  readonly isLocal = true;
+
   readonly kv = new Kv({
     unary: (method, request, kind, options) =>
       kind === 'read' ? this.#read(method, request, options) : this.#call(method, request, options),

@@ -7,7 +7,7 @@ import { services as rpc } from '@quorate/proto';
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
 import { TestStreamCall, TestUnaryCall } from '../support/calls.ts';
 import { call } from '../support/direct-calls.ts';
-import { ask, RawSocket, startHttpServer } from '../support/http-server.ts';
+import { ask, startHttpServer } from '../support/http-server.ts';
 import { type RunningMember, runMember } from '../support/running-member.ts';
 
 const CALLS = 40;
@@ -67,22 +67,6 @@ test.each([rpc['v3lockpb.Lock'].Lock, rpc['v3electionpb.Election'].Campaign])(
     expect(waiting.filter(({ response, failure }) => response ?? failure)).toEqual([]);
   },
 );
-
-test('a GET at a barrier with a body', async () => {
-  const http = await startHttpServer();
-  onTestFinished(() => http.stop());
-  await ask(http.port, { path: '/barriers/b', body: '{}' });
-  // Parsed, this takes about as much as the padding.
-  const body = JSON.stringify(Array(20_000).fill({}));
-  const head = `GET /barriers/b?wait=600 HTTP/1.1\r\nHost: localhost\r\nContent-Length: ${body.length}\r\n\r\n`;
-  const sockets: RawSocket[] = [];
-  await expectLittleKept(async () => {
-    sockets.push(new RawSocket(http.port).send(head + body));
-    await ask(http.port, '/barriers/b');
-  });
-  expect(sockets.filter(({ received }) => received !== '')).toEqual([]);
-  for (const socket of sockets) socket.end();
-});
 
 test.each(['stream=true', 'wait=600&version='])(
   'a caller that waits for a change of a service, with %s',

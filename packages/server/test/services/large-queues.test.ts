@@ -1,4 +1,4 @@
-/** A lock's or election's name may be the prefix of more data than fits into memory. */
+/** The queue of a lock or election may be larger than what fits into memory. */
 import { services as rpc } from '@quorate/proto';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { TestStreamCall } from '../support/calls.ts';
@@ -7,14 +7,23 @@ import { type RunningMember, runMember } from '../support/running-member.ts';
 
 const KV = rpc['etcdserverpb.KV'];
 const KEYS = 50;
-const name = Buffer.from('data');
-const keyOf = (index: number) => Buffer.from(`data/${index}`.padEnd(1_000));
+/** A long name makes a few keys large. */
+const longName = (start: string) => start.padEnd(1_000);
+const name = Buffer.from(longName('data'));
 
 let running: RunningMember;
+let lastLease = 0n;
+
+async function enqueue(queue: string, value = ''): Promise<void> {
+  const lease = ++lastLease;
+  await call(running.services.handlers, rpc['etcdserverpb.Lease'].LeaseGrant, { ID: lease, TTL: 600n });
+  const key = Buffer.from(`${queue}/${lease.toString(16)}`);
+  await call(running.services.handlers, KV.Put, { key, value: Buffer.from(value), lease });
+}
+
 beforeAll(async () => {
   running = await runMember({ unsafeNoFsync: true });
-  for (let index = KEYS; index > 0; index--)
-    await call(running.services.handlers, KV.Put, { key: keyOf(index), value: Buffer.from(`${index}`) });
+  for (let index = KEYS; index > 0; index--) await enqueue(longName('data'), `${index}`);
 });
 afterAll(() => running.stop());
 
@@ -46,8 +55,6 @@ describe('with room for 100 kB', () => {
     return () => limit.mockRestore();
   });
 
-  const put = (key: string) => call(running.services.handlers, KV.Put, { key: Buffer.from(key) });
-
   function observe(name: string): TestStreamCall {
     const stream = new TestStreamCall(Observe.path, {}).open(running.services.handlers.get(Observe.path)!);
     stream.send(Observe.request.encode({ name: Buffer.from(name) }));
@@ -60,25 +67,34 @@ describe('with room for 100 kB', () => {
     return stream;
   }
 
-  async function fill(prefix: string): Promise<void> {
-    for (let index = 0; index < 40; index++) await put(`${prefix}/${index}`.padEnd(1_000));
+  async function fill(queue: string): Promise<void> {
+    for (let index = 0; index < 35; index++) await enqueue(queue);
   }
 
-  test('nested names share it, and a small queue needs none', async () => {
-    await fill('a/b/c');
-    await put('small/key');
-    const [first, second] = [await answered(observe('a')), await answered(observe('a/b'))];
-    expect((await answered(observe('a/b/c'))).ended?.message).toContain('--memory-limit');
+  test('queues share it, and a small queue needs none', async () => {
+    const [a, b, c] = [longName('a'), longName('b'), longName('c')];
+    for (const queue of [a, b, c]) await fill(queue);
+    await enqueue('small');
+    const [first, second] = [await answered(observe(a)), await answered(observe(b))];
+    expect((await answered(observe(c))).ended?.message).toContain('--memory-limit');
     expect([first.ended, second.ended, (await answered(observe('small'))).ended]).toEqual([null, null, null]);
     first.cancel();
-    expect((await answered(observe('a/b/c'))).ended).toBeNull();
+    expect((await answered(observe(c))).ended).toBeNull();
   });
 
   test('a queue that outgrows it ends its observers', async () => {
-    await put('x/y/z/first');
-    const streams = await Promise.all(['x', 'x/y', 'x/y/z'].map((name) => answered(observe(name))));
-    await fill('x/y/z');
+    const queues = ['x', 'y', 'z'].map(longName);
+    for (const queue of queues) await enqueue(queue);
+    const streams = await Promise.all(queues.map((queue) => answered(observe(queue))));
+    for (const queue of queues) await fill(queue);
     await vi.waitFor(() => expect(streams.filter(({ ended }) => ended !== null)).toHaveLength(1), 30_000);
+  });
+
+  test('data under the name takes none', async () => {
+    for (let index = 0; index < 200; index++)
+      await call(running.services.handlers, KV.Put, { key: Buffer.from(longName(`orders/${index}`)) });
+    const { key } = await call(running.services.handlers, Lock, { name: Buffer.from('orders') });
+    expect(Buffer.from(key).toString()).toMatch(/^orders\/[0-9a-f]+$/);
   });
 
   test('long names of waiting calls count, until those end', async () => {

@@ -389,6 +389,24 @@ describe('Election', () => {
     });
   });
 
+  test('sem-199 sem-206 data under the name, and the keys of longer names, are not in the queue', async () => {
+    for (const id of [1n, 2n]) await grant(id);
+    await call(handlers(), KV.Put, { key: bytes('cron/schedule'), value: bytes('data') });
+    await call(handlers(), KV.Put, { key: bytes('cron/42'), value: bytes('data'), lease: 2n });
+    await lock('cron/inner', 2n);
+    await expect(leaderOf('cron')).rejects.toMatchObject({ message: 'election: no leader' });
+    const observer = observe('cron');
+    await call(handlers(), KV.Put, { key: bytes('cron/43'), value: bytes('data') });
+    await campaign('cron', 1n, 'one');
+    expect(text((await leaderOf('cron'))?.value)).toBe('one');
+    await observer.tells('one');
+    observer.stream.cancel();
+    // Data in the place of the caller's key would be a lock that nobody else waits for.
+    await call(handlers(), KV.Put, { key: bytes('taken/1'), value: bytes('data') });
+    await expect(lock('taken', 1n)).rejects.toMatchObject({ status: Status.UNKNOWN });
+    expect(await keys('taken/')).toEqual(['taken/1']);
+  });
+
   test('a candidate whose lease ends while it waits does not lead', async () => {
     for (const id of [1n, 2n]) await grant(id);
     await campaign('lost', 1n, 'one');

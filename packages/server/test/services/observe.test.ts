@@ -83,6 +83,7 @@ function record(name: string, createRevision: number, value: string): KeyRecord 
     createRevision,
     modRevision: createRevision,
     tombstone: false,
+    lease: BigInt(`0x${name.slice('e/'.length)}`),
     encoded,
   } as unknown as KeyRecord;
 }

@@ -13,6 +13,7 @@ import type { ResponseMemoryLimiter } from '../gateway/memory-limiter.ts';
 import { HeaderError, metadataOf } from '../gateway/metadata.ts';
 import { errorBody, errorLine, httpCodeOf } from '../gateway/status.ts';
 import type { WorkScheduler } from '../work-scheduler.ts';
+import { parseQuery } from './fields.ts';
 import { limitRanges } from './limit-ranges.ts';
 import { mayWait, ROUTES } from './routes.ts';
 import { SharedListings } from './shared-listings.ts';
@@ -119,10 +120,7 @@ export class RecipeApi {
     for (const { pattern, route } of PATTERNS) {
       const match = pattern.exec(`${method} ${path}`);
       if (match === null) continue;
-      const json = await this.#readJson(request);
-      // No GET uses its body, but one that waits would keep it, and parsed JSON can take twenty times its
-      // text.
-      const body = method === 'GET' ? {} : json;
+      const body = await this.#readJson(request);
       const client = new LocalClient({
         handlers: method === 'GET' ? this.#limitedHandlers : this.#handlers,
         env: this.#env,
@@ -130,7 +128,7 @@ export class RecipeApi {
         peer: peerAddressOf(socket),
         callerGone: signal,
       });
-      const query = new URLSearchParams(url.slice(path.length));
+      const query = parseQuery(url.slice(path.length));
       const recipeRequest = { client, readListing: this.#listings.read, body, query, signal };
       return {
         kind: mayWait(query) ? 'waiting' : 'brief',

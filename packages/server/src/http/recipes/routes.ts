@@ -1,9 +1,9 @@
 /** The HTTP form of each recipe. The semantics are all in `@quorate/client/recipes`. */
 import {
   fromStatus,
+  jsonField,
   type ListingReader,
   parseRegistration,
-  toText,
   validate,
 } from '@quorate/client/internal';
 import {
@@ -18,23 +18,38 @@ import {
 } from '@quorate/client/recipes';
 import { Status } from '@quorate/grpc-server';
 import * as v from 'valibot';
+import { Base64, type Fields, Flag, Repeated, readFields, Text } from './fields.ts';
 
-export interface RecipeRequest {
+export interface RecipeRequest<Query = Readonly<Record<string, unknown>>, Body = unknown> {
   readonly client: RecipeClient;
   readonly readListing: ListingReader;
   /** Parsed JSON; an empty body is `{}`. */
-  readonly body: unknown;
-  readonly query: URLSearchParams;
+  readonly body: Body;
+  readonly query: Query;
   /** Aborted when the caller disconnects. */
   readonly signal: AbortSignal;
 }
 
 /** Gets the path segments that matched a `*`. Null is sent as 204, and an iterable as lines of JSON. */
-type Route = (
-  request: RecipeRequest,
+type Route<Request = RecipeRequest> = (
+  request: Request,
   name: string,
   id: string,
 ) => Promise<AsyncIterable<object> | object | null>;
+
+/** A route that takes exactly these fields. */
+function route<Query extends v.ObjectEntries, Body extends v.ObjectEntries>(
+  { query = {} as Query, body = {} as Body }: { query?: Query; body?: Body },
+  run: Route<RecipeRequest<Fields<Query>, Fields<Body>>>,
+): Route {
+  return (request, name, id) => {
+    const fields = {
+      query: readFields('query', request.query, query, body),
+      body: readFields('body', request.body, body, query),
+    };
+    return run({ ...request, ...fields }, name, id);
+  };
+}
 
 /** A lease id in hexadecimal, as the command line prints it. */
 const Session = v.pipe(
@@ -46,28 +61,32 @@ const session = v.optional(Session);
 const seconds = (min: number, max: number) =>
   v.pipe(v.number(), v.integer(), v.minValue(min), v.maxValue(max));
 const TtlSec = seconds(1, 365 * 24 * 3600);
-const WaitSec = v.message(seconds(0, 600), 'wait is a number of seconds from 0 to 600');
-const Key = v.message(v.pipe(v.string(), v.nonEmpty()), 'a key or prefix is required');
+const wait = v.optional(
+  v.message(v.pipe(v.string(), v.transform(Number), seconds(0, 600)), 'expected seconds from 0 to 600'),
+);
+const Key = v.pipe(Text, v.nonEmpty('a key or prefix is required'));
+const VALUE = { value: v.optional(Text), valueBase64: v.optional(Base64) };
+/** `parseRegistration` checks their values. */
+const REGISTRATION = Object.fromEntries(
+  ['name', 'id', 'address', 'port', 'tags', 'ttlSec', 'check'].map((name) => [name, v.optional(v.unknown())]),
+);
 
-function fields<Entries extends v.ObjectEntries>(body: unknown, entries: Entries) {
-  return validate(v.strictObject(entries), body);
+function invalid(message: string): never {
+  throw fromStatus(Status.INVALID_ARGUMENT, message);
 }
 
-function waiting({ query, signal }: RecipeRequest) {
-  return { waitMs: 1000 * validate(WaitSec, Number(query.get('wait'))), signal };
+function givenValue({ value, valueBase64 }: Fields<typeof VALUE>): string | Uint8Array | undefined {
+  if (value !== undefined && valueBase64 !== undefined) invalid('give value or valueBase64, not both');
+  return value ?? valueBase64;
 }
 
-function isStream(query: URLSearchParams): boolean {
-  return query.get('stream') === 'true';
+function waiting({ query, signal }: RecipeRequest<{ readonly wait?: number | undefined }>) {
+  return { waitMs: 1000 * (query.wait ?? 0), signal };
 }
 
 /** Whether a request may stay open until somebody else acts. */
-export function mayWait(query: URLSearchParams): boolean {
-  return isStream(query) || Number(query.get('wait')) > 0;
-}
-
-function filter({ query }: RecipeRequest) {
-  return { tags: query.getAll('tag'), all: query.get('all') === 'true' };
+export function mayWait(query: RecipeRequest['query']): boolean {
+  return query.stream === 'true' || Number(query.wait) > 0;
 }
 
 /** Turns a recipe's `false` into an error status, so that `curl --fail` notices. */
@@ -77,89 +96,113 @@ async function orFail(succeeded: Promise<boolean>, status: Status, message: stri
 }
 
 function onDelivery(action: 'ack' | 'release' | 'extend'): Route {
-  return ({ client, body }, name) => {
-    const { receipt } = fields(body, { receipt: v.string() });
-    return orFail(new Queue(client, name)[action](receipt), Status.ABORTED, 'the delivery has ended');
-  };
+  return route({ body: { receipt: v.string() } }, ({ client, body }, name) =>
+    orFail(new Queue(client, name)[action](body.receipt), Status.ABORTED, 'the delivery has ended'),
+  );
 }
 
 export const ROUTES: Readonly<Record<string, Route>> = {
-  'GET /services': async ({ client }) => ({ services: await new ServiceRegistry(client).names() }),
-  'POST /services': ({ client, body }) => {
-    const { session: owner, ...registration } = validate(v.looseObject({ session }), body);
+  'GET /services': route({}, async ({ client }) => ({ services: await new ServiceRegistry(client).names() })),
+  'POST /services': route({ body: { ...REGISTRATION, session } }, ({ client, body }) => {
+    const { session: owner, ...registration } = body;
     return new ServiceRegistry(client).register(parseRegistration(registration), { session: owner });
-  },
-  'GET /services/*': async (request, name) => {
-    const { client, readListing, query, signal } = request;
-    const registry = new ServiceRegistry(client, readListing);
-    if (isStream(query)) return listingsOf(registry, name, { ...filter(request), signal });
-    return registry.poll(name, query.get('version') ?? '', { ...filter(request), ...waiting(request) });
-  },
-  'POST /services/*/*/heartbeat': ({ client }, name, id) =>
-    orFail(new ServiceRegistry(client).heartbeat(name, id), Status.NOT_FOUND, 'no such instance'),
-  'DELETE /services/*/*': ({ client }, name, id) =>
-    orFail(new ServiceRegistry(client).deregister(name, id), Status.NOT_FOUND, 'no such instance'),
-
-  'POST /sessions': async ({ client, body }) => {
-    const { id, ttlSec } = await client.lease.grant(fields(body, { ttlSec: TtlSec }).ttlSec);
-    return { session: id.toString(16), ttlSec };
-  },
-  'POST /sessions/*/heartbeat': ({ client }, id) => client.lease.keepAliveOnce(validate(Session, id).leaseId),
-  'DELETE /sessions/*': ({ client }, id) =>
-    client.lease.revoke(validate(Session, id).leaseId).then(() => null),
-
-  'POST /keys': async ({ client, body, signal }) => {
-    const { key, value, sequential, ...options } = fields(body, {
-      key: Key,
-      value: v.optional(v.string(), ''),
-      sequential: v.optional(v.boolean()),
-      session,
-    });
-    if (sequential) return createSequentialKey(client, key, value, { ...options, signal });
-    const created = await createKey(client, key, value, options);
-    if (created === null) throw fromStatus(Status.ALREADY_EXISTS, 'the key already exists');
-    return created;
-  },
-  'GET /keys': async ({ client, query }) => {
-    const kvs = query.has('sequence')
-      ? await listSequentialKeys(client, validate(Key, query.get('sequence')))
-      : (await client.kv.range(validate(Key, query.get('key')))).kvs;
-    return { keys: kvs.map((kv) => ({ key: kv.name, value: kv.text, revision: kv.createRevision })) };
-  },
-  'DELETE /keys': ({ client, query }) => {
-    const existed = client.kv.delete(validate(Key, query.get('key'))).then(({ deleted }) => deleted > 0);
-    return orFail(existed, Status.NOT_FOUND, 'no such key');
-  },
-
-  'POST /barriers/*': ({ client, body }, name) =>
-    orFail(
-      new Barrier(client, name).hold(fields(body, { session })),
-      Status.ALREADY_EXISTS,
-      'the barrier is held',
-    ),
-  'GET /barriers/*': (request, name) =>
-    orFail(new Barrier(request.client, name).wait(waiting(request)), Status.ABORTED, 'the barrier is held'),
-  'DELETE /barriers/*': ({ client }, name) =>
-    orFail(new Barrier(client, name).release(), Status.NOT_FOUND, 'the barrier is not held'),
-
-  'GET /queues/*': ({ client }, name) => new Queue(client, name).stats(),
-  'POST /queues/*': async ({ client, body }, name) => ({
-    id: await new Queue(client, name).push(fields(body, { value: v.string() }).value),
   }),
-  'POST /queues/*/take': async (request, name) => {
-    const options = { ...fields(request.body, { ttlSec: v.optional(TtlSec) }), ...waiting(request) };
-    const delivery = await new Queue(request.client, name).take(options);
-    return delivery && { ...delivery, value: toText(delivery.value) };
-  },
+  'GET /services/*': route(
+    { query: { tag: Repeated, all: Flag, stream: Flag, version: v.optional(v.string()), wait } },
+    async (request, name) => {
+      const { client, readListing, query, signal } = request;
+      const registry = new ServiceRegistry(client, readListing);
+      const filter = { tags: query.tag, all: query.all };
+      if (!query.stream) return registry.poll(name, query.version ?? '', { ...filter, ...waiting(request) });
+      if ((query.version ?? query.wait) !== undefined) invalid('a stream takes neither version nor wait');
+      return listingsOf(registry, name, { ...filter, signal });
+    },
+  ),
+  'POST /services/*/*/heartbeat': route({}, ({ client }, name, id) =>
+    orFail(new ServiceRegistry(client).heartbeat(name, id), Status.NOT_FOUND, 'no such instance'),
+  ),
+  'DELETE /services/*/*': route({}, ({ client }, name, id) =>
+    orFail(new ServiceRegistry(client).deregister(name, id), Status.NOT_FOUND, 'no such instance'),
+  ),
+
+  'POST /sessions': route({ body: { ttlSec: TtlSec } }, async ({ client, body }) => {
+    const { id, ttlSec } = await client.lease.grant(body.ttlSec);
+    return { session: id.toString(16), ttlSec };
+  }),
+  'POST /sessions/*/heartbeat': route({}, ({ client }, id) =>
+    client.lease.keepAliveOnce(validate(Session, id).leaseId),
+  ),
+  'DELETE /sessions/*': route({}, ({ client }, id) =>
+    client.lease.revoke(validate(Session, id).leaseId).then(() => null),
+  ),
+
+  'POST /keys': route(
+    { body: { key: Key, ...VALUE, sequential: v.optional(v.boolean()), session } },
+    async ({ client, body, signal }) => {
+      const value = givenValue(body) ?? '';
+      const options = { session: body.session };
+      if (body.sequential) return createSequentialKey(client, body.key, value, { ...options, signal });
+      const created = await createKey(client, body.key, value, options);
+      if (created === null) throw fromStatus(Status.ALREADY_EXISTS, 'the key already exists');
+      return created;
+    },
+  ),
+  'GET /keys': route(
+    { query: { key: v.optional(Key), sequence: v.optional(Key) } },
+    async ({ client, query: { key, sequence } }) => {
+      if ((key === undefined) === (sequence === undefined)) invalid('give either key or sequence');
+      const kvs =
+        key === undefined ? await listSequentialKeys(client, sequence!) : (await client.kv.range(key)).kvs;
+      return {
+        keys: kvs.map((kv) => ({
+          key: kv.name,
+          ...jsonField('value', kv.value),
+          revision: kv.createRevision,
+        })),
+      };
+    },
+  ),
+  'DELETE /keys': route({ query: { key: Key } }, ({ client, query }) => {
+    const existed = client.kv.delete(query.key).then(({ deleted }) => deleted > 0);
+    return orFail(existed, Status.NOT_FOUND, 'no such key');
+  }),
+
+  'POST /barriers/*': route({ body: { session } }, ({ client, body }, name) =>
+    orFail(new Barrier(client, name).hold(body), Status.ALREADY_EXISTS, 'the barrier is held'),
+  ),
+  'GET /barriers/*': route({ query: { wait } }, (request, name) =>
+    orFail(new Barrier(request.client, name).wait(waiting(request)), Status.ABORTED, 'the barrier is held'),
+  ),
+  'DELETE /barriers/*': route({}, ({ client }, name) =>
+    orFail(new Barrier(client, name).release(), Status.NOT_FOUND, 'the barrier is not held'),
+  ),
+
+  'GET /queues/*': route({}, ({ client }, name) => new Queue(client, name).stats()),
+  'POST /queues/*': route({ body: VALUE }, async ({ client, body }, name) => ({
+    id: await new Queue(client, name).push(givenValue(body) ?? invalid('value or valueBase64 is required')),
+  })),
+  'POST /queues/*/take': route(
+    { query: { wait }, body: { ttlSec: v.optional(TtlSec) } },
+    async (request, name) => {
+      const delivery = await new Queue(request.client, name).take({ ...request.body, ...waiting(request) });
+      if (delivery === null) return null;
+      const { id, value, ...rest } = delivery;
+      return { id, ...jsonField('value', value), ...rest };
+    },
+  ),
   'POST /queues/*/ack': onDelivery('ack'),
   'POST /queues/*/release': onDelivery('release'),
   'POST /queues/*/extend': onDelivery('extend'),
 
-  'GET /counters/*': async ({ client }, name) => ({ value: await new Counter(client, name).get() }),
-  'POST /counters/*': async ({ client, body, signal }, name) => {
-    const { delta } = fields(body, { delta: v.optional(v.number()) });
-    return { value: await new Counter(client, name).add(delta, { signal }) };
-  },
+  'GET /counters/*': route({}, async ({ client }, name) => ({
+    value: await new Counter(client, name).get(),
+  })),
+  'POST /counters/*': route(
+    { body: { delta: v.optional(v.number()) } },
+    async ({ client, body, signal }, name) => ({
+      value: await new Counter(client, name).add(body.delta, { signal }),
+    }),
+  ),
 };
 
 /** Like `registry.watch`, whose generator would keep the last listing while it waits for the next. */

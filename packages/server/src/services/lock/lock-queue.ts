@@ -1,5 +1,5 @@
 /**
- * The queue behind locks and elections. The oldest key under `name/` is the holder, and every other waiter
+ * The queue behind locks and elections. The oldest key `name/LEASE` is the holder, and every other waiter
  * waits for the key created just before its own, so a release wakes only one waiter.
  *
  *     revision   12            15            19
@@ -24,7 +24,7 @@ import { type Cancellable, DomainError } from '../../errors.ts';
 import type { Member } from '../../member/member.ts';
 import { rangeOfKey } from '../kv/requests.ts';
 import { DeletionWatcher } from './deletion-watcher.ts';
-import { createdAt, deleteStep, putStep, queueKeyOf, queuePrefix, txnIf } from './operations.ts';
+import { createdAt, deleteStep, isInQueue, putStep, queueKeyOf, queuePrefix, txnIf } from './operations.ts';
 import { type QueueIndex, QueueIndexes } from './queue-index.ts';
 import { QueueMemory } from './queue-memory.ts';
 import { RetryGate } from './retry-gate.ts';
@@ -251,6 +251,8 @@ class Waiter implements Cancellable {
       const [found] = responses;
       if (found?.kind !== 'range') throw new Error('a key that exists was not found');
       const record = found.records[0]!;
+      // Other waiters would pass over a key that is not attached to the lease in its name.
+      if (!isInQueue(this.#prefix, record)) return () => this.end(new DomainError(this.#request.lostCode));
       this.#queueKey = { key, createRevision: record.createRevision, lease };
       this.#attachedTo = record.lease;
       this.#mayBeHeld = true;

@@ -1,7 +1,9 @@
 /** The few operations that locks and elections are made of. */
 import { Buffer } from 'node:buffer';
-import { Compare_CompareResult as Result, Compare_CompareTarget as Target } from '@quorate/proto';
+import type { KeyRecord } from '@quorate/mvcc';
+import { isQueueKey, Compare_CompareResult as Result, Compare_CompareTarget as Target } from '@quorate/proto';
 import type { Compare, DeleteRangeOperation, PutOperation, TxnStep } from '../../apply/operations.ts';
+import { keyText } from '../../apply/range.ts';
 
 const EMPTY = new Uint8Array(0);
 export const SLASH = 0x2f;
@@ -18,6 +20,12 @@ export function queueRangeEnd(prefix: Uint8Array): Uint8Array {
 /** `name/694d7e3a5f2b1c04`: the lease in hexadecimal without padding (sem-199). */
 export function queueKeyOf(prefix: Uint8Array, lease: bigint): Uint8Array {
   return Uint8Array.from(Buffer.concat([prefix, Buffer.from(lease.toString(16))]));
+}
+
+/** Whether a record under `prefix` stands in its queue. Other keys there are data, or of a longer name. */
+export function isInQueue(prefix: Uint8Array, record: Pick<KeyRecord, 'key' | 'lease' | 'version'>): boolean {
+  // Without a lease, the key need not be loaded.
+  return record.lease !== 0n && isQueueKey(keyText(record.key.subarray(prefix.length)), record);
 }
 
 /** Compares the key's create revision; 0 means that it does not exist. */

@@ -18,7 +18,7 @@ import {
 import { keyText } from '../../apply/range.ts';
 import { type Cancellable, DomainError } from '../../errors.ts';
 import type { Member } from '../../member/member.ts';
-import { queueRangeEnd, SLASH } from './operations.ts';
+import { isInQueue, queueRangeEnd, SLASH } from './operations.ts';
 import type { QueueMemory } from './queue-memory.ts';
 
 interface Link {
@@ -161,6 +161,7 @@ export class QueueIndex implements Cancellable {
       revision: 0,
       limit: 0,
       keysOnly: true,
+      filter: (record: KeyRecord) => isInQueue(this.#prefix, record),
       maxBytes: this.#memory.maxBytes,
     };
     const onRead = (error: Error | null, result: RangeResult | null): void => {
@@ -210,12 +211,15 @@ export class QueueIndex implements Cancellable {
   }
 
   /** Returns whether the change affects the head. */
-  #applyChange({ key, createRevision, tombstone }: KeyRecord): boolean {
+  #applyChange(record: KeyRecord): boolean {
+    const { key, createRevision } = record;
+    const isQueued = !record.tombstone && isInQueue(this.#prefix, record);
     const name = keyText(key);
     const known = this.#links.get(name);
+    if (known === undefined && !isQueued) return false;
     const atHead = known?.createRevision === this.#oldest?.createRevision;
     if (known !== undefined) {
-      if (!tombstone && known.createRevision === createRevision) return atHead;
+      if (isQueued && known.createRevision === createRevision) return atHead;
       this.#links.delete(name);
       this.#count(-(LINK_BYTES + name.length));
       if (known.older !== null) known.older.newer = known.newer;
@@ -223,7 +227,7 @@ export class QueueIndex implements Cancellable {
       if (known.newer !== null) known.newer.older = known.older;
       else this.#newest = known.older;
     }
-    if (tombstone) return atHead;
+    if (!isQueued) return atHead;
     const link: Link = { name, createRevision, older: this.#newest, newer: null };
     if (this.#newest === null) this.#oldest = link;
     else this.#newest.newer = link;
@@ -295,7 +299,15 @@ export class QueueIndexes {
       });
       return;
     }
-    const oldest = { key: prefix, end: queueRangeEnd(prefix), revision: 0, limit: 1, rankBy: byCreation };
+    const filter = (record: KeyRecord): boolean => isInQueue(prefix, record);
+    const oldest = {
+      key: prefix,
+      end: queueRangeEnd(prefix),
+      revision: 0,
+      limit: 1,
+      filter,
+      rankBy: byCreation,
+    };
     const onRead = (error: Error | null, result: RangeResult | null): void => {
       if (error instanceof StoreReplacedError) this.head(prefix, done, caller);
       else done(error, result?.records[0] ?? null, result?.revision ?? 0);
