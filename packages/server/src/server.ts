@@ -433,6 +433,8 @@ function memberConfig(config: ServerConfig, world: World): MemberConfig {
     dataDirectory: config.dataDir,
     walDirectory: config.walDir,
     initialCluster: config.initialCluster,
+    hasInitialCluster: config.hasInitialCluster,
+    initialClusterMinMembers: config.initialClusterMinMembers,
     advertisedPeerUrls: config.advertisedPeerUrls,
     ...(discoverySrv === null
       ? {}

@@ -8,7 +8,7 @@
  *
  * The one exception is an uncommitted removal of this member itself, which is replaced by an empty entry.
  *
- * The removed members are never contacted. The data folder may be a copy, with the old cluster still running.
+ * The others are asked only whether they run (`checkQuorumIsLost`). Once removed, they are never contacted.
  */
 import {
   type ConfChange,
@@ -25,12 +25,15 @@ import { revisionJump } from '../apply/revision-jump.ts';
 import { encodeEntry } from '../consensus/entry-codec.ts';
 import { entriesFrom } from '../consensus/wal-storage.ts';
 import { MemberRemovedError } from '../member/lifecycle.ts';
+import type { FetchCluster, MemberIdentity } from '../member/member-config.ts';
 import { BootstrapError } from './bootstrap.ts';
 import { decodeChange, encodeChange, type MembershipChange } from './change.ts';
+import { hasStarted, type MemberInfo } from './members.ts';
 
 /** Marks a forced change: the sequence numbers of real requests start at 1. */
 const NO_REQUEST = { origin: 0, sequence: 0 } as const;
 const NO_DATA = new Uint8Array(0);
+const PROBE_MS = 3_000;
 
 export interface ForcedCluster {
   /** Entries to append. They may overwrite the tail of the log. */
@@ -93,6 +96,34 @@ export function forceNewCluster(
     hardState: { term, vote, commit: last + appended.length },
     removedCount: changes.filter(({ kind }) => kind === 'remove').length,
   };
+}
+
+/**
+ * A quorum may hold acknowledged writes that this member lacks, and needs no force to go on.
+ * @throws BootstrapError if the voters that answer are one, together with this member
+ */
+export async function checkQuorumIsLost(
+  { clusterId, memberId }: MemberIdentity,
+  members: readonly MemberInfo[],
+  fetchCluster: FetchCluster | undefined,
+): Promise<void> {
+  const voters = members.filter(({ isLearner }) => !isLearner);
+  const others = voters.filter(({ id }) => id !== memberId);
+  const views = await Promise.all(
+    others.map(({ peerUrls }) => fetchCluster?.(peerUrls, PROBE_MS).catch(() => undefined)),
+  );
+  // One that knows of no started member has lost its data, and waits to form the cluster again.
+  const running = others.filter((_, at) => {
+    const view = views[at];
+    return view?.clusterId === clusterId && view.members.some(hasStarted);
+  });
+  const votes = running.length + voters.length - others.length;
+  if (running.length === 0 || 2 * votes <= voters.length) return;
+  const urls = running.flatMap(({ peerUrls }) => peerUrls).toSorted();
+  throw new BootstrapError(
+    `--force-new-cluster is refused, because this member has a quorum with ${urls.join(', ')}: ` +
+      'start it without the flag. To abandon those members and the writes that only they have, stop them first',
+  );
 }
 
 /** The members that a forced start has removed in entries after `appliedIndex`. */

@@ -8,8 +8,9 @@ import type { Env } from '../env.ts';
 import { sleep } from '../env.ts';
 import type { FetchCluster, MemberConfig, MemberIdentity, RemoteCluster } from '../member/member-config.ts';
 import { BootstrapError, type InitialCluster, initialCluster } from './bootstrap.ts';
+import { lostDataError } from './formation.ts';
 import { formatId } from './ids.ts';
-import type { MemberInfo } from './members.ts';
+import { hasStarted, type MemberInfo } from './members.ts';
 import { type ResolveHost, samePeerUrls } from './peer-urls.ts';
 
 /** Short, because the members of a new cluster are not listening yet and each waits this long in vain. */
@@ -60,10 +61,10 @@ async function checkIsNew(flags: Flags, cluster: InitialCluster, running: Remote
     }
     return checkNotAwaited(flags, running);
   }
-  if (hasStarted(running, cluster.memberId))
-    throw new BootstrapError(`${member} has already been bootstrapped`);
+  if (running.members.some((each) => each.id === cluster.memberId && hasStarted(each)))
+    throw lostDataError(cluster.memberId);
   // The list is complete once any member has started.
-  if (!ids.includes(cluster.memberId) && ids.some((id) => hasStarted(running, id))) {
+  if (!ids.includes(cluster.memberId) && running.members.some(hasStarted)) {
     throw new BootstrapError(
       `${member} was removed from this cluster: start its successor with --initial-cluster-state=existing`,
     );
@@ -77,8 +78,8 @@ async function checkIsNew(flags: Flags, cluster: InitialCluster, running: Remote
 async function checkNotAwaited(flags: Flags, running: RemoteCluster): Promise<void> {
   const own = flags.initialCluster.find(({ name }) => name === flags.name)!;
   const awaited = await memberAt(running, own.peerUrls, undefined);
-  if (awaited === undefined || hasStarted(running, awaited.id)) return;
-  if (!running.members.some(({ id }) => hasStarted(running, id))) return;
+  if (awaited === undefined || hasStarted(awaited)) return;
+  if (!running.members.some(hasStarted)) return;
   throw new BootstrapError(
     `the running cluster ${formatId(running.clusterId)} awaits a member at these peer URLs: ` +
       'to join it, set --initial-cluster-state=existing',
@@ -112,7 +113,7 @@ export async function joinCluster(
     const running = await fetchWithRetries(fetchCluster, rotated, env).catch((error: Error) => {
       throw cause(error.message);
     });
-    for (const { id } of running.members) if (hasStarted(running, id)) started.add(id);
+    for (const { id } of running.members.filter(hasStarted)) started.add(id);
     try {
       const members = await matchByUrls(flags, running, resolve, known);
       const memberId = ownId(flags, members, started);
@@ -128,11 +129,8 @@ export async function joinCluster(
 function ownId(flags: Flags, members: InitialCluster['members'], started: ReadonlySet<bigint>): bigint {
   const own = members.find(({ name }) => name === flags.name);
   if (own === undefined) throw new BootstrapError(`the running cluster has no member "${flags.name}"`);
-  if (!started.has(own.id)) return own.id;
-  // It has lost its data. Under the same id it could vote twice or forget acknowledged entries.
-  throw new BootstrapError(
-    `member ${formatId(own.id)} has already been bootstrapped: remove it from the cluster and add it anew`,
-  );
+  if (started.has(own.id)) throw lostDataError(own.id);
+  return own.id;
 }
 
 /**
@@ -186,8 +184,8 @@ async function matchByUrls(
 }
 
 /** Tries an exact match first, to avoid DNS lookups. */
-async function memberAt(
-  { members }: RemoteCluster,
+export async function memberAt(
+  { members }: Pick<RemoteCluster, 'members'>,
   peerUrls: readonly string[],
   resolve: ResolveHost | undefined,
 ): Promise<MemberInfo | undefined> {
@@ -199,10 +197,6 @@ async function memberAt(
 
 export function urlsOfOthers(flags: Flags): readonly string[] {
   return flags.initialCluster.filter(({ name }) => name !== flags.name).flatMap(({ peerUrls }) => peerUrls);
-}
-
-function hasStarted(cluster: RemoteCluster, id: bigint): boolean {
-  return cluster.members.some((member) => member.id === id && member.clientUrls.length > 0);
 }
 
 function describe({ clusterId, members }: RemoteCluster): string {

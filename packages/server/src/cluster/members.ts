@@ -81,6 +81,10 @@ export class Members {
     return this.#removed.has(id);
   }
 
+  get hasRemovals(): boolean {
+    return this.#removed.size > 0;
+  }
+
   /** Raft's configuration as of the applied index; null before the first entry. */
   get conf(): ConfState | null {
     return this.#conf;
@@ -203,6 +207,11 @@ export class Members {
 /** A member that has not yet published its name and client URLs. */
 export function unstartedMember({ id, peerUrls }: Pick<MemberInfo, 'id' | 'peerUrls'>): MemberInfo {
   return { id, peerUrls, name: '', clientUrls: [], isLearner: false };
+}
+
+/** A member publishes its client URLs once it has a leader. */
+export function hasStarted({ clientUrls }: MemberInfo): boolean {
+  return clientUrls.length > 0;
 }
 
 /** Writes the member list into a store that is being restored. */

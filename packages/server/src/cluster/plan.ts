@@ -1,17 +1,13 @@
 /**
  * Interprets the `--initial-*` flags: which cluster to bootstrap or join, and which peers to contact first.
  *
- * As in etcd, they matter only until the member has data. Changing them later does not change its identity.
+ * As in etcd, changing them later does not change the member's identity. `flags-check.ts` refuses a mistake.
  */
-import { decodeConfChange, EntryType } from '@quorate/raft';
-import type { Wal } from '@quorate/wal';
-import { entriesFrom } from '../consensus/wal-storage.ts';
 import type { MemberConfig, MemberIdentity, World } from '../member/member-config.ts';
 import { BootstrapError, type InitialCluster, type InitialMember } from './bootstrap.ts';
-import { decodeChange } from './change.ts';
 import { bootstrapCluster, joinCluster, urlsOfOthers } from './join.ts';
 import type { MemberInfo, Members } from './members.ts';
-import { unstartedMember } from './members.ts';
+import { hasStarted, unstartedMember } from './members.ts';
 import { checkAdvertised, withRetries } from './peer-urls.ts';
 
 const FETCH_TIMEOUT_MS = 5_000;
@@ -37,6 +33,14 @@ export async function plannedCluster(
   const advertised = config.advertisedPeerUrls ?? null;
   if (advertised !== null) await checkAdvertised(flags.name, own.peerUrls, advertised, resolve);
   return bootstrapCluster(flags, fetchCluster);
+}
+
+/**
+ * Whether the member is one of several that are about to form a cluster. So is one that joins members of
+ * which none has started: they may all have lost their data.
+ */
+export function isFounder({ members, peers }: PlannedCluster): boolean {
+  return peers === undefined ? members.length > 1 : !peers.some(hasStarted);
 }
 
 /** @throws BootstrapError unless this member is listed exactly once and all URLs are distinct */
@@ -69,25 +73,12 @@ export async function initialPeers(
   world: World,
   cluster: PlannedCluster | null,
   members: Members,
-  own: { readonly identity: MemberIdentity; readonly log: Pick<Wal, 'lastIndex' | 'entries'> },
+  { identity, logged }: { readonly identity: MemberIdentity; readonly logged: readonly MemberInfo[] },
 ): Promise<readonly MemberInfo[]> {
   if (members.list().length > 0) return [];
   if (cluster !== null) return cluster.peers ?? cluster.members.map(unstartedMember);
-  const logged = membersInLog(own.log);
-  if (logged.some(({ id }) => id === own.identity.memberId)) return logged;
+  if (logged.some(({ id }) => id === identity.memberId)) return logged;
   const flags = await withDiscovery(config).catch(() => config);
   const running = await world.fetchCluster?.(urlsOfOthers(flags), FETCH_TIMEOUT_MS).catch(() => null);
-  return running?.clusterId === own.identity.clusterId ? running.members : logged;
-}
-
-/** The member list at the end of the log, including uncommitted changes. */
-function membersInLog(log: Pick<Wal, 'lastIndex' | 'entries'>): readonly MemberInfo[] {
-  const members = new Map<bigint, MemberInfo>();
-  for (const { type, data } of entriesFrom(log, 1)) {
-    const change = type === EntryType.confChange ? decodeChange(decodeConfChange(data)).change : null;
-    if (change?.kind === 'bootstrap') members.set(change.id, { ...change.member, id: change.id });
-    else if (change?.kind === 'add') members.set(change.id, unstartedMember(change));
-    else if (change?.kind === 'remove') members.delete(change.id);
-  }
-  return [...members.values()];
+  return running?.clusterId === identity.clusterId ? running.members : logged;
 }

@@ -22,6 +22,10 @@ export interface ClusterConfig {
   readonly advertisedPeerUrls: readonly string[] | null;
   /** Empty if the members are found by discovery. */
   readonly initialCluster: readonly InitialMember[];
+  /** Whether flags or discovery name the members. */
+  readonly hasInitialCluster: boolean;
+  /** 0: all. */
+  readonly initialClusterMinMembers: number;
   readonly clusterToken: string;
   readonly initialClusterState: 'new' | 'existing';
   readonly discoverySrv: { readonly domain: string; readonly serviceSuffix: string } | null;
@@ -56,6 +60,8 @@ export function clusterConfig(settings: Settings, name: string): ClusterConfig {
     advertisedPeerUrls: settings.isGiven('initial-advertise-peer-urls') ? advertised : null,
     peerUrls: initialCluster.find((member) => member.name === name)?.peerUrls ?? advertised,
     initialCluster,
+    hasInitialCluster: isStatic || domain !== '' || discovery !== null,
+    initialClusterMinMembers: settings.number('initial-cluster-min-members'),
     clusterToken: discovery?.token ?? settings.string('initial-cluster-token'),
     initialClusterState: settings.string('initial-cluster-state') === 'existing' ? 'existing' : 'new',
     discoverySrv: domain === '' ? null : { domain, serviceSuffix: settings.string('discovery-srv-name') },

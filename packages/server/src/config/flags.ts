@@ -95,6 +95,8 @@ const GROUPS = {
       'Members of a new cluster: NAME=URL,NAME=URL.'),
     'initial-cluster-state': used('choice', 'new',
       '"new" or "existing"; without meaning once the member has data.'),
+    'initial-cluster-min-members': used('uint', '0',
+      'Initial members that must be there to form a new cluster; at least a majority. 0: all.'),
     'initial-cluster-token': used('string', 'etcd-cluster', 'Tells clusters apart; part of their ids.'),
     'advertise-client-urls': used('urls', 'http://localhost:2379',
       'Own client URLs, as told to clients. Needed when listen-client-urls is given.'),
@@ -256,7 +258,7 @@ const GROUPS = {
       'Keep the features of a new release off in the whole cluster, so that the upgrade can be taken back.'),
   },
   unsafe: {
-    'force-new-cluster': used('bool', 'false', 'Make a cluster of one member from its data.'),
+    'force-new-cluster': used('bool', 'false', 'Make a cluster of one member from its data, once. Refused while it has a quorum.'),
     'unsafe-no-fsync': used('bool', 'false',
       'Never wait for the disk: a power cut loses acknowledged writes.'),
   },

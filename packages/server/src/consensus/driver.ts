@@ -75,6 +75,8 @@ export interface DriverOptions {
   readonly reads: Reads;
   readonly failpoint: Failpoint;
   readonly tickMs: number;
+  /** While the cluster is forming, raft gets neither messages nor ticks, so it cannot vote or campaign. */
+  readonly formation?: { readonly isForming: boolean; heardFrom(peer: NodeId): void };
   /** The term of the last applied entry. */
   appliedTerm(): number;
   /** Validates proposals forwarded by a follower. @throws ProtocolError to keep them out of the log */
@@ -537,6 +539,11 @@ export class Driver {
 
   #receive(from: NodeId, bytes: Uint8Array): void {
     if (this.#ended) return;
+    const { formation } = this.#options;
+    if (formation?.isForming) {
+      formation.heardFrom(from);
+      return;
+    }
     try {
       const message = decodeMessage(bytes, { copy: false });
       if (message.from !== from) throw new ProtocolError('message names another sender');
@@ -612,7 +619,7 @@ export class Driver {
 
   #onTick({ nowMs, isSkipped, isLate }: Tick): void {
     try {
-      if (!isSkipped) this.#options.node.tick();
+      if (!isSkipped && !this.#options.formation?.isForming) this.#options.node.tick();
       this.#outbox.tick();
       if (isLate && this.role === 'leader') this.#lateHeartbeatsTotal++;
       // Not at once, or a link that is down would swallow one window after another.

@@ -35,7 +35,8 @@ export class StateDivergedError extends Error {
   constructor(index: number) {
     super(
       `the state of this member differs from that of the cluster at entry ${index}: ` +
-        'remove it from the cluster, and add it again with an empty data folder',
+        'keep its folder, which may be the only copy. Once you have seen that the other members hold your data, ' +
+        "use 'quoratectl member replace'",
     );
   }
 }

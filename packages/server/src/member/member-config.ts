@@ -25,6 +25,10 @@ export interface MemberConfig {
   readonly walDirectory: string | null;
   /** The initial members, including this one. Ignored once the member has data. */
   readonly initialCluster: readonly InitialMember[];
+  /** Whether flags or discovery name the members. If not, `initialCluster` is only the default: this one. */
+  readonly hasInitialCluster?: boolean;
+  /** How many of the initial members form a new cluster; at least a majority does. Default, or 0: all. */
+  readonly initialClusterMinMembers?: number;
   /** If given, these must match this member's URLs in `initialCluster`. */
   readonly advertisedPeerUrls?: readonly string[] | null;
   /** Discovers the initial members in place of `initialCluster`. */
@@ -32,7 +36,7 @@ export interface MemberConfig {
   readonly initialClusterToken: string;
   /** Whether to bootstrap a new cluster or join a running one. Ignored once the member has a log. */
   readonly initialClusterState: 'new' | 'existing';
-  /** Removes all other members at start-up. Only for recovery from the loss of a majority. */
+  /** Removes all other members at start-up, once. Only for recovery from the loss of a majority. */
   readonly forceNewCluster: boolean;
   /** Where clients reach this member; published to the cluster. Null if only `Member.advertise` can tell. */
   readonly clientUrls: readonly string[] | null;
@@ -157,6 +161,15 @@ export interface NetworkOwner extends MemberIdentity {
   clusterLevel(): number;
   /** Called when the peer `by` reports that this member was removed. */
   onRemoved(by: bigint): void;
+  /** Told of each caller that opens a message stream. False keeps it out, unless it is a known member. */
+  screen?(claim: Claim): boolean;
+}
+
+/** What a caller says: that the member `to` of its cluster is here, and where it can be reached itself. */
+export interface Claim {
+  readonly clusterId: bigint;
+  readonly to: bigint;
+  readonly peerUrls: readonly string[];
 }
 
 /** A running cluster as one of its members describes it. */

@@ -32,6 +32,7 @@ import { ClusterAdmin } from '../cluster/admin.ts';
 import { type DecodedChange, encodeChange, type MembershipChange } from '../cluster/change.ts';
 import { ConfHistory } from '../cluster/conf-history.ts';
 import { FEATURE_LEVEL, type Feature, levelOfOperation, withLevel } from '../cluster/features.ts';
+import { Formation } from '../cluster/formation.ts';
 import { formatId } from '../cluster/ids.ts';
 import type { MemberInfo } from '../cluster/members.ts';
 import { concernsPeers, Peers } from '../cluster/peers.ts';
@@ -132,6 +133,7 @@ export class Member {
   readonly #hangMonitor: HangMonitor;
   readonly #replicationGuard: ReplicationGuard;
   readonly #peers: Peers;
+  readonly #formation: Formation;
   readonly #versionMonitor: VersionMonitor;
   readonly #stateMonitor: StateMonitor;
   readonly #corruptionCheck: CorruptionCheck;
@@ -216,6 +218,7 @@ export class Member {
       },
       { appliedIndex: store.appliedIndex, slowMs: config.slowApplyMs ?? DEFAULT_SLOW_APPLY_MS },
     );
+    this.#formation = new Formation(this, resources.logMarkers, resources.initialPeers);
     this.#driver = new Driver({
       node,
       wal,
@@ -228,6 +231,7 @@ export class Member {
       proposals: this.#proposals,
       reads: this.#reads,
       tickMs: config.heartbeatMs,
+      formation: this.#formation,
       appliedTerm: () => store.appliedTerm,
       checkForwarded,
       admitsChange: (entry, from) => this.cluster.admitsForwarded(entry, from),
@@ -278,9 +282,11 @@ export class Member {
       this.#corruptionCheck.initial((error) => {
         if (error !== null) this.abort(error);
         if (this.ended) return;
-        this.#installer.listen();
         this.#driver.start();
-        this.#earlyElection?.start();
+        this.#formation.whenFormed(() => {
+          this.#installer.listen();
+          this.#earlyElection?.start();
+        });
         this.network.onPresence((peer, presence) => this.#onPresence(peer, presence));
         this.#maybeServe();
       });
@@ -657,6 +663,7 @@ export class Member {
   // Reactions to the driver, the apply loop and the snapshot installer
 
   #onTick(nowMs: number): void {
+    this.#formation.tick();
     this.#tickAdvance?.tick(nowMs);
     this.#stallGuard.tick();
     // The store is busy with an installation, which may take minutes.
@@ -681,8 +688,9 @@ export class Member {
 
   #onPresence(peer: bigint, presence: Presence): void {
     if (this.ended) return;
-    this.#earlyElection?.onPresence(peer, presence);
+    if (!this.#formation.isForming) this.#earlyElection?.onPresence(peer, presence);
     if (presence !== 'connected') return;
+    this.#formation.tick();
     // A new cluster elects before its last member is there, and has no version until that one has answered.
     this.#versionMonitor.reset();
     this.#versionMonitor.tick(this.env.monotonicMs());
@@ -811,6 +819,7 @@ export class Member {
       return;
     this.log('info', 'applied the recovered log', { 'applied-index': appliedIndex });
     this.#lifecycle.serve();
+    this.#formation.start();
     this.#publisher.maybePublish();
   }
 

@@ -7,7 +7,7 @@
  *     checkSameOrigin        refuses the log of another member or of an earlier cluster
  *     checkRestored          refuses a restored store with the log from before the restore
  *     bootstrap              writes the first entries of a new cluster
- *     forceSingleMember      implements `--force-new-cluster`
+ *     forceSingleMember      implements `--force-new-cluster`, which `forceOnce` keeps from acting twice
  */
 import type { Store } from '@quorate/mvcc';
 import { etcdApi } from '@quorate/proto';
@@ -16,15 +16,19 @@ import type { Disk, Recovered, Wal, WalBatch } from '@quorate/wal';
 import { bootstrapEntries } from '../cluster/bootstrap.ts';
 import { clusterVersionOf, compareVersions, parseVersion } from '../cluster/cluster-version.ts';
 import { FEATURE_LEVEL, whyTooOld } from '../cluster/features.ts';
+import type { FolderMembers } from '../cluster/flags-check.ts';
 import { forceNewCluster } from '../cluster/force-new.ts';
-import type { Members } from '../cluster/members.ts';
+import { hasStarted, type Members } from '../cluster/members.ts';
 import type { PlannedCluster } from '../cluster/plan.ts';
 import type { Env } from '../env.ts';
 import { completion } from '../errors.ts';
 import { clearIntent, readIntent } from '../snapshots/install-intent.ts';
 import { type DataFolder, DataFolderError, RESTORE_TAG } from './data-folder.ts';
+import type { Markers } from './markers.ts';
 import type { MemberConfig, MemberIdentity, World } from './member-config.ts';
 import { haveDifferentTags } from './pair-tag.ts';
+
+const FORCED_MARKER = 'forced';
 
 /**
  * Refuses data from a newer cluster version or feature level, which this server may not understand (sem-198).
@@ -83,6 +87,27 @@ function append(wal: Wal, batch: WalBatch): Promise<void> {
   return completion((done) => wal.append(batch, done));
 }
 
+/**
+ * Calls `force` at the first of the starts that have `--force-new-cluster`. The flag may be left in a unit
+ * file, and must not remove the members that were added since.
+ */
+export async function forceOnce(
+  config: MemberConfig,
+  markers: Markers,
+  env: Env,
+  force: () => Promise<void>,
+): Promise<void> {
+  if (!config.forceNewCluster) markers.remove(FORCED_MARKER);
+  else if (markers.has(FORCED_MARKER)) {
+    env.log.log('warn', 'ignoring --force-new-cluster, which has been used on this folder', {
+      hint: 'remove the flag; it acts again after a start without it',
+    });
+  } else {
+    await force();
+    markers.add(FORCED_MARKER);
+  }
+}
+
 export async function forceSingleMember(
   wal: Wal,
   { memberId }: MemberIdentity,
@@ -103,7 +128,8 @@ function mismatch(folder: DataFolder, what: string): DataFolderError {
   return new DataFolderError(
     'inconsistent',
     `log and store do not belong together (${what}); ` +
-      `one of ${folder.walDirectory} and ${folder.storeDirectory} was lost or replaced: restore both or start anew`,
+      `one of ${folder.walDirectory} and ${folder.storeDirectory} was lost or replaced. ` +
+      'Keep both, and put the right one back; otherwise replace this member, or restore a backup into a new folder',
   );
 }
 
@@ -136,6 +162,19 @@ export function checkRestored({ disk }: World, { clusterId }: MemberIdentity, fo
         'or the log was moved without that file',
     );
   }
+}
+
+/** Whether a restore or a migration has made the folder, and whether its cluster has done anything since. */
+export function originOf(
+  { disk }: World,
+  folder: DataFolder,
+  wal: Wal,
+  store: Store,
+  members: Members,
+): FolderMembers['origin'] {
+  if (!disk.list(folder.storeDirectory).some((name) => RESTORE_TAG.test(name))) return 'bootstrapped';
+  const isUsed = wal.lastIndex() > store.appliedIndex || members.list().some(hasStarted);
+  return isUsed ? 'restored-and-used' : 'restored';
 }
 
 export function hasLog(disk: Disk, directory: string): boolean {

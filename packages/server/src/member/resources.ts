@@ -8,6 +8,7 @@ import type { StateHash } from '../integrity/state-hash.ts';
 import type { Lessor } from '../lease/lessor.ts';
 import type { Network } from '../transport/network.ts';
 import type { DataFolder } from './data-folder.ts';
+import type { Markers } from './markers.ts';
 import type { MemberIdentity } from './member-config.ts';
 
 /** What `startMember` opened and recovered. The member takes ownership and closes it all when it ends. */
@@ -15,6 +16,8 @@ export interface MemberResources {
   readonly identity: MemberIdentity;
   readonly folder: DataFolder;
   readonly wal: Wal;
+  /** Those beside the log. */
+  readonly logMarkers: Markers;
   readonly hardState: HardState;
   readonly state: ReplicatedState & { readonly leases: Lessor; readonly stateHash: StateHash };
   readonly applier: Applier;

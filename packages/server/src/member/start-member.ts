@@ -3,7 +3,7 @@
  *
  *   1. Lock the folder, then open the WAL (its metadata holds the cluster and member ids) and the store.
  *   2. Recover (`recovery.ts`): finish an interrupted snapshot installation, check that WAL and store match,
- *      and write the first entries of a new cluster.
+ *      write the first entries of a new cluster, and check that the flags fit the folder.
  *   3. Create the lessor, the applier, the network and the member, in that order.
  *   4. Start the member, which replays the entries after the store's applied index.
  *
@@ -15,11 +15,16 @@ import { type RaftConfig, RawNode } from '@quorate/raft';
 import { openWal, type Recovered, type Wal, type WalOptions } from '@quorate/wal';
 import { Applier } from '../apply/applier.ts';
 import { AuthStore } from '../auth/auth-store.ts';
-import { abandonedMembers } from '../cluster/force-new.ts';
+import { BootstrapError } from '../cluster/bootstrap.ts';
+import { Claims, checkUnclaimed, forgetClaims } from '../cluster/claims.ts';
+import { checkFlagsFitFolder } from '../cluster/flags-check.ts';
+import { abandonedMembers, checkQuorumIsLost } from '../cluster/force-new.ts';
+import { beginFormation, forgetFormation, isForming } from '../cluster/formation.ts';
 import { formatId } from '../cluster/ids.ts';
 import { decodeLogMetadata, encodeLogMetadata, isLogMetadata } from '../cluster/log-metadata.ts';
+import { hasAlwaysBeenAlone, loggedMembers } from '../cluster/logged-members.ts';
 import { Members } from '../cluster/members.ts';
-import { initialPeers, plannedCluster } from '../cluster/plan.ts';
+import { initialPeers, isFounder, plannedCluster } from '../cluster/plan.ts';
 import type { Logger } from '../env.ts';
 import { ActivityMetrics } from '../http/metrics/activity.ts';
 import { exponentialBuckets, Histogram } from '../http/metrics/histogram.ts';
@@ -31,6 +36,7 @@ import { type DataFolder, DataFolderError, openDataFolder } from './data-folder.
 import { NO_FAILPOINTS } from './failpoints.ts';
 import { MemberRemovedError } from './lifecycle.ts';
 import { Listeners } from './listeners.ts';
+import { Markers } from './markers.ts';
 import { Member } from './member.ts';
 import { limitsOf, type MemberConfig, type MemberIdentity, type World } from './member-config.ts';
 import { addTags, removeTags } from './pair-tag.ts';
@@ -43,8 +49,10 @@ import {
   checkSameOrigin,
   checkVersion,
   finishInstall,
+  forceOnce,
   forceSingleMember,
   hasLog,
+  originOf,
 } from './recovery.ts';
 import type { MemberResources } from './resources.ts';
 
@@ -84,10 +92,16 @@ export async function startMember(
     failpoint('startAfterLock');
     const walFailed = new Listeners<Error>();
     const found = hasLog(world.disk, folder.walDirectory);
-    if (found) checkSameOrigin(world, folder);
-    else {
+    const markers = new Markers(world.disk, folder.directory);
+    const logMarkers = new Markers(world.disk, folder.walDirectory);
+    if (found) {
+      checkSameOrigin(world, folder);
+      checkUnclaimed(markers);
+    } else {
       checkNoStore(world, folder);
       removeTags(world.disk, folder);
+      forgetFormation(logMarkers);
+      forgetClaims(markers);
     }
     const planned = found ? null : await plannedCluster(config, world);
     const owner = planned ?? PLACEHOLDER_IDENTITY;
@@ -142,12 +156,21 @@ export async function startMember(
     if (members.isRemoved(identity.memberId)) throw new MemberRemovedError();
     checkVersion(members);
     failpoint('startBeforeBootstrap');
+    if (cluster !== null && isFounder(cluster)) beginFormation(logMarkers, identity.memberId, env);
     let hardState = await bootstrap(wal, restarted ?? recovered.hardState, store, cluster);
-    if (config.forceNewCluster && cluster === null) {
-      hardState = await forceSingleMember(wal, identity, store, members, hardState, env);
+    const logged = loggedMembers(wal, members, store.appliedIndex);
+    if (cluster === null) {
+      const origin = originOf(world, folder, wal, store, members);
+      await checkFlagsFitFolder(config, { ...logged, self: identity.memberId, origin }, world.resolveHost);
     }
+    await forceOnce(config, markers, env, async () => {
+      if (cluster !== null) return;
+      checkHasFormed(logMarkers);
+      await checkQuorumIsLost(identity, logged.members, world.fetchCluster);
+      hardState = await forceSingleMember(wal, identity, store, members, hardState, env);
+    });
     failpoint('startBeforeReplay');
-    const peers = await initialPeers(config, world, cluster, members, { identity, log: wal });
+    const peers = await initialPeers(config, world, cluster, members, { identity, logged: logged.members });
     const abandoned = abandonedMembers(wal, store.appliedIndex);
 
     const leases = factories.createLessor({ env, store, checkpoints: config.leaseCheckpoints ?? 'stored' });
@@ -161,12 +184,16 @@ export async function startMember(
     };
     const applier = new Applier(state, failpoint, limitsOf(config).maxCallBytes);
     const removed = new Listeners<bigint>();
-    const network = await openNetwork(world, identity, members, abandoned, removed);
+    const claims = hasAlwaysBeenAlone(logged, identity.memberId)
+      ? new Claims({ members, markers, fetchCluster: world.fetchCluster, isFounding: cluster !== null })
+      : null;
+    const network = await openNetwork(world, identity, members, abandoned, removed, claims);
     opened.push(() => network.close());
     const member = factories.createMember(config, world, {
       identity,
       folder,
       wal,
+      logMarkers,
       hardState,
       state,
       applier,
@@ -190,6 +217,7 @@ export async function startMember(
     // From here on the member closes what was opened.
     opened.length = 0;
     await member.start();
+    claims?.start(member);
     return member;
   } catch (error) {
     for (const close of opened.toReversed()) await close();
@@ -203,6 +231,7 @@ function openNetwork(
   members: Members,
   abandoned: ReadonlySet<bigint>,
   removed: Listeners<bigint>,
+  claims: Claims | null,
 ): Network | Promise<Network> {
   if (typeof network !== 'function') return network;
   return network({
@@ -212,6 +241,7 @@ function openNetwork(
     describe: () => ({ clusterVersion: members.clusterVersion, members: members.list() }),
     clusterLevel: () => members.featureLevel,
     onRemoved: (by) => removed.emit(by),
+    screen: (claim) => claims?.screen(claim) ?? true,
   });
 }
 
@@ -245,10 +275,19 @@ function warnOfRepairs({ repaired, extended }: Recovered, log: Logger): void {
 /** Passed when opening an existing log, whose own metadata then supplies the identity. */
 const PLACEHOLDER_IDENTITY: MemberIdentity = { clusterId: 0n, memberId: 0n };
 
+function checkHasFormed(logMarkers: Markers): void {
+  if (!isForming(logMarkers)) return;
+  throw new BootstrapError(
+    '--force-new-cluster is refused, because this folder holds no data: check --data-dir and the mount, ' +
+      'or use the member that has the data',
+  );
+}
+
 function checkOwner(found: MemberIdentity, planned: MemberIdentity, folder: DataFolder): void {
   if (found.clusterId === planned.clusterId && found.memberId === planned.memberId) return;
   throw new DataFolderError(
     'inconsistent',
-    `the log in ${folder.walDirectory} was created for another cluster and holds nothing yet: remove the data folder`,
+    `the log in ${folder.walDirectory} was created for another cluster and holds nothing yet: ` +
+      'check the --initial-* flags, or move that log and the data folder aside',
   );
 }

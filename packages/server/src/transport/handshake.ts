@@ -20,6 +20,7 @@ import type { Metadata as RequestMetadata } from '@quorate/grpc-server';
 import { whyTooOld } from '../cluster/features.ts';
 import { formatId } from '../cluster/ids.ts';
 import { parseUrl } from '../config/urls.ts';
+import type { Claim } from '../member/member-config.ts';
 import type { RefusalCode } from './errors.ts';
 import { type Frame, FrameKind, jsonFrame } from './frames.ts';
 
@@ -83,10 +84,7 @@ export function checkHandshake(
   membership: { isKnown(id: bigint): boolean; isRemoved(id: bigint): boolean },
   allowRemote: boolean,
 ): Caller | Refusal {
-  const text = (name: string): string => {
-    const value = metadata.get(name);
-    return typeof value === 'string' ? value : '';
-  };
+  const text = (name: string): string => textOf(metadata, name);
   const from = parseId(text('quorate-from'));
   const to = parseId(text('quorate-to'));
   const clusterId = parseId(text('quorate-cluster-id'));
@@ -142,6 +140,19 @@ export function parseLevel(text: unknown): number {
 export function checkLevel(from: bigint | null, releaseLevel: number, clusterLevel: number): Refusal | null {
   const message = whyTooOld(releaseLevel, clusterLevel);
   return message === null ? null : { code: 'PEER_VERSION', message, from };
+}
+
+/** What a caller says of itself and of this address, whatever its cluster. Null if that is malformed. */
+export function claimOf(metadata: Pick<RequestMetadata, 'get'>): Claim | null {
+  const clusterId = parseId(textOf(metadata, 'quorate-cluster-id'));
+  const to = parseId(textOf(metadata, 'quorate-to'));
+  const peerUrls = readUrls(textOf(metadata, 'quorate-peer-urls'));
+  return clusterId === null || to === null || peerUrls === null ? null : { clusterId, to, peerUrls };
+}
+
+function textOf(metadata: Pick<RequestMetadata, 'get'>, name: string): string {
+  const value = metadata.get(name);
+  return typeof value === 'string' ? value : '';
 }
 
 /** @returns why two servers do not work together, or null */

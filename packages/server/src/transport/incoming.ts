@@ -19,6 +19,7 @@ import {
 } from '@quorate/grpc-server';
 import { formatId } from '../cluster/ids.ts';
 import type { Timer } from '../env.ts';
+import type { Claim } from '../member/member-config.ts';
 import { encodeCluster } from './cluster-view.ts';
 import { DialBackWaiters } from './dial-back.ts';
 import { failureOf, PeerError, REFUSAL_STATUS } from './errors.ts';
@@ -35,6 +36,7 @@ import {
   type Caller,
   checkHandshake,
   checkLevel,
+  claimOf,
   isRefusal,
   LEVEL_FIELD,
   Path,
@@ -54,6 +56,8 @@ export interface PeerDirectory {
   /** Whether `id` is a member or an admitted remote. */
   isKnown(id: bigint): boolean;
   isRemoved(id: bigint): boolean;
+  /** See `NetworkOwner.screen`. */
+  screen(claim: Claim): boolean;
   /** Why this process is not taken for the member `from`, or null. */
   checkIncarnation(from: bigint, incarnation: string): Refusal | null;
   /** Registers the URLs that a caller advertises. @returns false if it cannot be admitted */
@@ -369,7 +373,9 @@ export class PeerHandlers {
 
   #checkCaller(metadata: Pick<Metadata, 'get'>, address: string, allowRemote: boolean): Caller | Refusal {
     const { own, logger } = this.#context;
-    let caller = checkHandshake(metadata, own, this.#peers, allowRemote);
+    const claim = allowRemote ? claimOf(metadata) : null;
+    const mayBeRemote = claim === null ? allowRemote : this.#peers.screen(claim);
+    let caller = checkHandshake(metadata, own, this.#peers, mayBeRemote);
     if (!isRefusal(caller))
       caller = checkLevel(caller.from, caller.featureLevel, this.#context.clusterLevel()) ?? caller;
     if (!isRefusal(caller)) caller = this.#peers.checkIncarnation(caller.from, caller.incarnation) ?? caller;

@@ -4,6 +4,7 @@ import type { MemberInfo } from '../cluster/members.ts';
 import { MAX_REQUEST_BYTES } from '../config/config.ts';
 import type { EndpointUrl } from '../config/urls.ts';
 import type { Env } from '../env.ts';
+import type { Claim } from '../member/member-config.ts';
 import type { TlsEndpoint } from '../tls/endpoint.ts';
 import type { Identity } from './handshake.ts';
 import type { HostResolver } from './host-resolver.ts';
@@ -37,6 +38,8 @@ export interface PeerNetworkOptions {
   /** The limit on client requests, which also bounds the size of a new log entry. */
   readonly maxRequestBytes?: number;
   readonly isRemoved: (id: bigint) => boolean;
+  /** See `NetworkOwner.screen`. */
+  readonly screen?: (claim: Claim) => boolean;
   /** Supplies the answer for joining members and for `/members`. */
   readonly describe: () => Pick<ClusterView, 'clusterVersion' | 'members'>;
   /** The cluster's feature level. After it has risen, `setPeers` disconnects older peers. Default: 0. */

@@ -114,6 +114,7 @@ export class PeerNetwork implements Network {
     this.#incoming = new PeerHandlers(this.#context, {
       isKnown: (id) => this.#isKnown(id),
       isRemoved: options.isRemoved,
+      screen: (claim) => options.screen?.(claim) ?? true,
       checkIncarnation: (from, incarnation) => this.#peers.get(from)?.checkIncarnation(incarnation) ?? null,
       admit: (from, peerUrls) => this.#admit(from, peerUrls),
       onStreamOpened: (from) => this.#peers.get(from)?.retryNow(),

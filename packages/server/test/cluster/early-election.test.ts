@@ -64,7 +64,7 @@ describe('case-06 members that start together', () => {
 });
 
 test('a new cluster has its version as soon as its last member is connected', async () => {
-  const cluster = new SimCluster(1, THREE);
+  const cluster = new SimCluster(1, THREE, { initialClusterMinMembers: 2 });
   for (const name of ['a', 'b']) await cluster.start(name);
   const leader = await cluster.leader();
   await cluster.pass(150);

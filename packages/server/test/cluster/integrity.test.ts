@@ -65,7 +65,7 @@ describe('the rolling hash', () => {
     await cluster.put(leader, 'victim', 'right');
     const error = await cluster.until(stopped);
     expect(error).toMatchObject({ code: 'STATE_DIVERGED' });
-    expect(error!.message).toMatch(/differs from that of the cluster at entry \d+: remove it/);
+    expect(error!.message).toMatch(/differs from that of the cluster at entry \d+: keep its folder/);
     // A heartbeat, the answer, and the verdict.
     expect(cluster.env.monotonicMs() - beganMs).toBeLessThan(300);
     expect(cluster.running).toHaveLength(2);

@@ -127,7 +127,7 @@ test('members that began again with empty folders say so when one of the former 
 
   for (const name of 'abc') cluster.crash(name);
   for (const name of 'ab') cluster.addHost(name);
-  await cluster.until(Promise.all([cluster.start('a'), cluster.start('b')]));
+  for (const name of 'ab') await cluster.start(name, undefined, { initialClusterMinMembers: 2 });
   for (let i = 0; i < 3; i++) await cluster.put(await cluster.leader(), 'k', 'new');
   await cluster.start('c');
   await cluster.eventually(() => reports().length === 2);

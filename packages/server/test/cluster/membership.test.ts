@@ -523,7 +523,7 @@ describe('beginning and joining', () => {
     cluster.hosts.delete(name);
     cluster.addHost(name);
     expect(await message(cluster.start(name, ['a', 'b', 'c']))).toMatch(
-      /^member [0-9a-f]+ has already been bootstrapped$/,
+      /^member [0-9a-f]+ has already been bootstrapped, but its folder holds no data/,
     );
     const rejoin = cluster.start(name, ['a', 'b', 'c'], { initialClusterState: 'existing' });
     expect(await message(rejoin)).toContain('has already been bootstrapped');
@@ -629,12 +629,14 @@ describe('beginning and joining', () => {
     const others = [cluster.member('a'), cluster.member('b')];
     for (const forceNewCluster of [true, false]) {
       cluster.crash('c');
+      // They do not answer when it asks for a quorum.
+      for (const name of 'ab') cluster.host(name).member = null;
       const alone = await cluster.start('c', ['a', 'b', 'c'], { forceNewCluster });
       for (const { memberId } of others) expect(alone.network.connectedSince(memberId)).toBeNull();
       await cluster.pass(5000);
       expect(others.map(({ ended }) => ended)).toEqual([false, false]);
     }
-    await cluster.put(cluster.member('a'), 'k', 'v');
+    await cluster.put(others[0]!, 'k', 'v');
   });
 
   test.each([

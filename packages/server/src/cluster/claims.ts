@@ -1,0 +1,125 @@
+/**
+ * Ends a cluster of one that stands in the place of another cluster's member.
+ *
+ * A member whose disk is not mounted, and whose flags do not name its peers, founds an empty cluster at its
+ * usual address. Its real cluster keeps dialling that address, and each such call is a *claim*.
+ *
+ * Whoever reaches the peer port can make a claim, so few members act on one. All of this must hold:
+ *
+ *   - This cluster has never had another member, and has authentication off. Whoever reaches the peer port of
+ *     such a member can read and change its data anyway.
+ *   - It was started without `--initial-cluster`, or the caller's cluster has the same id. That one grew from
+ *     a cluster of one, and the same flags have just founded it a second time.
+ *   - The caller's cluster, asked at the caller's URLs, lists the member with this one's name or client URL.
+ *     One that has never started has neither, and a mistyped `member add` could point at any server. So that
+ *     counts only just after this cluster was founded.
+ *
+ * The marker `claimed-by-CLUSTER` then refuses each later start, which would take writes until the next call.
+ */
+import type { Markers } from '../member/markers.ts';
+import type { Member } from '../member/member.ts';
+import type { Claim, FetchCluster, RemoteCluster } from '../member/member-config.ts';
+import { BootstrapError } from './bootstrap.ts';
+import { formatId } from './ids.ts';
+import { hasAlwaysBeenAlone } from './logged-members.ts';
+import { hasStarted, type Members } from './members.ts';
+
+const MARKER = /^claimed-by-[0-9a-f]{1,16}$/;
+const FETCH_TIMEOUT_MS = 2_000;
+/** Bounds the connections that callers can cause. */
+const PAUSE_MS = 500;
+/** A cluster dials a member that it awaits at least every two seconds. */
+const JUST_FOUNDED_MS = 10_000;
+
+/** Call it before a new log is created. */
+export function forgetClaims(markers: Markers): void {
+  markers.remove(...markers.matching(MARKER));
+}
+
+/** @throws BootstrapError if an earlier start has ended because of a claim */
+export function checkUnclaimed(markers: Markers): void {
+  const [marker] = markers.matching(MARKER);
+  if (marker !== undefined) throw claimedError(markers, marker);
+}
+
+export interface ClaimsOptions {
+  readonly members: Members;
+  readonly markers: Markers;
+  readonly fetchCluster: FetchCluster | undefined;
+  /** Whether this start has founded the cluster. */
+  readonly isFounding: boolean;
+}
+
+/** For a member whose log, as of its start, shows that it has always been alone. */
+export class Claims {
+  readonly #options: ClaimsOptions;
+  #member: Member | null = null;
+  #justFoundedUntilMs = Number.NEGATIVE_INFINITY;
+  #nextCheckMs = Number.NEGATIVE_INFINITY;
+
+  constructor(options: ClaimsOptions) {
+    this.#options = options;
+  }
+
+  /** Call it once the log has been replayed, which may turn authentication on. */
+  start(member: Member): void {
+    this.#member = member;
+    if (this.#options.isFounding) this.#justFoundedUntilMs = member.env.monotonicMs() + JUST_FOUNDED_MS;
+  }
+
+  /**
+   * Takes note of a call.
+   * @returns whether the caller may be a member. A sole voter cannot have missed an addition.
+   */
+  screen(claim: Claim): boolean {
+    const member = this.#member;
+    if (member === null || member.ended) return false;
+    if (!this.#isAlone(member)) return true;
+    const isDue = member.env.monotonicMs() >= this.#nextCheckMs;
+    if (isDue && claim.peerUrls.length > 0 && this.#mayYield(member, claim)) void this.#check(member, claim);
+    return false;
+  }
+
+  #isAlone({ memberId }: Member): boolean {
+    const { members } = this.#options;
+    return hasAlwaysBeenAlone({ members: members.list(), hasRemovals: members.hasRemovals }, memberId);
+  }
+
+  #mayYield(member: Member, { clusterId }: Claim): boolean {
+    if (member.ended || member.auth.isEnabled || !this.#isAlone(member)) return false;
+    return clusterId === member.clusterId || !member.config.hasInitialCluster;
+  }
+
+  async #check(member: Member, claim: Claim): Promise<void> {
+    const { fetchCluster, markers } = this.#options;
+    this.#nextCheckMs = Number.POSITIVE_INFINITY;
+    const other = await fetchCluster?.(claim.peerUrls, FETCH_TIMEOUT_MS).catch(() => undefined);
+    this.#nextCheckMs = member.env.monotonicMs() + PAUSE_MS;
+    if (other === undefined || !this.#mayYield(member, claim) || !this.#confirms(member, claim, other))
+      return;
+    const marker = `claimed-by-${formatId(claim.clusterId)}`;
+    try {
+      markers.add(marker);
+    } catch (error) {
+      member.log('error', 'cannot record that another cluster has called this member', { error });
+    }
+    member.abort(claimedError(markers, marker));
+  }
+
+  #confirms(member: Member, claim: Claim, other: RemoteCluster): boolean {
+    const listed = other.members.find(({ id }) => id === claim.to);
+    // With a single member, the answer may be this member's own.
+    if (other.clusterId !== claim.clusterId || other.members.length < 2 || listed === undefined) return false;
+    if (!hasStarted(listed)) return member.env.monotonicMs() < this.#justFoundedUntilMs;
+    const { name, clientUrls } = member.config;
+    return listed.name === name || listed.clientUrls.some((url) => clientUrls?.includes(url));
+  }
+}
+
+function claimedError({ directory }: Markers, marker: string): BootstrapError {
+  return new BootstrapError(
+    `this cluster of one is at the address of a member of cluster ${marker.split('-').at(-1)}: check ` +
+      `--data-dir and the mount. Keep ${directory}, which holds whatever clients have written here. To go on ` +
+      `with it, remove that member from the other cluster or stop that cluster, and delete the file ${marker}`,
+  );
+}

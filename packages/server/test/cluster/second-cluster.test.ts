@@ -1,0 +1,170 @@
+/** Folders and flags that would make a second cluster, with real files and the real peer port. */
+import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { freePorts } from '@quorate/testing';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
+import { parseInitialCluster, restoreSnapshot } from '../../src/offline/index.ts';
+import { writeBolt } from '../offline/etcd-files.ts';
+import { b64, call, type HttpServer, startHttpServer } from '../support/http-server.ts';
+
+const PATIENCE = { timeout: 30_000 };
+type Flags = Record<string, string>;
+
+async function place() {
+  const folder = mkdtempSync(join(tmpdir(), 'quorate-second-'));
+  onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
+  const ports = await freePorts(3);
+  const url = (n: number) => `http://127.0.0.1:${ports[n]}`;
+  const list = (...numbers: number[]) => numbers.map((n) => `m${n}=${url(n)}`).join();
+  const refusals: unknown[] = [];
+  async function start(n: number, data: string, flags: Flags = {}): Promise<HttpServer> {
+    const server = await startHttpServer(
+      {
+        name: `m${n}`,
+        'data-dir': join(folder, data),
+        'advertise-client-urls': `http://127.0.0.1:${n + 1}`,
+        'listen-peer-urls': url(n),
+        'initial-advertise-peer-urls': url(n),
+        'heartbeat-interval': '20',
+        'election-timeout': '300',
+        'strict-reconfig-check': 'false',
+        ...flags,
+      },
+      { log: (_level, message) => void (message === 'refused a peer' && refusals.push(n)) },
+    );
+    onTestFinished(() => server.stop());
+    return server;
+  }
+  return { folder, url, list, start, refusals };
+}
+
+const joined = ({ server }: HttpServer) => new Promise<void>((done) => server.whenJoined(done));
+const put = async ({ port }: HttpServer) => (await call(port, 'kv/put', { key: b64('k') })).status;
+
+describe('a restored folder', () => {
+  async function restored(members: number[] | null) {
+    const rig = await place();
+    const snapshotPath = join(rig.folder, 'snapshot.db');
+    writeBolt(snapshotPath, { key: [], meta: [] });
+    const initialCluster = parseInitialCluster(
+      members ? rig.list(...members) : 'default=http://localhost:2380',
+    );
+    await restoreSnapshot({
+      ...initialCluster[0]!,
+      initialCluster,
+      initialClusterToken: 'etcd-cluster',
+      snapshotPath,
+      dataDirectory: join(rig.folder, 'data'),
+      walDirectory: null,
+      skipHashCheck: true,
+      bumpRevision: 0,
+      markCompacted: false,
+    });
+    return rig;
+  }
+
+  test('of one member is refused as one of three, also after it has run alone', async () => {
+    const { list, start } = await restored(null);
+    const refused = (flags: Flags) =>
+      expect(start(0, 'data', flags)).rejects.toThrow('the restore or migration lacked --initial-cluster');
+    await refused({ 'initial-cluster': list(0, 1, 2) });
+    await refused({ 'discovery-srv': 'cluster.invalid' });
+    const alone = await start(0, 'data', { 'initial-cluster': list(0) });
+    expect(await put(alone)).toBe(200);
+    await alone.stop();
+    await refused({ 'initial-cluster': list(0, 1, 2) });
+  });
+
+  test('of several is refused with another list, and starts with its own in any order', async () => {
+    const { list, start } = await restored([0, 1]);
+    for (const other of [list(0), list(0, 2), list(0, 1, 2)])
+      await expect(start(0, 'data', { 'initial-cluster': other })).rejects.toThrow(
+        'restored for other members',
+      );
+    const { server } = await start(0, 'data', { 'initial-cluster': list(1, 0) });
+    expect(server.member.members()).toHaveLength(2);
+  });
+});
+
+describe('a cluster of one', () => {
+  /** A cluster of two, whose first member has stopped. */
+  async function withoutFirst() {
+    const rig = await place();
+    const flags = { 'initial-cluster': rig.list(0, 1) };
+    const both = [await rig.start(0, 'disk', flags), await rig.start(1, 'other', flags)];
+    await Promise.all(both.map(joined));
+    await put(both[1]!);
+    await both[0]!.stop();
+    return { ...rig, other: both[1]! };
+  }
+
+  test('ends when the cluster whose place it has taken calls, and stays down until it is told otherwise', async () => {
+    const { folder, start, other } = await withoutFirst();
+    const { server } = await start(0, 'unmounted');
+    const cause = `is at the address of a member of cluster ${other.server.member.clusterId.toString(16)}`;
+    expect((await server.stopped)?.message).toContain(cause);
+    await expect(start(0, 'unmounted')).rejects.toThrow(cause);
+
+    const mounted = await start(0, 'disk');
+    await joined(mounted);
+    await Promise.all([mounted.stop(), other.stop()]);
+    const marker = readdirSync(join(folder, 'unmounted')).find((name) => name.startsWith('claimed-by-'));
+    rmSync(join(folder, 'unmounted', marker!));
+    expect(await put(await start(0, 'unmounted'))).toBe(200);
+  }, 60_000);
+
+  test('ends when the cluster that grew from the same flags calls', async () => {
+    const { url, list, start } = await place();
+    const first = await start(0, 'disk', { 'initial-cluster': list(0) });
+    await call(first.port, 'cluster/member/add', { peerURLs: [url(1)] });
+    await joined(
+      await start(1, 'other', { 'initial-cluster': list(0, 1), 'initial-cluster-state': 'existing' }),
+    );
+    await first.stop();
+    const { server } = await start(0, 'unmounted', { 'initial-cluster': list(0) });
+    expect((await server.stopped)?.message).toContain('check --data-dir and the mount');
+  }, 60_000);
+
+  test('ends if it was added to a cluster, and then started without the flags to join it', async () => {
+    const { url, start } = await place();
+    await call((await start(1, 'other')).port, 'cluster/member/add', { peerURLs: [url(0)], isLearner: true });
+    expect((await (await start(0, 'new')).server.stopped)?.message).toContain(
+      'is at the address of a member',
+    );
+  }, 60_000);
+
+  /** Long enough for the member to have asked the caller's cluster. */
+  async function expectToGoOn(server: HttpServer, refusals: unknown[]): Promise<void> {
+    await vi.waitFor(() => expect(refusals).toContain(0), PATIENCE);
+    await new Promise((resolve) => setTimeout(resolve, 700));
+    expect((await call(server.port, 'maintenance/status', {})).status).not.toBe(503);
+    expect(server.server.member.ended).toBe(false);
+  }
+
+  test('goes on if --initial-cluster names it, if it has another name, or if it has authentication', async () => {
+    const { list, start, refusals } = await withoutFirst();
+    const named = await start(0, 'real', { 'initial-cluster': list(0) });
+    await expectToGoOn(named, refusals);
+    await named.stop();
+
+    refusals.length = 0;
+    const renamed = await start(0, 'real', { name: 'x', 'advertise-client-urls': 'http://127.0.0.1:9' });
+    await expectToGoOn(renamed, refusals);
+    await call(renamed.port, 'auth/user/add', { name: 'root', options: { no_password: true } });
+    await call(renamed.port, 'auth/user/grant', { user: 'root', role: 'root' });
+    expect((await call(renamed.port, 'auth/enable', {})).status).toBe(200);
+    await renamed.stop();
+
+    refusals.length = 0;
+    await expectToGoOn(await start(0, 'real'), refusals);
+  }, 60_000);
+
+  test('goes on when a mistyped member add points at it', async () => {
+    const { url, start, refusals } = await place();
+    await (await start(0, 'real')).stop();
+    const real = await start(0, 'real');
+    await call((await start(1, 'other')).port, 'cluster/member/add', { peerURLs: [url(0)], isLearner: true });
+    await expectToGoOn(real, refusals);
+  }, 60_000);
+});
