@@ -47,6 +47,8 @@ export interface KeyRecord {
   readonly encoded: Uint8Array;
   /** Like `value`, without loading a lazy record. The bytes are valid until the next call on the store. */
   peekValue?(): Uint8Array;
+  /** A copy without the value, which it does not load. */
+  loadWithoutValue?(): KeyRecord;
   /**
    * Frees the bytes of a large record now instead of at a garbage collection. Nothing may use it afterwards,
    * so this is not for the record of an event, which all watches share.

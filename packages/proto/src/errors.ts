@@ -294,6 +294,12 @@ const facts = {
   ),
   // etcd accepts no connection while it joins. Its Go client has this text for that, and repeats even writes.
   MEMBER_JOINING: fact('(no connection)', 'UNAVAILABLE', 'there is no connection available', 'later'),
+  // Ours alone.
+  ANSWER_TOO_LARGE: fact(
+    'AnswerTooLarge',
+    'RESOURCE_EXHAUSTED',
+    'the answer would be too large, so nothing was written: ask for fewer records, or raise --memory-limit',
+  ),
 
   // Internal errors that reach the wire unmapped.
   NO_PASSWORD_USER: fact(

@@ -12,6 +12,7 @@ const { Watch } = services['etcdserverpb.Watch'];
 const keyOf = (number: number, bytes = 0) => Buffer.from(String(number).padStart(5, '0').padEnd(bytes));
 const first = (count: number) => ({ key: keyOf(0), rangeEnd: keyOf(count) });
 const exhausted = (text: string) => [Status.RESOURCE_EXHAUSTED, expect.stringContaining(text)];
+const REFUSED = exhausted('nothing was written');
 
 let cluster: SimCluster;
 let member: Member;
@@ -61,13 +62,13 @@ describe('ranges', () => {
   test.each([
     { name: 'ranges', success: Array(2).fill({ requestRange: first(10) }) },
     { name: 'gets', success: Array(20).fill({ requestRange: { key: keyOf(0) } }) },
-  ])('the $name of a txn count together, and its writes hold on all members', async ({ name, success }) => {
+  ])('the $name of a txn count together, and no member keeps its writes', async ({ name, success }) => {
     expect(await refusalOf(ask(cluster, member, Txn, { success }))).toContain(Status.RESOURCE_EXHAUSTED);
     const key = Buffer.from(name);
-    const writing = ask(cluster, member, Txn, { success: [...success, { requestPut: { key } }] });
-    expect(await refusalOf(writing)).toEqual(exhausted('was applied'));
+    const writing = ask(cluster, member, Txn, { success: [{ requestPut: { key } }, ...success] });
+    expect(await refusalOf(writing)).toEqual(REFUSED);
     await cluster.settled();
-    expect(cluster.running.map(({ store }) => store.get(key)?.version)).toEqual([1, 1]);
+    expect(cluster.running.map(({ store }) => store.get(key))).toEqual([null, null]);
   });
 });
 
@@ -86,19 +87,20 @@ test('puts that would write too many stored values again never reach the log', a
   expect(member.store.get(keyOf(6))).toMatchObject({ version: 2, value: { length: 1e6 } });
 });
 
-test('a delete whose previous values do not fit is applied without them', async () => {
+test('a delete whose previous values do not fit deletes nothing', async () => {
   await startWith40Megabytes();
   const remove = (count: number) => ask(cluster, member, DeleteRange, { ...first(count), prevKv: true });
   expect((await remove(15)).prevKvs.length).toBe(15);
-  expect(await refusalOf(remove(40))).toEqual(exhausted('was applied'));
+  expect(await refusalOf(remove(40))).toEqual(REFUSED);
   await cluster.settled();
-  expect(cluster.running.map(({ store }) => store.get(keyOf(39)))).toEqual([null, null]);
+  expect(cluster.running.map(({ store }) => store.get(keyOf(15))?.version)).toEqual([1, 1]);
 });
 
 test('the previous values of the puts in a txn count too', async () => {
   await startWith40Megabytes();
   const success = Array.from({ length: 20 }, (_, i) => ({ requestPut: { key: keyOf(i), prevKv: true } }));
-  expect(await refusalOf(ask(cluster, member, Txn, { success }))).toEqual(exhausted('was applied'));
+  expect(await refusalOf(ask(cluster, member, Txn, { success }))).toEqual(REFUSED);
+  expect(member.store.get(keyOf(0))?.version).toBe(1);
 });
 
 test('a watch whose previous values do not fit ends as compacted, and no other does', async () => {

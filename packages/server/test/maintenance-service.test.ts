@@ -222,7 +222,7 @@ describe('Alarm', () => {
     await expect(put('another', new Uint8Array(1_000_000))).rejects.toMatchObject({ status: 8 });
   });
 
-  test('sem-177 what was under way when space ran out is written, and refused all the same', async () => {
+  test('sem-177 what was under way when space ran out is written, and succeeds', async () => {
     // The database size is cached for a while, so advance the clock past that with every write.
     let passedMs = 0;
     running = await runMember({ quotaBytes: 2 * 1024 * 1024 }, (world) => ({
@@ -236,9 +236,8 @@ describe('Alarm', () => {
     const outcomes = await Promise.allSettled(
       Array.from({ length: 20 }, (_, index) => put(`over${index}`, value)),
     );
-    const refused = outcomes.filter(({ status }) => status === 'rejected');
-    expect(refused.length).toBeGreaterThan(0);
-    for (const one of refused) expect(one).toMatchObject({ reason: { status: 8 } });
+    expect(outcomes.filter(({ status }) => status === 'rejected')).toEqual([]);
+    await expect(put('next', value)).rejects.toMatchObject({ status: 8 });
     const written = await call(handlers(), KV.Range, {
       key: text('over'),
       rangeEnd: text('ovet'),

@@ -86,13 +86,11 @@ describe('ranges that would load 640 MiB', () => {
   });
   afterAll(() => running.stop());
 
-  test('are cut short in a txn that writes, whose writes still count', async () => {
+  test('refuse a txn that writes', async () => {
     const key = Buffer.from('written');
-    const counter = countRanges(running.member);
     const nested = [ranges.slice(0, 64), ranges.slice(64)].map((success) => ({ requestTxn: { success } }));
-    await expect(txn([...nested, { requestPut: { key } }])).rejects.toThrow(TOO_LARGE);
-    expect(counter.ranges).toBeLessThan(ranges.length);
-    expect(running.member.store.get(key)).not.toBeNull();
+    await expect(txn([{ requestPut: { key } }, ...nested])).rejects.toThrow('nothing was written');
+    expect(running.member.store.get(key)).toBeNull();
   });
 
   test('are cut short in a read-only txn', async () => {

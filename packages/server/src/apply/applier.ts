@@ -35,9 +35,9 @@ import type { Failpoint } from '../member/failpoints.ts';
 import { costBytes } from '../member/quota.ts';
 import { applyV2Expire, applyV2Write } from '../v2/store/apply.ts';
 import type { V2WriteOperation } from '../v2/store/operations.ts';
-import { applyDeleteRange, applyPut } from './kv.ts';
-import type { DeleteRangeOperation, Operation } from './operations.ts';
-import { RangeBudget } from './range-budget.ts';
+import { AnswerLimit } from './answer-limit.ts';
+import { type Answer, applyDeleteRange, applyPut } from './kv.ts';
+import type { DeleteRangeOperation, Operation, TxnOperation } from './operations.ts';
 import type { Outcome } from './results.ts';
 import { applyRevisionJump } from './revision-jump.ts';
 import { applyTxn } from './txn.ts';
@@ -65,13 +65,10 @@ const DONE: Outcome = { kind: 'done' };
 export class Applier {
   readonly #state: ReplicatedState;
   readonly #failpoint: Failpoint;
-  readonly #maxCallBytes: number;
   /** The work of a suspended transaction. */
   #unfinished: Steps<Outcome> | null = null;
 
-  /** @param maxCallBytes see `MemberLimits`. It bounds only answers, so members may differ in it. */
-  constructor(state: ReplicatedState, failpoint: Failpoint, maxCallBytes = Number.POSITIVE_INFINITY) {
-    this.#maxCallBytes = maxCallBytes;
+  constructor(state: ReplicatedState, failpoint: Failpoint) {
     this.#state = state;
     this.#failpoint = failpoint;
   }
@@ -188,9 +185,16 @@ export class Applier {
           throw new DomainError('LEASE_NOT_FOUND');
         return applyPut(transaction, operation);
       case 'delete-range':
-        return deleteWithin(this.#budget(isAwaited), transaction, operation);
+        return applyDeleteRange(transaction, operation, answerOf(operation, isAwaited));
       case 'txn':
-        return applyTxn(transaction, leases, store, operation, this.#budget(isAwaited), this.#failpoint);
+        return applyTxn(
+          transaction,
+          leases,
+          store,
+          operation,
+          answerOf(operation, isAwaited),
+          this.#failpoint,
+        );
       case 'compact':
         if (operation.revision <= store.compactRevision || store.gaps.has(operation.revision))
           throw new DomainError('COMPACTED');
@@ -244,10 +248,6 @@ export class Applier {
     }
   }
 
-  #budget(isAwaited: boolean): RangeBudget | null {
-    return isAwaited ? new RangeBudget(this.#maxCallBytes) : null;
-  }
-
   /** A method of its own, so that `#start` needs no closure. */
   #writeV2(
     transaction: WriteTransaction,
@@ -288,13 +288,8 @@ const FORBIDDEN_WHEN_CORRUPT: ReadonlySet<Operation['kind']> = new Set<Operation
   'v2-expire',
 ]);
 
-function* deleteWithin(
-  budget: RangeBudget | null,
-  transaction: WriteTransaction,
-  operation: DeleteRangeOperation,
-): Steps<Outcome> {
-  const outcome = yield* applyDeleteRange(transaction, operation, budget);
-  return budget?.tooLarge ?? outcome;
+function answerOf({ maxAnswerBytes }: DeleteRangeOperation | TxnOperation, isAwaited: boolean): Answer {
+  return { isAwaited, limit: maxAnswerBytes === undefined ? null : new AnswerLimit(maxAnswerBytes) };
 }
 
 function* thenDone(steps: Steps<void>): Steps<Outcome> {

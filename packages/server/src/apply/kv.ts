@@ -1,13 +1,21 @@
 /** Puts and deletes, alone or within a txn. */
 import type { KeyRecord, Steps, WriteTransaction } from '@quorate/mvcc';
 import { DomainError } from '../errors.ts';
+import type { AnswerLimit } from './answer-limit.ts';
 import type { DeleteRangeOperation, PutOperation } from './operations.ts';
 import { keyRange } from './range.ts';
-import type { RangeBudget } from './range-budget.ts';
 import type { DeleteRangeOutcome, PutOutcome } from './results.ts';
 
 export interface Leases {
   exists(id: bigint): boolean;
+}
+
+/** What an entry's answer needs of this member. */
+export interface Answer {
+  /** If not, the outcome lacks ranges and deleted records. */
+  readonly isAwaited: boolean;
+  /** The same on every member. Null if the entry has none. */
+  readonly limit: AnswerLimit | null;
 }
 
 /**
@@ -27,20 +35,28 @@ export function applyPut(transaction: WriteTransaction, put: PutOperation): PutO
   return { kind: 'put', revision: transaction.revision, previous: put.prevKv ? present : null };
 }
 
-/** @param budget null if nobody waits for the answer */
+/** @throws DomainError ANSWER_TOO_LARGE, after which the transaction must be aborted */
 export function* applyDeleteRange(
   transaction: WriteTransaction,
   operation: DeleteRangeOperation,
-  budget: RangeBudget | null,
+  answer: Answer,
 ): Steps<DeleteRangeOutcome> {
   const previous: KeyRecord[] = [];
   const range = keyRange(operation.key, operation.rangeEnd);
   const keep = (record: KeyRecord): void => {
-    if (budget!.holdRecord(record)) previous.push(record);
+    if (addPrevious(answer, record)) previous.push(record);
   };
-  const isWanted = operation.prevKv && budget !== null;
+  const isWanted = operation.prevKv && (answer.isAwaited || answer.limit !== null);
   const deleted = yield* transaction.deleteRangeInSteps(range, isWanted ? keep : undefined);
   return { kind: 'delete-range', revision: currentRevision(transaction), deleted, previous };
+}
+
+/** @returns whether the answer is awaited */
+export function addPrevious({ isAwaited, limit }: Answer, record: KeyRecord): boolean {
+  limit?.addRecord(record);
+  // The answer may be encoded in later turns, when a record can no longer load its bytes.
+  if (isAwaited) void record.encoded;
+  return isAwaited;
 }
 
 /** The revision visible inside the transaction, which advances with its first write. */

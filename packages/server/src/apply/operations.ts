@@ -42,6 +42,8 @@ export interface DeleteRangeOperation {
   readonly key: Uint8Array;
   readonly rangeEnd: Uint8Array;
   readonly prevKv: boolean;
+  /** See `answer-limit.ts`. A step of a txn has none. */
+  readonly maxAnswerBytes?: number;
 }
 
 export interface Compare {
@@ -62,6 +64,8 @@ export interface TxnOperation {
   readonly compare: readonly Compare[];
   readonly success: readonly TxnStep[];
   readonly failure: readonly TxnStep[];
+  /** See `answer-limit.ts`. A nested txn has none. */
+  readonly maxAnswerBytes?: number;
 }
 
 /** `none` is an empty `RequestOp`, which validation refuses. */

@@ -31,9 +31,3 @@ test.each([
   budget.charge({ ...records(1, 10), ...result });
   expect(budget.admit()).toBe(isFree);
 });
-
-test('keys that were counted at a past revision are not free', () => {
-  const budget = new RangeBudget();
-  budget.charge({ ...records(0, 0), count: 1_100_000 }, true);
-  expect(budget.admit()).toBe(false);
-});

@@ -1,11 +1,11 @@
 /**
- * Bounds what the ranges of one txn load, since a small txn can ask for the whole store thousands of times.
+ * Bounds what the ranges of one read-only txn load, since a small txn can ask for the whole store thousands
+ * of times.
  *
  * The range that crosses the bound on work is still read whole. The bound on memory also ends a running one.
  */
-import { heldBytesOf, type KeyRecord, type RangePage, type RangeResult, type Selection } from '@quorate/mvcc';
+import { heldBytesOf, type RangePage, type RangeResult, type Selection } from '@quorate/mvcc';
 import { COPIES_OF_RECORDS } from './range.ts';
-import type { TooLargeOutcome } from './results.ts';
 
 const MAX_LOADED_BYTES = 512 * 1024 * 1024;
 /** Charged for the objects around a record, which outweigh the bytes of a small one. */
@@ -13,7 +13,7 @@ const RECORD_OVERHEAD_BYTES = 512;
 
 export class RangeBudget {
   /** Null unless something was refused. */
-  tooLarge: TooLargeOutcome | null = null;
+  tooLarge: { readonly bytes: number; readonly maxBytes: number } | null = null;
   readonly #maxHeldBytes: number;
   #heldBytes = 0;
   #loadedBytes = 0;
@@ -31,41 +31,31 @@ export class RangeBudget {
   /** Whether another range may be read. */
   admit(): boolean {
     if (this.#loadedBytes > MAX_LOADED_BYTES)
-      this.tooLarge ??= { kind: 'too-large', bytes: this.#loadedBytes, maxBytes: MAX_LOADED_BYTES };
+      this.tooLarge ??= { bytes: this.#loadedBytes, maxBytes: MAX_LOADED_BYTES };
     return this.tooLarge === null;
   }
 
-  /**
-   * The keys that a filter or an order has left out took time, so they count too.
-   * @param isPast whether it is of an earlier revision, where even counting may visit them
-   */
-  charge({ records, count, scannedBytes }: RangeResult, isPast = false): void {
+  /** The keys that a filter or an order has left out took time, so they count too. */
+  charge({ records, count, scannedBytes }: RangeResult): void {
     let bytes = 0;
     for (const record of records) bytes += record.encoded.length;
-    const keys = scannedBytes === undefined && !isPast ? records.length : count;
+    const keys = scannedBytes === undefined ? records.length : count;
     this.#loadedBytes += Math.max(bytes, scannedBytes ?? 0) + keys * RECORD_OVERHEAD_BYTES;
-    for (const record of records) this.holdRecord(record);
+    for (const record of records) this.#hold(heldBytesOf(record));
   }
 
   chargePage({ bytes, records }: RangePage): void {
     this.#loadedBytes += bytes + records * RECORD_OVERHEAD_BYTES;
-    this.hold(bytes);
+    this.#hold(bytes);
   }
 
   chargeSelection({ bytes, count, scannedBytes }: Selection): void {
     this.#loadedBytes += Math.max(bytes, scannedBytes) + count * RECORD_OVERHEAD_BYTES;
-    this.hold(bytes);
+    this.#hold(bytes);
   }
 
-  /** Loads it, unless the budget is used up. Returns whether it fits. */
-  holdRecord(record: KeyRecord): boolean {
-    if (this.tooLarge === null) this.hold(heldBytesOf(record));
-    return this.tooLarge === null;
-  }
-
-  hold(bytes: number): void {
+  #hold(bytes: number): void {
     this.#heldBytes += bytes;
-    if (this.leftBytes < 0)
-      this.tooLarge ??= { kind: 'too-large', bytes: this.#heldBytes, maxBytes: this.#maxHeldBytes };
+    if (this.leftBytes < 0) this.tooLarge ??= { bytes: this.#heldBytes, maxBytes: this.#maxHeldBytes };
   }
 }

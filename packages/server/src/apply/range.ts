@@ -143,7 +143,7 @@ export function isFiltered(request: RangeOperation): boolean {
 }
 
 /** Inclusive bounds; zero means no bound, negative ones are taken as given (sem-031). */
-function passesFilters(request: RangeOperation, record: KeyRecord): boolean {
+export function passesFilters(request: RangeOperation, record: KeyRecord): boolean {
   const { minModRevision, maxModRevision, minCreateRevision, maxCreateRevision } = request;
   if (minModRevision !== 0 && record.modRevision < minModRevision) return false;
   if (maxModRevision !== 0 && record.modRevision > maxModRevision) return false;
@@ -153,7 +153,7 @@ function passesFilters(request: RangeOperation, record: KeyRecord): boolean {
 }
 
 /** Whether the order is another than that of the keys. */
-function isSorted({ sortTarget, sortOrder }: RangeOperation): boolean {
+export function isSorted({ sortTarget, sortOrder }: RangeOperation): boolean {
   if (sortTarget === SortTarget.KEY) return sortOrder === SortOrder.DESCEND;
   return sortTarget === SortTarget.VALUE || sortTarget in ranks;
 }

@@ -36,13 +36,6 @@ export interface TxnOutcome {
   readonly responses: readonly KvOutcome[];
 }
 
-/** A txn or a delete was applied, but the records of its answer would take too much memory. */
-export interface TooLargeOutcome {
-  readonly kind: 'too-large';
-  readonly bytes: number;
-  readonly maxBytes: number;
-}
-
 export interface CompactOutcome {
   readonly kind: 'compact';
   readonly revision: number;
@@ -74,7 +67,6 @@ export type Outcome =
   | PutOutcome
   | DeleteRangeOutcome
   | TxnOutcome
-  | TooLargeOutcome
   | CompactOutcome
   | LeaseGrantOutcome
   | AlarmOutcome

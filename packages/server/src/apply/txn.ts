@@ -7,20 +7,19 @@
  *
  * Each nested response carries the revision as of its operation; a nested txn carries 0 (sem-002).
  *
- * Ranges serve only the answer. Pass 3 skips them if nobody waits for it or their budget is used up, so
- * whatever can refuse a range belongs in pass 2, which is the same on every member.
+ * Ranges serve only the answer. Pass 3 skips them if nobody waits for it, so whatever can refuse a range
+ * belongs in pass 2 or in `answer-limit.ts`, which are the same on every member.
  *
  * Passes 1 and 3 yield wherever their work depends on the store's size, and within long lists of steps.
  */
-import { ReadTooLargeError, type Steps, type Store, type WriteTransaction } from '@quorate/mvcc';
+import type { Steps, Store, WriteTransaction } from '@quorate/mvcc';
 import { DomainError } from '../errors.ts';
 import type { Failpoint } from '../member/failpoints.ts';
 import { compareRange, compareRecord, counterexampleOptions } from './compare.ts';
-import { applyDeleteRange, applyPut, currentRevision, type Leases } from './kv.ts';
-import type { RangeOperation, TxnOperation, TxnStep } from './operations.ts';
+import { type Answer, addPrevious, applyDeleteRange, applyPut, currentRevision, type Leases } from './kv.ts';
+import type { TxnOperation, TxnStep } from './operations.ts';
 import { rangeOptions, shapeRangeInSteps } from './range.ts';
-import type { RangeBudget } from './range-budget.ts';
-import type { KvOutcome, RangeOutcome, TooLargeOutcome, TxnOutcome } from './results.ts';
+import type { KvOutcome, TxnOutcome } from './results.ts';
 
 /** Plain puts are quick, but `--max-txn-ops` may allow tens of thousands. */
 const PUTS_PER_YIELD = 256;
@@ -36,22 +35,21 @@ interface TxnPath {
 type StoreRevisions = Pick<Store, 'revision' | 'compactRevision' | 'gaps'>;
 
 /**
- * @param budget null if nobody waits for the answer
- * @throws DomainError before anything is written
+ * @throws DomainError, after which the transaction must be aborted
  */
 export function* applyTxn(
   transaction: WriteTransaction,
   leases: Leases,
   before: StoreRevisions,
   operation: TxnOperation,
-  budget: RangeBudget | null,
+  answer: Answer,
   failpoint: Failpoint,
-): Steps<TxnOutcome | TooLargeOutcome> {
+): Steps<TxnOutcome> {
   const path = yield* choosePath(transaction, operation);
   check(transaction, leases, before, path);
-  const responses = yield* run(transaction, path, budget, failpoint);
+  const responses = yield* run(transaction, path, answer, failpoint);
   const revision = currentRevision(transaction);
-  return budget?.tooLarge ?? { kind: 'txn', revision, succeeded: path.succeeded, responses };
+  return { kind: 'txn', revision, succeeded: path.succeeded, responses };
 }
 
 function* choosePath(transaction: WriteTransaction, txn: TxnOperation): Steps<TxnPath> {
@@ -108,7 +106,7 @@ export function checkRevision(before: StoreRevisions, revision: number): void {
 function* run(
   transaction: WriteTransaction,
   path: TxnPath,
-  budget: RangeBudget | null,
+  answer: Answer,
   failpoint: Failpoint,
 ): Steps<KvOutcome[]> {
   const responses: KvOutcome[] = [];
@@ -120,18 +118,22 @@ function* run(
     failpoint('beforeApplyStep');
     switch (step.kind) {
       case 'range': {
-        const outcome = budget?.admit() ? yield* readWithin(budget, transaction, step) : null;
-        if (outcome !== null) responses.push(outcome);
+        if (answer.limit !== null) yield* answer.limit.addRange(transaction, step);
+        if (!answer.isAwaited) break;
+        const result = yield* transaction.rangeInSteps(rangeOptions(step));
+        // The record of a single key loads lazily.
+        void result.records[0]?.encoded;
+        responses.push(yield* shapeRangeInSteps(step, result));
         break;
       }
       case 'put': {
         const outcome = applyPut(transaction, step);
-        if (outcome.previous !== null) budget?.holdRecord(outcome.previous);
+        if (outcome.previous !== null) addPrevious(answer, outcome.previous);
         responses.push(outcome);
         break;
       }
       case 'delete-range':
-        responses.push(yield* applyDeleteRange(transaction, step, budget));
+        responses.push(yield* applyDeleteRange(transaction, step, answer));
         break;
       case 'txn': {
         const nested = path.nested[nestedSeen++]!;
@@ -139,7 +141,7 @@ function* run(
           kind: 'txn',
           revision: 0,
           succeeded: nested.succeeded,
-          responses: yield* run(transaction, nested, budget, failpoint),
+          responses: yield* run(transaction, nested, answer, failpoint),
         });
         break;
       }
@@ -148,21 +150,4 @@ function* run(
     }
   }
   return responses;
-}
-
-/** Null if the range is too large. That must not undo the writes, which the other members apply. */
-function* readWithin(
-  budget: RangeBudget,
-  transaction: WriteTransaction,
-  range: RangeOperation,
-): Steps<RangeOutcome | null> {
-  try {
-    const result = yield* transaction.rangeInSteps(rangeOptions(range, budget.leftBytes));
-    budget.charge(result, range.revision > 0);
-    return yield* shapeRangeInSteps(range, result);
-  } catch (error) {
-    if (!(error instanceof ReadTooLargeError)) throw error;
-    budget.hold(error.bytes);
-    return null;
-  }
 }

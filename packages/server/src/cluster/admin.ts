@@ -228,8 +228,8 @@ export class ClusterAdmin {
   #forward(id: bigint, deadlineMs: number, done: Done): void {
     const { env, memberId, network, leader, ended } = this.#member;
     const leftMs = deadlineMs - env.monotonicMs();
-    const retry = () =>
-      env.setTimer(Math.min(FORWARD_RETRY_MS, leftMs), () => this.#forward(id, deadlineMs, done));
+    const retry = (then: Done = done) =>
+      env.setTimer(Math.min(FORWARD_RETRY_MS, leftMs), () => this.#forward(id, deadlineMs, then));
     if (ended) done(new DomainError('SERVER_STOPPED'));
     else if (leader === memberId) this.#promoteCounted(id, deadlineMs, done);
     else if (leftMs <= 0) done(new DomainError(leader === NONE ? 'NO_LEADER' : 'REQUEST_TIMED_OUT'));
@@ -237,7 +237,7 @@ export class ClusterAdmin {
     else {
       callPromote(network, leader, id, leftMs, (answer) => {
         // The outcome is unknown, but promoting twice is harmless.
-        if (answer === 'unanswered') retry();
+        if (answer === 'unanswered') retry((error) => done(afterUnanswered(error)));
         else if (answer !== null) done(answer);
         // Catch up so that the caller sees the promotion here. It has succeeded even if this read fails.
         else this.#member.confirmRead(deadlineMs, () => done(null));
@@ -372,4 +372,13 @@ export class ClusterAdmin {
       isStuck: (id) => this.#stuckLogs.has(id),
     };
   }
+}
+
+/**
+ * The attempt that got no answer may have promoted the learner, so no error may say that nothing happened.
+ */
+function afterUnanswered(error: Error | null): Error | null {
+  const code = error instanceof DomainError ? error.code : null;
+  if (code === 'MEMBER_NOT_LEARNER') return null;
+  return code === 'NO_LEADER' ? new DomainError('REQUEST_TIMED_OUT') : error;
 }

@@ -17,6 +17,7 @@ interface FeatureFacts {
 }
 
 const FEATURES = {
+  'answer-limits': { level: 1 },
   'member-keys': { level: 1 },
 } as const satisfies Record<string, FeatureFacts>;
 

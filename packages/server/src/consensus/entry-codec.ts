@@ -73,6 +73,8 @@ const KIND = {
   'revision-jump': 21,
 } as const satisfies Record<Operation['kind'], number>;
 
+/** It stands with `maxAnswerBytes` before the kind of a delete or a txn that has that limit. */
+const ANSWER_LIMIT = 22;
 const OLD_CHECKPOINT = 7;
 const STEP_NONE = 0;
 const STEP_RANGE = 11;
@@ -93,6 +95,13 @@ export function encodeEntry(
     out.bytes(userNames.encode(caller.user));
     out.number(caller.passwordId);
   }
+  if (
+    (operation.kind === 'txn' || operation.kind === 'delete-range') &&
+    operation.maxAnswerBytes !== undefined
+  ) {
+    out.byte(ANSWER_LIMIT);
+    out.number(operation.maxAnswerBytes);
+  }
   writeOperation(out, operation);
   return out.take();
 }
@@ -107,7 +116,8 @@ export function decodeEntry(data: Uint8Array): DecodedEntry {
   const sequence = input.uint32();
   const caller =
     version === ENTRY_VERSION ? null : { user: userNames.decode(input.bytes()), passwordId: input.number() };
-  const operation = readOperation(input);
+  const kind = input.byte();
+  const operation = kind === ANSWER_LIMIT ? readLimited(input) : readOperation(input, kind);
   input.expectEnd();
   return { origin, sequence, operation, caller };
 }
@@ -210,8 +220,14 @@ function writeOperation(out: Writer, operation: Operation): void {
   }
 }
 
-function readOperation(input: Reader): Operation {
-  const kind = input.byte();
+function readLimited(input: Reader): Operation {
+  const maxAnswerBytes = input.number();
+  const operation = readOperation(input);
+  if (operation.kind === 'txn' || operation.kind === 'delete-range') return { ...operation, maxAnswerBytes };
+  throw new EntryError('only a delete or a txn has a limit for its answer');
+}
+
+function readOperation(input: Reader, kind = input.byte()): Operation {
   switch (kind) {
     case KIND.put: {
       const bits = input.byte();

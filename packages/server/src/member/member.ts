@@ -456,11 +456,11 @@ export class Member {
       this.#isStale = false;
       this.#failpoint('beforeAnswer');
     }
-    // Writes through other members fill this disk too, so every entry is checked. As in etcd, the write
-    // that crosses the quota is applied and still reported as NOSPACE (sem-177).
+    // Writes through other members fill this disk too, so every entry is checked. The write that crosses
+    // the quota has been applied, so it succeeds, and the alarm stops the next (sem-177).
     if (refusal === null && this.#admission.hasFilledQuota(operation, committedMs ?? 0))
-      this.#admission.refuseOverQuota(done);
-    else done?.(refusal, outcome);
+      this.#admission.refuseOverQuota(null);
+    done?.(refusal, outcome);
     this.#lifecycle.checkDrained();
   }
 

@@ -182,7 +182,7 @@ export async function startMember(
       members,
       stateHash,
     };
-    const applier = new Applier(state, failpoint, limitsOf(config).maxCallBytes);
+    const applier = new Applier(state, failpoint);
     const removed = new Listeners<bigint>();
     const claims = hasAlwaysBeenAlone(logged, identity.memberId)
       ? new Claims({ members, markers, fetchCluster: world.fetchCluster, isFounding: cluster !== null })

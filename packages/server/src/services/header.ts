@@ -4,8 +4,8 @@ import { limits, sizeBigintField, sizeDelimited, sizeNumberField, WireWriter } f
 /** A response does not fit in a gRPC message or its budget; the client must ask for less. */
 export class ResponseTooLargeError extends Error {
   override readonly name = 'ResponseTooLargeError';
-  constructor(bytes: number, maxBytes: number = limits.maxMessageBytes, remark = '') {
-    super(`grpc: trying to send message larger than max (${bytes} vs. ${maxBytes})${remark}`);
+  constructor(bytes: number, maxBytes: number = limits.maxMessageBytes) {
+    super(`grpc: trying to send message larger than max (${bytes} vs. ${maxBytes})`);
   }
 }
 

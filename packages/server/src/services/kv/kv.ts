@@ -19,6 +19,7 @@ import {
 import { services } from '@quorate/proto';
 import type {
   CompactOperation,
+  DeleteRangeOperation,
   Operation,
   RangeOperation,
   TxnOperation,
@@ -37,10 +38,11 @@ import type { DeleteRangeOutcome, KvOutcome, Outcome, PutOutcome, TxnOutcome } f
 import { asSlicedWork } from '../../apply/steps.ts';
 import { DomainError } from '../../errors.ts';
 import type { Member } from '../../member/member.ts';
-import { type ResponseHeader, ResponseTooLargeError } from '../header.ts';
+import type { ResponseHeader } from '../header.ts';
 import type { ReadAdmission } from '../read-admission.ts';
 import { createSlicer, ScanQueue } from '../scan-queue.ts';
 import { endIfAbandoned, fail, proposeFor, type Route, refuse, replyParts, unaryMethod } from '../unary.ts';
+import { withAnswerLimit } from './answer-size.ts';
 import { ListLines } from './list-lines.ts';
 import { rangeStreamMethod } from './range-stream.ts';
 import { isReadOnly, isSerializable, readTxn } from './read-txn.ts';
@@ -101,17 +103,17 @@ export function kvHandlers(
   const lines = new ListLines(member, scans);
   const reader: Reader = { member, header, slicer, scans, throttle, values: new SharedValues(env), lines };
 
+  /** @param operation null if the call has failed already */
   function propose<Kind extends Outcome['kind']>(
-    operation: Operation,
+    operation: Operation | null,
     encodedBytes: number,
     call: UnaryCall,
     kind: Kind,
     respond: (call: UnaryCall, outcome: Extract<Outcome, { kind: Kind }>) => void,
   ): void {
+    if (operation === null) return;
     proposeFor(member, call, operation, encodedBytes, (error, outcome) => {
       if (error !== null) fail(call, error);
-      else if (outcome?.kind === 'too-large')
-        fail(call, new ResponseTooLargeError(outcome.bytes, outcome.maxBytes, ': the request was applied'));
       else if (outcome?.kind !== kind) throw new Error('an operation gave an outcome of another kind');
       else respond(call, outcome as Extract<Outcome, { kind: Kind }>);
     });
@@ -131,14 +133,14 @@ export function kvHandlers(
     else answerOutcome(reader, call, outcome, encodeTxnResponse);
   }
 
-  /** Fails the call if it returns false. */
-  function admitSize(operation: TxnStep, call: UnaryCall): boolean {
+  /** @returns what to propose, or null after failing the call */
+  function admitSize(operation: DeleteRangeOperation | TxnOperation, call: UnaryCall): Operation | null {
     try {
       checkWriteSize(member.store, operation, limits);
-      return true;
+      return withAnswerLimit(member, operation);
     } catch (error) {
       fail(call, error as Error);
-      return false;
+      return null;
     }
   }
 
@@ -167,7 +169,7 @@ export function kvHandlers(
     }
     const operation = readsNegativeRevision(given) ? atCurrentRevision(given) : given;
     if (isReadOnly(operation)) readOnlyTxn(operation, call, encodedBytes);
-    else if (admitSize(operation, call)) propose(operation, encodedBytes, call, 'txn', answerTxn);
+    else propose(admitSize(operation, call), encodedBytes, call, 'txn', answerTxn);
   }
 
   function readOnlyTxn(operation: TxnOperation, call: UnaryCall, encodedBytes: number): void {
@@ -221,8 +223,7 @@ export function kvHandlers(
       unaryMethod(member, decodeDeleteRangeRequest, (operation, call, encodedBytes) => {
         const refusal = checkDeleteRange(operation);
         if (refusal !== null) refuse(call, refusal);
-        else if (admitSize(operation, call))
-          propose(operation, encodedBytes, call, 'delete-range', answerDelete);
+        else propose(admitSize(operation, call), encodedBytes, call, 'delete-range', answerDelete);
       }),
     ],
     [KV.Txn.path, unaryMethod(member, (bytes) => decodeTxn(bytes, limits.maxTxnOps), txn)],
