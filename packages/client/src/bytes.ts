@@ -1,11 +1,15 @@
 /** Conversions between the API's strings and numbers and their wire types. */
-import { isUint8Array } from 'node:util/types';
 
 /** A key or a value. Text is sent as UTF-8. */
 export type Bytes = Uint8Array | string;
 
 const encoder = new TextEncoder();
 const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
+
+/** Unlike `instanceof`, it accepts the arrays of another realm, such as a test runner's. */
+function isUint8Array(value: unknown): value is Uint8Array {
+  return ArrayBuffer.isView(value) && (value as Uint8Array)[Symbol.toStringTag] === 'Uint8Array';
+}
 
 /** @throws TypeError for anything else, which would otherwise be sent as an empty value */
 export function toBytes(value: Bytes): Uint8Array {

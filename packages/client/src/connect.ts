@@ -3,14 +3,17 @@ import type { Init, ServerStreamingMethod, UnaryMethod } from '@quorate/proto';
 import { Auth } from './auth.ts';
 import { checkOptions } from './check-options.ts';
 import { Cluster } from './cluster.ts';
+import type { ConnectionState } from './endpoints.ts';
 import { WatchCanceledError } from './errors.ts';
 import { Kv } from './kv.ts';
 import { Leases } from './lease.ts';
 import { Maintenance } from './maintenance.ts';
+import { followMembers } from './member-follower.ts';
 import { type CallOptions, type ConnectOptions, callOptions, resolveOptions } from './options.ts';
 import type { KeySelector } from './range.ts';
 import { type CallKind, MAX_TIMER_MS, RpcClient } from './rpc-client.ts';
 import { readStream } from './server-stream.ts';
+import type { Transport } from './transport.ts';
 import { WATCH_RULES, type Watch, type WatchOptions } from './watch.ts';
 import { WatchHub } from './watch-hub.ts';
 
@@ -27,13 +30,28 @@ export class Client implements AsyncDisposable {
   /** Those that have watches, including the ones that have split off. */
   private readonly busyHubs = new Set<WatchHub>();
 
-  constructor(options: ConnectOptions) {
-    this.rpc = new RpcClient(resolveOptions(options));
+  constructor(options: ConnectOptions, transport: Transport) {
+    this.rpc = new RpcClient(resolveOptions(options), transport);
     this.kv = new Kv(this.rpc);
     this.lease = new Leases(this.rpc);
     this.cluster = new Cluster(this.rpc);
     this.maintenance = new Maintenance(this.rpc);
     this.auth = new Auth(this.rpc);
+    if (options.followMembers) followMembers(this.rpc, this.cluster);
+  }
+
+  /** Whether the client is connected now, and to which endpoints. */
+  get connection(): ConnectionState {
+    return this.rpc.endpoints.state;
+  }
+
+  /**
+   * Calls `listener` after each change of `connection`. Meanwhile the client keeps its endpoints connected,
+   * also while it has no calls.
+   * @returns what ends the subscription
+   */
+  onConnectionChange(listener: (connection: ConnectionState) => void): () => void {
+    return this.rpc.endpoints.observe(listener);
   }
 
   /**
@@ -51,8 +69,8 @@ export class Client implements AsyncDisposable {
   }
 
   /**
-   * Resolves when a selected key has changed after `revision`, when that revision has been compacted, or
-   * after `waitMs`. The caller reads again to find out which.
+   * Resolves when a selected key has changed after `revision`, when that revision has been compacted or lost
+   * in a restore, or after `waitMs`. The caller reads again to find out which.
    */
   async waitForChange(
     selector: KeySelector,
@@ -71,7 +89,8 @@ export class Client implements AsyncDisposable {
     try {
       for await (const batch of watch) if (batch.events.length > 0) return;
     } catch (error) {
-      if (!(error instanceof WatchCanceledError && error.compactRevision > 0)) throw error;
+      if (!(error instanceof WatchCanceledError)) throw error;
+      if (error.code !== 'COMPACTED' && error.code !== 'REVISION_WENT_BACKWARDS') throw error;
     } finally {
       clearTimeout(timer);
       watch.cancel();
@@ -121,10 +140,11 @@ export class Client implements AsyncDisposable {
   }
 }
 
-/**
- * A client for the endpoints given. Connections are made when first needed, so this does not fail when a
- * server is down; the first call does.
- */
-export function connect(options: ConnectOptions | string): Client {
-  return new Client(typeof options === 'string' ? { endpoints: options } : options);
+/** One endpoint, several separated by commas or in an array, or all options. */
+export type ConnectTarget = ConnectOptions | ConnectOptions['endpoints'];
+
+/** Like `connect`, on any transport. */
+export function connectWith(transport: Transport, target: ConnectTarget): Client {
+  const isList = typeof target === 'string' || Array.isArray(target);
+  return new Client(isList ? { endpoints: target } : (target as ConnectOptions), transport);
 }

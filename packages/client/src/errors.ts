@@ -4,7 +4,6 @@
  * Server errors are identified by matching their entire message against the registry in `@quorate/proto`.
  * Transport failures have their own codes, which tell whether the request may have taken effect.
  */
-import type { Call, ServiceError } from '@grpc/grpc-js';
 import {
   type ErrorCode,
   errorCodeOf,
@@ -28,6 +27,7 @@ import type { Header } from './response.ts';
  * - `CLOSED`: the client was closed.
  * - `INVALID_ARGUMENT`: refused before anything was sent.
  * - `LOCK_LOST`: the key of a held lock or leadership was deleted.
+ * - `REVISION_WENT_BACKWARDS`: the cluster has lost revisions that a watch had seen, as in a restore.
  * - `STATUS`: a gRPC status with a text that is not in the registry: see `status` and `message`.
  */
 export type LocalCode =
@@ -39,6 +39,7 @@ export type LocalCode =
   | 'CLOSED'
   | 'INVALID_ARGUMENT'
   | 'LOCK_LOST'
+  | 'REVISION_WENT_BACKWARDS'
   | 'STATUS';
 
 export type ClientErrorCode = ErrorCode | WatchCancelCode | LocalCode;
@@ -52,6 +53,11 @@ export class ClientError extends Error {
   readonly retry: RetryHint;
   /** True when the text came from the server, word for word. */
   readonly fromServer: boolean;
+  /**
+   * True when a write may have been applied, or may still be: it was sent, and neither its answer nor a
+   * refusal came. If it is false, the call has changed nothing.
+   */
+  readonly outcomeUnknown: boolean = false;
 
   constructor(
     code: ClientErrorCode,
@@ -66,7 +72,7 @@ export class ClientError extends Error {
   }
 }
 
-/** The server ended a watch. */
+/** A watch cannot go on, because of what the server has said. */
 export class WatchCanceledError extends ClientError {
   readonly header: Header;
   /** The oldest readable revision if the watch was compacted, otherwise 0. */
@@ -75,9 +81,13 @@ export class WatchCanceledError extends ClientError {
   constructor(
     code: ClientErrorCode,
     message: string,
-    details: { header: Header; compactRevision: number; retry?: RetryHint },
+    details: { header: Header; compactRevision: number; retry?: RetryHint; fromServer?: boolean },
   ) {
-    super(code, message, { status: 'CANCELLED', retry: details.retry ?? 'no', fromServer: true });
+    super(code, message, {
+      status: 'CANCELLED',
+      retry: details.retry ?? 'no',
+      fromServer: details.fromServer ?? true,
+    });
     this.header = details.header;
     this.compactRevision = details.compactRevision;
   }
@@ -92,6 +102,7 @@ const LOCAL_STATUS: Record<LocalCode, GrpcStatusName> = {
   CLOSED: 'CANCELLED',
   INVALID_ARGUMENT: 'INVALID_ARGUMENT',
   LOCK_LOST: 'ABORTED',
+  REVISION_WENT_BACKWARDS: 'CANCELLED',
   STATUS: 'UNKNOWN',
 };
 const LOCAL_RETRY: Partial<Record<LocalCode, RetryHint>> = {
@@ -125,20 +136,6 @@ export function connectionFailed(failures: readonly ConnectionFailure[]): Client
   return localError('CONNECTION_FAILED', `no connection to ${texts.join(', ')}`, failures);
 }
 
-/** How grpc-js words a stream that the other end has cancelled. Our own cancellations read differently. */
-const CANCELLED_BY_PEER = 'Call cancelled';
-
-/** How grpc-js words a reset stream or connection, as after too many pings. It is not the server's answer. */
-const RESET = /^(Bandwidth exhausted or memory limit exceeded$|Received RST_STREAM with code )/;
-
-/**
- * Whether the call was not sent, because its connection has carried 2^30 before. grpc-js passes on only the
- * words of Node's error.
- */
-export function isOutOfStreams({ code, message }: ClientError): boolean {
-  return code === 'CONNECTION_LOST' && message.includes('internal client error: No stream ID is available');
-}
-
 /** Whether a message was above a limit, of the sender or of the receiver. Each library has its own words. */
 export function isTooLarge({ status, message }: ClientError): boolean {
   return status === 'RESOURCE_EXHAUSTED' && message.includes('larger than');
@@ -155,37 +152,45 @@ export function fromStatus(status: number, details: string, cause?: unknown): Cl
       fromServer: true,
       cause,
     });
-  if (status === GrpcStatus.UNAVAILABLE || RESET.test(details) || details === CANCELLED_BY_PEER)
-    return localError('CONNECTION_LOST', details, cause);
+  if (status === GrpcStatus.UNAVAILABLE) return localError('CONNECTION_LOST', details, cause);
   if (status === GrpcStatus.DEADLINE_EXCEEDED) return localError('DEADLINE_EXCEEDED', details, cause);
   if (status === GrpcStatus.CANCELLED) return localError('CANCELLED', details, cause);
   return new ClientError('STATUS', details, { status: name, fromServer: true, cause });
 }
 
-/**
- * @param deadline of the call, in epoch ms. etcd cancels the stream then, often before our own timer fires.
- * @internal
- */
-export function fromServiceError(error: ServiceError, deadline = Number.POSITIVE_INFINITY): ClientError {
-  if (error.details === CANCELLED_BY_PEER && Date.now() >= deadline)
-    return localError('DEADLINE_EXCEEDED', 'the call did not finish in time', error);
-  return fromStatus(error.code, error.details, error);
+/** With any other status, a text that the registry lacks may come from a proxy that has lost the answer. */
+const REFUSING_STATUSES: ReadonlySet<GrpcStatusName> = new Set([
+  'INVALID_ARGUMENT',
+  'NOT_FOUND',
+  'ALREADY_EXISTS',
+  'PERMISSION_DENIED',
+  'RESOURCE_EXHAUSTED',
+  'FAILED_PRECONDITION',
+  'OUT_OF_RANGE',
+  'UNIMPLEMENTED',
+  'UNAUTHENTICATED',
+] as const);
+
+/** Whether the error of an attempt proves that it has changed nothing. */
+export function isRefusal(error: ClientError): boolean {
+  if (error.code === 'CONNECTION_FAILED' || error.code === 'INVALID_ARGUMENT') return true;
+  // The message that was too large may have been the answer.
+  if (error.code === 'STATUS') return REFUSING_STATUSES.has(error.status) && !isTooLarge(error);
+  return error.fromServer && error.retry !== 'if-idempotent';
 }
 
 /**
- * Like `fromServiceError`, but `CONNECTION_FAILED` if grpc-js found no connection for the call. Either that
- * was never sent, or a server that is stopping has declared that it did not take it.
- * @internal
+ * A copy of an error for one of the callers that may share it. Made right after an `await`, its stack lists
+ * the functions that wait for the call.
  */
-export function fromFailedCall(
-  error: ServiceError,
-  { call, endpoint, deadline }: { call: Pick<Call, 'getAuthContext'>; endpoint: string; deadline: number },
-): ClientError {
-  // The words alone prove nothing: a proxy may pass them on after it has done the write. An attempt that
-  // got a stream has that connection's context, also without TLS.
-  if (error.details.startsWith('No connection established.') && call.getAuthContext() === null)
-    return connectionFailed([{ endpoint, reason: error.details.trim() }]);
-  return fromServiceError(error, deadline);
+export function forCaller<E extends ClientError>(
+  error: E,
+  outcomeUnknown: boolean = error.outcomeUnknown,
+): E {
+  const copy = new Error(error.message, error.cause === undefined ? {} : { cause: error.cause });
+  Object.assign(Object.setPrototypeOf(copy, Object.getPrototypeOf(error)), error, { outcomeUnknown });
+  Error.captureStackTrace?.(copy, forCaller);
+  return copy as E;
 }
 
 /** Wraps any thrown value, so that background work always fails with a typed error. */

@@ -13,19 +13,18 @@ import {
   services,
 } from '@quorate/proto';
 import { toCount } from './bytes.ts';
-import { cancelCall } from './cancel-call.ts';
-import type { Endpoint } from './endpoint.ts';
-import { asClientError, ClientError, fromServiceError, localError, timedOut } from './errors.ts';
+import type { Endpoint } from './endpoints.ts';
+import { asClientError, ClientError, forCaller, localError, timedOut } from './errors.ts';
 import { defaults } from './options.ts';
 import { type Header, toHeader } from './response.ts';
-import type { BidiCall, RpcClient } from './rpc-client.ts';
+import type { Route, RpcClient, RpcStream } from './rpc-client.ts';
 
 const METHOD = services['etcdserverpb.Lease'].LeaseKeepAlive;
 
 /** A sweep visits all leases, so the next waits this long for each. Renewals then go out in batches. */
 const SWEEP_PAUSE_MS_PER_LEASE = 0.002;
 
-type Stream = BidiCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse>;
+type Stream = RpcStream<LeaseKeepAliveRequest>;
 
 export interface Renewal {
   readonly header: Header;
@@ -43,9 +42,20 @@ export interface KeepAliveOptions {
   readonly deadlineMs?: number;
 }
 
-export class KeepAlive implements AsyncIterable<Renewal>, Disposable {
+/**
+ * Yields renewals as they happen; a slow reader sees the newest one only. Ends after `stop`, throws on loss.
+ */
+export interface KeepAlive extends AsyncIterable<Renewal>, Disposable {
   readonly id: bigint;
   /** Rejects when the lease is lost; resolves after `stop`. */
+  readonly lost: Promise<void>;
+  readonly ended: boolean;
+  /** Stops renewing; the lease runs out by itself. */
+  stop(): void;
+}
+
+export class KeepAliveState implements KeepAlive {
+  readonly id: bigint;
   readonly lost: Promise<void>;
   /** When to send the next renewal and when to consider the lease lost, in monotonic ms. */
   nextSendMs = 0;
@@ -76,7 +86,6 @@ export class KeepAlive implements AsyncIterable<Renewal>, Disposable {
     return this.end !== null;
   }
 
-  /** Stops renewing; the lease runs out by itself. */
   stop(): void {
     this.finish(null);
   }
@@ -85,14 +94,13 @@ export class KeepAlive implements AsyncIterable<Renewal>, Disposable {
     this.stop();
   }
 
-  /** Renewals as they happen; a slow reader sees the newest one only. Ends after `stop`, throws on loss. */
   async *[Symbol.asyncIterator](): AsyncGenerator<Renewal, void, void> {
     for (;;) {
       const renewal = this.newest;
       this.newest = null;
       if (renewal) yield renewal;
       else if (this.end) {
-        if (this.end.error) throw this.end.error;
+        if (this.end.error) throw forCaller(this.end.error);
         return;
       } else await new Promise<void>((resolve) => this.waitingReaders.push(resolve));
     }
@@ -133,20 +141,20 @@ export class KeepAlive implements AsyncIterable<Renewal>, Disposable {
 export class KeepAliveHub {
   private readonly rpc: RpcClient;
   private readonly requireLeader: boolean;
-  private readonly leases = new Set<KeepAlive>();
+  private readonly leases = new Set<KeepAliveState>();
   private stream: Stream | null = null;
   private opening = false;
   /** Leases with an unanswered request on the current stream, and when it was sent; oldest first. */
-  private readonly inFlight = new Map<KeepAlive, number>();
+  private readonly inFlight = new Map<KeepAliveState, number>();
   /** When the stream counts as silent, unless another response comes. */
   private silentFromMs = 0;
   /** Leases of which one caused PERMISSION_DENIED. While there are any, requests are sent one at a time. */
-  private readonly suspects = new Set<KeepAlive>();
+  private readonly suspects = new Set<KeepAliveState>();
   /** Tokens rejected since the last response. */
   private rejectedTokens = 0;
   /** The last failure since the last response. */
   private lastFailure: ClientError | undefined;
-  private timer: NodeJS.Timeout | undefined;
+  private timer: ReturnType<typeof setTimeout> | undefined;
   private wakeMs = Number.POSITIVE_INFINITY;
 
   constructor(rpc: RpcClient, requireLeader: boolean) {
@@ -157,7 +165,7 @@ export class KeepAliveHub {
     });
   }
 
-  add(lease: KeepAlive): void {
+  add(lease: KeepAliveState): void {
     if (this.leases.size === 0) this.lastFailure = undefined;
     this.leases.add(lease);
     if (this.rpc.closed.aborted) {
@@ -168,7 +176,7 @@ export class KeepAliveHub {
     this.wakeAt(this.tend(lease, performance.now()));
   }
 
-  remove(lease: KeepAlive): void {
+  remove(lease: KeepAliveState): void {
     this.leases.delete(lease);
     // The other leases may have waited for it.
     if (this.suspects.delete(lease)) this.wakeAt(0);
@@ -199,7 +207,7 @@ export class KeepAliveHub {
   }
 
   /** Does what is due for one lease. @returns when it needs attention again */
-  private tend(lease: KeepAlive, now: number): number {
+  private tend(lease: KeepAliveState, now: number): number {
     if (lease.deadlineMs <= now) {
       lease.finish(this.expiryError());
       return Number.POSITIVE_INFINITY;
@@ -211,7 +219,7 @@ export class KeepAliveHub {
   }
 
   private expiryError(): ClientError {
-    return timedOut('the lease was not renewed in time', this.rpc.outage() ?? this.lastFailure);
+    return timedOut('the lease was not renewed in time', this.rpc.endpoints.outage() ?? this.lastFailure);
   }
 
   /** Sets the timer, unless it is due earlier. */
@@ -229,7 +237,7 @@ export class KeepAliveHub {
   }
 
   /** A stream answers in order, so a request is repeated only on a new one. */
-  private renew(stream: Stream, lease: KeepAlive, now: number): void {
+  private renew(stream: Stream, lease: KeepAliveState, now: number): void {
     // If no response comes, half of the remaining time is left for other endpoints.
     lease.nextSendMs = now + Math.max(defaults.keepAliveRetryMs, (lease.deadlineMs - now) / 2);
     if (this.inFlight.has(lease)) {
@@ -243,10 +251,10 @@ export class KeepAliveHub {
   /** Without another endpoint, a late response is the best hope. */
   private leaveIfSilent(stream: Stream, now: number): void {
     if (now < this.silentFromMs) return;
-    const other = this.rpc.endpointAfter(stream.endpoint);
+    const other = this.rpc.endpoints.after(stream.endpoint);
     if (other === undefined) return;
     this.drop(stream);
-    this.rpc.avoid(stream.endpoint);
+    this.rpc.endpoints.avoid(stream.endpoint);
     void this.open(other);
   }
 
@@ -258,9 +266,8 @@ export class KeepAliveHub {
     let endpoint = preferred;
     while (this.leases.size > 0 && !this.rpc.closed.aborted) {
       try {
-        const stream = await this.rpc.openBidi(METHOD, { requireLeader: this.requireLeader }, endpoint);
-        if (this.leases.size === 0) cancelCall(stream.call);
-        else this.attach(stream);
+        const route = await this.rpc.route({});
+        if (this.leases.size > 0) this.attach({ ...route, endpoint: endpoint ?? route.endpoint });
         break;
       } catch (thrown) {
         const error = asClientError(thrown);
@@ -274,24 +281,24 @@ export class KeepAliveHub {
     this.opening = false;
   }
 
-  private attach(stream: Stream): void {
+  private attach(route: Route): void {
+    const stream: Stream = this.rpc.openStream(
+      METHOD,
+      route,
+      { requireLeader: this.requireLeader },
+      {
+        onMessage: (response) => {
+          const hadSuspects = this.suspects.size > 0;
+          this.onResponse(response);
+          // The other leases have waited for this response.
+          if (hadSuspects) this.run();
+        },
+        onEnd: (error) =>
+          this.onStreamError(stream, error ?? localError('CONNECTION_LOST', 'the server ended the stream')),
+      },
+    );
     this.stream = stream;
     this.inFlight.clear();
-    stream.call.on('data', (bytes: Buffer) => {
-      if (this.stream !== stream) return;
-      try {
-        const hadSuspects = this.suspects.size > 0;
-        this.onResponse(stream.decode(bytes));
-        // The other leases have waited for this response.
-        if (hadSuspects) this.run();
-      } catch (error) {
-        this.onStreamError(stream, asClientError(error));
-      }
-    });
-    stream.call.on('error', (error) => this.onStreamError(stream, fromServiceError(error as never)));
-    stream.call.on('end', () =>
-      this.onStreamError(stream, localError('CONNECTION_LOST', 'the server ended the stream')),
-    );
     for (const lease of this.leases) lease.nextSendMs = 0;
     this.run();
   }
@@ -317,7 +324,6 @@ export class KeepAliveHub {
     if (this.stream !== stream) return;
     this.drop(stream);
     this.lastFailure = error;
-    this.rpc.onFailure(error, stream.endpoint);
     // The server is healthy in the first two cases, and a pause could let a short lease expire.
     let immediately = false;
     if (this.rpc.invalidateToken(error, stream.token)) {
@@ -325,7 +331,7 @@ export class KeepAliveHub {
     } else if (error.code === 'PERMISSION_DENIED' && this.inFlight.size > 0) {
       this.onPermissionDenied(error);
       immediately = true;
-    } else if (isPermanent(error) && !this.rpc.leavesLearner(error, stream.endpoint)) {
+    } else if (isPermanent(error) && !this.rpc.endpoints.leavesLearner(error, stream.endpoint)) {
       this.failAll(error);
       return;
     }
@@ -347,9 +353,7 @@ export class KeepAliveHub {
 
   private drop(stream: Stream): void {
     if (this.stream === stream) this.stream = null;
-    stream.call.removeAllListeners();
-    stream.call.on('error', () => {});
-    cancelCall(stream.call);
+    stream.cancel();
   }
 
   private failAll(error: ClientError): void {
@@ -358,7 +362,7 @@ export class KeepAliveHub {
 
   private async pause(): Promise<void> {
     // A closed client has already ended every keep-alive.
-    await this.rpc.pause(Number.POSITIVE_INFINITY, undefined, defaults.keepAliveRetryMs).catch(() => {});
+    await this.rpc.pause(undefined, defaults.keepAliveRetryMs).catch(() => {});
   }
 }
 

@@ -3,7 +3,7 @@ import { services } from '@quorate/proto';
 import { checkId, checkInt64, toCount } from './bytes.ts';
 import { checkOptions, is, type Rules } from './check-options.ts';
 import { localError } from './errors.ts';
-import { KeepAlive, KeepAliveHub, type KeepAliveOptions } from './keep-alive.ts';
+import { type KeepAlive, KeepAliveHub, type KeepAliveOptions, KeepAliveState } from './keep-alive.ts';
 import { CALL_RULES, type CallOptions, callOptions } from './options.ts';
 import { type Header, toHeader } from './response.ts';
 import type { RpcClient } from './rpc-client.ts';
@@ -90,7 +90,12 @@ export class Leases {
     const deadlineMs = options.deadlineMs ?? performance.now() + settings.callTimeoutMs;
     // An untyped caller's bad id must fail here, and not in the timer that renews all leases.
     // Answers are matched by their id, which is signed.
-    const keepAlive = new KeepAlive(BigInt.asIntN(64, checkId(BigInt(id))), hub, deadlineMs, options.signal);
+    const keepAlive = new KeepAliveState(
+      BigInt.asIntN(64, checkId(BigInt(id))),
+      hub,
+      deadlineMs,
+      options.signal,
+    );
     hub.add(keepAlive);
     return keepAlive;
   }

@@ -1,5 +1,6 @@
 /** How to connect, and every default in one place with its reason. */
 import { limits } from '@quorate/proto';
+import type { CallHook } from './call-hook.ts';
 import { checkOptions, is, type Rules } from './check-options.ts';
 
 export interface TlsOptions {
@@ -23,8 +24,8 @@ export type Credentials =
 
 export interface ConnectOptions {
   /**
-   * `host:port`, `http://host:port`, `https://host:port`, `unix:path` or `unixs:path`; several are used in
-   * turn. Without a scheme, TLS is used when `tls` is given.
+   * `host:port`, `http://host:port`, `https://host:port`, `unix:path` or `unixs:path`; several, in an array
+   * or separated by commas, are used in turn. Without a scheme, TLS is used when `tls` is given.
    */
   readonly endpoints: string | readonly string[];
   readonly tls?: TlsOptions;
@@ -34,7 +35,10 @@ export interface ConnectOptions {
   readonly auth?: Credentials;
   /** How long one call may take in all, retries included. */
   readonly callTimeoutMs?: number;
-  /** How long one attempt to connect may take before the next endpoint is tried. */
+  /**
+   * How long an attempt to connect may take in a browser. In Node it may take 20 s, beside those to other
+   * endpoints.
+   */
   readonly connectTimeoutMs?: number;
   /** Idle time after which a connection with open calls is pinged. */
   readonly keepaliveTimeMs?: number;
@@ -44,6 +48,10 @@ export interface ConnectOptions {
   readonly maxReceiveBytes?: number;
   /** Fail rather than be served by a member that knows no leader (sends `hasleader`). */
   readonly requireLeader?: boolean;
+  /** Also use the client URLs that the cluster's members advertise, and keep up with their changes. */
+  readonly followMembers?: boolean;
+  /** Sees every call, for logs, metrics and traces. */
+  readonly onCall?: CallHook;
 }
 
 export const defaults = {
@@ -99,7 +107,12 @@ export function callOptions(options: CallOptions): CallOptions {
 }
 
 const CONNECT_RULES: Rules<ConnectOptions> = {
-  endpoints: is.anything,
+  endpoints: {
+    expected: 'a string or an array of strings',
+    accepts: (value) => is.string.accepts(value) || is.strings.accepts(value),
+  },
+  followMembers: is.boolean,
+  onCall: is.function,
   tls: is.object,
   auth: is.object,
   callTimeoutMs: is.number,
@@ -130,13 +143,17 @@ export interface Settings {
   readonly maxSendBytes: number;
   readonly maxReceiveBytes: number;
   readonly requireLeader: boolean;
+  readonly onCall: CallHook | undefined;
 }
 
 export function resolveOptions(options: ConnectOptions): Settings {
   const { tls = {}, auth = {} } = checkOptions(options, CONNECT_RULES);
   checkOptions(tls, TLS_RULES);
   checkOptions(auth, 'token' in auth ? { token: is.string } : { username: is.string, password: is.string });
-  const endpoints = typeof options.endpoints === 'string' ? [options.endpoints] : [...options.endpoints];
+  const endpoints = [options.endpoints ?? []]
+    .flat()
+    .flatMap((list) => list.split(',').map((name) => name.trim()))
+    .filter((name) => name !== '');
   if (endpoints.length === 0) throw new TypeError('at least one endpoint is needed');
   return {
     endpoints,
@@ -149,5 +166,6 @@ export function resolveOptions(options: ConnectOptions): Settings {
     maxSendBytes: options.maxSendBytes ?? defaults.maxSendBytes,
     maxReceiveBytes: options.maxReceiveBytes ?? defaults.maxReceiveBytes,
     requireLeader: options.requireLeader ?? false,
+    onCall: options.onCall,
   };
 }

@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { parseAddress } from './address.ts';
 import { toBytes } from './bytes.ts';
-import { parseEndpoint } from './endpoint.ts';
 import { fromKey, oneKey, prefix, prefixEnd } from './range.ts';
 import { compare, op } from './txn.ts';
 
@@ -46,14 +46,34 @@ describe('ranges', () => {
 
 describe('endpoints', () => {
   test('schemes decide about TLS, and without one the options do', () => {
-    expect(parseEndpoint('127.0.0.1:2379', false)).toEqual({ target: 'dns:127.0.0.1:2379', secure: false });
-    expect(parseEndpoint('host:2379', true).secure).toBe(true);
-    expect(parseEndpoint('http://host:2379/', true)).toEqual({ target: 'dns:host:2379', secure: false });
-    expect(parseEndpoint('https://[::1]:2379', false)).toEqual({ target: 'dns:[::1]:2379', secure: true });
-    expect(parseEndpoint('unix:///run/q.sock', false)).toEqual({ target: 'unix:/run/q.sock', secure: false });
-    expect(parseEndpoint('unixs:q.sock', false)).toEqual({ target: 'unix:q.sock', secure: true });
-    expect(parseEndpoint('HTTPS://host:2379/v3', false)).toEqual({ target: 'dns:host:2379', secure: true });
-    expect(parseEndpoint(':2379', false).target).toBe('dns:localhost:2379');
-    expect(() => parseEndpoint('', false)).toThrow(TypeError);
+    expect(parseAddress('127.0.0.1:2379', false)).toEqual({
+      kind: 'tcp',
+      place: '127.0.0.1:2379',
+      secure: false,
+    });
+    expect(parseAddress('host:2379', true).secure).toBe(true);
+    expect(parseAddress('http://host:2379/', true)).toEqual({
+      kind: 'tcp',
+      place: 'host:2379',
+      secure: false,
+    });
+    expect(parseAddress('https://[::1]:2379', false)).toEqual({
+      kind: 'tcp',
+      place: '[::1]:2379',
+      secure: true,
+    });
+    expect(parseAddress('unix:///run/q.sock', false)).toEqual({
+      kind: 'unix',
+      place: '/run/q.sock',
+      secure: false,
+    });
+    expect(parseAddress('unixs:q.sock', false)).toEqual({ kind: 'unix', place: 'q.sock', secure: true });
+    expect(parseAddress('HTTPS://host:2379/v3', false)).toEqual({
+      kind: 'tcp',
+      place: 'host:2379',
+      secure: true,
+    });
+    expect(parseAddress(':2379', false).place).toBe('localhost:2379');
+    expect(() => parseAddress('', false)).toThrow(TypeError);
   });
 });

@@ -1,5 +1,5 @@
 /**
- * One gRPC stream that carries all watches of a client, opened again whenever it breaks.
+ * One stream that carries all watches of a client, opened again whenever it breaks.
  *
  * The server answers create requests of a stream in their order, so `pending` (creates sent, not yet
  * answered) is a queue and the ids are left to the server. On a new stream every watch is resumed from its
@@ -23,39 +23,32 @@ import {
   type WatchResponse,
   watchCancelCodeOf,
 } from '@quorate/proto';
-import { cancelCall } from './cancel-call.ts';
-import {
-  asClientError,
-  ClientError,
-  fromServiceError,
-  isTooLarge,
-  localError,
-  WatchCanceledError,
-} from './errors.ts';
+import { asClientError, type ClientError, isTooLarge, localError, WatchCanceledError } from './errors.ts';
 import { defaults } from './options.ts';
 import type { KeySelector } from './range.ts';
 import { toHeader } from './response.ts';
-import { type BidiCall, MAX_TIMER_MS, type RpcClient } from './rpc-client.ts';
-import { Watch, type WatchOptions, type WatchOwner } from './watch.ts';
+import { RestoreCheck } from './restore-check.ts';
+import { MAX_TIMER_MS, type Route, type RpcClient, type RpcStream } from './rpc-client.ts';
+import { type WatchOptions, type WatchOwner, WatchState } from './watch.ts';
 
 const METHOD = services['etcdserverpb.Watch'].Watch;
 
 interface OpenStream {
-  readonly bidi: BidiCall<WatchRequest, WatchResponse>;
-  readonly pending: Watch[];
-  readonly byId: Map<bigint, Watch>;
-  readonly idOf: Map<Watch, bigint>;
+  readonly bidi: RpcStream<WatchRequest>;
+  readonly pending: WatchState[];
+  readonly byId: Map<bigint, WatchState>;
+  readonly idOf: Map<WatchState, bigint>;
   /** Progress requests without a report so far. etcd leaves some unanswered for good. */
   unansweredCount: number;
   /**
    * Watches of the past that were created while so many were unanswered. etcd can send those reports after
    * the creation, although they do not count the watch. Their revisions are at most that of the creation.
    */
-  readonly earlierReports: WeakMap<Watch, { count: number; readonly maxRevision: bigint }>;
+  readonly earlierReports: WeakMap<WatchState, { count: number; readonly maxRevision: bigint }>;
   /** Runs while a create request is unanswered, and afterwards until the watches return home. */
-  timer: NodeJS.Timeout | undefined;
+  timer: ReturnType<typeof setTimeout> | undefined;
   /** The only watch that it has ever carried. One that has ended may still be the cause of a failure. */
-  sole: Watch | 'none' | 'several';
+  sole: WatchState | 'none' | 'several';
 }
 
 /** A search for the watch whose message is too large. */
@@ -69,12 +62,13 @@ interface Search {
 export class WatchHub implements WatchOwner {
   private readonly rpc: RpcClient;
   private readonly requireLeader: boolean;
+  private readonly restoreCheck: RestoreCheck;
   private readonly busyHubs: Set<WatchHub>;
   /** The search that this hub was made for, if there is one. */
   private readonly search: Search | null;
   /** That of the last search from this hub, until one has found its watch. */
   private stayMs = 0;
-  private readonly watches = new Set<Watch>();
+  private readonly watches = new Set<WatchState>();
   private stream: OpenStream | null = null;
   private opening = false;
   /** The last failure since a watch was created. */
@@ -89,28 +83,27 @@ export class WatchHub implements WatchOwner {
     this.requireLeader = requireLeader;
     this.busyHubs = busyHubs;
     this.search = search;
+    this.restoreCheck = new RestoreCheck(rpc);
   }
 
-  watch(selector: KeySelector, options: WatchOptions): Watch {
+  watch(selector: KeySelector, options: WatchOptions): WatchState {
     const timeoutMs = options.establishTimeoutMs ?? this.rpc.settings.callTimeoutMs;
-    const watch = new Watch(selector, options, this, timeoutMs);
+    const watch = new WatchState(selector, options, this, timeoutMs);
+    // A start beyond what this client has seen is a wait for the future, and no sign of lost revisions.
+    const { highestRevision } = this.rpc;
+    watch.seenRevision = watch.next > highestRevision ? highestRevision : watch.next - 1n;
     const refusal = this.refusalOf(watch);
     if (refusal) watch.fail(refusal);
     else this.add(watch);
     return watch;
   }
 
-  private refusalOf(watch: Watch): ClientError | null {
+  private refusalOf(watch: WatchState): ClientError | null {
     if (this.rpc.closed.aborted) return localError('CLOSED', 'the client is closed');
-    const { length } = METHOD.request.encode({ createRequest: watch.createRequest() });
-    const { maxSendBytes } = this.rpc.settings;
-    // To grpc-js, -1 means no limit.
-    if (length <= maxSendBytes || maxSendBytes === -1) return null;
-    const text = `the request for the watch is larger than maxSendBytes (${length} vs. ${maxSendBytes})`;
-    return new ClientError('MESSAGE_TOO_LARGE', text, { status: 'RESOURCE_EXHAUSTED' });
+    return this.rpc.sizeRefusal(METHOD.request.encode({ createRequest: watch.createRequest() }));
   }
 
-  private add(watch: Watch): void {
+  private add(watch: WatchState): void {
     if (this.watches.size === 0) this.lastFailure = undefined;
     watch.owner = this;
     this.watches.add(watch);
@@ -137,15 +130,15 @@ export class WatchHub implements WatchOwner {
   }
 
   obstacle(): ClientError | undefined {
-    return this.rpc.outage() ?? this.lastFailure;
+    return this.rpc.endpoints.outage() ?? this.lastFailure;
   }
 
-  resume(watch: Watch): void {
+  resume(watch: WatchState): void {
     watch.paused = false;
     if (this.stream) this.create(this.stream, watch);
   }
 
-  remove(watch: Watch): void {
+  remove(watch: WatchState): void {
     this.watches.delete(watch);
     if (this.watches.size === 0) {
       this.busyHubs.delete(this);
@@ -164,9 +157,8 @@ export class WatchHub implements WatchOwner {
     this.opening = true;
     while (this.watches.size > 0 && !this.rpc.closed.aborted) {
       try {
-        const bidi = await this.rpc.openBidi(METHOD, { requireLeader: this.requireLeader });
-        if (this.watches.size === 0) cancelCall(bidi.call);
-        else this.attach(bidi);
+        const route = await this.rpc.route({});
+        if (this.watches.size > 0) this.attach(route);
         break;
       } catch (thrown) {
         const error = asClientError(thrown);
@@ -179,7 +171,17 @@ export class WatchHub implements WatchOwner {
     this.opening = false;
   }
 
-  private attach(bidi: BidiCall<WatchRequest, WatchResponse>): void {
+  private attach(route: Route): void {
+    const bidi = this.rpc.openStream(
+      METHOD,
+      route,
+      { requireLeader: this.requireLeader },
+      {
+        onMessage: (response) => this.onMessage(stream, response),
+        onEnd: (error) =>
+          this.onStreamError(stream, error ?? localError('CONNECTION_LOST', 'the server ended the stream')),
+      },
+    );
     const stream: OpenStream = {
       bidi,
       pending: [],
@@ -191,23 +193,11 @@ export class WatchHub implements WatchOwner {
       sole: 'none',
     };
     this.stream = stream;
-    bidi.call.on('data', (bytes: Buffer) => {
-      if (this.stream !== stream) return;
-      try {
-        this.onMessage(stream, bidi.decode(bytes));
-      } catch (error) {
-        this.onStreamError(stream, asClientError(error));
-      }
-    });
-    bidi.call.on('error', (error) => this.onStreamError(stream, fromServiceError(error as never)));
-    bidi.call.on('end', () =>
-      this.onStreamError(stream, localError('CONNECTION_LOST', 'the server ended the stream')),
-    );
     for (const watch of this.watches) if (!watch.paused) this.create(stream, watch);
     if (stream.pending.length === 0) this.resetTimer(stream);
   }
 
-  private create(stream: OpenStream, watch: Watch): void {
+  private create(stream: OpenStream, watch: WatchState): void {
     stream.sole = stream.sole === 'none' || stream.sole === watch ? watch : 'several';
     stream.pending.push(watch);
     this.send(stream, { createRequest: watch.createRequest() });
@@ -221,10 +211,9 @@ export class WatchHub implements WatchOwner {
     const { search } = this;
     if (stream.pending.length > 0) {
       stream.timer = setTimeout(() => {
-        this.onStreamError(
-          stream,
-          localError('CONNECTION_LOST', 'the server does not answer watch requests'),
-        );
+        const error = localError('CONNECTION_LOST', 'the server does not answer watch requests');
+        this.rpc.endpoints.onFailure(error, stream.bidi.endpoint);
+        this.onStreamError(stream, error);
       }, timeoutMs);
     } else if (search !== null) {
       stream.timer = setTimeout(() => {
@@ -265,7 +254,8 @@ export class WatchHub implements WatchOwner {
     }
   }
 
-  private deliver(stream: OpenStream, id: bigint, watch: Watch, response: WatchResponse): void {
+  private deliver(stream: OpenStream, id: bigint, watch: WatchState, response: WatchResponse): void {
+    if (response.events.length === 0) this.checkRevision(watch, response);
     if (watch.onResponse(response)) return;
     watch.paused = true;
     this.cancelAtServer(stream, id, watch);
@@ -286,10 +276,15 @@ export class WatchHub implements WatchOwner {
     }
     stream.byId.set(response.watchId, watch);
     stream.idOf.set(watch, response.watchId);
+    this.checkRevision(watch, response);
     watch.onCreated(response.header);
     const maxRevision = response.header?.revision ?? 0n;
     const count = watch.isBehind(maxRevision) ? stream.unansweredCount : 0;
     stream.earlierReports.set(watch, { count, maxRevision });
+  }
+
+  private checkRevision(watch: WatchState, { header }: WatchResponse): void {
+    if (header) this.restoreCheck.observe(watch, header.revision);
   }
 
   private onCanceled(stream: OpenStream, response: WatchResponse): void {
@@ -300,7 +295,7 @@ export class WatchHub implements WatchOwner {
     this.onRejected(stream, watch, response);
   }
 
-  private onRejected(stream: OpenStream, watch: Watch, response: WatchResponse): void {
+  private onRejected(stream: OpenStream, watch: WatchState, response: WatchResponse): void {
     const error = cancelError(response);
     // The token belongs to the stream: with a new one all watches move to a new stream.
     if (this.rpc.invalidateToken(error, stream.bidi.token)) {
@@ -310,7 +305,7 @@ export class WatchHub implements WatchOwner {
     watch.fail(error);
   }
 
-  private cancelAtServer(stream: OpenStream, id: bigint, watch: Watch): void {
+  private cancelAtServer(stream: OpenStream, id: bigint, watch: WatchState): void {
     stream.byId.delete(id);
     stream.idOf.delete(watch);
     this.send(stream, { cancelRequest: { watchId: id } });
@@ -326,7 +321,6 @@ export class WatchHub implements WatchOwner {
     this.drop(stream);
     this.lastFailure = error;
     const { token, endpoint } = stream.bidi;
-    this.rpc.onFailure(error, endpoint);
     if (isTooLarge(error) && stream.sole !== 'none') {
       if (stream.sole === 'several') this.split();
       else {
@@ -336,7 +330,7 @@ export class WatchHub implements WatchOwner {
     } else if (
       !isRetryable(error) &&
       !this.rpc.invalidateToken(error, token) &&
-      !this.rpc.leavesLearner(error, endpoint)
+      !this.rpc.endpoints.leavesLearner(error, endpoint)
     ) {
       this.failAll(error);
       return;
@@ -361,7 +355,7 @@ export class WatchHub implements WatchOwner {
     this.progressWanted = false;
   }
 
-  private move(watches: readonly Watch[], to: WatchHub): void {
+  private move(watches: readonly WatchState[], to: WatchHub): void {
     for (const watch of watches) {
       this.remove(watch);
       to.add(watch);
@@ -371,10 +365,7 @@ export class WatchHub implements WatchOwner {
   private drop(stream: OpenStream): void {
     clearTimeout(stream.timer);
     if (this.stream === stream) this.stream = null;
-    stream.bidi.call.removeAllListeners();
-    // Cancelling emits one more error, which would be thrown without a listener.
-    stream.bidi.call.on('error', () => {});
-    cancelCall(stream.bidi.call);
+    stream.bidi.cancel();
   }
 
   private failAll(error: ClientError): void {
@@ -385,7 +376,7 @@ export class WatchHub implements WatchOwner {
     const pauseMs = this.backoffMs;
     this.backoffMs = Math.min(pauseMs * 2, defaults.watchBackoffMs.last);
     // A closed client has already ended every watch.
-    await this.rpc.pause(Number.POSITIVE_INFINITY, undefined, pauseMs).catch(() => {});
+    await this.rpc.pause(undefined, pauseMs).catch(() => {});
   }
 }
 

@@ -14,7 +14,7 @@ import type * as wire from '@quorate/proto';
 import { WatchCreateRequest_FilterType as Filter, Event_EventType as Type } from '@quorate/proto';
 import { checkInt64 } from './bytes.ts';
 import { is, type Rules } from './check-options.ts';
-import { type ClientError, localError, timedOut } from './errors.ts';
+import { ClientError, forCaller, localError, timedOut } from './errors.ts';
 import { defaults } from './options.ts';
 import { copyRange, type KeyRange, type KeySelector } from './range.ts';
 import { type Header, KeyValue, toHeader, toKeyValue } from './response.ts';
@@ -64,22 +64,35 @@ export interface WatchBatch {
   readonly events: readonly WatchEvent[];
 }
 
+export interface Watch extends AsyncIterable<WatchBatch>, AsyncDisposable {
+  readonly range: KeyRange;
+  /** Resolves once the server has accepted the watch, with the store's revision at that moment. */
+  readonly created: Promise<Header>;
+  /** Whether it has been cancelled or has failed. Batches from before a failure may still be unread. */
+  readonly ended: boolean;
+  /** The events alone, one by one, without progress reports. */
+  events(): AsyncGenerator<WatchEvent, void, void>;
+  /** Ends the watch. What is queued and not yet read is dropped. */
+  cancel(): void;
+}
+
 /** The part of the hub that a watch calls. */
 export interface WatchOwner {
   /** Everything queued was read: create the watch again from `next`. */
-  resume(watch: Watch): void;
+  resume(watch: WatchState): void;
   /** The watch is not wanted any more. */
-  remove(watch: Watch): void;
+  remove(watch: WatchState): void;
   /** What keeps watches from being created, if that is known. */
   obstacle(): ClientError | undefined;
 }
 
-export class Watch implements AsyncIterable<WatchBatch>, AsyncDisposable {
+export class WatchState implements Watch {
   readonly range: KeyRange;
-  /** Resolves once the server has accepted the watch, with the store's revision at that moment. */
   readonly created: Promise<Header>;
   /** Revision the server has to send next; 0 until known, when watching from now on. */
   next: bigint;
+  /** The highest revision that the store is known to have reached, and that the watch relies on. */
+  seenRevision = 0n;
   /** Cancelled at the server until the consumer has drained the queue. */
   paused = false;
   /** Changes when the watch moves to a stream of another hub. */
@@ -97,7 +110,7 @@ export class Watch implements AsyncIterable<WatchBatch>, AsyncDisposable {
   private end: { error: ClientError | null } | null = null;
   private readonly settleCreated: { resolve: (header: Header) => void; reject: (error: Error) => void };
   private established = false;
-  private establishTimer: NodeJS.Timeout | undefined;
+  private establishTimer: ReturnType<typeof setTimeout> | undefined;
 
   constructor(selector: KeySelector, options: WatchOptions, owner: WatchOwner, establishTimeoutMs: number) {
     this.range = copyRange(selector);
@@ -105,10 +118,10 @@ export class Watch implements AsyncIterable<WatchBatch>, AsyncDisposable {
     this.owner = owner;
     this.next = BigInt(checkInt64(options.startRevision ?? 0));
     const { promise, resolve, reject } = Promise.withResolvers<Header>();
-    this.created = promise;
+    this.created = promise.catch(rethrow);
     this.settleCreated = { resolve, reject };
     // Awaiting `created` is optional, because the iterator reports the same failure.
-    promise.catch(() => {});
+    this.created.catch(() => {});
     if (Number.isFinite(establishTimeoutMs))
       this.establishTimer = setTimeout(
         () => this.fail(timedOut('the watch could not be created in time', this.owner.obstacle())),
@@ -141,6 +154,7 @@ export class Watch implements AsyncIterable<WatchBatch>, AsyncDisposable {
   onCreated(header: wire.ResponseHeader | undefined): void {
     clearTimeout(this.establishTimer);
     this.fragments = [];
+    this.see(header);
     if (this.next === 0n) this.next = (header?.revision ?? 0n) + 1n;
     if (this.established) return;
     this.established = true;
@@ -155,6 +169,7 @@ export class Watch implements AsyncIterable<WatchBatch>, AsyncDisposable {
   /** A message with events, or a progress report. @returns false when the watch has to be paused */
   onResponse(response: wire.WatchResponse): boolean {
     if (this.end !== null) return true;
+    this.see(response.header);
     if (response.events.length === 0) {
       this.advance((response.header?.revision ?? 0n) + 1n);
       return this.push({ header: toHeader(response.header), events: [] }, 0);
@@ -188,7 +203,6 @@ export class Watch implements AsyncIterable<WatchBatch>, AsyncDisposable {
     else waiting?.resolve({ done: true, value: undefined });
   }
 
-  /** Ends the watch. What is queued and not yet read is dropped. */
   cancel(): void {
     this.queue.length = 0;
     this.fail(null);
@@ -196,7 +210,7 @@ export class Watch implements AsyncIterable<WatchBatch>, AsyncDisposable {
 
   [Symbol.asyncIterator](): AsyncIterator<WatchBatch> {
     return {
-      next: () => this.take(),
+      next: () => this.take().catch(rethrow),
       return: () => {
         this.cancel();
         return Promise.resolve({ done: true, value: undefined });
@@ -204,7 +218,6 @@ export class Watch implements AsyncIterable<WatchBatch>, AsyncDisposable {
     };
   }
 
-  /** The events alone, one by one, without progress reports. */
   async *events(): AsyncGenerator<WatchEvent, void, void> {
     for await (const batch of this) yield* batch.events;
   }
@@ -218,6 +231,10 @@ export class Watch implements AsyncIterable<WatchBatch>, AsyncDisposable {
     this.queue.length = 0;
     this.fail(localError('CANCELLED', 'the watch was cancelled', this.options.signal?.reason));
   };
+
+  private see(header: wire.ResponseHeader | undefined): void {
+    if (header && header.revision > this.seenRevision) this.seenRevision = header.revision;
+  }
 
   private advance(revision: bigint): void {
     if (revision > this.next) this.next = revision;
@@ -257,6 +274,10 @@ export class Watch implements AsyncIterable<WatchBatch>, AsyncDisposable {
       this.waiting = { resolve, reject };
     });
   }
+}
+
+function rethrow(error: unknown): never {
+  throw error instanceof ClientError ? forCaller(error) : error;
 }
 
 function toEvent(event: wire.Event): WatchEvent {

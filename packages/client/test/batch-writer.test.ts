@@ -1,6 +1,5 @@
-import { once } from 'node:events';
 import { setImmediate as turn } from 'node:timers/promises';
-import { GrpcStatus, LeaseKeepAliveRequest, services } from '@quorate/proto';
+import { LeaseKeepAliveRequest, services } from '@quorate/proto';
 import { expect, test } from 'vitest';
 import { connect } from '../src/index.ts';
 import { cleanups, frame, grpcServer, useFakeServers } from './support/fake-servers.ts';
@@ -27,7 +26,10 @@ test("a stream's requests arrive once, in order, and many in a turn", async () =
 test('one that is too large does not slip through behind another', async () => {
   const client = connect({ endpoints: await grpcServer(() => {}), maxSendBytes: 100 });
   cleanups.push(() => client.close());
-  const { call, send } = await client.rpc.openBidi(services['etcdserverpb.Watch'].Watch, {});
+  const ended = Promise.withResolvers();
+  const listener = { onMessage() {}, onEnd: ended.resolve };
+  const { rpc } = client;
+  const { send } = rpc.openStream(services['etcdserverpb.Watch'].Watch, await rpc.route({}), {}, listener);
   for (const bytes of [1, 200]) send({ createRequest: { key: new Uint8Array(bytes) } });
-  expect(await once(call, 'error')).toMatchObject([{ code: GrpcStatus.RESOURCE_EXHAUSTED }]);
+  expect(await ended.promise).toMatchObject({ status: 'RESOURCE_EXHAUSTED' });
 });

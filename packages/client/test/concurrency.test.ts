@@ -18,7 +18,7 @@ import {
 } from '../src/index.ts';
 import { defaults } from '../src/options.ts';
 import { Txn } from '../src/txn.ts';
-import { Watch } from '../src/watch.ts';
+import { WatchState } from '../src/watch.ts';
 
 const kinds = ['quorate', ...(findEtcd() === null ? [] : ['etcd'])];
 if (kinds.length === 1) console.warn('SKIPPED: etcd is not installed: locks are tested on our server alone');
@@ -493,8 +493,8 @@ describe.each(kinds)('on %s', (kind) => {
     const aborter = new AbortController();
     const leaders = observe(client, 'resigned', { signal: aborter.signal });
     await leaders.next();
-    const { cancel } = Watch.prototype;
-    vi.spyOn(Watch.prototype, 'cancel').mockImplementation(function (this: Watch) {
+    const { cancel } = WatchState.prototype;
+    vi.spyOn(WatchState.prototype, 'cancel').mockImplementation(function (this: WatchState) {
       cancel.call(this);
       aborter.abort();
     });

@@ -9,7 +9,7 @@ import { setTimeout as sleep, setImmediate as turn } from 'node:timers/promises'
 import { Client as GrpcClient } from '@grpc/grpc-js';
 import { errorFacts, RangeResponse, services } from '@quorate/proto';
 import { describe, expect, test, vi } from 'vitest';
-import { Endpoint } from '../src/endpoint.ts';
+import { GrpcConnection } from '../src/grpc/connection.ts';
 import { type Client, connect } from '../src/index.ts';
 import {
   cleanups,
@@ -344,12 +344,12 @@ test('a server may send 1 MiB in a round trip', async () => {
 
 test('calls that wait for a connection share the attempts to get one', async () => {
   await using client = connect(await rawServer((socket) => socket.destroy()));
-  using attempts = vi.spyOn(Endpoint.prototype, 'ready');
+  using attempts = vi.spyOn(GrpcConnection.prototype, 'connect');
   const calls = Array.from({ length: 100 }, () =>
     client.kv.get('k', { timeoutMs: 100 }).catch((error) => error.code),
   );
   expect(new Set(await Promise.all(calls))).toEqual(new Set(['CONNECTION_FAILED']));
-  expect(attempts.mock.calls.length).toBeLessThan(calls.length);
+  expect(attempts.mock.calls.length).toBeLessThan(calls.length / 2);
 });
 
 test('a connection that has no stream ids left is replaced', async () => {

@@ -151,7 +151,8 @@ describe('case-71 hostile servers', () => {
     let revision = 5n;
     const starts: bigint[] = [];
     const { WatchRequest } = await import('@quorate/proto');
-    const endpoint = await grpcServer((stream) => {
+    const endpoint = await grpcServer((stream, path) => {
+      if (!path.endsWith('/Watch')) return;
       stream.respond(HEADERS);
       stream.once('data', (chunk: Buffer) => {
         starts.push(WatchRequest.decode(chunk.subarray(5)).createRequest?.startRevision ?? -1n);

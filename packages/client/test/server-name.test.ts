@@ -6,8 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { TestCertificate } from '@quorate/testing';
 import { afterAll, expect, onTestFinished, test } from 'vitest';
-import { Endpoint } from '../src/endpoint.ts';
-import { resolveOptions } from '../src/options.ts';
+import { connect } from '../src/index.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'quorate-server-name-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
@@ -41,12 +40,11 @@ test.each([
   });
   await once(server.listen(0, '127.0.0.1'), 'listening');
   const url = `https://127.0.0.1:${(server.address() as AddressInfo).port}`;
-  const settings = resolveOptions({ endpoints: [url], tls: { ca: Buffer.from(authority.cert), ...tls } });
-  const endpoint = new Endpoint(url, settings);
-  onTestFinished(() => {
-    endpoint.close();
-    server.close();
-  });
-  expect(await endpoint.ready(Date.now() + 60_000)).toBe(connects);
+  await using client = connect({ endpoints: url, tls: { ca: Buffer.from(authority.cert), ...tls } });
+  onTestFinished(() => void server.close());
+  const settled = new Promise((resolve) =>
+    client.onConnectionChange(({ state }) => state !== 'connecting' && resolve(state)),
+  );
+  expect(await settled).toBe(connects ? 'connected' : 'failed');
   expect([...seen]).toEqual([sent]);
 });

@@ -58,7 +58,7 @@ describe.each([
     const mute = await rawServer(() => {});
     const client = clientOf(NOBODY, mute);
     const work = start(client);
-    while (client.rpc.outage()?.message.includes(`${NOBODY} (still connecting)`)) await turn();
+    while (client.rpc.endpoints.outage()?.message.includes(`${NOBODY} (still connecting)`)) await turn();
     expect(await failureOf(work)).toMatchObject({
       code: 'DEADLINE_EXCEEDED',
       message: expect.stringContaining(`${text}: no connection to ${NOBODY} (`),

@@ -94,4 +94,14 @@ export function onRequest(stream: ServerHttp2Stream, listener: () => void): void
   });
 }
 
+export function answer(stream: ServerHttp2Stream, message: Uint8Array): void {
+  stream.respond(HEADERS, { waitForTrailers: true });
+  stream.on('wantTrailers', () => stream.sendTrailers({ 'grpc-status': '0' }));
+  stream.end(frame(message));
+}
+
+export function refuse(stream: ServerHttp2Stream, status: number, message: string): void {
+  stream.respond({ ...HEADERS, 'grpc-status': status, 'grpc-message': message }, { endStream: true });
+}
+
 export const HEADERS = { ':status': 200, 'content-type': 'application/grpc' };
