@@ -137,10 +137,10 @@ export class Endpoints {
     this.avoided = { name, untilMs: performance.now() + AVOID_MS };
   }
 
-  /** Call it when a call or stream on that endpoint has failed. */
-  onFailure(error: ClientError, name: string): void {
+  /** Call it when that endpoint has turned out not to serve. */
+  onUnavailable(name: string): void {
     // An endpoint that has failed may be worse than the one that is avoided.
-    if (error.status === 'UNAVAILABLE' && name !== this.avoided.name) this.avoided.untilMs = 0;
+    if (name !== this.avoided.name) this.avoided.untilMs = 0;
   }
 
   /** Whether `error` is a learner's refusal and there are other endpoints. It is then avoided. */

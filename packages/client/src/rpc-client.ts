@@ -196,7 +196,9 @@ export class RpcClient {
       return true;
     };
     const onEnd = (error: ClientError | null): void => {
-      if (error) this.endpoints.onFailure(error, endpoint.name);
+      // Whoever sends a stream of requests wants it to last.
+      if (error ? error.status === 'UNAVAILABLE' : method.requestStream)
+        this.endpoints.onUnavailable(endpoint.name);
       if (close(error)) listener.onEnd(error);
     };
     const stream = endpoint.channel.stream(method, head, {

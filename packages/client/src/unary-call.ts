@@ -112,8 +112,8 @@ export class UnaryCall<R> extends Job implements UnaryListener {
 
   onError(error: ClientError): void {
     const { dispatcher, endpoints, tokens } = this.context;
-    endpoints.onFailure(error, this.endpoint!.name);
-    if (error.fromServer && error.status !== 'UNAVAILABLE') dispatcher.answeredAt = Date.now();
+    if (error.status === 'UNAVAILABLE') endpoints.onUnavailable(this.endpoint!.name);
+    else if (error.fromServer) dispatcher.answeredAt = Date.now();
     this.endAttempt();
     const isRenewed = this.needsToken && tokens.invalidate(error, this.token!);
     if (isRenewed && this.renewals++ < defaults.tokenRenewals) dispatcher.submit(this);

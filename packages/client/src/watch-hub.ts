@@ -212,7 +212,7 @@ export class WatchHub implements WatchOwner {
     if (stream.pending.length > 0) {
       stream.timer = setTimeout(() => {
         const error = localError('CONNECTION_LOST', 'the server does not answer watch requests');
-        this.rpc.endpoints.onFailure(error, stream.bidi.endpoint);
+        this.rpc.endpoints.onUnavailable(stream.bidi.endpoint);
         this.onStreamError(stream, error);
       }, timeoutMs);
     } else if (search !== null) {

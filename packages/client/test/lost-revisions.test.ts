@@ -44,11 +44,12 @@ test('a member that lags is no restore', async () => {
   const endpoint = await grpcServer((stream, path) => {
     if (path.endsWith('/Range')) {
       answer(stream, RangeResponse.encode({ header: { revision: 20 } }));
-      stream.on('close', () => setTimeout(asked.resolve, 50)).resume();
+      setTimeout(asked.resolve, 100);
       return;
     }
     const isFirst = ++streams === 1;
-    stream.respond(HEADERS);
+    stream.respond(HEADERS, { waitForTrailers: true });
+    stream.on('wantTrailers', () => stream.sendTrailers({ 'grpc-status': '14' }));
     onRequest(stream, () => {
       stream.write(frame(WatchResponse.encode({ created: true, header: { revision: isFirst ? 20 : 5 } })));
       const events = [{ kv: { modRevision: 21 } }];
