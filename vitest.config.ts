@@ -5,7 +5,7 @@ import { BaseSequencer, type TestSpecification } from 'vitest/node';
 
 // Tests run from source: the `@quorate/source` export condition maps every workspace package to its
 // src/index.ts, so no build stands between an edit and its test.
-const conditions = ['@quorate/source', 'node', 'import', 'module', 'default'];
+const conditions = ['@quorate/source', 'node', 'import', 'default'];
 
 // QUORATE_LONG=1 runs the long tests (simulation, fault runs, crash images at full size) instead of the quick
 // ones.

@@ -24,6 +24,7 @@ export async function startS3Sink(): Promise<Record<string, string>> {
   const { port } = server.address() as AddressInfo;
   return {
     AWS_ENDPOINT_URL: `http://127.0.0.1:${port}`,
+    AWS_EC2_METADATA_DISABLED: 'true',
     AWS_ACCESS_KEY_ID: 'any',
     AWS_SECRET_ACCESS_KEY: 'any',
   };

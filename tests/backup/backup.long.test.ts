@@ -1,5 +1,8 @@
 /** Continuous backups of real processes, read with `quoratectl backup`. */
+import { once } from 'node:events';
 import { readdirSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Client, prefix } from '@quorate/client';
@@ -13,6 +16,7 @@ import {
   backupCommand,
   clientOf,
   eventually,
+  PREFIX,
   rangesOf,
   serve,
   serveRestored,
@@ -183,6 +187,31 @@ test('users and roles are restored, and writes that were denied stay denied', LO
   expect(await put(login(endpoint, 'app'), 'kept')).toBe(revision + 1);
 });
 
+// The SDK imports each source of credentials on demand, which the bundled program must survive.
+test("S3: the executable signs with the role of a pod's service account", LONG, async () => {
+  const role =
+    '<AccessKeyId>role</AccessKeyId><SecretAccessKey>secret</SecretAccessKey><SessionToken>token</SessionToken>';
+  const result = `<AssumeRoleWithWebIdentityResult><Credentials>${role}</Credentials></AssumeRoleWithWebIdentityResult>`;
+  const signatures: unknown[] = [];
+  const mock = createServer((request, response) => {
+    if (request.method === 'PUT') signatures.push(request.headers.authorization);
+    request
+      .resume()
+      .on('end', () => response.end(request.method === 'POST' ? `<Response>${result}</Response>` : ''));
+  });
+  await once(mock.listen(0, '127.0.0.1'), 'listening');
+  onTestFinished(() => mock.close().closeAllConnections());
+  const env = {
+    AWS_ENDPOINT_URL: `http://127.0.0.1:${(mock.address() as AddressInfo).port}`,
+    AWS_ROLE_ARN: 'arn:aws:iam::123456789012:role/backup',
+    AWS_WEB_IDENTITY_TOKEN_FILE: join(temporaryFolder(), 'token'),
+  };
+  writeFileSync(env.AWS_WEB_IDENTITY_TOKEN_FILE, 'a token of the pod');
+  const { client } = await serve({ env, flags: ['--backup-to=s3://bucket'] });
+  await put(client, 'key');
+  await eventually(() => expect(signatures[0]).toContain('Credential=role/'));
+});
+
 test.skipIf(!hasConda())(
   'S3: an outage with a SIGKILL in it, retention, damage, a wrong key',
   LONG,
@@ -215,7 +244,7 @@ test.skipIf(!hasConda())(
     await limited.server.end('SIGTERM');
     await backupCommand(s3, 'verify');
 
-    const storage = new S3Storage('bucket', 'a prefix/etcd/', s3.env);
+    const storage = new S3Storage('bucket', PREFIX, s3.env);
     const { path } = (await storage.list()).findLast((file) => file.path.includes('/part-'))!;
     const verify = (env = s3.env) => ours({ args: ['backup', 'verify', s3.location], env });
     await storage.put(path, (await storage.get(path))!.subarray(1));

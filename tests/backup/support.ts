@@ -58,6 +58,9 @@ export async function serveRestored(target: Target, ...flags: string[]) {
   return serve({ dataDirectory });
 }
 
+/** These characters need care in a signature or a listing. */
+export const PREFIX = ` a prefix/it's "(ü)*!&+"/`;
+
 /** A MinIO server with one bucket. It checks signatures as S3 does. */
 export async function startS3() {
   const programs = await installFromConda('minio-server=2025.01.20.14.49.07');
@@ -66,7 +69,7 @@ export async function startS3() {
   const address = `127.0.0.1:${(await freePorts(1))[0]}`;
   const [user, password] = ['test-user', 'test-password'];
   const s3 = {
-    location: 's3://bucket/a prefix/etcd',
+    location: `s3://bucket/${PREFIX}`,
     env: { AWS_ENDPOINT_URL: `http://${address}`, AWS_ACCESS_KEY_ID: user, AWS_SECRET_ACCESS_KEY: password },
     kill: async (): Promise<unknown> => null,
     async start() {

@@ -3,3 +3,12 @@ import * as fc from 'fast-check';
 
 // Otherwise `maxLength: 700` is only a cap, and about ten items are drawn.
 fc.configureGlobal({ defaultSizeToMaxWhenMaxSpecified: true });
+
+// Keeps the AWS SDK away from AWS and from the developer's account, also in the processes that tests start.
+for (const name of Object.keys(process.env)) if (name.startsWith('AWS_')) delete process.env[name];
+Object.assign(process.env, {
+  AWS_EC2_METADATA_DISABLED: 'true',
+  AWS_ENDPOINT_URL: 'http://127.0.0.1:1',
+  AWS_CONFIG_FILE: '/dev/null',
+  AWS_SHARED_CREDENTIALS_FILE: '/dev/null',
+});

@@ -5,7 +5,6 @@ import { ours } from './harness.ts';
 test.each([
   ['list', 'takes one argument'],
   ['list /no/such/folder', 'there is no backup in /no/such/folder'],
-  ['verify s3://bucket', 'need AWS_ACCESS_KEY_ID'],
   ['restore dir --to-revision=0', 'must be a positive number'],
   ['restore dir --to-revision=', 'must be a positive number'],
   ['restore dir --to-time=', 'with its zone'],
@@ -22,5 +21,5 @@ test.each([
 test('an S3 server that is down is not mistaken for a member', async () => {
   const env = { AWS_ENDPOINT_URL: 'http://127.0.0.1:1', AWS_ACCESS_KEY_ID: 'a', AWS_SECRET_ACCESS_KEY: 'b' };
   const { stderr } = await ours({ args: ['backup', 'list', 's3://bucket'], env });
-  expect(stderr).toContain('S3 network error: ECONNREFUSED');
+  expect(stderr).toContain('cannot list s3://bucket/: connect ECONNREFUSED 127.0.0.1:1');
 });

@@ -150,7 +150,8 @@ async function serve(
   // What is open so far; the newest closes first.
   const opened: (() => unknown)[] = [() => member.stop()];
   try {
-    const backup = config.backup && (await import('./node/backup.ts')).startBackup(member, config.backup);
+    const backup =
+      config.backup && (await (await import('./node/backup.ts')).startBackup(member, config.backup));
     if (backup === null) warnOfUnusedSpool(config, world);
     const compaction = startAutoCompaction(member, config.autoCompaction);
     const { env } = world;

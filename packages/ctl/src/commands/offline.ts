@@ -22,8 +22,6 @@ export async function offline<T>(work: (api: OfflineApi) => Promise<T>): Promise
 function plainText(error: Error & { code?: unknown; operation?: string; path?: string }): string {
   const system = systemErrorText(error);
   if (system !== null) return system;
-  // A bare "connection refused" would seem to be about a member.
-  if (error.message.startsWith('S3 ')) return error.message;
   const [, text] = [...getSystemErrorMap().values()].find(([name]) => name === error.code) ?? [];
   // The system has a text for UNKNOWN too, which says nothing.
   if (text === undefined || error.code === 'UNKNOWN') return error.message;

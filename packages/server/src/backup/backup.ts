@@ -24,7 +24,7 @@ import { findFork, readableEntries } from './fork.ts';
 import { BackupFileError, FileBuilder, readRecords } from './format.ts';
 import { LogShipper } from './log-shipper.ts';
 import type { Stretch } from './older-log.ts';
-import { agreesWithLog, newStream, type OpenStream, openStream } from './open-stream.ts';
+import { agreesWithLog, newStream, type OpenStream, openStream, type Spool } from './open-stream.ts';
 import { ReadBack } from './read-back.ts';
 import {
   type BackupPolicy,
@@ -37,7 +37,7 @@ import {
 import { drainSpool, spoolSnapshot } from './snapshot-spool.ts';
 import type { BackupStorage } from './storage.ts';
 import { Tasks } from './tasks.ts';
-import { lastinglyUnreadableAsDamaged } from './unreadable.ts';
+import { namingLastinglyUnreadable } from './unreadable.ts';
 
 const MAINTENANCE_INTERVAL_MS = 5 * 60_000;
 /** A failed attempt may have read the whole store. */
@@ -50,7 +50,7 @@ export interface BackupOptions {
   /** @param signal aborted when the backup stops */
   readonly openStorage: (signal: AbortSignal) => BackupStorage;
   /** A folder in the data folder, for the stream's name and for a snapshot that awaits its upload. */
-  readonly spool: BackupStorage;
+  readonly spool: Spool;
   /** Whether the disk has room for a second copy of the store. */
   readonly hasRoomForCopy: () => boolean;
 }
@@ -87,7 +87,7 @@ export class Backup implements MetricsSource {
     this.#member = member;
     this.#options = options;
     const storage = options.openStorage(this.#abort.signal);
-    this.#storage = lastinglyUnreadableAsDamaged(storage, () => member.env.monotonicMs());
+    this.#storage = namingLastinglyUnreadable(storage, () => member.env.monotonicMs());
     this.#tasks = new Tasks(member, this.#abort.signal);
     this.#readBack = new ReadBack(this.#storage, this.#tasks, () => member.env.monotonicMs());
     this.#shipper = new LogShipper(member, this.#storage, this.#tasks);

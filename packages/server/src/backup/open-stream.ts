@@ -2,7 +2,8 @@
  * Finds the stream that this data folder writes to, and where it ends.
  *
  * Cluster and member ids repeat when a cluster is set up again with the same flags, so a stream's name has a
- * random part, kept in the data folder. Two histories must never share a stream.
+ * random part, kept in the data folder. Two histories must never share a stream, so a copy of the folder,
+ * which has that name too, begins a stream of its own.
  */
 import type { Entry } from '@quorate/raft';
 import { formatId } from '../cluster/ids.ts';
@@ -14,6 +15,14 @@ import { OlderLog } from './older-log.ts';
 import { type BackupStorage, TEMPORARY_SUFFIX } from './storage.ts';
 
 const NAME_FILE = 'stream';
+/** Holds the `fileId` that the name's file had when it was written. */
+const ORIGINAL_FILE = 'stream-file-id';
+
+/** A folder in the data folder. */
+export interface Spool extends BackupStorage {
+  /** Identifies a file for as long as it stays in its file system. A copy has another id. */
+  fileId(path: string): Promise<string>;
+}
 
 export interface OpenStream {
   readonly name: string;
@@ -25,7 +34,7 @@ export interface OpenStream {
 /** @param onDamaged told if the last segment cannot be read; the stream is continued all the same */
 export async function openStream(
   member: Member,
-  spool: BackupStorage,
+  spool: Spool,
   storage: BackupStorage,
   onDamaged: (segment: Segment, error: BackupFileError) => void,
 ): Promise<OpenStream> {
@@ -33,6 +42,12 @@ export async function openStream(
   // Forcing a new cluster may drop entries that the other members have backed up.
   if (!STREAM_NAME.test(name) || !name.startsWith(idsOf(member)) || member.config.forceNewCluster)
     return newStream(member, spool);
+  // A folder from before this check counts as the original.
+  const originalId = (await spool.get(ORIGINAL_FILE))?.toString() ?? (await markOriginal(spool));
+  if (originalId !== (await spool.fileId(NAME_FILE))) {
+    member.log('warn', 'the data folder is a copy, or was moved; starting a new stream', { old: name });
+    return newStream(member, spool);
+  }
   const older = new OlderLog(spool, name);
   await older.load();
   const files = await storage.list(name, older.otherNames);
@@ -64,10 +79,17 @@ export async function openStream(
 }
 
 /** Begins an empty stream, which later starts of this data folder continue. */
-export async function newStream(member: Member, spool: BackupStorage): Promise<OpenStream> {
+export async function newStream(member: Member, spool: Spool): Promise<OpenStream> {
   const name = idsOf(member) + Buffer.from(member.env.randomBytes(4)).toString('hex');
   await spool.put(NAME_FILE, Buffer.from(name));
+  await markOriginal(spool);
   return { name, end: null, older: new OlderLog(spool, name) };
+}
+
+async function markOriginal(spool: Spool): Promise<string> {
+  const id = await spool.fileId(NAME_FILE);
+  await spool.put(ORIGINAL_FILE, Buffer.from(id));
+  return id;
 }
 
 function idsOf({ clusterId, memberId }: Member): string {

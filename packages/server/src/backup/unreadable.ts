@@ -1,4 +1,7 @@
-/** When a file that the storage fails to read counts as damaged, like one with a bad checksum. */
+/**
+ * When to look for a way around a file that the storage fails to read, as around a damaged one. The file may
+ * be intact, so that way must lose nothing.
+ */
 import { BackupFileError } from './format.ts';
 import type { BackupStorage } from './storage.ts';
 
@@ -6,15 +9,23 @@ import type { BackupStorage } from './storage.ts';
 const MIN_ATTEMPTS = 3;
 const MIN_FAILING_MS = 30_000;
 
-class UnreadableFileError extends BackupFileError {}
+export class UnreadableFileError extends BackupFileError {
+  constructor(path: string, cause: Error) {
+    super(path, cause.message);
+    this.message = `the storage does not deliver ${path} at present: ${cause.message}`;
+  }
+}
 
 /** Whether the storage has failed to deliver the file, which may pass. A wrong checksum does not. */
 export function isUndelivered(error: BackupFileError): boolean {
   return error.isMissing || error instanceof UnreadableFileError;
 }
 
-/** @param isHopeless asked whenever reading a file fails with EIO */
-export function unreadableAsDamaged(
+/**
+ * Turns a read that fails with EIO into an `UnreadableFileError`.
+ * @param isHopeless is asked first
+ */
+export function namingUnreadable(
   storage: BackupStorage,
   isHopeless: (path: string) => boolean,
   onRead: (path: string) => void = () => {},
@@ -30,22 +41,19 @@ export function unreadableAsDamaged(
         return file;
       } catch (error) {
         if ((error as NodeJS.ErrnoException).code !== 'EIO' || !isHopeless(path)) throw error;
-        throw new UnreadableFileError(path, 'the storage cannot read it');
+        throw new UnreadableFileError(path, error as Error);
       }
     },
   };
 }
 
-/** For a caller that tries again. Taking an outage for damage costs it one snapshot. */
-export function lastinglyUnreadableAsDamaged(
-  storage: BackupStorage,
-  monotonicMs: () => number,
-): BackupStorage {
+/** For a caller that tries again. Giving up on a file in an outage costs it one snapshot. */
+export function namingLastinglyUnreadable(storage: BackupStorage, monotonicMs: () => number): BackupStorage {
   const failing = new Map<string, { readonly sinceMs: number; attempts: number }>();
   const isHopeless = (path: string): boolean => {
     const failures = failing.get(path) ?? { sinceMs: monotonicMs(), attempts: 0 };
     failing.set(path, failures);
     return ++failures.attempts >= MIN_ATTEMPTS && monotonicMs() - failures.sinceMs >= MIN_FAILING_MS;
   };
-  return unreadableAsDamaged(storage, isHopeless, (path) => failing.delete(path));
+  return namingUnreadable(storage, isHopeless, (path) => failing.delete(path));
 }

@@ -11,27 +11,26 @@ import { SPOOL_FOLDER } from '../member/data-folder.ts';
 import type { Member } from '../member/member.ts';
 import { DirectoryStorage } from './directory-storage.ts';
 import { hasRoomForCopy } from './disk-space.ts';
-import { S3Storage } from './s3-storage.ts';
 
-/** @throws ConfigError */
-export function openStorage(
+/** Loads the code for this kind of location. The function that it resolves with throws ConfigError. */
+export async function storageOpener(
   location: BackupLocation,
   environment: Environment,
-  signal?: AbortSignal,
-): BackupStorage {
-  if (location.kind === 'directory') return new DirectoryStorage(location.path);
-  return new S3Storage(location.bucket, location.prefix, environment, signal);
+): Promise<(signal?: AbortSignal) => BackupStorage> {
+  if (location.kind === 'directory') return () => new DirectoryStorage(location.path);
+  const { S3Storage } = await import('./s3-storage.ts');
+  return (signal) => new S3Storage(location.bucket, location.prefix, environment, signal);
 }
 
 /** @throws ConfigError */
-export function startBackup(member: Member, config: BackupConfig): Backup {
+export async function startBackup(member: Member, config: BackupConfig): Promise<Backup> {
   const spool = `${member.config.dataDirectory}/${SPOOL_FOLDER}`;
   const { location } = config;
   if (location.kind === 'directory' && isSameFolder(spool, location.path))
     throw new ConfigError(`--backup-to cannot be ${spool}, or where that leads: the member empties it`);
   return new Backup(member, {
     policy: config,
-    openStorage: (signal) => openStorage(config.location, process.env, signal),
+    openStorage: await storageOpener(location, process.env),
     spool: new DirectoryStorage(spool),
     hasRoomForCopy: () => hasRoomForCopy(member),
   });

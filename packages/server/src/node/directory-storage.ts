@@ -57,6 +57,11 @@ export class DirectoryStorage implements BackupStorage {
   remove(path: string): Promise<void> {
     return rm(join(this.#root, path), { force: true });
   }
+
+  /** The inode number. The device's is left out, since it changes when a volume is attached again. */
+  async fileId(path: string): Promise<string> {
+    return String((await stat(join(this.#root, path), { bigint: true })).ino);
+  }
 }
 
 /**

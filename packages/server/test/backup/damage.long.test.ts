@@ -31,8 +31,8 @@ test('a damaged or missing segment is named, and what precedes it can be restore
   await rig.storage.remove(second!);
   expect(await problems(rig)).toEqual([expect.stringContaining(`are missing before ${third}`)]);
   await expect(rig.restore(time(rig.timeMs))).rejects.toThrow('does not cover');
-  expect((await rig.restore()).revision).toBe(2);
-  expect(rig.warnings).toEqual([expect.stringContaining('files are missing')]);
+  await expect(rig.restore()).rejects.toThrow(/files are missing.*--to-revision 2 /);
+  expect((await rig.restore(revision(2))).revision).toBe(2);
 });
 
 test('another stream that ends before the damage is offered, not taken', async () => {
@@ -94,7 +94,8 @@ test.for(['flipBit', 'makeUnreadable'] as const)(
     await rig.nextSnapshot();
     const part = (await rig.stream()).snapshots[1]!.partPaths[0]!;
     rig[damage](part);
-    expect(await problems(rig)).toEqual([expect.stringContaining(part)]);
+    if (damage === 'flipBit') expect(await problems(rig)).toEqual([expect.stringContaining(part)]);
+    else await expect(problems(rig)).rejects.toThrow(`the storage does not deliver ${part}`);
     expect((await rig.restore()).state).toEqual(stateOf(rig.member.store));
     expect(rig.warnings).toEqual([expect.stringContaining(part)]);
   },
@@ -232,7 +233,7 @@ test.each(['itself', 'a link'])('the spool is refused as the location: %s', asyn
   if (how === 'a link') symlinkSync(rig.source.location, spool);
   const location = { kind: 'directory', path: how === 'a link' ? rig.source.location : spool };
   const start = () => startBackup({ config: { dataDirectory } } as Member, { location } as BackupConfig);
-  expect(start).toThrow('--backup-to cannot be');
+  await expect(start()).rejects.toThrow('--backup-to cannot be');
 });
 
 test('a member takes a new snapshot when it finds a segment deleted or damaged', async () => {

@@ -65,6 +65,10 @@ export class Rig {
   /** Added to the monotonic clock. */
   skippedMs = 0;
   hasRoom = true;
+  /**
+   * Without them, a copy of the data folder is like a clone of its disk: nothing tells it from the original.
+   */
+  hasFileIds = false;
   member!: Member;
   stop = async (): Promise<void> => {};
   #backup!: Backup;
@@ -107,10 +111,11 @@ export class Rig {
       },
     });
     this.member = member;
+    const spool = new DirectoryStorage(join(dataDirectory, 'backup-spool'));
     this.#backup = new Backup(hurried, {
       policy: { snapshotIntervalMs: 1_000, retentionMs: Infinity, retentionBytes: Infinity, ...policy },
       openStorage: () => this.storage,
-      spool: new DirectoryStorage(join(dataDirectory, 'backup-spool')),
+      spool: this.hasFileIds ? spool : Object.assign(spool, { fileId: async () => 'the same' }),
       hasRoomForCopy: () => this.hasRoom,
     });
     this.stop = async () => {

@@ -30,6 +30,30 @@ async function expectOwnStream(rig: Rig, shared: string): Promise<void> {
   expect((await rig.restore({ kind: 'latest' }, { stream: name })).state).toEqual(stateOf(rig.member.store));
 }
 
+test("a copy of a data folder leaves the original's stream alone, also while the original is down", async () => {
+  const [rig, copy] = [new Rig(), new Rig()];
+  rig.hasFileIds = copy.hasFileIds = true;
+  await rig.start();
+  await addSegments(rig, 2);
+  await rig.stop();
+  const { name } = await rig.stream();
+  const before = await rig.storage.list(name);
+  cpSync(rig.dataDirectory, copy.dataDirectory, { recursive: true });
+  symlinkSync(rig.source.location, copy.source.location);
+  await copy.start({}, { retentionBytes: 1 });
+  await addSegments(copy, 3);
+  await copy.maintained();
+  await copy.stop();
+  expect(await rig.storage.list(name)).toEqual(before);
+
+  for (const each of [rig, copy]) {
+    await each.start();
+    await addSegments(each, 1);
+  }
+  expect(await listStreams(rig.storage)).toHaveLength(2);
+  expect((await rig.restore({ kind: 'latest' }, { stream: name })).state).toEqual(stateOf(rig.member.store));
+});
+
 test.each([0, 10])(
   'a member with %i writes to upload finds later ones in its stream, and begins another',
   async (puts) => {

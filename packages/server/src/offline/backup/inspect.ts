@@ -3,6 +3,7 @@ import { chainFrom, listStream, type Stream, totalBytes } from '../../backup/cat
 import { findFork } from '../../backup/fork.ts';
 import { BackupFileError, type Point, readChunks, readSegment } from '../../backup/format.ts';
 import type { BackupStorage } from '../../backup/storage.ts';
+import { UnreadableFileError } from '../../backup/unreadable.ts';
 import { type BackupSource, openSource } from './source.ts';
 
 /** A stretch of history in which every state can be restored. */
@@ -47,7 +48,7 @@ export function rangesOf(stream: Stream): BackupRange[] {
   return ranges;
 }
 
-/** Reads every file that a restore could need. @throws OfflineError */
+/** Reads every file that a restore could need. @throws OfflineError, or why the storage failed */
 export async function verifyBackup(source: BackupSource): Promise<BackupVerification> {
   const { storage, streams } = await openSource(source);
   const intact = new Map<string, boolean>();
@@ -78,7 +79,7 @@ async function verifyStream(
     try {
       if (!intact.has(path)) intact.set(path, await read());
     } catch (error) {
-      if (!(error instanceof BackupFileError)) throw error;
+      if (!(error instanceof BackupFileError) || error instanceof UnreadableFileError) throw error;
       problems.push(error.message);
     }
   };

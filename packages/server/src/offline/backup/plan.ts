@@ -84,7 +84,12 @@ async function planWithin(
     const continues = all.some(({ snapshot, end }) => snapshot.index <= index && index < end.index);
     if (!continues && index < lastIndex) index = -1;
   } else if (index >= 0 && index < lastIndex) {
-    warn(`entries after ${index} cannot be restored because files are missing: run "backup verify"`);
+    const reached = all.find(({ end }) => end.index === index)!.end.revision;
+    throw new OfflineError(
+      'bad-source',
+      `the latest state cannot be restored because files are missing: run "backup verify"; ` +
+        `--to-revision ${reached} restores what precedes them`,
+    );
   }
   const chains = all.filter(
     ({ snapshot, end }) => snapshot.index <= index && index <= end.index && snapshot.revision <= revision,

@@ -7,6 +7,7 @@ import { mapSizeFor, type SnapshotInfo, type StoreBuilder } from '@quorate/mvcc'
 import { type Chain, chainFrom, type Stream, totalBytes } from '../../backup/catalog.ts';
 import { BackupFileError, type Point } from '../../backup/format.ts';
 import type { BackupStorage } from '../../backup/storage.ts';
+import { UnreadableFileError } from '../../backup/unreadable.ts';
 import type { InitialCluster } from '../../cluster/bootstrap.ts';
 import { Alarms } from '../../member/alarms.ts';
 import { dataDirectoryOf, STORE_FOLDER } from '../../member/data-folder.ts';
@@ -68,6 +69,9 @@ export async function restoreBackup(options: BackupRestoreOptions): Promise<Rest
       if (others[0] !== undefined) {
         chains = others;
         options.warn(`${error.message}; starting again from ${others[0].snapshot.path}`);
+      } else if (error instanceof UnreadableFileError) {
+        // The file may be back in a minute, so nothing that loses data is done or advised.
+        throw error;
       } else if (intactEnd?.revision === limit.revision && intactEnd.index < limit.index) {
         // The file was needed only to see where the target revision ends.
         limit = { ...limit, index: intactEnd.index };

@@ -2,8 +2,8 @@
 import { listStream, listStreams, STREAM_NAME, type Stream } from '../../backup/catalog.ts';
 import { LOCATION_SYNTAX, parseLocation } from '../../backup/location.ts';
 import type { BackupStorage } from '../../backup/storage.ts';
-import { unreadableAsDamaged } from '../../backup/unreadable.ts';
-import { openStorage } from '../../node/backup.ts';
+import { namingUnreadable } from '../../backup/unreadable.ts';
+import { storageOpener } from '../../node/backup.ts';
 import { OfflineError } from '../errors.ts';
 
 export interface BackupSource {
@@ -21,7 +21,8 @@ export async function openSource(
 ): Promise<{ storage: BackupStorage; streams: Stream[] }> {
   const location = parseLocation(source.location);
   if (location === null) throw new OfflineError('bad-flags', `a backup is ${LOCATION_SYNTAX}`);
-  const storage = unreadableAsDamaged(openStorage(location, source.environment), () => true);
+  const open = await storageOpener(location, source.environment);
+  const storage = namingUnreadable(open(), () => true);
   // A busy stream has a million files, so one that is named in full is listed alone.
   const named = STREAM_NAME.test(source.stream) ? await listStream(storage, source.stream) : null;
   if (named !== null && named.snapshots.length > 0) return { storage, streams: [named] };
