@@ -192,12 +192,12 @@ it('backs up a running and a stopped member', async () => {
   expect((await backup(source, 'stopped')).stderr).toContain('not empty');
   for (const name of ['running', 'stopped']) {
     const restored = await start({ dataDirectory: `${folder}/${name}`, flags: ['--force-new-cluster'] });
-    expect((await ask(restored, 'PUT keys/d/k value=2')).json).toMatchObject({
-      prevNode: node,
-      node: { modifiedIndex: 5 },
-    });
+    const { json } = await ask(restored, 'PUT keys/d/k value=2');
+    expect(json).toMatchObject({ prevNode: node });
+    // The source may have used further indexes after the backup.
+    expect(json.node.modifiedIndex).toBeGreaterThan(1e9);
     expect((await ask(restored, 'GET auth/roles/kept')).status).toBe(200);
     const past = await ask(restored, 'GET keys/d/k?wait=true&waitIndex=4');
-    expect(past.json).toMatchObject(name === 'running' ? { errorCode: 401 } : { node });
+    expect(past.json).toMatchObject({ errorCode: 401 });
   }
 });
