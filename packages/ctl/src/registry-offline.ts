@@ -155,17 +155,26 @@ export const offlineCommands: readonly (Command | CommandGroup)[] = [
     commands: [
       {
         name: 'from-etcd',
-        usage: '--etcd-data-dir {dir} --data-dir {output dir} [options]',
+        usage: '--etcd-data-dir {dir}... --data-dir {output dir} [options]',
         summary: 'Makes a data directory from that of an etcd server (3.4 or later) that does not run',
         description:
-          'The source is not changed. What its log has and its database lacks is replayed. Members are new: make every member of the new cluster\n' +
-          'from the same source.',
+          'Give the directories of a majority of the members: the newest is taken, and none is changed. What its log has and its database lacks\n' +
+          'is replayed. Members are new: make every member of the new cluster from the same directories.',
         flags: {
-          'etcd-data-dir': { type: 'string', default: '', help: 'Data directory of the etcd server' },
-          'etcd-wal-dir': {
-            type: 'string',
+          'etcd-data-dir': {
+            type: 'list',
             default: '',
-            help: 'Its WAL directory, when it was given --wal-dir',
+            help: 'Data directory of an etcd member; repeat it for each',
+          },
+          'etcd-wal-dir': {
+            type: 'list',
+            default: '',
+            help: 'Their WAL directories in the same order, when they were given --wal-dir',
+          },
+          'assume-newest': {
+            type: 'bool',
+            default: 'false',
+            help: 'Accept the directories of less than a majority, which may lack acknowledged writes',
           },
           ...newMember,
         },

@@ -15,6 +15,7 @@ import { connect as connectHttp2 } from 'node:http2';
 import { type AddressInfo, connect, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { promisify } from 'node:util';
 import { Client, credentials, type ServiceError } from '@grpc/grpc-js';
 import { messageTooLargeText, PutRequest, RangeRequest, services as rpc } from '@quorate/proto';
 import { freePorts } from '@quorate/testing';
@@ -245,6 +246,10 @@ describe('the life of a server', () => {
       const starting = start({ ...peers, ...flags }, (world) => ({ ...world, resolveHost }));
       await expect(starting).rejects.toThrow(message);
       await start(peers);
+      // A cluster that has always had one member would be refused a list of two.
+      const { cluster } = server.member;
+      const id = await promisify(cluster.add.bind(cluster))(['http://127.0.0.1:1'], true, Infinity);
+      await promisify(cluster.remove.bind(cluster))(id, Infinity);
       await server.stop();
       client.close();
       await start({ ...peers, ...flags });

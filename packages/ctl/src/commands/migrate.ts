@@ -9,16 +9,21 @@ import { logNewMember, targetOf } from './snapshot.ts';
 
 export const fromEtcd: Run = async (context, line) => {
   if (line.args.length > 0) throw badArgs('migrate from-etcd takes no arguments');
-  const etcdDirectory = line.flags.string('etcd-data-dir');
-  if (etcdDirectory === '') throw badArgs('--etcd-data-dir is required');
-  const etcdWalDirectory = line.flags.string('etcd-wal-dir');
+  const directories = line.flags.list('etcd-data-dir');
+  if (directories.length === 0) throw badArgs('--etcd-data-dir is required');
+  const walDirectories = line.flags.list('etcd-wal-dir');
+  if (walDirectories.length > 0 && walDirectories.length !== directories.length)
+    throw badArgs('give one --etcd-wal-dir for each --etcd-data-dir, in the same order');
   const target = targetOf(line);
   const migrated = await offline(async (api) =>
     api.migrateFromEtcd({
       ...target,
       ...clusterPlan(api, line),
-      etcdDirectory,
-      etcdWalDirectory: etcdWalDirectory === '' ? null : etcdWalDirectory,
+      etcdFolders: directories.map((directory, at) => ({
+        directory,
+        walDirectory: walDirectories[at] ?? null,
+      })),
+      assumeNewest: line.flags.bool('assume-newest'),
     }),
   );
   const { replayedEntries, unconfirmedEntries } = migrated;
@@ -26,5 +31,5 @@ export const fromEtcd: Run = async (context, line) => {
     unconfirmedEntries === 0 ? '' : `, ${unconfirmedEntries} of them not marked as committed`;
   const replayed =
     replayedEntries === 0 ? '' : ` (${replayedEntries} entries replayed from its log${unconfirmed})`;
-  logNewMember(context, `migrated ${etcdDirectory} to ${target.dataDirectory}${replayed}`, migrated);
+  logNewMember(context, `migrated ${migrated.source} to ${target.dataDirectory}${replayed}`, migrated);
 };

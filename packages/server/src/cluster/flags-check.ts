@@ -29,7 +29,7 @@ export async function checkFlagsFitFolder(
   if (hasAlwaysBeenAlone(folder, folder.self)) {
     // Discovery is not asked: registering would take a place in the cluster.
     const discovers = origin === 'restored' && config.discoverCluster !== undefined;
-    if (initialCluster.length <= 1 && !discovers) return;
+    if (config.forceNewCluster || (initialCluster.length <= 1 && !discovers)) return;
     const flags = discovers ? 'discovery is set' : `--initial-cluster names ${initialCluster.length} members`;
     const remedy =
       origin === 'bootstrapped'

@@ -22,22 +22,25 @@ import { Lessor } from '../lease/lessor.ts';
 import { Alarms } from '../member/alarms.ts';
 import { NO_FAILPOINTS } from '../member/failpoints.ts';
 import { type ClusterPlan, planCluster } from './cluster-plan.ts';
-import { badSource, OfflineError } from './errors.ts';
-import { type EtcdDatabase, withEtcdDatabase } from './etcd-format/etcd-database.ts';
+import { badSource } from './errors.ts';
+import type { EtcdDatabase } from './etcd-format/etcd-database.ts';
 import { translateEntry } from './etcd-format/etcd-entries.ts';
-import { type EtcdLog, readEtcdLog } from './etcd-format/etcd-wal.ts';
-import { lockShared, OFFLINE_ENV, statOrNull, withStore } from './files.ts';
+import type { EtcdLog } from './etcd-format/etcd-wal.ts';
+import { type EtcdFolder, newestFolder, withEtcdFolder } from './etcd-source.ts';
+import { OFFLINE_ENV, withStore } from './files.ts';
 import { makeFolder, type NewFolder } from './new-folder.ts';
 import type { Restored } from './restore.ts';
 
 export interface MigrateOptions extends NewFolder, ClusterPlan {
-  /** Holds `member/snap/db` and `member/wal`. */
-  readonly etcdDirectory: string;
-  /** Null: inside the data folder. */
-  readonly etcdWalDirectory: string | null;
+  /** Of the members of one cluster. The newest is migrated (`etcd-source.ts`). */
+  readonly etcdFolders: readonly EtcdFolder[];
+  /** Accepts the folders of less than a majority, which may lack acknowledged writes. */
+  readonly assumeNewest: boolean;
 }
 
 export interface Migrated extends Restored {
+  /** The folder that was chosen. */
+  readonly source: string;
   /** Entries after the database's applied index. That of etcd 3.4 may have reflected them already. */
   readonly replayedEntries: number;
   /** Those of them after the saved commit index. etcd may or may not have acknowledged them. */
@@ -60,63 +63,49 @@ const NO_AUTH_TABLES: Pick<Store, 'getMeta' | 'scanMeta'> = { getMeta: () => nul
 
 /** @throws OfflineError, after removing whatever was written */
 export async function migrateFromEtcd(options: MigrateOptions): Promise<Migrated> {
-  const { etcdDirectory } = options;
-  const path = `${etcdDirectory}/member/snap/db`;
-  if (statOrNull(path) === null)
-    throw new OfflineError(
-      'not-found',
-      `${etcdDirectory} is no data folder of etcd: it has no member/snap/db`,
-    );
-  const lock = lockShared(path);
-  try {
-    return await withEtcdDatabase(path, async (database) => {
-      const log = readEtcdLog(
-        options.etcdWalDirectory ?? `${etcdDirectory}/member/wal`,
-        database.appliedIndex,
-      );
-      const steps = planReplay(database, log);
-      // Where the replay begins matters too: only a replayed lease knows the index of its grant.
-      const first = { index: database.appliedIndex, term: database.appliedTerm };
-      const last = steps.at(-1) ?? first;
-      const cluster = await planCluster(options, [first.index, first.term, last.index, last.term]);
-      let revision = 0;
-      let compactRevision = -1;
-      await makeFolder(options, cluster, {
-        sizeBytes: statSync(path).size,
-        fill(builder) {
-          revision = database.copyTo(builder);
-          ({ compactRevision } = database);
-          return {
-            // The new cluster's bootstrap entries count as applied too.
-            appliedIndex: Math.max(first.index, cluster.members.length),
-            appliedTerm: Math.max(first.term, BOOTSTRAP_TERM),
-            revision,
-            compactRevision,
-          };
-        },
-        continue: (directory) =>
-          withStore(directory, async (store) => {
-            await replay(store, steps, database.authEnabled);
-            ({ revision, compactRevision } = store);
-            return { index: store.appliedIndex, term: store.appliedTerm };
-          }),
-      });
-      const { clusterId, memberId } = cluster;
-      const { authEnabled } = database;
-      const replayed = steps.filter(({ operation }) => operation !== null);
-      return {
-        clusterId,
-        memberId,
-        revision,
-        compactRevision,
-        authEnabled,
-        replayedEntries: replayed.length,
-        unconfirmedEntries: replayed.filter(({ index }) => index > log.commit).length,
-      };
+  const source = await newestFolder(options.etcdFolders, options.assumeNewest);
+  return withEtcdFolder(source, async (database, log) => {
+    const steps = planReplay(database, log);
+    // Where the replay begins matters too: only a replayed lease knows the index of its grant.
+    const first = { index: database.appliedIndex, term: database.appliedTerm };
+    const last = steps.at(-1) ?? first;
+    const cluster = await planCluster(options, [first.index, first.term, last.index, last.term]);
+    let revision = 0;
+    let compactRevision = -1;
+    await makeFolder(options, cluster, {
+      sizeBytes: statSync(database.path).size,
+      fill(builder) {
+        revision = database.copyTo(builder);
+        ({ compactRevision } = database);
+        return {
+          // The new cluster's bootstrap entries count as applied too.
+          appliedIndex: Math.max(first.index, cluster.members.length),
+          appliedTerm: Math.max(first.term, BOOTSTRAP_TERM),
+          revision,
+          compactRevision,
+        };
+      },
+      continue: (directory) =>
+        withStore(directory, async (store) => {
+          await replay(store, steps, database.authEnabled);
+          ({ revision, compactRevision } = store);
+          return { index: store.appliedIndex, term: store.appliedTerm };
+        }),
     });
-  } finally {
-    lock.release();
-  }
+    const { clusterId, memberId } = cluster;
+    const { authEnabled } = database;
+    const replayed = steps.filter(({ operation }) => operation !== null);
+    return {
+      source: source.directory,
+      clusterId,
+      memberId,
+      revision,
+      compactRevision,
+      authEnabled,
+      replayedEntries: replayed.length,
+      unconfirmedEntries: replayed.filter(({ index }) => index > log.commit).length,
+    };
+  });
 }
 
 /** @throws OfflineError when something in the log is needed and cannot be replayed */

@@ -24,15 +24,17 @@ export const snapshot = (index: number, term: number) =>
 /** Makes files as etcd does. */
 export class LogWriter {
   readonly #folder: string;
+  readonly #metadata: Buffer;
   #crc = 0;
   #sequence = 0;
   #parts: Buffer[] = [];
   #firstIndex = 0;
 
-  constructor(folder: string) {
+  constructor(folder: string, memberId = 1, clusterId = 1) {
     this.#folder = folder;
+    this.#metadata = Buffer.from([...field(0x08, memberId), ...field(0x10, clusterId)]);
     this.#checksum();
-    this.record(1, Buffer.from('metadata'));
+    this.record(1, this.#metadata);
   }
 
   #checksum(): void {
@@ -63,6 +65,7 @@ export class LogWriter {
     this.#firstIndex = firstIndex;
     this.#parts = [];
     this.#checksum();
+    this.record(1, this.#metadata);
     return path;
   }
 

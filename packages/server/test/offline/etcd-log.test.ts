@@ -130,14 +130,14 @@ describe('log files', () => {
     for (const index of [1, 2, 3]) log.record(2, entry(index, 1));
     log.record(3, state(3)).cut(4);
     log.record(3, state(3)).cut();
-    expect(read(3)).toEqual({ entries: [], commit: 3, lastIndex: 3, snapshotTerm: 0 });
+    expect(read(3)).toMatchObject({ entries: [], commit: 3, lastIndex: 3, snapshotTerm: 0 });
   });
 
   test('a snapshot that was received counts as what it is the state after', () => {
     const log = new LogWriter(folder);
     log.record(2, entry(1, 1)).record(5, snapshot(10, 2));
     log.record(3, state(10)).cut();
-    expect(read(10)).toEqual({ entries: [], commit: 10, lastIndex: 10, snapshotTerm: 2 });
+    expect(read(10)).toMatchObject({ entries: [], commit: 10, lastIndex: 10, lastTerm: 2, snapshotTerm: 2 });
     log.record(2, entry(11, 2)).cut();
     expect(read(10)).toMatchObject({ entries: [{ index: 11, term: 2 }], lastIndex: 11 });
   });
@@ -145,7 +145,7 @@ describe('log files', () => {
   test.each([
     [
       'a flipped bit',
-      (file: Buffer) => void file.writeUInt8(0x6c, file.indexOf('metadata')),
+      (file: Buffer) => void file.writeUInt8(0x6c, file.indexOf('\x08\x01\x10\x01')),
       /wrong checksum/,
     ],
     [

@@ -9,6 +9,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type Client, connect, op, prefix } from '@quorate/client';
 import {
+  Cluster,
   findEtcd,
   findProgram,
   Random,
@@ -221,8 +222,8 @@ describe.each(GENERATIONS)('a way in and a way back: $name', ({ start, ctl, file
       await expect(
         migrateFromEtcd({
           ...plan,
-          etcdDirectory: dataDirectory,
-          etcdWalDirectory: null,
+          etcdFolders: [{ directory: dataDirectory, walDirectory: null }],
+          assumeNewest: false,
           dataDirectory: inUse,
         }),
       ).rejects.toThrow('an etcd server uses');
@@ -233,8 +234,8 @@ describe.each(GENERATIONS)('a way in and a way back: $name', ({ start, ctl, file
       const migrated = name('migrated');
       const outcome = await migrateFromEtcd({
         ...plan,
-        etcdDirectory: source,
-        etcdWalDirectory: null,
+        etcdFolders: [{ directory: source, walDirectory: null }],
+        assumeNewest: false,
         dataDirectory: migrated,
       });
       expect(outcome.replayedEntries).toBeGreaterThan(10);
@@ -299,3 +300,28 @@ describe.each(GENERATIONS)('a way in and a way back: $name', ({ start, ctl, file
     120_000,
   );
 });
+
+test.skipIf(findEtcd() === null)(
+  'a stale follower of a real etcd is refused alone, and passed over beside another member',
+  async () => {
+    const cluster = await Cluster.start({ kind: 'etcd', size: 3 });
+    onTestFinished(() => cluster.stop());
+    const leader = await cluster.waitForLeader();
+    const [stale, current] = cluster.others(leader).map((other) => cluster.member(other));
+    await stale!.end('SIGTERM');
+    const client = connect(leader.endpoint);
+    for (let i = 0; i < 5; i++) await client.kv.put('k', `${i}`);
+    client.close();
+    await Promise.all([leader, current!].map((member) => member.end('SIGKILL')));
+    const migrate = (...members: (typeof leader)[]) =>
+      migrateFromEtcd({
+        ...plan,
+        etcdFolders: members.map(({ dataDirectory }) => ({ directory: dataDirectory, walDirectory: null })),
+        assumeNewest: false,
+        dataDirectory: name('migrated'),
+      });
+    await expect(migrate(stale!)).rejects.toThrow('a majority of the 3 voters');
+    expect(await migrate(stale!, current!)).toMatchObject({ source: current!.dataDirectory, revision: 6 });
+  },
+  120_000,
+);

@@ -44,6 +44,10 @@ const requests =
 /** An etcd that has applied entry 3 of a log: the put of `a`, with lease 1. */
 function etcd(source: {
   auth?: boolean;
+  id?: number;
+  clusterId?: number;
+  voters?: number[];
+  learners?: number[];
   appliedTerm?: number;
   scheduledCompact?: number;
   log: (log: LogWriter) => void;
@@ -64,21 +68,25 @@ function etcd(source: {
       [encodeRevisionKey(3, 0, false), keyValue(3, 2)],
     ],
     lease: [[encodeUint64(1), Buffer.from([...field(0x08, 1), ...field(0x10, 60)])]],
+    members: [
+      ...(source.voters ?? [1]).map((id) => [text(`${id}`), text('{}')] as const),
+      ...(source.learners ?? []).map((id) => [text(`${id}`), text('{"isLearner":true}')] as const),
+    ],
     meta: [
       [text('consistent_index'), encodeUint64(3)],
       ...scheduled,
       [text('term'), encodeUint64(source.appliedTerm ?? 0)],
     ],
   });
-  const log = new LogWriter(join(etcdDirectory, 'member/wal'));
+  const log = new LogWriter(join(etcdDirectory, 'member/wal'), source.id, source.clusterId);
   log.record(2, entry(1, 1, [], 1));
   log.record(2, entry(2, 1, put('a')));
   log.record(2, entry(3, 1, put('a')));
   source.log(log);
   log.cut();
   return {
-    etcdDirectory,
-    etcdWalDirectory: null,
+    etcdFolders: [{ directory: etcdDirectory, walDirectory: null }],
+    assumeNewest: false,
     dataDirectory: join(folder, `data-${made++}`),
     walDirectory: null,
     name: 'default',
@@ -253,5 +261,61 @@ describe('what stops a migration', () => {
     await expect(migrateFromEtcd(options)).rejects.toThrow(
       'the database has applied entry 3, the log ends at 2: they do not belong together',
     );
+  });
+});
+
+describe('which folder is taken', () => {
+  const voters = [1, 2, 3];
+  const stale = (id: number) => etcd({ id, voters, log: requests() });
+  const current = (id: number) => etcd({ id, voters, log: requests(put('b')) });
+  const all = (...sources: MigrateOptions[]): MigrateOptions => ({
+    ...stale(1),
+    etcdFolders: sources.flatMap(({ etcdFolders }) => etcdFolders),
+  });
+  const change = (type: number, id: number) => entry(4, 2, [...field(0x10, type), ...field(0x18, id)], 1);
+
+  test('the newest of a majority, and the same in any order', async () => {
+    const [a, b, c] = [stale(1), current(2), current(3)];
+    for (const options of [all(a, b), all(c, b, a)]) {
+      expect((await migrateFromEtcd(options)).source).toBe(b.etcdFolders[0]!.directory);
+      expect(await keysOf(options)).toEqual(['a@3', 'b@4']);
+    }
+  });
+
+  test('not the longer log of a deposed leader', async () => {
+    const log = (log: LogWriter) =>
+      void log.record(2, entry(4, 1, put('x'))).record(2, entry(5, 1, put('y')));
+    const options = all(etcd({ id: 1, voters, log }), current(2));
+    await migrateFromEtcd(options);
+    expect(await keysOf(options)).toEqual(['a@3', 'b@4']);
+  });
+
+  test('nor that log if the newest was just cut', async () => {
+    const deposed = etcd({ id: 1, voters, log: (log) => void log.record(2, entry(4, 1, put('x'))) });
+    const cut = etcd({ id: 2, voters, log: (log) => void log.record(2, entry(3, 2, put('a'))).cut(4) });
+    expect((await migrateFromEtcd(all(deposed, cut))).source).toBe(cut.etcdFolders[0]!.directory);
+  });
+
+  test.each([
+    ['one of three', () => [stale(1)]],
+    ['the same member twice', () => [stale(1), current(1)]],
+    ['a voter and a learner', () => [stale(1), etcd({ id: 4, voters, learners: [4], log: requests() })]],
+    ['one whose log adds a second', () => [etcd({ log: (log) => void log.record(2, change(0, 2)) })]],
+  ])('less than a majority needs a flag: %s', async (_, sources) => {
+    const options = all(...sources());
+    await expect(migrateFromEtcd(options)).rejects.toThrow(/may lack acknowledged writes.*--assume-newest/);
+    expect(existsSync(options.dataDirectory)).toBe(false);
+    await migrateFromEtcd({ ...options, assumeNewest: true });
+    expect(await keysOf(options)).toContain('a@3');
+  });
+
+  test('a sole voter needs no learner', async () => {
+    const options = etcd({ learners: [2], log: (log) => void log.record(2, change(3, 3)) });
+    expect(await migrateFromEtcd(options)).toMatchObject({ revision: 3 });
+  });
+
+  test('folders of different clusters are refused, also with the flag', async () => {
+    const options = all(stale(1), etcd({ id: 2, clusterId: 7, voters, log: requests() }));
+    await expect(migrateFromEtcd({ ...options, assumeNewest: true })).rejects.toThrow('different clusters');
   });
 });

@@ -31,6 +31,10 @@ export interface EtcdLog {
   readonly commit: number;
   /** The log's last index, also counting skipped segments and received snapshots; 0 if it is empty. */
   readonly lastIndex: number;
+  /** The term at `lastIndex`; 0 if that is in a skipped segment. */
+  readonly lastTerm: number;
+  /** Names the member and its cluster. */
+  readonly metadata: Uint8Array;
   /** The term of the latest snapshot in the files that were read, or 0. */
   readonly snapshotTerm: number;
 }
@@ -167,7 +171,9 @@ class LogCollector {
   readonly #entries: EtcdEntry[] = [];
   #commit = 0;
   #lastIndex: number;
+  #lastTerm = 0;
   #snapshotTerm = 0;
+  #metadata: Uint8Array = new Uint8Array(0);
 
   /** @param before the last entry of the files that are not read */
   constructor(after: number, before: number) {
@@ -178,14 +184,20 @@ class LogCollector {
   take(type: number, data: Uint8Array): void {
     if (type === RecordType.entry) this.#entry(parseEntry(data));
     else if (type === RecordType.state) this.#commit = readInteger(data, 'HardState', COMMIT_TAG);
-    else if (type === RecordType.snapshot) {
-      this.#lastIndex = Math.max(this.#lastIndex, readInteger(data, 'Snapshot', SNAPSHOT_INDEX_TAG));
-      this.#snapshotTerm = Math.max(this.#snapshotTerm, readInteger(data, 'Snapshot', SNAPSHOT_TERM_TAG));
-    }
+    else if (type === RecordType.metadata) this.#metadata = data;
+    else if (type === RecordType.snapshot) this.#snapshot(data);
+  }
+
+  #snapshot(data: Uint8Array): void {
+    const index = readInteger(data, 'Snapshot', SNAPSHOT_INDEX_TAG);
+    const term = readInteger(data, 'Snapshot', SNAPSHOT_TERM_TAG);
+    if (index >= this.#lastIndex) [this.#lastIndex, this.#lastTerm] = [index, term];
+    this.#snapshotTerm = Math.max(this.#snapshotTerm, term);
   }
 
   #entry(entry: EtcdEntry): void {
     this.#lastIndex = entry.index;
+    this.#lastTerm = entry.term;
     if (entry.index <= this.#after) {
       // The log was overwritten from here, which invalidates everything collected so far.
       this.#entries.length = 0;
@@ -206,6 +218,8 @@ class LogCollector {
       entries: this.#entries,
       commit: this.#commit,
       lastIndex: this.#lastIndex,
+      lastTerm: this.#lastTerm,
+      metadata: this.#metadata,
       snapshotTerm: this.#snapshotTerm,
     };
   }
