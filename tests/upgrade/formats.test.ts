@@ -1,26 +1,61 @@
 /** A folder of every data format so far still opens. `keep-folder.ts` adds the archive of a new format. */
 import { execFileSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { startQuorate } from '@quorate/testing';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { DATA_FORMAT } from '../../packages/server/src/member/data-folder.ts';
 import { copyFolder } from '../../packages/server/src/offline/copy.ts';
+import { hashFile } from '../../packages/server/src/offline/hash.ts';
 import { connectAsRoot, describeContents, FOLDERS } from './contents.ts';
 
-const formats = Array.from({ length: DATA_FORMAT }, (_, index) => index + 1);
+/** The first sample of format 2 is from a build whose index had no checksums yet. */
+const samples = [
+  ...Array.from({ length: DATA_FORMAT }, (_, index) => ({ name: `format-${index + 1}`, format: index + 1 })),
+  { name: 'format-2-8d35b32b', format: 2 },
+];
 
-test.each(formats)('a folder of format %i has its keys, history, leases and users', async (format) => {
-  const dataDirectory = mkdtempSync(join(tmpdir(), 'quorate-format-'));
-  onTestFinished(() => rmSync(dataDirectory, { recursive: true, force: true }));
-  execFileSync('tar', ['-xzf', join(FOLDERS, `format-${format}.tar.gz`), '-C', dataDirectory]);
+function unpack(name: string): string {
+  const folder = mkdtempSync(join(tmpdir(), 'quorate-format-'));
+  onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
+  execFileSync('tar', ['-xzf', join(FOLDERS, `${name}.tar.gz`), '-C', folder]);
+  return folder;
+}
+
+const formatOf = (folder: string): number => Number(readFileSync(join(folder, 'format'), 'utf8'));
+
+test.each(samples)('the folder $name has its keys, history, leases and users', async ({ name, format }) => {
+  const dataDirectory = unpack(name);
   const server = await startQuorate({ dataDirectory });
   onTestFinished(() => server.stop());
   await using client = connectAsRoot(server.endpoint);
-  expect(await describeContents(client)).toBe(readFileSync(join(FOLDERS, `format-${format}.txt`), 'utf8'));
+  expect(await describeContents(client)).toBe(readFileSync(join(FOLDERS, `${name}.txt`), 'utf8'));
   await client.kv.put('new', 'write');
-  expect(Number(readFileSync(join(dataDirectory, 'format'), 'utf8'))).toBe(DATA_FORMAT);
+  expect(formatOf(dataDirectory)).toBe(DATA_FORMAT);
+  const logged = /"from":(\d+).*converted the store to a new data format/.exec(server.output())?.[1];
+  expect(Number(logged ?? DATA_FORMAT)).toBe(format);
+});
+
+test('an offline tool says that it converts a folder, and one that cannot leaves it to the older release', async () => {
+  const folder = unpack('format-2-8d35b32b');
+  const path = join(folder, 'store/store-000001.mdb');
+  const intact = readFileSync(path);
+  // The record of this key claims a longer one.
+  const damaged = Buffer.from(
+    intact.toString('latin1').replaceAll('\x06root/a\x10', '\x7froot/a\x10'),
+    'latin1',
+  );
+  const printed = vi.spyOn(console, 'error').mockImplementation(() => {});
+  onTestFinished(() => printed.mockRestore());
+  writeFileSync(path, damaged);
+  await expect(hashFile(folder, 0)).rejects.toThrow('the record at revision 8 is malformed');
+  expect(formatOf(folder)).toBe(2);
+  expect(readFileSync(path).equals(damaged)).toBe(true);
+  writeFileSync(path, intact);
+  expect((await hashFile(folder, 0)).hashRevision).toBe(8);
+  expect(printed).toHaveBeenLastCalledWith(expect.stringContaining(`from data format 2 to ${DATA_FORMAT}`));
+  expect(formatOf(folder)).toBe(DATA_FORMAT);
 });
 
 test('a backup before an upgrade leaves the folder and its copy usable by the older release', async () => {

@@ -5,30 +5,45 @@
  */
 
 import { execFileSync, spawnSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { connect } from '@quorate/client';
 import { services } from '@quorate/proto';
-import { type ClusterMember, inWorld, serverCommand, type World } from '@quorate/testing';
-import { expect, onTestFinished, test } from 'vitest';
+import { type ClusterMember, inWorld, type ServerCommand, serverCommand, type World } from '@quorate/testing';
+import { afterAll, expect, test } from 'vitest';
+import { DATA_FORMAT } from '../../packages/server/src/member/data-folder.ts';
 import { add, retryUntilAccepted } from '../../packages/testing/src/nemesis/membership.ts';
 import { eventually } from '../clients/support/program.ts';
 
-/** The commit that users upgrade from. Move it forward with each release. */
-const PREVIOUS = '78973d0166f57ed717c9b9d0e463a1c376228151';
-/** A commit that writes data format 1. */
-const OLDER_FORMAT = 'f72f5c63d6c1f3ddb3208956e72ac8da0fe820d3';
+/** The commit that users upgrade from, and its data format. Move it forward with each release. */
+const PREVIOUS = { commit: '8d35b32b32eb194303dac073010b45a802a92f4f', format: 2 };
+const OLDEST = { commit: 'f72f5c63d6c1f3ddb3208956e72ac8da0fe820d3', format: 1 };
 const ROOT = new URL('../..', import.meta.url).pathname;
-const REFUSAL = /.*the store has format 2, this version reads 1.*/;
+const REFUSAL = /.*has (data )?format \d+, (but this release|this version) reads.*/;
 const WRITES_PER_STEP = Math.ceil(150 * Number(process.env.QUORATE_TEST_SCALE ?? 1));
 
-const hasHistory = spawnSync('git', ['cat-file', '-e', OLDER_FORMAT], { cwd: ROOT }).status === 0;
-if (!hasHistory) console.warn(`SKIPPED: rolling upgrade (this clone lacks commit ${OLDER_FORMAT})`);
+const CLUSTER = {
+  kind: 'quorate',
+  size: 3,
+  electionMs: 3_000,
+  seed: 'upgrade',
+  // Keeps the way back open. Earlier builds ignore a variable that they do not know, unlike a flag.
+  env: { ETCD_HOLD_FEATURE_LEVEL: 'true' },
+} as const;
 
-/** Builds only the executable, with the dependencies of that commit. @returns its path */
-function build(commit: string): string {
-  const folder = mkdtempSync(join(tmpdir(), 'quorate-previous-'));
-  onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
+const hasHistory = spawnSync('git', ['cat-file', '-e', OLDEST.commit], { cwd: ROOT }).status === 0;
+if (!hasHistory) console.warn(`SKIPPED: rolling upgrade (this clone lacks commit ${OLDEST.commit})`);
+
+const builds = mkdtempSync(join(tmpdir(), 'quorate-previous-'));
+afterAll(() => rmSync(builds, { recursive: true, force: true }));
+
+/** Builds only the executable, with the dependencies of that commit, unless another test has done so. */
+function build(commit: string): ServerCommand {
+  const folder = join(builds, commit);
+  const command = { program: process.execPath, leading: [join(folder, 'apps/quorate/bin/quorate.mjs')] };
+  if (existsSync(folder)) return command;
+  mkdirSync(folder);
   const script = `git -C "$0" archive ${commit} | tar -x
     pnpm install --frozen-lockfile --ignore-scripts
     (cd packages/proto && node scripts/generate.ts)
@@ -37,7 +52,7 @@ function build(commit: string): string {
     if [ -f rolldown.config.ts ]; then node_modules/.bin/rolldown -c; else tsup --config program.tsup.config.ts; fi`;
   const env = { ...process.env, PATH: `${ROOT}node_modules/.bin:${process.env.PATH}` };
   execFileSync('sh', ['-ec', script, ROOT], { cwd: folder, env, stdio: 'pipe' });
-  return join(folder, 'apps/quorate/bin/quorate.mjs');
+  return command;
 }
 
 async function waitForWrites({ cluster }: World, member: ClusterMember): Promise<void> {
@@ -55,13 +70,16 @@ async function makeLeader({ cluster }: World, member: ClusterMember): Promise<vo
   });
 }
 
-/** The older build must refuse the member's folder. The member then leaves, and joins with an empty one. */
-async function rejoin(world: World, member: ClusterMember): Promise<void> {
-  const { cluster } = world;
+async function expectRefusedFolder({ cluster }: World, member: ClusterMember): Promise<void> {
   cluster.restart(member);
   member.expectEnd();
   await member.ended;
   expect(member.output()).toMatch(REFUSAL);
+}
+
+/** A stopped member leaves, and joins with an empty folder. */
+async function rejoin(world: World, member: ClusterMember): Promise<void> {
+  const { cluster } = world;
   const through = await cluster.waitForLeader(undefined, member);
   const { ID } = (await cluster.memberList(through)).find(({ name }) => name === member.name)!;
   const remove = () =>
@@ -74,22 +92,19 @@ async function rejoin(world: World, member: ClusterMember): Promise<void> {
   world.memberAdded(member);
 }
 
+/** A member whose state hash differs from the others' says so, and stops. */
+function expectAgreement({ cluster }: World): void {
+  for (const member of cluster.members)
+    expect(member.output().replace(REFUSAL, '')).not.toMatch(/"level":"fatal"|differ in|differs from/);
+}
+
 test.skipIf(!hasHistory).each([
-  ['the previous build', PREVIOUS],
-  ['an older format', OLDER_FORMAT],
-])('a rolling upgrade from %s and the way back lose nothing', async (_, commit) => {
-  const previous = { program: process.execPath, leading: [build(commit)] };
+  ['the previous release', PREVIOUS],
+  ['the oldest format', OLDEST],
+])('a rolling upgrade from %s and the way back lose nothing', async (_, { commit, format }) => {
+  const previous = build(commit);
   const load = ['register', 'bank', 'set', 'lock', 'lease'] as const;
-  const options = {
-    kind: 'quorate',
-    size: 3,
-    electionMs: 3_000,
-    seed: 'upgrade',
-    command: previous,
-    load,
-    // Keeps the way back open. Earlier builds ignore a variable that they do not know, unlike a flag.
-    env: { ETCD_HOLD_FEATURE_LEVEL: 'true' },
-  } as const;
+  const options = { ...CLUSTER, command: previous, load };
   const { violations } = await inWorld(options, async (world) => {
     const { cluster } = world;
     await waitForWrites(world, await cluster.waitForLeader());
@@ -99,8 +114,10 @@ test.skipIf(!hasHistory).each([
           // A killed member leaves entries in its log for the other build to replay.
           await member.end(index === 1 ? 'SIGKILL' : 'SIGTERM');
           member.command = command;
-          if (command === previous && commit === OLDER_FORMAT) await rejoin(world, member);
-          else cluster.restart(member);
+          if (command === previous && format < DATA_FORMAT) {
+            await expectRefusedFolder(world, member);
+            await rejoin(world, member);
+          } else cluster.restart(member);
           await cluster.waitUntilServing([member]);
           // Each build gets to lead followers of the other one.
           await makeLeader(world, member);
@@ -109,8 +126,44 @@ test.skipIf(!hasHistory).each([
         await waitForWrites(world, member);
       }
     }
-    for (const member of cluster.members)
-      expect(member.output().replace(REFUSAL, '')).not.toMatch(/"level":"fatal"|differ in|differs from/);
+    expectAgreement(world);
+  });
+  expect(violations).toEqual([]);
+});
+
+test.skipIf(!hasHistory)("this build and the previous release take each other's snapshots", async () => {
+  const previous = build(PREVIOUS.commit);
+  const flags = ['--snapshot-count=10', '--snapshot-catchup-entries=1'];
+  const options = { ...CLUSTER, command: previous, flags, load: ['register', 'lease'] } as const;
+  const { violations } = await inWorld(options, async (world) => {
+    const { cluster } = world;
+    const [first, second, third] = cluster.members as [ClusterMember, ClusterMember, ClusterMember];
+    await world.disturbed(() => makeLeader(world, first));
+    await using client = connect(first.endpoint);
+    // So much that the leader deletes the beginning of its log.
+    for (let count = 0; count < 36; count++)
+      await client.kv.put('ballast', Buffer.alloc(1 << 20, count), { timeoutMs: 30_000 });
+    await waitForWrites(world, first);
+    for (const [member, command] of [
+      [second, serverCommand('quorate')],
+      [third, previous],
+    ] as const) {
+      await world.disturbed(async () => {
+        await member.end('SIGTERM');
+        member.command = command;
+        await rejoin(world, member);
+        await cluster.waitUntilServing([member]);
+        await makeLeader(world, member);
+      });
+      expect(member.output()).toContain('receiving a snapshot');
+      await waitForWrites(world, member);
+    }
+    const { hash, hashRevision } = await client.maintenance.hashKv();
+    for (const member of [second, third]) {
+      await using other = connect(member.endpoint);
+      await eventually(async () => expect((await other.maintenance.hashKv(hashRevision)).hash).toBe(hash));
+    }
+    expectAgreement(world);
   });
   expect(violations).toEqual([]);
 });

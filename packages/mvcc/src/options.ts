@@ -5,6 +5,7 @@ import type { Background } from './background.ts';
 import { PASS_RECORDS } from './compaction/removal.ts';
 import type { MvccFailpoint } from './failpoints.ts';
 import type { Done } from './types.ts';
+import type { Conversion } from './upgrade.ts';
 
 export interface StoreOptions {
   /** A folder for LMDB's files (made when missing, mode 0700), or a backend such as `memoryBackend()`. */
@@ -46,6 +47,8 @@ export interface StoreOptions {
   readonly onCompaction?: (progress: CompactionProgress) => void;
   /** Called before opening reads the whole file, as it does once after a failure of the disk. */
   readonly onScan?: (scan: { readonly reason: string; readonly fileBytes: number }) => void;
+  /** Called before and after opening converts a store of an older format, which copies all of it. */
+  readonly onConversion?: ((conversion: Conversion) => void) | undefined;
   /** See `MVCC_FAILPOINTS`. */
   readonly failpoint?: (name: MvccFailpoint) => void;
   /** Address space reserved for the file, and so its maximum size. Default: `mapSizeFor(0)`. */

@@ -3,25 +3,37 @@
  * bounds that tail, so startup time does not depend on the size of the store.
  */
 
-import type { RecordFrame } from './backend/backend.ts';
+import type { RecordFrame, RecordVisitor } from './backend/backend.ts';
 import { BackendError, type BackendReader, corruption, damageError } from './backend/backend.ts';
 import { EMPTY } from './bytes.ts';
 import { KeyValueParts, readKeyValue } from './format/key-value.ts';
 import { RecordFields, RecordHeader, readRecordHeader } from './format/log-record.ts';
-import { FORMAT, readApplied, readManifest } from './format/state.ts';
-import { META, STATE } from './format/tables.ts';
+import { openMetaRow } from './format/meta-row.ts';
+import { checkState, FORMAT, readApplied, readManifest } from './format/state.ts';
+import { META } from './format/tables.ts';
 import { damageNear } from './read/checked-scan.ts';
 import type { ReadView } from './read/view.ts';
 
-/** Nothing refers to the rows of these tables, so one on a damaged page would simply seem not to exist. */
-export function checkRowCounts(reader: BackendReader): void {
-  for (const table of [STATE, META]) {
-    const expected = reader.rowCount(table);
-    let found = 0;
-    reader.scan(table, { low: EMPTY, high: null }, () => ++found <= expected);
-    if (found !== expected)
-      throw corruption(reader, `found ${found} of the ${expected} rows of table ${table}`);
-  }
+/**
+ * Nothing refers to the rows of `state` and `meta`, so one on a damaged page, or with a damaged key, would
+ * simply seem not to exist.
+ */
+export function checkSmallTables(reader: BackendReader): void {
+  checkState(reader);
+  const expected = reader.rowCount(META);
+  let found = 0;
+  reader.scan(META, { low: EMPTY, high: null }, (key, value) => {
+    openMetaRow(reader, key, value);
+    return ++found <= expected;
+  });
+  checkRowCount(reader, META, found);
+}
+
+/** @throws BackendError unless a scan has `found` as many rows as were written */
+export function checkRowCount(reader: BackendReader, table: string, found: number): void {
+  const expected = reader.rowCount(table);
+  if (found !== expected)
+    throw corruption(reader, `found ${found} of the ${expected} rows of table ${table}`);
 }
 
 export function checkFormat(reader: BackendReader): void {
@@ -46,7 +58,7 @@ export function replayLogTail(view: ReadView): number {
   let lastMain = Math.max(1, watermark);
   const { gaps } = view;
   if (view.revision > watermark) layer.beginLoad(view.revision - gaps.reachedFrom(watermark));
-  view.records.walk(watermark + 1, 0, view.revision, (main, sub, frame) => {
+  const replay: RecordVisitor = (main, sub, frame) => {
     if (main > gaps.reachedFrom(lastMain) + 1) return false;
     lastMain = main;
     walked++;
@@ -55,7 +67,8 @@ export function replayLogTail(view: ReadView): number {
     const liveBelow = head.tombstone || head.version > 1;
     layer.set(layer.loadEntry(frame.bytes, parts.keyStart, parts.keyEnd, liveBelow), head);
     return true;
-  });
+  };
+  view.records.walk(watermark + 1, 0, view.revision, replay, false);
   if (gaps.reachedFrom(lastMain) < view.revision) throw damageNear(view.reader, lastMain);
   return walked;
 }
@@ -73,8 +86,5 @@ export function readHead(
   readRecordHeader(bytes, start, header);
   readKeyValue(bytes, header.keyValueStart, end, parts);
   head.load(main, sub, header.tombstone, parts);
-  head.recreated = header.recreated;
-  head.depth = header.depth;
-  head.jumpMain = header.jumpMain;
-  head.jumpSub = header.jumpSub;
+  head.link(header);
 }

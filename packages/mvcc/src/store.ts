@@ -4,9 +4,10 @@
  */
 
 import { assert } from './assert.ts';
-import type { Backend } from './backend/backend.ts';
+import type { Backend, BackendReader } from './backend/backend.ts';
 import { type LmdbOptions, lmdbBackend, reopenLmdbBackend } from './backend/lmdb/backend.ts';
-import { allowedMs } from './background.ts';
+import { freeDiskBytes } from './backend/lmdb/folder.ts';
+import { allowedMs, inBackground } from './background.ts';
 import { Flusher } from './flush/flusher.ts';
 import { metaTable } from './format/tables.ts';
 import { DEFAULT_LIMITS, mapSizeFor, type StoreLimits, type StoreOptions } from './options.ts';
@@ -23,8 +24,9 @@ import { OVERDUE_MS, upperBound } from './read/range-scan.ts';
 import { Slicer } from './read/sliced.ts';
 import { TableHash } from './read/table-hash.ts';
 import { ReadView } from './read/view.ts';
-import { checkFormat, checkRowCounts, replayLogTail } from './recovery.ts';
+import { checkFormat, checkSmallTables, replayLogTail } from './recovery.ts';
 import type { RevisionGaps } from './revision-gaps.ts';
+import { Scrub } from './scrub.ts';
 import { type OpenSnapshot, SnapshotReader } from './snapshot/open-snapshot.ts';
 import { inlineReceiver, StoreSink, threadedReceiver } from './snapshot/sink.ts';
 import { chunkSource } from './snapshot/source.ts';
@@ -62,6 +64,8 @@ import { checkWriterScript, inlineWriter, threadedWriter, type WriterPort } from
 
 /** Under constant compactions a very long read fails in the end, which is better than no answer. */
 const MAX_READ_ATTEMPTS = 3;
+/** A scrub gives way after so many bytes, which take less than the shortest slice in the background. */
+const SCRUB_SLICE_BYTES = 128 << 10;
 
 /**
  * Opens a store synchronously. The caller then applies the log entries after `appliedIndex`.
@@ -88,6 +92,8 @@ export class MvccStore implements Store {
   #closed = false;
   #sink: StoreSink | null = null;
   #sinks = 0;
+  /** The unfinished pass, if any. */
+  #scrub: Scrub | null = null;
   #installing = false;
   readonly #afterInstall: Done[] = [];
 
@@ -112,18 +118,39 @@ export class MvccStore implements Store {
     });
     // The thread starts late, and the first flush must not be what finds its script missing.
     if ('directory' in storage && options.inThread !== true) checkWriterScript();
-    const backend =
-      'backend' in storage
-        ? storage.backend
-        : lmdbBackend(this.#lmdbOptions(storage.directory), options.onScan);
-    const reader = backend.openReader();
-    checkRowCounts(reader);
-    upgradeFormat(backend, reader, this.limits.blockKeys);
-    checkFormat(reader);
+    const { backend, reader } = this.#openBackend();
     this.#port = this.#startWriter(backend);
     this.#view = new ReadView(reader, this.limits);
     this.#flusher = this.#recover(this.#view);
     if (!options.quietStart) this.#flusher.advance();
+  }
+
+  /** Opens the database at start-up, in the present format. */
+  #openBackend(): { backend: Backend; reader: BackendReader } {
+    const { storage, onScan, onConversion, memoryBytes } = this.#options;
+    let backend =
+      'backend' in storage ? storage.backend : lmdbBackend(this.#lmdbOptions(storage.directory), onScan);
+    let reader = backend.openReader();
+    try {
+      const converted = upgradeFormat(backend, reader, {
+        blockKeys: this.limits.blockKeys,
+        memoryBytes,
+        onConversion,
+        freeDiskBytes: () => ('directory' in storage ? freeDiskBytes(storage.directory) : null),
+      });
+      if (converted !== null) {
+        const former = reader;
+        backend = converted;
+        reader = backend.openReader();
+        former.close();
+      }
+      checkFormat(reader);
+      checkSmallTables(reader);
+    } catch (error) {
+      reader.close();
+      throw error;
+    }
+    return { backend, reader };
   }
 
   #lmdbOptions(directory: string): LmdbOptions {
@@ -404,6 +431,23 @@ export class MvccStore implements Store {
           () => this.#checkValid(view, caller),
           (failure, hash) => done(failure, hash ?? 0),
         );
+    });
+  }
+
+  scrub(maxBytes: number, done: Callback<boolean>): void {
+    inBackground(this.#options, () => {
+      let isComplete: boolean;
+      try {
+        this.#checkOpen();
+        this.#scrub ??= new Scrub(this.#view.reader);
+        isComplete = this.#scrub.step(this.#view.reader, Math.min(maxBytes, SCRUB_SLICE_BYTES));
+      } catch (error) {
+        done(error as Error, null);
+        return;
+      }
+      if (isComplete) this.#scrub = null;
+      if (isComplete || maxBytes <= SCRUB_SLICE_BYTES) done(null, isComplete);
+      else this.scrub(maxBytes - SCRUB_SLICE_BYTES, done);
     });
   }
 

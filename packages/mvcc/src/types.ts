@@ -413,6 +413,12 @@ export interface Store {
   hashKv(revision: number, done: Callback<HashResult>, caller?: Cancellable): void;
   /** A hash of all stored data, including old versions. Every change alters it; a restart does not. */
   hash(done: (error: Error | null, hash: number) => void, caller?: Cancellable): void;
+  /**
+   * Checks about `maxBytes` of the file against their checksums, in the background, going on where the last
+   * call ended. Damage stops the store, as it does in a read. One call may run at a time.
+   * @param done is told whether this has completed a pass over the whole file
+   */
+  scrub(maxBytes: number, done: Callback<boolean>): void;
 
   /** Database sizes. Read the result in the same turn, since it is computed lazily. */
   sizes(): { totalBytes: number; inUseBytes: number };

@@ -79,6 +79,9 @@ const flipBitIn = (part: number) => (transaction: BackendTransaction) => {
   for (const [key, value] of indexRows(transaction, part))
     transaction.put('runs', key, value.with(2, value[2]! ^ 1));
 };
+const loseChecksums = (transaction: BackendTransaction) => {
+  for (const [key] of indexRows(transaction, Part.checksums)) transaction.remove('runs', key);
+};
 const blank = (main: number) => (transaction: BackendTransaction) =>
   transaction.put('log', revisionKey(main, 0), new Uint8Array(30));
 const lose = (main: number) => (transaction: BackendTransaction) =>
@@ -95,6 +98,11 @@ const hideTable = (hidden: string) => (_: unknown, reader: BackendReader) => {
   const { scan } = reader;
   reader.scan = (table, range, visit) => (table === hidden ? undefined : scan(table, range, visit));
 };
+const hideRow = (from: string, name: string) => (_: unknown, reader: BackendReader) => {
+  const { get } = reader;
+  reader.get = (table, key) =>
+    table === from && Buffer.from(name).equals(key) ? undefined : get(table, key);
+};
 
 const get = (store: MvccStore) => store.get(Buffer.from('10'))?.value;
 const list = (store: MvccStore) => asked((done) => store.rangePage(ALL, done));
@@ -108,8 +116,9 @@ test.each([
   ['a gap among the unindexed records', lose(35)],
   ['no last record', lose(39)],
   ['a changed fence', flipBitIn(Part.fences)],
+  ['an index that has lost its checksums', loseChecksums],
   ['hidden rows of meta', hideTable('meta')],
-  ['hidden rows of state', hideTable('state')],
+  ['a hidden row of state', hideRow('state', 'removal')],
 ])('a store with %s does not open', async (_, damage) => {
   await expect(openDamaged(damage)).rejects.toThrow(DAMAGED);
 });
@@ -240,13 +249,6 @@ test('a read of the past does not search for a tombstone that a compaction has r
   const scanLog = vi.spyOn(reader, 'scanLog');
   expect(store.rangeSync({ ...ALL, revision: 4 }).records).toHaveLength(1);
   expect(scanLog).not.toHaveBeenCalled();
-});
-
-test('an index without checksums, as early builds wrote it, is read', async () => {
-  const { store } = await openDamaged((transaction) => {
-    for (const [key] of indexRows(transaction, Part.checksums)) transaction.remove('runs', key);
-  });
-  expect(store.rangeSync(ALL).records).toHaveLength(38);
 });
 
 test('a damaged length does not lead out of its record', () => {

@@ -46,7 +46,6 @@ function stateFirst(backend: Backend): Backend {
             append: () => {},
             remove: () => true,
             repack: () => {},
-            clear: () => {},
             put: (table, key, value) => {
               if (table === 'state' && Buffer.from(key).toString() === 'applied') {
                 state.push([key.slice(), value.slice()]);

@@ -82,7 +82,7 @@ export function backendContract(
     );
 
     test(
-      'repacking changes no row; clearing removes all, unless the transaction fails',
+      'repacking changes no row',
       using((backend) => {
         fill(backend, ['a', 'b', 'c', 'd']);
         const writer = backend.openWriter();
@@ -94,15 +94,7 @@ export function backendContract(
             bytes: () => 3,
           }),
         );
-        expect(() =>
-          writer.write((tx) => {
-            tx.clear('runs');
-            throw new Error('failed');
-          }),
-        ).toThrow('failed');
         expect(all(backend)).toEqual(['a', 'b', 'c', 'd']);
-        writer.write((tx) => tx.clear('runs'));
-        expect(all(backend)).toEqual([]);
         writer.close();
       }),
     );

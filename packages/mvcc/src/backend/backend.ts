@@ -23,15 +23,21 @@ export interface RecordFrame {
   readonly owner: { share(bytes: Uint8Array): void } | null;
 }
 
+/** A record as it is stored, with its checksums. */
+export interface StoredFrame extends RecordFrame {
+  /** A view of all of `bytes`. */
+  readonly view: DataView;
+}
+
 /** Returns false to stop. The frame is only valid during the call. */
-export type RecordVisitor = (main: number, sub: number, frame: RecordFrame) => boolean;
+export type RecordVisitor<Frame = RecordFrame> = (main: number, sub: number, frame: Frame) => boolean;
 
 /** The records of `log` where they lie in the file. Their bytes must never be written to. */
 export interface MappedLog {
   /** @throws BackendError if a page is damaged */
-  find(main: number, sub: number): RecordFrame | null;
+  find(main: number, sub: number): StoredFrame | null;
   /** Visits the records from a revision on. `visit` may read, but not refresh the reader. */
-  scan(main: number, sub: number, visit: RecordVisitor): void;
+  scan(main: number, sub: number, visit: RecordVisitor<StoredFrame>): void;
 }
 
 export interface BackendReader {
@@ -81,8 +87,6 @@ export interface BackendTransaction {
   remove(table: TableName, key: Uint8Array): boolean;
   /** Rewrites adjacent rows, given in order with their present values, so that they take fewer pages. */
   repack(table: TableName, rows: RowList): void;
-  /** Removes all rows. The table may be one of an older format. */
-  clear(table: TableName): void;
 }
 
 /** Rows by position. */

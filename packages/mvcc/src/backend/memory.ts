@@ -194,7 +194,6 @@ function memoryTransaction(base: Tables, changed: Map<TableName, Row[]>): Backen
     repack(table, moved) {
       for (let row = 0; row < moved.count; row++) putRow(writable(table), moved.key(row), moved.value(row));
     },
-    clear: (table) => void changed.set(table, []),
   };
 }
 

@@ -15,11 +15,14 @@
  * scattered over `log`, so sorting lets each page be rewritten once instead of once per record. After a crash
  * the pass restarts and finds the remainder, since no record is deleted before its predecessor.
  */
-import { type BackendTransaction, damageError } from '../backend/backend.ts';
-import { isWellFormed, RecordHeader, readRecordHeader } from '../format/log-record.ts';
+import type { BackendTransaction } from '../backend/backend.ts';
+import { ReusableFrame } from '../backend/reusable-frame.ts';
+import { RecordHeader, readRecordHeader } from '../format/log-record.ts';
+import { isIntact } from '../format/record-checksum.ts';
 import { readMain, readSub, revisionKey } from '../format/revision.ts';
 import type { RemovalState } from '../format/state.ts';
 import { LOG } from '../format/tables.ts';
+import { damagedRecord } from '../read/checked-scan.ts';
 import type { Repacker } from './repacker.ts';
 import { RevisionSorter } from './revision-sorter.ts';
 
@@ -87,6 +90,7 @@ export class RemovalPass {
     const from = this.#next!;
     let work = 0;
     const header = new RecordHeader();
+    const frame = new ReusableFrame();
     this.#next = null;
     transaction.scanLog(
       { low: revisionKey(from.main, from.sub), high: revisionKey(target + 1, 0) },
@@ -100,7 +104,7 @@ export class RemovalPass {
         this.#scanned++;
         work += 1 + extraSteps(valueBytes);
         // Its pointer could name a live record.
-        if (!isWellFormed(values, 0, valueBytes)) throw damageError(`record ${main}.${sub} is malformed`);
+        if (!isIntact(frame.show(values, 0, valueBytes), main, sub, false)) throw damagedRecord({}, main);
         readRecordHeader(values, 0, header);
         if (header.previousMain !== 0 && header.previousMain < target) {
           this.#garbage.add(header.previousMain, header.previousSub);

@@ -6,13 +6,15 @@
  *
  *   { varint suffix length, suffix, varint value length, value }*
  *
- * This preserves order, since P < `P 00` < every short key greater than P.
+ * Every row has a checksum (`meta-row.ts`). Buckets preserve order, since P < `P 00` < every short key
+ * greater than P.
  */
 
 import type { BackendReader, BackendTransaction, TableName } from '../backend/backend.ts';
-import { compareBytes, concat, copyBytes, EMPTY, latin1 } from '../bytes.ts';
+import { commonPrefixLength, compareBytes, concat, copyBytes, EMPTY, latin1 } from '../bytes.ts';
 import { putRow, type Row, removeRow } from '../sorted-rows.ts';
 import type { RowVisitor } from '../types.ts';
+import { openMetaRow, sealMetaRow } from './meta-row.ts';
 import { readVarint, varintBytes, varintEnd, writeVarint } from './varint.ts';
 
 const MAX_SHORT_KEY_BYTES = 1_900;
@@ -27,6 +29,13 @@ function tableKey(key: Uint8Array): Uint8Array {
   const bucket = new Uint8Array(MAX_SHORT_KEY_BYTES + 1);
   bucket.set(key.subarray(0, MAX_SHORT_KEY_BYTES));
   return bucket;
+}
+
+type Get = Pick<BackendReader, 'get' | 'onCorruption'>;
+
+function getRow(reader: Get, table: TableName, physical: Uint8Array): Uint8Array | undefined {
+  const stored = reader.get(table, physical);
+  return stored && openMetaRow(reader, physical, stored);
 }
 
 function readBucket(bytes: Uint8Array): Row[] {
@@ -92,7 +101,7 @@ export class BucketTransaction {
   bucket(table: TableName, physical: Uint8Array): OpenBucket {
     const name = `${table} ${latin1(physical)}`;
     if (!this.#open.has(name)) {
-      const rows = readBucket(copyBytes(this.inner.get(table, physical) ?? EMPTY));
+      const rows = readBucket(copyBytes(getRow(this.inner, table, physical) ?? EMPTY));
       this.#open.set(name, { table, physical, rows, changed: false });
     }
     return this.#open.get(name)!;
@@ -103,7 +112,7 @@ export class BucketTransaction {
     for (const { table, physical, rows, changed } of this.#open.values()) {
       if (!changed) continue;
       if (rows.length === 0) this.inner.remove(table, physical);
-      else this.inner.put(table, physical, writeBucket(rows));
+      else this.inner.put(table, physical, sealMetaRow(physical, writeBucket(rows)));
     }
     this.#open.clear();
   }
@@ -125,18 +134,18 @@ export class KeyTable {
   }
 
   /** The bytes are valid until the next call on the reader. */
-  get(reader: Pick<BackendReader, 'get'>, key: Uint8Array): Uint8Array | undefined {
-    const physical = this.tableKey(key);
-    if (!isLongKey(key)) return reader.get(this.name, physical);
-    const suffix = key.subarray(MAX_SHORT_KEY_BYTES);
-    const bytes = reader.get(this.name, physical);
-    return bytes === undefined ? undefined : findInBucket(bytes, suffix);
+  get(reader: Get, key: Uint8Array): Uint8Array | undefined {
+    const bytes = getRow(reader, this.name, this.tableKey(key));
+    return bytes && isLongKey(key) ? findInBucket(bytes, key.subarray(MAX_SHORT_KEY_BYTES)) : bytes;
   }
 
   /** Visits the keys from `low` on until `visit` returns false; views are valid during the call only. */
-  scan(reader: Pick<BackendReader, 'scan'>, low: Uint8Array, visit: RowVisitor): void {
+  scan(reader: Pick<BackendReader, 'scan' | 'onCorruption'>, low: Uint8Array, visit: RowVisitor): void {
     const prefixBytes = this.#prefix.length;
-    reader.scan(this.name, { low: this.tableKey(low), high: prefixEnd(this.#prefix) }, (physical, value) => {
+    // Without a bound, so that the row which ends the scan is checked too.
+    reader.scan(this.name, { low: this.tableKey(low), high: null }, (physical, stored) => {
+      const value = openMetaRow(reader, physical, stored);
+      if (commonPrefixLength(physical, this.#prefix) < prefixBytes) return false;
       const own = physical.subarray(prefixBytes);
       if (own.length <= MAX_SHORT_KEY_BYTES) return visit(own, value);
       const head = own.subarray(0, MAX_SHORT_KEY_BYTES);
@@ -154,7 +163,10 @@ export class KeyTable {
       const bucket = transaction.bucket(this.name, this.tableKey(key));
       putRow(bucket.rows, key.subarray(MAX_SHORT_KEY_BYTES), value);
       bucket.changed = true;
-    } else transaction.inner.put(this.name, this.tableKey(key), value);
+    } else {
+      const physical = this.tableKey(key);
+      transaction.inner.put(this.name, physical, sealMetaRow(physical, value));
+    }
   }
 
   remove(transaction: BucketTransaction, key: Uint8Array): void {

@@ -5,11 +5,15 @@
  *   manifest  the runs of the index, and the revision up to which they reflect `log`
  *   removal   how far compacted records have been removed
  *   sequence  number of the writer's last job
+ *
+ * Each begins with the field `checksum`, which covers the rest. Earlier releases can still parse `applied`,
+ * and so tell that the format is too new for them.
  */
-import type { BackendReader, BackendTransaction } from '../backend/backend.ts';
+import { type BackendReader, type BackendTransaction, corruption } from '../backend/backend.ts';
 import { STATE } from './tables.ts';
+import { xxh32Of } from './xxh32.ts';
 
-export const FORMAT = 2;
+export const FORMAT = 3;
 
 export interface AppliedState {
   readonly format: number;
@@ -34,8 +38,8 @@ export interface RunInfo {
   delta: number;
   /** Size of its blocks. */
   bytes: number;
-  /** The length of its longest key. Runs that earlier builds began lack it. */
-  maxKeyBytes?: number;
+  /** The length of its longest key. */
+  maxKeyBytes: number;
   /** In the tree `deleted`: the main revisions of the oldest and the newest tombstone. */
   minRevision?: number;
   maxRevision?: number;
@@ -86,15 +90,56 @@ export const emptyManifest = (): Manifest => ({
 });
 export const INITIAL_REMOVAL: RemovalState = { finished: -1, target: 0, fromMain: 0, fromSub: 0 };
 
-type Get = Pick<BackendReader, 'get'>;
+type Get = Pick<BackendReader, 'get' | 'onCorruption'>;
+
+/** A row's text up to the first field after `checksum`. */
+function prefixOf(name: string, rest: Uint8Array): string {
+  const checksum = xxh32Of(rest, xxh32Of(Buffer.from(name), 0)) >>> 0;
+  return `{"checksum":"${checksum.toString(16).padStart(8, '0')}",`;
+}
+const PREFIX_BYTES = '{"checksum":"00000000",'.length;
 
 function read<T>(reader: Get, name: string, initial: T): T {
   const bytes = reader.get(STATE, Buffer.from(name));
-  return bytes === undefined ? initial : (JSON.parse(Buffer.from(bytes).toString()) as T);
+  if (bytes === undefined) return initial;
+  const rest = bytes.subarray(PREFIX_BYTES);
+  if (Buffer.from(bytes.subarray(0, PREFIX_BYTES)).toString() !== prefixOf(name, rest))
+    throw corruption(reader, `its row "${name}" does not match its checksum`);
+  return JSON.parse(`{${Buffer.from(rest).toString()}`) as T;
 }
 
-function write(transaction: BackendTransaction, name: string, value: unknown): void {
-  transaction.put(STATE, Buffer.from(name), Buffer.from(JSON.stringify(value)));
+function write(transaction: BackendTransaction, name: string, value: object): void {
+  const rest = Buffer.from(JSON.stringify(value).slice(1));
+  transaction.put(STATE, Buffer.from(name), Buffer.concat([Buffer.from(prefixOf(name, rest)), rest]));
+}
+
+const ROW_NAMES = ['applied', 'manifest', 'removal', 'sequence'];
+
+/** A row whose key has changed would seem not to exist. @throws BackendError if any row is damaged */
+export function checkState(reader: BackendReader): void {
+  const found = ROW_NAMES.filter((name) => read<object | null>(reader, name, null) !== null).length;
+  if (found !== reader.rowCount(STATE)) throw corruption(reader, `rows of table ${STATE} are missing`);
+}
+
+/** What a conversion takes over from a store of format 1 or 2. */
+export interface OlderState {
+  readonly applied: AppliedState;
+  readonly removal: RemovalState;
+}
+
+/** Null unless the store has one of those formats, whose rows are plain JSON. @throws BackendError */
+export function readOlderState(reader: BackendReader): OlderState | null {
+  const plain = <T>(name: string, initial: T): T => {
+    const bytes = reader.get(STATE, Buffer.from(name));
+    try {
+      return bytes === undefined ? initial : (JSON.parse(Buffer.from(bytes).toString()) as T);
+    } catch {
+      throw corruption(reader, `its row "${name}" is malformed`);
+    }
+  };
+  const applied = plain('applied', INITIAL_APPLIED);
+  const isOlder = (applied.format === 1 || applied.format === 2) && !('checksum' in applied);
+  return isOlder ? { applied, removal: plain('removal', INITIAL_REMOVAL) } : null;
 }
 
 export const readApplied = (reader: Get): AppliedState => read(reader, 'applied', INITIAL_APPLIED);
@@ -106,6 +151,6 @@ export const writeManifest = (tx: BackendTransaction, manifest: Manifest): void 
   write(tx, 'manifest', manifest);
 export const writeRemoval = (tx: BackendTransaction, state: RemovalState): void =>
   write(tx, 'removal', state);
-export const readSequence = (reader: Get): number => read(reader, 'sequence', 0);
+export const readSequence = (reader: Get): number => read(reader, 'sequence', { sequence: 0 }).sequence;
 export const writeSequence = (tx: BackendTransaction, sequence: number): void =>
-  write(tx, 'sequence', sequence);
+  write(tx, 'sequence', { sequence });

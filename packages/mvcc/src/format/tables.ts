@@ -2,7 +2,8 @@
  * The tables of the database. A key's head is a summary of its newest record.
  *
  *   log         revision -> record (`log-record.ts`)
- *   meta        table name, 00, key -> value: the caller's other replicated state, such as leases
+ *   meta        table name, 00, key -> value (`meta-row.ts`): the caller's other replicated state, such as
+ *               leases
  *   state       the store's own bookkeeping (`state.ts`)
  *   runs        the index (`../lsm/`), which derives from `log` and is flushed less often
  *
@@ -17,8 +18,6 @@ import { KeyTable } from './key-codec.ts';
 import { writeUint32 } from './revision.ts';
 
 export const TABLE_NAMES = ['runs', 'log', 'meta', 'state'] as const;
-/** The index of format 1, which the upgrade empties. */
-export const FORMAT_1_TABLES = ['head', 'graves', 'blocks', 'lease_keys'] as const;
 
 export const LOG = 'log';
 export const RUNS = 'runs';

@@ -3,14 +3,11 @@
  * exist.
  *
  *   checksums   4 bytes each: of the fences, of the filter (0 without one), and of every block
- *
- * Early builds neither write nor read this part, so a segment may lack it.
  */
 import { crc32 } from '@node-rs/crc32';
 import { corruption } from '../backend/backend.ts';
 import { readUint32, writeUint32 } from '../format/revision.ts';
-import { RUNS } from '../format/tables.ts';
-import { Part, type RowReader, readPart, rowKey } from './rows.ts';
+import { Part, type RowReader, readPart } from './rows.ts';
 
 const CRC_BYTES = 4;
 export const Slot = { fences: 0, filter: 1, firstBlock: 2 } as const;
@@ -29,13 +26,12 @@ export class ChecksumWriter {
   }
 }
 
-export function readChecksums(reader: RowReader, run: number, segment: number): Uint8Array | null {
-  if (reader.get(RUNS, rowKey(run, segment, Part.checksums, 0)) === undefined) return null;
+export function readChecksums(reader: RowReader, run: number, segment: number): Uint8Array {
   return readPart(reader, run, segment, Part.checksums);
 }
 
 /** Returns `bytes`. @throws BackendError if they do not match the checksum in `slot` */
-export function verified(reader: RowReader, checksums: Uint8Array | null, slot: number, bytes: Uint8Array) {
-  if (checksums === null || readUint32(checksums, CRC_BYTES * slot) === crc32(bytes)) return bytes;
+export function verified(reader: RowReader, checksums: Uint8Array, slot: number, bytes: Uint8Array) {
+  if (readUint32(checksums, CRC_BYTES * slot) === crc32(bytes)) return bytes;
   throw corruption(reader, 'a row of the index does not match its checksum');
 }

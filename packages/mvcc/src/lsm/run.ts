@@ -16,7 +16,7 @@ import { Part, ROW_BYTES, type RowReader, readPart, readRow } from './rows.ts';
 
 interface Segment {
   readonly fences: Uint8Array;
-  readonly checksums: Uint8Array | null;
+  readonly checksums: Uint8Array;
   filter: Uint8Array | null;
   /** The blocks read so far, if the run is cached. */
   blocks: (Uint8Array | undefined)[] | null;

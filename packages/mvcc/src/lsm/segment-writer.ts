@@ -47,7 +47,7 @@ export class SegmentWriter {
     block.add(entry);
     const run = this.run;
     run.entries++;
-    if (run.maxKeyBytes !== undefined) run.maxKeyBytes = Math.max(run.maxKeyBytes, entry.keyLength);
+    run.maxKeyBytes = Math.max(run.maxKeyBytes, entry.keyLength);
     if (run.filtered) this.#hashes.push(filterHash(entry.key, entry.keyLength));
   }
 

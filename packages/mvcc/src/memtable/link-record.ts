@@ -24,7 +24,7 @@ export function linkRecord(fields: RecordFields, previous: HeadEntry, records: R
 /** Moves the jump on to where its target jumps, unless no read can need that any more. */
 function extendJump(fields: RecordFields, records: Records): void {
   if (fields.jumpMain <= records.compactRevision) return;
-  const frame = records.peek(fields.jumpMain, fields.jumpSub)!;
+  const frame = records.skim(fields.jumpMain, fields.jumpSub)!;
   readRecordHeader(frame.bytes, frame.start, header);
   if (header.jumpMain === 0) return;
   fields.jumpMain = header.jumpMain;

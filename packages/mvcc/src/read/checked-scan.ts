@@ -1,16 +1,24 @@
 /**
- * A scan of `log` that notices a damaged page. LMDB takes such a page for keys outside the range, so a plain
- * scan would begin late or end early, and pass for complete.
+ * A scan of `log` that checks each record, and notices a damaged page. LMDB takes such a page for keys
+ * outside the range, so a plain scan would begin late or end early, and pass for complete.
  */
-import { type BackendReader, corruption, type RecordVisitor, type ScanRange } from '../backend/backend.ts';
-import { reusableFrame } from '../backend/reusable-frame.ts';
+import {
+  type BackendReader,
+  corruption,
+  type RecordVisitor,
+  type ScanRange,
+  type StoredFrame,
+} from '../backend/backend.ts';
+import { ReusableFrame } from '../backend/reusable-frame.ts';
 import { compareBytes, EMPTY } from '../bytes.ts';
 import { isWellFormed } from '../format/log-record.ts';
+import { isIntact } from '../format/record-checksum.ts';
 import { readMain, readSub, revisionKey } from '../format/revision.ts';
 import { LOG } from '../format/tables.ts';
 
 /**
  * Visits the records from `(fromMain, fromSub)` on and before `endMain`.
+ * @param areValuesWanted see `isIntact`
  * @returns false if `visit` stopped it
  * @throws BackendError, after which what was visited must be discarded
  */
@@ -20,6 +28,7 @@ export function checkedScan(
   fromSub: number,
   endMain: number,
   visit: RecordVisitor,
+  areValuesWanted = true,
 ): boolean {
   const low = revisionKey(fromMain, fromSub);
   let first: Uint8Array | null = null;
@@ -31,7 +40,8 @@ export function checkedScan(
   // Without a bound, so that the row which ends the scan is checked too.
   scanFrom(reader, fromMain, fromSub, (main, sub, frame) => {
     const isInOrder = main > nextMain || (main === nextMain && sub >= nextSub);
-    if (!isInOrder || !isWellFormed(frame.bytes, frame.start, frame.end)) throw damageNear(reader, nextMain);
+    if (!isInOrder) throw damageNear(reader, nextMain);
+    if (!isIntact(frame, main, sub, areValuesWanted && main < endMain)) throw damagedRecord(reader, main);
     if (main >= endMain) return false;
     if (first === null) first = revisionKey(main, sub);
     else if (main - nextMain > widestGap.before - widestGap.after) {
@@ -49,17 +59,15 @@ export function checkedScan(
   return wantsMore;
 }
 
-function scanFrom(reader: BackendReader, main: number, sub: number, visit: RecordVisitor): void {
+function scanFrom(reader: BackendReader, main: number, sub: number, visit: RecordVisitor<StoredFrame>): void {
   const mapped = reader.mappedLog?.();
   if (mapped) {
     mapped.scan(main, sub, visit);
     return;
   }
-  const frame = reusableFrame();
+  const frame = new ReusableFrame();
   reader.scanLog({ low: revisionKey(main, sub), high: null }, (keys, keyStart, values, valueBytes) => {
-    frame.bytes = values;
-    frame.end = valueBytes;
-    return visit(readMain(keys, keyStart), readSub(keys, keyStart), frame);
+    return visit(readMain(keys, keyStart), readSub(keys, keyStart), frame.show(values, 0, valueBytes));
   });
 }
 
@@ -83,6 +91,10 @@ function testFirst(reader: BackendReader, range: ScanRange, test: (key: Uint8Arr
     return false;
   });
   return passes as boolean | null;
+}
+
+export function damagedRecord(reader: Pick<BackendReader, 'onCorruption'>, main: number): Error {
+  return corruption(reader, `a record of revision ${main} does not match its checksum`);
 }
 
 export function damageNear(reader: BackendReader, main: number): Error {

@@ -260,7 +260,7 @@ export class Heads {
   /** See `Store.keyBytesBound`. A key is in a run, in a layer, or in several. */
   keyBytesBound(keyCount: number): number {
     if (keyCount === 0) return 0;
-    const longest = this.#live.runs.map(({ info }) => info.maxKeyBytes ?? Number.POSITIVE_INFINITY);
+    const longest = this.#live.runs.map(({ info }) => info.maxKeyBytes);
     return keyCount * Math.max(0, ...longest) + this.active.keyBytes + (this.sealed?.keyBytes ?? 0);
   }
 

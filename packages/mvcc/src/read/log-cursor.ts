@@ -13,19 +13,25 @@ export class LogCursor {
   readonly header = new RecordHeader();
   readonly #records: Records;
   readonly #last: number;
+  readonly #areValuesWanted: boolean;
   #main: number;
   #sub = 0;
 
-  /** Covers main revisions `first` through `last`. */
-  constructor(records: Records, first: number, last: number) {
+  /** Covers main revisions `first` through `last`. @param areValuesWanted see `Records.skim` */
+  constructor(records: Records, first: number, last: number, areValuesWanted = true) {
     this.#records = records;
     this.#main = first;
     this.#last = last;
+    this.#areValuesWanted = areValuesWanted;
   }
 
-  /** Starts early enough to see the successor of each superseded record still on disk or in the cache. */
+  /**
+   * A scan for pointers. It starts early enough to see the successor of each superseded record still on disk
+   * or in the cache.
+   */
   static afterRemoval(records: Records, removalFinished: number, last: number): LogCursor {
-    return new LogCursor(records, Math.max(0, Math.min(removalFinished, records.firstMemoryMain())), last);
+    const first = Math.max(0, Math.min(removalFinished, records.firstMemoryMain()));
+    return new LogCursor(records, first, last, false);
   }
 
   /** Continues until time runs out or `visit` returns false. Returns whether it reached the end. */
@@ -33,7 +39,7 @@ export class LogCursor {
     let untilClockCheck = BYTES_PER_CLOCK_CHECK;
     let wantsMore = true;
     let ended = true;
-    this.#records.walk(this.#main, this.#sub, this.#last, (main, sub, frame) => {
+    const step: RecordVisitor = (main, sub, frame) => {
       if (!wantsMore || (untilClockCheck <= 0 && outOfTime())) {
         this.#main = main;
         this.#sub = sub;
@@ -45,7 +51,8 @@ export class LogCursor {
       readRecordHeader(frame.bytes, frame.start, this.header);
       wantsMore = visit(main, sub, frame);
       return true;
-    });
+    };
+    this.#records.walk(this.#main, this.#sub, this.#last, step, this.#areValuesWanted);
     if (ended) this.#main = this.#last + 1;
     return ended;
   }

@@ -2,6 +2,7 @@
  * Implements `Store.skipQuiet`: passes other keys' history without making an event of each record. That helps
  * where a range has too many keys for `range-events.ts`.
  */
+import type { RecordVisitor } from '../backend/backend.ts';
 import { type ByteRange, compareBytes } from '../bytes.ts';
 import { RecordHeader, readRecordHeader } from '../format/log-record.ts';
 import { readVarint, varintEnd } from '../format/varint.ts';
@@ -25,7 +26,7 @@ export function skipQuiet(
   const bounds = ranges.map((range): ByteRange => ({ low: range.key, high: upperBound(range) }));
   let next = Math.max(from, view.revision + 1);
   let cost = 0;
-  view.records.walk(from, 0, view.revision, (main, _sub, { bytes, start, end }) => {
+  const visit: RecordVisitor = (main, _sub, { bytes, start, end }) => {
     readRecordHeader(bytes, start, header);
     // No key is empty, so it is the first field.
     const keyLength = readVarint(bytes, header.keyValueStart + 1);
@@ -36,7 +37,8 @@ export function skipQuiet(
     if (!isWithin(bounds, key) && !(isChecked && outOfTime())) return true;
     next = main;
     return false;
-  });
+  };
+  view.records.walk(from, 0, view.revision, visit, false);
   return next;
 }
 

@@ -1,13 +1,16 @@
-/** Looks up records by revision, in the in-memory segments (oldest first) and then in `log`. */
+/**
+ * Looks up records by revision, in the in-memory segments (oldest first) and then in `log`. Every read of a
+ * record comes through here, and none from `log` gets out before its checksum is verified.
+ */
 
 import { assert, InvariantError } from '../assert.ts';
-import type { BackendReader, RecordFrame, RecordVisitor } from '../backend/backend.ts';
-import { reusableFrame } from '../backend/reusable-frame.ts';
-import { isWellFormed } from '../format/log-record.ts';
+import type { BackendReader, RecordFrame, RecordVisitor, StoredFrame } from '../backend/backend.ts';
+import { ReusableFrame } from '../backend/reusable-frame.ts';
+import { isIntact } from '../format/record-checksum.ts';
 import { REVISION_KEY_BYTES, writeRevisionKey } from '../format/revision.ts';
 import { LOG } from '../format/tables.ts';
 import { RecordSegment } from '../memtable/record-segment.ts';
-import { checkedScan, damageNear } from './checked-scan.ts';
+import { checkedScan, damagedRecord, damageNear } from './checked-scan.ts';
 
 /**
  * A light load leaves a nearly or wholly empty segment each second. Each takes far more memory than its
@@ -20,7 +23,7 @@ const SKIMMED_BYTES = 8 << 10;
 export class Records {
   reader: BackendReader;
   readonly #segments: RecordSegment[] = [new RecordSegment()];
-  readonly #peeked = reusableFrame();
+  readonly #peeked = new ReusableFrame();
   readonly #revisionKey = new Uint8Array(REVISION_KEY_BYTES);
   /** The segment being flushed. */
   sealed: RecordSegment | null = null;
@@ -77,25 +80,25 @@ export class Records {
     for (const evicted of this.#segments.splice(0, count)) evicted.free();
   }
 
-  /** Like `peek`, for a record that must exist. */
-  frame(main: number, sub: number): RecordFrame {
-    const frame = this.peek(main, sub);
+  /** Like `peek` or `skim`, for a record that must exist. */
+  frame(main: number, sub: number, isValueWanted = true): RecordFrame {
+    const frame = isValueWanted ? this.peek(main, sub) : this.skim(main, sub);
     if (frame === null) throw new InvariantError(`record ${main}.${sub} is missing`);
     return frame;
   }
 
   /** Returns null if compaction removed the record. Throws if it is missing for any other reason. */
   peek(main: number, sub: number): RecordFrame | null {
-    const frame = this.#find(main, sub);
+    const frame = this.#find(main, sub, true);
     if (frame === null) return null;
     this.peekedCount++;
     this.peekedBytes += frame.end - frame.start;
     return frame;
   }
 
-  /** Like `peek`, for a caller that leaves the value alone. That then costs nothing, unless it was copied. */
+  /** Like `peek`, for a caller that leaves the value alone. A large one is then neither read nor checked. */
   skim(main: number, sub: number): RecordFrame | null {
-    const frame = this.#find(main, sub);
+    const frame = this.#find(main, sub, false);
     if (frame === null) return null;
     const bytes = frame.end - frame.start;
     this.peekedCount++;
@@ -105,7 +108,7 @@ export class Records {
     return frame;
   }
 
-  #find(main: number, sub: number): RecordFrame | null {
+  #find(main: number, sub: number, isValueWanted: boolean): RecordFrame | null {
     for (let i = this.#segments.length - 1; i >= 0; i--) {
       const segment = this.#segments[i]!;
       if (segment.count === 0 || segment.firstMain > main) continue;
@@ -115,33 +118,30 @@ export class Records {
     }
     const frame = this.#findStored(main, sub);
     if (frame !== null) {
-      if (!isWellFormed(frame.bytes, frame.start, frame.end)) throw damageNear(this.reader, main);
+      if (!isIntact(frame, main, sub, isValueWanted)) throw damagedRecord(this.reader, main);
       return frame;
     }
     if (main > this.compactRevision) throw damageNear(this.reader, main);
     // A record on a damaged page is not found either.
-    checkedScan(this.reader, main, sub, main + 1, () => false);
+    checkedScan(this.reader, main, sub, main + 1, () => false, false);
     return null;
   }
 
-  #findStored(main: number, sub: number): RecordFrame | null {
+  #findStored(main: number, sub: number): StoredFrame | null {
     const mapped = this.reader.mappedLog?.();
     if (mapped) return mapped.find(main, sub);
     writeRevisionKey(this.#revisionKey, 0, main, sub);
     const bytes = this.reader.get(LOG, this.#revisionKey);
-    if (bytes === undefined) return null;
-    this.#peeked.bytes = bytes;
-    this.#peeked.end = bytes.length;
-    return this.#peeked;
+    return bytes === undefined ? null : this.#peeked.show(bytes, 0, bytes.length);
   }
 
-  /** Visits records from `(main, sub)` through main revision `last`. */
-  walk(main: number, sub: number, last: number, visit: RecordVisitor): void {
+  /** Visits records from `(main, sub)` through main revision `last`. @param areValuesWanted see `skim` */
+  walk(main: number, sub: number, last: number, visit: RecordVisitor, areValuesWanted = true): void {
     // This also handles a negative `last`, which cannot be encoded as a key.
     if (last < main) return;
     const fromMemory = this.firstMemoryMain();
-    if (main < fromMemory && !checkedScan(this.reader, main, sub, Math.min(last + 1, fromMemory), visit))
-      return;
+    const endMain = Math.min(last + 1, fromMemory);
+    if (main < fromMemory && !checkedScan(this.reader, main, sub, endMain, visit, areValuesWanted)) return;
     for (const segment of this.#segments) {
       for (let i = segment.lowerBound(main, sub); i < segment.count; i++) {
         const at = segment.main(i);

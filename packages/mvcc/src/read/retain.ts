@@ -6,7 +6,7 @@ import { copyBytes, copyInto, EMPTY, freeBuffer } from '../bytes.ts';
 /** Small copies share a slab, because an `ArrayBuffer` each would cost more than the read. */
 const SLAB_BYTES = 32 << 10;
 const MAX_SHARED_BYTES = SLAB_BYTES / 4;
-const MAX_HEADER_BYTES = 32;
+const MAX_HEADER_BYTES = 36;
 
 let slab = EMPTY;
 /** That of `slab`. A view of it is cheaper to make than a `subarray`. */

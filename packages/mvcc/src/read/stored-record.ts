@@ -59,7 +59,7 @@ export class StoredRecord implements KeyRecord {
   /** Like `recordWithoutValue`, if the key is not at hand. It does not load the value either. */
   loadWithoutValue(): StoredRecord {
     if (this.#source === null) return recordWithoutValue(this.key, this);
-    const frame = this.#source.frame(this.modRevision, this.sub);
+    const frame = this.#source.frame(this.modRevision, this.sub, false);
     readFrame(frame);
     return recordWithoutValue(frame.bytes.subarray(parts.keyStart, parts.keyEnd), this);
   }

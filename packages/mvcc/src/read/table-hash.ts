@@ -5,6 +5,7 @@
 
 import { EMPTY, equalBytes, successor } from '../bytes.ts';
 import { BufferedCrc } from '../format/crc.ts';
+import { openMetaRow } from '../format/meta-row.ts';
 import { REVISION_KEY_BYTES, writeRevisionKey } from '../format/revision.ts';
 import { META } from '../format/tables.ts';
 import { BYTES_PER_CLOCK_CHECK, LogCursor, ROW_COST_BYTES } from './log-cursor.ts';
@@ -55,7 +56,7 @@ export class TableHash implements SlicedWork<number> {
     this.#view.reader.scan(META, { low: this.#from, high: null }, (key, value) => {
       if (this.#flushRowKey !== null && equalBytes(key, this.#flushRowKey)) return true;
       this.#crc.update(key);
-      this.#crc.update(value);
+      this.#crc.update(openMetaRow(this.#view.reader, key, value));
       untilClockCheck -= ROW_COST_BYTES + key.length + value.length;
       if (untilClockCheck > 0) return true;
       untilClockCheck = BYTES_PER_CLOCK_CHECK;

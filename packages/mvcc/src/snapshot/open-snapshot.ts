@@ -8,6 +8,7 @@
 
 import { corruption } from '../backend/backend.ts';
 import { copyBytes, EMPTY, equalBytes, fromLatin1, latin1 } from '../bytes.ts';
+import { openMetaRow } from '../format/meta-row.ts';
 import { META, metaTable } from '../format/tables.ts';
 import { LogCursor } from '../read/log-cursor.ts';
 import { retain } from '../read/retain.ts';
@@ -128,7 +129,8 @@ export class SnapshotReader implements SlicedWork<OpenSnapshot> {
   #copyTable(from: Uint8Array, clockMs: () => number, deadlineMs: number): boolean {
     const { reader } = this.#context.view;
     let name: Uint8Array | null = null;
-    reader.scan(META, { low: from, high: null }, (key) => {
+    reader.scan(META, { low: from, high: null }, (key, value) => {
+      openMetaRow(reader, key, value);
       name = copyBytes(key.subarray(0, key.indexOf(0)));
       return false;
     });

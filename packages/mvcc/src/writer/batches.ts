@@ -1,10 +1,12 @@
 /** Batches of records, meta rows and heads, for both flushes and bulk loads. */
 
 import type { BackendTransaction } from '../backend/backend.ts';
+import { ReusableFrame } from '../backend/reusable-frame.ts';
 import { copyInto } from '../bytes.ts';
 import { MAX_HEAD_ENTRY_BYTES, writeHeadEntry } from '../format/head-entry.ts';
 import { BucketTransaction } from '../format/key-codec.ts';
-import { REVISION_KEY_BYTES, readUint32 } from '../format/revision.ts';
+import { sealRecord } from '../format/record-checksum.ts';
+import { REVISION_KEY_BYTES, readMain, readSub, readUint32 } from '../format/revision.ts';
 import { LOG, metaTable } from '../format/tables.ts';
 import { BlockWriter, Entry } from '../lsm/block.ts';
 import type { HeadLayer } from '../memtable/head-layer.ts';
@@ -14,15 +16,17 @@ import type { PackedMeta } from './jobs.ts';
 /** A batch of heads is only read from its start, so it hardly needs restarts. */
 const RESTART_INTERVAL = 1 << 20;
 
-/** Appends records in the format of `RecordSegment.pack` to `log`. */
+/** Appends records in the format of `RecordSegment.pack` to `log`, and fills in their checksums. */
 export function appendRecords(transaction: BackendTransaction, packed: Uint8Array): void {
   const { buffer, byteOffset } = packed;
   // Two subarrays for each record would take a fifth of the time.
   const key = new Uint8Array(REVISION_KEY_BYTES);
+  const frame = new ReusableFrame();
   for (let at = 0; at < packed.length;) {
     copyInto(key, 0, packed, at, at + REVISION_KEY_BYTES);
     const length = readUint32(packed, at + REVISION_KEY_BYTES);
     const start = at + REVISION_KEY_BYTES + 4;
+    sealRecord(frame.show(packed, start, start + length), readMain(key, 0), readSub(key, 0));
     transaction.append(LOG, key, new Uint8Array(buffer, byteOffset + start, length));
     at = start + length;
   }

@@ -4,6 +4,9 @@ import { isMemoryRefusal } from '../errors.ts';
 const FULL_DISK =
   'enlarge the disk or delete other files, but none in the data folder or --wal-dir; ' +
   'then start the member, compact and defragment';
+const NO_ROOM_TO_CONVERT =
+  'enlarge the disk or delete other files, but none in the data folder or --wal-dir; ' +
+  'or run the earlier release, and compact to make the store smaller';
 const FAILED_DISK =
   "read the kernel's log, repair the disk and mount it again; then start the member, or replace it if it refuses";
 const READ_ONLY =
@@ -23,6 +26,7 @@ const REPLACE =
 const REMEDIES = new Map<unknown, string>([
   ['ENOSPC', FULL_DISK],
   ['EDQUOT', FULL_DISK],
+  ['NO_ROOM_TO_CONVERT', NO_ROOM_TO_CONVERT],
   ['EIO', FAILED_DISK],
   ['EROFS', READ_ONLY],
   ['EMFILE', NO_DESCRIPTORS],

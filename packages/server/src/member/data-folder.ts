@@ -29,7 +29,7 @@ export const STORE_FOLDER = 'store';
  * The newest format that this release reads, and the one that it writes. It covers the whole folder: log
  * frames, entries and store rows. CONTRIBUTING.md says when to raise it.
  */
-export const DATA_FORMAT = 2;
+export const DATA_FORMAT = 3;
 export const FORMAT_FILE = 'format';
 /** What `openDataFolder` may create in a folder, also if it fails. */
 export const FILES_OF_OPENING = [ETCD_GUARD_FILE, FORMAT_FILE, `${FORMAT_FILE}.tmp`, 'lock'];
@@ -40,6 +40,11 @@ export interface DataFolder {
   readonly storeDirectory: string;
   /** The format that the folder had when it was opened. */
   readonly foundFormat: number;
+  /**
+   * Keeps older releases out. Call it once the store is open: until that has converted itself, which can
+   * fail, they must remain able to run the member.
+   */
+  raiseFormat(): void;
   /** Releases the lock. */
   release(): void;
 }
@@ -130,11 +135,15 @@ export function openDataFolder(
   }
   const lock = takeLock(disk, directory);
   let foundFormat: number;
+  let isRaised = false;
+  const raiseFormat = (): void => {
+    if (foundFormat < DATA_FORMAT && !isRaised) writeFormat(disk, directory, DATA_FORMAT);
+    isRaised = true;
+  };
   try {
     // A folder from before the file was introduced has format 1.
     foundFormat = disk.exists(`${directory}/${FORMAT_FILE}`) ? readFormat(disk, directory) : 1;
-    // The store upgrades itself when it is opened. From here on, older releases must keep out.
-    if (foundFormat < DATA_FORMAT && !options.keepFormat) writeFormat(disk, directory, DATA_FORMAT);
+    if (options.isRestoring || (!options.keepFormat && !has(STORE_FOLDER))) raiseFormat();
     if (!options.keepFormat) keepEtcdOut(disk, options, log);
   } catch (error) {
     lock.release();
@@ -145,6 +154,7 @@ export function openDataFolder(
     walDirectory: walDirectoryOf(directory, options.walDirectory),
     storeDirectory: `${directory}/${STORE_FOLDER}`,
     foundFormat,
+    raiseFormat,
     release: () => lock.release(),
   };
 }

@@ -60,6 +60,7 @@ import { type Cancellable, DomainError, type Done } from '../errors.ts';
 import type { ActivityMetrics } from '../http/metrics/activity.ts';
 import type { Histogram } from '../http/metrics/histogram.ts';
 import { CorruptionCheck } from '../integrity/corruption-check.ts';
+import { Scrubber } from '../integrity/scrubber.ts';
 import { StateMonitor } from '../integrity/state-monitor.ts';
 import type { Lessor } from '../lease/lessor.ts';
 import { SnapshotInstaller } from '../snapshots/installer.ts';
@@ -137,6 +138,7 @@ export class Member {
   readonly #versionMonitor: VersionMonitor;
   readonly #stateMonitor: StateMonitor;
   readonly #corruptionCheck: CorruptionCheck;
+  readonly #scrubber: Scrubber;
   readonly #lifecycle: MemberLifecycle;
   readonly #publisher: Publisher;
   readonly #appliedListeners = new Listeners<EventBatch>();
@@ -264,6 +266,7 @@ export class Member {
     this.#stateMonitor = new StateMonitor(this, state.stateHash, this.#confs);
     snapshots.withholdWhile(() => this.#stateMonitor.isDisputed);
     this.#corruptionCheck = new CorruptionCheck(this);
+    this.#scrubber = new Scrubber(this.store, this.env);
     this.cluster = new ClusterAdmin(this, members, this.#driver);
     this.#lifecycle = new MemberLifecycle(this, this.#proposals, resources, () => this.#halt());
     this.#admission = new WriteAdmission(this, this.#proposals, state.alarms, this.#lifecycle);
@@ -683,6 +686,7 @@ export class Member {
     this.#stateMonitor.tick();
     this.#corruptionCheck.tick(nowMs);
     this.#maybeJump();
+    this.#scrubber.tick(nowMs);
     this.#publisher.maybePublish();
   }
 

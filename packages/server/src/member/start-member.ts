@@ -32,6 +32,7 @@ import { StateHash } from '../integrity/state-hash.ts';
 import { Lessor, type LessorOptions } from '../lease/lessor.ts';
 import type { Network } from '../transport/network.ts';
 import { Alarms } from './alarms.ts';
+import { logConversion } from './conversion-log.ts';
 import { type DataFolder, DataFolderError, openDataFolder } from './data-folder.ts';
 import { NO_FAILPOINTS } from './failpoints.ts';
 import { MemberRemovedError } from './lifecycle.ts';
@@ -131,6 +132,7 @@ export async function startMember(
       onCommit: (elapsedMs) => commitSeconds.observe(elapsedMs / 1000),
       onScan: ({ reason, fileBytes }) =>
         env.log.log('warn', 'reading the whole store before serving', { reason, bytes: fileBytes }),
+      onConversion: (conversion) => logConversion(env.log, conversion),
       ...(failpoint === NO_FAILPOINTS ? {} : { failpoint }),
       mapSizeBytes: mapSizeFor(config.quotaBytes),
       memoryBytes: config.memoryBytes,
@@ -144,6 +146,7 @@ export async function startMember(
       ...(config.storeLimits === undefined ? {} : { limits: config.storeLimits }),
     });
     opened.push(() => store.close());
+    folder.raiseFormat();
 
     stateHash.reload(store);
     const members = new Members(store);

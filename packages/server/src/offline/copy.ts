@@ -1,6 +1,7 @@
 /** A copy of a stopped member's data folder, with its log and its identity. */
 import { copyFile, open, readdir, realpath } from 'node:fs/promises';
 import { sep } from 'node:path';
+import { checkStoreFolder } from '@quorate/mvcc';
 import { nodeDisk, readWalMetadata } from '@quorate/wal';
 import { decodeLogMetadata, isLogMetadata } from '../cluster/log-metadata.ts';
 import { dataDirectoryOf, walDirectoryOf, writeFormat } from '../member/data-folder.ts';
@@ -9,7 +10,10 @@ import { OfflineError } from './errors.ts';
 import { lockFolder } from './files.ts';
 import { fillFolder, type NewFolder } from './new-folder.ts';
 
-/** @throws OfflineError: `in-use` while a server has the source, `bad-target` if the target is not empty */
+/**
+ * @throws OfflineError: `in-use` while a server has the source, `bad-target` if the target is not empty;
+ *   BackendError if the store is damaged
+ */
 export async function copyFolder(source: NewFolder, target: NewFolder): Promise<void> {
   const locked = lockFolder(source.dataDirectory, { keepFormat: true });
   try {
@@ -17,6 +21,7 @@ export async function copyFolder(source: NewFolder, target: NewFolder): Promise<
     clusterIdOf(source);
     await fillFolder(target, async ({ directory, storeDirectory, walDirectory }) => {
       await copyDurably(locked.storeDirectory, storeDirectory);
+      checkStoreFolder(storeDirectory);
       await copyDurably(source.walDirectory ?? locked.walDirectory, walDirectory);
       // Without it, a store that a snapshot has put ahead of the log would be refused.
       const intent = readIntent(nodeDisk, locked.directory);

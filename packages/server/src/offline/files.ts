@@ -46,6 +46,11 @@ export async function withStore<T>(
     monotonicMs: OFFLINE_ENV.monotonicMs,
     afterPoll: OFFLINE_ENV.afterPoll,
     mapSizeBytes: mapSizeFor(quotaBytes),
+    // The tools have no log, but whoever runs one must learn that the earlier release no longer opens the
+    // folder.
+    onConversion: ({ from, to, isComplete }) => {
+      if (!isComplete) console.error(`Converting ${directory} from data format ${from} to ${to}.`);
+    },
   });
   try {
     return await work(store);
@@ -61,7 +66,10 @@ export async function withStore<T>(
 export async function withMemberStore<T>(directory: string, work: (store: Store) => Promise<T>): Promise<T> {
   const folder = lockFolder(directory);
   try {
-    return await withStore(folder.storeDirectory, work);
+    return await withStore(folder.storeDirectory, (store) => {
+      folder.raiseFormat();
+      return work(store);
+    });
   } finally {
     folder.release();
   }

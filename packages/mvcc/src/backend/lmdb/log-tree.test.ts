@@ -84,7 +84,11 @@ const commits = fc.array(
 test('finds and scans agree with LMDB through appends and removals', async () => {
   const { writer, reader } = open();
   const agrees = fc.property(commits, (history) => {
-    writer.write((transaction) => transaction.clear(LOG));
+    writer.write((transaction) => {
+      const keys: Uint8Array[] = [];
+      transaction.scan(LOG, { low: EMPTY, high: null }, (key) => keys.push(key.slice()) > 0);
+      for (const key of keys) transaction.remove(LOG, key);
+    });
     const written: [main: number, sub: number][] = [[0, 0]];
     for (const { gap, records, perRevision, valueBytes, removed, probes } of history) {
       const first = written.at(-1)![0] + gap;

@@ -6,8 +6,8 @@
  */
 
 import { REVISION_KEY_BYTES } from '../../format/revision.ts';
-import type { MappedLog, RecordFrame, RecordVisitor } from '../backend.ts';
-import { type ReusableFrame, reusableFrame } from '../reusable-frame.ts';
+import type { MappedLog, RecordVisitor, StoredFrame } from '../backend.ts';
+import { ReusableFrame } from '../reusable-frame.ts';
 import { type FileMap, offsetOf } from './file-map.ts';
 import { LogPage } from './log-page.ts';
 import {
@@ -31,7 +31,7 @@ export class LogTree implements MappedLog {
   /** The pages of the last search, from the root down to `#depth`. */
   readonly #path: LogPage[];
   #depth = -1;
-  readonly #found = reusableFrame();
+  readonly #found = new ReusableFrame();
   #root: number | null = null;
   #pageCount = 0;
 
@@ -55,7 +55,7 @@ export class LogTree implements MappedLog {
     return this.#pageCount <= this.#map.maxPages;
   }
 
-  find(main: number, sub: number): RecordFrame | null {
+  find(main: number, sub: number): StoredFrame | null {
     if (this.#root === null) return null;
     const leaf = this.#leafOf(this.#root, main, sub);
     const node = leaf.node(leaf.floor(main, sub));
@@ -81,8 +81,8 @@ export class LogTree implements MappedLog {
     return path[depth]!;
   }
 
-  scan(main: number, sub: number, visit: RecordVisitor): void {
-    const frame = reusableFrame();
+  scan(main: number, sub: number, visit: RecordVisitor<StoredFrame>): void {
+    const frame = new ReusableFrame();
     const walk = (number: number, depth: number, isFirst: boolean): boolean => {
       const page = new LogPage(this.#damaged);
       this.#open(page, number, depth);
@@ -116,10 +116,7 @@ export class LogTree implements MappedLog {
     const end = start + (isLarge ? EXTENT_BYTES : leaf.valueBytes(node));
     if (end > leaf.start + PAGE_BYTES) throw this.#damaged(leaf.number);
     if (isLarge) return this.#readLarge(readPageNumber(leaf.view, start), leaf.valueBytes(node), into);
-    into.bytes = leaf.bytes;
-    into.start = start;
-    into.end = end;
-    return into;
+    return into.show(leaf.bytes, start, end, leaf.view);
   }
 
   /** Such a value fills adjacent pages, of which only the first has a header. */
@@ -129,10 +126,8 @@ export class LogTree implements MappedLog {
     const window = this.#map.windowOf(page);
     const start = offsetOf(window, page);
     if (readPageNumber(window.view, start) !== page) throw this.#damaged(page);
-    const isInWindow = start + length <= window.bytes.length;
-    into.bytes = isInWindow ? window.bytes : this.#map.copy(page, length);
-    into.start = (isInWindow ? start : 0) + HEADER_BYTES;
-    into.end = into.start + valueBytes;
-    return into;
+    if (start + length > window.bytes.length)
+      return into.show(this.#map.copy(page, length), HEADER_BYTES, length);
+    return into.show(window.bytes, start + HEADER_BYTES, start + length, window.view);
   }
 }

@@ -2,7 +2,7 @@
 import { statSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { type Database, open, type RootDatabase } from 'lmdb';
-import { FORMAT_1_TABLES, LOG, TABLE_NAMES } from '../../format/tables.ts';
+import { LOG, TABLE_NAMES } from '../../format/tables.ts';
 import type { TableName } from '../backend.ts';
 import { type Table, writeBytes } from './access.ts';
 import { checkLmdbFile } from './check-file.ts';
@@ -57,7 +57,7 @@ export function openFile(path: string, options: FileOptions, noSync = false): Lm
       pageSize: PAGE_BYTES,
       permissionsMode: 0o600,
       mapSize: mapSizeBytes,
-      maxDbs: TABLE_NAMES.length + FORMAT_1_TABLES.length + 1,
+      maxDbs: TABLE_NAMES.length + 1,
       overlappingSync: false,
       noSync,
       ...shortList,

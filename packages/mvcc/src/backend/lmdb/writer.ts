@@ -29,7 +29,6 @@ export function lmdbWriter(
     },
     remove: (table, key) => tables[table]!.removeSync(key),
     repack: (table, rows) => repack(tables[table]!, rows, (root.getStats() as { pageSize: number }).pageSize),
-    clear: (table) => (tables[table] ?? root.openDB({ name: table })).clearSync(),
   };
   return {
     write(work) {
