@@ -52,7 +52,7 @@ spec:
   serviceName: quorate
   # Scaling does not change the cluster's membership: see docs/operations/clusters.md.
   replicas: 3
-  # The first pod cannot become ready alone.
+  # The cluster forms only once all three pods run.
   podManagementPolicy: Parallel
   selector:
     matchLabels: { app.kubernetes.io/name: quorate }
@@ -93,7 +93,7 @@ spec:
               value: "quorate-0=http://quorate-0.$(DOMAIN):2380,\
                 quorate-1=http://quorate-1.$(DOMAIN):2380,\
                 quorate-2=http://quorate-2.$(DOMAIN):2380"
-            # Set this to `existing` once the cluster runs, so that a pod with a new volume can be added back.
+            # A pod that has lost its volume does not start. Set this to `existing` to replace its member.
             - { name: ETCD_INITIAL_CLUSTER_STATE, value: new }
             - { name: ETCD_AUTO_COMPACTION_RETENTION, value: 1h }
           ports:

@@ -44,10 +44,17 @@ export async function checkFlagsFitFolder(
   const matches = await Promise.all(
     initialCluster.map(({ peerUrls }) => memberAt(folder, peerUrls, resolve)),
   );
-  if (matches.length === members.length && members.every((member) => matches.includes(member))) return;
-  const urls = members.flatMap(({ peerUrls }) => peerUrls).toSorted();
+  if (matches.length !== members.length || !members.every((member) => matches.includes(member))) {
+    const urls = members.flatMap(({ peerUrls }) => peerUrls).toSorted();
+    throw new BootstrapError(
+      `${dataDirectory} was restored for other members than --initial-cluster names (${urls.join(', ')}): ` +
+        `start it with the list that the restore or migration had, or repeat that in a new folder with ${RESTORE_FLAGS}`,
+    );
+  }
+  const { name } = initialCluster[matches.findIndex((member) => member?.id === folder.self)]!;
+  if (name === config.name) return;
   throw new BootstrapError(
-    `${dataDirectory} was restored for other members than --initial-cluster names (${urls.join(', ')}): ` +
-      `start it with the list that the restore or migration had, or repeat that in a new folder with ${RESTORE_FLAGS}`,
+    `${dataDirectory} was restored for the member "${name}", not "${config.name}": ` +
+      `repeat the restore or migration in a new folder with ${RESTORE_FLAGS}`,
   );
 }

@@ -6,10 +6,13 @@
  *       format        the folder's format version, as a decimal number
  *       member        an empty file that keeps etcd out; `member/snap` if `member` has to be a folder
  *       wal/          the log (unless --wal-dir is given); its metadata holds the cluster and member ids
+ *                     beside it, `forming` and `founder-*` (`../cluster/formation.ts`)
  *       store/        the key-value store; it and the log share the empty files `pair-*` and `restore-*`
  *       snapshot/     temporary snapshot files, `outgoing-N.tmp`; deleted at start-up
  *       backup-spool/ the state of the continuous backup, and a snapshot that awaits its upload
  *       restoring     present while a restore is incomplete
+ *       forced        present while `--force-new-cluster` is set and has been used
+ *       claimed-by-*  refuses a start (`../cluster/claims.ts`)
  *
  * A second process gets a `DataFolderError` at once (case 26). An etcd data folder is refused as well.
  */

@@ -42,6 +42,12 @@ async function place() {
 const joined = ({ server }: HttpServer) => new Promise<void>((done) => server.whenJoined(done));
 const put = async ({ port }: HttpServer) => (await call(port, 'kv/put', { key: b64('k') })).status;
 
+async function enableAuth({ port }: HttpServer): Promise<void> {
+  await call(port, 'auth/user/add', { name: 'root', options: { no_password: true } });
+  await call(port, 'auth/user/grant', { user: 'root', role: 'root' });
+  expect((await call(port, 'auth/enable', {})).status).toBe(200);
+}
+
 describe('a restored folder', () => {
   async function restored(members: number[] | null) {
     const rig = await place();
@@ -76,25 +82,26 @@ describe('a restored folder', () => {
     await refused({ 'initial-cluster': list(0, 1, 2) });
   });
 
-  test('of several is refused with another list, and starts with its own in any order', async () => {
+  test('of several is refused with another list or name, and starts with its own in any order', async () => {
     const { list, start } = await restored([0, 1]);
     for (const other of [list(0), list(0, 2), list(0, 1, 2)])
       await expect(start(0, 'data', { 'initial-cluster': other })).rejects.toThrow(
         'restored for other members',
       );
+    await expect(start(1, 'data', { 'initial-cluster': list(0, 1) })).rejects.toThrow('"m0", not "m1"');
     const { server } = await start(0, 'data', { 'initial-cluster': list(1, 0) });
     expect(server.member.members()).toHaveLength(2);
   });
 });
 
 describe('a cluster of one', () => {
-  /** A cluster of two, whose first member has stopped. */
+  /** A cluster of two with authentication, whose first member has stopped. */
   async function withoutFirst() {
     const rig = await place();
     const flags = { 'initial-cluster': rig.list(0, 1) };
     const both = [await rig.start(0, 'disk', flags), await rig.start(1, 'other', flags)];
     await Promise.all(both.map(joined));
-    await put(both[1]!);
+    await enableAuth(both[1]!);
     await both[0]!.stop();
     return { ...rig, other: both[1]! };
   }
@@ -121,6 +128,7 @@ describe('a cluster of one', () => {
     await joined(
       await start(1, 'other', { 'initial-cluster': list(0, 1), 'initial-cluster-state': 'existing' }),
     );
+    await enableAuth(first);
     await first.stop();
     const { server } = await start(0, 'unmounted', { 'initial-cluster': list(0) });
     expect((await server.stopped)?.message).toContain('check --data-dir and the mount');
@@ -151,9 +159,7 @@ describe('a cluster of one', () => {
     refusals.length = 0;
     const renamed = await start(0, 'real', { name: 'x', 'advertise-client-urls': 'http://127.0.0.1:9' });
     await expectToGoOn(renamed, refusals);
-    await call(renamed.port, 'auth/user/add', { name: 'root', options: { no_password: true } });
-    await call(renamed.port, 'auth/user/grant', { user: 'root', role: 'root' });
-    expect((await call(renamed.port, 'auth/enable', {})).status).toBe(200);
+    await enableAuth(renamed);
     await renamed.stop();
 
     refusals.length = 0;
