@@ -43,6 +43,9 @@ importers:
       '@quorate/raft':
         specifier: workspace:*
         version: link:packages/raft
+      '@quorate/raft-node':
+        specifier: workspace:*
+        version: link:packages/raft-node
       '@quorate/server':
         specifier: workspace:*
         version: link:packages/server
@@ -135,6 +138,9 @@ importers:
       '@quorate/proto':
         specifier: workspace:*
         version: link:../packages/proto
+      '@quorate/raft-node':
+        specifier: workspace:*
+        version: link:../packages/raft-node
       '@quorate/testing':
         specifier: workspace:*
         version: link:../packages/testing
@@ -151,11 +157,11 @@ importers:
         specifier: workspace:*
         version: link:../../apps/quorate
 
-  examples/raft-counter:
+  examples/replicated-sqlite:
     dependencies:
-      '@quorate/raft':
-        specifier: workspace:*
-        version: link:../../packages/raft
+      '@quorate/raft-node':
+        specifier: workspace:^
+        version: link:../../packages/raft-node
 
   packages/bbolt: {}
 
@@ -215,6 +221,18 @@ importers:
         version: 5.3.2
 
   packages/raft: {}
+
+  packages/raft-node:
+    dependencies:
+      '@quorate/grpc-server':
+        specifier: workspace:^
+        version: link:../grpc-server
+      '@quorate/raft':
+        specifier: workspace:^
+        version: link:../raft
+      '@quorate/wal':
+        specifier: workspace:^
+        version: link:../wal
 
   packages/server:
     dependencies:

@@ -61,6 +61,7 @@ function imports(text: string): string[] {
 const MAY_IMPORT: Record<string, readonly string[]> = {
   'packages/raft': [],
   'packages/wal': ['@quorate/raft'],
+  'packages/raft-node': ['@quorate/raft', '@quorate/wal', '@quorate/grpc-server'],
   'packages/mvcc': [],
   'packages/bbolt': [],
   'packages/grpc-server': [],
@@ -133,7 +134,7 @@ describe('imports', () => {
 describe('the world is passed in', () => {
   /** Files that may use real time, randomness, files and sockets. */
   const rim = [
-    /^packages\/wal\/src\/node\//,
+    /^packages\/(wal|raft-node)\/src\/node\//,
     /^packages\/mvcc\/src\/(backend\/|node\/)/,
     /^packages\/server\/src\/node\//,
     /^packages\/grpc-server\/src\//,

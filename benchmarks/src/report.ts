@@ -120,16 +120,16 @@ function otherTable(rows: readonly Row[]): string {
   );
 }
 
-function table(head: readonly string[], rows: readonly (readonly string[])[]): string {
+export function table(head: readonly string[], rows: readonly (readonly string[])[]): string {
   const line = (cells: readonly string[]) => `| ${cells.join(' | ')} |`;
   const rule = head.map((_, column) => (column < 2 ? '---' : '---:'));
   return [line(head), line(rule), ...rows.map(line)].join('\n');
 }
 
-const count = (value: number | undefined) =>
+export const count = (value: number | undefined) =>
   value === undefined ? '' : Math.round(value).toLocaleString('en-US');
-const one = (value: number | undefined) => (value === undefined ? '' : value.toFixed(1));
-const ms = (value: number | undefined) =>
+export const one = (value: number | undefined) => (value === undefined ? '' : value.toFixed(1));
+export const ms = (value: number | undefined) =>
   value === undefined ? '' : value < 10 ? value.toFixed(2) : value.toFixed(0);
-const ratio = (ours: number | undefined, theirs: number | undefined) =>
+export const ratio = (ours: number | undefined, theirs: number | undefined) =>
   ours === undefined || theirs === undefined || theirs === 0 ? '-' : `${(ours / theirs).toFixed(2)}x`;

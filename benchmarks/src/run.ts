@@ -20,6 +20,7 @@ import { type Case, type Group, groups, quick } from './cases.ts';
 import { median, type Run, SERVERS, type ServerName } from './figures.ts';
 import { buildGoGenerator } from './go-generator.ts';
 import { GeneratorProcess } from './load/generator-process.ts';
+import { compareRaftLibraries, RAFT_LIBRARY_CASE } from './raft-library/compare.ts';
 import { markdown } from './report.ts';
 import { GENERATOR_CORE, pin, runGroup, type Settings } from './run-group.ts';
 
@@ -47,10 +48,26 @@ const { values } = parseArgs({
 
 const wanted = new RegExp(values.only, 'i');
 const chosen = selected(values.quick ? quick(groups) : groups);
+const hasRaftLibrary = wanted.test(RAFT_LIBRARY_CASE);
+const folder = values.list ? '' : (values.out ?? defaultFolder());
+const repeats = Number(values.repeats ?? (values.quick ? 1 : 3));
+const seconds = Number(values.seconds ?? (values.quick ? 0.5 : 10));
+const warmupSec = Number(values.warmup ?? (values.quick ? 0.2 : 3));
 if (values.list) {
   for (const group of chosen) for (const { name } of group.cases) console.log(name);
+  if (hasRaftLibrary) console.log(RAFT_LIBRARY_CASE);
 } else {
-  await main();
+  if (chosen.length > 0 || !hasRaftLibrary) await main();
+  if (hasRaftLibrary) await runRaftLibrary();
+}
+
+/** This case involves neither server, so it has a table of its own. */
+async function runRaftLibrary(): Promise<void> {
+  const course = { repeats, seconds, warmupSec, dataDirectory: values['data-dir'] };
+  const table = await compareRaftLibraries({ ...course, hasRival: values.servers.includes('etcd') });
+  mkdirSync(folder, { recursive: true });
+  writeFileSync(join(folder, 'raft-library.md'), `${table}\n`);
+  console.log(table);
 }
 
 /** Groups with a case whose name matches; their other cases are left out. */
@@ -62,10 +79,6 @@ function selected(all: readonly Group[]): Group[] {
 
 async function main(): Promise<void> {
   await findReference();
-  const folder = values.out ?? defaultFolder();
-  const repeats = Number(values.repeats ?? (values.quick ? 1 : 3));
-  const seconds = Number(values.seconds ?? (values.quick ? 0.5 : 10));
-  const warmupSec = Number(values.warmup ?? (values.quick ? 0.2 : 3));
   const servers = values.servers.split(',').map(serverName).filter(isInstalled);
   const runs: Run[] = [];
   const generator = await GeneratorProcess.start();

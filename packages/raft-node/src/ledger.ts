@@ -1,0 +1,83 @@
+/**
+ * The replicated state that the node keeps beside the user's machine: the members, the number of commands
+ * applied, and the last batch of each node (thesis §6.3). It is part of every snapshot.
+ */
+import type { NodeId } from '@quorate/raft';
+import type { BatchHeader } from './batch.ts';
+import { type Change, type MemberRecord, Membership, type Peer } from './membership.ts';
+
+interface Session {
+  readonly incarnation: number;
+  readonly sequence: number;
+}
+
+/** The JSON in a snapshot. Ids are decimal strings. */
+interface Stored {
+  readonly version: number;
+  readonly commandIndex: number;
+  readonly isStream: boolean;
+  readonly members: readonly (Omit<MemberRecord, 'id'> & { id: string; session?: Session | undefined })[];
+}
+
+const VERSION = 1;
+
+export class Ledger {
+  membership: Membership;
+  /** The index of the last command, as the machine sees it. */
+  commandIndex = 0;
+  readonly #sessions = new Map<NodeId, Session>();
+
+  private constructor(records: readonly MemberRecord[]) {
+    this.membership = new Membership(records);
+  }
+
+  static founded(founders: readonly Peer[]): Ledger {
+    return new Ledger(founders.map(({ id, address }) => ({ id, address, role: 'voter' })));
+  }
+
+  static decode(data: Uint8Array): { ledger: Ledger; isStream: boolean } {
+    const { version, commandIndex, isStream, members } = JSON.parse(Buffer.from(data).toString()) as Stored;
+    if (version !== VERSION) throw new Error('the snapshot was written by a newer release');
+    const ledger = new Ledger(members.map(({ id, address, role }) => ({ id: BigInt(id), address, role })));
+    ledger.commandIndex = commandIndex;
+    for (const { id, session } of members) if (session) ledger.#sessions.set(BigInt(id), session);
+    return { ledger, isStream };
+  }
+
+  /** @param isStream whether the machine gave its content as a stream, and so expects one back */
+  encode(isStream: boolean): Uint8Array {
+    const members = this.membership.records.map((record) => ({
+      ...record,
+      id: String(record.id),
+      session: this.#sessions.get(record.id),
+    }));
+    const stored: Stored = { version: VERSION, commandIndex: this.commandIndex, isStream, members };
+    return Buffer.from(JSON.stringify(stored));
+  }
+
+  /** The last batch that was applied of one start of a node, or Infinity if a later start has proposed. */
+  lastSequence(node: NodeId, incarnation: number): number {
+    const session = this.#sessions.get(node);
+    if (session === undefined || session.incarnation < incarnation) return 0;
+    return session.incarnation === incarnation ? session.sequence : Number.POSITIVE_INFINITY;
+  }
+
+  /**
+   * Records a batch if it is to be applied. A repeated one is not. Nor is one that has overtaken a batch
+   * which its node is still retrying; that node sends both again.
+   */
+  admit({ node, incarnation, sequence, isOldest }: BatchHeader): boolean {
+    const last = this.lastSequence(node, incarnation);
+    if (sequence <= last || (sequence > last + 1 && !isOldest)) return false;
+    if (this.membership.get(node)?.role === 'removed') return false;
+    this.#sessions.set(node, { incarnation, sequence });
+    return true;
+  }
+
+  /** Makes a change of members, if it fits. */
+  change(change: Change): boolean {
+    if (this.membership.objectionTo(change) !== null) return false;
+    this.membership = this.membership.after(change);
+    return true;
+  }
+}

@@ -1,0 +1,77 @@
+/** Finds where a node starts from, given what its storage and its machine have kept. */
+import { type HardState, NONE, RawNode, type Snapshot, StorageUnavailableError } from '@quorate/raft';
+import { commandsOf, headerOf } from './batch.ts';
+import { ELECTION_TICKS } from './clock.ts';
+import { Ledger } from './ledger.ts';
+import type { Settings } from './options.ts';
+import type { Recovered } from './storage.ts';
+
+const MIB = 1024 * 1024;
+
+/** The ledger as of the snapshot, or of the empty log. */
+export function initialLedger({ founders }: Settings, { snapshot }: Recovered): Ledger {
+  return snapshot === null ? Ledger.founded(founders) : Ledger.decode(snapshot.data).ledger;
+}
+
+/**
+ * Asks the machine which commands it has stored itself. It only ever gets commands that are in this node's
+ * log. If it has more, it belongs to another history, and skipping commands for it would lose them.
+ */
+export async function storedIndexOf(settings: Settings, recovered: Recovered): Promise<number> {
+  if (settings.machine.appliedIndex === undefined) return 0;
+  const stored = await settings.machine.appliedIndex();
+  if (!Number.isSafeInteger(stored) || stored < 0) {
+    throw new TypeError(`appliedIndex() must return a whole number, or 0 at first, but returned ${stored}`);
+  }
+  const { log, snapshot } = recovered;
+  const ledger = initialLedger(settings, recovered);
+  let next = (snapshot?.meta.index ?? 0) + 1;
+  while (ledger.commandIndex < stored && next <= log.lastIndex()) {
+    for (const entry of log.entries(next, log.lastIndex() + 1, MIB)) {
+      const header = headerOf(entry);
+      if (header !== null && ledger.admit(header)) ledger.commandIndex += commandsOf(entry).length;
+      next += 1;
+    }
+  }
+  if (stored <= ledger.commandIndex) return stored;
+  throw new Error(
+    `the machine has applied ${stored} commands, but this node's log has only ${ledger.commandIndex}: ` +
+      'they do not belong together',
+  );
+}
+
+export function initialHardState({ hardState }: Recovered): HardState {
+  return hardState ?? { term: 0, vote: NONE, commit: 0 };
+}
+
+/** @param newestSnapshot gives what a follower gets if it needs entries that are gone */
+export function createRaft(
+  settings: Settings,
+  recovered: Recovered,
+  newestSnapshot: () => Snapshot | null,
+): RawNode {
+  const { log, snapshot } = recovered;
+  const { conf } = initialLedger(settings, recovered).membership;
+  return new RawNode({
+    id: settings.id,
+    random: (bound: number) => settings.env.random(bound),
+    electionTicks: ELECTION_TICKS,
+    applied: snapshot?.meta.index ?? 0,
+    // Entries are read from the log's files in one turn, and a heartbeat waits behind the appends in flight.
+    maxInflightBytes: 8 * MIB,
+    maxApplyingBytes: 4 * MIB,
+    maxTailBytes: Math.min(settings.snapshotAfterBytes, 16 * MIB),
+    storage: {
+      initialState: () => ({ hardState: initialHardState(recovered), conf }),
+      entries: (low: number, high: number, maxBytes: number) => log.entries(low, high, maxBytes),
+      term: (index: number) => log.term(index),
+      firstIndex: () => log.firstIndex(),
+      lastIndex: () => log.lastIndex(),
+      snapshot(): Snapshot {
+        const newest = newestSnapshot();
+        if (newest === null) throw new StorageUnavailableError('there is no snapshot yet');
+        return newest;
+      },
+    },
+  });
+}

@@ -1,0 +1,158 @@
+/** Nodes in this process, with real folders and sockets. */
+import { createHash } from 'node:crypto';
+import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { FileStorage, startRaftNode } from '@quorate/raft-node';
+import { TestCertificate } from '@quorate/testing';
+import { describe, expect, onTestFinished, test } from 'vitest';
+import { loopbackPeers, temporaryFolder } from './support/real.ts';
+import { codec, Registers } from './support/registers.ts';
+
+async function start(options) {
+  const machine = options.machine ?? new Registers();
+  const place = options.storage ? {} : { dir: options.dir ?? temporaryFolder() };
+  const node = await startRaftNode({ codec, electionTimeoutMs: 300, ...place, ...options, machine });
+  onTestFinished(() => node.stop());
+  return Object.assign(node, { machine });
+}
+
+describe('the network', () => {
+  test('carries commands over mutual TLS, reconnects, and keeps out other certificates', async () => {
+    const folder = temporaryFolder();
+    const [ours, theirs] = ['ours', 'theirs'].map((name) => TestCertificate.authority(folder, name));
+    const tlsOf = ({ cert, key }) => ({ ca: ours.cert, cert, key });
+    const tls = tlsOf(ours.issue('node'));
+    const [third, ...peers] = (await loopbackPeers(3)).reverse();
+    const startFounder = (id) => start({ id, peers, tls, dir: join(folder, `${id}`) });
+    const [one, two] = [await startFounder(1n), await startFounder(2n)];
+    await one.propose({ key: 0, value: 1 });
+    await two.stop();
+    const meanwhile = one.propose({ key: 0, value: 2 });
+    await startFounder(2n);
+    expect(await meanwhile).toBe(1);
+
+    await one.addMember(third);
+    const joining = { id: 3n, peers, listen: third.address };
+    const stranger = await start({ ...joining, tls: tlsOf(theirs.issue('node')) });
+    // The stranger trusts our authority, so it is our side that ends its connections.
+    await expect.poll(() => stranger.status().problems).toHaveLength(2);
+    await stranger.stop();
+    expect(stranger.machine.values).toEqual({});
+    const member = await start({ ...joining, tls });
+    expect(await member.read(() => member.machine.values)).toEqual({ 0: [1, 2] });
+  });
+
+  test('listens beyond loopback only with TLS or on request', async () => {
+    const peers = await loopbackPeers(1);
+    const listen = peers[0].address.replace('127.0.0.1', '0.0.0.0');
+    const dir = temporaryFolder();
+    await expect(start({ id: 1n, peers, dir, listen })).rejects.toThrow('set `tls`, or `allowPlaintext`');
+    // The failed start has released the folder.
+    await start({ id: 1n, peers, dir });
+    await expect(start({ id: 1n, peers })).rejects.toMatchObject({ code: 'EADDRINUSE' });
+  });
+
+  test('carries the largest command, and a snapshot as a stream', async () => {
+    const digest = async (parts) => {
+      const hash = createHash('sha1');
+      for await (const part of parts) hash.update(part);
+      return hash.digest('hex');
+    };
+    const machineOf = () => ({
+      restored: '',
+      apply: (data) => data.length,
+      *snapshot() {
+        const reused = Buffer.alloc(1_000_003);
+        for (let part = 0; part < 10; part++) yield reused.fill(part);
+      },
+      async restore(stream) {
+        this.restored = await digest(stream);
+      },
+    });
+    const [first, second] = await loopbackPeers(2);
+    const common = { peers: [first], codec: undefined };
+    const storage = new FileStorage(temporaryFolder(), { segmentBytes: 8192 });
+    const one = await start({ ...common, id: 1n, machine: machineOf(), storage, snapshotAfterBytes: 9_000 });
+    for (let round = 0; round < 2; round++) {
+      for (let count = 0; count < 3; count++) await one.propose(Buffer.alloc(9_000));
+      await one.snapshot();
+    }
+    const two = await start({ ...common, id: 2n, machine: machineOf(), listen: second.address });
+    await one.addMember(second);
+    expect(await two.propose(Buffer.alloc(2 ** 24))).toBe(2 ** 24);
+    expect(two.machine.restored).toBe(await digest(machineOf().snapshot()));
+  });
+});
+
+describe('the folder', () => {
+  async function used() {
+    const options = { id: 1n, peers: await loopbackPeers(1), dir: temporaryFolder() };
+    const node = await start(options);
+    await node.propose({ key: 0, value: 1 });
+    await node.snapshot();
+    await node.stop();
+    return options;
+  }
+
+  test('keeps one snapshot and the log behind the one before, and restarts from them', async () => {
+    const [dir, peers] = [temporaryFolder(), await loopbackPeers(1)];
+    const storage = new FileStorage(dir, { segmentBytes: 8192 });
+    const node = await start({ id: 1n, peers, storage });
+    for (let key = 0; key < 40; key++) {
+      await node.propose({ key, value: 1, padding: 'x'.repeat(4000) });
+      if (key % 4 === 0) await node.snapshot();
+    }
+    await node.stop();
+    expect(readdirSync(join(dir, 'snapshots'))).toHaveLength(1);
+    expect(readdirSync(join(dir, 'wal')).length).toBeLessThan(15);
+    const again = await start({ id: 1n, peers, dir });
+    expect([again.machine.values, again.machine.restores]).toEqual([node.machine.values, 1]);
+  });
+
+  test('is refused to a second process, another node and another cluster', async () => {
+    const options = await used();
+    const other = { id: 2n, listen: options.peers[0].address };
+    await expect(start({ ...options, ...other })).rejects.toThrow(/belongs to node 1 .* but this is node 2/);
+    await expect(start({ ...options, clusterName: 'other' })).rejects.toThrow('must stay as they were');
+    await start(options);
+    await expect(start(options)).rejects.toMatchObject({ code: 'LOCKED' });
+  });
+
+  test('is refused without its log', async () => {
+    const options = await used();
+    rmSync(join(options.dir, 'wal'), { recursive: true });
+    await expect(start(options)).rejects.toMatchObject({ name: 'WalMissingError' });
+  });
+
+  test('is refused if its snapshot is damaged or cut short, and the machine gets none of that', async () => {
+    const options = await used();
+    const file = join(options.dir, 'snapshots', readdirSync(join(options.dir, 'snapshots'))[0]);
+    const whole = readFileSync(file);
+    const flipped = (at) => whole.map((byte, position) => (position === at ? byte ^ 1 : byte));
+    for (const damaged of [flipped(1), flipped(20), flipped(whole.length - 12), whole.subarray(0, -8)]) {
+      writeFileSync(file, damaged);
+      const machine = new Registers();
+      await expect(start({ ...options, machine })).rejects.toThrow(`${file} is damaged`);
+      expect(machine.values).toEqual({});
+    }
+  });
+});
+
+const ONE = { id: 1n, address: '127.0.0.1:1' };
+
+test.each([
+  [{ id: 1 }, 'an id is a bigint'],
+  [{ peer: [] }, 'there is no option `peer`'],
+  [{ peers: [] }, 'at least one node'],
+  [{ peers: [ONE, { ...ONE, id: 2n }] }, 'two `peers` have one address'],
+  [{ peers: [ONE, { id: 2n, address: 'http://127.0.0.1:2' }] }, 'has the form host:port'],
+  [{ id: 2n }, 'needs `listen`'],
+  [{ dir: undefined }, 'needs `dir`'],
+  [{ machine: { apply() {} } }, 'needs the method `snapshot`'],
+  [{ codec: JSON }, 'needs the methods `encode` and `decode`'],
+  [{ requestTimeoutMs: '5s' }, 'must be a positive integer'],
+  [{ tls: { ca: 'ca.pem', cert: 'cert.pem', key: 'key.pem' } }, 'as PEM text'],
+  [{ tls: {}, transport: {} }, '`tls` has no effect beside `transport`'],
+])('the options %o are refused', async (wrong, message) => {
+  await expect(start({ id: 1n, peers: [ONE], ...wrong })).rejects.toThrow(message);
+});
