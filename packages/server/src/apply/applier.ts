@@ -229,6 +229,9 @@ export class Applier {
       case 'member-update':
         members.applyPeerUrls(transaction, operation.memberId, operation.peerUrls);
         return DONE;
+      case 'member-key':
+        members.applyKey(transaction, operation.memberId, operation);
+        return DONE;
       case 'cluster-version':
         members.applyVersion(transaction, operation.version);
         return DONE;

@@ -5,6 +5,7 @@
  * Revisions and limits are clamped to safe integers when decoded; leases and ids stay `bigint`.
  */
 import type { AuthChange } from '../auth/changes.ts';
+import type { MemberKey } from '../cluster/member-keys.ts';
 import type { V2ExpireOperation, V2WriteOperation } from '../v2/store/operations.ts';
 
 export interface RangeOperation {
@@ -139,6 +140,12 @@ export interface MemberUpdateOperation {
   readonly peerUrls: readonly string[];
 }
 
+/** Registers the key with which a member proves who it is. */
+export interface MemberKeyOperation extends MemberKey {
+  readonly kind: 'member-key';
+  readonly memberId: bigint;
+}
+
 /** Begins or ends a downgrade of the cluster. */
 export interface DowngradeOperation {
   readonly kind: 'downgrade';
@@ -181,6 +188,7 @@ export type Operation =
   | AlarmOperation
   | MemberAttributesOperation
   | MemberUpdateOperation
+  | MemberKeyOperation
   | ClusterVersionOperation
   | DowngradeOperation
   | V2WriteOperation

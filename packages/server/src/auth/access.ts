@@ -124,6 +124,7 @@ export function accessOfOperation(operation: Operation): Access | null {
     case 'lease-checkpoint':
     case 'member-attributes':
     case 'member-update':
+    case 'member-key':
     case 'cluster-version':
     case 'downgrade':
       return null;

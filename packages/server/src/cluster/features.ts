@@ -18,7 +18,7 @@ interface FeatureFacts {
 
 const FEATURES = {
   'answer-limits': { level: 1 },
-  'member-keys': { level: 1 },
+  'member-keys': { level: 1, operations: ['member-key'] },
 } as const satisfies Record<string, FeatureFacts>;
 
 export type Feature = keyof typeof FEATURES;

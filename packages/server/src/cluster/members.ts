@@ -2,7 +2,7 @@
  * The member list. It is kept in the store, cached here, and changed only by applying entries.
  *
  * Removed ids are remembered and never reused (sem-162). The `cluster` table holds raft's configuration as of
- * the applied index, the cluster version with its feature level, and the downgrade target.
+ * the applied index, the cluster version with its feature level, the downgrade target, and the members' keys.
  */
 import type { Store, StoreBuilder, WriteTransaction } from '@quorate/mvcc';
 import { type ConfState, decodeConf, encodeConf } from '@quorate/raft';
@@ -10,6 +10,7 @@ import { DomainError } from '../errors.ts';
 import type { DecodedChange } from './change.ts';
 import { FEATURE_LEVEL, type Feature, levelOfFeature, splitLevel, whyTooOld, withLevel } from './features.ts';
 import { decodeId, encodeId } from './ids.ts';
+import { decodeMemberKey, encodeMemberKey, type MemberKey } from './member-keys.ts';
 
 const MEMBERS = 'members';
 const REMOVED = 'members_removed';
@@ -17,6 +18,8 @@ const CLUSTER = 'cluster';
 const CONF_KEY = Buffer.from('conf');
 const VERSION_KEY = Buffer.from('version');
 const DOWNGRADE_KEY = Buffer.from('downgrade');
+/** Followed by a member's id. */
+const KEY_PREFIX = Buffer.from('key/');
 const EMPTY = new Uint8Array(0);
 
 /** One row of the member list. */
@@ -34,6 +37,7 @@ export type MemberAttributes = Omit<MemberInfo, 'id'>;
 export class Members {
   readonly #members = new Map<bigint, MemberInfo>();
   readonly #removed = new Set<bigint>();
+  readonly #keys = new Map<bigint, MemberKey>();
   #conf: ConfState | null = null;
   #version: string | null = null;
   #featureLevel = 0;
@@ -57,6 +61,12 @@ export class Members {
     });
     store.scanMeta(REMOVED, (key) => {
       this.#removed.add(decodeId(key));
+      return true;
+    });
+    this.#keys.clear();
+    store.scanMeta(CLUSTER, (key, value) => {
+      if (KEY_PREFIX.equals(key.subarray(0, KEY_PREFIX.length)))
+        this.#keys.set(decodeId(key.subarray(KEY_PREFIX.length)), decodeMemberKey(value));
       return true;
     });
     const conf = store.getMeta(CLUSTER, CONF_KEY);
@@ -83,6 +93,11 @@ export class Members {
 
   get hasRemovals(): boolean {
     return this.#removed.size > 0;
+  }
+
+  /** That of a removed member is kept, since it may have endorsed others. */
+  keyOf(id: bigint): MemberKey | null {
+    return this.#keys.get(id) ?? null;
   }
 
   /** Raft's configuration as of the applied index; null before the first entry. */
@@ -166,6 +181,11 @@ export class Members {
   ): void {
     const member = this.#members.get(id);
     if (member !== undefined) this.#put(transaction, { ...member, name, clientUrls });
+  }
+
+  applyKey(transaction: WriteTransaction, id: bigint, key: MemberKey): void {
+    this.#keys.set(id, key);
+    transaction.putMeta(CLUSTER, Buffer.concat([KEY_PREFIX, encodeId(id)]), encodeMemberKey(key));
   }
 
   applyConf(transaction: WriteTransaction, conf: ConfState): void {

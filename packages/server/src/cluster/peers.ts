@@ -16,8 +16,10 @@ const REMOVED_CALL = 'member-removed';
 const EMPTY = new Uint8Array(0);
 
 /** Whether applying it can change where the peers are, or which of them are let in. */
-export function concernsPeers({ kind }: Operation): boolean {
-  return kind === 'member-update' || kind === 'cluster-version';
+export function concernsPeers(operation: Operation): boolean {
+  const { kind } = operation;
+  if (kind === 'auth') return operation.method === 'AuthEnable';
+  return kind === 'member-update' || kind === 'member-key' || kind === 'cluster-version';
 }
 
 export class Peers {

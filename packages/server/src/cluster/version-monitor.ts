@@ -13,7 +13,7 @@ import {
   parseVersion,
   type Version,
 } from './cluster-version.ts';
-import { splitLevel, withLevel } from './features.ts';
+import { levelOfFeature, splitLevel, withLevel } from './features.ts';
 import type { Members } from './members.ts';
 
 const METHOD = 'version';
@@ -23,7 +23,10 @@ const INTERVAL_MS = 5_000;
 const EAGER_INTERVAL_MS = 500;
 const CALL_TIMEOUT_MS = 2_000;
 
-type LocalMember = Pick<Member, 'env' | 'network' | 'memberId' | 'isLeader' | 'ended' | 'proposeInternal'>;
+type LocalMember = Pick<
+  Member,
+  'env' | 'network' | 'auth' | 'memberId' | 'isLeader' | 'ended' | 'proposeInternal'
+>;
 
 interface Range {
   readonly lowest: Version;
@@ -104,7 +107,7 @@ export class VersionMonitor {
 
   #decide(answers: Range | null): Operation | null {
     const { clusterVersion, downgradeTarget, featureLevel } = this.#members;
-    const level = Math.max(featureLevel, answers?.lowestLevel ?? 0);
+    const level = Math.max(featureLevel, answers?.lowestLevel ?? this.#levelWithoutAnswers());
     const change = (version: string): Operation | null =>
       version === clusterVersion && level === featureLevel
         ? null
@@ -121,6 +124,15 @@ export class VersionMonitor {
     const current = parseVersion(clusterVersion);
     const rises = current === null || compareVersions(current, lowest) < 0;
     return change(rises ? clusterVersionOf(lowest) : clusterVersion);
+  }
+
+  /**
+   * Only a restored cluster has authentication before it has a version. It has required proof on the peer
+   * port from its start, and a member that has not come up yet must not end that.
+   */
+  #levelWithoutAnswers(): number {
+    const isRestored = this.#members.clusterVersion === null && this.#member.auth.isEnabled;
+    return isRestored ? Math.min(this.#ownLevel, levelOfFeature('member-keys')) : 0;
   }
 
   #propose(operation: Operation): void {

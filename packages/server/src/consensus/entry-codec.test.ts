@@ -91,6 +91,14 @@ const operation: fc.Arbitrary<Operation> = fc.oneof(
     name: fc.string({ unit: 'grapheme' }),
     clientUrls: fc.array(fc.string()),
   }),
+  fc.record({
+    kind: fc.constant('member-key' as const),
+    memberId: uint64,
+    key: fc.string(),
+    by: uint64,
+    byKey: fc.string(),
+    signature: fc.string(),
+  }),
   fc.record({ kind: fc.constant('cluster-version' as const), version: fc.string() }),
 );
 const uint32 = fc.integer({ min: 0, max: 2 ** 32 - 1 });

@@ -70,6 +70,7 @@ const KIND = {
   login: 17,
   'v2-write': 18,
   'v2-expire': 19,
+  'member-key': 20,
   'revision-jump': 21,
 } as const satisfies Record<Operation['kind'], number>;
 
@@ -201,6 +202,13 @@ function writeOperation(out: Writer, operation: Operation): void {
       out.number(operation.peerUrls.length);
       for (const url of operation.peerUrls) out.text(url);
       return;
+    case 'member-key':
+      out.int64(operation.memberId);
+      out.text(operation.key);
+      out.int64(operation.by);
+      out.text(operation.byKey);
+      out.text(operation.signature);
+      return;
     case 'downgrade':
       out.text(operation.target ?? '');
       return;
@@ -296,6 +304,15 @@ function readOperation(input: Reader, kind = input.byte()): Operation {
         kind: 'member-update',
         memberId: input.uint64(),
         peerUrls: input.list(() => input.text()),
+      };
+    case KIND['member-key']:
+      return {
+        kind: 'member-key',
+        memberId: input.uint64(),
+        key: input.text(),
+        by: input.uint64(),
+        byKey: input.text(),
+        signature: input.text(),
       };
     case KIND.downgrade:
       return { kind: 'downgrade', target: input.text() || null };

@@ -7,6 +7,7 @@
  *       member        an empty file that keeps etcd out; `member/snap` if `member` has to be a folder
  *       wal/          the log (unless --wal-dir is given); its metadata holds the cluster and member ids
  *                     beside it, `forming` and `founder-*` (`../cluster/formation.ts`)
+ *                     and `peer-key`, the member's private key (`../transport/signing-key.ts`)
  *       store/        the key-value store; it and the log share the empty files `pair-*` and `restore-*`
  *       snapshot/     temporary snapshot files, `outgoing-N.tmp`; deleted at start-up
  *       backup-spool/ the state of the continuous backup, and a snapshot that awaits its upload
@@ -245,18 +246,22 @@ function readFormat(disk: Disk, directory: string): number {
   }
 }
 
-/** Writes through a temporary file, so that a crash cannot leave an empty one under the final name. */
 export function writeFormat(disk: Disk, directory: string, format: number): void {
-  const temporary = `${directory}/${FORMAT_FILE}.tmp`;
+  writeAtomically(disk, directory, FORMAT_FILE, Buffer.from(`${format}\n`));
+}
+
+/** Writes through a temporary file, so that a crash cannot leave an empty one under the final name. */
+export function writeAtomically(disk: Disk, directory: string, name: string, content: Uint8Array): void {
+  const temporary = `${directory}/${name}.tmp`;
   if (disk.exists(temporary)) disk.remove(temporary);
   const file = disk.open(temporary, 'create');
   try {
-    file.write(Buffer.from(`${format}\n`), 0);
+    file.write(content, 0);
     file.sync();
   } finally {
     file.close();
   }
-  disk.rename(temporary, `${directory}/${FORMAT_FILE}`);
+  disk.rename(temporary, `${directory}/${name}`);
   disk.syncDirectory(directory);
 }
 

@@ -14,6 +14,7 @@ import { callBytesOf } from '../config/memory.ts';
 import type { Env } from '../env.ts';
 import type { CorruptionCheckOptions } from '../integrity/corruption-check.ts';
 import type { LeaseCheckpoints } from '../lease/lessor.ts';
+import type { KeyDirectory } from '../transport/gatekeeper.ts';
 import type { Network } from '../transport/network.ts';
 import type { Failpoint } from './failpoints.ts';
 import { effectiveQuotaBytes } from './quota.ts';
@@ -159,6 +160,7 @@ export interface NetworkOwner extends MemberIdentity {
   describe(): { readonly clusterVersion: string | null; readonly members: readonly MemberInfo[] };
   /** The cluster's feature level as applied here. Older releases are kept out. */
   clusterLevel(): number;
+  readonly keyDirectory: KeyDirectory;
   /** Called when the peer `by` reports that this member was removed. */
   onRemoved(by: bigint): void;
   /** Told of each caller that opens a message stream. False keeps it out, unless it is a known member. */

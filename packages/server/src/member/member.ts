@@ -34,6 +34,7 @@ import { ConfHistory } from '../cluster/conf-history.ts';
 import { FEATURE_LEVEL, type Feature, levelOfOperation, withLevel } from '../cluster/features.ts';
 import { Formation } from '../cluster/formation.ts';
 import { formatId } from '../cluster/ids.ts';
+import { KeyRegistrar } from '../cluster/member-keys.ts';
 import type { MemberInfo } from '../cluster/members.ts';
 import { concernsPeers, Peers } from '../cluster/peers.ts';
 import { Publisher } from '../cluster/publisher.ts';
@@ -136,6 +137,7 @@ export class Member {
   readonly #peers: Peers;
   readonly #formation: Formation;
   readonly #versionMonitor: VersionMonitor;
+  readonly #keyRegistrar: KeyRegistrar;
   readonly #stateMonitor: StateMonitor;
   readonly #corruptionCheck: CorruptionCheck;
   readonly #scrubber: Scrubber;
@@ -263,6 +265,7 @@ export class Member {
     this.#peers = new Peers(this, members, resources);
     const offered = withLevel(etcdApi.version, config.holdFeatureLevel ? 0 : FEATURE_LEVEL);
     this.#versionMonitor = new VersionMonitor(this, members, offered, config.versionCheckMs);
+    this.#keyRegistrar = new KeyRegistrar(this, members);
     this.#stateMonitor = new StateMonitor(this, state.stateHash, this.#confs);
     snapshots.withholdWhile(() => this.#stateMonitor.isDisputed);
     this.#corruptionCheck = new CorruptionCheck(this);
@@ -683,6 +686,7 @@ export class Member {
     this.revocations.forgetUpTo(this.appliedIndex);
     this.#lifecycle.checkDrained();
     this.#versionMonitor.tick(nowMs);
+    this.#keyRegistrar.tick();
     this.#stateMonitor.tick();
     this.#corruptionCheck.tick(nowMs);
     this.#maybeJump();

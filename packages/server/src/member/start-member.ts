@@ -190,7 +190,7 @@ export async function startMember(
     const claims = hasAlwaysBeenAlone(logged, identity.memberId)
       ? new Claims({ members, markers, fetchCluster: world.fetchCluster, isFounding: cluster !== null })
       : null;
-    const network = await openNetwork(world, identity, members, abandoned, removed, claims);
+    const network = await openNetwork(world, identity, state, abandoned, removed, claims);
     opened.push(() => network.close());
     const member = factories.createMember(config, world, {
       identity,
@@ -231,7 +231,7 @@ export async function startMember(
 function openNetwork(
   { network, env }: World,
   identity: MemberIdentity,
-  members: Members,
+  { members, auth }: MemberResources['state'],
   abandoned: ReadonlySet<bigint>,
   removed: Listeners<bigint>,
   claims: Claims | null,
@@ -243,6 +243,12 @@ function openNetwork(
     isRemoved: (id) => members.isRemoved(id) || abandoned.has(id),
     describe: () => ({ clusterVersion: members.clusterVersion, members: members.list() }),
     clusterLevel: () => members.featureLevel,
+    keyDirectory: {
+      // Members of level 0 have no keys. A cluster that has just been restored has no version yet.
+      requiresProof: () =>
+        auth.isEnabled && (members.hasFeature('member-keys') || members.clusterVersion === null),
+      keyOf: (id) => members.keyOf(id),
+    },
     onRemoved: (by) => removed.emit(by),
     screen: (claim) => claims?.screen(claim) ?? true,
   });

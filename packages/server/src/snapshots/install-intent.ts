@@ -7,6 +7,7 @@
  * copied from elsewhere, and is refused (case 25).
  */
 import type { Disk } from '@quorate/wal';
+import { writeAtomically } from '../member/data-folder.ts';
 
 export interface InstallIntent {
   readonly index: number;
@@ -17,18 +18,7 @@ const NAME = 'installing-snapshot';
 
 /** Durable when it returns. */
 export function writeIntent(disk: Disk, directory: string, intent: InstallIntent): void {
-  const path = `${directory}/${NAME}`;
-  const temporary = `${path}.tmp`;
-  if (disk.exists(temporary)) disk.remove(temporary);
-  const file = disk.open(temporary, 'create');
-  try {
-    file.write(Buffer.from(JSON.stringify(intent)), 0);
-    file.sync();
-  } finally {
-    file.close();
-  }
-  disk.rename(temporary, path);
-  disk.syncDirectory(directory);
+  writeAtomically(disk, directory, NAME, Buffer.from(JSON.stringify(intent)));
 }
 
 /** Returns null if there is none. The file is written atomically, so an unreadable one throws. */

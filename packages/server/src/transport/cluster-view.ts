@@ -17,6 +17,7 @@ export function encodeCluster(view: ClusterView): Buffer {
       serverVersion: view.serverVersion,
       clusterVersion: view.clusterVersion,
       members: view.members.map((member) => ({ ...member, id: formatId(member.id) })),
+      requiresProof: view.requiresProof,
     }),
     'utf8',
   );
@@ -32,6 +33,7 @@ export function decodeCluster(bytes: Uint8Array): ClusterView {
     serverVersion: text(value.serverVersion),
     clusterVersion: value.clusterVersion === null ? null : text(value.clusterVersion),
     members: value.members.map(member),
+    ...(value.requiresProof === true && { requiresProof: true }),
   };
 }
 

@@ -12,8 +12,8 @@
 import type { IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
 import { isSecure, parseUrl } from '../config/urls.ts';
-import { type DialOptions, dial } from './connection.ts';
-import { handshakeMetadata, Path } from './handshake.ts';
+import { type CallMetadata, type DialOptions, dial } from './connection.ts';
+import { Path } from './handshake.ts';
 import type { PeerContext } from './options.ts';
 
 /** B's side: opens the connections that the peer at `url` asks for. */
@@ -36,8 +36,8 @@ export class BackDialer {
   }
 
   /** Failures are not reported here. The peer asks again, and logs a timeout. */
-  dialBack(): void {
-    const { env, limits, own, to, serve } = this.#context;
+  dialBack(metadata: CallMetadata): void {
+    const { env, limits, serve } = this.#context;
     if (this.#pending.size >= limits.maxDialBacks) return;
     const socket = this.#dial();
     const timer = env.setTimer(limits.handshakeMs, () => socket.destroy());
@@ -50,7 +50,7 @@ export class BackDialer {
     const request = process.getBuiltinModule('node:http').request({
       method: 'CONNECT',
       path: Path.dialBack,
-      headers: Object.fromEntries(handshakeMetadata(own, to)),
+      headers: Object.fromEntries(metadata),
       createConnection: () => socket,
     });
     request.on('error', () => socket.destroy());

@@ -41,6 +41,8 @@ export const FrameKind = {
   success: 13,
   /** Asks the caller for a further connection, if it has offered that (`dial-back.ts`). */
   dialBack: 14,
+  /** JSON: each end's first frame, if the caller has sent a challenge (`gatekeeper.ts`). */
+  proof: 15,
 } as const;
 export type FrameKind = (typeof FrameKind)[keyof typeof FrameKind];
 
@@ -53,7 +55,7 @@ export const FRAME_HEADER_BYTES = 5;
 /** Far more than a correct member sends in one turn. */
 const MAX_FRAMES = 65_536;
 /** Handshakes, refusals, failures. */
-const MAX_JSON_BYTES = 16 * 1024;
+export const MAX_JSON_BYTES = 16 * 1024;
 
 const EMPTY = new Uint8Array(0);
 

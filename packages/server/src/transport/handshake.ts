@@ -10,6 +10,8 @@
  *     quorate-feature-level the level of the caller's release; 0 if it is missing
  *     quorate-incarnation   optional: tells the caller's process from others with its id
  *                           (`duplicate-guard.ts`)
+ *     quorate-challenge     streams only, optional: asks for an exchange of proofs (`gatekeeper.ts`)
+ *     quorate-ticket        calls and dial-backs only, optional: refers to such an exchange (`challenge.ts`)
  *     quorate-channel       message streams only: `control` or `log`
  *     quorate-peer-urls     message streams only, optional: where to reach the caller (see `peer-network.ts`)
  *     quorate-dials-back    control streams only, optional: `1` if the caller takes `dialBack` frames
@@ -29,6 +31,8 @@ export const PROTOCOL = '1';
 export const MIN_SERVER_VERSION = '3.6.0';
 
 export const LEVEL_FIELD = 'quorate-feature-level';
+export const CHALLENGE_FIELD = 'quorate-challenge';
+export const TICKET_FIELD = 'quorate-ticket';
 
 /** Limits on `quorate-peer-urls`, for both sending and receiving. */
 const MAX_ADVERTISED_URLS = 8;

@@ -20,6 +20,7 @@ import {
 import { formatId } from '../cluster/ids.ts';
 import type { Timer } from '../env.ts';
 import type { Claim } from '../member/member-config.ts';
+import { challengeCaller, quotesTicket } from './challenge.ts';
 import { encodeCluster } from './cluster-view.ts';
 import { DialBackWaiters } from './dial-back.ts';
 import { failureOf, PeerError, REFUSAL_STATUS } from './errors.ts';
@@ -32,6 +33,7 @@ import {
   jsonFrame,
   numberFrame,
 } from './frames.ts';
+import type { Proof } from './gatekeeper.ts';
 import {
   type Caller,
   checkHandshake,
@@ -62,7 +64,8 @@ export interface PeerDirectory {
   checkIncarnation(from: bigint, incarnation: string): Refusal | null;
   /** Registers the URLs that a caller advertises. @returns false if it cannot be admitted */
   admit(from: bigint, peerUrls: readonly string[]): boolean;
-  onStreamOpened(from: bigint): void;
+  /** The peer is probably up, and worth dialling now. */
+  onCalledBy(from: bigint): void;
   onLastStreamClosed(from: bigint): void;
   traffic(from: bigint): PeerTraffic;
   describe(): ClusterView;
@@ -74,6 +77,7 @@ const MAX_UNREAD_BYTES = 64 * 1024;
 interface OpenStream {
   readonly from: bigint;
   readonly caller: Caller;
+  readonly proof: Proof | null;
   readonly call: StreamCall;
 }
 
@@ -106,9 +110,13 @@ export class PeerHandlers {
   }
 
   get handlers(): HandlerTable {
+    const stream = (serve: (call: StreamCall, proof: Proof | null) => StreamListener): Handler => ({
+      kind: 'stream',
+      open: (call) => challengeCaller(this.#context, call, (proof) => serve(call, proof)),
+    });
     return new Map<string, Handler>([
-      [Path.messages, { kind: 'stream', open: (call) => this.#openMessages(call) }],
-      [Path.snapshot, { kind: 'stream', open: (call) => this.#openSnapshot(call) }],
+      [Path.messages, stream((call, proof) => this.#openMessages(call, proof))],
+      [Path.snapshot, stream((call, proof) => this.#openSnapshot(call, proof))],
       [Path.call, { kind: 'unary', handle: (request, call) => this.#handleCall(request, call) }],
       [Path.cluster, { kind: 'unary', handle: (_, call) => this.#describeTo(call) }],
     ]);
@@ -116,14 +124,21 @@ export class PeerHandlers {
 
   /** Ends the streams of callers that are no longer peers, with a refusal that says why. */
   membershipChanged(): void {
-    for (const { caller, call } of [...this.#streams.values(), ...this.#snapshots.values()]) {
-      const refusal = this.#recheck(caller);
+    for (const { caller, proof, call } of [...this.#streams.values(), ...this.#snapshots.values()]) {
+      const refusal = this.#recheck(caller, proof);
       if (refusal !== null) this.#refuse(call, refusal);
     }
   }
 
-  #recheck({ from, featureLevel }: Caller): Refusal | null {
-    if (this.#peers.isKnown(from)) return checkLevel(from, featureLevel, this.#context.clusterLevel());
+  /** The checks whose outcome can change while a member's stream is open. */
+  #checkStanding({ from, featureLevel }: Caller, proof: Proof | null): Refusal | null {
+    const { clusterLevel, gatekeeper } = this.#context;
+    return checkLevel(from, featureLevel, clusterLevel()) ?? gatekeeper?.check(from, proof) ?? null;
+  }
+
+  #recheck(caller: Caller, proof: Proof | null): Refusal | null {
+    const { from } = caller;
+    if (this.#peers.isKnown(from)) return this.#checkStanding(caller, proof);
     if (this.#peers.isRemoved(from)) return removedRefusal(from);
     return { code: 'PEER_UNKNOWN', message: `${formatId(from)} is not a member of this cluster`, from };
   }
@@ -162,7 +177,7 @@ export class PeerHandlers {
   acceptDialBack({ url, headersDistinct, socket }: IncomingMessage): void {
     const metadata = { get: (name: string) => headersDistinct[name]?.[0] };
     const address = remoteAddressOf(socket) ?? 'local';
-    const caller = url === Path.dialBack ? this.#checkCaller(metadata, address, false) : null;
+    const caller = url === Path.dialBack ? this.#checkByTicket(metadata, address) : null;
     if (caller === null || isRefusal(caller)) socket.destroy();
     else this.#dialBackWaiters.accept(caller.from, socket);
   }
@@ -195,15 +210,25 @@ export class PeerHandlers {
     });
   }
 
-  #openMessages(call: StreamCall): StreamListener {
-    const caller = this.#accept(call, true);
+  #openMessages(call: StreamCall, proof: Proof | null): StreamListener {
+    const caller = this.#accept(call, proof, true);
     if (caller === null) return IGNORE_STREAM;
     const { env } = this.#context;
     const { from, channel, dialsBack } = caller;
     const key = streamKey(from, channel);
     this.#streams.get(key)?.call.end(Status.ABORTED, 'replaced by a newer stream');
     const openedMs = env.monotonicMs();
-    const open = { from, caller, call, channel, dialsBack, openedMs, heardMs: openedMs, wasPinged: false };
+    const open = {
+      from,
+      caller,
+      proof,
+      call,
+      channel,
+      dialsBack,
+      openedMs,
+      heardMs: openedMs,
+      wasPinged: false,
+    };
     this.#streams.set(key, open);
     const forget = (): void => {
       if (this.#streams.get(key) !== open) return;
@@ -213,7 +238,7 @@ export class PeerHandlers {
     call.onCancel(forget);
     // Tells the caller that it can count on them.
     if (channel === 'log') sendIfRead(call, UNASKED_PONG);
-    this.#peers.onStreamOpened(from);
+    this.#peers.onCalledBy(from);
     const traffic = this.#peers.traffic(from);
     const deliver = (message: Uint8Array): void => {
       if (channel === 'log') traffic.receivedAppends++;
@@ -246,8 +271,8 @@ export class PeerHandlers {
     };
   }
 
-  #openSnapshot(call: StreamCall): StreamListener {
-    const caller = this.#accept(call, false);
+  #openSnapshot(call: StreamCall, proof: Proof | null): StreamListener {
+    const caller = this.#accept(call, proof, false);
     if (caller === null) return IGNORE_STREAM;
     const { env, limits } = this.#context;
     const { from } = caller;
@@ -271,7 +296,7 @@ export class PeerHandlers {
       if (!succeeded) traffic.receivedFailures++;
       recordOutcome(succeeded, env.monotonicMs());
     });
-    const open = { from, caller, call, content };
+    const open = { from, caller, proof, call, content };
     const isInOrder = snapshotFrameOrder();
     const forget = (): void => {
       if (this.#snapshots.get(from) !== open) return;
@@ -323,7 +348,7 @@ export class PeerHandlers {
   }
 
   #handleCall(request: Uint8Array, call: UnaryCall): void {
-    const caller = this.#checkCaller(call.metadata, call.peer, false);
+    const caller = this.#checkByTicket(call.metadata, call.peer);
     if (isRefusal(caller)) {
       call.reply(encodeFrames([refusalFrame(this.#context.own, caller)]));
       return;
@@ -356,9 +381,17 @@ export class PeerHandlers {
   }
 
   /** Completes the handshake of a stream. @returns null if the caller was refused */
-  #accept(call: StreamCall, isMessageStream: boolean): Caller | null {
-    const caller = this.#checkCaller(call.metadata, call.peer, isMessageStream);
+  #accept(call: StreamCall, proof: Proof | null, isMessageStream: boolean): Caller | null {
+    const caller = this.#checkCaller(call.metadata, call.peer, isMessageStream, () => proof);
     const { from } = caller;
+    // A member that joins is let in once it has answered at its URL, which must not wait for the backoff.
+    if (
+      proof !== null &&
+      isRefusal(caller) &&
+      caller.code === 'PEER_UNPROVEN' &&
+      this.#context.gatekeeper?.needsDial(proof.opening.caller, proof.key)
+    )
+      this.#peers.onCalledBy(proof.opening.caller);
     if (isRefusal(caller)) this.#refuse(call, caller);
     else if (isMessageStream && caller.channel !== 'control' && caller.channel !== 'log')
       this.#refuse(call, { code: 'PEER_HANDSHAKE', message: 'there is no such channel', from });
@@ -371,13 +404,24 @@ export class PeerHandlers {
     return null;
   }
 
-  #checkCaller(metadata: Pick<Metadata, 'get'>, address: string, allowRemote: boolean): Caller | Refusal {
+  #checkByTicket(metadata: Pick<Metadata, 'get'>, address: string): Caller | Refusal {
+    return this.#checkCaller(metadata, address, false, (from) => {
+      const proof = this.#streams.get(streamKey(from, 'control'))?.proof ?? null;
+      return proof !== null && quotesTicket(metadata, proof) ? proof : null;
+    });
+  }
+
+  #checkCaller(
+    metadata: Pick<Metadata, 'get'>,
+    address: string,
+    allowRemote: boolean,
+    proofOf: (from: bigint) => Proof | null,
+  ): Caller | Refusal {
     const { own, logger } = this.#context;
     const claim = allowRemote ? claimOf(metadata) : null;
     const mayBeRemote = claim === null ? allowRemote : this.#peers.screen(claim);
     let caller = checkHandshake(metadata, own, this.#peers, mayBeRemote);
-    if (!isRefusal(caller))
-      caller = checkLevel(caller.from, caller.featureLevel, this.#context.clusterLevel()) ?? caller;
+    if (!isRefusal(caller)) caller = this.#checkStanding(caller, proofOf(caller.from)) ?? caller;
     if (!isRefusal(caller)) caller = this.#peers.checkIncarnation(caller.from, caller.incarnation) ?? caller;
     if (isRefusal(caller)) {
       const { code, message, from } = caller;

@@ -10,6 +10,7 @@
  * `peer-network.ts` is the real implementation and `@quorate/testing` has a simulated one. Both pass
  * `network.contract.ts`.
  */
+import type { MemberKey } from '../cluster/member-keys.ts';
 import type { Done } from '../errors.ts';
 export type MessageKind = 'vote' | 'heartbeat' | 'append';
 
@@ -76,6 +77,11 @@ export interface Network {
   connectedSince(id: bigint): number | null;
   /** Whether the connection for `append` messages to `id` is down or in doubt, so that one could be lost. */
   isLogDown(id: bigint): boolean;
+  /**
+   * The key of a connected peer or of this member, endorsed by this one; null if it is registered already.
+   * Only the real network has keys.
+   */
+  keyToRegister?(id: bigint): MemberKey | null;
   close(): Promise<void>;
 }
 

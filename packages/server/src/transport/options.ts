@@ -6,6 +6,7 @@ import type { EndpointUrl } from '../config/urls.ts';
 import type { Env } from '../env.ts';
 import type { Claim } from '../member/member-config.ts';
 import type { TlsEndpoint } from '../tls/endpoint.ts';
+import type { Gatekeeper, GatekeeperOptions } from './gatekeeper.ts';
 import type { Identity } from './handshake.ts';
 import type { HostResolver } from './host-resolver.ts';
 import type { ThrottledLog } from './throttled-log.ts';
@@ -20,6 +21,8 @@ export interface ClusterView {
   /** Null until the members agreed on one. */
   readonly clusterVersion: string | null;
   readonly members: readonly MemberInfo[];
+  /** Set if the peer port serves only callers that prove that they are members. */
+  readonly requiresProof?: true;
 }
 
 export interface PeerNetworkOptions {
@@ -46,6 +49,8 @@ export interface PeerNetworkOptions {
   readonly clusterLevel?: () => number;
   /** The level of this release, unless a test stands in for another. */
   readonly featureLevel?: number;
+  /** Without them, this member neither gives nor asks for proof. */
+  readonly keys?: Pick<GatekeeperOptions, 'signingKey' | 'directory' | 'isWarned'>;
   /** Called once for each peer `by` that reports that this member was removed. */
   readonly onRemoved?: (by: bigint) => void;
   /** Secures `https` and `unixs` URLs, both those listened on and those dialled. */
@@ -62,6 +67,7 @@ export interface TransportContext {
   readonly env: Env;
   readonly own: Identity;
   readonly clusterLevel: () => number;
+  readonly gatekeeper: Gatekeeper | null;
   readonly limits: PeerLimits;
   readonly logger: ThrottledLog;
   readonly resolver: HostResolver;

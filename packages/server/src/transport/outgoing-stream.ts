@@ -10,11 +10,22 @@ import type { ClientCall } from '@quorate/grpc-server';
 import { formatId } from '../cluster/ids.ts';
 import { parseUrl } from '../config/urls.ts';
 import type { Timer } from '../env.ts';
-import { Connection, type ConnectionOptions } from './connection.ts';
+import { isChallenge, newChallenge } from './challenge.ts';
+import { type CallMetadata, Connection, type ConnectionOptions } from './connection.ts';
 import { BackDialer } from './dial-back.ts';
 import { PeerError } from './errors.ts';
-import { decodeFrames, type Frame, FrameKind, readTexts } from './frames.ts';
-import { type Channel, checkLevel, handshakeMetadata, Path, parseId, parseLevel } from './handshake.ts';
+import { decodeFrames, encodeFrames, type Frame, FrameKind, readTexts } from './frames.ts';
+import type { Proof } from './gatekeeper.ts';
+import {
+  CHALLENGE_FIELD,
+  type Channel,
+  checkLevel,
+  handshakeMetadata,
+  Path,
+  parseId,
+  parseLevel,
+  TICKET_FIELD,
+} from './handshake.ts';
 import type { CallDone } from './network.ts';
 import type { PeerContext, Route } from './options.ts';
 
@@ -30,6 +41,7 @@ type Purpose = Channel | 'snapshot';
 
 export class OutgoingStream {
   readonly #context: PeerContext;
+  readonly #route: Route;
   readonly #maxUnsentBytes: number;
   readonly #listener: OutgoingStreamListener;
   #state: 'opening' | 'open' | 'ended' = 'opening';
@@ -43,10 +55,13 @@ export class OutgoingStream {
   #callBytes = 0;
   #incarnation = '';
   #featureLevel = 0;
+  #challenge = '';
+  #proof: Proof | null = null;
 
   constructor(context: PeerContext, route: Route, purpose: Purpose, listener: OutgoingStreamListener) {
     const { limits } = context;
     this.#context = context;
+    this.#route = route;
     this.#listener = listener;
     this.#maxUnsentBytes = purpose === 'snapshot' ? limits.snapshotWindowBytes : limits.inFlightBytes;
     this.#attempt(() => {
@@ -86,10 +101,14 @@ export class OutgoingStream {
   }
 
   #open(url: string, purpose: Purpose, options: Omit<ConnectionOptions, 'maxMessageBytes'>): void {
-    const { own, to, limits } = this.#context;
+    const { env, own, to, limits, gatekeeper } = this.#context;
     const path = purpose === 'snapshot' ? Path.snapshot : Path.messages;
     const channel = purpose === 'snapshot' ? undefined : purpose;
     const metadata = handshakeMetadata(own, to, channel, this.#backDialer !== null);
+    if (gatekeeper !== null) {
+      this.#challenge = newChallenge(env);
+      metadata.set(CHALLENGE_FIELD, this.#challenge);
+    }
     this.#connection = new Connection(url, { ...options, maxMessageBytes: limits.maxMessageBytes });
     this.#call = this.#connection.stream(path, metadata, {
       onMessage: (message) => this.#receive(message),
@@ -126,6 +145,10 @@ export class OutgoingStream {
     return this.#incarnation;
   }
 
+  get provenKey(): string | undefined {
+    return this.#proof?.key;
+  }
+
   get foundNoListener(): boolean {
     return this.#connection?.foundNoListener ?? false;
   }
@@ -148,7 +171,6 @@ export class OutgoingStream {
 
   /** Makes a unary call on the same connection. Returns a function that cancels it. */
   call(request: Buffer, done: CallDone): () => void {
-    const { own, to } = this.#context;
     const key = {};
     const { length } = request;
     const forget = (): boolean => {
@@ -162,11 +184,19 @@ export class OutgoingStream {
     this.#calls.set(key, (error) => finish(error, null));
     this.#callBytes += length;
     this.#context.traffic.sentBytes += length;
-    const cancel = this.#connection!.unary(Path.call, handshakeMetadata(own, to), request, finish);
+    const cancel = this.#connection!.unary(Path.call, this.#callMetadata(), request, finish);
     return () => {
       forget();
       cancel();
     };
+  }
+
+  /** For calls and dial-backs, which rest on this stream's proof. */
+  #callMetadata(): CallMetadata {
+    const metadata = handshakeMetadata(this.#context.own, this.#context.to);
+    return this.#proof === null
+      ? metadata
+      : metadata.set(TICKET_FIELD, this.#proof.opening.responderChallenge);
   }
 
   get callCount(): number {
@@ -186,6 +216,11 @@ export class OutgoingStream {
   #objection(): PeerError | null {
     const { to, clusterLevel } = this.#context;
     const refusal = checkLevel(to, this.#featureLevel, clusterLevel());
+    return refusal === null ? this.#lackOfProof() : new PeerError(refusal.code, refusal.message);
+  }
+
+  #lackOfProof(): PeerError | null {
+    const refusal = this.#context.gatekeeper?.check(this.#context.to, this.#proof) ?? null;
     return refusal && new PeerError(refusal.code, refusal.message);
   }
 
@@ -207,15 +242,35 @@ export class OutgoingStream {
       for (const frame of decodeFrames(message)) {
         if (this.#state === 'ended') return;
         if (frame.kind === FrameKind.welcome) this.#welcome(frame);
+        else if (frame.kind === FrameKind.proof) this.#answerProof(frame);
         else if (frame.kind === FrameKind.refusal) this.end(this.#refusal(frame));
         else if (this.#state !== 'open') throw new PeerError('PEER_PROTOCOL', 'a frame before the welcome');
-        else if (frame.kind === FrameKind.dialBack) this.#backDialer?.dialBack();
+        else if (frame.kind === FrameKind.dialBack) this.#backDialer?.dialBack(this.#callMetadata());
         else this.#listener.onFrame(frame);
       }
     } catch (error) {
       if (!(error instanceof PeerError)) throw error;
       this.end(error);
     }
+  }
+
+  #answerProof(frame: Frame): void {
+    const { own, to, gatekeeper } = this.#context;
+    if (gatekeeper === null || this.#proof !== null || this.#state === 'open')
+      throw new PeerError('PEER_PROTOCOL', 'a proof that was not asked for');
+    const proof = gatekeeper.verify(frame, {
+      caller: own.memberId,
+      responder: to,
+      callerChallenge: this.#challenge,
+    });
+    if (!isChallenge(proof.opening.responderChallenge))
+      throw new PeerError('PEER_PROTOCOL', 'a malformed challenge');
+    this.#proof = proof;
+    gatekeeper.noteResponder(to, this.#route.isReversed ? null : this.#route.url, proof);
+    // An impostor gets no proof, which it could pass on to the member itself.
+    const lack = this.#lackOfProof();
+    if (lack !== null) throw lack;
+    this.#call!.write(encodeFrames([gatekeeper.prove(proof.opening)]));
   }
 
   #welcome(frame: Frame): void {
@@ -244,6 +299,8 @@ export class OutgoingStream {
     const { code, message, clusterId, memberId } = fields;
     const { own, to } = this.#context;
     const isThePeer = clusterId === formatId(own.clusterId) && memberId === formatId(to);
-    return new PeerError(code === 'PEER_REMOVED' && !isThePeer ? 'PEER_OTHER_MEMBER' : code, message);
+    if (code !== 'PEER_REMOVED') return new PeerError(code, message);
+    if (!isThePeer) return new PeerError('PEER_OTHER_MEMBER', message);
+    return this.#lackOfProof() ?? new PeerError(code, message);
   }
 }

@@ -15,9 +15,11 @@ import type { Server as HttpServer } from 'node:http';
 import { createGrpcServer, type GrpcServer, nodeHttpHandOver } from '@quorate/grpc-server';
 import { FEATURE_LEVEL } from '../cluster/features.ts';
 import { formatId } from '../cluster/ids.ts';
+import type { MemberKey } from '../cluster/member-keys.ts';
 import { listenOn } from '../tls/listen.ts';
 import { PeerError } from './errors.ts';
 import { FRAME_HEADER_BYTES, messageBytes } from './frames.ts';
+import { Gatekeeper } from './gatekeeper.ts';
 import { HostResolver } from './host-resolver.ts';
 import { createPeerHttp } from './http.ts';
 import { PeerHandlers } from './incoming.ts';
@@ -101,10 +103,14 @@ export class PeerNetwork implements Network {
     const limits = peerLimits(options.electionMs, options.limits, options.maxRequestBytes);
     const logger = new ThrottledLog(env, LOG_INTERVAL_MS);
     const { snapshotBytesPerSec = Number.POSITIVE_INFINITY, clusterLevel = () => 0 } = options;
+    const listedUrls = (id: bigint): readonly string[] | undefined => this.#members.get(id);
+    const { keys, isRemoved } = options;
+    const gatekeeper = keys ? new Gatekeeper({ ...keys, clusterId, memberId, isRemoved, listedUrls }) : null;
     this.#context = {
       env,
       own,
       clusterLevel,
+      gatekeeper,
       limits,
       logger,
       resolver: new HostResolver(env),
@@ -117,7 +123,7 @@ export class PeerNetwork implements Network {
       screen: (claim) => options.screen?.(claim) ?? true,
       checkIncarnation: (from, incarnation) => this.#peers.get(from)?.checkIncarnation(incarnation) ?? null,
       admit: (from, peerUrls) => this.#admit(from, peerUrls),
-      onStreamOpened: (from) => this.#peers.get(from)?.retryNow(),
+      onCalledBy: (from) => this.#peers.get(from)?.retryNow(),
       onLastStreamClosed: (from) => this.#onLastStreamClosed(from),
       traffic: (from) => this.#trafficOf(from),
       describe: () => this.#describe(),
@@ -243,8 +249,21 @@ export class PeerNetwork implements Network {
       peer.close();
     }
     for (const id of peers.keys()) this.#updateUrls(id);
+    this.#recheck();
+  }
+
+  /** Ends the streams, in both directions, of peers that would no longer be let in. */
+  #recheck(): void {
     for (const peer of this.#peers.values()) peer.recheck();
     this.#incoming.membershipChanged();
+  }
+
+  keyToRegister(id: bigint): MemberKey | null {
+    const { gatekeeper } = this.#context;
+    if (gatekeeper === null) return null;
+    if (id === this.memberId) return gatekeeper.endorseIfNew(id);
+    const key = this.#peers.get(id)?.provenKey;
+    return key === undefined ? null : gatekeeper.endorseIfNew(id, key);
   }
 
   #admit(from: bigint, peerUrls: readonly string[]): boolean {
@@ -346,7 +365,11 @@ export class PeerNetwork implements Network {
     };
     return new Peer(context, {
       onDrop: () => this.#drop(to),
-      onConnected: () => this.#onPresence(to, 'connected'),
+      onConnected: () => {
+        // The peer may have said that proof is required.
+        if (this.#context.gatekeeper?.requiresProof) this.#options.env.afterPoll(() => this.#recheck());
+        this.#onPresence(to, 'connected');
+      },
       onNoListener: () => {
         // Otherwise it runs, and the URL is wrong or a firewall is closed one way.
         if (!this.#incoming.hasStreamFrom(to)) this.#onPresence(to, 'gone');
@@ -377,6 +400,7 @@ export class PeerNetwork implements Network {
   }
 
   #describe(): ClusterView {
-    return { ...this.#context.own, ...this.#options.describe() };
+    const { own, gatekeeper } = this.#context;
+    return { ...own, ...this.#options.describe(), ...(gatekeeper?.requiresProof && { requiresProof: true }) };
   }
 }

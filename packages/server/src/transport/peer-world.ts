@@ -1,7 +1,9 @@
 /** Adds the real peer network to a `World`, unless the world already has a network. */
 import { etcdApi } from '@quorate/proto';
 import type { ServerConfig } from '../config/config.ts';
+import { isSecure } from '../config/urls.ts';
 import type { MetricsSource } from '../http/metrics/source.ts';
+import { walDirectoryOf } from '../member/data-folder.ts';
 import type { NetworkOwner, World } from '../member/member-config.ts';
 import { firstAddress } from '../node/first-address.ts';
 import type { TlsEndpoint } from '../tls/endpoint.ts';
@@ -9,7 +11,9 @@ import { fetchCluster } from './fetch-cluster.ts';
 import { HostResolver } from './host-resolver.ts';
 import { peerMetrics } from './metrics.ts';
 import { NO_PEERS } from './network.ts';
+import type { PeerNetworkOptions } from './options.ts';
 import { createPeerNetwork, type PeerNetwork } from './peer-network.ts';
+import { openSigningKey } from './signing-key.ts';
 
 export interface PeerWorld extends World {
   /** Empty if the world has its own network. */
@@ -23,22 +27,37 @@ export function peerWorld(config: ServerConfig, world: World, tls: TlsEndpoint |
   const peerTraffic = () => network?.traffic() ?? [];
   if (world.network !== NO_PEERS) return { ...world, peerMetrics: metrics, peerTraffic };
   const resolver = new HostResolver(world.env);
+  // Lets a member that joins require proof before it has any state.
+  const guardedClusters = new Set<bigint>();
   return {
     ...world,
     peerMetrics: metrics,
     peerTraffic,
     resolveHost: world.resolveHost ?? firstAddress,
     network: async (owner) => {
-      network = await openNetwork(config, owner, tls);
+      const signingKey = openSigningKey(world.disk, walDirectoryOf(config.dataDir, config.walDir), world.env);
+      const keys = hasMutualTls(config)
+        ? { signingKey, directory: { ...owner.keyDirectory, requiresProof: () => false }, isWarned: false }
+        : { signingKey, directory: owner.keyDirectory, isWarned: guardedClusters.has(owner.clusterId) };
+      network = await openNetwork(config, { ...owner, keys }, tls);
       return network;
     },
-    fetchCluster: (urls, timeoutMs) => fetchCluster(urls, { env: world.env, resolver, timeoutMs, tls }),
+    fetchCluster: async (urls, timeoutMs) => {
+      const view = await fetchCluster(urls, { env: world.env, resolver, timeoutMs, tls });
+      if (view.requiresProof) guardedClusters.add(view.clusterId);
+      return view;
+    },
   };
+}
+
+/** Then a certificate is the proof, which also serves where a key would not be recognised. */
+function hasMutualTls({ tls, listenPeerUrls }: ServerConfig): boolean {
+  return (tls.peer?.trustedCaFile ?? null) !== null && listenPeerUrls.every(isSecure);
 }
 
 async function openNetwork(
   config: ServerConfig,
-  owner: NetworkOwner,
+  owner: NetworkOwner & Pick<PeerNetworkOptions, 'keys'>,
   tls: TlsEndpoint | null,
 ): Promise<PeerNetwork> {
   const { env } = owner;

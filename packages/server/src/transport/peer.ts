@@ -43,6 +43,11 @@ export class Peer {
     return this.#controlLink.openSinceMs;
   }
 
+  /** The key that the other end of the open control link has shown. */
+  get provenKey(): string | undefined {
+    return this.#controlLink.stream?.provenKey;
+  }
+
   get isLogDown(): boolean {
     return this.#logLink.openSinceMs === null || this.#logLink.isInDoubt;
   }

@@ -20,16 +20,28 @@ async function restart(cluster: SimCluster, name: string, holdFeatureLevel = fal
   await cluster.start(name, NAMES, { holdFeatureLevel });
 }
 
-test('the level rises once every member offers it, and not while one is away', async () => {
+test('a feature is refused until every member offers its level, also while one is away', async () => {
   const cluster = await withOneHolding();
   await cluster.until(cluster.member('c').stop());
   await cluster.pass(12_000);
   expect(levels(cluster)).toEqual([0, 0]);
   expect(cluster.member('a').hasFeature('member-keys')).toBe(false);
+  const registration = {
+    kind: 'member-key',
+    memberId: 1n,
+    key: 'k',
+    by: 1n,
+    byKey: 'k',
+    signature: 's',
+  } as const;
+  await expect(cluster.propose(cluster.member('a'), registration)).rejects.toMatchObject({
+    code: 'NOT_CAPABLE',
+  });
 
   await cluster.start('c');
   await cluster.eventually(() => levels(cluster).every((level) => level === FEATURE_LEVEL));
   expect(cluster.member('a').hasFeature('member-keys')).toBe(true);
+  await cluster.propose(cluster.member('a'), registration);
   expect(cluster.member('a').clusterVersion).toBe('3.7.0');
 });
 

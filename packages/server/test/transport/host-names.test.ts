@@ -32,6 +32,8 @@ function dial(env: SimEnv, resolver: HostResolver, urls: readonly string[]): str
     limits,
     logger: new ThrottledLog(env, 0),
     resolver,
+    clusterLevel: () => 0,
+    gatekeeper: null,
     tls: null,
     snapshotBytesPerSec: Number.POSITIVE_INFINITY,
     traffic: new PeerTraffic(),
