@@ -163,6 +163,22 @@ importers:
         specifier: workspace:^
         version: link:../../packages/raft-node
 
+  examples/service:
+    dependencies:
+      '@quorate/client':
+        specifier: workspace:*
+        version: link:../../packages/client
+      fastify:
+        specifier: ^5.12.10
+        version: 5.12.10
+      valibot:
+        specifier: ^1.6.0
+        version: 1.6.0(typescript@7.1.2)
+    devDependencies:
+      quorate:
+        specifier: workspace:*
+        version: link:../../apps/quorate
+
   packages/bbolt: {}
 
   packages/client:

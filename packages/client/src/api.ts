@@ -4,9 +4,11 @@ export type { Access, Auth, AuthStatus, Permission, Role, User } from './auth.ts
 export { type Bytes, toBytes, toText } from './bytes.ts';
 export type { CallEnd, CallHook, CallStart } from './call-hook.ts';
 export type { Cluster, Member } from './cluster.ts';
+export type { Codec, Collection, CollectionOptions, CollectionWatch, Item, Schema } from './collection.ts';
 export { campaign, Leadership, leader, observe } from './concurrency/election.ts';
 export { LeaseSession, type LeaseSessionOptions, openLeaseSession } from './concurrency/lease-session.ts';
 export { HeldLock, lock, tryLock } from './concurrency/lock.ts';
+export type { HoldOptions, LeaderOptions, LeaderScope, LockScope } from './concurrency/scopes.ts';
 export { QueueEntry } from './concurrency/wait-queue.ts';
 export type { Client, ConnectTarget } from './connect.ts';
 export type { ConnectionState, EndpointState } from './endpoints.ts';
@@ -14,14 +16,17 @@ export {
   ClientError,
   type ClientErrorCode,
   type ConnectionFailure,
+  InvalidValueError,
   type LocalCode,
+  type ValueIssue,
   WatchCanceledError,
 } from './errors.ts';
 export type { KeepAlive, KeepAliveOptions, Renewal } from './keep-alive.ts';
-export type { Kv } from './kv.ts';
+export type { Kv, TtlOptions } from './kv.ts';
 export type { LeaseGrant, LeaseInfo, Leases } from './lease.ts';
 export type { Alarm, AlarmKind, HashKv, Maintenance, SnapshotPart, Status } from './maintenance.ts';
 export { type MirrorOptions, type MirrorStep, mirror } from './mirror.ts';
+export type { Namespace } from './namespace.ts';
 export {
   type AbortOptions,
   type CallOptions,
@@ -45,12 +50,15 @@ export type {
   DeleteResult,
   Header,
   KeyValue,
+  NestedTxnResult,
   OpResult,
   PutResult,
   RangeResult,
   TxnResult,
 } from './response.ts';
 export type { CallKind } from './rpc-client.ts';
+export type { Lifetime, Transaction, TransactOptions } from './transact.ts';
 export type { ChannelState } from './transport.ts';
-export { type Comparison, compare, type Op, op, type Relation, type Txn } from './txn.ts';
+export { type Comparison, compare, type Op, op, type Relation, type Txn, type TypedTxn } from './txn.ts';
+export type { Change, View } from './view.ts';
 export type { Watch, WatchBatch, WatchEvent, WatchOptions } from './watch.ts';

@@ -7,6 +7,7 @@ import { toCount } from './bytes.ts';
 import { checkOptions, is } from './check-options.ts';
 import { localError } from './errors.ts';
 import { type CallOptions, callOptions } from './options.ts';
+import { printable } from './printable.ts';
 import { type KeyRange, type KeySelector, toRange } from './range.ts';
 import { type Header, toHeader } from './response.ts';
 import type { RpcClient } from './rpc-client.ts';
@@ -52,6 +53,7 @@ function toAccess(type: number): Access {
   return access;
 }
 
+/** Users, roles and permissions. While authentication is enabled, most calls need the `root` role. */
 export class Auth {
   private readonly rpc: RpcClient;
 
@@ -154,7 +156,7 @@ export class Auth {
     const { perm } = await this.rpc.unary(AuthService.RoleGet, { role: name }, 'read', callOptions(options));
     const permissions = perm.map(({ permType, key, rangeEnd }) => ({
       access: toAccess(permType),
-      range: { key, end: rangeEnd },
+      range: printable({ key, end: rangeEnd }),
     }));
     return { name, permissions };
   }

@@ -30,6 +30,10 @@ export function concatBytes(first: Uint8Array, second: Uint8Array): Uint8Array {
   return both;
 }
 
+export function equalBytes(one: Uint8Array, other: Uint8Array): boolean {
+  return one.length === other.length && one.every((byte, at) => byte === other[at]);
+}
+
 /** A text that stands for these bytes in a `Map`. Such texts sort as their bytes do. */
 export function idOf(value: Bytes): string {
   return toBytes(value).toHex();

@@ -2,6 +2,7 @@
 import { services } from '@quorate/proto';
 import { checkOptions, is } from './check-options.ts';
 import { CALL_RULES, type CallOptions } from './options.ts';
+import { printable } from './printable.ts';
 import { type Header, toHeader } from './response.ts';
 import type { RpcClient } from './rpc-client.ts';
 
@@ -14,6 +15,7 @@ export interface Member {
   readonly isLearner: boolean;
 }
 
+/** The members of the cluster. */
 export class Cluster {
   private readonly rpc: RpcClient;
 
@@ -38,13 +40,15 @@ export class Cluster {
     );
     return {
       header: toHeader(response.header),
-      members: response.members.map((member) => ({
-        id: member.ID,
-        name: member.name,
-        peerUrls: member.peerURLs,
-        clientUrls: member.clientURLs,
-        isLearner: member.isLearner,
-      })),
+      members: response.members.map((member) =>
+        printable({
+          id: member.ID,
+          name: member.name,
+          peerUrls: member.peerURLs,
+          clientUrls: member.clientURLs,
+          isLearner: member.isLearner,
+        }),
+      ),
     };
   }
 }

@@ -9,6 +9,7 @@ import { Kv } from './kv.ts';
 import { Leases } from './lease.ts';
 import { Maintenance } from './maintenance.ts';
 import { followMembers } from './member-follower.ts';
+import { Namespace } from './namespace.ts';
 import { type CallOptions, type ConnectOptions, callOptions, resolveOptions } from './options.ts';
 import type { KeySelector } from './range.ts';
 import { type CallKind, MAX_TIMER_MS, RpcClient } from './rpc-client.ts';
@@ -17,7 +18,8 @@ import type { Transport } from './transport.ts';
 import { WATCH_RULES, type Watch, type WatchOptions } from './watch.ts';
 import { WatchHub } from './watch-hub.ts';
 
-export class Client implements AsyncDisposable {
+/** The connections to one cluster. It is also the `Namespace` of all keys. */
+export class Client extends Namespace implements AsyncDisposable {
   readonly kv: Kv;
   readonly lease: Leases;
   readonly cluster: Cluster;
@@ -30,7 +32,9 @@ export class Client implements AsyncDisposable {
   /** Those that have watches, including the ones that have split off. */
   private readonly busyHubs = new Set<WatchHub>();
 
+  /** @internal */
   constructor(options: ConnectOptions, transport: Transport) {
+    super();
     this.rpc = new RpcClient(resolveOptions(options), transport);
     this.kv = new Kv(this.rpc);
     this.lease = new Leases(this.rpc);

@@ -26,7 +26,8 @@ import type { Header } from './response.ts';
  * - `BAD_RESPONSE`: the response is malformed.
  * - `CLOSED`: the client was closed.
  * - `INVALID_ARGUMENT`: refused before anything was sent.
- * - `LOCK_LOST`: the key of a held lock or leadership was deleted.
+ * - `INVALID_VALUE`: a value does not fit its collection; see `InvalidValueError`.
+ * - `LOCK_LOST`: a lock or leadership is no longer held.
  * - `REVISION_WENT_BACKWARDS`: the cluster has lost revisions that a watch had seen, as in a restore.
  * - `STATUS`: a gRPC status with a text that is not in the registry: see `status` and `message`.
  */
@@ -38,6 +39,7 @@ export type LocalCode =
   | 'BAD_RESPONSE'
   | 'CLOSED'
   | 'INVALID_ARGUMENT'
+  | 'INVALID_VALUE'
   | 'LOCK_LOST'
   | 'REVISION_WENT_BACKWARDS'
   | 'STATUS';
@@ -93,6 +95,31 @@ export class WatchCanceledError extends ClientError {
   }
 }
 
+/** One complaint of a schema, in the form of Standard Schema. */
+export interface ValueIssue {
+  readonly message: string;
+  readonly path?: readonly (PropertyKey | { readonly key: PropertyKey })[] | undefined;
+}
+
+/** A value of a collection, stored or to be stored, does not fit its codec or schema. */
+export class InvalidValueError extends ClientError {
+  /** The key within the collection. */
+  readonly key: string;
+  readonly issues: readonly ValueIssue[];
+
+  /** @internal */
+  constructor(key: string, issues: readonly ValueIssue[], cause?: unknown) {
+    const texts = issues.map(({ message, path = [] }) => {
+      const field = Array.from(path, (step) => String(typeof step === 'object' ? step.key : step)).join('.');
+      return field === '' ? message : `${field}: ${message}`;
+    });
+    const message = `the value of ${JSON.stringify(key)} is invalid: ${texts.join('; ')}`;
+    super('INVALID_VALUE', message, { status: LOCAL_STATUS.INVALID_VALUE, cause });
+    this.key = key;
+    this.issues = issues;
+  }
+}
+
 const LOCAL_STATUS: Record<LocalCode, GrpcStatusName> = {
   CONNECTION_FAILED: 'UNAVAILABLE',
   CONNECTION_LOST: 'UNAVAILABLE',
@@ -101,6 +128,7 @@ const LOCAL_STATUS: Record<LocalCode, GrpcStatusName> = {
   BAD_RESPONSE: 'INTERNAL',
   CLOSED: 'CANCELLED',
   INVALID_ARGUMENT: 'INVALID_ARGUMENT',
+  INVALID_VALUE: 'INVALID_ARGUMENT',
   LOCK_LOST: 'ABORTED',
   REVISION_WENT_BACKWARDS: 'CANCELLED',
   STATUS: 'UNKNOWN',

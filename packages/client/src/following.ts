@@ -1,9 +1,9 @@
 /** Reads and watches for code that follows keys for as long as it runs, whatever happens to the cluster. */
-import type { Client } from './connect.ts';
+import type { Namespace } from './namespace.ts';
 import type { CallOptions } from './options.ts';
 import type { KeySelector } from './range.ts';
 import { isHistoryLost, isTimeout, throughOutages } from './waiting.ts';
-import type { WatchEvent, WatchOptions } from './watch.ts';
+import type { Watch, WatchEvent, WatchOptions } from './watch.ts';
 
 /** For a read that is repeated, however early its timeout was reported. */
 const MIN_RETRY_TIMEOUT_MS = 1_000;
@@ -29,22 +29,33 @@ export function readWithLeader<T>(
   return throughOutages(attempt, { signal });
 }
 
-/** The events after `revision`. They end at a compaction or a restore: the caller then reads again. */
-export async function* eventsAfter(
-  client: Client,
+type FollowOptions = Pick<WatchOptions, 'without' | 'signal'>;
+
+/** A watch of the changes after `revision`. */
+export function watchAfter(
+  client: Namespace,
   selector: KeySelector,
   revision: number,
-  options: Pick<WatchOptions, 'without' | 'signal'>,
-): AsyncGenerator<WatchEvent, void, void> {
-  const watch = client.watch(selector, {
+  options: FollowOptions,
+): Watch {
+  return client.watch(selector, {
     ...options,
     startRevision: revision + 1,
     // A partitioned member would stay silent, so move to one with a leader, however long that takes.
     requireLeader: true,
     establishTimeoutMs: Number.POSITIVE_INFINITY,
   });
+}
+
+/** Its events. They end at a compaction or a restore: the caller then reads again. */
+export async function* eventsAfter(
+  client: Namespace,
+  selector: KeySelector,
+  revision: number,
+  options: FollowOptions,
+): AsyncGenerator<WatchEvent, void, void> {
   try {
-    yield* watch.events();
+    yield* watchAfter(client, selector, revision, options).events();
   } catch (error) {
     if (!isHistoryLost(error)) throw error;
   }

@@ -1,7 +1,8 @@
 /** Keys and values: get, range, scan, put, delete, transactions, compaction. */
 import { services } from '@quorate/proto';
-import { type Bytes, checkInt64 } from './bytes.ts';
+import { type Bytes, checkInt64, copyBytes } from './bytes.ts';
 import { checkOptions, is } from './check-options.ts';
+import { localError } from './errors.ts';
 import { CALL_RULES, type CallOptions, callOptions } from './options.ts';
 import { between, copyRange, type KeySelector, keyAfter } from './range.ts';
 import {
@@ -14,6 +15,7 @@ import {
   RANGE_RULES,
   type RangeOptions,
   rangeRequest,
+  wireTtl,
 } from './request.ts';
 import {
   type DeleteResult,
@@ -32,15 +34,32 @@ import { Txn } from './txn.ts';
 
 const KV = services['etcdserverpb.KV'];
 
+const LEASE = services['etcdserverpb.Lease'];
+
+export interface TtlOptions {
+  /**
+   * Deletes the key after this many seconds, unless it is put again. The key gets a lease of its own, which
+   * costs a second write. The server raises a time below its minimum, usually 2.
+   */
+  readonly ttlSec?: number | undefined;
+}
+
+/** @internal */
+export function checkLifetime({ ttlSec, lease, ignoreLease }: PutOptions & TtlOptions): void {
+  if (ttlSec !== undefined && (lease || ignoreLease))
+    throw localError('INVALID_ARGUMENT', 'ttlSec cannot be combined with lease or ignoreLease');
+}
+
 const RULES = {
   range: { ...RANGE_RULES, ...CALL_RULES },
   count: { revision: is.integer, serializable: is.boolean, ...CALL_RULES },
   scan: { pageSize: is.integer, revision: is.integer, keysOnly: is.boolean, ...CALL_RULES },
-  put: { ...PUT_RULES, ...CALL_RULES },
+  put: { ttlSec: is.positive, ...PUT_RULES, ...CALL_RULES },
   delete: { ...DELETE_RULES, ...CALL_RULES },
   compact: { physical: is.boolean, ...CALL_RULES },
 };
 
+/** Reads and writes keys. */
 export class Kv {
   private readonly rpc: Pick<RpcClient, 'unary'>;
 
@@ -90,11 +109,37 @@ export class Kv {
     }
   }
 
-  async put(key: Bytes, value: Bytes, options: PutOptions & CallOptions = {}): Promise<PutResult> {
-    checkOptions(options, RULES.put);
+  /** Sets a key. Without `ttlSec`, `lease` or `ignoreLease` it stays until it is deleted. */
+  async put(
+    key: Bytes,
+    value: Bytes,
+    options: PutOptions & TtlOptions & CallOptions = {},
+  ): Promise<PutResult> {
+    const { ttlSec } = checkOptions(options, RULES.put);
+    if (ttlSec !== undefined) return this.putWithTtl(copyBytes(key), copyBytes(value), ttlSec, options);
     return toPutResult(await this.rpc.unary(KV.Put, putRequest(key, value, options), 'write', options));
   }
 
+  /**
+   * If the put fails, its lease is left to expire: a revocation would delete a key that was written after
+   * all.
+   */
+  private async putWithTtl(
+    key: Bytes,
+    value: Bytes,
+    ttlSec: number,
+    options: PutOptions & CallOptions,
+  ): Promise<PutResult> {
+    checkLifetime(options);
+    const beganMs = performance.now();
+    const { ID } = await this.rpc.unary(LEASE.LeaseGrant, { TTL: wireTtl(ttlSec) }, 'write', options);
+    const { timeoutMs } = options;
+    const rest =
+      timeoutMs === undefined ? {} : { timeoutMs: Math.ceil(timeoutMs - (performance.now() - beganMs)) };
+    return this.put(key, value, { ...options, ...rest, ttlSec: undefined, lease: ID });
+  }
+
+  /** Deletes one key, or every key of a range. */
   async delete(selector: KeySelector, options: DeleteOptions & CallOptions = {}): Promise<DeleteResult> {
     checkOptions(options, RULES.delete);
     return toDeleteResult(

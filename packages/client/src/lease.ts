@@ -1,10 +1,12 @@
 /** The Lease service. Keys attached to a lease are deleted when it ends. IDs are signed 64-bit integers. */
 import { services } from '@quorate/proto';
-import { checkId, checkInt64, toCount } from './bytes.ts';
+import { checkId, toCount } from './bytes.ts';
 import { checkOptions, is, type Rules } from './check-options.ts';
 import { localError } from './errors.ts';
 import { type KeepAlive, KeepAliveHub, type KeepAliveOptions, KeepAliveState } from './keep-alive.ts';
 import { CALL_RULES, type CallOptions, callOptions } from './options.ts';
+import { printable } from './printable.ts';
+import { wireTtl } from './request.ts';
 import { type Header, toHeader } from './response.ts';
 import type { RpcClient } from './rpc-client.ts';
 
@@ -33,6 +35,7 @@ const KEEP_ALIVE_RULES: Rules<KeepAliveOptions> = {
   deadlineMs: is.number,
 };
 
+/** Grants, renews and revokes leases. The keys attached to a lease are deleted when it ends. */
 export class Leases {
   private readonly rpc: RpcClient;
   private readonly hubs = new Map<boolean, KeepAliveHub>();
@@ -41,15 +44,16 @@ export class Leases {
     this.rpc = rpc;
   }
 
-  /** @param options.id the id to use; the server chooses one when absent */
+  /**
+   * Creates a lease that ends after `ttlSec` unless it is renewed.
+   * @param options.id the id to use; the server chooses one when absent
+   */
   async grant(ttlSec: number, options: { id?: bigint } & CallOptions = {}): Promise<LeaseGrant> {
     checkOptions({ ttlSec }, { ttlSec: is.number });
     checkOptions(options, { id: is.id, ...CALL_RULES });
-    // The server refuses a time that is too long, as long as it does not wrap around on the way.
-    const TTL = checkInt64(Math.min(Math.ceil(ttlSec), Number.MAX_SAFE_INTEGER));
-    const request = { TTL, ID: checkId(options.id) };
+    const request = { TTL: wireTtl(ttlSec), ID: checkId(options.id) };
     const response = await this.rpc.unary(LeaseService.LeaseGrant, request, 'write', options);
-    return { header: toHeader(response.header), id: response.ID, ttlSec: toCount(response.TTL) };
+    return printable({ header: toHeader(response.header), id: response.ID, ttlSec: toCount(response.TTL) });
   }
 
   /** Ends a lease and deletes its keys. */
@@ -63,23 +67,24 @@ export class Leases {
     return toHeader(header);
   }
 
+  /** The time that a lease has left. @param options.keys also list its keys */
   async timeToLive(id: bigint, options: { keys?: boolean } & CallOptions = {}): Promise<LeaseInfo> {
     checkOptions(options, { keys: is.boolean, ...CALL_RULES });
     const request = { ID: checkId(id), keys: options.keys };
     const response = await this.rpc.unary(LeaseService.LeaseTimeToLive, request, 'read', options);
-    return {
+    return printable({
       header: toHeader(response.header),
       id: response.ID,
       remainingSec: toCount(response.TTL),
       grantedSec: toCount(response.grantedTTL),
       keys: response.keys,
-    };
+    });
   }
 
   /** The IDs of all leases, soonest expiry first. */
   async list(options: CallOptions = {}): Promise<readonly bigint[]> {
     const { leases } = await this.rpc.unary(LeaseService.LeaseLeases, {}, 'read', callOptions(options));
-    return leases.map((lease) => lease.ID);
+    return printable(leases.map((lease) => lease.ID));
   }
 
   /** Keeps a lease alive until `stop`, the signal, or its loss. Renewed every third of its time. */
@@ -109,7 +114,7 @@ export class Leases {
       deadlineMs: performance.now() + timeoutMs,
     });
     try {
-      for await (const renewal of keepAlive) return { id, ...renewal };
+      for await (const renewal of keepAlive) return printable({ id, ...renewal });
       throw localError('CANCELLED', 'the renewal was stopped');
     } finally {
       keepAlive.stop();

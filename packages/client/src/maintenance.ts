@@ -5,6 +5,7 @@
 import { AlarmRequest_AlarmAction as Action, AlarmType, services } from '@quorate/proto';
 import { checkId, checkInt64, toCount } from './bytes.ts';
 import { type CallOptions, callOptions } from './options.ts';
+import { printable } from './printable.ts';
 import { type Header, toHeader } from './response.ts';
 import type { RpcClient } from './rpc-client.ts';
 import { readStream } from './server-stream.ts';
@@ -59,6 +60,9 @@ function alarmKind(value: number): AlarmKind | number {
   return names.find((name) => AlarmType[name] === value) ?? value;
 }
 
+/**
+ * Except for alarms, each call concerns only the member that answers it, so use a client with one endpoint.
+ */
 export class Maintenance {
   private readonly rpc: RpcClient;
 
@@ -68,7 +72,7 @@ export class Maintenance {
 
   async status(options: CallOptions = {}): Promise<Status> {
     const s = await this.rpc.unary(MaintenanceService.Status, {}, 'read', callOptions(options));
-    return {
+    return printable({
       header: toHeader(s.header),
       version: s.version,
       dbSizeBytes: toCount(s.dbSize),
@@ -85,7 +89,7 @@ export class Maintenance {
         enabled: s.downgradeInfo?.enabled ?? false,
         targetVersion: s.downgradeInfo?.targetVersion ?? '',
       },
-    };
+    });
   }
 
   /** Hash of the whole database file: for tests; not comparable between members. */
@@ -109,7 +113,7 @@ export class Maintenance {
   async alarms(options: CallOptions = {}): Promise<readonly Alarm[]> {
     const request = { action: Action.GET, memberID: 0, alarm: AlarmType.NONE };
     const { alarms } = await this.rpc.unary(MaintenanceService.Alarm, request, 'read', callOptions(options));
-    return alarms.map((one) => ({ memberId: one.memberID, kind: alarmKind(one.alarm) }));
+    return alarms.map((one) => printable({ memberId: one.memberID, kind: alarmKind(one.alarm) }));
   }
 
   /** Clears the given alarm, or all alarms. @returns the alarms that were cleared */
@@ -128,7 +132,9 @@ export class Maintenance {
         'write',
         callOptions(options),
       );
-      disarmed.push(...alarms.map((one) => ({ memberId: one.memberID, kind: alarmKind(one.alarm) })));
+      disarmed.push(
+        ...alarms.map((one) => printable({ memberId: one.memberID, kind: alarmKind(one.alarm) })),
+      );
     }
     return disarmed;
   }

@@ -14,7 +14,7 @@
 
 import { concatBytes, copyBytes, idOf } from './bytes.ts';
 import { checkOptions, is, type Rules } from './check-options.ts';
-import type { Client } from './connect.ts';
+import type { Namespace } from './namespace.ts';
 import { allKeys, between, keyAfter, prefix as withPrefix } from './range.ts';
 import { compare, op } from './txn.ts';
 import { throughOutages } from './waiting.ts';
@@ -56,8 +56,8 @@ const MAX_TXN_BYTES = 1024 * 1024;
 
 /** Runs while it is iterated. Each step is yielded after it has been written. */
 export async function* mirror(
-  source: Client,
-  destination: Client,
+  source: Namespace,
+  destination: Namespace,
   options: MirrorOptions = {},
 ): AsyncGenerator<MirrorStep, void, void> {
   const {

@@ -5,7 +5,7 @@
  * key from `key` on.
  */
 import { EMPTY_BYTES } from '@quorate/proto';
-import { type Bytes, concatBytes, copyBytes, toBytes } from './bytes.ts';
+import { type Bytes, concatBytes, copyBytes, equalBytes, idOf, toBytes } from './bytes.ts';
 
 export interface KeyRange {
   readonly key: Uint8Array;
@@ -58,6 +58,11 @@ export function prefixEnd(start: Uint8Array): Uint8Array {
     return end;
   }
   return FROM_KEY;
+}
+
+export function rangeContains({ key: start, end }: KeyRange, key: Uint8Array): boolean {
+  if (end.length === 0) return equalBytes(key, start);
+  return idOf(key) >= idOf(start) && (equalBytes(end, FROM_KEY) || idOf(key) < idOf(end));
 }
 
 /** The smallest key after `key`: itself and one zero byte. */

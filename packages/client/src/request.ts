@@ -110,3 +110,8 @@ export function deleteRequest(
   const { key, end } = toRange(selector);
   return { key, rangeEnd: end, prevKv: options.previous };
 }
+
+/** The server refuses a time that is too long, as long as it does not wrap around on the way. */
+export function wireTtl(ttlSec: number): number {
+  return checkInt64(Math.min(Math.ceil(ttlSec), Number.MAX_SAFE_INTEGER));
+}

@@ -1,6 +1,7 @@
 /** The result types of the API, and their conversion from wire messages. */
 import type * as wire from '@quorate/proto';
 import { toCount, toText } from './bytes.ts';
+import { printable } from './printable.ts';
 
 /** Who answered, and at which revision of the store. */
 export interface Header {
@@ -11,17 +12,35 @@ export interface Header {
   readonly raftTerm: number;
 }
 
+/** A class, so that making a header costs nothing for the methods that print it. */
+class ResponseHeader implements Header {
+  static {
+    printable(ResponseHeader.prototype);
+  }
+
+  readonly clusterId: bigint;
+  readonly memberId: bigint;
+  readonly revision: number;
+  readonly raftTerm: number;
+
+  constructor(header: wire.ResponseHeader | undefined) {
+    this.clusterId = header?.clusterId ?? 0n;
+    this.memberId = header?.memberId ?? 0n;
+    this.revision = toCount(header?.revision ?? 0n);
+    this.raftTerm = toCount(header?.raftTerm ?? 0n);
+  }
+}
+
 export function toHeader(header: wire.ResponseHeader | undefined): Header {
-  return {
-    clusterId: header?.clusterId ?? 0n,
-    memberId: header?.memberId ?? 0n,
-    revision: toCount(header?.revision ?? 0n),
-    raftTerm: toCount(header?.raftTerm ?? 0n),
-  };
+  return new ResponseHeader(header);
 }
 
 /** One key at one revision. */
 export class KeyValue {
+  static {
+    printable(KeyValue.prototype);
+  }
+
   readonly key: Uint8Array;
   readonly value: Uint8Array;
   /** The revision at which the key was last created. */
@@ -33,6 +52,7 @@ export class KeyValue {
   /** The ID of the attached lease, or 0. */
   readonly lease: bigint;
 
+  /** The client makes these from the server's records. */
   constructor(kv: wire.KeyValue) {
     this.key = kv.key;
     this.value = kv.value;
@@ -56,6 +76,11 @@ export class KeyValue {
   json<T>(): T {
     return JSON.parse(this.text.replace(/^\uFEFF/, '')) as T;
   }
+}
+
+/** The same record with another key or value. */
+export function withBytes(kv: KeyValue, key: Uint8Array, value: Uint8Array): KeyValue {
+  return Object.assign(Object.create(KeyValue.prototype), kv, { key, value });
 }
 
 export function toKeyValue(kv: wire.KeyValue | undefined): KeyValue | null {
@@ -83,19 +108,27 @@ export interface DeleteResult {
   readonly previous: readonly KeyValue[];
 }
 
-export interface TxnResult {
-  readonly header: Header;
-  /** Whether all conditions held, and so the `do` branch ran. */
-  readonly succeeded: boolean;
-  /** One answer for each operation of the branch that ran, in its order. */
-  readonly responses: readonly OpResult[];
-}
+/**
+ * `succeeded` tells whether all conditions held, and so the `do` branch ran. `responses` has one answer for
+ * each operation of the branch that ran, in its order.
+ */
+export type TxnResult<Do = readonly OpResult[], Else = readonly OpResult[]> =
+  | { readonly header: Header; readonly succeeded: true; readonly responses: Do }
+  | { readonly header: Header; readonly succeeded: false; readonly responses: Else };
 
+/** The answer to one operation of a transaction. */
 export type OpResult =
   | ({ readonly kind: 'range' } & RangeResult)
   | ({ readonly kind: 'put' } & PutResult)
   | ({ readonly kind: 'delete' } & DeleteResult)
-  | ({ readonly kind: 'txn' } & TxnResult);
+  | ({ readonly kind: 'txn' } & NestedTxnResult);
+
+/** The answer to `op.txn`. */
+export interface NestedTxnResult {
+  readonly header: Header;
+  readonly succeeded: boolean;
+  readonly responses: readonly OpResult[];
+}
 
 export function toRangeResult(response: wire.RangeResponse): RangeResult {
   return {

@@ -27,12 +27,15 @@ import {
   type RangeOptions,
   rangeRequest,
 } from './request.ts';
-import type { TxnResult } from './response.ts';
+import type { OpResult, TxnResult } from './response.ts';
 
 /** One condition: on one key, or on every key of a range. */
 export type Comparison = wire.Init<wire.Compare>;
-/** One operation of a branch. */
-export type Op = wire.Init<wire.RequestOp>;
+declare const answeredBy: unique symbol;
+/** One operation of a branch. Its type tells the kind of its answer. */
+export type Op<Kind extends OpResult['kind'] = OpResult['kind']> = wire.Init<wire.RequestOp> & {
+  readonly [answeredBy]?: Kind;
+};
 export type Relation = '=' | '!=' | '<' | '>';
 
 const RELATIONS: Record<Relation, number> = {
@@ -93,17 +96,17 @@ export const compare = {
 
 /** Operations of a branch. */
 export const op = {
-  get: (selector: KeySelector, options: RangeOptions = {}): Op => ({
+  get: (selector: KeySelector, options: RangeOptions = {}): Op<'range'> => ({
     requestRange: rangeRequest(selector, checkOptions(options, RANGE_RULES)),
   }),
-  put: (key: Bytes, value: Bytes, options: PutOptions = {}): Op => ({
+  put: (key: Bytes, value: Bytes, options: PutOptions = {}): Op<'put'> => ({
     requestPut: putRequest(key, value, checkOptions(options, PUT_RULES)),
   }),
-  delete: (selector: KeySelector, options: DeleteOptions = {}): Op => ({
+  delete: (selector: KeySelector, options: DeleteOptions = {}): Op<'delete'> => ({
     requestDeleteRange: deleteRequest(selector, checkOptions(options, DELETE_RULES)),
   }),
   /** A transaction inside the transaction; its conditions see the store as it was before the outer one. */
-  txn: (inner: Txn): Op => ({ requestTxn: inner.request() }),
+  txn: (inner: Txn): Op<'txn'> => ({ requestTxn: inner.request() }),
 };
 
 /** Anything else would be sent as an empty condition. */
@@ -118,43 +121,68 @@ function checkOp(given: Op): Op {
   throw localError('INVALID_ARGUMENT', 'do() and else() take operations made by `op`, one for each argument');
 }
 
+type Answers<Ops extends readonly Op[]> = {
+  [At in keyof Ops]: Extract<OpResult, { kind: NonNullable<Ops[At][typeof answeredBy]> }>;
+};
+
+/** More may follow, since a builder can also get operations outside its chain of calls. */
+type Responses<Ops extends readonly Op[]> = readonly [...Answers<Ops>, ...OpResult[]];
+
+/** A `Txn` whose operations are known, and with them the types of its responses. */
+export interface TypedTxn<
+  Do extends readonly Op[],
+  Else extends readonly Op[],
+  HasConditions extends boolean,
+> {
+  if(...comparisons: readonly Comparison[]): TypedTxn<Do, Else, true> & this;
+  do<Ops extends readonly Op[]>(...ops: Ops): TypedTxn<[...Do, ...Ops], Else, HasConditions> & this;
+  else<Ops extends readonly Op[]>(...ops: Ops): TypedTxn<Do, [...Else, ...Ops], HasConditions> & this;
+  commit(
+    options?: CallOptions,
+  ): Promise<TxnResult<Responses<Do>, Responses<HasConditions extends true ? Else : Do>>>;
+}
+
+/** A transaction that is being built. `kv.txn()` starts one. */
 export class Txn {
   private readonly send: (txn: Txn, options: CallOptions) => Promise<TxnResult>;
   private readonly comparisons: Comparison[] = [];
   private readonly success: Op[] = [];
   private readonly failure: Op[] = [];
 
+  /** @internal */
   constructor(send: (txn: Txn, options: CallOptions) => Promise<TxnResult>) {
     this.send = send;
   }
 
   /** Adds conditions; all must hold. With none at all the `do` branch runs. */
-  if(...comparisons: readonly Comparison[]): this {
+  if(...comparisons: readonly Comparison[]): TypedTxn<[], [], true> & Txn {
     this.comparisons.push(...comparisons.map(checkComparison));
-    return this;
+    return this as never;
   }
 
   /** What to do when they hold. (Not `then`: `await` would take the builder for a promise.) */
-  do(...ops: readonly Op[]): this {
+  do<Ops extends readonly Op[]>(...ops: Ops): TypedTxn<Ops, [], false> & Txn {
     this.success.push(...ops.map(checkOp));
-    return this;
+    return this as never;
   }
 
   /** What to do when one of them does not. */
-  else(...ops: readonly Op[]): this {
+  else<Ops extends readonly Op[]>(...ops: Ops): TypedTxn<[], Ops, true> & Txn {
     this.failure.push(...ops.map(checkOp));
-    return this;
+    return this as never;
   }
 
+  /** @internal */
   request(): wire.Init<wire.TxnRequest> {
     return { compare: this.comparisons, success: this.success, failure: this.failure };
   }
 
-  /** Whether the transaction has no writes and is therefore safe to retry. */
+  /** @internal Whether the transaction has no writes and is therefore safe to retry. */
   get readOnly(): boolean {
     return [...this.success, ...this.failure].every((one) => one.requestRange !== undefined);
   }
 
+  /** Sends it. All of its operations take effect at one revision, or none does. */
   commit(options: CallOptions = {}): Promise<TxnResult> {
     return this.send(this, options);
   }

@@ -63,6 +63,13 @@ const mistakes: [string, (client: Untyped) => unknown][] = [
   ['unknown option "ttlSec"', (client) => new loose.ServiceRegistry(client).register({}, { ttlSec: 1 })],
   ['unknown option "tag"', (client) => new loose.ServiceRegistry(client).list('s', { tag: 'a' })],
   ['"tags" must be', (client) => new loose.ServiceRegistry(client).watch('s', { tags: 'a' }).next()],
+  ['unknown option "prefix"', (client) => client.view('k', { prefix: true })],
+  ['unknown option "retries"', (client) => client.transact(() => {}, { retries: 1 })],
+  ['unknown option "ttl"', (client) => client.transact((tx: Untyped) => tx.put('k', '', { ttl: 1 }))],
+  ['unknown option "ttl"', (client) => client.withLock('l', () => {}, { ttl: 1 })],
+  ['"work" must be a function', (client) => client.whileLeader('l', 'value', {})],
+  ['a Standard Schema validator', (client) => client.collection('c/', { schema: {} })],
+  ['unknown option "ttl"', (client) => client.collection('c/').put('k', 1, { ttl: 1 })],
 ];
 
 test.each(mistakes)('is refused at once: %s', async (message, mistake) => {

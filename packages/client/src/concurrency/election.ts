@@ -5,9 +5,9 @@
 import { errorFacts } from '@quorate/proto';
 import { type Bytes, copyBytes } from '../bytes.ts';
 import { checkOptions } from '../check-options.ts';
-import type { Client } from '../connect.ts';
 import { ClientError } from '../errors.ts';
 import { eventsAfter, readWithLeader } from '../following.ts';
+import type { Namespace } from '../namespace.ts';
 import { ABORT_RULES, type AbortOptions, type CallOptions, callOptions } from '../options.ts';
 import type { KeyValue } from '../response.ts';
 import { op } from '../txn.ts';
@@ -33,7 +33,7 @@ export class Leadership extends QueueEntry implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await this.leave().catch(() => {});
+    await this.session.client.rpc.dispose(this.leave());
   }
 }
 
@@ -53,7 +53,7 @@ export async function campaign(
 
 /** The current leader's key and value, or null if there is no leader. */
 export async function leader(
-  client: Client,
+  client: Namespace,
   name: Bytes,
   options: CallOptions = {},
 ): Promise<KeyValue | null> {
@@ -66,7 +66,7 @@ export async function leader(
  * @throws ClientError CANCELLED when the signal aborts
  */
 export async function* observe(
-  client: Client,
+  client: Namespace,
   name: Bytes,
   options: AbortOptions = {},
 ): AsyncGenerator<KeyValue, void, void> {

@@ -3,9 +3,10 @@
  * aborts the session's `signal`.
  */
 import { checkOptions, is, type Rules } from '../check-options.ts';
-import type { Client } from '../connect.ts';
 import { asClientError, type ClientError } from '../errors.ts';
 import type { KeepAlive, KeepAliveOptions } from '../keep-alive.ts';
+import type { Namespace } from '../namespace.ts';
+import { printable } from '../printable.ts';
 
 export interface LeaseSessionOptions {
   /** How long the lease outlives this program. Locks of a program that died are free after this time. */
@@ -26,8 +27,13 @@ const DEFAULT_TTL_SEC = 60;
 /** After a loss the server is often unreachable, and the lease expires by itself anyway. */
 const REVOKE_AFTER_LOSS_MS = 1_000;
 
+/** A lease that renews itself. Locks, leaderships and ephemeral keys end with it. */
 export class LeaseSession implements AsyncDisposable {
-  readonly client: Client;
+  static {
+    printable(LeaseSession.prototype, ['leaseId']);
+  }
+
+  readonly client: Namespace;
   readonly leaseId: bigint;
   /** Aborted once the lease is lost or the session is closed: stop what the lock protects. */
   readonly signal: AbortSignal;
@@ -36,7 +42,7 @@ export class LeaseSession implements AsyncDisposable {
   private lossError: ClientError | null = null;
   private isOrphaned = false;
 
-  constructor(client: Client, leaseId: bigint, options: KeepAliveOptions) {
+  constructor(client: Namespace, leaseId: bigint, options: KeepAliveOptions) {
     this.client = client;
     this.leaseId = leaseId;
     this.signal = this.aborter.signal;
@@ -76,7 +82,7 @@ export class LeaseSession implements AsyncDisposable {
     // Another session may have taken the lease over.
     if (this.isOrphaned) return;
     // If the server is unreachable, the lease expires by itself.
-    await this.close().catch(() => {});
+    await this.client.rpc.dispose(this.close());
   }
 }
 
@@ -86,7 +92,7 @@ function unlessGone(error: unknown): void {
 
 /** Grants a lease (or renews the one given) and keeps it alive. */
 export async function openLeaseSession(
-  client: Client,
+  client: Namespace,
   options: LeaseSessionOptions = {},
 ): Promise<LeaseSession> {
   const { ttlSec = DEFAULT_TTL_SEC, leaseId, signal } = checkOptions(options, RULES);

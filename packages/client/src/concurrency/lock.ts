@@ -27,7 +27,7 @@ export class HeldLock extends QueueEntry implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await this.leave().catch(() => {});
+    await this.session.client.rpc.dispose(this.leave());
   }
 }
 

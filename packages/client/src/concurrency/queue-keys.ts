@@ -6,7 +6,7 @@
  */
 import { isQueueKey } from '@quorate/proto';
 import { type Bytes, concatBytes, toBytes, toText } from '../bytes.ts';
-import type { Client } from '../connect.ts';
+import type { Namespace } from '../namespace.ts';
 import type { CallOptions } from '../options.ts';
 import { between, type KeyRange } from '../range.ts';
 import type { KeyValue } from '../response.ts';
@@ -24,11 +24,11 @@ export interface Found {
 export class QueueKeys {
   /** Covers every key whose last part begins like a number. */
   readonly range: KeyRange;
-  private readonly client: Client;
+  private readonly client: Namespace;
   /** It shares no memory with the name, which the caller may reuse while it waits. */
   private readonly prefix: Uint8Array;
 
-  constructor(client: Client, name: Bytes) {
+  constructor(client: Namespace, name: Bytes) {
     this.client = client;
     this.prefix = concatBytes(toBytes(name), toBytes('/'));
     this.range = between(this.keyEndingIn('-'), this.keyEndingIn('g'));

@@ -4,10 +4,12 @@
  * own.
  */
 import { errorFacts } from '@quorate/proto';
-import { type Bytes, idOf } from '../bytes.ts';
+import { type Bytes, concatBytes, idOf } from '../bytes.ts';
 import { ClientError, localError } from '../errors.ts';
 import { eventsAfter, readWithLeader } from '../following.ts';
+import { absolute } from '../key-prefix.ts';
 import type { CallOptions } from '../options.ts';
+import { printable } from '../printable.ts';
 import type { KeyValue } from '../response.ts';
 import { type Comparison, compare, op } from '../txn.ts';
 import { isOutage, throughOutages, throwIfAborted, unlessAborted } from '../waiting.ts';
@@ -28,6 +30,10 @@ export interface Head {
 
 /** What a held lock and a leadership have in common: a key at the head of a queue. */
 export class QueueEntry {
+  static {
+    printable(QueueEntry.prototype, ['key', 'revision']);
+  }
+
   readonly session: LeaseSession;
   readonly key: Uint8Array;
   /** The revision at which the key was created: greater for every later holder, and so a fencing token. */
@@ -59,12 +65,19 @@ export class QueueEntry {
       });
   }
 
-  /** True while this entry exists. Add it to every transaction that the lock or leadership protects. */
+  /**
+   * True while this entry exists. Add it to every transaction that the lock or leadership protects, in any
+   * namespace.
+   */
   get guard(): Comparison {
-    return compare.createRevision(this.key, '=', this.revision);
+    const key = concatBytes(this.session.client.keyPrefix, this.key);
+    return absolute(compare.createRevision(key, '=', this.revision));
   }
 
-  /** Deletes the key unless it has been re-created since. @returns whether this entry still existed */
+  /**
+   * @internal Deletes the key unless it has been re-created since.
+   * @returns whether this entry still existed
+   */
   leave(): Promise<boolean> {
     return this.release(localError('CANCELLED', 'the lock or leadership was released'));
   }

@@ -7,7 +7,10 @@ import type { KeySelector } from '../range.ts';
 import type { KeyValue, RangeResult, TxnResult } from '../response.ts';
 import { isHistoryLost, throughOutages, unlessAborted } from '../waiting.ts';
 
-/** A `Client` is one. A member has its own, in-process, to run the same recipes for HTTP callers. */
+/**
+ * A `Client` or a `Namespace` is one. A member has its own, in-process, to run the same recipes for HTTP
+ * callers.
+ */
 export interface RecipeClient {
   readonly kv: Kv;
   readonly lease: {
@@ -15,6 +18,8 @@ export interface RecipeClient {
     revoke(id: bigint): Promise<unknown>;
     keepAliveOnce(id: bigint): Promise<{ readonly ttlSec: number }>;
   };
+  /** That of a namespace. */
+  readonly keyPrefix?: Uint8Array;
   /** Clients of one group take turns at a key that they contend for. Default: a group of its own. */
   readonly group?: object;
   /** Set if it cannot turn to another member. Waits then fail in an outage, so that their callers can. */

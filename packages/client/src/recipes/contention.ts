@@ -26,10 +26,22 @@ export async function contend<T>(
   const group = client.group ?? client;
   const lines: Lines = linesOfGroup.get(group) ?? new Map();
   linesOfGroup.set(group, lines);
+  return untilWon(signal, attempt, (timed) => inTurn(lines, key, signal, timed));
+}
+
+/**
+ * The random pauses alone, for callers that do not know their keys beforehand.
+ * @param schedule decides when each attempt starts
+ */
+export async function untilWon<T>(
+  signal: AbortSignal | undefined,
+  attempt: () => Promise<T | null>,
+  schedule: (timed: typeof attempt) => Promise<T | null> = (timed) => timed(),
+): Promise<T> {
   let formerMs = 0;
   for (let losses = 1; ; losses++) {
     let beganMs = 0;
-    const result = await inTurn(lines, key, signal, () => {
+    const result = await schedule(() => {
       beganMs = performance.now();
       return attempt();
     });

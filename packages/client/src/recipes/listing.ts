@@ -1,5 +1,4 @@
 /** Reads the instances of one service. */
-import { createHash } from 'node:crypto';
 import type { Kv } from '../kv.ts';
 import { between, type KeyRange } from '../range.ts';
 import type { RangeOptions } from '../request.ts';
@@ -40,7 +39,7 @@ export async function readListing(
   options?: RangeOptions,
 ): Promise<ListingRead> {
   const records = await kv.range(listedRange(name), options);
-  return { listing: toListing(name, records, filter), count: records.count };
+  return { listing: await toListing(name, records, filter), count: records.count };
 }
 
 /** `health/` and `instances/`, which are adjacent. */
@@ -48,11 +47,11 @@ export function listedRange(name: string): KeyRange {
   return between(serviceKey(validate(Label, name), 'health', ''), serviceKey(name, 'instances', '~'));
 }
 
-function toListing(
+async function toListing(
   name: string,
   { kvs, header }: RangeResult,
   { tags = [], all = false }: InstanceFilter,
-): Listing {
+): Promise<Listing> {
   const records = new Map(kvs.map((kv) => [kv.name, kv]));
   const instances = kvs
     .flatMap((kv) => {
@@ -61,6 +60,7 @@ function toListing(
       return toInstance(name, key.id, kv, records.get(serviceKey(name, 'health', key.id))) ?? [];
     })
     .filter((each) => (all || each.status === 'passing') && tags.every((tag) => each.tags.includes(tag)));
-  const version = createHash('sha256').update(JSON.stringify(instances)).digest('hex').slice(0, 24);
+  const digest = await crypto.subtle.digest('SHA-256', new TextEncoder().encode(JSON.stringify(instances)));
+  const version = new Uint8Array(digest, 0, 12).toHex();
   return { version, revision: header.revision, instances };
 }

@@ -14,6 +14,7 @@ import type { Bytes } from '../bytes.ts';
 import { checkOptions, is } from '../check-options.ts';
 import { localError } from '../errors.ts';
 import { type CallOptions, callOptions } from '../options.ts';
+import { printable } from '../printable.ts';
 import { prefix } from '../range.ts';
 import { compare, type Op, op } from '../txn.ts';
 import { hasCode, throwIfAborted } from '../waiting.ts';
@@ -200,7 +201,7 @@ export class Queue {
       if (found === undefined) return null;
       const token = result.header.revision;
       const attempt = (keysRead(result, 1)[0]?.version ?? 0) + 1;
-      delivery = { id, value: found.value, attempt, token, receipt: `${id}-${token}` };
+      delivery = printable({ id, value: found.value, attempt, token, receipt: `${id}-${token}` });
       return delivery;
     } finally {
       // This also undoes a claim whose response was lost.

@@ -1,5 +1,4 @@
 /** Schemas of arguments. Kept apart so that no exported type of the package mentions valibot. */
-import { isIP } from 'node:net';
 import * as v from 'valibot';
 
 const integer = (min: number, max: number) =>
@@ -42,13 +41,15 @@ const Check = v.variant('type', [
   v.strictObject({ type: v.literal('grpc'), service: v.optional(text(256), ''), ...commonCheckFields }),
 ]);
 
+/** Valibot's own pattern for IPv6 misses some forms that end in an IPv4 address. */
+function isIpAddress(text: string): boolean {
+  return v.IPV4_REGEX.test(text) || (/^[\da-f:.]+$/i.test(text) && URL.canParse(`http://[${text}]`));
+}
+
 export const RegistrationSchema = v.strictObject({
   name: Label,
   id: v.optional(Label),
-  address: v.pipe(
-    v.string(),
-    v.check((address) => isIP(address) !== 0 && !address.includes('%'), 'expected an IP address'),
-  ),
+  address: v.pipe(v.string(), v.check(isIpAddress, 'expected an IP address')),
   port: Port,
   tags: v.optional(
     v.pipe(v.array(v.pipe(text(128), v.regex(/^[!-~]+$/, 'expected ASCII without spaces'))), v.maxLength(16)),

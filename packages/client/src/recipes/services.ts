@@ -56,6 +56,8 @@ export class ServiceRegistry {
       throw localError('INVALID_ARGUMENT', 'an instance needs a TTL, a session or a check');
     if (ttlSec !== undefined && session !== undefined)
       throw localError('INVALID_ARGUMENT', 'an instance cannot have both a TTL and a session');
+    if (check !== undefined && client.keyPrefix?.length)
+      throw localError('INVALID_ARGUMENT', 'the cluster runs no health checks within a namespace');
     const id = fields.id ?? `ip-${address.toLowerCase().replace(/[.:]/g, '-')}-${port}`;
     const lease = ttlSec === undefined ? (session?.leaseId ?? 0n) : (await client.lease.grant(ttlSec)).id;
     try {

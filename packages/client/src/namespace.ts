@@ -1,0 +1,144 @@
+/** What a client and its namespaces have in common: keys, leases, watches, and what is built on them. */
+import { EMPTY_BYTES } from '@quorate/proto';
+import { type Bytes, concatBytes, toBytes } from './bytes.ts';
+import { Collection, type CollectionOptions } from './collection.ts';
+import {
+  type HoldOptions,
+  type LeaderOptions,
+  type LeaderScope,
+  type LockScope,
+  whileLeader,
+  withLock,
+} from './concurrency/scopes.ts';
+import { KeyPrefix } from './key-prefix.ts';
+import { Kv } from './kv.ts';
+import type { Leases } from './lease.ts';
+import type { AbortOptions } from './options.ts';
+import { printable } from './printable.ts';
+import { type KeySelector, toRange } from './range.ts';
+import type { RpcClient } from './rpc-client.ts';
+import { type Transaction, type TransactOptions, transact } from './transact.ts';
+import { openView, type View } from './view.ts';
+import type { Watch, WatchOptions } from './watch.ts';
+
+/** The keys under a prefix, named without it. A `Client` is the namespace of all keys. */
+export abstract class Namespace {
+  /** What the store has before each of these keys. It is empty for a client. */
+  readonly keyPrefix: Uint8Array;
+  /** Reads and writes keys. */
+  abstract readonly kv: Kv;
+  /** Grants and renews leases, which all namespaces share. */
+  abstract readonly lease: Leases;
+  /** @internal */
+  abstract readonly rpc: RpcClient;
+
+  /** @internal */
+  constructor(keyPrefix: Uint8Array = EMPTY_BYTES) {
+    this.keyPrefix = keyPrefix;
+  }
+
+  /**
+   * Watches one key or a range. The watch begins at once, and goes on until it is cancelled or fails for
+   * good.
+   */
+  abstract watch(selector: KeySelector, options?: WatchOptions): Watch;
+
+  /** Resolves when a selected key may have changed after `revision`, or after `waitMs`. */
+  abstract waitForChange(
+    selector: KeySelector,
+    revision: number,
+    waitMs: number,
+    signal?: AbortSignal,
+  ): Promise<void>;
+
+  /**
+   * The keys under `prefix`, for reads, writes, watches, locks and recipes. It shares this client's
+   * connections, and needs no closing.
+   */
+  namespace(prefix: Bytes): Namespace {
+    return new Nested(this, prefix);
+  }
+
+  /** Reads the selected keys into memory, and keeps them up to date until the view is closed. */
+  view(selector: KeySelector, options: AbortOptions = {}): Promise<View> {
+    return openView(this, selector, (kv) => kv, options);
+  }
+
+  /**
+   * Runs `work` as a serializable transaction: its writes are applied together, and only if nothing that it
+   * read has changed. Otherwise it runs again, so it should have no other effects.
+   * @returns what `work` returned in the run that counted
+   * @throws what `work` throws, without writing anything; ClientError LOCK_LOST if the `guard` is false
+   */
+  transact<T>(work: (tx: Transaction) => T | Promise<T>, options: TransactOptions = {}): Promise<T> {
+    return transact(this, work, options);
+  }
+
+  /**
+   * Waits for a lock, through any outage, and holds it while `work` runs once.
+   * @returns what `work` returned
+   * @throws what `work` throws; ClientError LOCK_LOST if the lock was lost before `work` had ended
+   */
+  withLock<T>(name: Bytes, work: (held: LockScope) => T | Promise<T>, options: HoldOptions = {}): Promise<T> {
+    return withLock(this, name, work, options);
+  }
+
+  /**
+   * Campaigns, and runs `work` each time that this call leads. After a loss of leadership, or if `work` fails
+   * because of an outage, it waits for `work` to end and campaigns again. It resigns and resolves when the
+   * signal is aborted, or when `work` returns while it leads.
+   * @throws any other error of `work`
+   */
+  whileLeader(
+    name: Bytes,
+    work: (leading: LeaderScope) => unknown,
+    options: LeaderOptions = {},
+  ): Promise<void> {
+    return whileLeader(this, name, work, options);
+  }
+
+  /** The keys under `prefix` as typed values. They are stored as JSON, unless a `codec` is given. */
+  collection<Value = unknown, Input = Value>(
+    prefix: Bytes,
+    options: CollectionOptions<Value, Input> = {},
+  ): Collection<Value, Input> {
+    return new Collection(this.namespace(prefix), options);
+  }
+}
+
+class Nested extends Namespace {
+  readonly kv: Kv;
+  readonly lease: Leases;
+  readonly rpc: RpcClient;
+  private readonly parent: Namespace;
+  /** What this namespace adds to its parent's prefix. */
+  private readonly own: KeyPrefix;
+
+  constructor(parent: Namespace, prefix: Bytes) {
+    super(concatBytes(parent.keyPrefix, toBytes(prefix)));
+    this.parent = parent;
+    this.own = new KeyPrefix(this.keyPrefix.subarray(parent.keyPrefix.length));
+    this.rpc = parent.rpc;
+    this.kv = new Kv(new KeyPrefix(this.keyPrefix).caller(this.rpc));
+    // All namespaces renew their leases on the client's one stream.
+    this.lease = Object.create(parent.lease);
+    this.lease.timeToLive = async (id, options) => {
+      const info = await parent.lease.timeToLive(id, options);
+      const keys = info.keys.filter((key) => this.own.contains(key)).map((key) => this.own.strip(key));
+      return printable({ ...info, keys });
+    };
+  }
+
+  watch(selector: KeySelector, options?: WatchOptions): Watch {
+    return this.own.watch(selector, this.parent.watch(this.own.range(toRange(selector)), options));
+  }
+
+  waitForChange(
+    selector: KeySelector,
+    revision: number,
+    waitMs: number,
+    signal?: AbortSignal,
+  ): Promise<void> {
+    return this.parent.waitForChange(this.own.range(toRange(selector)), revision, waitMs, signal);
+  }
+}
