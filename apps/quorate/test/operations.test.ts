@@ -177,12 +177,21 @@ test.each([
   await member.end();
   const spans = fields(collector.received(), 1, 2, 2).map((span) => {
     const [trace, id, parent] = [1, 2, 4].map((number) => fields(span, number)[0]?.toString('hex'));
-    return { trace, id, parent, name: String(fields(span, 5)) };
+    const attributes = Object.fromEntries(
+      fields(span, 9).map((pair) => [fields(pair, 1), String(fields(pair, 2, 1))]),
+    );
+    return { trace, id, parent, attributes, name: String(fields(span, 5)) };
   });
   const calls = spans.filter(({ name }) => name.includes('/'));
   const steps = (id?: string) => spans.filter(({ parent }) => parent === id).map(({ name }) => name);
   expect(calls.map(({ name, id }) => `${name}: ${steps(id).join(' ')}`)).toEqual(expected);
   expect(calls[0]).toMatchObject({ trace: TRACE, parent: CALLER });
+  expect(calls[0]!.attributes).toEqual({
+    'rpc.system.name': 'grpc',
+    'rpc.method': 'etcdserverpb.KV/Put',
+    'rpc.response.status_code': 'OK',
+    'client.address': expect.any(String),
+  });
   expect(String(collector.received())).toContain('instance-7');
   expect(member.output().includes('slow request')).toBe(slowNs === 1);
   expect(member.output() + collector.received()).not.toContain('hunter2');

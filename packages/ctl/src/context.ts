@@ -4,7 +4,7 @@ import { readCredentials } from './credentials.ts';
 import { badArgs, CommandError, callErrorText, ExitCode } from './exit.ts';
 import type { FlagValues } from './flags.ts';
 import { checkFormat, type Report, render } from './output/report.ts';
-import { readTlsFiles } from './tls-files.ts';
+import { readTlsFiles, withCertFile } from './tls-files.ts';
 
 export interface Io {
   readonly stdin: NodeJS.ReadableStream;
@@ -122,7 +122,7 @@ export class Context {
       !globals.bool('insecure-transport');
     this.credentials ??= this.readCredentials();
     const auth = await this.credentials;
-    return {
+    return withCertFile(this.io, {
       endpoints,
       ...(secure && {
         tls: {
@@ -134,7 +134,7 @@ export class Context {
         },
       }),
       ...(auth && { auth }),
-    };
+    });
   }
 
   private limits(): Partial<ConnectOptions> {

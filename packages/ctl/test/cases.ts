@@ -23,6 +23,10 @@ export const c = (line: string, rest: Omit<Case, 'args'> = {}): Case => ({
   args: line === '' ? [] : line.split(' ').map((word) => (word === "''" ? '' : word)),
   ...rest,
 });
+const endsWithin = (block: string, missing: string): Difference => ({
+  reason: 'etcdctl says only "EOF"',
+  stderr: `Error: the input ends within the ${block}, so nothing was sent: each of the three blocks must end with an empty line, so add ${missing} after the last full line\n`,
+});
 const txn = (stdin: string, differs?: Difference, flags = ''): Case => ({
   args: ['txn', ...flags.split(' ').filter(Boolean)],
   stdin,
@@ -255,8 +259,9 @@ export const cases: readonly Case[] = [
   txn('mod("t1") > "0"\n\nput t2 ow\nget t1\n\nput t3 z\n\n', undefined, '-i'),
   txn('\nput t2 ow --prev-kv\nget t1\ndel t9\n\n\n', undefined, '-w fields --hex'),
   txn('\n\n\n'),
-  txn(''),
-  txn('\nput a b\n'),
+  txn('', endsWithin('compares', '3')),
+  txn('\nput a b\n', endsWithin('success requests', '2')),
+  txn('\nput a b\n\nput a c\n', endsWithin('failure requests', 'one')),
   txn('x\n\n\n\n'),
   txn('colour("k") = "1"\n\n\n\n'),
   txn('mod("k") = "x"\n\n\n\n'),

@@ -6,9 +6,10 @@ import { createSecureServer } from 'node:http2';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { getCACertificates, setDefaultCACertificates } from 'node:tls';
 import { encodePem } from '@quorate/proto/tls';
 import { TestCertificate } from '@quorate/testing';
-import { afterAll, expect, onTestFinished, test } from 'vitest';
+import { afterAll, expect, onTestFinished, test, vi } from 'vitest';
 import { readMetrics } from '../src/metrics.ts';
 import { readTlsFiles } from '../src/tls-files.ts';
 import { ours } from './harness.ts';
@@ -27,9 +28,9 @@ const REACHED = 'reached';
  * Answers every request of a trusted caller with `REACHED`, as a gRPC error and as a body.
  * @param asked gets the paths of the requests
  */
-async function serve(asked: string[]): Promise<string> {
+async function serve(asked: string[], requestCert = true): Promise<string> {
   const cert = member.cert + intermediate.cert;
-  const options = { cert, key: member.key, ca: root.cert, requestCert: true, allowHTTP1: true };
+  const options = { cert, key: member.key, ca: root.cert, requestCert, allowHTTP1: true };
   const server = createSecureServer(options, (request, response) => {
     asked.push(request.url.replace(/\?.*/, ''));
     if (request.httpVersionMajor === 2) response.addTrailers({ 'grpc-status': '3', 'grpc-message': REACHED });
@@ -83,4 +84,32 @@ test('an expired certificate of our own is named once, since the server only clo
     `Warning: the certificate in ${old.certFile} has expired`,
   ]);
   expect(await run(user)).not.toContain('Warning');
+});
+
+test.each([
+  ['get', (url: string) => ['get', 'k', `--endpoints=${url}`, '--command-timeout=1s']],
+  ['v2', (url: string) => ['v2', `--endpoints=${url}`, '--no-sync', 'get', '/k']],
+  ['backup', () => ['backup', 'list', 's3://bucket']],
+])('%s trusts the authorities in SSL_CERT_FILE', async (_command, argsOf) => {
+  const before = getCACertificates();
+  onTestFinished(() => setDefaultCACertificates(before));
+  const asked: string[] = [];
+  const url = await serve(asked, false);
+  const s3 = { AWS_ENDPOINT_URL: url, AWS_ACCESS_KEY_ID: 'a', AWS_SECRET_ACCESS_KEY: 'b' };
+  const run = (SSL_CERT_FILE: string) => ours({ args: argsOf(url), env: { ...s3, SSL_CERT_FILE } });
+  expect((await run(user.keyFile)).stderr).toContain('Warning: SSL_CERT_FILE is ignored');
+  expect(asked).toEqual([]);
+  // The first attempt may run out of time on a busy machine.
+  await vi.waitFor(async () => {
+    await run(root.certFile);
+    expect(asked).not.toEqual([]);
+  }, 30_000);
+});
+
+test('SSL_CERT_FILE does not turn TLS on, and --cacert replaces it', async () => {
+  const env = { SSL_CERT_FILE: join(folder, 'missing') };
+  for (const flags of [[], [`--cacert=${root.certFile}`]]) {
+    const args = ['get', 'k', '--endpoints=127.0.0.1:1', '--command-timeout=50ms', ...flags];
+    expect((await ours({ args, env })).stderr).not.toContain('SSL_CERT_FILE');
+  }
 });

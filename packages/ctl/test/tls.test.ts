@@ -88,17 +88,17 @@ describe.skipIf(!installed)('quoratectl over TLS', () => {
     writeFileSync(junk, 'junk');
     const get = (...flags: string[]) => ours({ args: ['get', 'k', '--endpoints', endpoint, ...flags] });
     const refused = (text: string) => ({ code: 128, stdout: '', stderr: `Error: ${text}\n` });
-    expect(await get('--cacert', junk)).toEqual(refused(`tls: failed to find a certificate in ${junk}`));
-    expect(await get('--cert', junk, '--key', junk)).toEqual(
-      refused(`tls: failed to find a certificate in ${junk}`),
-    );
+    const notPem = (what: string) => ({
+      ...refused(''),
+      stderr: expect.stringContaining(`tls: ${junk}: no PEM ${what} found`),
+    });
+    expect(await get('--cacert', junk)).toEqual(notPem('certificate'));
+    expect(await get('--cert', junk, '--key', junk)).toEqual(notPem('certificate'));
     const [cert, key] = ['cert', 'key'].map((name) => join(folder, `data/fixtures/client/${name}.pem`)) as [
       string,
       string,
     ];
-    expect(await get('--cert', cert, '--key', junk)).toEqual(
-      refused(`tls: failed to find an unencrypted private key in ${junk}`),
-    );
+    expect(await get('--cert', cert, '--key', junk)).toEqual(notPem('private key'));
     const other = join(folder, 'other.pem');
     const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
     writeFileSync(other, privateKey.export({ type: 'pkcs8', format: 'pem' }));

@@ -5,6 +5,7 @@ import type { Context } from '../context.ts';
 import { badArgs, CommandError, ExitCode } from '../exit.ts';
 import { formatBytes, hex } from '../go-values.ts';
 import { checkFormat } from '../output/report.ts';
+import { trustCertFile } from '../tls-files.ts';
 import { clusterPlan, offline } from './offline.ts';
 import { bumpOf, targetOf } from './snapshot.ts';
 
@@ -72,6 +73,7 @@ function sourceOf({ io }: Context, { args, flags }: CommandLine): BackupSource {
   if (location === undefined || args.length > 1) {
     throw badArgs('backup takes one argument: a directory or s3://BUCKET/PREFIX');
   }
+  if (location.startsWith('s3:')) trustCertFile(io);
   return { location, stream: flags.string('stream'), environment: io.env };
 }
 

@@ -6,7 +6,7 @@ import { readCredentials } from '../credentials.ts';
 import { badArgs, CommandError, callErrorText, ExitCode } from '../exit.ts';
 import { interruption } from '../interrupt.ts';
 import { encodeRaw } from '../raw-text.ts';
-import { readTlsFiles } from '../tls-files.ts';
+import { readTlsFiles, withCertFile } from '../tls-files.ts';
 
 /** How often the number of copied keys is printed, as in etcdctl. */
 const REPORT_MS = 30_000;
@@ -64,9 +64,9 @@ async function destinationOptions(io: Io, endpoint: string, { flags }: CommandLi
     flags.string('dest-password'),
     'Destination Password: ',
   );
-  return {
+  return withCertFile(io, {
     endpoints: endpoint,
     ...(secure && { tls: { ...(cert && { cert }), ...(key && { key }), ...(ca && { ca }) } }),
     ...(auth && { auth }),
-  };
+  });
 }

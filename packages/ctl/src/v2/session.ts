@@ -5,7 +5,7 @@ import type { Io } from '../context.ts';
 import { discover } from '../discovery.ts';
 import type { FlagValues } from '../flags.ts';
 import { promptPassword } from '../prompt.ts';
-import { readTlsFiles } from '../tls-files.ts';
+import { readTlsFiles, trustCertFile } from '../tls-files.ts';
 import { type ClientOptions, V2Client } from './client.ts';
 import { failure, prefixed, RequestError, UnavailableError, V2Exit } from './errors.ts';
 
@@ -49,7 +49,10 @@ export async function connect(session: Session, sync = !session.globals.bool('no
   const debug = (line: string): void => {
     if (globals.bool('debug')) io.stderr(`${line}\n`);
   };
-  const client = new V2Client(await endpointsOf(session), {
+  const endpoints = await endpointsOf(session);
+  if (option(session, 'ca-file') === '' && endpoints.some((url) => url.startsWith('https:')))
+    trustCertFile(io);
+  const client = new V2Client(endpoints, {
     tls: tlsOf(session),
     credentials: await credentialsOf(session),
     headerTimeoutMs: globals.durationMs('timeout'),

@@ -2,7 +2,7 @@
 import { X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
 import { parsePrivateKey } from './keys.ts';
-import { decodePem } from './pem.ts';
+import { decodePem, notFoundIn } from './pem.ts';
 
 export interface KeyPair {
   /** PEM, as is `key`. */
@@ -14,8 +14,14 @@ export interface KeyPair {
 
 /** @throws Error unless the file holds at least one certificate and all are well-formed */
 export function parseCertificates(file: Buffer): X509Certificate[] {
-  const certificates = decodePem(file, 'CERTIFICATE').map((der) => new X509Certificate(der));
-  if (certificates.length === 0) throw new Error('no PEM certificate found');
+  const certificates = decodePem(file, 'CERTIFICATE').map((der) => {
+    try {
+      return new X509Certificate(der);
+    } catch (cause) {
+      throw new Error('a CERTIFICATE block is damaged', { cause });
+    }
+  });
+  if (certificates.length === 0) throw notFoundIn(file, 'certificate');
   return certificates;
 }
 

@@ -2,7 +2,7 @@
  * Keys in PEM files. Go tries every format, whatever the label says, so its programs often write a wrong one.
  */
 import { createPrivateKey, createPublicKey, type KeyObject } from 'node:crypto';
-import { decodePem } from './pem.ts';
+import { decodePem, notFoundIn } from './pem.ts';
 
 /** @throws Error if the file holds none */
 export function parsePrivateKey(file: Buffer): KeyObject {
@@ -26,15 +26,21 @@ function parseKey(file: Buffer, kind: string, byLabel: Parse, formats: readonly 
   try {
     return byLabel(file);
   } catch (error) {
-    const label = new RegExp(`-----BEGIN ((?:\\w+ )?${kind} KEY)-----`).exec(file.toString('latin1'))?.[1];
-    const [der] = label === undefined ? [] : decodePem(file, label);
+    const text = file.toString('latin1');
+    const label = new RegExp(`-----BEGIN ((?:\\w+ )?${kind} KEY)-----`).exec(text)?.[1];
+    const name = `${kind.toLowerCase()} key`;
+    if (label === undefined) throw notFoundIn(file, name);
+    if (/^ENCRYPTED/.test(label) || text.includes('Proc-Type: 4,ENCRYPTED'))
+      throw new Error(`the ${name} is encrypted: remove its passphrase with "openssl pkey"`);
+    const [der] = decodePem(file, label);
+    if (der === undefined) throw notFoundIn(file, name);
     for (const parse of formats) {
       try {
-        if (der !== undefined) return parse(der);
+        return parse(der);
       } catch {
-        // The first error says most.
+        // It may be in the next format.
       }
     }
-    throw error;
+    throw new Error(`the ${label} block is damaged, or in a format that TLS does not use`, { cause: error });
   }
 }

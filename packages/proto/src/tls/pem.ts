@@ -16,6 +16,17 @@ export function decodePem(file: Buffer, label: string): Buffer[] {
   });
 }
 
+/** The error for a file that has no block of the kind that is wanted. It says what the file has instead. */
+export function notFoundIn(file: Buffer, wanted: string): Error {
+  const text = file.toString('latin1');
+  const label = /^\W*-----BEGIN ([A-Z0-9 ]{1,40})-----/m.exec(text)?.[1];
+  let reason =
+    'the file has no line "-----BEGIN ...": it must be PEM in UTF-8, and not base64-encoded as in a Kubernetes Secret';
+  if (text.trim() === '') reason = 'the file is empty';
+  else if (label !== undefined) reason = `the file begins with a block labelled ${label}`;
+  return new Error(`no PEM ${wanted} found: ${reason}`);
+}
+
 export function encodePem(der: Buffer, label: string): string {
   const lines = der.toString('base64').replace(/.{1,64}/g, '$&\n');
   return `-----BEGIN ${label}-----\n${lines}-----END ${label}-----\n`;

@@ -84,8 +84,8 @@ function readKey(file: string, parse: (bytes: Buffer) => KeyObject): KeyObject |
   const bytes = readFileSync(file);
   try {
     return parse(bytes);
-  } catch {
-    throw new Error(`${file} holds no such key in PEM form`);
+  } catch (error) {
+    throw new Error(`${file}: ${(error as Error).message}`);
   }
 }
 

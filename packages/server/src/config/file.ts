@@ -5,6 +5,7 @@
  * nanoseconds and URL lists are comma-separated strings.
  */
 
+import { isUtf8 } from 'node:buffer';
 import { readFileSync } from 'node:fs';
 import { ValueError } from '@quorate/proto/flags';
 import { ConfigError } from './errors.ts';
@@ -29,15 +30,16 @@ export async function readConfigFile(
   path: string,
   warnings: string[],
 ): Promise<ReadonlyMap<string, FlagValue>> {
-  let text: string;
+  let bytes: Buffer;
   try {
-    text = readFileSync(path, 'utf8');
+    bytes = readFileSync(path);
   } catch (error) {
     throw new ConfigError(`open ${path}: ${systemText(error)}`, { cause: error });
   }
-  if (text.length > MAX_FILE_BYTES)
+  if (bytes.length > MAX_FILE_BYTES)
     throw new ConfigError(`${path} is larger than a configuration file can be`);
-  const document = await parseDocument(path, text);
+  if (!isUtf8(bytes)) throw new ConfigError(`${path} is not UTF-8 text: save it in that encoding`);
+  const document = await parseDocument(path, bytes.toString());
   const values = settingsOf(path, document);
   for (const key of unknownKeys(document ?? {}, [])) {
     if (REFUSED_KEYS.has(key)) throw new ConfigError(`${path}: remove ${key}: ${REFUSED_KEYS.get(key)}`);

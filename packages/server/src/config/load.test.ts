@@ -324,6 +324,7 @@ describe('the configuration file', () => {
   test.each([
     ['pre-vote: no', { preVote: false }],
     ['pre-vote: Off\nforce-new-cluster: y', { preVote: false, forceNewCluster: true }],
+    ['# On top.\rpre-vote: no\rmax-txn-ops: 7\r---\r', { preVote: false, maxTxnOps: 7 }],
     ['max-txn-ops: 0100', { maxTxnOps: 64 }],
     ['max-txn-ops: 0x10\nsnapshot-count: 1_000', { maxTxnOps: 16, snapshotCount: 1_000 }],
     ['max-txn-ops: 1e2', { maxTxnOps: 100 }],
@@ -333,6 +334,15 @@ describe('the configuration file', () => {
     ['initial-cluster-token: 12:30', { clusterToken: '12:30' }],
   ])('is read as Go reads YAML: %j', async (text, expected) => {
     expect(await config(['--config-file', file(text)])).toMatchObject(expected);
+  });
+
+  test.each([
+    ['utf16le', '\ufeff# On top.\nname: m1\n'],
+    ['latin1', 'initial-cluster-token: café\n'],
+  ] as const)('is refused in %s', async (encoding, text) => {
+    const path = file('');
+    writeFileSync(path, text, encoding);
+    expect((await failure(['--config-file', path])).message).toContain('is not UTF-8');
   });
 
   test('nested keys reach their flags', async () => {

@@ -7,7 +7,8 @@ import { parse, type Tags, YAMLParseError } from 'yaml';
 /** @throws Error with line and column. It quotes nothing of the text, which may hold a password. */
 export function parseYaml(text: string): unknown {
   try {
-    return parse(withoutLastSeparator(text), {
+    // In YAML a lone CR ends a line, and so a comment, but the package knows only LF and CRLF.
+    return parse(withoutLastSeparator(text.replace(/\r\n?/g, '\n')), {
       // In YAML 1.1, `yes` and `off` are booleans and 0100 is octal.
       version: '1.1',
       customTags: (tags) => tags.filter((tag) => !isTime(tag)).map(withDigitInFloats),

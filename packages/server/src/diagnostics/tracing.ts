@@ -16,6 +16,7 @@ import {
 } from '@opentelemetry/api';
 import { W3CTraceContextPropagator } from '@opentelemetry/core';
 import { type CallContext, type Metadata, Status } from '@quorate/grpc-server';
+import { grpcStatusName } from '@quorate/proto';
 import type { Env } from '../env.ts';
 import type { Step } from './timeline.ts';
 
@@ -66,16 +67,16 @@ export class Tracing {
     // All or none: steps without their call would be of no use.
     if (!this.#reserve(steps.length + 1)) return;
     const epochMs = this.#env.wallMs() - this.#env.monotonicMs();
-    const [, service, method] = call.path.split('/');
+    const method = call.path.slice(1);
+    // The names are etcd's, from version 1.40 of OpenTelemetry's semantic conventions.
     const attributes = {
-      'rpc.system': 'grpc',
-      'rpc.service': service,
+      'rpc.system.name': 'grpc',
       'rpc.method': method,
-      'rpc.grpc.status_code': status,
+      'rpc.response.status_code': grpcStatusName(status),
       'client.address': call.peer,
     };
     const options = { kind: SpanKind.SERVER, startTime: epochMs + steps[0]!.startMs, attributes };
-    const span = this.#tracer.startSpan(`${service}/${method}`, options, contextOf(call.metadata));
+    const span = this.#tracer.startSpan(method, options, contextOf(call.metadata));
     if (SERVER_ERRORS.includes(status)) span.setStatus({ code: SpanStatusCode.ERROR });
     const parent = trace.setSpan(ROOT_CONTEXT, span);
     for (const { name, startMs, endMs } of steps) {

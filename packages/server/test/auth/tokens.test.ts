@@ -31,7 +31,7 @@ it.each([
   ['jwt,sign-method=HS256', 'needs priv-key'],
   ['jwt,sign-method=RS256,priv-key=own', 'needs an RSA key'],
   ['jwt,sign-method=ES256,priv-key=own', 'curve prime256v1'],
-  ['jwt,sign-method=EdDSA,priv-key=own.pub', 'no such key'],
+  ['jwt,sign-method=EdDSA,priv-key=own.pub', 'no PEM private key found'],
   ['jwt,sign-method=EdDSA,priv-key=missing', 'no such file'],
   ['jwt,sign-method=EdDSA,priv-key=own,pub-key=other.pub', "don't match"],
   ['jwt,sign-method=EdDSA,priv-key=own,ttl=-1s', 'positive'],
