@@ -1,5 +1,5 @@
 /**
- * Known differences from the real etcd (3.7.4), each with a name and a reason.
+ * Known differences from the real etcd (3.7.5), each with a name and a reason.
  *
  * Each entry must explain at least one answer of the hand-picked cases, so the list cannot go stale. Requests
  * that would make the two stores diverge are excluded instead (`on-purpose.ts`).

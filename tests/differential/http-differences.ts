@@ -1,4 +1,4 @@
-/** Deliberate differences between our HTTP API and that of etcd 3.7.4, each with its reason. */
+/** Deliberate differences between our HTTP API and that of etcd 3.7.5, each with its reason. */
 import type { HttpOutcome, HttpStep } from './http-exchange.ts';
 
 export interface HttpDifference {

@@ -95,7 +95,7 @@ describe.skipIf(etcdctl === null)(
       const [status] = JSON.parse(await ctl(['endpoint', 'status', '-w', 'json'])) as {
         Status: { version: string; leader: number; raftTerm: number; dbSize: number };
       }[];
-      expect(status?.Status).toMatchObject({ version: '3.7.4' });
+      expect(status?.Status).toMatchObject({ version: '3.7.5' });
       expect(status?.Status.leader).toBeGreaterThan(0);
       expect(await ctl(['endpoint', 'hashkv'])).toMatch(new RegExp(`^${server.endpoint}, \\d+, \\d+\n$`));
       expect((await run(etcdctl!, ['--endpoints', server.endpoint, 'endpoint', 'health'], {})).code).toBe(0);
@@ -158,7 +158,7 @@ cancel()
 assert [type(e).__name__ for e in seen] == ['PutEvent', 'DeleteEvent'], seen
 assert client.delete_prefix('py/').deleted == 3
 status = client.status()
-assert status.version == '3.7.4' and status.leader is not None
+assert status.version == '3.7.5' and status.leader is not None
 assert [m.name for m in client.members] == ['default']
 assert client.hash() > 0
 assert list(client.list_alarms()) == []

@@ -56,7 +56,7 @@ describe('exit status', () => {
     const version = await quorate(['--version']);
     expect(version).toMatchObject({ code: 0, stderr: '' });
     expect(version.stdout).toContain(
-      `quorate Version: ${quorateVersion()}\netcd API Version: 3.7.4\nNode Version: v`,
+      `quorate Version: ${quorateVersion()}\netcd API Version: 3.7.5\nNode Version: v`,
     );
     const help = await quorate(['-h']);
     expect(help).toMatchObject({ code: 0, stderr: '' });

@@ -38,7 +38,7 @@ export const metadataKeys = {
 } as const;
 
 /** The etcd release that we are compatible with; every version we report derives from it. */
-const VERSION = '3.7.4';
+const VERSION = '3.7.5';
 const MINOR = VERSION.slice(0, VERSION.lastIndexOf('.'));
 
 /** The versions that a server reports. Clients enable features based on them. */

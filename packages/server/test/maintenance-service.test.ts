@@ -41,7 +41,7 @@ describe('Status', () => {
     const status = await call(handlers(), Status, {});
     expect(status).toMatchObject({
       header: { revision: 2n, clusterId: member.clusterId, memberId: member.memberId },
-      version: '3.7.4',
+      version: '3.7.5',
       storageVersion: '3.7.0',
       leader: member.memberId,
       raftIndex: BigInt(member.committedIndex),
@@ -54,7 +54,7 @@ describe('Status', () => {
     });
     expect(status.dbSize).toBeGreaterThanOrEqual(status.dbSizeInUse);
     expect(status.dbSizeInUse).toBeGreaterThan(0n);
-    expect(etcdApi.version).toBe('3.7.4');
+    expect(etcdApi.version).toBe('3.7.5');
   });
 
   test('sem-190 what is wrong, in words and in the text form of protobuf', async () => {

@@ -47,7 +47,7 @@ assert.equal(await client.get('js/l').string(), null);
 assert.equal(await client.lock('js/lock').do(() => 'inside'), 'inside');
 
 // Maintenance and errors.
-assert.equal((await client.maintenance.status()).version, '3.7.4');
+assert.equal((await client.maintenance.status()).version, '3.7.5');
 assert.equal((await client.cluster.memberList({})).members.length, 1);
 await assert.rejects(client.get('js/a').revision(1_000_000_000).exec(), /future revision/);
 

@@ -247,7 +247,7 @@ describe('the command line follows Go', () => {
     expect(await loadConfig(['--list-failpoints'], {})).toEqual({ kind: 'list-failpoints' });
     for (const flag of FLAGS) expect(helpText()).toContain(`--${flag.name} `);
     expect(versionText('1.2.3', 'v24.0.0', 'linux/x64')).toBe(
-      'quorate Version: 1.2.3\netcd API Version: 3.7.4\nNode Version: v24.0.0\nOS/Arch: linux/x64\n',
+      'quorate Version: 1.2.3\netcd API Version: 3.7.5\nNode Version: v24.0.0\nOS/Arch: linux/x64\n',
     );
   });
 });

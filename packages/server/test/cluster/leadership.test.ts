@@ -177,7 +177,7 @@ describe('the release of the cluster', () => {
     const name = cluster.nameOf(leader);
     await cluster.until(leader.stop());
     await expect(cluster.start(name)).rejects.toThrow(
-      'invalid downgrade; server version 3.7.4 is lower than determined cluster version 3.8.0',
+      'invalid downgrade; server version 3.7.5 is lower than determined cluster version 3.8.0',
     );
   });
 });

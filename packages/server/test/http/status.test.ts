@@ -77,7 +77,7 @@ describe('status', () => {
     await expect
       .poll(async () => JSON.parse((await ask(port, '/version')).body), { timeout: 60_000 })
       .toEqual({
-        etcdserver: '3.7.4',
+        etcdserver: '3.7.5',
         etcdcluster: '3.7.0',
         storage: '3.7.0',
       });

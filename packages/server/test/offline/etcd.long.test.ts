@@ -30,7 +30,7 @@ import {
 /** Each etcd release, with its client program and its offline tool. */
 const GENERATIONS = [
   {
-    name: 'etcd 3.7.4',
+    name: 'etcd 3.7.5',
     start: startEtcd,
     server: findEtcd(),
     ctl: findEtcd('etcdctl'),
