@@ -144,6 +144,9 @@ importers:
       '@quorate/testing':
         specifier: workspace:*
         version: link:../packages/testing
+      etcd3:
+        specifier: ^1.1.2
+        version: 1.1.2
       tsup:
         specifier: ^9.0.0
         version: 9.0.0(postcss@8.5.36)(typescript@7.1.2)(yaml@2.9.1)

@@ -66,7 +66,7 @@ it('pnpm bench --quick runs every kind of case', { timeout: 400_000 }, async () 
       fileURLToPath(new URL('./run.ts', import.meta.url)),
       '--quick',
       '--servers=quorate,null',
-      `--only=^(${escaped.join('|')})$`,
+      `--only=^(${escaped.join('|')}|sdk: get, 64 callers)$`,
       `--out=${out}`,
     ]);
     const { runs } = JSON.parse(readFileSync(join(out, 'unpinned.json'), 'utf8')) as { runs: Run[] };
@@ -79,6 +79,7 @@ it('pnpm bench --quick runs every kind of case', { timeout: 400_000 }, async () 
     }
     const table = readFileSync(join(out, 'unpinned.md'), 'utf8');
     for (const name of CASES) expect(table).toContain(name);
+    expect(readFileSync(join(out, 'sdk.md'), 'utf8')).toMatch(/sdk: get, 64 callers \| [1-9][\d,]* \| [1-9]/);
   } finally {
     rmSync(out, { recursive: true, force: true });
   }

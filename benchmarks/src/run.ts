@@ -23,6 +23,8 @@ import { GeneratorProcess } from './load/generator-process.ts';
 import { compareRaftLibraries, RAFT_LIBRARY_CASE } from './raft-library/compare.ts';
 import { markdown } from './report.ts';
 import { GENERATOR_CORE, pin, runGroup, type Settings } from './run-group.ts';
+import { compareSdks } from './sdk/compare.ts';
+import { SDK_ROWS } from './sdk/rows.ts';
 
 const ATTEMPTS = 3;
 
@@ -49,6 +51,7 @@ const { values } = parseArgs({
 const wanted = new RegExp(values.only, 'i');
 const chosen = selected(values.quick ? quick(groups) : groups);
 const hasRaftLibrary = wanted.test(RAFT_LIBRARY_CASE);
+const sdkRows = SDK_ROWS.filter(({ name }) => wanted.test(name));
 const folder = values.list ? '' : (values.out ?? defaultFolder());
 const repeats = Number(values.repeats ?? (values.quick ? 1 : 3));
 const seconds = Number(values.seconds ?? (values.quick ? 0.5 : 10));
@@ -56,8 +59,10 @@ const warmupSec = Number(values.warmup ?? (values.quick ? 0.2 : 3));
 if (values.list) {
   for (const group of chosen) for (const { name } of group.cases) console.log(name);
   if (hasRaftLibrary) console.log(RAFT_LIBRARY_CASE);
+  for (const { name } of sdkRows) console.log(name);
 } else {
-  if (chosen.length > 0 || !hasRaftLibrary) await main();
+  if (chosen.length > 0 || !(hasRaftLibrary || sdkRows.length > 0)) await main();
+  if (sdkRows.length > 0) await compareClients();
   if (hasRaftLibrary) await runRaftLibrary();
 }
 
@@ -67,6 +72,24 @@ async function runRaftLibrary(): Promise<void> {
   const table = await compareRaftLibraries({ ...course, hasRival: values.servers.includes('etcd') });
   mkdirSync(folder, { recursive: true });
   writeFileSync(join(folder, 'raft-library.md'), `${table}\n`);
+  console.log(table);
+}
+
+/** These settle quickly, so their defaults are shorter. */
+async function compareClients(): Promise<void> {
+  await findReference();
+  const servers = values.servers.split(',').map(serverName).filter(isInstalled);
+  const table = await compareSdks(
+    sdkRows.filter(({ server }) => servers.includes(server)),
+    {
+      repeats,
+      seconds: Number(values.seconds ?? (values.quick ? 0.2 : 0.7)),
+      warmupSec: Number(values.warmup ?? (values.quick ? 0.1 : 1.2)),
+      dataDirectory: values['data-dir'],
+    },
+  );
+  mkdirSync(folder, { recursive: true });
+  writeFileSync(join(folder, 'sdk.md'), table);
   console.log(table);
 }
 

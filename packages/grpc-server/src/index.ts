@@ -1,6 +1,8 @@
 // Client
 export { GrpcClient } from './client/client.ts';
 export type { ClientCall, ClientCallListener, ClientOptions } from './client/contract.ts';
+// Calls within a stream
+export { NestedCalls, type NestedSink } from './grpc/nested-calls.ts';
 // Handlers
 export {
   type CallContext,

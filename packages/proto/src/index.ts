@@ -20,6 +20,7 @@ export { services } from './gen/services.ts';
 export { type Json, type JsonDialect, messageToJson } from './json.ts';
 export { etcdApi, limits, metadataKeys } from './limits.ts';
 export { methods } from './methods.ts';
+export { pipeline, RecordKind, RecordWriter, readRecords } from './pipeline.ts';
 export { isQueueKey } from './queue-keys.ts';
 export { enumName, type FieldSchema, type MessageSchema, schemaOf } from './schema.ts';
 export type {

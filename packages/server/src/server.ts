@@ -46,6 +46,7 @@ import { warmPageCache } from './node/page-cache.ts';
 import { planThreads, type ThreadPlan, thisMachine } from './node/thread-plan.ts';
 import { isExpress } from './services/express-calls.ts';
 import { SnapshotFiles } from './services/maintenance/snapshot-files.ts';
+import { withPipeline } from './services/pipeline/pipeline.ts';
 import { createServices, type Services } from './services/services.ts';
 import type { SpareWorkers } from './threads/spare-workers.ts';
 import type { ThreadPool } from './threads/thread-pool.ts';
@@ -210,7 +211,7 @@ async function serve(
         limits: transportLimits(config, planned.plan.count),
       });
     const transport = createGrpcServer({
-      handlers: diagnostics.requests.handlers,
+      handlers: withPipeline(diagnostics.requests.handlers),
       env: { ...nodeEnv, afterPoll: (callback) => member.turnEnd.afterPoll(callback) },
       keepalive: config.keepalive,
       observer: front.observer,

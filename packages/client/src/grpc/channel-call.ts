@@ -7,6 +7,10 @@ export class ChannelCall implements Cancellable, UnaryListener {
   readonly request: Uint8Array;
   readonly head: CallHead;
   isOver = false;
+  /** Its id in a pipeline. */
+  id = 0;
+  /** Set once it has been merged with other gets in vain. */
+  goesAlone = false;
   /** What carries it now, and has to hear of its cancellation. */
   carrier: { cancel(call: ChannelCall): void } | null = null;
   private readonly listener: UnaryListener;

@@ -1,5 +1,14 @@
-/** The transport for Node: gRPC over HTTP/2, carried by grpc-js. */
-import { asClientError, connectionFailed, localError } from '../errors.ts';
+/**
+ * The transport for Node: gRPC over HTTP/2, carried by grpc-js.
+ *
+ * Most of what a unary call costs is its HTTP/2 stream. So the calls of a turn are sent at its end, each in
+ * the cheapest way that the server is known to have:
+ * 1. In a `Pipeline`, which is opened once calls come often.
+ * 2. A get, with the other gets in one transaction (`MergedGets`), if the server lacks that service.
+ * 3. On a stream of its own. Lists and large requests always go this way.
+ */
+import { limits, pipeline, RangeRequest, services } from '@quorate/proto';
+import { asClientError, type ClientError, connectionFailed, localError } from '../errors.ts';
 import type { Settings } from '../options.ts';
 import type {
   CallHead,
@@ -14,22 +23,48 @@ import type {
 } from '../transport.ts';
 import { ChannelCall } from './channel-call.ts';
 import { GrpcConnection } from './connection.ts';
+import { isMergeable, MergedGets } from './merged-gets.ts';
+import { Pipeline, type PipelineEnd } from './pipeline.ts';
 
 /** Node takes some thousand unsent requests for a flood, and destroys the connection with all its calls. */
 const STREAMS_PER_TURN = 128;
+/** So many calls without a longer gap are worth a pipeline. A program that makes a few never opens one. */
+const BUSY = { calls: 8, gapMs: 100 };
+/** How long no other pipeline is opened after one has ended. */
+const PAUSE_MS: Readonly<Record<PipelineEnd, number>> = { spent: 0, unavailable: 1_000, unsupported: 60_000 };
+
+const RANGE = services['etcdserverpb.KV'].Range.path;
+const PIPELINED = new Map(pipeline.methods.map((path, position) => [path, position]));
 
 export const grpcTransport: Transport = (...args) => new GrpcChannel(...args);
 
 class GrpcChannel implements Channel {
-  private readonly endpoint: string;
   private readonly connection: GrpcConnection;
   /** The calls to send at the end of this turn, oldest first. */
   private waiting: ChannelCall[] = [];
+  private readonly maxReceiveBytes: number;
+  /** False if the limits on messages are too low for several calls in one. */
+  private readonly sharesMessages: boolean;
+  /** Those that take calls or soon will: one for each token and value of `requireLeader`. */
+  private pipelines: Pipeline[] = [];
+  private lacksPipeline = false;
+  /** No pipeline is opened before, in epoch ms. */
+  private pausedUntil = 0;
+  /** The latest run of calls that found no pipeline. */
+  private readonly run = { calls: 0, lastAt: 0 };
+  private maxMergedGets: number = limits.maxTxnOps;
   private isClosed = false;
 
   constructor(endpoint: string, settings: Settings, onStateChange: () => void) {
-    this.endpoint = endpoint;
-    this.connection = new GrpcConnection(endpoint, settings, onStateChange);
+    const limitOf = (bytes: number): number => (bytes === -1 ? Number.POSITIVE_INFINITY : bytes);
+    this.maxReceiveBytes = limitOf(settings.maxReceiveBytes);
+    this.sharesMessages =
+      Math.min(this.maxReceiveBytes, limitOf(settings.maxSendBytes)) >= pipeline.maxMessageBytes;
+    this.connection = new GrpcConnection(endpoint, settings, () => {
+      // The next connection may reach another server, or a newer one.
+      if (this.state !== 'connected') this.pausedUntil = 0;
+      onStateChange();
+    });
   }
 
   get state(): ChannelState {
@@ -56,6 +91,7 @@ class GrpcChannel implements Channel {
 
   close(): void {
     this.isClosed = true;
+    for (const open of this.pipelines) open.close('spent');
     this.connection.close();
   }
 
@@ -66,13 +102,83 @@ class GrpcChannel implements Channel {
   private readonly flush = (): void => {
     const calls = this.waiting;
     this.waiting = [];
-    for (const call of calls.splice(STREAMS_PER_TURN)) this.enqueue(call);
-    for (const call of calls) if (!call.isOver) this.sendAlone(call);
+    const now = Date.now();
+    const single: ChannelCall[] = [];
+    const gets = new Map<string, ChannelCall[]>();
+    for (const call of calls) {
+      if (call.isOver) continue;
+      const isSmall = this.sharesMessages && call.request.length <= pipeline.maxPayloadBytes;
+      const method = isSmall ? PIPELINED.get(call.method.path) : undefined;
+      const range =
+        method !== undefined && call.method.path === RANGE ? RangeRequest.decode(call.request) : undefined;
+      const mayShare = method !== undefined && !range?.rangeEnd.length;
+      const open = mayShare ? this.pipelineFor(call.head, now) : undefined;
+      if (open) open.add(call, method!, now);
+      else if (this.lacksPipeline && range && isMergeable(range) && !call.goesAlone) {
+        const kind = `${range.serializable} ${call.head.requireLeader} ${call.head.token}`;
+        gets.getOrInsertComputed(kind, () => []).push(call);
+      } else single.push(call);
+    }
+    for (const open of this.pipelines) open.flush();
+    for (const alike of gets.values()) single.unshift(...this.merge(alike));
+    for (const call of single.splice(STREAMS_PER_TURN)) this.enqueue(call);
+    for (const call of single) this.sendAlone(call);
+  };
+
+  /** The open pipeline for such calls, if there is one. Otherwise it may open one for later calls. */
+  private pipelineFor(head: CallHead, now: number): Pipeline | undefined {
+    for (const known of this.pipelines) {
+      if (known.head.token !== head.token || known.head.requireLeader !== head.requireLeader) continue;
+      known.isWanted = true;
+      if (!known.isOpen) return undefined;
+      this.lacksPipeline = false;
+      return known;
+    }
+    const { run } = this;
+    run.calls = now - run.lastAt > BUSY.gapMs ? 1 : run.calls + 1;
+    run.lastAt = now;
+    if (run.calls >= BUSY.calls && now >= this.pausedUntil && !this.isClosed) this.openPipeline(head);
+    return undefined;
+  }
+
+  private openPipeline(head: CallHead): void {
+    const onEnd = (end: PipelineEnd): void => {
+      this.pausedUntil = Math.max(this.pausedUntil, Date.now() + PAUSE_MS[end]);
+      this.lacksPipeline ||= end === 'unsupported';
+    };
+    try {
+      const opened: Pipeline = new Pipeline(this.connection, head, this.maxReceiveBytes, (end) => {
+        this.pipelines = this.pipelines.filter((other) => other !== opened);
+        onEnd(end);
+      });
+      this.pipelines.push(opened);
+    } catch {
+      // The calls fail for the same reason in `sendAlone`, and report it.
+      onEnd('unavailable');
+    }
+  }
+
+  private *merge(gets: ChannelCall[]): Generator<ChannelCall> {
+    while (gets.length > 0) {
+      const some = gets.splice(0, this.maxMergedGets);
+      yield some.length === 1 ? some[0]! : new MergedGets(some, this.sendSingly).call;
+    }
+  }
+
+  private readonly sendSingly = (gets: readonly ChannelCall[], error: ClientError | null): void => {
+    const wereTooMany = error?.code === 'TOO_MANY_OPERATIONS';
+    if (wereTooMany) this.maxMergedGets = Math.min(this.maxMergedGets, gets.length >> 1);
+    for (const get of gets) {
+      get.carrier = null;
+      get.goesAlone = !wereTooMany;
+      this.enqueue(get);
+    }
   };
 
   private sendAlone(call: ChannelCall): void {
+    if (call.isOver) return;
     if (this.isClosed) {
-      call.onError(connectionFailed([{ endpoint: this.endpoint, reason: 'no longer an endpoint' }]));
+      call.onError(connectionFailed([{ endpoint: this.connection.name, reason: 'no longer an endpoint' }]));
       return;
     }
     try {

@@ -103,7 +103,7 @@ function oneLine(text: string): string {
 }
 
 export class GrpcConnection implements Channel {
-  private readonly name: string;
+  readonly name: string;
   private readonly client: Client;
   private readonly maxSendBytes: number;
   private readonly dials = new DialGuard();

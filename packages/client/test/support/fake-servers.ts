@@ -9,6 +9,7 @@ import {
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net';
 import { setImmediate as turn } from 'node:timers/promises';
 import { Worker } from 'node:worker_threads';
+import { GrpcStatus, pipeline } from '@quorate/proto';
 import { afterEach, beforeEach, expect } from 'vitest';
 
 const unhandled: unknown[] = [];
@@ -75,7 +76,9 @@ export function grpcServer(
   const server = createHttp2Server();
   server.on('stream', (stream: ServerHttp2Stream, headers) => {
     stream.on('error', () => {});
-    onStream(stream, String(headers[':path']), headers);
+    const path = String(headers[':path']);
+    if (path === pipeline.path) refuse(stream, GrpcStatus.UNAVAILABLE, 'only calls of their own are faked');
+    else onStream(stream, path, headers);
   });
   server.on('session', (session) => session.on('error', () => {}));
   return listen(server, new Set());

@@ -46,9 +46,9 @@ export abstract class Call implements CallContext, DeadlineEntry {
   wheelPrevious: DeadlineEntry | undefined = undefined;
   wheelSlot = -1;
 
-  protected readonly stream: Stream;
+  readonly stream: Stream;
   protected readonly request: GrpcRequest;
-  protected readonly environment: CallEnvironment;
+  readonly environment: CallEnvironment;
   /** Whether the response headers have been sent. */
   protected headSent = false;
   /** Custom response metadata, which is rare. */
@@ -172,9 +172,13 @@ export abstract class Call implements CallContext, DeadlineEntry {
 
   /** Responds in the handler's place and cancels the handler. */
   protected refuse(reason: 'cancelled' | 'deadline', status: Status, message: string): void {
-    const { stream, headSent } = this;
     this.#cancel(reason, status);
-    if (headSent) stream.finish(trailers(status, message));
+    this.sendRefusal(status, message);
+  }
+
+  protected sendRefusal(status: Status, message: string): void {
+    const { stream } = this;
+    if (this.headSent) stream.finish(trailers(status, message));
     else stream.sendHead(trailersOnly(status, message), true);
   }
 

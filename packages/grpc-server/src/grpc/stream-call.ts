@@ -12,6 +12,8 @@ import { compress, MessageReader } from './message.ts';
 import type { GrpcRequest } from './request.ts';
 
 export class StreamCallImpl extends Call implements StreamCall, StreamConsumer {
+  /** Implements `StreamConsumer`, for `NestedCalls`. */
+  onGoaway: (() => void) | undefined = undefined;
   readonly #listener: StreamListener;
   readonly #reader: MessageReader;
   #paused = false;

@@ -110,6 +110,8 @@ export class Connection implements ReceiverHost, StreamHost {
   nowMs: number;
   /** Streams that still count: open ones, and closed ones whose handlers have not ended. */
   #runningStreams = 0;
+  /** See `grpc/nested-calls.ts`. Those whose handlers have not ended. */
+  #nestedCalls = 0;
   readonly lane: CallLane;
   readonly expressLane: CallLane;
 
@@ -199,6 +201,10 @@ export class Connection implements ReceiverHost, StreamHost {
 
   get phase(): Phase {
     return this.#phase;
+  }
+
+  get isGoingAway(): boolean {
+    return this.#phase !== 'open';
   }
 
   /** Whether incoming data is dropped. */
@@ -345,6 +351,22 @@ export class Connection implements ReceiverHost, StreamHost {
     this.host.counters.streams++;
     this.host.counters.streamsTotal++;
     return stream;
+  }
+
+  admitNestedCall(): boolean {
+    const isFull = this.streams.size + this.#nestedCalls >= this.limits.maxConcurrentStreams;
+    // A connection with few streams is assured of more, but not of so many calls within them.
+    const { counters } = this.host;
+    if (isFull || counters.streams >= this.limits.maxServerStreams || this.#streamRefusal(0) !== undefined)
+      return false;
+    this.#nestedCalls++;
+    counters.streams++;
+    return true;
+  }
+
+  nestedCallDone(): void {
+    this.#nestedCalls--;
+    this.host.counters.streams--;
   }
 
   receivedRequest(stream: Stream, head: RequestHead): boolean {
@@ -662,6 +684,7 @@ export class Connection implements ReceiverHost, StreamHost {
     this.#drainingSinceMs = this.nowMs;
     this.#writer.goaway(2 ** 31 - 1, ErrorCode.NO_ERROR, '');
     this.#sendPing(DRAIN_PING);
+    for (const stream of this.streams.values()) stream.consumer.onGoaway?.();
   }
 
   /** The second GOAWAY: streams above the highest one seen will not be served. */

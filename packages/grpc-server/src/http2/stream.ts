@@ -31,6 +31,8 @@ export interface StreamConsumer {
   readonly waitingSinceMs: number;
   /** The wait exceeded `messageTimeoutMs`. The consumer should respond with an error. */
   onMessageTimeout(): void;
+  /** The connection has asked its peer to go, and waits for its streams to end. */
+  readonly onGoaway?: (() => void) | undefined;
 }
 
 /** A header block: bytes from `encodeLiteral`, or the number of a recurring block to encode when sent. */
@@ -61,6 +63,10 @@ export interface StreamHost {
   sendWindowUpdate(streamId: number, increment: number): void;
   resetStream(stream: Stream, code: ErrorCode): void;
   streamReleased(stream: Stream): void;
+  readonly isGoingAway: boolean;
+  /** Counts a call within another's stream like a stream, unless a limit on streams forbids that. */
+  admitNestedCall(): boolean;
+  nestedCallDone(): void;
 }
 
 /** Sends a stream's data under flow control. A result of false asks the stream to wait for `onDrained`. */

@@ -16,6 +16,7 @@ import { trafficMetrics } from '../http/metrics/server.ts';
 import type { MetricsSink } from '../http/metrics/source.ts';
 import { nodeEnv } from '../node/env.ts';
 import { isExpress } from '../services/express-calls.ts';
+import { withPipeline } from '../services/pipeline/pipeline.ts';
 import { TlsEndpoint } from '../tls/endpoint.ts';
 import { type Security, serveConnection } from '../tls/listen.ts';
 import { CachedGets } from './cached-gets.ts';
@@ -66,7 +67,7 @@ function serve(data: ThreadData): void {
   });
   const http = forwardHttp(forwarder);
   const transport = createGrpcServer({
-    handlers,
+    handlers: withPipeline(handlers),
     inputLoop: forwarder.inputLoop,
     limits: data.limits,
     keepalive: data.keepalive,

@@ -1,0 +1,83 @@
+/**
+ * More calls than an endpoint takes at a time, and disposals in an outage. On a transport of the test's own.
+ */
+import { services } from '@quorate/proto';
+import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { connectWith, type Transport, type UnaryListener } from '../src/core.ts';
+
+beforeEach(() => void vi.useFakeTimers());
+afterEach(() => void vi.useRealTimers());
+
+/** Endpoints that are connected, and answer when the test says so. */
+function start(...endpoints: string[]) {
+  const open = new Map(endpoints.map((name) => [name, new Set<UnaryListener>()]));
+  const transport: Transport = (endpoint) => ({
+    state: 'connected',
+    failure: '',
+    connect() {},
+    close() {},
+    unary(_method, _request, _head, listener) {
+      open.get(endpoint)!.add(listener);
+      return { cancel: () => void open.get(endpoint)!.delete(listener) };
+    },
+    stream: () => ({ send() {}, end() {}, pause() {}, resume() {}, cancel() {} }),
+  });
+  const answerAll = (endpoint: string) => {
+    const listeners = [...open.get(endpoint)!];
+    open.get(endpoint)!.clear();
+    for (const listener of listeners) listener.onResponse(new Uint8Array(0));
+  };
+  return { client: connectWith(transport, endpoints), open, answerAll };
+}
+
+const outcome = (call: Promise<unknown>) =>
+  call.then(
+    () => 'done',
+    ({ code, outcomeUnknown }) => `${code} ${outcomeUnknown}`,
+  );
+
+test('a burst waits its turn for as long as the server answers, unless a call has its own time limit', async () => {
+  const { client, open, answerAll } = start('a');
+  const burst = Array.from({ length: 5_000 }, () => outcome(client.kv.put('k', 'v')));
+  const impatient = outcome(client.kv.put('k', 'v', { timeoutMs: 10_000 }));
+  for (let round = 0; round < 5; round++) {
+    expect(open.get('a')!.size).toBe(1_000);
+    await vi.advanceTimersByTimeAsync(9_000);
+    answerAll('a');
+  }
+  expect(new Set(await Promise.all(burst))).toEqual(new Set(['done']));
+  expect(await impatient).toBe('DEADLINE_EXCEEDED false');
+});
+
+test('a burst ends in time when the server is silent', async () => {
+  const { client } = start('a');
+  const burst = Promise.all(Array.from({ length: 2_500 }, () => outcome(client.kv.put('k', 'v'))));
+  await vi.advanceTimersByTimeAsync(10_000);
+  const counts = Object.entries(Object.groupBy(await burst, String)).map(([text, all]) => [
+    text,
+    all!.length,
+  ]);
+  expect(counts).toEqual([
+    ['DEADLINE_EXCEEDED true', 1_000],
+    ['DEADLINE_EXCEEDED false', 1_500],
+  ]);
+});
+
+test('a frozen endpoint holds up only the calls that it has', async () => {
+  const { client, answerAll } = start('frozen', 'healthy');
+  let done = 0;
+  for (let i = 0; i < 4_000; i++) void outcome(client.kv.get('k').then(() => done++));
+  for (let round = 0; round < 3; round++) answerAll('healthy');
+  await vi.advanceTimersByTimeAsync(1);
+  expect(done).toBe(3_000);
+  client.close();
+});
+
+test('calls that wait for a lock leave room for the one that releases it', () => {
+  const { client, open } = start('a');
+  const { Lock, Unlock } = services['v3lockpb.Lock'];
+  for (let i = 0; i < 1_000; i++) void outcome(client.call(Lock, {}, 'write'));
+  void outcome(client.call(Unlock, {}, 'write'));
+  expect(open.get('a')!.size).toBe(1_001);
+  client.close();
+});
