@@ -84,6 +84,8 @@ export class Applier {
 
   async #run(): Promise<void> {
     this.#isRunning = true;
+    // A follower that has just synced answers its leader first, so that the two apply in parallel.
+    await Promise.resolve();
     this.#sliceEndMs = this.#host.settings.env.monotonicMs() + SLICE_MS;
     for (let job = this.#startJob(); job !== null; job = this.#startJob()) await job;
     this.#isRunning = false;
@@ -176,6 +178,8 @@ export class Applier {
     if (this.#host.signal.aborted) return;
     this.applied = { index, term };
     this.#host.raft.applied(index);
+    // Entries that stay in memory outlive the young generation, and then cause full garbage collections.
+    this.#host.raft.evict(index);
     this.#host.onApplied();
   }
 

@@ -134,7 +134,9 @@ export class Proposals {
     while (this.#batches.length > 0 && this.#batches[0]!.deadline <= now) {
       this.#dropOldest(this.#clock.timeoutError(this.#batches[0]!.sentAt !== null));
     }
-    const isLost = ({ isLogged, sentAt }: Batch): boolean => !isLogged && now - sentAt! > RETRY_TICKS;
+    // Much data takes longer to arrive, and sending it again too soon would slow it down further.
+    const waitTicks = RETRY_TICKS + this.#sentBytes / FULL_BATCH_BYTES;
+    const isLost = ({ isLogged, sentAt }: Batch): boolean => !isLogged && now - sentAt! > waitTicks;
     if (this.#batches.slice(0, this.#sentCount).some(isLost)) this.rewind();
   }
 

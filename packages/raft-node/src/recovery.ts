@@ -60,7 +60,6 @@ export function createRaft(
     // Entries are read from the log's files in one turn, and a heartbeat waits behind the appends in flight.
     maxInflightBytes: 8 * MIB,
     maxApplyingBytes: 4 * MIB,
-    maxTailBytes: Math.min(settings.snapshotAfterBytes, 16 * MIB),
     storage: {
       initialState: () => ({ hardState: initialHardState(recovered), conf }),
       entries: (low: number, high: number, maxBytes: number) => log.entries(low, high, maxBytes),

@@ -106,6 +106,7 @@ test.each(seeds('processes', 1))('is linearizable: %s', async (seed) => {
   }
   isRunning = false;
   await Promise.all(clients);
+  await Promise.all(nodes.map((node) => node.get(0)));
   // A command whose node was killed is committed or gone once a later one has been committed.
   for (const node of nodes) await node.swap({ key: -1, value: -Number(node.id) });
   history.check(await Promise.all(nodes.map((node) => node.ask('dump'))));

@@ -70,7 +70,7 @@ describe('the network', () => {
       },
     });
     const [first, second] = await loopbackPeers(2);
-    const common = { peers: [first], codec: undefined };
+    const common = { peers: [first], codec: undefined, electionTimeoutMs: 2_000 };
     const storage = new FileStorage(temporaryFolder(), { segmentBytes: 8192 });
     const one = await start({ ...common, id: 1n, machine: machineOf(), storage, snapshotAfterBytes: 9_000 });
     for (let round = 0; round < 2; round++) {

@@ -34,6 +34,7 @@ export async function checkCrashImages(context: TestContext, seeds: readonly str
       throw new Error(`seed ${seed} does not start`, { cause });
     });
     try {
+      await members[0].node.read();
       await members[0].node.propose({ key: 1, value: 1 });
       const acknowledged = ackSteps.filter((ackStep) => ackStep <= step).length;
       const values = await Promise.all(
