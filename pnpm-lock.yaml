@@ -9,6 +9,76 @@ pnpmfileChecksum: sha256-3RGopy8zuAQn1d0cppOJOYQQO/0c7nAVG2bdudreqAI=
 importers:
 
   .:
+    dependencies:
+      '@aws-sdk/client-s3':
+        specifier: ^3.1203.0
+        version: 3.1203.0
+      '@grpc/grpc-js':
+        specifier: 1.14.7
+        version: 1.14.7
+      '@node-rs/bcrypt':
+        specifier: ^2.0.0
+        version: 2.0.0
+      '@node-rs/crc32':
+        specifier: ^1.10.8
+        version: 1.10.8
+      '@opentelemetry/api':
+        specifier: ^1.10.0
+        version: 1.10.0
+      '@opentelemetry/core':
+        specifier: ~3.2.0
+        version: 3.2.0(@opentelemetry/api@1.10.0)
+      '@opentelemetry/otlp-transformer':
+        specifier: ^0.303.0
+        version: 0.303.0(@opentelemetry/api@1.10.0)
+      '@opentelemetry/resources':
+        specifier: ~3.2.0
+        version: 3.2.0(@opentelemetry/api@1.10.0)
+      '@opentelemetry/sdk-trace':
+        specifier: ~3.2.0
+        version: 3.2.0(@opentelemetry/api@1.10.0)
+      '@peculiar/asn1-schema':
+        specifier: ^3.3.1
+        version: 3.3.1(asn1js@4.1.0)
+      '@peculiar/asn1-x509':
+        specifier: ^3.3.1
+        version: 3.3.1(@peculiar/asn1-schema@3.3.1(asn1js@4.1.0))(asn1js@4.1.0)
+      '@smithy/node-http-handler':
+        specifier: ^4.15.0
+        version: 4.15.0
+      asn1js:
+        specifier: ^4.1.0
+        version: 4.1.0
+      dns-packet:
+        specifier: ^5.6.1
+        version: 5.6.1
+      fastify:
+        specifier: ^5.12.10
+        version: 5.12.10
+      jose:
+        specifier: ^6.3.3
+        version: 6.3.3
+      lmdb:
+        specifier: 3.5.12
+        version: 3.5.12
+      pino:
+        specifier: ^10.4.0
+        version: 10.4.0
+      prom-client:
+        specifier: ^15.1.3
+        version: 15.1.3
+      protobufjs:
+        specifier: ^8.8.1
+        version: 8.8.1
+      valibot:
+        specifier: ^1.6.0
+        version: 1.6.0(typescript@7.1.2)
+      ws:
+        specifier: ^8.23.4
+        version: 8.23.4
+      yaml:
+        specifier: ^2.9.1
+        version: 2.9.1
     devDependencies:
       '@arethetypeswrong/core':
         specifier: ^0.18.5
@@ -19,42 +89,6 @@ importers:
       '@changesets/cli':
         specifier: ^3.2.0
         version: 3.2.0
-      '@grpc/grpc-js':
-        specifier: 1.14.7
-        version: 1.14.7
-      '@quorate/bbolt':
-        specifier: workspace:*
-        version: link:packages/bbolt
-      '@quorate/client':
-        specifier: workspace:*
-        version: link:packages/client
-      '@quorate/ctl':
-        specifier: workspace:*
-        version: link:packages/ctl
-      '@quorate/grpc-server':
-        specifier: workspace:*
-        version: link:packages/grpc-server
-      '@quorate/mvcc':
-        specifier: workspace:*
-        version: link:packages/mvcc
-      '@quorate/proto':
-        specifier: workspace:*
-        version: link:packages/proto
-      '@quorate/raft':
-        specifier: workspace:*
-        version: link:packages/raft
-      '@quorate/raft-node':
-        specifier: workspace:*
-        version: link:packages/raft-node
-      '@quorate/server':
-        specifier: workspace:*
-        version: link:packages/server
-      '@quorate/testing':
-        specifier: workspace:*
-        version: link:packages/testing
-      '@quorate/wal':
-        specifier: workspace:*
-        version: link:packages/wal
       '@types/node':
         specifier: ^26.6.13
         version: 26.6.13
@@ -73,9 +107,6 @@ importers:
       publint:
         specifier: ^0.3.25
         version: 0.3.25
-      quorate:
-        specifier: workspace:*
-        version: link:apps/quorate
       tsup:
         specifier: ^9.0.0
         version: 9.0.0(postcss@8.5.36)(typescript@7.1.2)(yaml@2.9.1)
@@ -88,9 +119,10 @@ importers:
       vitest:
         specifier: ^5.1.2
         version: 5.1.2(@opentelemetry/api@1.10.0)(@types/node@26.6.13)(vite@8.4.6(@types/node@26.6.13)(esbuild@0.28.2)(yaml@2.9.1))
-      yaml:
-        specifier: ^2.9.1
-        version: 2.9.1
+    optionalDependencies:
+      koffi:
+        specifier: ^3.5.1
+        version: 3.5.1
 
   apps/quorate:
     dependencies:
@@ -100,11 +132,17 @@ importers:
       '@node-rs/crc32':
         specifier: ^1.10.8
         version: 1.10.8
+      '@quorate/client':
+        specifier: workspace:^
+        version: link:../../packages/client
+      '@quorate/ctl':
+        specifier: workspace:^
+        version: link:../../packages/ctl
       '@quorate/proto':
-        specifier: workspace:*
+        specifier: workspace:^
         version: link:../../packages/proto
       '@quorate/server':
-        specifier: workspace:*
+        specifier: workspace:^
         version: link:../../packages/server
       lmdb:
         specifier: 3.5.12
@@ -114,7 +152,7 @@ importers:
         specifier: 1.14.7
         version: 1.14.7
       '@quorate/testing':
-        specifier: workspace:*
+        specifier: workspace:^
         version: link:../../packages/testing
       etcd3:
         specifier: ^1.1.2
@@ -157,7 +195,7 @@ importers:
         specifier: workspace:*
         version: link:../../packages/client
       quorate:
-        specifier: workspace:*
+        specifier: workspace:../../apps/quorate
         version: link:../../apps/quorate
 
   examples/replicated-sqlite:
@@ -179,7 +217,7 @@ importers:
         version: 1.6.0(typescript@7.1.2)
     devDependencies:
       quorate:
-        specifier: workspace:*
+        specifier: workspace:../../apps/quorate
         version: link:../../apps/quorate
 
   packages/bbolt: {}
@@ -190,7 +228,7 @@ importers:
         specifier: 1.14.7
         version: 1.14.7
       '@quorate/proto':
-        specifier: workspace:*
+        specifier: workspace:^
         version: link:../proto
       valibot:
         specifier: ^1.6.0
@@ -199,16 +237,17 @@ importers:
   packages/ctl:
     dependencies:
       '@quorate/client':
-        specifier: workspace:*
+        specifier: workspace:^
         version: link:../client
       '@quorate/proto':
-        specifier: workspace:*
+        specifier: workspace:^
         version: link:../proto
+    devDependencies:
       '@quorate/server':
-        specifier: workspace:*
+        specifier: workspace:^
         version: link:../server
       '@quorate/wal':
-        specifier: workspace:*
+        specifier: workspace:^
         version: link:../wal
 
   packages/grpc-server:
@@ -286,25 +325,25 @@ importers:
         specifier: ^3.3.1
         version: 3.3.1(@peculiar/asn1-schema@3.3.1(asn1js@4.1.0))(asn1js@4.1.0)
       '@quorate/bbolt':
-        specifier: workspace:*
+        specifier: workspace:^
         version: link:../bbolt
       '@quorate/client':
-        specifier: workspace:*
+        specifier: workspace:^
         version: link:../client
       '@quorate/grpc-server':
-        specifier: workspace:*
+        specifier: workspace:^
         version: link:../grpc-server
       '@quorate/mvcc':
-        specifier: workspace:*
+        specifier: workspace:^
         version: link:../mvcc
       '@quorate/proto':
-        specifier: workspace:*
+        specifier: workspace:^
         version: link:../proto
       '@quorate/raft':
-        specifier: workspace:*
+        specifier: workspace:^
         version: link:../raft
       '@quorate/wal':
-        specifier: workspace:*
+        specifier: workspace:^
         version: link:../wal
       '@smithy/node-http-handler':
         specifier: ^4.15.0
@@ -353,25 +392,25 @@ importers:
         specifier: 1.14.7
         version: 1.14.7
       '@quorate/client':
-        specifier: workspace:*
+        specifier: workspace:^
         version: link:../client
       '@quorate/grpc-server':
-        specifier: workspace:*
+        specifier: workspace:^
         version: link:../grpc-server
       '@quorate/mvcc':
-        specifier: workspace:*
+        specifier: workspace:^
         version: link:../mvcc
       '@quorate/proto':
-        specifier: workspace:*
+        specifier: workspace:^
         version: link:../proto
       '@quorate/raft':
-        specifier: workspace:*
+        specifier: workspace:^
         version: link:../raft
       '@quorate/server':
-        specifier: workspace:*
+        specifier: workspace:^
         version: link:../server
       '@quorate/wal':
-        specifier: workspace:*
+        specifier: workspace:^
         version: link:../wal
 
   packages/wal:
@@ -380,7 +419,7 @@ importers:
         specifier: ^1.10.8
         version: 1.10.8
       '@quorate/raft':
-        specifier: workspace:*
+        specifier: workspace:^
         version: link:../raft
 
 packages:

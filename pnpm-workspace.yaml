@@ -4,6 +4,11 @@ packages:
   - examples/*
   - benchmarks
 
+# The top manifest is also what `npm install GIT_URL` reads, so it cannot name workspace packages. This links
+# them and their commands into the top node_modules, for the tests and for trying things out.
+publicHoistPattern:
+  - "@quorate/*"
+
 # Dependencies that may run an install script, by name; every other script is refused.
 allowBuilds:
   node: true

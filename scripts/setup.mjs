@@ -2,14 +2,25 @@
 // nothing changed.
 //
 // Runs under whatever Node (>= 18) the machine has; everything after it runs under the pinned Node in
-// node_modules. Two stamps in node_modules/.quorate tell what was done: one over the manifests (install), one
-// over the sources (build).
+// node_modules. Stamps in node_modules/.quorate tell what was done: one over the manifests (install), one
+// over the sources (build), and one over the build and the commit (assembly).
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { assembleWholePackage } from './whole-package.mjs';
 
 const root = join(dirname(fileURLToPath(import.meta.url)), '..');
 const bin = join(root, 'node_modules', '.bin');
@@ -77,6 +88,17 @@ function addBcryptAddon() {
   }
 }
 
+/** pnpm does not link the package `quorate`, because the top manifest has the same name. */
+function linkServer() {
+  rmSync(join(root, 'node_modules', 'quorate'), { force: true });
+  symlinkSync(join('..', 'apps', 'quorate'), join(root, 'node_modules', 'quorate'), 'junction');
+  const script = `#!/bin/sh
+bin=$(dirname "$(readlink -f "$0")")
+PATH=$bin:$PATH exec "$bin/../../apps/quorate/bin/quorate.mjs" "$@"
+`;
+  writeFileSync(join(bin, 'quorate'), script, { mode: 0o755 });
+}
+
 const contents = (path) => readFileSync(join(root, path));
 const sizeAndTime = (path) => {
   const { size, mtimeMs } = statSync(join(root, path));
@@ -89,12 +111,19 @@ const manifests = ['package.json', 'pnpm-lock.yaml', 'pnpm-workspace.yaml'].conc
 unlessDone(
   'installed',
   () => digest(manifests, contents),
-  () => existsSync(join(bin, 'turbo')),
+  () => ['turbo', 'quorate'].every((command) => existsSync(join(bin, command))),
   () => {
     // pnpm leaves out optional addons that do not suit the running Node, but the pinned one will load them.
     const forPinnedNode = `--config.node-version=${manifest.devDependencies.node}`;
-    run('npx', ['-y', manifest.packageManager, 'install', '--frozen-lockfile', forPinnedNode]);
+    run('npx', [
+      '-y',
+      `pnpm@${manifest.devDependencies.pnpm}`,
+      'install',
+      '--frozen-lockfile',
+      forPinnedNode,
+    ]);
     addBcryptAddon();
+    linkServer();
   },
 );
 
@@ -116,4 +145,18 @@ unlessDone(
       '--output-logs=errors-only',
       '--no-update-notifier',
     ]),
+);
+
+// The commit is noted after the build, so that a new commit alone does not cause one.
+const head = spawnSync('git', ['rev-parse', '--short=8', 'HEAD'], { cwd: root, encoding: 'utf8' });
+const commit = head.status === 0 && existsSync(join(root, '.git')) ? head.stdout : '';
+unlessDone(
+  'assembled',
+  () => `${commit}${sizeAndTime(join('node_modules', '.quorate', 'built'))}`,
+  () => existsSync(join(root, 'dist')),
+  () => {
+    for (const program of commit === '' ? [] : ['apps/quorate', 'packages/ctl'])
+      writeFileSync(join(root, program, 'dist', 'COMMIT'), commit);
+    assembleWholePackage(root);
+  },
 );

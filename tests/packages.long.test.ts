@@ -39,6 +39,7 @@ interface Manifest {
   readonly private?: boolean;
   readonly repository?: unknown;
   readonly dependencies?: Readonly<Record<string, string>>;
+  readonly peerDependencies?: Readonly<Record<string, string>>;
   readonly exports: Readonly<Record<string, unknown>>;
   readonly bin?: Readonly<Record<string, string>>;
   readonly engines: { readonly node: string };
@@ -101,7 +102,7 @@ beforeAll(() => {
 /** `@quorate/server`, `@quorate/server/offline`, ... */
 const entriesOf = ({ name, exports }: Manifest): string[] =>
   Object.keys(exports)
-    .filter((path) => path !== './package.json')
+    .filter((path) => typeof exports[path] === 'object')
     .map((path) => name + path.slice(1));
 
 describe.each(published)('%s, packed', (folder) => {
@@ -112,7 +113,7 @@ describe.each(published)('%s, packed', (folder) => {
     const { dependencies = {}, exports, bin = {} } = packed();
     for (const [name, version] of Object.entries(dependencies)) {
       expect([name, version]).toEqual([name, expect.not.stringContaining('workspace:')]);
-      if (name.startsWith('@quorate/')) expect(existsSync(installed(name))).toBe(true);
+      if (name.startsWith('@quorate/')) expect(version).toBe(`^${manifestOf(installed(name)).version}`);
     }
     const pointed = [...Object.values(bin)];
     const collect = (value: unknown): void => {
@@ -131,7 +132,7 @@ describe.each(published)('%s, packed', (folder) => {
     const imported = readdirSync(dist, { recursive: true, encoding: 'utf8' })
       .filter((path) => /\.(c?js|d\.ts)$/.test(path))
       .flatMap((path) => readFileSync(join(dist, path), 'utf8').match(OUR_IMPORT) ?? []);
-    const allowed = [source.name, ...Object.keys(packed().dependencies ?? {})];
+    const allowed = [source.name, ...Object.keys({ ...packed().dependencies, ...packed().peerDependencies })];
     expect([...new Set(imported)].filter((name) => !allowed.includes(name))).toEqual([]);
   });
 
@@ -172,8 +173,9 @@ describe.each(published)('%s, packed', (folder) => {
   });
 
   test.each(Object.entries(source.bin ?? {}))('%s runs', (_, path) => {
-    const asked = source.name === 'quorate' ? ['--version'] : ['version'];
-    expect(run(source.name, join(installed(source.name), path), ...asked)).toMatch(/version: \d+\.\d+\.\d+/i);
+    expect(run(source.name, join(installed(source.name), path), '--version')).toMatch(
+      /version: \d+\.\d+\.\d+/i,
+    );
   });
 });
 

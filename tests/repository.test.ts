@@ -5,6 +5,7 @@
 import { globSync, readdirSync, readFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { describe, expect, it } from 'vitest';
+import { wholePackageParts } from '../scripts/whole-package.mjs';
 
 const root = new URL('..', import.meta.url).pathname;
 
@@ -67,7 +68,7 @@ const MAY_IMPORT: Record<string, readonly string[]> = {
   'packages/grpc-server': [],
   'packages/proto': [],
   'packages/client': ['@quorate/proto'],
-  'packages/ctl': ['@quorate/client', '@quorate/proto', '@quorate/wal', '@quorate/server'],
+  'packages/ctl': ['@quorate/client', '@quorate/proto', '@quorate/server'],
   'packages/server': [
     '@quorate/client',
     '@quorate/raft',
@@ -77,7 +78,7 @@ const MAY_IMPORT: Record<string, readonly string[]> = {
     '@quorate/proto',
     '@quorate/grpc-server',
   ],
-  'apps/quorate': ['@quorate/server', '@quorate/proto'],
+  'apps/quorate': ['@quorate/server', '@quorate/ctl', '@quorate/client', '@quorate/proto'],
 };
 
 const ours = (specifier: string) => /^@quorate\/|^quorate$/.test(specifier);
@@ -179,6 +180,23 @@ describe('tests', () => {
       )
       .map(({ path }) => path);
     expect(wrong).toEqual([]);
+  });
+});
+
+describe('the top manifest, which an install from git reads', () => {
+  const manifestOf = (folder: string) => JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'));
+  const top = manifestOf(root);
+
+  it.each(['dependencies', 'optionalDependencies'])('lists the %s of all packages inside it', (kind) => {
+    const needed = wholePackageParts(root)
+      .flatMap((folder) => Object.entries(manifestOf(folder)[kind] ?? {}))
+      .filter(([name]) => !ours(name));
+    expect(new Set(Object.entries(top[kind]).map(String))).toEqual(new Set(needed.map(String)));
+  });
+
+  it('has the version, commands and exports of the package quorate', () => {
+    const offered = ({ version, bin, exports }) => [version, Object.keys(bin), Object.keys(exports)];
+    expect(offered(top)).toEqual(offered(manifestOf(join(root, 'apps/quorate'))));
   });
 });
 

@@ -6,8 +6,6 @@ export default {
   entry: {
     index: 'src/index.ts',
     offline: 'src/offline/index.ts',
-    'compile-cache': 'src/node/compile-cache.ts',
-    'http-response': 'src/node/http-response.ts',
     testing: 'src/testing.ts',
     'connection-worker': 'src/threads/connection-worker.ts',
   },

@@ -1,7 +1,7 @@
 /** Saves the code that a start has compiled, to speed up later starts. */
 import { subscribe } from 'node:diagnostics_channel';
 import { flushCompileCache } from 'node:module';
-import { enablePrivateCompileCache } from '@quorate/server/compile-cache';
+import { enablePrivateCompileCache } from '@quorate/ctl/program';
 
 /** The diagnostics channel on which the program announces its `StartCoverage`, once it has started. */
 export const STARTED_CHANNEL = 'quorate:started';

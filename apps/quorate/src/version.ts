@@ -1,7 +1,6 @@
-/** The release of this program, from its package. */
-import { readFileSync } from 'node:fs';
+import { buildVersion } from '@quorate/ctl/program';
 
+/** The release of this program, followed by `+COMMIT` if it was built in a git checkout. */
 export function quorateVersion(): string {
-  const text = readFileSync(new URL('../package.json', import.meta.url), 'utf8');
-  return (JSON.parse(text) as { version: string }).version;
+  return buildVersion(import.meta.url);
 }

@@ -7,6 +7,6 @@ if (major < 26 || (major === 26 && minor < 13)) {
 }
 
 // The code that V8 compiled is kept between runs: most of the time of a short command is loading.
-const { enablePrivateCompileCache } = await import('@quorate/server/compile-cache');
+const { enablePrivateCompileCache } = await import('../dist/program/index.js');
 enablePrivateCompileCache(process.env);
 await import('../dist/main.js');

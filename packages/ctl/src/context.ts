@@ -1,5 +1,5 @@
 /** The environment of a running command: global flags, standard streams, clients and output. */
-import { type Client, type ConnectOptions, type Credentials, connect } from '@quorate/client';
+import { type Client, type ConnectOptions, type Credentials, connectWith } from '@quorate/client/core';
 import { readCredentials } from './credentials.ts';
 import { badArgs, CommandError, callErrorText, ExitCode } from './exit.ts';
 import type { FlagValues } from './flags.ts';
@@ -13,6 +13,8 @@ export interface Io {
   stderr(text: string): void;
   /** Resolves once what was given to `stdout` is written. */
   drained?(): Promise<void>;
+  /** Which streams are terminals, and so get colour and progress. Default: neither. */
+  readonly terminal?: { readonly stdout: boolean; readonly stderr: boolean };
   /** Interrupts long-running commands. Default: SIGINT and SIGTERM. */
   readonly interrupt?: AbortSignal;
   /** Programs that a command runs write to this process's own streams, not to `stdout` and `stderr` above. */
@@ -70,9 +72,28 @@ export class Context {
     return this.connect(options, { login: endpoints === undefined });
   }
 
+  /** Like `client()`, for a command that opens no stream. It starts sooner, because it needs no grpc-js. */
+  async quickClient(): Promise<Client> {
+    checkFormat(this.globals.string('write-out'));
+    const options = await this.connectOptions(await this.endpoints());
+    return this.connect(options, { login: true, quick: !this.needsGrpcJs() });
+  }
+
+  /** Only grpc-js goes through proxies, reads CAs from its own variables, and limits what it receives. */
+  private needsGrpcJs(): boolean {
+    const isForGrpcJs = (name: string): boolean => /^(grpc_|https_proxy$)/i.test(name);
+    return this.globals.has('max-recv-bytes') || Object.keys(this.io.env).some(isForGrpcJs);
+  }
+
   /** Like `client`, but takes only timeouts and sizes from the global flags. */
-  async connect(options: ConnectOptions, { login }: { login: boolean }): Promise<Client> {
+  async connect(
+    options: ConnectOptions,
+    { login, quick = false }: { login: boolean; quick?: boolean },
+  ): Promise<Client> {
     const limits = this.limits();
+    const connect = quick
+      ? connectWith.bind(null, (await import('./quick-transport.ts')).quickTransport)
+      : (await import('@quorate/client')).connect;
     try {
       const client = connect({ ...limits, ...options });
       this.clients.push(client);

@@ -1,5 +1,5 @@
 /** Turns `--user` and `--password`, or their `--dest-` counterparts, into a client's credentials. */
-import type { Credentials } from '@quorate/client';
+import type { Credentials } from '@quorate/client/core';
 import type { Io } from './context.ts';
 
 /** Splits `name:password` at the first colon. The password is undefined when there is no colon. */

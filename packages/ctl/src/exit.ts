@@ -1,6 +1,6 @@
 /** etcdctl's exit codes and error messages. */
 import { getSystemErrorMessage } from 'node:util';
-import { ClientError } from '@quorate/client';
+import { ClientError } from '@quorate/client/core';
 import { type ErrorCode, errorCodes, errorFacts } from '@quorate/proto';
 import { quote } from './go-values.ts';
 

@@ -73,7 +73,7 @@ export const globalFlags: FlagSpecs = {
     type: 'string',
     short: 'w',
     default: 'simple',
-    help: 'set the output format (fields, json, protobuf, simple, table)',
+    help: 'set the output format (fields, json, json-text, protobuf, simple, table)',
   },
 };
 

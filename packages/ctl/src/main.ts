@@ -39,6 +39,7 @@ process.exitCode = await run(rawArguments(process.argv.slice(2)), {
   },
   env: process.env,
   inheritStdio: true,
+  terminal: { stdout: isatty(1), stderr: isatty(2) },
   stdout: (bytes) => void stdout.write(bytes),
   stderr: (text) => void stderr.write(text),
   drained: async () => {

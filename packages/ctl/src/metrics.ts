@@ -2,9 +2,9 @@
 import { get as httpGet, type IncomingMessage } from 'node:http';
 import { get as httpsGet } from 'node:https';
 import { text as readText } from 'node:stream/consumers';
-import type { TlsOptions } from '@quorate/client';
+import type { TlsOptions } from '@quorate/client/core';
 import { dialOptions } from '@quorate/proto/tls';
-import { responseTo } from '@quorate/server/http-response';
+import { responseTo } from './http-response.ts';
 
 /** @returns whatever the endpoint answers, or '' if it does not */
 export async function readMetrics(endpoint: string, tls: TlsOptions | undefined): Promise<string> {

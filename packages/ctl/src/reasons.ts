@@ -1,16 +1,16 @@
 /**
- * Rewrites connection errors from grpc-js and OpenSSL as advice that a user can act on. Unknown ones are
- * passed through.
+ * Rewrites connection errors from grpc-js, Node and OpenSSL as advice that a user can act on. Unknown ones
+ * are passed through.
  */
-import { ClientError, type ConnectionFailure } from '@quorate/client';
+import { ClientError, type ConnectionFailure } from '@quorate/client/core';
 
 const NO_AUTHORITY = 'name the authority that signed it with --cacert';
 
 /** The first matching pattern wins; `$1` is its capture group. */
 const REASONS: readonly (readonly [pattern: RegExp, plain: string])[] = [
   [/^(connect (?:ECONNREFUSED|ENOENT) .*)$/, '$1: no server listens there'],
-  [/^Name resolution failed .*$/, 'the name cannot be resolved'],
-  [/^.*ERR_SOCKET_BAD_PORT.*$/, 'the port is out of range'],
+  [/^(?:Name resolution failed|getaddrinfo) .*$/, 'the name cannot be resolved'],
+  [/^.*(?:ERR_SOCKET_BAD_PORT|Port should be).*$/, 'the port is out of range'],
   [
     /^.*:wrong version number:.*$/,
     'the server does not speak TLS: leave out the TLS flags, or write http://',

@@ -62,7 +62,8 @@ export const recipes: readonly (Command | CommandGroup)[] = [
   group('queue', 'Queue related commands', [
     command('queue ack', '<name> <receipt>', 'Removes a delivered item'),
     command('queue extend', '<name> <receipt>', 'Restarts the TTL of a delivery'),
-    command('queue push', '<name> <value>', 'Appends an item'),
+    command('queue list', '', 'Lists the queues with their counts'),
+    command('queue push', '<name> [value]', 'Appends an item; without a value, all of standard input'),
     command('queue release', '<name> <receipt>', 'Returns a delivered item to the queue'),
     command('queue stats', '<name>', 'Counts items and waiting consumers'),
     command('queue take', '<name>', 'Waits for an item and prints its receipt and value', {

@@ -6,6 +6,7 @@ import type { FlagSpecs } from './flags.ts';
 import { authentication } from './registry-auth.ts';
 import { leadership, memberChanges } from './registry-cluster.ts';
 import { checks, completion, concurrency, mirrors } from './registry-concurrency.ts';
+import { everyday } from './registry-everyday.ts';
 import { offlineCommands, snapshotCommands } from './registry-offline.ts';
 import { recipes } from './registry-recipes.ts';
 
@@ -51,7 +52,14 @@ const keyValue: readonly (Command | CommandGroup)[] = [
       "A value that begins with '-' would be taken for a flag: put `--` before it.\n" +
       'Without a value (and without --ignore-value) the value is read from standard input:\n' +
       `  cat file | ${PROGRAM} put key`,
-    flags: putFlags,
+    flags: {
+      ...putFlags,
+      ttl: {
+        type: 'int',
+        default: '0',
+        help: 'delete the key after this many seconds, by a lease of its own',
+      },
+    },
     load: async () => (await import('./commands/kv.ts')).put,
   },
   {
@@ -279,6 +287,7 @@ const utility: readonly (Command | CommandGroup)[] = [
 
 export const sections: readonly Section[] = [
   { title: 'Key-value commands', entries: keyValue },
+  { title: 'Everyday commands', entries: everyday },
   { title: 'Cluster maintenance commands', entries: maintenance },
   { title: 'Concurrency commands', entries: concurrency },
   { title: 'Coordination and discovery commands', entries: recipes },

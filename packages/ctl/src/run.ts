@@ -3,15 +3,20 @@
  *
  * Nothing here ends the process; `main.ts` does, and tests call `run` directly.
  */
-import { ClientError } from '@quorate/client';
+import { ClientError } from '@quorate/client/core';
 import { type Command, type CommandGroup, findEntry, isGroup } from './command.ts';
 import { Context, type Io } from './context.ts';
 import { CommandError, callErrorText, ExitCode, systemErrorText } from './exit.ts';
 import { FlagError, type FlagSpecs, FlagValues, parseFlags } from './flags.ts';
 import { describeEnvironment, globalFlags, withEnvironment } from './globals.ts';
+import { quote } from './go-values.ts';
 import { commandHelp, groupHelp, programHelp } from './help.ts';
+import { painter } from './output/terminal.ts';
 import { connectionProblem } from './reasons.ts';
 import { entries, PROGRAM } from './registry.ts';
+import { similarNames } from './suggest.ts';
+
+const PROGRAM_FLAGS: FlagSpecs = { version: { type: 'bool', default: 'false', help: 'print the version' } };
 
 export async function run(words: readonly string[], io: Io): Promise<number> {
   if (words[0] === 'v2' || io.env.ETCDCTL_API === '2') {
@@ -21,16 +26,17 @@ export async function run(words: readonly string[], io: Io): Promise<number> {
   try {
     return await dispatch(words, io);
   } catch (error) {
+    const label = painter(io, 'stderr')('red', 'Error:');
     const system = systemErrorText(error);
     if (system !== null) {
-      io.stderr(`Error: ${system}\n`);
+      io.stderr(`${label} ${system}\n`);
       return ExitCode.IO;
     }
     if (!(error instanceof CommandError) && !(error instanceof ClientError)) throw error;
     // etcdctl's message, followed on the same line by the cause of a connection failure.
     const reason = connectionProblem(error);
     const text = error instanceof CommandError ? error.message : callErrorText(error);
-    if (text !== '') io.stderr(`Error: ${text}${reason === '' ? '' : ` (${reason})`}\n`);
+    if (text !== '') io.stderr(`${label} ${text}${reason === '' ? '' : ` (${reason})`}\n`);
     return error instanceof CommandError ? error.exitCode : ExitCode.ERROR;
   }
 }
@@ -46,12 +52,16 @@ interface Found {
 async function dispatch(words: readonly string[], io: Io): Promise<number> {
   const found = find(words);
   if (found === null) {
-    const known = parsed(words, globalFlags, '');
-    if (known.args.length > 0) throw unknownCommand(known.args[0] ?? '');
-    io.stdout(programHelp());
+    const [word] = parseFlags(words, globalFlags, false).args;
+    if (word !== undefined) throw unknownCommand(word, entries, PROGRAM);
+    const { given } = parsed(words, { ...globalFlags, ...PROGRAM_FLAGS }, '');
+    io.stdout(given.has('version') ? (await import('./commands/version.ts')).versionText() : programHelp());
     return ExitCode.OK;
   }
   if (!('command' in found)) {
+    const [, word] = commandWords(words);
+    if (word !== undefined && word !== 'help')
+      throw unknownCommand(word, found.commands, `${PROGRAM} ${found.name}`);
     io.stdout(groupHelp(found));
     return ExitCode.OK;
   }
@@ -84,13 +94,18 @@ async function dispatch(words: readonly string[], io: Io): Promise<number> {
 
 /** Looks up the command. Returns its group if the subcommand is missing, and null if nothing matches. */
 function find(words: readonly string[]): Found | CommandGroup | null {
-  const [first, second] = parseFlags(words, { ...flagsWithValues(), ...globalFlags }, false).args;
+  const [first, second] = commandWords(words);
   if (first === undefined) return null;
   const entry = findEntry(entries, first);
   if (!entry) return null;
   if (!isGroup(entry)) return { command: entry, path: entry.name, nameWords: 1 };
   const command = second === undefined ? undefined : findEntry(entry.commands, second);
   return command ? { command, path: `${entry.name} ${command.name}`, nameWords: 2 } : entry;
+}
+
+/** The words that are neither flags nor their values. */
+function commandWords(words: readonly string[]): readonly string[] {
+  return parseFlags(words, { ...flagsWithValues(), ...globalFlags }, false).args;
 }
 
 /**
@@ -104,12 +119,20 @@ function flagsWithValues(): FlagSpecs {
   return Object.fromEntries(specs.filter(([name]) => !switches.has(name)));
 }
 
-function unknownCommand(word: string): CommandError {
-  const similar = entries.filter(({ name }) => name.startsWith(word)).map(({ name }) => `\t${name}\n`);
-  const hint = similar.length > 0 ? `\n\nDid you mean this?\n${similar.join('')}` : '';
+function unknownCommand(
+  word: string,
+  known: readonly { readonly name: string }[],
+  parent: string,
+): CommandError {
+  const similar = similarNames(
+    word,
+    known.map(({ name }) => name),
+  );
+  const hint =
+    similar.length > 0 ? `\n\nDid you mean this?\n${similar.map((name) => `\t${name}\n`).join('')}` : '';
   return new CommandError(
     ExitCode.ERROR,
-    `unknown command "${word}" for "${PROGRAM}"${hint}\nRun '${PROGRAM} --help' for usage.`,
+    `unknown command ${quote(word)} for "${parent}"${hint}\nRun '${parent} --help' for usage.`,
   );
 }
 

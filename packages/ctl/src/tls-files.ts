@@ -1,6 +1,6 @@
 /** Reads and validates the certificate and key files that flags and variables name. */
 import { readFileSync } from 'node:fs';
-import type { ConnectOptions } from '@quorate/client';
+import type { ConnectOptions } from '@quorate/client/core';
 import { parseCertificates, parsePrivateKey } from '@quorate/proto/tls';
 import type { Io } from './context.ts';
 import { badArgs, systemErrorText } from './exit.ts';

@@ -35,6 +35,8 @@ const txn = (stdin: string, differs?: Difference, flags = ''): Case => ({
 
 const HELP = 'etcdctl shows the whole help behind the error; ours says where it is';
 
+const MISTYPED: Difference = { reason: 'etcdctl prints the help and succeeds', code: 1, text: 'differs' };
+
 export const cases: readonly Case[] = [
   // Key-value: put.
   c('put'),
@@ -343,7 +345,7 @@ export const cases: readonly Case[] = [
   c('lease keep-alive 12 -w json'),
   c('lease keep-alive 12 --once'),
   c('lease', { differs: { reason: 'own help texts', text: 'differs' } }),
-  c('lease frob', { differs: { reason: 'own help texts', text: 'differs' } }),
+  c('lease frob', { differs: MISTYPED }),
 
   // Members, endpoints, alarms, defragmentation.
   c('member list'),
@@ -372,7 +374,7 @@ export const cases: readonly Case[] = [
   c('endpoint hashkv --rev 99999 -w json'),
   c('endpoint hashkv --rev 99999 -w table'),
   c('endpoint hashkv -w fields --hex'),
-  c('endpoint frob', { differs: { reason: 'own help texts', text: 'differs' } }),
+  c('endpoint frob', { differs: MISTYPED }),
   c('alarm list'),
   c('alarm list x'),
   c('alarm list -w json'),
@@ -413,7 +415,7 @@ export const cases: readonly Case[] = [
     },
   }),
   c('version', {
-    differs: { reason: 'our own version', stdout: 'quoratectl version: 0.1.0\nAPI version: 3.7\n' },
+    differs: { reason: 'our own version', text: 'differs' },
   }),
 
   // Programs run under a lock. These come last, because each server picks its own lease id and the stores

@@ -7,5 +7,5 @@ export { Counter } from './counter.ts';
 export { type HealthCheck, hostPort, type Instance, type Registration } from './instance.ts';
 export { type CreatedKey, createKey, createSequentialKey, listSequentialKeys } from './keys.ts';
 export type { InstanceFilter, Listing } from './listing.ts';
-export { type Delivery, Queue, type TakeOptions } from './queue.ts';
+export { type Delivery, QUEUES_PREFIX, Queue, type TakeOptions } from './queue.ts';
 export { ServiceRegistry } from './services.ts';

@@ -47,6 +47,9 @@ export interface TakeOptions extends WaitOptions {
   readonly ttlSec?: number | undefined;
 }
 
+/** Each queue has a folder of keys below this prefix. */
+export const QUEUES_PREFIX = '/quorate/queues/';
+
 const DEFAULT_TTL_SEC = 30;
 /** Covers about three rechecks of `Wait`, each of which renews the lease. */
 const WAITER_TTL_SEC = 10;
@@ -61,7 +64,7 @@ export class Queue {
 
   constructor(client: RecipeClient, name: string) {
     this.client = client;
-    this.root = `/quorate/queues/${validate(Name, name)}/`;
+    this.root = `${QUEUES_PREFIX}${validate(Name, name)}/`;
   }
 
   /** @returns the item's id, which is greater than that of every push that finished before this one began */

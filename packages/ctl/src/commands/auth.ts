@@ -1,5 +1,5 @@
 /** auth enable, disable and status, and the helper that the user and role commands share. */
-import { ClientError } from '@quorate/client';
+import { ClientError } from '@quorate/client/core';
 import { type Init, services, type UnaryMethod } from '@quorate/proto';
 import type { Run } from '../command.ts';
 import type { Context } from '../context.ts';

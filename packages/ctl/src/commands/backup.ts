@@ -6,7 +6,7 @@ import { badArgs, CommandError, ExitCode } from '../exit.ts';
 import { formatBytes, hex } from '../go-values.ts';
 import { checkFormat } from '../output/report.ts';
 import { trustCertFile } from '../tls-files.ts';
-import { clusterPlan, offline } from './offline.ts';
+import { clusterPlan, filling, offline } from './offline.ts';
 import { bumpOf, targetOf } from './snapshot.ts';
 
 const HEADER = ['stream', 'from revision', 'to revision', 'from time', 'to time', 'snapshots', 'size'];
@@ -59,8 +59,10 @@ export const restore: Run = async (context, line) => {
     skipHashCheck: line.flags.bool('skip-hash-check'),
     warn: (message: string) => context.io.stderr(`Warning: ${message}\n`),
   };
-  const { stream, timeMs, memberId, clusterId, revision } = await offline((tools) =>
-    tools.restoreBackup({ ...options, ...clusterPlan(tools, line) }),
+  const { stream, timeMs, memberId, clusterId, revision } = await filling(
+    context,
+    'Restoring',
+    (tools, onProgress) => tools.restoreBackup({ onProgress, ...options, ...clusterPlan(tools, line) }),
   );
   context.io.stderr(
     `restored stream ${stream} as of ${timeText(timeMs)} to ${options.dataDirectory}: ` +

@@ -7,7 +7,7 @@
  * What was written is deleted again. Texts, loads and limits are etcdctl's.
  */
 import { randomBytes } from 'node:crypto';
-import { type Client, type TlsOptions, prefix as withPrefix } from '@quorate/client';
+import { type Client, type TlsOptions, prefix as withPrefix } from '@quorate/client/core';
 import type { CommandLine, Run } from '../command.ts';
 import type { Context } from '../context.ts';
 import { CommandError, callErrorText, ExitCode } from '../exit.ts';

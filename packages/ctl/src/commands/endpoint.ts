@@ -1,5 +1,5 @@
 /** endpoint health, status and hashkv. Each endpoint is queried through its own client. */
-import { ClientError } from '@quorate/client';
+import { ClientError } from '@quorate/client/core';
 import * as wire from '@quorate/proto';
 import { AlarmType, services } from '@quorate/proto';
 import type { CommandLine, Run } from '../command.ts';

@@ -1,6 +1,6 @@
 /** Builds get, put and del requests from arguments and flags, for the commands and for `txn` input. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { prefixEnd } from '@quorate/client';
+import { prefixEnd } from '@quorate/client/core';
 import {
   type DeleteRangeRequest,
   EMPTY_BYTES,

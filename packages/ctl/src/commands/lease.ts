@@ -1,5 +1,5 @@
 /** lease grant, revoke, timetolive, list, keep-alive. */
-import { ClientError } from '@quorate/client';
+import { ClientError } from '@quorate/client/core';
 import * as wire from '@quorate/proto';
 import { type LeaseKeepAliveResponse, services } from '@quorate/proto';
 import type { Run } from '../command.ts';

@@ -14,14 +14,14 @@ import {
   observe,
   openLeaseSession,
   lock as takeLock,
-} from '@quorate/client';
+} from '@quorate/client/core';
 import * as wire from '@quorate/proto';
 import { services } from '@quorate/proto';
 import type { Run } from '../command.ts';
 import type { Context } from '../context.ts';
 import { badArgs, CommandError, callErrorText, ExitCode, exitStatusText } from '../exit.ts';
 import { interruption, survivingSignals } from '../interrupt.ts';
-import { rangeReport } from '../output/kv.ts';
+import { printRange } from '../output/range.ts';
 import { encodeRaw } from '../raw-text.ts';
 import { startProgram } from '../start-program.ts';
 
@@ -104,7 +104,7 @@ async function follow(context: Context, client: Client, name: string, signal: Ab
         leader.version,
       ].map(BigInt) as [bigint, bigint, bigint];
       const kv = { key, value, createRevision, modRevision, version, lease };
-      context.print(rangeReport({ ...wire.RangeResponse.empty(), header, kvs: [kv], count: 1n }, false));
+      await printRange(context, [{ ...wire.RangeResponse.empty(), header, kvs: [kv], count: 1n }], false);
     }
   } catch (error) {
     if (signal.aborted) return;
@@ -130,7 +130,7 @@ function failed(error: unknown): never {
 async function show(context: Context, client: Client, key: Uint8Array): Promise<boolean> {
   const response = await client.call(Range, { key }, 'read');
   if (response.kvs.length === 0) return false;
-  context.print(rangeReport(response, false));
+  await printRange(context, [response], false);
   return true;
 }
 

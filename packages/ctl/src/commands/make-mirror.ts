@@ -1,10 +1,12 @@
 /** make-mirror: copies keys to another cluster, and goes on copying what changes until it is ended. */
-import { type ConnectOptions, mirror } from '@quorate/client';
+import { type ConnectOptions, mirror } from '@quorate/client/core';
 import type { CommandLine, Run } from '../command.ts';
 import type { Io } from '../context.ts';
 import { readCredentials } from '../credentials.ts';
 import { badArgs, CommandError, callErrorText, ExitCode } from '../exit.ts';
 import { interruption } from '../interrupt.ts';
+import { countOf } from '../output/display.ts';
+import { Progress } from '../output/terminal.ts';
 import { encodeRaw } from '../raw-text.ts';
 import { readTlsFiles, withCertFile } from '../tls-files.ts';
 
@@ -25,7 +27,11 @@ export const makeMirror: Run = async (context, line) => {
   const source = await context.client();
   const interrupt = interruption(context);
   let total = 0;
-  const print = (): void => context.io.stdout(`${total}\n`);
+  using progress = new Progress(context.io, 'Mirroring');
+  const print = (): void => {
+    progress.clear();
+    context.io.stdout(`${total}\n`);
+  };
   const timer = setInterval(print, REPORT_MS);
   try {
     // A wrong address fails here, since the mirror would wait for it.
@@ -39,7 +45,12 @@ export const makeMirror: Run = async (context, line) => {
       signal: interrupt.signal,
       ...(cut || destinationPrefix !== '' ? { destinationPrefix: encodeRaw(destinationPrefix) } : {}),
     });
-    for await (const { keys } of steps) total += keys;
+    for await (const { keys, revision } of steps) {
+      total += keys;
+      progress.update(
+        `${countOf(total, 'key')}, ${revision === 0 ? 'first copy' : `at revision ${revision}`}`,
+      );
+    }
   } catch (error) {
     if (!interrupt.signal.aborted)
       throw new CommandError(ExitCode.ERROR, callErrorText(error), { cause: error });

@@ -15,7 +15,7 @@
  *
  * Run again after an interruption, it skips the steps that are done (`member-replace-progress.ts`).
  */
-import { ClientError } from '@quorate/client';
+import { ClientError } from '@quorate/client/core';
 import type * as wire from '@quorate/proto';
 import { services } from '@quorate/proto';
 import type { Run } from '../command.ts';

@@ -4,7 +4,7 @@
  */
 import type { Run } from '../command.ts';
 import { badArgs } from '../exit.ts';
-import { clusterPlan, offline } from './offline.ts';
+import { clusterPlan, filling } from './offline.ts';
 import { logNewMember, targetOf } from './snapshot.ts';
 
 export const fromEtcd: Run = async (context, line) => {
@@ -15,8 +15,9 @@ export const fromEtcd: Run = async (context, line) => {
   if (walDirectories.length > 0 && walDirectories.length !== directories.length)
     throw badArgs('give one --etcd-wal-dir for each --etcd-data-dir, in the same order');
   const target = targetOf(line);
-  const migrated = await offline(async (api) =>
+  const migrated = await filling(context, 'Migrating', async (api, onProgress) =>
     api.migrateFromEtcd({
+      onProgress,
       ...target,
       ...clusterPlan(api, line),
       etcdFolders: directories.map((directory, at) => ({

@@ -2,13 +2,29 @@
 import { getSystemErrorMap } from 'node:util';
 import type { ClusterPlan } from '@quorate/server/offline';
 import type { CommandLine } from '../command.ts';
+import type { Context } from '../context.ts';
 import { badArgs, CommandError, ExitCode, systemErrorText } from '../exit.ts';
+import { countOf } from '../output/display.ts';
+import { Progress } from '../output/terminal.ts';
 
 export type OfflineApi = typeof import('@quorate/server/offline');
 
+/** The server's package is optional, so that the command line alone stays small. */
+export async function loadOfflineApi(): Promise<OfflineApi> {
+  try {
+    import.meta.resolve('@quorate/server/offline');
+  } catch {
+    throw new CommandError(
+      ExitCode.ERROR,
+      'this command needs the offline tools: install the package @quorate/server beside @quorate/ctl, or the package quorate, which has both',
+    );
+  }
+  return import('@quorate/server/offline');
+}
+
 /** Runs `work` and converts its failures to command errors with etcdutl's exit codes. */
 export async function offline<T>(work: (api: OfflineApi) => Promise<T>): Promise<T> {
-  const api = await import('@quorate/server/offline');
+  const api = await loadOfflineApi();
   try {
     return await work(api);
   } catch (error) {
@@ -16,6 +32,16 @@ export async function offline<T>(work: (api: OfflineApi) => Promise<T>): Promise
     const isFlags = error instanceof api.OfflineError && error.code === 'bad-flags';
     throw new CommandError(isFlags ? ExitCode.BAD_ARGS : ExitCode.ERROR, plainText(error), { cause: error });
   }
+}
+
+/** Like `offline`, for work that fills a new data folder. A terminal shows how far it is. */
+export async function filling<T>(
+  { io }: Context,
+  label: string,
+  work: (api: OfflineApi, onProgress: (records: number) => void) => Promise<T>,
+): Promise<T> {
+  using progress = new Progress(io, label);
+  return await offline((api) => work(api, (records) => progress.update(countOf(records, 'record'))));
 }
 
 /** Describes a log or store error by its system error code, without LMDB's internal details. */

@@ -1,5 +1,5 @@
 /** The command-line form of each recipe. With `-w json` the output is that of the HTTP API. */
-import type { Client } from '@quorate/client';
+import { type Client, toText } from '@quorate/client/core';
 import { jsonField } from '@quorate/client/internal';
 import {
   Barrier,
@@ -9,20 +9,24 @@ import {
   hostPort,
   type Listing,
   listSequentialKeys,
+  QUEUES_PREFIX,
   Queue,
   type Registration,
   ServiceRegistry,
 } from '@quorate/client/recipes';
+import { children } from '../children.ts';
 import type { CommandLine } from '../command.ts';
 import type { Context } from '../context.ts';
 import { badArgs, CommandError, ExitCode } from '../exit.ts';
 import type { FlagValues } from '../flags.ts';
 import { interruption } from '../interrupt.ts';
 import { encodeRaw } from '../raw-text.ts';
+import { readAll } from '../stdin.ts';
 
 interface Invocation {
   readonly client: Client;
   readonly flags: FlagValues;
+  readInput(): Promise<Uint8Array>;
   /** From this call on, SIGINT and SIGTERM abort the returned signal instead of ending the process. */
   catchSignals(): AbortSignal;
   print(json: object, lines: readonly (string | Uint8Array)[]): void;
@@ -38,9 +42,10 @@ export async function runAction(
   { args, flags }: CommandLine,
 ): Promise<void> {
   const format = context.globals.string('write-out');
-  if (format !== 'simple' && format !== 'json') throw badArgs(`${name} supports the formats simple and json`);
+  if (!['simple', 'json', 'json-text'].includes(format))
+    throw badArgs(`${name} supports the formats simple and json`);
   const print: Invocation['print'] = (json, lines) => {
-    for (const line of format === 'json' ? [JSON.stringify(json)] : lines)
+    for (const line of format === 'simple' ? lines : [JSON.stringify(json)])
       context.io.stdout(Buffer.concat([Buffer.from(line), Buffer.from('\n')]));
   };
   const client = await context.client();
@@ -54,7 +59,7 @@ export async function runAction(
   try {
     // A wrong address fails here, since the recipe would wait for it.
     if (WAITING.includes(name)) await client.cluster.memberList({ serializable: true });
-    await action({ client, flags, catchSignals, print }, ...args);
+    await action({ client, flags, readInput: () => readAll(context.io.stdin), catchSignals, print }, ...args);
   } finally {
     stop();
   }
@@ -106,8 +111,26 @@ export const actions = {
     print({ value }, [String(value)]);
   },
 
-  async 'queue push'({ client, print }, name, value) {
-    const id = await new Queue(client, name).push(encodeRaw(value));
+  async 'queue list'({ client, print }) {
+    const level = { prefix: encodeRaw(QUEUES_PREFIX), separator: encodeRaw('/'), revision: 0n };
+    const queues = [];
+    for await (const { path, isFolder } of children(client, level)) {
+      const name = toText(path).slice(QUEUES_PREFIX.length, -1);
+      if (isFolder) queues.push({ name, ...(await new Queue(client, name).stats()) });
+    }
+    const lines = queues.map(
+      ({ name, ready, delivered, waiting }) =>
+        `${name}\t${ready} ready, ${delivered} delivered, ${waiting} waiting`,
+    );
+    print({ queues }, lines);
+  },
+  async 'queue push'({ client, readInput, print }, name, word?: string) {
+    const queue = new Queue(client, name);
+    const value = word === undefined ? await readInput() : encodeRaw(word);
+    // A command that failed earlier in a pipe must not leave an empty job.
+    if (word === undefined && value.length === 0)
+      throw badArgs('queue push needs a value, or input from stdin');
+    const id = await queue.push(value);
     print({ id }, [id]);
   },
   async 'queue take'({ client, flags, catchSignals, print }, name) {

@@ -1,5 +1,5 @@
 /** role add, delete, get, list, grant-permission and revoke-permission. */
-import { between, fromKey, type KeyRange, oneKey, prefix } from '@quorate/client';
+import { between, fromKey, type KeyRange, oneKey, prefix } from '@quorate/client/core';
 import { Permission_Type, services } from '@quorate/proto';
 import type { Run } from '../command.ts';
 import { badArgs } from '../exit.ts';

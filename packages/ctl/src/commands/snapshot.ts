@@ -13,7 +13,8 @@ import { badArgs, CommandError, callErrorText, ExitCode } from '../exit.ts';
 import { formatBytes } from '../go-values.ts';
 import * as fields from '../output/fields.ts';
 import { checkFormat } from '../output/report.ts';
-import { clusterPlan, offline, unsigned } from './offline.ts';
+import { Progress } from '../output/terminal.ts';
+import { clusterPlan, filling, offline, unsigned } from './offline.ts';
 
 const PART_SUFFIX = /\.[0-9a-f]{8}\.part$/;
 /** A temporary file that was not written to for this long is taken to be a killed run's. */
@@ -47,7 +48,8 @@ export const save: Run = async (context, line) => {
     });
     try {
       const timeout = context.globals.has('command-timeout') ? { timeoutMs: context.timeoutMs } : {};
-      version = await download(client.maintenance.snapshot(timeout), file);
+      using progress = new Progress(context.io, 'Saving');
+      version = await download(client.maintenance.snapshot(timeout), file, progress);
       await file.sync();
     } finally {
       await file.close();
@@ -101,11 +103,12 @@ type Parts = AsyncIterable<{
 }>;
 
 /** Writes the parts in order. @returns the storage version that the server reported */
-export async function download(parts: Parts, file: FileHandle): Promise<string> {
+export async function download(parts: Parts, file: FileHandle, progress?: Progress): Promise<string> {
   const hash = createHash('sha256');
   let version = '';
   let sum: Uint8Array | null = null;
   let previous: Uint8Array | null = null;
+  let bytes = 0;
   for await (const part of parts) {
     version = part.version;
     // Hashing lags one piece behind, because the last piece is the checksum itself.
@@ -114,6 +117,8 @@ export async function download(parts: Parts, file: FileHandle): Promise<string> 
     sum = part.bytes;
     // Unlike `write`, this continues after a short write.
     await file.appendFile(part.bytes);
+    bytes += part.bytes.length;
+    progress?.update(formatBytes(BigInt(bytes)), bytes, bytes + part.remainingBytes);
   }
   if (sum?.length !== 32) throw new Error('the snapshot ended before its checksum');
   if (!hash.digest().equals(sum)) throw new Error('the snapshot does not match its checksum');
@@ -147,8 +152,9 @@ export const restore: Run = async (context, line) => {
     throw badArgs('snapshot restore requires exactly one argument');
   const bump = bumpOf(line);
   const target = targetOf(line);
-  const restored = await offline(async (api) =>
+  const restored = await filling(context, 'Restoring', async (api, onProgress) =>
     api.restoreSnapshot({
+      onProgress,
       ...target,
       ...clusterPlan(api, line),
       snapshotPath,

@@ -4,12 +4,15 @@
  */
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { DiskError, describeVerification, dumpWal, verifyWal, type WalVerification } from '@quorate/wal';
+import type { WalVerification } from '@quorate/server/offline';
 import type { CommandLine, Run } from '../command.ts';
 import type { Context } from '../context.ts';
 import { badArgs, CommandError, ExitCode } from '../exit.ts';
 import * as fields from '../output/fields.ts';
 import { checkFormat } from '../output/report.ts';
+import { loadOfflineApi } from './offline.ts';
+
+const { DiskError, describeVerification, dumpWal, verifyWal } = await loadOfflineApi();
 
 export const verify: Run = async (context, line) => {
   checkFormat(context.globals.string('write-out'), ['simple', 'json', 'fields', 'table']);

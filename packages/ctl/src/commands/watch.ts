@@ -12,7 +12,7 @@ import {
   type KeyValue,
   type WatchBatch,
   WatchCanceledError,
-} from '@quorate/client';
+} from '@quorate/client/core';
 import * as wire from '@quorate/proto';
 import type { CommandLine, Run } from '../command.ts';
 import type { Context } from '../context.ts';

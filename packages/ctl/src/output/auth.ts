@@ -1,5 +1,5 @@
 /** Responses of the Auth service in every output format. */
-import { prefixEnd } from '@quorate/client';
+import { prefixEnd } from '@quorate/client/core';
 import {
   AuthRoleGetResponse,
   type Codec,

@@ -14,8 +14,7 @@ export function keyValueLines(kv: wire.KeyValue, format: Format): Chunk[] {
   return [bytesText(kv.key, format), '\n', bytesText(kv.value, format), '\n'];
 }
 
-function rangeLines(response: wire.RangeResponse, format: Format, valueOnly = false): Chunk[] {
-  if (valueOnly) return response.kvs.flatMap((kv) => [bytesText(kv.value, format), '\n']);
+function rangeLines(response: wire.RangeResponse, format: Format): Chunk[] {
   return response.kvs.flatMap((kv) => keyValueLines(kv, format));
 }
 
@@ -68,15 +67,6 @@ function txnFields(response: wire.TxnResponse, format: Format): string[] {
     return op.responseTxn ? txnFields(op.responseTxn, format) : [];
   });
   return [fields.header(response.header, format), fields.field('Succeeded', response.succeeded), ...inner];
-}
-
-export function rangeReport(response: wire.RangeResponse, valueOnly: boolean): Report {
-  return {
-    simple: (format) => rangeLines(response, format, valueOnly),
-    json: () => messageToJson(wire.RangeResponse.typeName, response),
-    fields: (format) => rangeFields(response, format),
-    protobuf: () => wire.RangeResponse.encode(response),
-  };
 }
 
 export function putReport(response: wire.PutResponse): Report {

@@ -38,7 +38,8 @@ export function render(
       for (const chunk of report.simple(format)) out.add(chunk);
       break;
     case 'json':
-      writeJson(supported(report.json, writeOut)(format), (text) => out.add(text));
+    case 'json-text':
+      writeJson(supported(report.json, writeOut)(format), (text) => out.add(text), writeOut === 'json-text');
       out.add('\n');
       break;
     case 'fields':
@@ -56,7 +57,7 @@ export function render(
   out.flush();
 }
 
-class BufferedOutput {
+export class BufferedOutput {
   readonly #emit: (piece: Uint8Array) => void;
   #chunks: Chunk[] = [];
   #length = 0;
@@ -78,12 +79,12 @@ class BufferedOutput {
   }
 }
 
-const FORMATS = ['simple', 'json', 'fields', 'table', 'protobuf'];
+const FORMATS = ['simple', 'json', 'json-text', 'fields', 'table', 'protobuf'];
 
 /** Refuses an unknown `--write-out`, or one that is not in `formats`, before anything is sent. */
 export function checkFormat(writeOut: string, formats: readonly string[] = FORMATS): void {
   if (!FORMATS.includes(writeOut)) throw new CommandError(ExitCode.BAD_FEATURE, 'unsupported output format');
-  if (!formats.includes(writeOut)) throw notSupported(writeOut);
+  if (!formats.includes(writeOut === 'json-text' ? 'json' : writeOut)) throw notSupported(writeOut);
 }
 
 function supported<T>(part: T | undefined, writeOut: string): T {

@@ -3,8 +3,8 @@ import { request as httpRequest } from 'node:http';
 import { request as httpsRequest, type RequestOptions } from 'node:https';
 import { buffer } from 'node:stream/consumers';
 import { getSystemErrorMessage } from 'node:util';
-import { responseTo } from '@quorate/server/http-response';
 import { quote } from '../go-values.ts';
+import { responseTo } from '../http-response.ts';
 import { encodeRaw } from '../raw-text.ts';
 import { RequestError, UnavailableError } from './errors.ts';
 

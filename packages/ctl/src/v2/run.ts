@@ -1,5 +1,5 @@
 /** The command line of etcd's v2 API: `quoratectl v2 ...`, or any command with `ETCDCTL_API=2`. */
-import { packageVersion } from '../commands/version.ts';
+import { versionText } from '../commands/version.ts';
 import type { Io } from '../context.ts';
 import { CommandError } from '../exit.ts';
 import { FlagError, type FlagSpecs, FlagValues, parseFlags } from '../flags.ts';
@@ -23,7 +23,7 @@ export async function runV2(words: readonly string[], io: Io): Promise<number> {
 
 async function dispatch(words: readonly string[], io: Io): Promise<void> {
   const { flags: globals, args: rest } = parse(words, v2Globals, true);
-  if (globals.bool('version')) return io.stdout(`${PROGRAM} version: ${packageVersion()}\nAPI version: 2\n`);
+  if (globals.bool('version')) return io.stdout(versionText('2'));
   const asksForHelp = rest[0] === 'help' || rest[0] === 'h';
   const line = rest.slice(asksForHelp ? 1 : 0);
   const command = v2Commands.find(({ name }) => name.split(' ').every((word, at) => word === line[at]));

@@ -3,6 +3,7 @@
  * locked while a tool works on it, and is refused if a server is using it.
  */
 
+export { DiskError, describeVerification, dumpWal, verifyWal, type WalVerification } from '@quorate/wal';
 export { type BackupRange, type BackupVerification, listBackup, verifyBackup } from './backup/inspect.ts';
 export type { RestoreTarget } from './backup/plan.ts';
 export { type BackupRestoreOptions, type RestoredBackup, restoreBackup } from './backup/restore.ts';

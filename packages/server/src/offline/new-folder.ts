@@ -30,6 +30,8 @@ export interface NewFolder {
   readonly dataDirectory: string;
   /** Null: inside the data folder. */
   readonly walDirectory: string | null;
+  /** Told again and again how many records the new store has. */
+  readonly onProgress?: (records: number) => void;
 }
 
 /** How the store gets its contents. */
@@ -54,7 +56,7 @@ export function makeFolder(
     const conf = { ...EMPTY_CONF, voters: cluster.members.map(({ id }) => id) };
     let { clusterId } = cluster;
     const built = await createStore(folder.storeDirectory, contents.sizeBytes, async (builder) => {
-      const filled = await contents.fill(builder);
+      const filled = await contents.fill(reporting(builder, target));
       writeInitialMembers(builder, cluster.members.map(unstartedMember), conf);
       clusterId = contents.clusterId?.() ?? clusterId;
       return filled;
@@ -68,6 +70,20 @@ export function makeFolder(
       createEmptyFile(nodeDisk, directory, tag);
     return info;
   });
+}
+
+function reporting(builder: StoreBuilder, { onProgress }: NewFolder): StoreBuilder {
+  let count = 0;
+  return {
+    putMeta: (table, key, value) => builder.putMeta(table, key, value),
+    addRecords(records) {
+      builder.addRecords(records);
+      count += records.length;
+      onProgress?.(count);
+    },
+    finish: (info, done) => builder.finish(info, done),
+    abort: () => builder.abort(),
+  };
 }
 
 /**

@@ -1,0 +1,2 @@
+/** `quorate/client`: the SDK, for programs that have installed only this package. */
+export * from '@quorate/client';

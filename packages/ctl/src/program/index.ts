@@ -1,0 +1,4 @@
+/** `@quorate/ctl/program`: what the executables `quoratectl` and `quorate` both need at their start. */
+
+export { buildVersion } from './build-version.ts';
+export { enablePrivateCompileCache } from './compile-cache.ts';

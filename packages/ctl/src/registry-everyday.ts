@@ -1,0 +1,80 @@
+/** Commands that etcdctl lacks. None is abbreviated, so etcdctl's prefixes keep working. */
+import type { Command } from './command.ts';
+import { getFlags } from './commands/kv-flags.ts';
+import type { FlagSpecs } from './flags.ts';
+
+const rev: FlagSpecs = { rev: { type: 'int', default: '0', help: 'read the keys as of this revision' } };
+const level: FlagSpecs = {
+  ...rev,
+  separator: { type: 'string', default: '/', help: 'what ends a folder within a key' },
+};
+
+const commands: readonly Command[] = [
+  {
+    name: 'diff',
+    usage: '[options] --from <revision> <key> [range_end]',
+    summary: 'Shows what changed in a key or prefix between two revisions',
+    flags: {
+      from: { type: 'int', default: '0', help: 'the earlier revision' },
+      to: { type: 'int', default: '0', help: 'the later revision (default: the current one)' },
+      prefix: getFlags.prefix!,
+      'from-key': getFlags['from-key']!,
+    },
+    load: async () => (await import('./commands/diff.ts')).diff,
+  },
+  {
+    name: 'edit',
+    usage: '<key>',
+    summary: 'Changes a value in your editor',
+    description:
+      'Opens $VISUAL or $EDITOR. The key keeps its lease. If it changed meanwhile, nothing is saved and both\n' +
+      'versions are shown. A value that did not end with a newline does not gain one.',
+    flags: {},
+    load: async () => (await import('./commands/edit.ts')).edit,
+  },
+  {
+    name: 'export',
+    usage: '[options] <prefix>',
+    summary: 'Prints the keys under a prefix as lines of JSON, for import',
+    flags: rev,
+    load: async () => (await import('./commands/export.ts')).exportKeys,
+  },
+  {
+    name: 'history',
+    usage: '<key>',
+    summary: 'Lists the versions of a key since the last compaction',
+    flags: {},
+    load: async () => (await import('./commands/history.ts')).history,
+  },
+  {
+    name: 'import',
+    usage: '[options] <file>',
+    summary: 'Writes the keys of a file that export made',
+    description: 'The file - is standard input. Keys that the file lacks are left alone.',
+    flags: {
+      'dry-run': { type: 'bool', default: 'false', help: 'show what would change, and write nothing' },
+      'max-txn-ops': { type: 'int', default: '128', help: 'the most keys to write in one transaction' },
+    },
+    load: async () => (await import('./commands/import.ts')).importKeys,
+  },
+  {
+    name: 'ls',
+    usage: '[options] [prefix]',
+    summary: 'Lists the keys and folders directly under a prefix',
+    flags: level,
+    load: async () => (await import('./commands/browse.ts')).ls,
+  },
+  {
+    name: 'tree',
+    usage: '[options] [prefix]',
+    summary: 'Draws the keys under a prefix as a tree',
+    flags: {
+      ...level,
+      depth: { type: 'int', default: '3', help: 'the most levels to show' },
+      limit: { type: 'int', default: '20', help: 'the most entries to show of each folder' },
+    },
+    load: async () => (await import('./commands/browse.ts')).tree,
+  },
+];
+
+export const everyday: readonly Command[] = commands.map((command) => ({ ...command, wholeNameOnly: true }));

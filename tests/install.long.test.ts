@@ -1,0 +1,152 @@
+/** The ways to install that the README shows, each into an empty project outside the checkout. */
+import { execFile } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { promisify } from 'node:util';
+import { freePorts } from '@quorate/testing';
+import { spawnBound } from '@quorate/testing/child';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { complaints } from './compile.ts';
+import { copyCheckout } from './support/checkout.ts';
+
+const ROOT = new URL('..', import.meta.url).pathname;
+const PNPM = join(ROOT, 'node_modules/.bin/pnpm');
+const top = mkdtempSync(join(tmpdir(), 'quorate-install-'));
+afterAll(() => rmSync(top, { recursive: true, force: true }), 300_000);
+
+/** A user's environment has none of this checkout's programs but Node. */
+const env = {
+  ...Object.fromEntries(
+    Object.entries(process.env).filter(
+      ([name]) => !/^(npm_(?!config_(registry|cache))|NODE_(ENV|PATH))/.test(name),
+    ),
+  ),
+  PATH: [
+    dirname(process.execPath),
+    ...process.env.PATH.split(':').filter((path) => !path.startsWith(ROOT)),
+  ].join(':'),
+  // The copy of the repository is built from the same sources, so it may reuse this build.
+  TURBO_CACHE_DIR: join(ROOT, '.turbo/cache'),
+};
+const run = async (cwd, program, ...words) =>
+  (await promisify(execFile)(program, words, { cwd, env })).stdout;
+const npmInstall = (project, ...what) =>
+  run(project, 'npm', 'install', '--prefer-offline', '--no-audit', '--no-fund', ...what);
+
+function emptyProject(name) {
+  mkdirSync(join(top, name));
+  writeFileSync(join(top, name, 'package.json'), '{"private":true,"type":"module"}');
+  return join(top, name);
+}
+
+const PROGRAM = `import { startQuorate } from 'quorate';
+import { connect } from 'quorate/client';
+import { Counter } from 'quorate/client/recipes';
+
+await using server = await startQuorate({ dataDir: './embedded' });
+await using client = connect(server.addresses[0]!);
+await client.kv.put('color', 'blue');
+const text: string | undefined = (await client.kv.get('color'))?.text;
+console.log(text, await new Counter(client, 'visits').add(2));
+`;
+
+/** The server, both names of the command line, the offline tools, the embedded server and the typed SDK. */
+async function expectEverythingWorks(project) {
+  const [clientUrl, peerUrl] = (await freePorts(2)).map((port) => `http://127.0.0.1:${port}`);
+  const bin = (name) => join(project, 'node_modules/.bin', name);
+  const flags = [
+    `--listen-client-urls=${clientUrl}`,
+    `--advertise-client-urls=${clientUrl}`,
+    `--listen-peer-urls=${peerUrl}`,
+  ];
+  const server = spawnBound(bin('quorate'), flags, { cwd: project, env });
+  server.stderr.resume();
+  const ended = once(server, 'exit');
+  const ctl = (name, line) =>
+    run(
+      project,
+      bin(name),
+      `--endpoints=${clientUrl}`,
+      '--command-timeout=60s',
+      '--dial-timeout=60s',
+      ...line.split(' '),
+    );
+  try {
+    expect(await ctl('ctl', 'put k v')).toBe('OK\n');
+    expect(await ctl('quoratectl', 'get k')).toBe('k\nv\n');
+    await ctl('ctl', 'user add name:password');
+    expect(await (await fetch(`${clientUrl}/metrics`)).text()).toContain('etcd_server_has_leader 1');
+    await ctl('ctl', 'snapshot save saved.db');
+    await ctl('ctl', 'snapshot restore saved.db --data-dir restored');
+    expect(await ctl('ctl', 'wal verify restored')).not.toBe('');
+  } finally {
+    server.kill();
+    await ended;
+  }
+  writeFileSync(join(project, 'program.ts'), PROGRAM);
+  expect(await run(project, 'node', 'program.ts')).toBe('blue 2\n');
+  expect(complaints(project, ['program.ts'], { typeRoots: [join(ROOT, 'node_modules/@types')] })).toEqual([]);
+}
+
+describe('from the git URL', () => {
+  const repository = join(top, 'repository');
+  let commit: string;
+  beforeAll(async () => {
+    mkdirSync(repository);
+    copyCheckout(repository);
+    const git = (line) => run(repository, 'git', ...line.split(' '));
+    for (const line of [
+      'init -q',
+      'add -A',
+      '-c user.name=test -c user.email=test@example.org commit -qm copy',
+    ])
+      await git(line);
+    commit = (await git('rev-parse HEAD')).trim();
+  });
+
+  test('with npm', async () => {
+    const project = emptyProject('npm');
+    await npmInstall(project, `git+file://${repository}`);
+    await expectEverythingWorks(project);
+    for (const name of ['quorate', 'ctl'])
+      expect(await run(project, `node_modules/.bin/${name}`, '--version')).toContain(
+        `+${commit.slice(0, 8)}\n`,
+      );
+  });
+
+  test('with pnpm', async () => {
+    const project = emptyProject('pnpm');
+    await run(project, PNPM, 'add', '--dangerously-allow-all-builds', `git+file://${repository}`);
+    await expectEverythingWorks(project);
+  });
+});
+
+describe('from packed files', () => {
+  const packed = join(top, 'packed');
+  const files = (pattern) =>
+    readdirSync(packed)
+      .filter((name) => pattern.test(name))
+      .map((name) => join(packed, name));
+  beforeAll(() => run(ROOT, 'node', 'scripts/pack.mjs', packed), 300_000);
+
+  test('all of them', async () => {
+    const project = emptyProject('all');
+    await npmInstall(project, ...files(/./));
+    await expectEverythingWorks(project);
+  });
+
+  test('the command line needs only the client, and says what its offline commands lack', async () => {
+    const project = emptyProject('ctl');
+    await npmInstall(project, ...files(/^quorate-(ctl|client|proto)-/));
+    expect(readdirSync(join(project, 'node_modules/@quorate'))).toEqual(['client', 'ctl', 'proto']);
+    expect(existsSync(join(project, 'node_modules/lmdb'))).toBe(false);
+    expect(await run(project, 'npx', '--no', 'ctl', 'version')).toMatch(/version: \d+\.\d+\.\d+/);
+    for (const line of ['snapshot status saved.db', 'wal verify data'])
+      await expect(run(project, 'node_modules/.bin/ctl', ...line.split(' '))).rejects.toMatchObject({
+        code: 1,
+        stderr: expect.stringMatching(/^Error: .*install the package @quorate\/server/),
+      });
+  });
+});
