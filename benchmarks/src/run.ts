@@ -17,6 +17,7 @@ import { parseArgs } from 'node:util';
 import { findEtcd } from '@quorate/testing';
 import findReference from '../../tests/reference/global-setup.ts';
 import { type Case, type Group, groups, quick } from './cases.ts';
+import { CTL_START_CASE, compareCtlStart } from './ctl-start.ts';
 import { median, type Run, SERVERS, type ServerName } from './figures.ts';
 import { buildGoGenerator } from './go-generator.ts';
 import { GeneratorProcess } from './load/generator-process.ts';
@@ -50,36 +51,40 @@ const { values } = parseArgs({
 
 const wanted = new RegExp(values.only, 'i');
 const chosen = selected(values.quick ? quick(groups) : groups);
-const hasRaftLibrary = wanted.test(RAFT_LIBRARY_CASE);
 const sdkRows = SDK_ROWS.filter(({ name }) => wanted.test(name));
+/** Comparisons with something other than etcd's server. Each is saved as a table of its own. */
+const extras = [
+  { file: 'sdk.md', names: sdkRows.map(({ name }) => name), compare: compareClients },
+  { file: 'raft-library.md', names: [RAFT_LIBRARY_CASE], compare: compareLibraries },
+  { file: 'ctl.md', names: [CTL_START_CASE], compare: () => compareCtlStart(10 * repeats) },
+].filter(({ names }) => names.some((name) => wanted.test(name)));
 const folder = values.list ? '' : (values.out ?? defaultFolder());
 const repeats = Number(values.repeats ?? (values.quick ? 1 : 3));
 const seconds = Number(values.seconds ?? (values.quick ? 0.5 : 10));
 const warmupSec = Number(values.warmup ?? (values.quick ? 0.2 : 3));
 if (values.list) {
   for (const group of chosen) for (const { name } of group.cases) console.log(name);
-  if (hasRaftLibrary) console.log(RAFT_LIBRARY_CASE);
-  for (const { name } of sdkRows) console.log(name);
+  for (const name of extras.flatMap(({ names }) => names)) console.log(name);
 } else {
-  if (chosen.length > 0 || !(hasRaftLibrary || sdkRows.length > 0)) await main();
-  if (sdkRows.length > 0) await compareClients();
-  if (hasRaftLibrary) await runRaftLibrary();
+  await findReference();
+  if (chosen.length > 0 || extras.length === 0) await main();
+  for (const { file, compare } of extras) {
+    const table = (await compare()).trimEnd();
+    mkdirSync(folder, { recursive: true });
+    writeFileSync(join(folder, file), `${table}\n`);
+    console.log(table);
+  }
 }
 
-/** This case involves neither server, so it has a table of its own. */
-async function runRaftLibrary(): Promise<void> {
+function compareLibraries(): Promise<string> {
   const course = { repeats, seconds, warmupSec, dataDirectory: values['data-dir'] };
-  const table = await compareRaftLibraries({ ...course, hasRival: values.servers.includes('etcd') });
-  mkdirSync(folder, { recursive: true });
-  writeFileSync(join(folder, 'raft-library.md'), `${table}\n`);
-  console.log(table);
+  return compareRaftLibraries({ ...course, hasRival: values.servers.includes('etcd') });
 }
 
 /** These settle quickly, so their defaults are shorter. */
-async function compareClients(): Promise<void> {
-  await findReference();
+function compareClients(): Promise<string> {
   const servers = values.servers.split(',').map(serverName).filter(isInstalled);
-  const table = await compareSdks(
+  return compareSdks(
     sdkRows.filter(({ server }) => servers.includes(server)),
     {
       repeats,
@@ -88,9 +93,6 @@ async function compareClients(): Promise<void> {
       dataDirectory: values['data-dir'],
     },
   );
-  mkdirSync(folder, { recursive: true });
-  writeFileSync(join(folder, 'sdk.md'), table);
-  console.log(table);
 }
 
 /** Groups with a case whose name matches; their other cases are left out. */
@@ -101,7 +103,6 @@ function selected(all: readonly Group[]): Group[] {
 }
 
 async function main(): Promise<void> {
-  await findReference();
   const servers = values.servers.split(',').map(serverName).filter(isInstalled);
   const runs: Run[] = [];
   const generator = await GeneratorProcess.start();
