@@ -95,7 +95,11 @@ async function serve(config: ServerConfig): Promise<void> {
     else setTimeout(() => server === null && endBySignal(name), START_GRACE_MS).unref();
   });
   try {
-    server = await startServer(config, { ...nodeWorld(log), isBundled: !import.meta.url.endsWith('.ts') });
+    server = await startServer(config, {
+      ...nodeWorld(log),
+      build: quorateVersion(),
+      isBundled: !import.meta.url.endsWith('.ts'),
+    });
   } catch (error) {
     log.log('fatal', 'cannot start', { error, ...remedyFor(error) });
     // A recovery that is refused must not look like a success to its script.

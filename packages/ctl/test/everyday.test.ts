@@ -18,7 +18,7 @@ const hasEtcd = findEtcd() !== null;
 const servers = Object.entries({ quorate: startQuorate, ...(hasEtcd && { etcd: startEtcd }) });
 const ESCAPES = '\x1b]0;title\x07\x9b2J\u202e\r';
 
-describe.each(servers)('against %s', (_name, start) => {
+describe.each(servers)('against %s', (name, start) => {
   let server: ServerProcess;
   let client: Client;
   beforeAll(async () => {
@@ -160,6 +160,13 @@ describe.each(servers)('against %s', (_name, start) => {
         { key: 'j/z', valueBase64: '/w==' },
       ]);
     });
+  });
+
+  test('endpoint status names the build of our members only', async () => {
+    const [{ QuorateVersion: build }] = JSON.parse(await output('endpoint status -w json'));
+    const columns = (await output('endpoint status')).trim().split(', ');
+    if (name === 'etcd') expect([build, columns.length]).toEqual([undefined, 16]);
+    else expect([build, columns[16]]).toEqual([expect.stringMatching(/^\d+\.\d+\.\d+/), build]);
   });
 
   test('put --ttl attaches a lease of its own', async () => {

@@ -170,6 +170,7 @@ async function serve(
         ? new SimpleTokens(member, simpleTokenTtlMs)
         : new (await import('./auth/jwt-tokens.ts')).JwtTokens(member, jwt);
     const services = createServices(member, {
+      build: world.build,
       tokens,
       hasher: bcryptHasher(bcryptCost),
       clientCertAuth: config.clientCertAuth,

@@ -91,18 +91,21 @@ async function alarmText(client: Awaited<ReturnType<Context['client']>>): Promis
 export const status: Run = async (context, line) => {
   checkFormat(context.globals.string('write-out'), FORMATS);
   const { answers, failures } = await queryEndpoints(context, line, (client) =>
-    client.call(Maintenance.Status, {}, 'read'),
+    client.call(wire.StatusWithBuild, {}, 'read'),
   );
   for (const { endpoint, error } of failures)
     context.io.stderr(`Failed to get the status of endpoint ${endpoint} (${callErrorText(error)})\n`);
+  // Our addition comes last, and only for our servers, so that scripts find etcdctl's columns in their places.
+  const hasBuilds = answers.some(([, { build }]) => build !== '');
+  const rows = answers.map(([endpoint, answer]) => [
+    ...statusRow(endpoint, answer),
+    ...(hasBuilds ? [answer.build] : []),
+  ]);
   context.print({
-    simple: () => answers.map(([endpoint, answer]) => `${statusRow(endpoint, answer).join(', ')}\n`),
+    simple: () => rows.map((row) => `${row.join(', ')}\n`),
     json: () => answersJson(answers, 'Status', wire.StatusResponse.typeName),
     fields: (format) => answers.map(([endpoint, answer]) => statusFields(endpoint, answer, format)).join(''),
-    table: () => ({
-      header: STATUS_HEADER,
-      rows: answers.map(([endpoint, answer]) => statusRow(endpoint, answer)),
-    }),
+    table: () => ({ header: hasBuilds ? [...STATUS_HEADER, 'quorate version'] : STATUS_HEADER, rows }),
   });
   if (failures.length > 0) throw new CommandError(ExitCode.ERROR, '');
 };
@@ -149,7 +152,7 @@ function statusRow(endpoint: string, s: wire.StatusResponse): string[] {
   ];
 }
 
-function statusFields(endpoint: string, s: wire.StatusResponse, format: Format): string {
+function statusFields(endpoint: string, s: wire.BuildStatus, format: Format): string {
   return `${[
     fields.header(s.header, format),
     fields.text('Version', s.version),
@@ -165,6 +168,7 @@ function statusFields(endpoint: string, s: wire.StatusResponse, format: Format):
     fields.text('Endpoint', endpoint),
     fields.text('DowngradeTargetVersion', s.downgradeInfo?.targetVersion ?? ''),
     fields.field('DowngradeEnabled', s.downgradeInfo?.enabled ?? false),
+    s.build === '' ? '' : fields.text('QuorateVersion', s.build),
   ].join('')}\n`;
 }
 
@@ -202,11 +206,16 @@ type Answers<T> = {
 };
 
 /** Without answers this is null, which is how Go writes a list that nothing was added to. */
-function answersJson(answers: Answers<object>['answers'], name: string, typeName: string): Json {
+function answersJson(
+  answers: Answers<wire.BuildStatus | wire.HashKVResponse>['answers'],
+  name: string,
+  typeName: string,
+): Json {
   if (answers.length === 0) return null;
   return answers.map(([endpoint, answer]) => ({
     Endpoint: endpoint,
     [name]: messageToJson(typeName, answer),
+    ...('build' in answer && answer.build !== '' && { QuorateVersion: answer.build }),
   }));
 }
 

@@ -204,6 +204,8 @@ export interface World {
   readonly onAccepted?: () => void;
   /** All code is in memory or in an open file, so that a dynamic import needs no file descriptor. */
   readonly isBundled?: boolean;
+  /** The version of the program that the member runs in. */
+  readonly build?: string;
   /** If set, the WAL and the store use no threads of their own, so that a run replays exactly. */
   readonly inThread: {
     /** The store's tables; null: LMDB in the data folder. */

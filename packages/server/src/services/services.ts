@@ -42,6 +42,8 @@ export interface Services {
 }
 
 export interface ServiceOptions {
+  /** The program's version, for `endpoint status`. Default: none. */
+  readonly build?: string | undefined;
   /** Where snapshot downloads are staged. Without it, Maintenance.Snapshot is not served. */
   readonly snapshotFiles?: SnapshotFiles;
   /** Health says NOT_SERVING while this member is being defragmented. Default false. */
@@ -89,7 +91,7 @@ export function createServices(member: Member, options: ServiceOptions = {}): Se
       ...watch.handlers,
       ...lease.handlers,
       ...clusterHandlers(member, header),
-      ...maintenanceHandlers(member, header, wouldDefragmentFillDisk, () => {
+      ...maintenanceHandlers(member, header, options.build ?? '', wouldDefragmentFillDisk, () => {
         const end = maintenanceMetrics.defragment();
         if (stopServingOnDefragment) health.setDefragmenting(true);
         return (succeeded) => {

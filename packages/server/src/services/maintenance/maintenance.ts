@@ -10,6 +10,7 @@ import {
   type AlarmRequest,
   AlarmResponse,
   AlarmType,
+  appendBuild,
   clampToSafeInteger,
   DefragmentResponse,
   DowngradeRequest_DowngradeAction as DowngradeAction,
@@ -41,6 +42,7 @@ type Alarms = ReturnType<Member['alarms']>;
 export function maintenanceHandlers(
   member: Member,
   header: ResponseHeader,
+  build: string,
   wouldCopyFillDisk: () => boolean,
   onDefragment: () => (succeeded: boolean) => void,
 ): Route[] {
@@ -150,7 +152,9 @@ export function maintenanceHandlers(
 
   const Maintenance = services['etcdserverpb.Maintenance'];
   return [
-    unaryRoute(member, Maintenance.Status, (_request, call) => call.reply(encodeStatus(member, header))),
+    unaryRoute(member, Maintenance.Status, (_request, call) =>
+      call.reply(appendBuild(encodeStatus(member, header), build)),
+    ),
     unaryRoute(member, Maintenance.Hash, hash),
     unaryRoute(member, Maintenance.HashKV, hashKv),
     unaryRoute(member, Maintenance.Alarm, alarm),
