@@ -144,6 +144,9 @@ importers:
       '@quorate/server':
         specifier: workspace:^
         version: link:../../packages/server
+      '@quorate/testing':
+        specifier: workspace:^
+        version: link:../../packages/testing
       lmdb:
         specifier: 3.5.12
         version: 3.5.12
@@ -151,12 +154,12 @@ importers:
       '@grpc/grpc-js':
         specifier: 1.14.7
         version: 1.14.7
-      '@quorate/testing':
-        specifier: workspace:^
-        version: link:../../packages/testing
       etcd3:
         specifier: ^1.1.2
         version: 1.1.2
+      pino:
+        specifier: ^10.4.0
+        version: 10.4.0
       rolldown:
         specifier: ^1.6.0
         version: 1.6.0

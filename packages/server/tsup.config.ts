@@ -6,6 +6,7 @@ export default {
   entry: {
     index: 'src/index.ts',
     offline: 'src/offline/index.ts',
+    'local-port': 'src/node/local-port.ts',
     testing: 'src/testing.ts',
     'connection-worker': 'src/threads/connection-worker.ts',
   },

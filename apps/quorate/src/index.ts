@@ -2,12 +2,14 @@
  * Quorate inside a Node program: a server without a process of its own.
  *
  *     const server = await startQuorate({ dataDir: './data' });
- *     // clients connect to http://${server.addresses[0]}
+ *     await server.client.kv.put('key', 'value'); // other clients connect to http://${server.addresses[0]}
  *     await server.stop();
  *
  * Unlike the executable it handles no signals, ends no process, and logs nothing unless given a log.
  */
+import type { Client } from '@quorate/client';
 import {
+  type FlagName,
   type FlagValue,
   findFlag,
   type Logger,
@@ -20,10 +22,25 @@ import {
   startServer,
   withAbsolutePaths,
 } from '@quorate/server';
+import { connectLocally, type LocalOptions, LocalPort } from '@quorate/server/local-port';
 import { catchingEnv } from './catching-env.ts';
+import { type HostLogger, toLogger } from './host-logger.ts';
 
 export type { Logger } from '@quorate/server';
+export type { LocalOptions } from '@quorate/server/local-port';
+export type { HostLogger, LevelLogger } from './host-logger.ts';
 export { quorateVersion } from './version.ts';
+
+type FlagsOf<Name extends FlagName, Value> = {
+  readonly [Each in Exclude<Name, (typeof EXECUTABLE_FLAGS)[number]>]?: Value;
+};
+
+/** A value may also be the text that the command line takes, which a duration such as `'5s'` has to be. */
+export type QuorateFlags = FlagsOf<FlagName<'bool'>, boolean | `${boolean}`> &
+  FlagsOf<FlagName<'int' | 'uint' | 'uint32'>, number | `${number}`> &
+  FlagsOf<FlagName<'strings' | 'urls'>, string | readonly string[]> &
+  FlagsOf<FlagName<'string'>, string | number> &
+  FlagsOf<FlagName<'duration' | 'choice'>, string>;
 
 export interface QuorateOptions {
   /** The data folder, created if missing. Only one server can use it at a time. */
@@ -36,15 +53,19 @@ export interface QuorateOptions {
    * Other flags by their names, without dashes in front: `{ 'max-txn-ops': 256 }`. `config-file`, `version`
    * and the flags of the executable's logger are refused.
    */
-  readonly flags?: Readonly<Record<string, string | number | boolean>>;
-  /** Errors that it throws are ignored. */
-  readonly log?: Logger;
+  readonly flags?: QuorateFlags;
+  /** A pino logger, or an object with `log(level, message, fields)`. Errors that it throws are ignored. */
+  readonly log?: HostLogger;
 }
 
 /** `await using` stops it at the end of the block. */
 export interface Quorate extends AsyncDisposable {
   /** `127.0.0.1:PORT`, or the path of a socket, in the order of `listenClientUrls`. */
   readonly addresses: readonly string[];
+  /** The SDK, without a socket. It is closed when the server stops. */
+  readonly client: Client;
+  /** Another client like `client`, such as one that logs in. */
+  connect(options?: LocalOptions): Client;
   /** Finishes open requests and releases all resources. Idempotent. */
   stop(): Promise<void>;
   /** Resolves when the server has stopped: with null after `stop`, otherwise with the cause. */
@@ -63,7 +84,7 @@ const EXECUTABLE_FLAGS = [
   'log-format',
   'enable-log-rotation',
   'log-rotation-config-json',
-];
+] as const;
 
 /**
  * Starts a server in this process. Relative paths refer to the working folder at the time of this call.
@@ -88,9 +109,18 @@ export async function startQuorate(options: QuorateOptions): Promise<Quorate> {
   if (typeof texts['data-dir'] !== 'string' || texts['data-dir'] === '')
     throw new TypeError('dataDir must name a folder, as a string');
   const given = new Map(Object.entries(texts).map(([name, text]) => [name, parseFlag(name, text)]));
-  const server = await startContained(resolveConfig(new Settings(given)), ignoringErrors(log));
+  const server = await startContained(resolveConfig(new Settings(given)), toLogger(log));
   const stop = (): Promise<void> => server.stop();
-  return { addresses: server.addresses, stop, stopped: server.stopped, [Symbol.asyncDispose]: stop };
+  const connect = localConnector(server);
+  const { addresses, stopped } = server;
+  return { addresses, client: connect(), connect, stop, stopped, [Symbol.asyncDispose]: stop };
+}
+
+function localConnector({ handlers, member, stopped }: Server): Quorate['connect'] {
+  const port = new LocalPort('local');
+  port.serve({ handlers, monotonicMs: () => member.env.monotonicMs() });
+  void stopped.then(() => port.close());
+  return (options) => connectLocally([port], options);
 }
 
 /** Starts a server that an error in its own callbacks ends, instead of the process. */
@@ -107,24 +137,10 @@ async function startContained(config: ServerConfig, log: Logger): Promise<Server
   return server;
 }
 
-/** The server logs in the middle of its work, which an error would leave half done. */
-function ignoringErrors(logger: Logger): Logger {
-  return {
-    log(level, message, fields) {
-      try {
-        const result: unknown = logger.log(level, message, fields);
-        if (result instanceof Promise) result.catch(() => {});
-      } catch {
-        // As in the executable, the line is lost.
-      }
-    },
-  };
-}
-
 function parseFlag(name: string, text: string): FlagValue {
   const flag = findFlag(name);
   if (flag === undefined) throw new TypeError(`no flag is named "${name}"`);
-  if (EXECUTABLE_FLAGS.includes(name)) {
+  if (EXECUTABLE_FLAGS.some((each) => each === name)) {
     throw new TypeError(`the flag "${name}" applies only to the executable, not to an embedded server`);
   }
   return withAbsolutePaths(flag, parseValue(flag, text));

@@ -4,7 +4,7 @@ export { mappedBytes } from '@quorate/mvcc';
 export type { MemberInfo } from './cluster/members.ts';
 // Configuration: flags, variables, file.
 export { resolveConfig, type ServerConfig } from './config/config.ts';
-export { findFlag } from './config/flags.ts';
+export { type FlagName, findFlag } from './config/flags.ts';
 export { helpText, versionText } from './config/help.ts';
 export { ConfigError, type Intent, loadConfig, UsageError } from './config/load.ts';
 export { isLogFile, type LoggerOptions } from './config/log.ts';

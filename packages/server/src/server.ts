@@ -8,7 +8,14 @@
  */
 
 import { freemem, totalmem } from 'node:os';
-import { createGrpcServer, defaultLimits, type GrpcServer, type Limits, nodeEnv } from '@quorate/grpc-server';
+import {
+  createGrpcServer,
+  defaultLimits,
+  type GrpcServer,
+  type HandlerTable,
+  type Limits,
+  nodeEnv,
+} from '@quorate/grpc-server';
 import { DEFAULT_LIMITS } from '@quorate/mvcc';
 import { resolveSrv } from '@quorate/proto/flags';
 import { SimpleTokens } from './auth/simple-tokens.ts';
@@ -59,6 +66,8 @@ import { startV2 } from './v2/start.ts';
 
 export interface Server {
   readonly member: Member;
+  /** For callers in this process. */
+  readonly handlers: HandlerTable;
   /** Where clients connect: `127.0.0.1:2379`, or the path of a socket. */
   readonly addresses: readonly string[];
   /** Listeners for HTTP alone, and for health and metrics alone. */
@@ -382,6 +391,10 @@ class RunningServer implements Server {
 
   whenJoined(done: () => void): void {
     this.#gate?.whenOpen(() => whenJoined(this.member, done));
+  }
+
+  get handlers(): HandlerTable {
+    return this.#services.handlers;
   }
 
   get sharedMemoryBytes(): number {

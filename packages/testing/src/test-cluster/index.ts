@@ -1,0 +1,202 @@
+/**
+ * `quorate/testing`: real members in the process of a test, on the simulator's disk, network and clock.
+ *
+ * Their time follows real time, and can also be skipped. Each fault skips what the cluster needs to recover,
+ * so that a test does not wait for elections.
+ */
+import type { Client } from '@quorate/client';
+import type { Logger } from '@quorate/server';
+import { connectLocally, type LocalOptions } from '@quorate/server/local-port';
+import { PERFECT_LINK, SimNetwork } from '../sim/network.ts';
+import { Random } from '../sim/random.ts';
+import { FlowingEnv } from './flowing-env.ts';
+import { Host } from './host.ts';
+
+export interface TestClusterOptions {
+  /** From 1 to 7. Default: 1. */
+  readonly members?: number;
+  /** Gets the lines of all members, each with a field `member`. Default: none. */
+  readonly log?: Logger;
+}
+
+/** Each fault resolves once the members that it has spared agree on a leader, if they are a majority. */
+export interface TestMember {
+  /** `m1`, `m2` and so on. */
+  readonly name: string;
+  /** `127.0.0.1:PORT`, which serves gRPC and stays the same through restarts. */
+  readonly endpoint: string;
+  /** Talks to this member alone, also while it is paused or cut off. */
+  readonly client: Client;
+  /** Ends it as `kill -9` would. Its data stays. */
+  crash(): Promise<void>;
+  /** Starts it again on its data, after a crash if it still runs. */
+  restart(): Promise<void>;
+  /** Freezes it until `heal`. Its calls and messages wait. */
+  pause(): Promise<void>;
+  /** Cuts it off from all other members until `heal`. Clients still reach it. */
+  partition(): Promise<void>;
+  /** Ends its pause and its partition. */
+  heal(): Promise<void>;
+}
+
+/** `await using` stops it at the end of the block. */
+export interface TestCluster extends AsyncDisposable {
+  /** Needs no socket, and uses only the members that run and are neither paused nor cut off. */
+  readonly client: Client;
+  /** For any gRPC client of etcd. */
+  readonly endpoints: readonly string[];
+  readonly members: readonly TestMember[];
+  readonly clock: {
+    /** Lets that much time pass for the members at once. Clients keep their real time, and renew no lease. */
+    advance(durationMs: number): Promise<void>;
+  };
+  /** Another client like `client`, such as one that logs in. `stop` closes it. */
+  connect(options?: LocalOptions): Client;
+  /** @throws if the members that run and are neither paused nor cut off have no leader */
+  leader(): TestMember;
+  /** Ends every pause and partition. */
+  heal(): Promise<void>;
+  /** Discards everything. It rejects if a member has failed by itself meanwhile. */
+  stop(): Promise<void>;
+}
+
+const MAX_MEMBERS = 7;
+
+export async function startTestCluster(options: TestClusterOptions = {}): Promise<TestCluster> {
+  const { members = 1, log = { log() {} }, ...unknown } = options;
+  for (const name of Object.keys(unknown)) throw new TypeError(`there is no option "${name}"`);
+  if (!Number.isInteger(members) || members < 1 || members > MAX_MEMBERS)
+    throw new RangeError(`members must be a whole number from 1 to ${MAX_MEMBERS}`);
+  const cluster = new MemoryCluster(members, log);
+  try {
+    await cluster.start();
+  } catch (error) {
+    await cluster.stop();
+    throw error;
+  }
+  return cluster;
+}
+
+class MemoryCluster implements TestCluster {
+  readonly client: Client;
+  endpoints: readonly string[] = [];
+  members: readonly TestMember[] = [];
+  readonly clock = { advance: (durationMs: number): Promise<void> => this.#advance(durationMs) };
+  readonly #world = new FlowingEnv();
+  readonly #network = new SimNetwork(this.#world, new Random(1, 'network'));
+  readonly #hosts: readonly Host[];
+  #failure: Error | null = null;
+
+  constructor(size: number, log: Logger) {
+    const [world, network] = [this.#world, this.#network];
+    world.wallOffsetMs = Date.now() - world.monotonicMs();
+    network.quality = { ...PERFECT_LINK, delayMs: 0 };
+    const names = Array.from({ length: size }, (_, at) => `m${at + 1}`);
+    const onFailure = (error: Error): void => {
+      this.#failure ??= error;
+    };
+    this.#hosts = names.map((name) => new Host(name, { names, world, network, log, onFailure }));
+    this.client = this.connect();
+  }
+
+  async start(): Promise<void> {
+    this.endpoints = await Promise.all(this.#hosts.map((host) => host.listen()));
+    this.members = this.#hosts.map((host, at) => this.#memberOn(host, this.endpoints[at]!));
+    await this.#whileSkipping(Promise.all(this.#hosts.map((host, at) => host.start(this.endpoints[at]!))));
+    await this.#recover();
+  }
+
+  connect(options?: LocalOptions): Client {
+    return connectLocally(
+      this.#hosts.map(({ healthyPort }) => healthyPort),
+      options,
+    );
+  }
+
+  leader(): TestMember {
+    const leader = this.members[this.#hosts.findIndex((host) => host.isHealthy && host.member!.isLeader)];
+    if (leader === undefined) throw new Error('the test cluster has no leader');
+    return leader;
+  }
+
+  heal(): Promise<void> {
+    return this.#heal(this.#hosts);
+  }
+
+  async stop(): Promise<void> {
+    await Promise.all(this.#hosts.map((host) => host.close()));
+    this.#world.stop();
+    if (this.#failure !== null) throw this.#failure;
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.stop();
+  }
+
+  #memberOn(host: Host, endpoint: string): TestMember {
+    const after = (fault: () => unknown) => async (): Promise<void> => {
+      await fault();
+      await this.#recover();
+    };
+    return {
+      name: host.name,
+      endpoint,
+      client: connectLocally([host.port]),
+      crash: after(() => host.crash()),
+      restart: after(() => {
+        host.crash();
+        return this.#whileSkipping(host.start(endpoint));
+      }),
+      pause: after(() => host.setPaused(true)),
+      partition: after(() => this.#setCutOff(host, true)),
+      heal: () => this.#heal([host]),
+    };
+  }
+
+  #heal(hosts: readonly Host[]): Promise<void> {
+    for (const host of hosts) {
+      this.#setCutOff(host, false);
+      host.setPaused(false);
+    }
+    return this.#recover();
+  }
+
+  #setCutOff(host: Host, isCutOff: boolean): void {
+    host.isCutOff = isCutOff;
+    const idsOf = (hosts: readonly Host[]): bigint[] => hosts.map(({ id }) => id);
+    const isolated = idsOf(this.#hosts.filter((each) => each.isCutOff)).map((id) => [id]);
+    this.#network.partition(idsOf(this.#hosts.filter((each) => !each.isCutOff)), ...isolated);
+    host.updatePorts();
+  }
+
+  async #advance(durationMs: number): Promise<void> {
+    if (!(Number.isFinite(durationMs) && durationMs >= 0))
+      throw new RangeError('the clock advances by a number of milliseconds that is not negative');
+    await this.#world.skip(durationMs);
+  }
+
+  async #whileSkipping(starting: Promise<unknown>): Promise<void> {
+    let isSettled = false;
+    void Promise.allSettled([starting]).then(() => {
+      isSettled = true;
+    });
+    await this.#world.skipUntil('its members had started', () => isSettled);
+    await starting;
+  }
+
+  /** Skips time until the healthy members follow one of them and have caught up, if they can. */
+  #recover(): Promise<void> {
+    return this.#world.skipUntil('it had a leader', () => {
+      const healthy = this.#hosts.flatMap((host) => (host.isHealthy ? [host.member!] : []));
+      if (healthy.length <= this.#hosts.length / 2) return true;
+      const leader = healthy.find(({ isLeader }) => isLeader);
+      return healthy.every(
+        (member) =>
+          member.leader === leader?.memberId &&
+          member.store.appliedTerm === leader.term &&
+          member.isPublished &&
+          !member.isStale,
+      );
+    });
+  }
+}
