@@ -14,11 +14,12 @@ export {
   wireStatus,
 } from './errors.ts';
 export type { FieldInfo } from './fields.ts';
+export { gatewayPaths } from './gateway.ts';
 export { enumValues, messageFields } from './gen/fields.ts';
 // Every message and enum under its own name; nested ones as `Compare_CompareResult`.
 export * from './gen/messages.ts';
 export { services } from './gen/services.ts';
-export { type Json, type JsonDialect, messageToJson } from './json.ts';
+export { type Json, type JsonDialect, messageFromJson, messageToJson } from './json.ts';
 export { etcdApi, limits, metadataKeys } from './limits.ts';
 export { methods } from './methods.ts';
 export { pipeline, RecordKind, RecordWriter, readRecords } from './pipeline.ts';

@@ -45,8 +45,34 @@ function valueToJson(field: FieldSchema, value: Json, dialect: JsonDialect): Jso
   if (field.kind === 'message') return messageToJson(field.type, value as object, dialect);
   if (dialect === 'go') return value;
   if (typeof value === 'bigint') return String(value);
-  if (value instanceof Uint8Array) return Buffer.from(value).toString('base64');
+  if (value instanceof Uint8Array) return value.toBase64();
   return field.enumNames?.get(value as number) ?? value;
+}
+
+/**
+ * Reads what a gateway has written, for `Codec.encode`. Unknown fields are skipped.
+ * @throws for a value that is not of its field's type
+ */
+export function messageFromJson(typeName: string, json: unknown): Record<string, unknown> {
+  if (typeof json !== 'object' || json === null) throw new TypeError(`${typeName} is not an object`);
+  const { byName } = schemaOf(typeName);
+  const message: Record<string, unknown> = {};
+  for (const [name, value] of Object.entries(json)) {
+    const field = byName.get(name);
+    if (field === undefined || value === null) continue;
+    message[field.property] =
+      field.label === 'repeated'
+        ? (value as unknown[]).map((item) => valueFromJson(field, item))
+        : valueFromJson(field, value);
+  }
+  return message;
+}
+
+function valueFromJson(field: FieldSchema, value: unknown): unknown {
+  if (field.kind === 'message') return messageFromJson(field.type, value);
+  if (field.type === 'bytes') return Uint8Array.fromBase64(value as string);
+  if (field.type.endsWith('int64')) return BigInt(value as string);
+  return typeof value === 'string' && field.enumNumbers ? field.enumNumbers.get(value) : value;
 }
 
 function isZero(value: Json): boolean {

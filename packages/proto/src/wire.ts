@@ -146,8 +146,11 @@ export class CodecReader extends protobuf.Reader {
 /** Splits a `bigint` without allocating. */
 const halves = new DataView(new ArrayBuffer(8));
 
+/** The faster one needs Node's `Buffer`. */
+const BaseWriter = protobuf.util.Buffer ? protobuf.BufferWriter : protobuf.Writer;
+
 /** protobufjs's writer with `bigint` integers and nested messages, given as fields or as bytes. @internal */
-export class CodecWriter extends protobuf.BufferWriter {
+export class CodecWriter extends BaseWriter {
   /** The key of a field: `number << 3 | wire type`. */
   tag(value: number): this {
     this.uint32(value);

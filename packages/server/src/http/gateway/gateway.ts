@@ -34,7 +34,7 @@ import type { WorkScheduler } from '../work-scheduler.ts';
 import { type BodyProblem, ByteBudget, MAX_DROPPED_BYTES, readBody } from './body.ts';
 import type { CallOptions } from './call.ts';
 import { type BufferedResponse, ResponseMemoryLimiter } from './memory-limiter.ts';
-import { HeaderError } from './metadata.ts';
+import { HeaderError, headersOf } from './metadata.ts';
 import { asSerializable, maxRecords, needsQuorum, onlyCompares } from './request-shape.ts';
 import { GATEWAY_ROUTES, type GatewayRoute } from './routes.ts';
 import { errorBody, httpCodeOf } from './status.ts';
@@ -309,7 +309,7 @@ export class Gateway {
     const { socket } = request;
     const { env, observer } = this.#options;
     const peer = peerAddressOf(socket);
-    return { path: method.path, kind, headers: request.headers, peer, env, observer };
+    return { path: method.path, kind, headers: headersOf(request), peer, env, observer };
   }
 }
 

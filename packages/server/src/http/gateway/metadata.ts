@@ -6,7 +6,7 @@
  *   User-Agent: U             grpcgateway-user-agent: U      and the other headers that RFCs define
  *   anything else             is not passed on
  */
-import type { IncomingHttpHeaders } from 'node:http';
+import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
 import type { Metadata } from '@quorate/grpc-server';
 import { decodeBase64 } from '../json/decode.ts';
 
@@ -43,6 +43,11 @@ const METADATA_NAMES = new Map(PERMANENT.map((name) => [name, `grpcgateway-${nam
 /** A malformed header. The message is sent to the client. */
 export class HeaderError extends Error {
   override readonly name = 'HeaderError';
+}
+
+/** A page can ask for a leader by a header neither on a WebSocket nor from another origin, so a query does. */
+export function headersOf({ url, headers }: IncomingMessage): IncomingHttpHeaders {
+  return url?.endsWith('?hasleader=true') ? { ...headers, [`${PREFIX}hasleader`]: 'true' } : headers;
 }
 
 /** @throws HeaderError for a binary value that is not base64 */
