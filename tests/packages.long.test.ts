@@ -236,6 +236,34 @@ test('the client watches, locks and renews leases on its lowest Node', async () 
   expect(run('@quorate/client', '--input-type=module', '-e', script)).toBe('value\n');
 });
 
+test('the client works in an ES module that esbuild has bundled, without a banner', async () => {
+  const server = await startQuorate();
+  onTestFinished(() => server.stop());
+  const entry = join(project, 'bundled.js');
+  writeFileSync(
+    entry,
+    `import { connect } from '@quorate/client';
+    const client = connect('${server.endpoint}');
+    await client.kv.put('key', 'value');
+    console.log((await client.kv.get('key')).text, 'require' in globalThis);
+    client.close();`,
+  );
+  const outDir = join(project, 'bundle');
+  const { build } = await import('tsup');
+  const outExtension = () => ({ js: '.mjs' });
+  await build({
+    config: false,
+    silent: true,
+    entry: [entry],
+    outDir,
+    outExtension,
+    format: 'esm',
+    target: 'esnext',
+    noExternal: [/./],
+  });
+  expect(run('@quorate/client', join(outDir, 'bundled.mjs'))).toBe('value false\n');
+});
+
 test('installed by npm, the server serves the command line: threads and all', async () => {
   const prefix = mkdtempSync(join(tmpdir(), 'quorate-installed-'));
   onTestFinished(() => rmSync(prefix, { recursive: true, force: true }));

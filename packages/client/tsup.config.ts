@@ -1,5 +1,12 @@
 import { packageBuild } from '../../tsup.base.ts';
 
 export default packageBuild({
-  entry: ['src/index.ts', 'src/core.ts', 'src/web.ts', 'src/borrowed-require.ts', 'src/recipes/index.ts', 'src/internal.ts'],
+  entry: [
+    'src/index.ts',
+    'src/core.ts',
+    'src/web.ts',
+    'src/borrowed-require.ts',
+    'src/recipes/index.ts',
+    'src/internal.ts',
+  ],
 });

@@ -2,7 +2,8 @@
  * Lets grpc-js load in an ES module that esbuild has bundled. It is CommonJS, and there its `require` of
  * Node's own modules fails unless a global of that name exists. So one is defined while it loads.
  *
- * This module must be evaluated before grpc-js. It is therefore imported first, and built as a file of its own.
+ * This module must be evaluated before grpc-js. It is therefore imported first, and built as a file of its
+ * own.
  */
 const isBorrowed = !('require' in globalThis);
 if (isBorrowed) Object.assign(globalThis, { require: process.getBuiltinModule });

@@ -48,7 +48,11 @@ describe.each(servers)('against $name', ({ start }) => {
     });
     const password = 'pässword';
     const patient = { callTimeoutMs: 60_000, connectTimeoutMs: 30_000 };
-    await using client = connect({ endpoints: `http://${server.endpoint}`, auth: { username: 'root', password }, ...patient });
+    await using client = connect({
+      endpoints: `http://${server.endpoint}`,
+      auth: { username: 'root', password },
+      ...patient,
+    });
     await client.auth.addUser('root', password);
     await client.auth.grantRole('root', 'root');
     await client.auth.enable();
@@ -59,11 +63,18 @@ describe.each(servers)('against $name', ({ start }) => {
     const watch = client.watch(prefix('app/'), { requireLeader: true });
     await watch.created;
     const events = watch.events();
-    const txn = await client.kv.txn().if(compare.version('app/b', '=', 0)).do(op.put('app/b', 'é'), op.delete('app/a')).commit();
+    const txn = await client.kv
+      .txn()
+      .if(compare.version('app/b', '=', 0))
+      .do(op.put('app/b', 'é'), op.delete('app/a'))
+      .commit();
     expect(txn).toMatchObject({ succeeded: true, responses: [{ kind: 'put' }, { deleted: 1 }] });
     expect((await events.next()).value).toMatchObject({ type: 'put', kv: { text: 'é' } });
     expect((await events.next()).value).toMatchObject({ type: 'delete', kv: { name: 'app/a' } });
-    await expect(client.kv.put('k', 'v', { lease: 1n })).rejects.toMatchObject({ code: 'LEASE_NOT_FOUND', outcomeUnknown: false });
+    await expect(client.kv.put('k', 'v', { lease: 1n })).rejects.toMatchObject({
+      code: 'LEASE_NOT_FOUND',
+      outcomeUnknown: false,
+    });
     {
       await using session = await openLeaseSession(client);
       await using held = await lock(session, 'job');
@@ -74,7 +85,10 @@ describe.each(servers)('against $name', ({ start }) => {
 
     await server.end('SIGKILL');
     await expect.poll(() => client.connection.state).toBe('failed');
-    await expect(client.kv.put('k', 'v', { timeoutMs: 10 })).rejects.toMatchObject({ code: 'CONNECTION_FAILED', outcomeUnknown: false });
+    await expect(client.kv.put('k', 'v', { timeoutMs: 10 })).rejects.toMatchObject({
+      code: 'CONNECTION_FAILED',
+      outcomeUnknown: false,
+    });
     server = await start(options);
     await client.kv.put('app/c', 'after');
     expect((await events.next()).value?.kv.text).toBe('after');

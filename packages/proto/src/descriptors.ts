@@ -12,9 +12,7 @@ export interface FileEntry {
 }
 
 const byName = new Map(files.map((file) => [file.name, file]));
-const bytesByName = new Map(
-  files.map((file) => [file.name, Uint8Array.fromBase64(file.bytes)]),
-);
+const bytesByName = new Map(files.map((file) => [file.name, Uint8Array.fromBase64(file.bytes)]));
 const bySymbol = new Map(files.flatMap((file) => file.symbols.map((symbol) => [symbol, file.name])));
 
 /** Every service, in the order of the files. */

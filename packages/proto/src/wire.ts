@@ -146,7 +146,7 @@ export class CodecReader extends protobuf.Reader {
 /** Splits a `bigint` without allocating. */
 const halves = new DataView(new ArrayBuffer(8));
 
-/** The faster one needs Node's `Buffer`. */
+/** The faster one needs Node's `Buffer`. @internal */
 const BaseWriter = protobuf.util.Buffer ? protobuf.BufferWriter : protobuf.Writer;
 
 /** protobufjs's writer with `bigint` integers and nested messages, given as fields or as bytes. @internal */

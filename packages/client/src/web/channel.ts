@@ -8,7 +8,17 @@ import { GrpcStatus } from '@quorate/proto';
 import { parseAddress } from '../address.ts';
 import { asClientError, type ClientError, connectionFailed, fromStatus, localError } from '../errors.ts';
 import type { Settings } from '../options.ts';
-import type { CallHead, Cancellable, Channel, ChannelState, ChannelStream, Method, StreamListener, Transport, UnaryListener } from '../transport.ts';
+import type {
+  CallHead,
+  Cancellable,
+  Channel,
+  ChannelState,
+  ChannelStream,
+  Method,
+  StreamListener,
+  Transport,
+  UnaryListener,
+} from '../transport.ts';
 import { type GatewayMethod, gatewayMethod, httpError, requestText, responseBytes } from './messages.ts';
 import { FetchStream, type GatewayStream, SocketStream, type StreamHost } from './streams.ts';
 
@@ -46,7 +56,8 @@ class GatewayChannel implements Channel {
   }
 
   connect(): void {
-    if (this.state === 'connected' || this.closing.signal.aborted || performance.now() < this.nextAttemptMs) return;
+    if (this.state === 'connected' || this.closing.signal.aborted || performance.now() < this.nextAttemptMs)
+      return;
     this.nextAttemptMs = Number.POSITIVE_INFINITY;
     if (this.state === 'idle') this.setState('connecting');
     void this.probe(this.settings.connectTimeoutMs).then((failure) => {
@@ -72,7 +83,11 @@ class GatewayChannel implements Channel {
     const host: StreamHost = {
       post: (body, signal) => this.post(method, body, head, signal),
       // A page cannot set the headers of a WebSocket.
-      openSocket: () => new WebSocket(this.urlOf(method, head).replace(/^http/, 'ws'), head.token === undefined ? [] : ['Bearer', head.token]),
+      openSocket: () =>
+        new WebSocket(
+          this.urlOf(method, head).replace(/^http/, 'ws'),
+          head.token === undefined ? [] : ['Bearer', head.token],
+        ),
       onNetworkError: (cause, wasSent) => this.onNetworkError(cause, wasSent),
     };
     const stream = new (method.requestStream ? SocketStream : FetchStream)(method, host, listener);
@@ -94,11 +109,17 @@ class GatewayChannel implements Channel {
 
   private methodOf(path: string): GatewayMethod {
     const method = gatewayMethod(path);
-    if (method === undefined) throw fromStatus(GrpcStatus.UNIMPLEMENTED, `the gateway has no route for ${path}`);
+    if (method === undefined)
+      throw fromStatus(GrpcStatus.UNIMPLEMENTED, `the gateway has no route for ${path}`);
     return method;
   }
 
-  private async call(method: GatewayMethod, request: Uint8Array, head: CallHead, signal: AbortSignal): Promise<Uint8Array> {
+  private async call(
+    method: GatewayMethod,
+    request: Uint8Array,
+    head: CallHead,
+    signal: AbortSignal,
+  ): Promise<Uint8Array> {
     const body = requestText(method, request);
     let response: Response;
     let text: string;
@@ -148,7 +169,9 @@ class GatewayChannel implements Channel {
   private onNetworkError(cause: unknown, wasSent: boolean): ClientError {
     if (this.state === 'connected') this.setState('idle');
     const reason = asClientError(cause).message;
-    return wasSent ? localError('CONNECTION_LOST', reason, cause) : connectionFailed([{ endpoint: this.endpoint, reason }]);
+    return wasSent
+      ? localError('CONNECTION_LOST', reason, cause)
+      : connectionFailed([{ endpoint: this.endpoint, reason }]);
   }
 
   private setState(state: ChannelState): void {

@@ -1,5 +1,12 @@
 /** Translates between encoded messages and the JSON of the gateway. */
-import { GrpcStatus, gatewayPaths, type MethodDescriptor, messageFromJson, messageToJson, methods } from '@quorate/proto';
+import {
+  GrpcStatus,
+  gatewayPaths,
+  type MethodDescriptor,
+  messageFromJson,
+  messageToJson,
+  methods,
+} from '@quorate/proto';
 import { type ClientError, fromStatus, localError } from '../errors.ts';
 
 export interface GatewayMethod extends MethodDescriptor {
@@ -50,7 +57,9 @@ export function httpError(httpStatus: number, body: string): ClientError {
 }
 
 /** In the streams of etcd 3.5, the code is named `grpc_code`. */
-function statusError(status: { code?: unknown; grpc_code?: unknown; message?: unknown } | null): ClientError | undefined {
+function statusError(
+  status: { code?: unknown; grpc_code?: unknown; message?: unknown } | null,
+): ClientError | undefined {
   const code = status?.code ?? status?.grpc_code;
   return typeof code === 'number' ? fromStatus(code, String(status?.message ?? '')) : undefined;
 }

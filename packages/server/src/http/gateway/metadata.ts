@@ -45,7 +45,9 @@ export class HeaderError extends Error {
   override readonly name = 'HeaderError';
 }
 
-/** A page can ask for a leader by a header neither on a WebSocket nor from another origin, so a query does. */
+/**
+ * A page can ask for a leader by a header neither on a WebSocket nor from another origin, so a query does.
+ */
 export function headersOf({ url, headers }: IncomingMessage): IncomingHttpHeaders {
   return url?.endsWith('?hasleader=true') ? { ...headers, [`${PREFIX}hasleader`]: 'true' } : headers;
 }
