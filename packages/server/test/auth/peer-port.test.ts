@@ -27,7 +27,7 @@ async function start(name: string, among: string, flags: Record<string, string> 
     'initial-advertise-peer-urls': urls.get(name)!,
     'initial-cluster': initialCluster(among),
     'strict-reconfig-check': 'false',
-    'heartbeat-interval': '20',
+    'heartbeat-interval': '50',
     'bcrypt-cost': '4',
     ...flags,
   };
@@ -58,7 +58,7 @@ async function expectStrangersRefused(name: string, absent: bigint): Promise<voi
   for (const id of [7n, absent]) {
     const { env, lines } = loggingEnv();
     const initialPeerUrls: string[] = [];
-    const stranger = await openPeer(id, { env, clusterId, initialPeerUrls });
+    const stranger = await openPeer(id, { env, clusterId, initialPeerUrls, electionMs: 30_000 });
     initialPeerUrls.push(`http://${stranger.addresses[0]}`);
     stranger.setPeers(new Map([[memberId, [urls.get(name)!]]]));
     await until(() => lines.length > 0);

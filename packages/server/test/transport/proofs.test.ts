@@ -74,6 +74,8 @@ class Party {
     this.network = await openPeer(this.id, {
       env,
       initialPeerUrls: peerUrls,
+      // A timeout would hold back the line in the log that a test waits for.
+      limits: { handshakeMs: 30_000 },
       isRemoved: (id) => this.removed.has(id),
       keys: { signingKey: this.signingKey, directory: this.directory, isWarned: false },
       ...options,
