@@ -119,7 +119,7 @@ describe('a cluster of one', () => {
     const marker = readdirSync(join(folder, 'unmounted')).find((name) => name.startsWith('claimed-by-'));
     rmSync(join(folder, 'unmounted', marker!));
     expect(await put(await start(0, 'unmounted'))).toBe(200);
-  }, 60_000);
+  });
 
   test('ends when the cluster that grew from the same flags calls', async () => {
     const { url, list, start } = await place();
@@ -132,7 +132,7 @@ describe('a cluster of one', () => {
     await first.stop();
     const { server } = await start(0, 'unmounted', { 'initial-cluster': list(0) });
     expect((await server.stopped)?.message).toContain('check --data-dir and the mount');
-  }, 60_000);
+  });
 
   test('ends if it was added to a cluster, and then started without the flags to join it', async () => {
     const { url, start } = await place();
@@ -140,7 +140,7 @@ describe('a cluster of one', () => {
     expect((await (await start(0, 'new')).server.stopped)?.message).toContain(
       'is at the address of a member',
     );
-  }, 60_000);
+  });
 
   /** Long enough for the member to have asked the caller's cluster. */
   async function expectToGoOn(server: HttpServer, refusals: unknown[]): Promise<void> {
@@ -164,7 +164,7 @@ describe('a cluster of one', () => {
 
     refusals.length = 0;
     await expectToGoOn(await start(0, 'real'), refusals);
-  }, 60_000);
+  });
 
   test('goes on when a mistyped member add points at it', async () => {
     const { url, start, refusals } = await place();
@@ -172,5 +172,5 @@ describe('a cluster of one', () => {
     const real = await start(0, 'real');
     await call((await start(1, 'other')).port, 'cluster/member/add', { peerURLs: [url(0)], isLearner: true });
     await expectToGoOn(real, refusals);
-  }, 60_000);
+  });
 });
