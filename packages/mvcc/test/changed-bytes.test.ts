@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { lmdbBackend } from '../src/backend/lmdb/backend.ts';
+import { BRANCH, LEAF, NODE_TABLE_END_AT, PAGE_BYTES, pageFlags } from '../src/backend/lmdb/pages.ts';
 import { readManifest } from '../src/format/state.ts';
 import { Part, rowKey } from '../src/lsm/rows.ts';
 import { checkStoreFolder } from '../src/scrub.ts';
@@ -104,6 +105,22 @@ describe.each([
   });
 });
 
+test.each([LEAF, BRANCH])(
+  'a snapshot notices that a page of kind %i counts one node too few',
+  async (kind) => {
+    const directory = copyOfIntact();
+    const bytes = readFileSync(join(directory, FILE));
+    for (let at = 0; at < bytes.length; at += PAGE_BYTES) {
+      const page = bytes.subarray(at, at + PAGE_BYTES);
+      if (pageFlags(page) !== kind || (kind === LEAF && !page.includes('other 100\x10'))) continue;
+      page.writeUInt16LE(page.readUInt16LE(NODE_TABLE_END_AT) - 2, NODE_TABLE_END_AT);
+    }
+    const store = opened(directory);
+    writeFileSync(join(directory, FILE), bytes, { flag: 'r+' });
+    await expectFatal(store, () => chunksOf(store));
+  },
+);
+
 test('a defragmentation does not give a changed value a new checksum', async () => {
   const store = opened(change(copyOfIntact(), 'NOW-SMALL'));
   await settled((done) => store.defragment(done));
@@ -136,10 +153,12 @@ test.each<[string, (store: MvccStore) => unknown]>([
   ['a hash', (store) => asked((done) => store.hash(done))],
   ['a snapshot', chunksOf],
 ])('a row of meta that changes while the store is open fails %s', async (_, read) => {
-  const directory = copyOfIntact();
-  const store = opened(directory);
-  change(directory, 'META-VALUE');
-  await expectFatal(store, () => read(store));
+  for (const text of ['META-KEY', 'META-VALUE']) {
+    const directory = copyOfIntact();
+    const store = opened(directory);
+    change(directory, text);
+    await expectFatal(store, () => read(store));
+  }
 });
 
 test.each(OTHER_ROWS)('a scrub finds a changed byte in %s', async (text) => {

@@ -95,7 +95,8 @@ export const status: Run = async (context, line) => {
   );
   for (const { endpoint, error } of failures)
     context.io.stderr(`Failed to get the status of endpoint ${endpoint} (${callErrorText(error)})\n`);
-  // Our addition comes last, and only for our servers, so that scripts find etcdctl's columns in their places.
+  // Our addition comes last, and only for our servers, so that scripts find etcdctl's columns in their
+  // places.
   const hasBuilds = answers.some(([, { build }]) => build !== '');
   const rows = answers.map(([endpoint, answer]) => [
     ...statusRow(endpoint, answer),

@@ -134,9 +134,19 @@ export class KeyTable {
   }
 
   /** The bytes are valid until the next call on the reader. */
-  get(reader: Get, key: Uint8Array): Uint8Array | undefined {
-    const bytes = getRow(reader, this.name, this.tableKey(key));
-    return bytes && isLongKey(key) ? findInBucket(bytes, key.subarray(MAX_SHORT_KEY_BYTES)) : bytes;
+  get(reader: BackendReader, key: Uint8Array): Uint8Array | undefined {
+    const physical = this.tableKey(key);
+    const bytes = getRow(reader, this.name, physical);
+    if (bytes !== undefined)
+      return isLongKey(key) ? findInBucket(bytes, key.subarray(MAX_SHORT_KEY_BYTES)) : bytes;
+    // A search that a damaged key has misled ends next to that key.
+    const check: RowVisitor = (neighbour, stored) => {
+      openMetaRow(reader, neighbour, stored);
+      return false;
+    };
+    reader.scan(this.name, { low: physical, high: null }, check);
+    reader.scan(this.name, { low: EMPTY, high: physical, reverse: true }, check);
+    return undefined;
   }
 
   /** Visits the keys from `low` on until `visit` returns false; views are valid during the call only. */

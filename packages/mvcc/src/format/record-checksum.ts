@@ -33,6 +33,11 @@ function checksumAroundValue({ bytes, view, start, end }: StoredFrame, seed: num
   return xxh32(view, parts.valueEnd, end, xxh32(view, start + CHECKSUM_BYTES, parts.valueStart, seed));
 }
 
+/** The checksum of the value in `parts`. A new view is cheaper to make than a `subarray`. */
+function valueChecksum({ buffer, byteOffset }: Uint8Array): number {
+  return crc32(new Uint8Array(buffer, byteOffset + parts.valueStart, parts.valueEnd - parts.valueStart));
+}
+
 export function sealRecord(frame: StoredFrame, main: number, sub: number): void {
   const { bytes, view, start, end } = frame;
   const seed = seedOf(main, sub);
@@ -42,7 +47,7 @@ export function sealRecord(frame: StoredFrame, main: number, sub: number): void 
   }
   readRecordHeader(bytes, start, header);
   readKeyValue(bytes, header.keyValueStart, end, parts);
-  view.setUint32(start + FIXED_BYTES, crc32(bytes.subarray(parts.valueStart, parts.valueEnd)));
+  view.setUint32(start + FIXED_BYTES, valueChecksum(bytes));
   view.setInt32(start, checksumAroundValue(frame, seed));
 }
 
@@ -63,5 +68,5 @@ function isLargeIntact(frame: StoredFrame, seed: number, isValueWanted: boolean)
   if (!isWellFormed(bytes, start, end) || view.getInt32(start) !== checksumAroundValue(frame, seed))
     return false;
   if (!isValueWanted) return true;
-  return view.getUint32(start + FIXED_BYTES) === crc32(bytes.subarray(parts.valueStart, parts.valueEnd));
+  return view.getUint32(start + FIXED_BYTES) === valueChecksum(bytes);
 }

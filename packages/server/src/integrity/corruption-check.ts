@@ -6,8 +6,9 @@
  *   compaction   by the leader every `compact-hash-check-time`, once for each compact revision
  *
  * Hashes are comparable only at the same revision and compact revision. A mismatch raises CORRUPT for the
- * members that `outliers.ts` picks, which blocks writes until an operator clears it. These checks find data
- * that was damaged at rest; `state-monitor.ts` finds members that apply entries differently.
+ * members that `outliers.ts` picks, which blocks writes until an operator clears it. These checks find
+ * histories that differ although each is intact; `state-monitor.ts` finds members that apply entries
+ * differently.
  */
 import { formatId } from '../cluster/ids.ts';
 import type { Done } from '../errors.ts';

@@ -100,7 +100,7 @@ async function restoreStore(options: RestoreOptions): Promise<Restored> {
     if (store.appliedIndex === 0) throw badSource(`the store in ${source} is empty`);
     const stateHash = new StateHash();
     stateHash.reload(store);
-    // The state hash covers leases and users too, but does not show bytes that have changed on the disk.
+    // The state hash covers leases and users too, but only samples large values.
     const origin = [store.appliedIndex, `${stateHash.now.hash}`, (await hashKv(store, 0)).hash];
     const cluster = await planCluster(options, [...origin, `${options.bumpRevision}`]);
     const { revision, compactRevision } = await makeFolder(options, cluster, {

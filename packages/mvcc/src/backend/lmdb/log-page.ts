@@ -5,12 +5,15 @@ import { consume } from '../../prefetch.ts';
 import { type MapWindow, offsetOf } from './file-map.ts';
 import {
   BRANCH,
+  EXTENT_BYTES,
   HEADER_BYTES,
   KEY_SIZE_AT,
   keyStart,
+  LARGE_VALUE,
   LEAF,
   NODE_FLAGS_AT,
   NODE_TABLE_END_AT,
+  NODES_START_AT,
   PAGE_BYTES,
   PAGE_FLAGS_AT,
   readPageNumber,
@@ -64,6 +67,21 @@ export class LogPage {
     let loaded = 0;
     for (let at = 0; at < PAGE_BYTES; at += CACHE_LINE_BYTES) loaded ^= this.bytes[this.start + at]!;
     consume(loaded);
+  }
+
+  /**
+   * LMDB leaves no space between nodes, so they must add up. No checksum would show a count that has become
+   * smaller, and a scan would pass over the records beyond it.
+   */
+  checkCount(): void {
+    let bytes = HEADER_BYTES + this.view.getUint16(this.start + NODES_START_AT, true);
+    for (let index = 0; index < this.count; index++) {
+      const node = this.node(index);
+      let nodeBytes = keyStart(0) + this.view.getUint16(node + KEY_SIZE_AT, true);
+      if (this.isLeaf) nodeBytes += this.flags(node) & LARGE_VALUE ? EXTENT_BYTES : this.valueBytes(node);
+      bytes += nodeBytes + (nodeBytes & 1);
+    }
+    if (bytes !== PAGE_BYTES) throw this.#damaged(this.number);
   }
 
   /** Takes the bounds of a child of `parent`. */

@@ -3,8 +3,8 @@
  *
  *   meta page    magic at 24, page size at 48, root of the free list at 88, root of the tables at 136,
  *                last page at 144, transaction at 152
- *   page         24-byte header (own number at 0, flags at 18, end of the node table at 20), node offsets
- *                relative to its end
+ *   page         24-byte header (own number at 0, flags at 18, end of the node table at 20, start of the
+ *                nodes at 22), node offsets relative to its end
  *   node         size or page number 4, flags 2, key size 2, key, data
  *   large value  page 8, transaction 8, page count 8
  *   named table  48 bytes, root page at 40
@@ -25,6 +25,7 @@ export const PAGE_SIZE_AT = 48;
 export const LAST_PAGE_AT = 144;
 export const PAGE_FLAGS_AT = 18;
 export const NODE_TABLE_END_AT = 20;
+export const NODES_START_AT = 22;
 export const NODE_FLAGS_AT = 4;
 export const KEY_SIZE_AT = 6;
 export const TABLE_ROOT_AT = 40;
