@@ -1,15 +1,6 @@
 /** Every recipe at once, through the SDK, HTTP and DNS, while members are killed, paused and partitioned. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import {
-  type Client,
-  ClientError,
-  connect,
-  lock,
-  op,
-  openLeaseSession,
-  prefix,
-  toText,
-} from '@quorate/client';
+import { connect, lock, op, openLeaseSession, prefix, toText } from '@quorate/client';
 import {
   Barrier,
   Counter,
@@ -19,79 +10,29 @@ import {
   Queue,
   ServiceRegistry,
 } from '@quorate/client/recipes';
-import { Cluster, FAULTS, HistoryRecorder, Random, stablePorts } from '@quorate/testing';
+import { Cluster, FAULTS, findEtcd, HistoryRecorder, Random, stablePorts } from '@quorate/testing';
 import { expect, onTestFinished, test } from 'vitest';
+import { applicationWorkloads } from './application-workloads.ts';
 import {
   type BarrierRound,
   checkBarrier,
   checkListings,
   checkLock,
-  checkNumbers,
   checkQueue,
   type Death,
-  type Draw,
   type Hold,
   type SeenDelivery,
   type Sighting,
 } from './checkers.ts';
 import { eventually, http, resolverAt, startTarget } from './support.ts';
+import { type Bed, Loops, now, numberWorkload, TTL_SEC, unanswered, type Workload } from './workload.ts';
 
 const SEED = process.env.QUORATE_SEED ?? String(Date.now());
 const ROUNDS = Math.ceil(Number(process.env.QUORATE_TEST_SCALE ?? 1));
 const PLAN = ['kill-leader', 'pause-leader-3x', 'partition-leader', 'partition-follower', 'kill-all'];
-const TTL_SEC = 2;
 /** The TTL, the election timeout that a new leader adds to it, and room for a loaded machine. */
 const LISTED_LIMIT_MS = TTL_SEC * 1000 + 1000 + 5000;
 const CALL_MS = 2_500;
-
-const now = () => performance.now();
-
-/** The outcome of an HTTP or DNS call is unknown. */
-class Unanswered extends Error {}
-
-function unanswered(): never {
-  throw new Unanswered();
-}
-
-/** Repeats steps until it is stopped. Calls may fail under faults; any other error fails the test. */
-class Loops {
-  #isStopped = false;
-  readonly #running: Promise<void>[] = [];
-
-  add(count: number, step: (worker: number) => Promise<unknown>): void {
-    const run = async (worker: number) => {
-      while (!this.#isStopped) {
-        await step(worker).catch((error: unknown) => {
-          if (!(error instanceof ClientError || error instanceof Unanswered)) throw error;
-        });
-        await sleep(150);
-      }
-    };
-    for (let worker = 0; worker < count; worker++) this.#running.push(run(worker));
-  }
-
-  async stop(): Promise<void> {
-    this.#isStopped = true;
-    await Promise.all(this.#running);
-  }
-}
-
-interface Bed {
-  readonly client: Client;
-  readonly random: Random;
-  /** Stopped after the faults; `consumers` go on until everything is drained. */
-  readonly producers: Loops;
-  readonly consumers: Loops;
-  call<Body>(line: string, body?: object, member?: number): Promise<Body>;
-}
-
-interface Workload {
-  /** How often each interesting case has occurred. The run lasts until all of them have. */
-  coverage(): Record<string, number>;
-  /** Throws until nothing is left to consume or expire. */
-  drained?(): Promise<void>;
-  check(): string[];
-}
 
 function queueWorkload({ client, random, producers, consumers, call }: Bed): Workload {
   const queue = new Queue(client, 'jobs');
@@ -151,16 +92,6 @@ function lockWorkload({ client, random, producers }: Bed): Workload {
     }
   });
   return { coverage: () => ({ holds: holds.length, fenced }), check: () => checkLock(holds) };
-}
-
-function numberWorkload({ producers }: Bed, name: string, ways: (() => Promise<number>)[]): Workload {
-  const draws: Draw[] = [];
-  let attempts = 0;
-  producers.add(ways.length, async (worker) => {
-    attempts++;
-    draws.push({ startMs: now(), value: await ways[worker]!(), endMs: now() });
-  });
-  return { coverage: () => ({ [name]: draws.length }), check: () => checkNumbers(draws, attempts) };
 }
 
 function barrierWorkload({ client, producers, call }: Bed): Workload {
@@ -259,17 +190,7 @@ async function registryWorkload(bed: Bed, dnsPorts: readonly number[]): Promise<
   };
 }
 
-test(`the recipes keep their guarantees under faults (QUORATE_SEED=${SEED})`, async () => {
-  const dnsPorts = await stablePorts(3);
-  const cluster = await Cluster.start({
-    kind: 'quorate',
-    size: 3,
-    flags: ['--enable-service-registry', '--health-check-allow=127.0.0.1/32', '--dns-services=web'],
-    envOf(name) {
-      const address = `127.0.0.1:${dnsPorts[Number(name.slice(1)) - 1]}`;
-      return { ETCD_LISTEN_DNS_URLS: `udp://${address},tcp://${address}` };
-    },
-  });
+function bedOn(cluster: Cluster): Bed {
   const endpoints = cluster.members.map(({ endpoint }) => endpoint);
   const client = connect({ endpoints, callTimeoutMs: CALL_MS });
   const random = new Random(SEED, 'load');
@@ -283,23 +204,15 @@ test(`the recipes keep their guarantees under faults (QUORATE_SEED=${SEED})`, as
     const answer = await http<Body>(endpoints[member]!, line, body, { signal }).catch(unanswered);
     return answer.status < 300 ? answer.body : unanswered();
   }
-  const bed = { client, random, producers, consumers, call };
-  const numberOf = ({ key }: { key: string }) => Number(key.slice(2)) + 1;
-  const workloads = [
-    await registryWorkload(bed, dnsPorts),
-    queueWorkload(bed),
-    lockWorkload(bed),
-    barrierWorkload(bed),
-    numberWorkload(bed, 'increments', [
-      () => new Counter(client, 'c').add(),
-      async () => (await call<{ value: number }>('POST /counters/c')).value,
-    ]),
-    numberWorkload(bed, 'sequential', [
-      () => createSequentialKey(client, 's/', '').then(numberOf),
-      () => call<{ key: string }>('POST /keys', { key: 's/', sequential: true }).then(numberOf),
-    ]),
-  ];
+  return { client, random, producers, consumers, call };
+}
 
+async function runUnderFaults(
+  cluster: Cluster,
+  { producers, consumers }: Bed,
+  workloads: readonly Workload[],
+  plan: readonly string[],
+): Promise<void> {
   const context = {
     cluster,
     random: new Random(SEED, 'faults'),
@@ -309,7 +222,7 @@ test(`the recipes keep their guarantees under faults (QUORATE_SEED=${SEED})`, as
     memberRemoved() {},
   };
   for (let round = 0; round < ROUNDS; round++) {
-    for (const name of context.random.shuffle([...PLAN])) {
+    for (const name of context.random.shuffle([...plan])) {
       await sleep(3_000);
       const fault = FAULTS.find((each) => each.name === name)!;
       let fired = false;
@@ -328,4 +241,46 @@ test(`the recipes keep their guarantees under faults (QUORATE_SEED=${SEED})`, as
   await consumers.stop();
   console.log(JSON.stringify(Object.fromEntries(coverage())));
   expect(workloads.flatMap((workload) => workload.check())).toEqual([]);
+}
+
+test(`the recipes keep their guarantees under faults (QUORATE_SEED=${SEED})`, async () => {
+  const dnsPorts = await stablePorts(3);
+  const cluster = await Cluster.start({
+    kind: 'quorate',
+    size: 3,
+    flags: ['--enable-service-registry', '--health-check-allow=127.0.0.1/32', '--dns-services=web'],
+    envOf(name) {
+      const address = `127.0.0.1:${dnsPorts[Number(name.slice(1)) - 1]}`;
+      return { ETCD_LISTEN_DNS_URLS: `udp://${address},tcp://${address}` };
+    },
+  });
+  const bed = bedOn(cluster);
+  const { client, call } = bed;
+  const numberOf = ({ key }: { key: string }) => Number(key.slice(2)) + 1;
+  const workloads = [
+    await registryWorkload(bed, dnsPorts),
+    ...(await applicationWorkloads(bed)),
+    queueWorkload(bed),
+    lockWorkload(bed),
+    barrierWorkload(bed),
+    numberWorkload(bed, 'increments', [
+      () => new Counter(client, 'c').add(),
+      async () => (await call<{ value: number }>('POST /counters/c')).value,
+    ]),
+    numberWorkload(bed, 'sequential', [
+      () => createSequentialKey(client, 's/', '').then(numberOf),
+      () => call<{ key: string }>('POST /keys', { key: 's/', sequential: true }).then(numberOf),
+    ]),
+  ];
+  await runUnderFaults(cluster, bed, workloads, PLAN);
 });
+
+test.skipIf(findEtcd() === null)(
+  `the client's features keep theirs on etcd (QUORATE_SEED=${SEED})`,
+  async () => {
+    const cluster = await Cluster.start({ kind: 'etcd', size: 3 });
+    const bed = bedOn(cluster);
+    const plan = ['kill-all', 'pause-leader-3x', 'partition-leader'];
+    await runUnderFaults(cluster, bed, await applicationWorkloads(bed), plan);
+  },
+);

@@ -74,6 +74,7 @@ export class Auth {
     return this.write(AuthService.AuthDisable, {}, options);
   }
 
+  /** Whether authentication is enabled. */
   async status(options: CallOptions = {}): Promise<AuthStatus> {
     const { header, enabled, authRevision } = await this.rpc.unary(
       AuthService.AuthStatus,

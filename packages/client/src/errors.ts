@@ -46,6 +46,7 @@ export type LocalCode =
 
 export type ClientErrorCode = ErrorCode | WatchCancelCode | LocalCode;
 
+/** What a call fails with. Tell the cases apart by `code`. */
 export class ClientError extends Error {
   override readonly name = 'ClientError';
   readonly code: ClientErrorCode;

@@ -70,6 +70,7 @@ export class Maintenance {
     this.rpc = rpc;
   }
 
+  /** The version, database size and raft state of the member that answers. */
   async status(options: CallOptions = {}): Promise<Status> {
     const s = await this.rpc.unary(MaintenanceService.Status, {}, 'read', callOptions(options));
     return printable({
@@ -110,6 +111,7 @@ export class Maintenance {
     };
   }
 
+  /** The alarms of all members. */
   async alarms(options: CallOptions = {}): Promise<readonly Alarm[]> {
     const request = { action: Action.GET, memberID: 0, alarm: AlarmType.NONE };
     const { alarms } = await this.rpc.unary(MaintenanceService.Alarm, request, 'read', callOptions(options));

@@ -40,6 +40,7 @@ export function between(start: Bytes, end: Bytes): KeyRange {
   return { key: toBytes(start), end: toBytes(end) };
 }
 
+/** Every key of the store, or of the namespace in which it is used. */
 export function allKeys(): KeyRange {
   return { key: FROM_KEY, end: FROM_KEY };
 }

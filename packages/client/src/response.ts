@@ -41,7 +41,9 @@ export class KeyValue {
     printable(KeyValue.prototype);
   }
 
+  /** The key's bytes; `name` is their text. */
   readonly key: Uint8Array;
+  /** The value's bytes; `text` is their text. */
   readonly value: Uint8Array;
   /** The revision at which the key was last created. */
   readonly createRevision: number;

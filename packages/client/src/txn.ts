@@ -67,6 +67,7 @@ export const compare = {
     target: Target.VERSION,
     version: checkInt64(version),
   }),
+  /** The revision at which the key was last created. */
   createRevision: (
     selector: KeySelector,
     relation: Relation,
@@ -76,6 +77,7 @@ export const compare = {
     target: Target.CREATE,
     createRevision: checkInt64(createRevision),
   }),
+  /** The revision of its last change. */
   modRevision: (selector: KeySelector, relation: Relation, modRevision: number | bigint): Comparison => ({
     ...comparison(selector, relation),
     target: Target.MOD,
@@ -87,6 +89,7 @@ export const compare = {
     target: Target.VALUE,
     value: toBytes(value),
   }),
+  /** The id of its lease. */
   lease: (selector: KeySelector, relation: Relation, lease: bigint): Comparison => ({
     ...comparison(selector, relation),
     target: Target.LEASE,
@@ -96,12 +99,15 @@ export const compare = {
 
 /** Operations of a branch. */
 export const op = {
+  /** Reads a key or a range. */
   get: (selector: KeySelector, options: RangeOptions = {}): Op<'range'> => ({
     requestRange: rangeRequest(selector, checkOptions(options, RANGE_RULES)),
   }),
+  /** Sets a key. For a TTL, grant a lease first. */
   put: (key: Bytes, value: Bytes, options: PutOptions = {}): Op<'put'> => ({
     requestPut: putRequest(key, value, checkOptions(options, PUT_RULES)),
   }),
+  /** Deletes a key or a range. */
   delete: (selector: KeySelector, options: DeleteOptions = {}): Op<'delete'> => ({
     requestDeleteRange: deleteRequest(selector, checkOptions(options, DELETE_RULES)),
   }),

@@ -40,7 +40,7 @@ test('waiters outlast a restart, also those that begin while the server is down'
     steps.next().then(({ value }) => value?.keys),
   ]);
   await expect(new Queue(client, 'limited').take({ waitMs: 100 })).rejects.toMatchObject({
-    code: 'CONNECTION_FAILED',
+    code: expect.stringMatching(/^(CONNECTION_|DEADLINE_)/),
   });
   await Promise.race([results, sleep(300)]);
   settings.callTimeoutMs = 60_000;

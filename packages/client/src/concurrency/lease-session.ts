@@ -34,6 +34,7 @@ export class LeaseSession implements AsyncDisposable {
   }
 
   readonly client: Namespace;
+  /** Pass it as the `lease` of a put, and the key ends with the session. */
   readonly leaseId: bigint;
   /** Aborted once the lease is lost or the session is closed: stop what the lock protects. */
   readonly signal: AbortSignal;

@@ -19,6 +19,7 @@ export class Counter {
     this.key = `/quorate/counters/${validate(Name, name)}`;
   }
 
+  /** The current value. */
   async get(): Promise<number> {
     return countOf(await this.client.kv.get(this.key));
   }

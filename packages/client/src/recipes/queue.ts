@@ -58,6 +58,7 @@ const HEAD_OF_LINE = 16;
 const ID_DIGITS = 16;
 const RECEIPT = /^(\d{16})-([1-9]\d{0,15})$/;
 
+/** A fair work queue that delivers each item at least once. */
 export class Queue {
   private readonly client: RecipeClient;
   private readonly root: string;

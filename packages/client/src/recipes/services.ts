@@ -30,6 +30,7 @@ import { validate } from './validation.ts';
 
 const FILTER_RULES: Rules<InstanceFilter> = { tags: is.strings, all: is.boolean };
 
+/** Registers the instances of services, and finds the healthy ones. */
 export class ServiceRegistry {
   private readonly client: RecipeClient;
   private readonly read: ListingReader;
