@@ -209,7 +209,7 @@ export function isRefusal(error: ClientError): boolean {
 }
 
 /**
- * A copy of an error for one of the callers that may share it. Made right after an `await`, its stack lists
+ * A copy of an error for one of the callers that may share it. Made in a promise's handler, its stack lists
  * the functions that wait for the call.
  */
 export function forCaller<E extends ClientError>(

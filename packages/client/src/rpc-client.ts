@@ -5,10 +5,10 @@
  * below.
  */
 import { type Init, type MethodDescriptor, services, type UnaryMethod } from '@quorate/proto';
-import { reportStart } from './call-hook.ts';
+import { type ReportEnd, reportStart } from './call-hook.ts';
 import { Dispatcher, Job } from './dispatcher.ts';
 import { type Endpoint, Endpoints } from './endpoints.ts';
-import { asClientError, ClientError, forCaller, localError } from './errors.ts';
+import { asClientError, ClientError, localError } from './errors.ts';
 import { type CallOptions, defaults, type Settings } from './options.ts';
 import { type Token, TokenCache } from './token.ts';
 import type { ChannelStream, Transport } from './transport.ts';
@@ -61,7 +61,13 @@ export class RpcClient {
     this.tokens = new TokenCache(settings.auth, (name, password) => this.sharedLogin(name, password));
     this.dispatcher = new Dispatcher(this.endpoints, this.tokens, settings.callTimeoutMs);
     const { dispatcher, endpoints, tokens } = this;
-    this.context = { dispatcher, endpoints, tokens, requireLeader: settings.requireLeader };
+    this.context = {
+      dispatcher,
+      endpoints,
+      tokens,
+      requireLeader: settings.requireLeader,
+      onResponse: (response) => this.noteRevision(response),
+    };
     // Every open stream listens, so many listeners are no sign of a leak. Only Node warns of them.
     globalThis.process?.getBuiltinModule?.('node:events').setMaxListeners(0, this.closed);
   }
@@ -79,32 +85,36 @@ export class RpcClient {
     this.endpoints.close();
   }
 
-  /** @param onAttempt is told the endpoint of each attempt */
-  async unary<Q, R>(
+  /**
+   * Not an `async` function, whose frame would keep the request for as long as the call waits.
+   * @param onAttempt is told the endpoint of each attempt
+   */
+  unary<Q, R>(
     method: UnaryMethod<Q, R>,
     request: Init<Q>,
     kind: CallKind,
     options: CallOptions = {},
     onAttempt?: (endpoint: string) => void,
   ): Promise<R> {
-    const bytes = method.request.encode(request);
+    let bytes: Uint8Array;
+    try {
+      bytes = method.request.encode(request);
+    } catch (error) {
+      return Promise.reject(error);
+    }
     const call = new UnaryCall(this.context, method as UnaryMethod<unknown, R>, bytes, kind, options);
     call.onAttempt = onAttempt;
-    const reportEnd = this.settings.onCall && reportStart(this.settings.onCall, method, request);
+    const { onCall } = this.settings;
+    const result = onCall ? reported(call, reportStart(onCall, method, request)) : call.result;
     try {
       const refusal = this.sizeRefusal(bytes);
       if (refusal) throw refusal;
       this.dispatcher.add(call);
       this.dispatcher.submit(call);
-      const response = await call.result;
-      this.noteRevision(response);
-      reportEnd?.(null, call.endpoint?.name, call.attempts);
-      return response;
-    } catch (thrown) {
-      const error = forCaller(asClientError(thrown), call.outcomeUnknown);
-      reportEnd?.(error, call.endpoint?.name, call.attempts);
-      throw error;
+    } catch (error) {
+      call.abort(asClientError(error));
     }
+    return result;
   }
 
   /** The error for a request that is larger than `maxSendBytes`, or null. */
@@ -289,6 +299,18 @@ export class RpcClient {
   private noteRevision(response: unknown): void {
     const revision = (response as { header?: { revision: bigint } }).header?.revision;
     if (revision !== undefined && revision > this.highestRevision) this.highestRevision = revision;
+  }
+}
+
+async function reported<R>(call: UnaryCall<R>, reportEnd: ReportEnd): Promise<R> {
+  let failure: ClientError | null = null;
+  try {
+    return await call.result;
+  } catch (error) {
+    failure = asClientError(error);
+    throw error;
+  } finally {
+    reportEnd(failure, call.endpoint?.name, call.attempts);
   }
 }
 

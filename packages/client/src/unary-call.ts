@@ -10,7 +10,7 @@
 import { type Codec, services, type UnaryMethod } from '@quorate/proto';
 import { type Dispatcher, Job } from './dispatcher.ts';
 import type { Endpoint, Endpoints } from './endpoints.ts';
-import { asClientError, type ClientError, isRefusal, localError } from './errors.ts';
+import { asClientError, type ClientError, forCaller, isRefusal, localError } from './errors.ts';
 import { type CallOptions, defaults } from './options.ts';
 import type { Token, TokenCache } from './token.ts';
 import type { Cancellable, UnaryListener } from './transport.ts';
@@ -31,15 +31,19 @@ export interface CallContext {
   readonly endpoints: Endpoints;
   readonly tokens: TokenCache;
   readonly requireLeader: boolean;
+  onResponse(response: unknown): void;
+}
+
+interface Failure {
+  /** Other calls may share it. */
+  readonly error: ClientError;
+  readonly outcomeUnknown: boolean;
 }
 
 export class UnaryCall<R> extends Job implements UnaryListener {
   readonly needsToken: boolean;
   readonly isCounted: boolean;
-  /** Rejects with an error that other calls may share. */
   readonly result: Promise<R>;
-  /** Whether it has failed in a way that leaves open whether it was applied. */
-  outcomeUnknown = false;
   attempts = 0;
   /** That of the last attempt. */
   endpoint: Endpoint | undefined;
@@ -50,7 +54,7 @@ export class UnaryCall<R> extends Job implements UnaryListener {
   private readonly kind: CallKind;
   private readonly requireLeader: boolean;
   private resolve!: (response: R) => void;
-  private reject!: (error: ClientError) => void;
+  private reject!: (failure: Failure) => void;
   private token: Token | undefined;
   private renewals = 0;
   private attempt: Cancellable | null = null;
@@ -72,10 +76,10 @@ export class UnaryCall<R> extends Job implements UnaryListener {
     this.request = request;
     this.kind = kind;
     this.requireLeader = options.requireLeader ?? context.requireLeader;
-    this.result = new Promise((resolve, reject) => {
+    this.result = new Promise<R>((resolve, reject) => {
       this.resolve = resolve;
       this.reject = reject;
-    });
+    }).catch(throwForCaller);
   }
 
   get isUnderWay(): boolean {
@@ -104,7 +108,9 @@ export class UnaryCall<R> extends Job implements UnaryListener {
     dispatcher.remove(this);
     this.endAttempt();
     try {
-      this.resolve(decodeResponse(this.method.response, bytes));
+      const response = decodeResponse(this.method.response, bytes);
+      this.context.onResponse(response);
+      this.resolve(response);
     } catch (error) {
       this.fail(asClientError(error), true);
     }
@@ -141,9 +147,12 @@ export class UnaryCall<R> extends Job implements UnaryListener {
 
   private fail(error: ClientError, mayHaveRun: boolean): void {
     this.context.dispatcher.remove(this);
-    this.outcomeUnknown = mayHaveRun && this.kind === 'write';
-    this.reject(error);
+    this.reject({ error, outcomeUnknown: mayHaveRun && this.kind === 'write' });
   }
+}
+
+function throwForCaller({ error, outcomeUnknown }: Failure): never {
+  throw forCaller(error, outcomeUnknown);
 }
 
 /** Whether a call that got no answer but `error` may be sent again. */

@@ -3,7 +3,7 @@
  */
 import { services } from '@quorate/proto';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { connectWith, type Transport, type UnaryListener } from '../src/core.ts';
+import { connectWith, LeaseSession, type Transport, type UnaryListener } from '../src/core.ts';
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
@@ -71,6 +71,21 @@ test('a frozen endpoint holds up only the calls that it has', async () => {
   await vi.advanceTimersByTimeAsync(1);
   expect(done).toBe(3_000);
   client.close();
+});
+
+test('all disposals of an outage together take a second at most', async () => {
+  const { client } = start('a');
+  const disposed = vi.fn();
+  void (async () => {
+    await using _client = client;
+    await using _first = new LeaseSession(client, 1n, {});
+    await using _second = new LeaseSession(client, 2n, {});
+    await using _third = new LeaseSession(client, 3n, {});
+  })().then(disposed);
+  await vi.advanceTimersByTimeAsync(500);
+  expect(disposed).not.toHaveBeenCalled();
+  await vi.advanceTimersByTimeAsync(500);
+  expect(disposed).toHaveBeenCalled();
 });
 
 test('calls that wait for a lock leave room for the one that releases it', () => {

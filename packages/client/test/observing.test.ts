@@ -39,21 +39,20 @@ test('the state of the connection can be read and observed', async () => {
 });
 
 test('the endpoints follow the voters of the member list', async () => {
-  const [second, third] = [`http://${await counting(2)}`, `http://${await counting(3)}`];
-  let members = [{ clientURLs: [second] }, { clientURLs: [third], isLearner: true }, { clientURLs: [] }];
-  const seed = await grpcServer((stream, path) => {
-    if (path.endsWith('/Put')) stream.session?.destroy();
-    else
-      answer(
-        stream,
-        MemberListResponse.encode({ members: [...members, { clientURLs: [`http://${seed}`] }] }),
-      );
-  });
+  const member = () => grpcServer((stream) => answer(stream, MemberListResponse.encode({ members })));
+  const seed: string = await member();
+  const [second, third]: string[] = [`http://${await member()}`, `http://${await member()}`];
+  let members: { clientURLs: string[]; isLearner?: boolean }[] = [
+    { clientURLs: [`http://${seed}`] },
+    { clientURLs: [second!] },
+    { clientURLs: [third!], isLearner: true },
+    { clientURLs: [] },
+  ];
   await using client = connect({ endpoints: seed, followMembers: true });
   const names = () => client.connection.endpoints.map(({ endpoint }) => endpoint);
   await client.cluster.memberList();
   await expect.poll(names).toEqual([seed, second]);
-  members = [{ clientURLs: [third] }];
+  members = [{ clientURLs: [third!] }];
   // A connection that is made or lost is a reason to ask again.
   client.onConnectionChange(() => {});
   await expect.poll(names).toEqual([seed, third]);
