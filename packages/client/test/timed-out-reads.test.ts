@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { readWithLeader } from '../src/concurrency/wait-queue.ts';
 import { fromStatus } from '../src/errors.ts';
+import { readWithLeader } from '../src/following.ts';
 import type { CallOptions } from '../src/options.ts';
 import { Barrier, type RecipeClient } from '../src/recipes/index.ts';
 
@@ -8,10 +8,10 @@ const serverTimeout = fromStatus(4, 'context deadline exceeded');
 
 test.each([
   { timeouts: 1, waitMs: undefined, outcome: true },
-  { timeouts: 2, waitMs: undefined, outcome: serverTimeout },
+  { timeouts: 2, waitMs: undefined, outcome: true },
   { timeouts: 1, waitMs: 0, outcome: serverTimeout },
 ])(
-  'a waiter with time left repeats a read once: $timeouts, $waitMs',
+  'a waiter with time left repeats a read: $timeouts, $waitMs',
   async ({ timeouts, waitMs, outcome }) => {
     const range = vi.fn().mockResolvedValue({ kvs: [] });
     for (let i = 0; i < timeouts; i++) range.mockRejectedValueOnce(serverTimeout);

@@ -21,7 +21,7 @@ const REASONS: readonly (readonly [pattern: RegExp, plain: string])[] = [
     'the server refused the TLS handshake ($1): does it want a certificate of its users (--cert, --key)?',
   ],
   [/^((?:self-signed certificate|unable to (?:verify|get)).*)$/, `$1: ${NO_AUTHORITY}`],
-  [/^Deadline exceeded .*$/, 'no answer in time'],
+  [/^(?:Deadline exceeded .*|still connecting)$/, 'no answer in time'],
   [/^$/, 'no reason known'],
 ];
 
