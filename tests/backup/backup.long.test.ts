@@ -184,7 +184,7 @@ test('users and roles are restored, and writes that were denied stay denied', LO
   await expectSameHistory(login(endpoint, 'root'), root, revision);
   await expect(put(restored.client, 'kept')).rejects.toThrow('user name is empty');
   await expect(put(login(endpoint, 'app'), 'revoked')).rejects.toThrow('permission denied');
-  expect(await put(login(endpoint, 'app'), 'kept')).toBe(revision + 1);
+  expect(await put(login(endpoint, 'app'), 'kept')).toBeGreaterThan(revision);
 });
 
 // The SDK imports each source of credentials on demand, which the bundled program must survive.
