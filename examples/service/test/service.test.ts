@@ -1,17 +1,13 @@
-/** The service under Vitest, with a store in the test's own process. */
+/** The service under Vitest, with a cluster in the test's own process. */
 import { spawnSync } from 'node:child_process';
-import { mkdtempDisposableSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { connect } from '@quorate/client';
-import { startQuorate } from 'quorate';
+import { startTestCluster } from 'quorate/testing';
 import { expect, test, vi } from 'vitest';
 import { createService } from '../src/service.ts';
 
 test('two copies ship an order once, and one reports after the other has gone', async () => {
-  using folder = mkdtempDisposableSync(join(tmpdir(), 'shop-'));
-  await using server = await startQuorate({ dataDir: folder.path });
-  await using client = connect(server.addresses);
+  await using cluster = await startTestCluster({ members: 3 });
+  const { client } = cluster;
   const shipping = Promise.withResolvers<void>();
   const ship = vi.fn(() => shipping.promise);
   await using first = await createService(client, ship);
