@@ -110,13 +110,17 @@ export class PeerHandlers {
   }
 
   get handlers(): HandlerTable {
-    const stream = (serve: (call: StreamCall, proof: Proof | null) => StreamListener): Handler => ({
-      kind: 'stream',
-      open: (call) => challengeCaller(this.#context, call, (proof) => serve(call, proof)),
-    });
+    const openMessages = (call: StreamCall): StreamListener => {
+      // Before the exchange of proofs, which a caller breaks off if it knows this member by another key.
+      const claim = claimOf(call.metadata);
+      if (claim !== null) this.#peers.screen(claim);
+      return challengeCaller(this.#context, call, (proof) => this.#openMessages(call, proof));
+    };
+    const openSnapshot = (call: StreamCall): StreamListener =>
+      challengeCaller(this.#context, call, (proof) => this.#openSnapshot(call, proof));
     return new Map<string, Handler>([
-      [Path.messages, stream((call, proof) => this.#openMessages(call, proof))],
-      [Path.snapshot, stream((call, proof) => this.#openSnapshot(call, proof))],
+      [Path.messages, { kind: 'stream', open: openMessages }],
+      [Path.snapshot, { kind: 'stream', open: openSnapshot }],
       [Path.call, { kind: 'unary', handle: (request, call) => this.#handleCall(request, call) }],
       [Path.cluster, { kind: 'unary', handle: (_, call) => this.#describeTo(call) }],
     ]);

@@ -125,10 +125,15 @@ describe('a cluster of one', () => {
     const { url, list, start } = await place();
     const first = await start(0, 'disk', { 'initial-cluster': list(0) });
     await call(first.port, 'cluster/member/add', { peerURLs: [url(1)] });
-    await joined(
-      await start(1, 'other', { 'initial-cluster': list(0, 1), 'initial-cluster-state': 'existing' }),
-    );
-    await enableAuth(first);
+    const other = await start(1, 'other', {
+      'initial-cluster': list(0, 1),
+      'initial-cluster-state': 'existing',
+    });
+    await joined(other);
+    // With the first member's key registered, the caller hangs up as soon as it is shown another.
+    const { member } = other.server;
+    await vi.waitFor(() => expect(member.network.keyToRegister!(member.memberId)).toBeNull(), PATIENCE);
+    await enableAuth(other);
     await first.stop();
     const { server } = await start(0, 'unmounted', { 'initial-cluster': list(0) });
     expect((await server.stopped)?.message).toContain('check --data-dir and the mount');
