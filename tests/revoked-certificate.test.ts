@@ -14,5 +14,5 @@ test('quoratectl says that its certificate may be revoked, and does not advise T
   // On a busy machine the first attempts end before the handshake does.
   await expect
     .poll(async () => (await ours({ args })).stderr)
-    .toMatch(/after the TLS handshake: is the client's certificate revoked, .* log says which\)\n$/);
+    .toMatch(/closed the TLS connection: is the client's certificate revoked, .* log says which\)\n$/);
 });

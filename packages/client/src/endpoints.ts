@@ -1,4 +1,5 @@
 /** A client's endpoints: which one takes the next call, and what is known about their connections. */
+import { parseAddress } from './address.ts';
 import { guarded } from './call-hook.ts';
 import { type ClientError, connectionFailed } from './errors.ts';
 import type { Settings } from './options.ts';
@@ -29,6 +30,17 @@ export interface ConnectionState {
   readonly endpoints: readonly EndpointState[];
 }
 
+/** How the transports report a connection that the server closed or reset before it spoke HTTP/2. */
+const CLOSED_EARLY = /(Failed to connect|(read|write) (ECONNRESET|EPIPE))( \([^)]*\))?/;
+const TLS_CLOSED = 'the server closed the TLS connection';
+const CERTIFICATE_REFUSED = `${TLS_CLOSED}: is the client's certificate revoked, expired or not allowed? The server's log says which`;
+
+/** A server gives no reason when it refuses a certificate that has passed the handshake. */
+function explained(failure: string, endpoint: string, { tls }: Settings): string {
+  if (!parseAddress(endpoint, tls !== undefined).secure) return failure;
+  return failure.replace(CLOSED_EARLY, tls?.cert ? CERTIFICATE_REFUSED : TLS_CLOSED);
+}
+
 const BEST_FIRST: readonly ChannelState[] = ['connected', 'connecting', 'idle', 'failed'];
 
 export class Endpoints {
@@ -55,7 +67,11 @@ export class Endpoints {
     if (this.isClosed) return { state: 'closed', endpoints: [] };
     const endpoints = this.list.map(({ name, channel }): EndpointState => {
       const { state } = channel;
-      return { endpoint: name, state, failure: state === 'failed' ? channel.failure : null };
+      return {
+        endpoint: name,
+        state,
+        failure: state === 'failed' ? explained(channel.failure, name, this.settings) : null,
+      };
     });
     return { state: BEST_FIRST.find((best) => endpoints.some(({ state }) => state === best))!, endpoints };
   }

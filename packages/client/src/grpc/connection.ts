@@ -51,11 +51,6 @@ const WINDOW_BYTES = 1024 * 1024;
  */
 const NO_SERVER_NAME = 'ip-address.invalid';
 
-/** How grpc-js reports a connection that the server closed or reset before it spoke HTTP/2. */
-const CLOSED_EARLY = /(Failed to connect|(read|write) (ECONNRESET|EPIPE)) \([^)]*\)/;
-const CLOSED_AFTER_TLS = 'the server closed the connection after the TLS handshake';
-const CERTIFICATE_REFUSED = `${CLOSED_AFTER_TLS}: is the client's certificate revoked, expired or not allowed? The server's log says which`;
-
 const STATES: Readonly<Record<connectivityState, ChannelState>> = {
   [connectivityState.IDLE]: 'idle',
   [connectivityState.CONNECTING]: 'connecting',
@@ -108,15 +103,12 @@ export class GrpcConnection implements Channel {
   private readonly maxSendBytes: number;
   private readonly dials = new DialGuard();
   private readonly handshakes: HandshakeGuard;
-  /** Replaces `CLOSED_EARLY`; null without TLS. */
-  private readonly closedEarly: string | null;
   private closed = false;
 
   constructor(name: string, settings: Settings, onStateChange: () => void) {
     this.name = name;
     this.maxSendBytes = settings.maxSendBytes;
     const { kind, place, secure } = parseAddress(name, settings.tls !== undefined);
-    this.closedEarly = !secure ? null : settings.tls?.cert ? CERTIFICATE_REFUSED : CLOSED_AFTER_TLS;
     const target = `${kind === 'unix' ? 'unix' : 'dns'}:${place}`;
     const options: ChannelOptions = {
       ...this.dials.channelOptions(),
@@ -153,8 +145,7 @@ export class GrpcConnection implements Channel {
     const { internalChannel } = this.client.getChannel() as {
       internalChannel?: { doPick?(metadata: Metadata, info: object): experimental.PickResult };
     };
-    const details = oneLine(internalChannel?.doPick?.(new Metadata(), {}).status?.details ?? '');
-    return this.closedEarly === null ? details : details.replace(CLOSED_EARLY, this.closedEarly);
+    return oneLine(internalChannel?.doPick?.(new Metadata(), {}).status?.details ?? '');
   }
 
   connect(): void {
