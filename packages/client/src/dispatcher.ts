@@ -87,6 +87,8 @@ export class Dispatcher {
   private readonly awaitingLogin = new JobQueue();
   private login: Promise<Token> | null = null;
   private redial: ReturnType<typeof setTimeout> | undefined;
+  /** When the program yielded after jobs had begun to wait, in epoch ms. Until then none could advance. */
+  private yieldedAt = 0;
   private isClosed = false;
 
   constructor(endpoints: Endpoints, tokens: TokenCache, callTimeoutMs: number) {
@@ -201,18 +203,22 @@ export class Dispatcher {
   }
 
   /** One timer for all waiting jobs. In an outage they pile up, and one for each would take a whole core. */
-  private keepDialling(): void {
+  private keepDialling(isFirst = true): void {
     this.redial ??= setTimeout(() => {
       this.redial = undefined;
+      if (isFirst) this.yieldedAt = Date.now() - defaults.retryPauseMs;
       this.advance();
-      if (this.counted.first !== null || this.uncounted.first !== null) this.keepDialling();
+      if (this.counted.first !== null || this.uncounted.first !== null) this.keepDialling(false);
     }, defaults.retryPauseMs);
   }
 
-  /** While the calls ahead of it are being answered, the default time limit of a job does not run. */
+  /**
+   * The default time limit of a waiting job runs neither while the calls ahead of it are being answered, nor
+   * while the program is still making the rest of its burst.
+   */
   private extend(job: Job): void {
     if (job.queue !== this.counted || job.timeoutMs !== undefined || job.hasStarted) return;
-    job.deadline = Math.max(job.deadline, this.answeredAt + this.callTimeoutMs);
+    job.deadline = Math.max(job.deadline, Math.max(this.answeredAt, this.yieldedAt) + this.callTimeoutMs);
   }
 
   private setTimer(job: Job, delayMs: number): void {

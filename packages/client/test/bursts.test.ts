@@ -9,7 +9,7 @@ beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
 
 /** Endpoints that are connected, and answer when the test says so. */
-function start(...endpoints: string[]) {
+function start(endpoints: string[], callTimeoutMs = 10_000) {
   const open = new Map(endpoints.map((name) => [name, new Set<UnaryListener>()]));
   const transport: Transport = (endpoint) => ({
     state: 'connected',
@@ -27,7 +27,7 @@ function start(...endpoints: string[]) {
     open.get(endpoint)!.clear();
     for (const listener of listeners) listener.onResponse(new Uint8Array(0));
   };
-  return { client: connectWith(transport, endpoints), open, answerAll };
+  return { client: connectWith(transport, { endpoints, callTimeoutMs }), open, answerAll };
 }
 
 const outcome = (call: Promise<unknown>) =>
@@ -37,7 +37,7 @@ const outcome = (call: Promise<unknown>) =>
   );
 
 test('a burst waits its turn for as long as the server answers, unless a call has its own time limit', async () => {
-  const { client, open, answerAll } = start('a');
+  const { client, open, answerAll } = start(['a']);
   const burst = Array.from({ length: 5_000 }, () => outcome(client.kv.put('k', 'v')));
   const impatient = outcome(client.kv.put('k', 'v', { timeoutMs: 10_000 }));
   for (let round = 0; round < 5; round++) {
@@ -49,8 +49,20 @@ test('a burst waits its turn for as long as the server answers, unless a call ha
   expect(await impatient).toBe('DEADLINE_EXCEEDED false');
 });
 
+test('the time that a program takes to make a burst does not count for the calls that wait', async () => {
+  vi.useRealTimers();
+  const { client, open, answerAll } = start(['a'], 300);
+  const first = Array.from({ length: 1_000 }, () => outcome(client.kv.get('k', { timeoutMs: 60_000 })));
+  const waiting = outcome(client.kv.get('k'));
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 400);
+  // Timers that are overdue fire before this one.
+  await new Promise((resolve) => setTimeout(resolve, 1));
+  while (open.get('a')!.size > 0) answerAll('a');
+  expect(new Set(await Promise.all([...first, waiting]))).toEqual(new Set(['done']));
+});
+
 test('a burst ends in time when the server is silent', async () => {
-  const { client } = start('a');
+  const { client } = start(['a']);
   const burst = Promise.all(Array.from({ length: 2_500 }, () => outcome(client.kv.put('k', 'v'))));
   await vi.advanceTimersByTimeAsync(10_000);
   const counts = Object.entries(Object.groupBy(await burst, String)).map(([text, all]) => [
@@ -64,7 +76,7 @@ test('a burst ends in time when the server is silent', async () => {
 });
 
 test('a frozen endpoint holds up only the calls that it has', async () => {
-  const { client, answerAll } = start('frozen', 'healthy');
+  const { client, answerAll } = start(['frozen', 'healthy']);
   let done = 0;
   for (let i = 0; i < 4_000; i++) void outcome(client.kv.get('k').then(() => done++));
   for (let round = 0; round < 3; round++) answerAll('healthy');
@@ -74,7 +86,7 @@ test('a frozen endpoint holds up only the calls that it has', async () => {
 });
 
 test('all disposals of an outage together take a second at most', async () => {
-  const { client } = start('a');
+  const { client } = start(['a']);
   const disposed = vi.fn();
   void (async () => {
     await using _client = client;
@@ -89,7 +101,7 @@ test('all disposals of an outage together take a second at most', async () => {
 });
 
 test('calls that wait for a lock leave room for the one that releases it', () => {
-  const { client, open } = start('a');
+  const { client, open } = start(['a']);
   const { Lock, Unlock } = services['v3lockpb.Lock'];
   for (let i = 0; i < 1_000; i++) void outcome(client.call(Lock, {}, 'write'));
   void outcome(client.call(Unlock, {}, 'write'));
