@@ -30,6 +30,7 @@ const SHOWN_ELSEWHERE: Readonly<Record<string, string>> = {
   'Streams and permissions': '../../packages/server/test/auth/races.test.ts',
   'Passwords and tokens': '../../packages/server/test/auth/tokens.test.ts',
   'Web pages': '../../packages/server/test/http/web-pages.test.ts',
+  'Starts that would make another cluster': '../../packages/server/test/cluster/second-cluster.test.ts',
 };
 
 const { Put } = services['etcdserverpb.KV'];
