@@ -74,12 +74,11 @@ export function headerOf(entry: Entry): BatchHeader | null {
 /** The commands of a batch, as views of its data. */
 export function commandsOf(entry: Entry): Buffer[] {
   const data = asBuffer(entry.data);
-  const { buffer, byteOffset } = data;
   const commands: Buffer[] = [];
   for (let at = HEADER_BYTES; at < data.length;) {
-    const length = data.readUInt32BE(at);
-    commands.push(Buffer.from(buffer, byteOffset + at + LENGTH_BYTES, length));
-    at += LENGTH_BYTES + length;
+    const start = at + LENGTH_BYTES;
+    at = start + data.readUInt32BE(at);
+    commands.push(data.subarray(start, at));
   }
   return commands;
 }
