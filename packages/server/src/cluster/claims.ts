@@ -67,17 +67,15 @@ export class Claims {
     if (this.#options.isFounding) this.#justFoundedUntilMs = member.env.monotonicMs() + JUST_FOUNDED_MS;
   }
 
-  /**
-   * Takes note of a call.
-   * @returns whether the caller may be a member. A sole voter cannot have missed an addition.
-   */
-  screen(claim: Claim): boolean {
+  /** Until then, no unlisted caller can be a member: a sole voter cannot have missed an addition. */
+  get hasGrown(): boolean {
+    return this.#member !== null && !this.#isAlone(this.#member);
+  }
+
+  consider(claim: Claim): void {
     const member = this.#member;
-    if (member === null || member.ended) return false;
-    if (!this.#isAlone(member)) return true;
-    const isDue = member.env.monotonicMs() >= this.#nextCheckMs;
-    if (isDue && claim.peerUrls.length > 0 && this.#mayYield(member, claim)) void this.#check(member, claim);
-    return false;
+    if (member === null || member.env.monotonicMs() < this.#nextCheckMs) return;
+    if (claim.peerUrls.length > 0 && this.#mayYield(member, claim)) void this.#check(member, claim);
   }
 
   #isAlone({ memberId }: Member): boolean {

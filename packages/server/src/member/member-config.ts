@@ -163,8 +163,10 @@ export interface NetworkOwner extends MemberIdentity {
   readonly keyDirectory: KeyDirectory;
   /** Called when the peer `by` reports that this member was removed. */
   onRemoved(by: bigint): void;
-  /** Told of each caller that opens a message stream. False keeps it out, unless it is a known member. */
-  screen?(claim: Claim): boolean;
+  /** Told of each caller that opens a stream, before any check. */
+  onClaim?(claim: Claim): void;
+  /** Whether a caller that is not listed may be a member. */
+  admitsRemotes?(): boolean;
 }
 
 /** What a caller says: that the member `to` of its cluster is here, and where it can be reached itself. */

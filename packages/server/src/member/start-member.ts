@@ -250,7 +250,8 @@ function openNetwork(
       keyOf: (id) => members.keyOf(id),
     },
     onRemoved: (by) => removed.emit(by),
-    screen: (claim) => claims?.screen(claim) ?? true,
+    onClaim: (claim) => claims?.consider(claim),
+    admitsRemotes: () => claims?.hasGrown ?? true,
   });
 }
 

@@ -58,8 +58,8 @@ export interface PeerDirectory {
   /** Whether `id` is a member or an admitted remote. */
   isKnown(id: bigint): boolean;
   isRemoved(id: bigint): boolean;
-  /** See `NetworkOwner.screen`. */
-  screen(claim: Claim): boolean;
+  onClaim(claim: Claim): void;
+  admitsRemotes(): boolean;
   /** Why this process is not taken for the member `from`, or null. */
   checkIncarnation(from: bigint, incarnation: string): Refusal | null;
   /** Registers the URLs that a caller advertises. @returns false if it cannot be admitted */
@@ -113,7 +113,7 @@ export class PeerHandlers {
     const openMessages = (call: StreamCall): StreamListener => {
       // Before the exchange of proofs, which a caller breaks off if it knows this member by another key.
       const claim = claimOf(call.metadata);
-      if (claim !== null) this.#peers.screen(claim);
+      if (claim !== null) this.#peers.onClaim(claim);
       return challengeCaller(this.#context, call, (proof) => this.#openMessages(call, proof));
     };
     const openSnapshot = (call: StreamCall): StreamListener =>
@@ -422,9 +422,7 @@ export class PeerHandlers {
     proofOf: (from: bigint) => Proof | null,
   ): Caller | Refusal {
     const { own, logger } = this.#context;
-    const claim = allowRemote ? claimOf(metadata) : null;
-    const mayBeRemote = claim === null ? allowRemote : this.#peers.screen(claim);
-    let caller = checkHandshake(metadata, own, this.#peers, mayBeRemote);
+    let caller = checkHandshake(metadata, own, this.#peers, allowRemote && this.#peers.admitsRemotes());
     if (!isRefusal(caller)) caller = this.#checkStanding(caller, proofOf(caller.from)) ?? caller;
     if (!isRefusal(caller)) caller = this.#peers.checkIncarnation(caller.from, caller.incarnation) ?? caller;
     if (isRefusal(caller)) {

@@ -41,8 +41,10 @@ export interface PeerNetworkOptions {
   /** The limit on client requests, which also bounds the size of a new log entry. */
   readonly maxRequestBytes?: number;
   readonly isRemoved: (id: bigint) => boolean;
-  /** See `NetworkOwner.screen`. */
-  readonly screen?: (claim: Claim) => boolean;
+  /** Told of each caller that opens a stream, before any check. */
+  readonly onClaim?: (claim: Claim) => void;
+  /** Whether a caller that is not listed may be a member. Default: yes. */
+  readonly admitsRemotes?: () => boolean;
   /** Supplies the answer for joining members and for `/members`. */
   readonly describe: () => Pick<ClusterView, 'clusterVersion' | 'members'>;
   /** The cluster's feature level. After it has risen, `setPeers` disconnects older peers. Default: 0. */

@@ -120,7 +120,8 @@ export class PeerNetwork implements Network {
     this.#incoming = new PeerHandlers(this.#context, {
       isKnown: (id) => this.#isKnown(id),
       isRemoved: options.isRemoved,
-      screen: (claim) => options.screen?.(claim) ?? true,
+      onClaim: (claim) => options.onClaim?.(claim),
+      admitsRemotes: () => options.admitsRemotes?.() ?? true,
       checkIncarnation: (from, incarnation) => this.#peers.get(from)?.checkIncarnation(incarnation) ?? null,
       admit: (from, peerUrls) => this.#admit(from, peerUrls),
       onCalledBy: (from) => this.#peers.get(from)?.retryNow(),
