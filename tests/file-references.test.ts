@@ -54,10 +54,9 @@ function deadReferences(path: string, text: string): string[] {
 test('dead names and links are found; patterns, URLs and code are ignored', () => {
   const source = ['// gone.ts, `ctl/src/run.ts`, `*.test.ts`, https://example.com/a.md', "load('other.ts');"];
   expect(deadReferences('tests/a.ts', source.join('\n'))).toEqual(['tests/a.ts:1: gone.ts']);
-  expect(deadReferences('docs/a.md', '[a](faults.md#network) [b](CONTRIBUTING.md) `packages/gone`')).toEqual([
-    'docs/a.md:1: CONTRIBUTING.md',
-    'docs/a.md:1: packages/gone',
-  ]);
+  expect(
+    deadReferences('docs/a.md', '[a](limits.md#keepalive) [b](CONTRIBUTING.md) `packages/gone`'),
+  ).toEqual(['docs/a.md:1: CONTRIBUTING.md', 'docs/a.md:1: packages/gone']);
 });
 
 test('comments and documents name only files that exist', () => {

@@ -65,6 +65,29 @@ test('links between texts lead somewhere', () => {
   expect(broken).toEqual([]);
 });
 
+/** The anchors that a web view gives to the headings of a text. */
+function anchors(path: string): string[] {
+  const headings = readFileSync(path, 'utf8').match(/(?<=^#+ ).+/gm) ?? [];
+  return headings.map((heading) =>
+    heading
+      .toLowerCase()
+      .replace(/[^\p{L}\d _-]/gu, '')
+      .replaceAll(' ', '-'),
+  );
+}
+
+test('links to a section name a heading that is there', () => {
+  const broken = texts('').flatMap((path) =>
+    [...readFileSync(join(ROOT, path), 'utf8').matchAll(/\]\(([^):#\s]+\.md)?#([^)\s]+)\)/g)]
+      .filter(([, page, anchor]) => {
+        const target = page === undefined ? join(ROOT, path) : join(ROOT, dirname(path), page);
+        return !anchors(target).includes(anchor!);
+      })
+      .map(([link]) => `${path}: ${link}`),
+  );
+  expect(broken).toEqual([]);
+});
+
 test('the map names files that are there', () => {
   const map = readFileSync(join(ROOT, 'docs/architecture.md'), 'utf8');
   const folders = ['', 'packages', 'packages/server/src/consensus'];

@@ -241,11 +241,11 @@ function save(folder: string, runs: readonly Run[], course: { repeats: number; s
   return table;
 }
 
-/** Full runs are saved next to the sources. Quick and partial runs must not overwrite them. */
+/** Full runs are kept in the clone. Quick and partial runs must not overwrite them. */
 function defaultFolder(): string {
   const whole = !values.quick && values.only === '';
   return whole
-    ? fileURLToPath(new URL('../results/', import.meta.url))
+    ? fileURLToPath(new URL('../../out/benchmarks/', import.meta.url))
     : mkdtempSync(join(tmpdir(), 'bench-results-'));
 }
 

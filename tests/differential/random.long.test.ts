@@ -61,7 +61,7 @@ async function compare(history: number, generator: Generator, kinds: Kinds, firs
     let compacted = first > 1n ? first : -1n;
     for (let i = 0; i < REQUESTS; i++) {
       const step = generator.next(revision, compacted);
-      // etcd's hash covers the empty key that etcdutl adds with a bump (see findings/).
+      // etcd's hash covers the empty key that etcdutl adds with a bump (see tests/findings/).
       if (first > 1n && step.call === 'Maintenance/HashKV') continue;
       let answers = await Promise.all([ours.call(step), theirs.call(step)]);
       const plain = (): [Plain, Plain] => [

@@ -23,16 +23,19 @@ const NO_SPACE = [429, { code: 8, message: 'etcdserver: mvcc: database space exc
 const NO_LEASE = [404, { code: 5, message: 'etcdserver: requested lease not found' }];
 
 export const answerReports: readonly AnswerReport[] = [
+  // `/health` tells of an alarm.
   {
     report: 'etcd-io/etcd#11599',
     ask: (server) => alarmed(server, () => server.get('/health')),
     answer: [503, '{"health":"false","reason":"ALARM NOSPACE"}'],
   },
+  // A liveness probe can leave a full database out.
   {
     report: 'kubernetes/kubernetes#110744',
     ask: (server) => alarmed(server, () => server.get('/health?serializable=true&exclude=NOSPACE')),
     answer: [200, '{"health":"true","reason":""}'],
   },
+  // A full database lets deletions through, in transactions too.
   {
     report: 'milvus-io/milvus#6753',
     async ask(server) {
@@ -46,21 +49,25 @@ export const answerReports: readonly AnswerReport[] = [
     },
     answer: [NO_SPACE, [200, { succeeded: true, responses: [{ response_delete_range: { deleted: '1' } }] }]],
   },
+  // Renewing a lease that is gone gives an answer without a TTL.
   {
     report: 'dims/etcd3-gateway#1',
     ask: (server) => server.lines('lease/keepalive', { ID: '999999' }, 1),
     answer: [{ result: { ID: '999999' } }],
   },
+  // A put with a lease that is gone fails with NOT_FOUND.
   {
     report: 'kragniz/python-etcd3#1838',
     ask: (server) => server.post('kv/put', { key: base64('python'), lease: '999999' }),
     answer: NO_LEASE,
   },
+  // Revoking a lease that is gone fails with NOT_FOUND.
   {
     report: 'microsoft/etcd3#50',
     ask: (server) => server.post('lease/revoke', { ID: '999999' }),
     answer: NO_LEASE,
   },
+  // The id of a revoked lease can be granted again.
   {
     report: 'moleculerjs/moleculer#918',
     async ask(server) {
@@ -71,6 +78,7 @@ export const answerReports: readonly AnswerReport[] = [
     },
     answer: [200, { ID: '4711', TTL: '60' }],
   },
+  // A watch from a compacted revision is created, then cancelled.
   {
     report: 'apache/apisix#2680',
     async ask(server) {
@@ -87,6 +95,7 @@ export const answerReports: readonly AnswerReport[] = [
     },
     answer: [false, true],
   },
+  // A watch through the gateway stays open until something happens.
   {
     report: 'etcd-io/etcd#6055',
     ask: (server) =>
@@ -96,6 +105,7 @@ export const answerReports: readonly AnswerReport[] = [
       { result: { events: [{ kv: { key: base64('later'), version: '1', value: base64('v') } }] } },
     ],
   },
+  // A leader's lock works as a transaction through the gateway.
   {
     report: 'patroni/patroni#1162',
     async ask(server) {
@@ -124,11 +134,13 @@ export const answerReports: readonly AnswerReport[] = [
       ],
     ],
   },
+  // A value that is too large fails with INVALID_ARGUMENT.
   {
     report: 'milvus-io/milvus#18067',
     ask: (server) => put(server, 'large', 'x'.repeat(1_600_000)),
     answer: [400, { code: 3, message: 'etcdserver: request is too large' }],
   },
+  // A transaction that puts a key twice is refused.
   {
     report: 'etcd-io/etcd#4376',
     ask: (server) => {
@@ -137,6 +149,7 @@ export const answerReports: readonly AnswerReport[] = [
     },
     answer: [400, { code: 3, message: 'etcdserver: duplicate key given in txn request' }],
   },
+  // Paths of the v2 API are not there.
   {
     report: 'traefik/traefik#3635',
     ask: (server) => server.get('/v2/keys/traefik'),

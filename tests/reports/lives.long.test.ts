@@ -1,6 +1,4 @@
-/**
- * The reports of `docs/users-reports.md` that need restarts, folders or more members, run on both servers.
- */
+/** The reports that need restarts, folders or more members, run on both servers. */
 import { findEtcd, type ServerKind } from '@quorate/testing';
 import { expect, it } from 'vitest';
 import { lifeReports } from './lives.ts';

@@ -45,6 +45,7 @@ async function withLearner<T>(server: Server, then: (learner: Server, id: string
 }
 
 export const lifeReports: readonly LifeReport[] = [
+  // A volume with `lost+found` serves as data folder.
   {
     report: 'etcd-io/etcd#14749',
     live(server) {
@@ -54,6 +55,7 @@ export const lifeReports: readonly LifeReport[] = [
     },
     answer: 'serves',
   },
+  // A folder that a group may write to serves as data folder.
   {
     report: 'etcd-io/etcd#12158',
     live(server) {
@@ -64,6 +66,7 @@ export const lifeReports: readonly LifeReport[] = [
     },
     answer: 'serves',
   },
+  // After a restart with another client URL, clients are told the new one.
   {
     report: 'etcd-io/etcd#7588',
     async live(server) {
@@ -81,6 +84,7 @@ export const lifeReports: readonly LifeReport[] = [
     },
     answer: 'told to clients',
   },
+  // A larger quota lets writes through once the alarm is cleared.
   {
     report: 'milvus-io/milvus#44614',
     async live(server) {
@@ -101,6 +105,7 @@ export const lifeReports: readonly LifeReport[] = [
     },
     answer: [429, 200],
   },
+  // Leases whose time is up are gone after a crash.
   {
     report: 'etcd-io/etcd#14019',
     async live(server) {
@@ -117,6 +122,7 @@ export const lifeReports: readonly LifeReport[] = [
     },
     answer: [200, {}],
   },
+  // `--force-new-cluster` keeps what was acknowledged.
   {
     report: 'etcd-io/etcd#9177',
     async live(server) {
@@ -131,6 +137,7 @@ export const lifeReports: readonly LifeReport[] = [
     answer: [200, { count: '1' }],
     theirs: null,
   },
+  // A learner beside a single member can be promoted.
   {
     report: 'etcd-io/etcd#11633',
     live: (server) =>
@@ -148,6 +155,7 @@ export const lifeReports: readonly LifeReport[] = [
       }),
     answer: 200,
   },
+  // Probes and clients get the same answers from our learner as from etcd's.
   {
     report: 'kubernetes/kubeadm#3287',
     live: (server) =>
@@ -166,6 +174,7 @@ export const lifeReports: readonly LifeReport[] = [
       [400, { code: 9, message: 'etcdserver: rpc not supported for learner' }],
     ],
   },
+  // A restart of the journal, which reads the log, does not end the server.
   {
     report: 'apprenda/kismatic#1208',
     async live(server) {

@@ -1,12 +1,10 @@
 /**
- * What users of etcd reported, asked of both programs with inputs of our own. `docs/users-reports.md` lists
- * all of them; the longer ones are in `lives.long.test.ts`.
+ * What users of etcd reported, asked of both programs with inputs of our own. The longer ones are in
+ * `lives.long.test.ts`.
  */
-import { readFileSync } from 'node:fs';
 import { findEtcd, type ServerKind } from '@quorate/testing';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { answerReports } from './answers.ts';
-import { lifeReports } from './lives.ts';
 import { Server } from './server.ts';
 import { startReports } from './starts.ts';
 
@@ -15,12 +13,6 @@ if (kinds.length === 1) console.warn('SKIPPED: there is no etcd here, so only ou
 
 /** Ours first. */
 const onEach = <T>(ask: (kind: ServerKind) => Promise<T>): Promise<T[]> => Promise.all(kinds.map(ask));
-
-it('each has its row on the page', () => {
-  const page = readFileSync(new URL('../../docs/users-reports.md', import.meta.url), 'utf8');
-  const all = [...startReports, ...answerReports, ...lifeReports].map(({ report }) => report);
-  expect(all.filter((report) => !page.includes(`| ${report} |`))).toEqual([]);
-});
 
 describe('what was started', () => {
   it.each(startReports)('$report', async ({ outcome, ...start }) => {

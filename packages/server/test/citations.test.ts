@@ -1,5 +1,5 @@
 /**
- * Every rule in `docs/compatibility.md`, every fault in `docs/faults.md` and every registered error is
+ * Every rule in `tests/rules.md`, every fault in `tests/faults.md` and every registered error is
  * cited by a test. Every citation names a row that exists.
  */
 import { readdirSync, readFileSync } from 'node:fs';
@@ -34,8 +34,8 @@ function captures(within: readonly string[], pattern: string): string[] {
 const nemesisCases = captures(textsAt(/\/nemesis\/cases\//), '\\bnumber: (\\d+)');
 
 test.each([
-  { page: 'docs/compatibility.md', prefix: 'sem', generated: [] },
-  { page: 'docs/faults.md', prefix: 'case', generated: nemesisCases },
+  { page: 'tests/rules.md', prefix: 'sem', generated: [] },
+  { page: 'tests/faults.md', prefix: 'case', generated: nemesisCases },
 ])('$page and the tests agree', ({ page, prefix, generated }) => {
   const ids = captures([readFileSync(join(root, page), 'utf8')], `^\\| ${prefix}-(\\d+) \\| \\S`);
   const rows = ids.map(Number);

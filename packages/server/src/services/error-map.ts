@@ -57,7 +57,7 @@ export function statusOfError(error: Error): WireStatus {
 /**
  * For a failure on the way to opening a stream. etcd's Go client logs in before it resumes its watches, and
  * ends them for good unless that fails with UNAVAILABLE and a text that it does not know
- * (findings/clientv3-ends-watches-when-a-login-must-wait.sh).
+ * (tests/findings/clientv3-ends-watches-when-a-login-must-wait.sh).
  */
 export function resumableStatusOf(error: Error): WireStatus {
   const { status, message } = statusOfError(error);

@@ -1,5 +1,5 @@
 /**
- * Scripted scenarios for the rows of `docs/faults.md`. Each runs on a fresh cluster under load (`world.ts`),
+ * Scripted scenarios for the rows of `tests/faults.md`. Each runs on a fresh cluster under load (`world.ts`),
  * and all checkers run at the end, so a script only injects its fault and checks what is specific to it.
  *
  * To add one, put a row in the matching file under `cases/`, using the helpers in `cases/script.ts`.

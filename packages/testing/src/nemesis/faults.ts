@@ -1,4 +1,4 @@
-/** All faults of the nemesis. Case numbers refer to `docs/faults.md`. */
+/** All faults of the nemesis. Case numbers refer to `tests/faults.md`. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { services } from '@quorate/proto';
 import type { Cluster } from '../cluster/cluster.ts';
