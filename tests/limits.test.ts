@@ -6,10 +6,12 @@ import { describe, expect, it } from 'vitest';
 
 const top = new URL('..', import.meta.url).pathname;
 
-/** Rows of the document's tables: the first two cells, without their quotes. */
-const rows = readFileSync(join(top, 'docs/limits.md'), 'utf8')
+const page = readFileSync(join(top, 'docs/limits.md'), 'utf8');
+
+/** The rows that begin with a name in camel case: their first two cells, without quotes. */
+const rows = page
   .split('\n')
-  .filter((line) => line.startsWith('| `'))
+  .filter((line) => /^\| `\w+` \|/.test(line))
   .map((line) => line.split('|').map((cell) => cell.trim().replaceAll('`', '')))
   .map(([, name, value]) => [name!, value!] as const);
 
@@ -37,11 +39,16 @@ describe('docs/limits.md', () => {
     expect(rows.filter(([name]) => names.has(name))).toEqual(expected);
   });
 
-  it('has no other, but for those of the server with the file that sets them', () => {
+  it('names no other', () => {
     const known = new Set([...Object.keys(defaultLimits), ...Object.keys(defaultKeepalive)]);
-    for (const [name, value] of rows.filter(([each]) => !known.has(each))) {
-      const [file, constant] = name.split(' ');
-      const text = readFileSync(join(top, 'packages/server/src', file!), 'utf8');
+    expect(rows.filter(([name]) => !known.has(name))).toEqual([]);
+  });
+
+  it('gives each linked figure the value of the constant that the link names', () => {
+    const links = [...page.matchAll(/\[([^\]]+)\]\((\S+\.ts) "(\w+)"\)/g)];
+    expect(links.length).toBeGreaterThan(20);
+    for (const [name, value, file, constant] of links) {
+      const text = readFileSync(join(top, 'docs', file!), 'utf8');
       const set =
         new RegExp(`^(?:export )?const ${constant} = ([\\d_ *]+);`, 'm').exec(text)?.[1] ?? 'nothing';
       const amount = set

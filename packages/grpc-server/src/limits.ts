@@ -2,7 +2,7 @@
  * Every limit on the memory or work that a peer can cause. Sizes are in bytes and durations in milliseconds.
  *
  * The defaults are based on what a flood would cost, and are at least ten times what real clients need at
- * full load (measured in docs/limits.md). `http2/flood-guard.ts` enforces the rates.
+ * full load (see tests/clients/transport). `http2/flood-guard.ts` enforces the rates.
  */
 
 /** A token bucket that holds `burst` tokens and refills at `perSecond`. */

@@ -1,5 +1,5 @@
 /**
- * Measures what common clients send at full load, for the figures in docs/limits.md.
+ * Measures what common clients send at full load, for the figures in README.md.
  *
  *     node --conditions=@quorate/source tests/clients/transport/measure.ts NAME -- COMMAND...
  *

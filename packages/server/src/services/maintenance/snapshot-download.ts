@@ -18,7 +18,7 @@ import type { SnapshotFile, SnapshotFiles } from './snapshot-files.ts';
 
 /** A rest may follow so much work. */
 const WORK_MS = 1.2;
-/** Busy writers keep most of the time. See "Snapshots beside puts" in docs/performance/reads.md. */
+/** Busy writers keep most of the time. Shorter rests would slow their puts by a tenth. */
 const MAX_REST_MS = 7;
 /** Writers that use a rest earn a longer one, and occasional ones cost little. */
 const REST_MS_PER_ENTRY = 3;
