@@ -173,14 +173,17 @@ class LiveView<Value> implements View<Value> {
   changes(): ReturnType<View<Value>['changes']> {
     const reader: Reader<Value> = { known: new Map(), waiting: [] };
     this.readers.add(reader);
+    // The keys to report next, in reverse. Finding a map's first key costs more with each one deleted.
+    let ids: string[] = [];
     const iterator: ReturnType<View<Value>['changes']> = {
       [Symbol.asyncIterator]: () => iterator,
       next: async () => {
         while (this.readers.has(reader)) {
-          for (const [id, before] of reader.known) {
-            reader.known.delete(id);
-            const now = this.records.get(id);
-            if (isSame(before, now)) continue;
+          while (reader.known.size > 0) {
+            if (ids.length === 0) ids = [...reader.known.keys()].reverse();
+            const id = ids.pop()!;
+            const [before, now] = [reader.known.get(id), this.records.get(id)];
+            if (!reader.known.delete(id) || isSame(before, now)) continue;
             return { value: { ...toChange((now ?? before)!.kv.name, now), previous: before?.value ?? null } };
           }
           if (this.error) throw this.error;

@@ -189,6 +189,25 @@ describe.each(kinds)('on %s', (kind) => {
       ]);
     });
 
+    test('gives a reader that is halfway the latest state of the other keys, once each', async () => {
+      await using view = await app.view(allKeys());
+      const changes = view.changes();
+      const apply = async (...ops) => {
+        const { header } = await app.kv
+          .txn()
+          .do(...ops)
+          .commit();
+        await eventually(() => expect(view.revision).toBe(header.revision));
+      };
+      await apply(...['a', 'b', 'c', 'd'].map((key) => op.put(key, '1')));
+      const seen = await take(changes, 1);
+      await apply(op.put('a', '2'), op.delete('b'), op.delete('c'), op.put('d', '2'));
+      await apply(op.put('c', '3'));
+      view.close();
+      seen.push(...(await Array.fromAsync(changes)));
+      expect(seen.map(({ key, value }) => key + value?.text).sort()).toEqual(['a1', 'a2', 'c3', 'd2']);
+    });
+
     test('lists again after a compaction, and reports only the differences', async () => {
       for (const key of ['same', 'changed', 'gone']) await app.kv.put(key, 'old');
       const scan = app.kv.scan.bind(app.kv);
