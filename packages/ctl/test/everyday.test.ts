@@ -256,6 +256,14 @@ describe.each(servers)('against %s', (name, start) => {
       expect([lease.keys.length, lease.grantedSec > 400]).toEqual([2, true]);
     });
 
+    test('a key that is edited in its export keeps the lease that its owner renews', async () => {
+      const { id } = await client.lease.grant(500);
+      await put('e/instance', 'old', { lease: id });
+      const stdin = (await output('export e/instance')).replace('"old"', '"new"');
+      expect(await output('import -', { stdin })).toBe('0 added, 1 changed, 0 unchanged\n');
+      expect(await client.kv.get('e/instance')).toMatchObject({ text: 'new', lease: id });
+    });
+
     test('a dry run shows the changes and makes none', async () => {
       await putAll(['d/same', 'd/other']);
       const stdin = ['same', 'other', 'new']

@@ -57,7 +57,7 @@ async function importFile(context: Context, path: string, options: ImportOptions
         counts[change]++;
         if (change === 'unchanged') continue;
         if (isDryRun) await listPlanned(listing, before, wanted);
-        else puts.push(op.put(wanted.key, wanted.value, { lease: await leases.idFor(wanted) }));
+        else puts.push(op.put(wanted.key, wanted.value, { lease: await leases.idFor(before, wanted) }));
       }
       if (puts.length > 0)
         await client.kv
@@ -107,10 +107,13 @@ async function readStored(client: Client, batch: readonly ExportedKey[]): Promis
 
 function changeOf(stored: KeyValue | null, wanted: ExportedKey): 'added' | 'changed' | 'unchanged' {
   if (stored === null) return 'added';
-  const lease = stored.lease === 0n ? undefined : hex(stored.lease, 16);
-  return lease === wanted.lease?.name && Buffer.compare(stored.value, wanted.value) === 0
+  return hasLeaseOf(stored, wanted) && Buffer.compare(stored.value, wanted.value) === 0
     ? 'unchanged'
     : 'changed';
+}
+
+function hasLeaseOf(stored: KeyValue, wanted: ExportedKey): boolean {
+  return (stored.lease === 0n ? undefined : hex(stored.lease, 16)) === wanted.lease?.name;
 }
 
 function listPlanned(listing: Listing, stored: KeyValue | null, { key, value }: ExportedKey): Promise<void> {
@@ -131,7 +134,10 @@ class NewLeases {
     this.#client = client;
   }
 
-  async idFor({ lease }: ExportedKey): Promise<bigint> {
+  async idFor(stored: KeyValue | null, wanted: ExportedKey): Promise<bigint> {
+    // Its owner may be renewing that lease, and would not renew a new one.
+    if (stored !== null && hasLeaseOf(stored, wanted)) return stored.lease;
+    const { lease } = wanted;
     if (lease === null) return 0n;
     const known = this.#granted.get(lease.name);
     if (known !== undefined && performance.now() < known.usableUntilMs) return known.id;
