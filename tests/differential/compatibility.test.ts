@@ -39,7 +39,8 @@ const LEADERLESS = 'Requests of a member without a leader';
 
 it('each section of the page has a case, and each case its section', () => {
   const page = readFileSync(new URL('../../docs/compatibility.md', import.meta.url), 'utf8');
-  const sections = [...page.matchAll(/^## (.+)$/gm)].map(([, title]) => title);
+  const differences = page.slice(0, page.indexOf('\n## Smaller differences'));
+  const sections = [...differences.matchAll(/^## (.+)$/gm)].map(([, title]) => title);
   const cases = compatibilityCases.map(({ section }) => section);
   expect([...cases, ...Object.keys(SHOWN_ELSEWHERE), LEADERLESS].sort()).toEqual(sections.sort());
   for (const file of Object.values(SHOWN_ELSEWHERE))
