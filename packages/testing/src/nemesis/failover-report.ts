@@ -1,4 +1,4 @@
-/** The measurements of `failover.ts` as the Markdown table of docs/operations/failures.md. */
+/** The measurements of `failover.ts` as a Markdown table, which docs/operations/failures.md sums up. */
 import type { Measurement } from './failover.ts';
 
 export function failoverTable(measurements: readonly Measurement[]): string {
