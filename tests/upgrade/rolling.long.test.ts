@@ -10,8 +10,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { connect } from '@quorate/client';
 import { services } from '@quorate/proto';
-import { type ClusterMember, inWorld, type ServerCommand, serverCommand, type World } from '@quorate/testing';
-import { afterAll, expect, test } from 'vitest';
+import { Cluster, type ClusterMember, inWorld, type ServerCommand, serverCommand, type World } from '@quorate/testing';
+import { afterAll, expect, onTestFinished, test } from 'vitest';
 import { DATA_FORMAT } from '../../packages/server/src/member/data-folder.ts';
 import { add, retryUntilAccepted } from '../../packages/testing/src/nemesis/membership.ts';
 import { eventually } from '../clients/support/program.ts';
@@ -27,7 +27,6 @@ const CLUSTER = {
   kind: 'quorate',
   size: 3,
   electionMs: 3_000,
-  seed: 'upgrade',
   // Keeps the way back open. Earlier builds ignore a variable that they do not know, unlike a flag.
   env: { ETCD_HOLD_FEATURE_LEVEL: 'true' },
 } as const;
@@ -61,7 +60,7 @@ async function waitForWrites({ cluster }: World, member: ClusterMember): Promise
   await eventually(async () => expect(await revision()).toBeGreaterThan(goal));
 }
 
-async function makeLeader({ cluster }: World, member: ClusterMember): Promise<void> {
+async function makeLeader(cluster: Cluster, member: ClusterMember): Promise<void> {
   await eventually(async () => {
     const targetID = BigInt(`0x${(await cluster.status(member, 5_000))!.member}`);
     const leader = cluster.observer(await cluster.waitForLeader());
@@ -70,7 +69,7 @@ async function makeLeader({ cluster }: World, member: ClusterMember): Promise<vo
   });
 }
 
-async function expectRefusedFolder({ cluster }: World, member: ClusterMember): Promise<void> {
+async function expectRefusedFolder(cluster: Cluster, member: ClusterMember): Promise<void> {
   cluster.restart(member);
   member.expectEnd();
   await member.ended;
@@ -78,22 +77,21 @@ async function expectRefusedFolder({ cluster }: World, member: ClusterMember): P
 }
 
 /** A stopped member leaves, and joins with an empty folder. */
-async function rejoin(world: World, member: ClusterMember): Promise<void> {
-  const { cluster } = world;
+async function rejoin(cluster: Cluster, member: ClusterMember, world?: World): Promise<void> {
   const through = await cluster.waitForLeader(undefined, member);
   const { ID } = (await cluster.memberList(through)).find(({ name }) => name === member.name)!;
   const remove = () =>
     cluster.observer(through).call(services['etcdserverpb.Cluster'].MemberRemove, { ID }, 5_000);
   expect(await retryUntilAccepted(remove)).toBeNull();
-  world.memberRemoved(member);
+  world?.memberRemoved(member);
   member.wipe();
   await add(cluster, through, member, false);
   member.start({ initial: cluster.initialCluster(cluster.members), state: 'existing' });
-  world.memberAdded(member);
+  world?.memberAdded(member);
 }
 
 /** A member whose state hash differs from the others' says so, and stops. */
-function expectAgreement({ cluster }: World): void {
+function expectAgreement(cluster: Cluster): void {
   for (const member of cluster.members)
     expect(member.output().replace(REFUSAL, '')).not.toMatch(/"level":"fatal"|differ in|differs from/);
 }
@@ -104,7 +102,7 @@ test.skipIf(!hasHistory).each([
 ])('a rolling upgrade from %s and the way back lose nothing', async (_, { commit, format }) => {
   const previous = build(commit);
   const load = ['register', 'bank', 'set', 'lock', 'lease'] as const;
-  const options = { ...CLUSTER, command: previous, load };
+  const options = { ...CLUSTER, command: previous, seed: 'upgrade', load };
   const { violations } = await inWorld(options, async (world) => {
     const { cluster } = world;
     await waitForWrites(world, await cluster.waitForLeader());
@@ -115,18 +113,18 @@ test.skipIf(!hasHistory).each([
           await member.end(index === 1 ? 'SIGKILL' : 'SIGTERM');
           member.command = command;
           if (command === previous && format < DATA_FORMAT) {
-            await expectRefusedFolder(world, member);
-            await rejoin(world, member);
+            await expectRefusedFolder(cluster, member);
+            await rejoin(cluster, member, world);
           } else cluster.restart(member);
           await cluster.waitUntilServing([member]);
           // Each build gets to lead followers of the other one.
-          await makeLeader(world, member);
+          await makeLeader(cluster, member);
         });
         expect(readFileSync(`/proc/${member.pid}/cmdline`, 'utf8')).toContain(command.leading.at(-1));
         await waitForWrites(world, member);
       }
     }
-    expectAgreement(world);
+    expectAgreement(cluster);
   });
   expect(violations).toEqual([]);
 });
@@ -134,36 +132,33 @@ test.skipIf(!hasHistory).each([
 test.skipIf(!hasHistory)("this build and the previous release take each other's snapshots", async () => {
   const previous = build(PREVIOUS.commit);
   const flags = ['--snapshot-count=10', '--snapshot-catchup-entries=1'];
-  const options = { ...CLUSTER, command: previous, flags, load: ['register', 'lease'] } as const;
-  const { violations } = await inWorld(options, async (world) => {
-    const { cluster } = world;
-    const [first, second, third] = cluster.members as [ClusterMember, ClusterMember, ClusterMember];
-    await world.disturbed(() => makeLeader(world, first));
-    await using client = connect(first.endpoint);
-    // So much that the leader deletes the beginning of its log.
-    for (let count = 0; count < 36; count++)
-      await client.kv.put('ballast', Buffer.alloc(1 << 20, count), { timeoutMs: 30_000 });
-    await waitForWrites(world, first);
-    for (const [member, command] of [
-      [second, serverCommand('quorate')],
-      [third, previous],
-    ] as const) {
-      await world.disturbed(async () => {
-        await member.end('SIGTERM');
-        member.command = command;
-        await rejoin(world, member);
-        await cluster.waitUntilServing([member]);
-        await makeLeader(world, member);
-      });
-      expect(member.output()).toContain('receiving a snapshot');
-      await waitForWrites(world, member);
-    }
-    const { hash, hashRevision } = await client.maintenance.hashKv();
-    for (const member of [second, third]) {
-      await using other = connect(member.endpoint);
-      await eventually(async () => expect((await other.maintenance.hashKv(hashRevision)).hash).toBe(hash));
-    }
-    expectAgreement(world);
-  });
-  expect(violations).toEqual([]);
+  const cluster = await Cluster.start({ ...CLUSTER, command: previous, flags });
+  onTestFinished(() => cluster.stop());
+  const [first, second, third] = cluster.members as [ClusterMember, ClusterMember, ClusterMember];
+  await makeLeader(cluster, first);
+  await using client = connect(first.endpoint);
+  const patient = { timeoutMs: 30_000 };
+  await client.kv.put('leased', 'value', { ...patient, lease: (await client.lease.grant(3_600, patient)).id });
+  // So much that the leader deletes the beginning of its log.
+  for (let count = 0; count < 36; count++) await client.kv.put('ballast', Buffer.alloc(1 << 20, count), patient);
+  await eventually(() => expect(existsSync(join(first.dataDirectory, 'wal/0000000000000001.wal'))).toBe(false));
+  for (const [member, command] of [
+    [second, serverCommand('quorate')],
+    [third, previous],
+  ] as const) {
+    await member.end('SIGTERM');
+    member.command = command;
+    await rejoin(cluster, member);
+    await cluster.waitUntilServing([member]);
+    expect(member.output()).toContain('installed a snapshot');
+    await makeLeader(cluster, member);
+    await eventually(() => client.kv.put('through', member.name));
+  }
+  const { hash, hashRevision } = await client.maintenance.hashKv();
+  for (const member of [second, third]) {
+    await using other = connect(member.endpoint);
+    await eventually(async () => expect((await other.maintenance.hashKv(hashRevision)).hash).toBe(hash));
+    expect(await other.lease.list()).toHaveLength(1);
+  }
+  expectAgreement(cluster);
 });
