@@ -10,7 +10,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { connect } from '@quorate/client';
 import { services } from '@quorate/proto';
-import { Cluster, type ClusterMember, inWorld, type ServerCommand, serverCommand, type World } from '@quorate/testing';
+import {
+  Cluster,
+  type ClusterMember,
+  inWorld,
+  type ServerCommand,
+  serverCommand,
+  type World,
+} from '@quorate/testing';
 import { afterAll, expect, onTestFinished, test } from 'vitest';
 import { DATA_FORMAT } from '../../packages/server/src/member/data-folder.ts';
 import { add, retryUntilAccepted } from '../../packages/testing/src/nemesis/membership.ts';
@@ -138,10 +145,16 @@ test.skipIf(!hasHistory)("this build and the previous release take each other's 
   await makeLeader(cluster, first);
   await using client = connect(first.endpoint);
   const patient = { timeoutMs: 30_000 };
-  await client.kv.put('leased', 'value', { ...patient, lease: (await client.lease.grant(3_600, patient)).id });
+  await client.kv.put('leased', 'value', {
+    ...patient,
+    lease: (await client.lease.grant(3_600, patient)).id,
+  });
   // So much that the leader deletes the beginning of its log.
-  for (let count = 0; count < 36; count++) await client.kv.put('ballast', Buffer.alloc(1 << 20, count), patient);
-  await eventually(() => expect(existsSync(join(first.dataDirectory, 'wal/0000000000000001.wal'))).toBe(false));
+  for (let count = 0; count < 36; count++)
+    await client.kv.put('ballast', Buffer.alloc(1 << 20, count), patient);
+  await eventually(() =>
+    expect(existsSync(join(first.dataDirectory, 'wal/0000000000000001.wal'))).toBe(false),
+  );
   for (const [member, command] of [
     [second, serverCommand('quorate')],
     [third, previous],
