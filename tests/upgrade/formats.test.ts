@@ -3,8 +3,10 @@ import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { Readable } from 'node:stream';
 import { startQuorate } from '@quorate/testing';
 import { expect, onTestFinished, test, vi } from 'vitest';
+import { run } from '../../packages/ctl/src/index.ts';
 import { DATA_FORMAT } from '../../packages/server/src/member/data-folder.ts';
 import { copyFolder } from '../../packages/server/src/offline/copy.ts';
 import { hashFile } from '../../packages/server/src/offline/hash.ts';
@@ -56,6 +58,21 @@ test('an offline tool says that it converts a folder, and one that cannot leaves
   expect((await hashFile(folder, 0)).hashRevision).toBe(8);
   expect(printed).toHaveBeenLastCalledWith(expect.stringContaining(`from data format 2 to ${DATA_FORMAT}`));
   expect(formatOf(folder)).toBe(DATA_FORMAT);
+});
+
+test.each([
+  ['snapshot', 'snapshot.db'],
+  ['backup', 'backup'],
+])('a %s that the release of format 2 has written is restored whole', async (command, name) => {
+  const folder = unpack('backups-8d35b32b');
+  const dataDirectory = join(folder, 'restored');
+  const flags = [`--data-dir=${dataDirectory}`, '--bump-revision=0'];
+  const io = { stdin: Readable.from([]), env: {}, stdout() {}, stderr() {} };
+  expect(await run([command, 'restore', join(folder, name), ...flags], io)).toBe(0);
+  const server = await startQuorate({ dataDirectory });
+  onTestFinished(() => server.stop());
+  await using client = connectAsRoot(server.endpoint);
+  expect(await describeContents(client)).toBe(readFileSync(join(FOLDERS, 'backups-8d35b32b.txt'), 'utf8'));
 });
 
 test('a backup before an upgrade leaves the folder and its copy usable by the older release', async () => {
