@@ -239,12 +239,18 @@ importers:
 
   packages/ctl:
     dependencies:
+      '@grpc/grpc-js':
+        specifier: 1.14.7
+        version: 1.14.7
       '@quorate/client':
         specifier: workspace:^
         version: link:../client
       '@quorate/proto':
         specifier: workspace:^
         version: link:../proto
+      valibot:
+        specifier: ^1.6.0
+        version: 1.6.0(typescript@7.1.2)
     devDependencies:
       '@quorate/server':
         specifier: workspace:^

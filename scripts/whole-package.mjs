@@ -41,7 +41,7 @@ export function assembleWholePackage(root) {
     }
   }
   for (const name of readdirSync(next, { recursive: true })) {
-    if (!/\.(m?js|d\.ts)$/.test(name)) continue;
+    if (!/\.([cm]?js|d\.ts)$/.test(name)) continue;
     const file = join(next, name);
     const relink = (specifier) => {
       const target = entries.get(specifier)?.[name.endsWith('.d.ts') ? 'types' : 'code'];

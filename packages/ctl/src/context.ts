@@ -75,14 +75,23 @@ export class Context {
   /** Like `client()`, for a command that opens no stream. It starts sooner, because it needs no grpc-js. */
   async quickClient(): Promise<Client> {
     checkFormat(this.globals.string('write-out'));
-    const options = await this.connectOptions(await this.endpoints());
-    return this.connect(options, { login: true, quick: !this.needsGrpcJs() });
+    const endpoints = await this.endpoints();
+    const options = await this.connectOptions(endpoints);
+    return this.connect(options, { login: true, quick: !this.needsGrpcJs(options, endpoints) });
   }
 
-  /** Only grpc-js goes through proxies, reads CAs from its own variables, and limits what it receives. */
-  private needsGrpcJs(): boolean {
-    const isForGrpcJs = (name: string): boolean => /^(grpc_|https_proxy$)/i.test(name);
-    return this.globals.has('max-recv-bytes') || Object.keys(this.io.env).some(isForGrpcJs);
+  /**
+   * Only grpc-js goes through proxies, takes TLS settings from its own variables, and limits what it
+   * receives.
+   */
+  private needsGrpcJs({ tls }: ConnectOptions, endpoints: readonly string[]): boolean {
+    const { env } = this.io;
+    const isSecure = tls !== undefined || endpoints.some((endpoint) => /^(https|unixs):/i.test(endpoint));
+    return (
+      this.globals.has('max-recv-bytes') ||
+      Boolean(env.grpc_proxy || env.https_proxy) ||
+      (isSecure && Boolean(env.GRPC_SSL_CIPHER_SUITES || (env.GRPC_DEFAULT_SSL_ROOTS_FILE_PATH && !tls?.ca)))
+    );
   }
 
   /** Like `client`, but takes only timeouts and sizes from the global flags. */

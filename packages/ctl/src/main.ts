@@ -32,7 +32,10 @@ stderr.on('error', () => {
 const flush = (stream: Writable): Promise<void> =>
   new Promise((resolve) => stream.write('', () => resolve()));
 
-process.exitCode = await run(rawArguments(process.argv.slice(2)), {
+// If the event loop runs empty before the command has ended, that is no success.
+process.exitCode = ExitCode.ERROR;
+
+const ended: Promise<number> = run(rawArguments(process.argv.slice(2)), {
   // Only for commands that read it, since Node makes this pipe non-blocking too.
   get stdin() {
     return process.stdin;
@@ -48,5 +51,8 @@ process.exitCode = await run(rawArguments(process.argv.slice(2)), {
   },
 });
 // Flush and exit explicitly, because open standard input or an idle connection would keep the process alive.
-await Promise.all([flush(stdout), flush(stderr)]);
-process.exit();
+void ended.then(async (code) => {
+  process.exitCode = code;
+  await Promise.all([flush(stdout), flush(stderr)]);
+  process.exit();
+});

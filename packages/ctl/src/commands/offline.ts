@@ -1,4 +1,5 @@
 /** Shared helpers for commands that work on files. They load `@quorate/server/offline` on demand. */
+import { createRequire } from 'node:module';
 import { getSystemErrorMap } from 'node:util';
 import type { ClusterPlan } from '@quorate/server/offline';
 import type { CommandLine } from '../command.ts';
@@ -12,7 +13,7 @@ export type OfflineApi = typeof import('@quorate/server/offline');
 /** The server's package is optional, so that the command line alone stays small. */
 export async function loadOfflineApi(): Promise<OfflineApi> {
   try {
-    import.meta.resolve('@quorate/server/offline');
+    createRequire(import.meta.url).resolve('@quorate/server/offline');
   } catch {
     throw new CommandError(
       ExitCode.ERROR,

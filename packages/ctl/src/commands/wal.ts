@@ -10,16 +10,14 @@ import type { Context } from '../context.ts';
 import { badArgs, CommandError, ExitCode } from '../exit.ts';
 import * as fields from '../output/fields.ts';
 import { checkFormat } from '../output/report.ts';
-import { loadOfflineApi } from './offline.ts';
-
-const { DiskError, describeVerification, dumpWal, verifyWal } = await loadOfflineApi();
+import { loadOfflineApi, type OfflineApi } from './offline.ts';
 
 export const verify: Run = async (context, line) => {
   checkFormat(context.globals.string('write-out'), ['simple', 'json', 'fields', 'table']);
   const directory = logDirectory('verify', line);
-  const found = reading(directory, () => verifyWal(directory));
+  const found = await reading(directory, (api) => api.verifyWal(directory));
   if (found === null) throw noLog(directory);
-  report(context, found);
+  report(context, found, (await loadOfflineApi()).describeVerification(found));
   if (!found.ok) throw new CommandError(ExitCode.ERROR, `the log in ${directory} is corrupt`);
 };
 
@@ -29,7 +27,7 @@ export const dump: Run = async (context, line) => {
   const entryBytes = Number(line.flags.int('entry-bytes'));
   const show = (text: string): undefined => void context.io.stdout(`${text}\n`);
   const options = entryBytes < 0 ? {} : { entryBytes };
-  const damage = reading(directory, () => dumpWal(directory, show, options));
+  const damage = await reading(directory, (api) => api.dumpWal(directory, show, options));
   if (damage === undefined) throw noLog(directory);
   if (damage !== null) throw new CommandError(ExitCode.ERROR, `the log in ${directory} is corrupt`);
 };
@@ -42,16 +40,17 @@ function logDirectory(command: string, { args }: CommandLine): string {
   return existsSync(inside) ? inside : directory;
 }
 
-function reading<T>(directory: string, read: () => T): T {
+async function reading<T>(directory: string, read: (api: OfflineApi) => T): Promise<T> {
+  const api = await loadOfflineApi();
   if (holdsEtcdLog(directory))
     throw new CommandError(
       ExitCode.IO,
       `${directory} holds the log of an etcd server, which has another format`,
     );
   try {
-    return read();
+    return read(api);
   } catch (error) {
-    if (!(error instanceof DiskError)) throw error;
+    if (!(error instanceof api.DiskError)) throw error;
     throw new CommandError(ExitCode.IO, `cannot read ${directory} (${error.message})`, { cause: error });
   }
 }
@@ -70,7 +69,7 @@ function noLog(directory: string): CommandError {
   return new CommandError(ExitCode.IO, `there is no log in ${directory}`);
 }
 
-function report(context: Context, found: WalVerification): void {
+function report(context: Context, found: WalVerification, lines: readonly string[]): void {
   const { hardState, snapshot, corruption, torn } = found;
   const facts: readonly (readonly [name: string, value: number | bigint | boolean])[] = [
     ['ok', found.ok],
@@ -88,7 +87,7 @@ function report(context: Context, found: WalVerification): void {
   const camel = (name: string): string =>
     name.replace(/ (.)/g, (_match, letter: string) => letter.toUpperCase());
   context.print({
-    simple: () => describeVerification(found).map((text) => `${text}\n`),
+    simple: () => lines.map((text) => `${text}\n`),
     json: () => ({
       ...Object.fromEntries(facts.map(([name, value]) => [camel(name), value])),
       segments: found.segments.map(({ file, usedBytes, maxIndex }) => ({ file, usedBytes, maxIndex })),
