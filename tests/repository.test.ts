@@ -78,7 +78,13 @@ const MAY_IMPORT: Record<string, readonly string[]> = {
     '@quorate/proto',
     '@quorate/grpc-server',
   ],
-  'apps/quorate': ['@quorate/server', '@quorate/ctl', '@quorate/client', '@quorate/proto', '@quorate/testing'],
+  'apps/quorate': [
+    '@quorate/server',
+    '@quorate/ctl',
+    '@quorate/client',
+    '@quorate/proto',
+    '@quorate/testing',
+  ],
 };
 
 const ours = (specifier: string) => /^@quorate\/|^quorate$/.test(specifier);

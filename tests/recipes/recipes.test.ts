@@ -300,7 +300,12 @@ describe('discovery', () => {
 
   test('refuses large bodies and forged cross-origin requests', async () => {
     expect(await status('POST /queues/q', { value: 'x'.repeat(70_000) })).toBe(400);
-    expect(await status('POST /services', instance, { headers: { origin: 'http://other.test' } })).toBe(403);
+    const forged = {
+      method: 'POST',
+      headers: { origin: 'http://other.test' },
+      body: JSON.stringify(instance),
+    };
+    expect((await fetch(`http://${server.endpoint}/services`, forged)).status).toBe(403);
   });
 
   test('long polls and streams follow the list', async () => {

@@ -24,8 +24,7 @@ export interface CallEnd {
  * Is called when a call begins, in the caller's asynchronous context. The function that it may return is
  * called when the call has ended. What either throws is logged and does not affect the call.
  */
-// biome-ignore lint/suspicious/noConfusingVoidType: with `undefined`, a hook without a `return` would not
-//   fit.
+// biome-ignore lint/suspicious/noConfusingVoidType: a hook without a `return` has to fit.
 export type CallHook = (call: CallStart) => ((end: CallEnd) => void) | void;
 
 export type ReportEnd = (error: ClientError | null, endpoint: string | undefined, attempts: number) => void;

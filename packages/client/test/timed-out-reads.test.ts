@@ -10,15 +10,12 @@ test.each([
   { timeouts: 1, waitMs: undefined, outcome: true },
   { timeouts: 2, waitMs: undefined, outcome: true },
   { timeouts: 1, waitMs: 0, outcome: serverTimeout },
-])(
-  'a waiter with time left repeats a read: $timeouts, $waitMs',
-  async ({ timeouts, waitMs, outcome }) => {
-    const range = vi.fn().mockResolvedValue({ kvs: [] });
-    for (let i = 0; i < timeouts; i++) range.mockRejectedValueOnce(serverTimeout);
-    const barrier = new Barrier({ kv: { range } } as unknown as RecipeClient, 'b');
-    expect(await barrier.wait({ waitMs }).catch((error: unknown) => error)).toBe(outcome);
-  },
-);
+])('a waiter with time left repeats a read: $timeouts, $waitMs', async ({ timeouts, waitMs, outcome }) => {
+  const range = vi.fn().mockResolvedValue({ kvs: [] });
+  for (let i = 0; i < timeouts; i++) range.mockRejectedValueOnce(serverTimeout);
+  const barrier = new Barrier({ kv: { range } } as unknown as RecipeClient, 'b');
+  expect(await barrier.wait({ waitMs }).catch((error: unknown) => error)).toBe(outcome);
+});
 
 test("a lock's waiter doubles the time of its read and never shortens it", async () => {
   vi.useFakeTimers({ toFake: ['performance'] });
