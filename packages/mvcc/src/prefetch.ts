@@ -15,3 +15,14 @@ const sink = new Int32Array(1);
 export function consume(value: number): void {
   sink[0] = value;
 }
+
+const CACHE_LINE_BYTES = 64;
+
+/**
+ * Loads `bytes[start, end)` into the processor's cache, for slower work that would miss one line at a time.
+ */
+export function prefetchBytes(bytes: Uint8Array, start: number, end: number): void {
+  let loaded = 0;
+  for (let at = end - 1; at >= start; at -= CACHE_LINE_BYTES) loaded ^= bytes[at]!;
+  consume(loaded);
+}

@@ -7,6 +7,7 @@
  */
 import { crc32 } from '@node-rs/crc32';
 import type { StoredFrame } from '../backend/backend.ts';
+import { prefetchBytes } from '../prefetch.ts';
 import { KeyValueParts, readKeyValue } from './key-value.ts';
 import {
   CHECKSUM_BYTES,
@@ -60,6 +61,7 @@ export function isIntact(frame: StoredFrame, main: number, sub: number, isValueW
   if (end - start <= FIXED_BYTES) return false;
   const seed = seedOf(main, sub);
   if (hasLargeValue(bytes, start)) return isLargeIntact(frame, seed, isValueWanted);
+  prefetchBytes(bytes, start, end);
   return view.getInt32(start) === xxh32(view, start + CHECKSUM_BYTES, end, seed);
 }
 

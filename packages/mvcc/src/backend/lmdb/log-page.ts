@@ -1,7 +1,7 @@
 /** A page of the B+tree of `log` in the file's map (`pages.ts`). Its keys are revisions. */
 import { EMPTY } from '../../bytes.ts';
 import { joinWords, REVISION_KEY_BYTES } from '../../format/revision.ts';
-import { consume } from '../../prefetch.ts';
+import { prefetchBytes } from '../../prefetch.ts';
 import { type MapWindow, offsetOf } from './file-map.ts';
 import {
   BRANCH,
@@ -21,7 +21,6 @@ import {
 
 /** A guess is mostly right or off by one, so this many neighbours are tried before bisecting. */
 const NEAR_PROBES = 2;
-const CACHE_LINE_BYTES = 64;
 const NO_VIEW = new DataView(EMPTY.buffer);
 
 /** Reusable. It never reads outside its page: an offset that leads there is damage. */
@@ -64,9 +63,7 @@ export class LogPage {
 
   /** Nodes lie in falling order, which the processor does not foresee (`prefetch.ts`). */
   prefetchNodes(): void {
-    let loaded = 0;
-    for (let at = 0; at < PAGE_BYTES; at += CACHE_LINE_BYTES) loaded ^= this.bytes[this.start + at]!;
-    consume(loaded);
+    prefetchBytes(this.bytes, this.start, this.start + PAGE_BYTES);
   }
 
   /**
