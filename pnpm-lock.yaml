@@ -16,6 +16,9 @@ importers:
       '@grpc/grpc-js':
         specifier: 1.14.7
         version: 1.14.7
+      '@noble/hashes':
+        specifier: ^2.5.1
+        version: 2.5.1
       '@node-rs/bcrypt':
         specifier: ^2.0.0
         version: 2.0.0
@@ -230,6 +233,9 @@ importers:
       '@grpc/grpc-js':
         specifier: 1.14.7
         version: 1.14.7
+      '@noble/hashes':
+        specifier: ^2.5.1
+        version: 2.5.1
       '@quorate/proto':
         specifier: workspace:^
         version: link:../proto
@@ -242,6 +248,9 @@ importers:
       '@grpc/grpc-js':
         specifier: 1.14.7
         version: 1.14.7
+      '@noble/hashes':
+        specifier: ^2.5.1
+        version: 2.5.1
       '@quorate/client':
         specifier: workspace:^
         version: link:../client
@@ -1042,6 +1051,10 @@ packages:
     resolution: {integrity: sha512-PRBiOqK4mcR0rvm6nybO7pSOYRR2Zza0+43UK2IvbVGelzMqZViiZJmOWGuWOX678QKESO6YrHx36z43nSS6iQ==}
     cpu: [x64]
     os: [win32]
+
+  '@noble/hashes@2.5.1':
+    resolution: {integrity: sha512-mhnBGOEFngMqupzVZ3fN0kiDrb5SMM9mXnG3FE4FlUSR+wRlaUr1P5GGvTc7aaiZfW5ZtDwPMILuy7IyNpIE4g==}
+    engines: {node: '>= 20.19.0'}
 
   '@node-rs/bcrypt-linux-arm64-gnu@2.0.0':
     resolution: {integrity: sha512-jLbuJ/MVa4xvFV5lmd71xx6DOfkQvpj4zR0X0AuOopofP0z6SmyA/zKQOrVrfDUCbBwAHoi22VD9umfU8HsrGA==}
@@ -3372,6 +3385,8 @@ snapshots:
 
   '@msgpackr-extract/msgpackr-extract-win32-x64@3.0.7':
     optional: true
+
+  '@noble/hashes@2.5.1': {}
 
   '@node-rs/bcrypt-linux-arm64-gnu@2.0.0':
     optional: true

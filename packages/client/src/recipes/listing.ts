@@ -1,4 +1,5 @@
 /** Reads the instances of one service. */
+import { sha256 } from '@noble/hashes/sha2.js';
 import type { Kv } from '../kv.ts';
 import { between, type KeyRange } from '../range.ts';
 import type { RangeOptions } from '../request.ts';
@@ -39,7 +40,7 @@ export async function readListing(
   options?: RangeOptions,
 ): Promise<ListingRead> {
   const records = await kv.range(listedRange(name), options);
-  return { listing: await toListing(name, records, filter), count: records.count };
+  return { listing: toListing(name, records, filter), count: records.count };
 }
 
 /** `health/` and `instances/`, which are adjacent. */
@@ -47,11 +48,11 @@ export function listedRange(name: string): KeyRange {
   return between(serviceKey(validate(Label, name), 'health', ''), serviceKey(name, 'instances', '~'));
 }
 
-async function toListing(
+function toListing(
   name: string,
   { kvs, header }: RangeResult,
   { tags = [], all = false }: InstanceFilter,
-): Promise<Listing> {
+): Listing {
   const records = new Map(kvs.map((kv) => [kv.name, kv]));
   const instances = kvs
     .flatMap((kv) => {
@@ -60,7 +61,9 @@ async function toListing(
       return toInstance(name, key.id, kv, records.get(serviceKey(name, 'health', key.id))) ?? [];
     })
     .filter((each) => (all || each.status === 'passing') && tags.every((tag) => each.tags.includes(tag)));
-  const digest = await crypto.subtle.digest('SHA-256', new TextEncoder().encode(JSON.stringify(instances)));
-  const version = new Uint8Array(digest, 0, 12).toHex();
+  // Browsers lack node:crypto, and Web Crypto works on other threads, which the simulator cannot drive.
+  const version = sha256(new TextEncoder().encode(JSON.stringify(instances)))
+    .subarray(0, 12)
+    .toHex();
   return { version, revision: header.revision, instances };
 }
