@@ -27,7 +27,7 @@ const SLOW = [
   'packages/mvcc/src/read/heads.test.ts',
   'packages/mvcc/test/snapshot/builder.test.ts',
   'packages/mvcc/test/snapshot/install.test.ts',
-  'packages/server/src/node/s3-storage.test.ts',
+  'packages/server/src/backup/node/s3-storage.test.ts',
   'packages/server/src/services/maintenance/snapshot-download.test.ts',
   'packages/server/test/applier-model.test.ts',
   'packages/server/test/call-memory.test.ts',

@@ -138,12 +138,63 @@ describe('imports', () => {
   });
 });
 
+/** The folders and top files of the server, lowest first. Each may import only those before it. */
+const SERVER_LAYERS = {
+  runtime: ['env.ts', 'errors.ts', 'runtime', 'config', 'tls'],
+  member: [
+    ...['membership', 'transport', 'lease', 'auth', 'apply'],
+    ...['snapshots', 'consensus', 'cluster', 'integrity', 'member', 'node'],
+  ],
+  api: ['snapshot-file', 'services', 'diagnostics', 'http', 'threads'],
+  features: ['v2', 'registry', 'backup'],
+  wiring: ['offline', 'wiring', 'server.ts', 'index.ts', 'testing.ts'],
+};
+
+describe('the layers of the server', () => {
+  const SOURCES = 'packages/server/src/';
+  const order = Object.values(SERVER_LAYERS).flat();
+  const folderOf = (path: string) => path.split('/')[0]!;
+  /** Imports of types and dynamic imports count too. */
+  const edges = all
+    .filter(({ path, isTest }) => path.startsWith(SOURCES) && !isTest)
+    .flatMap(({ path, text }) =>
+      imports(text)
+        .filter((specifier) => specifier.startsWith('.'))
+        .map((specifier) => ({
+          from: relative(SOURCES, path),
+          to: relative(SOURCES, join(path, '..', specifier)),
+        })),
+    );
+
+  it('every folder has a place', () => {
+    const folders = new Set(edges.flatMap(({ from, to }) => [folderOf(from), folderOf(to)]));
+    expect([...folders].sort()).toEqual(order.toSorted());
+  });
+
+  it('imports point downwards, so the folders form no circle', () => {
+    const rankOf = (path: string) => order.indexOf(folderOf(path));
+    expect(edges.filter(({ from, to }) => rankOf(from) < rankOf(to))).toEqual([]);
+  });
+
+  it('no feature imports another', () => {
+    const isFeature = (path: string) => SERVER_LAYERS.features.includes(folderOf(path));
+    const across = edges.filter(({ from, to }) => folderOf(from) !== folderOf(to));
+    expect(across.filter(({ from, to }) => isFeature(from) && isFeature(to))).toEqual([]);
+  });
+
+  it('only its own folder and the wiring know the class Member', () => {
+    const allowed = ['member', ...SERVER_LAYERS.wiring];
+    const importers = edges.filter(({ to }) => to === 'member/member.ts');
+    expect(importers.filter(({ from }) => !allowed.includes(folderOf(from)))).toEqual([]);
+  });
+});
+
 describe('the world is passed in', () => {
   /** Files that may use real time, randomness, files and sockets. */
   const rim = [
     /^packages\/(wal|raft-node)\/src\/node\//,
     /^packages\/mvcc\/src\/(backend\/|node\/)/,
-    /^packages\/server\/src\/node\//,
+    /^packages\/server\/src\/(\w+\/)?node\//,
     /^packages\/grpc-server\/src\//,
     /^packages\/(client|ctl|proto|testing)\//,
     /^(apps|examples|benchmarks)\//,

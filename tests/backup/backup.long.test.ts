@@ -9,8 +9,8 @@ import { type Client, prefix } from '@quorate/client';
 import { Cluster } from '@quorate/testing';
 import { expect, onTestFinished, test } from 'vitest';
 import { ours } from '../../packages/ctl/test/harness.ts';
+import { S3Storage } from '../../packages/server/src/backup/node/s3-storage.ts';
 import type { NameRange } from '../../packages/server/src/backup/storage.ts';
-import { S3Storage } from '../../packages/server/src/node/s3-storage.ts';
 import { hasConda } from '../clients/support/conda.ts';
 import {
   backupCommand,

@@ -7,7 +7,7 @@ import { Readable } from 'node:stream';
 import { startQuorate } from '@quorate/testing';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { run } from '../../packages/ctl/src/index.ts';
-import { DATA_FORMAT } from '../../packages/server/src/member/data-folder.ts';
+import { DATA_FORMAT } from '../../packages/server/src/runtime/data-folder.ts';
 import { copyFolder } from '../../packages/server/src/offline/copy.ts';
 import { hashFile } from '../../packages/server/src/offline/hash.ts';
 import { connectAsRoot, describeContents, FOLDERS } from './contents.ts';

@@ -4,7 +4,7 @@
  *     node --conditions=@quorate/source packages/server/bench/state-hash.ts
  */
 import type { EventBatch, StoreEvent } from '@quorate/mvcc';
-import { StateHash } from '../src/integrity/state-hash.ts';
+import { StateHash } from '../src/apply/state-hash.ts';
 
 const ROUNDS = 1_000_000;
 

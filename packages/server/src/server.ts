@@ -18,7 +18,6 @@ import {
 } from '@quorate/grpc-server';
 import { DEFAULT_LIMITS } from '@quorate/mvcc';
 import { resolveSrv } from '@quorate/proto/flags';
-import { SimpleTokens } from './auth/simple-tokens.ts';
 import type { Backup } from './backup/backup.ts';
 import { BootstrapError } from './cluster/bootstrap.ts';
 import { discoverCluster } from './cluster/discovery.ts';
@@ -26,7 +25,9 @@ import { discoverBySrv } from './cluster/srv-discovery.ts';
 import { awaitsPort, withBoundPort } from './config/advertise.ts';
 import { maxCatchUpBytes, maxFollowerLogBytes, type ServerConfig } from './config/config.ts';
 import type { DiscoveryConfig } from './config/discovery.ts';
+import type { MemberConfig } from './config/member-config.ts';
 import { maxStreamsOf } from './config/memory.ts';
+import { planThreads, type ThreadPlan, thisMachine } from './config/thread-plan.ts';
 import { type Diagnostics, startDiagnostics } from './diagnostics/diagnostics.ts';
 import { sleep } from './env.ts';
 import { DomainError } from './errors.ts';
@@ -37,20 +38,20 @@ import { serviceMetrics, trafficMetrics } from './http/metrics/server.ts';
 import { startAutoCompaction } from './member/auto-compaction.ts';
 import { AutoSpace, freeListLimits } from './member/auto-space.ts';
 import { ClientGate } from './member/client-gate.ts';
-import { openDataFolder, SPOOL_FOLDER, STORE_FOLDER, walDirectoryOf } from './member/data-folder.ts';
 import { whenJoined } from './member/joined.ts';
 import type { Member } from './member/member.ts';
-import type { MemberConfig, World } from './member/member-config.ts';
 import { hasLog } from './member/recovery.ts';
 import { startMember } from './member/start-member.ts';
 import { defragmentAtStartup } from './member/startup-defragment.ts';
+import type { World } from './member/world.ts';
 import { bcryptHasher } from './node/bcrypt.ts';
 import { CpuLimitMonitor } from './node/cpu-limit.ts';
-import { DescriptorReserve } from './node/descriptor-reserve.ts';
 import { DiscoveryClient } from './node/discovery-client.ts';
 import { FREE_LIST_DISK_LIMITS, hasRoomForCopy, isDiskTight, wouldCopyFillDisk } from './node/disk-space.ts';
 import { warmPageCache } from './node/page-cache.ts';
-import { planThreads, type ThreadPlan, thisMachine } from './node/thread-plan.ts';
+import { openDataFolder, SPOOL_FOLDER, STORE_FOLDER, walDirectoryOf } from './runtime/data-folder.ts';
+import { DescriptorReserve } from './runtime/descriptor-reserve.ts';
+import { SimpleTokens } from './services/auth/simple-tokens.ts';
 import { isExpress } from './services/express-calls.ts';
 import { SnapshotFiles } from './services/maintenance/snapshot-files.ts';
 import { withPipeline } from './services/pipeline/pipeline.ts';
@@ -61,8 +62,8 @@ import type { TlsEndpoint } from './tls/endpoint.ts';
 import { listenOn, tryListening } from './tls/listen.ts';
 import { openServerTls, type ServerTls } from './tls/server-tls.ts';
 import { NO_PEERS } from './transport/network.ts';
-import { peerWorld } from './transport/peer-world.ts';
 import { startV2 } from './v2/start.ts';
+import { peerWorld } from './wiring/peer-world.ts';
 
 export interface Server {
   readonly member: Member;
@@ -161,7 +162,7 @@ async function serve(
   const opened: (() => unknown)[] = [() => member.stop()];
   try {
     const backup =
-      config.backup && (await (await import('./node/backup.ts')).startBackup(member, config.backup));
+      config.backup && (await (await import('./backup/start.ts')).startBackup(member, config.backup));
     if (backup === null) warnOfUnusedSpool(config, world);
     const compaction = startAutoCompaction(member, config.autoCompaction);
     const { env } = world;
@@ -177,7 +178,7 @@ async function serve(
     const tokens =
       jwt === null
         ? new SimpleTokens(member, simpleTokenTtlMs)
-        : new (await import('./auth/jwt-tokens.ts')).JwtTokens(member, jwt);
+        : new (await import('./services/auth/jwt-tokens.ts')).JwtTokens(member, jwt);
     const services = createServices(member, {
       build: world.build,
       tokens,

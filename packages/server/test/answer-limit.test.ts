@@ -2,7 +2,7 @@
 import { Status } from '@quorate/grpc-server';
 import { RangeRequest_SortTarget as SortTarget, services } from '@quorate/proto';
 import { expect, test } from 'vitest';
-import type { MemberConfig } from '../src/member/member-config.ts';
+import type { MemberConfig } from '../src/config/member-config.ts';
 import { ask, refusalOf } from './support/cluster-clients.ts';
 import { SimCluster } from './support/sim-cluster.ts';
 

@@ -24,7 +24,7 @@ import { afterEach, beforeEach, describe, expect, onTestFinished, test } from 'v
 import { resolveConfig, type ServerConfig } from '../src/config/config.ts';
 import { findFlag } from '../src/config/flags.ts';
 import { parseValue, Settings } from '../src/config/settings.ts';
-import type { World } from '../src/member/member-config.ts';
+import type { World } from '../src/member/world.ts';
 import { nodeWorld } from '../src/node/world.ts';
 import { type Server, startServer } from '../src/server.ts';
 

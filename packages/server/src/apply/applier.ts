@@ -21,26 +21,27 @@ import {
 } from '@quorate/mvcc';
 import { AlarmRequest_AlarmAction as AlarmAction } from '@quorate/proto';
 import type { ConfState } from '@quorate/raft';
-import { type Access, accessOfOperation, type Caller } from '../auth/access.ts';
+import type { Access, Caller } from '../auth/access.ts';
 import type { AuthStore } from '../auth/auth-store.ts';
 import { authorize } from '../auth/authorize.ts';
 import { applyAuthChange } from '../auth/changes.ts';
-import type { DecodedChange } from '../cluster/change.ts';
-import type { Members } from '../cluster/members.ts';
 import { DomainError } from '../errors.ts';
-import type { StateHash } from '../integrity/state-hash.ts';
 import type { LeaseState } from '../lease/lessor.ts';
-import type { Alarms } from '../member/alarms.ts';
-import type { Failpoint } from '../member/failpoints.ts';
-import { costBytes } from '../member/quota.ts';
-import { applyV2Expire, applyV2Write } from '../v2/store/apply.ts';
-import type { V2WriteOperation } from '../v2/store/operations.ts';
+import type { DecodedChange } from '../membership/change.ts';
+import type { Members } from '../membership/members.ts';
+import type { Failpoint } from '../runtime/failpoints.ts';
+import { accessOfOperation } from './access.ts';
+import type { Alarms } from './alarms.ts';
 import { AnswerLimit } from './answer-limit.ts';
 import { type Answer, applyDeleteRange, applyPut } from './kv.ts';
 import type { DeleteRangeOperation, Operation, TxnOperation } from './operations.ts';
+import { costBytes } from './quota.ts';
 import type { Outcome } from './results.ts';
 import { applyRevisionJump } from './revision-jump.ts';
+import type { StateHash } from './state-hash.ts';
 import { applyTxn } from './txn.ts';
+import { applyV2Expire, applyV2Write } from './v2/apply.ts';
+import type { V2WriteOperation } from './v2/operations.ts';
 
 /** The result of one entry. Exactly one of `outcome` and `refusal` is set. */
 export interface Applied {

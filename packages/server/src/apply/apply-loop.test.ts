@@ -1,10 +1,10 @@
 import { StoreBusyError, TransactionSuspendedError } from '@quorate/mvcc';
 import { EntryType } from '@quorate/raft';
 import { expect, test, vi } from 'vitest';
-import { EntryError, encodeEntry } from '../consensus/entry-codec.ts';
 import type { Env } from '../env.ts';
 import type { Applier } from './applier.ts';
 import { type ApplyListener, ApplyLoop } from './apply-loop.ts';
+import { EntryError, encodeEntry } from './entry-codec.ts';
 
 const range = (from: number, to: number) => Array.from({ length: to - from }, (_, at) => from + at);
 

@@ -7,10 +7,10 @@
  */
 import { type EventBatch, StoreBusyError, TransactionSuspendedError } from '@quorate/mvcc';
 import { type ConfState, decodeConfChange, type Entry, EntryType } from '@quorate/raft';
-import { type DecodedChange, decodeChange } from '../cluster/change.ts';
-import { type DecodedEntry, decodeEntry } from '../consensus/entry-codec.ts';
 import type { Env, Timer } from '../env.ts';
+import { type DecodedChange, decodeChange } from '../membership/change.ts';
 import type { Applied, Applier } from './applier.ts';
+import { type DecodedEntry, decodeEntry } from './entry-codec.ts';
 import type { Operation } from './operations.ts';
 
 export interface ApplyListener {

@@ -4,9 +4,17 @@
  *
  * Revisions and limits are clamped to safe integers when decoded; leases and ids stay `bigint`.
  */
+
 import type { AuthChange } from '../auth/changes.ts';
-import type { MemberKey } from '../cluster/member-keys.ts';
-import type { V2ExpireOperation, V2WriteOperation } from '../v2/store/operations.ts';
+import type {
+  LeaseCheckpointOperation,
+  LeaseExpireOperation,
+  LeaseGrantOperation,
+  LeaseRevokeOperation,
+} from '../lease/operations.ts';
+import type { GatedKind } from '../membership/features.ts';
+import type { MemberKey } from '../membership/member-key.ts';
+import type { V2ExpireOperation, V2WriteOperation } from './v2/operations.ts';
 
 export interface RangeOperation {
   readonly kind: 'range';
@@ -77,44 +85,6 @@ export interface CompactOperation {
   readonly kind: 'compact';
   readonly revision: number;
   readonly physical: boolean;
-}
-
-export interface LeaseGrantOperation {
-  readonly kind: 'lease-grant';
-  readonly id: bigint;
-  /** Effective TTL, already raised to the minimum. */
-  readonly ttlSec: number;
-}
-
-export interface LeaseRevokeOperation {
-  readonly kind: 'lease-revoke';
-  readonly id: bigint;
-}
-
-/**
- * Revokes an expired lease. Takes effect only in the term that observed the expiry, because a new leader
- * restarts the countdown, and only if the id has not been granted again.
- */
-export interface LeaseExpireOperation {
-  readonly kind: 'lease-expire';
-  readonly id: bigint;
-  /** Log index of the grant; 0 for a lease stored without one. */
-  readonly grantIndex: number;
-  readonly term: number;
-}
-
-/** The remaining TTLs as counted by the leader of `term`, for later leaders to resume from. */
-export interface LeaseCheckpointOperation {
-  readonly kind: 'lease-checkpoint';
-  /** 0 is valid in any term. */
-  readonly term: number;
-  readonly checkpoints: readonly {
-    readonly id: bigint;
-    /** Log index of the grant; 0 matches any lease with this id. */
-    readonly grantIndex: number;
-    /** 0 resets the lease to its full TTL. */
-    readonly remainingTtlSec: number;
-  }[];
 }
 
 export interface AlarmOperation {
@@ -195,3 +165,9 @@ export type Operation =
   | V2ExpireOperation
   | AuthChange
   | LoginOperation;
+
+/** A hard limit on txn nesting, whatever `--max-txn-ops` is, so that recursion cannot overflow the stack. */
+export const MAX_TXN_DEPTH = 1000;
+
+/** An operation that is refused until every member has its feature. */
+export type GatedOperation<Kind extends Operation['kind'] = GatedKind> = Extract<Operation, { kind: Kind }>;

@@ -1,6 +1,6 @@
 /** The outcomes of applying operations. Services encode them as responses. */
 import type { KeyRecord, RangePage, Selection } from '@quorate/mvcc';
-import type { V2Outcome } from '../v2/store/operations.ts';
+import type { V2Outcome } from './v2/operations.ts';
 
 /** Filtered, sorted and limited. `revision` is the store's, for the header. */
 export interface RangeOutcome {

@@ -6,8 +6,8 @@
  * log entry, because members that were restored separately must agree on it. A restore only opens the gap.
  */
 import { MAX_REVISION, type Store, type WriteTransaction } from '@quorate/mvcc';
-import { skipIndexes } from '../v2/store/history.ts';
 import type { RevisionJumpOperation } from './operations.ts';
+import { skipIndexes } from './v2/history.ts';
 
 /**
  * The clock counts revisions from here. Changing either constant could make a later restore jump less far.

@@ -5,8 +5,11 @@
  * long for a turn, so `prepare` scans them in the background, for one set of permissions at a time. A lease
  * that gains a foreign key meanwhile is scanned again.
  */
+
+import type { Store } from '@quorate/mvcc';
 import { type EventBatch, inBackground } from '@quorate/mvcc';
-import type { Member } from '../member/member.ts';
+import type { Env } from '../env.ts';
+import type { Lessor } from '../lease/lessor.ts';
 import { read } from './access.ts';
 import type { KeyRanges } from './key-ranges.ts';
 import { scanLease } from './lease-scan.ts';
@@ -14,7 +17,13 @@ import { scanLease } from './lease-scan.ts';
 /** They take a few milliseconds. */
 const LEASES_PER_SLICE = 256;
 
-type CheckedMember = Pick<Member, 'store' | 'lessor' | 'env' | 'ended' | 'onApplied'>;
+interface CheckedMember {
+  readonly env: Env;
+  readonly store: Store;
+  readonly lessor: Lessor;
+  readonly ended: boolean;
+  onApplied(listener: (batch: EventBatch) => void): void;
+}
 
 interface Scan {
   readonly ranges: KeyRanges;

@@ -13,8 +13,8 @@
 import { createHmac, hash, timingSafeEqual } from 'node:crypto';
 import type { Env } from '../env.ts';
 import { type Cancellable, DomainError } from '../errors.ts';
+import { KeyedSemaphore, Semaphore } from '../runtime/semaphore.ts';
 import type { User } from './auth-store.ts';
-import { KeyedSemaphore, Semaphore } from './semaphore.ts';
 
 /** bcrypt off the event loop. The real one is `../node/bcrypt.ts`. */
 export interface PasswordHasher {

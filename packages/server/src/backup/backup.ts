@@ -7,9 +7,11 @@
  * Members do not coordinate: each writes a stream of its own, whatever its role. A failing storage is retried
  * and reported, and never stops the member. `../offline/backup/` reads what is written here.
  */
+
 import { isDeepStrictEqual } from 'node:util';
-import type { MetricsSink, MetricsSource } from '../http/metrics/source.ts';
-import type { Member } from '../member/member.ts';
+import type { BackupPolicy } from '../config/backup.ts';
+import type { LoggedMember } from '../member/views.ts';
+import type { MetricsSink, MetricsSource } from '../runtime/metrics-source.ts';
 import { loadBrokenIndex, saveBrokenIndex } from './broken-index.ts';
 import {
   listStream,
@@ -27,7 +29,6 @@ import type { Stretch } from './older-log.ts';
 import { agreesWithLog, newStream, type OpenStream, openStream, type Spool } from './open-stream.ts';
 import { ReadBack } from './read-back.ts';
 import {
-  type BackupPolicy,
   expiredPaths,
   logBytesPerSnapshot,
   mergeableRuns,
@@ -59,7 +60,7 @@ export interface BackupOptions {
 class SharedStreamError extends Error {}
 
 export class Backup implements MetricsSource {
-  readonly #member: Member;
+  readonly #member: LoggedMember;
   readonly #options: BackupOptions;
   readonly #abort = new AbortController();
   readonly #storage: BackupStorage;
@@ -83,7 +84,7 @@ export class Backup implements MetricsSource {
   #newestSinceMs = 0;
 
   /** Starts at once. The member must have been started with `maxLogBacklogBytes`. */
-  constructor(member: Member, options: BackupOptions) {
+  constructor(member: LoggedMember, options: BackupOptions) {
     this.#member = member;
     this.#options = options;
     const storage = options.openStorage(this.#abort.signal);

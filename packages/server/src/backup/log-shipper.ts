@@ -5,8 +5,9 @@
  * storage nor a crash loses them. While the backup keeps up, each batch is copied as soon as it is
  * applied, before raft drops it from memory.
  */
+
 import type { Entry } from '@quorate/raft';
-import type { Member } from '../member/member.ts';
+import type { LoggedMember } from '../member/views.ts';
 import { segmentPath } from './catalog.ts';
 import { FileBuilder, type Mark, type Point } from './format.ts';
 import type { BackupStorage } from './storage.ts';
@@ -44,7 +45,7 @@ export class LogShipper {
   shippedIndex = 0;
   /** Where the next segment goes. A stream that is set while it runs needs a snapshot taken after that. */
   stream = '';
-  readonly #member: Member;
+  readonly #member: LoggedMember;
   readonly #storage: BackupStorage;
   readonly #tasks: Tasks;
   /** Marks that are not in a segment yet, oldest first. */
@@ -66,7 +67,7 @@ export class LogShipper {
   #isFinishing = false;
   #hasReadFailed = false;
 
-  constructor(member: Member, storage: BackupStorage, tasks: Tasks) {
+  constructor(member: LoggedMember, storage: BackupStorage, tasks: Tasks) {
     this.#member = member;
     this.#storage = storage;
     this.#tasks = tasks;

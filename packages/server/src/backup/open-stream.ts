@@ -5,9 +5,10 @@
  * random part, kept in the data folder. Two histories must never share a stream, so a copy of the folder,
  * which has that name too, begins a stream of its own.
  */
+
 import type { Entry } from '@quorate/raft';
-import { formatId } from '../cluster/ids.ts';
-import type { Member } from '../member/member.ts';
+import type { LoggedMember } from '../member/views.ts';
+import { formatId } from '../membership/ids.ts';
 import { parseStream, type Segment, STREAM_NAME } from './catalog.ts';
 import { isSameEntry, readableEntries } from './fork.ts';
 import { BackupFileError, type Point, readSegment } from './format.ts';
@@ -33,7 +34,7 @@ export interface OpenStream {
 
 /** @param onDamaged told if the last segment cannot be read; the stream is continued all the same */
 export async function openStream(
-  member: Member,
+  member: LoggedMember,
   spool: Spool,
   storage: BackupStorage,
   onDamaged: (segment: Segment, error: BackupFileError) => void,
@@ -79,7 +80,7 @@ export async function openStream(
 }
 
 /** Begins an empty stream, which later starts of this data folder continue. */
-export async function newStream(member: Member, spool: Spool): Promise<OpenStream> {
+export async function newStream(member: LoggedMember, spool: Spool): Promise<OpenStream> {
   const name = idsOf(member) + Buffer.from(member.env.randomBytes(4)).toString('hex');
   await spool.put(NAME_FILE, Buffer.from(name));
   await markOriginal(spool);
@@ -92,7 +93,7 @@ async function markOriginal(spool: Spool): Promise<string> {
   return id;
 }
 
-function idsOf({ clusterId, memberId }: Member): string {
+function idsOf({ clusterId, memberId }: LoggedMember): string {
   return `${formatId(clusterId)}-${formatId(memberId)}-`;
 }
 
@@ -100,7 +101,7 @@ function idsOf({ clusterId, memberId }: Member): string {
  * False when another history wrote the segment, as when the data folder is an older copy of itself.
  * @param entries those of the segment, or none if they are unknown
  */
-export function agreesWithLog(member: Member, { index }: Segment, entries: readonly Entry[]): boolean {
+export function agreesWithLog(member: LoggedMember, { index }: Segment, entries: readonly Entry[]): boolean {
   const [own] = member.logEntries(index, index + 1, 0);
   return own === undefined ? index <= member.committedIndex : isSameEntry(own, entries.at(-1) ?? own);
 }

@@ -1,14 +1,7 @@
 /** When to take a snapshot, and which files to delete or merge. Pure functions of a stream's listing. */
+import type { BackupPolicy } from '../config/backup.ts';
 import { chainFrom, type Segment, type Snapshot, type Stream, totalBytes } from './catalog.ts';
 import type { Stretch } from './older-log.ts';
-
-export interface BackupPolicy {
-  readonly snapshotIntervalMs: number;
-  /** How far back a restore must be able to reach. Infinity: forever. */
-  readonly retentionMs: number;
-  /** Size above which a stream's oldest history is deleted early. Infinity: no limit. */
-  readonly retentionBytes: number;
-}
 
 /** The log that a restore has to replay: this much, or more for a large store. */
 const REPLAY_BYTES = 1024 ** 3;

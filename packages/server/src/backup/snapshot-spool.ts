@@ -4,8 +4,9 @@
  * An open snapshot keeps compaction from freeing space, so it must not wait for the network. And because a
  * part leaves the spool only once it is uploaded, an interrupted upload resumes even after a crash.
  */
+
 import { promisify } from 'node:util';
-import type { Member } from '../member/member.ts';
+import type { LoggedMember } from '../member/views.ts';
 import { parseStream, partPath, snapshotPath } from './catalog.ts';
 import { BackupFileError, FileBuilder, readChecked } from './format.ts';
 import type { BackupStorage } from './storage.ts';
@@ -17,7 +18,7 @@ const PAUSE_MS = 4;
 
 /** Writes the member's current state to the spool. A failure leaves the spool empty. */
 export async function spoolSnapshot(
-  member: Member,
+  member: LoggedMember,
   spool: BackupStorage,
   stream: string,
   tasks: Tasks,

@@ -1,8 +1,8 @@
 /** Sleeping and retrying for the backup's background loops, all cancelled together. */
 
 import { sleep } from '../env.ts';
-import type { Member } from '../member/member.ts';
-import { ThrottledLog } from '../transport/throttled-log.ts';
+import type { LoggedMember } from '../member/views.ts';
+import { ThrottledLog } from '../runtime/throttled-log.ts';
 
 const FIRST_RETRY_MS = 100;
 const MAX_RETRY_MS = 5_000;
@@ -11,11 +11,11 @@ const LOG_INTERVAL_MS = 60_000;
 export class Tasks {
   /** Failed attempts since start-up. */
   failures = 0;
-  readonly #member: Member;
+  readonly #member: LoggedMember;
   readonly #signal: AbortSignal;
   readonly #log: ThrottledLog;
 
-  constructor(member: Member, signal: AbortSignal) {
+  constructor(member: LoggedMember, signal: AbortSignal) {
     this.#member = member;
     this.#signal = signal;
     this.#log = new ThrottledLog(member.env, LOG_INTERVAL_MS);

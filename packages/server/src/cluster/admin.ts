@@ -5,19 +5,20 @@
  * (`quorum-rules.ts`). Deterministic checks happen when the entry is applied (`Members.check`). Every `done`
  * is called exactly once: after the change is applied here, or with the error.
  */
+
 import { errorFacts } from '@quorate/proto';
 import { decodeConfChange, type Entry, NONE } from '@quorate/raft';
+import { callCatchUp, onCatchUp } from '../consensus/catch-up-call.ts';
 import type { Recheck } from '../consensus/config-changes.ts';
 import type { Driver } from '../consensus/driver.ts';
+import type { ActingHost } from '../consensus/host.ts';
 import type { Timer } from '../env.ts';
 import type { Done } from '../errors.ts';
 import { DomainError } from '../errors.ts';
-import type { Member } from '../member/member.ts';
-import { callCatchUp, onCatchUp } from './catch-up-call.ts';
-import { type MembershipChange, strictChangeOf } from './change.ts';
-import { downgradeTargetOf, majorMinor } from './cluster-version.ts';
-import { formatId, memberIdOf } from './ids.ts';
-import type { Members } from './members.ts';
+import { type MembershipChange, strictChangeOf } from '../membership/change.ts';
+import { downgradeTargetOf, majorMinor } from '../membership/cluster-version.ts';
+import { formatId, memberIdOf } from '../membership/ids.ts';
+import type { Members } from '../membership/members.ts';
 import { callPromote, onPromote } from './promote-call.ts';
 import {
   HEALTH_INTERVAL_MS,
@@ -43,7 +44,7 @@ interface LeaderTransfer {
 }
 
 export class ClusterAdmin {
-  readonly #member: Member;
+  readonly #member: ActingHost;
   readonly #members: Members;
   readonly #driver: Driver;
   readonly #stuckLogs: StuckLogs;
@@ -51,7 +52,7 @@ export class ClusterAdmin {
   #promotions = 0;
   readonly #promotionFailures = new Map<string, number>();
 
-  constructor(member: Member, members: Members, driver: Driver) {
+  constructor(member: ActingHost, members: Members, driver: Driver) {
     this.#member = member;
     this.#members = members;
     this.#driver = driver;

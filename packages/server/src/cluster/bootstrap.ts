@@ -4,14 +4,11 @@
  * Each member writes the same entries to its empty log and treats them as committed, so the membership can
  * always be derived from the log alone.
  */
-import { type Entry, EntryType, encodeConfChange, type HardState, NONE } from '@quorate/raft';
-import { encodeBootstrap } from './change.ts';
-import { clusterIdOf, memberIdOf } from './ids.ts';
 
-export interface InitialMember {
-  readonly name: string;
-  readonly peerUrls: readonly string[];
-}
+import { type Entry, EntryType, encodeConfChange, type HardState, NONE } from '@quorate/raft';
+import type { InitialMember } from '../config/member-config.ts';
+import { encodeBootstrap } from '../membership/change.ts';
+import { clusterIdOf, memberIdOf } from '../membership/ids.ts';
 
 export interface InitialCluster {
   readonly clusterId: bigint;

@@ -16,13 +16,13 @@
  *
  * The marker `claimed-by-CLUSTER` then refuses each later start, which would take writes until the next call.
  */
-import type { Markers } from '../member/markers.ts';
-import type { Member } from '../member/member.ts';
-import type { Claim, FetchCluster, RemoteCluster } from '../member/member-config.ts';
+import type { ActingHost } from '../consensus/host.ts';
+import { formatId } from '../membership/ids.ts';
+import { hasStarted, type Members } from '../membership/members.ts';
+import type { Markers } from '../runtime/markers.ts';
+import type { Claim, FetchCluster, RemoteCluster } from '../transport/owner.ts';
 import { BootstrapError } from './bootstrap.ts';
-import { formatId } from './ids.ts';
 import { hasAlwaysBeenAlone } from './logged-members.ts';
-import { hasStarted, type Members } from './members.ts';
 
 const MARKER = /^claimed-by-[0-9a-f]{1,16}$/;
 const FETCH_TIMEOUT_MS = 2_000;
@@ -53,7 +53,7 @@ export interface ClaimsOptions {
 /** For a member whose log, as of its start, shows that it has always been alone. */
 export class Claims {
   readonly #options: ClaimsOptions;
-  #member: Member | null = null;
+  #member: ActingHost | null = null;
   #justFoundedUntilMs = Number.NEGATIVE_INFINITY;
   #nextCheckMs = Number.NEGATIVE_INFINITY;
 
@@ -62,7 +62,7 @@ export class Claims {
   }
 
   /** Call it once the log has been replayed, which may turn authentication on. */
-  start(member: Member): void {
+  start(member: ActingHost): void {
     this.#member = member;
     if (this.#options.isFounding) this.#justFoundedUntilMs = member.env.monotonicMs() + JUST_FOUNDED_MS;
   }
@@ -78,17 +78,17 @@ export class Claims {
     if (claim.peerUrls.length > 0 && this.#mayYield(member, claim)) void this.#check(member, claim);
   }
 
-  #isAlone({ memberId }: Member): boolean {
+  #isAlone({ memberId }: ActingHost): boolean {
     const { members } = this.#options;
     return hasAlwaysBeenAlone({ members: members.list(), hasRemovals: members.hasRemovals }, memberId);
   }
 
-  #mayYield(member: Member, { clusterId }: Claim): boolean {
+  #mayYield(member: ActingHost, { clusterId }: Claim): boolean {
     if (member.ended || member.auth.isEnabled || !this.#isAlone(member)) return false;
     return clusterId === member.clusterId || !member.config.hasInitialCluster;
   }
 
-  async #check(member: Member, claim: Claim): Promise<void> {
+  async #check(member: ActingHost, claim: Claim): Promise<void> {
     const { fetchCluster, markers } = this.#options;
     this.#nextCheckMs = Number.POSITIVE_INFINITY;
     const other = await fetchCluster?.(claim.peerUrls, FETCH_TIMEOUT_MS).catch(() => undefined);
@@ -104,7 +104,7 @@ export class Claims {
     member.abort(claimedError(markers, marker));
   }
 
-  #confirms(member: Member, claim: Claim, other: RemoteCluster): boolean {
+  #confirms(member: ActingHost, claim: Claim, other: RemoteCluster): boolean {
     const listed = other.members.find(({ id }) => id === claim.to);
     // With a single member, the answer may be this member's own.
     if (other.clusterId !== claim.clusterId || other.members.length < 2 || listed === undefined) return false;

@@ -9,9 +9,10 @@
  */
 import { posix } from 'node:path';
 import { parseInitialCluster } from '../config/cluster.ts';
+import type { InitialMember } from '../config/member-config.ts';
 import { type Env, sleep } from '../env.ts';
-import { BootstrapError, type InitialMember } from './bootstrap.ts';
-import { formatId, memberIdOf } from './ids.ts';
+import { formatId, memberIdOf } from '../membership/ids.ts';
+import { BootstrapError } from './bootstrap.ts';
 
 export interface DiscoveryKey {
   readonly key: string;

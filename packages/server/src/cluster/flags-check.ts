@@ -4,7 +4,7 @@
  * Otherwise the flags are ignored once a member has data. Three folders that were each restored or started as
  * a cluster of one would then become three clusters behind one list of endpoints.
  */
-import type { MemberConfig } from '../member/member-config.ts';
+import type { MemberConfig } from '../config/member-config.ts';
 import { BootstrapError } from './bootstrap.ts';
 import { memberAt } from './join.ts';
 import { hasAlwaysBeenAlone, type LoggedMembers } from './logged-members.ts';

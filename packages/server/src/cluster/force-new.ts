@@ -21,14 +21,13 @@ import {
   NONE,
 } from '@quorate/raft';
 import type { Wal } from '@quorate/wal';
+import { encodeEntry } from '../apply/entry-codec.ts';
 import { revisionJump } from '../apply/revision-jump.ts';
-import { encodeEntry } from '../consensus/entry-codec.ts';
 import { entriesFrom } from '../consensus/wal-storage.ts';
-import { MemberRemovedError } from '../member/lifecycle.ts';
-import type { FetchCluster, MemberIdentity } from '../member/member-config.ts';
+import { decodeChange, encodeChange, type MembershipChange } from '../membership/change.ts';
+import { hasStarted, type MemberInfo, MemberRemovedError } from '../membership/members.ts';
+import type { FetchCluster, MemberIdentity } from '../transport/owner.ts';
 import { BootstrapError } from './bootstrap.ts';
-import { decodeChange, encodeChange, type MembershipChange } from './change.ts';
-import { hasStarted, type MemberInfo } from './members.ts';
 
 /** Marks a forced change: the sequence numbers of real requests start at 1. */
 const NO_REQUEST = { origin: 0, sequence: 0 } as const;

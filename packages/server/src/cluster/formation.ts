@@ -15,12 +15,12 @@
  * empty files beside the log, `founder-ID-RANDOM`, and so is the marker `forming`. Both are durable before
  * the log has an entry, so a log without the marker belongs to a cluster that has formed.
  */
+import type { ActingHost } from '../consensus/host.ts';
 import type { Env } from '../env.ts';
-import type { Markers } from '../member/markers.ts';
-import type { Member } from '../member/member.ts';
+import { formatId } from '../membership/ids.ts';
+import { hasStarted, type MemberInfo } from '../membership/members.ts';
+import type { Markers } from '../runtime/markers.ts';
 import { BootstrapError } from './bootstrap.ts';
-import { formatId } from './ids.ts';
-import { hasStarted, type MemberInfo } from './members.ts';
 
 const METHOD = 'formation';
 const FORMING = 'forming';
@@ -54,7 +54,7 @@ export function isForming(markers: Markers): boolean {
 }
 
 export class Formation {
-  readonly #member: Member;
+  readonly #member: ActingHost;
   readonly #markers: Markers;
   readonly #initialPeers: readonly MemberInfo[];
   #tags: readonly string[];
@@ -68,7 +68,7 @@ export class Formation {
   readonly #callers = new Set<bigint>();
   #reminderMs: number;
 
-  constructor(member: Member, markers: Markers, initialPeers: readonly MemberInfo[]) {
+  constructor(member: ActingHost, markers: Markers, initialPeers: readonly MemberInfo[]) {
     this.#member = member;
     this.#markers = markers;
     this.#initialPeers = initialPeers;

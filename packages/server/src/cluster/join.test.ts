@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
 import type { Env } from '../env.ts';
-import type { RemoteCluster } from '../member/member-config.ts';
+import { unstartedMember } from '../membership/members.ts';
+import type { RemoteCluster } from '../transport/owner.ts';
 import { initialCluster } from './bootstrap.ts';
 import { bootstrapCluster, joinCluster } from './join.ts';
-import { unstartedMember } from './members.ts';
 
 const MEMBERS = ['a', 'b', 'c'].map((name) => ({ name, peerUrls: [`http://${name}:2380`] }));
 const FLAGS = { name: 'a', initialCluster: MEMBERS, initialClusterToken: 'token' };

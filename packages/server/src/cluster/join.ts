@@ -4,13 +4,15 @@
  * A joining member got its id from `member add`. As in etcd, its flags must list the same members as the
  * running cluster, matched by peer URL. Nothing is written to the log until this has succeeded.
  */
+
+import type { MemberConfig } from '../config/member-config.ts';
 import type { Env } from '../env.ts';
 import { sleep } from '../env.ts';
-import type { FetchCluster, MemberConfig, MemberIdentity, RemoteCluster } from '../member/member-config.ts';
+import { formatId } from '../membership/ids.ts';
+import { hasStarted, type MemberInfo } from '../membership/members.ts';
+import type { FetchCluster, MemberIdentity, RemoteCluster } from '../transport/owner.ts';
 import { BootstrapError, type InitialCluster, initialCluster } from './bootstrap.ts';
 import { lostDataError } from './formation.ts';
-import { formatId } from './ids.ts';
-import { hasStarted, type MemberInfo } from './members.ts';
 import { type ResolveHost, samePeerUrls } from './peer-urls.ts';
 
 /** Short, because the members of a new cluster are not listening yet and each waits this long in vain. */

@@ -1,5 +1,5 @@
 /** The WAL's metadata, which identifies its owner: format version, cluster id, member id. */
-import type { MemberIdentity } from '../member/member-config.ts';
+import type { MemberIdentity } from '../transport/owner.ts';
 
 const VERSION = 1;
 const BYTES = 17;

@@ -2,8 +2,8 @@
 import { decodeConfChange, EntryType } from '@quorate/raft';
 import type { Wal } from '@quorate/wal';
 import { entriesFrom } from '../consensus/wal-storage.ts';
-import { decodeChange } from './change.ts';
-import { type MemberInfo, type Members, unstartedMember } from './members.ts';
+import { decodeChange } from '../membership/change.ts';
+import { type MemberInfo, type Members, unstartedMember } from '../membership/members.ts';
 
 export interface LoggedMembers {
   readonly members: readonly MemberInfo[];

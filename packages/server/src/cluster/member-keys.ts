@@ -2,27 +2,15 @@
  * Registers the members' public keys in the log, whether or not authentication is on, so that they are known
  * everywhere by the time it is. `../transport/gatekeeper.ts` says what they are for.
  */
-import type { Member } from '../member/member.ts';
-import type { Members } from './members.ts';
-
-/** A member's statement that a key is another member's. Keys and signatures are in base64url. */
-export interface Endorsement {
-  readonly by: bigint;
-  readonly byKey: string;
-  readonly signature: string;
-}
-
-/** A member's public key, endorsed by the leader that registered it. */
-export interface MemberKey extends Endorsement {
-  readonly key: string;
-}
+import type { ActingHost } from '../consensus/host.ts';
+import type { Members } from '../membership/members.ts';
 
 export class KeyRegistrar {
-  readonly #member: Member;
+  readonly #member: ActingHost;
   readonly #members: Members;
   #isProposing = false;
 
-  constructor(member: Member, members: Members) {
+  constructor(member: ActingHost, members: Members) {
     this.#member = member;
     this.#members = members;
   }
@@ -47,13 +35,4 @@ export class KeyRegistrar {
       return;
     }
   }
-}
-
-export function encodeMemberKey({ key, by, byKey, signature }: MemberKey): Uint8Array {
-  return Buffer.from(JSON.stringify({ key, by: `${by}`, byKey, signature }), 'utf8');
-}
-
-export function decodeMemberKey(bytes: Uint8Array): MemberKey {
-  const { key, by, byKey, signature } = JSON.parse(Buffer.from(bytes).toString('utf8'));
-  return { key, by: BigInt(by), byKey, signature };
 }

@@ -7,10 +7,10 @@
  * One that has applied that entry waits for this too. Until the others know that the removal is committed,
  * they count it as a voter, and may be unable to elect a leader without it.
  */
+
 import type { Operation } from '../apply/operations.ts';
-import type { Member } from '../member/member.ts';
-import type { MemberResources } from '../member/resources.ts';
-import type { MemberInfo, Members } from './members.ts';
+import type { ActingHost } from '../consensus/host.ts';
+import type { MemberInfo, Members } from '../membership/members.ts';
 
 const REMOVED_CALL = 'member-removed';
 const EMPTY = new Uint8Array(0);
@@ -22,8 +22,15 @@ export function concernsPeers(operation: Operation): boolean {
   return kind === 'member-update' || kind === 'member-key' || kind === 'cluster-version';
 }
 
+export interface PeersAtStart {
+  /** Peers to connect to until the member list has been applied. */
+  readonly initialPeers: readonly MemberInfo[];
+  /** Members that are never contacted, although their forced removal has yet to be applied. */
+  readonly abandoned: ReadonlySet<bigint>;
+}
+
 export class Peers {
-  readonly #member: Member;
+  readonly #member: ActingHost;
   readonly #members: Members;
   readonly #abandoned: ReadonlySet<bigint>;
   /** The applied members, plus initial peers whose entries have not been applied yet. */
@@ -33,7 +40,7 @@ export class Peers {
   /** The voters that have reported this member's removal. */
   readonly #reporters = new Set<bigint>();
 
-  constructor(member: Member, members: Members, { initialPeers, abandoned }: MemberResources) {
+  constructor(member: ActingHost, members: Members, { initialPeers, abandoned }: PeersAtStart) {
     this.#member = member;
     this.#members = members;
     this.#abandoned = abandoned;

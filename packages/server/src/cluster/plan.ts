@@ -3,14 +3,27 @@
  *
  * As in etcd, changing them later does not change the member's identity. `flags-check.ts` refuses a mistake.
  */
-import type { MemberConfig, MemberIdentity, World } from '../member/member-config.ts';
-import { BootstrapError, type InitialCluster, type InitialMember } from './bootstrap.ts';
+
+import type { InitialMember, MemberConfig } from '../config/member-config.ts';
+import type { Env } from '../env.ts';
+import type { MemberInfo, Members } from '../membership/members.ts';
+import { hasStarted, unstartedMember } from '../membership/members.ts';
+import type { FetchCluster, MemberIdentity } from '../transport/owner.ts';
+import { BootstrapError, type InitialCluster } from './bootstrap.ts';
 import { bootstrapCluster, joinCluster, urlsOfOthers } from './join.ts';
-import type { MemberInfo, Members } from './members.ts';
-import { hasStarted, unstartedMember } from './members.ts';
+import type { ResolveHost } from './peer-urls.ts';
 import { checkAdvertised, withRetries } from './peer-urls.ts';
 
 const FETCH_TIMEOUT_MS = 5_000;
+
+/** How a member that starts for the first time learns of the others. */
+export interface ClusterWorld {
+  readonly env: Env;
+  /** Required for joining a running cluster. */
+  readonly fetchCluster?: FetchCluster;
+  /** Without it, peer URLs are compared as strings. */
+  readonly resolveHost?: ResolveHost;
+}
 
 /** `peers` is present when joining a running cluster, and lists its members. */
 export type PlannedCluster = InitialCluster & { readonly peers?: readonly MemberInfo[] };
@@ -21,7 +34,7 @@ export type PlannedCluster = InitialCluster & { readonly peers?: readonly Member
  */
 export async function plannedCluster(
   config: MemberConfig,
-  world: World,
+  world: ClusterWorld,
   known?: MemberIdentity,
 ): Promise<PlannedCluster> {
   const flags = await withDiscovery(config);
@@ -70,7 +83,7 @@ async function withDiscovery(config: MemberConfig): Promise<MemberConfig> {
  */
 export async function initialPeers(
   config: MemberConfig,
-  world: World,
+  world: ClusterWorld,
   cluster: PlannedCluster | null,
   members: Members,
   { identity, logged }: { readonly identity: MemberIdentity; readonly logged: readonly MemberInfo[] },

@@ -2,8 +2,8 @@
 import { type ErrorCode, errorFacts } from '@quorate/proto';
 import type { Done } from '../errors.ts';
 import { DomainError } from '../errors.ts';
+import { decodeId, encodeId } from '../membership/ids.ts';
 import type { Network } from '../transport/network.ts';
-import { decodeId, encodeId } from './ids.ts';
 
 const METHOD = 'member-promote';
 

@@ -1,20 +1,25 @@
 /** Publishes a member's name and client URLs in the member list, where clients look for endpoints. */
+
 import { NONE } from '@quorate/raft';
-import type { MemberLifecycle } from '../member/lifecycle.ts';
-import type { Member } from '../member/member.ts';
-import type { Members } from './members.ts';
+import type { ActingHost } from '../consensus/host.ts';
+import type { Members } from '../membership/members.ts';
 import type { VersionMonitor } from './version-monitor.ts';
 
+interface Lifecycle {
+  readonly isServing: boolean;
+  readonly isClosing: boolean;
+}
+
 export class Publisher {
-  readonly #member: Member;
+  readonly #member: ActingHost;
   readonly #members: Members;
-  readonly #lifecycle: MemberLifecycle;
+  readonly #lifecycle: Lifecycle;
   readonly #versionMonitor: VersionMonitor;
   /** Null until `advertise`, if the system chooses a port. */
   #clientUrls: readonly string[] | null;
   #isPublishing = false;
 
-  constructor(member: Member, members: Members, lifecycle: MemberLifecycle, versionMonitor: VersionMonitor) {
+  constructor(member: ActingHost, members: Members, lifecycle: Lifecycle, versionMonitor: VersionMonitor) {
     this.#member = member;
     this.#members = members;
     this.#lifecycle = lifecycle;
@@ -41,7 +46,7 @@ export class Publisher {
   /** Does nothing if the list is up to date. Call it on each tick, so that a failure is retried. */
   maybePublish(): void {
     const { leader, memberId } = this.#member;
-    if (this.#isPublishing || this.#lifecycle.phase !== 'serving' || leader === NONE) return;
+    if (this.#isPublishing || !this.#lifecycle.isServing || leader === NONE) return;
     if (this.#clientUrls === null || this.isPublished) return;
     if (this.#members.get(memberId) !== null) this.#publish(this.#clientUrls);
   }

@@ -3,7 +3,7 @@
  * unreachable, `?` connected too recently, and `#` that its log is stuck.
  */
 import { expect, test } from 'vitest';
-import type { MemberInfo } from './members.ts';
+import type { MemberInfo } from '../membership/members.ts';
 import { type QuorumView, refuseAdd, refusePromote, refuseRemove } from './quorum-rules.ts';
 
 /** `A B c! (D)`: A is the member that is asked, D a learner. */

@@ -11,8 +11,8 @@
  * Unlike etcd's, a leader does not count on a member whose log is stuck (`stuck-logs.ts`).
  */
 import type { ErrorCode } from '@quorate/proto';
-import type { MembershipChange } from './change.ts';
-import type { MemberInfo } from './members.ts';
+import type { MembershipChange } from '../membership/change.ts';
+import type { MemberInfo } from '../membership/members.ts';
 
 /** A connection counts as stable after this long (sem-164). */
 export const HEALTH_INTERVAL_MS = 5_000;

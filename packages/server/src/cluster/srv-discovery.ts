@@ -8,7 +8,8 @@
  * local member is recognised by its advertised URLs and the others are numbered.
  */
 import { lookUpSrvUrls, type ResolveSrv } from '@quorate/proto/flags';
-import { BootstrapError, type InitialMember } from './bootstrap.ts';
+import type { InitialMember } from '../config/member-config.ts';
+import { BootstrapError } from './bootstrap.ts';
 import { type ResolveHost, samePeerUrls } from './peer-urls.ts';
 
 export type { ResolveSrv };

@@ -5,8 +5,8 @@ import { expect, test } from 'vitest';
 import type { Operation } from '../apply/operations.ts';
 import { AuthStore } from '../auth/auth-store.ts';
 import type { Env } from '../env.ts';
+import { Members } from '../membership/members.ts';
 import { NO_PEERS } from '../transport/network.ts';
-import { Members } from './members.ts';
 import { VersionMonitor } from './version-monitor.ts';
 
 /** @param peers what each other member answers; null: nothing */

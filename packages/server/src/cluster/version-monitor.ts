@@ -4,17 +4,18 @@
  * The leader polls every member. Until all have answered once, the cluster version is 3.0.0. After that it
  * only rises, except during a downgrade, which ends once every member runs the target version (sem-196).
  */
+
 import type { Operation } from '../apply/operations.ts';
-import type { Member } from '../member/member.ts';
+import type { ActingHost } from '../consensus/host.ts';
 import {
   clusterVersionOf,
   compareVersions,
   LOWEST_CLUSTER_VERSION,
   parseVersion,
   type Version,
-} from './cluster-version.ts';
-import { levelOfFeature, splitLevel, withLevel } from './features.ts';
-import type { Members } from './members.ts';
+} from '../membership/cluster-version.ts';
+import { levelOfFeature, splitLevel, withLevel } from '../membership/features.ts';
+import type { Members } from '../membership/members.ts';
 
 const METHOD = 'version';
 const EMPTY = new Uint8Array(0);
@@ -24,7 +25,7 @@ const EAGER_INTERVAL_MS = 500;
 const CALL_TIMEOUT_MS = 2_000;
 
 type LocalMember = Pick<
-  Member,
+  ActingHost,
   'env' | 'network' | 'auth' | 'memberId' | 'isLeader' | 'ended' | 'proposeInternal'
 >;
 

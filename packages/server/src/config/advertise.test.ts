@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { defaultInterface } from '../node/default-host.ts';
 import { advertisedUrls } from './advertise.ts';
+import { defaultInterface } from './default-host.ts';
 import { Settings } from './settings.ts';
 import { parseUrls } from './urls.ts';
 

@@ -1,5 +1,5 @@
 /** What a member tells clients and peers about where to reach it. */
-import { defaultHost } from '../node/default-host.ts';
+import { defaultHost } from './default-host.ts';
 import { findFlag } from './flags.ts';
 import type { Settings } from './settings.ts';
 import type { EndpointUrl } from './urls.ts';

@@ -2,11 +2,11 @@
  * `--auth-token`, `--auth-token-ttl` and `--bcrypt-cost`. Keys are read and checked here, before anything
  * starts.
  */
-import { createPublicKey, createSecretKey, type KeyObject } from 'node:crypto';
+import type { KeyObject } from 'node:crypto';
+import { createPublicKey, createSecretKey } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { parseDurationMs } from '@quorate/proto/flags';
 import { parsePrivateKey, parsePublicKey } from '@quorate/proto/tls';
-import type { JwtOptions } from '../auth/jwt-tokens.ts';
 import { ConfigError } from './errors.ts';
 import type { Settings } from './settings.ts';
 
@@ -102,4 +102,13 @@ function checkKeyType(
   } else if (type !== 'rsa' || details!.modulusLength! < 2048) {
     throw new Error(`${algorithm} needs an RSA key of at least 2048 bits`);
   }
+}
+
+export interface JwtOptions {
+  /** The only one that is accepted, by its name in RFC 7518: `RS256`. */
+  readonly algorithm: string;
+  /** Null: this member verifies tokens and issues none. */
+  readonly signingKey: KeyObject | null;
+  readonly verifyingKey: KeyObject;
+  readonly ttlMs: number;
 }

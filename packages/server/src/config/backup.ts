@@ -1,6 +1,5 @@
 /** The `--backup-*` flags. */
-import { type BackupLocation, LOCATION_SYNTAX, parseLocation } from '../backup/location.ts';
-import type { BackupPolicy } from '../backup/retention.ts';
+import { type BackupLocation, LOCATION_SYNTAX, parseLocation } from './backup-location.ts';
 import { ConfigError } from './errors.ts';
 import type { Settings } from './settings.ts';
 
@@ -32,4 +31,12 @@ export function backupConfig(settings: Settings): BackupConfig | null {
     retentionBytes: settings.number('backup-retention-bytes') || Number.POSITIVE_INFINITY,
     maxBacklogBytes: settings.number('backup-max-backlog-bytes'),
   };
+}
+
+export interface BackupPolicy {
+  readonly snapshotIntervalMs: number;
+  /** How far back a restore must be able to reach. Infinity: forever. */
+  readonly retentionMs: number;
+  /** Size above which a stream's oldest history is deleted early. Infinity: no limit. */
+  readonly retentionBytes: number;
 }

@@ -4,10 +4,10 @@
  */
 
 import { ValueError } from '@quorate/proto/flags';
-import type { InitialMember } from '../cluster/bootstrap.ts';
 import { advertisedUrls } from './advertise.ts';
 import { type DiscoveryConfig, discoveryConfig } from './discovery.ts';
 import { ConfigError } from './errors.ts';
+import type { InitialMember } from './member-config.ts';
 import type { Settings } from './settings.ts';
 import { type EndpointUrl, parseUrls } from './urls.ts';
 

@@ -60,3 +60,8 @@ function duration(text: string): number {
 function refusal(text: string, why: string): ConfigError {
   return new ConfigError(`error parsing CompactionRetention "${text}": ${why}`);
 }
+
+export interface AutoSpacePolicy {
+  readonly defragment: boolean;
+  readonly disarm: boolean;
+}

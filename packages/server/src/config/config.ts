@@ -2,21 +2,20 @@
 
 import { defaultLimits } from '@quorate/grpc-server';
 import { ValueError } from '@quorate/proto/flags';
-import type { CorruptionCheckOptions } from '../integrity/corruption-check.ts';
-import type { LeaseCheckpoints } from '../lease/lessor.ts';
-import type { AutoSpacePolicy } from '../member/auto-space.ts';
-import { dataDirectoryOf } from '../member/data-folder.ts';
-import { readMemoryLimitBytes } from '../node/control-groups.ts';
+import { dataDirectoryOf } from '../runtime/data-folder.ts';
 import { advertisedUrls } from './advertise.ts';
 import { adviceOn } from './advice.ts';
 import { type AuthConfig, authConfig } from './auth.ts';
 import { type BackupConfig, backupConfig } from './backup.ts';
 import { type ClusterConfig, clusterConfig } from './cluster.ts';
+import type { AutoSpacePolicy } from './compaction.ts';
 import { type CompactionPolicy, parseCompaction } from './compaction.ts';
+import { readMemoryLimitBytes } from './control-groups.ts';
 import { ConfigError } from './errors.ts';
 import { featureGates, type GateName } from './feature-gates.ts';
 import type { FlagName } from './flags.ts';
 import { type LoggerOptions, logConfig } from './log.ts';
+import type { CorruptionCheckOptions, LeaseCheckpoints } from './member-config.ts';
 import { type MemoryBudget, memoryBudget } from './memory.ts';
 import { type RegistryConfig, registryConfig } from './registry.ts';
 import type { Settings } from './settings.ts';

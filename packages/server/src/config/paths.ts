@@ -1,6 +1,6 @@
 /** The flags that name files, for programs whose working folder may change while the server runs. */
 import { resolve } from 'node:path';
-import { parseLocation } from '../backup/location.ts';
+import { parseLocation } from './backup-location.ts';
 import type { Flag } from './flags.ts';
 import type { FlagValue } from './settings.ts';
 import type { EndpointUrl } from './urls.ts';

@@ -1,12 +1,12 @@
 /** The output of `quorate config print`: every flag, where its value comes from, and the value in force. */
 
-import { isSecretName, REDACTED, redactUrls } from '../diagnostics/redact.ts';
-import { effectiveQuotaBytes } from '../member/quota.ts';
-import { planThreads, thisMachine } from '../node/thread-plan.ts';
+import { isSecretName, REDACTED, redactUrls } from '../runtime/redact.ts';
 import type { ServerConfig } from './config.ts';
 import { FEATURE_GATES, type GateName } from './feature-gates.ts';
 import { FLAGS, type Flag, type FlagName } from './flags.ts';
+import { effectiveQuotaBytes } from './member-config.ts';
 import type { FlagValue, Settings } from './settings.ts';
+import { planThreads, thisMachine } from './thread-plan.ts';
 
 /** @param sourceOf names the origin of a flag that was given */
 export function printConfig(

@@ -1,6 +1,6 @@
 import { type Entry, EntryType, encodeConfChange } from '@quorate/raft';
 import { expect, test } from 'vitest';
-import { encodeChange } from '../cluster/change.ts';
+import { encodeChange } from '../membership/change.ts';
 import { CommitGate } from './commit-gate.ts';
 
 const write = (index: number): Entry => ({ index, term: 1, type: EntryType.normal, data: new Uint8Array(0) });

@@ -17,10 +17,10 @@ import {
 import { Random, SimDisk, SimEnv, SimNetwork } from '@quorate/testing';
 import { type Disk, type DiskFile, openWalInline } from '@quorate/wal';
 import { describe, expect, test } from 'vitest';
-import { encodeChange } from '../cluster/change.ts';
-import { ConfHistory } from '../cluster/conf-history.ts';
 import type { Env } from '../env.ts';
-import { TurnEnd } from '../member/turn-end.ts';
+import { encodeChange } from '../membership/change.ts';
+import { ConfHistory } from '../membership/conf-history.ts';
+import { TurnEnd } from '../runtime/turn-end.ts';
 import { OutgoingSnapshots } from '../snapshots/outgoing.ts';
 import type { Network } from '../transport/network.ts';
 import { NO_PEERS } from '../transport/network.ts';

@@ -46,8 +46,8 @@ import {
 } from '@quorate/raft';
 import type { Wal } from '@quorate/wal';
 import type { Env, Timer } from '../env.ts';
-import type { Failpoint } from '../member/failpoints.ts';
-import type { TurnEnd } from '../member/turn-end.ts';
+import type { Failpoint } from '../runtime/failpoints.ts';
+import type { TurnEnd } from '../runtime/turn-end.ts';
 import type { OutgoingSnapshots } from '../snapshots/outgoing.ts';
 import type { Network, PeerReport } from '../transport/network.ts';
 import { CommitDelay } from './commit-delay.ts';

@@ -8,11 +8,12 @@
  * so a wrong hint cannot depose a leader unless a quorum has lost it. No read and no lease depends on a
  * follower's waiting. See decision 0025.
  */
+
 import { NONE, type NodeId, type RawNode } from '@quorate/raft';
 import type { Timer } from '../env.ts';
-import type { Member } from '../member/member.ts';
 import type { Presence } from '../transport/network.ts';
 import type { Driver } from './driver.ts';
+import type { ConsensusHost } from './host.ts';
 
 /** The others get the same hint a little later, and ignore this member until then. */
 const ATTEMPTS_PER_HEARTBEAT = 4;
@@ -20,14 +21,14 @@ const ATTEMPTS_PER_HEARTBEAT = 4;
 const MAX_ELECTION_TIMEOUTS = 2;
 
 export class EarlyElection {
-  readonly #member: Member;
+  readonly #member: ConsensusHost;
   readonly #node: RawNode;
   readonly #driver: Driver;
   #timer: Timer | null = null;
   /** The term at the start, or that of the latest leader. In a later one, an election may be under way. */
   #settledTerm: number;
 
-  constructor(member: Member, node: RawNode, driver: Driver) {
+  constructor(member: ConsensusHost, node: RawNode, driver: Driver) {
     this.#member = member;
     this.#node = node;
     this.#driver = driver;

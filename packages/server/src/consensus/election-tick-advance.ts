@@ -6,10 +6,11 @@
  * election clock jumps forward once a majority is connected. Two ticks remain for an existing leader to be
  * heard. Reads stay safe because they never depend on this clock.
  */
+
 import { NONE, type RawNode } from '@quorate/raft';
-import type { Member } from '../member/member.ts';
-import { electionTicksOf } from '../member/member-config.ts';
+import { electionTicksOf } from '../config/member-config.ts';
 import type { Network } from '../transport/network.ts';
+import type { ConsensusHost } from './host.ts';
 
 /** If no majority is connected by then, the normal election timeout applies. */
 const CONNECT_TIMEOUT_MS = 5_000;
@@ -22,7 +23,7 @@ export class ElectionTickAdvance {
   readonly #untilMs: number;
   #done = false;
 
-  constructor({ env, network, config }: Member, node: RawNode) {
+  constructor({ env, network, config }: ConsensusHost, node: RawNode) {
     this.#node = node;
     this.#network = network;
     this.#electionTicks = electionTicksOf(config);

@@ -1,9 +1,9 @@
 import { type Entry, EntryType, encodeConfChange, ProtocolError } from '@quorate/raft';
 import { describe, expect, test } from 'vitest';
+import { EntryError } from '../apply/entry-codec.ts';
 import type { TxnOperation } from '../apply/operations.ts';
-import { encodeChange } from '../cluster/change.ts';
+import { encodeChange } from '../membership/change.ts';
 import { checkForwarded, encodeChecked } from './entry-check.ts';
-import { EntryError } from './entry-codec.ts';
 
 const entry = (data: Uint8Array, type: Entry['type'] = EntryType.normal): Entry => ({
   index: 0,

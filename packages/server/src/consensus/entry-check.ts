@@ -6,10 +6,10 @@
  */
 
 import { decodeConfChange, type Entry, EntryType, ProtocolError } from '@quorate/raft';
+import { decodeEntry, encodeEntry } from '../apply/entry-codec.ts';
 import type { Operation, TxnStep } from '../apply/operations.ts';
 import type { Caller } from '../auth/access.ts';
-import { decodeChange } from '../cluster/change.ts';
-import { decodeEntry, encodeEntry } from './entry-codec.ts';
+import { decodeChange } from '../membership/change.ts';
 
 /** @throws EntryError if the operation cannot be encoded, or cannot be decoded again */
 export function encodeChecked(

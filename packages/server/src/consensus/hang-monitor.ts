@@ -5,11 +5,12 @@
  * A leader whose store hangs goes on replicating, so clients of the others see little amiss. But it can
  * neither end a lease nor renew a new one, so it hands over to a voter whose store works.
  */
-import { callCatchUp } from '../cluster/catch-up-call.ts';
-import { formatId } from '../cluster/ids.ts';
-import type { Member } from '../member/member.ts';
-import { electionTicksOf } from '../member/member-config.ts';
+
+import { electionTicksOf } from '../config/member-config.ts';
+import { formatId } from '../membership/ids.ts';
+import { callCatchUp } from './catch-up-call.ts';
 import type { Driver } from './driver.ts';
+import type { ConsensusHost } from './host.ts';
 
 /** In election timeouts. Under bulk writes, a sound store can take seconds for a flush. */
 const PATIENCE = 10;
@@ -35,13 +36,13 @@ class Wait {
 }
 
 export class HangMonitor {
-  readonly #member: Member;
+  readonly #member: ConsensusHost;
   readonly #driver: Driver;
   readonly #patienceTicks: number;
   readonly #log = new Wait();
   readonly #store = new Wait();
 
-  constructor(member: Member, driver: Driver) {
+  constructor(member: ConsensusHost, driver: Driver) {
     this.#member = member;
     this.#driver = driver;
     this.#patienceTicks = PATIENCE * electionTicksOf(member.config);

@@ -5,14 +5,15 @@
  * A snapshot marker is written every `snapshotCount` entries. It records where the log may begin, so that a
  * store that is too old for its log can be detected (case 25).
  */
+
 import type { ConfState } from '@quorate/raft';
 import type { Wal } from '@quorate/wal';
-import type { ConfHistory } from '../cluster/conf-history.ts';
-import { walDirectoryOf } from '../member/data-folder.ts';
-import type { Member } from '../member/member.ts';
-import type { World } from '../member/member-config.ts';
+import type { ConfHistory } from '../membership/conf-history.ts';
+import { walDirectoryOf } from '../runtime/data-folder.ts';
+import type { Failpoint } from '../runtime/failpoints.ts';
 import type { OutgoingSnapshots } from '../snapshots/outgoing.ts';
 import type { Driver } from './driver.ts';
+import type { ConsensusHost } from './host.ts';
 
 /** Applying an entry costs about as much as replaying this many further bytes. */
 const ENTRY_COST_BYTES = 128;
@@ -24,12 +25,15 @@ const LAST_RESERVE_BYTES = 64 * 1024 * 1024;
 const MIN_KEPT_SEGMENTS = 3;
 const WARNING_INTERVAL_MS = 60_000;
 
-type RetentionWorld = Pick<World, 'failpoint' | 'freeDiskBytes'>;
+interface RetentionWorld {
+  readonly failpoint: Failpoint;
+  readonly freeDiskBytes?: (folder: string) => number | null;
+}
 
 export class LogRetention {
   /** The first entry that the backup still needs. Until the backup has found out, it needs all. */
   backupIndex = 0;
-  readonly #member: Member;
+  readonly #member: ConsensusHost;
   readonly #wal: Wal;
   readonly #snapshots: OutgoingSnapshots;
   readonly #confs: ConfHistory;
@@ -39,7 +43,7 @@ export class LogRetention {
   #warnedMs = Number.NEGATIVE_INFINITY;
 
   constructor(
-    member: Member,
+    member: ConsensusHost,
     wal: Wal,
     snapshots: OutgoingSnapshots,
     confs: ConfHistory,

@@ -1,8 +1,8 @@
 import { EntryType } from '@quorate/raft';
 import { expect, test } from 'vitest';
+import { encodeEntry } from '../apply/entry-codec.ts';
 import type { Operation } from '../apply/operations.ts';
 import type { Caller } from '../auth/access.ts';
-import { encodeEntry } from './entry-codec.ts';
 import { PendingRevocations } from './pending-revocations.ts';
 
 const entry = (index: number, term: number, operation?: Operation, caller: Caller | null = null) => ({

@@ -1,6 +1,6 @@
 /** The leases that a leader's unapplied entries may end. All others can be renewed while applying lags. */
 import { type Entry, EntryType } from '@quorate/raft';
-import { leaseEndedBy } from './entry-codec.ts';
+import { leaseEndedBy } from '../apply/entry-codec.ts';
 
 export class PendingRevocations {
   /** The index of the last such entry, by lease id. */

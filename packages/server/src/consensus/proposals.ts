@@ -8,8 +8,8 @@
  */
 
 import type { Outcome } from '../apply/results.ts';
-import type { WriteTimeline } from '../diagnostics/timeline.ts';
 import { type Cancellable, DomainError } from '../errors.ts';
+import type { WriteTimeline } from '../runtime/timeline.ts';
 import { SequenceMap } from './sequence-map.ts';
 
 export type ProposalDone = (error: Error | null, outcome: Outcome | null) => void;

@@ -8,9 +8,10 @@
  * answer to the old one says nothing about reads that joined since. Rounds in flight during a leader change
  * fail with LEADER_CHANGED.
  */
-import type { ReadTimeline } from '../diagnostics/timeline.ts';
+
 import type { Env } from '../env.ts';
 import { DomainError, type Done } from '../errors.ts';
+import type { ReadTimeline } from '../runtime/timeline.ts';
 import { RoundPacer } from './round-pacer.ts';
 
 interface Read extends ReadTimeline {

@@ -5,10 +5,11 @@
  * falls silent. It tells the others first: once a majority has failed like this, the fault is the network's,
  * and further elections would only end reads and lease renewals as well.
  */
+
 import type { NodeId } from '@quorate/raft';
-import type { Member } from '../member/member.ts';
-import { electionTicksOf } from '../member/member-config.ts';
+import { electionTicksOf } from '../config/member-config.ts';
 import type { Driver } from './driver.ts';
+import type { ConsensusHost } from './host.ts';
 
 const GIVING_WAY_CALL = 'giving-way';
 const EMPTY = new Uint8Array(0);
@@ -20,7 +21,7 @@ const SILENCE = 5;
 const MEMORY = 300;
 
 export class ReplicationGuard {
-  readonly #member: Member;
+  readonly #member: ConsensusHost;
   readonly #driver: Driver;
   /** As of the last tick. */
   #committedIndex = 0;
@@ -31,7 +32,7 @@ export class ReplicationGuard {
   /** When other members last gave way. */
   readonly #gaveWayMs = new Map<NodeId, number>();
 
-  constructor(member: Member, driver: Driver) {
+  constructor(member: ConsensusHost, driver: Driver) {
     this.#member = member;
     this.#driver = driver;
     member.network.onCall(GIVING_WAY_CALL, (from, _request, done) => {

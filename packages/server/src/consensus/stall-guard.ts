@@ -5,12 +5,13 @@
  * it can get only so far ahead of its disk (`stragglers.ts`), and then all writes stop.
  * A leader whose store is slower than the others' falls behind without bound, and hands over too.
  */
+
 import { NONE } from '@quorate/raft';
-import { formatId } from '../cluster/ids.ts';
-import type { Member } from '../member/member.ts';
-import { electionTicksOf } from '../member/member-config.ts';
-import { MAX_EXPIRY_BACKLOG } from '../member/write-admission.ts';
+import { electionTicksOf } from '../config/member-config.ts';
+import { formatId } from '../membership/ids.ts';
+import { MAX_EXPIRY_BACKLOG } from './backlog.ts';
 import type { Driver } from './driver.ts';
+import type { ConsensusHost } from './host.ts';
 
 /** An election takes several syncs, so it is worth it only if the followers' disks are much faster. */
 const PATIENCE_PER_FOLLOWER_TICK = 4;
@@ -20,7 +21,7 @@ const MAX_PATIENCE = 5;
 const BACKLOG_PATIENCE = 3;
 
 export class StallGuard {
-  readonly #member: Member;
+  readonly #member: ConsensusHost;
   readonly #driver: Driver;
   #awaitedSync: number | null = null;
   /** Ticks until the hand-over, unless that sync ends. */
@@ -32,7 +33,7 @@ export class StallGuard {
   /** The backlog at the first of them. */
   #backlogBefore = 0;
 
-  constructor(member: Member, driver: Driver) {
+  constructor(member: ConsensusHost, driver: Driver) {
     this.#member = member;
     this.#driver = driver;
   }

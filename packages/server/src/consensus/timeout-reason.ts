@@ -1,13 +1,14 @@
 /** Picks the timeout error whose text points an operator at the likely cause (sem-017). */
+
 import { NONE } from '@quorate/raft';
 import { DomainError } from '../errors.ts';
-import type { Member } from '../member/member.ts';
+import type { ConsensusHost } from './host.ts';
 
 /**
  * @param startedMs when the proposal was made
  * @param electedMs when this member learned of the latest leader; -Infinity if there has been none
  */
-export function timeoutError(member: Member, startedMs: number, electedMs: number): DomainError {
+export function timeoutError(member: ConsensusHost, startedMs: number, electedMs: number): DomainError {
   const duringElection = startedMs > electedMs - 2 * member.limits.electionTimeoutMs && startedMs < electedMs;
   if (duringElection) return new DomainError('TIMEOUT_DUE_TO_LEADER_FAIL');
   if (lostConnection(member, startedMs)) return new DomainError('TIMEOUT_DUE_TO_CONNECTION_LOST');
@@ -15,7 +16,7 @@ export function timeoutError(member: Member, startedMs: number, electedMs: numbe
 }
 
 /** Whether a follower was cut off from its leader, or a leader from a quorum, at any time since `sinceMs`. */
-function lostConnection(member: Member, sinceMs: number): boolean {
+function lostConnection(member: ConsensusHost, sinceMs: number): boolean {
   const { network, memberId, leader } = member;
   const stayedConnected = (id: bigint): boolean =>
     id === memberId || (network.connectedSince(id) ?? Number.POSITIVE_INFINITY) <= sinceMs;

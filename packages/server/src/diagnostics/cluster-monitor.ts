@@ -1,8 +1,9 @@
 /** Warns of clocks that differ between members, and of a cluster left with an even number of voters. */
-import { formatId } from '../cluster/ids.ts';
+
 import type { Timer } from '../env.ts';
-import type { MetricsSink, MetricsSource } from '../http/metrics/source.ts';
-import type { Member } from '../member/member.ts';
+import type { MeasuredMember } from '../member/views.ts';
+import { formatId } from '../membership/ids.ts';
+import type { MetricsSink, MetricsSource } from '../runtime/metrics-source.ts';
 
 /** The response is the wall clock in milliseconds, as a big-endian double. */
 const CLOCK_METHOD = 'clock';
@@ -13,7 +14,7 @@ const MAX_CLOCK_OFFSET_MS = 1000;
 /** A cluster passes through even sizes while members are added or replaced. Five minutes are allowed. */
 const EVEN_CHECKS_BEFORE_WARNING = 10;
 
-type Monitored = Pick<Member, 'env' | 'network' | 'memberId' | 'members' | 'log'>;
+type Monitored = Pick<MeasuredMember, 'env' | 'network' | 'memberId' | 'members' | 'log'>;
 
 export class ClusterMonitor implements MetricsSource {
   readonly #member: Monitored;

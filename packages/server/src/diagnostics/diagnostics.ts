@@ -1,9 +1,10 @@
 /** Starts what watches a running member on behalf of its operator. None of it affects what clients see. */
+
 import type { HandlerTable } from '@quorate/grpc-server';
 import type { ServerConfig } from '../config/config.ts';
 import { FEATURE_GATES, type GateName } from '../config/feature-gates.ts';
-import type { MetricsSource } from '../http/metrics/source.ts';
-import type { Member } from '../member/member.ts';
+import type { MeasuredMember } from '../member/views.ts';
+import type { MetricsSource } from '../runtime/metrics-source.ts';
 import { ClusterMonitor } from './cluster-monitor.ts';
 import { RequestMonitor } from './request-monitor.ts';
 
@@ -14,12 +15,12 @@ export interface Diagnostics extends MetricsSource {
 }
 
 export async function startDiagnostics(
-  member: Member,
+  member: MeasuredMember,
   handlers: HandlerTable,
   config: ServerConfig,
 ): Promise<Diagnostics> {
   const traces =
-    config.tracing && (await import('../node/trace-export.ts')).startTraceExport(config.tracing, member.env);
+    config.tracing && (await import('./node/trace-export.ts')).startTraceExport(config.tracing, member.env);
   const requests = new RequestMonitor(member, handlers, config.slowRequestMs, traces?.tracing ?? null);
   const cluster = new ClusterMonitor(member);
   return {

@@ -1,11 +1,12 @@
 /** Times client calls, over gRPC and the gateway alike: histograms, the slow request log, and traces. */
+
 import { type CallContext, type Handler, type HandlerTable, Status } from '@quorate/grpc-server';
 import { grpcStatusName } from '@quorate/proto';
-import { exponentialBuckets, Histogram, OutcomeHistograms } from '../http/metrics/histogram.ts';
-import type { MetricsSink, MetricsSource } from '../http/metrics/source.ts';
-import type { Member } from '../member/member.ts';
-import { ThrottledLog } from '../transport/throttled-log.ts';
-import { STEP_HINTS, stepsOf, type Timeline } from './timeline.ts';
+import type { MeasuredMember } from '../member/views.ts';
+import { exponentialBuckets, Histogram, OutcomeHistograms } from '../runtime/histogram.ts';
+import type { MetricsSink, MetricsSource } from '../runtime/metrics-source.ts';
+import { ThrottledLog } from '../runtime/throttled-log.ts';
+import { STEP_HINTS, stepsOf, type Timeline } from '../runtime/timeline.ts';
 import type { Tracing } from './tracing.ts';
 
 /** These wait for other clients, so a long duration says nothing about the member. */
@@ -14,7 +15,7 @@ const BLOCKING_METHODS = ['Lock', 'Campaign'];
 const LOG_INTERVAL_MS = 1000;
 const REQUEST_BUCKETS = exponentialBuckets(0.001, 2, 14);
 
-type MonitoredMember = Pick<Member, 'env' | 'newestTimeline'>;
+type MonitoredMember = Pick<MeasuredMember, 'env' | 'newestTimeline'>;
 
 interface Method {
   readonly path: string;

@@ -11,9 +11,9 @@ import { commonNameOf } from '@quorate/grpc-server';
 import { etcdApi } from '@quorate/proto';
 import { type FastifyInstance, type FastifyReply, type FastifyRequest, fastify } from 'fastify';
 import { yieldToEventLoop } from '../env.ts';
-import type { Member } from '../member/member.ts';
-import type { V2Api } from '../v2/api.ts';
-import { Access, type AccessRules } from './access.ts';
+import type { ServedMember } from '../member/views.ts';
+import { Access, type AccessRules } from '../runtime/browser-access.ts';
+import type { MetricsSource } from '../runtime/metrics-source.ts';
 import { cleanPath, normalizeUrl, redirectPage } from './clean-path.ts';
 import { onClientError } from './client-error.ts';
 import { isRefusedUnread } from './gateway/body.ts';
@@ -25,17 +25,23 @@ import { Health, type HealthCheck } from './health.ts';
 import { prefersGzip } from './metrics/gzip.ts';
 import { fdLimit, memoryFigures } from './metrics/process.ts';
 import { MetricsRegistry } from './metrics/registry.ts';
-import type { MetricsSource } from './metrics/source.ts';
 import { currentResponse, pipelinedResponses, serveInTurn } from './pipelining.ts';
 import type { RecipeApi } from './recipes/api.ts';
 
+/** What serves the paths under `/v2/`. */
+export interface V2Routes {
+  readonly maxBodyBytes: number;
+  handle(request: IncomingMessage, response: ServerResponse, isForgeable: boolean): void;
+  close(): void;
+}
+
 export interface HttpAppOptions {
   readonly surface: 'client' | 'metrics';
-  readonly member: Member;
+  readonly member: ServedMember;
   /** Null if this app serves no gateway. */
   readonly gateway: GatewayOptions | null;
   /** Null without --enable-v2. */
-  readonly v2: V2Api | null;
+  readonly v2: V2Routes | null;
   readonly access: AccessRules;
   readonly metrics: readonly MetricsSource[];
   /** See `Health`. */

@@ -8,6 +8,7 @@
  * Loading Fastify takes longer than the rest of startup, so `app.ts` is imported by `prepare` or on the first
  * HTTP request. Counters that must run from the start live here.
  */
+
 import type { Server } from 'node:http';
 import {
   createGrpcServer,
@@ -18,17 +19,16 @@ import {
 } from '@quorate/grpc-server';
 import type { RequestMonitor } from '../diagnostics/request-monitor.ts';
 import { yieldToEventLoop } from '../env.ts';
-import { STORE_FOLDER, walDirectoryOf } from '../member/data-folder.ts';
-import type { Member } from '../member/member.ts';
-import type { V2Api } from '../v2/api.ts';
-import type { AccessRules } from './access.ts';
-import type { HttpApp } from './app.ts';
+import type { MeasuredMember } from '../member/views.ts';
+import type { AccessRules } from '../runtime/browser-access.ts';
+import { STORE_FOLDER, walDirectoryOf } from '../runtime/data-folder.ts';
+import type { MetricsSink, MetricsSource } from '../runtime/metrics-source.ts';
+import type { HttpApp, V2Routes } from './app.ts';
 import { CallMetrics } from './metrics/calls.ts';
 import { diskSpaceMetrics } from './metrics/disk-space.ts';
 import { keyMetrics } from './metrics/keys.ts';
 import { memberMetrics } from './metrics/member.ts';
 import { processMetrics } from './metrics/process.ts';
-import type { MetricsSink, MetricsSource } from './metrics/source.ts';
 import { WorkScheduler } from './work-scheduler.ts';
 
 export interface HttpFrontConfig {
@@ -38,7 +38,7 @@ export interface HttpFrontConfig {
   readonly hasMetricsListeners: boolean;
   readonly enableGateway: boolean;
   /** Null without --enable-v2. */
-  readonly v2: V2Api | null;
+  readonly v2: V2Routes | null;
   readonly access: AccessRules;
   readonly extensiveMetrics: boolean;
   readonly maxMessageBytes: number;
@@ -70,7 +70,7 @@ const HEAVY_MODULES = [
 ];
 
 export function createHttpFront(
-  member: Member,
+  member: MeasuredMember,
   requests: RequestMonitor,
   config: HttpFrontConfig,
 ): HttpFront {

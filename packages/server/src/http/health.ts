@@ -8,7 +8,7 @@
 import { AlarmType, enumName } from '@quorate/proto';
 import { LOG_HUNG } from '../consensus/hang-monitor.ts';
 import { confirmPublished } from '../member/joined.ts';
-import type { Member } from '../member/member.ts';
+import type { ServedMember } from '../member/views.ts';
 import { statusOfError } from '../services/error-map.ts';
 
 const FIRST_KEY = Uint8Array.of(0);
@@ -25,11 +25,11 @@ export interface HealthQuery {
 
 export class Health {
   readonly checks: Readonly<Record<'livez' | 'readyz', ReadonlyMap<string, HealthCheck>>>;
-  readonly #member: Member;
+  readonly #member: ServedMember;
   readonly #hasStalledThread: () => boolean;
 
   /** @param hasStalledThread whether a connection thread leaves its clients without answers */
-  constructor(member: Member, hasStalledThread = () => false) {
+  constructor(member: ServedMember, hasStalledThread = () => false) {
     this.#member = member;
     this.#hasStalledThread = hasStalledThread;
     const isCorrupt = () => member.alarms().some(({ alarm }) => alarm === AlarmType.CORRUPT);

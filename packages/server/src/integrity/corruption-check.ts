@@ -10,19 +10,13 @@
  * histories that differ although each is intact; `state-monitor.ts` finds members that apply entries
  * differently.
  */
-import { formatId } from '../cluster/ids.ts';
+
+import type { CorruptionCheckOptions } from '../config/member-config.ts';
+import type { ActingHost } from '../consensus/host.ts';
 import type { Done } from '../errors.ts';
-import type { Member } from '../member/member.ts';
+import { formatId } from '../membership/ids.ts';
 import { fetchHashes, type HashAnswer, hashAt, type KeysHash, onHashCall } from './hash-call.ts';
 import { findOutliers } from './outliers.ts';
-
-export interface CorruptionCheckOptions {
-  readonly initial: boolean;
-  /** 0 disables the periodic check. */
-  readonly periodMs: number;
-  /** 0 disables the compaction check. */
-  readonly compactPeriodMs: number;
-}
 
 const NO_CORRUPTION_CHECKS: CorruptionCheckOptions = { initial: false, periodMs: 0, compactPeriodMs: 0 };
 
@@ -44,7 +38,7 @@ const STRAGGLERS_MS = 200;
 const POLL_MS = 50;
 
 export class CorruptionCheck {
-  readonly #member: Member;
+  readonly #member: ActingHost;
   readonly #options: CorruptionCheckOptions;
   #nextMs = Number.POSITIVE_INFINITY;
   #nextCompactMs = Number.POSITIVE_INFINITY;
@@ -52,7 +46,7 @@ export class CorruptionCheck {
   /** Newest compact revision at which all members were found equal. */
   #checkedCompaction = -1;
 
-  constructor(member: Member) {
+  constructor(member: ActingHost) {
     this.#member = member;
     this.#options = member.config.corruptionChecks ?? NO_CORRUPTION_CHECKS;
     const { network, store, env } = member;

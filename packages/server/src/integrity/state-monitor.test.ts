@@ -1,9 +1,9 @@
 /** What a leader remembers of a member that differed. `test/cluster/integrity.test.ts` has whole clusters. */
 import { expect, test, vi } from 'vitest';
-import type { ConfHistory } from '../cluster/conf-history.ts';
+import { StateHash } from '../apply/state-hash.ts';
 import type { Member } from '../member/member.ts';
+import type { ConfHistory } from '../membership/conf-history.ts';
 import type { CallDone } from '../transport/network.ts';
-import { StateHash } from './state-hash.ts';
 import { StateMonitor } from './state-monitor.ts';
 
 interface Call {

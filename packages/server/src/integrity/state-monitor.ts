@@ -14,12 +14,13 @@
  *
  * It always takes a quorum to stop a member. A restart does not help it, as the difference is found again.
  */
-import type { ConfHistory } from '../cluster/conf-history.ts';
-import { AlarmKind } from '../member/alarms.ts';
-import type { Member } from '../member/member.ts';
+
+import { AlarmKind } from '../apply/alarms.ts';
+import type { StateHash, StateHashAt } from '../apply/state-hash.ts';
+import type { ActingHost } from '../consensus/host.ts';
+import type { ConfHistory } from '../membership/conf-history.ts';
 import type { CallDone } from '../transport/network.ts';
 import { UNKNOWN_MEMBER } from './outliers.ts';
-import type { StateHash, StateHashAt } from './state-hash.ts';
 
 const METHOD = 'state-hash';
 /** After a timeout, the member is queried again about a later entry. */
@@ -48,7 +49,7 @@ interface PendingQuery {
 }
 
 export class StateMonitor {
-  readonly #member: Member;
+  readonly #member: ActingHost;
   readonly #hash: StateHash;
   readonly #confs: ConfHistory;
   /** Incremented on each `reset`, to ignore responses from an earlier leadership. */
@@ -68,7 +69,7 @@ export class StateMonitor {
   /** At most one per querying member. */
   readonly #waiting = new Map<bigint, PendingQuery>();
 
-  constructor(member: Member, hash: StateHash, confs: ConfHistory) {
+  constructor(member: ActingHost, hash: StateHash, confs: ConfHistory) {
     this.#member = member;
     this.#hash = hash;
     this.#confs = confs;

@@ -5,8 +5,8 @@
  */
 
 import { freeBuffer } from '@quorate/mvcc';
+import { assert } from '../runtime/assert.ts';
 import { ascendingOrder } from './ascending-order.ts';
-import { assert } from './assert.ts';
 import type { LeaseRecord } from './lease.ts';
 
 const ID = 0;

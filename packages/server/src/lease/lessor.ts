@@ -6,17 +6,18 @@
  *   - Primary: expiry times, which only the leader tracks (`expiry.ts`). The leader never deletes an expired
  *     lease directly. It proposes `lease-expire`, and the lease ends on every member in `applyExpire`.
  */
+
 import type { Steps, Store, WriteTransaction } from '@quorate/mvcc';
 import { limits } from '@quorate/proto';
-import type { LeaseCheckpointOperation, LeaseExpireOperation, Operation } from '../apply/operations.ts';
+import type { LeaseCheckpoints } from '../config/member-config.ts';
 import type { Env } from '../env.ts';
 import { DomainError, type Done } from '../errors.ts';
-import type { Member } from '../member/member.ts';
-import { assert } from './assert.ts';
+import { assert } from '../runtime/assert.ts';
 import { CHECKPOINT_LIMITS, type Checkpoint, type CheckpointLimits, Checkpoints } from './checkpoints.ts';
 import { EXPIRY_LIMITS, Expiry, type ExpiryLimits } from './expiry.ts';
 import { LEASES_TABLE, leaseKey, leaseRow, readLease } from './lease.ts';
 import { HASH_KEY_BYTES, type Lease, LeaseTable } from './lease-table.ts';
+import type { LeaseCheckpointOperation, LeaseExpireOperation } from './operations.ts';
 import { spreadExpiries } from './spread.ts';
 
 export interface LeaseView {
@@ -37,7 +38,12 @@ export const RETRY_LATER = -1;
 
 type Renewed = (error: Error | null, ttlSec: number) => void;
 
-type Leader = Pick<Member, 'propose' | 'term'>;
+type OwnOperation = LeaseExpireOperation | LeaseCheckpointOperation;
+
+interface Leader {
+  readonly term: number;
+  propose(operation: OwnOperation, encodedBytes: number, deadlineMs: number, done: Done): void;
+}
 
 export interface LessorOptions {
   readonly env: Env;
@@ -47,9 +53,6 @@ export interface LessorOptions {
   readonly checkpoints?: LeaseCheckpoints;
   readonly checkpointLimits?: CheckpointLimits;
 }
-
-/** `memory` checkpoints survive a leader change but not a restart (etcd without LeaseCheckpointPersist). */
-export type LeaseCheckpoints = 'off' | 'memory' | 'stored';
 
 /** After a leader change, expiries are spread to use at most this fraction of the revocation rate. */
 const SPREAD_SHARE = 0.75;
@@ -415,7 +418,7 @@ export class Lessor {
   }
 
   /** The member's own request timeout applies. */
-  #propose(operation: Operation, done: Done): void {
+  #propose(operation: OwnOperation, done: Done): void {
     assert(this.#leader !== null, 'only a promoted lessor proposes');
     this.#leader.propose(operation, PROPOSAL_BYTES, Number.POSITIVE_INFINITY, (error) => done(error));
   }

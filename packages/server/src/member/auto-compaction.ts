@@ -12,12 +12,13 @@
  * Only the leader compacts (sem-080), but every member samples so that a new leader can continue at once. A
  * failed compaction is retried at the next interval.
  */
+
 import type { CompactionPolicy } from '../config/compaction.ts';
+import type { ActingHost } from '../consensus/host.ts';
 import { DomainError } from '../errors.ts';
-import type { Member } from './member.ts';
 
 export type CompactionMember = Pick<
-  Member,
+  ActingHost,
   'env' | 'store' | 'leader' | 'memberId' | 'ended' | 'proposeInternal'
 >;
 

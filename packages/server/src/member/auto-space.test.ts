@@ -1,8 +1,8 @@
 import { SimEnv } from '@quorate/testing';
 import { expect, test, vi } from 'vitest';
-import { MaintenanceMetrics } from '../services/maintenance/maintenance-metrics.ts';
-import { type Alarm, AlarmKind } from './alarms.ts';
+import { type Alarm, AlarmKind } from '../apply/alarms.ts';
 import { AutoSpace, freeListLimits } from './auto-space.ts';
+import { MaintenanceMetrics } from './maintenance-metrics.ts';
 import type { Member } from './member.ts';
 
 const MIB = 1024 * 1024;

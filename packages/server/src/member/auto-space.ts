@@ -6,19 +6,16 @@
  * whose disk gets tight, is also rewritten once, to get the full free list. Reads and writes continue
  * meanwhile.
  */
+
 import type { StoreLimits } from '@quorate/mvcc';
 import { NONE } from '@quorate/raft';
+import { AlarmAction, AlarmKind } from '../apply/alarms.ts';
+import type { AutoSpacePolicy } from '../config/compaction.ts';
+import { effectiveQuotaBytes } from '../config/member-config.ts';
 import type { Timer } from '../env.ts';
 import { NoRoomForCopyError } from '../errors.ts';
-import type { MaintenanceMetrics } from '../services/maintenance/maintenance-metrics.ts';
-import { AlarmAction, AlarmKind } from './alarms.ts';
+import type { MaintenanceMetrics } from './maintenance-metrics.ts';
 import type { Member } from './member.ts';
-import { effectiveQuotaBytes } from './quota.ts';
-
-export interface AutoSpacePolicy {
-  readonly defragment: boolean;
-  readonly disarm: boolean;
-}
 
 interface DiskRoom {
   hasRoomForCopy(): boolean;

@@ -8,10 +8,12 @@
  *     stopping   new requests are refused, pending ones finish, a leader transfers leadership
  *     ended      nothing more is written or answered; network, WAL, store and data folder are closed
  */
+
 import type { Proposals } from '../consensus/proposals.ts';
-import { remedyFor } from '../diagnostics/remedy.ts';
 import { DomainError, type Done } from '../errors.ts';
 import { StateDivergedError } from '../integrity/state-monitor.ts';
+import { MemberRemovedError } from '../membership/members.ts';
+import { remedyFor } from '../runtime/remedy.ts';
 import type { Member } from './member.ts';
 import type { MemberResources } from './resources.ts';
 
@@ -25,15 +27,6 @@ const REMOVED_LEADER_ROUNDS = 3;
 const UNSETTLED_ROUNDS = 10;
 /** How long a graceful stop waits for pending proposals. */
 const DRAIN_TIMEOUT_MS = 3000;
-
-/** The member stopped because it was removed from the cluster. */
-export class MemberRemovedError extends Error {
-  override readonly name = 'MemberRemovedError';
-  readonly code = 'MEMBER_REMOVED';
-  constructor() {
-    super('the member has been permanently removed from the cluster');
-  }
-}
 
 export class MemberLifecycle {
   readonly leaving: Promise<void>;
@@ -71,6 +64,10 @@ export class MemberLifecycle {
 
   get phase(): Phase {
     return this.#phase;
+  }
+
+  get isServing(): boolean {
+    return this.phase === 'serving';
   }
 
   get isClosing(): boolean {

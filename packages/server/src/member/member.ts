@@ -6,6 +6,7 @@
  *                    └───────────── #respond ◀───────────┘
  *
  * The class has four sections: wiring, requests, status, and reactions to the driver and the apply loop.
+ * Others see it through the interfaces of `views.ts` and `../consensus/host.ts`, which document its members.
  * `start-member.ts` opens the data folder and constructs it. Read next: `../consensus/driver.ts`.
  */
 
@@ -22,30 +23,28 @@ import {
   type SoftState,
 } from '@quorate/raft';
 import type { Wal } from '@quorate/wal';
+import type { Alarm } from '../apply/alarms.ts';
 import type { Applied } from '../apply/applier.ts';
 import { ApplyLoop } from '../apply/apply-loop.ts';
+import { EntryError } from '../apply/entry-codec.ts';
 import type { Operation } from '../apply/operations.ts';
 import { revisionJump } from '../apply/revision-jump.ts';
 import type { Caller } from '../auth/access.ts';
 import type { AuthStore } from '../auth/auth-store.ts';
 import { ClusterAdmin } from '../cluster/admin.ts';
-import { type DecodedChange, encodeChange, type MembershipChange } from '../cluster/change.ts';
-import { ConfHistory } from '../cluster/conf-history.ts';
-import { FEATURE_LEVEL, type Feature, levelOfOperation, withLevel } from '../cluster/features.ts';
 import { Formation } from '../cluster/formation.ts';
-import { formatId } from '../cluster/ids.ts';
 import { KeyRegistrar } from '../cluster/member-keys.ts';
-import type { MemberInfo } from '../cluster/members.ts';
 import { concernsPeers, Peers } from '../cluster/peers.ts';
 import { Publisher } from '../cluster/publisher.ts';
 import { VersionMonitor } from '../cluster/version-monitor.ts';
+import { electionTicksOf, limitsOf, type MemberConfig, type MemberLimits } from '../config/member-config.ts';
 import type { Recheck } from '../consensus/config-changes.ts';
 import { Driver } from '../consensus/driver.ts';
 import { EarlyElection } from '../consensus/early-election.ts';
 import { ElectionTickAdvance } from '../consensus/election-tick-advance.ts';
 import { checkForwarded, encodeChecked } from '../consensus/entry-check.ts';
-import { EntryError } from '../consensus/entry-codec.ts';
 import { HangMonitor } from '../consensus/hang-monitor.ts';
+import type { ActingHost } from '../consensus/host.ts';
 import { LogRetention } from '../consensus/log-retention.ts';
 import { PendingRevocations } from '../consensus/pending-revocations.ts';
 import { type ProposalDone, Proposals } from '../consensus/proposals.ts';
@@ -55,38 +54,37 @@ import { StallGuard } from '../consensus/stall-guard.ts';
 import { MAX_UNSYNCED_APPENDS } from '../consensus/stragglers.ts';
 import { timeoutError } from '../consensus/timeout-reason.ts';
 import { WalStorage } from '../consensus/wal-storage.ts';
-import { STEP_HINTS, type Timeline } from '../diagnostics/timeline.ts';
 import type { Env, LogLevel } from '../env.ts';
 import { type Cancellable, DomainError, type Done } from '../errors.ts';
-import type { ActivityMetrics } from '../http/metrics/activity.ts';
-import type { Histogram } from '../http/metrics/histogram.ts';
 import { CorruptionCheck } from '../integrity/corruption-check.ts';
 import { Scrubber } from '../integrity/scrubber.ts';
 import { StateMonitor } from '../integrity/state-monitor.ts';
 import type { Lessor } from '../lease/lessor.ts';
+import { type DecodedChange, encodeChange, type MembershipChange } from '../membership/change.ts';
+import { ConfHistory } from '../membership/conf-history.ts';
+import { FEATURE_LEVEL, type Feature, levelOfOperation, withLevel } from '../membership/features.ts';
+import { formatId } from '../membership/ids.ts';
+import type { MemberInfo } from '../membership/members.ts';
+import type { Failpoint } from '../runtime/failpoints.ts';
+import type { Histogram } from '../runtime/histogram.ts';
+import { Listeners } from '../runtime/listeners.ts';
+import { STEP_HINTS, type Timeline } from '../runtime/timeline.ts';
+import { TurnEnd } from '../runtime/turn-end.ts';
 import { SnapshotInstaller } from '../snapshots/installer.ts';
 import { OutgoingSnapshots } from '../snapshots/outgoing.ts';
 import type { Network, Presence } from '../transport/network.ts';
-import type { Alarm } from './alarms.ts';
-import type { Failpoint } from './failpoints.ts';
+import type { ActivityMetrics } from './activity-metrics.ts';
 import { MemberLifecycle } from './lifecycle.ts';
-import { Listeners } from './listeners.ts';
-import {
-  electionTicksOf,
-  limitsOf,
-  type MemberConfig,
-  type MemberLimits,
-  type World,
-} from './member-config.ts';
 import type { MemberResources } from './resources.ts';
-import { TurnEnd } from './turn-end.ts';
+import type { CachedMember, LoggedMember, MeasuredMember, MemberCounts } from './views.ts';
+import type { World } from './world.ts';
 import { WriteAdmission } from './write-admission.ts';
 
 const DEFAULT_SLOW_APPLY_MS = 100;
 /** The most that raft keeps in memory for a slow follower. The rest is read from the WAL. */
 const DEFAULT_TAIL_BYTES = 8 * 1024 * 1024;
 
-export class Member {
+export class Member implements ActingHost, MeasuredMember, CachedMember, LoggedMember {
   readonly config: MemberConfig;
   readonly limits: MemberLimits;
   readonly clusterId: bigint;
@@ -97,20 +95,14 @@ export class Member {
   readonly lessor: Lessor;
   readonly auth: AuthStore;
   readonly network: Network;
-  /** Membership changes, leadership transfer and downgrades. */
   readonly cluster: ClusterAdmin;
-  /** Duration of WAL syncs. */
   readonly syncSeconds: Histogram;
-  /** Duration of the store's disk transactions. */
   readonly commitSeconds: Histogram;
   /** Resolves when it knows that it was removed from the cluster. */
   readonly leaving: Promise<void>;
-  /** Resolves once it has `ended`: after the call that ended it, and before the store is closed. */
   readonly halted: Promise<void>;
-  /** Resolves when everything is closed: with the cause of the failure, or null after `stop`. */
   readonly stopped: Promise<Error | null>;
   readonly activity: ActivityMetrics;
-  /** Of the latest proposal or read. `RequestMonitor` picks it up to explain a slow call. */
   newestTimeline: Timeline | null = null;
   readonly revocations = new PendingRevocations();
 
@@ -304,7 +296,6 @@ export class Member {
     return this.#lifecycle.stop(this.#proposals.size + this.#reads.size);
   }
 
-  /** Ends the member at once because of an unrecoverable error. */
   abort(error: Error): void {
     this.#lifecycle.abort(error);
   }
@@ -321,24 +312,12 @@ export class Member {
     this.#publisher.advertise(clientUrls, done);
   }
 
-  /** Logs a line that carries this member's id. */
   log(level: LogLevel, message: string, fields?: Record<string, unknown>): void {
     this.env.log.log(level, message, { 'member-id': formatId(this.memberId), ...fields });
   }
 
   // Requests
 
-  /**
-   * Replicates and applies an operation, after checking size, load and quota (sem-012, sem-013, sem-176).
-   * @param operation encoded before this returns, so its bytes may be views into the request
-   * @param encodedBytes size of the request on the wire, for the size limit
-   * @param deadlineMs the caller's deadline on `env.monotonicMs()`; the request timeout applies as well
-   * @param done called exactly once, possibly synchronously. After SERVER_STOPPED or a timeout the
-   *   operation may or may not have been applied.
-   * @param caller whose permissions the applier checks; null: an anonymous one
-   * @param call until it is cancelled, an operation that a leader has lost goes to the next one. Without it,
-   *   such an operation fails with NO_LEADER.
-   */
   propose(
     operation: Operation,
     encodedBytes: number,
@@ -357,7 +336,6 @@ export class Member {
     else this.proposeInternal(operation, deadlineMs, done, caller, call, nowMs);
   }
 
-  /** Like `propose`, without its checks: for the member's own operations, such as raising an alarm. */
   proposeInternal(
     operation: Operation,
     deadlineMs: number,
@@ -383,7 +361,6 @@ export class Member {
     this.#driver.propose(sequence);
   }
 
-  /** Proposes a membership change. Services go through `cluster`, which first checks that it is safe. */
   proposeConfChange(
     change: MembershipChange,
     deadlineMs: number,
@@ -401,11 +378,6 @@ export class Member {
     this.#driver.proposeConfChange(sequence, recheck);
   }
 
-  /**
-   * Calls `done` once a quorum has confirmed the leader and everything committed before this call has been
-   * applied here. A read of `store` from then on is linearizable (sem-034).
-   * @param urgency may waive the wait for applying, after which the store must not be read
-   */
   confirmRead(deadlineMs: number, done: Done, urgency: Urgency | null = null): void {
     if (this.#lifecycle.isClosing) {
       done(new DomainError('SERVER_STOPPED'));
@@ -428,12 +400,10 @@ export class Member {
     };
   }
 
-  /** What a read that `peer` passed on in `term` must see at most; null if it needs `confirmRead`. */
   readIndexFor(peer: bigint, term: number): number | null {
     return this.#driver.readIndexFor(peer, term);
   }
 
-  /** Raises CORRUPT for a member. A failure is ignored, because the next check raises the alarm again. */
   raiseCorruptAlarm(memberId: bigint): void {
     this.#admission.raiseCorruptAlarm(memberId);
   }
@@ -476,12 +446,10 @@ export class Member {
     return this.#driver.term;
   }
 
-  /** 0n when no leader is known. */
   get leader(): bigint {
     return this.#driver.leader;
   }
 
-  /** No leader has been known since the start. */
   get awaitsFirstLeader(): boolean {
     return this.#leaderElectedMs === Number.NEGATIVE_INFINITY;
   }
@@ -490,17 +458,14 @@ export class Member {
     return this.#driver.role === 'leader';
   }
 
-  /** Also true for a joining member that has not yet applied its own addition. */
   get isLearner(): boolean {
     return this.#isLearner;
   }
 
-  /** Whether the cluster has no other member, not even a learner. */
   get isAlone(): boolean {
     return this.#isAlone;
   }
 
-  /** The store may be older than what clients have seen, so serializable reads and watches are refused. */
   get isStale(): boolean {
     return this.#isStale || this.#awaitsJump;
   }
@@ -510,7 +475,6 @@ export class Member {
     return this.store.gaps.openAfter !== null;
   }
 
-  /** Stale, and not about to catch up: a call that needs the cluster would only time out here. */
   get isStranded(): boolean {
     return this.#isStale && this.#isHopeless();
   }
@@ -521,7 +485,6 @@ export class Member {
     this.#isHopeless = isHopeless;
   }
 
-  /** True until this member has applied its own addition. Its store may lack keys and users until then. */
   get isJoining(): boolean {
     return (
       this.#isLearner && this.#state.members.get(this.memberId) === null && !this.isRemoved(this.memberId)
@@ -536,12 +499,10 @@ export class Member {
     return this.#applyLoop.appliedIndex;
   }
 
-  /** True once the WAL and the store begin to close. The store must not be used after that. */
   get ended(): boolean {
     return this.#lifecycle.phase === 'ended';
   }
 
-  /** Whether a write to the log is long overdue. Requests may still succeed, but its vote is missing. */
   get isLogHung(): boolean {
     return this.#hangMonitor.isLogHung;
   }
@@ -550,32 +511,26 @@ export class Member {
     return this.#proposals.size;
   }
 
-  /** The version the members agreed on, such as `3.7.0`; null until they have. */
   get clusterVersion(): string | null {
     return this.#state.members.clusterVersion;
   }
 
-  /** The level that the members agreed on, as applied here. See `../cluster/features.ts`. */
   get featureLevel(): number {
     return this.#state.members.featureLevel;
   }
 
-  /** Whether every member has the feature. A request that needs one without is refused with NOT_CAPABLE. */
   hasFeature(feature: Feature): boolean {
     return this.#state.members.hasFeature(feature);
   }
 
-  /** The target version of the downgrade in progress, or null. */
   get downgradeTarget(): string | null {
     return this.#state.members.downgradeTarget;
   }
 
-  /** Whether the member list holds this member's current name and client URLs. */
   get isPublished(): boolean {
     return this.#publisher.isPublished;
   }
 
-  /** The member list as applied here, ordered by id. */
   members(): readonly MemberInfo[] {
     return this.#state.members.list();
   }
@@ -589,22 +544,18 @@ export class Member {
     return this.#admission.hasExceededQuota;
   }
 
-  /** The rolling hash of the state at `appliedIndex`. */
   get stateHash(): bigint {
     return this.#state.stateHash.now.hash;
   }
 
-  /** About `maxBytes` of the log entries in `[low, high)`; none if the log does not hold entry `low`. */
   logEntries(low: number, high: number, maxBytes: number): readonly Entry[] {
     return this.ended ? [] : this.#storage.unmetered(() => this.#node.entries(low, high, maxBytes));
   }
 
-  /** Calls `done` once this member's own log has all that it has applied, or has failed. */
   whenLogged(done: Done): void {
     this.#wal.whenDurable(done);
   }
 
-  /** Keeps the entries from `index` on in the log, up to `config.maxLogBacklogBytes` of them. */
   retainLogFrom(index: number): void {
     this.#retention.backupIndex = index;
   }
@@ -613,8 +564,7 @@ export class Member {
     return this.#state.alarms.list();
   }
 
-  /** Totals since start-up, for metrics. */
-  counts() {
+  counts(): MemberCounts {
     return {
       proposalsFailed: this.#proposals.failedTotal,
       readsFailed: this.#reads.failedTotal,
@@ -630,38 +580,26 @@ export class Member {
     };
   }
 
-  /** Reports changed keys in revision order, once they are visible and before the writer gets its answer. */
   onApplied(listener: (batch: EventBatch) => void): void {
     this.#appliedListeners.add(listener);
   }
 
-  /** Like `onApplied`, but before any listener could tell a client of the change. For a cache. */
   onAppliedFirst(listener: (batch: EventBatch) => void): void {
     this.#appliedListeners.prepend(listener);
   }
 
-  /**
-   * Reports a change of leader, role or membership, a replaced store and the member's end, before any client
-   * can learn of it from this member.
-   */
   onStatusChange(listener: () => void): void {
     this.#statusListeners.add(listener);
   }
 
-  /** Reports that a batch of entries has been applied, whether or not it changed any key. */
   onProgress(listener: () => void): void {
     this.#progressListeners.add(listener);
   }
 
-  /**
-   * Reports that a snapshot has replaced the store's content, or its revision has jumped. `onApplied` does
-   * not.
-   */
   onStoreReplaced(listener: () => void): void {
     this.#storeReplacedListeners.add(listener);
   }
 
-  /** Reports each new leader, and 0n when the leader is lost. */
   onLeaderChange(listener: (leader: bigint) => void): void {
     this.#leaderListeners.add(listener);
   }

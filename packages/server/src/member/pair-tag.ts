@@ -9,7 +9,7 @@
  */
 import { type Disk, DiskError } from '@quorate/wal';
 import type { Env } from '../env.ts';
-import { createEmptyFile, type DataFolder } from './data-folder.ts';
+import { createEmptyFile, type DataFolder } from '../runtime/data-folder.ts';
 
 const TAG = /^pair-[0-9a-f]{16}$/;
 

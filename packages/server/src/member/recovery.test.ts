@@ -5,12 +5,12 @@ import { Random, SimDisk, SimEnv } from '@quorate/testing';
 import { openWalInline, type WalBatch } from '@quorate/wal';
 import { describe, expect, test } from 'vitest';
 import { smallMember } from '../../test/support/small-member.ts';
-import type { Members } from '../cluster/members.ts';
 import type { PlannedCluster } from '../cluster/plan.ts';
+import type { Members } from '../membership/members.ts';
+import type { DataFolder } from '../runtime/data-folder.ts';
 import { writeIntent } from '../snapshots/install-intent.ts';
-import type { DataFolder } from './data-folder.ts';
-import type { World } from './member-config.ts';
 import { bootstrap, checkLogMatchesStore, finishInstall } from './recovery.ts';
+import type { World } from './world.ts';
 
 const conf = { ...EMPTY_CONF, voters: [1n, 2n, 3n] };
 const VOTED = { term: 3, vote: 2n, commit: 0 };

@@ -14,19 +14,21 @@ import { etcdApi } from '@quorate/proto';
 import { EMPTY_CONF, type HardState, NONE } from '@quorate/raft';
 import type { Disk, Recovered, Wal, WalBatch } from '@quorate/wal';
 import { bootstrapEntries } from '../cluster/bootstrap.ts';
-import { clusterVersionOf, compareVersions, parseVersion } from '../cluster/cluster-version.ts';
-import { FEATURE_LEVEL, whyTooOld } from '../cluster/features.ts';
 import type { FolderMembers } from '../cluster/flags-check.ts';
 import { forceNewCluster } from '../cluster/force-new.ts';
-import { hasStarted, type Members } from '../cluster/members.ts';
 import type { PlannedCluster } from '../cluster/plan.ts';
+import type { MemberConfig } from '../config/member-config.ts';
 import type { Env } from '../env.ts';
 import { completion } from '../errors.ts';
+import { clusterVersionOf, compareVersions, parseVersion } from '../membership/cluster-version.ts';
+import { FEATURE_LEVEL, whyTooOld } from '../membership/features.ts';
+import { hasStarted, type Members } from '../membership/members.ts';
+import { type DataFolder, DataFolderError, RESTORE_TAG } from '../runtime/data-folder.ts';
+import type { Markers } from '../runtime/markers.ts';
 import { clearIntent, readIntent } from '../snapshots/install-intent.ts';
-import { type DataFolder, DataFolderError, RESTORE_TAG } from './data-folder.ts';
-import type { Markers } from './markers.ts';
-import type { MemberConfig, MemberIdentity, World } from './member-config.ts';
+import type { MemberIdentity } from '../transport/owner.ts';
 import { haveDifferentTags } from './pair-tag.ts';
+import type { World } from './world.ts';
 
 const FORCED_MARKER = 'forced';
 

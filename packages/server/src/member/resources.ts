@@ -1,18 +1,18 @@
 import type { HardState, RaftConfig, RawNode } from '@quorate/raft';
 import type { Wal } from '@quorate/wal';
 import type { Applier, ReplicatedState } from '../apply/applier.ts';
-import type { MemberInfo } from '../cluster/members.ts';
-import type { ActivityMetrics } from '../http/metrics/activity.ts';
-import type { Histogram } from '../http/metrics/histogram.ts';
-import type { StateHash } from '../integrity/state-hash.ts';
+import type { StateHash } from '../apply/state-hash.ts';
+import type { PeersAtStart } from '../cluster/peers.ts';
 import type { Lessor } from '../lease/lessor.ts';
+import type { DataFolder } from '../runtime/data-folder.ts';
+import type { Histogram } from '../runtime/histogram.ts';
+import type { Markers } from '../runtime/markers.ts';
 import type { Network } from '../transport/network.ts';
-import type { DataFolder } from './data-folder.ts';
-import type { Markers } from './markers.ts';
-import type { MemberIdentity } from './member-config.ts';
+import type { MemberIdentity } from '../transport/owner.ts';
+import type { ActivityMetrics } from './activity-metrics.ts';
 
 /** What `startMember` opened and recovered. The member takes ownership and closes it all when it ends. */
-export interface MemberResources {
+export interface MemberResources extends PeersAtStart {
   readonly identity: MemberIdentity;
   readonly folder: DataFolder;
   readonly wal: Wal;
@@ -22,10 +22,6 @@ export interface MemberResources {
   readonly state: ReplicatedState & { readonly leases: Lessor; readonly stateHash: StateHash };
   readonly applier: Applier;
   readonly network: Network;
-  /** Peers to connect to until the member list has been applied. */
-  readonly initialPeers: readonly MemberInfo[];
-  /** Members that are never contacted, although their forced removal has yet to be applied. */
-  readonly abandoned: ReadonlySet<bigint>;
   readonly commitSeconds: Histogram;
   readonly activity: ActivityMetrics;
   readonly createNode: (config: RaftConfig) => RawNode;

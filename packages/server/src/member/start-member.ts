@@ -13,35 +13,35 @@
 import { mapSizeFor, openStore } from '@quorate/mvcc';
 import { type RaftConfig, RawNode } from '@quorate/raft';
 import { openWal, type Recovered, type Wal, type WalOptions } from '@quorate/wal';
+import { Alarms } from '../apply/alarms.ts';
 import { Applier } from '../apply/applier.ts';
+import { hasSpareRoom } from '../apply/quota.ts';
+import { StateHash } from '../apply/state-hash.ts';
 import { AuthStore } from '../auth/auth-store.ts';
 import { BootstrapError } from '../cluster/bootstrap.ts';
 import { Claims, checkUnclaimed, forgetClaims } from '../cluster/claims.ts';
 import { checkFlagsFitFolder } from '../cluster/flags-check.ts';
 import { abandonedMembers, checkQuorumIsLost } from '../cluster/force-new.ts';
 import { beginFormation, forgetFormation, isForming } from '../cluster/formation.ts';
-import { formatId } from '../cluster/ids.ts';
 import { decodeLogMetadata, encodeLogMetadata, isLogMetadata } from '../cluster/log-metadata.ts';
 import { hasAlwaysBeenAlone, loggedMembers } from '../cluster/logged-members.ts';
-import { Members } from '../cluster/members.ts';
 import { initialPeers, isFounder, plannedCluster } from '../cluster/plan.ts';
+import { limitsOf, type MemberConfig } from '../config/member-config.ts';
 import type { Logger } from '../env.ts';
-import { ActivityMetrics } from '../http/metrics/activity.ts';
-import { exponentialBuckets, Histogram } from '../http/metrics/histogram.ts';
-import { StateHash } from '../integrity/state-hash.ts';
 import { Lessor, type LessorOptions } from '../lease/lessor.ts';
+import { formatId } from '../membership/ids.ts';
+import { MemberRemovedError, Members } from '../membership/members.ts';
+import { type DataFolder, DataFolderError, openDataFolder } from '../runtime/data-folder.ts';
+import { NO_FAILPOINTS } from '../runtime/failpoints.ts';
+import { exponentialBuckets, Histogram } from '../runtime/histogram.ts';
+import { Listeners } from '../runtime/listeners.ts';
+import { Markers } from '../runtime/markers.ts';
 import type { Network } from '../transport/network.ts';
-import { Alarms } from './alarms.ts';
+import type { MemberIdentity } from '../transport/owner.ts';
+import { ActivityMetrics } from './activity-metrics.ts';
 import { logConversion } from './conversion-log.ts';
-import { type DataFolder, DataFolderError, openDataFolder } from './data-folder.ts';
-import { NO_FAILPOINTS } from './failpoints.ts';
-import { MemberRemovedError } from './lifecycle.ts';
-import { Listeners } from './listeners.ts';
-import { Markers } from './markers.ts';
 import { Member } from './member.ts';
-import { limitsOf, type MemberConfig, type MemberIdentity, type World } from './member-config.ts';
 import { addTags, removeTags } from './pair-tag.ts';
-import { hasSpareRoom } from './quota.ts';
 import {
   bootstrap,
   checkLogMatchesStore,
@@ -56,6 +56,7 @@ import {
   originOf,
 } from './recovery.ts';
 import type { MemberResources } from './resources.ts';
+import type { World } from './world.ts';
 
 /** Lets the simulator substitute instrumented or deliberately broken components. */
 export interface ComponentFactories {

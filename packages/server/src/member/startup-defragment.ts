@@ -1,10 +1,10 @@
 /** `--bootstrap-defrag-threshold-megabytes`: gives unused space back before clients are served. */
+import type { MemberStatus } from '../consensus/host.ts';
 import { NoRoomForCopyError } from '../errors.ts';
-import type { Member } from './member.ts';
 
 /** A failure, such as no room for the copy, is logged and leaves the database as it was. */
 export async function defragmentAtStartup(
-  member: Member,
+  member: MemberStatus,
   thresholdBytes: number,
   wouldCopyFillDisk: () => boolean,
 ): Promise<void> {

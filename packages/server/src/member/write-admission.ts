@@ -1,27 +1,23 @@
 /** Turns writes away when the member is overloaded or full, and raises alarms (sem-013, sem-176). */
+
+import { AlarmAction, AlarmKind, type Alarms } from '../apply/alarms.ts';
 import type { Operation } from '../apply/operations.ts';
+import { costBytes, Quota } from '../apply/quota.ts';
+import { EXPIRY_LIMIT_FACTOR, MAX_APPLY_BACKLOG } from '../consensus/backlog.ts';
+import type { ActingHost } from '../consensus/host.ts';
 import type { ProposalDone, Proposals } from '../consensus/proposals.ts';
 import { DomainError, type Done } from '../errors.ts';
-import { AlarmAction, AlarmKind, type Alarms } from './alarms.ts';
 import type { MemberLifecycle } from './lifecycle.ts';
-import type { Member } from './member.ts';
-import { costBytes, Quota } from './quota.ts';
 
 /** Proposals queue while there is no leader or the disk is slow. Beyond this they are refused. */
 const MAX_PENDING_PROPOSALS = 50_000;
 const MAX_PENDING_BYTES = 256 * 1024 * 1024;
-/** Committed entries that may wait to be applied before new proposals are refused. */
-const MAX_APPLY_BACKLOG = 5000;
-/** Lease expiry gets higher limits, so that locks are still released under overload. The lessor bounds it. */
-const EXPIRY_LIMIT_FACTOR = 2;
-/** With a longer backlog, a leader lets no lease expire. */
-export const MAX_EXPIRY_BACKLOG = EXPIRY_LIMIT_FACTOR * MAX_APPLY_BACKLOG;
 const NO_DEADLINE = Number.POSITIVE_INFINITY;
 
 export class WriteAdmission {
   /** Since start-up. */
   hasExceededQuota = false;
-  readonly #member: Member;
+  readonly #member: ActingHost;
   readonly #proposals: Proposals;
   readonly #alarms: Alarms;
   readonly #lifecycle: MemberLifecycle;
@@ -30,7 +26,7 @@ export class WriteAdmission {
   /** Over-quota requests that wait for the NOSPACE alarm to be applied. */
   readonly #overQuota: (ProposalDone | null)[] = [];
 
-  constructor(member: Member, proposals: Proposals, alarms: Alarms, lifecycle: MemberLifecycle) {
+  constructor(member: ActingHost, proposals: Proposals, alarms: Alarms, lifecycle: MemberLifecycle) {
     const { config, limits, store } = member;
     this.#member = member;
     this.#proposals = proposals;

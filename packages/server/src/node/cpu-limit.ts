@@ -4,8 +4,9 @@
  * The stops fall into whatever a request waits for, so the steps of slow requests point at disks and links,
  * here and on the other members.
  */
+
+import { type Periods, readPeriods } from '../config/control-groups.ts';
 import type { Env, Timer } from '../env.ts';
-import { type Periods, readPeriods } from './control-groups.ts';
 
 const CHECK_INTERVAL_MS = 10_000;
 const WARNING_INTERVAL_MS = 60_000;

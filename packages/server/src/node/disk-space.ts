@@ -1,6 +1,6 @@
 import { existsSync, statfsSync } from 'node:fs';
 import { dirname } from 'node:path';
-import type { Member } from '../member/member.ts';
+import type { MemberStatus } from '../consensus/host.ts';
 
 /** For what is written while the copy is made. */
 const RESERVE_BYTES = 256 * 1024 * 1024;
@@ -20,14 +20,14 @@ export const FREE_LIST_DISK_LIMITS = {
  * Whether background work may write a copy of the store to the data folder. A full disk ends the member, so
  * there must be room for two copies: a defragmentation and a backup can run at the same time.
  */
-export function hasRoomForCopy(member: Member): boolean {
+export function hasRoomForCopy(member: MemberStatus): boolean {
   return (
     (freeDiskBytes(member.config.dataDirectory) ?? 0) >= 2 * member.store.sizes().inUseBytes + RESERVE_BYTES
   );
 }
 
 /** Whether `hasRoomForCopy` may soon be false. */
-export function isDiskTight(member: Member): boolean {
+export function isDiskTight(member: MemberStatus): boolean {
   const neededBytes = TIGHT_COPIES * member.store.sizes().totalBytes + TIGHT_RESERVE_BYTES;
   return (freeDiskBytes(member.config.dataDirectory) ?? 0) < neededBytes;
 }
@@ -38,7 +38,7 @@ export function isDiskTight(member: Member): boolean {
  * @param reserveBytes what must stay free besides
  */
 export function wouldCopyFillDisk(
-  member: Member,
+  member: MemberStatus,
   folder = member.config.dataDirectory,
   otherCopies = 0,
   reserveBytes = 0,

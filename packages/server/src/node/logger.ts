@@ -11,8 +11,8 @@ import { isatty } from 'node:tty';
 import { pino } from 'pino';
 import { ConfigError } from '../config/errors.ts';
 import { isLogFile, LOG_LEVELS, type LoggerOptions } from '../config/log.ts';
-import { isSecretName, REDACTED, redactUrls } from '../diagnostics/redact.ts';
 import type { Logger, LogLevel } from '../env.ts';
+import { isSecretName, REDACTED, redactUrls } from '../runtime/redact.ts';
 import { LogFile } from './log-file.ts';
 import { LossyOutput } from './lossy-output.ts';
 

@@ -2,8 +2,9 @@
  * Handles uncaught errors. The state of the process is unknown after one, so the member must stop at once.
  * Acknowledged writes are safe in the WAL.
  */
-import { remedyFor } from '../diagnostics/remedy.ts';
+
 import type { Logger } from '../env.ts';
+import { remedyFor } from '../runtime/remedy.ts';
 
 /**
  * @param onUncaught should abort the member and exit

@@ -2,16 +2,12 @@
 
 import { createHash } from 'node:crypto';
 import { ValueError } from '@quorate/proto/flags';
-import {
-  BootstrapError,
-  type InitialCluster,
-  type InitialMember,
-  initialCluster,
-} from '../cluster/bootstrap.ts';
-import { decodeId } from '../cluster/ids.ts';
+import { BootstrapError, type InitialCluster, initialCluster } from '../cluster/bootstrap.ts';
 import { checkAdvertised } from '../cluster/peer-urls.ts';
+import type { InitialMember } from '../config/member-config.ts';
 import { parseUrls } from '../config/urls.ts';
-import { firstAddress } from '../node/first-address.ts';
+import { decodeId } from '../membership/ids.ts';
+import { firstAddress } from '../runtime/first-address.ts';
 import { OfflineError } from './errors.ts';
 
 export interface ClusterPlan {

@@ -4,7 +4,7 @@ import { sep } from 'node:path';
 import { checkStoreFolder } from '@quorate/mvcc';
 import { nodeDisk, readWalMetadata } from '@quorate/wal';
 import { decodeLogMetadata, isLogMetadata } from '../cluster/log-metadata.ts';
-import { dataDirectoryOf, walDirectoryOf, writeFormat } from '../member/data-folder.ts';
+import { dataDirectoryOf, walDirectoryOf, writeFormat } from '../runtime/data-folder.ts';
 import { readIntent, writeIntent } from '../snapshots/install-intent.ts';
 import { OfflineError } from './errors.ts';
 import { lockFolder } from './files.ts';

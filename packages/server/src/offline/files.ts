@@ -11,14 +11,14 @@ import {
 } from '@quorate/mvcc';
 import { DiskError, lockShared as lockFileShared, nodeDisk } from '@quorate/wal';
 import { completion } from '../errors.ts';
+import { nodeEnv } from '../node/env.ts';
 import {
   type DataFolder,
   DataFolderError,
   dataDirectoryOf,
   openDataFolder,
   STORE_FOLDER,
-} from '../member/data-folder.ts';
-import { nodeEnv } from '../node/env.ts';
+} from '../runtime/data-folder.ts';
 import { badSource, OfflineError } from './errors.ts';
 
 /** The real clock and timers, with a logger that discards everything. */

@@ -12,7 +12,7 @@ import type { SnapshotInfo, StoreBuilder } from '@quorate/mvcc';
 import { EMPTY_CONF } from '@quorate/raft';
 import { nodeDisk } from '@quorate/wal';
 import type { InitialCluster } from '../cluster/bootstrap.ts';
-import { unstartedMember, writeInitialMembers } from '../cluster/members.ts';
+import { unstartedMember, writeInitialMembers } from '../membership/members.ts';
 import {
   createEmptyFile,
   type DataFolder,
@@ -21,7 +21,7 @@ import {
   FILES_OF_OPENING,
   openDataFolder,
   RESTORE_MARKER,
-} from '../member/data-folder.ts';
+} from '../runtime/data-folder.ts';
 import { OfflineError } from './errors.ts';
 import { createStore, OFFLINE_ENV } from './files.ts';
 import { writeLog } from './new-log.ts';

@@ -15,11 +15,11 @@ import {
   type SnapshotInfo,
   type StoreBuilder,
 } from '@quorate/mvcc';
+import { ALARMS_TABLE, Alarms, encodeAlarmKey } from '../apply/alarms.ts';
+import { StateHash } from '../apply/state-hash.ts';
 import { AuthStore } from '../auth/auth-store.ts';
 import { BOOTSTRAP_TERM } from '../cluster/bootstrap.ts';
-import { StateHash } from '../integrity/state-hash.ts';
-import { ALARMS_TABLE, Alarms, encodeAlarmKey } from '../member/alarms.ts';
-import { STORE_FOLDER } from '../member/data-folder.ts';
+import { STORE_FOLDER } from '../runtime/data-folder.ts';
 import { type ClusterPlan, planCluster } from './cluster-plan.ts';
 import { copyState } from './copy-state.ts';
 import { badSource, OfflineError } from './errors.ts';

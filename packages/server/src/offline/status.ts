@@ -2,10 +2,10 @@
 import { checkFile } from '@quorate/bbolt';
 import { BufferedCrc, KeySet } from '@quorate/mvcc';
 import { WireReader } from '@quorate/proto';
+import { recordOfRow } from '../snapshot-file/records.ts';
+import { Bucket, decodeRevisionKey, MetaKey } from '../snapshot-file/schema.ts';
 import { badSource } from './errors.ts';
 import { withEtcdDatabase } from './etcd-format/etcd-database.ts';
-import { recordOfRow } from './etcd-format/records.ts';
-import { Bucket, decodeRevisionKey, MetaKey } from './etcd-format/schema.ts';
 
 export interface SnapshotStatus {
   /** CRC-32C over the names of the buckets and all keys and values, in order. */

@@ -9,7 +9,7 @@ import dns, { type Answer, type Packet, type Question } from 'dns-packet';
 import type { InferOutput } from 'valibot';
 import type { Zone } from '../config/registry.ts';
 import type { Env } from '../env.ts';
-import { SlicedQueue } from '../sliced-queue.ts';
+import { SlicedQueue } from '../runtime/sliced-queue.ts';
 import { encodeRecord, encodeResponse, HEADER_BYTES } from './dns-compression.ts';
 import { DNS_TTL_SEC, isExposed, keyOfName, nameOfKey, SkyDnsRecord } from './skydns.ts';
 

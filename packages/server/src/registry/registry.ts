@@ -1,21 +1,22 @@
 /** What --enable-service-registry starts: DNS on every member, and the reconciler on the leader. */
+
 import { isIPv4, isIPv6 } from 'node:net';
 import type { HandlerTable } from '@quorate/grpc-server';
 import { REGISTRY_CREDENTIALS } from '../auth/registry-caller.ts';
 import type { RegistryConfig } from '../config/registry.ts';
-import type { Member } from '../member/member.ts';
-import type { DescriptorReserve } from '../node/descriptor-reserve.ts';
-import { listenForDns } from '../node/dns-listener.ts';
-import { probe } from '../node/health-probe.ts';
+import type { ServedMember } from '../member/views.ts';
+import type { DescriptorReserve } from '../runtime/descriptor-reserve.ts';
 import { LocalClient } from '../services/local-client.ts';
 import { allowList } from './allow-list.ts';
 import type { Probe } from './checks.ts';
 import { DnsResponder } from './dns.ts';
+import { listenForDns } from './node/dns-listener.ts';
+import { probe } from './node/health-probe.ts';
 import { Reconciler } from './reconciler.ts';
 
 /** Runs until the member stops. @throws the error of a DNS listener that cannot be bound */
 export async function startRegistry(
-  member: Member,
+  member: ServedMember,
   handlers: HandlerTable,
   config: RegistryConfig,
   descriptors: DescriptorReserve,

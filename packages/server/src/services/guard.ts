@@ -6,12 +6,12 @@
 import { isUtf8 } from 'node:buffer';
 import type { CallContext, Metadata } from '@quorate/grpc-server';
 import { type ErrorCode, metadataKeys } from '@quorate/proto';
-import type { Member } from '../member/member.ts';
+import type { ServedMember } from '../member/views.ts';
 
 /** @returns why the call is refused, or null */
 export function checkCall(
   call: CallContext,
-  member: Pick<Member, 'leader' | 'ended'> & { readonly awaitsFirstLeader?: boolean },
+  member: Pick<ServedMember, 'leader' | 'ended'> & { readonly awaitsFirstLeader?: boolean },
 ): ErrorCode | null {
   if (member.ended) return 'SERVER_STOPPED';
   if (!hasValidVersion(call.metadata)) return 'INVALID_CLIENT_API_VERSION';

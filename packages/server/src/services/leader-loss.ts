@@ -2,20 +2,21 @@
  * Ends streams that require a leader (metadata `hasleader: true`) after three election timeouts without one
  * (sem-008). Other streams stay open (sem-009).
  */
+
 import type { CallContext } from '@quorate/grpc-server';
 import { LinkedList } from '@quorate/mvcc';
 import { metadataKeys } from '@quorate/proto';
 import type { Timer } from '../env.ts';
-import type { Member } from '../member/member.ts';
+import type { ServedMember } from '../member/views.ts';
 
 const ELECTION_TIMEOUTS_WITHOUT_LEADER = 3;
 
 export class LeaderLossMonitor {
   #streams = new LinkedList<() => void>();
-  readonly #member: Pick<Member, 'env' | 'limits' | 'leader' | 'onLeaderChange'>;
+  readonly #member: Pick<ServedMember, 'env' | 'limits' | 'leader' | 'onLeaderChange'>;
   #timer: Timer | null = null;
 
-  constructor(member: Pick<Member, 'env' | 'limits' | 'leader' | 'onLeaderChange'>) {
+  constructor(member: Pick<ServedMember, 'env' | 'limits' | 'leader' | 'onLeaderChange'>) {
     this.#member = member;
     member.onLeaderChange((leader) => this.#onLeader(leader));
   }

@@ -4,19 +4,20 @@
  * Each keeps its request until it is confirmed or times out, even if its caller has gone. Without a quorum,
  * clients that give up early and try again would otherwise pile up all they send in seven seconds.
  */
+
 import { DomainError, type Done } from '../errors.ts';
-import type { Member } from '../member/member.ts';
+import type { ServedMember } from '../member/views.ts';
 
 /** For smaller ones, the transport's limit on the number of calls is enough. */
 const MIN_COUNTED_BYTES = 1_024;
 const MAX_WAITING_BYTES = 256 * 1024 * 1024;
 
 export class ReadAdmission {
-  readonly #member: Pick<Member, 'confirmRead'>;
+  readonly #member: Pick<ServedMember, 'confirmRead'>;
   readonly #maxBytes: number;
   #waitingBytes = 0;
 
-  constructor(member: Pick<Member, 'confirmRead' | 'limits'>) {
+  constructor(member: Pick<ServedMember, 'confirmRead' | 'limits'>) {
     this.#member = member;
     // The same share of the memory as for proposals.
     this.#maxBytes = Math.min(MAX_WAITING_BYTES, member.limits.maxCallBytes / 4);

@@ -4,9 +4,10 @@
  * A long read yields by itself. But a thousand short ones that are confirmed together, as when clients list
  * again after an election, would hold the heartbeats back and cause the next election.
  */
+
 import { type ReadThrottle, Slicer, type TurnClock } from '@quorate/mvcc';
 import { type Cancellable, DomainError } from '../errors.ts';
-import type { Member } from '../member/member.ts';
+import type { ServedMember } from '../member/views.ts';
 
 /** After this much time in reads, the sockets and timers get a turn. */
 const BUDGET_MS = 8;
@@ -64,7 +65,7 @@ export function createSlicer(clock: TurnClock, sharedBytes = Number.POSITIVE_INF
 }
 
 export interface ReadContext {
-  readonly member: Pick<Member, 'store' | 'ended' | 'limits'>;
+  readonly member: Pick<ServedMember, 'store' | 'ended' | 'limits'>;
   readonly scans: ScanQueue;
   readonly throttle?: ReadThrottle;
   readonly call: Cancellable;

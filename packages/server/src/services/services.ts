@@ -3,14 +3,15 @@
 import type { Handler, HandlerTable } from '@quorate/grpc-server';
 import type { WatchStats } from '@quorate/mvcc';
 import { type PasswordHasher, Passwords } from '../auth/passwords.ts';
-import { SimpleTokens } from '../auth/simple-tokens.ts';
-import type { TokenProvider } from '../auth/tokens.ts';
 import { DEFAULT_AUTH } from '../config/auth.ts';
-import type { Member } from '../member/member.ts';
+import { MaintenanceMetrics } from '../member/maintenance-metrics.ts';
+import type { ServedMember } from '../member/views.ts';
 import { bcryptHasher } from '../node/bcrypt.ts';
 import { authHandlers } from './auth/auth.ts';
 import { Authenticator } from './auth/authenticator.ts';
 import { intercept } from './auth/interceptor.ts';
+import { SimpleTokens } from './auth/simple-tokens.ts';
+import type { TokenProvider } from './auth/tokens.ts';
 import { clusterHandlers } from './cluster/cluster.ts';
 import { createElectionService } from './election/election.ts';
 import { ResponseHeader } from './header.ts';
@@ -21,7 +22,6 @@ import { createLeaseService } from './lease/lease.ts';
 import { lockHandlers } from './lock/lock.ts';
 import { LockQueue } from './lock/lock-queue.ts';
 import { maintenanceHandlers } from './maintenance/maintenance.ts';
-import { MaintenanceMetrics } from './maintenance/maintenance-metrics.ts';
 import { createSnapshotService } from './maintenance/snapshot.ts';
 import type { SnapshotFiles } from './maintenance/snapshot-files.ts';
 import { ReadAdmission } from './read-admission.ts';
@@ -60,7 +60,7 @@ export interface ServiceOptions {
   readonly clientCertAuth?: boolean;
 }
 
-export function createServices(member: Member, options: ServiceOptions = {}): Services {
+export function createServices(member: ServedMember, options: ServiceOptions = {}): Services {
   const { snapshotFiles, stopServingOnDefragment = false, wouldCopyFillDisk = () => false } = options;
   const tokens = options.tokens ?? new SimpleTokens(member, DEFAULT_AUTH.simpleTokenTtlMs);
   const passwords = new Passwords(options.hasher ?? bcryptHasher(DEFAULT_AUTH.bcryptCost), member.env);

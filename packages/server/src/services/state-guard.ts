@@ -8,8 +8,9 @@
  * serves no watches, which would begin in the past. The KV service refuses its serializable reads. A stranded
  * one refuses all that needs the cluster.
  */
+
 import { type ErrorCode, MemberListRequest, services } from '@quorate/proto';
-import type { Member } from '../member/member.ts';
+import type { ServedMember } from '../member/views.ts';
 import { decodeRangeRequest } from './kv/requests.ts';
 import { failStream, IGNORE } from './streams.ts';
 import { type Route, refuse } from './unary.ts';
@@ -25,7 +26,7 @@ const LOCAL_PATH = /^\/grpc\.|\/(Snapshot|Hash|HashKV|Defragment)$/;
 /** Wraps a route with these checks, made on each call because a member catches up and can be promoted. */
 export function stateGuard(
   member: Pick<
-    Member,
+    ServedMember,
     'isLearner' | 'isJoining' | 'isStale' | 'isStranded' | 'ended' | 'memberId' | 'isRemoved'
   >,
   [path, handler]: Route,

@@ -1,9 +1,10 @@
 /** What the streaming methods share: reading a single request, failing a call and tracking open calls. */
+
 import type { StreamCall, StreamListener } from '@quorate/grpc-server';
 import { Status } from '@quorate/grpc-server';
 import { LinkedList } from '@quorate/mvcc';
 import type { ErrorCode } from '@quorate/proto';
-import type { Member } from '../member/member.ts';
+import type { ServedMember } from '../member/views.ts';
 import { statusOfCode, statusOfError, type WireStatus } from './error-map.ts';
 import { checkCall } from './guard.ts';
 import type { LeaderLossMonitor } from './leader-loss.ts';
@@ -56,12 +57,12 @@ export function singleRequest<Request>(
  * (sem-008); all end when the member stops.
  */
 export class OpenCalls {
-  readonly #member: Pick<Member, 'leader' | 'ended'>;
+  readonly #member: Pick<ServedMember, 'leader' | 'ended'>;
   readonly #leaderLoss: LeaderLossMonitor;
   readonly #open = new LinkedList<OpenCall>();
   #closed = false;
 
-  constructor(member: Pick<Member, 'leader' | 'ended'>, leaderLoss: LeaderLossMonitor) {
+  constructor(member: Pick<ServedMember, 'leader' | 'ended'>, leaderLoss: LeaderLossMonitor) {
     this.#member = member;
     this.#leaderLoss = leaderLoss;
   }

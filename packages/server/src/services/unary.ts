@@ -1,9 +1,10 @@
 /** What every unary method shares: decoding, the checks in `guard.ts` and error reporting. */
+
 import type { Handler, UnaryCall, UnaryHandler } from '@quorate/grpc-server';
 import type { Codec, ErrorCode } from '@quorate/proto';
 import type { Operation } from '../apply/operations.ts';
 import type { Outcome } from '../apply/results.ts';
-import type { Member } from '../member/member.ts';
+import type { ServedMember } from '../member/views.ts';
 import { callerOf } from './auth/authorized-call.ts';
 import { statusOfCode, statusOfError } from './error-map.ts';
 import { checkCall } from './guard.ts';
@@ -47,7 +48,7 @@ export function endIfAbandoned(call: UnaryCall): boolean {
  * @param run must end the call exactly once, now or later
  */
 export function unaryMethod<Request>(
-  member: Pick<Member, 'leader' | 'ended'>,
+  member: Pick<ServedMember, 'leader' | 'ended'>,
   decode: (bytes: Uint8Array) => Request,
   run: (request: Request, call: UnaryCall, encodedBytes: number) => void,
 ): UnaryHandler {
@@ -70,7 +71,7 @@ export function unaryMethod<Request>(
 
 /** A route for `unaryMethod` with the generated decoder. The request is copied, so `run` may keep it. */
 export function unaryRoute<Request>(
-  member: Pick<Member, 'leader' | 'ended'>,
+  member: Pick<ServedMember, 'leader' | 'ended'>,
   { path, request }: { readonly path: string; readonly request: Codec<Request> },
   run: (request: Request, call: UnaryCall, encodedBytes: number) => void,
 ): Route {
@@ -79,7 +80,7 @@ export function unaryRoute<Request>(
 
 /** Proposes an operation on behalf of a call, with its deadline and its authenticated user. */
 export function proposeFor(
-  member: Pick<Member, 'propose'>,
+  member: Pick<ServedMember, 'propose'>,
   call: UnaryCall,
   operation: Operation,
   encodedBytes: number,

@@ -8,29 +8,56 @@
  * The store goes first because the old WAL is needed for as long as a crash could leave the old store.
  * `install-intent.ts` describes recovery from a crash between the steps.
  */
+
+import type { Store } from '@quorate/mvcc';
 import type { Message, Snapshot, SnapshotMeta } from '@quorate/raft';
-import type { Driver } from '../consensus/driver.ts';
+import type { Disk } from '@quorate/wal';
+import type { MemberConfig } from '../config/member-config.ts';
+import type { Env } from '../env.ts';
 import type { Done } from '../errors.ts';
-import { Listeners } from '../member/listeners.ts';
-import type { Member } from '../member/member.ts';
-import type { World } from '../member/member-config.ts';
+import type { Failpoint } from '../runtime/failpoints.ts';
+import { Listeners } from '../runtime/listeners.ts';
+import type { Network } from '../transport/network.ts';
 import { clearIntent, writeIntent } from './install-intent.ts';
 import { type ReceivedSnapshot, SnapshotReceiver } from './receiver.ts';
+
+interface InstallingMember {
+  readonly config: MemberConfig;
+  readonly env: Env;
+  readonly store: Store;
+  readonly network: Network;
+  readonly ended: boolean;
+  abort(error: Error): void;
+}
+
+/** What the installer needs of the consensus driver. */
+interface Raft {
+  readonly term: number;
+  readonly committedIndex: number;
+  step(message: Message): void;
+  stepNow(message: Message): boolean;
+  applied(index: number): void;
+}
+
+interface InstallerWorld {
+  readonly disk: Disk;
+  readonly failpoint: Failpoint;
+}
 
 export class SnapshotInstaller {
   /** Fires when the store holds the snapshot, while the WAL is still the old one. */
   readonly storeReplaced = new Listeners<SnapshotMeta>();
   /** Fires when the installation is complete and durable. */
   readonly installed = new Listeners<SnapshotMeta>();
-  readonly #member: Member;
-  readonly #driver: Driver;
-  readonly #world: World;
+  readonly #member: InstallingMember;
+  readonly #driver: Raft;
+  readonly #world: InstallerWorld;
   readonly #receiver: SnapshotReceiver;
   /** The snapshot that raft is deciding on. */
   #offered: (ReceivedSnapshot & { readonly done: Done }) | null = null;
   #isInstalling = false;
 
-  constructor(member: Member, driver: Driver, world: World) {
+  constructor(member: InstallingMember, driver: Raft, world: InstallerWorld) {
     this.#member = member;
     this.#driver = driver;
     this.#world = world;

@@ -8,7 +8,7 @@ import {
 } from '@quorate/raft';
 import { SimEnv } from '@quorate/testing';
 import { expect, test, vi } from 'vitest';
-import { ConfHistory } from '../cluster/conf-history.ts';
+import { ConfHistory } from '../membership/conf-history.ts';
 import type { Network } from '../transport/network.ts';
 import { OutgoingSnapshots } from './outgoing.ts';
 

@@ -23,8 +23,8 @@ import {
   type Snapshot,
   StorageUnavailableError,
 } from '@quorate/raft';
-import type { ConfHistory } from '../cluster/conf-history.ts';
 import type { Env } from '../env.ts';
+import type { ConfHistory } from '../membership/conf-history.ts';
 import type { Network, SnapshotContent } from '../transport/network.ts';
 
 const MAX_OPEN = 2;

@@ -1,8 +1,9 @@
 /** One connection thread, as the main thread sees it. Its program is `connection-worker.ts`. */
+
 import { Socket, type SocketConstructorOpts } from 'node:net';
 import type { Transferable, Worker } from 'node:worker_threads';
 import { Channel, Dispatcher, type DispatcherOptions, InputBudget } from '@quorate/grpc-server/relay';
-import type { Member } from '../member/member.ts';
+import type { CachedMember } from '../member/views.ts';
 import type { Security } from '../tls/listen.ts';
 import type { Command, FromThread, Sample, ThreadData, ToThread } from './protocol.ts';
 import { isStalled, type Pulse, type PulseWords } from './pulse.ts';
@@ -21,7 +22,7 @@ export class ConnectionThread {
   readonly started: Promise<Error | null>;
   /** As of the last `collect`. */
   samples: readonly Sample[] = [];
-  readonly #member: Member;
+  readonly #member: CachedMember;
   readonly #worker: Worker;
   readonly #channel: Channel<ToThread, FromThread>;
   readonly #connections = new Int32Array(new SharedArrayBuffer(4));
@@ -39,7 +40,7 @@ export class ConnectionThread {
    */
   constructor(
     worker: Worker,
-    member: Member,
+    member: CachedMember,
     pulse: Pulse,
     data: Omit<ThreadData, 'connections' | 'pulse'>,
     dispatch: Omit<DispatcherOptions, 'channel'>,

@@ -8,11 +8,12 @@
  *
  * Nothing is permitted or loaded while authentication is on: those gets go through the interceptor.
  */
+
 import type { Handler, HandlerTable, UnaryCall } from '@quorate/grpc-server';
 import type { EventBatch } from '@quorate/mvcc';
 import { EMPTY_BYTES } from '@quorate/proto';
-import type { ReadTimeline } from '../diagnostics/timeline.ts';
-import type { Member } from '../member/member.ts';
+import type { CachedMember } from '../member/views.ts';
+import type { ReadTimeline } from '../runtime/timeline.ts';
 import { fail } from '../services/unary.ts';
 import type { KeyCacheWriter } from './key-cache.ts';
 import { decodeKeys, encodePermit, PERMIT_LINEARIZABLE, PERMIT_SERIALIZABLE } from './protocol.ts';
@@ -31,7 +32,7 @@ export class ReadPermits {
       { kind: 'unary', handle: (keys, call) => this.#permit(decodeKeys(keys), call, 0, this.#board.epoch) },
     ],
   ]);
-  readonly #member: Member;
+  readonly #member: CachedMember;
   #cache: KeyCacheWriter;
   readonly #board: PermitBoard;
   /** The revision that the cache reflects. */
@@ -39,7 +40,7 @@ export class ReadPermits {
   /** When loading ends for this turn; null before its first load. */
   #loadUntilMs: number | null = null;
 
-  constructor(member: Member, cache: KeyCacheWriter, board: PermitBoard) {
+  constructor(member: CachedMember, cache: KeyCacheWriter, board: PermitBoard) {
     this.#member = member;
     this.#cache = cache;
     this.#board = board;

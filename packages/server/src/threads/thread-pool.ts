@@ -6,6 +6,7 @@
  *
  * Read next: `connection-worker.ts`, `cached-gets.ts`.
  */
+
 import type { Socket } from 'node:net';
 import {
   createSharedGauges,
@@ -16,11 +17,11 @@ import {
 } from '@quorate/grpc-server';
 import { Backlog, httpHandlers, InputBudget, looksLikeHttp2, methodsOf } from '@quorate/grpc-server/relay';
 import type { ServerConfig } from '../config/config.ts';
+import type { ThreadPlan } from '../config/thread-plan.ts';
 import type { RequestMonitor } from '../diagnostics/request-monitor.ts';
 import type { Timer } from '../env.ts';
-import type { MetricsSink, MetricsSource } from '../http/metrics/source.ts';
-import type { Member } from '../member/member.ts';
-import type { ThreadPlan } from '../node/thread-plan.ts';
+import type { CachedMember } from '../member/views.ts';
+import type { MetricsSink, MetricsSource } from '../runtime/metrics-source.ts';
 import type { TlsEndpoint } from '../tls/endpoint.ts';
 import type { ConnectionTaker, Security } from '../tls/listen.ts';
 import { ConnectionThread } from './connection-thread.ts';
@@ -41,7 +42,7 @@ const SPARE_MS = 10_000;
 export interface ThreadPoolOptions {
   readonly plan: ThreadPlan;
   readonly workers: SpareWorkers;
-  readonly member: Member;
+  readonly member: CachedMember;
   readonly config: ServerConfig;
   readonly requests: RequestMonitor;
   readonly http: HttpHandOver | undefined;

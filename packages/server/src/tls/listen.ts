@@ -8,10 +8,10 @@ import { dirname } from 'node:path';
 import type { GrpcServer, ListenOptions } from '@quorate/grpc-server';
 import { ConfigError } from '../config/errors.ts';
 import { type EndpointUrl, isSecure } from '../config/urls.ts';
-import { admitsPeer } from '../node/descriptor-reserve.ts';
-import { firstAddress } from '../node/first-address.ts';
-import { removeStaleSocket } from '../node/socket-file.ts';
+import { admitsPeer } from '../runtime/descriptor-reserve.ts';
+import { firstAddress } from '../runtime/first-address.ts';
 import type { TlsEndpoint } from './endpoint.ts';
+import { removeStaleSocket } from './socket-file.ts';
 
 /** What a listener accepts. */
 export type Security = 'plain' | 'tls' | 'either';

@@ -1,8 +1,8 @@
 /** The responder's side of the exchange of proofs that `gatekeeper.ts` describes. */
 import { timingSafeEqual } from 'node:crypto';
 import { type Metadata, Status, type StreamCall, type StreamListener } from '@quorate/grpc-server';
-import { formatId } from '../cluster/ids.ts';
 import type { Env } from '../env.ts';
+import { formatId } from '../membership/ids.ts';
 import { PeerError } from './errors.ts';
 import { decodeFrames, encodeFrames } from './frames.ts';
 import type { Gatekeeper, Opening, Proof } from './gatekeeper.ts';

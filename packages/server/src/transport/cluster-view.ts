@@ -1,6 +1,6 @@
 /** The JSON description of the cluster that a joining member fetches. Decoding validates every field. */
-import { formatId } from '../cluster/ids.ts';
-import type { MemberInfo } from '../cluster/members.ts';
+import { formatId } from '../membership/ids.ts';
+import type { MemberInfo } from '../membership/members.ts';
 import { PeerError } from './errors.ts';
 import { readJson } from './frames.ts';
 import { parseId } from './handshake.ts';

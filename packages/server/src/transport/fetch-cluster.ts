@@ -5,9 +5,9 @@
  * `/members`, the description is available to anyone who can reach the peer port.
  */
 import type { LookupAddress } from 'node:dns';
-import { FEATURE_LEVEL } from '../cluster/features.ts';
 import { parseUrl } from '../config/urls.ts';
 import type { Env } from '../env.ts';
+import { FEATURE_LEVEL } from '../membership/features.ts';
 import type { TlsEndpoint } from '../tls/endpoint.ts';
 import { decodeCluster, MAX_VIEW_BYTES } from './cluster-view.ts';
 import { Connection } from './connection.ts';

@@ -20,8 +20,8 @@
  *
  * Nothing after the opening is signed or encrypted. That is what TLS is for.
  */
-import { formatId } from '../cluster/ids.ts';
-import type { Endorsement, MemberKey } from '../cluster/member-keys.ts';
+import { formatId } from '../membership/ids.ts';
+import type { Endorsement, MemberKey } from '../membership/member-key.ts';
 import { PeerError } from './errors.ts';
 import { type Frame, FrameKind, jsonFrame, MAX_JSON_BYTES, readJson } from './frames.ts';
 import { parseId, type Refusal } from './handshake.ts';

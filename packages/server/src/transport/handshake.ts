@@ -19,12 +19,12 @@
  * As in etcd, each side refuses a peer that is older than its minimum version or that requires a newer one.
  */
 import type { Metadata as RequestMetadata } from '@quorate/grpc-server';
-import { whyTooOld } from '../cluster/features.ts';
-import { formatId } from '../cluster/ids.ts';
 import { parseUrl } from '../config/urls.ts';
-import type { Claim } from '../member/member-config.ts';
+import { whyTooOld } from '../membership/features.ts';
+import { formatId } from '../membership/ids.ts';
 import type { RefusalCode } from './errors.ts';
 import { type Frame, FrameKind, jsonFrame } from './frames.ts';
+import type { Claim } from './owner.ts';
 
 export const PROTOCOL = '1';
 /** The previous minor version, to allow rolling upgrades. */
@@ -54,7 +54,7 @@ export interface Identity {
   readonly clusterId: bigint;
   readonly memberId: bigint;
   readonly serverVersion: string;
-  /** The level of this release (`../cluster/features.ts`). Default: 0. */
+  /** The level of this release (`../membership/features.ts`). Default: 0. */
   readonly featureLevel?: number;
   /** Random, in the form of an id, and new at each start. */
   readonly incarnation?: string;

@@ -17,9 +17,8 @@ import {
   type StreamListener,
   type UnaryCall,
 } from '@quorate/grpc-server';
-import { formatId } from '../cluster/ids.ts';
 import type { Timer } from '../env.ts';
-import type { Claim } from '../member/member-config.ts';
+import { formatId } from '../membership/ids.ts';
 import { challengeCaller, quotesTicket } from './challenge.ts';
 import { encodeCluster } from './cluster-view.ts';
 import { DialBackWaiters } from './dial-back.ts';
@@ -51,6 +50,7 @@ import {
 import { IncomingSnapshot } from './incoming-snapshot.ts';
 import type { CallHandler, SnapshotListener } from './network.ts';
 import type { ClusterView, DialBackOffer, TransportContext } from './options.ts';
+import type { Claim } from './owner.ts';
 import { type PeerTraffic, SnapshotSaves } from './traffic.ts';
 
 /** What the handlers need to know about, and report to, the owner of the peer list. */

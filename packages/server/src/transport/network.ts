@@ -10,8 +10,9 @@
  * `peer-network.ts` is the real implementation and `@quorate/testing` has a simulated one. Both pass
  * `network.contract.ts`.
  */
-import type { MemberKey } from '../cluster/member-keys.ts';
+
 import type { Done } from '../errors.ts';
+import type { MemberKey } from '../membership/member-key.ts';
 export type MessageKind = 'vote' | 'heartbeat' | 'append';
 
 /** A snapshot's content, pulled chunk by chunk. `SnapshotSource` of `@quorate/mvcc` is one. */

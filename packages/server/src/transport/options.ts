@@ -1,15 +1,15 @@
 /** Options and limits of the peer transport. */
 import type { Socket } from 'node:net';
-import type { MemberInfo } from '../cluster/members.ts';
 import { MAX_REQUEST_BYTES } from '../config/config.ts';
 import type { EndpointUrl } from '../config/urls.ts';
 import type { Env } from '../env.ts';
-import type { Claim } from '../member/member-config.ts';
+import type { MemberInfo } from '../membership/members.ts';
+import type { ThrottledLog } from '../runtime/throttled-log.ts';
 import type { TlsEndpoint } from '../tls/endpoint.ts';
 import type { Gatekeeper, GatekeeperOptions } from './gatekeeper.ts';
 import type { Identity } from './handshake.ts';
 import type { HostResolver } from './host-resolver.ts';
-import type { ThrottledLog } from './throttled-log.ts';
+import type { Claim } from './owner.ts';
 import type { PeerTraffic } from './traffic.ts';
 
 /** One member's applied view of the cluster, which may be stale. */

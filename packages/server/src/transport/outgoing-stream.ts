@@ -7,9 +7,9 @@
  * Back-pressure: `hasRoom` is false while too many bytes are unsent, and `onRoom` fires when they drain.
  */
 import type { ClientCall } from '@quorate/grpc-server';
-import { formatId } from '../cluster/ids.ts';
 import { parseUrl } from '../config/urls.ts';
 import type { Timer } from '../env.ts';
+import { formatId } from '../membership/ids.ts';
 import { isChallenge, newChallenge } from './challenge.ts';
 import { type CallMetadata, Connection, type ConnectionOptions } from './connection.ts';
 import { BackDialer } from './dial-back.ts';

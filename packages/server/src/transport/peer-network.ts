@@ -13,9 +13,10 @@
  */
 import type { Server as HttpServer } from 'node:http';
 import { createGrpcServer, type GrpcServer, nodeHttpHandOver } from '@quorate/grpc-server';
-import { FEATURE_LEVEL } from '../cluster/features.ts';
-import { formatId } from '../cluster/ids.ts';
-import type { MemberKey } from '../cluster/member-keys.ts';
+import { FEATURE_LEVEL } from '../membership/features.ts';
+import { formatId } from '../membership/ids.ts';
+import type { MemberKey } from '../membership/member-key.ts';
+import { ThrottledLog } from '../runtime/throttled-log.ts';
 import { listenOn } from '../tls/listen.ts';
 import { PeerError } from './errors.ts';
 import { FRAME_HEADER_BYTES, messageBytes } from './frames.ts';
@@ -42,7 +43,6 @@ import {
   type TransportContext,
 } from './options.ts';
 import { Peer } from './peer.ts';
-import { ThrottledLog } from './throttled-log.ts';
 import { PeerTraffic, type SnapshotSaves } from './traffic.ts';
 
 /** The listener's HTTP/2 keepalive interval and timeout, as a multiple of `silenceMs`. */

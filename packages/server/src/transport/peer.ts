@@ -1,6 +1,7 @@
 /** Everything outgoing to one peer: the control and log links, calls, and the snapshot in transfer. */
-import { formatId } from '../cluster/ids.ts';
+
 import type { Done } from '../errors.ts';
+import { formatId } from '../membership/ids.ts';
 import { DuplicateGuard } from './duplicate-guard.ts';
 import { errorOf, PeerError } from './errors.ts';
 import { decodeFrames, encodeFrames, FrameKind, frame, readTexts } from './frames.ts';

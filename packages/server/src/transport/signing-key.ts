@@ -2,7 +2,7 @@
 import { createPrivateKey, createPublicKey, type KeyObject, sign, verify } from 'node:crypto';
 import type { Disk } from '@quorate/wal';
 import type { Env } from '../env.ts';
-import { DataFolderError, writeAtomically } from '../member/data-folder.ts';
+import { DataFolderError, writeAtomically } from '../runtime/data-folder.ts';
 
 export const SECRET_BYTES = 32;
 const KEY_FILE = 'peer-key';

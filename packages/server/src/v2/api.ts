@@ -3,15 +3,17 @@
  *
  * Loaded only when the flag is set. Read next: `http/keys.ts`, `store/layout.ts`, `auth/guard.ts`.
  */
+
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { commonNameOf } from '@quorate/grpc-server';
+import { MAX_VALUE_BYTES } from '../apply/v2/layout.ts';
 import type { Denial } from '../auth/authorize.ts';
 import type { Passwords } from '../auth/passwords.ts';
-import { formatId } from '../cluster/ids.ts';
 import { DomainError } from '../errors.ts';
 import { cleanPath } from '../http/clean-path.ts';
 import { ByteBudget } from '../http/gateway/body.ts';
-import type { Member } from '../member/member.ts';
+import type { ServedMember } from '../member/views.ts';
+import { formatId } from '../membership/ids.ts';
 import { statusOfError } from '../services/error-map.ts';
 import { AccountStore } from './auth/account-store.ts';
 import { Guard } from './auth/guard.ts';
@@ -21,7 +23,6 @@ import { type BodyLimits, Exchange, JSON_TYPE, toJson } from './http/exchange.ts
 import { KeysEndpoint } from './http/keys.ts';
 import { changeMembers, listMachines, listMembers } from './http/members.ts';
 import { Stats, type TrafficSource } from './http/stats.ts';
-import { MAX_VALUE_BYTES } from './store/layout.ts';
 import { WatchHub } from './watch-hub.ts';
 
 /** `serve` gets the first group of the pattern. Methods are in the order of etcd's Allow header. */
@@ -42,14 +43,19 @@ const DENIALS: ReadonlySet<string> = new Set<Denial>([
 
 export class V2Api {
   readonly maxBodyBytes: number;
-  readonly #member: Member;
+  readonly #member: ServedMember;
   readonly #hub: WatchHub;
   readonly #limits: BodyLimits;
   readonly #routes: readonly Route[];
   readonly #trustsCertificates: boolean;
 
   /** @param trustsCertificates --client-cert-auth: a certificate's common name is a user name */
-  constructor(member: Member, passwords: Passwords, traffic: TrafficSource, trustsCertificates: boolean) {
+  constructor(
+    member: ServedMember,
+    passwords: Passwords,
+    traffic: TrafficSource,
+    trustsCertificates: boolean,
+  ) {
     this.#trustsCertificates = trustsCertificates;
     this.#member = member;
     this.#hub = new WatchHub(member);
@@ -99,7 +105,7 @@ export class V2Api {
   }
 }
 
-function createRoutes(member: Member, passwords: Passwords, hub: WatchHub, stats: Stats): Route[] {
+function createRoutes(member: ServedMember, passwords: Passwords, hub: WatchHub, stats: Stats): Route[] {
   const accounts = new AccountStore(member);
   const guard = new Guard(member, accounts, passwords);
   const keys = new KeysEndpoint(member, guard, hub, stats);

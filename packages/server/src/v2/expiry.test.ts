@@ -1,8 +1,8 @@
 import { SimEnv } from '@quorate/testing';
 import { expect, test } from 'vitest';
+import { MAX_EXPIRED_NODES } from '../apply/v2/apply.ts';
 import type { Member } from '../member/member.ts';
 import { startV2Expiry } from './expiry.ts';
-import { MAX_EXPIRED_NODES } from './store/apply.ts';
 
 const COMMIT_MS = 100;
 

@@ -4,16 +4,17 @@
  * This runs with or without --enable-v2: keys must expire whichever member leads. An entry from a deposed
  * leader does no harm, because it names a time and no keys.
  */
-import type { Member } from '../member/member.ts';
-import { MAX_EXPIRED_NODES } from './store/apply.ts';
-import { dueKeys, LATEST_MS } from './store/layout.ts';
+
+import { MAX_EXPIRED_NODES } from '../apply/v2/apply.ts';
+import { dueKeys, LATEST_MS } from '../apply/v2/layout.ts';
+import type { ServedMember } from '../member/views.ts';
 
 const INTERVAL_MS = 500;
 const MAX_ENTRIES_PER_ROUND = 16;
 const NO_ROUND = { due: 0, entries: 0 };
 
 /** Runs until the member stops. */
-export function startV2Expiry(member: Member): void {
+export function startV2Expiry(member: ServedMember): void {
   const { env, store } = member;
   let timer = env.setTimer(INTERVAL_MS, check);
   void member.stopped.then(() => timer.cancel());

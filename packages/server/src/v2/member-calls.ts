@@ -1,9 +1,10 @@
 /** The member's callbacks as promises. All of them are bounded by the member's request timeout. */
+
 import type { Operation } from '../apply/operations.ts';
 import type { Outcome } from '../apply/results.ts';
 import type { Caller } from '../auth/access.ts';
 import { DomainError } from '../errors.ts';
-import type { Member } from '../member/member.ts';
+import type { ServedMember } from '../member/views.ts';
 
 export const NO_DEADLINE = Number.POSITIVE_INFINITY;
 
@@ -16,7 +17,7 @@ export function promised<T = void>(
 }
 
 export function propose(
-  member: Member,
+  member: ServedMember,
   operation: Operation,
   bytes: number,
   caller: Caller | null,
@@ -24,12 +25,12 @@ export function propose(
   return promised((done) => member.propose(operation, bytes, NO_DEADLINE, done, caller));
 }
 
-export function confirmRead(member: Member): Promise<void> {
+export function confirmRead(member: ServedMember): Promise<void> {
   return promised((done) => member.confirmRead(NO_DEADLINE, done));
 }
 
 /** The store may have been closed during any `await`. @throws DomainError SERVER_STOPPED */
-export function storeOf(member: Member): Member['store'] {
+export function storeOf(member: ServedMember): ServedMember['store'] {
   if (member.ended) throw new DomainError('SERVER_STOPPED');
   return member.store;
 }

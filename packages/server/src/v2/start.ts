@@ -1,14 +1,15 @@
 /** The part of v2 that every server loads. */
+
 import type { Passwords } from '../auth/passwords.ts';
 import type { ServerConfig } from '../config/config.ts';
-import type { Member } from '../member/member.ts';
+import type { ServedMember } from '../member/views.ts';
 import type { V2Api } from './api.ts';
 import { startV2Expiry } from './expiry.ts';
 import type { TrafficSource } from './http/stats.ts';
 
 /** @returns null without --enable-v2 */
 export async function startV2(
-  member: Member,
+  member: ServedMember,
   config: ServerConfig,
   passwords: Passwords,
   traffic: TrafficSource,

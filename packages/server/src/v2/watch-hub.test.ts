@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { appendEvents, readBounds } from './store/history.ts';
-import type { V2Event } from './store/operations.ts';
+import { appendEvents, readBounds } from '../apply/v2/history.ts';
+import type { V2Event } from '../apply/v2/operations.ts';
 import { type Watcher, WatchHub } from './watch-hub.ts';
 
 function stage() {

@@ -5,11 +5,12 @@
  * past and live events. A watcher that does not read holds no events: it resumes from the history, or is
  * ended once the history has moved past it. It never skips an event.
  */
+
 import { KeyMap } from '@quorate/mvcc';
-import type { Member } from '../member/member.ts';
-import { type HistoryBounds, readBounds, readEvent } from './store/history.ts';
-import { INDEX_KEY, parentOf } from './store/layout.ts';
-import { isDeletion, type V2Event } from './store/operations.ts';
+import { type HistoryBounds, readBounds, readEvent } from '../apply/v2/history.ts';
+import { INDEX_KEY, parentOf } from '../apply/v2/layout.ts';
+import { isDeletion, type V2Event } from '../apply/v2/operations.ts';
+import type { ServedMember } from '../member/views.ts';
 
 export interface Watcher {
   readonly path: string;
@@ -23,7 +24,7 @@ export interface Watcher {
   end(): void;
 }
 
-type EventSource = Pick<Member, 'store' | 'ended' | 'onApplied' | 'onStoreReplaced'>;
+type EventSource = Pick<ServedMember, 'store' | 'ended' | 'onApplied' | 'onStoreReplaced'>;
 
 /** Deeper directories are looked up by their ancestor at this level, so that a deep wait stays cheap. */
 const INDEXED_LEVELS = 6;

@@ -3,9 +3,9 @@ import type { Handler } from '@quorate/grpc-server';
 import { type MethodDescriptor, methods } from '@quorate/proto';
 import { Random } from '@quorate/testing';
 import { beforeAll, expect, it } from 'vitest';
-import { SimpleTokens } from '../../src/auth/simple-tokens.ts';
 import { Authenticator } from '../../src/services/auth/authenticator.ts';
 import { intercept } from '../../src/services/auth/interceptor.ts';
+import { SimpleTokens } from '../../src/services/auth/simple-tokens.ts';
 import { callBytes, callStream } from '../support/direct-calls.ts';
 import { KV, keys, Lease, READ, READWRITE, SecuredCluster, WRITE } from './secured-cluster.ts';
 

@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, it, vi } from 'vitest';
-import { MAX_TOKENS_PER_USER } from '../../src/auth/simple-tokens.ts';
-import { encodeEntry } from '../../src/consensus/entry-codec.ts';
+import { encodeEntry } from '../../src/apply/entry-codec.ts';
+import { MAX_TOKENS_PER_USER } from '../../src/services/auth/simple-tokens.ts';
 import { TestUnaryCall } from '../support/calls.ts';
 import { call } from '../support/direct-calls.ts';
 import { Auth, KV, keys, Lease, READ, READWRITE, SecuredCluster, WRITE } from './secured-cluster.ts';

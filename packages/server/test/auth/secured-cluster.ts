@@ -2,8 +2,8 @@
 import type { HandlerTable } from '@quorate/grpc-server';
 import { type Init, type MethodDescriptor, Permission_Type, services } from '@quorate/proto';
 import type { PasswordHasher } from '../../src/auth/passwords.ts';
+import type { MemberConfig } from '../../src/config/member-config.ts';
 import type { Member } from '../../src/member/member.ts';
-import type { MemberConfig } from '../../src/member/member-config.ts';
 import { createServices } from '../../src/services/services.ts';
 import { TestStreamCall } from '../support/calls.ts';
 import { call } from '../support/direct-calls.ts';

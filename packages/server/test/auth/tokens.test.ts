@@ -6,10 +6,10 @@ import { Random } from '@quorate/testing';
 import { SignJWT } from 'jose';
 import { afterAll, beforeEach, describe, expect, it, vi } from 'vitest';
 import { ROOT_ONLY, read } from '../../src/auth/access.ts';
-import { JwtTokens } from '../../src/auth/jwt-tokens.ts';
 import { authConfig } from '../../src/config/auth.ts';
 import { Settings } from '../../src/config/settings.ts';
 import { Authenticator } from '../../src/services/auth/authenticator.ts';
+import { JwtTokens } from '../../src/services/auth/jwt-tokens.ts';
 import { TestUnaryCall } from '../support/calls.ts';
 import { Auth, SecuredCluster } from './secured-cluster.ts';
 

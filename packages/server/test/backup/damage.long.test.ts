@@ -2,10 +2,10 @@ import { existsSync, mkdtempSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test, vi } from 'vitest';
 import { totalBytes } from '../../src/backup/catalog.ts';
+import { DirectoryStorage } from '../../src/backup/node/directory-storage.ts';
+import { startBackup } from '../../src/backup/start.ts';
 import type { BackupConfig } from '../../src/config/backup.ts';
 import type { Member } from '../../src/member/member.ts';
-import { startBackup } from '../../src/node/backup.ts';
-import { DirectoryStorage } from '../../src/node/directory-storage.ts';
 import { eventually, stateOf } from './rig.ts';
 import {
   addSegments,

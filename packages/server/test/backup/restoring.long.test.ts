@@ -2,7 +2,7 @@ import { memoryBackend } from '@quorate/mvcc';
 import { expect, test } from 'vitest';
 import { chainFrom } from '../../src/backup/catalog.ts';
 import { FileBuilder, readRecords } from '../../src/backup/format.ts';
-import { DirectoryStorage } from '../../src/node/directory-storage.ts';
+import { DirectoryStorage } from '../../src/backup/node/directory-storage.ts';
 import { ReplayStore, replayChain } from '../../src/offline/backup/replay.ts';
 import { OFFLINE_ENV } from '../../src/offline/files.ts';
 import { eventually, stateOf } from './rig.ts';

@@ -5,9 +5,9 @@ import { describe, expect, test } from 'vitest';
 import { LogShipper } from '../../src/backup/log-shipper.ts';
 import type { BackupStorage } from '../../src/backup/storage.ts';
 import { Tasks } from '../../src/backup/tasks.ts';
+import type { MemberConfig } from '../../src/config/member-config.ts';
 import { Health } from '../../src/http/health.ts';
 import type { Member } from '../../src/member/member.ts';
-import type { MemberConfig } from '../../src/member/member-config.ts';
 import { ask, refusalOf } from '../support/cluster-clients.ts';
 import { SimCluster, stopApplying } from '../support/sim-cluster.ts';
 

@@ -1,7 +1,7 @@
 /** How much log a member keeps for others. */
 import { expect, test, vi } from 'vitest';
 import { maxFollowerLogBytes } from '../../src/config/config.ts';
-import type { MemberConfig } from '../../src/member/member-config.ts';
+import type { MemberConfig } from '../../src/config/member-config.ts';
 import { SimCluster } from '../support/sim-cluster.ts';
 import { put } from '../support/sim-member.ts';
 

@@ -1,6 +1,6 @@
 /** Elections that do not wait for the timeout of one second, in virtual time. */
 import { describe, expect, test, vi } from 'vitest';
-import type { MemberConfig } from '../../src/member/member-config.ts';
+import type { MemberConfig } from '../../src/config/member-config.ts';
 import { SimCluster } from '../support/sim-cluster.ts';
 import { put } from '../support/sim-member.ts';
 

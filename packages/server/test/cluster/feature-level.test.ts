@@ -1,7 +1,7 @@
 /** Members agree on a feature level through the log, and keep out releases that are too old for it. */
 import { expect, test } from 'vitest';
-import { parseVersion } from '../../src/cluster/cluster-version.ts';
-import { FEATURE_LEVEL, withLevel } from '../../src/cluster/features.ts';
+import { parseVersion } from '../../src/membership/cluster-version.ts';
+import { FEATURE_LEVEL, withLevel } from '../../src/membership/features.ts';
 import { SimCluster } from '../support/sim-cluster.ts';
 
 const NAMES = ['a', 'b', 'c'];

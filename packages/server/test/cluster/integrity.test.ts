@@ -4,10 +4,10 @@
  */
 import { services } from '@quorate/proto';
 import { describe, expect, test } from 'vitest';
+import { StateHash } from '../../src/apply/state-hash.ts';
+import type { MemberConfig } from '../../src/config/member-config.ts';
 import { findOutliers } from '../../src/integrity/outliers.ts';
-import { StateHash } from '../../src/integrity/state-hash.ts';
 import type { Member } from '../../src/member/member.ts';
-import type { MemberConfig } from '../../src/member/member-config.ts';
 import { ask, refusalOf } from '../support/cluster-clients.ts';
 import { SimCluster } from '../support/sim-cluster.ts';
 import { put } from '../support/sim-member.ts';

@@ -4,9 +4,9 @@
  */
 import { LeaseKeepAliveRequest, LeaseKeepAliveResponse, services } from '@quorate/proto';
 import { describe, expect, test } from 'vitest';
-import { AlarmAction, AlarmKind } from '../../src/member/alarms.ts';
+import { AlarmAction, AlarmKind } from '../../src/apply/alarms.ts';
+import type { MemberConfig } from '../../src/config/member-config.ts';
 import type { Member } from '../../src/member/member.ts';
-import type { MemberConfig } from '../../src/member/member-config.ts';
 import { ask, handlersOf, KeepAlive, refusalOf } from '../support/cluster-clients.ts';
 import { SimCluster } from '../support/sim-cluster.ts';
 import { put } from '../support/sim-member.ts';

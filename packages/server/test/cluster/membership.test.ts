@@ -4,7 +4,7 @@ import { EMPTY_CONF } from '@quorate/raft';
 import { describe, expect, test } from 'vitest';
 import { BootstrapError } from '../../src/cluster/bootstrap.ts';
 import { forceNewCluster } from '../../src/cluster/force-new.ts';
-import { MemberRemovedError } from '../../src/member/lifecycle.ts';
+import { MemberRemovedError } from '../../src/membership/members.ts';
 import { SimCluster } from '../support/sim-cluster.ts';
 import { put } from '../support/sim-member.ts';
 

@@ -2,9 +2,9 @@
 import { services } from '@quorate/proto';
 import { describe, expect, test } from 'vitest';
 import type { Operation } from '../../src/apply/operations.ts';
+import type { MemberConfig } from '../../src/config/member-config.ts';
 import { DomainError } from '../../src/errors.ts';
 import type { Member } from '../../src/member/member.ts';
-import type { MemberConfig } from '../../src/member/member-config.ts';
 import { ask, handlersOf, KeepAlive, refusalOf } from '../support/cluster-clients.ts';
 import { SimCluster } from '../support/sim-cluster.ts';
 import { put } from '../support/sim-member.ts';

@@ -1,8 +1,8 @@
 /** What writes and reads wait for when the disk is slow, in virtual time. */
 import { describe, expect, test, vi } from 'vitest';
+import type { MemberConfig } from '../../src/config/member-config.ts';
 import { MAX_UNSYNCED_APPENDS } from '../../src/consensus/stragglers.ts';
 import type { Member } from '../../src/member/member.ts';
-import type { MemberConfig } from '../../src/member/member-config.ts';
 import { SimCluster } from '../support/sim-cluster.ts';
 import { put } from '../support/sim-member.ts';
 

@@ -7,9 +7,9 @@ import { Client, credentials } from '@grpc/grpc-js';
 import { PutRequest, services } from '@quorate/proto';
 import { afterEach, describe, expect, test, vi } from 'vitest';
 import { METRICS } from '../../src/http/metrics/catalogue.ts';
-import { Histogram } from '../../src/http/metrics/histogram.ts';
 import { MetricsRegistry } from '../../src/http/metrics/registry.ts';
-import type { MetricsSource } from '../../src/http/metrics/source.ts';
+import { Histogram } from '../../src/runtime/histogram.ts';
+import type { MetricsSource } from '../../src/runtime/metrics-source.ts';
 import {
   ask,
   b64,

@@ -14,9 +14,9 @@ import {
 } from '@quorate/proto';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { LEASES_TABLE, readLease } from '../../src/lease/lease.ts';
-import { encodeRevisionKey, encodeUint64 } from '../../src/offline/etcd-format/schema.ts';
 import { withStore } from '../../src/offline/files.ts';
 import { type MigrateOptions, migrateFromEtcd } from '../../src/offline/index.ts';
+import { encodeRevisionKey, encodeUint64 } from '../../src/snapshot-file/schema.ts';
 import { entry, field, LogWriter, type Rows, state, union, writeBolt } from './etcd-files.ts';
 
 let folder: string;

@@ -24,12 +24,10 @@ import { User } from '@quorate/proto';
 import { Random } from '@quorate/testing';
 import { nodeDisk } from '@quorate/wal';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
+import { AlarmKind, Alarms, encodeAlarmKey } from '../../src/apply/alarms.ts';
 import { initialCluster } from '../../src/cluster/bootstrap.ts';
 import { leaseRow } from '../../src/lease/lease.ts';
-import { AlarmKind, Alarms, encodeAlarmKey } from '../../src/member/alarms.ts';
 import { nodeEnv } from '../../src/node/env.ts';
-import { encodeRevisionKey, encodeUint64 } from '../../src/offline/etcd-format/schema.ts';
-import { encodeFile, measureFile } from '../../src/offline/etcd-format/snapshot-encoder.ts';
 import { withStore } from '../../src/offline/files.ts';
 import {
   defragmentFolder,
@@ -40,6 +38,8 @@ import {
   snapshotStatus,
 } from '../../src/offline/index.ts';
 import { fillFolder, makeFolder } from '../../src/offline/new-folder.ts';
+import { encodeRevisionKey, encodeUint64 } from '../../src/snapshot-file/schema.ts';
+import { encodeFile, measureFile } from '../../src/snapshot-file/snapshot-encoder.ts';
 import { runMember } from '../support/running-member.ts';
 import { writeBolt } from './etcd-files.ts';
 

@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import type { SnapshotRecord, StoreBuilder } from '@quorate/mvcc';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { withEtcdDatabase } from '../../src/offline/etcd-format/etcd-database.ts';
-import { encodeRevisionKey } from '../../src/offline/etcd-format/schema.ts';
 import { restoreSnapshot, snapshotStatus } from '../../src/offline/index.ts';
+import { encodeRevisionKey } from '../../src/snapshot-file/schema.ts';
 import { MEMORY_REFUSALS } from '../support/memory-refusals.ts';
 import { type Rows, writeBolt } from './etcd-files.ts';
 

@@ -8,14 +8,14 @@ import {
   TransactionSuspendedError,
 } from '@quorate/mvcc';
 import { SimEnv } from '@quorate/testing';
+import { Alarms } from '../../src/apply/alarms.ts';
 import { type Applied, Applier } from '../../src/apply/applier.ts';
 import type { Operation } from '../../src/apply/operations.ts';
 import { AuthStore } from '../../src/auth/auth-store.ts';
-import { Members } from '../../src/cluster/members.ts';
 import type { Env } from '../../src/env.ts';
 import { Lessor } from '../../src/lease/lessor.ts';
-import { Alarms } from '../../src/member/alarms.ts';
-import type { Failpoint } from '../../src/member/failpoints.ts';
+import { Members } from '../../src/membership/members.ts';
+import type { Failpoint } from '../../src/runtime/failpoints.ts';
 
 export interface AppliedState {
   readonly env: SimEnv;

@@ -2,10 +2,11 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { DEFAULT_MEMBER_CONFIG, type MemberConfig } from '../../src/config/member-config.ts';
 import type { Logger } from '../../src/env.ts';
 import type { Member } from '../../src/member/member.ts';
-import { DEFAULT_MEMBER_CONFIG, type MemberConfig, type World } from '../../src/member/member-config.ts';
 import { startMember } from '../../src/member/start-member.ts';
+import type { World } from '../../src/member/world.ts';
 import { nodeWorld } from '../../src/node/world.ts';
 import { createServices, type Services } from '../../src/services/services.ts';
 

@@ -11,11 +11,12 @@ import type { Wal } from '@quorate/wal';
 import type { Operation } from '../../src/apply/operations.ts';
 import type { Outcome } from '../../src/apply/results.ts';
 import type { ResolveHost } from '../../src/cluster/peer-urls.ts';
+import type { MemberConfig } from '../../src/config/member-config.ts';
 import type { Env } from '../../src/env.ts';
-import { type Failpoint, NO_FAILPOINTS } from '../../src/member/failpoints.ts';
 import { Member } from '../../src/member/member.ts';
-import type { MemberConfig, RemoteCluster } from '../../src/member/member-config.ts';
 import { DEFAULT_FACTORIES, startMember } from '../../src/member/start-member.ts';
+import { type Failpoint, NO_FAILPOINTS } from '../../src/runtime/failpoints.ts';
+import type { RemoteCluster } from '../../src/transport/owner.ts';
 import { put } from './sim-member.ts';
 import { smallMember } from './small-member.ts';
 

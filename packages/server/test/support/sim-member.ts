@@ -7,11 +7,11 @@ import { type MemoryBackend, memoryBackend } from '@quorate/mvcc';
 import { Random, SimDisk, SimEnv } from '@quorate/testing';
 import type { Operation, PutOperation } from '../../src/apply/operations.ts';
 import type { Outcome } from '../../src/apply/results.ts';
+import type { MemberConfig } from '../../src/config/member-config.ts';
 import type { Env } from '../../src/env.ts';
-import { type Failpoint, NO_FAILPOINTS } from '../../src/member/failpoints.ts';
 import type { Member } from '../../src/member/member.ts';
-import type { MemberConfig } from '../../src/member/member-config.ts';
 import { startMember } from '../../src/member/start-member.ts';
+import { type Failpoint, NO_FAILPOINTS } from '../../src/runtime/failpoints.ts';
 import { NO_PEERS } from '../../src/transport/network.ts';
 import { smallMember } from './small-member.ts';
 

@@ -1,5 +1,5 @@
 /** Limits so small that files are cut, memory is flushed and heads are written all the time. */
-import { DEFAULT_MEMBER_CONFIG, type MemberConfig } from '../../src/member/member-config.ts';
+import { DEFAULT_MEMBER_CONFIG, type MemberConfig } from '../../src/config/member-config.ts';
 
 export function smallMember(dataDirectory: string): MemberConfig {
   return {

@@ -3,8 +3,8 @@
  */
 import { type Init, WatchRequest, WatchResponse } from '@quorate/proto';
 import { SimEnv } from '@quorate/testing';
-import type { MemberLimits } from '../../src/member/member-config.ts';
-import { TurnEnd } from '../../src/member/turn-end.ts';
+import type { MemberLimits } from '../../src/config/member-config.ts';
+import { TurnEnd } from '../../src/runtime/turn-end.ts';
 import { ResponseHeader } from '../../src/services/header.ts';
 import { createWatchService, type WatchService } from '../../src/services/watch/watch.ts';
 import { TestStreamCall } from './calls.ts';

@@ -1,6 +1,6 @@
 /** No message passes between a member and a release that is too old for the cluster's feature level. */
 import { expect, onTestFinished, test } from 'vitest';
-import { FEATURE_LEVEL } from '../../src/cluster/features.ts';
+import { FEATURE_LEVEL } from '../../src/membership/features.ts';
 import { fetchCluster } from '../../src/transport/fetch-cluster.ts';
 import { HostResolver } from '../../src/transport/host-resolver.ts';
 import { loggingEnv, openPeer, until, urlOf } from '../support/peer-networks.ts';

@@ -1,11 +1,11 @@
 /** Peers that are dialled by name. */
 import { SimEnv } from '@quorate/testing';
 import { expect, onTestFinished, test } from 'vitest';
+import { ThrottledLog } from '../../src/runtime/throttled-log.ts';
 import { fetchCluster } from '../../src/transport/fetch-cluster.ts';
 import { HostResolver } from '../../src/transport/host-resolver.ts';
 import { Link } from '../../src/transport/link.ts';
 import { peerLimits } from '../../src/transport/options.ts';
-import { ThrottledLog } from '../../src/transport/throttled-log.ts';
 import { PeerTraffic } from '../../src/transport/traffic.ts';
 import { CLUSTER_ID, openPeer, until, urlOf } from '../support/peer-networks.ts';
 

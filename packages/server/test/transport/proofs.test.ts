@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { request } from 'node:http';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import type { MemberKey } from '../../src/cluster/member-keys.ts';
+import type { MemberKey } from '../../src/membership/member-key.ts';
 import { type CallMetadata, Connection } from '../../src/transport/connection.ts';
 import {
   decodeFrames,

@@ -195,7 +195,7 @@ export class Machine {
         const lessor = mutations.lessor(new Lessor({ ...options, checkpointLimits: FAST_CHECKPOINTS }));
         incarnation.lessor = replacing(lessor, {
           promote: (leader, extendMs) => {
-            const propose: Member['propose'] = (...call) => {
+            const propose: typeof leader.propose = (...call) => {
               host.onLessorProposal(this, call[0].kind, lessor.primary);
               leader.propose(...call);
             };

@@ -5,6 +5,7 @@
  *
  * This file is the HTTP side; `unary-call.ts` and `stream-call.ts` are what the handlers see.
  */
+
 import type { IncomingMessage, OutgoingHttpHeaders, ServerResponse } from 'node:http';
 import {
   type CallObserver,
@@ -22,7 +23,7 @@ import {
   services,
 } from '@quorate/proto';
 import type { Env } from '../../env.ts';
-import type { Member } from '../../member/member.ts';
+import type { ServedMember } from '../../member/views.ts';
 import { checkCall } from '../../services/guard.ts';
 import { fail, refuse } from '../../services/unary.ts';
 import { ChunkQueue } from '../chunk-queue.ts';
@@ -45,8 +46,8 @@ export interface GatewayOptions {
   readonly handlers: HandlerTable;
   readonly env: Env;
   readonly scheduler: WorkScheduler;
-  readonly member: Pick<Member, 'confirmRead' | 'leader' | 'ended'> & {
-    readonly limits: Pick<Member['limits'], 'requestTimeoutMs'>;
+  readonly member: Pick<ServedMember, 'confirmRead' | 'leader' | 'ended'> & {
+    readonly limits: Pick<ServedMember['limits'], 'requestTimeoutMs'>;
   };
   /** Largest request message, as over gRPC. */
   readonly maxMessageBytes: number;

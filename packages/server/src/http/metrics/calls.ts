@@ -5,8 +5,8 @@
  */
 import type { CallContext, CallObserver, HandlerTable, Metadata, Status } from '@quorate/grpc-server';
 import { metadataKeys, methods, services } from '@quorate/proto';
-import { Histogram } from './histogram.ts';
-import type { Labels, MetricsSink, MetricsSource } from './source.ts';
+import { Histogram } from '../../runtime/histogram.ts';
+import type { Labels, MetricsSink, MetricsSource } from '../../runtime/metrics-source.ts';
 
 const CODES = [
   'OK',

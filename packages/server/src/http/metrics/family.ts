@@ -5,9 +5,9 @@
  * those of the last one, so prom-client is asked to format only these.
  */
 import { type Metric, Registry } from 'prom-client';
+import type { HistogramSnapshot } from '../../runtime/histogram.ts';
+import type { Labels } from '../../runtime/metrics-source.ts';
 import type { MetricInfo } from './catalogue.ts';
-import type { HistogramSnapshot } from './histogram.ts';
-import type { Labels } from './source.ts';
 
 /** The first three fields are prom-client's. It remembers the text of each `sharedLabels` object. */
 interface Sample {

@@ -1,10 +1,10 @@
 /** The number of live keys. The first scrape counts them in slices; after that, writes update the count. */
-import type { Member } from '../../member/member.ts';
-import type { MetricsSource } from './source.ts';
+import type { MeasuredMember } from '../../member/views.ts';
+import type { MetricsSource } from '../../runtime/metrics-source.ts';
 
 const ALL_KEYS = { key: Uint8Array.of(0), end: Uint8Array.of(0), limit: 0, countOnly: true };
 
-export function keyMetrics(member: Member): MetricsSource {
+export function keyMetrics(member: MeasuredMember): MetricsSource {
   /** The count is `base + growth()`. Null until counted, and after a snapshot replaced the store. */
   let base: number | null = null;
   let counting: Promise<void> | null = null;

@@ -1,11 +1,12 @@
 /** Metrics of the member and its store. */
-import { AlarmType, enumName, etcdApi } from '@quorate/proto';
-import { FEATURE_LEVEL } from '../../cluster/features.ts';
-import { formatId } from '../../cluster/ids.ts';
-import type { Member } from '../../member/member.ts';
-import type { MetricsSink, MetricsSource } from './source.ts';
 
-export function memberMetrics(member: Member): MetricsSource {
+import { AlarmType, enumName, etcdApi } from '@quorate/proto';
+import type { MeasuredMember } from '../../member/views.ts';
+import { FEATURE_LEVEL } from '../../membership/features.ts';
+import { formatId } from '../../membership/ids.ts';
+import type { MetricsSink, MetricsSource } from '../../runtime/metrics-source.ts';
+
+export function memberMetrics(member: MeasuredMember): MetricsSource {
   let leader = member.leader;
   let leaderChanges = leader === 0n ? 0 : 1;
   member.onLeaderChange((next) => {
@@ -47,7 +48,7 @@ export function memberMetrics(member: Member): MetricsSource {
   };
 }
 
-function countsMetrics(member: Member, sink: MetricsSink): void {
+function countsMetrics(member: MeasuredMember, sink: MetricsSink): void {
   const counts = member.counts();
   sink.value('etcd_server_proposals_failed_total', counts.proposalsFailed);
   sink.value('etcd_server_read_indexes_failed_total', counts.readsFailed);
@@ -65,7 +66,7 @@ function countsMetrics(member: Member, sink: MetricsSink): void {
   }
 }
 
-function storeMetrics({ store }: Member, sink: MetricsSink): void {
+function storeMetrics({ store }: MeasuredMember, sink: MetricsSink): void {
   const { totalBytes, inUseBytes } = store.sizes();
   sink.value('etcd_mvcc_db_total_size_in_bytes', totalBytes);
   sink.value('etcd_mvcc_db_total_size_in_use_in_bytes', inUseBytes);

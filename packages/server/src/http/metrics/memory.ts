@@ -1,10 +1,11 @@
 /** Who holds how much memory. The totals of the process are in `process.ts`. */
+
 import type { GrpcServer } from '@quorate/grpc-server';
-import type { Member } from '../../member/member.ts';
-import type { MetricsSource } from './source.ts';
+import type { MeasuredMember } from '../../member/views.ts';
+import type { MetricsSource } from '../../runtime/metrics-source.ts';
 
 export function memoryMetrics(
-  member: Member,
+  member: MeasuredMember,
   transport: Pick<GrpcServer, 'stats'>,
   limitBytes: number,
 ): MetricsSource {

@@ -1,8 +1,8 @@
 import { gunzipSync } from 'node:zlib';
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
+import type { MetricsSink } from '../../runtime/metrics-source.ts';
 import { MetricsRegistry } from './registry.ts';
-import type { MetricsSink } from './source.ts';
 
 const env = { afterPoll: setImmediate, monotonicMs: () => 0 };
 

@@ -2,12 +2,12 @@
 import type { Steps, TurnClock } from '@quorate/mvcc';
 import { prometheusContentType } from 'prom-client';
 import { yieldToEventLoop } from '../../env.ts';
+import type { HistogramSnapshot } from '../../runtime/histogram.ts';
+import type { Labels, MetricsSink, MetricsSource } from '../../runtime/metrics-source.ts';
 import { WorkScheduler } from '../work-scheduler.ts';
 import { METRICS } from './catalogue.ts';
 import { MetricFamily } from './family.ts';
 import { gzipInSteps } from './gzip.ts';
-import type { HistogramSnapshot } from './histogram.ts';
-import type { Labels, MetricsSink, MetricsSource } from './source.ts';
 
 const NO_LABELS: Labels = {};
 

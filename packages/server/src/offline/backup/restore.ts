@@ -4,13 +4,13 @@
  */
 import { rmSync } from 'node:fs';
 import { mapSizeFor, type SnapshotInfo, type StoreBuilder } from '@quorate/mvcc';
+import { Alarms } from '../../apply/alarms.ts';
 import { type Chain, chainFrom, type Stream, totalBytes } from '../../backup/catalog.ts';
 import { BackupFileError, type Point } from '../../backup/format.ts';
 import type { BackupStorage } from '../../backup/storage.ts';
 import { UnreadableFileError } from '../../backup/unreadable.ts';
 import type { InitialCluster } from '../../cluster/bootstrap.ts';
-import { Alarms } from '../../member/alarms.ts';
-import { dataDirectoryOf, STORE_FOLDER } from '../../member/data-folder.ts';
+import { dataDirectoryOf, STORE_FOLDER } from '../../runtime/data-folder.ts';
 import { mixedId, planCluster } from '../cluster-plan.ts';
 import { copyState } from '../copy-state.ts';
 import { OfflineError } from '../errors.ts';

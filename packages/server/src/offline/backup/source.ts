@@ -1,9 +1,9 @@
 /** Opens a backup for the commands that read it. They never write to it. */
 import { listStream, listStreams, STREAM_NAME, type Stream } from '../../backup/catalog.ts';
-import { LOCATION_SYNTAX, parseLocation } from '../../backup/location.ts';
+import { storageOpener } from '../../backup/start.ts';
 import type { BackupStorage } from '../../backup/storage.ts';
 import { namingUnreadable } from '../../backup/unreadable.ts';
-import { storageOpener } from '../../node/backup.ts';
+import { LOCATION_SYNTAX, parseLocation } from '../../config/backup-location.ts';
 import { OfflineError } from '../errors.ts';
 
 export interface BackupSource {

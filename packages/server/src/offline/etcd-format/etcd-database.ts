@@ -9,12 +9,10 @@ import { createHash } from 'node:crypto';
 import { BoltError, BoltFile, type BoltFileHandle, openFile } from '@quorate/bbolt';
 import { GAPS_TABLE, type StoreBuilder } from '@quorate/mvcc';
 import { DecodeError, Role, User, WireError } from '@quorate/proto';
+import { ALARMS_TABLE } from '../../apply/alarms.ts';
 import { isMemoryRefusal } from '../../errors.ts';
 import { LEASES_TABLE } from '../../lease/lease.ts';
-import { ALARMS_TABLE } from '../../member/alarms.ts';
-import { badSource, OfflineError } from '../errors.ts';
-import { statOrNull } from '../files.ts';
-import { recordOfRow } from './records.ts';
+import { recordOfRow } from '../../snapshot-file/records.ts';
 import {
   alarmFromRow,
   Bucket,
@@ -24,7 +22,9 @@ import {
   MetaKey,
   type Row,
   VERBATIM_TABLES,
-} from './schema.ts';
+} from '../../snapshot-file/schema.ts';
+import { badSource, OfflineError } from '../errors.ts';
+import { statOrNull } from '../files.ts';
 
 const TRAILER_BYTES = 32;
 const SECTOR_BYTES = 512;

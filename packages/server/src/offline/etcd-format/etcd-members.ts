@@ -5,11 +5,11 @@
  *     change         an entry of type 1: protobuf { type 2, member id 3 }. A promotion is an addition.
  */
 import { WireError, WireReader } from '@quorate/proto';
-import type { MemberIdentity } from '../../member/member-config.ts';
+import { Bucket } from '../../snapshot-file/schema.ts';
+import type { MemberIdentity } from '../../transport/owner.ts';
 import { badSource } from '../errors.ts';
 import type { EtcdDatabase } from './etcd-database.ts';
 import type { EtcdLog } from './etcd-wal.ts';
-import { Bucket } from './schema.ts';
 
 const CONF_CHANGE_ENTRY = 1;
 const ChangeType = { addVoter: 0n, remove: 1n } as const;

@@ -4,6 +4,7 @@
  * Changes go through the log (`../../auth/changes.ts`), with passwords hashed before they are proposed
  * (sem-134). Questions are linearizable reads. Who may call what is in `policy.ts`.
  */
+
 import { type Handler, Status, type UnaryCall } from '@quorate/grpc-server';
 import {
   type AuthenticateRequest,
@@ -16,15 +17,15 @@ import { ROOT } from '../../auth/access.ts';
 import { inByteOrder } from '../../auth/auth-store.ts';
 import { AUTH_CHANGES, type AuthChange, decodeAuthChange, MAX_NAME_BYTES } from '../../auth/changes.ts';
 import { MAX_PASSWORD_BYTES, type Passwords } from '../../auth/passwords.ts';
-import type { TokenProvider } from '../../auth/tokens.ts';
 import { DomainError } from '../../errors.ts';
-import type { Member } from '../../member/member.ts';
+import type { ServedMember } from '../../member/views.ts';
 import { resumableStatusOf } from '../error-map.ts';
 import type { ResponseHeader } from '../header.ts';
 import { encodeHeaderResponse } from '../kv/responses.ts';
 import type { ReadAdmission } from '../read-admission.ts';
 import { fail, refuse, unaryMethod } from '../unary.ts';
 import { callerOf } from './authorized-call.ts';
+import type { TokenProvider } from './tokens.ts';
 
 const Auth = services['etcdserverpb.Auth'];
 
@@ -35,7 +36,7 @@ const LONG_PASSWORD = `bcrypt: password length exceeds ${MAX_PASSWORD_BYTES} byt
 const MAX_LOGGED_PER_SECOND = 20;
 
 export function authHandlers(
-  member: Member,
+  member: ServedMember,
   header: ResponseHeader,
   passwords: Passwords,
   tokens: TokenProvider,

@@ -1,4 +1,5 @@
 /** Turns the credentials of a call into a verdict: a token if there is one, else the client certificate. */
+
 import type { CallContext } from '@quorate/grpc-server';
 import { metadataKeys } from '@quorate/proto';
 import { type Access, type Caller, NO_PASSWORD_ID } from '../../auth/access.ts';
@@ -6,21 +7,21 @@ import { AllLeasesCheck } from '../../auth/all-leases-check.ts';
 import { type AuthorizationState, authorize, type Denial, readsEverything } from '../../auth/authorize.ts';
 import { LeaseCoverage } from '../../auth/lease-coverage.ts';
 import { REGISTRY_CALLER, REGISTRY_CREDENTIALS } from '../../auth/registry-caller.ts';
-import type { Identity, TokenProvider } from '../../auth/tokens.ts';
-import type { Member } from '../../member/member.ts';
+import type { ServedMember } from '../../member/views.ts';
+import type { Identity, TokenProvider } from './tokens.ts';
 
 const BEARER = 'Bearer ';
 const GATEWAY_HEADER = 'grpcgateway-accept';
 
 export class Authenticator {
-  readonly member: Member;
+  readonly member: ServedMember;
   readonly #state: AuthorizationState;
   readonly #allLeases: AllLeasesCheck;
   readonly #tokens: TokenProvider;
   readonly #trustsCertificates: boolean;
 
   /** @param trustsCertificates --client-cert-auth: a certificate's common name is a user name (sem-158) */
-  constructor(member: Member, tokens: TokenProvider, trustsCertificates: boolean) {
+  constructor(member: ServedMember, tokens: TokenProvider, trustsCertificates: boolean) {
     this.member = member;
     const coverage = new LeaseCoverage(member.store);
     member.onApplied((batch) => coverage.advance(batch));

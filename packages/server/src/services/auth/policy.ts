@@ -6,16 +6,9 @@
  * bytes.
  */
 import { AlarmRequest_AlarmAction, type Codec, type ErrorCode, services } from '@quorate/proto';
+import { accessOfStep } from '../../apply/access.ts';
 import type { TxnStep } from '../../apply/operations.ts';
-import {
-  type Access,
-  ANY_USER,
-  accessOfStep,
-  type Requirement,
-  ROOT_ONLY,
-  read,
-  write,
-} from '../../auth/access.ts';
+import { type Access, ANY_USER, type Requirement, ROOT_ONLY, read, write } from '../../auth/access.ts';
 import {
   decodeDeleteRangeRequest,
   decodePutRequest,

@@ -2,6 +2,7 @@
  * The Cluster service. The member list is local unless a linearizable one is requested (sem-170). A change
  * responds with the list after it has been applied here. Headers carry no revision (sem-003).
  */
+
 import type { UnaryCall } from '@quorate/grpc-server';
 import {
   type MemberAddRequest,
@@ -11,15 +12,15 @@ import {
   services,
 } from '@quorate/proto';
 import { ValueError } from '@quorate/proto/flags';
-import type { MemberInfo } from '../../cluster/members.ts';
 import { parseUrl } from '../../config/urls.ts';
-import type { Member } from '../../member/member.ts';
+import type { ServedMember } from '../../member/views.ts';
+import type { MemberInfo } from '../../membership/members.ts';
 import type { ResponseHeader } from '../header.ts';
 import { fail, type Route, refuse, unaryRoute } from '../unary.ts';
 
 const NO_REVISION = 0;
 
-export function clusterHandlers(member: Member, header: ResponseHeader): Route[] {
+export function clusterHandlers(member: ServedMember, header: ResponseHeader): Route[] {
   const Cluster = services['etcdserverpb.Cluster'];
   const answer = () => ({
     header: header.encode(NO_REVISION),

@@ -8,6 +8,7 @@
  * They differ because clients drop a member whose "" is not serving, yet local reads, deletes and alarm
  * changes must still get through without a leader or disk space.
  */
+
 import { Status, type StreamCall, type StreamListener, type UnaryCall } from '@quorate/grpc-server';
 import {
   type HealthCheckRequest,
@@ -17,7 +18,7 @@ import {
   services,
 } from '@quorate/proto';
 import type { Timer } from '../../env.ts';
-import type { Member } from '../../member/member.ts';
+import type { ServedMember } from '../../member/views.ts';
 import { checkCall } from '../guard.ts';
 import { failStream, singleRequest } from '../streams.ts';
 import { type Service, unaryRoute } from '../unary.ts';
@@ -25,7 +26,7 @@ import { type Service, unaryRoute } from '../unary.ts';
 export const READINESS = 'readyz';
 
 export type HealthMember = Pick<
-  Member,
+  ServedMember,
   'env' | 'leader' | 'ended' | 'isPublished' | 'alarms' | 'onLeaderChange'
 >;
 

@@ -1,9 +1,10 @@
 /** Decides which writes carry a limit for their answer into the log (`../../apply/answer-limit.ts`). */
+
 import { type RangeOptions, type RangeResult, runToEnd, type Steps } from '@quorate/mvcc';
 import { AnswerLimit, MAX_SORTED_LIMIT } from '../../apply/answer-limit.ts';
 import type { DeleteRangeOperation, RangeOperation, TxnOperation, TxnStep } from '../../apply/operations.ts';
 import { COPIES_OF_RECORDS } from '../../apply/range.ts';
-import type { Member } from '../../member/member.ts';
+import type { ServedMember } from '../../member/views.ts';
 import { rangeOfKey } from './requests.ts';
 
 /** It leaves room for the rest of a response in the 2 GiB that a message may have. */
@@ -17,7 +18,7 @@ const MAX_UNMEASURED_SCANS = 4;
  * @throws DomainError ANSWER_TOO_LARGE, and what reading the store does
  */
 export function withAnswerLimit<Write extends DeleteRangeOperation | TxnOperation>(
-  member: Pick<Member, 'limits' | 'store' | 'hasFeature'>,
+  member: Pick<ServedMember, 'limits' | 'store' | 'hasFeature'>,
   write: Write,
 ): Write {
   const { maxCallBytes, maxRequestBytes } = member.limits;

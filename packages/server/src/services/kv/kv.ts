@@ -37,7 +37,7 @@ import {
 import type { DeleteRangeOutcome, KvOutcome, Outcome, PutOutcome, TxnOutcome } from '../../apply/results.ts';
 import { asSlicedWork } from '../../apply/steps.ts';
 import { DomainError } from '../../errors.ts';
-import type { Member } from '../../member/member.ts';
+import type { ServedMember } from '../../member/views.ts';
 import type { ResponseHeader } from '../header.ts';
 import type { ReadAdmission } from '../read-admission.ts';
 import { createSlicer, ScanQueue } from '../scan-queue.ts';
@@ -77,7 +77,7 @@ import { checkWriteSize } from './write-size.ts';
 const KV = services['etcdserverpb.KV'];
 
 interface Reader {
-  readonly member: Member;
+  readonly member: ServedMember;
   readonly header: ResponseHeader;
   readonly slicer: Slicer;
   readonly scans: ScanQueue;
@@ -88,7 +88,7 @@ interface Reader {
 
 /** @param excessBytes see `GrpcServer.excessResponseBytes` */
 export function kvHandlers(
-  member: Member,
+  member: ServedMember,
   header: ResponseHeader,
   reads: ReadAdmission,
   excessBytes = () => 0,

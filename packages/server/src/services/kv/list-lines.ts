@@ -7,10 +7,11 @@
  * Only reading tells a list's size, so each one begins at once. If it then has to wait, it is dropped, and so
  * holds neither memory nor history. It is read again later, which is as linearizable.
  */
+
 import type { UnaryCall } from '@quorate/grpc-server';
 import type { Callback, PageOptions } from '@quorate/mvcc';
 import type { RangeOperation } from '../../apply/operations.ts';
-import type { Member } from '../../member/member.ts';
+import type { ServedMember } from '../../member/views.ts';
 import { type ScanQueue, whenAdmitted } from '../scan-queue.ts';
 
 /** A line starts no further list while its running ones are expected to take this much. */
@@ -37,14 +38,14 @@ interface Line {
 }
 
 export class ListLines {
-  readonly #member: Member;
+  readonly #member: ServedMember;
   readonly #scans: ScanQueue;
   readonly #lines = new Map<string, Line>();
   /** Those that wait for their client to read, by its address. */
   readonly #paused = new Map<string, Line[]>();
   #turns = 0;
 
-  constructor(member: Member, scans: ScanQueue) {
+  constructor(member: ServedMember, scans: ScanQueue) {
     this.#member = member;
     this.#scans = scans;
   }

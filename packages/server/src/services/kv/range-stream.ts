@@ -11,7 +11,7 @@ import { inBackground, ReadTooLargeError, successor } from '@quorate/mvcc';
 import { sizeDelimited } from '@quorate/proto';
 import type { RangeOperation } from '../../apply/operations.ts';
 import type { RangeOutcome } from '../../apply/results.ts';
-import type { Member } from '../../member/member.ts';
+import type { ServedMember } from '../../member/views.ts';
 import { checkCall } from '../guard.ts';
 import type { ResponseHeader } from '../header.ts';
 import type { ReadAdmission } from '../read-admission.ts';
@@ -25,7 +25,7 @@ import { checkRangeStream } from './validate.ts';
 const FIRST_CHUNK_KEYS = 10;
 
 export function rangeStreamMethod(
-  member: Member,
+  member: ServedMember,
   header: ResponseHeader,
   reads: ReadAdmission,
   pacing: Pick<ReadContext, 'scans' | 'throttle'>,
@@ -55,7 +55,7 @@ export function rangeStreamMethod(
 }
 
 function streamRange(
-  member: Member,
+  member: ServedMember,
   header: ResponseHeader,
   context: ReadContext,
   range: RangeOperation,

@@ -11,13 +11,13 @@ import {
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { Compare, TxnOperation, TxnStep } from '../../apply/operations.ts';
+import { MAX_TXN_DEPTH } from '../../apply/operations.ts';
 import {
   decodeCompactionRequest,
   decodeDeleteRangeRequest,
   decodePutRequest,
   decodeRangeRequest,
   decodeTxnRequest,
-  MAX_TXN_DEPTH,
   TOO_DEEP,
 } from './requests.ts';
 

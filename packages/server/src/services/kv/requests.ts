@@ -16,11 +16,9 @@ import type {
   TxnOperation,
   TxnStep,
 } from '../../apply/operations.ts';
+import { MAX_TXN_DEPTH } from '../../apply/operations.ts';
 
 const EMPTY: Uint8Array = new Uint8Array(0);
-
-/** A hard limit on txn nesting, whatever `--max-txn-ops` is, so that recursion cannot overflow the stack. */
-export const MAX_TXN_DEPTH = 1000;
 
 /** Placeholder for a txn nested beyond the limit; `validate.ts` refuses it. */
 export const TOO_DEEP: TxnOperation = { kind: 'txn', compare: [], success: [], failure: [] };

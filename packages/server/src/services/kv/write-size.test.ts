@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { Compare, TxnStep } from '../../apply/operations.ts';
-import type { MemberLimits } from '../../member/member-config.ts';
+import type { MemberLimits } from '../../config/member-config.ts';
 import { checkWriteSize } from './write-size.ts';
 
 const STORE_KEYS = 2_000_000;

@@ -7,7 +7,7 @@
 import type { KeyRange, Store } from '@quorate/mvcc';
 import type { TxnStep } from '../../apply/operations.ts';
 import { keyRange } from '../../apply/range.ts';
-import type { MemberLimits } from '../../member/member-config.ts';
+import type { MemberLimits } from '../../config/member-config.ts';
 
 /** Measured with short keys and a watcher: the head, its undo row, the tombstone and the event. */
 const BYTES_PER_KEY = 500;

@@ -4,9 +4,10 @@
  * Requests from one turn are batched. While the leader is unknown or changing, requests are retried until the
  * request timeout. Read next: `leader-calls.ts`.
  */
+
 import { DomainError } from '../../errors.ts';
 import { type LeaseView, RETRY_LATER } from '../../lease/lessor.ts';
-import type { Member } from '../../member/member.ts';
+import type { ServedMember } from '../../member/views.ts';
 import { PeerError } from '../../transport/errors.ts';
 import {
   bufferOf,
@@ -25,7 +26,7 @@ import {
 import { awaitsRevocation, confirmPrimary, outlivesBacklog } from './primary.ts';
 
 export type ForwarderMember = CalledMember &
-  Pick<Member, 'limits' | 'leader' | 'memberId' | 'ended' | 'term' | 'onLeaderChange'>;
+  Pick<ServedMember, 'limits' | 'leader' | 'memberId' | 'ended' | 'term' | 'onLeaderChange'>;
 
 const RETRY_MS = 50;
 

@@ -4,6 +4,7 @@
  * A client renews all its leases on one stream and each renewal may take a round trip to the leader, so
  * renewals are pipelined. The header's revision is read before renewing, so it is never too new (sem-090).
  */
+
 import type { StreamCall, StreamListener } from '@quorate/grpc-server';
 import {
   errorCodeOf,
@@ -13,7 +14,7 @@ import {
   WireReader,
 } from '@quorate/proto';
 import { DomainError } from '../../errors.ts';
-import type { Member } from '../../member/member.ts';
+import type { ServedMember } from '../../member/views.ts';
 import { resumableStatusOf, statusOfError, type WireStatus } from '../error-map.ts';
 import type { ResponseHeader } from '../header.ts';
 
@@ -30,7 +31,7 @@ export type Renew = (
 ) => void;
 
 export interface KeepAliveOptions {
-  readonly member: Pick<Member, 'store'>;
+  readonly member: Pick<ServedMember, 'store'>;
   readonly header: ResponseHeader;
   readonly renew: Renew;
   /** Called once, when the call has ended for whatever reason. */

@@ -11,9 +11,10 @@
  * The leader first confirms its leadership (`primary.ts`). With the suffix `-in-term`, the request starts
  * with the caller's term. Among three voters that is confirmation enough, and saves a round trip.
  */
+
 import type { Timer } from '../../env.ts';
 import { type LeaseView, RETRY_LATER } from '../../lease/lessor.ts';
-import type { Member } from '../../member/member.ts';
+import type { ServedMember } from '../../member/views.ts';
 import { confirmPrimary, outlivesBacklog, type PrimaryMember } from './primary.ts';
 
 export const RENEW = 'lease-renew';
@@ -27,7 +28,7 @@ const TERM_BYTES = 8;
 /** How long finished renewals wait for those of their call that need a log entry. */
 const STRAGGLER_WAIT_MS = 250;
 
-export type CalledMember = PrimaryMember & Pick<Member, 'network' | 'readIndexFor'>;
+export type CalledMember = PrimaryMember & Pick<ServedMember, 'network' | 'readIndexFor'>;
 
 type AnswerDone = (error: Error | null, response: Uint8Array | null) => void;
 /** Whether what the lessor knows of a lease is up to date. */

@@ -17,7 +17,7 @@ import {
 } from '@quorate/proto';
 import { DomainError, type Done } from '../../errors.ts';
 import type { LeaseView } from '../../lease/lessor.ts';
-import type { Member } from '../../member/member.ts';
+import type { ServedMember } from '../../member/views.ts';
 import { recheck } from '../auth/authorized-call.ts';
 import type { ResponseHeader } from '../header.ts';
 import { encodeHeaderResponse } from '../kv/responses.ts';
@@ -39,7 +39,7 @@ import { KeyListing } from './key-listing.ts';
 
 const lease = services['etcdserverpb.Lease'];
 
-type LeaseServiceMember = ForwarderMember & Pick<Member, 'store' | 'propose'>;
+type LeaseServiceMember = ForwarderMember & Pick<ServedMember, 'store' | 'propose'>;
 
 export function createLeaseService(member: LeaseServiceMember, header: ResponseHeader): Service {
   const leaderLoss = new LeaderLossMonitor(member);
@@ -157,7 +157,7 @@ export function createLeaseService(member: LeaseServiceMember, header: ResponseH
  * Starts a linearizable read, and returns a function that waits for it, once. If a change of leader fails the
  * read, that function makes another, as the query for the times survives the change too.
  */
-function startRead(member: Pick<Member, 'confirmRead'>, deadlineMs: number): (done: Done) => void {
+function startRead(member: Pick<ServedMember, 'confirmRead'>, deadlineMs: number): (done: Done) => void {
   let outcome: Error | null | undefined;
   let waiter: Done | undefined;
   const join = (): void => {

@@ -8,12 +8,13 @@
  * Too many writes, or one large delete, must not end every session. So a lease is renewed without that wait
  * if no unapplied entry can end it. If its call has other leases that may end, it waits that long.
  */
+
 import { ApplyLagError } from '../../consensus/reads.ts';
 import { DomainError } from '../../errors.ts';
-import type { Member } from '../../member/member.ts';
+import type { ServedMember } from '../../member/views.ts';
 
 export type PrimaryMember = Pick<
-  Member,
+  ServedMember,
   'env' | 'lessor' | 'committedIndex' | 'appliedIndex' | 'members' | 'confirmRead' | 'revocations'
 >;
 
@@ -69,6 +70,6 @@ export function outlivesBacklog({ lessor, revocations, appliedIndex }: PrimaryMe
 }
 
 /** Whether the lease has run out and is not revoked yet (sem-094). */
-export function awaitsRevocation({ lessor }: Pick<Member, 'lessor'>, id: bigint): boolean {
+export function awaitsRevocation({ lessor }: Pick<ServedMember, 'lessor'>, id: bigint): boolean {
   return lessor.view(id)?.remainingMs === 0;
 }

@@ -2,9 +2,10 @@
  * Notifies lock waiters when a key is deleted, by scanning applied events while anyone waits. Installing a
  * snapshot skips events, so every awaited key is then checked again.
  */
+
 import { type EventBatch, KeyMap } from '@quorate/mvcc';
 import { keyText } from '../../apply/range.ts';
-import type { Member } from '../../member/member.ts';
+import type { ServedMember } from '../../member/views.ts';
 
 /** With more events than this for each awaited key, looking those up is cheaper. */
 const EVENTS_PER_LOOKUP = 16;
@@ -18,11 +19,11 @@ interface Waiting {
 }
 
 export class DeletionWatcher {
-  readonly #member: Pick<Member, 'store'>;
+  readonly #member: Pick<ServedMember, 'store'>;
   /** Keyed by `keyText`. */
   readonly #waiting = new KeyMap<Set<Waiting>>();
 
-  constructor(member: Pick<Member, 'store' | 'onApplied' | 'onStoreReplaced'>) {
+  constructor(member: Pick<ServedMember, 'store' | 'onApplied' | 'onStoreReplaced'>) {
     this.#member = member;
     member.onApplied((batch) => this.#onApplied(batch));
     member.onStoreReplaced(() => this.#recheckAll());

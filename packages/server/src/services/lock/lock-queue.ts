@@ -21,7 +21,7 @@ import type { Outcome, TxnOutcome } from '../../apply/results.ts';
 import type { Caller } from '../../auth/access.ts';
 import type { ProposalDone } from '../../consensus/proposals.ts';
 import { type Cancellable, DomainError } from '../../errors.ts';
-import type { Member } from '../../member/member.ts';
+import type { ServedMember } from '../../member/views.ts';
 import { rangeOfKey } from '../kv/requests.ts';
 import { DeletionWatcher } from './deletion-watcher.ts';
 import { createdAt, deleteStep, isInQueue, putStep, queueKeyOf, queuePrefix, txnIf } from './operations.ts';
@@ -83,7 +83,7 @@ export interface Acquired extends QueueKey {
 type Done = (error: Error | null, head: Acquired | null) => void;
 
 export class LockQueue {
-  readonly member: Member;
+  readonly member: ServedMember;
   readonly deletions: DeletionWatcher;
   readonly memory: QueueMemory;
   readonly indexes: QueueIndexes;
@@ -94,7 +94,7 @@ export class LockQueue {
   readonly #open = new Set<Waiter>();
   #closed = false;
 
-  constructor(member: Member) {
+  constructor(member: ServedMember) {
     this.member = member;
     this.deletions = new DeletionWatcher(member);
     this.memory = new QueueMemory(member);

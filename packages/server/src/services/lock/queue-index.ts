@@ -6,6 +6,7 @@
  * It is read from the store once and then follows applied events, so finding a predecessor or the head needs
  * no scan.
  */
+
 import { Buffer } from 'node:buffer';
 import {
   type EventBatch,
@@ -17,7 +18,7 @@ import {
 } from '@quorate/mvcc';
 import { keyText } from '../../apply/range.ts';
 import { type Cancellable, DomainError } from '../../errors.ts';
-import type { Member } from '../../member/member.ts';
+import type { ServedMember } from '../../member/views.ts';
 import { isInQueue, queueRangeEnd, SLASH } from './operations.ts';
 import type { QueueMemory } from './queue-memory.ts';
 
@@ -48,7 +49,7 @@ const LINKS_PER_TURN = 2_000;
 const LINK_BYTES = 128;
 
 export class QueueIndex implements Cancellable {
-  readonly #member: Member;
+  readonly #member: ServedMember;
   readonly #memory: QueueMemory;
   readonly #prefix: Uint8Array;
   readonly #links = new KeyMap<Link>();
@@ -64,7 +65,7 @@ export class QueueIndex implements Cancellable {
   #epoch = 0;
   users = 0;
 
-  constructor(member: Member, memory: QueueMemory, prefix: Uint8Array) {
+  constructor(member: ServedMember, memory: QueueMemory, prefix: Uint8Array) {
     this.#member = member;
     this.#memory = memory;
     this.#prefix = prefix;
@@ -240,13 +241,13 @@ export class QueueIndex implements Cancellable {
 
 /** The indexes in use, by prefix, with reference counts. */
 export class QueueIndexes {
-  readonly #member: Member;
+  readonly #member: ServedMember;
   readonly #memory: QueueMemory;
   readonly #byPrefix = new KeyMap<QueueIndex>();
   /** The number of prefixes of each length, so that a key is looked up only at those lengths. */
   readonly #lengths = new Map<number, number>();
 
-  constructor(member: Member, memory: QueueMemory) {
+  constructor(member: ServedMember, memory: QueueMemory) {
     this.#member = member;
     this.#memory = memory;
     member.onApplied((batch) => this.#onApplied(batch));

@@ -2,8 +2,9 @@
  * Bounds what all locks and elections hold together while they wait: their requests, and the indexes of their
  * keys. Names can be long, and nested ones (`a`, `a/b`) each index the same keys.
  */
+
 import { COPIES_OF_RECORDS } from '../../apply/range.ts';
-import type { Member } from '../../member/member.ts';
+import type { ServedMember } from '../../member/views.ts';
 
 /** A call or an index that holds no more is never refused, so ordinary locks work beside huge ones. */
 const SMALL_BYTES = 8 * 1024;
@@ -14,9 +15,9 @@ export class QueueMemory {
   indexBytes = 0;
   /** Apart from the indexes, or long names could push the waiters of other locks out. */
   #callBytes = 0;
-  readonly #member: Pick<Member, 'limits'>;
+  readonly #member: Pick<ServedMember, 'limits'>;
 
-  constructor(member: Pick<Member, 'limits'>) {
+  constructor(member: Pick<ServedMember, 'limits'>) {
     this.#member = member;
   }
 

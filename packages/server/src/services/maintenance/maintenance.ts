@@ -4,6 +4,7 @@
  * Status, hashes and defragmentation are local and need no quorum. Alarms are replicated: changes go through
  * the log, and listing them is a linearizable read.
  */
+
 import type { UnaryCall } from '@quorate/grpc-server';
 import {
   AlarmRequest_AlarmAction as AlarmAction,
@@ -29,18 +30,18 @@ import {
 } from '@quorate/proto';
 import { LOG_HUNG } from '../../consensus/hang-monitor.ts';
 import { NoRoomForCopyError } from '../../errors.ts';
-import type { Member } from '../../member/member.ts';
+import type { ServedMember } from '../../member/views.ts';
 import type { ResponseHeader } from '../header.ts';
 import { fail, type Route, refuse, unaryRoute } from '../unary.ts';
 
-type Alarms = ReturnType<Member['alarms']>;
+type Alarms = ReturnType<ServedMember['alarms']>;
 
 /**
  * @param wouldCopyFillDisk asked before a defragmentation, since a write that finds the disk full is fatal
  * @param onDefragment called when a defragmentation starts; returns the callback for its end
  */
 export function maintenanceHandlers(
-  member: Member,
+  member: ServedMember,
   header: ResponseHeader,
   build: string,
   wouldCopyFillDisk: () => boolean,
@@ -165,7 +166,7 @@ export function maintenanceHandlers(
 }
 
 /** Reports local state only (sem-189). */
-function encodeStatus(member: Member, header: ResponseHeader): Uint8Array {
+function encodeStatus(member: ServedMember, header: ResponseHeader): Uint8Array {
   const { totalBytes, inUseBytes } = member.store.sizes();
   const errors = member.alarms().map(alarmText);
   if (member.isLogHung) errors.unshift(LOG_HUNG);

@@ -10,7 +10,7 @@ import { openStore, RoundRobin, runToEnd, type Store } from '@quorate/mvcc';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { NoRoomForCopyError } from '../../errors.ts';
 import { nodeEnv } from '../../node/env.ts';
-import { encodeFile, measureFile } from '../../offline/etcd-format/snapshot-encoder.ts';
+import { encodeFile, measureFile } from '../../snapshot-file/snapshot-encoder.ts';
 import { type DownloadOptions, SnapshotDownload } from './snapshot-download.ts';
 import { SnapshotFile, SnapshotFiles } from './snapshot-files.ts';
 

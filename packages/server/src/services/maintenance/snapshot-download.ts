@@ -13,7 +13,7 @@ import {
   type FileChunks,
   type FileLayout,
   measureFile,
-} from '../../offline/etcd-format/snapshot-encoder.ts';
+} from '../../snapshot-file/snapshot-encoder.ts';
 import type { SnapshotFile, SnapshotFiles } from './snapshot-files.ts';
 
 /** A rest may follow so much work. */

@@ -3,16 +3,17 @@
  *
  * It is sent in blobs, followed by its SHA-256.
  */
+
 import { createHash } from 'node:crypto';
 import type { StreamCall } from '@quorate/grpc-server';
 import { freeBuffer, RoundRobin } from '@quorate/mvcc';
 import { etcdApi, SnapshotResponse, services, sizeNumberField, sizeVarint, WireWriter } from '@quorate/proto';
 import { DomainError } from '../../errors.ts';
-import type { Member } from '../../member/member.ts';
+import type { MaintenanceMetrics } from '../../member/maintenance-metrics.ts';
+import type { ServedMember } from '../../member/views.ts';
 import { checkCall } from '../guard.ts';
 import { failStream, singleRequest, writeParts } from '../streams.ts';
 import type { Service } from '../unary.ts';
-import type { MaintenanceMetrics } from './maintenance-metrics.ts';
 import { type DownloadOptions, SnapshotDownload } from './snapshot-download.ts';
 import { type SnapshotFiles, SPOOL_RESERVE_BYTES } from './snapshot-files.ts';
 
@@ -24,7 +25,7 @@ const TURN_MS = 2 * MAX_CONCURRENT;
 
 /** @param wouldCopyFillDisk asked before a download is spooled */
 export function createSnapshotService(
-  member: Member,
+  member: ServedMember,
   snapshotFiles: SnapshotFiles,
   maintenanceMetrics: MaintenanceMetrics,
   wouldCopyFillDisk: (folder: string, otherCopies: number, reserveBytes: number) => boolean,
@@ -73,7 +74,7 @@ export function createSnapshotService(
 }
 
 class SnapshotStream {
-  readonly #member: Member;
+  readonly #member: ServedMember;
   readonly #download: SnapshotDownload;
   readonly #call: StreamCall;
   /** Called once the download holds nothing any more, which may be later than the end of its call. */
@@ -83,7 +84,7 @@ class SnapshotStream {
   #remaining = 0;
 
   constructor(
-    member: Member,
+    member: ServedMember,
     shared: Pick<DownloadOptions, 'turns' | 'files' | 'hasRoom' | 'isDefragmenting'>,
     call: StreamCall,
     onEnd: (isComplete: boolean) => void,

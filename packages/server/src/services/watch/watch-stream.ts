@@ -16,7 +16,7 @@ import {
   type WatchStream,
 } from '@quorate/mvcc';
 import { limits, watchCancelReasons } from '@quorate/proto';
-import type { Member } from '../../member/member.ts';
+import type { ServedMember } from '../../member/views.ts';
 import { AuthorizedStream, LOG_IN_AGAIN } from '../auth/authorized-stream.ts';
 import { accessOfWatch } from '../auth/policy.ts';
 import { statusOfCode, statusOfError, type WireStatus } from '../error-map.ts';
@@ -52,7 +52,7 @@ const REFUSAL_REASONS: Readonly<Record<WatchRefusal, string>> = {
 };
 
 export interface WatchCallOptions {
-  readonly member: Pick<Member, 'env' | 'store' | 'limits'>;
+  readonly member: Pick<ServedMember, 'env' | 'store' | 'limits'>;
   readonly header: ResponseHeader;
   readonly hub: WatchHub;
   readonly backlog: ReplayBacklog;

@@ -2,11 +2,12 @@
  * The Watch service, served from this member's applied state (sem-126). `watch-stream.ts` handles one call;
  * `WatchHub` in `@quorate/mvcc` matches events to watches.
  */
+
 import type { StreamCall, StreamListener } from '@quorate/grpc-server';
 import { WatchHub, type WatchStats } from '@quorate/mvcc';
 import { COPIES_OF_RECORDS } from '../../apply/range.ts';
-import type { Member } from '../../member/member.ts';
-import { ThrottledLog } from '../../transport/throttled-log.ts';
+import type { ServedMember } from '../../member/views.ts';
+import { ThrottledLog } from '../../runtime/throttled-log.ts';
 import type { ResponseHeader } from '../header.ts';
 import { LeaderLossMonitor } from '../leader-loss.ts';
 import { IGNORE, OpenCalls } from '../streams.ts';
@@ -30,7 +31,7 @@ export interface WatchService extends Service {
 
 /** What the service needs of a member. */
 export type WatchMember = Pick<
-  Member,
+  ServedMember,
   | 'env'
   | 'turnEnd'
   | 'store'

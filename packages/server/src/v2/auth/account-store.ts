@@ -1,11 +1,12 @@
 /** Keeps all v2 accounts in one key, so that a change and the checks before it are one compare-and-swap. */
+
 import { isDeepStrictEqual } from 'node:util';
 import type { TxnOperation } from '../../apply/operations.ts';
-import { Semaphore } from '../../auth/semaphore.ts';
+import { AUTH_KEY, textOf } from '../../apply/v2/layout.ts';
 import { DomainError } from '../../errors.ts';
-import type { Member } from '../../member/member.ts';
+import type { ServedMember } from '../../member/views.ts';
+import { Semaphore } from '../../runtime/semaphore.ts';
 import { propose, storeOf } from '../member-calls.ts';
-import { AUTH_KEY, textOf } from '../store/layout.ts';
 import { type Accounts, decodeAccounts, encodeAccounts } from './accounts.ts';
 
 const MAX_ATTEMPTS = 100;
@@ -13,13 +14,13 @@ const EMPTY = new Uint8Array(0);
 const MOD_REVISION_EQUALS = { target: 2, result: 0 };
 
 export class AccountStore {
-  readonly #member: Member;
+  readonly #member: ServedMember;
   /** Only one change wins each round, so those that have lost take turns. */
   readonly #retries = new Semaphore(1);
   #accounts = decodeAccounts(null);
   #revision = 0;
 
-  constructor(member: Member) {
+  constructor(member: ServedMember) {
     this.#member = member;
   }
 

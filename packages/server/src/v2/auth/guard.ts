@@ -4,18 +4,13 @@
  * While v3 authentication is on, v3 users and permissions decide alone: there is no guest, and a v2 account
  * is worth nothing. Otherwise the v2 accounts decide, if they are enabled.
  */
-import {
-  type Access,
-  ANY_USER,
-  accessOfV2,
-  type Caller,
-  NO_PASSWORD_ID,
-  ROOT_ONLY,
-} from '../../auth/access.ts';
+
+import { accessOfV2 } from '../../apply/access.ts';
+import { type Access, ANY_USER, type Caller, NO_PASSWORD_ID, ROOT_ONLY } from '../../auth/access.ts';
 import type { User } from '../../auth/auth-store.ts';
 import { authorize } from '../../auth/authorize.ts';
 import { MAX_PASSWORD_BYTES, type Passwords } from '../../auth/passwords.ts';
-import type { Member } from '../../member/member.ts';
+import type { ServedMember } from '../../member/views.ts';
 import { unauthorized } from '../errors.ts';
 import { confirmRead, storeOf } from '../member-calls.ts';
 import type { AccountStore } from './account-store.ts';
@@ -52,7 +47,7 @@ const UNVERIFIED: Identity = { kind: 'unverified' };
 const LOG_INTERVAL_MS = 1_000;
 
 export class Guard {
-  readonly #member: Member;
+  readonly #member: ServedMember;
   readonly #accounts: AccountStore;
   readonly #passwords: Passwords;
   /** `Passwords` remembers a verified password for as long as it gets the same object. */
@@ -60,7 +55,7 @@ export class Guard {
   #loggedMs = Number.NEGATIVE_INFINITY;
   #suppressed = 0;
 
-  constructor(member: Member, accounts: AccountStore, passwords: Passwords) {
+  constructor(member: ServedMember, accounts: AccountStore, passwords: Passwords) {
     this.#member = member;
     this.#accounts = accounts;
     this.#passwords = passwords;

@@ -1,7 +1,8 @@
 /** `/v2/auth`: v2 users, v2 roles, and the switch that makes them count. */
+
 import { inByteOrder } from '../../auth/auth-store.ts';
 import { MAX_PASSWORD_BYTES, type Passwords } from '../../auth/passwords.ts';
-import type { Member } from '../../member/member.ts';
+import type { ServedMember } from '../../member/views.ts';
 import type { AccountStore } from '../auth/account-store.ts';
 import { type Accounts, asNames, asPermissions, asString, permissionsOf, ROOT } from '../auth/accounts.ts';
 import {
@@ -23,12 +24,12 @@ const ADMIN: Need = { kind: 'admin' };
 type Update = AccountStore['update'];
 
 export class AuthEndpoint {
-  readonly #member: Member;
+  readonly #member: ServedMember;
   readonly #guard: Guard;
   readonly #accounts: AccountStore;
   readonly #passwords: Passwords;
 
-  constructor(member: Member, guard: Guard, accounts: AccountStore, passwords: Passwords) {
+  constructor(member: ServedMember, guard: Guard, accounts: AccountStore, passwords: Passwords) {
     this.#member = member;
     this.#guard = guard;
     this.#accounts = accounts;

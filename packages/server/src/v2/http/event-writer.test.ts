@@ -2,9 +2,9 @@ import { PassThrough } from 'node:stream';
 import { setImmediate as turn } from 'node:timers/promises';
 import { SimEnv } from '@quorate/testing';
 import { expect, test, vi } from 'vitest';
+import type { V2Event } from '../../apply/v2/operations.ts';
 import { ResponseMemoryLimiter } from '../../http/gateway/memory-limiter.ts';
 import { WorkScheduler } from '../../http/work-scheduler.ts';
-import type { V2Event } from '../store/operations.ts';
 import { EventWriter, lineOf } from './event-writer.ts';
 import { toJson } from './exchange.ts';
 

@@ -1,10 +1,10 @@
 /** Writes events to the response of a wait: a small one at once, a large one as fast as it is read. */
 import type { ServerResponse } from 'node:http';
+import type { V2Event } from '../../apply/v2/operations.ts';
 import { ChunkQueue, type TextSink } from '../../http/chunk-queue.ts';
 import { ResponseSink, SMALL_BYTES } from '../../http/gateway/gateway.ts';
 import type { ResponseMemoryLimiter } from '../../http/gateway/memory-limiter.ts';
 import type { WorkScheduler } from '../../http/work-scheduler.ts';
-import type { V2Event } from '../store/operations.ts';
 import { escapedChunks, escapeLikeGo } from './exchange.ts';
 
 /** The bytes of a small event, or the JSON of a large one before it is escaped. Watchers share it. */

@@ -1,22 +1,23 @@
 /** `/v2/keys`: reads and waits are served from this member's store, writes go through the log. */
-import { DomainError } from '../../errors.ts';
-import { ByteBudget } from '../../http/gateway/body.ts';
-import { SMALL_BYTES, sendChunks } from '../../http/gateway/gateway.ts';
-import { ResponseMemoryLimiter } from '../../http/gateway/memory-limiter.ts';
-import { WorkScheduler } from '../../http/work-scheduler.ts';
-import type { Member } from '../../member/member.ts';
-import { callerOf, type Guard, type Identity, type Need } from '../auth/guard.ts';
-import { HttpError, KeyError } from '../errors.ts';
-import { confirmRead, propose, storeOf } from '../member-calls.ts';
-import { readBounds } from '../store/history.ts';
-import { findNode, MAX_VALUE_BYTES } from '../store/layout.ts';
+
+import { readBounds } from '../../apply/v2/history.ts';
+import { findNode, MAX_VALUE_BYTES } from '../../apply/v2/layout.ts';
 import {
   isDeletion,
   type V2Event,
   type V2Outcome,
   type V2WriteOperation,
   type WriteAction,
-} from '../store/operations.ts';
+} from '../../apply/v2/operations.ts';
+import { DomainError } from '../../errors.ts';
+import { ByteBudget } from '../../http/gateway/body.ts';
+import { SMALL_BYTES, sendChunks } from '../../http/gateway/gateway.ts';
+import { ResponseMemoryLimiter } from '../../http/gateway/memory-limiter.ts';
+import { WorkScheduler } from '../../http/work-scheduler.ts';
+import type { ServedMember } from '../../member/views.ts';
+import { callerOf, type Guard, type Identity, type Need } from '../auth/guard.ts';
+import { HttpError, KeyError } from '../errors.ts';
+import { confirmRead, propose, storeOf } from '../member-calls.ts';
 import type { Watcher, WatchHub } from '../watch-hub.ts';
 import { type EventLine, EventWriter, lineOf } from './event-writer.ts';
 import { type Exchange, escapedChunks, type Headers, JSON_TYPE } from './exchange.ts';
@@ -39,7 +40,7 @@ const tooManyLargeWrites = (): HttpError => new HttpError(429, 'too many large w
 const isLarge = ({ value }: Call['request']): boolean => value.length > SMALL_BYTES;
 
 export class KeysEndpoint {
-  readonly #member: Member;
+  readonly #member: ServedMember;
   readonly #guard: Guard;
   readonly #hub: WatchHub;
   readonly #stats: Stats;
@@ -58,7 +59,7 @@ export class KeysEndpoint {
   /** All watchers of an event share its bytes. */
   readonly #lines = new WeakMap<V2Event, EventLine>();
 
-  constructor(member: Member, guard: Guard, hub: WatchHub, stats: Stats) {
+  constructor(member: ServedMember, guard: Guard, hub: WatchHub, stats: Stats) {
     this.#member = member;
     this.#guard = guard;
     this.#hub = hub;

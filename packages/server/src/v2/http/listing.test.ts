@@ -1,6 +1,6 @@
 import { CompactedError, memoryBackend, openStore } from '@quorate/mvcc';
 import { expect, test } from 'vitest';
-import { nodeKey } from '../store/layout.ts';
+import { nodeKey } from '../../apply/v2/layout.ts';
 import { readDirectory, restartIfOvertaken } from './listing.ts';
 
 /** A store whose reads yield at every chance, and a way to write `/dir` anew. */

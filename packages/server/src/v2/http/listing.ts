@@ -7,7 +7,6 @@ import {
   type Store,
   StoreReplacedError,
 } from '@quorate/mvcc';
-import { promised } from '../member-calls.ts';
 import {
   decodeNode,
   nodeKey,
@@ -16,7 +15,8 @@ import {
   type StoredNode,
   subtree,
   ttlOf,
-} from '../store/layout.ts';
+} from '../../apply/v2/layout.ts';
+import { promised } from '../member-calls.ts';
 import { escapeLikeGo } from './exchange.ts';
 
 const MAX_ATTEMPTS = 3;

@@ -1,21 +1,22 @@
 /** `/v2/members` and `/v2/machines`. The caller has been admitted. */
-import { formatId } from '../../cluster/ids.ts';
-import type { MemberInfo } from '../../cluster/members.ts';
+
 import { parseUrl } from '../../config/urls.ts';
 import { DomainError } from '../../errors.ts';
-import type { Member } from '../../member/member.ts';
+import type { ServedMember } from '../../member/views.ts';
+import { formatId } from '../../membership/ids.ts';
+import type { MemberInfo } from '../../membership/members.ts';
 import { asNames } from '../auth/accounts.ts';
 import { HttpError } from '../errors.ts';
 import { NO_DEADLINE, promised } from '../member-calls.ts';
 import { type Exchange, fieldsOf, TEXT_TYPE } from './exchange.ts';
 
-export function listMachines(member: Member, exchange: Exchange): void {
+export function listMachines(member: ServedMember, exchange: Exchange): void {
   const urls = member.members().flatMap(({ clientUrls }) => clientUrls);
   exchange.send(200, TEXT_TYPE, urls.sort().join(', '));
 }
 
 /** @param name what follows `/v2/members/` */
-export function listMembers(member: Member, exchange: Exchange, name: string): void {
+export function listMembers(member: ServedMember, exchange: Exchange, name: string): void {
   const members = member.members().toSorted((a, b) => (a.id < b.id ? -1 : 1));
   const leader = members.find(({ id }) => id === member.leader);
   if (name === '') exchange.sendJson(200, { members: members.map(viewOf) });
@@ -26,7 +27,7 @@ export function listMembers(member: Member, exchange: Exchange, name: string): v
 
 /** @param name what follows `/v2/members/` */
 export async function changeMembers(
-  { cluster }: Member,
+  { cluster }: ServedMember,
   exchange: Exchange,
   name: string,
   body: string,

@@ -1,10 +1,11 @@
 /** `/v2/stats`: what this member has counted since it started. */
-import { formatId } from '../../cluster/ids.ts';
-import type { Member } from '../../member/member.ts';
+
+import { timestamp } from '../../apply/v2/layout.ts';
+import type { WriteAction } from '../../apply/v2/operations.ts';
+import type { ServedMember } from '../../member/views.ts';
+import { formatId } from '../../membership/ids.ts';
 import type { PeerTraffic } from '../../transport/traffic.ts';
 import { HttpError } from '../errors.ts';
-import { timestamp } from '../store/layout.ts';
-import type { WriteAction } from '../store/operations.ts';
 import type { WatchHub } from '../watch-hub.ts';
 
 export type TrafficSource = () => Iterable<readonly [id: bigint, traffic: PeerTraffic]>;
@@ -21,14 +22,14 @@ const COUNTERS = {
 } as const;
 
 export class Stats {
-  readonly #member: Member;
+  readonly #member: ServedMember;
   readonly #hub: WatchHub;
   readonly #traffic: TrafficSource;
   readonly #counts: Record<string, number> = {};
   readonly #startedMs: number;
   #leaderSinceMs: number;
 
-  constructor(member: Member, hub: WatchHub, traffic: TrafficSource) {
+  constructor(member: ServedMember, hub: WatchHub, traffic: TrafficSource) {
     this.#member = member;
     this.#hub = hub;
     this.#traffic = traffic;

@@ -1,0 +1,85 @@
+/**
+ * The space quota (sem-174 to sem-176).
+ *
+ * The cost of a write is etcd's estimate: 256 bytes plus the data for a put, 64 for a lease, and the costlier
+ * branch for a txn. Deletes and compactions are free, so that a full member can be emptied.
+ */
+
+import type { Operation, TxnStep } from './operations.ts';
+import { isDeletion } from './v2/operations.ts';
+
+const PUT_BYTES = 256;
+const LEASE_BYTES = 64;
+/** The size is cached because every write needs it. etcd's is equally stale, by one backend batch. */
+const SIZE_MAX_AGE_MS = 100;
+/** Below the share at which a defragmentation starts, and above the room at which old log gives way. */
+const SPARE_QUOTA_SHARE = 0.8;
+const SPARE_DISK_BYTES = 512 << 20;
+
+/**
+ * Whether the database can grow by `addedBytes` and still leave writes plenty of room.
+ * @param quotaBytes 0 or less means no limit
+ * @param freeDiskBytes null if it is unknown
+ */
+export function hasSpareRoom(
+  quotaBytes: number,
+  freeDiskBytes: number | null,
+  fileBytes: number,
+  addedBytes: number,
+): boolean {
+  const fitsQuota = quotaBytes <= 0 || fileBytes + addedBytes < SPARE_QUOTA_SHARE * quotaBytes;
+  return fitsQuota && (freeDiskBytes === null || freeDiskBytes - addedBytes > SPARE_DISK_BYTES);
+}
+
+export function costBytes(operation: Operation | TxnStep): number {
+  switch (operation.kind) {
+    case 'put':
+      return PUT_BYTES + operation.key.length + operation.value.length;
+    case 'v2-write':
+      return isDeletion(operation.action) ? 0 : PUT_BYTES + operation.path.length + operation.value.length;
+    case 'lease-grant':
+      return LEASE_BYTES;
+    case 'txn':
+      return Math.max(sumOf(operation.success), sumOf(operation.failure));
+    default:
+      return 0;
+  }
+}
+
+function sumOf(steps: readonly TxnStep[]): number {
+  let sum = 0;
+  for (const step of steps) sum += costBytes(step);
+  return sum;
+}
+
+export class Quota {
+  readonly #limitBytes: number;
+  readonly #sizeBytes: () => number;
+  #lastSize = 0;
+  #measuredMs = Number.NEGATIVE_INFINITY;
+
+  /**
+   * @param limitBytes 0 or less means no limit
+   * @param sizeBytes returns the size of the database, including unflushed writes
+   */
+  constructor(limitBytes: number, sizeBytes: () => number) {
+    this.#limitBytes = limitBytes;
+    this.#sizeBytes = sizeBytes;
+  }
+
+  /** Whether `cost` more bytes fit. A cost of 0 always does. @param nowMs monotonic; it may lag */
+  fits(cost: number, nowMs: number): boolean {
+    if (cost === 0 || this.#limitBytes <= 0) return true;
+    // A refusal raises an alarm, so it must not rest on the size from before a defragmentation.
+    if (nowMs - this.#measuredMs > SIZE_MAX_AGE_MS || this.#lastSize + cost >= this.#limitBytes) {
+      this.#measuredMs = nowMs;
+      this.#lastSize = this.#sizeBytes();
+    }
+    return this.#lastSize + cost < this.#limitBytes;
+  }
+
+  /** Whether the database is full after a write of `cost`, which a new measurement already includes. */
+  isFullAfter(cost: number, nowMs: number): boolean {
+    return !this.fits(cost, nowMs) && this.#lastSize >= this.#limitBytes;
+  }
+}

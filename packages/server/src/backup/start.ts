@@ -1,0 +1,49 @@
+/** Connects the backup to this machine. A member loads this module only if it has `--backup-to`. */
+
+import { lstatSync, realpathSync } from 'node:fs';
+import { resolve } from 'node:path';
+import type { BackupConfig } from '../config/backup.ts';
+import type { BackupLocation } from '../config/backup-location.ts';
+import type { Environment } from '../config/environment.ts';
+import { ConfigError } from '../config/errors.ts';
+import type { LoggedMember } from '../member/views.ts';
+import { hasRoomForCopy } from '../node/disk-space.ts';
+import { SPOOL_FOLDER } from '../runtime/data-folder.ts';
+import { Backup } from './backup.ts';
+import { DirectoryStorage } from './node/directory-storage.ts';
+import type { BackupStorage } from './storage.ts';
+
+/** Loads the code for this kind of location. The function that it resolves with throws ConfigError. */
+export async function storageOpener(
+  location: BackupLocation,
+  environment: Environment,
+): Promise<(signal?: AbortSignal) => BackupStorage> {
+  if (location.kind === 'directory') return () => new DirectoryStorage(location.path);
+  const { S3Storage } = await import('./node/s3-storage.ts');
+  return (signal) => new S3Storage(location.bucket, location.prefix, environment, signal);
+}
+
+/** @throws ConfigError */
+export async function startBackup(member: LoggedMember, config: BackupConfig): Promise<Backup> {
+  const spool = `${member.config.dataDirectory}/${SPOOL_FOLDER}`;
+  const { location } = config;
+  if (location.kind === 'directory' && isSameFolder(spool, location.path))
+    throw new ConfigError(`--backup-to cannot be ${spool}, or where that leads: the member empties it`);
+  return new Backup(member, {
+    policy: config,
+    openStorage: await storageOpener(location, process.env),
+    spool: new DirectoryStorage(spool),
+    hasRoomForCopy: () => hasRoomForCopy(member),
+  });
+}
+
+/** Looks at the location only if the spool is a link, since it may be a mount that hangs. */
+function isSameFolder(spool: string, location: string): boolean {
+  if (resolve(spool) === resolve(location)) return true;
+  try {
+    return lstatSync(spool).isSymbolicLink() && realpathSync(spool) === realpathSync(location);
+  } catch {
+    // One of them does not exist yet.
+    return false;
+  }
+}
