@@ -1,5 +1,6 @@
 /** Connects the backup to this machine. A member loads this module only if it has `--backup-to`. */
 
+import type { Feature } from '../http/feature.ts';
 import { lstatSync, realpathSync } from 'node:fs';
 import { resolve } from 'node:path';
 import type { BackupConfig } from '../config/backup.ts';
@@ -24,17 +25,18 @@ export async function storageOpener(
 }
 
 /** @throws ConfigError */
-export async function startBackup(member: LoggedMember, config: BackupConfig): Promise<Backup> {
+export async function startBackup(member: LoggedMember, config: BackupConfig): Promise<Feature> {
   const spool = `${member.config.dataDirectory}/${SPOOL_FOLDER}`;
   const { location } = config;
   if (location.kind === 'directory' && isSameFolder(spool, location.path))
     throw new ConfigError(`--backup-to cannot be ${spool}, or where that leads: the member empties it`);
-  return new Backup(member, {
+  const backup = new Backup(member, {
     policy: config,
     openStorage: await storageOpener(location, process.env),
     spool: new DirectoryStorage(spool),
     hasRoomForCopy: () => hasRoomForCopy(member),
   });
+  return { metrics: backup, stop: () => backup.stop() };
 }
 
 /** Looks at the location only if the spool is a link, since it may be a mount that hangs. */

@@ -5,6 +5,7 @@
  * An app does not listen itself: `@quorate/grpc-server` hands it the connections that are not gRPC.
  */
 
+import type { FeatureRoutes } from './feature.ts';
 import type { IncomingMessage, Server, ServerResponse } from 'node:http';
 import type { Duplex } from 'node:stream';
 import { commonNameOf } from '@quorate/grpc-server';
@@ -28,20 +29,13 @@ import { MetricsRegistry } from './metrics/registry.ts';
 import { currentResponse, pipelinedResponses, serveInTurn } from './pipelining.ts';
 import type { RecipeApi } from './recipes/api.ts';
 
-/** What serves the paths under `/v2/`. */
-export interface V2Routes {
-  readonly maxBodyBytes: number;
-  handle(request: IncomingMessage, response: ServerResponse, isForgeable: boolean): void;
-  close(): void;
-}
-
 export interface HttpAppOptions {
   readonly surface: 'client' | 'metrics';
   readonly member: ServedMember;
   /** Null if this app serves no gateway. */
   readonly gateway: GatewayOptions | null;
   /** Null without --enable-v2. */
-  readonly v2: V2Routes | null;
+  readonly v2: FeatureRoutes | null;
   readonly access: AccessRules;
   readonly metrics: readonly MetricsSource[];
   /** See `Health`. */

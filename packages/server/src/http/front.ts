@@ -9,6 +9,7 @@
  * HTTP request. Counters that must run from the start live here.
  */
 
+import type { FeatureRoutes } from './feature.ts';
 import type { Server } from 'node:http';
 import {
   createGrpcServer,
@@ -23,7 +24,7 @@ import type { MeasuredMember } from '../member/views.ts';
 import type { AccessRules } from '../runtime/browser-access.ts';
 import { STORE_FOLDER, walDirectoryOf } from '../runtime/data-folder.ts';
 import type { MetricsSink, MetricsSource } from '../runtime/metrics-source.ts';
-import type { HttpApp, V2Routes } from './app.ts';
+import type { HttpApp } from './app.ts';
 import { CallMetrics } from './metrics/calls.ts';
 import { diskSpaceMetrics } from './metrics/disk-space.ts';
 import { keyMetrics } from './metrics/keys.ts';
@@ -38,7 +39,7 @@ export interface HttpFrontConfig {
   readonly hasMetricsListeners: boolean;
   readonly enableGateway: boolean;
   /** Null without --enable-v2. */
-  readonly v2: V2Routes | null;
+  readonly v2: FeatureRoutes | null;
   readonly access: AccessRules;
   readonly extensiveMetrics: boolean;
   readonly maxMessageBytes: number;

@@ -1,23 +1,23 @@
 /** The part of v2 that every server loads. */
 
+import type { Feature } from '../http/feature.ts';
 import type { Passwords } from '../auth/passwords.ts';
 import type { ServerConfig } from '../config/config.ts';
 import type { ServedMember } from '../member/views.ts';
-import type { V2Api } from './api.ts';
 import { startV2Expiry } from './expiry.ts';
 import type { TrafficSource } from './http/stats.ts';
 
-/** @returns null without --enable-v2 */
+/** It has routes only with --enable-v2. */
 export async function startV2(
   member: ServedMember,
   config: ServerConfig,
   passwords: Passwords,
   traffic: TrafficSource,
-): Promise<V2Api | null> {
+): Promise<Feature> {
   startV2Expiry(member);
-  if (!config.enableV2) return null;
+  if (!config.enableV2) return {};
   if (config.autoCompaction === null)
     member.env.log.log('warn', 'v2 clients never compact: set --auto-compaction-retention');
   const api = await import('./api.ts');
-  return new api.V2Api(member, passwords, traffic, config.clientCertAuth);
+  return { routes: new api.V2Api(member, passwords, traffic, config.clientCertAuth) };
 }

@@ -8,7 +8,7 @@ import { methods } from '@quorate/proto';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { WebSocket } from 'ws';
 import { GATEWAY_ROUTES } from '../../src/http/gateway/routes.ts';
-import { STOP_GRACE_MS } from '../../src/server.ts';
+import { STOP_GRACE_MS } from '../../src/wiring/running-server.ts';
 import { ask, b64, call, type HttpServer, RawSocket, startHttpServer } from '../support/http-server.ts';
 
 const run = promisify(execFile);

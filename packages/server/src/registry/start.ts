@@ -1,5 +1,6 @@
 /** What --enable-service-registry starts: DNS on every member, and the reconciler on the leader. */
 
+import type { Feature } from '../http/feature.ts';
 import { isIPv4, isIPv6 } from 'node:net';
 import type { HandlerTable } from '@quorate/grpc-server';
 import { REGISTRY_CREDENTIALS } from '../auth/registry-caller.ts';
@@ -20,7 +21,7 @@ export async function startRegistry(
   handlers: HandlerTable,
   config: RegistryConfig,
   descriptors: DescriptorReserve,
-): Promise<void> {
+): Promise<Feature> {
   const { env } = member;
   const client = new LocalClient({ handlers, env, metadata: REGISTRY_CREDENTIALS, peer: 'service registry' });
   const responder = new DnsResponder(client.kv, env, config.zone);
@@ -53,4 +54,5 @@ export async function startRegistry(
   member.onLeaderChange(onLeader);
   onLeader(member.leader);
   void member.halted.then(() => reconciler?.stop());
+  return {};
 }

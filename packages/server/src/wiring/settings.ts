@@ -1,0 +1,137 @@
+/** Translates the server's configuration into that of the member, of HTTP and of the gRPC transport. */
+
+import { totalmem } from 'node:os';
+import { defaultLimits, type Limits } from '@quorate/grpc-server';
+import { DEFAULT_LIMITS } from '@quorate/mvcc';
+import { resolveSrv } from '@quorate/proto/flags';
+import { BootstrapError } from '../cluster/bootstrap.ts';
+import { discoverCluster } from '../cluster/discovery.ts';
+import { discoverBySrv } from '../cluster/srv-discovery.ts';
+import { awaitsPort } from '../config/advertise.ts';
+import { maxCatchUpBytes, maxFollowerLogBytes, type ServerConfig } from '../config/config.ts';
+import type { DiscoveryConfig } from '../config/discovery.ts';
+import type { MemberConfig } from '../config/member-config.ts';
+import { maxStreamsOf } from '../config/memory.ts';
+import type { HttpFrontConfig } from '../http/front.ts';
+import { freeListLimits } from '../member/auto-space.ts';
+import type { World } from '../member/world.ts';
+import { DiscoveryClient } from '../node/discovery-client.ts';
+import { FREE_LIST_DISK_LIMITS } from '../node/disk-space.ts';
+
+const GRPC_OVERHEAD_BYTES = 512 * 1024;
+
+/** About 20,000 deleted keys. A shorter entry would not repay starting again after a flush. */
+const MAX_TRANSACTION_MS = 100;
+
+/**
+ * Each waiting upload holds a window, so a low memory limit gets a smaller one. A put of 64 KiB still fits.
+ */
+const TIGHT_WINDOW_BYTES = 72 * 1024;
+
+export function memberConfig(config: ServerConfig, world: World): MemberConfig {
+  const { discoverySrv, name, peerUrls, advertiseClientUrls, listenClientUrls } = config;
+  return {
+    name,
+    dataDirectory: config.dataDir,
+    walDirectory: config.walDir,
+    initialCluster: config.initialCluster,
+    hasInitialCluster: config.hasInitialCluster,
+    initialClusterMinMembers: config.initialClusterMinMembers,
+    advertisedPeerUrls: config.advertisedPeerUrls,
+    ...(discoverySrv === null
+      ? {}
+      : {
+          discoverCluster: () =>
+            discoverBySrv(
+              discoverySrv,
+              { name, peerUrls },
+              world.resolveSrv ?? resolveSrv,
+              world.resolveHost,
+            ),
+        }),
+    ...(config.discovery === null ? {} : { discoverCluster: discoverer(config, config.discovery, world) }),
+    initialClusterToken: config.clusterToken,
+    initialClusterState: config.initialClusterState,
+    forceNewCluster: config.forceNewCluster,
+    clientUrls: advertiseClientUrls.some((url) => awaitsPort(url, listenClientUrls))
+      ? null
+      : advertiseClientUrls,
+    heartbeatMs: config.heartbeatMs,
+    electionMs: config.electionMs,
+    preVote: config.preVote,
+    advanceFirstElection: config.advanceFirstElection,
+    strictReconfigCheck: config.strictReconfigCheck,
+    maxLearners: config.maxLearners,
+    snapshotCount: config.snapshotCount,
+    snapshotCatchUpEntries: config.snapshotCatchUpEntries,
+    maxCatchUpBytes: maxCatchUpBytes(config),
+    maxFollowerLogBytes: maxFollowerLogBytes(config),
+    maxLogBacklogBytes: config.backup?.maxBacklogBytes,
+    maxRequestBytes: config.maxRequestBytes,
+    maxProposalBytes: config.memory.proposalBytes,
+    storeLimits: {
+      rangeCacheBytes: Math.min(DEFAULT_LIMITS.rangeCacheBytes, config.memory.rangeCacheBytes),
+      concurrentReadBytes: Math.min(DEFAULT_LIMITS.concurrentReadBytes, config.memory.readBytes),
+      maxTransactionMs: MAX_TRANSACTION_MS,
+      ...freeListLimits(config.autoSpace, config.quotaBytes),
+      ...FREE_LIST_DISK_LIMITS,
+    },
+    maxTxnOps: config.maxTxnOps,
+    quotaBytes: config.quotaBytes,
+    memoryBytes: Math.min(totalmem(), config.memory.limitBytes),
+    watchProgressIntervalMs: config.watchProgressIntervalMs,
+    timeApplies: config.extensiveMetrics,
+    versionCheckMs: config.versionCheckMs,
+    holdFeatureLevel: config.holdFeatureLevel,
+    slowApplyMs: config.slowApplyMs,
+    corruptionChecks: config.corruptionChecks,
+    leaseCheckpoints: config.leaseCheckpoints,
+    unsafeNoFsync: config.unsafeNoFsync,
+  };
+}
+
+function discoverer(config: ServerConfig, discovery: DiscoveryConfig, { env }: World) {
+  return async () => {
+    if (config.initialClusterState === 'existing') {
+      throw new BootstrapError(
+        'discovery only forms new clusters: to join one, set --initial-cluster instead',
+      );
+    }
+    return discoverCluster(new DiscoveryClient(discovery), discovery.token, config, env);
+  };
+}
+
+export function httpConfig(
+  config: ServerConfig,
+): Omit<HttpFrontConfig, 'transport' | 'v2' | 'hasStalledThread'> {
+  return {
+    hasOwnListeners: config.listenClientHttpUrls.length > 0,
+    hasMetricsListeners: config.listenMetricsUrls.length > 0,
+    enableGateway: config.enableGateway,
+    access: {
+      hosts: config.hostWhitelist,
+      origins: config.corsOrigins,
+      ownUrls: config.advertiseClientUrls,
+      clientCertAuth: config.clientCertAuth,
+    },
+    extensiveMetrics: config.extensiveMetrics,
+    maxMessageBytes: config.maxRequestBytes + GRPC_OVERHEAD_BYTES,
+  };
+}
+
+/** @param threads that each have a transport with these limits */
+export function transportLimits(config: ServerConfig, threads = 1): Partial<Limits> {
+  const { maxConcurrentStreams, memory } = config;
+  const isTight = memory.requestBytes < defaultLimits.maxHeldRequestBytes;
+  const uploadBytes = Math.min(defaultLimits.concurrentUploadBytes, memory.requestBytes / 4);
+  return {
+    maxRequestMessageBytes: config.maxRequestBytes + GRPC_OVERHEAD_BYTES,
+    maxHeldRequestBytes: Math.min(defaultLimits.maxHeldRequestBytes, memory.requestBytes),
+    streamWindowBytes: isTight ? TIGHT_WINDOW_BYTES : defaultLimits.streamWindowBytes,
+    concurrentUploadBytes: Math.ceil(uploadBytes / threads),
+    serverQueueBytes: Math.min(defaultLimits.serverQueueBytes, memory.responseBytes),
+    connectionQueueBytes: Math.min(defaultLimits.connectionQueueBytes, Math.floor(memory.responseBytes / 2)),
+    maxConcurrentStreams,
+    maxServerStreams: Math.ceil(Math.min(defaultLimits.maxServerStreams, maxStreamsOf(memory)) / threads),
+  };
+}

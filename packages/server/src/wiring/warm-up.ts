@@ -1,0 +1,32 @@
+/** What a server loads in the background once it serves. */
+
+import { freemem } from 'node:os';
+import type { ServerConfig } from '../config/config.ts';
+import type { HttpFront } from '../http/front.ts';
+import type { Member } from '../member/member.ts';
+import type { World } from '../member/world.ts';
+import { warmPageCache } from '../node/page-cache.ts';
+import { STORE_FOLDER } from '../runtime/data-folder.ts';
+
+/** From serving until what is loaded late is loaded. */
+const PREPARE_MS = 100;
+
+/**
+ * What a start leaves out so that it is quick is loaded soon after, not when it is needed: then there may be
+ * no file descriptors left, and a member without a thread to flush with would have to end. A bundle
+ * needs no descriptor to load HTTP, so it saves that memory until the first request.
+ */
+export function prepareSoon(member: Member, front: HttpFront, world: World): void {
+  const timer = member.env.setTimer(PREPARE_MS, () => {
+    if (!world.isBundled) front.prepare();
+    member.store.prepare();
+  });
+  void member.stopped.then(() => timer.cancel());
+}
+
+export function startWarming(member: Member, { dataDir, memory }: ServerConfig): void {
+  const roomBytes = Math.min(freemem(), memory.limitBytes) / 2;
+  const stop = new AbortController();
+  void warmPageCache(`${dataDir}/${STORE_FOLDER}`, roomBytes, stop.signal, member.env);
+  void member.stopped.then(() => stop.abort());
+}
