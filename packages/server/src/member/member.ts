@@ -10,8 +10,10 @@
  * `start-member.ts` opens the data folder and constructs it. Read next: `../consensus/driver.ts`.
  */
 
+import { raftConfigOf } from './raft-config.ts';
+import { Upkeep } from './upkeep.ts';
+import { LeaderWatch } from '../consensus/leader-watch.ts';
 import type { EventBatch, Store } from '@quorate/mvcc';
-import { etcdApi } from '@quorate/proto';
 import {
   type ConfState,
   EMPTY_CONF,
@@ -28,41 +30,30 @@ import type { Applied } from '../apply/applier.ts';
 import { ApplyLoop } from '../apply/apply-loop.ts';
 import { EntryError } from '../apply/entry-codec.ts';
 import type { Operation } from '../apply/operations.ts';
-import { revisionJump } from '../apply/revision-jump.ts';
 import type { Caller } from '../auth/access.ts';
 import type { AuthStore } from '../auth/auth-store.ts';
 import { ClusterAdmin } from '../cluster/admin.ts';
 import { Formation } from '../cluster/formation.ts';
-import { KeyRegistrar } from '../cluster/member-keys.ts';
 import { concernsPeers, Peers } from '../cluster/peers.ts';
 import { Publisher } from '../cluster/publisher.ts';
-import { VersionMonitor } from '../cluster/version-monitor.ts';
-import { electionTicksOf, limitsOf, type MemberConfig, type MemberLimits } from '../config/member-config.ts';
+import { limitsOf, type MemberConfig, type MemberLimits } from '../config/member-config.ts';
 import type { Recheck } from '../consensus/config-changes.ts';
 import { Driver } from '../consensus/driver.ts';
-import { EarlyElection } from '../consensus/early-election.ts';
-import { ElectionTickAdvance } from '../consensus/election-tick-advance.ts';
 import { checkForwarded, encodeChecked } from '../consensus/entry-check.ts';
-import { HangMonitor } from '../consensus/hang-monitor.ts';
 import type { ActingHost } from '../consensus/host.ts';
 import { LogRetention } from '../consensus/log-retention.ts';
 import { PendingRevocations } from '../consensus/pending-revocations.ts';
 import { type ProposalDone, Proposals } from '../consensus/proposals.ts';
 import { Reads, type Urgency } from '../consensus/reads.ts';
-import { ReplicationGuard } from '../consensus/replication-guard.ts';
-import { StallGuard } from '../consensus/stall-guard.ts';
-import { MAX_UNSYNCED_APPENDS } from '../consensus/stragglers.ts';
 import { timeoutError } from '../consensus/timeout-reason.ts';
 import { WalStorage } from '../consensus/wal-storage.ts';
 import type { Env, LogLevel } from '../env.ts';
 import { type Cancellable, DomainError, type Done } from '../errors.ts';
-import { CorruptionCheck } from '../integrity/corruption-check.ts';
-import { Scrubber } from '../integrity/scrubber.ts';
 import { StateMonitor } from '../integrity/state-monitor.ts';
 import type { Lessor } from '../lease/lessor.ts';
 import { type DecodedChange, encodeChange, type MembershipChange } from '../membership/change.ts';
 import { ConfHistory } from '../membership/conf-history.ts';
-import { FEATURE_LEVEL, type Feature, levelOfOperation, withLevel } from '../membership/features.ts';
+import { type Feature, levelOfOperation } from '../membership/features.ts';
 import { formatId } from '../membership/ids.ts';
 import type { MemberInfo } from '../membership/members.ts';
 import type { Failpoint } from '../runtime/failpoints.ts';
@@ -81,8 +72,6 @@ import type { World } from './world.ts';
 import { WriteAdmission } from './write-admission.ts';
 
 const DEFAULT_SLOW_APPLY_MS = 100;
-/** The most that raft keeps in memory for a slow follower. The rest is read from the WAL. */
-const DEFAULT_TAIL_BYTES = 8 * 1024 * 1024;
 
 export class Member implements ActingHost, MeasuredMember, CachedMember, LoggedMember {
   readonly config: MemberConfig;
@@ -121,18 +110,11 @@ export class Member implements ActingHost, MeasuredMember, CachedMember, LoggedM
   readonly #applyLoop: ApplyLoop;
   readonly #retention: LogRetention;
   readonly #installer: SnapshotInstaller;
-  readonly #earlyElection: EarlyElection | null;
-  readonly #tickAdvance: ElectionTickAdvance | null;
-  readonly #stallGuard: StallGuard;
-  readonly #hangMonitor: HangMonitor;
-  readonly #replicationGuard: ReplicationGuard;
+  readonly #leaderWatch: LeaderWatch;
   readonly #peers: Peers;
   readonly #formation: Formation;
-  readonly #versionMonitor: VersionMonitor;
-  readonly #keyRegistrar: KeyRegistrar;
   readonly #stateMonitor: StateMonitor;
-  readonly #corruptionCheck: CorruptionCheck;
-  readonly #scrubber: Scrubber;
+  readonly #upkeep: Upkeep;
   readonly #lifecycle: MemberLifecycle;
   readonly #publisher: Publisher;
   readonly #appliedListeners = new Listeners<EventBatch>();
@@ -144,7 +126,6 @@ export class Member implements ActingHost, MeasuredMember, CachedMember, LoggedM
   #isLearner = true;
   #isAlone = false;
   #isStale = false;
-  #isJumping = false;
   #isHopeless = (): boolean => false;
 
   constructor(config: MemberConfig, world: World, resources: MemberResources) {
@@ -174,20 +155,7 @@ export class Member implements ActingHost, MeasuredMember, CachedMember, LoggedM
     const conf = members.conf ?? EMPTY_CONF;
     const snapshots = new OutgoingSnapshots(store, env, this.#confs);
     const storage = new WalStorage(wal, { hardState, conf }, snapshots);
-    const node = resources.createNode({
-      id: this.memberId,
-      storage,
-      applied: store.appliedIndex,
-      conf,
-      random: (bound) => env.randomInt(bound),
-      electionTicks: electionTicksOf(config),
-      heartbeatTicks: 1,
-      preVote: config.preVote,
-      earlyCommit: true,
-      earlyApply: true,
-      maxInflightMessages: MAX_UNSYNCED_APPENDS,
-      maxTailBytes: config.raftTailBytes ?? DEFAULT_TAIL_BYTES,
-    });
+    const node = resources.createNode(raftConfigOf(this, storage, conf));
     this.#storage = storage;
     this.#node = node;
     const onFatal = (error: Error): void => this.abort(error);
@@ -238,7 +206,7 @@ export class Member implements ActingHost, MeasuredMember, CachedMember, LoggedM
       },
       onSoftState: (current, previous) => this.#onSoftState(current, previous),
       onLeaderAppend: (entries) => this.revocations.appended(entries),
-      onUnreachable: (id) => this.#replicationGuard.noteUnreachable(id),
+      onUnreachable: (id) => this.#leaderWatch.onUnreachable(id),
       onTick: (nowMs) => this.#onTick(nowMs),
       onFatal,
     });
@@ -247,25 +215,16 @@ export class Member implements ActingHost, MeasuredMember, CachedMember, LoggedM
     this.#installer.storeReplaced.add((meta) => this.#reloadState(meta));
     this.#installer.installed.add((meta) => this.#onSnapshotInstalled(meta));
     this.#retention = new LogRetention(this, wal, snapshots, this.#confs, world);
-    this.#earlyElection = config.preVote ? new EarlyElection(this, node, this.#driver) : null;
-    this.#tickAdvance =
-      config.advanceFirstElection && !config.preVote ? new ElectionTickAdvance(this, node) : null;
-    this.#stallGuard = new StallGuard(this, this.#driver);
-    this.#hangMonitor = new HangMonitor(this, this.#driver);
-    this.#replicationGuard = new ReplicationGuard(this, this.#driver);
+    this.#leaderWatch = new LeaderWatch(this, node, this.#driver);
 
     this.#peers = new Peers(this, members, resources);
-    const offered = withLevel(etcdApi.version, config.holdFeatureLevel ? 0 : FEATURE_LEVEL);
-    this.#versionMonitor = new VersionMonitor(this, members, offered, config.versionCheckMs);
-    this.#keyRegistrar = new KeyRegistrar(this, members);
     this.#stateMonitor = new StateMonitor(this, state.stateHash, this.#confs);
     snapshots.withholdWhile(() => this.#stateMonitor.isDisputed);
-    this.#corruptionCheck = new CorruptionCheck(this);
-    this.#scrubber = new Scrubber(this.store, this.env);
+    this.#upkeep = new Upkeep(this, members, this.#stateMonitor);
     this.cluster = new ClusterAdmin(this, members, this.#driver);
     this.#lifecycle = new MemberLifecycle(this, this.#proposals, resources, () => this.#halt());
     this.#admission = new WriteAdmission(this, this.#proposals, state.alarms, this.#lifecycle);
-    this.#publisher = new Publisher(this, members, this.#lifecycle, this.#versionMonitor);
+    this.#publisher = new Publisher(this, members, this.#lifecycle, this.#upkeep.versions);
     this.leaving = this.#lifecycle.leaving;
     this.halted = this.#lifecycle.halted;
     this.stopped = this.#lifecycle.stopped;
@@ -277,13 +236,13 @@ export class Member implements ActingHost, MeasuredMember, CachedMember, LoggedM
     return this.#lifecycle.start(() => {
       this.#peers.onRemoved((by) => this.#lifecycle.dismiss(this.#peers.noteReport(by)));
       this.#peers.update();
-      this.#corruptionCheck.initial((error) => {
+      this.#upkeep.checkAtStart((error) => {
         if (error !== null) this.abort(error);
         if (this.ended) return;
         this.#driver.start();
         this.#formation.whenFormed(() => {
           this.#installer.listen();
-          this.#earlyElection?.start();
+          this.#leaderWatch.start();
         });
         this.network.onPresence((peer, presence) => this.#onPresence(peer, presence));
         this.#maybeServe();
@@ -504,7 +463,7 @@ export class Member implements ActingHost, MeasuredMember, CachedMember, LoggedM
   }
 
   get isLogHung(): boolean {
-    return this.#hangMonitor.isLogHung;
+    return this.#leaderWatch.hangs.isLogHung;
   }
 
   get pendingProposals(): number {
@@ -574,7 +533,7 @@ export class Member implements ActingHost, MeasuredMember, CachedMember, LoggedM
       proposalBytes: this.#proposals.bytes,
       raftLogBytes: this.#node.status().tailBytes,
       logBytes: this.#wal.writtenBytes,
-      diskWaitMs: this.#hangMonitor.waitedMs,
+      diskWaitMs: this.#leaderWatch.hangs.waitedMs,
       isInstalling: this.#installer.isInstalling,
       promotions: this.cluster.promotions,
     };
@@ -608,11 +567,8 @@ export class Member implements ActingHost, MeasuredMember, CachedMember, LoggedM
 
   #onTick(nowMs: number): void {
     this.#formation.tick();
-    this.#tickAdvance?.tick(nowMs);
-    this.#stallGuard.tick();
     // The store is busy with an installation, which may take minutes.
-    this.#hangMonitor.tick(this.#installer.isInstalling ? null : this.#applyLoop.blockedIndex);
-    this.#replicationGuard.tick();
+    this.#leaderWatch.tick(nowMs, this.#installer.isInstalling ? null : this.#applyLoop.blockedIndex);
     this.cluster.tick();
     // A new leader renews no lease before it has applied the entries of earlier terms.
     if (!this.#applyLoop.idle && this.store.appliedTerm < this.term)
@@ -623,23 +579,16 @@ export class Member implements ActingHost, MeasuredMember, CachedMember, LoggedM
     this.#reads.expire(nowMs);
     this.revocations.forgetUpTo(this.appliedIndex);
     this.#lifecycle.checkDrained();
-    this.#versionMonitor.tick(nowMs);
-    this.#keyRegistrar.tick();
-    this.#stateMonitor.tick();
-    this.#corruptionCheck.tick(nowMs);
-    this.#maybeJump();
-    this.#scrubber.tick(nowMs);
+    this.#upkeep.tick(nowMs);
     this.#publisher.maybePublish();
   }
 
   #onPresence(peer: bigint, presence: Presence): void {
     if (this.ended) return;
-    if (!this.#formation.isForming) this.#earlyElection?.onPresence(peer, presence);
+    if (!this.#formation.isForming) this.#leaderWatch.onPresence(peer, presence);
     if (presence !== 'connected') return;
     this.#formation.tick();
-    // A new cluster elects before its last member is there, and has no version until that one has answered.
-    this.#versionMonitor.reset();
-    this.#versionMonitor.tick(this.env.monotonicMs());
+    this.#upkeep.onPeerConnected();
   }
 
   #onSoftState({ leader }: SoftState, previous: SoftState): void {
@@ -652,21 +601,11 @@ export class Member implements ActingHost, MeasuredMember, CachedMember, LoggedM
     if (this.isLeader !== (previous.role === 'leader')) {
       if (this.isLeader) this.lessor.promote(this, this.limits.electionTimeoutMs);
       else this.lessor.demote();
-      this.#versionMonitor.reset();
-      this.#stateMonitor.reset();
-      this.#corruptionCheck.reset();
+      this.#upkeep.onRoleChange();
     }
-    this.#maybeJump();
+    this.#upkeep.maybeJump();
     this.#maybeServe();
     this.#publisher.maybePublish();
-  }
-
-  #maybeJump(): void {
-    if (!this.isLeader || this.#isJumping || !this.#awaitsJump) return;
-    this.#isJumping = true;
-    this.proposeInternal(revisionJump(this.env.wallMs(), false), Number.POSITIVE_INFINITY, () => {
-      this.#isJumping = false;
-    });
   }
 
   #onRevisionJump(): void {
@@ -773,7 +712,7 @@ export class Member implements ActingHost, MeasuredMember, CachedMember, LoggedM
   #halt(): void {
     this.#statusListeners.emit();
     this.#driver.end();
-    this.#earlyElection?.close();
+    this.#leaderWatch.close();
     this.#installer.close();
     this.#applyLoop.end();
     this.lessor.close();
