@@ -112,6 +112,27 @@ function start(options: {
   return { driver, node, wal, applied, told, failures, propose, read, readResults };
 }
 
+test.each([
+  ['the term never falls', () => ({ hardState: { term: 0, vote: NONE, commit: 0 } })],
+  ['a new term, entries and a snapshot are synced', () => ({ mustSync: false })],
+  ['entries are applied once', ({ entries }) => ({ committedEntries: [{ ...entries[0], index: 1 }] })],
+  ['only committed entries are applied', ({ entries }) => ({ committedEntries: entries })],
+])('the driver stops before it acts on a Ready that breaks the rule: %s', (rule, damage) => {
+  const env = new SimEnv(1);
+  const { node, wal, propose, applied, failures } = start({ env, disk: new SimDisk(new Random(1)) });
+  env.settle();
+  const lastIndex = wal.lastIndex();
+  const ready = node.ready.bind(node);
+  node.ready = () => {
+    const sound = ready();
+    return { ...sound, ...damage(sound) };
+  };
+  propose('a');
+  env.settle();
+  expect(failures).toMatchObject([{ name: 'InvariantError', message: expect.stringContaining(rule) }]);
+  expect([applied, wal.lastIndex()]).toEqual([[], lastIndex]);
+});
+
 describe('a cluster of one', () => {
   describe('the end of the turn in which a batch is saved', () => {
     function applied(count: number, meanwhile: (member: ReturnType<typeof start>) => void = () => {}) {

@@ -25,6 +25,7 @@
  * Proposals that arrive during a leader's append wait and form the next one (group commit).
  * Read next: `proposal-batcher.ts`, `commit-delay.ts`, `stragglers.ts`, `../apply/apply-loop.ts`.
  */
+import { assert } from '../runtime/assert.ts';
 import {
   ConfChangeError,
   type ConfState,
@@ -99,7 +100,7 @@ export interface DriverOptions {
 }
 
 /**
- * Of full batches. The followers commit without the leader's disk, so raft does not bound what waits for it.
+ * The most appends of full batches that may wait for the leader's own disk. The followers commit without the leader's disk, so raft does not bound what waits for it.
  */
 const MAX_OVERLAPPING_APPENDS = 2;
 
@@ -140,6 +141,8 @@ export class Driver {
   #term: number;
   #committedIndex: number;
   #appliedIndex: number;
+  /** The last entry that raft has handed out for applying, or that a snapshot covers. */
+  #handedIndex: number;
   #nextRound: Timer | null = null;
   #nextRoundMs = Number.POSITIVE_INFINITY;
   #lateHeartbeatsTotal = 0;
@@ -168,6 +171,7 @@ export class Driver {
     this.#commitGate = new CommitGate(this.#recoveredCommit, (entries) => options.onCommitted(entries));
     this.#committedIndex = this.#recoveredCommit;
     this.#appliedIndex = status.applied;
+    this.#handedIndex = status.applying;
     snapshots.onReady(() => {
       node.storageAvailable();
       this.scheduleTurn();
@@ -411,6 +415,7 @@ export class Driver {
 
   #handleReady(ready: Ready): void {
     const { reads, failpoint } = this.#options;
+    this.#checkReady(ready);
     if (ready.hardState !== null) {
       this.#term = ready.hardState.term;
       this.#committedIndex = Math.max(this.#committedIndex, ready.hardState.commit);
@@ -429,6 +434,21 @@ export class Driver {
     for (const { context, index } of ready.readStates) reads.confirmed(context, index);
     if (ready.readStates.length > 0) reads.applied(this.#appliedIndex);
     failpoint('raftBeforeAdvance');
+  }
+
+  /** Runs before anything of a `Ready` leaves this member, so that a bug stops it instead of spreading. */
+  #checkReady({ hardState, snapshot, entries, mustSync, committedEntries }: Ready): void {
+    const term = hardState?.term ?? this.#term;
+    assert(term >= this.#term, 'the term never falls', term);
+    const promises = term > this.#term || entries.length > 0 || snapshot !== null;
+    assert(mustSync || !promises, 'a new term, entries and a snapshot are synced');
+    if (snapshot !== null) this.#handedIndex = snapshot.meta.index;
+    if (committedEntries.length === 0) return;
+    const first = committedEntries[0]!.index;
+    assert(first === this.#handedIndex + 1, 'entries are applied once, in order and without a gap', first);
+    this.#handedIndex = committedEntries[committedEntries.length - 1]!.index;
+    const commit = Math.max(this.#committedIndex, hardState?.commit ?? 0);
+    assert(this.#handedIndex <= commit, 'only committed entries are applied', this.#handedIndex);
   }
 
   #setSoftState(state: SoftState): void {
@@ -476,6 +496,7 @@ export class Driver {
     const isAlone =
       snapshot === null && messages.length === 0 && proposals.size <= entries.length && reads.size === 0;
     const mayBlock = isAlone && this.#isBlockingHarmless(entries);
+    assert(pending.awaitsStore === (snapshot !== null), 'the WAL restarts once after each snapshot');
     failpoint('raftBeforeSave');
     pending.awaitsStore = false;
     const hardState = this.#unsavedHardState;
@@ -509,6 +530,7 @@ export class Driver {
     if (this.#ended) return;
     try {
       this.#options.failpoint('raftAfterSave');
+      assert(!pending.durable, 'the WAL reports each append once', pending.sequence);
       pending.durable = true;
       this.#releaseDurable();
       then?.();
