@@ -108,7 +108,9 @@ test.skipIf(!hasHistory).each([
   ['the oldest format', OLDEST],
 ])('a rolling upgrade from %s and the way back lose nothing', async (_, { commit, format }) => {
   const previous = build(commit);
-  const load = ['register', 'bank', 'set', 'lock', 'lease'] as const;
+  // A leader of the oldest build does not know the calls with which our followers renew leases.
+  const leased = commit === OLDEST.commit ? [] : (['lock', 'lease'] as const);
+  const load = ['register', 'bank', 'set', ...leased] as const;
   const options = { ...CLUSTER, command: previous, seed: 'upgrade', load };
   const { violations } = await inWorld(options, async (world) => {
     const { cluster } = world;

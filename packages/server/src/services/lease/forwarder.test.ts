@@ -82,23 +82,19 @@ test('a lease that was granted again is renewed, though the follower has applied
   expect(renewAcrossRevocation([60n, 60n])).toEqual([60]);
 });
 
-test('a leader of an older release is asked again without the term', () => {
+test('a leader that does not serve yet is asked again', () => {
   const calls: string[] = [];
   const answers = renewAtFollower((_to, method, request, _timeoutMs, done) => {
     calls.push(`${method} ${Buffer.from(request).toString('hex')}`);
-    if (method === 'lease-renew') done(null, Uint8Array.of(0, 0, 0, 0, 0, 0, 0, 60));
+    if (calls.length > 1) done(null, Uint8Array.of(0, 0, 0, 0, 0, 0, 0, 60));
     else done(new PeerError('PEER_METHOD', 'no such method'), null);
   });
   expect(answers).toEqual([60]);
-  expect(calls).toEqual([
-    'lease-renew-in-term 00000000000000030000000000000007',
-    'lease-renew 0000000000000007',
-  ]);
+  expect(calls).toEqual(Array(2).fill('lease-renew-in-term 00000000000000030000000000000007'));
 });
 
 test.each([
   { refusal: null, later: [] },
-  { refusal: new PeerError('PEER_METHOD', 'an older release'), later: Array(3).fill('lease-time-to-live') },
   { refusal: new Error('the leader lags'), later: Array(3).fill('lease-time-to-live-in-term') },
 ])('the queries of one turn travel together, and alone after a refusal: $refusal', ({ refusal, later }) => {
   const viewOf = (id: bigint) => (id === 2n ? null : { id, grantedTtlSec: Number(id), remainingMs: 500 });

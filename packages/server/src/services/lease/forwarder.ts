@@ -8,7 +8,6 @@
 import { DomainError } from '../../errors.ts';
 import { type LeaseView, RETRY_LATER } from '../../lease/lessor.ts';
 import type { ServedMember } from '../../member/views.ts';
-import { PeerError } from '../../transport/errors.ts';
 import {
   bufferOf,
   type CalledMember,
@@ -56,8 +55,6 @@ export class LeaseForwarder {
   /** Batches sent to the current leader. */
   readonly #inFlight = new Set<readonly PendingRequest[]>();
   #retrying: PendingRequest[] = [];
-  /** False for a leader of an older release, which may take neither a term nor a batch of queries. */
-  #leaderKnowsNewCalls = true;
   #closed = false;
 
   constructor(member: ForwarderMember) {
@@ -100,7 +97,7 @@ export class LeaseForwarder {
         const { lessor } = this.#member;
         if (lessor.primary) this.#asPrimary(query, null, () => done(null, lessor.view(id)));
         // A batch fails as a whole, perhaps only because of another lease.
-        else if (attempts++ === 0 && this.#leaderKnowsNewCalls) this.#enqueue(this.#queries, query);
+        else if (attempts++ === 0) this.#enqueue(this.#queries, query);
         else this.#forwardAlone(query);
       },
       fail: (error) => done(error, null),
@@ -147,7 +144,6 @@ export class LeaseForwarder {
   }
 
   #leaderChanged(): void {
-    this.#leaderKnowsNewCalls = true;
     const inFlight = [...this.#inFlight].flat();
     this.#inFlight.clear();
     for (const pending of inFlight) this.#retry(pending);
@@ -235,13 +231,9 @@ export class LeaseForwarder {
     this.#inFlight.add(batch);
     const expiresMs = Math.max(...batch.map((pending) => pending.expiresMs));
     const timeoutMs = Math.max(1, expiresMs - env.monotonicMs());
-    const [name, bytes] = this.#leaderKnowsNewCalls
-      ? [method + IN_TERM, withTerm(term, request)]
-      : [method, request];
-    network.call(leader, name, bytes, timeoutMs, (error, response) => {
+    network.call(leader, method + IN_TERM, withTerm(term, request), timeoutMs, (error, response) => {
       // The leader changed and the batch has already been retried.
       if (!this.#inFlight.delete(batch)) return;
-      if (error instanceof PeerError && error.code === 'PEER_METHOD') this.#leaderKnowsNewCalls = false;
       const isValid = error === null && response !== null && onResponse(bufferOf(response));
       if (!isValid) for (const pending of batch) this.#retry(pending);
     });

@@ -68,6 +68,7 @@ function serve(member: CalledMember, method: string, maxIds: number, answer: Ans
     if (needsNoRound) respond(null);
     else confirmPrimary(member, method === RENEW ? idsOf(ids) : null, respond);
   };
+  // A follower of the previous release leaves out the term once a leader has refused one of these calls.
   member.network.onCall(method, (_from, request, done) => handle(request, null, done));
   member.network.onCall(method + IN_TERM, (from, request, done) => {
     const term = request.length < TERM_BYTES ? 0 : Number(bufferOf(request).readBigInt64BE(0));
