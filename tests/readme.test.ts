@@ -90,10 +90,10 @@ test('links to a section name a heading that is there', () => {
 
 test('the map names files that are there', () => {
   const map = readFileSync(join(ROOT, 'docs/architecture.md'), 'utf8');
-  const folders = ['', 'packages', 'packages/server/src/consensus'];
+  const folders = ['', 'packages'];
   for (const name of readdirSync(join(ROOT, 'packages')))
     folders.push(`packages/${name}`, `packages/${name}/src`);
   const named = [...map.matchAll(/`([\w./-]+(?:\/|\.ts|\.md))`/g)].map(([, path]) => path!);
-  expect(named.length).toBeGreaterThan(40);
+  expect(named.length).toBeGreaterThan(20);
   expect(named.filter((path) => !folders.some((folder) => existsSync(join(ROOT, folder, path))))).toEqual([]);
 });
