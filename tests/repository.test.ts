@@ -182,10 +182,10 @@ describe('the layers of the server', () => {
     expect(across.filter(({ from, to }) => isFeature(from) && isFeature(to))).toEqual([]);
   });
 
-  it('only its own folder and the wiring know the class Member', () => {
-    const allowed = ['member', ...SERVER_LAYERS.wiring];
-    const importers = edges.filter(({ to }) => to === 'member/member.ts');
-    expect(importers.filter(({ from }) => !allowed.includes(folderOf(from)))).toEqual([]);
+  it('only its start and the wiring know the class Member', () => {
+    const importers = edges.filter(({ to }) => to === 'member/member.ts').map(({ from }) => from);
+    const others = importers.filter((path) => !SERVER_LAYERS.wiring.includes(folderOf(path)));
+    expect(others).toEqual(['member/start-member.ts']);
   });
 });
 

@@ -7,6 +7,8 @@
  * meanwhile.
  */
 
+import type { ActingHost } from '../consensus/host.ts';
+import type { ServedMember } from './views.ts';
 import type { StoreLimits } from '@quorate/mvcc';
 import { NONE } from '@quorate/raft';
 import { AlarmAction, AlarmKind } from '../apply/alarms.ts';
@@ -15,7 +17,6 @@ import { effectiveQuotaBytes } from '../config/member-config.ts';
 import type { Timer } from '../env.ts';
 import { NoRoomForCopyError } from '../errors.ts';
 import type { MaintenanceMetrics } from './maintenance-metrics.ts';
-import type { Member } from './member.ts';
 
 interface DiskRoom {
   hasRoomForCopy(): boolean;
@@ -45,6 +46,10 @@ const SHORT_FREE_LIST_ENTRIES = 10_000;
 /** A file that is opened with this share of the quota needs all its holes, and gets the full list. */
 const FULL_LIST_SHARE = 0.8;
 
+interface SpaceMember extends ActingHost, Pick<ServedMember, 'isRemoved'> {
+  readonly hasExceededQuota: boolean;
+}
+
 /**
  * A short free list is faster, but the holes that it overlooks come back only by a rewrite.
  * @param quotaBytes as configured: 0 for the default, negative for none
@@ -57,7 +62,7 @@ export function freeListLimits({ defragment }: AutoSpacePolicy, quotaBytes: numb
 }
 
 export class AutoSpace {
-  readonly #member: Member;
+  readonly #member: SpaceMember;
   readonly #policy: AutoSpacePolicy;
   readonly #disk: DiskRoom;
   readonly #metrics: DefragmentMetrics;
@@ -73,7 +78,7 @@ export class AutoSpace {
   #alarmEndsCooldown = false;
   #isDisarming = false;
 
-  constructor(member: Member, policy: AutoSpacePolicy, disk: DiskRoom, metrics: DefragmentMetrics) {
+  constructor(member: SpaceMember, policy: AutoSpacePolicy, disk: DiskRoom, metrics: DefragmentMetrics) {
     this.#metrics = metrics;
     this.#member = member;
     this.#policy = policy;

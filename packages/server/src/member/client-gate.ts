@@ -10,10 +10,10 @@
  * resume from an older revision. It is now among those that clients balance over, so while it `isStranded` it
  * sends their other calls elsewhere too.
  */
+import type { ServedMember } from './views.ts';
 import type { Socket } from 'node:net';
 import type { Timer } from '../env.ts';
 import { confirmPublished } from './joined.ts';
-import type { Member } from './member.ts';
 
 const POLL_MS = 50;
 /** In election timeouts. An election takes up to two. */
@@ -28,8 +28,12 @@ interface HeldConnection {
   serve(): void;
 }
 
+interface GatedMember extends ServedMember {
+  markStale(isHopeless: () => boolean): void;
+}
+
 export class ClientGate {
-  readonly #member: Member;
+  readonly #member: GatedMember;
   readonly #startedMs: number;
   /** Oldest first. Null once the gate is open. */
   #held: HeldConnection[] | null = null;
@@ -39,7 +43,7 @@ export class ClientGate {
   #isConfirming = false;
   readonly #openListeners: (() => void)[] = [];
 
-  constructor(member: Member) {
+  constructor(member: GatedMember) {
     this.#member = member;
     this.#startedMs = this.#leaderSeenMs = this.#cutOffSeenMs = member.env.monotonicMs();
     if (member.isAlone && !member.isLearner) return;

@@ -9,12 +9,12 @@
  *     ended      nothing more is written or answered; network, WAL, store and data folder are closed
  */
 
+import type { ServedMember } from './views.ts';
 import type { Proposals } from '../consensus/proposals.ts';
 import { DomainError, type Done } from '../errors.ts';
 import { StateDivergedError } from '../integrity/state-monitor.ts';
 import { MemberRemovedError } from '../membership/members.ts';
 import { remedyFor } from '../runtime/remedy.ts';
-import type { Member } from './member.ts';
 import type { MemberResources } from './resources.ts';
 
 type Phase = 'starting' | 'serving' | 'stopping' | 'ended';
@@ -32,7 +32,7 @@ export class MemberLifecycle {
   readonly leaving: Promise<void>;
   readonly halted: Promise<void>;
   readonly stopped: Promise<Error | null>;
-  readonly #member: Member;
+  readonly #member: ServedMember;
   readonly #proposals: Proposals;
   readonly #resources: MemberResources;
   readonly #halt: () => void;
@@ -46,7 +46,7 @@ export class MemberLifecycle {
   #resolveStopped: Done = () => {};
 
   /** @param halt stops all of the member's activity; called once, before `resources` are closed */
-  constructor(member: Member, proposals: Proposals, resources: MemberResources, halt: () => void) {
+  constructor(member: ServedMember, proposals: Proposals, resources: MemberResources, halt: () => void) {
     this.#member = member;
     this.#proposals = proposals;
     this.#resources = resources;
