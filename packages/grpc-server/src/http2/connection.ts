@@ -11,11 +11,14 @@
  * dropped) and `closed`.
  */
 
+import { capacityRefusal } from './admission.ts';
+import { Lifetime, LINGER_MS } from './lifetime.ts';
+import { collectStalledStreams } from './stalled-streams.ts';
 import type { ReassemblyPool } from '../grpc/reassembly-pool.ts';
 import type { FieldPair } from '../hpack/encoder.ts';
 import { HpackEncoder } from '../hpack/encoder.ts';
 import { RecurringBlocks } from '../hpack/recurring-blocks.ts';
-import { HELD_SHARE_WITHOUT_TIMEOUT, type Limits } from '../limits.ts';
+import type { Limits } from '../limits.ts';
 import type { PeerInfo } from '../node/peer.ts';
 import type { ConnectionEnd, Keepalive, RefusalReason } from '../options.ts';
 import type { Counters } from '../stats.ts';
@@ -64,23 +67,12 @@ export interface ConnectionHost {
 
 type Phase = 'open' | 'draining' | 'ending' | 'closed';
 
-/** How long a socket or half-closed stream stays open after our last frame, so that the peer can read it. */
-const LINGER_MS = 1_000;
-/** How much the peer may send during that time. */
+/** How much the peer may send while the connection lingers. */
 const LINGER_BYTES = 1024 * 1024;
-/** Maximum wait for the PING acknowledgement between the two GOAWAY frames. */
-const DRAIN_ROUND_TRIP_MS = 1_000;
-/**
- * Stream ids end at 2^31 (§5.1.1). grpc-js then fails every call and never reconnects, so the peer is asked
- * to go some million calls earlier.
- */
-const SPENT_STREAM_ID = 2 ** 31 - 2 ** 26;
 /** About 4 MiB, twice what a socket can bring in a turn, so that a watcher keeps up on a busy server. */
 const MAX_WRITES_PER_TURN = 16;
 /** So many responses are worth a write before the turn ends: if no more are expected, and in any case. */
 const EARLY_RESPONSES = { ofEndedRun: 12, always: 48 };
-/** A connection may always have so many, so that a flood on another does not shut it out. */
-const ASSURED_STREAMS = 16;
 /** See `GrpcServerOptions.isExpress`. */
 const EXPRESS_SHARE = 1 / 8;
 /** A peer that reads this much more in a tick than it is given will soon have freed its memory. */
@@ -104,6 +96,7 @@ export class Connection implements ReceiverHost, StreamHost {
   readonly #encoder = new HpackEncoder();
   readonly #guard: FloodGuard;
   readonly #keepalive: KeepaliveState;
+  readonly #lifetime: Lifetime;
   readonly #probes: ConnectionProbes;
   readonly streams = new StreamTable<Stream>();
   /** The clock, cached at the start of the current event. */
@@ -131,13 +124,8 @@ export class Connection implements ReceiverHost, StreamHost {
   #end: Omit<ConnectionEnd, 'peer'> | undefined;
 
   // Start times for the timeouts; 0 while one is not running.
-  readonly #openedMs: number;
-  readonly #maxAgeMs: number;
   #incompleteSinceMs: number;
   #blockedSinceMs = 0;
-  #drainingSinceMs = 0;
-  #ageExceededMs = 0;
-  #endingSinceMs = 0;
   #idleSinceMs: number;
   /** When the unanswered `READING_PING` was sent; 0 if there is none. */
   #readingPingMs = 0;
@@ -152,10 +140,9 @@ export class Connection implements ReceiverHost, StreamHost {
     this.expressLane = new CallLane(host, EXPRESS_SHARE * host.limits.connectionQueueBytes);
     this.#wire = wire;
     this.nowMs = host.monotonicMs();
-    this.#openedMs = this.nowMs;
     this.#idleSinceMs = this.nowMs;
     this.#incompleteSinceMs = this.nowMs;
-    this.#maxAgeMs = host.keepalive.maxAgeMs * ageFactor;
+    this.#lifetime = new Lifetime(host.keepalive, ageFactor, this.nowMs);
     this.#guard = new FloodGuard(host.limits, host.resets, this.nowMs);
     this.#keepalive = new KeepaliveState(host.keepalive, this.nowMs);
     this.#probes = new ConnectionProbes(host, () => {
@@ -266,7 +253,7 @@ export class Connection implements ReceiverHost, StreamHost {
   tick(nowMs: number): void {
     this.nowMs = nowMs;
     if (this.#phase === 'ending') {
-      if (nowMs - this.#endingSinceMs >= LINGER_MS) this.#close();
+      if (this.#lifetime.hasLingered(nowMs)) this.#close();
       return;
     }
     if (this.#blockedSinceMs > 0 && nowMs - this.#blockedSinceMs >= this.limits.writeTimeoutMs) {
@@ -321,15 +308,12 @@ export class Connection implements ReceiverHost, StreamHost {
   }
 
   #tickAge(nowMs: number): void {
-    const { maxIdleMs, maxAgeGraceMs } = this.host.keepalive;
     if (this.#phase === 'open') {
-      const isIdle = this.#runningStreams === 0 && nowMs - this.#idleSinceMs >= maxIdleMs;
-      const isOld = nowMs - this.#openedMs >= this.#maxAgeMs;
-      if (isOld) this.#ageExceededMs = nowMs;
-      if (isIdle || isOld || this.#receiver.lastStreamId > SPENT_STREAM_ID) this.drain();
+      const idleSinceMs = this.#runningStreams === 0 ? this.#idleSinceMs : null;
+      if (this.#lifetime.shouldDrain(nowMs, idleSinceMs, this.#receiver.lastStreamId)) this.drain();
     } else if (this.#phase === 'draining') {
-      if (nowMs - this.#drainingSinceMs >= DRAIN_ROUND_TRIP_MS) this.#finishDrain();
-      if (this.#ageExceededMs > 0 && nowMs - this.#ageExceededMs >= maxAgeGraceMs) this.destroy();
+      if (this.#lifetime.isSecondGoawayDue(nowMs)) this.#finishDrain();
+      if (this.#lifetime.isGraceOver(nowMs)) this.destroy();
     }
   }
 
@@ -499,34 +483,13 @@ export class Connection implements ReceiverHost, StreamHost {
   #streamRefusal(headBytes: number): RefusalReason | undefined {
     if (!this.#guard.admitsStream(this.nowMs, this.sender.sentFrames)) return 'resets';
     if (this.#unreadHeadBytes > this.limits.maxUnreadControlBytes) return 'maxUnreadControlBytes';
-    // The peer rightly reuses the place of a call that it has cancelled, whose handler may still be running.
-    if (Math.max(this.streams.size, this.#runningStreams / 2) >= this.limits.maxConcurrentStreams)
-      return 'maxConcurrentStreams';
-    const { abandonedCalls, heldRequestBytes, streams } = this.host.counters;
-    if (streams >= this.limits.maxServerStreams && this.#runningStreams >= ASSURED_STREAMS)
-      return 'maxServerStreams';
-    const maxHeldBytes = HELD_SHARE_WITHOUT_TIMEOUT * this.limits.maxHeldRequestBytes;
-    if (headBytes > 0 && heldRequestBytes + headBytes > maxHeldBytes) return 'maxHeldRequestBytes';
-    return abandonedCalls < this.limits.maxAbandonedCalls ? undefined : 'maxAbandonedCalls';
+    return capacityRefusal(this.limits, this.host.counters, this.streams.size, this.#runningStreams, headBytes);
   }
 
   /** Collects the streams that have been stalled since before `beforeMs`. */
   collectStalled(beforeMs: number, into: Stream[]): void {
-    let unreadSinceMs = 0;
-    for (const stream of this.streams.values()) {
-      if (stream.queuedBytes === 0) continue;
-      stream.stalledSinceMs ||= this.sender.window.available > 0 ? this.#blockedSinceMs : this.nowMs;
-      if (stream.stalledSinceMs === 0 || stream.stalledSinceMs >= beforeMs) continue;
-      into.push(stream);
-      if (stream.sendEnd !== 'none') unreadSinceMs = stream.stalledSinceMs;
-    }
-    if (unreadSinceMs === 0) return;
-    // Reserved responses wait behind the unread one, and would otherwise stall one at a time.
-    for (const stream of this.streams.values()) {
-      if (stream.reservedBytes === 0) continue;
-      stream.stalledSinceMs = unreadSinceMs;
-      into.push(stream);
-    }
+    const stalledSinceMs = this.sender.window.available > 0 ? this.#blockedSinceMs : this.nowMs;
+    collectStalledStreams(this.streams, stalledSinceMs, beforeMs, into);
   }
 
   #advanceLanes(): void {
@@ -681,7 +644,7 @@ export class Connection implements ReceiverHost, StreamHost {
   drain(): void {
     if (this.#phase !== 'open') return;
     this.#phase = 'draining';
-    this.#drainingSinceMs = this.nowMs;
+    this.#lifetime.beganDraining(this.nowMs);
     this.#writer.goaway(2 ** 31 - 1, ErrorCode.NO_ERROR, '');
     this.#sendPing(DRAIN_PING);
     for (const stream of this.streams.values()) stream.consumer.onGoaway?.();
@@ -716,7 +679,7 @@ export class Connection implements ReceiverHost, StreamHost {
 
   #beginEnding(): void {
     this.#phase = 'ending';
-    this.#endingSinceMs = this.nowMs;
+    this.#lifetime.beganEnding(this.nowMs);
     this.#wantFlush();
   }
 
