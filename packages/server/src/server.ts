@@ -5,10 +5,6 @@
  * answered. `wiring/running-server.ts` has the order of a stop.
  */
 
-import { prepareSoon, startWarming } from './wiring/warm-up.ts';
-import { openTls, checkPorts, type PlannedThreads, prepareThreads } from './wiring/before-start.ts';
-import { memberConfig, httpConfig, transportLimits } from './wiring/settings.ts';
-import { type Server, RunningServer } from './wiring/running-server.ts';
 import { createGrpcServer, nodeEnv } from '@quorate/grpc-server';
 import { withBoundPort } from './config/advertise.ts';
 import type { ServerConfig } from './config/config.ts';
@@ -37,9 +33,11 @@ import { withPipeline } from './services/pipeline/pipeline.ts';
 import { createServices } from './services/services.ts';
 import type { ServerTls } from './tls/server-tls.ts';
 import { startV2 } from './v2/start.ts';
+import { checkPorts, openTls, type PlannedThreads, prepareThreads } from './wiring/before-start.ts';
 import { peerWorld } from './wiring/peer-world.ts';
-
-
+import { RunningServer, type Server } from './wiring/running-server.ts';
+import { httpConfig, memberConfig, transportLimits } from './wiring/settings.ts';
+import { prepareSoon, startWarming } from './wiring/warm-up.ts';
 
 export type { Server };
 
@@ -63,9 +61,6 @@ export async function startServer(config: ServerConfig, world: World): Promise<S
     throw error;
   }
 }
-
-
-
 
 async function serve(
   config: ServerConfig,
@@ -189,7 +184,6 @@ function checkRunning(member: Member): void {
   if (member.ended) throw new DomainError('SERVER_STOPPED');
 }
 
-
 /** The spool is not deleted, since the backup continues from it if it is turned on again. */
 function warnOfUnusedSpool({ dataDir }: ServerConfig, { disk, env }: World): void {
   const folder = `${dataDir}/${SPOOL_FOLDER}`;
@@ -205,8 +199,6 @@ function advertiseBoundPorts({ member, addresses }: Server, config: ServerConfig
   return new Promise((resolve) => member.advertise(urls, resolve));
 }
 
-
-
 /** What fails while a start is taken back must not hide why it is. */
 async function closed(close: () => unknown, { env }: World): Promise<void> {
   try {
@@ -215,9 +207,3 @@ async function closed(close: () => unknown, { env }: World): Promise<void> {
     env.log.log('error', 'closing failed', { error });
   }
 }
-
-
-
-
-
-

@@ -11,9 +11,6 @@
  * dropped) and `closed`.
  */
 
-import { capacityRefusal } from './admission.ts';
-import { Lifetime, LINGER_MS } from './lifetime.ts';
-import { collectStalledStreams } from './stalled-streams.ts';
 import type { ReassemblyPool } from '../grpc/reassembly-pool.ts';
 import type { FieldPair } from '../hpack/encoder.ts';
 import { HpackEncoder } from '../hpack/encoder.ts';
@@ -22,6 +19,7 @@ import type { Limits } from '../limits.ts';
 import type { PeerInfo } from '../node/peer.ts';
 import type { ConnectionEnd, Keepalive, RefusalReason } from '../options.ts';
 import type { Counters } from '../stats.ts';
+import { capacityRefusal } from './admission.ts';
 import { CallLane } from './call-lane.ts';
 import type { ChunkPool } from './chunk-pool.ts';
 import { ConnectionError, type StreamError } from './errors.ts';
@@ -31,11 +29,13 @@ import { CLIENT_PREFACE, DEFAULT_MAX_FRAME_BYTES, ErrorCode } from './frame.ts';
 import { FrameReader } from './frame-reader.ts';
 import { FrameWriter } from './frame-writer.ts';
 import { KeepaliveState } from './keepalive.ts';
+import { LINGER_MS, Lifetime } from './lifetime.ts';
 import { BANDWIDTH_PROBE, ConnectionProbes, type ProbePacer } from './probe-pacer.ts';
 import { Receiver, type ReceiverHost } from './receiver.ts';
 import type { RequestHead } from './request-head.ts';
 import { SendQueue } from './send-queue.ts';
 import { type PeerSettings, Setting } from './settings.ts';
+import { collectStalledStreams } from './stalled-streams.ts';
 import { type CloseReason, type FieldBlock, Stream, type StreamConsumer, type StreamHost } from './stream.ts';
 import { afterReceivedEnd, afterSentEnd, canReceive, StreamState } from './stream-state.ts';
 import { StreamTable } from './stream-table.ts';
@@ -483,7 +483,13 @@ export class Connection implements ReceiverHost, StreamHost {
   #streamRefusal(headBytes: number): RefusalReason | undefined {
     if (!this.#guard.admitsStream(this.nowMs, this.sender.sentFrames)) return 'resets';
     if (this.#unreadHeadBytes > this.limits.maxUnreadControlBytes) return 'maxUnreadControlBytes';
-    return capacityRefusal(this.limits, this.host.counters, this.streams.size, this.#runningStreams, headBytes);
+    return capacityRefusal(
+      this.limits,
+      this.host.counters,
+      this.streams.size,
+      this.#runningStreams,
+      headBytes,
+    );
   }
 
   /** Collects the streams that have been stalled since before `beforeMs`. */

@@ -1,12 +1,12 @@
 /** Connects the backup to this machine. A member loads this module only if it has `--backup-to`. */
 
-import type { Feature } from '../http/feature.ts';
 import { lstatSync, realpathSync } from 'node:fs';
 import { resolve } from 'node:path';
 import type { BackupConfig } from '../config/backup.ts';
 import type { BackupLocation } from '../config/backup-location.ts';
 import type { Environment } from '../config/environment.ts';
 import { ConfigError } from '../config/errors.ts';
+import type { Feature } from '../http/feature.ts';
 import type { LoggedMember } from '../member/views.ts';
 import { hasRoomForCopy } from '../node/disk-space.ts';
 import { SPOOL_FOLDER } from '../runtime/data-folder.ts';

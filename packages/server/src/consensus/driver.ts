@@ -25,7 +25,7 @@
  * Proposals that arrive during a leader's append wait and form the next one (group commit).
  * Read next: `proposal-batcher.ts`, `commit-delay.ts`, `stragglers.ts`, `../apply/apply-loop.ts`.
  */
-import { assert } from '../runtime/assert.ts';
+
 import {
   ConfChangeError,
   type ConfState,
@@ -47,6 +47,7 @@ import {
 } from '@quorate/raft';
 import type { Wal } from '@quorate/wal';
 import type { Env, Timer } from '../env.ts';
+import { assert } from '../runtime/assert.ts';
 import type { Failpoint } from '../runtime/failpoints.ts';
 import type { TurnEnd } from '../runtime/turn-end.ts';
 import type { OutgoingSnapshots } from '../snapshots/outgoing.ts';
@@ -100,7 +101,8 @@ export interface DriverOptions {
 }
 
 /**
- * The most appends of full batches that may wait for the leader's own disk. The followers commit without the leader's disk, so raft does not bound what waits for it.
+ * The most appends of full batches that may wait for the leader's own disk. The followers commit without the
+ * leader's disk, so raft does not bound what waits for it.
  */
 const MAX_OVERLAPPING_APPENDS = 2;
 

@@ -1,13 +1,16 @@
-/** Decides when this member campaigns sooner than raft would, and when it gives up a lead that it cannot use. */
-import type { Presence } from '../transport/network.ts';
-import { StallGuard } from './stall-guard.ts';
-import { ReplicationGuard } from './replication-guard.ts';
-import { HangMonitor } from './hang-monitor.ts';
-import { ElectionTickAdvance } from './election-tick-advance.ts';
-import { EarlyElection } from './early-election.ts';
-import { Driver } from './driver.ts';
+/**
+ * Decides when this member campaigns sooner than raft would, and when it gives up a lead that it cannot use.
+ */
+
 import type { RawNode } from '@quorate/raft';
+import type { Presence } from '../transport/network.ts';
+import type { Driver } from './driver.ts';
+import { EarlyElection } from './early-election.ts';
+import { ElectionTickAdvance } from './election-tick-advance.ts';
+import { HangMonitor } from './hang-monitor.ts';
 import type { ConsensusHost } from './host.ts';
+import { ReplicationGuard } from './replication-guard.ts';
+import { StallGuard } from './stall-guard.ts';
 
 export class LeaderWatch {
   readonly hangs: HangMonitor;

@@ -5,7 +5,6 @@
  * An app does not listen itself: `@quorate/grpc-server` hands it the connections that are not gRPC.
  */
 
-import type { FeatureRoutes } from './feature.ts';
 import type { IncomingMessage, Server, ServerResponse } from 'node:http';
 import type { Duplex } from 'node:stream';
 import { commonNameOf } from '@quorate/grpc-server';
@@ -17,6 +16,7 @@ import { Access, type AccessRules } from '../runtime/browser-access.ts';
 import type { MetricsSource } from '../runtime/metrics-source.ts';
 import { cleanPath, normalizeUrl, redirectPage } from './clean-path.ts';
 import { onClientError } from './client-error.ts';
+import type { FeatureRoutes } from './feature.ts';
 import { isRefusedUnread } from './gateway/body.ts';
 import { Gateway, type GatewayOptions, send } from './gateway/gateway.ts';
 import { ResponseMemoryLimiter } from './gateway/memory-limiter.ts';

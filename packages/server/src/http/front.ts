@@ -9,7 +9,6 @@
  * HTTP request. Counters that must run from the start live here.
  */
 
-import type { FeatureRoutes } from './feature.ts';
 import type { Server } from 'node:http';
 import {
   createGrpcServer,
@@ -25,6 +24,7 @@ import type { AccessRules } from '../runtime/browser-access.ts';
 import { STORE_FOLDER, walDirectoryOf } from '../runtime/data-folder.ts';
 import type { MetricsSink, MetricsSource } from '../runtime/metrics-source.ts';
 import type { HttpApp } from './app.ts';
+import type { FeatureRoutes } from './feature.ts';
 import { CallMetrics } from './metrics/calls.ts';
 import { diskSpaceMetrics } from './metrics/disk-space.ts';
 import { keyMetrics } from './metrics/keys.ts';

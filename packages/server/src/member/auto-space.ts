@@ -7,16 +7,16 @@
  * meanwhile.
  */
 
-import type { ActingHost } from '../consensus/host.ts';
-import type { ServedMember } from './views.ts';
 import type { StoreLimits } from '@quorate/mvcc';
 import { NONE } from '@quorate/raft';
 import { AlarmAction, AlarmKind } from '../apply/alarms.ts';
 import type { AutoSpacePolicy } from '../config/compaction.ts';
 import { effectiveQuotaBytes } from '../config/member-config.ts';
+import type { ActingHost } from '../consensus/host.ts';
 import type { Timer } from '../env.ts';
 import { NoRoomForCopyError } from '../errors.ts';
 import type { MaintenanceMetrics } from './maintenance-metrics.ts';
+import type { ServedMember } from './views.ts';
 
 interface DiskRoom {
   hasRoomForCopy(): boolean;

@@ -10,10 +10,11 @@
  * resume from an older revision. It is now among those that clients balance over, so while it `isStranded` it
  * sends their other calls elsewhere too.
  */
-import type { ServedMember } from './views.ts';
+
 import type { Socket } from 'node:net';
 import type { Timer } from '../env.ts';
 import { confirmPublished } from './joined.ts';
+import type { ServedMember } from './views.ts';
 
 const POLL_MS = 50;
 /** In election timeouts. An election takes up to two. */

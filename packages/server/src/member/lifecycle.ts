@@ -9,13 +9,13 @@
  *     ended      nothing more is written or answered; network, WAL, store and data folder are closed
  */
 
-import type { ServedMember } from './views.ts';
 import type { Proposals } from '../consensus/proposals.ts';
 import { DomainError, type Done } from '../errors.ts';
 import { StateDivergedError } from '../integrity/state-monitor.ts';
 import { MemberRemovedError } from '../membership/members.ts';
 import { remedyFor } from '../runtime/remedy.ts';
 import type { MemberResources } from './resources.ts';
+import type { ServedMember } from './views.ts';
 
 type Phase = 'starting' | 'serving' | 'stopping' | 'ended';
 

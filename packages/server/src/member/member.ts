@@ -10,9 +10,6 @@
  * `start-member.ts` opens the data folder and constructs it. Read next: `../consensus/driver.ts`.
  */
 
-import { raftConfigOf } from './raft-config.ts';
-import { Upkeep } from './upkeep.ts';
-import { LeaderWatch } from '../consensus/leader-watch.ts';
 import type { EventBatch, Store } from '@quorate/mvcc';
 import {
   type ConfState,
@@ -41,6 +38,7 @@ import type { Recheck } from '../consensus/config-changes.ts';
 import { Driver } from '../consensus/driver.ts';
 import { checkForwarded, encodeChecked } from '../consensus/entry-check.ts';
 import type { ActingHost } from '../consensus/host.ts';
+import { LeaderWatch } from '../consensus/leader-watch.ts';
 import { LogRetention } from '../consensus/log-retention.ts';
 import { PendingRevocations } from '../consensus/pending-revocations.ts';
 import { type ProposalDone, Proposals } from '../consensus/proposals.ts';
@@ -66,7 +64,9 @@ import { OutgoingSnapshots } from '../snapshots/outgoing.ts';
 import type { Network, Presence } from '../transport/network.ts';
 import type { ActivityMetrics } from './activity-metrics.ts';
 import { MemberLifecycle } from './lifecycle.ts';
+import { raftConfigOf } from './raft-config.ts';
 import type { MemberResources } from './resources.ts';
+import { Upkeep } from './upkeep.ts';
 import type { CachedMember, LoggedMember, MeasuredMember, MemberCounts } from './views.ts';
 import type { World } from './world.ts';
 import { WriteAdmission } from './write-admission.ts';

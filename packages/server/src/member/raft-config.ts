@@ -1,10 +1,10 @@
 /** How a member configures raft. */
-import { WalStorage } from '../consensus/wal-storage.ts';
-import { MAX_UNSYNCED_APPENDS } from '../consensus/stragglers.ts';
+
+import type { ConfState, RaftConfig } from '@quorate/raft';
 import { electionTicksOf } from '../config/member-config.ts';
-import type { ConfState } from '@quorate/raft';
-import type { RaftConfig } from '@quorate/raft';
 import type { MemberStatus } from '../consensus/host.ts';
+import { MAX_UNSYNCED_APPENDS } from '../consensus/stragglers.ts';
+import type { WalStorage } from '../consensus/wal-storage.ts';
 
 /** The most that raft keeps in memory for a slow follower. The rest is read from the WAL. */
 const DEFAULT_TAIL_BYTES = 8 * 1024 * 1024;
@@ -15,17 +15,17 @@ export function raftConfigOf(
   conf: ConfState,
 ): RaftConfig {
   return {
-      id: memberId,
-      storage,
-      applied: store.appliedIndex,
-      conf,
-      random: (bound) => env.randomInt(bound),
-      electionTicks: electionTicksOf(config),
-      heartbeatTicks: 1,
-      preVote: config.preVote,
-      earlyCommit: true,
-      earlyApply: true,
-      maxInflightMessages: MAX_UNSYNCED_APPENDS,
-      maxTailBytes: config.raftTailBytes ?? DEFAULT_TAIL_BYTES,
+    id: memberId,
+    storage,
+    applied: store.appliedIndex,
+    conf,
+    random: (bound) => env.randomInt(bound),
+    electionTicks: electionTicksOf(config),
+    heartbeatTicks: 1,
+    preVote: config.preVote,
+    earlyCommit: true,
+    earlyApply: true,
+    maxInflightMessages: MAX_UNSYNCED_APPENDS,
+    maxTailBytes: config.raftTailBytes ?? DEFAULT_TAIL_BYTES,
   };
 }

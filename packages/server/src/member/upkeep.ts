@@ -2,16 +2,17 @@
  * What a member does on its own, beside serving requests: it agrees on a version, registers keys, checks its
  * data, and ends a restore with a jump of the revision. Most of that is the leader's work.
  */
-import { FEATURE_LEVEL, withLevel } from '../membership/features.ts';
-import { StateMonitor } from '../integrity/state-monitor.ts';
-import { Scrubber } from '../integrity/scrubber.ts';
-import { CorruptionCheck } from '../integrity/corruption-check.ts';
-import type { Done } from '../errors.ts';
-import type { ActingHost } from '../consensus/host.ts';
-import { VersionMonitor } from '../cluster/version-monitor.ts';
-import { KeyRegistrar } from '../cluster/member-keys.ts';
-import { revisionJump } from '../apply/revision-jump.ts';
+
 import { etcdApi } from '@quorate/proto';
+import { revisionJump } from '../apply/revision-jump.ts';
+import { KeyRegistrar } from '../cluster/member-keys.ts';
+import { VersionMonitor } from '../cluster/version-monitor.ts';
+import type { ActingHost } from '../consensus/host.ts';
+import type { Done } from '../errors.ts';
+import { CorruptionCheck } from '../integrity/corruption-check.ts';
+import { Scrubber } from '../integrity/scrubber.ts';
+import type { StateMonitor } from '../integrity/state-monitor.ts';
+import { FEATURE_LEVEL, withLevel } from '../membership/features.ts';
 import type { Members } from '../membership/members.ts';
 
 export class Upkeep {

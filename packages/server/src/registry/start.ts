@@ -1,10 +1,10 @@
 /** What --enable-service-registry starts: DNS on every member, and the reconciler on the leader. */
 
-import type { Feature } from '../http/feature.ts';
 import { isIPv4, isIPv6 } from 'node:net';
 import type { HandlerTable } from '@quorate/grpc-server';
 import { REGISTRY_CREDENTIALS } from '../auth/registry-caller.ts';
 import type { RegistryConfig } from '../config/registry.ts';
+import type { Feature } from '../http/feature.ts';
 import type { ServedMember } from '../member/views.ts';
 import type { DescriptorReserve } from '../runtime/descriptor-reserve.ts';
 import { LocalClient } from '../services/local-client.ts';

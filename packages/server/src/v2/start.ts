@@ -1,8 +1,8 @@
 /** The part of v2 that every server loads. */
 
-import type { Feature } from '../http/feature.ts';
 import type { Passwords } from '../auth/passwords.ts';
 import type { ServerConfig } from '../config/config.ts';
+import type { Feature } from '../http/feature.ts';
 import type { ServedMember } from '../member/views.ts';
 import { startV2Expiry } from './expiry.ts';
 import type { TrafficSource } from './http/stats.ts';
