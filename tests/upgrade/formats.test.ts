@@ -7,9 +7,9 @@ import { Readable } from 'node:stream';
 import { startQuorate } from '@quorate/testing';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { run } from '../../packages/ctl/src/index.ts';
-import { DATA_FORMAT } from '../../packages/server/src/runtime/data-folder.ts';
 import { copyFolder } from '../../packages/server/src/offline/copy.ts';
 import { hashFile } from '../../packages/server/src/offline/hash.ts';
+import { DATA_FORMAT } from '../../packages/server/src/runtime/data-folder.ts';
 import { connectAsRoot, describeContents, FOLDERS } from './contents.ts';
 
 /** The first sample of format 2 is from a build whose index had no checksums yet. */

@@ -25,7 +25,7 @@ import { bcryptHasher } from './node/bcrypt.ts';
 import { CpuLimitMonitor } from './node/cpu-limit.ts';
 import { hasRoomForCopy, isDiskTight, wouldCopyFillDisk } from './node/disk-space.ts';
 import { SPOOL_FOLDER, walDirectoryOf } from './runtime/data-folder.ts';
-import { DescriptorReserve } from './runtime/descriptor-reserve.ts';
+import { DescriptorReserve } from './runtime/node/descriptor-reserve.ts';
 import { SimpleTokens } from './services/auth/simple-tokens.ts';
 import { isExpress } from './services/express-calls.ts';
 import { SnapshotFiles } from './services/maintenance/snapshot-files.ts';

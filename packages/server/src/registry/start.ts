@@ -6,7 +6,7 @@ import { REGISTRY_CREDENTIALS } from '../auth/registry-caller.ts';
 import type { RegistryConfig } from '../config/registry.ts';
 import type { Feature } from '../http/feature.ts';
 import type { ServedMember } from '../member/views.ts';
-import type { DescriptorReserve } from '../runtime/descriptor-reserve.ts';
+import type { DescriptorReserve } from '../runtime/node/descriptor-reserve.ts';
 import { LocalClient } from '../services/local-client.ts';
 import { allowList } from './allow-list.ts';
 import type { Probe } from './checks.ts';

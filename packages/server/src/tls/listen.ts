@@ -8,8 +8,8 @@ import { dirname } from 'node:path';
 import type { GrpcServer, ListenOptions } from '@quorate/grpc-server';
 import { ConfigError } from '../config/errors.ts';
 import { type EndpointUrl, isSecure } from '../config/urls.ts';
-import { admitsPeer } from '../runtime/descriptor-reserve.ts';
 import { firstAddress } from '../runtime/first-address.ts';
+import { admitsPeer } from '../runtime/node/descriptor-reserve.ts';
 import type { TlsEndpoint } from './endpoint.ts';
 import { removeStaleSocket } from './socket-file.ts';
 

@@ -1,7 +1,7 @@
 /**
  * etcd's v2 HTTP API (--enable-v2): routes requests below `/v2/`, and turns errors into responses.
  *
- * Loaded only when the flag is set. Read next: `http/keys.ts`, `store/layout.ts`, `auth/guard.ts`.
+ * Loaded only when the flag is set. Read next: `http/keys.ts`, `../apply/v2/layout.ts`, `auth/guard.ts`.
  */
 
 import type { IncomingMessage, ServerResponse } from 'node:http';

@@ -4,7 +4,7 @@ import { connect, type Socket } from 'node:net';
 import { hostPort } from '@quorate/client/recipes';
 import { GrpcClient, Status } from '@quorate/grpc-server';
 import { grpcStatusName, HealthCheckResponse_ServingStatus, services } from '@quorate/proto';
-import { whenDialAllowed } from '../../runtime/descriptor-reserve.ts';
+import { whenDialAllowed } from '../../runtime/node/descriptor-reserve.ts';
 import type { Probe } from '../checks.ts';
 
 const { Check } = services['grpc.health.v1.Health'];

@@ -8,7 +8,7 @@
 import { spawnSync } from 'node:child_process';
 import { closeSync, openSync, readSync } from 'node:fs';
 import { setTimeout as sleep, setImmediate as turn } from 'node:timers/promises';
-import type { Env, Timer } from '../env.ts';
+import type { Env, Timer } from '../../env.ts';
 
 /** With a limit below four times this, the reserve is a quarter of the limit. */
 const RESERVED_DESCRIPTORS = 128;
