@@ -74,9 +74,14 @@ describe('domain to wire', () => {
     });
   });
 
+  test('err-ErrGRPCNotCapable refuses what needs a higher feature level', () => {
+    expect(statusOfCode('NOT_CAPABLE')).toEqual({
+      status: Status.FAILED_PRECONDITION,
+      message: 'etcdserver: not capable',
+    });
+  });
+
   test.each([
-    // Every supported cluster version has every capability.
-    ['err-ErrGRPCNotCapable', 'NOT_CAPABLE', Status.FAILED_PRECONDITION, 'not capable'],
     // Reserved in etcd, too: a deadline that has passed goes out with Go's own text (sem-016).
     [
       'err-ErrGRPCDeadlineExceeded',

@@ -67,7 +67,8 @@ test.each([
   ['POST', '/v3/kv/range', LIST],
   ['POST', '/v3/election/leader', JSON.stringify({ name: b64('e') })],
 ])('%s %s waits behind a slow reader, until its own client goes', async (method, path, body) => {
-  await call(http.port, 'kv/put', { key: b64('e/1'), value: b64(VALUE) });
+  await call(http.port, 'lease/grant', { ID: 1, TTL: 60 });
+  await call(http.port, 'kv/put', { key: b64('e/1'), value: b64(VALUE), lease: 1 });
   await fillWithUnread(method, path, body);
   const enter = vi.spyOn(ResponseMemoryLimiter.prototype, 'enter');
   const withdraw = vi.spyOn(ResponseMemoryLimiter.prototype, 'withdraw');
@@ -87,7 +88,8 @@ test('the keys of a lease wait for their own turn, and not behind a slow reader 
 });
 
 test('a crowd that asks for the leader shares one wait for the quorum', async () => {
-  await call(http.port, 'kv/put', { key: b64('e/1') });
+  await call(http.port, 'lease/grant', { ID: 1, TTL: 60 });
+  await call(http.port, 'kv/put', { key: b64('e/1'), lease: 1 });
   const crowd = 60;
   const confirm = vi.spyOn(http.server.member, 'confirmRead').mockImplementation(() => {
     if (confirm.mock.calls.length === crowd) for (const [, done] of confirm.mock.calls) done(null);
