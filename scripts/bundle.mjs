@@ -18,7 +18,8 @@ import { fileURLToPath } from 'node:url';
 const root = join(dirname(fileURLToPath(import.meta.url)), '..');
 const out = join(root, 'out/quorate');
 const PROGRAMS = { quorate: 'apps/quorate', quoratectl: 'packages/ctl' };
-const NOT_RUN = /\.(map|[cm]?ts|c|cc|cpp|h|hh)$|^(node_modules|tests?|docs?)$/;
+/** The AWS SDK keeps a copy for bundlers in `dist-es`. */
+const NOT_RUN = /\.(map|[cm]?ts|c|cc|cpp|h|hh)$|^(node_modules|tests?|docs?|dist-es|dist-types)$/;
 /** Addons for Node 20 and 22, and for musl. The bundle's Node is 26, built for glibc. */
 const OTHER_ADDONS = /\.abi(115|127)\.|\.musl\.node$|^musl_/;
 
@@ -28,7 +29,7 @@ const inBundle = (path) => join(out, 'lib', relative(root, path));
 /** Copies a package and its production dependencies, in the layout and versions that pnpm installed. */
 function copyPackage(folder) {
   if (existsSync(inBundle(folder))) return;
-  const { files, dependencies = {}, optionalDependencies = {} } = manifestOf(folder);
+  const { files, dependencies = {}, optionalDependencies = {}, peerDependencies = {} } = manifestOf(folder);
   const isOurs = !relative(root, folder).startsWith('node_modules');
   const filter = (path) => ![NOT_RUN, OTHER_ADDONS].some((unwanted) => unwanted.test(relative(folder, path)));
   for (const part of isOurs ? ['package.json', ...files] : ['.'])
@@ -36,7 +37,11 @@ function copyPackage(folder) {
 
   const { resolve } = createRequire(join(folder, 'package.json'));
   const searched = resolve.paths('any').filter((path) => path.startsWith(`${root}/`));
-  for (const name of Object.keys({ ...dependencies, ...optionalDependencies })) {
+  for (const name of Object.keys({
+    ...dependencies,
+    ...optionalDependencies,
+    ...(isOurs && peerDependencies),
+  })) {
     const link = searched.map((path) => join(path, name)).find(existsSync);
     if (link === undefined) {
       if (name in optionalDependencies) continue;
