@@ -139,6 +139,7 @@ unlessDone(
   () => built.every((path) => existsSync(join(root, path, 'dist'))),
   () =>
     run(join(bin, 'turbo'), [
+      '--skip-infer',
       'run',
       'generate',
       'build',
