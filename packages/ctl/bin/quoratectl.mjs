@@ -6,7 +6,7 @@ if (major < 26 || (major === 26 && minor < 13)) {
   process.exit(1);
 }
 
-const require = process.getBuiltinModule('node:module').createRequire(import.meta.url);
+const load = process.getBuiltinModule('node:module').createRequire(import.meta.url);
 // The code that V8 compiled is kept between runs: most of the time of a short command is loading.
-require('../dist/compile-cache.cjs').enablePrivateCompileCache(process.env);
-require('../dist/main.cjs');
+load('../dist/compile-cache.cjs').enablePrivateCompileCache(process.env);
+load('../dist/main.cjs');

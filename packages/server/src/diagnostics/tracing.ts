@@ -46,7 +46,10 @@ export class Tracing {
   #second = 0;
   #slowInSecond = 0;
 
-  /** @param reserve takes room in the queue of spans, or returns false */
+  /**
+   * @param reserve takes room in the queue of spans, or returns false
+   * @internal
+   */
   constructor(tracer: Tracer, env: Env, samplesPerMillion: number, reserve: (spanCount: number) => boolean) {
     this.#tracer = tracer;
     this.#env = env;
