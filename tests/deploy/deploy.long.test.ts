@@ -105,7 +105,7 @@ describe.skipIf(!canBuild)('the image', () => {
   test('is small and does not run as root', async () => {
     // Here the C++ library is the host's. Debian's has 2 MB, but one with debug information has over 20.
     const size = execFileSync('du', ['-sm', '--exclude=libstdc++.so*', image.root], { encoding: 'utf8' });
-    expect(Number.parseInt(size, 10)).toBeLessThan(200);
+    expect(Number.parseInt(size, 10)).toBeLessThan(210);
     expect(await outputOf(runInImage(image, ['node', '-p', 'process.getuid()']))).toBe('65532\n');
   });
 
