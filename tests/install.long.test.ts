@@ -118,7 +118,11 @@ describe('from the git URL', () => {
 
   test('with pnpm', async () => {
     const project = emptyProject('pnpm');
-    await run(project, PNPM, 'add', '--dangerously-allow-all-builds', `git+file://${repository}`);
+    // pnpm runs `pnpm install` in its copy of the repository, so it must be on the PATH, as a user's is.
+    const bin = emptyProject('bin');
+    writeFileSync(join(bin, 'pnpm'), `#!/bin/sh\nexec '${PNPM}' "$@"\n`, { mode: 0o755 });
+    const add = ['pnpm', 'add', '--dangerously-allow-all-builds', `git+file://${repository}`];
+    await run(project, 'env', `PATH=${bin}:${env.PATH}`, ...add);
     await expectEverythingWorks(project);
   });
 });
