@@ -269,6 +269,10 @@ importers:
         version: link:../wal
 
   packages/grpc-server:
+    dependencies:
+      '@quorate/runtime':
+        specifier: workspace:^
+        version: link:../runtime
     devDependencies:
       '@grpc/grpc-js':
         specifier: 1.14.7
@@ -282,6 +286,9 @@ importers:
       '@node-rs/crc32':
         specifier: ^1.10.8
         version: 1.10.8
+      '@quorate/runtime':
+        specifier: workspace:^
+        version: link:../runtime
       lmdb:
         specifier: 3.5.12
         version: 3.5.12
@@ -309,6 +316,8 @@ importers:
       '@quorate/wal':
         specifier: workspace:^
         version: link:../wal
+
+  packages/runtime: {}
 
   packages/server:
     dependencies:
@@ -360,6 +369,9 @@ importers:
       '@quorate/raft':
         specifier: workspace:^
         version: link:../raft
+      '@quorate/runtime':
+        specifier: workspace:^
+        version: link:../runtime
       '@quorate/wal':
         specifier: workspace:^
         version: link:../wal
@@ -424,6 +436,9 @@ importers:
       '@quorate/raft':
         specifier: workspace:^
         version: link:../raft
+      '@quorate/runtime':
+        specifier: workspace:^
+        version: link:../runtime
       '@quorate/server':
         specifier: workspace:^
         version: link:../server
