@@ -8,8 +8,16 @@ import { BaseSequencer, type TestSpecification } from 'vitest/node';
 const conditions = ['@quorate/source', 'node', 'import', 'default'];
 
 // QUORATE_LONG=1 runs the long tests (simulation, fault runs, crash images at full size) instead of the quick
-// ones.
-const long = process.env.QUORATE_LONG === '1';
+// ones. QUORATE_LONG=release runs those that are needed only before a release.
+const forRelease = process.env.QUORATE_LONG === 'release';
+const long = process.env.QUORATE_LONG === '1' || forRelease;
+
+/** The soaks, and other people's clients and programs. Go's client and Kubernetes' storage are always run. */
+const RELEASE = [
+  /^benchmarks\/.*\.long\./,
+  /^tests\/clients\/(?!go\/|kubernetes\/kubernetes).*\.long\./,
+  /^tests\/(interop\/proxies|recipes\/programs|node-versions)\.long\./,
+];
 
 /** Random tests that only compute. The quick run does a fifth of their work, and the long run all of it. */
 const SAMPLED = [
@@ -51,7 +59,9 @@ const top = import.meta.dirname;
 const files = globSync(
   ['{packages,apps,examples}/*/{src,test}', 'benchmarks/src', 'tests'].map((root) => `${root}/**/*.test.ts`),
   { cwd: top, exclude: ['**/node_modules'] },
-).filter((file) => file.endsWith('.long.test.ts') === long || SAMPLED.includes(file));
+)
+  .filter((file) => file.endsWith('.long.test.ts') === long || SAMPLED.includes(file))
+  .filter((file) => RELEASE.some((pattern) => pattern.test(file)) === forRelease);
 
 const isSimulated = (file: string) => /^packages\/(raft|testing\/src\/\w+-sim)\//.test(file);
 
@@ -123,13 +133,10 @@ const filesByProject = Object.groupBy(files, projectOf);
 
 /** Started last, one of these would keep the other worker idle for minutes. */
 const EARLY = /server-sim\.long|\/nemesis\/.*\.long|\/kubernetes\.long/;
-/** These come last, in this order, so that `tests/clients/build.ts` has the time to compile for them. */
-const LATE = [/tests\/clients\/\w+\.long/, /clients\/programs\//];
 
 class Scheduled extends BaseSequencer {
   override async sort(specifications: TestSpecification[]): Promise<TestSpecification[]> {
-    const rank = ({ moduleId }: TestSpecification) =>
-      EARLY.test(moduleId) ? -2 : LATE.findIndex((late) => late.test(moduleId));
+    const rank = ({ moduleId }: TestSpecification) => (EARLY.test(moduleId) ? 0 : 1);
     return (await super.sort(specifications)).sort((a, b) => rank(a) - rank(b));
   }
 }

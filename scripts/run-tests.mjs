@@ -3,8 +3,7 @@
 // Without arguments, it leaves out the project `slow` of vitest.config.ts.
 //
 // With QUORATE_LONG=1 the long runs (*.long.test.ts: simulation, faults, crash images at full size) are run
-// instead of the quick tests. QUORATE_TEST_SCALE multiplies the work of every randomised or long test; 1 is
-// what CI runs, unless its machine is slow.
+// instead of the quick tests. QUORATE_TEST_SCALE multiplies the work of every randomised or long test.
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

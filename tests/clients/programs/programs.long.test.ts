@@ -12,13 +12,20 @@ import { dirname, join } from 'node:path';
 import { type Client, connect } from '@quorate/client';
 import { Cluster, freePorts, type ServerKind } from '@quorate/testing';
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { findGo } from '../../support/go.ts';
-import { buildConfd, buildFlannel } from '../build.ts';
+import { buildGo, findGo } from '../../support/go.ts';
 import { hasConda, installFromConda } from '../support/conda.ts';
 import { eventually, Program } from '../support/program.ts';
 import { hasTools, pythonIn } from '../support/toolchains.ts';
 import { call, serveText } from './http.ts';
 import { VaultHost } from './vault.ts';
+
+const buildConfd = () =>
+  buildGo({
+    module: 'tests/clients/programs/confd',
+    programs: { confd: 'github.com/kelseyhightower/confd' },
+  });
+
+const buildFlannel = () => buildGo({ module: 'tests/clients/programs/flannel', programs: { flannel: '.' } });
 
 /** `QUORATE_CLIENTS_AGAINST=etcd` runs the same against the real one: what works there must work here. */
 const KIND = (process.env.QUORATE_CLIENTS_AGAINST ?? 'quorate') as ServerKind;
