@@ -21,6 +21,13 @@ export {
   type ValueIssue,
   WatchCanceledError,
 } from './errors.ts';
+export type { Child, ChildrenOptions } from './inspect/children.ts';
+export type { History, HistoryOptions, KeyVersion, Origin, VersionsOptions } from './inspect/history.ts';
+export type { Inspect } from './inspect/inspect.ts';
+export type { SearchMatch, SearchOptions, SearchResult } from './inspect/search.ts';
+export { isUnsupported } from './inspect/service.ts';
+export type { Activity, Top, TopOptions } from './inspect/top.ts';
+export type { Space, Usage, UsageOptions } from './inspect/usage.ts';
 export type { KeepAlive, KeepAliveOptions, Renewal } from './keep-alive.ts';
 export type { Kv, TtlOptions } from './kv.ts';
 export type { LeaseGrant, LeaseInfo, Leases } from './lease.ts';

@@ -5,6 +5,7 @@ import { checkOptions } from './check-options.ts';
 import { Cluster } from './cluster.ts';
 import type { ConnectionState } from './endpoints.ts';
 import { WatchCanceledError } from './errors.ts';
+import { Inspect } from './inspect/inspect.ts';
 import { Kv } from './kv.ts';
 import { Leases } from './lease.ts';
 import { Maintenance } from './maintenance.ts';
@@ -25,6 +26,7 @@ export class Client extends Namespace implements AsyncDisposable {
   readonly cluster: Cluster;
   readonly maintenance: Maintenance;
   readonly auth: Auth;
+  readonly inspect: Inspect;
   /** @internal */
   readonly rpc: RpcClient;
   /** Keyed by `requireLeader`, which applies to a whole stream. */
@@ -41,6 +43,7 @@ export class Client extends Namespace implements AsyncDisposable {
     this.cluster = new Cluster(this.rpc);
     this.maintenance = new Maintenance(this.rpc);
     this.auth = new Auth(this.rpc);
+    this.inspect = new Inspect(this);
     if (options.followMembers) followMembers(this.rpc, this.cluster);
   }
 

@@ -6,6 +6,7 @@ export { type Address, parseAddress } from './address.ts';
 export * from './api.ts';
 export { connectWith } from './connect.ts';
 export { connectionFailed, fromStatus, localError } from './errors.ts';
+export { rangePages } from './inspect/range-pages.ts';
 export type { Settings } from './options.ts';
 export type {
   CallHead,

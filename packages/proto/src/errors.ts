@@ -295,6 +295,11 @@ const facts = {
   // etcd accepts no connection while it joins. Its Go client has this text for that, and repeats even writes.
   MEMBER_JOINING: fact('(no connection)', 'UNAVAILABLE', 'there is no connection available', 'later'),
   // Ours alone.
+  TIME_UNKNOWN: fact(
+    'TimeUnknown',
+    'OUT_OF_RANGE',
+    'the history has no revision that is known to be as old as that time',
+  ),
   ANSWER_TOO_LARGE: fact(
     'AnswerTooLarge',
     'RESOURCE_EXHAUSTED',

@@ -1,4 +1,4 @@
-/** The gateway's paths, as in the `google.api.http` options of etcd's proto files. */
+/** The gateway's paths, as in the `google.api.http` options of etcd's proto files, and our own. */
 
 const TABLE = `
 etcdserverpb.KV/Range kv/range
@@ -49,6 +49,11 @@ v3electionpb.Election/Proclaim election/proclaim
 v3electionpb.Election/Leader election/leader
 v3electionpb.Election/Observe election/observe
 v3electionpb.Election/Resign election/resign
+quoratepb.Quorate/History quorate/history
+quoratepb.Quorate/RevisionAt quorate/revision-at
+quoratepb.Quorate/Usage quorate/usage
+quoratepb.Quorate/Search quorate/search
+quoratepb.Quorate/Top quorate/top
 `;
 
 /** By the path of a gRPC method. The usual one comes first: `/v3/kv/range`. */

@@ -51,8 +51,8 @@ function declared(): string[] {
     }
   };
   visit(root);
-  // etcd has no reflection service.
-  return rows.filter((row) => !row.includes(' grpc.reflection.v1 ')).sort();
+  // etcd has neither reflection nor our own service.
+  return rows.filter((row) => !/ (grpc\.reflection\.v1|quoratepb) /.test(row)).sort();
 }
 
 function expected(): string[] {
@@ -88,7 +88,7 @@ describe('wire facts', () => {
   });
 
   test('generated calls and wire-services.tsv list the same paths, types and directions', () => {
-    const shared = proto.methods.filter(({ service }) => service !== 'grpc.reflection.v1.ServerReflection');
+    const shared = proto.methods.filter(({ service }) => !/^(grpc\.reflection|quoratepb)\./.test(service));
     const actual = shared.map((m) =>
       [
         m.service,

@@ -1,6 +1,5 @@
 /** ls and tree. */
-import { type Client, prefix as prefixRange } from '@quorate/client/core';
-import { type Child, children, type Level } from '../children.ts';
+import { type Child, type Client, prefix as prefixRange } from '@quorate/client/core';
 import type { CommandLine, Run } from '../command.ts';
 import { badArgs } from '../exit.ts';
 import { countOf, displayLine } from '../output/display.ts';
@@ -8,10 +7,17 @@ import { Listing } from '../output/listing.ts';
 import type { Paint } from '../output/terminal.ts';
 import { encodeRaw } from '../raw-text.ts';
 
+interface Level {
+  readonly prefix: Uint8Array;
+  readonly separator: Uint8Array;
+  /** 0 stands for the current revision. */
+  readonly revision: bigint;
+}
+
 export const ls: Run = async (context, line) => {
-  const level = levelOf('ls', line);
+  const { prefix, ...level } = levelOf('ls', line);
   await using listing = new Listing(context);
-  for await (const child of children(await context.quickClient(), level))
+  for await (const child of (await context.quickClient()).inspect.children(prefix, level))
     await listing.add(recordOf(child), (paint) => `${label(child, child.path, paint)}\n`);
 };
 
@@ -38,7 +44,7 @@ interface Drawing extends Omit<Level, 'prefix'> {
 async function drawBranches(drawing: Drawing, folder: Child, depth: number, indent: string): Promise<void> {
   const { client, listing, limit, separator, revision } = drawing;
   let [shown, keysLeft] = [0, folder.keys];
-  for await (const child of children(client, { prefix: folder.path, separator, revision })) {
+  for await (const child of client.inspect.children(folder.path, { separator, revision })) {
     keysLeft -= child.keys;
     const [branch, trunk] = keysLeft === 0 ? ['└── ', '    '] : ['├── ', '│   '];
     const name = child.path.subarray(folder.path.length);

@@ -1,12 +1,11 @@
 /** export: writes the keys under a prefix, as of one revision, in the format of `export-file.ts`. */
-import { prefix } from '@quorate/client/core';
+import { prefix, rangePages } from '@quorate/client/core';
 import type { Run } from '../command.ts';
 import { badArgs } from '../exit.ts';
 import { hex } from '../go-values.ts';
 import { countOf } from '../output/display.ts';
 import { Listing } from '../output/listing.ts';
 import { Progress } from '../output/terminal.ts';
-import { rangePages } from '../range-pages.ts';
 import { encodeRaw } from '../raw-text.ts';
 
 export const exportKeys: Run = async (context, { args, flags }) => {

@@ -1,16 +1,12 @@
 /** history: the versions of a key that the store still has, oldest first. */
-import { type Client, WatchCanceledError, type WatchEvent } from '@quorate/client/core';
+import type { Origin } from '@quorate/client/core';
 import type { Run } from '../command.ts';
 import { badArgs, CommandError, ExitCode } from '../exit.ts';
 import { hex } from '../go-values.ts';
 import { displayLine, displayLines } from '../output/display.ts';
+import type { Json } from '../output/json.ts';
 import { Listing } from '../output/listing.ts';
 import { encodeRaw } from '../raw-text.ts';
-
-type Version = Pick<WatchEvent, 'type' | 'kv'>;
-
-/** A server ignores a request for progress while the watch is behind, so it is repeated. */
-const ASK_EVERY_MS = 50;
 
 export const history: Run = async (context, { args }) => {
   if (args.length !== 1 || args[0] === '') throw badArgs('history takes one key');
@@ -18,53 +14,44 @@ export const history: Run = async (context, { args }) => {
   await using listing = new Listing(context);
   const onCompacted = (revision: number): void =>
     context.io.stderr(`The history before revision ${revision} has been compacted.\n`);
-  let isFound = false;
-  for await (const { type, kv } of versions(await context.client(), key, onCompacted)) {
+  let [isFound, hasOrigin] = [false, false];
+  for await (const { type, kv, origin } of (await context.client()).inspect.versions(key, { onCompacted })) {
     isFound = true;
+    hasOrigin ||= origin !== null;
     const { modRevision: revision, version, value } = kv;
+    const [made, madeFields] = origin === null ? ['', {}] : [describe(origin), fieldsOf(origin)];
     if (type === 'delete') {
-      await listing.add({ revision, type }, (paint) => `${paint('red', `revision ${revision}: deleted`)}\n`);
+      await listing.add(
+        { revision, type, ...madeFields },
+        (paint) => `${paint('red', `revision ${revision}: deleted`)}${made}\n`,
+      );
       continue;
     }
     const lease = kv.lease === 0n ? null : hex(kv.lease, 16);
     const title = `revision ${revision}: version ${version}${lease === null ? '' : `, lease ${lease}`}`;
     await listing.add(
-      { revision, type, version, ...(lease !== null && { lease }), value },
-      (paint) => `${[paint('cyan', title), ...displayLines(value)].join('\n    ')}\n`,
+      { revision, type, version, ...(lease !== null && { lease }), ...madeFields, value },
+      (paint) => `${[paint('cyan', title) + made, ...displayLines(value)].join('\n    ')}\n`,
     );
   }
   if (!isFound) throw new CommandError(ExitCode.ERROR, `${displayLine(key)} has no history`);
+  if (!hasOrigin)
+    context.io.stderr('The server has no times or authors for these revisions. etcd keeps none.\n');
 };
 
-/** Replays a watch, because reads alone cannot tell what came before a deletion. */
-async function* versions(
-  client: Client,
-  key: Uint8Array,
-  onCompacted: (revision: number) => void,
-): AsyncGenerator<Version, void, void> {
-  const { header, kvs } = await client.kv.range(key, { keysOnly: true });
-  const lastRevision = kvs[0]?.modRevision ?? header.revision;
-  const asking = setInterval(() => client.requestWatchProgress(), ASK_EVERY_MS);
-  let seenRevision = 0;
-  try {
-    for (let startRevision = 1; seenRevision < lastRevision;) {
-      try {
-        for await (const { header, events } of client.watch(key, { startRevision })) {
-          yield* events.filter(({ kv }) => kv.modRevision > seenRevision && kv.modRevision <= lastRevision);
-          seenRevision = events.at(-1)?.kv.modRevision ?? header.revision;
-          if (seenRevision >= lastRevision) break;
-        }
-      } catch (error) {
-        if (!(error instanceof WatchCanceledError) || error.compactRevision <= startRevision) throw error;
-        startRevision = error.compactRevision;
-        onCompacted(startRevision);
-        // A compaction keeps the version that was current, although no watch can replay it.
-        const kv = await client.kv.get(key, { revision: startRevision });
-        if (kv !== null && kv.modRevision > seenRevision) yield { type: 'put', kv };
-        seenRevision = kv === null ? startRevision - 1 : startRevision;
-      }
-    }
-  } finally {
-    clearInterval(asking);
-  }
+function describe({ time, user, address, expiredLease }: Origin): string {
+  const parts = [`, at ${time.toISOString()}`];
+  if (user !== '') parts.push(`by ${displayLine(encodeRaw(user))}`);
+  if (address !== '') parts.push(`from ${displayLine(encodeRaw(address))}`);
+  if (expiredLease !== 0n) parts.push(`when lease ${hex(expiredLease, 16)} expired`);
+  return parts.join(' ');
+}
+
+function fieldsOf({ time, user, address, expiredLease }: Origin): Record<string, Json> {
+  return {
+    time: time.toISOString(),
+    ...(user !== '' && { user }),
+    ...(address !== '' && { address }),
+    ...(expiredLease !== 0n && { expiredLease: hex(expiredLease, 16) }),
+  };
 }

@@ -1,5 +1,5 @@
 /** get, put, del and compaction. */
-import type { Client } from '@quorate/client/core';
+import { type Client, rangePages } from '@quorate/client/core';
 import { type Init, type RangeRequest, RangeResponse, services } from '@quorate/proto';
 import type { Run } from '../command.ts';
 import type { Context } from '../context.ts';
@@ -7,7 +7,6 @@ import { badArgs, CommandError, ExitCode } from '../exit.ts';
 import { parseInt64 } from '../go-values.ts';
 import { deleteReport, putReport } from '../output/kv.ts';
 import { printRange } from '../output/range.ts';
-import { rangePages } from '../range-pages.ts';
 import { readAll } from '../stdin.ts';
 import { deleteRequest, getRequest, putRequest, warnOn } from './kv-requests.ts';
 

@@ -14,7 +14,6 @@ import {
   type Registration,
   ServiceRegistry,
 } from '@quorate/client/recipes';
-import { children } from '../children.ts';
 import type { CommandLine } from '../command.ts';
 import type { Context } from '../context.ts';
 import { badArgs, CommandError, ExitCode } from '../exit.ts';
@@ -112,9 +111,8 @@ export const actions = {
   },
 
   async 'queue list'({ client, print }) {
-    const level = { prefix: encodeRaw(QUEUES_PREFIX), separator: encodeRaw('/'), revision: 0n };
     const queues = [];
-    for await (const { path, isFolder } of children(client, level)) {
+    for await (const { path, isFolder } of client.inspect.children(QUEUES_PREFIX)) {
       const name = toText(path).slice(QUEUES_PREFIX.length, -1);
       if (isFolder) queues.push({ name, ...(await new Queue(client, name).stats()) });
     }

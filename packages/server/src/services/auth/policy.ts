@@ -5,6 +5,7 @@
  * A rule decodes its request with the decoder that the service uses: both see the same keys in the same
  * bytes.
  */
+import { prefix } from '@quorate/client/internal';
 import { AlarmRequest_AlarmAction, type Codec, type ErrorCode, services } from '@quorate/proto';
 import { accessOfStep } from '../../apply/access.ts';
 import type { TxnStep } from '../../apply/operations.ts';
@@ -50,6 +51,7 @@ export function accessRules(maxTxnOps: number): ReadonlyMap<string, Rule | typeo
   const auth = services['etcdserverpb.Auth'];
   const lock = services['v3lockpb.Lock'];
   const election = services['v3electionpb.Election'];
+  const quorate = services['quoratepb.Quorate'];
   const policy: Policy = {
     'etcdserverpb.KV': {
       Range: onKeys('read', decodeRangeRequest, checkRange),
@@ -135,6 +137,13 @@ export function accessRules(maxTxnOps: number): ReadonlyMap<string, Rule | typeo
       Leader: derived('read', election.Leader, readQueue),
       Observe: derived('read', election.Observe, readQueue),
     },
+    'quoratepb.Quorate': {
+      History: derived('read', quorate.History, ({ key }) => [read(key)]),
+      RevisionAt: fixed('read', ANY_USER),
+      Usage: derived('read', quorate.Usage, ({ prefix }) => readPrefix(prefix)),
+      Search: derived('read', quorate.Search, ({ key, rangeEnd }) => [read(key, rangeEnd)]),
+      Top: fixed('read', ROOT_ONLY),
+    },
     'grpc.health.v1.Health': { Check: PUBLIC, List: PUBLIC, Watch: PUBLIC },
     'grpc.reflection.v1.ServerReflection': { ServerReflectionInfo: PUBLIC },
   };
@@ -171,6 +180,11 @@ function onKeys<Step extends TxnStep>(
 
 function writeLease(id: bigint): Requirement {
   return { kind: 'write-lease', id };
+}
+
+function readPrefix(start: Uint8Array): Access {
+  const { key, end } = prefix(start);
+  return [read(key, end)];
 }
 
 function readQueue({ name }: { readonly name: Uint8Array }): Access {

@@ -1,0 +1,75 @@
+/** Looks into the store: folders, history, space, search and load. */
+import { type Bytes, copyBytes, toCount } from '../bytes.ts';
+import type { Client } from '../connect.ts';
+import { localError } from '../errors.ts';
+import type { CallOptions } from '../options.ts';
+import { copyRange, type KeySelector } from '../range.ts';
+import { type Child, type ChildrenOptions, children } from './children.ts';
+import {
+  type History,
+  type HistoryOptions,
+  history,
+  type KeyVersion,
+  type VersionsOptions,
+  versions,
+} from './history.ts';
+import { type SearchOptions, type SearchResult, search } from './search.ts';
+import { QUORATE } from './service.ts';
+import { type Top, type TopOptions, top } from './top.ts';
+import { type Usage, type UsageOptions, usage } from './usage.ts';
+
+/**
+ * Looks into the store. Against etcd, what cannot be known is null, and `revisionAt` and `top` fail with an
+ * error for which `isUnsupported` is true.
+ */
+export class Inspect {
+  private readonly client: Client;
+
+  /** @internal */
+  constructor(client: Client) {
+    this.client = client;
+  }
+
+  /** The keys and folders directly under `prefix`, in key order. The keys within a folder are not read. */
+  children(prefix: Bytes, options: ChildrenOptions = {}): AsyncGenerator<Child, void, void> {
+    return children(this.client, copyBytes(prefix), options);
+  }
+
+  /** The latest versions of a key, also of a deleted one, with the time and the author of each. */
+  async history(key: Bytes, options: HistoryOptions = {}): Promise<History> {
+    return await history(this.client, copyBytes(key), options);
+  }
+
+  /** All versions of a key that the store still has, oldest first. */
+  versions(key: Bytes, options: VersionsOptions = {}): AsyncGenerator<KeyVersion, void, void> {
+    return versions(this.client, copyBytes(key), options);
+  }
+
+  /**
+   * The revision that was current at `time`, to read the store as it was then.
+   * @throws ClientError TIME_UNKNOWN if the history does not reach back so far
+   */
+  async revisionAt(time: Date, options: CallOptions = {}): Promise<number> {
+    const timeMs = time.getTime();
+    if (Number.isNaN(timeMs)) throw localError('INVALID_ARGUMENT', 'the time is an invalid date');
+    return toCount((await this.client.call(QUORATE.RevisionAt, { timeMs }, 'read', options)).revision);
+  }
+
+  /** What the keys under `prefix` take up: by child, by writer, and the largest keys. */
+  async usage(prefix: Bytes, options: UsageOptions = {}): Promise<Usage> {
+    return await usage(this.client, copyBytes(prefix), options);
+  }
+
+  /**
+   * The selected keys that have `text` in their name or value. One call looks at a bounded part of the range,
+   * so call again with `from: next` until `next` is null.
+   */
+  async search(selector: KeySelector, text: string, options: SearchOptions = {}): Promise<SearchResult> {
+    return await search(this.client, copyRange(selector), text, options);
+  }
+
+  /** Counts the calls of all members for a while: by user, client, method, prefix and key. Needs root. */
+  top(options: TopOptions = {}): Promise<Top> {
+    return top(this.client, options);
+  }
+}
