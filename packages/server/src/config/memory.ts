@@ -60,7 +60,8 @@ export function maxStreamsOf({ limitBytes }: MemoryBudget): number {
   return shareOf(limitBytes, 1 / 2) / BYTES_PER_STREAM;
 }
 
-function shareOf(limitBytes: number, fraction: number): number {
+/** A part of what the limit leaves for the things that grow with the load. */
+export function shareOf(limitBytes: number, fraction: number): number {
   return Math.floor((Math.max(limitBytes, MIN_LIMIT_BYTES) - FIXED_BYTES) * fraction);
 }
 

@@ -33,6 +33,7 @@ import { ClusterAdmin } from '../cluster/admin.ts';
 import { Formation } from '../cluster/formation.ts';
 import { concernsPeers, Peers } from '../cluster/peers.ts';
 import { Publisher } from '../cluster/publisher.ts';
+import { type Accounts, openAccounts } from '../config/accounts.ts';
 import { limitsOf, type MemberConfig, type MemberLimits } from '../config/member-config.ts';
 import type { Recheck } from '../consensus/config-changes.ts';
 import { Driver } from '../consensus/driver.ts';
@@ -76,6 +77,7 @@ const DEFAULT_SLOW_APPLY_MS = 100;
 export class Member implements ActingHost, MeasuredMember, CachedMember, LoggedMember {
   readonly config: MemberConfig;
   readonly limits: MemberLimits;
+  readonly memory: Accounts;
   readonly clusterId: bigint;
   readonly memberId: bigint;
   readonly env: Env;
@@ -134,6 +136,7 @@ export class Member implements ActingHost, MeasuredMember, CachedMember, LoggedM
     const { store, members } = state;
     this.config = config;
     this.limits = limitsOf(config);
+    this.memory = openAccounts(env, config);
     this.clusterId = identity.clusterId;
     this.memberId = identity.memberId;
     this.env = env;

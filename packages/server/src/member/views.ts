@@ -7,6 +7,7 @@ import type { Entry } from '@quorate/raft';
 import type { Operation } from '../apply/operations.ts';
 import type { Caller } from '../auth/access.ts';
 import type { ClusterAdmin } from '../cluster/admin.ts';
+import type { Accounts } from '../config/accounts.ts';
 import type { ActingHost, ConsensusHost, MemberStatus } from '../consensus/host.ts';
 import type { PendingRevocations } from '../consensus/pending-revocations.ts';
 import type { ProposalDone } from '../consensus/proposals.ts';
@@ -20,6 +21,8 @@ import type { ActivityMetrics } from './activity-metrics.ts';
 /** The member as services and features see it. */
 export interface ServedMember extends ConsensusHost, Pick<ActingHost, 'auth' | 'confirmRead' | 'abort'> {
   readonly turnEnd: TurnEnd;
+  /** Every buffer that a client can make grow is reserved in one of these. */
+  readonly memory: Accounts;
   readonly lessor: Lessor;
   /** Membership changes, leadership transfer and downgrades. */
   readonly cluster: ClusterAdmin;

@@ -1,6 +1,7 @@
 /** A call as its service sees it behind the interceptor: the transport's call, and who makes it. */
 import type { CallContext, Metadata, ResponseFields } from '@quorate/grpc-server';
 import type { ErrorCode } from '@quorate/proto';
+import type { Owner } from '@quorate/runtime';
 import type { Caller } from '../../auth/access.ts';
 
 export class AuthorizedCall<Inner extends CallContext> implements CallContext {
@@ -69,4 +70,9 @@ export function callerOf(call: Pick<CallContext, 'cancelled'>): Caller | null {
  */
 export function waitingCallerOf(call: CallContext): Caller | null {
   return call instanceof AuthorizedCall ? call.caller : null;
+}
+
+/** Whose share of the memory a call takes: that of its user, or without one that of its connection. */
+export function ownerOf(call: Pick<CallContext, 'peer'>): Owner {
+  return (call instanceof AuthorizedCall ? call.caller?.user : undefined) ?? call.peer;
 }
