@@ -2,7 +2,7 @@
  * The executable exits after an uncaught error. An embedded server must not do that to its host, so it
  * catches what its own callbacks throw.
  */
-import type { Env } from '@quorate/server';
+import { type Env, withScheduler } from '@quorate/server';
 
 /** Like `env`, but an error from a timer, a deferred callback or a background slice goes to `onError`. */
 export function catchingEnv(env: Env, onError: (error: Error) => void): Env {
@@ -13,16 +13,10 @@ export function catchingEnv(env: Env, onError: (error: Error) => void): Env {
       onError(error instanceof Error ? error : new Error(String(error)));
     }
   };
-  const { background } = env;
-  return {
+  // Long jobs get a scheduler of their own, whose turns are among the callbacks that are caught.
+  return withScheduler<Env>({
     ...env,
     setTimer: (delayMs, callback) => env.setTimer(delayMs, catching(callback)),
     afterPoll: (callback) => env.afterPoll(catching(callback)),
-    background: background && {
-      add: (slice) => background.add(catching(slice)),
-      get sliceMs() {
-        return background.sliceMs;
-      },
-    },
-  };
+  });
 }

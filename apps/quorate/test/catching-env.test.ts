@@ -7,7 +7,7 @@ const real = (): Env => nodeWorld({ log() {} }).env;
 test.each<[string, (env: Env, callback: () => void) => void]>([
   ['a timer', (env, callback) => env.setTimer(1, callback)],
   ['a deferred callback', (env, callback) => env.afterPoll(callback)],
-  ['a background slice', (env, callback) => env.background!.add(callback)],
+  ['a background slice', (env, callback) => env.scheduler!.add(callback)],
 ])('an error from %s is reported', async (_, schedule) => {
   const error = new Error('broken');
   const reported = new Promise((onError) =>
@@ -16,10 +16,4 @@ test.each<[string, (env: Env, callback: () => void) => void]>([
     }),
   );
   expect(await reported).toBe(error);
-});
-
-test('a background slice still learns how long it may take', async () => {
-  const background = catchingEnv(real(), () => {}).background!;
-  const sliceMs = await new Promise((resolve) => background.add(() => resolve(background.sliceMs)));
-  expect(sliceMs).toBeLessThan(background.sliceMs);
 });

@@ -4,9 +4,10 @@
  * Node reads up to 2 MiB from each socket in a turn, and takes 1,000 messages from a port. If those consist
  * of small requests, a few clients would keep heartbeats and timers waiting for seconds.
  */
+import { turnMsOf } from '@quorate/runtime';
 import type { TransportEnv } from './options.ts';
 
-const TURN_MS = 20;
+const TURN_MS = turnMsOf('input');
 const SETTLED = Promise.resolve();
 
 type Loop = Pick<TransportEnv, 'monotonicMs' | 'afterPoll'>;

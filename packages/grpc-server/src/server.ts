@@ -5,6 +5,7 @@
 
 import { createServer, type Server, type Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
+import { turnMsOf } from '@quorate/runtime';
 import { isGrpcContentType } from './grpc/content-type.ts';
 import { DeadlineWheel } from './grpc/deadline.ts';
 import { ReassemblyPool } from './grpc/reassembly-pool.ts';
@@ -52,7 +53,7 @@ const TICK_MS = 1_000;
 /** A stream must be stalled this long before memory pressure resets it. */
 const MIN_STALL_MS = 5_000;
 /** Writing goes on in the next turn after this long, so that a large fan-out holds up no timers. */
-const FLUSH_TURN_MS = 20;
+const FLUSH_TURN_MS = turnMsOf('output');
 /** The kernel lowers it to `somaxconn`. Beyond Node's default of 511, a client would retry after a second. */
 const LISTEN_BACKLOG = 65_535;
 

@@ -2,13 +2,6 @@ export * from './backend/backend.ts';
 export { mappedBytes } from './backend/lmdb/file-map.ts';
 export { hasStore } from './backend/lmdb/folder.ts';
 export { type MemoryBackend, memoryBackend } from './backend/memory.ts';
-export {
-  allowedMs,
-  type Background,
-  BackgroundScheduler,
-  inBackground,
-  type TurnClock,
-} from './background.ts';
 export { commonPrefixLength, freeBuffer, regrown, successor } from './bytes.ts';
 export { MVCC_FAILPOINTS, type MvccFailpoint } from './failpoints.ts';
 export { BufferedCrc } from './format/crc.ts';
@@ -18,7 +11,6 @@ export { KeySet } from './key-set.ts';
 export { LinkedList } from './linked-list.ts';
 export type { CompactionProgress, WriteCounts } from './options.ts';
 export { DEFAULT_LIMITS, mapSizeFor, type StoreLimits, type StoreOptions } from './options.ts';
-export { RoundRobin } from './read/round-robin.ts';
 export { type SlicedWork, Slicer, type SlicerOptions } from './read/sliced.ts';
 export { heldBytesOf } from './read/stored-record.ts';
 export { GAPS_TABLE, gapRow, type RevisionGaps } from './revision-gaps.ts';

@@ -1,7 +1,7 @@
 /** The dependencies and limits of a store. */
 
+import type { Scheduler } from '@quorate/runtime';
 import type { Backend } from './backend/backend.ts';
-import type { Background } from './background.ts';
 import { PASS_RECORDS } from './compaction/removal.ts';
 import type { MvccFailpoint } from './failpoints.ts';
 import type { Done } from './types.ts';
@@ -15,7 +15,7 @@ export interface StoreOptions {
   /** Runs `callback` in a later event loop turn, after pending I/O. Used to yield during long work. */
   readonly afterPoll: (callback: () => void) => void;
   /** Runs long reads and snapshots. Without it, they take a full slice in every turn. */
-  readonly background?: Background | undefined;
+  readonly scheduler?: Scheduler | undefined;
   /** One-shot timer. Without it, an idle store does not flush until the next entry arrives. */
   readonly setTimer?: (delayMs: number, callback: () => void) => { cancel(): void };
   /** Runs the writer on this thread, for deterministic tests. Default false; always true without LMDB. */

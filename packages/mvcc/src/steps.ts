@@ -1,7 +1,7 @@
-/**
- * Long work as a generator. It yields wherever it may be interrupted, about once a millisecond or more often.
- */
-export type Steps<Result> = Generator<void, Result, void>;
+/** These helpers run and sort in `Steps`, the shape of all long work. */
+import type { Steps } from '@quorate/runtime';
+
+export type { Steps };
 
 export function runToEnd<Result>(steps: Steps<Result>): Result {
   let step = steps.next();

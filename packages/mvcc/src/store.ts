@@ -3,11 +3,11 @@
  * `flush/flusher.ts` and `writer/store-writer.ts` (persistence), `compaction/removal.ts`.
  */
 
+import { allowedMs, WorkQueue } from '@quorate/runtime';
 import { assert } from './assert.ts';
 import type { Backend, BackendReader } from './backend/backend.ts';
 import { type LmdbOptions, lmdbBackend, reopenLmdbBackend } from './backend/lmdb/backend.ts';
 import { freeDiskBytes } from './backend/lmdb/folder.ts';
-import { allowedMs, inBackground } from './background.ts';
 import { Flusher } from './flush/flusher.ts';
 import { metaTable } from './format/tables.ts';
 import { DEFAULT_LIMITS, mapSizeFor, type StoreLimits, type StoreOptions } from './options.ts';
@@ -82,6 +82,8 @@ export class MvccStore implements Store {
   readonly limits: StoreLimits;
   readonly #port: WriterPort;
   readonly #slicer: Slicer;
+  readonly #snapshots: WorkQueue;
+  readonly #scrubs: WorkQueue;
   /** These two are recreated when a snapshot is installed. */
   #view: ReadView;
   #flusher: Flusher;
@@ -100,15 +102,17 @@ export class MvccStore implements Store {
   constructor(options: StoreOptions) {
     this.#options = options;
     this.limits = { ...DEFAULT_LIMITS, ...options.limits };
-    const { storage, monotonicMs, afterPoll, background } = options;
+    const { storage, monotonicMs, afterPoll, scheduler } = options;
     const { sliceMs, concurrentReadBytes } = this.limits;
     this.#slicer = new Slicer({
       monotonicMs,
       afterPoll,
-      background,
+      scheduler,
       sliceMs,
       sharedBytes: concurrentReadBytes,
     });
+    this.#snapshots = new WorkQueue(options, 'snapshots');
+    this.#scrubs = new WorkQueue(options, 'checks');
     this.#slot = new TransactionSlot({
       limits: this.limits,
       monotonicMs,
@@ -435,7 +439,7 @@ export class MvccStore implements Store {
   }
 
   scrub(maxBytes: number, done: Callback<boolean>): void {
-    inBackground(this.#options, () => {
+    this.#scrubs.add(() => {
       let isComplete: boolean;
       try {
         this.#checkOpen();
@@ -512,7 +516,7 @@ export class MvccStore implements Store {
 
   openSnapshotSource(done: Callback<SnapshotSource>): void {
     this.openSnapshot((error, snapshot) => {
-      done(error, snapshot === null ? null : chunkSource(snapshot, this.#options));
+      done(error, snapshot === null ? null : chunkSource(snapshot, this.#snapshots));
     });
   }
 

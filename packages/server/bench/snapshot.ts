@@ -7,7 +7,8 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { monitorEventLoopDelay } from 'node:perf_hooks';
-import { openStore, RoundRobin, StoreBusyError } from '@quorate/mvcc';
+import { openStore, StoreBusyError } from '@quorate/mvcc';
+import { WorkQueue } from '@quorate/runtime';
 import { nodeEnv } from '../src/node/env.ts';
 import { SnapshotDownload } from '../src/services/maintenance/snapshot-download.ts';
 import { SnapshotFiles } from '../src/services/maintenance/snapshot-files.ts';
@@ -72,7 +73,7 @@ const download = new SnapshotDownload({
   store,
   env,
   files: new SnapshotFiles(join(folder, 'snapshot')),
-  turns: new RoundRobin(env, 2),
+  turns: new WorkQueue(env, 'snapshots'),
   hasRoom: () => true,
   isDefragmenting: () => false,
   cachedBytes: Number.POSITIVE_INFINITY,

@@ -5,7 +5,7 @@
  * exactly. The real one is `node/env.ts`; `@quorate/testing` has one with virtual time. Both pass
  * `env.contract.ts`.
  */
-import type { Background } from '@quorate/mvcc';
+import type { Scheduler } from '@quorate/runtime';
 
 export interface Env {
   /** Fractional milliseconds, unaffected by wall-clock jumps. All durations and deadlines use it. */
@@ -16,8 +16,8 @@ export interface Env {
   setTimer(delayMs: number, callback: () => void): Timer;
   /** Runs `callback` after the event loop has polled the sockets, like `setImmediate`. */
   afterPoll(callback: () => void): void;
-  /** Runs long jobs so that they give way to `afterPoll`. Without it, they take a slice in every turn. */
-  readonly background?: Background | undefined;
+  /** Divides each turn among the queues of work. Without it, each takes its full share of every turn. */
+  readonly scheduler?: Scheduler | undefined;
   /** Uniform integer in `[0, bound)`, `bound <= 2^32`. Not for secrets. */
   randomInt(bound: number): number;
   /** Cryptographically secure bytes, for ids and tokens. */

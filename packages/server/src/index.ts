@@ -1,6 +1,7 @@
 /** An etcd-compatible server, for the `quorate` executable and for programs that embed one. */
 
 export { mappedBytes } from '@quorate/mvcc';
+export { withScheduler } from '@quorate/runtime';
 // Configuration: flags, variables, file.
 export { resolveConfig, type ServerConfig } from './config/config.ts';
 export { type FlagName, findFlag } from './config/flags.ts';

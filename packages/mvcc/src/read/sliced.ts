@@ -2,10 +2,9 @@
  * Runs long work in slices of about `sliceMs`, yielding to the event loop in between. No read transaction is
  * kept across slices: each one reads the newest data, at the revision that the work started with.
  */
-import { allowedMs, type Background } from '../background.ts';
+import { allowedMs, type TurnClock, WorkQueue } from '@quorate/runtime';
 import type { ReadThrottle } from '../types.ts';
 import { MemoryShares } from './memory-shares.ts';
-import { RoundRobin } from './round-robin.ts';
 
 export interface SlicedWork<T> {
   /**
@@ -21,19 +20,12 @@ export interface SlicedWork<T> {
   discard?(): void;
 }
 
-export interface SlicerOptions {
-  readonly monotonicMs: () => number;
-  readonly afterPoll: (callback: () => void) => void;
-  readonly background?: Background | undefined;
+export interface SlicerOptions extends TurnClock {
   readonly sliceMs: number;
   /** See `StoreLimits.concurrentReadBytes`. Default: no limit. */
   readonly sharedBytes?: number;
 }
 
-/** However many jobs there are, heartbeats and small requests get their turn after this many full slices. */
-const SLICES_PER_TURN = 4;
-/** While jobs have to wait, a new one starts with this share of a slice: enough for a small read. */
-const CROWDED_SHARE = 0.05;
 /** A job that holds less never waits for memory. */
 export const SMALL_BYTES = 64 << 10;
 /** Jobs that will stay below this size have memory of their own, and do not wait behind large ones. */
@@ -43,13 +35,13 @@ const MEDIUM_SHARED_BYTES = 32 << 20;
 /** Runs jobs round-robin. */
 export class Slicer {
   readonly #options: SlicerOptions;
-  readonly #waiting: RoundRobin;
+  readonly #waiting: WorkQueue;
   readonly #medium = new MemoryShares(MEDIUM_SHARED_BYTES);
   readonly #large: MemoryShares;
 
   constructor(options: SlicerOptions) {
     this.#options = options;
-    this.#waiting = new RoundRobin(options, SLICES_PER_TURN * options.sliceMs);
+    this.#waiting = new WorkQueue(options, 'scans');
     this.#large = new MemoryShares(options.sharedBytes ?? Number.POSITIVE_INFINITY);
   }
 
@@ -87,7 +79,7 @@ export class Slicer {
         done(null, result);
       }
     };
-    slice(this.#waiting.size < SLICES_PER_TURN ? sliceMs : CROWDED_SHARE * sliceMs);
+    slice(this.#waiting.firstSlice * sliceMs);
   }
 
   #shareOf(work: SlicedWork<unknown>, memory: MemoryShares | null): number {
@@ -124,12 +116,6 @@ export class Slicer {
   #resumeLater({ heldBytes = 0 }: SlicedWork<unknown>, slice: () => void, throttle?: ReadThrottle): void {
     if (throttle !== undefined && heldBytes >= SMALL_BYTES && throttle.allowedBytes() <= 0)
       throttle.wait(slice);
-    else {
-      // As a new task, so that a lone job gets one slice in a turn.
-      this.#waiting.add(() => {
-        slice();
-        return false;
-      });
-    }
+    else this.#waiting.add(slice);
   }
 }

@@ -1,6 +1,6 @@
 /** Encodes an open snapshot as chunks (`chunks.ts`): begin, meta rows, records, end. */
 
-import { inBackground, type TurnClock } from '../background.ts';
+import type { WorkQueue } from '@quorate/runtime';
 import { EMPTY, grown } from '../bytes.ts';
 import { crcOver } from '../format/crc.ts';
 import { writeRevisionKey, writeUint32 } from '../format/revision.ts';
@@ -25,7 +25,7 @@ const FULL_BYTES = BLOCK_BYTES - (16 << 10);
 /** A record waits for at most so many slices, or the receiver could take a sparse log for a stall. */
 const MAX_CHUNK_SLICES = 8;
 
-export function chunkSource(snapshot: OpenSnapshot, clock: TurnClock): SnapshotSource {
+export function chunkSource(snapshot: OpenSnapshot, queue: WorkQueue): SnapshotSource {
   const chunks = encodeChunks(snapshot);
   // The stream cannot resume after an error, so every later call fails too.
   let failed: Error | null = null;
@@ -37,12 +37,12 @@ export function chunkSource(snapshot: OpenSnapshot, clock: TurnClock): SnapshotS
       failed = error as Error;
       snapshot.close();
     }
-    if (chunk === EMPTY) inBackground(clock, () => next(done));
+    if (chunk === EMPTY) queue.add(() => next(done));
     else done(failed, chunk);
   };
   return {
     info: snapshot.info,
-    next: (done) => inBackground(clock, () => next(done)),
+    next: (done) => queue.add(() => next(done)),
     close: () => snapshot.close(),
   };
 }

@@ -14,8 +14,8 @@
  * Under steady writes the cursor would escape during each delivery, so the second time it halts.
  */
 
+import { allowedMs, slicesFor } from '@quorate/runtime';
 import { assert } from '../assert.ts';
-import { allowedMs } from '../background.ts';
 import type { UnfinishedRevision } from '../types.ts';
 import type { LiveSet } from './live.ts';
 import { Matcher } from './matcher.ts';
@@ -38,9 +38,6 @@ const MAX_SEARCH_COST = 8_192;
 const MAX_SKIPPING_RANGES = 4;
 /** The size of a round while memory is short. */
 const SMALL_ROUND_BYTES = 128 << 10;
-/** Outpaced replays get this multiple of the time that all else takes, up to so many slices at once. */
-const OUTPACED_SHARE = 1.5;
-const MAX_RUN_SLICES = 16;
 
 type Read = ReturnType<WatchSource['readEvents']>;
 
@@ -127,8 +124,6 @@ export class CatchUp {
   #last: Replay | null = null;
   /** The replay for which the live cursor halts. It keeps its turn until all its watches have moved. */
   #awaited: Replay | null = null;
-  /** When the last run ended, if it left replays that are outpaced. */
-  #pausedMs: number | null = null;
 
   constructor(options: CatchUpOptions) {
     this.#options = options;
@@ -182,14 +177,12 @@ export class CatchUp {
     if (this.idle) return;
     const { runtime, sliceMs } = this.#options;
     const beganMs = runtime.monotonicMs();
-    const owedMs = Math.min(
-      OUTPACED_SHARE * (beganMs - (this.#pausedMs ?? beganMs)),
-      MAX_RUN_SLICES * sliceMs,
-    );
+    const endMs = beganMs + this.#pace.lagMs(beganMs);
+    const maxSlices = slicesFor('replays', Number.POSITIVE_INFINITY);
     let slices = 0;
     do this.#runSlice();
-    while (++slices < MAX_RUN_SLICES && runtime.monotonicMs() < beganMs + owedMs);
-    this.#pausedMs = this.#pace.isOutpaced && !this.idle ? runtime.monotonicMs() : null;
+    while (++slices < maxSlices && runtime.monotonicMs() < Math.min(endMs, beganMs + maxSlices * sliceMs));
+    this.#pace.pause(this.idle ? null : runtime.monotonicMs());
   }
 
   #runSlice(): void {

@@ -8,8 +8,6 @@
 
 /** With up to this lag, delivery gets one slice in a turn. */
 const TOLERATED_MS = 20;
-/** Requests must still be served. */
-const MAX_SLICES = 8;
 
 export class DeliveryLag {
   /** The revision that is being timed, or 0. */
@@ -21,9 +19,9 @@ export class DeliveryLag {
     return this.#lagMs > TOLERATED_MS;
   }
 
-  /** How many slices delivery may take in the next turn, with fractions. */
+  /** How many slices delivery needs in the next turn, with fractions. This is the lag for `slicesFor`. */
   get slices(): number {
-    return this.isBehind ? Math.min(MAX_SLICES, this.#lagMs / TOLERATED_MS) : 1;
+    return this.#lagMs / TOLERATED_MS;
   }
 
   /**

@@ -11,9 +11,9 @@
  * and a progress notification for a revision follows all events up to it.
  */
 
+import { slicesFor, WorkQueue } from '@quorate/runtime';
 import { assert } from '../assert.ts';
 import { BackendError } from '../backend/backend.ts';
-import type { Background } from '../background.ts';
 import { LinkedList } from '../linked-list.ts';
 import { type EventBatch, StoreClosedError } from '../types.ts';
 import { CatchUp } from './catch-up.ts';
@@ -40,6 +40,7 @@ export class WatchHub {
   readonly #sliceMs: number;
   readonly #live: LiveSet;
   readonly #catchUp: CatchUp;
+  readonly #replays: WorkQueue;
   readonly #streams = new LinkedList<WatchStream>();
   readonly #progressWanted = new Set<WatchStream>();
   readonly #host: StreamHost;
@@ -62,6 +63,7 @@ export class WatchHub {
     this.#source = source;
     this.#runtime = runtime;
     this.#sliceMs = sliceMs;
+    this.#replays = new WorkQueue(runtime, 'replays');
     const delivery: Delivery = {
       maxPreviousBytes,
       endOversized: (watch, revision) => {
@@ -168,23 +170,22 @@ export class WatchHub {
     this.#scheduled = true;
     this.#runtime.afterPoll(() => {
       this.#scheduled = false;
-      const catchesUp = this.#hasNewReplay || this.#background === undefined;
+      const catchesUp = this.#hasNewReplay || this.#catchesUpWithLive;
       this.#hasNewReplay = false;
       this.#turn(catchesUp);
     });
   }
 
-  /** Where the catching up runs, unless it shares the turns of the live watches. */
-  get #background(): Background | undefined {
-    return this.#catchUp.isUrgent ? undefined : this.#runtime.background;
+  /** Whether the catching up shares the turns of the live watches. It runs in the background otherwise. */
+  get #catchesUpWithLive(): boolean {
+    return this.#catchUp.isUrgent || this.#runtime.scheduler === undefined;
   }
 
   #scheduleCatchUp(): void {
-    const background = this.#background;
-    if (background === undefined) this.#schedule();
+    if (this.#catchesUpWithLive) this.#schedule();
     else if (!this.#isCatchUpScheduled) {
       this.#isCatchUpScheduled = true;
-      background.add(() => {
+      this.#replays.add(() => {
         this.#isCatchUpScheduled = false;
         this.#turn(true);
       });
@@ -206,7 +207,7 @@ export class WatchHub {
   #deliver(catchesUp: boolean): void {
     const { lag } = this.#live;
     const beganMs = this.#runtime.monotonicMs();
-    const deadlineMs = beganMs + lag.slices * this.#sliceMs;
+    const deadlineMs = beganMs + slicesFor('watches', lag.slices) * this.#sliceMs;
     // A progress notification follows all earlier events, and a client's read may be waiting for it.
     const mayHold = this.#progressWanted.size === 0;
     const dueMs = this.#live.run(deadlineMs, mayHold, (watch) => this.#endCompacted(watch));

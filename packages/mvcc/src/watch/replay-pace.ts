@@ -9,6 +9,8 @@ const PERIOD_MS = 50;
 const MIN_PACE = 4;
 /** A verdict lasts this long, since the replays look quick as soon as they are favoured. */
 const HOLD_MS = 1_000;
+/** Outpaced replays need this multiple of the time that all other work takes. */
+const OUTPACED_SHARE = 1.5;
 
 interface Position {
   readonly cursor: number;
@@ -23,10 +25,22 @@ export class ReplayPace {
   /** By all replays. A watch that is often parked has none that lasts for a period. */
   #scanned = 0;
   #outpacedMs = Number.NEGATIVE_INFINITY;
+  /** When the last run ended, if it left replays that are outpaced. */
+  #pausedMs: number | null = null;
 
   /** As of the last `update`. */
   get isOutpaced(): boolean {
     return this.#periodMs < this.#outpacedMs + HOLD_MS;
+  }
+
+  /** How long the replays need to run now in order to gain on the writers. */
+  lagMs(nowMs: number): number {
+    return OUTPACED_SHARE * (nowMs - (this.#pausedMs ?? nowMs));
+  }
+
+  /** Call this after each run, with null if no replay is left. */
+  pause(nowMs: number | null): void {
+    this.#pausedMs = this.isOutpaced ? nowMs : null;
   }
 
   addScanned(revisions: number): void {

@@ -1,5 +1,5 @@
 /** The watch hub's dependencies and public types. Read next: `hub.ts`. */
-import type { Background } from '../background.ts';
+import type { Scheduler } from '@quorate/runtime';
 import type { Store } from '../types.ts';
 import type { EventGroup } from './event-group.ts';
 import type { Watch } from './watch.ts';
@@ -19,7 +19,7 @@ export interface WatchRuntime {
   /** Runs `callback` soon, after the events that are waiting now have been handled. */
   afterPoll(callback: () => void): void;
   /** Runs the catching up. Without it, that takes a full slice in every turn. */
-  readonly background?: Background | undefined;
+  readonly scheduler?: Scheduler | undefined;
   /** Uniform integer in `[0, bound)`. */
   randomInt(bound: number): number;
 }

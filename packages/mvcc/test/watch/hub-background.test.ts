@@ -4,13 +4,13 @@ import { client, env, hub, open, put, start, store, stream } from './hub-stage.t
 import { watching } from './recorder.ts';
 
 const slices: (() => void)[] = [];
-const background = { sliceMs: Number.POSITIVE_INFINITY, add: (slice: () => void) => slices.push(slice) };
+const scheduler = { sliceMs: Number.POSITIVE_INFINITY, add: (slice: () => void) => slices.push(slice) };
 
 beforeEach(() => {
   // Each slice reads one revision.
   start({ sliceBytes: 1 });
   slices.length = 0;
-  Object.assign(env, { background });
+  Object.assign(env, { scheduler });
 });
 
 function write(revisions: number): void {
@@ -24,9 +24,9 @@ function watchBehind(revisions: number): void {
 }
 
 function runSlices(count: number): void {
-  background.sliceMs = 0.25;
+  scheduler.sliceMs = 0.25;
   for (let i = 0; i < count; i++) slices.shift()?.();
-  background.sliceMs = Number.POSITIVE_INFINITY;
+  scheduler.sliceMs = Number.POSITIVE_INFINITY;
 }
 
 test('a new watch that needs one slice does not wait', () => {

@@ -6,7 +6,8 @@
  * Invariant: each watcher's recording passes the watch checkers of `@quorate/testing`, and no event is
  * missing once all have drained. A violation prints the script and its seed.
  */
-import { BackgroundScheduler, WatchHub, type WatchRuntime } from '@quorate/mvcc';
+import { WatchHub, type WatchRuntime } from '@quorate/mvcc';
+import { withScheduler } from '@quorate/runtime';
 import { checkWatch, SimEnv, WatchHistory } from '@quorate/testing';
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
@@ -100,14 +101,12 @@ interface Script {
 }
 
 function withBackground(env: SimEnv): WatchRuntime {
-  const background = new BackgroundScheduler(env);
-  return {
-    background,
-    afterPoll: (callback) => background.afterPoll(callback),
+  return withScheduler({
+    afterPoll: (callback) => env.afterPoll(callback),
     monotonicMs: () => env.monotonicMs(),
     setTimer: (delayMs, callback) => env.setTimer(delayMs, callback),
     randomInt: (bound) => env.randomInt(bound),
-  };
+  });
 }
 
 function play(script: Script, open: (env: SimEnv) => WatchedStore): Watcher[] {

@@ -7,6 +7,7 @@
  */
 import { type EventBatch, StoreBusyError, TransactionSuspendedError } from '@quorate/mvcc';
 import { type ConfState, decodeConfChange, type Entry, EntryType } from '@quorate/raft';
+import { turnMsOf } from '@quorate/runtime';
 import type { Env, Timer } from '../env.ts';
 import { type DecodedChange, decodeChange } from '../membership/change.ts';
 import type { Applied, Applier } from './applier.ts';
@@ -35,8 +36,7 @@ export interface ApplyListener {
   onFatal(error: Error): void;
 }
 
-/** Longest run without yielding to I/O. */
-const SLICE_MS = 4;
+const TURN_MS = turnMsOf('apply');
 const ENTRIES_PER_CLOCK_READ = 16;
 /** Entries that are decoded together, so that the store can prefetch their keys. */
 const LOOKAHEAD_ENTRIES = 24;
@@ -138,7 +138,7 @@ export class ApplyLoop {
     if (this.#ended) return;
     try {
       const before = this.#appliedIndex;
-      const waits = this.#applyFor(SLICE_MS);
+      const waits = this.#applyFor(TURN_MS);
       if (this.#appliedIndex > before) this.#host.onProgress(this.#appliedIndex);
       if (this.#ended || this.#queue.length === 0 || waits) return;
       this.#scheduled = true;

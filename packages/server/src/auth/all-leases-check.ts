@@ -6,8 +6,8 @@
  * that gains a foreign key meanwhile is scanned again.
  */
 
-import type { Store } from '@quorate/mvcc';
-import { type EventBatch, inBackground } from '@quorate/mvcc';
+import type { EventBatch, Store } from '@quorate/mvcc';
+import { WorkQueue } from '@quorate/runtime';
 import type { Env } from '../env.ts';
 import type { Lessor } from '../lease/lessor.ts';
 import { read } from './access.ts';
@@ -34,6 +34,7 @@ interface Scan {
 
 export class AllLeasesCheck {
   readonly #member: CheckedMember;
+  readonly #queue: WorkQueue;
   readonly #verdicts = new WeakMap<KeyRanges, { revision: number; isCovered: boolean }>();
   /** Oldest first. `#scan` is that of the first. */
   readonly #waiting = new Map<KeyRanges, (() => void)[]>();
@@ -41,6 +42,7 @@ export class AllLeasesCheck {
 
   constructor(member: CheckedMember) {
     this.#member = member;
+    this.#queue = new WorkQueue(member.env, 'checks');
     member.onApplied((batch) => this.#onApplied(batch));
   }
 
@@ -60,7 +62,7 @@ export class AllLeasesCheck {
   }
 
   #schedule(): void {
-    inBackground(this.#member.env, () => {
+    this.#queue.add(() => {
       const [ranges, waiting] = this.#waiting.entries().next().value!;
       const isDone = this.#member.ended || this.#scanSlice(ranges);
       if (isDone) {

@@ -9,6 +9,7 @@
  * fail with LEADER_CHANGED.
  */
 
+import { turnMsOf } from '@quorate/runtime';
 import type { Env } from '../env.ts';
 import { DomainError, type Done } from '../errors.ts';
 import type { ReadTimeline } from '../runtime/timeline.ts';
@@ -36,7 +37,7 @@ export class ApplyLagError extends DomainError {
 export const READ_RETRY_MS = 500;
 /** Bounds the messages to members that have stopped answering. */
 const MAX_IN_FLIGHT = 8;
-const SLICE_MS = 20;
+const TURN_MS = turnMsOf('confirmedReads');
 const READS_PER_CLOCK_READ = 16;
 
 export class Reads {
@@ -209,7 +210,7 @@ export class Reads {
 
   /** Runs ready reads for one slice. A round can hold thousands, which must not hold up the heartbeats. */
   release(): void {
-    const endMs = this.#clock.monotonicMs() + SLICE_MS;
+    const endMs = this.#clock.monotonicMs() + TURN_MS;
     // The clock is read often at first, since each read of a cold store waits for the disk.
     for (let count = 1, checkAt = 1; this.hasReady; count++) {
       const { reads } = this.#ready[0]!;

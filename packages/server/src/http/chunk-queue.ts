@@ -1,5 +1,5 @@
 /** Writes lazily produced text to a response or WebSocket, no faster than the client reads it. */
-import type { WorkScheduler } from './work-scheduler.ts';
+import type { Steps, WorkQueue } from '@quorate/runtime';
 
 export interface TextSink {
   /** @returns false when the reader does not keep up: wait for `onDrain` */
@@ -22,7 +22,7 @@ export function* chunksOf(text: string): Generator<string, void> {
 }
 
 export class ChunkQueue {
-  readonly #scheduler: WorkScheduler;
+  readonly #scheduler: WorkQueue;
   readonly #sink: TextSink;
   #queue: { readonly chunks: Iterator<string, void>; readonly bytes: number }[] = [];
   #queuedBytes = 0;
@@ -33,7 +33,7 @@ export class ChunkQueue {
   readonly #onError: (error: Error) => void;
 
   /** @param onError called if producing a chunk throws; the queue is closed by then */
-  constructor(scheduler: WorkScheduler, sink: TextSink, onError: (error: Error) => void) {
+  constructor(scheduler: WorkQueue, sink: TextSink, onError: (error: Error) => void) {
     this.#scheduler = scheduler;
     this.#sink = sink;
     this.#onError = onError;
@@ -91,9 +91,14 @@ export class ChunkQueue {
   #run(): void {
     if (this.#state !== 'idle') return;
     this.#state = 'running';
-    this.#scheduler.add(() => this.#step());
+    this.#scheduler.add(this.#steps());
   }
 
+  *#steps(): Steps<void> {
+    while (this.#step()) yield;
+  }
+
+  /** @returns whether there may be more to write */
   #step(): boolean {
     if (this.#state !== 'running') return false;
     const first = this.#queue[0];
@@ -132,11 +137,10 @@ export class ChunkQueue {
     });
   }
 
-  #drained(): false {
+  #drained(): void {
     const listener = this.#drainListener;
     this.#drainListener = null;
     listener?.();
-    return false;
   }
 
   #finish(): void {

@@ -17,6 +17,7 @@ import {
   type HttpHandOver,
   nodeHttpHandOver,
 } from '@quorate/grpc-server';
+import { WorkQueue } from '@quorate/runtime';
 import type { RequestMonitor } from '../diagnostics/request-monitor.ts';
 import { yieldToEventLoop } from '../env.ts';
 import type { MeasuredMember } from '../member/views.ts';
@@ -30,7 +31,6 @@ import { diskSpaceMetrics } from './metrics/disk-space.ts';
 import { keyMetrics } from './metrics/keys.ts';
 import { memberMetrics } from './metrics/member.ts';
 import { processMetrics } from './metrics/process.ts';
-import { WorkScheduler } from './work-scheduler.ts';
 
 export interface HttpFrontConfig {
   /** HTTP has its own listeners, so the client port serves only gRPC. */
@@ -102,7 +102,14 @@ export function createHttpFront(
     await yieldToEventLoop(env);
     const { access, maxMessageBytes, enableGateway } = config;
     const { handlers } = requests;
-    const gateway = { handlers, env, member, scheduler: new WorkScheduler(env), maxMessageBytes, observer };
+    const gateway = {
+      handlers,
+      env,
+      member,
+      scheduler: new WorkQueue(env, 'text'),
+      maxMessageBytes,
+      observer,
+    };
     return createHttpApp({
       v2: config.v2,
       surface,

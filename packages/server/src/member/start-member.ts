@@ -121,7 +121,7 @@ export async function startMember(
         : { directory: folder.storeDirectory },
       monotonicMs: () => env.monotonicMs(),
       afterPoll: (callback) => env.afterPoll(callback),
-      background: env.background,
+      scheduler: env.scheduler,
       setTimer: (delayMs, callback) => env.setTimer(delayMs, callback),
       inThread: world.inThread !== null,
       quietStart: true,

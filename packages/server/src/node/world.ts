@@ -1,9 +1,9 @@
 /** The production `World`: Node's clocks, files and threads. */
 
 import { statSync } from 'node:fs';
-import { BackgroundScheduler } from '@quorate/mvcc';
+import { withScheduler } from '@quorate/runtime';
 import { nodeDisk } from '@quorate/wal';
-import type { Logger } from '../env.ts';
+import type { Env, Logger } from '../env.ts';
 import type { World } from '../member/world.ts';
 import { failpointsFrom } from '../runtime/failpoints.ts';
 import { type Network, NO_PEERS } from '../transport/network.ts';
@@ -17,12 +17,8 @@ export function nodeWorld(log: Logger, network: Network = NO_PEERS): World {
   const failpoint = failpointsFrom(process.env, processActions);
   const env = nodeEnv(log);
   const accepts = new AcceptShare(env);
-  const background = new BackgroundScheduler({
-    ...env,
-    afterPoll: (callback) => accepts.afterPoll(callback),
-  });
   return {
-    env: { ...env, afterPoll: (callback) => background.afterPoll(callback), background },
+    env: withScheduler<Env>({ ...env, afterPoll: (callback) => accepts.afterPoll(callback) }),
     onAccepted: () => accepts.accepted(),
     disk: nodeDisk,
     network,

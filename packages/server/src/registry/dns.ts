@@ -5,11 +5,11 @@
  */
 import net, { isIP } from 'node:net';
 import { type KeyValue, type Kv, op, parseRecord, prefix } from '@quorate/client/internal';
+import { WorkQueue } from '@quorate/runtime';
 import dns, { type Answer, type Packet, type Question } from 'dns-packet';
 import type { InferOutput } from 'valibot';
 import type { Zone } from '../config/registry.ts';
 import type { Env } from '../env.ts';
-import { SlicedQueue } from '../runtime/sliced-queue.ts';
 import { encodeRecord, encodeResponse, HEADER_BYTES } from './dns-compression.ts';
 import { DNS_TTL_SEC, isExposed, keyOfName, nameOfKey, SkyDnsRecord } from './skydns.ts';
 
@@ -32,8 +32,6 @@ export const MAX_QUERY_BYTES = EDNS_UDP_BYTES;
 const MAX_RECORDS = 256;
 const MAX_CONCURRENT_LOOKUPS = 256;
 const LOOKUP_TIMEOUT_MS = 2_000;
-/** Anybody may ask, so lookups get only this much of an event loop turn. */
-const SLICE_MS = 2;
 const HOST_NAME = /^(?=.{1,253}$)[\w-]{1,63}(\.[\w-]{1,63})*\.?$/;
 
 type NamedRecord = InferOutput<typeof SkyDnsRecord> & { readonly name: string };
@@ -43,14 +41,15 @@ export class DnsResponder {
   readonly #kv: Kv;
   readonly #env: Env;
   readonly #zone: Zone;
-  readonly #queue: SlicedQueue;
+  /** Anybody may ask, so lookups get only a small share of each turn. */
+  readonly #queue: WorkQueue;
   #lookups = 0;
 
   constructor(kv: Kv, env: Env, zone: Zone) {
     this.#kv = kv;
     this.#env = env;
     this.#zone = zone;
-    this.#queue = new SlicedQueue(env, SLICE_MS);
+    this.#queue = new WorkQueue(env, 'recipes');
   }
 
   /** @returns null for a message that must not be answered */
@@ -126,7 +125,7 @@ export class DnsResponder {
       // Reads that wait for the leader together all end in one turn, so only a cheap one does. After it the
       // local store is recent enough for the costly one to be linearizable too.
       await this.#kv.count(key, { timeoutMs: LOOKUP_TIMEOUT_MS });
-      return await this.#queue.run(async () =>
+      return await this.#queue.admitAsync(async () =>
         this.#answer(question, await this.#readLocally(key), maxBytes),
       );
     } catch {

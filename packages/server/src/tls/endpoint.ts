@@ -12,12 +12,12 @@ import { dirname } from 'node:path';
 import { type ConnectionOptions, connect, type DetailedPeerCertificate, type TLSSocket } from 'node:tls';
 import { afterHandshake, defaultLimits, remoteAddressOf } from '@quorate/grpc-server';
 import { coversHost } from '@quorate/proto/tls';
+import { WorkQueue } from '@quorate/runtime';
 import type { Disk } from '@quorate/wal';
 import type { TlsConfig } from '../config/tls.ts';
 import type { Env } from '../env.ts';
 import { Listeners } from '../runtime/listeners.ts';
 import type { MetricsSink, MetricsSource } from '../runtime/metrics-source.ts';
-import { SlicedQueue } from '../runtime/sliced-queue.ts';
 import { ThrottledLog } from '../runtime/throttled-log.ts';
 import { CallerAddressCheck, type Resolver, systemResolver } from './caller-address.ts';
 import { type CredentialSource, Credentials, type CredentialsCopy } from './credentials.ts';
@@ -26,8 +26,6 @@ import { CertificatePolicy, TlsRefusal, type TlsRefusalReason } from './policy.t
 import { StuckWrites } from './stuck-writes.ts';
 
 const LOG_INTERVAL_MS = 60_000;
-/** A handshake takes milliseconds. Thousands in one turn would stop the heartbeats, and cause an election. */
-const SLICE_MS = 10;
 /** The first byte of a TLS handshake record. No HTTP request starts with it. */
 const HANDSHAKE_RECORD = 0x16;
 
@@ -66,9 +64,12 @@ export class TlsEndpoint implements MetricsSource {
   readonly #policy: CertificatePolicy;
   readonly #addressCheck: CallerAddressCheck;
   readonly #log: ThrottledLog;
-  readonly #handshakes: SlicedQueue;
+  /**
+   * A handshake takes milliseconds. Thousands in one turn would stop the heartbeats, and cause an election.
+   */
+  readonly #handshakes: WorkQueue;
   /** Apart, so that a handshake that has begun does not wait behind those that have not. */
-  readonly #verifications: SlicedQueue;
+  readonly #verifications: WorkQueue;
   readonly #refusals = new Map<TlsRefusalReason, number>();
   readonly #accepted = new Set<Socket>();
   readonly #stuckWrites: StuckWrites;
@@ -81,8 +82,8 @@ export class TlsEndpoint implements MetricsSource {
     this.#policy = new CertificatePolicy(config, credentials);
     this.#addressCheck = new CallerAddressCheck(options.resolver ?? systemResolver);
     this.#log = new ThrottledLog(options.env, LOG_INTERVAL_MS);
-    this.#handshakes = new SlicedQueue(options.env, SLICE_MS);
-    this.#verifications = new SlicedQueue(options.env, SLICE_MS);
+    this.#handshakes = new WorkQueue(options.env, 'handshakes');
+    this.#verifications = new WorkQueue(options.env, 'handshakes');
     this.#stuckWrites = new StuckWrites(options.env, this.#timeoutMs);
     credentials.watch(() => {
       for (const [socket, refusal] of this.#policy.revokedConnections()) this.#refuse(socket, refusal);
@@ -120,7 +121,7 @@ export class TlsEndpoint implements MetricsSource {
       let socket = raw;
       if (!allowsPlainText || first === HANDSHAKE_RECORD) {
         const leftMs = endMs - this.#env.monotonicMs();
-        await this.#handshakes.waitForTurn();
+        await this.#handshakes.admitAsync();
         if (raw.destroyed) return;
         // Or else a long queue would only begin handshakes that have no time left to end.
         deadline.cancel();
@@ -193,7 +194,7 @@ export class TlsEndpoint implements MetricsSource {
     const needsCertificate = this.#config.trustedCaFile !== null;
     const socket = await handshake(raw, this.#credentials.context('accept'), needsCertificate);
     if (socket === null || socket.destroyed || !needsCertificate) return socket;
-    await this.#verifications.waitForTurn();
+    await this.#verifications.admitAsync();
     if (socket.destroyed) return null;
     const peer = verifyClient(socket, this.#policy.needsIssuers);
     this.#policy.admit(socket, peer, this.#env.wallMs());

@@ -84,10 +84,10 @@ describe('a list of many leases', () => {
   async function listAcross(change: () => Promise<unknown>): ReturnType<typeof list> {
     const slices: (() => void)[] = [];
     const { env } = cluster.entry;
-    Object.assign(env, { background: { add: (slice: () => void) => slices.push(slice), sliceMs: 2 } });
+    Object.assign(env, { scheduler: { add: (slice: () => void) => slices.push(slice), sliceMs: 2 } });
     const answer = cluster.begin('ann', Lease.LeaseLeases, {});
     slices.shift()!();
-    Object.assign(env, { background: undefined });
+    Object.assign(env, { scheduler: undefined });
     await change();
     slices.shift()!();
     return cluster.until(answer);

@@ -25,8 +25,8 @@ beforeEach(async () => {
   await Promise.all(
     Array.from({ length: KEYS }, (_, i) => call(services.handlers, KV.Put, { key: Buffer.from(`${i}`) })),
   );
-  vi.spyOn(member.env.background!, 'sliceMs', 'get').mockReturnValue(0);
-  slices = vi.spyOn(member.env.background!, 'add');
+  vi.spyOn(member.env.scheduler!, 'sliceMs', 'get').mockReturnValue(0);
+  slices = vi.spyOn(member.env.scheduler!, 'add');
 });
 afterEach(() => {
   services.close();

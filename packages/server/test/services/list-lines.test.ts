@@ -76,7 +76,7 @@ beforeEach(async () => {
     ...world,
     inThread,
     // The scheduler goes by the real clock.
-    env: { ...world.env, background: undefined },
+    env: { ...world.env, scheduler: undefined },
   }));
   served = createServices(running.member, {});
   answered = [];

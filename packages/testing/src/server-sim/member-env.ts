@@ -6,7 +6,7 @@
  * during a pause, drops it after a crash, and has the invariants checked afterwards. Its clocks are the
  * simulation's, with an offset and a drift (`rate`).
  */
-import { BackgroundScheduler } from '@quorate/mvcc';
+import { Scheduler } from '@quorate/runtime';
 import type { Env, Timer } from '@quorate/server';
 import type { SimEnv } from '../sim/env.ts';
 import { Random } from '../sim/random.ts';
@@ -31,7 +31,7 @@ export interface MemberEnvHost {
 
 export class MemberEnv implements Env {
   readonly log: Env['log'];
-  readonly background = new BackgroundScheduler({
+  readonly scheduler = new Scheduler({
     monotonicMs: () => this.monotonicMs(),
     afterPoll: (callback) => this.#world.afterPoll(() => this.run(callback)),
   });
@@ -74,7 +74,7 @@ export class MemberEnv implements Env {
   }
 
   afterPoll(callback: () => void): void {
-    this.background.afterPoll(callback);
+    this.scheduler.afterPoll(callback);
   }
 
   randomInt(bound: number): number {

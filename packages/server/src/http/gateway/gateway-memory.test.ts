@@ -3,11 +3,11 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import { PassThrough } from 'node:stream';
 import type { UnaryCall } from '@quorate/grpc-server';
 import { schemaOf, services } from '@quorate/proto';
+import { WorkQueue } from '@quorate/runtime';
 import { SimEnv } from '@quorate/testing';
 import { expect, test, vi } from 'vitest';
 import { DomainError } from '../../errors.ts';
 import { decodeJson } from '../json/decode.ts';
-import { WorkScheduler } from '../work-scheduler.ts';
 import { Gateway } from './gateway.ts';
 
 const MANY_BYTES = 2 * 1024 * 1024;
@@ -41,7 +41,7 @@ function gatewayTo(
     },
     handlers: new Map([[method.path, { kind: 'unary', handle }]]),
     env,
-    scheduler: new WorkScheduler(env),
+    scheduler: new WorkQueue(env, 'text'),
     maxMessageBytes: MANY_BYTES,
     observer: null,
   });

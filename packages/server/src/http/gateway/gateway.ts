@@ -22,6 +22,7 @@ import {
   schemaOf,
   services,
 } from '@quorate/proto';
+import type { WorkQueue } from '@quorate/runtime';
 import type { Env } from '../../env.ts';
 import type { ServedMember } from '../../member/views.ts';
 import { checkCall } from '../../services/guard.ts';
@@ -31,7 +32,6 @@ import { decodeJson, type Fields } from '../json/decode.ts';
 import { encodingOf, jsonChunks, jsonText } from '../json/encode.ts';
 import { JsonError } from '../json/syntax.ts';
 import { endAfterRequest } from '../pipelining.ts';
-import type { WorkScheduler } from '../work-scheduler.ts';
 import { type BodyProblem, ByteBudget, MAX_DROPPED_BYTES, readBody } from './body.ts';
 import type { CallOptions } from './call.ts';
 import { type BufferedResponse, ResponseMemoryLimiter } from './memory-limiter.ts';
@@ -45,7 +45,7 @@ import { GatewayUnaryCall, type UnaryAnswer } from './unary-call.ts';
 export interface GatewayOptions {
   readonly handlers: HandlerTable;
   readonly env: Env;
-  readonly scheduler: WorkScheduler;
+  readonly scheduler: WorkQueue;
   readonly member: Pick<ServedMember, 'confirmRead' | 'leader' | 'ended'> & {
     readonly limits: Pick<ServedMember['limits'], 'requestTimeoutMs'>;
   };
@@ -426,7 +426,7 @@ export function sendChunks(
   chunks: Iterator<string, void>,
   bytes: number,
   limiter: ResponseMemoryLimiter,
-  scheduler: WorkScheduler,
+  scheduler: WorkQueue,
   encoding?: BufferEncoding,
 ): void {
   const disconnect = () => response.destroy();

@@ -1,11 +1,11 @@
 import { setImmediate } from 'node:timers/promises';
 import { Status } from '@quorate/grpc-server';
 import { schemaOf, services, WatchResponse } from '@quorate/proto';
+import { WorkQueue } from '@quorate/runtime';
 import { SimEnv } from '@quorate/testing';
 import { describe, expect, test } from 'vitest';
 import type { Env } from '../../env.ts';
 import { jsonText } from '../json/encode.ts';
-import { WorkScheduler } from '../work-scheduler.ts';
 import { ByteBudget } from './body.ts';
 import { GatewayStreamCall, type LineSink } from './stream-call.ts';
 
@@ -58,7 +58,7 @@ function streams(budget: ByteBudget, hasRoom = true) {
       },
       method as never,
       sink,
-      new WorkScheduler(env as unknown as Env),
+      new WorkQueue(env as unknown as Env, 'text'),
       { maxMessageBytes: MANY_BYTES, maxBodyBytes: 2 * MANY_BYTES, budget },
     );
     call.open({

@@ -11,13 +11,13 @@ import {
   unpinned,
 } from '@quorate/grpc-server';
 import { type MessageSchema, type MethodDescriptor, schemaOf } from '@quorate/proto';
+import type { WorkQueue } from '@quorate/runtime';
 import type { Timer } from '../../env.ts';
 import { statusOfCode } from '../../services/error-map.ts';
 import { ChunkQueue, type TextSink } from '../chunk-queue.ts';
 import { decodeJson } from '../json/decode.ts';
 import { isSplitAtFields, jsonChunks, jsonText } from '../json/encode.ts';
 import { JsonError } from '../json/syntax.ts';
-import type { WorkScheduler } from '../work-scheduler.ts';
 import { BODY_TIMEOUT_MS, type ByteBudget, ObjectSplitter } from './body.ts';
 import { type CallOptions, GatewayCall } from './call.ts';
 import { errorLine } from './status.ts';
@@ -54,7 +54,7 @@ export class GatewayStreamCall extends GatewayCall implements StreamCall {
   readonly #request: MessageSchema;
   readonly #response: MessageSchema;
   readonly #sink: LineSink;
-  readonly #scheduler: WorkScheduler;
+  readonly #scheduler: WorkQueue;
   readonly #queue: ChunkQueue;
   readonly #splitter: ObjectSplitter;
   readonly #maxMessageBytes: number;
@@ -80,7 +80,7 @@ export class GatewayStreamCall extends GatewayCall implements StreamCall {
     options: CallOptions,
     method: MethodDescriptor,
     sink: LineSink,
-    scheduler: WorkScheduler,
+    scheduler: WorkQueue,
     bounds: { readonly maxMessageBytes: number; readonly maxBodyBytes: number; readonly budget: ByteBudget },
   ) {
     super(options);
@@ -192,7 +192,6 @@ export class GatewayStreamCall extends GatewayCall implements StreamCall {
     this.#scheduler.add(() => {
       this.#requestsLeft = REQUESTS_PER_TURN;
       this.#readOn();
-      return false;
     });
   }
 

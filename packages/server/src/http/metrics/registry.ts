@@ -1,10 +1,10 @@
 /** Renders `/metrics`. prom-client only formats the text: values are read from the sources at scrape time. */
-import type { Steps, TurnClock } from '@quorate/mvcc';
+
+import { type Steps, type TurnClock, WorkQueue } from '@quorate/runtime';
 import { prometheusContentType } from 'prom-client';
 import { yieldToEventLoop } from '../../env.ts';
 import type { HistogramSnapshot } from '../../runtime/histogram.ts';
 import type { Labels, MetricsSink, MetricsSource } from '../../runtime/metrics-source.ts';
-import { WorkScheduler } from '../work-scheduler.ts';
 import { METRICS } from './catalogue.ts';
 import { MetricFamily } from './family.ts';
 import { gzipInSteps } from './gzip.ts';
@@ -21,7 +21,7 @@ export class MetricsRegistry implements MetricsSink {
   readonly contentType: string = prometheusContentType;
   readonly #sources: readonly MetricsSource[];
   readonly #env: TurnClock;
-  readonly #scheduler: WorkScheduler;
+  readonly #scheduler: WorkQueue;
   readonly #families = new Map(METRICS.map((info) => [info.name, new MetricFamily(info)]));
   #inFlight = 0;
   readonly #served = { 200: 0, 500: 0 };
@@ -35,7 +35,7 @@ export class MetricsRegistry implements MetricsSink {
   constructor(sources: readonly MetricsSource[], env: TurnClock) {
     this.#sources = sources;
     this.#env = env;
-    this.#scheduler = new WorkScheduler(env);
+    this.#scheduler = new WorkQueue(env, 'text');
   }
 
   /** The text in UTF-8. Scrapes that share a rendering share its bytes. */
@@ -67,12 +67,12 @@ export class MetricsRegistry implements MetricsSink {
 
   async #render(needsGzip: boolean): Promise<Rendering> {
     await Promise.all(this.#sources.map((source) => source.prepare?.()));
-    await this.#scheduler.run(this.#collect());
+    await this.#scheduler.complete(this.#collect());
     const texts: Uint8Array[] = [];
     for (const family of this.#families.values()) texts.push(family.text ?? (await family.format()));
     // No empty line follows the last family.
     const text = Buffer.concat(texts).subarray(0, -1);
-    return { text, gzip: needsGzip ? await this.#scheduler.run(gzipInSteps(text)) : null };
+    return { text, gzip: needsGzip ? await this.#scheduler.complete(gzipInSteps(text)) : null };
   }
 
   /** The values of one source are of the same moment. */

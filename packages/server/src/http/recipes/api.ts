@@ -3,8 +3,8 @@ import { once } from 'node:events';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { ClientError, fromStatus } from '@quorate/client/internal';
 import { type HandlerTable, peerAddressOf, Status } from '@quorate/grpc-server';
+import { WorkQueue } from '@quorate/runtime';
 import type { Env } from '../../env.ts';
-import { SlicedQueue } from '../../runtime/sliced-queue.ts';
 import { LocalClient } from '../../services/local-client.ts';
 import { chunksOf } from '../chunk-queue.ts';
 import { ByteBudget, readBody } from '../gateway/body.ts';
@@ -12,7 +12,6 @@ import { type GatewayOptions, SMALL_BYTES, send, sendChunks } from '../gateway/g
 import type { ResponseMemoryLimiter } from '../gateway/memory-limiter.ts';
 import { HeaderError, metadataOf } from '../gateway/metadata.ts';
 import { errorBody, errorLine, httpCodeOf } from '../gateway/status.ts';
-import type { WorkScheduler } from '../work-scheduler.ts';
 import { parseQuery } from './fields.ts';
 import { limitRanges } from './limit-ranges.ts';
 import { mayWait, ROUTES } from './routes.ts';
@@ -21,8 +20,6 @@ import { SharedListings } from './shared-listings.ts';
 const MAX_BODY_BYTES = 64 * 1024;
 /** Of each kind, so that waiters cannot keep out heartbeats, or the requests that they wait for. */
 const MAX_OPEN_REQUESTS = 4_096;
-/** One change can wake thousands of streams. They get this much of an event loop turn. */
-const SLICE_MS = 2;
 const NO_STORE = { 'Cache-Control': 'no-store' };
 const JSON_HEADERS = { ...NO_STORE, 'Content-Type': 'application/json' };
 
@@ -41,11 +38,12 @@ export class RecipeApi {
   /** For GET only, so that clients that do not read cannot hold up heartbeats. */
   readonly #limitedHandlers: HandlerTable;
   readonly #env: Env;
-  readonly #scheduler: WorkScheduler;
+  readonly #scheduler: WorkQueue;
   readonly #limiter: ResponseMemoryLimiter;
   readonly #budget = new ByteBudget();
   readonly #listings: SharedListings;
-  readonly #streamWrites: SlicedQueue;
+  /** One change can wake thousands of streams. */
+  readonly #streamWrites: WorkQueue;
   readonly #open = { waiting: 0, brief: 0 };
 
   constructor({ handlers, env, scheduler }: GatewayOptions, limiter: ResponseMemoryLimiter) {
@@ -55,7 +53,7 @@ export class RecipeApi {
     this.#scheduler = scheduler;
     this.#limiter = limiter;
     this.#listings = new SharedListings(env);
-    this.#streamWrites = new SlicedQueue(env, SLICE_MS);
+    this.#streamWrites = new WorkQueue(env, 'recipes');
   }
 
   async handle(request: IncomingMessage, response: ServerResponse): Promise<void> {
@@ -99,9 +97,9 @@ export class RecipeApi {
   async #sendLine(line: object, response: ServerResponse, signal: AbortSignal): Promise<void> {
     if (!response.headersSent)
       response.writeHead(200, { ...NO_STORE, 'Content-Type': 'application/x-ndjson' });
-    await this.#streamWrites.waitForTurn();
+    await this.#streamWrites.admitAsync();
     for (const chunk of chunksOfLine(this.#listings.lineOf(line))) {
-      await this.#streamWrites.waitForTurn();
+      await this.#streamWrites.admitAsync();
       if (!response.write(chunk)) await once(response, 'drain', { signal });
     }
   }

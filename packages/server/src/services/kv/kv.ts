@@ -3,7 +3,7 @@
  *
  * A request is decoded (`requests.ts`) and validated (`validate.ts`). A write is proposed and answered from
  * its outcome (`responses.ts`). A read, including a read-only txn (sem-069), waits for `confirmRead` unless
- * it is serializable (sem-034), and then for its turn (`../scan-queue.ts`).
+ * it is serializable (sem-034), and then for its turn (`../read-context.ts`).
  * Large ranges are sorted and encoded in time slices.
  */
 
@@ -12,11 +12,11 @@ import {
   type RangePage,
   type RangeResult,
   type Selection,
-  type Slicer,
   type Steps,
   StoreReplacedError,
 } from '@quorate/mvcc';
 import { services } from '@quorate/proto';
+import { WorkQueue } from '@quorate/runtime';
 import type {
   CompactOperation,
   DeleteRangeOperation,
@@ -35,12 +35,10 @@ import {
   shapeRangeInSteps,
 } from '../../apply/range.ts';
 import type { DeleteRangeOutcome, KvOutcome, Outcome, PutOutcome, TxnOutcome } from '../../apply/results.ts';
-import { asSlicedWork } from '../../apply/steps.ts';
 import { DomainError } from '../../errors.ts';
 import type { ServedMember } from '../../member/views.ts';
 import type { ResponseHeader } from '../header.ts';
 import type { ReadAdmission } from '../read-admission.ts';
-import { createSlicer, ScanQueue } from '../scan-queue.ts';
 import { endIfAbandoned, fail, proposeFor, type Route, refuse, replyParts, unaryMethod } from '../unary.ts';
 import { withAnswerLimit } from './answer-size.ts';
 import { ListLines } from './list-lines.ts';
@@ -79,8 +77,8 @@ const KV = services['etcdserverpb.KV'];
 interface Reader {
   readonly member: ServedMember;
   readonly header: ResponseHeader;
-  readonly slicer: Slicer;
-  readonly scans: ScanQueue;
+  readonly responses: WorkQueue;
+  readonly scans: WorkQueue;
   readonly throttle: ResponseThrottle;
   readonly values: SharedValues;
   readonly lines: ListLines;
@@ -94,14 +92,14 @@ export function kvHandlers(
   excessBytes = () => 0,
 ): Route[] {
   const { limits, env } = member;
-  const slicer = createSlicer(env);
-  const scans = new ScanQueue(env);
+  const responses = new WorkQueue(env, 'scans');
+  const scans = new WorkQueue(env, 'reads');
   // Each may wait for the disk, and they lack the slices of `confirmRead`. They still overtake lists.
-  const localGets = new ScanQueue(env);
+  const localGets = new WorkQueue(env, 'reads');
   const waiting = new WaitingKeys(member.store);
   const throttle = new ResponseThrottle(env, excessBytes, limits.maxCallBytes);
   const lines = new ListLines(member, scans);
-  const reader: Reader = { member, header, slicer, scans, throttle, values: new SharedValues(env), lines };
+  const reader: Reader = { member, header, responses, scans, throttle, values: new SharedValues(env), lines };
 
   /** @param operation null if the call has failed already */
   function propose<Kind extends Outcome['kind']>(
@@ -150,7 +148,7 @@ export function kvHandlers(
     else if (operation.serializable && member.isStale) refuse(call, 'MEMBER_JOINING');
     else if (operation.serializable) {
       const queue = operation.rangeEnd.length === 0 ? localGets : scans;
-      queue.run(() => readRange(reader, operation, call));
+      queue.admit(() => readRange(reader, operation, call));
     } else {
       const group = operation.rangeEnd.length === 0 ? waiting.add(operation.key) : null;
       reads.confirm(call.deadlineMs, encodedBytes, (error) => {
@@ -209,7 +207,7 @@ export function kvHandlers(
 
   return [
     [KV.Range.path, unaryMethod(member, (bytes) => decodeRangeRequest(copy(bytes)), range)],
-    [KV.RangeStream.path, rangeStreamMethod(member, header, reads, { scans, throttle })],
+    [KV.RangeStream.path, rangeStreamMethod(member, header, reads, { scans, throttle }, responses)],
     [
       KV.Put.path,
       unaryMethod(member, decodePutRequest, (operation, call, encodedBytes) => {
@@ -262,13 +260,13 @@ function isBarePut(outcome: KvOutcome): boolean {
 
 /** @param encode for an outcome that is best sent as one message */
 function answerOutcome<Written extends WriteOutcome>(
-  { header, slicer }: Reader,
+  { header, responses }: Reader,
   call: UnaryCall,
   outcome: Written,
   encode: (header: ResponseHeader, outcome: Written) => Uint8Array,
 ): void {
   const release = releaseOutcome(outcome);
-  if (isBestInParts(outcome)) answerInSlices(slicer, call, encodeOutcomeParts(header, outcome), release);
+  if (isBestInParts(outcome)) answerInSlices(responses, call, encodeOutcomeParts(header, outcome), release);
   else {
     answer(call, () => encode(header, outcome));
     release?.();
@@ -291,7 +289,7 @@ function answer(call: UnaryCall, encode: () => Uint8Array | Uint8Array[], onSent
 /** A get of one key is too cheap to be worth queueing, and so overtakes lists. */
 function startRange(reader: Reader, operation: RangeOperation, call: UnaryCall): void {
   if (operation.rangeEnd.length === 0) readRange(reader, operation, call);
-  else reader.scans.run(() => readRange(reader, operation, call));
+  else reader.scans.admit(() => readRange(reader, operation, call));
 }
 
 /** Answers from the local store. */
@@ -352,7 +350,7 @@ function retryOrFail(reader: Reader, operation: RangeOperation, call: UnaryCall,
 }
 
 function answerRange(reader: Reader, operation: RangeOperation, result: RangeResult, call: UnaryCall): void {
-  const { header, slicer, values } = reader;
+  const { header, responses, values } = reader;
   const { records } = result;
   const isOneValue = records.length === 1 && !operation.keysOnly;
   const joined = isOneValue ? values.join(records[0]!) : null;
@@ -367,8 +365,8 @@ function answerRange(reader: Reader, operation: RangeOperation, result: RangeRes
   if (joined === null && !admitValue({ ...reader, call }, operation, result, readAgain)) return;
   if (isOneValue) {
     const { record, release } = joined ?? values.offer(records[0]!);
-    answerInSlices(slicer, call, largeRange(header, operation, { ...result, records: [record] }), release);
-  } else answerInSlices(slicer, call, largeRange(header, operation, result), releaseLarge(records));
+    answerInSlices(responses, call, largeRange(header, operation, { ...result, records: [record] }), release);
+  } else answerInSlices(responses, call, largeRange(header, operation, result), releaseLarge(records));
 }
 
 function* largeRange(header: ResponseHeader, operation: RangeOperation, result: RangeResult) {
@@ -376,7 +374,7 @@ function* largeRange(header: ResponseHeader, operation: RangeOperation, result: 
 }
 
 function answerInSlices(
-  slicer: Slicer,
+  responses: WorkQueue,
   call: UnaryCall,
   steps: Steps<Uint8Array[]>,
   onSent?: () => void,
@@ -384,9 +382,9 @@ function answerInSlices(
   const check = (): void => {
     if (call.cancelled) throw new DomainError('REQUEST_CANCELED');
   };
-  slicer.run(
-    () => asSlicedWork(steps),
-    check,
+  responses.run(
+    steps,
     (error, parts) => (error === null ? answer(call, () => parts!, onSent) : fail(call, error)),
+    check,
   );
 }

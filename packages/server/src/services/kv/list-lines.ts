@@ -10,9 +10,10 @@
 
 import type { UnaryCall } from '@quorate/grpc-server';
 import type { Callback, PageOptions } from '@quorate/mvcc';
+import type { WorkQueue } from '@quorate/runtime';
 import type { RangeOperation } from '../../apply/operations.ts';
 import type { ServedMember } from '../../member/views.ts';
-import { type ScanQueue, whenAdmitted } from '../scan-queue.ts';
+import { whenAdmitted } from '../read-context.ts';
 
 /** A line starts no further list while its running ones are expected to take this much. */
 const WINDOW_BYTES = 16 * 1024 * 1024;
@@ -39,13 +40,13 @@ interface Line {
 
 export class ListLines {
   readonly #member: ServedMember;
-  readonly #scans: ScanQueue;
+  readonly #scans: WorkQueue;
   readonly #lines = new Map<string, Line>();
   /** Those that wait for their client to read, by its address. */
   readonly #paused = new Map<string, Line[]>();
   #turns = 0;
 
-  constructor(member: ServedMember, scans: ScanQueue) {
+  constructor(member: ServedMember, scans: WorkQueue) {
     this.#member = member;
     this.#scans = scans;
   }

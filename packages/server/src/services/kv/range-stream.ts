@@ -7,15 +7,16 @@
  */
 
 import type { StreamCall, StreamHandler } from '@quorate/grpc-server';
-import { inBackground, ReadTooLargeError, successor } from '@quorate/mvcc';
+import { ReadTooLargeError, successor } from '@quorate/mvcc';
 import { sizeDelimited } from '@quorate/proto';
+import type { WorkQueue } from '@quorate/runtime';
 import type { RangeOperation } from '../../apply/operations.ts';
 import type { RangeOutcome } from '../../apply/results.ts';
 import type { ServedMember } from '../../member/views.ts';
 import { checkCall } from '../guard.ts';
 import type { ResponseHeader } from '../header.ts';
 import type { ReadAdmission } from '../read-admission.ts';
-import type { ReadContext } from '../scan-queue.ts';
+import type { ReadContext } from '../read-context.ts';
 import { failStream, IGNORE, singleRequest, writeParts } from '../streams.ts';
 import { readOutcome } from './read-outcome.ts';
 import { decodeRangeRequest } from './requests.ts';
@@ -29,6 +30,7 @@ export function rangeStreamMethod(
   header: ResponseHeader,
   reads: ReadAdmission,
   pacing: Pick<ReadContext, 'scans' | 'throttle'>,
+  chunks: WorkQueue,
 ): StreamHandler {
   return {
     kind: 'stream',
@@ -42,7 +44,7 @@ export function rangeStreamMethod(
       return singleRequest(call, decode, ([range, encodedBytes]) => {
         const start = (error: Error | null): void => {
           if (error !== null) failStream(call, error);
-          else streamRange(member, header, { member, ...pacing, call }, range, call);
+          else streamRange(member, header, { member, ...pacing, call }, chunks, range, call);
         };
         const problem = checkRangeStream(range);
         if (problem !== null) failStream(call, problem);
@@ -58,6 +60,7 @@ function streamRange(
   member: ServedMember,
   header: ResponseHeader,
   context: ReadContext,
+  chunks: WorkQueue,
   range: RangeOperation,
   call: StreamCall,
 ): void {
@@ -100,7 +103,7 @@ function streamRange(
     if (bytes < targetBytes / 2) chunkKeys *= 2;
     else if (bytes > targetBytes * 2) chunkKeys = Math.max(1, Math.floor(chunkKeys / 2));
     const nextKey = successor(page.lastKey);
-    const goOn = (): void => inBackground(member.env, () => readChunk(nextKey));
+    const goOn = (): void => chunks.add(() => readChunk(nextKey));
     if (writeParts(call, rangeStreamParts(null, { ...chunk, more: false, count: 0 }), page.release)) goOn();
     else call.onDrain(goOn);
   }

@@ -4,7 +4,7 @@ import type { RangeOperation } from '../../apply/operations.ts';
 import { isPage, rangeOptions, rangePageOptions, selectionOptions, shapeRange } from '../../apply/range.ts';
 import type { RangeBudget } from '../../apply/range-budget.ts';
 import type { RangeOutcome } from '../../apply/results.ts';
-import { type ReadContext, unlessGone, whenAdmitted } from '../scan-queue.ts';
+import { type ReadContext, unlessGone, whenAdmitted } from '../read-context.ts';
 import { admitValue } from './response-throttle.ts';
 
 /**

@@ -10,7 +10,7 @@ import { RangeBudget } from '../../apply/range-budget.ts';
 import type { RangeOutcome, TxnOutcome } from '../../apply/results.ts';
 import { checkRevision } from '../../apply/txn.ts';
 import { ResponseTooLargeError } from '../header.ts';
-import { type ReadContext, whenAdmitted } from '../scan-queue.ts';
+import { type ReadContext, whenAdmitted } from '../read-context.ts';
 import { readOutcome } from './read-outcome.ts';
 
 /** Whether both branches hold only ranges. Any nested txn, even an empty one, counts as a write. */

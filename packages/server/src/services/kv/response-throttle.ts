@@ -10,9 +10,10 @@
  */
 import { defaultLimits } from '@quorate/grpc-server';
 import type { RangeResult, ReadThrottle } from '@quorate/mvcc';
+import { WorkQueue } from '@quorate/runtime';
 import type { RangeOperation } from '../../apply/operations.ts';
 import type { Env } from '../../env.ts';
-import { type ReadContext, ScanQueue } from '../scan-queue.ts';
+import type { ReadContext } from '../read-context.ts';
 
 const PERIOD_MS = 10;
 /** About 25 MB a second. */
@@ -29,7 +30,7 @@ export class ResponseThrottle implements ReadThrottle {
   readonly #excessBytes: () => number;
   /** The excess for which the member has memory. */
   readonly #spareBytes: number;
-  readonly #wakeUps: ScanQueue;
+  readonly #wakeUps: WorkQueue;
   readonly #waiting: (() => void)[] = [];
   /** Those that had their turn in this period, and come last in the next. */
   readonly #served: (() => void)[] = [];
@@ -51,7 +52,7 @@ export class ResponseThrottle implements ReadThrottle {
     this.#spareBytes = Math.min(Math.max(0, maxCallBytes / 2 - serverQueueBytes), serverQueueBytes);
     this.#clock = clock;
     this.#excessBytes = excessBytes;
-    this.#wakeUps = new ScanQueue(clock);
+    this.#wakeUps = new WorkQueue(clock, 'reads');
   }
 
   allowedBytes(): number {
@@ -92,7 +93,7 @@ export class ResponseThrottle implements ReadThrottle {
     this.#raiseTolerance();
     // All of them, so that those whose callers have gone end.
     for (const retry of [...this.#waiting.splice(0), ...this.#served.splice(0)]) {
-      this.#wakeUps.run(() => {
+      this.#wakeUps.admit(() => {
         this.#isServing = this.allowedBytes() > 0;
         retry();
         this.#isServing = false;

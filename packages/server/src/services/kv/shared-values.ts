@@ -2,7 +2,8 @@
  * Lets the gets of one turn share the copy of a large value. A thousand clients that read the same megabyte
  * would otherwise take a gigabyte until it is sent.
  */
-import type { KeyRecord, TurnClock } from '@quorate/mvcc';
+import type { KeyRecord } from '@quorate/mvcc';
+import type { TurnClock } from '@quorate/runtime';
 
 export class SharedValue {
   readonly record: KeyRecord;

@@ -6,6 +6,7 @@
  */
 
 import type { StreamCall, StreamListener, UnaryCall } from '@quorate/grpc-server';
+import { Slicer } from '@quorate/mvcc';
 import {
   LeaseGrantRequest,
   type LeaseTimeToLiveRequest,
@@ -15,6 +16,7 @@ import {
   sizeBigintField,
   sizeDelimited,
 } from '@quorate/proto';
+import { SLICE_MS, WorkQueue } from '@quorate/runtime';
 import { DomainError, type Done } from '../../errors.ts';
 import type { LeaseView } from '../../lease/lessor.ts';
 import type { ServedMember } from '../../member/views.ts';
@@ -22,7 +24,7 @@ import { recheck } from '../auth/authorized-call.ts';
 import type { ResponseHeader } from '../header.ts';
 import { encodeHeaderResponse } from '../kv/responses.ts';
 import { LeaderLossMonitor } from '../leader-loss.ts';
-import { createSlicer, ScanQueue, whenAdmitted } from '../scan-queue.ts';
+import { whenAdmitted } from '../read-context.ts';
 import { IGNORE, OpenCalls } from '../streams.ts';
 import {
   endIfAbandoned,
@@ -44,8 +46,14 @@ type LeaseServiceMember = ForwarderMember & Pick<ServedMember, 'store' | 'propos
 export function createLeaseService(member: LeaseServiceMember, header: ResponseHeader): Service {
   const leaderLoss = new LeaderLossMonitor(member);
   const leader = new LeaseForwarder(member);
-  const scans = new ScanQueue(member.env);
-  const slicer = createSlicer(member.env, member.limits.maxCallBytes / 8);
+  const scans = new WorkQueue(member.env, 'reads');
+  const slicer = new Slicer({
+    monotonicMs: () => member.env.monotonicMs(),
+    afterPoll: (callback) => member.env.afterPoll(callback),
+    scheduler: member.env.scheduler,
+    sliceMs: SLICE_MS,
+    sharedBytes: member.limits.maxCallBytes / 8,
+  });
   const open = new OpenCalls(member, leaderLoss);
 
   function grant(request: { ID: bigint; TTL: bigint }, call: UnaryCall, encodedBytes: number): void {
@@ -95,7 +103,7 @@ export function createLeaseService(member: LeaseServiceMember, header: ResponseH
       const refusal = call.cancelled ? 'REQUEST_CANCELED' : member.ended ? 'SERVER_STOPPED' : recheck(call);
       if (refusal !== null) throw new DomainError(refusal);
     };
-    scans.run(() =>
+    scans.admit(() =>
       slicer.run(begin, check, (error, pages) => {
         if (error !== null) fail(call, error);
         else if (!member.lessor.exists(request.ID)) call.reply(timeToLiveOf(request, null));

@@ -6,7 +6,8 @@ import { join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { BoltFile, bytesSource, checkFile } from '@quorate/bbolt';
-import { openStore, RoundRobin, runToEnd, type Store } from '@quorate/mvcc';
+import { openStore, runToEnd, type Store } from '@quorate/mvcc';
+import { WorkQueue } from '@quorate/runtime';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { NoRoomForCopyError } from '../../errors.ts';
 import { nodeEnv } from '../../node/env.ts';
@@ -48,7 +49,7 @@ function start(isPaused: boolean, change: Partial<DownloadOptions> = {}) {
   let drain = (): void => {};
   const download = new SnapshotDownload({
     store,
-    turns: new RoundRobin(real, 2),
+    turns: new WorkQueue(real, 'snapshots'),
     files,
     hasRoom: () => true,
     isDefragmenting: () => false,

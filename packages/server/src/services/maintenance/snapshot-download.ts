@@ -4,7 +4,8 @@
  * The bytes come straight from an open snapshot of the store. That keeps later compactions from freeing
  * space, so a slow client's rest is spooled to a temporary file, and the snapshot closed.
  */
-import { freeBuffer, type RoundRobin, type Store, type StoreSnapshot } from '@quorate/mvcc';
+import { freeBuffer, type Store, type StoreSnapshot } from '@quorate/mvcc';
+import type { WorkQueue } from '@quorate/runtime';
 import { type Env, sleep } from '../../env.ts';
 import { type Cancellable, NoRoomForCopyError } from '../../errors.ts';
 import {
@@ -33,7 +34,7 @@ export interface DownloadOptions {
   readonly store: Pick<Store, 'openSnapshot' | 'appliedIndex' | 'compactRevision' | 'sizes'>;
   readonly env: Pick<Env, 'setTimer' | 'monotonicMs' | 'log'>;
   /** Shared by all downloads, so that they count as one job in the background. */
-  readonly turns: RoundRobin;
+  readonly turns: WorkQueue;
   readonly files: SnapshotFiles;
   /** Whether the disk can take a temporary file. A write that finds it full is fatal. */
   readonly hasRoom: () => boolean;
@@ -202,7 +203,6 @@ export class SnapshotDownload implements Cancellable {
           reject(error);
         }
         this.#workedMs += env.monotonicMs() - beganMs;
-        return false;
       });
     });
   }

@@ -6,8 +6,9 @@
 
 import { createHash } from 'node:crypto';
 import type { StreamCall } from '@quorate/grpc-server';
-import { freeBuffer, RoundRobin } from '@quorate/mvcc';
+import { freeBuffer } from '@quorate/mvcc';
 import { etcdApi, SnapshotResponse, services, sizeNumberField, sizeVarint, WireWriter } from '@quorate/proto';
+import { WorkQueue } from '@quorate/runtime';
 import { DomainError } from '../../errors.ts';
 import type { MaintenanceMetrics } from '../../member/maintenance-metrics.ts';
 import type { ServedMember } from '../../member/views.ts';
@@ -20,8 +21,6 @@ import { type SnapshotFiles, SPOOL_RESERVE_BYTES } from './snapshot-files.ts';
 const BLOB_BYTES = 32 * 1024;
 /** Each download takes time from the others, and may need disk space for a full copy of the store. */
 const MAX_CONCURRENT = 4;
-/** A full slice for each. */
-const TURN_MS = 2 * MAX_CONCURRENT;
 
 /** @param wouldCopyFillDisk asked before a download is spooled */
 export function createSnapshotService(
@@ -31,7 +30,7 @@ export function createSnapshotService(
   wouldCopyFillDisk: (folder: string, otherCopies: number, reserveBytes: number) => boolean,
 ): Service {
   const running = new Set<SnapshotStream>();
-  const turns = new RoundRobin(member.env, TURN_MS);
+  const turns = new WorkQueue(member.env, 'snapshots');
   let closed = false;
   const isDefragmenting = () => maintenanceMetrics.defragmenting > 0;
   const hasRoom = () => {

@@ -54,7 +54,7 @@ export function createWatchService(
     monotonicMs: () => env.monotonicMs(),
     setTimer: (delayMs: number, callback: () => void) => env.setTimer(delayMs, callback),
     afterPoll: (callback: () => void) => turnEnd.afterPoll(callback),
-    background: env.background,
+    scheduler: env.scheduler,
     randomInt: (bound: number) => env.randomInt(bound),
   };
   const log = new ThrottledLog(env, LOG_INTERVAL_MS);

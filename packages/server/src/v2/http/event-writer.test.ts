@@ -1,10 +1,10 @@
 import { PassThrough } from 'node:stream';
 import { setImmediate as turn } from 'node:timers/promises';
+import { WorkQueue } from '@quorate/runtime';
 import { SimEnv } from '@quorate/testing';
 import { expect, test, vi } from 'vitest';
 import type { V2Event } from '../../apply/v2/operations.ts';
 import { ResponseMemoryLimiter } from '../../http/gateway/memory-limiter.ts';
-import { WorkScheduler } from '../../http/work-scheduler.ts';
 import { EventWriter, lineOf } from './event-writer.ts';
 import { toJson } from './exchange.ts';
 
@@ -15,7 +15,7 @@ function stage() {
   const response = new PassThrough();
   const onRoom = vi.fn();
   const stalls = new ResponseMemoryLimiter(env as never);
-  const writer = new EventWriter(response as never, stalls, new WorkScheduler(env as never), onRoom);
+  const writer = new EventWriter(response as never, stalls, new WorkQueue(env as never, 'text'), onRoom);
   async function readUntil(isDone: () => boolean): Promise<string> {
     let text = '';
     response.on('data', (bytes) => (text += bytes));

@@ -1,10 +1,10 @@
 /** Writes events to the response of a wait: a small one at once, a large one as fast as it is read. */
 import type { ServerResponse } from 'node:http';
+import type { WorkQueue } from '@quorate/runtime';
 import type { V2Event } from '../../apply/v2/operations.ts';
 import { ChunkQueue, type TextSink } from '../../http/chunk-queue.ts';
 import { ResponseSink, SMALL_BYTES } from '../../http/gateway/gateway.ts';
 import type { ResponseMemoryLimiter } from '../../http/gateway/memory-limiter.ts';
-import type { WorkScheduler } from '../../http/work-scheduler.ts';
 import { escapedChunks, escapeLikeGo } from './exchange.ts';
 
 /** The bytes of a small event, or the JSON of a large one before it is escaped. Watchers share it. */
@@ -19,7 +19,7 @@ export function lineOf(event: V2Event): EventLine {
 export class EventWriter {
   readonly #response: ServerResponse;
   readonly #stalls: ResponseMemoryLimiter;
-  readonly #scheduler: WorkScheduler;
+  readonly #scheduler: WorkQueue;
   readonly #onRoom: () => void;
   /** Set while a large event is under way. */
   #abandon: (() => void) | null = null;
@@ -31,7 +31,7 @@ export class EventWriter {
   constructor(
     response: ServerResponse,
     stalls: ResponseMemoryLimiter,
-    scheduler: WorkScheduler,
+    scheduler: WorkQueue,
     onRoom: () => void,
   ) {
     this.#response = response;

@@ -1,5 +1,6 @@
 /** `/v2/keys`: reads and waits are served from this member's store, writes go through the log. */
 
+import { WorkQueue } from '@quorate/runtime';
 import { readBounds } from '../../apply/v2/history.ts';
 import { findNode, MAX_VALUE_BYTES } from '../../apply/v2/layout.ts';
 import {
@@ -13,7 +14,6 @@ import { DomainError } from '../../errors.ts';
 import { ByteBudget } from '../../http/gateway/body.ts';
 import { SMALL_BYTES, sendChunks } from '../../http/gateway/gateway.ts';
 import { ResponseMemoryLimiter } from '../../http/gateway/memory-limiter.ts';
-import { WorkScheduler } from '../../http/work-scheduler.ts';
 import type { ServedMember } from '../../member/views.ts';
 import { callerOf, type Guard, type Identity, type Need } from '../auth/guard.ts';
 import { HttpError, KeyError } from '../errors.ts';
@@ -55,7 +55,7 @@ export class KeysEndpoint {
   readonly #events: ResponseMemoryLimiter;
   /** Apart from the budget of all bodies, which small writes need meanwhile. */
   readonly #largeBodies = new ByteBudget();
-  readonly #scheduler: WorkScheduler;
+  readonly #scheduler: WorkQueue;
   /** All watchers of an event share its bytes. */
   readonly #lines = new WeakMap<V2Event, EventLine>();
 
@@ -69,7 +69,7 @@ export class KeysEndpoint {
     this.#writes = new ResponseMemoryLimiter(member.env);
     this.#largeWrites = new ResponseMemoryLimiter(member.env);
     this.#events = new ResponseMemoryLimiter(member.env);
-    this.#scheduler = new WorkScheduler(member.env);
+    this.#scheduler = new WorkQueue(member.env, 'text');
     void member.stopped.then(() => {
       for (const limiter of [this.#reads, this.#keyReads, this.#writes, this.#largeWrites, this.#events])
         limiter.close();

@@ -1,6 +1,5 @@
 import { beforeEach, expect, test } from 'vitest';
-import { allowedMs, BackgroundScheduler, inBackground, type TurnClock } from './background.ts';
-import { Slicer } from './read/sliced.ts';
+import { allowedMs, type Steps, type TurnClock, WorkQueue, withScheduler } from '../index.ts';
 
 let nowMs: number;
 let polled: (() => void)[];
@@ -10,8 +9,7 @@ beforeEach(() => {
   nowMs = 0;
   polled = [];
   const loop: TurnClock = { monotonicMs: () => nowMs, afterPoll: (callback) => polled.push(callback) };
-  const background = new BackgroundScheduler(loop);
-  clock = { ...loop, afterPoll: (callback) => background.afterPoll(callback), background };
+  clock = withScheduler(loop);
 });
 
 function turns(count: number): void {
@@ -20,19 +18,17 @@ function turns(count: number): void {
 
 /** Endless reads that use all the time they are given. */
 function startReads(count: number): { workedMs: number } {
-  const slicer = new Slicer({ ...clock, sliceMs: 2 });
+  const queue = new WorkQueue(clock, 'scans');
   const reads = { workedMs: 0 };
-  const step = (_clockMs: unknown, deadlineMs: number): null => {
-    reads.workedMs += deadlineMs - nowMs;
-    nowMs = deadlineMs;
-    return null;
-  };
-  for (let i = 0; i < count; i++)
-    slicer.run(
-      () => ({ step }),
-      () => {},
-      () => {},
-    );
+  function* read(): Steps<void> {
+    for (;;) {
+      const costMs = allowedMs(clock, 2);
+      reads.workedMs += costMs;
+      nowMs += costMs;
+      yield;
+    }
+  }
+  for (let i = 0; i < count; i++) queue.add(read());
   return reads;
 }
 
@@ -65,7 +61,7 @@ test.each([
   [1, 20, 1 / 3],
   [100, 32, 1 / 3],
   // Overtime has its limit.
-  [1, 306, 34 / 340],
+  [1, 306, 40 / 346],
 ])('%i reads beside endless requests of %f ms a turn get %f of the time', (count, stepMs, share) => {
   const reads = startReads(count);
   request(Number.POSITIVE_INFINITY, stepMs);
@@ -80,10 +76,20 @@ test('a job is not crowded out by another that has many tasks', () => {
   expect(lone.workedMs / nowMs).toBeCloseTo(1 / 2, 1);
 });
 
+test('however many queues have jobs, a turn is bounded', () => {
+  for (let i = 0; i < 100; i++) startReads(1);
+  request(Number.POSITIVE_INFINITY, 10);
+  for (let turn = 0; turn < 100; turn++) {
+    const fromMs = nowMs;
+    turns(1);
+    expect(nowMs - fromMs).toBeLessThanOrEqual(10 + 32 + 8);
+  }
+});
+
 test('time without jobs is owed to nobody, and the loop comes to rest after the last', () => {
   const allowed: number[] = [];
   nowMs = 1_000;
-  inBackground(clock, () => allowed.push(allowedMs(clock, 2)));
+  clock.scheduler!.add(() => allowed.push(allowedMs(clock, 2)));
   turns(1);
   expect([...allowed, allowedMs(clock, 2)]).toEqual([0.25, 2]);
   expect(polled).toEqual([]);
@@ -91,10 +97,10 @@ test('time without jobs is owed to nobody, and the loop comes to rest after the 
 
 test('a slice that throws does not stop the others', () => {
   let hasRun = false;
-  inBackground(clock, () => {
+  clock.scheduler!.add(() => {
     throw new Error('broken');
   });
-  inBackground(clock, () => {
+  clock.scheduler!.add(() => {
     hasRun = true;
   });
   expect(() => turns(1)).toThrow('broken');
@@ -107,7 +113,7 @@ test('overtime reaches a job that goes on only after a promise', async () => {
   const slice = (): void => {
     nowMs += 0.5;
     workedMs += 0.5;
-    queueMicrotask(() => inBackground(clock, slice));
+    queueMicrotask(() => clock.scheduler!.add(slice));
   };
   slice();
   request(Number.POSITIVE_INFINITY, 40);
@@ -117,9 +123,9 @@ test('overtime reaches a job that goes on only after a promise', async () => {
 
 test("a later job does not inherit an earlier one's overtime", () => {
   request(1, 100);
-  inBackground(clock, () => {});
+  clock.scheduler!.add(() => {});
   turns(1);
   nowMs += 1_000;
-  inBackground(clock, () => {});
+  clock.scheduler!.add(() => {});
   expect(polled).toHaveLength(1);
 });
