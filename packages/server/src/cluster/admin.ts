@@ -12,6 +12,8 @@ import { callCatchUp, onCatchUp } from '../consensus/catch-up-call.ts';
 import type { Recheck } from '../consensus/config-changes.ts';
 import type { Driver } from '../consensus/driver.ts';
 import type { ActingHost } from '../consensus/host.ts';
+import type { LeaderWatch } from '../consensus/leader-watch.ts';
+import { chooseSuccessor, followersOf } from '../consensus/successor.ts';
 import type { Timer } from '../env.ts';
 import type { Done } from '../errors.ts';
 import { DomainError } from '../errors.ts';
@@ -30,7 +32,6 @@ import {
   refuseRemove,
 } from './quorum-rules.ts';
 import { callRefusal, onRefusal } from './refusal-call.ts';
-import { StuckLogs } from './stuck-logs.ts';
 
 /** A learner can be promoted once it has this fraction of the leader's log (sem-167). */
 const LEARNER_READY_RATIO = 0.9;
@@ -47,16 +48,16 @@ export class ClusterAdmin {
   readonly #member: ActingHost;
   readonly #members: Members;
   readonly #driver: Driver;
-  readonly #stuckLogs: StuckLogs;
+  readonly #watch: Pick<LeaderWatch, 'logWaitMs'>;
   readonly #transfers = new Set<LeaderTransfer>();
   #promotions = 0;
   readonly #promotionFailures = new Map<string, number>();
 
-  constructor(member: ActingHost, members: Members, driver: Driver) {
+  constructor(member: ActingHost, members: Members, driver: Driver, watch: Pick<LeaderWatch, 'logWaitMs'>) {
     this.#member = member;
     this.#members = members;
     this.#driver = driver;
-    this.#stuckLogs = new StuckLogs(HEALTH_INTERVAL_MS / member.config.heartbeatMs);
+    this.#watch = watch;
     onPromote(member.network, (id, done) => this.#promoteCounted(id, Number.POSITIVE_INFINITY, done));
     onCatchUp(member.network, (done) =>
       member.confirmRead(member.env.monotonicMs() + member.limits.electionTimeoutMs, (error) =>
@@ -70,10 +71,6 @@ export class ClusterAdmin {
       for (const transfer of [...this.#transfers])
         if (leader === transfer.to) this.#endTransfer(transfer, null);
     });
-  }
-
-  tick(): void {
-    if (!this.#member.isAlone) this.#stuckLogs.tick(this.#driver.status());
   }
 
   /** @param done gets the new member's id */
@@ -188,25 +185,18 @@ export class ClusterAdmin {
   }
 
   /**
-   * Transfers leadership to the longest-connected voter before a shutdown, if possible to one that has all
-   * committed entries. Writes pause until the successor has them.
+   * Transfers leadership before a shutdown.
    * @param done called within an election timeout, whether or not the transfer succeeded
    */
   handOver(done: () => void): void {
-    const { network, memberId, env, limits } = this.#member;
-    const { progress, hardState } = this.#driver.status();
-    const voters = this.#members
-      .list()
-      .filter(({ id, isLearner }) => id !== memberId && !isLearner && network.connectedSince(id) !== null)
-      .sort((one, other) => network.connectedSince(one.id)! - network.connectedSince(other.id)!);
-    const current = progress.filter(({ match }) => match >= hardState.commit).map(({ id }) => id);
-    const successor = voters.find(({ id }) => current.includes(id)) ?? voters[0];
-    if (successor === undefined) {
+    const { network, env, limits } = this.#member;
+    const successor = chooseSuccessor(followersOf(this.#driver.status(), network), 'any');
+    if (successor === null) {
       done();
       return;
     }
-    this.#member.log('info', 'handing leadership over', { to: formatId(successor.id) });
-    this.moveLeader(successor.id, env.monotonicMs() + limits.electionTimeoutMs, () => done());
+    this.#member.log('info', 'handing leadership over', { to: formatId(successor) });
+    this.moveLeader(successor, env.monotonicMs() + limits.electionTimeoutMs, () => done());
   }
 
   /** Promotions that this member decided as leader. Failures are counted by error text. */
@@ -312,7 +302,7 @@ export class ClusterAdmin {
   }
 
   #logRefusal(change: string, { reason }: Refusal): void {
-    const stuck = this.#members.list().filter(({ id, isLearner }) => !isLearner && this.#stuckLogs.has(id));
+    const stuck = this.#members.list().filter(({ id, isLearner }) => !isLearner && this.#isStuck(id));
     this.#member.env.log.log('warn', 'refused a change of members that could cost the quorum', {
       change,
       reason,
@@ -359,6 +349,11 @@ export class ClusterAdmin {
     };
   }
 
+  /** A member whose log hangs still answers heartbeats, and so does one that waits for a snapshot. */
+  #isStuck(id: bigint): boolean {
+    return this.#watch.logWaitMs(id) >= HEALTH_INTERVAL_MS;
+  }
+
   #view(): QuorumView {
     const { env, network, memberId } = this.#member;
     const nowMs = env.monotonicMs();
@@ -370,7 +365,7 @@ export class ClusterAdmin {
         const sinceMs = network.connectedSince(id);
         return sinceMs !== null && nowMs - sinceMs >= HEALTH_INTERVAL_MS;
       },
-      isStuck: (id) => this.#stuckLogs.has(id),
+      isStuck: (id) => this.#isStuck(id),
     };
   }
 }

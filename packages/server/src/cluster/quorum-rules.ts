@@ -8,7 +8,7 @@
  *     three members, one down              removing the dead one leaves 2 of 2: allowed
  *                                          removing a live one leaves 1 of 2: refused
  *
- * Unlike etcd's, a leader does not count on a member whose log is stuck (`stuck-logs.ts`).
+ * Unlike etcd's, a leader does not count on a member whose log is stuck (`../consensus/health.ts`).
  */
 import type { ErrorCode } from '@quorate/proto';
 import type { MembershipChange } from '../membership/change.ts';

@@ -6,7 +6,7 @@
  */
 
 import { AlarmType, enumName } from '@quorate/proto';
-import { LOG_HUNG } from '../consensus/hang-monitor.ts';
+import { LOG_HUNG } from '../consensus/leader-watch.ts';
 import { confirmPublished } from '../member/joined.ts';
 import type { ServedMember } from '../member/views.ts';
 import { statusOfError } from '../services/error-map.ts';

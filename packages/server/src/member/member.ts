@@ -224,7 +224,7 @@ export class Member implements ActingHost, MeasuredMember, CachedMember, LoggedM
     this.#stateMonitor = new StateMonitor(this, state.stateHash, this.#confs);
     snapshots.withholdWhile(() => this.#stateMonitor.isDisputed);
     this.#upkeep = new Upkeep(this, members, this.#stateMonitor);
-    this.cluster = new ClusterAdmin(this, members, this.#driver);
+    this.cluster = new ClusterAdmin(this, members, this.#driver, this.#leaderWatch);
     this.#lifecycle = new MemberLifecycle(this, this.#proposals, resources, () => this.#halt());
     this.#admission = new WriteAdmission(this, this.#proposals, state.alarms, this.#lifecycle);
     this.#publisher = new Publisher(this, members, this.#lifecycle, this.#upkeep.versions);
@@ -466,7 +466,7 @@ export class Member implements ActingHost, MeasuredMember, CachedMember, LoggedM
   }
 
   get isLogHung(): boolean {
-    return this.#leaderWatch.hangs.isLogHung;
+    return this.#leaderWatch.isLogHung;
   }
 
   get pendingProposals(): number {
@@ -536,7 +536,7 @@ export class Member implements ActingHost, MeasuredMember, CachedMember, LoggedM
       proposalBytes: this.#proposals.bytes,
       raftLogBytes: this.#node.status().tailBytes,
       logBytes: this.#wal.writtenBytes,
-      diskWaitMs: this.#leaderWatch.hangs.waitedMs,
+      diskWaitMs: this.#leaderWatch.diskWaitMs,
       isInstalling: this.#installer.isInstalling,
       promotions: this.cluster.promotions,
     };
@@ -572,7 +572,6 @@ export class Member implements ActingHost, MeasuredMember, CachedMember, LoggedM
     this.#formation.tick();
     // The store is busy with an installation, which may take minutes.
     this.#leaderWatch.tick(nowMs, this.#installer.isInstalling ? null : this.#applyLoop.blockedIndex);
-    this.cluster.tick();
     // A new leader renews no lease before it has applied the entries of earlier terms.
     if (!this.#applyLoop.idle && this.store.appliedTerm < this.term)
       this.lessor.excuseStall(nowMs, nowMs + this.limits.electionTimeoutMs);

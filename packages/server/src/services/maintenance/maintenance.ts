@@ -28,7 +28,7 @@ import {
   StatusResponse,
   services,
 } from '@quorate/proto';
-import { LOG_HUNG } from '../../consensus/hang-monitor.ts';
+import { LOG_HUNG } from '../../consensus/leader-watch.ts';
 import { NoRoomForCopyError } from '../../errors.ts';
 import type { ServedMember } from '../../member/views.ts';
 import type { ResponseHeader } from '../header.ts';
