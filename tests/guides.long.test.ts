@@ -18,13 +18,15 @@ const commandsOf = (page: string): string =>
 /** What a page assumes to be there. */
 const SETUP: Record<string, string> = {
   'coordination.md': `${START_MEMBER}\nQ=http://127.0.0.1:2379`,
+  'doctor.md': START_MEMBER,
   'faq.md': `${START_MEMBER}\nquoratectl put key value`,
 };
 
 /** What a page's commands must print, besides succeeding. */
 const OUTPUT: Record<string, RegExp> = {
   'quick-start.md': /color\ngreen\n.*color\nblue\n.*SUCCESS.*one at a time.*"value":"cmVk"/s,
-  'backup.md': /precious\nvalue\n/,
+  'backup.md': /precious\nvalue\n.*files are intact.*precious\nvalue\n/s,
+  'doctor.md': /ok +ports\n/,
   'clusters.md': /promoted.*removed.*greeting\nhello\n.*greeting\nhello\n/s,
   'moving-from-etcd.md': /written-by\nquorate\n/,
   'security.md':

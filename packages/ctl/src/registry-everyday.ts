@@ -23,6 +23,14 @@ const commands: readonly Command[] = [
     load: async () => (await import('./commands/diff.ts')).diff,
   },
   {
+    name: 'doctor',
+    usage: '',
+    summary: 'Checks the cluster, and says what to do about each finding',
+    description: 'The exit code is 1 if there is a warning or a critical finding. -w json serves scripts.',
+    flags: {},
+    load: async () => (await import('./commands/doctor.ts')).doctor,
+  },
+  {
     name: 'edit',
     usage: '<key>',
     summary: 'Changes a value in your editor',

@@ -43,6 +43,16 @@ const bump: FlagSpecs = {
 
 const backupSource: FlagSpecs = {
   stream: { type: 'string', default: '', help: 'Read only the streams whose names begin with this' },
+  'key-file': {
+    type: 'list',
+    default: '',
+    help: 'File with the secret key of an encrypted backup; may be repeated',
+  },
+};
+
+const backupPoint: FlagSpecs = {
+  'to-revision': { type: 'string', default: '', help: 'The last revision to include' },
+  'to-time': { type: 'string', default: '', help: 'The last moment to include: 2027-01-31T14:05:00Z' },
 };
 
 export const snapshotCommands: CommandGroup = {
@@ -119,12 +129,7 @@ export const offlineCommands: readonly (Command | CommandGroup)[] = [
           'Without --to-revision or --to-time, the latest state is restored. Restore every member of the\n' +
           'new cluster with the same target, --initial-cluster and --initial-cluster-token.',
         flags: {
-          'to-revision': { type: 'string', default: '', help: 'The last revision to include' },
-          'to-time': {
-            type: 'string',
-            default: '',
-            help: 'The last moment to include: 2027-01-31T14:05:00Z',
-          },
+          ...backupPoint,
           ...backupSource,
           ...newMember,
           ...bump,
@@ -135,6 +140,29 @@ export const offlineCommands: readonly (Command | CommandGroup)[] = [
           },
         },
         load: async () => (await import('./commands/backup.ts')).restore,
+      },
+      {
+        name: 'restore-keys',
+        wholeNameOnly: true,
+        usage: '<prefix> --from <directory | s3://bucket/prefix> --to-time <time> [options]',
+        summary: 'Puts the keys under a prefix back into the running cluster, after a preview',
+        description:
+          'Keys that did not exist then are deleted. Keys with a lease, now or then, are left alone.',
+        flags: {
+          from: { type: 'string', default: '', help: 'The backup, as in --backup-to' },
+          ...backupPoint,
+          ...backupSource,
+          'dry-run': { type: 'bool', default: 'false', help: 'Show the preview only' },
+          yes: { type: 'bool', default: 'false', help: 'Write without asking' },
+        },
+        load: async () => (await import('./commands/restore-keys.ts')).restoreKeys,
+      },
+      {
+        name: 'keygen',
+        usage: '<file>',
+        summary: 'Writes a new secret key to a file, and prints its public key for --backup-encrypt-to',
+        flags: {},
+        load: async () => (await import('./commands/backup.ts')).keygen,
       },
     ],
   },

@@ -169,6 +169,17 @@ describe.each(servers)('against %s', (name, start) => {
     else expect([build, columns[16]]).toEqual([expect.stringMatching(/^\d+\.\d+\.\d+/), build]);
   });
 
+  test('doctor reads the status and the metrics of each member', async () => {
+    const { code, stdout } = await ctl('doctor -w json');
+    const { healthy, checks, findings } = JSON.parse(stdout);
+    // The disk of a test's machine may be slow or full.
+    const found = findings
+      .filter(({ check }) => check !== 'disks')
+      .map(({ check, severity }) => `${check} ${severity}`);
+    expect(found).toEqual(['quorum note', name === 'etcd' ? 'backups note' : 'backups warning']);
+    expect([code, checks.length]).toEqual([healthy ? 0 : 1, 10]);
+  });
+
   test('put --ttl attaches a lease of its own', async () => {
     expect(await output('put otp 1234 --ttl 60')).toBe('OK\n');
     expect(await client.lease.timeToLive((await client.kv.get('otp')).lease)).toMatchObject({

@@ -1,6 +1,5 @@
 /** @quorate/proto: the wire contract. Messages and calls, the error registry, limits. */
 
-export { appendBuild, type BuildStatus, StatusWithBuild } from './build-status.ts';
 export { fileContaining, fileDescriptor, fileWithDependencies, serviceNames } from './descriptors.ts';
 export type { ErrorCode, ErrorFact, RetryHint, WatchCancelCode } from './errors.ts';
 export {
@@ -24,6 +23,12 @@ export { etcdApi, limits, metadataKeys } from './limits.ts';
 export { methods } from './methods.ts';
 export { pipeline, RecordKind, RecordWriter, readRecords } from './pipeline.ts';
 export { isQueueKey } from './queue-keys.ts';
+export {
+  appendOwnStatus,
+  type OwnStatus,
+  type QuorateStatus,
+  QuorateStatusMethod,
+} from './quorate-status.ts';
 export { enumName, type FieldSchema, type MessageSchema, schemaOf } from './schema.ts';
 export type {
   BidiStreamingMethod,

@@ -92,7 +92,7 @@ async function serve(
         ? new SimpleTokens(member, simpleTokenTtlMs)
         : new (await import('./services/auth/jwt-tokens.ts')).JwtTokens(member, jwt);
     const services = createServices(member, {
-      build: world.build,
+      ownStatus: () => ({ build: world.build ?? '', backup: backup?.state() ?? '' }),
       tokens,
       hasher: bcryptHasher(bcryptCost),
       clientCertAuth: config.clientCertAuth,

@@ -1,4 +1,4 @@
-/** backup list, verify, restore. They read the backup's files directly and need no server. */
+/** backup list, verify, restore and keygen. They read the backup's files directly and need no server. */
 import type { BackupSource, RestoreTarget } from '@quorate/server/offline';
 import type { CommandLine, Run } from '../command.ts';
 import type { Context } from '../context.ts';
@@ -70,16 +70,21 @@ export const restore: Run = async (context, line) => {
   );
 };
 
-function sourceOf({ io }: Context, { args, flags }: CommandLine): BackupSource {
+export const keygen: Run = async (context, { args }) => {
+  if (args.length !== 1) throw badArgs('backup keygen takes the name of the file for the secret key');
+  context.io.stdout(`${await offline((tools) => tools.writeBackupKey(args[0]!))}\n`);
+};
+
+export function sourceOf({ io }: Context, { args, flags }: CommandLine): BackupSource {
   const [location] = args;
   if (location === undefined || args.length > 1) {
     throw badArgs('backup takes one argument: a directory or s3://BUCKET/PREFIX');
   }
   if (location.startsWith('s3:')) trustCertFile(io);
-  return { location, stream: flags.string('stream'), environment: io.env };
+  return { location, stream: flags.string('stream'), keyFiles: flags.list('key-file'), environment: io.env };
 }
 
-function pointOf({ flags }: CommandLine): RestoreTarget {
+export function pointOf({ flags }: CommandLine): RestoreTarget {
   const revision = flags.string('to-revision');
   const time = flags.string('to-time');
   // An empty value, as from an unset shell variable, must not mean "the latest state".

@@ -37,7 +37,7 @@ export async function listChange(
 }
 
 /** Pairs the records of two sequences that are in key order. */
-async function* byKey(
+export async function* byKey(
   left: AsyncIterator<KeyValue, void>,
   right: AsyncIterator<KeyValue, void>,
 ): AsyncGenerator<[KeyValue | null, KeyValue | null], void, void> {

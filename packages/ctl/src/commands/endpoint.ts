@@ -91,22 +91,25 @@ async function alarmText(client: Awaited<ReturnType<Context['client']>>): Promis
 export const status: Run = async (context, line) => {
   checkFormat(context.globals.string('write-out'), FORMATS);
   const { answers, failures } = await queryEndpoints(context, line, (client) =>
-    client.call(wire.StatusWithBuild, {}, 'read'),
+    client.call(wire.QuorateStatusMethod, {}, 'read'),
   );
   for (const { endpoint, error } of failures)
     context.io.stderr(`Failed to get the status of endpoint ${endpoint} (${callErrorText(error)})\n`);
-  // Our addition comes last, and only for our servers, so that scripts find etcdctl's columns in their
+  // Our additions come last, and only for our servers, so that scripts find etcdctl's columns in their
   // places.
   const hasBuilds = answers.some(([, { build }]) => build !== '');
   const rows = answers.map(([endpoint, answer]) => [
     ...statusRow(endpoint, answer),
-    ...(hasBuilds ? [answer.build] : []),
+    ...(hasBuilds ? [answer.build, answer.backup || 'off'] : []),
   ]);
   context.print({
     simple: () => rows.map((row) => `${row.join(', ')}\n`),
     json: () => answersJson(answers, 'Status', wire.StatusResponse.typeName),
     fields: (format) => answers.map(([endpoint, answer]) => statusFields(endpoint, answer, format)).join(''),
-    table: () => ({ header: hasBuilds ? [...STATUS_HEADER, 'quorate version'] : STATUS_HEADER, rows }),
+    table: () => ({
+      header: hasBuilds ? [...STATUS_HEADER, 'quorate version', 'backup'] : STATUS_HEADER,
+      rows,
+    }),
   });
   if (failures.length > 0) throw new CommandError(ExitCode.ERROR, '');
 };
@@ -153,7 +156,7 @@ function statusRow(endpoint: string, s: wire.StatusResponse): string[] {
   ];
 }
 
-function statusFields(endpoint: string, s: wire.BuildStatus, format: Format): string {
+function statusFields(endpoint: string, s: wire.QuorateStatus, format: Format): string {
   return `${[
     fields.header(s.header, format),
     fields.text('Version', s.version),
@@ -169,7 +172,7 @@ function statusFields(endpoint: string, s: wire.BuildStatus, format: Format): st
     fields.text('Endpoint', endpoint),
     fields.text('DowngradeTargetVersion', s.downgradeInfo?.targetVersion ?? ''),
     fields.field('DowngradeEnabled', s.downgradeInfo?.enabled ?? false),
-    s.build === '' ? '' : fields.text('QuorateVersion', s.build),
+    s.build === '' ? '' : fields.text('QuorateVersion', s.build) + fields.text('Backup', s.backup || 'off'),
   ].join('')}\n`;
 }
 
@@ -208,7 +211,7 @@ type Answers<T> = {
 
 /** Without answers this is null, which is how Go writes a list that nothing was added to. */
 function answersJson(
-  answers: Answers<wire.BuildStatus | wire.HashKVResponse>['answers'],
+  answers: Answers<wire.QuorateStatus | wire.HashKVResponse>['answers'],
   name: string,
   typeName: string,
 ): Json {
@@ -216,7 +219,8 @@ function answersJson(
   return answers.map(([endpoint, answer]) => ({
     Endpoint: endpoint,
     [name]: messageToJson(typeName, answer),
-    ...('build' in answer && answer.build !== '' && { QuorateVersion: answer.build }),
+    ...('build' in answer &&
+      answer.build !== '' && { QuorateVersion: answer.build, Backup: answer.backup || 'off' }),
   }));
 }
 

@@ -39,10 +39,16 @@ export async function offline<T>(work: (api: OfflineApi) => Promise<T>): Promise
 export async function filling<T>(
   { io }: Context,
   label: string,
-  work: (api: OfflineApi, onProgress: (records: number) => void) => Promise<T>,
+  work: (api: OfflineApi, onProgress: (records: number) => void, endProgress: () => void) => Promise<T>,
 ): Promise<T> {
   using progress = new Progress(io, label);
-  return await offline((api) => work(api, (records) => progress.update(countOf(records, 'record'))));
+  return await offline((api) =>
+    work(
+      api,
+      (records) => progress.update(countOf(records, 'record')),
+      () => progress[Symbol.dispose](),
+    ),
+  );
 }
 
 /** Describes a log or store error by its system error code, without LMDB's internal details. */

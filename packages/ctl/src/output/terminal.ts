@@ -2,7 +2,7 @@
 import { styleText } from 'node:util';
 import type { Io } from '../context.ts';
 
-export type Style = 'blue' | 'bold' | 'cyan' | 'dim' | 'green' | 'red';
+export type Style = 'blue' | 'bold' | 'cyan' | 'dim' | 'green' | 'red' | 'yellow';
 export type Paint = (style: Style, text: string) => string;
 
 const isCapable = (io: Io, stream: 'stdout' | 'stderr'): boolean =>

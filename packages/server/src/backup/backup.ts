@@ -43,6 +43,8 @@ import { namingLastinglyUnreadable } from './unreadable.ts';
 const MAINTENANCE_INTERVAL_MS = 5 * 60_000;
 /** A failed attempt may have read the whole store. */
 const MAINTENANCE_RETRY_MS = 60_000;
+/** A sound backup is less than a second behind. */
+const REPORTED_LAG_SEC = 10;
 const JOIN_POLL_MS = 100;
 const STOP_TIMEOUT_MS = 3_000;
 
@@ -116,6 +118,15 @@ export class Backup implements MetricsSource {
     sink.value('quorate_backup_has_snapshot', Number(this.#hasSnapshot));
     sink.value('quorate_backup_failures_total', this.#tasks.failures);
     sink.value('quorate_backup_size_bytes', this.#listedBytes + this.#bytesSinceListing);
+  }
+
+  /** See `OwnStatus.backup`. The storage's error is left to the log, since any user may read this. */
+  get state(): string {
+    const [step] = this.#tasks.failing;
+    const lagSec = Math.floor(this.#shipper.lagMs / 1000);
+    if (step !== undefined) return `fails to ${step}`;
+    if (lagSec >= REPORTED_LAG_SEC) return `lags by ${lagSec} s`;
+    return this.#hasSnapshot ? 'ok' : 'has no snapshot yet';
   }
 
   get #hasSnapshot(): boolean {

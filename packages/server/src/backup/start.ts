@@ -11,6 +11,7 @@ import type { LoggedMember } from '../member/views.ts';
 import { hasRoomForCopy } from '../node/disk-space.ts';
 import { SPOOL_FOLDER } from '../runtime/data-folder.ts';
 import { Backup } from './backup.ts';
+import { memberCipher } from './encryption.ts';
 import { DirectoryStorage } from './node/directory-storage.ts';
 import type { BackupStorage } from './storage.ts';
 
@@ -25,18 +26,34 @@ export async function storageOpener(
 }
 
 /** @throws ConfigError */
-export async function startBackup(member: LoggedMember, config: BackupConfig): Promise<Feature> {
+export async function startBackup(
+  member: LoggedMember,
+  config: BackupConfig,
+): Promise<Feature & { state(): string }> {
   const spool = `${member.config.dataDirectory}/${SPOOL_FOLDER}`;
   const { location } = config;
   if (location.kind === 'directory' && isSameFolder(spool, location.path))
     throw new ConfigError(`--backup-to cannot be ${spool}, or where that leads: the member empties it`);
+  await checkRecipients(config.recipients);
+  const open = await storageOpener(location, process.env);
+  const spoolStorage = new DirectoryStorage(spool);
   const backup = new Backup(member, {
     policy: config,
-    openStorage: await storageOpener(location, process.env),
-    spool: new DirectoryStorage(spool),
+    openStorage: (signal) => memberCipher(open(signal), spoolStorage, config.recipients),
+    spool: spoolStorage,
     hasRoomForCopy: () => hasRoomForCopy(member),
   });
-  return { metrics: backup, stop: () => backup.stop() };
+  return { metrics: backup, stop: () => backup.stop(), state: () => backup.state };
+}
+
+async function checkRecipients(recipients: readonly string[]): Promise<void> {
+  if (recipients.length === 0) return;
+  const { encrypterFor } = await import('./node/age.ts');
+  try {
+    encrypterFor(recipients);
+  } catch {
+    throw new ConfigError('a key of --backup-encrypt-to is mistyped: its checksum does not match');
+  }
 }
 
 /** Looks at the location only if the spool is a link, since it may be a mount that hangs. */

@@ -11,6 +11,8 @@ const LOG_INTERVAL_MS = 60_000;
 export class Tasks {
   /** Failed attempts since start-up. */
   failures = 0;
+  /** The steps that are being retried, because their last attempt failed. */
+  readonly failing = new Set<string>();
   readonly #member: LoggedMember;
   readonly #signal: AbortSignal;
   readonly #log: ThrottledLog;
@@ -44,9 +46,12 @@ export class Tasks {
     for (let delayMs = FIRST_RETRY_MS; ; delayMs = Math.min(2 * delayMs, maxDelayMs)) {
       this.checkCancelled();
       try {
-        return await attempt();
+        const result = await attempt();
+        this.failing.delete(step);
+        return result;
       } catch (error) {
         this.checkCancelled();
+        this.failing.add(step);
         this.report(step, error);
       }
       await this.sleep(delayMs);

@@ -5,6 +5,8 @@ import type { Settings } from './settings.ts';
 
 export interface BackupConfig extends BackupPolicy {
   readonly location: BackupLocation;
+  /** The public keys that files are encrypted to. Without any, they are not encrypted. */
+  readonly recipients: readonly string[];
   /** How much log the member keeps for the backup while the storage is unavailable. */
   readonly maxBacklogBytes: number;
 }
@@ -24,8 +26,15 @@ export function backupConfig(settings: Settings): BackupConfig | null {
   }
   const retentionMs = settings.number('backup-retention');
   if (retentionMs < 0) throw new ConfigError('--backup-retention must not be negative');
+  const recipients = settings.strings('backup-encrypt-to');
+  // The value is not repeated, because it may be the secret key.
+  if (!recipients.every((key) => /^age1[0-9a-z]{58}$/.test(key)))
+    throw new ConfigError(
+      '--backup-encrypt-to takes public keys as `quoratectl backup keygen` or age-keygen prints them: age1 and 58 more characters',
+    );
   return {
     location,
+    recipients,
     snapshotIntervalMs,
     retentionMs: retentionMs || Number.POSITIVE_INFINITY,
     retentionBytes: settings.number('backup-retention-bytes') || Number.POSITIVE_INFINITY,

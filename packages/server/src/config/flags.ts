@@ -151,6 +151,8 @@ const GROUPS = {
     'backup-retention': used('duration', '168h', 'How far back the backup reaches. 0: no limit.'),
     'backup-retention-bytes': used('uint', '0',
       "Size of this member's backup above which its oldest history is deleted. 0: no limit."),
+    'backup-encrypt-to': used('strings', '',
+      'Public keys (age1...) that the backup is encrypted to. Default: none.'),
     'backup-max-backlog-bytes': used('uint', '1073741824',
       'Log kept in the data folder while the backup cannot be written.'),
   },

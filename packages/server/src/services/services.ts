@@ -2,6 +2,7 @@
 
 import type { Handler, HandlerTable } from '@quorate/grpc-server';
 import type { WatchStats } from '@quorate/mvcc';
+import type { OwnStatus } from '@quorate/proto';
 import { type PasswordHasher, Passwords } from '../auth/passwords.ts';
 import { DEFAULT_AUTH } from '../config/auth.ts';
 import { MaintenanceMetrics } from '../member/maintenance-metrics.ts';
@@ -42,8 +43,8 @@ export interface Services {
 }
 
 export interface ServiceOptions {
-  /** The program's version, for `endpoint status`. Default: none. */
-  readonly build?: string | undefined;
+  /** What `endpoint status` shows beyond etcd's fields. Default: nothing. */
+  readonly ownStatus?: () => OwnStatus;
   /** Where snapshot downloads are staged. Without it, Maintenance.Snapshot is not served. */
   readonly snapshotFiles?: SnapshotFiles;
   /** Health says NOT_SERVING while this member is being defragmented. Default false. */
@@ -63,6 +64,7 @@ export interface ServiceOptions {
 export function createServices(member: ServedMember, options: ServiceOptions = {}): Services {
   const { snapshotFiles, stopServingOnDefragment = false, wouldCopyFillDisk = () => false } = options;
   const tokens = options.tokens ?? new SimpleTokens(member, DEFAULT_AUTH.simpleTokenTtlMs);
+  const { ownStatus = () => ({ build: '', backup: '' }) } = options;
   const passwords = new Passwords(options.hasher ?? bcryptHasher(DEFAULT_AUTH.bcryptCost), member.env);
   const authenticator = new Authenticator(member, tokens, options.clientCertAuth ?? false);
   const header = new ResponseHeader(member.clusterId, member.memberId, member);
@@ -91,7 +93,7 @@ export function createServices(member: ServedMember, options: ServiceOptions = {
       ...watch.handlers,
       ...lease.handlers,
       ...clusterHandlers(member, header),
-      ...maintenanceHandlers(member, header, options.build ?? '', wouldDefragmentFillDisk, () => {
+      ...maintenanceHandlers(member, header, ownStatus, wouldDefragmentFillDisk, () => {
         const end = maintenanceMetrics.defragment();
         if (stopServingOnDefragment) health.setDefragmenting(true);
         return (succeeded) => {

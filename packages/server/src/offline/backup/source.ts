@@ -5,12 +5,15 @@ import type { BackupStorage } from '../../backup/storage.ts';
 import { namingUnreadable } from '../../backup/unreadable.ts';
 import { LOCATION_SYNTAX, parseLocation } from '../../config/backup-location.ts';
 import { OfflineError } from '../errors.ts';
+import { decrypting } from './keys.ts';
 
 export interface BackupSource {
   /** What `--backup-to` was: a directory or `s3://BUCKET/PREFIX`. */
   readonly location: string;
   /** Only streams whose names begin with this are read. Empty: all. */
   readonly stream: string;
+  /** The files with the secret keys of an encrypted backup. */
+  readonly keyFiles?: readonly string[];
   /** The `AWS_*` variables, for S3. */
   readonly environment: Readonly<Record<string, string | undefined>>;
 }
@@ -22,7 +25,10 @@ export async function openSource(
   const location = parseLocation(source.location);
   if (location === null) throw new OfflineError('bad-flags', `a backup is ${LOCATION_SYNTAX}`);
   const open = await storageOpener(location, source.environment);
-  const storage = namingUnreadable(open(), () => true);
+  const storage = await decrypting(
+    namingUnreadable(open(), () => true),
+    source.keyFiles ?? [],
+  );
   // A busy stream has a million files, so one that is named in full is listed alone.
   const named = STREAM_NAME.test(source.stream) ? await listStream(storage, source.stream) : null;
   if (named !== null && named.snapshots.length > 0) return { storage, streams: [named] };

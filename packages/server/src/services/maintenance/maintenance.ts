@@ -11,7 +11,7 @@ import {
   type AlarmRequest,
   AlarmResponse,
   AlarmType,
-  appendBuild,
+  appendOwnStatus,
   clampToSafeInteger,
   DefragmentResponse,
   DowngradeRequest_DowngradeAction as DowngradeAction,
@@ -25,6 +25,7 @@ import {
   HashResponse,
   type MoveLeaderRequest,
   MoveLeaderResponse,
+  type OwnStatus,
   StatusResponse,
   services,
 } from '@quorate/proto';
@@ -43,7 +44,7 @@ type Alarms = ReturnType<ServedMember['alarms']>;
 export function maintenanceHandlers(
   member: ServedMember,
   header: ResponseHeader,
-  build: string,
+  ownStatus: () => OwnStatus,
   wouldCopyFillDisk: () => boolean,
   onDefragment: () => (succeeded: boolean) => void,
 ): Route[] {
@@ -154,7 +155,7 @@ export function maintenanceHandlers(
   const Maintenance = services['etcdserverpb.Maintenance'];
   return [
     unaryRoute(member, Maintenance.Status, (_request, call) =>
-      call.reply(appendBuild(encodeStatus(member, header), build)),
+      call.reply(appendOwnStatus(encodeStatus(member, header), ownStatus())),
     ),
     unaryRoute(member, Maintenance.Hash, hash),
     unaryRoute(member, Maintenance.HashKV, hashKv),

@@ -1,0 +1,119 @@
+/** backup restore-keys: puts a prefix of the running cluster back to a point of a backup, by new writes. */
+import { type Client, compare, op, prefix } from '@quorate/client/core';
+import { type KeyValue, limits } from '@quorate/proto';
+import type { Run } from '../command.ts';
+import type { Context } from '../context.ts';
+import { badArgs, CommandError, ExitCode } from '../exit.ts';
+import { countOf, displayLine } from '../output/display.ts';
+import { Listing } from '../output/listing.ts';
+import { currentRevision, rangeKeys } from '../range-pages.ts';
+import { encodeRaw } from '../raw-text.ts';
+import { readLine } from '../stdin.ts';
+import { pointOf, sourceOf } from './backup.ts';
+import { byKey, listChange } from './diff.ts';
+import { filling } from './offline.ts';
+
+/** Null stands for a missing key. One of the two is there. */
+interface Difference {
+  readonly key: Uint8Array;
+  readonly now: KeyValue | null;
+  readonly past: KeyValue | null;
+}
+
+export const restoreKeys: Run = async (context, line) => {
+  const { args, flags } = line;
+  if (args.length !== 1) throw badArgs("backup restore-keys takes one prefix; '' stands for all keys");
+  if (!flags.has('from')) throw badArgs('--from must name the backup: a directory or s3://BUCKET/PREFIX');
+  const target = pointOf(line);
+  if (target.kind === 'latest') throw badArgs('give --to-time or --to-revision');
+  const { key, end } = prefix(encodeRaw(args[0]!));
+  const client = await context.client();
+  // A wrong address fails here, before the long work.
+  await currentRevision(client, key);
+  const warn = (message: string): void => context.io.stderr(`Warning: ${message}\n`);
+  const source = sourceOf(context, { ...line, args: [flags.string('from')] });
+  await filling(context, 'Reading the backup', (tools, onProgress, endProgress) =>
+    tools.withPastKeys({ ...source, target, warn, onProgress }, async (past) => {
+      endProgress();
+      // The preview and the writes start from the same revision, so that nothing unseen is changed.
+      const revision = await currentRevision(client, key);
+      const changes = (): AsyncGenerator<Difference> =>
+        differences(rangeKeys(client, { key, rangeEnd: end, revision }), past.keys(key, end));
+      const count = await preview(context, changes());
+      const point = `revision ${past.revision} of ${new Date(past.timeMs).toISOString()}`;
+      context.io.stderr(`${countOf(count, 'key')} to put back to ${point}.\n`);
+      if (count === 0 || flags.bool('dry-run')) return;
+      if (!flags.bool('yes')) await confirm(context);
+      await write(client, changes());
+      context.io.stderr(`Restored ${countOf(count, 'key')}.\n`);
+    }),
+  );
+};
+
+/** Such a key belongs to a running program, as a lock or a registration does, or was meant to expire. */
+const isLeased = ({ now, past }: Difference): boolean => Boolean(now?.lease || past?.lease);
+
+async function* differences(
+  present: AsyncIterator<KeyValue, void>,
+  earlier: AsyncIterator<KeyValue, void>,
+): AsyncGenerator<Difference> {
+  for await (const [now, past] of byKey(present, earlier))
+    if (now === null || past === null || Buffer.compare(now.value, past.value) !== 0)
+      yield { key: (now ?? past)!.key, now, past };
+}
+
+/** @returns the number of keys that would be written */
+async function preview(context: Context, changes: AsyncIterable<Difference>): Promise<number> {
+  let [count, leased] = [0, 0];
+  {
+    await using listing = new Listing(context);
+    for await (const change of changes) {
+      if (isLeased(change)) leased++;
+      else {
+        count++;
+        await listChange(listing, change.key, change.now?.value ?? null, change.past?.value ?? null);
+      }
+    }
+  }
+  if (leased > 0)
+    context.io.stderr(`Left alone because of a lease, now or then: ${countOf(leased, 'key')}.\n`);
+  return count;
+}
+
+async function confirm({ io }: Context): Promise<void> {
+  if (io.terminal?.stderr) {
+    io.stderr('Write these changes? [y/N] ');
+    if (/^y(es)?$/i.test((await readLine(io.stdin)).trim())) return;
+  }
+  throw new CommandError(ExitCode.ERROR, 'nothing was written; --yes writes without asking');
+}
+
+async function write(client: Client, changes: AsyncIterable<Difference>): Promise<void> {
+  let batch: Difference[] = [];
+  let [bytes, written] = [0, 0];
+  const commit = async (): Promise<void> => {
+    const { succeeded } = await client.kv
+      .txn()
+      .if(...batch.map(({ key, now }) => compare.modRevision(key, '=', now?.modRevision ?? 0n)))
+      .do(...batch.map(({ key, past }) => (past === null ? op.delete(key) : op.put(key, past.value))))
+      .commit();
+    if (!succeeded) {
+      const done = `${countOf(written, 'key')} before ${displayLine(batch[0]!.key)} restored`;
+      throw new CommandError(
+        ExitCode.ERROR,
+        `a key has changed since the preview (${done}); run the command again`,
+      );
+    }
+    written += batch.length;
+    [batch, bytes] = [[], 0];
+  };
+  for await (const change of changes) {
+    if (isLeased(change)) continue;
+    const size = 2 * change.key.length + (change.past?.value.length ?? 0);
+    if (batch.length === limits.maxTxnOps || (bytes > 0 && bytes + size > limits.maxRequestBytes / 2))
+      await commit();
+    batch.push(change);
+    bytes += size;
+  }
+  if (batch.length > 0) await commit();
+}

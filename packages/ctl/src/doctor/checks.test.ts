@@ -1,0 +1,102 @@
+import { StatusResponse } from '@quorate/proto';
+import { expect, test } from 'vitest';
+import { examine } from './checks.ts';
+
+const NOW_SEC = 1_800_000_000;
+const DAY_SEC = 86_400;
+
+function member(name, { status = {}, metrics = {}, scrape = {}, urls = {}, down } = {}) {
+  const all = {
+    process_start_time_seconds: NOW_SEC - 2 * DAY_SEC,
+    quorate_disk_free_bytes: 1e11,
+    ...metrics,
+  };
+  const text = Object.entries(all)
+    .map((pair) => `${pair.join(' ')}\n`)
+    .join('');
+  const sound = {
+    leader: 1n,
+    build: '1.0.0',
+    backup: 'ok',
+    dbSize: 10n ** 6n,
+    dbSizeInUse: 10n ** 6n,
+    dbSizeQuota: 10n ** 9n,
+  };
+  return {
+    name,
+    member: {
+      isLearner: false,
+      clientUrls: [`https://${name}:2379`],
+      peerUrls: [`https://${name}:2380`],
+      ...urls,
+    },
+    status: down ?? { ...StatusResponse.empty(), ...sound, ...status },
+    scrape: scrape && { text, clockOffsetMs: { least: -500, most: 500 }, certificateEndMs: null, ...scrape },
+  };
+}
+
+/** Three members, of which the first is as given. */
+function findings(first, cluster = {}) {
+  const members = [member('a', first), member('b'), member('c')];
+  const facts = {
+    members,
+    isAuthEnabled: true,
+    hasClientCertificate: false,
+    nowMs: 1000 * NOW_SEC,
+    ...cluster,
+  };
+  return examine(facts).flatMap(([check, found]) => found.map((finding) => `${check} ${finding.join(' ')}`));
+}
+
+const syncs = (quick) => ({
+  'etcd_disk_wal_fsync_duration_seconds_bucket{le="0.128"}': quick,
+  'etcd_disk_wal_fsync_duration_seconds_bucket{le="+Inf"}': 1000,
+});
+const busy = { etcd_mvcc_put_total: 1e6, etcd_debugging_mvcc_keys_total: 10 };
+const growing = { etcd_debugging_mvcc_total_put_size_in_bytes: 2e8 };
+const compacted = {
+  etcd_debugging_mvcc_compact_revision: 5,
+  etcd_debugging_mvcc_db_compaction_last: NOW_SEC - 60,
+};
+
+test.each([
+  {},
+  { metrics: syncs(995) },
+  { metrics: { ...busy, ...growing, ...compacted } },
+  { scrape: { clockOffsetMs: { least: 400, most: 9000 } } },
+  { urls: { clientUrls: ['http://127.0.0.1:2379'], peerUrls: ['http://localhost:2380'] } },
+])('a sound cluster has no finding: %j', (first) => {
+  expect(findings(first)).toEqual([]);
+});
+
+test.each([
+  [/^quorum critical a does not answer \(refused\)\. Start it/, { down: 'refused' }],
+  [/^quorum critical There is no leader for a\./, { status: { leader: 0n } }],
+  [/^quorum warning There are no metrics/, { scrape: null }],
+  [/^versions warning .*0\.9\.0 on a; 1\.0\.0 on b, c\./, { status: { build: '0.9.0' } }],
+  [/^disks warning On a, 10 % /, { metrics: syncs(900) }],
+  [/^disks critical a has 1\.0 MB /, { metrics: { quorate_disk_free_bytes: 1e6 } }],
+  [/^disks critical The disk of a /, { metrics: { quorate_disk_wait_seconds: 20 } }],
+  [/^quota warning .* 90 % .*Run `defrag`/, { status: { dbSize: 9n * 10n ** 8n } }],
+  [/^quota warning .* 100 MB a day, .* 10 days/, { metrics: growing }],
+  [/^quota critical .*alarm disarm/, { status: { errors: ['memberID:1 alarm:NOSPACE'] } }],
+  [/^compaction warning /, { metrics: busy }],
+  [/^integrity critical /, { status: { errors: ['memberID:1 alarm:CORRUPT'] } }],
+  [/^clocks warning The clock of a is 7 s /, { scrape: { clockOffsetMs: { least: 8000, most: 9000 } } }],
+  [/^certificates warning .* expires at /, { scrape: { certificateEndMs: 1000 * (NOW_SEC + 5 * DAY_SEC) } }],
+  [
+    /^certificates critical .* expired at /,
+    { metrics: { 'quorate_tls_expiry_timestamp_seconds{scope="peer"}': NOW_SEC - 1 } },
+  ],
+  [/^backups warning The backup of a lags by 40 s\./, { status: { backup: 'lags by 40 s' } }],
+  [/^ports warning All data .* http:\/\/a:2380/, { urls: { peerUrls: ['http://a:2380'] } }],
+])('it finds %s', (pattern, first) => {
+  expect(findings(first)).toEqual([expect.stringMatching(pattern)]);
+});
+
+test('a port is open unless it needs a login or a certificate', () => {
+  expect(findings({}, { isAuthEnabled: false })).toEqual([
+    expect.stringMatching(/^ports critical Whoever reaches/),
+  ]);
+  expect(findings({}, { isAuthEnabled: false, hasClientCertificate: true })).toEqual([]);
+});

@@ -1,0 +1,266 @@
+/** Judges a cluster by its facts. Each finding says what is wrong, and then what to do. */
+import type { QuorateStatus } from '@quorate/proto';
+import { limits } from '@quorate/proto';
+import { formatBytes } from '../go-values.ts';
+import { metricValues } from '../metrics.ts';
+import { countOf } from '../output/display.ts';
+import type { ClusterFacts, MemberFacts } from './facts.ts';
+
+/** A `note` needs no action soon. A `critical` finding costs data or service now, or after one more fault. */
+export type Severity = 'note' | 'warning' | 'critical';
+export type Finding = readonly [severity: Severity, problem: string, advice: string];
+
+type Answering = MemberFacts & { readonly status: QuorateStatus };
+type Check = (up: readonly Answering[], cluster: ClusterFacts) => Iterable<Finding>;
+
+const DAY_MS = 86_400_000;
+
+const metric = ({ scrape }: MemberFacts, name: string): number | undefined =>
+  metricValues(scrape?.text ?? '', name)[0]?.value;
+const size = (bytes: number | bigint): string => formatBytes(BigInt(Math.round(Number(bytes))));
+const namesOf = (members: readonly MemberFacts[]): string => members.map(({ name }) => name).join(', ');
+
+const quorum: Check = function* (up, { members }) {
+  const voters = members.filter(({ member }) => !member.isLearner);
+  const votersUp = up.filter(({ member }) => !member.isLearner).length;
+  const spare = votersUp - (Math.floor(voters.length / 2) + 1);
+  for (const { name, status, member } of members) {
+    if (typeof status !== 'string') continue;
+    const severity = spare <= 0 && !member.isLearner ? 'critical' : 'warning';
+    yield [
+      severity,
+      `${name} does not answer (${status}).`,
+      'Start it, or use `member replace` if its disk is lost.',
+    ];
+  }
+  const leaderless = up.filter(({ status }) => status.leader === 0n);
+  if (leaderless.length > 0)
+    yield [
+      'critical',
+      `There is no leader for ${namesOf(leaderless)}.`,
+      'Start a majority of the members, and check that they reach each other at their peer URLs.',
+    ];
+  if (voters.length < 3)
+    yield [
+      'note',
+      `With ${countOf(voters.length, 'voter')}, the cluster survives no failure.`,
+      'Run three members for production.',
+    ];
+  else if (voters.length % 2 === 0)
+    yield [
+      'note',
+      `${voters.length} voters survive no more failures than ${voters.length - 1}.`,
+      'Add or remove one.',
+    ];
+  const unmeasured = up.filter(({ scrape }) => scrape === null);
+  if (unmeasured.length > 0)
+    yield [
+      'warning',
+      `There are no metrics at the client URL of ${namesOf(unmeasured)}, so disks, compaction, clocks and certificates were not checked there.`,
+      'Check them in your monitoring.',
+    ];
+};
+
+const versions: Check = function* (up) {
+  const groups = Map.groupBy(up, ({ status }) => status.build || status.version);
+  if (groups.size < 2) return;
+  const list = Array.from(groups, ([version, members]) => `${version} on ${namesOf(members)}`).join('; ');
+  yield ['warning', `The members run different versions: ${list}.`, 'Finish the upgrade.'];
+};
+
+const disks: Check = function* (up) {
+  for (const one of up) {
+    const buckets = metricValues(one.scrape?.text ?? '', 'etcd_disk_wal_fsync_duration_seconds_bucket');
+    const syncs = buckets.at(-1)?.value ?? 0;
+    const quick =
+      buckets.findLast(({ labels }) => Number(/le="(.*?)"/.exec(labels)?.[1]) <= 0.128)?.value ?? syncs;
+    if (syncs >= 100 && quick < 0.99 * syncs)
+      yield [
+        'warning',
+        `On ${one.name}, ${Math.round(100 * (1 - quick / syncs))} % of the log's syncs took over 128 ms.`,
+        'Give it a faster disk, or one of its own.',
+      ];
+    if ((metric(one, 'quorate_disk_wait_seconds') ?? 0) > 5)
+      yield [
+        'critical',
+        `The disk of ${one.name} does not answer.`,
+        'Repair its volume, or replace the member.',
+      ];
+    const free = Math.min(
+      ...metricValues(one.scrape?.text ?? '', 'quorate_disk_free_bytes').map(({ value }) => value),
+    );
+    // Snapshots and defragmentation each need a copy of the database.
+    const needed = 2 * Number(one.status.dbSizeInUse) + 2 ** 28;
+    if (free < needed)
+      yield [
+        free < 2 ** 28 ? 'critical' : 'warning',
+        `${one.name} has ${size(free)} of free disk space, and needs ${size(needed)}.`,
+        'Make room, because a full disk stops the member.',
+      ];
+  }
+};
+
+/** Since the member's start. Undefined without metrics. */
+function uptimeMs(one: MemberFacts, nowMs: number): number | undefined {
+  const startSec = metric(one, 'process_start_time_seconds');
+  return startSec === undefined ? undefined : nowMs - 1000 * startSec;
+}
+
+/** A member knows the time of its last compaction only until it restarts. */
+function isCompacting(one: MemberFacts, nowMs: number): boolean {
+  if ((metric(one, 'etcd_debugging_mvcc_compact_revision') ?? 0) <= 0) return false;
+  const lastMs = 1000 * (metric(one, 'etcd_debugging_mvcc_db_compaction_last') ?? 0);
+  return Math.min(nowMs - lastMs, uptimeMs(one, nowMs) ?? 0) < DAY_MS;
+}
+
+const quota: Check = function* (up, { nowMs }) {
+  if (up.some(({ status }) => status.errors.some((error) => error.includes('NOSPACE'))))
+    yield [
+      'critical',
+      'The database has reached its quota, and refuses writes.',
+      'Delete keys, run `compaction` and `defrag`, and then `alarm disarm`.',
+    ];
+  for (const one of up) {
+    const { dbSize, dbSizeInUse, dbSizeQuota } = one.status;
+    const most =
+      Number(dbSizeQuota) || (metric(one, 'etcd_server_quota_backend_bytes') ?? limits.defaultQuotaBytes);
+    const share = Number(dbSize) / most;
+    if (share >= 0.8) {
+      const advice =
+        2n * dbSizeInUse < dbSize
+          ? 'Run `defrag`, since most of the file is free.'
+          : 'See with `du` what fills it, or raise --quota-backend-bytes.';
+      yield [
+        share >= 0.95 ? 'critical' : 'warning',
+        `The database of ${one.name} takes ${Math.floor(100 * share)} % of its quota of ${size(most)}.`,
+        advice,
+      ];
+      continue;
+    }
+    // Without compaction every put stays, so their bytes are the growth. A first burst says little about it.
+    const upMs = uptimeMs(one, nowMs) ?? 0;
+    const perDay = ((metric(one, 'etcd_debugging_mvcc_total_put_size_in_bytes') ?? 0) * DAY_MS) / upMs;
+    const days = (most - Number(dbSizeInUse)) / perDay;
+    if (upMs > DAY_MS / 24 && days < 30 && !isCompacting(one, nowMs))
+      yield [
+        'warning',
+        `The database of ${one.name} grows by ${size(perDay)} a day, and reaches its quota within ${countOf(Math.ceil(days), 'day')}.`,
+        'Set --auto-compaction-retention.',
+      ];
+  }
+};
+
+const compaction: Check = function* (up, { nowMs }) {
+  const overwrites = (one: MemberFacts): number =>
+    (metric(one, 'etcd_mvcc_put_total') ?? 0) - (metric(one, 'etcd_debugging_mvcc_keys_total') ?? 0);
+  if (up.some((one) => overwrites(one) > 100_000) && !up.some((one) => isCompacting(one, nowMs)))
+    yield [
+      'warning',
+      'The history has not been compacted for a day or more, so every old value is kept.',
+      'Set --auto-compaction-retention, for example to 1h.',
+    ];
+};
+
+const integrity: Check = function* (up) {
+  if (up.some(({ status }) => status.errors.some((error) => error.includes('CORRUPT'))))
+    yield [
+      'critical',
+      "A member's data differs from the others'.",
+      'Find it with `alarm list`, and replace it with `member replace`.',
+    ];
+};
+
+const clocks: Check = function* (up) {
+  const timed = up.flatMap(({ name, scrape }) =>
+    scrape?.clockOffsetMs ? [{ name, ...scrape.clockOffsetMs }] : [],
+  );
+  const [ahead] = timed.toSorted((a, b) => b.least - a.least);
+  const [behind] = timed.toSorted((a, b) => a.most - b.most);
+  if (ahead && behind && ahead.least - behind.most >= 1000)
+    yield [
+      'warning',
+      `The clock of ${ahead.name} is ${Math.floor((ahead.least - behind.most) / 1000)} s or more ahead of that of ${behind.name}.`,
+      'Run NTP on both, since tokens, certificates and restores to a time depend on it.',
+    ];
+};
+
+const certificates: Check = function* (up, { nowMs }) {
+  for (const { name, scrape } of up) {
+    const loaded = metricValues(scrape?.text ?? '', 'quorate_tls_expiry_timestamp_seconds');
+    const endMs = Math.min(
+      scrape?.certificateEndMs ?? Number.POSITIVE_INFINITY,
+      ...loaded.map(({ value }) => 1000 * value),
+    );
+    if (endMs - nowMs > 14 * DAY_MS) continue;
+    const problem = `A certificate of ${name} ${endMs < nowMs ? 'expired' : 'expires'} at ${new Date(endMs).toISOString()}.`;
+    yield [
+      endMs - nowMs < DAY_MS ? 'critical' : 'warning',
+      problem,
+      'Replace its file, which needs no restart.',
+    ];
+  }
+};
+
+const backups: Check = function* (up) {
+  if (up.some(({ status }) => status.build === '')) {
+    yield ['note', 'These members do not report backups.', 'Make sure that `snapshot save` runs regularly.'];
+    return;
+  }
+  const writing = up.filter(({ status }) => status.backup !== '');
+  if (writing.length === 0)
+    yield ['warning', 'No member that answers writes a backup.', 'Give two members --backup-to.'];
+  const isAnySound = writing.some(({ status }) => status.backup === 'ok');
+  for (const { name, status } of writing.filter(({ status }) => status.backup !== 'ok'))
+    yield [
+      isAnySound ? 'warning' : 'critical',
+      `The backup of ${name} ${status.backup}.`,
+      "Look for 'a step of the backup failed' in its log.",
+    ];
+};
+
+const isLocal = (url: string): boolean =>
+  /^unixs?:|^https?:\/\/(localhost|127(\.\d+){3}|\[::1\])(:|$)/.test(url);
+
+const ports: Check = function* (_up, { members, isAuthEnabled, hasClientCertificate }) {
+  const exposed = (kind: 'clientUrls' | 'peerUrls'): string[] =>
+    members.flatMap(({ member }) => member[kind].filter((url) => !isLocal(url)));
+  const plain = (urls: readonly string[]): string[] => urls.filter((url) => url.startsWith('http:'));
+  const open = hasClientCertificate ? plain(exposed('clientUrls')) : exposed('clientUrls');
+  if (isAuthEnabled === false && open.length > 0)
+    yield [
+      'critical',
+      `Whoever reaches ${open.join(', ')} can read and change everything.`,
+      'Run `auth enable`, or demand client certificates with --trusted-ca-file.',
+    ];
+  if (plain(exposed('clientUrls')).length > 0)
+    yield [
+      'warning',
+      `Clients' data and passwords travel in the clear to ${plain(exposed('clientUrls')).join(', ')}.`,
+      'Serve https with --cert-file and --key-file.',
+    ];
+  if (plain(exposed('peerUrls')).length > 0)
+    yield [
+      'warning',
+      `All data travels in the clear to ${plain(exposed('peerUrls')).join(', ')}.`,
+      'Serve https with --peer-cert-file, --peer-key-file and --peer-trusted-ca-file.',
+    ];
+};
+
+const CHECKS = {
+  quorum,
+  versions,
+  disks,
+  quota,
+  compaction,
+  integrity,
+  clocks,
+  certificates,
+  backups,
+  ports,
+};
+
+/** The findings of each check, by its name. */
+export function examine(cluster: ClusterFacts): [check: string, findings: Finding[]][] {
+  const up = cluster.members.filter((one): one is Answering => typeof one.status !== 'string');
+  return Object.entries(CHECKS).map(([name, check]) => [name, [...check(up, cluster)]]);
+}
