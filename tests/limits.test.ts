@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { defaultKeepalive, defaultLimits, type Rate } from '@quorate/grpc-server';
 import { describe, expect, it } from 'vitest';
+import { withAccountsTable } from '../scripts/accounts-table.mjs';
 
 const top = new URL('..', import.meta.url).pathname;
 
@@ -37,6 +38,10 @@ describe('docs/limits.md', () => {
     const expected = Object.entries(defaults).map(([name, value]) => [name, written(name, value)]);
     const names = new Set(Object.keys(defaults));
     expect(rows.filter(([name]) => names.has(name))).toEqual(expected);
+  });
+
+  it('has the table of accounts that `node scripts/accounts-table.mjs` writes', () => {
+    expect(page).toBe(withAccountsTable(page));
   });
 
   it('names no other', () => {

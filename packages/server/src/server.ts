@@ -34,6 +34,7 @@ import { createServices } from './services/services.ts';
 import type { ServerTls } from './tls/server-tls.ts';
 import { startV2 } from './v2/start.ts';
 import { checkPorts, openTls, type PlannedThreads, prepareThreads } from './wiring/before-start.ts';
+import { countInAccounts } from './wiring/gauges.ts';
 import { peerWorld } from './wiring/peer-world.ts';
 import { RunningServer, type Server } from './wiring/running-server.ts';
 import { httpConfig, memberConfig, transportLimits } from './wiring/settings.ts';
@@ -144,11 +145,12 @@ async function serve(
       ...everywhere,
       ...(front.handOver === undefined ? {} : { http: front.handOver }),
     });
+    countInAccounts(member, transport, threads);
     const server = new RunningServer(member, services, transport, threads, front, diagnostics);
     front.addMetrics(trafficMetrics(transport));
     front.addMetrics(serviceMetrics(services));
     front.addMetrics(peers.peerMetrics);
-    front.addMetrics(memoryMetrics(member, transport, config.memory.limitBytes));
+    front.addMetrics(memoryMetrics(member, config.memory.limitBytes));
     front.addMetrics(refusals);
     front.addMetrics(diagnostics);
     if (backup !== null) server.add(backup);

@@ -18,7 +18,6 @@ import { LinkedList } from '../linked-list.ts';
 import { type EventBatch, StoreClosedError } from '../types.ts';
 import { CatchUp } from './catch-up.ts';
 import { LiveSet } from './live.ts';
-import { WatchMemory } from './memory.ts';
 import type { Delivery } from './round.ts';
 import { type StreamHost, WatchStream } from './stream.ts';
 import {
@@ -96,7 +95,7 @@ export class WatchHub {
     });
     this.#host = {
       progressIntervalMs: settings.progressIntervalMs,
-      memory: new WatchMemory(settings.maxWatchBytes),
+      budget: options.budget,
       source,
       runtime,
       place: (watch, origin) => {

@@ -5,10 +5,10 @@
  * After `resume`, parked watches catch up from the store, each from its own position.
  */
 
+import type { Budget, Reservation } from '@quorate/runtime';
 import { assert } from '../assert.ts';
 import { isEmptyRange } from '../bytes.ts';
 import { upperBound } from '../read/range-scan.ts';
-import { bytesOfWatch, type WatchMemory } from './memory.ts';
 import type {
   WatchConsumer,
   WatchId,
@@ -19,6 +19,8 @@ import type {
 } from './types.ts';
 import { Watch } from './watch.ts';
 
+/** A watch and its place in the matcher take this much, without its keys. */
+const WATCH_OVERHEAD_BYTES = 512;
 /** A client that never cancels its compacted watches must not fill the memory with their ids. */
 const MAX_RESERVED_IDS = 100_000;
 
@@ -27,7 +29,7 @@ export interface StreamHost {
   readonly source: WatchSource;
   readonly runtime: WatchRuntime;
   readonly progressIntervalMs: number;
-  readonly memory: WatchMemory;
+  readonly budget: Budget | undefined;
   /** Adds a watch to the feed that fits its position. */
   place(watch: Watch, origin: 'created' | 'resumed'): void;
   /** Calls `stream.reportProgress` as live delivery goes on. */
@@ -45,8 +47,8 @@ export class WatchStream {
   /** Ids of watches ended by compaction. They stay reserved until the client cancels them. */
   readonly #compacted = new Set<WatchId>();
   #nextId = 0;
-  /** This stream's part of the host's `memory`. */
-  #bytes = 0;
+  /** It is opened with the first watch, since the consumer may learn its owner from the first request. */
+  #memory: Reservation | undefined;
   #closed = false;
   #requestedCount = 0;
   /** Progress requests that wait until the consumer has room and its watches have caught up. */
@@ -92,9 +94,8 @@ export class WatchStream {
     const id = options.id === 0 ? this.#freeId() : options.id;
     const next = options.startRevision === 0 ? this.#host.source.revision + 1 : options.startRevision;
     const watch = new Watch(this, id, options, next);
-    const bytes = bytesOfWatch(watch);
-    if (!this.#host.memory.admit(bytes, this.#bytes)) return 'NO_MEMORY';
-    this.#bytes += bytes;
+    this.#memory ??= this.#host.budget?.open(this.consumer.owner ?? '');
+    if (this.#memory?.tryResize(this.#memory.bytes + bytesOfWatch(watch)) === false) return 'NO_MEMORY';
     this.#watches.set(id, watch);
     this.#host.place(watch, 'created');
     if (watch.progressNotify) this.#startTicker();
@@ -119,12 +120,8 @@ export class WatchStream {
     watch.feed?.remove(watch);
     watch.state = 'closed';
     this.#parked.delete(watch);
-    if (this.#watches.delete(watch.id) && !this.#closed) this.#release(bytesOfWatch(watch));
-  }
-
-  #release(bytes: number): void {
-    this.#bytes -= bytes;
-    this.#host.memory.release(bytes);
+    if (this.#watches.delete(watch.id) && !this.#closed)
+      this.#memory?.tryResize(this.#memory.bytes - bytesOfWatch(watch));
   }
 
   /** Holds a watch that has left its feed until `resume`. */
@@ -213,7 +210,7 @@ export class WatchStream {
   close(): void {
     if (this.#closed) return;
     this.#closed = true;
-    this.#release(this.#bytes);
+    this.#memory?.release();
     this.#ticker?.cancel();
     this.#parked.clear();
     this.#onClose();
@@ -269,4 +266,8 @@ export class WatchStream {
 /** A watch gets no progress before its position, or the client's cache could move back in time. */
 function isUpTo(watch: Watch, revision: number): boolean {
   return watch.state === 'live' && watch.next <= revision + 1;
+}
+
+function bytesOfWatch({ low, high }: Watch): number {
+  return WATCH_OVERHEAD_BYTES + low.length + (high?.length ?? 0);
 }

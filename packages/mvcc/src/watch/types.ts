@@ -1,5 +1,5 @@
 /** The watch hub's dependencies and public types. Read next: `hub.ts`. */
-import type { Scheduler } from '@quorate/runtime';
+import type { Budget, Owner, Scheduler } from '@quorate/runtime';
 import type { Store } from '../types.ts';
 import type { EventGroup } from './event-group.ts';
 import type { Watch } from './watch.ts';
@@ -29,6 +29,8 @@ export interface WatchRuntime {
  * `WatchStream.create`, so a caller can announce a watch before its first event.
  */
 export interface WatchConsumer {
+  /** Whose share of the hub's budget its watches take. */
+  readonly owner?: Owner;
   /** Whether it is known to read quickly. Its responses then stay large while memory is short. */
   readonly isQuick?: boolean;
   /**
@@ -91,8 +93,8 @@ export interface WatchHubOptions {
   readonly maxPreviousBytes?: number;
   /** Called for each watch that ends in that way. */
   readonly onOversized?: (revision: number) => void;
-  /** Memory for all watches and their keys. Streams that hold over 64 KiB may use three quarters of it. */
-  readonly maxWatchBytes?: number;
+  /** Holds the watches and their keys, so that a client that leaks them is refused. Default: no limit. */
+  readonly budget?: Budget;
 }
 
 export const WATCH_DEFAULTS = {
@@ -104,7 +106,6 @@ export const WATCH_DEFAULTS = {
   isShortOfMemory: (): boolean => false,
   sliceEvents: 512,
   maxPreviousBytes: Number.POSITIVE_INFINITY,
-  maxWatchBytes: Number.POSITIVE_INFINITY,
 } as const satisfies WatchHubOptions;
 
 export interface WatchStats {

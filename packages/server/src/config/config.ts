@@ -16,7 +16,7 @@ import { featureGates, type GateName } from './feature-gates.ts';
 import type { FlagName } from './flags.ts';
 import { type LoggerOptions, logConfig } from './log.ts';
 import type { CorruptionCheckOptions, LeaseCheckpoints } from './member-config.ts';
-import { type MemoryBudget, memoryBudget } from './memory.ts';
+import { type MemoryConfig, memoryConfig } from './memory.ts';
 import { type RegistryConfig, registryConfig } from './registry.ts';
 import type { Settings } from './settings.ts';
 import { type TlsConfig, type TlsScope, tlsConfigs } from './tls.ts';
@@ -91,7 +91,7 @@ export interface ServerConfig extends ClusterConfig {
   readonly startupDefragmentBytes: number;
   /** The configuration file that this was read from, if any. */
   readonly file: string | null;
-  readonly memory: MemoryBudget;
+  readonly memory: MemoryConfig;
   readonly autoSpace: AutoSpacePolicy;
   /** Null: off. */
   readonly backup: BackupConfig | null;
@@ -158,11 +158,7 @@ export function resolveConfig(settings: Settings): ServerConfig {
     corruptionChecks: corruptionChecks(settings, gates),
     leaseCheckpoints: leaseCheckpoints(gates, warnings),
     stopServingOnDefragment: gates.has('StopGRPCServiceOnDefrag'),
-    memory: memoryBudget(
-      settings.string('memory-limit'),
-      readMemoryLimitBytes(),
-      settings.number('max-request-bytes'),
-    ),
+    memory: memoryConfig(settings.string('memory-limit'), readMemoryLimitBytes()),
     autoSpace: { defragment: settings.bool('auto-defrag'), disarm: settings.bool('auto-disarm') },
     backup: backupConfig(settings),
     autoCompaction: parseCompaction(

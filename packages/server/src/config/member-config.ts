@@ -47,8 +47,6 @@ export interface MemberConfig {
   readonly maxFollowerLogBytes?: number | undefined;
   /** How much log is kept for a backup that has not read it yet. Undefined: there is no backup. */
   readonly maxLogBacklogBytes?: number | undefined;
-  /** Lowers the total size of pending writes at which further ones are refused. */
-  readonly maxProposalBytes?: number;
   /** Largest encoded request. */
   readonly maxRequestBytes: number;
   readonly maxTxnOps: number;

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import { memoryBudget } from './memory.ts';
+import { accountBytes } from './accounts.ts';
+import { memoryConfig } from './memory.ts';
 
 const NONE = Number.POSITIVE_INFINITY;
 
@@ -13,20 +14,15 @@ test.each([
   ['', 0, NONE],
   ['', 2 ** 64, NONE],
 ])('--memory-limit=%s in a container of %d bytes is %d', (text, containerBytes, limitBytes) => {
-  expect(memoryBudget(text, containerBytes, 1).limitBytes).toBe(limitBytes);
+  expect(memoryConfig(text, containerBytes).limitBytes).toBe(limitBytes);
 });
 
 test.each(['lots', '-1GB', '1iB', '512', '0.1', '127MB'])('--memory-limit=%s is refused', (text) => {
-  expect(() => memoryBudget(text, 0, 1)).toThrow('--memory-limit must be');
-});
-
-test('the shares leave room within the limit', () => {
-  const { limitBytes, ...shares } = memoryBudget('512MB', 0, 1);
-  expect(Object.values(shares).reduce((sum, bytes) => sum + bytes)).toBeLessThan(0.7 * limitBytes);
+  expect(() => memoryConfig(text, 0)).toThrow('--memory-limit must be');
 });
 
 test('a tiny container still has a cache, and room for the largest request', () => {
-  const budget = memoryBudget('', 50e6, 20e6);
-  expect(budget.rangeCacheBytes).toBeGreaterThan(0);
-  expect(budget.requestBytes).toBeGreaterThan(20e6);
+  const sizes = { memoryBytes: 50e6, maxRequestBytes: 20e6 };
+  expect(accountBytes('range_cache', sizes)).toBeGreaterThan(0);
+  expect(accountBytes('requests', sizes)).toBeGreaterThan(20e6);
 });

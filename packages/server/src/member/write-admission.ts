@@ -3,6 +3,7 @@
 import { AlarmAction, AlarmKind, type Alarms } from '../apply/alarms.ts';
 import type { Operation } from '../apply/operations.ts';
 import { costBytes, Quota } from '../apply/quota.ts';
+import type { Accounts } from '../config/accounts.ts';
 import { EXPIRY_LIMIT_FACTOR, MAX_APPLY_BACKLOG } from '../consensus/backlog.ts';
 import type { ActingHost } from '../consensus/host.ts';
 import type { ProposalDone, Proposals } from '../consensus/proposals.ts';
@@ -11,7 +12,6 @@ import type { MemberLifecycle } from './lifecycle.ts';
 
 /** Proposals queue while there is no leader or the disk is slow. Beyond this they are refused. */
 const MAX_PENDING_PROPOSALS = 50_000;
-const MAX_PENDING_BYTES = 256 * 1024 * 1024;
 const NO_DEADLINE = Number.POSITIVE_INFINITY;
 
 export class WriteAdmission {
@@ -26,14 +26,21 @@ export class WriteAdmission {
   /** Over-quota requests that wait for the NOSPACE alarm to be applied. */
   readonly #overQuota: (ProposalDone | null)[] = [];
 
-  constructor(member: ActingHost, proposals: Proposals, alarms: Alarms, lifecycle: MemberLifecycle) {
-    const { config, limits, store } = member;
+  constructor(
+    member: ActingHost & { readonly memory: Accounts },
+    proposals: Proposals,
+    alarms: Alarms,
+    lifecycle: MemberLifecycle,
+  ) {
+    const { memory, limits, store } = member;
     this.#member = member;
     this.#proposals = proposals;
     this.#alarms = alarms;
     this.#lifecycle = lifecycle;
     this.#quota = new Quota(limits.quotaBytes, () => store.sizes().totalBytes);
-    this.#maxPendingBytes = Math.min(MAX_PENDING_BYTES, config.maxProposalBytes ?? MAX_PENDING_BYTES);
+    this.#maxPendingBytes = memory.proposals.maxBytes;
+    // Only the large writes of clients have reservations, and so owners.
+    memory.proposals.include(() => Math.max(0, proposals.bytes - memory.proposals.reservedBytes));
   }
 
   isOverloaded(operation: Operation): boolean {

@@ -25,7 +25,6 @@ import { LockQueue } from './lock/lock-queue.ts';
 import { maintenanceHandlers } from './maintenance/maintenance.ts';
 import { createSnapshotService } from './maintenance/snapshot.ts';
 import type { SnapshotFiles } from './maintenance/snapshot-files.ts';
-import { ReadAdmission } from './read-admission.ts';
 import { reflectionHandlers } from './reflection/reflection.ts';
 import { stateGuard } from './state-guard.ts';
 import type { Route } from './unary.ts';
@@ -68,12 +67,11 @@ export function createServices(member: ServedMember, options: ServiceOptions = {
   const passwords = new Passwords(options.hasher ?? bcryptHasher(DEFAULT_AUTH.bcryptCost), member.env);
   const authenticator = new Authenticator(member, tokens, options.clientCertAuth ?? false);
   const header = new ResponseHeader(member.clusterId, member.memberId, member);
-  const watch = createWatchService(member, header, options.excessResponseBytes);
+  const watch = createWatchService(member, header);
   const lease = createLeaseService(member, header);
   const queue = new LockQueue(member);
   const leaderLoss = new LeaderLossMonitor(member);
-  const reads = new ReadAdmission(member);
-  const election = createElectionService(queue, header, leaderLoss, reads);
+  const election = createElectionService(queue, header, leaderLoss);
   const health = createHealthService(member);
   const maintenanceMetrics = new MaintenanceMetrics(member.env);
   const snapshot =
@@ -88,8 +86,8 @@ export function createServices(member: ServedMember, options: ServiceOptions = {
   void member.halted.then(close);
   return {
     handlers: guarded(authenticator, [
-      ...authHandlers(member, header, passwords, tokens, reads),
-      ...kvHandlers(member, header, reads, options.excessResponseBytes),
+      ...authHandlers(member, header, passwords, tokens),
+      ...kvHandlers(member, header, options.excessResponseBytes),
       ...watch.handlers,
       ...lease.handlers,
       ...clusterHandlers(member, header),

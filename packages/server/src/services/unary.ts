@@ -2,10 +2,13 @@
 
 import type { Handler, UnaryCall, UnaryHandler } from '@quorate/grpc-server';
 import type { Codec, ErrorCode } from '@quorate/proto';
+import { type Reservation, SMALL_BYTES } from '@quorate/runtime';
 import type { Operation } from '../apply/operations.ts';
 import type { Outcome } from '../apply/results.ts';
+import type { ProposalDone } from '../consensus/proposals.ts';
+import { DomainError } from '../errors.ts';
 import type { ServedMember } from '../member/views.ts';
-import { callerOf } from './auth/authorized-call.ts';
+import { callerOf, ownerOf } from './auth/authorized-call.ts';
 import { statusOfCode, statusOfError } from './error-map.ts';
 import { checkCall } from './guard.ts';
 
@@ -80,11 +83,25 @@ export function unaryRoute<Request>(
 
 /** Proposes an operation on behalf of a call, with its deadline and its authenticated user. */
 export function proposeFor(
-  member: Pick<ServedMember, 'propose'>,
+  member: Pick<ServedMember, 'propose' | 'memory' | 'limits'>,
   call: UnaryCall,
   operation: Operation,
   encodedBytes: number,
   done: (error: Error | null, outcome: Outcome | null) => void,
 ): void {
-  member.propose(operation, encodedBytes, call.deadlineMs, done, callerOf(call), call);
+  // The member refuses a request that is too large with an error of its own.
+  const isCounted = encodedBytes >= SMALL_BYTES && encodedBytes <= member.limits.maxRequestBytes;
+  const held = isCounted ? member.memory.proposals.tryReserve(ownerOf(call), encodedBytes) : undefined;
+  if (held === null) done(new DomainError('TOO_MANY_REQUESTS'), null);
+  else {
+    const onEnd = held === undefined ? done : releasing(held, done);
+    member.propose(operation, encodedBytes, call.deadlineMs, onEnd, callerOf(call), call);
+  }
+}
+
+function releasing(held: Reservation, done: ProposalDone): ProposalDone {
+  return (error, outcome) => {
+    held.release();
+    done(error, outcome);
+  };
 }

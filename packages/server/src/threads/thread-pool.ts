@@ -16,7 +16,9 @@ import {
   type Limits,
 } from '@quorate/grpc-server';
 import { Backlog, httpHandlers, InputBudget, looksLikeHttp2, methodsOf } from '@quorate/grpc-server/relay';
+import { ACCOUNTS } from '../config/accounts.ts';
 import type { ServerConfig } from '../config/config.ts';
+import { shareOf } from '../config/memory.ts';
 import type { ThreadPlan } from '../config/thread-plan.ts';
 import type { RequestMonitor } from '../diagnostics/request-monitor.ts';
 import type { Timer } from '../env.ts';
@@ -150,6 +152,11 @@ export class ThreadPool implements ConnectionTaker, MetricsSource {
     return Math.max(0, this.#backlog.offeredBytes - this.#serverQueueBytes);
   }
 
+  /** A lower bound of the transport's unread responses, which does not wait for the threads. */
+  get offeredBytes(): number {
+    return this.#backlog.offeredBytes;
+  }
+
   get hasStalledThread(): boolean {
     return this.#threads.some((each) => each.isStalled);
   }
@@ -241,7 +248,9 @@ export class ThreadPool implements ConnectionTaker, MetricsSource {
 
 function newKeyCache({ memory }: ServerConfig): KeyCacheWriter {
   // Under a memory limit it may be as large as the range cache.
-  const bytes = MIB * Math.floor(Math.min(MAX_KEY_CACHE_BYTES, memory.rangeCacheBytes) / MIB);
+  const bytes =
+    MIB *
+    Math.floor(Math.min(MAX_KEY_CACHE_BYTES, shareOf(memory.limitBytes, ACCOUNTS.range_cache.share)) / MIB);
   // A growable buffer is mapped afresh. For any other, malloc may clear a hole, which touches every page.
   return new KeyCacheWriter(new SharedArrayBuffer(bytes, { maxByteLength: bytes }));
 }

@@ -2,11 +2,11 @@
 
 import { totalmem } from 'node:os';
 import { defaultLimits, type Limits } from '@quorate/grpc-server';
-import { DEFAULT_LIMITS } from '@quorate/mvcc';
 import { resolveSrv } from '@quorate/proto/flags';
 import { BootstrapError } from '../cluster/bootstrap.ts';
 import { discoverCluster } from '../cluster/discovery.ts';
 import { discoverBySrv } from '../cluster/srv-discovery.ts';
+import { accountBytes, type MemorySizes } from '../config/accounts.ts';
 import { awaitsPort } from '../config/advertise.ts';
 import { maxCatchUpBytes, maxFollowerLogBytes, type ServerConfig } from '../config/config.ts';
 import type { DiscoveryConfig } from '../config/discovery.ts';
@@ -28,7 +28,12 @@ const MAX_TRANSACTION_MS = 100;
  */
 const TIGHT_WINDOW_BYTES = 72 * 1024;
 
+function memorySizes({ memory, maxRequestBytes }: ServerConfig) {
+  return { memoryBytes: Math.min(totalmem(), memory.limitBytes), maxRequestBytes } satisfies MemorySizes;
+}
+
 export function memberConfig(config: ServerConfig, world: World): MemberConfig {
+  const sizes = memorySizes(config);
   const { discoverySrv, name, peerUrls, advertiseClientUrls, listenClientUrls } = config;
   return {
     name,
@@ -68,17 +73,16 @@ export function memberConfig(config: ServerConfig, world: World): MemberConfig {
     maxFollowerLogBytes: maxFollowerLogBytes(config),
     maxLogBacklogBytes: config.backup?.maxBacklogBytes,
     maxRequestBytes: config.maxRequestBytes,
-    maxProposalBytes: config.memory.proposalBytes,
     storeLimits: {
-      rangeCacheBytes: Math.min(DEFAULT_LIMITS.rangeCacheBytes, config.memory.rangeCacheBytes),
-      concurrentReadBytes: Math.min(DEFAULT_LIMITS.concurrentReadBytes, config.memory.readBytes),
+      rangeCacheBytes: accountBytes('range_cache', sizes),
+      concurrentReadBytes: accountBytes('reads', sizes),
       maxTransactionMs: MAX_TRANSACTION_MS,
       ...freeListLimits(config.autoSpace, config.quotaBytes),
       ...FREE_LIST_DISK_LIMITS,
     },
     maxTxnOps: config.maxTxnOps,
     quotaBytes: config.quotaBytes,
-    memoryBytes: Math.min(totalmem(), config.memory.limitBytes),
+    memoryBytes: sizes.memoryBytes,
     watchProgressIntervalMs: config.watchProgressIntervalMs,
     timeApplies: config.extensiveMetrics,
     versionCheckMs: config.versionCheckMs,
@@ -122,16 +126,20 @@ export function httpConfig(
 /** @param threads that each have a transport with these limits */
 export function transportLimits(config: ServerConfig, threads = 1): Partial<Limits> {
   const { maxConcurrentStreams, memory } = config;
-  const isTight = memory.requestBytes < defaultLimits.maxHeldRequestBytes;
-  const uploadBytes = Math.min(defaultLimits.concurrentUploadBytes, memory.requestBytes / 4);
+  const sizes = memorySizes(config);
+  const requestBytes = accountBytes('requests', sizes);
+  const responseBytes = accountBytes('responses', sizes);
+  const isTight = requestBytes < defaultLimits.maxHeldRequestBytes;
   return {
     maxRequestMessageBytes: config.maxRequestBytes + GRPC_OVERHEAD_BYTES,
-    maxHeldRequestBytes: Math.min(defaultLimits.maxHeldRequestBytes, memory.requestBytes),
+    maxHeldRequestBytes: requestBytes,
     streamWindowBytes: isTight ? TIGHT_WINDOW_BYTES : defaultLimits.streamWindowBytes,
-    concurrentUploadBytes: Math.ceil(uploadBytes / threads),
-    serverQueueBytes: Math.min(defaultLimits.serverQueueBytes, memory.responseBytes),
-    connectionQueueBytes: Math.min(defaultLimits.connectionQueueBytes, Math.floor(memory.responseBytes / 2)),
+    concurrentUploadBytes: Math.ceil(accountBytes('uploads', sizes) / threads),
+    serverQueueBytes: responseBytes,
+    connectionQueueBytes: Math.min(defaultLimits.connectionQueueBytes, Math.floor(responseBytes / 2)),
     maxConcurrentStreams,
-    maxServerStreams: Math.ceil(Math.min(defaultLimits.maxServerStreams, maxStreamsOf(memory)) / threads),
+    maxServerStreams: Math.ceil(
+      Math.min(defaultLimits.maxServerStreams, maxStreamsOf(memory.limitBytes)) / threads,
+    ),
   };
 }

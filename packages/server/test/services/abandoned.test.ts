@@ -3,7 +3,6 @@ import { RangeRequest, services } from '@quorate/proto';
 import { expect, test } from 'vitest';
 import type { Member } from '../../src/member/member.ts';
 import { kvHandlers } from '../../src/services/kv/kv.ts';
-import { ReadAdmission } from '../../src/services/read-admission.ts';
 import { TestUnaryCall } from '../support/calls.ts';
 
 test('err-ErrGRPCCanceled a range whose caller goes while the read is being confirmed', () => {
@@ -11,6 +10,7 @@ test('err-ErrGRPCCanceled a range whose caller goes while the read is being conf
   const member = {
     env: {},
     limits: {},
+    memory: {},
     leader: 1n,
     ended: false,
     confirmRead: (_deadlineMs: number, done: typeof confirmed) => {
@@ -18,9 +18,7 @@ test('err-ErrGRPCCanceled a range whose caller goes while the read is being conf
     },
   } as unknown as Member;
   const { path } = services['etcdserverpb.KV'].Range;
-  const range = new Map(
-    kvHandlers(member, {} as Parameters<typeof kvHandlers>[1], new ReadAdmission(member)),
-  ).get(path)!;
+  const range = new Map(kvHandlers(member, {} as Parameters<typeof kvHandlers>[1])).get(path)!;
   if (range.kind !== 'unary') throw new Error('a unary handler is wanted');
   const call = new TestUnaryCall(path, {});
   range.handle(RangeRequest.encode({ key: Buffer.from('a') }), call);

@@ -38,7 +38,7 @@ test('Leader keeps only the oldest record', async () => {
 
 test('Lock is refused if the keys alone do not fit, and leaves no key', async () => {
   const { member, services } = running;
-  const limit = vi.spyOn(member.limits, 'maxCallBytes', 'get').mockReturnValue(20_000);
+  const limit = vi.spyOn(member.memory.lock_keys, 'maxBytes', 'get').mockReturnValue(10_000);
   onTestFinished(() => limit.mockRestore());
   await expect(call(services.handlers, rpc['v3lockpb.Lock'].Lock, { name })).rejects.toThrow(
     '--memory-limit',
@@ -51,8 +51,14 @@ describe('with room for 100 kB', () => {
   const { Observe } = rpc['v3electionpb.Election'];
   const { Lock } = rpc['v3lockpb.Lock'];
   beforeAll(() => {
-    const limit = vi.spyOn(running.member.limits, 'maxCallBytes', 'get').mockReturnValue(200_000);
-    return () => limit.mockRestore();
+    const { lock_keys, lock_calls } = running.member.memory;
+    // One owner gets three quarters of an account.
+    const limits = [lock_keys, lock_calls].map((each) =>
+      vi.spyOn(each, 'maxBytes', 'get').mockReturnValue(130_000),
+    );
+    return () => {
+      for (const limit of limits) limit.mockRestore();
+    };
   });
 
   function observe(name: string): TestStreamCall {
@@ -71,7 +77,7 @@ describe('with room for 100 kB', () => {
     for (let index = 0; index < 35; index++) await enqueue(queue);
   }
 
-  test('queues share it, and a small queue needs none', async () => {
+  test('queues share it, and a small queue still fits', async () => {
     const [a, b, c] = [longName('a'), longName('b'), longName('c')];
     for (const queue of [a, b, c]) await fill(queue);
     await enqueue('small');

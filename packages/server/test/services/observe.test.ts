@@ -4,13 +4,13 @@ import type { EventBatch, KeyRecord, Store } from '@quorate/mvcc';
 import { StoreReplacedError } from '@quorate/mvcc';
 import { KeyValue, LeaderRequest, LeaderResponse, services } from '@quorate/proto';
 import { describe, expect, test, vi } from 'vitest';
+import { openAccounts } from '../../src/config/accounts.ts';
 import type { Member } from '../../src/member/member.ts';
 import { createElectionService } from '../../src/services/election/election.ts';
 import { ObserveCall } from '../../src/services/election/observe.ts';
 import { ResponseHeader } from '../../src/services/header.ts';
 import type { LeaderLossMonitor } from '../../src/services/leader-loss.ts';
 import { LockQueue } from '../../src/services/lock/lock-queue.ts';
-import { ReadAdmission } from '../../src/services/read-admission.ts';
 import { TestStreamCall, TestUnaryCall } from '../support/calls.ts';
 import { makeEvent } from '../support/memory-store.ts';
 
@@ -34,6 +34,7 @@ function world() {
     env: { afterPoll: (callback: () => void) => later.push(callback) },
     store,
     limits: { maxCallBytes: 1 << 30 },
+    memory: openAccounts({} as never, { maxRequestBytes: 1 << 20 }),
     leader: 1n,
     ended: false,
     confirmRead: (_deadlineMs: number, done: (error: null) => void) => done(null),
@@ -46,7 +47,6 @@ function world() {
   const observer = new ObserveCall(call, Buffer.from('e/'), {
     queue,
     header,
-    reads: new ReadAdmission(member),
     onEnd() {},
   });
   return {
@@ -106,7 +106,6 @@ test('a new leader is read and encoded once for all observers', () => {
   new ObserveCall(new TestStreamCall('/observe', {}), Buffer.from('e/'), {
     queue,
     header,
-    reads: new ReadAdmission(queue.member),
     onEnd() {},
   }).begin();
   observer.begin();
@@ -203,12 +202,7 @@ test('a read that the replacement ended is made again', () => {
 
 test('and so is that of Leader: a member that got an image answers from it', () => {
   const { state, queue, header } = world();
-  const { handlers } = createElectionService(
-    queue,
-    header,
-    {} as LeaderLossMonitor,
-    new ReadAdmission(queue.member),
-  );
+  const { handlers } = createElectionService(queue, header, {} as LeaderLossMonitor);
   const { path } = services['v3electionpb.Election'].Leader;
   const handler = new Map(handlers).get(path);
   if (handler?.kind !== 'unary') throw new Error('not unary');
@@ -222,8 +216,7 @@ test('and so is that of Leader: a member that got an image answers from it', () 
 
 test('those who ask for the leader in one turn share its value', () => {
   const { state, queue, header } = world();
-  const reads = new ReadAdmission(queue.member);
-  const { handlers } = createElectionService(queue, header, {} as LeaderLossMonitor, reads);
+  const { handlers } = createElectionService(queue, header, {} as LeaderLossMonitor);
   const { path } = services['v3electionpb.Election'].Leader;
   const handler = new Map(handlers).get(path) as UnaryHandler;
   const replyParts = vi.fn<(parts: readonly Uint8Array[]) => void>();

@@ -14,13 +14,13 @@ const key = Buffer.alloc(1_000_000, 'k');
 let running: RunningMember;
 let waiting: Done[];
 
-/** The member's eighth of 64 MB is taken. */
+/** One client has taken its share of the account's 8 MB. */
 beforeEach(async () => {
   running = await runMember({ unsafeNoFsync: true, memoryBytes: 128_000_000 });
   waiting = [];
   vi.spyOn(running.member, 'confirmRead').mockImplementation((_, done) => void waiting.push(done));
-  for (let count = 0; count < 8; count++) call(running.services.handlers, KV.Range, { key }).catch(() => {});
-  expect(waiting).toHaveLength(8);
+  for (let count = 0; count < 6; count++) call(running.services.handlers, KV.Range, { key }).catch(() => {});
+  expect(waiting).toHaveLength(6);
 });
 afterEach(() => running.stop());
 
@@ -29,8 +29,7 @@ test('further large ones are refused, whatever their method', async () => {
   await expect(call(handlers, KV.Range, { key })).rejects.toThrow(TOO_MANY);
   await expect(call(handlers, KV.Txn, { success: [{ requestRange: { key } }] })).rejects.toThrow(TOO_MANY);
   await expect(call(handlers, Leader, { name: key })).rejects.toThrow(TOO_MANY);
-  const name = 'n'.repeat(2_000);
-  await expect(call(handlers, Auth.Authenticate, { name })).rejects.toThrow(TOO_MANY);
+  const name = 'n'.repeat(key.length);
   await expect(call(handlers, Auth.UserGet, { name })).rejects.toThrow(TOO_MANY);
   const streams = [
     callStream(handlers, KV.RangeStream.path, [KV.RangeStream.request.encode({ key })]),
@@ -44,5 +43,5 @@ test('a small one still waits, and so does a large one once another has ended', 
   void call(handlers, KV.Range, { key: Buffer.from('small') });
   waiting[0]!(new DomainError('REQUEST_TIMED_OUT'));
   void call(handlers, KV.Range, { key });
-  expect(waiting).toHaveLength(10);
+  expect(waiting).toHaveLength(8);
 });

@@ -66,7 +66,7 @@ describe('creating', () => {
   });
 
   it('one that does not fit into memory is refused, with a warning, and the others go on', () => {
-    world = new WatchWorld({ limits: { maxCallBytes: 100_000 } });
+    Object.assign(world.memory.watches, { maxBytes: 100_000 });
     caller = world.open();
     caller.create('k');
     caller.create('k'.repeat(100_000));
@@ -416,7 +416,7 @@ describe('while the unread responses of all calls exceed their bound', () => {
     for (let count = 0; count < EVENTS; count++) world.store.put('k', 'v'.repeat(5_000));
   };
   beforeEach(() => {
-    world.excessResponseBytes = 1;
+    world.memory.responses.include(() => 2 ** 30);
   });
 
   it.each([false, true])(
@@ -464,7 +464,7 @@ describe('while the unread responses of all calls exceed their bound', () => {
 describe('the queues of watches that catch up, which the transport may not count', () => {
   const BOUND_BYTES = 5e6;
   beforeEach(() => {
-    world = new WatchWorld({ limits: { maxCallBytes: 2 * BOUND_BYTES } });
+    Object.assign(world.memory.replays, { maxBytes: BOUND_BYTES });
     for (let count = 0; count < 1_000; count++) world.store.put('k', 'v'.repeat(5_000));
   });
 

@@ -1,8 +1,10 @@
 /**
  * A Watch service over a store in memory and a virtual clock, and callers of it.
  */
+
 import { type Init, WatchRequest, WatchResponse } from '@quorate/proto';
 import { SimEnv } from '@quorate/testing';
+import { type Accounts, openAccounts } from '../../src/config/accounts.ts';
 import type { MemberLimits } from '../../src/config/member-config.ts';
 import { TurnEnd } from '../../src/runtime/turn-end.ts';
 import { ResponseHeader } from '../../src/services/header.ts';
@@ -35,7 +37,7 @@ export class WatchWorld {
   readonly store = new MemoryStore();
   readonly service: WatchService;
   leader = 1n;
-  excessResponseBytes = 0;
+  readonly memory: Accounts = openAccounts(this.env, TEST_LIMITS);
   #onLeaderChange: (leader: bigint) => void = () => {};
 
   constructor(options: { limits?: Partial<MemberLimits> } = {}) {
@@ -47,6 +49,7 @@ export class WatchWorld {
         turnEnd: this.turnEnd,
         store: store as never,
         limits: { ...TEST_LIMITS, ...options.limits },
+        memory: this.memory,
         get leader() {
           return world.leader;
         },
@@ -58,7 +61,6 @@ export class WatchWorld {
         },
       },
       new ResponseHeader(11n, 22n, { term: 3 }),
-      () => this.excessResponseBytes,
     );
   }
 

@@ -115,6 +115,9 @@ quorate_heap_space_bytes | gauge | space | Resident pages of each space of the m
 quorate_external_memory_bytes | gauge | - | Buffers and large strings of the main thread, resident or not.
 quorate_anonymous_memory_bytes | gauge | - | Resident memory without mapped files, which the kernel can reclaim.
 quorate_memory_bytes | gauge | consumer | Data held by each queue and cache.
+quorate_memory_budget_bytes | gauge | consumer | The size of each account of memory.
+quorate_memory_waiters | gauge | consumer | Calls that wait for room in an account.
+quorate_memory_refused_total | counter | consumer | Calls and watches that an account had no room for.
 quorate_memory_limit_bytes | gauge | - | The limit that queues and caches are sized for, or 0.
 quorate_slow_requests_total | counter | step | Calls slower than --warning-unary-request-duration, by longest step.
 quorate_trace_spans_dropped_total | counter | reason | Spans that found their queue full, or whose export failed.

@@ -5,24 +5,22 @@
  * member a moment ago. So it catches up with its leader and decides again (sem-154). A JWT that is seen for
  * the first time has its signature checked here, too, and so are the keys of many leases.
  */
+
 import { type CallContext, Status } from '@quorate/grpc-server';
 import { services } from '@quorate/proto';
 import type { Denial } from '../../auth/authorize.ts';
+import { CALL_BYTES } from '../../config/memory.ts';
 import { DomainError } from '../../errors.ts';
 import { statusOfCode, type WireStatus } from '../error-map.ts';
 import { checkCall } from '../guard.ts';
 import type { Authenticator } from './authenticator.ts';
 import type { Rule } from './policy.ts';
 
-/** Of requests that wait here, which anybody can send. */
-const MAX_WAITING_BYTES = 64 * 1024 * 1024;
-const BYTES_PER_CALL = 2_048;
 const WATCH = services['etcdserverpb.Watch'].Watch.path;
 const LIST_LEASES = services['etcdserverpb.Lease'].LeaseLeases.path;
 
 export class Admission {
   readonly authenticator: Authenticator;
-  #waitingBytes = 0;
 
   constructor(authenticator: Authenticator) {
     this.authenticator = authenticator;
@@ -39,15 +37,15 @@ export class Admission {
     done: (error: Error | null) => void,
   ): void {
     const { member } = this.authenticator;
-    const refusal =
-      checkCall(call, member) ?? (this.#waitingBytes > MAX_WAITING_BYTES ? 'TOO_MANY_REQUESTS' : null);
-    if (refusal !== null) {
-      done(new DomainError(refusal));
+    const refusal = checkCall(call, member);
+    // The user is not known yet, so the connection is the owner.
+    const held = member.memory.denied_calls.open(call.peer);
+    if (refusal !== null || !held.tryResize(requestBytes + CALL_BYTES)) {
+      done(new DomainError(refusal ?? 'TOO_MANY_REQUESTS'));
       return;
     }
-    this.#waitingBytes += requestBytes + BYTES_PER_CALL;
     const finish = (error: Error | null): void => {
-      this.#waitingBytes -= requestBytes + BYTES_PER_CALL;
+      held.release();
       done(member.ended ? new DomainError('SERVER_STOPPED') : error);
     };
     const onCaughtUp = (error: Error | null): void =>

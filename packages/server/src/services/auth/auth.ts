@@ -19,10 +19,10 @@ import { AUTH_CHANGES, type AuthChange, decodeAuthChange, MAX_NAME_BYTES } from 
 import { MAX_PASSWORD_BYTES, type Passwords } from '../../auth/passwords.ts';
 import { DomainError } from '../../errors.ts';
 import type { ServedMember } from '../../member/views.ts';
+import { confirmReadFor } from '../confirm-read.ts';
 import { resumableStatusOf } from '../error-map.ts';
 import type { ResponseHeader } from '../header.ts';
 import { encodeHeaderResponse } from '../kv/responses.ts';
-import type { ReadAdmission } from '../read-admission.ts';
 import { fail, refuse, unaryMethod } from '../unary.ts';
 import { callerOf } from './authorized-call.ts';
 import type { TokenProvider } from './tokens.ts';
@@ -40,7 +40,6 @@ export function authHandlers(
   header: ResponseHeader,
   passwords: Passwords,
   tokens: TokenProvider,
-  reads: ReadAdmission,
 ): [path: string, handler: Handler][] {
   const { auth, env } = member;
   const currentHeader = () => header.encode(member.store.revision);
@@ -104,7 +103,7 @@ export function authHandlers(
   /** sem-157. @returns the token */
   async function logIn(name: string, password: Uint8Array, call: UnaryCall): Promise<string> {
     await new Promise<void>((resolve, reject) =>
-      reads.confirm(call.deadlineMs, name.length, (error) => (error === null ? resolve() : reject(error))),
+      confirmReadFor(member, call, name.length, (error) => (error === null ? resolve() : reject(error))),
     );
     if (!auth.isEnabled) throw new DomainError('AUTH_NOT_ENABLED');
     const user = auth.users.get(name);
@@ -132,7 +131,7 @@ export function authHandlers(
     answer: (request: Request) => Init<Response> | 'USER_NOT_FOUND' | 'ROLE_NOT_FOUND',
   ): [string, Handler] {
     const run = (request: Request, call: UnaryCall, encodedBytes: number): void =>
-      reads.confirm(call.deadlineMs, encodedBytes, (error) => {
+      confirmReadFor(member, call, encodedBytes, (error) => {
         if (error !== null) return fail(call, error);
         const response = answer(request);
         if (typeof response === 'string') refuse(call, response);

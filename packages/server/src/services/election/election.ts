@@ -21,6 +21,7 @@ import {
 import type { TxnStep } from '../../apply/operations.ts';
 import type { Outcome, TxnOutcome } from '../../apply/results.ts';
 import { waitingCallerOf } from '../auth/authorized-call.ts';
+import { confirmReadFor } from '../confirm-read.ts';
 import type { ResponseHeader } from '../header.ts';
 import { encodeHeaderResponse } from '../kv/responses.ts';
 import { SharedValues } from '../kv/shared-values.ts';
@@ -29,7 +30,6 @@ import { failUnknown, refuseUnknown } from '../lock/errors.ts';
 import type { LockQueue } from '../lock/lock-queue.ts';
 import { createdAt, deleteStep, putStep, queuePrefix, txnIf } from '../lock/operations.ts';
 import { fieldParts } from '../parts.ts';
-import type { ReadAdmission } from '../read-admission.ts';
 import { failStream, IGNORE, OpenCalls, singleRequest } from '../streams.ts';
 import { proposeFor, replyParts, type Service, unaryRoute } from '../unary.ts';
 import { ObserveCall } from './observe.ts';
@@ -40,7 +40,6 @@ export function createElectionService(
   queue: LockQueue,
   header: ResponseHeader,
   leaderLoss: LeaderLossMonitor,
-  reads: ReadAdmission,
 ): Service {
   const { member } = queue;
   const election = services['v3electionpb.Election'];
@@ -120,7 +119,7 @@ export function createElectionService(
       else if (head === null) refuseUnknown(call, 'ELECTION_NO_LEADER');
       else replyWithLeader(call, head, revision);
     };
-    reads.confirm(call.deadlineMs, encodedBytes, (error) => {
+    confirmReadFor(member, call, encodedBytes, (error) => {
       if (error !== null) failUnknown(call, error);
       else queue.indexes.head(queuePrefix(name), answer, call);
     });
@@ -136,18 +135,18 @@ export function createElectionService(
   function observe(call: StreamCall): StreamListener {
     if (observers.refuse(call)) return IGNORE;
     const start = ({ name }: LeaderRequest): void => {
-      const release = queue.memory.admitCall(name.length, 0);
-      if (release === null) {
+      const held = queue.reserve(call, name.length, 0);
+      if (held === null) {
         failStream(call, 'TOO_MANY_REQUESTS');
         return;
       }
       const prefix = queuePrefix(name);
       const open = (forget: () => void): ObserveCall => {
         const onEnd = (): void => {
-          release();
+          held.release();
           forget();
         };
-        return new ObserveCall(call, prefix, { queue, header, reads, onEnd });
+        return new ObserveCall(call, prefix, { queue, header, onEnd });
       };
       observers.add(call, open).begin();
     };

@@ -7,18 +7,17 @@
 import { Buffer } from 'node:buffer';
 import type { StreamCall } from '@quorate/grpc-server';
 import { LeaderResponse } from '@quorate/proto';
+import { confirmReadFor } from '../confirm-read.ts';
 import type { WireStatus } from '../error-map.ts';
 import type { ResponseHeader } from '../header.ts';
 import { unknownStatus } from '../lock/errors.ts';
 import type { LockQueue } from '../lock/lock-queue.ts';
 import type { HeadNews, QueueIndex } from '../lock/queue-index.ts';
-import type { ReadAdmission } from '../read-admission.ts';
 import { writeParts } from '../streams.ts';
 
 export interface ObserveOptions {
   readonly queue: LockQueue;
   readonly header: ResponseHeader;
-  readonly reads: ReadAdmission;
   /** Called once. */
   readonly onEnd: () => void;
 }
@@ -43,7 +42,7 @@ export class ObserveCall {
   begin(): void {
     this.#call.onCancel(() => this.#finish());
     if (this.#state === 'ended') return;
-    this.#options.reads.confirm(this.#call.deadlineMs, this.#prefix.length, (error) => {
+    confirmReadFor(this.#options.queue.member, this.#call, this.#prefix.length, (error) => {
       if (this.#state === 'ended') return;
       if (error !== null) {
         this.end(unknownStatus(error));

@@ -37,8 +37,8 @@ import {
 import type { DeleteRangeOutcome, KvOutcome, Outcome, PutOutcome, TxnOutcome } from '../../apply/results.ts';
 import { DomainError } from '../../errors.ts';
 import type { ServedMember } from '../../member/views.ts';
+import { confirmReadFor } from '../confirm-read.ts';
 import type { ResponseHeader } from '../header.ts';
-import type { ReadAdmission } from '../read-admission.ts';
 import { endIfAbandoned, fail, proposeFor, type Route, refuse, replyParts, unaryMethod } from '../unary.ts';
 import { withAnswerLimit } from './answer-size.ts';
 import { ListLines } from './list-lines.ts';
@@ -85,12 +85,7 @@ interface Reader {
 }
 
 /** @param excessBytes see `GrpcServer.excessResponseBytes` */
-export function kvHandlers(
-  member: ServedMember,
-  header: ResponseHeader,
-  reads: ReadAdmission,
-  excessBytes = () => 0,
-): Route[] {
+export function kvHandlers(member: ServedMember, header: ResponseHeader, excessBytes = () => 0): Route[] {
   const { limits, env } = member;
   const responses = new WorkQueue(env, 'scans');
   const scans = new WorkQueue(env, 'reads');
@@ -151,7 +146,7 @@ export function kvHandlers(
       queue.admit(() => readRange(reader, operation, call));
     } else {
       const group = operation.rangeEnd.length === 0 ? waiting.add(operation.key) : null;
-      reads.confirm(call.deadlineMs, encodedBytes, (error) => {
+      confirmReadFor(member, call, encodedBytes, (error) => {
         if (group !== null) waiting.prefetch(group);
         if (error !== null) fail(call, error);
         else startRange(reader, operation, call);
@@ -180,7 +175,7 @@ export function kvHandlers(
     if (isLocal && member.isStale) refuse(call, 'MEMBER_JOINING');
     else if (isLocal) read();
     else {
-      reads.confirm(call.deadlineMs, encodedBytes, (error) => {
+      confirmReadFor(member, call, encodedBytes, (error) => {
         if (error !== null) fail(call, error);
         else read();
       });
@@ -207,7 +202,7 @@ export function kvHandlers(
 
   return [
     [KV.Range.path, unaryMethod(member, (bytes) => decodeRangeRequest(copy(bytes)), range)],
-    [KV.RangeStream.path, rangeStreamMethod(member, header, reads, { scans, throttle }, responses)],
+    [KV.RangeStream.path, rangeStreamMethod(member, header, { scans, throttle }, responses)],
     [
       KV.Put.path,
       unaryMethod(member, decodePutRequest, (operation, call, encodedBytes) => {

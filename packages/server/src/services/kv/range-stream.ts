@@ -13,9 +13,9 @@ import type { WorkQueue } from '@quorate/runtime';
 import type { RangeOperation } from '../../apply/operations.ts';
 import type { RangeOutcome } from '../../apply/results.ts';
 import type { ServedMember } from '../../member/views.ts';
+import { confirmReadFor } from '../confirm-read.ts';
 import { checkCall } from '../guard.ts';
 import type { ResponseHeader } from '../header.ts';
-import type { ReadAdmission } from '../read-admission.ts';
 import type { ReadContext } from '../read-context.ts';
 import { failStream, IGNORE, singleRequest, writeParts } from '../streams.ts';
 import { readOutcome } from './read-outcome.ts';
@@ -28,7 +28,6 @@ const FIRST_CHUNK_KEYS = 10;
 export function rangeStreamMethod(
   member: ServedMember,
   header: ResponseHeader,
-  reads: ReadAdmission,
   pacing: Pick<ReadContext, 'scans' | 'throttle'>,
   chunks: WorkQueue,
 ): StreamHandler {
@@ -50,7 +49,7 @@ export function rangeStreamMethod(
         if (problem !== null) failStream(call, problem);
         else if (range.serializable && member.isStale) failStream(call, 'MEMBER_JOINING');
         else if (range.serializable) start(null);
-        else reads.confirm(call.deadlineMs, encodedBytes, start);
+        else confirmReadFor(member, call, encodedBytes, start);
       });
     },
   };

@@ -41,7 +41,7 @@ import { KeyListing } from './key-listing.ts';
 
 const lease = services['etcdserverpb.Lease'];
 
-type LeaseServiceMember = ForwarderMember & Pick<ServedMember, 'store' | 'propose'>;
+type LeaseServiceMember = ForwarderMember & Pick<ServedMember, 'store' | 'propose' | 'memory'>;
 
 export function createLeaseService(member: LeaseServiceMember, header: ResponseHeader): Service {
   const leaderLoss = new LeaderLossMonitor(member);

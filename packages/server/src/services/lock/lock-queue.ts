@@ -16,17 +16,18 @@
 import type { CallContext } from '@quorate/grpc-server';
 import { ReadTooLargeError } from '@quorate/mvcc';
 import type { ErrorCode } from '@quorate/proto';
+import type { Reservation } from '@quorate/runtime';
 import type { Operation, TxnOperation } from '../../apply/operations.ts';
 import type { Outcome, TxnOutcome } from '../../apply/results.ts';
 import type { Caller } from '../../auth/access.ts';
 import type { ProposalDone } from '../../consensus/proposals.ts';
 import { type Cancellable, DomainError } from '../../errors.ts';
 import type { ServedMember } from '../../member/views.ts';
+import { ownerOf } from '../auth/authorized-call.ts';
 import { rangeOfKey } from '../kv/requests.ts';
 import { DeletionWatcher } from './deletion-watcher.ts';
 import { createdAt, deleteStep, isInQueue, putStep, queueKeyOf, queuePrefix, txnIf } from './operations.ts';
 import { type QueueIndex, QueueIndexes } from './queue-index.ts';
-import { QueueMemory } from './queue-memory.ts';
 import { RetryGate } from './retry-gate.ts';
 import { type SharedKey, SharedKeys } from './shared-keys.ts';
 
@@ -35,6 +36,8 @@ const OWN_LEASE_TTL_SEC = 60;
 /** Delay before retrying after a transient error. For a deletion it grows with each retry. */
 const RETRY_MS = 100;
 const MAX_DELETE_RETRIES = 10;
+/** A name is also part of a prefix and a key, and each of those is kept as text too. */
+const COPIES_OF_NAME = 6;
 /** How long a member that stops waits for the deletions. Its cluster may be stopping too. */
 const CLOSE_TIMEOUT_MS = 1_000;
 
@@ -85,7 +88,6 @@ type Done = (error: Error | null, head: Acquired | null) => void;
 export class LockQueue {
   readonly member: ServedMember;
   readonly deletions: DeletionWatcher;
-  readonly memory: QueueMemory;
   readonly indexes: QueueIndexes;
   readonly retries: RetryGate;
   readonly keys = new SharedKeys();
@@ -97,24 +99,32 @@ export class LockQueue {
   constructor(member: ServedMember) {
     this.member = member;
     this.deletions = new DeletionWatcher(member);
-    this.memory = new QueueMemory(member);
-    this.indexes = new QueueIndexes(member, this.memory);
+    this.indexes = new QueueIndexes(member);
     this.retries = new RetryGate(member.env);
   }
 
+  /** Counts a call that waits. Returns null if there is no room for it. */
+  reserve(call: Pick<CallContext, 'peer'>, nameBytes: number, valueBytes: number): Reservation | null {
+    return this.member.memory.lock_calls.tryReserve(ownerOf(call), COPIES_OF_NAME * nameBytes + valueBytes);
+  }
+
   /** Joins a queue and waits to reach its head. Calls `done` once, even after a cancellation. */
-  acquire(request: AcquireRequest, call: Pick<CallContext, 'cancelled' | 'onCancel'>, done: Done): void {
+  acquire(
+    request: AcquireRequest,
+    call: Pick<CallContext, 'cancelled' | 'onCancel' | 'peer'>,
+    done: Done,
+  ): void {
     if (this.#closed || call.cancelled) {
       done(new DomainError(this.#closed ? 'SERVER_STOPPED' : 'REQUEST_CANCELED'), null);
       return;
     }
-    const release = this.memory.admitCall(request.name.length, request.value.length);
-    if (release === null) {
+    const held = this.reserve(call, request.name.length, request.value.length);
+    if (held === null) {
       done(new DomainError('TOO_MANY_REQUESTS'), null);
       return;
     }
     const waiter = new Waiter(this, request, (error, head) => {
-      release();
+      held.release();
       this.#open.delete(waiter);
       done(error, head);
     });

@@ -16,11 +16,11 @@ import {
   ReadTooLargeError,
   StoreReplacedError,
 } from '@quorate/mvcc';
+import type { Reservation } from '@quorate/runtime';
 import { keyText } from '../../apply/range.ts';
 import { type Cancellable, DomainError } from '../../errors.ts';
 import type { ServedMember } from '../../member/views.ts';
 import { isInQueue, queueRangeEnd, SLASH } from './operations.ts';
-import type { QueueMemory } from './queue-memory.ts';
 
 interface Link {
   /** The key, one character per byte. */
@@ -50,7 +50,7 @@ const LINK_BYTES = 128;
 
 export class QueueIndex implements Cancellable {
   readonly #member: ServedMember;
-  readonly #memory: QueueMemory;
+  readonly #memory: Reservation;
   readonly #prefix: Uint8Array;
   readonly #links = new KeyMap<Link>();
   #bytes = 0;
@@ -65,9 +65,10 @@ export class QueueIndex implements Cancellable {
   #epoch = 0;
   users = 0;
 
-  constructor(member: ServedMember, memory: QueueMemory, prefix: Uint8Array) {
+  constructor(member: ServedMember, prefix: Uint8Array) {
     this.#member = member;
-    this.#memory = memory;
+    // All who wait in the queue share its index, so no client owns it.
+    this.#memory = member.memory.lock_keys.open('');
     this.#prefix = prefix;
   }
 
@@ -123,7 +124,7 @@ export class QueueIndex implements Cancellable {
     if (this.#state === 'reading') this.#missed.push([revision, record]);
     if (this.#state !== 'ready') return false;
     const affectsHead = this.#applyChange(record);
-    if (record.tombstone || !this.#memory.isExceededBy(this.#bytes)) return affectsHead;
+    if (this.#memory.tryResize(this.#bytes)) return affectsHead;
     // Whoever needs it next reads it again, and fails if there is still no room.
     this.clear();
     this.#state = 'unread';
@@ -135,12 +136,8 @@ export class QueueIndex implements Cancellable {
     this.#links.clear();
     this.#oldest = null;
     this.#newest = null;
-    this.#count(-this.#bytes);
-  }
-
-  #count(bytes: number): void {
-    this.#bytes += bytes;
-    this.#memory.indexBytes += bytes;
+    this.#bytes = 0;
+    this.#memory.release();
   }
 
   /** Discards the index after a snapshot install, which skips events. */
@@ -163,7 +160,7 @@ export class QueueIndex implements Cancellable {
       limit: 0,
       keysOnly: true,
       filter: (record: KeyRecord) => isInQueue(this.#prefix, record),
-      maxBytes: this.#memory.maxBytes,
+      maxBytes: this.#member.memory.lock_keys.maxBytes,
     };
     const onRead = (error: Error | null, result: RangeResult | null): void => {
       if (error instanceof StoreReplacedError) {
@@ -190,8 +187,9 @@ export class QueueIndex implements Cancellable {
     }
     const to = from + LINKS_PER_TURN;
     for (const record of records.slice(from, to)) this.#applyChange(record);
-    if (this.#memory.isExceededBy(this.#bytes)) {
-      this.#finishRead(new ReadTooLargeError(this.#memory.indexBytes, this.#memory.maxBytes));
+    if (!this.#memory.tryResize(this.#bytes)) {
+      const { heldBytes, maxBytes } = this.#member.memory.lock_keys;
+      this.#finishRead(new ReadTooLargeError(heldBytes + this.#bytes - this.#memory.bytes, maxBytes));
       return;
     }
     if (to < records.length) {
@@ -199,6 +197,7 @@ export class QueueIndex implements Cancellable {
       return;
     }
     for (const [changed, record] of this.#missed) if (changed > revision) this.#applyChange(record);
+    this.#memory.resize(this.#bytes);
     this.#finishRead(null);
   }
 
@@ -222,7 +221,7 @@ export class QueueIndex implements Cancellable {
     if (known !== undefined) {
       if (isQueued && known.createRevision === createRevision) return atHead;
       this.#links.delete(name);
-      this.#count(-(LINK_BYTES + name.length));
+      this.#bytes -= LINK_BYTES + name.length;
       if (known.older !== null) known.older.newer = known.newer;
       else this.#oldest = known.newer;
       if (known.newer !== null) known.newer.older = known.older;
@@ -234,7 +233,7 @@ export class QueueIndex implements Cancellable {
     else this.#newest.newer = link;
     this.#newest = link;
     this.#links.set(name, link);
-    this.#count(LINK_BYTES + name.length);
+    this.#bytes += LINK_BYTES + name.length;
     return atHead;
   }
 }
@@ -242,14 +241,12 @@ export class QueueIndex implements Cancellable {
 /** The indexes in use, by prefix, with reference counts. */
 export class QueueIndexes {
   readonly #member: ServedMember;
-  readonly #memory: QueueMemory;
   readonly #byPrefix = new KeyMap<QueueIndex>();
   /** The number of prefixes of each length, so that a key is looked up only at those lengths. */
   readonly #lengths = new Map<number, number>();
 
-  constructor(member: ServedMember, memory: QueueMemory) {
+  constructor(member: ServedMember) {
     this.#member = member;
-    this.#memory = memory;
     member.onApplied((batch) => this.#onApplied(batch));
     member.onStoreReplaced(() => {
       for (const index of this.#byPrefix.values()) index.invalidate();
@@ -265,7 +262,7 @@ export class QueueIndexes {
     const name = keyText(prefix);
     let index = this.#byPrefix.get(name);
     if (index === undefined) {
-      index = new QueueIndex(this.#member, this.#memory, prefix);
+      index = new QueueIndex(this.#member, prefix);
       this.#byPrefix.set(name, index);
       this.#lengths.set(prefix.length, (this.#lengths.get(prefix.length) ?? 0) + 1);
     }

@@ -16,14 +16,15 @@ import {
   type WatchStream,
 } from '@quorate/mvcc';
 import { limits, watchCancelReasons } from '@quorate/proto';
+import type { Owner, Reservation } from '@quorate/runtime';
 import type { ServedMember } from '../../member/views.ts';
+import { ownerOf } from '../auth/authorized-call.ts';
 import { AuthorizedStream, LOG_IN_AGAIN } from '../auth/authorized-stream.ts';
 import { accessOfWatch } from '../auth/policy.ts';
 import { statusOfCode, statusOfError, type WireStatus } from '../error-map.ts';
 import type { ResponseHeader } from '../header.ts';
 import { writeParts } from '../streams.ts';
 import { ReaderSpeed } from './reader-speed.ts';
-import type { ReplayBacklog } from './replay-backlog.ts';
 import { decodeWatchRequest, type WatchCreate } from './watch-request.ts';
 import {
   type ControlResponse,
@@ -52,10 +53,10 @@ const REFUSAL_REASONS: Readonly<Record<WatchRefusal, string>> = {
 };
 
 export interface WatchCallOptions {
-  readonly member: Pick<ServedMember, 'env' | 'store' | 'limits'>;
+  readonly member: Pick<ServedMember, 'env' | 'store' | 'limits' | 'memory'>;
   readonly header: ResponseHeader;
   readonly hub: WatchHub;
-  readonly backlog: ReplayBacklog;
+  readonly isShortOfMemory: () => boolean;
   /** Asked before a watch is cancelled for a revoked permission. If it says no, the whole call ends. */
   readonly mayCancel: () => boolean;
   /** Called when a watch is refused for lack of memory. */
@@ -77,14 +78,15 @@ export class WatchCall implements WatchConsumer, StreamListener {
   #queuedMessages = 0;
   /** The small ones among them. */
   #queuedCopies = 0;
-  /** This call's part of the backlog. It stays until the queue has drained. */
-  #backlogBytes = 0;
+  /** What is queued while a watch catches up. Unlike live events, those share few bytes with others. */
+  readonly #replay: Reservation;
   #paused = false;
 
   constructor(call: StreamCall, options: WatchCallOptions) {
     this.#call = call;
     this.#options = options;
     this.#speed = new ReaderSpeed(options.member.env);
+    this.#replay = options.member.memory.replays.open(call.peer);
     this.#stream = options.hub.openStream(this);
     this.#fragmentBytes = options.member.limits.maxRequestBytes + limits.grpcOverheadBytes;
     if (call instanceof AuthorizedStream) call.onPermissionsReduced = () => this.#cancelForbidden();
@@ -124,6 +126,10 @@ export class WatchCall implements WatchConsumer, StreamListener {
   /** A client may half-close and keep receiving events. */
   onHalfClose(): void {}
 
+  get owner(): Owner {
+    return ownerOf(this.#call);
+  }
+
   get isQuick(): boolean {
     return this.#speed.isQuick;
   }
@@ -135,7 +141,7 @@ export class WatchCall implements WatchConsumer, StreamListener {
     if (watch === undefined) return false;
     if (this.#queuedCopies >= MAX_OVERDUE_COPIES && this.#speed.isOverdue) return true;
     // Live watches share larger events' bytes, so parking them early would take more memory, not less.
-    return watch.state === 'catching-up' && !this.isQuick && this.#options.backlog.isShortOfMemory;
+    return watch.state === 'catching-up' && !this.isQuick && this.#options.isShortOfMemory();
   }
 
   onEvents(watch: Watch, group: EventGroup, headerRevision: number): void {
@@ -152,7 +158,7 @@ export class WatchCall implements WatchConsumer, StreamListener {
     }
     for (const parts of messages) this.#write(parts);
     if (this.#blocked && !this.#ended && watch.state === 'catching-up')
-      this.#setBacklog(this.#call.queuedBytes);
+      this.#replay.resize(this.#call.queuedBytes);
   }
 
   onProgress(watch: Watch | null, revision: number): void {
@@ -169,7 +175,7 @@ export class WatchCall implements WatchConsumer, StreamListener {
   end({ status, message }: WireStatus): void {
     if (this.#ended) return;
     this.#ended = true;
-    this.#setBacklog(0);
+    this.#replay.release();
     this.#stream.close();
     this.#call.end(status, message);
     this.#options.onEnd();
@@ -267,14 +273,9 @@ export class WatchCall implements WatchConsumer, StreamListener {
     }
   }
 
-  #setBacklog(bytes: number): void {
-    this.#options.backlog.add(bytes - this.#backlogBytes);
-    this.#backlogBytes = bytes;
-  }
-
   #drained(): void {
     this.#blocked = false;
-    this.#setBacklog(0);
+    this.#replay.release();
     this.#speed.drained();
     if (this.#ended) return;
     if (this.#paused) {

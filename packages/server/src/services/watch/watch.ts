@@ -12,7 +12,6 @@ import type { ResponseHeader } from '../header.ts';
 import { LeaderLossMonitor } from '../leader-loss.ts';
 import { IGNORE, OpenCalls } from '../streams.ts';
 import type { Service } from '../unary.ts';
-import { ReplayBacklog } from './replay-backlog.ts';
 import { WatchCall } from './watch-stream.ts';
 
 export const WATCH_PATH = '/etcdserverpb.Watch/Watch';
@@ -36,6 +35,7 @@ export type WatchMember = Pick<
   | 'turnEnd'
   | 'store'
   | 'limits'
+  | 'memory'
   | 'leader'
   | 'ended'
   | 'onApplied'
@@ -43,12 +43,7 @@ export type WatchMember = Pick<
   | 'onLeaderChange'
 >;
 
-/** @param excessBytes see `GrpcServer.excessResponseBytes` */
-export function createWatchService(
-  member: WatchMember,
-  header: ResponseHeader,
-  excessBytes = () => 0,
-): WatchService {
+export function createWatchService(member: WatchMember, header: ResponseHeader): WatchService {
   const { env, turnEnd } = member;
   const runtime = {
     monotonicMs: () => env.monotonicMs(),
@@ -58,12 +53,14 @@ export function createWatchService(
     randomInt: (bound: number) => env.randomInt(bound),
   };
   const log = new ThrottledLog(env, LOG_INTERVAL_MS);
-  const backlog = new ReplayBacklog(excessBytes, member.limits.maxCallBytes);
+  const { replays, responses, watches } = member.memory;
+  // The transport's own sum lacks HTTP and WebSocket streams, and what is on its way to another thread.
+  const isShortOfMemory = (): boolean => replays.isFull || responses.isFull;
   const hub = new WatchHub(member.store, runtime, {
-    isShortOfMemory: () => backlog.isShortOfMemory,
+    isShortOfMemory,
     progressIntervalMs: Math.max(MIN_PROGRESS_INTERVAL_MS, member.limits.watchProgressIntervalMs),
     maxPreviousBytes: member.limits.maxCallBytes / COPIES_OF_RECORDS,
-    maxWatchBytes: member.limits.maxCallBytes,
+    budget: watches,
     onOversized: (revision) =>
       log.log('oversized', 'warn', 'ended a watch as compacted: its previous values do not fit into memory', {
         revision,
@@ -92,7 +89,7 @@ export function createWatchService(
   function openCall(call: StreamCall): StreamListener {
     if (open.refuse(call)) return IGNORE;
     const create = (onEnd: () => void) =>
-      new WatchCall(call, { member, header, hub, backlog, mayCancel, onNoMemory, onEnd });
+      new WatchCall(call, { member, header, hub, isShortOfMemory, mayCancel, onNoMemory, onEnd });
     const watchCall = open.add(call, create);
     return call.cancelled ? IGNORE : watchCall;
   }
