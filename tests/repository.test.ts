@@ -144,7 +144,7 @@ describe('imports', () => {
 const SERVER_LAYERS = {
   runtime: ['env.ts', 'errors.ts', 'runtime', 'config', 'tls'],
   member: [
-    ...['membership', 'transport', 'lease', 'auth', 'apply'],
+    ...['membership', 'transport', 'lease', 'auth', 'limits', 'apply'],
     ...['snapshots', 'consensus', 'cluster', 'integrity', 'member', 'node'],
   ],
   api: ['snapshot-file', 'services', 'diagnostics', 'http', 'threads'],

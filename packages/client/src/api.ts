@@ -31,6 +31,7 @@ export type { Space, Usage, UsageOptions } from './inspect/usage.ts';
 export type { KeepAlive, KeepAliveOptions, Renewal } from './keep-alive.ts';
 export type { Kv, TtlOptions } from './kv.ts';
 export type { LeaseGrant, LeaseInfo, Leases } from './lease.ts';
+export type { Quota, QuotaBounds, Quotas, UserBounds, UserLimit, UserLimits } from './limits.ts';
 export type { Alarm, AlarmKind, HashKv, Maintenance, SnapshotPart, Status } from './maintenance.ts';
 export { type MirrorOptions, type MirrorStep, mirror } from './mirror.ts';
 export type { Namespace } from './namespace.ts';

@@ -22,6 +22,10 @@ export const is = {
   number: rule('a number', (value) => typeof value === 'number' && !Number.isNaN(value)),
   positive: rule('a number above 0', (value) => typeof value === 'number' && value > 0),
   integer: rule('an integer', (value) => typeof value === 'bigint' || Number.isInteger(value)),
+  count: rule(
+    'a whole number of 0 or more',
+    (value) => Number.isSafeInteger(value) && (value as number) >= 0,
+  ),
   /** A larger number has lost digits, and would name another lease. */
   id: rule('a bigint', (value) => typeof value === 'bigint' || Number.isSafeInteger(value)),
   string: rule('a string', (value) => typeof value === 'string'),

@@ -8,6 +8,7 @@ import { WatchCanceledError } from './errors.ts';
 import { Inspect } from './inspect/inspect.ts';
 import { Kv } from './kv.ts';
 import { Leases } from './lease.ts';
+import { Quotas, UserLimits } from './limits.ts';
 import { Maintenance } from './maintenance.ts';
 import { followMembers } from './member-follower.ts';
 import { Namespace } from './namespace.ts';
@@ -27,6 +28,8 @@ export class Client extends Namespace implements AsyncDisposable {
   readonly maintenance: Maintenance;
   readonly auth: Auth;
   readonly inspect: Inspect;
+  readonly quotas: Quotas;
+  readonly limits: UserLimits;
   /** @internal */
   readonly rpc: RpcClient;
   /** Keyed by `requireLeader`, which applies to a whole stream. */
@@ -44,6 +47,8 @@ export class Client extends Namespace implements AsyncDisposable {
     this.maintenance = new Maintenance(this.rpc);
     this.auth = new Auth(this.rpc);
     this.inspect = new Inspect(this);
+    this.quotas = new Quotas(this.rpc);
+    this.limits = new UserLimits(this.rpc);
     if (options.followMembers) followMembers(this.rpc, this.cluster);
   }
 

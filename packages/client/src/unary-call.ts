@@ -5,6 +5,7 @@
  * - A write is retried only if no server has taken it.
  * - A call whose token is rejected is repeated with a new one. This is safe for writes too, because the
  *   server checks the token before it changes anything.
+ * - A call that is refused for its user's limit is retried like a read, since it has changed nothing.
  * - A call that a learner rejects is retried if there are other endpoints.
  */
 import { type Codec, services, type UnaryMethod } from '@quorate/proto';
@@ -118,7 +119,8 @@ export class UnaryCall<R> extends Job implements UnaryListener {
 
   onError(error: ClientError): void {
     const { dispatcher, endpoints, tokens } = this.context;
-    if (error.status === 'UNAVAILABLE') endpoints.onUnavailable(this.endpoint!.name);
+    if (error.status === 'UNAVAILABLE' && error.code !== 'USER_LIMIT_REACHED')
+      endpoints.onUnavailable(this.endpoint!.name);
     else if (error.fromServer) dispatcher.answeredAt = Date.now();
     this.endAttempt();
     const isRenewed = this.needsToken && tokens.invalidate(error, this.token!);
@@ -158,6 +160,7 @@ function throwForCaller({ error, outcomeUnknown }: Failure): never {
 /** Whether a call that got no answer but `error` may be sent again. */
 export function mayRetry(error: ClientError, kind: CallKind, endpoints: Endpoints): boolean {
   if (error.code === 'MEMBER_JOINING' || error.code === 'CONNECTION_FAILED') return true;
+  if (error.code === 'USER_LIMIT_REACHED') return true;
   if (error.code === 'NOT_SUPPORTED_FOR_LEARNER') return endpoints.count > 1;
   return kind === 'read' && error.status === 'UNAVAILABLE';
 }

@@ -16,6 +16,7 @@
  * their stream has lasted, since a server or proxy may allow few streams.
  */
 import {
+  errorCodeOf,
   errorFacts,
   type Init,
   services,
@@ -391,6 +392,10 @@ function cancelError(response: WatchResponse): ClientError {
   const compactRevision = Number(response.compactRevision);
   if (compactRevision > 0)
     return new WatchCanceledError('COMPACTED', errorFacts.COMPACTED.message, { header, compactRevision });
+  if (errorCodeOf(response.cancelReason) === 'USER_LIMIT_REACHED') {
+    const details = { header, compactRevision, retry: 'later' } as const;
+    return new WatchCanceledError('USER_LIMIT_REACHED', response.cancelReason, details);
+  }
   const code = watchCancelCodeOf(response.cancelReason);
   const text = response.cancelReason === '' ? 'watch is canceled by the server' : response.cancelReason;
   const login = code === 'INVALID_AUTH_TOKEN' || code === 'AUTH_OLD_REVISION' || code === 'USER_EMPTY';

@@ -7,6 +7,7 @@ import { authentication } from './registry-auth.ts';
 import { leadership, memberChanges } from './registry-cluster.ts';
 import { checks, completion, concurrency, mirrors } from './registry-concurrency.ts';
 import { everyday } from './registry-everyday.ts';
+import { limits } from './registry-limits.ts';
 import { offlineCommands, snapshotCommands } from './registry-offline.ts';
 import { recipes } from './registry-recipes.ts';
 
@@ -292,6 +293,7 @@ export const sections: readonly Section[] = [
   { title: 'Concurrency commands', entries: concurrency },
   { title: 'Coordination and discovery commands', entries: recipes },
   { title: 'Authentication commands', entries: authentication },
+  { title: 'Quota and limit commands', entries: limits },
   { title: 'Offline commands', entries: offline },
   { title: 'Utility commands', entries: utility },
 ];

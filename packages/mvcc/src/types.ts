@@ -249,6 +249,22 @@ export class StoreClosedError extends Error {
   readonly code = 'STORE_CLOSED';
 }
 
+/** Is told how a transaction changes the sizes of some keys. It must not call the store. */
+export interface KeyMeter {
+  /** Only for these keys does the store look up the size of the former value. */
+  covers(key: Uint8Array): boolean;
+  /** Gets the lengths of the value before and after a change. Null means that there is no such key. */
+  change(key: Uint8Array, before: number | null, after: number | null): void;
+}
+
+export interface MeasuredKeys {
+  readonly keys: number;
+  /** The total length of those keys and their values. */
+  readonly bytes: number;
+  /** The first key that was left out, or null if the range has no more. */
+  readonly next: Uint8Array | null;
+}
+
 /**
  * The changes of one log entry. Transactions are in memory, atomic and run one at a time. The
  * first change takes the next main revision, and later ones share it.
@@ -260,6 +276,7 @@ export interface WriteTransaction {
   readonly changeCount: number;
   /** Whether `run` has suspended this transaction, and expects the same steps again. */
   readonly isResumed: boolean;
+  meter: KeyMeter | null;
   /**
    * Runs work that yields, and returns its result. The work may be given up at any yield, so it must change
    * nothing outside the transaction before its last one.
@@ -287,6 +304,8 @@ export interface WriteTransaction {
   range(options: RangeOptions): RangeResult;
   /** Like `range`, for `run`. */
   rangeInSteps(options: RangeOptions): Steps<RangeResult>;
+  /** Measures the first `maxKeys` keys of `[low, high)`, without reading large values. */
+  measureInSteps(low: Uint8Array, high: Uint8Array | null, maxKeys: number): Steps<MeasuredKeys>;
   get(key: Uint8Array): KeyRecord | null;
   /** Writes to a meta table (leases, members, alarms, ...), which is flushed atomically with the keys. */
   putMeta(table: string, key: Uint8Array, value: Uint8Array): void;

@@ -15,7 +15,7 @@ import { type HeadScan, LIVE_ONLY } from './read/heads.ts';
 import { beginRange, readAtOnce } from './read/range-read.ts';
 import { upperBound } from './read/range-scan.ts';
 import { StoredEvent } from './read/stored-event.ts';
-import { recordFromHead } from './read/stored-record.ts';
+import { recordFromHead, valueLengthOf } from './read/stored-record.ts';
 import type { ReadView } from './read/view.ts';
 import { GAPS_TABLE, gapRow } from './revision-gaps.ts';
 import { runToEnd, type Steps } from './steps.ts';
@@ -23,8 +23,10 @@ import {
   CompactedError,
   type EventBatch,
   FutureRevisionError,
+  type KeyMeter,
   type KeyRange,
   type KeyRecord,
+  type MeasuredKeys,
   type RangeOptions,
   type RangeResult,
   type WriteTransaction,
@@ -38,6 +40,8 @@ const STEP_BYTES = 1024 * 1024;
 const DELETES_PER_MS = 400;
 /** Counting a lease's keys means reading them. One that has so many is taken to have very many more. */
 const LONG_LEASE_KEYS = 16_384;
+/** The size of each may have to come from the disk. */
+const MEASURED_PER_STEP = 128;
 
 export interface TransactionHost {
   readonly undo: UndoLog;
@@ -57,6 +61,7 @@ export class StoreTransaction implements WriteTransaction, WriteCounts {
   createdKeys = 0;
   deletedKeys = 0;
   isResumed = false;
+  meter: KeyMeter | null = null;
   /** An estimate of the time that its large deletes take, known as soon as they begin. */
   foreseenMs = 0;
   readonly #host: TransactionHost;
@@ -204,6 +209,10 @@ export class StoreTransaction implements WriteTransaction, WriteCounts {
   #append(key: Uint8Array, entry: number, before: HeadEntry | null, fields: RecordFields): void {
     const { heads, records, pins, compactRevision } = this.#view;
     const layer = heads.active;
+    if (this.meter?.covers(key)) {
+      const former = before === null || before.tombstone ? null : valueLengthOf(before, records);
+      this.meter.change(key, former, fields.tombstone ? null : fields.value.length);
+    }
     if (this.#private === null) this.#host.undo.note(layer, entry, before);
     // A compacted tombstone may already be removed, so start a new chain.
     const isForgotten = before?.tombstone && before.main < pins.keptRevision(compactRevision);
@@ -232,6 +241,23 @@ export class StoreTransaction implements WriteTransaction, WriteCounts {
       if (result !== null) return result;
       yield;
     }
+  }
+
+  *measureInSteps(low: Uint8Array, high: Uint8Array | null, maxKeys: number): Steps<MeasuredKeys> {
+    const { heads, records } = this.#view;
+    let keys = 0;
+    let bytes = 0;
+    for (let at = isEmptyRange(low, high) ? null : low; at !== null;) {
+      const { items, next }: HeadScan = heads.scan(at, high, LIVE_ONLY, MEASURED_PER_STEP);
+      for (const { key, head } of items) {
+        if (keys === maxKeys) return { keys, bytes, next: copyBytes(key) };
+        keys++;
+        bytes += key.length + valueLengthOf(head, records);
+      }
+      at = next;
+      if (at !== null) yield;
+    }
+    return { keys, bytes, next: null };
   }
 
   get(key: Uint8Array): KeyRecord | null {

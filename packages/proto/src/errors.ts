@@ -305,6 +305,9 @@ const facts = {
     'RESOURCE_EXHAUSTED',
     'the answer would be too large, so nothing was written: ask for fewer records, or raise --memory-limit',
   ),
+  QUOTA_EXCEEDED: fact('QuotaExceeded', 'RESOURCE_EXHAUSTED', 'quota exceeded'),
+  QUOTA_NOT_FOUND: fact('QuotaNotFound', 'NOT_FOUND', 'the prefix has no quota'),
+  USER_LIMIT_REACHED: fact('UserLimitReached', 'UNAVAILABLE', 'user limit reached', 'later'),
 
   // Internal errors that reach the wire unmapped.
   NO_PASSWORD_USER: fact(
@@ -360,8 +363,13 @@ const codeByMessage = new Map<string, ErrorCode>(errorCodes.map((code) => [facts
 /** What Quorate appends to the text of a passing error on which etcd's Go client would end its watches. */
 export const TRY_AGAIN_SUFFIX = '; try again';
 
-/** The code whose text is exactly `message`, apart from `TRY_AGAIN_SUFFIX`, or undefined. */
+/** The texts of these go on with a colon and the limit that was met. */
+const DETAILED_CODES: readonly ErrorCode[] = ['QUOTA_EXCEEDED', 'USER_LIMIT_REACHED'];
+
+/** The code whose text is exactly `message`, apart from a detail or `TRY_AGAIN_SUFFIX`, or undefined. */
 export function errorCodeOf(message: string): ErrorCode | undefined {
+  const detailed = DETAILED_CODES.find((code) => message.startsWith(`${facts[code].message}: `));
+  if (detailed !== undefined) return detailed;
   const text = message.endsWith(TRY_AGAIN_SUFFIX) ? message.slice(0, -TRY_AGAIN_SUFFIX.length) : message;
   return codeByMessage.get(text) ?? (MESSAGE_TOO_LARGE_FORM.test(message) ? 'MESSAGE_TOO_LARGE' : undefined);
 }

@@ -54,6 +54,11 @@ quoratepb.Quorate/RevisionAt quorate/revision-at
 quoratepb.Quorate/Usage quorate/usage
 quoratepb.Quorate/Search quorate/search
 quoratepb.Quorate/Top quorate/top
+quoratepb.Quorate/QuotaSet quorate/quota/set
+quoratepb.Quorate/QuotaDelete quorate/quota/delete
+quoratepb.Quorate/QuotaList quorate/quota/list
+quoratepb.Quorate/LimitSet quorate/limit/set
+quoratepb.Quorate/LimitList quorate/limit/list
 `;
 
 /** By the path of a gRPC method. The usual one comes first: `/v3/kv/range`. */

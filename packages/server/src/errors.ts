@@ -8,7 +8,9 @@ import type { ErrorCode } from '@quorate/proto';
 export class DomainError extends Error {
   override readonly name = 'DomainError';
   readonly code: ErrorCode;
-  constructor(code: ErrorCode) {
+  /** Follows the code's text on the wire, for the few codes whose clients expect that. */
+  readonly detail: string | undefined;
+  constructor(code: ErrorCode, detail?: string) {
     // A stack trace costs more than a put, and an overloaded member refuses thousands of requests a second.
     // `Reflect.set` does not throw if the host has frozen `Error`.
     const { stackTraceLimit } = Error;
@@ -16,6 +18,7 @@ export class DomainError extends Error {
     super(code);
     Reflect.set(Error, 'stackTraceLimit', stackTraceLimit);
     this.code = code;
+    this.detail = detail;
   }
 }
 

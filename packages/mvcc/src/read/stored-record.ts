@@ -129,6 +129,12 @@ export function recordFromHead(head: HeadEntry, source: Records): StoredRecord {
   return new StoredRecord(head.main, head.sub, head, head.tombstone, source, null);
 }
 
+/** The length of the value that a head stands for. A large one is not read. */
+export function valueLengthOf({ main, sub }: HeadEntry, source: Records): number {
+  readFrame(source.frame(main, sub, false));
+  return parts.valueEnd - parts.valueStart;
+}
+
 /** Encodes a record without its value, for keys-only reads. Does not read the log. */
 export function recordWithoutValue(key: Uint8Array, record: StoredRecord): StoredRecord {
   const { modRevision: main, createRevision, version, lease } = record;

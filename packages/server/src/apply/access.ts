@@ -76,10 +76,14 @@ export function accessOfOperation(operation: Operation): Access | null {
     case 'login':
       return ANY_USER;
     case 'auth':
+    case 'quota-set':
+    case 'quota-delete':
+    case 'user-limits':
       return ROOT_ONLY;
     case 'compact':
     case 'revision-jump':
     case 'alarm':
+    case 'quota-count':
     case 'lease-expire':
     case 'v2-expire':
     case 'lease-checkpoint':

@@ -27,6 +27,8 @@ import { authorize } from '../auth/authorize.ts';
 import { applyAuthChange } from '../auth/changes.ts';
 import { DomainError } from '../errors.ts';
 import type { LeaseState } from '../lease/lessor.ts';
+import { Quotas } from '../limits/quotas.ts';
+import { UserLimits } from '../limits/user-limits.ts';
 import type { DecodedChange } from '../membership/change.ts';
 import type { Members } from '../membership/members.ts';
 import type { Failpoint } from '../runtime/failpoints.ts';
@@ -64,6 +66,8 @@ export interface ReplicatedState {
 const DONE: Outcome = { kind: 'done' };
 
 export class Applier {
+  readonly quotas: Quotas;
+  readonly userLimits: UserLimits;
   readonly #state: ReplicatedState;
   readonly #failpoint: Failpoint;
   /** The work of a suspended transaction. */
@@ -72,6 +76,8 @@ export class Applier {
   constructor(state: ReplicatedState, failpoint: Failpoint) {
     this.#state = state;
     this.#failpoint = failpoint;
+    this.quotas = new Quotas(state.store);
+    this.userLimits = new UserLimits(state.store, state.auth);
   }
 
   /**
@@ -93,9 +99,12 @@ export class Applier {
     let refusal: DomainError | null = null;
     let work: Outcome | Steps<Outcome> | null = transaction.isResumed ? this.#unfinished : null;
     this.#unfinished = null;
+    if (work === null) this.quotas.meter(transaction);
     try {
       work ??= this.#start(transaction, operation, caller, index, term, isAwaited);
-      outcome = 'kind' in work ? work : transaction.run(work);
+      const result = 'kind' in work ? work : transaction.run(work);
+      if (this.quotas.isTouched) this.quotas.settle(transaction, costBytes(operation) > 0);
+      outcome = result;
     } catch (error) {
       if (error instanceof TransactionSuspendedError) {
         this.#unfinished = work as Steps<Outcome>;
@@ -205,13 +214,16 @@ export class Applier {
       case 'revision-jump':
         applyRevisionJump(store, transaction, operation);
         return DONE;
-      case 'lease-grant':
+      case 'lease-grant': {
+        const owner = this.userLimits.admitLease(caller);
         leases.applyGrant(transaction, operation.id, operation.ttlSec, index);
+        if (owner !== null) this.userLimits.addLease(transaction, operation.id, owner);
         return { kind: 'lease-grant', id: operation.id, ttlSec: operation.ttlSec };
+      }
       case 'lease-revoke':
-        return thenDone(leases.applyRevoke(transaction, operation.id));
+        return this.#endLease(transaction, operation.id, leases.applyRevoke(transaction, operation.id));
       case 'lease-expire':
-        return thenDone(leases.applyExpire(transaction, operation, term));
+        return this.#endLease(transaction, operation.id, leases.applyExpire(transaction, operation, term));
       case 'lease-checkpoint':
         leases.applyCheckpoint(transaction, operation, term);
         return DONE;
@@ -245,11 +257,29 @@ export class Applier {
         return thenDone(applyV2Expire(store, transaction, operation));
       case 'auth':
         applyAuthChange(auth, transaction, operation);
+        if (operation.method === 'UserDelete')
+          this.userLimits.applyRemove(transaction, operation.request.name);
+        return DONE;
+      case 'quota-set':
+        return thenDone(this.quotas.applySet(transaction, operation));
+      case 'quota-count':
+        return thenDone(this.quotas.applyCount(transaction));
+      case 'quota-delete':
+        this.quotas.applyDelete(transaction, operation.prefix);
+        return DONE;
+      case 'user-limits':
+        this.userLimits.applySet(transaction, operation);
         return DONE;
       case 'login':
         if (!auth.isEnabled) throw new DomainError('AUTH_NOT_ENABLED');
         return { kind: 'login', index };
     }
+  }
+
+  *#endLease(transaction: WriteTransaction, id: bigint, deletion: Steps<void>): Steps<Outcome> {
+    yield* deletion;
+    this.userLimits.removeLease(transaction, id);
+    return DONE;
   }
 
   /** A method of its own, so that `#start` needs no closure. */

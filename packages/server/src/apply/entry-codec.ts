@@ -65,6 +65,10 @@ const KIND = {
   'v2-expire': 19,
   'member-key': 20,
   'revision-jump': 21,
+  'quota-set': 26,
+  'quota-delete': 27,
+  'quota-count': 28,
+  'user-limits': 29,
 } as const satisfies Record<Operation['kind'], number>;
 
 /** It stands with `maxAnswerBytes` before the kind of a delete or a txn that has that limit. */
@@ -202,6 +206,24 @@ function writeOperation(out: Writer, operation: Operation): void {
       out.text(operation.byKey);
       out.text(operation.signature);
       return;
+    case 'quota-set':
+      out.bytes(operation.prefix);
+      out.number(operation.maxKeys);
+      out.number(operation.maxBytes);
+      out.number(operation.maxTotalBytes);
+      return;
+    case 'quota-delete':
+      out.bytes(operation.prefix);
+      return;
+    case 'quota-count':
+      return;
+    case 'user-limits':
+      out.text(operation.user);
+      out.number(operation.callsPerSec);
+      out.number(operation.bytesPerSec);
+      out.number(operation.maxWatches);
+      out.number(operation.maxLeases);
+      return;
     case 'downgrade':
       out.text(operation.target ?? '');
       return;
@@ -306,6 +328,27 @@ function readOperation(input: Reader, kind = input.byte()): Operation {
         by: input.uint64(),
         byKey: input.text(),
         signature: input.text(),
+      };
+    case KIND['quota-set']:
+      return {
+        kind: 'quota-set',
+        prefix: input.bytes(),
+        maxKeys: input.number(),
+        maxBytes: input.number(),
+        maxTotalBytes: input.number(),
+      };
+    case KIND['quota-delete']:
+      return { kind: 'quota-delete', prefix: input.bytes() };
+    case KIND['quota-count']:
+      return { kind: 'quota-count' };
+    case KIND['user-limits']:
+      return {
+        kind: 'user-limits',
+        user: input.text(),
+        callsPerSec: input.number(),
+        bytesPerSec: input.number(),
+        maxWatches: input.number(),
+        maxLeases: input.number(),
       };
     case KIND.downgrade:
       return { kind: 'downgrade', target: input.text() || null };

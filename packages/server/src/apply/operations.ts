@@ -12,6 +12,7 @@ import type {
   LeaseGrantOperation,
   LeaseRevokeOperation,
 } from '../lease/operations.ts';
+import type { LimitOperation } from '../limits/operations.ts';
 import type { GatedKind } from '../membership/features.ts';
 import type { MemberKey } from '../membership/member-key.ts';
 import type { V2ExpireOperation, V2WriteOperation } from './v2/operations.ts';
@@ -163,6 +164,7 @@ export type Operation =
   | DowngradeOperation
   | V2WriteOperation
   | V2ExpireOperation
+  | LimitOperation
   | AuthChange
   | LoginOperation;
 

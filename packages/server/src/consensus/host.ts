@@ -8,6 +8,7 @@ import type { AuthStore } from '../auth/auth-store.ts';
 import type { MemberConfig, MemberLimits } from '../config/member-config.ts';
 import type { Env, LogLevel } from '../env.ts';
 import type { Cancellable, Done } from '../errors.ts';
+import type { Quotas } from '../limits/quotas.ts';
 import type { MembershipChange } from '../membership/change.ts';
 import type { Feature } from '../membership/features.ts';
 import type { MemberInfo } from '../membership/members.ts';
@@ -53,6 +54,7 @@ export interface ConsensusHost extends MemberStatus {
 /** The member as those parts see it that act on its own behalf. */
 export interface ActingHost extends ConsensusHost {
   readonly auth: AuthStore;
+  readonly quotas: Quotas;
   /** Like `propose`, without its checks: for the member's own operations, such as raising an alarm. */
   proposeInternal(
     operation: Operation,

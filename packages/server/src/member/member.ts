@@ -50,6 +50,9 @@ import type { Env, LogLevel } from '../env.ts';
 import { type Cancellable, DomainError, type Done } from '../errors.ts';
 import { StateMonitor } from '../integrity/state-monitor.ts';
 import type { Lessor } from '../lease/lessor.ts';
+import type { Quotas } from '../limits/quotas.ts';
+import { Throttle } from '../limits/throttle.ts';
+import type { UserLimits } from '../limits/user-limits.ts';
 import { type DecodedChange, encodeChange, type MembershipChange } from '../membership/change.ts';
 import { ConfHistory } from '../membership/conf-history.ts';
 import { type Feature, levelOfOperation } from '../membership/features.ts';
@@ -85,6 +88,9 @@ export class Member implements ActingHost, MeasuredMember, CachedMember, LoggedM
   readonly store: Store;
   readonly lessor: Lessor;
   readonly auth: AuthStore;
+  readonly quotas: Quotas;
+  readonly userLimits: UserLimits;
+  readonly throttle: Throttle;
   readonly network: Network;
   readonly cluster: ClusterAdmin;
   readonly syncSeconds: Histogram;
@@ -144,6 +150,9 @@ export class Member implements ActingHost, MeasuredMember, CachedMember, LoggedM
     this.store = store;
     this.lessor = state.leases;
     this.auth = state.auth;
+    this.quotas = resources.applier.quotas;
+    this.userLimits = resources.applier.userLimits;
+    this.throttle = new Throttle(env, this.userLimits);
     this.network = network;
     this.commitSeconds = resources.commitSeconds;
     this.activity = resources.activity;
@@ -677,6 +686,8 @@ export class Member implements ActingHost, MeasuredMember, CachedMember, LoggedM
     alarms.reload();
     this.lessor.reload();
     this.auth.reload();
+    this.quotas.reload();
+    this.userLimits.reload();
     stateHash.reload(this.store);
     this.#confs.restart(index, members.conf ?? conf);
     this.#updateMembership();
@@ -718,6 +729,7 @@ export class Member implements ActingHost, MeasuredMember, CachedMember, LoggedM
     this.#installer.close();
     this.#applyLoop.end();
     this.lessor.close();
+    this.throttle.close();
     this.cluster.close();
     const error = new DomainError('SERVER_STOPPED');
     this.#proposals.failAll(error);

@@ -23,6 +23,7 @@ export class Upkeep {
   readonly #corruptionCheck: CorruptionCheck;
   readonly #scrubber: Scrubber;
   #isJumping = false;
+  #isCounting = false;
 
   constructor(member: ActingHost, members: Members, stateMonitor: StateMonitor) {
     const { config, store, env } = member;
@@ -47,6 +48,18 @@ export class Upkeep {
     this.#corruptionCheck.tick(nowMs);
     this.maybeJump();
     this.#scrubber.tick(nowMs);
+    this.#maybeCountQuotas();
+  }
+
+  /** The leader has the keys of new quotas counted, by one entry at a time. */
+  #maybeCountQuotas(): void {
+    const member = this.#member;
+    if (!member.quotas.isCounting || this.#isCounting || !member.isLeader || member.ended) return;
+    this.#isCounting = true;
+    member.proposeInternal({ kind: 'quota-count' }, Number.POSITIVE_INFINITY, (error) => {
+      this.#isCounting = false;
+      if (error === null) this.#maybeCountQuotas();
+    });
   }
 
   /** A new cluster elects before its last member is there, and has no version until that one has answered. */

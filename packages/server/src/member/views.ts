@@ -13,17 +13,23 @@ import type { PendingRevocations } from '../consensus/pending-revocations.ts';
 import type { ProposalDone } from '../consensus/proposals.ts';
 import type { Cancellable } from '../errors.ts';
 import type { Lessor } from '../lease/lessor.ts';
+import type { Throttle } from '../limits/throttle.ts';
+import type { UserLimits } from '../limits/user-limits.ts';
 import type { Histogram } from '../runtime/histogram.ts';
 import type { Timeline } from '../runtime/timeline.ts';
 import type { TurnEnd } from '../runtime/turn-end.ts';
 import type { ActivityMetrics } from './activity-metrics.ts';
 
 /** The member as services and features see it. */
-export interface ServedMember extends ConsensusHost, Pick<ActingHost, 'auth' | 'confirmRead' | 'abort'> {
+export interface ServedMember
+  extends ConsensusHost,
+    Pick<ActingHost, 'auth' | 'quotas' | 'confirmRead' | 'abort'> {
   readonly turnEnd: TurnEnd;
   /** Every buffer that a client can make grow is reserved in one of these. */
   readonly memory: Accounts;
   readonly lessor: Lessor;
+  readonly userLimits: UserLimits;
+  readonly throttle: Throttle;
   /** Membership changes, leadership transfer and downgrades. */
   readonly cluster: ClusterAdmin;
   readonly revocations: PendingRevocations;

@@ -46,6 +46,9 @@ export function statusOfError(error: Error): WireStatus {
   if (error instanceof ResponseTooLargeError || error instanceof WriteTooLargeError) {
     return { status: Status.RESOURCE_EXHAUSTED, message: error.message };
   }
+  if (error instanceof DomainError && error.detail !== undefined) {
+    return { status: wireStatus(error.code), message: `${errorFacts[error.code].message}: ${error.detail}` };
+  }
   // Another member can answer.
   if (error instanceof BackendError && error.code === 'CORRUPTED') {
     return { status: Status.UNAVAILABLE, message: error.message };

@@ -20,6 +20,7 @@ import { createHealthService } from './health/health.ts';
 import { kvHandlers } from './kv/kv.ts';
 import { LeaderLossMonitor } from './leader-loss.ts';
 import { createLeaseService } from './lease/lease.ts';
+import { limitHandlers } from './limits.ts';
 import { lockHandlers } from './lock/lock.ts';
 import { LockQueue } from './lock/lock-queue.ts';
 import { maintenanceHandlers } from './maintenance/maintenance.ts';
@@ -99,6 +100,7 @@ export function createServices(member: ServedMember, options: ServiceOptions = {
           if (stopServingOnDefragment) health.setDefragmenting(false);
         };
       }),
+      ...limitHandlers(member, header, reads),
       ...lockHandlers(queue, header),
       ...election.handlers,
       ...health.handlers,

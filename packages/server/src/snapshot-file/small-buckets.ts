@@ -4,6 +4,7 @@ import { etcdApi } from '@quorate/proto';
 import { decodeConf } from '@quorate/raft';
 import { ALARMS_TABLE } from '../apply/alarms.ts';
 import { LEASES_TABLE } from '../lease/lease.ts';
+import { limitBuckets } from './limit-buckets.ts';
 import {
   alarmRow,
   Bucket,
@@ -44,6 +45,7 @@ export function smallBuckets(snapshot: StoreSnapshot): SmallBucket[] {
   // etcd ignores a bucket that it does not know.
   if (snapshot.metaTables.includes(GAPS_TABLE))
     buckets.push({ name: Bucket.revisionGaps, rows: snapshot.metaRows(GAPS_TABLE) });
+  buckets.push(...limitBuckets(snapshot));
   return buckets.toSorted((a, b) => (a.name < b.name ? -1 : 1));
 }
 

@@ -43,6 +43,8 @@ const ALLOWED: Record<string, [callers: string[], request?: object]> = {
   Resign: [OWNERS, { leader: { key } }],
   Leader: [READERS, { name }],
   Observe: [READERS, { name }],
+  QuotaList: [READERS, { prefix: name }],
+  LimitList: [['idle', 'root'], { user: 'idle' }],
 };
 // Watch reports a denial in a response message. `isolation.test.ts` and `races.test.ts` cover it.
 const METHODS = methods.filter(({ service }) => service !== 'etcdserverpb.Watch');

@@ -22,6 +22,7 @@ export interface AppliedState {
   readonly store: Store;
   readonly backend: MemoryBackend;
   readonly alarms: Alarms;
+  readonly quotas: Applier['quotas'];
   /** Applies the next entry. */
   apply(operation: Operation, isAwaited?: boolean): Applied;
   hashKv(revision?: number): { hash: number; hashRevision: number; compactRevision: number };
@@ -54,6 +55,7 @@ export function appliedState(
     store,
     backend,
     alarms,
+    quotas: applier.quotas,
     apply(operation, isAwaited = true) {
       for (let turn = 0; turn < 10_000; turn++) {
         try {

@@ -12,6 +12,7 @@ import { DecodeError, Role, User, WireError } from '@quorate/proto';
 import { ALARMS_TABLE } from '../../apply/alarms.ts';
 import { isMemoryRefusal } from '../../errors.ts';
 import { LEASES_TABLE } from '../../lease/lease.ts';
+import { copyLimits } from '../../snapshot-file/limit-buckets.ts';
 import { recordOfRow } from '../../snapshot-file/records.ts';
 import {
   alarmFromRow,
@@ -131,7 +132,9 @@ export class EtcdDatabase {
       newest = Math.max(newest, main);
       if (record !== null) builder.addRecords([record]);
     });
-    return Math.max(newest, this.compactRevision);
+    const revision = Math.max(newest, this.compactRevision);
+    copyLimits(this.file, builder, revision);
+    return revision;
   }
 
   /** Older versions of etcd take any bytes as a name. Here it is text, so such a row could not be deleted. */

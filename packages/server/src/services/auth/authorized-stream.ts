@@ -5,12 +5,15 @@
  *
  * A stream cannot send a new token, so it keeps the identity that it was first admitted with, also after the
  * token has expired. Permissions are always those of now, and a new password or a deleted user ends it.
+ *
+ * A user who is over its limits is slowed in both directions, except on a stream that renews leases.
  */
 import { Status, type StreamCall, type StreamHandler, type StreamListener } from '@quorate/grpc-server';
 import { type Access, ANY_USER } from '../../auth/access.ts';
 import type { AuthObserver, Grants } from '../../auth/auth-store.ts';
 import type { Denial } from '../../auth/authorize.ts';
 import { DomainError } from '../../errors.ts';
+import type { Allowance } from '../../limits/throttle.ts';
 import { resumableStatusOf, statusOfCode, statusOfError, type WireStatus } from '../error-map.ts';
 import { writeParts } from '../streams.ts';
 import { type Admission, statusOfDenial } from './admission.ts';
@@ -39,6 +42,11 @@ export class AuthorizedStream
   /** What the stream as a whole needs; null until a request has been admitted. */
   #standingAccess: Access | null = null;
   #checkedGrants: Grants | null = null;
+  /** Whether the last write asked the service to wait although the transport had room. */
+  #isHeldBack = false;
+  /** Each gives up a wait for the caller's allowance. */
+  #cancelReadWait: (() => void) | undefined;
+  #cancelWriteWait: (() => void) | undefined;
   #isPausedByService = false;
   #isEnded = false;
   #isAborted = false;
@@ -110,15 +118,42 @@ export class AuthorizedStream
   }
 
   write(message: Uint8Array): boolean {
-    return this.inner.write(message);
+    const allowance = this.#allowance();
+    allowance?.spend(message.length);
+    return this.#mayGoOn(this.inner.write(message), allowance);
   }
 
   writeParts(parts: readonly Uint8Array[], onSent?: () => void): boolean {
-    return writeParts(this.inner, parts, onSent);
+    const allowance = this.#allowance();
+    allowance?.spend(parts.reduce((sum, { length }) => sum + length, 0));
+    return this.#mayGoOn(writeParts(this.inner, parts, onSent), allowance);
+  }
+
+  /** Whether the caller has had more bytes than its limit allows. The next `onDrain` waits for that too. */
+  get isOverdrawn(): boolean {
+    return this.#allowance()?.isOverdrawn === true;
+  }
+
+  #mayGoOn(hasRoom: boolean, allowance: Allowance | null): boolean {
+    this.#isHeldBack = hasRoom && allowance?.isOverdrawn === true;
+    return hasRoom && !this.#isHeldBack;
+  }
+
+  #allowance(): Allowance | null {
+    const { throttle } = this.#admission.authenticator.member;
+    return this.#rule.kind === 'messages' ? null : throttle.allowanceOf(this.caller);
   }
 
   onDrain(listener: () => void): void {
-    this.inner.onDrain(listener);
+    const whenRepaid = (): void => {
+      const allowance = this.#isEnded ? null : this.#allowance();
+      if (allowance?.isOverdrawn) this.#cancelWriteWait = allowance.waitForStream(0, listener);
+      else listener();
+    };
+    this.#cancelWriteWait?.();
+    // The listener must not run within this call, however soon the bytes are repaid.
+    if (this.#isHeldBack) this.#admission.authenticator.member.env.afterPoll(whenRepaid);
+    else this.inner.onDrain(whenRepaid);
   }
 
   end(status?: Status, message?: string): void {
@@ -147,7 +182,8 @@ export class AuthorizedStream
       return;
     }
     if (access === null) this.#service.onMessage(message);
-    else if (this.check(access) === null) this.#deliver(message, access);
+    else if (this.check(access) === null && this.#allowance()?.tryTake(message.length) !== false)
+      this.#deliver(message, access);
     else this.#holdUntilSettled(message, access);
   }
 
@@ -180,10 +216,19 @@ export class AuthorizedStream
       }
       if (this.#held === null && !this.#isPausedByService && !this.#isEnded) this.inner.resume();
     };
+    const decideInTurn = (error: Error | null): void => {
+      const allowance = error === null && !this.#isEnded ? this.#allowance() : null;
+      if (allowance === null) decide(error);
+      else this.#cancelReadWait = allowance.waitForStream(message.length, () => decide(this.#stopped()));
+    };
     // In a turn of its own: resuming the transport from within its delivery would nest deliveries.
     this.#admission.authenticator.member.env.afterPoll(() =>
-      this.#admission.settle(this.inner, message.length, () => this.check(access), decide),
+      this.#admission.settle(this.inner, message.length, () => this.check(access), decideInTurn),
     );
+  }
+
+  #stopped(): DomainError | null {
+    return this.#admission.authenticator.member.ended ? new DomainError('SERVER_STOPPED') : null;
   }
 
   /** Ends the stream over the head of its service, to which it looks as if the client had cancelled. */
@@ -196,6 +241,8 @@ export class AuthorizedStream
   #release(): void {
     this.#isEnded = true;
     this.#stopObserving();
+    this.#cancelReadWait?.();
+    this.#cancelWriteWait?.();
   }
 }
 

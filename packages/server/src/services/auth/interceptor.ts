@@ -4,11 +4,15 @@
  *     request ─▶ policy.ts ─▶ access ─▶ authenticator.ts ─ allowed ─▶ service ─▶ checked again ─▶ answer
  *                                             └─ denied ─▶ admission.ts: catch up, decide again
  *
+ * An allowed call of a user with limits may have to wait for its turn, and is then decided again.
+ *
  * Unary calls are here, streams in `authorized-stream.ts`. Services contain no rules of their own.
  */
 import type { Handler, Status, UnaryCall, UnaryHandler } from '@quorate/grpc-server';
+import { metadataKeys, services } from '@quorate/proto';
 import { type Access, ANY_USER, type Caller, ROOT } from '../../auth/access.ts';
 import type { Denial } from '../../auth/authorize.ts';
+import type { Allowance } from '../../limits/throttle.ts';
 import { endIfAbandoned, fail, refuse, replyParts } from '../unary.ts';
 import { Admission, statusOfDenial } from './admission.ts';
 import type { Authenticator } from './authenticator.ts';
@@ -27,6 +31,7 @@ interface Decision {
 
 /** A larger request is decoded only for an authenticated caller. */
 const MAX_ANONYMOUS_BYTES = 16 * 1024;
+const RANGE = services['etcdserverpb.KV'].Range.path;
 
 /** @throws Error for a path that the policy does not know: the server does not start */
 export function intercept(authenticator: Authenticator, routes: readonly Route[]): Route[] {
@@ -47,10 +52,32 @@ function interceptUnary(admission: Admission, rule: Rule, handler: UnaryHandler)
   const { auth } = member;
   const isRead = rule.kind === 'read';
 
-  function run(request: Uint8Array, call: UnaryCall, caller: Caller | null, access: Access | null): void {
-    if (caller === null && !isRead) handler.handle(request, call);
-    else
-      handler.handle(request, new AuthorizedUnaryCall(call, caller, isRead ? authenticator : null, access));
+  /** @param hasWaited the call has been counted against its user's limits already */
+  function run(
+    request: Uint8Array,
+    call: UnaryCall,
+    caller: Caller | null,
+    access: Access | null,
+    hasWaited = false,
+  ): void {
+    const allowance = member.throttle.allowanceOf(caller);
+    if (allowance !== null && !hasWaited && !allowance.tryTake(request.length))
+      runInTurn(Buffer.from(request), call, allowance);
+    else if (caller === null && !isRead) handler.handle(request, call);
+    else {
+      const rechecker = isRead ? authenticator : null;
+      handler.handle(request, new AuthorizedUnaryCall(call, caller, rechecker, access, allowance));
+    }
+  }
+
+  function runInTurn(request: Uint8Array, call: UnaryCall, allowance: Allowance): void {
+    allowance.wait(request.length, call.deadlineMs, (error) => {
+      if (error === null) runWhenSettled(request, call, true);
+      // etcd's Go client, which sends this header, repeats a write only after the text of this code.
+      else if (call.path !== RANGE && call.metadata.get(metadataKeys.clientApiVersion) !== undefined)
+        refuse(call, 'MEMBER_JOINING');
+      else fail(call, error);
+    });
   }
 
   /** Returns why a request is denied without being decoded, or null. */
@@ -72,7 +99,7 @@ function interceptUnary(admission: Admission, rule: Rule, handler: UnaryHandler)
     return { verdict: authenticator.admit(call, access), access };
   }
 
-  function runWhenSettled(request: Uint8Array, call: UnaryCall): void {
+  function runWhenSettled(request: Uint8Array, call: UnaryCall, hasWaited = false): void {
     const obstacle = () => {
       const { verdict } = decide(request, call);
       return typeof verdict === 'string' ? verdict : rule.kind === 'confirmed' ? 'unconfirmed' : null;
@@ -82,7 +109,7 @@ function interceptUnary(admission: Admission, rule: Rule, handler: UnaryHandler)
       if (endIfAbandoned(call)) return;
       const { verdict, access } = decide(request, call);
       if (verdict instanceof Error) return fail(call, verdict);
-      if (typeof verdict !== 'string') return run(request, call, verdict, access);
+      if (typeof verdict !== 'string') return run(request, call, verdict, access, hasWaited);
       const { status, message } = statusOfDenial(verdict, call.path, rule, access === null ? null : request);
       call.fail(status, message);
     });
@@ -117,16 +144,20 @@ class AuthorizedUnaryCall extends AuthorizedCall<UnaryCall> implements UnaryCall
   declare private readonly authenticator: Authenticator | null;
   /** Null: authentication was off when the call began. */
   declare private readonly access: Access | null;
+  /** Null: the caller has no limits. */
+  declare private readonly allowance: Allowance | null;
 
   constructor(
     inner: UnaryCall,
     caller: Caller | null,
     authenticator: Authenticator | null,
     access: Access | null,
+    allowance: Allowance | null,
   ) {
     super(inner, caller);
     this.authenticator = authenticator;
     this.access = access;
+    this.allowance = allowance;
   }
 
   get isBackedUp(): boolean {
@@ -134,12 +165,14 @@ class AuthorizedUnaryCall extends AuthorizedCall<UnaryCall> implements UnaryCall
   }
 
   reply(response: Uint8Array): void {
+    this.allowance?.spend(response.length);
     const denial = this.recheck();
     if (denial !== null) refuse(this.inner, denial);
     else this.inner.reply(response);
   }
 
   replyParts(parts: readonly Uint8Array[], onSent?: () => void): void {
+    this.allowance?.spend(parts.reduce((sum, { length }) => sum + length, 0));
     const denial = this.recheck();
     if (denial !== null) refuse(this.inner, denial);
     else replyParts(this.inner, parts, onSent);

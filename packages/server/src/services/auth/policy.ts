@@ -143,6 +143,13 @@ export function accessRules(maxTxnOps: number): ReadonlyMap<string, Rule | typeo
       Usage: derived('read', quorate.Usage, ({ prefix }) => readPrefix(prefix)),
       Search: derived('read', quorate.Search, ({ key, rangeEnd }) => [read(key, rangeEnd)]),
       Top: fixed('read', ROOT_ONLY),
+      QuotaSet: fixed('write', ROOT_ONLY),
+      QuotaDelete: fixed('write', ROOT_ONLY),
+      QuotaList: derived('read', quorate.QuotaList, ({ prefix }) => readPrefix(prefix)),
+      LimitSet: fixed('write', ROOT_ONLY),
+      LimitList: derived('read', quorate.LimitList, ({ user }) =>
+        user === '' ? ROOT_ONLY : [{ kind: 'be-user', name: user }],
+      ),
     },
     'grpc.health.v1.Health': { Check: PUBLIC, List: PUBLIC, Watch: PUBLIC },
     'grpc.reflection.v1.ServerReflection': { ServerReflectionInfo: PUBLIC },

@@ -53,7 +53,7 @@ const REFUSAL_REASONS: Readonly<Record<WatchRefusal, string>> = {
 };
 
 export interface WatchCallOptions {
-  readonly member: Pick<ServedMember, 'env' | 'store' | 'limits' | 'memory'>;
+  readonly member: Pick<ServedMember, 'env' | 'store' | 'limits' | 'memory' | 'throttle'>;
   readonly header: ResponseHeader;
   readonly hub: WatchHub;
   readonly isShortOfMemory: () => boolean;
@@ -136,6 +136,7 @@ export class WatchCall implements WatchConsumer, StreamListener {
 
   isFull(watch?: Watch): boolean {
     if (!this.#blocked) return false;
+    if (this.#call instanceof AuthorizedStream && this.#call.isOverdrawn) return true;
     if (this.#queuedMessages >= MAX_QUEUED_MESSAGES || this.#call.queuedBytes >= MAX_QUEUED_BYTES)
       return true;
     if (watch === undefined) return false;
@@ -177,8 +178,20 @@ export class WatchCall implements WatchConsumer, StreamListener {
     this.#ended = true;
     this.#replay.release();
     this.#stream.close();
+    if (this.#user !== undefined) this.#options.member.throttle.forgetWatches(this.#user, this.#stream);
     this.#call.end(status, message);
     this.#options.onEnd();
+  }
+
+  get #user(): string | undefined {
+    return this.#call instanceof AuthorizedStream ? this.#call.caller?.user : undefined;
+  }
+
+  /** @returns why the caller may not have another watch, as a cancel reason, or null */
+  #excess(): string | null {
+    const user = this.#user;
+    const error = user === undefined ? null : this.#options.member.throttle.admitWatch(user, this.#stream);
+    return error && statusOfError(error).message;
   }
 
   #revision(): number {
@@ -210,7 +223,7 @@ export class WatchCall implements WatchConsumer, StreamListener {
 
   #create(request: WatchCreate): void {
     const key = request.key.length === 0 ? FIRST_KEY : request.key;
-    const refusal = this.#denial(key, request.rangeEnd);
+    const refusal = this.#denial(key, request.rangeEnd) ?? this.#excess();
     if (refusal !== null) {
       this.#refuse(refusal);
       return;

@@ -36,6 +36,7 @@ export type WatchMember = Pick<
   | 'store'
   | 'limits'
   | 'memory'
+  | 'throttle'
   | 'leader'
   | 'ended'
   | 'onApplied'

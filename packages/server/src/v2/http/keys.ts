@@ -10,7 +10,7 @@ import {
   type V2WriteOperation,
   type WriteAction,
 } from '../../apply/v2/operations.ts';
-import { DomainError } from '../../errors.ts';
+import { completion, DomainError } from '../../errors.ts';
 import { ByteBudget } from '../../http/gateway/body.ts';
 import { SMALL_BYTES, sendChunks } from '../../http/gateway/gateway.ts';
 import { ResponseMemoryLimiter } from '../../http/gateway/memory-limiter.ts';
@@ -88,10 +88,24 @@ export class KeysEndpoint {
     const kind = action === 'get' || action === 'wait' ? 'read' : 'write';
     const need: Need = { kind, path, urlPath: urlPath || '/', recursive };
     const call = { exchange, request, need, identity: await this.#guard.admit(exchange, need) };
+    await this.#throttle(call, body.length + query.length);
     if (action === 'wait') this.#wait(call);
     else if (action === 'get') await this.#get(call);
     else if (isLarge(request)) await this.#writeLarge(call, action, body.length + query.length);
     else await this.#write(call, action);
+  }
+
+  /** Counts the request, and later its response, against the limits of a v3 user. */
+  async #throttle({ exchange, identity, need }: Call, bytes: number): Promise<void> {
+    const allowance = this.#member.throttle.allowanceOf(callerOf(identity));
+    if (allowance === null) return;
+    if (!allowance.tryTake(bytes)) {
+      await completion((done) => allowance.wait(bytes, Number.POSITIVE_INFINITY, done));
+      this.#guard.check(identity, need);
+    }
+    const { socket } = exchange.request;
+    const { bytesWritten } = socket;
+    exchange.onCancel(() => allowance.spend(socket.bytesWritten - bytesWritten));
   }
 
   async #writeLarge(call: Call, action: WriteAction, bytes: number): Promise<void> {
