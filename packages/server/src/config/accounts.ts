@@ -33,7 +33,7 @@ export const ACCOUNTS = {
     holds: 'calls that wait for their token to be checked, or for the member to catch up after a denial',
     whenFull: 'They fail with `too many requests`.' },
   waiting_calls: { share: 1 / 8, maxMiB: 256, minRequests: 4,
-    holds: 'large requests that wait for a quorum to confirm a read, or for room for their answer',
+    holds: 'large requests that wait for a quorum to confirm a read or for room for their answer, and calls that wait for the limit of their user',
     whenFull: 'They fail with `too many requests`.' },
   proposals: { share: 1 / 8, maxMiB: 256, minRequests: 4,
     holds: 'writes that are not applied yet',

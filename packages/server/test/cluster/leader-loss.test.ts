@@ -157,6 +157,7 @@ const REQUESTS: Record<string, object> = {
   MemberUpdate: { ID: 5n, peerURLs: ['http://e:2380'] },
   MemberList: { linearizable: true },
   MemberPromote: { ID: 5n },
+  QuotaSet: { maxKeys: 1 },
   Downgrade: { version: '3.6.0' },
 };
 const UNAVAILABLE = 14;

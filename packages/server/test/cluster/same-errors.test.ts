@@ -81,6 +81,11 @@ const ROWS: readonly Row[] = [
   row(Health.Check, {}),
   row(Health.List, {}),
   row(Health.Watch, {}),
+  row(services['quoratepb.Quorate'].QuotaSet, { maxKeys: 1 }),
+  row(services['quoratepb.Quorate'].QuotaDelete, {}),
+  row(services['quoratepb.Quorate'].QuotaList, {}),
+  row(services['quoratepb.Quorate'].LimitSet, {}),
+  row(services['quoratepb.Quorate'].LimitList, {}),
 ];
 
 const nameOf = ({ method }: Row): string => method.path.split('.').at(-1)!;
@@ -207,6 +212,11 @@ test('sem-009 sem-016 without a leader, for callers that do not', async () => {
     'Health/Check': ANSWER.ok,
     'Health/List': ANSWER.ok,
     'Health/Watch': ANSWER.open,
+    'Quorate/QuotaSet': ANSWER.noLeader,
+    'Quorate/QuotaDelete': ANSWER.noLeader,
+    'Quorate/QuotaList': ANSWER.read,
+    'Quorate/LimitSet': ANSWER.noLeader,
+    'Quorate/LimitList': ANSWER.read,
   });
 });
 

@@ -5,7 +5,7 @@
  * They share keys, leases and the latest revision so that their calls conflict: a compare-and-swap on a fresh
  * write, a renewal during a revocation, a read during a compaction.
  */
-import { LeaseKeepAliveRequest, LeaseKeepAliveResponse, services } from '@quorate/proto';
+import { errorCodeOf, LeaseKeepAliveRequest, LeaseKeepAliveResponse, services } from '@quorate/proto';
 import type { CompareClause, RecordedCall, TxnCall, TxnStep } from '../checkers/history.ts';
 import type { HistoryRecorder, OpenCall, RecordingClient } from '../checkers/recorder.ts';
 import type { SimEnv } from '../sim/env.ts';
@@ -21,6 +21,7 @@ export interface ClientWorld {
   readonly connections: Connections;
   /** Machines that clients know of. */
   machines(): readonly Machine[];
+  count(what: string): void;
 }
 
 /** State shared by all clients. */
@@ -113,6 +114,7 @@ export class Client {
         ended(true);
       } else {
         open.error(answer.message);
+        if (errorCodeOf(answer.message) === 'QUOTA_EXCEEDED') this.#world.count('writes beyond a quota');
         // A rejection still shows that the member is working.
         ended(answer.status === 'error' && answer.code !== 14 && answer.code !== 4);
       }

@@ -124,6 +124,8 @@ export interface Plan {
   readonly preVote: boolean;
   /** Disks report no free space, so members keep as little log as they can. */
   readonly isDiskLow?: boolean;
+  /** An operator keeps changing quotas over the clients' keys. */
+  readonly hasQuotas?: boolean;
   /** Default: a new cluster. */
   readonly age?: Age;
   /** See `SimNetwork.doCutsRefuse`. */

@@ -25,6 +25,7 @@ import { LeaseTimes } from './lease-times.ts';
 import { Machine } from './machine.ts';
 import { type Mutations, SOUND } from './mutations.ts';
 import type { Plan } from './plan.ts';
+import { QuotaOperator } from './quotas.ts';
 import { Supervisor } from './supervisor.ts';
 import { Users } from './users.ts';
 
@@ -61,6 +62,7 @@ export class Simulation {
   readonly supervisor: Supervisor;
   readonly users: Users;
   readonly administrator: Administrator;
+  readonly quotas: QuotaOperator | null;
   readonly faults = new Faults(this);
   readonly list: Machine[] = [];
   readonly counts: Record<string, number> = {};
@@ -84,6 +86,7 @@ export class Simulation {
     this.supervisor = new Supervisor(this);
     this.users = new Users(this);
     this.administrator = new Administrator(this);
+    this.quotas = plan.hasQuotas ? new QuotaOperator(this) : null;
     const names = Array.from({ length: plan.members }, (_, number) => `m${number}`);
     const initialCluster = names.map((name) => ({ name, peerUrls: [peerUrlOf(name)] }));
     for (const [number, name] of names.entries()) {
@@ -98,6 +101,7 @@ export class Simulation {
       if (plan.age !== undefined) for (const machine of this.list) await restoreAt(machine, plan.age);
       for (const machine of this.list) machine.start();
       this.users.start();
+      this.quotas?.start();
       for (const { atMs, fault } of plan.faults) this.env.setTimer(atMs, () => this.faults.strike(fault));
       await this.pass(plan.durationMs);
       await heal(this);

@@ -33,6 +33,7 @@ export class Supervisor implements MachineHost {
     const { member } = machine;
     if (member === null) return;
     this.#simulation.invariants.checkMember(machine.name, member);
+    this.#simulation.quotas?.check(machine.name, member);
     this.#mix(machine.number, member.appliedIndex + member.term);
     const late = machine.incarnation?.env.lateCount ?? 0;
     if (late > 100_000) this.#simulation.invariants.broken('bounded', `${machine.name} holds ${late} events`);

@@ -12,6 +12,7 @@ import type { Handler, Status, UnaryCall, UnaryHandler } from '@quorate/grpc-ser
 import { metadataKeys, services } from '@quorate/proto';
 import { type Access, ANY_USER, type Caller, ROOT } from '../../auth/access.ts';
 import type { Denial } from '../../auth/authorize.ts';
+import { CALL_BYTES } from '../../config/memory.ts';
 import type { Allowance } from '../../limits/throttle.ts';
 import { endIfAbandoned, fail, refuse, replyParts } from '../unary.ts';
 import { Admission, statusOfDenial } from './admission.ts';
@@ -62,7 +63,7 @@ function interceptUnary(admission: Admission, rule: Rule, handler: UnaryHandler)
   ): void {
     const allowance = member.throttle.allowanceOf(caller);
     if (allowance !== null && !hasWaited && !allowance.tryTake(request.length))
-      runInTurn(Buffer.from(request), call, allowance);
+      runInTurn(request, call, caller!, allowance);
     else if (caller === null && !isRead) handler.handle(request, call);
     else {
       const rechecker = isRead ? authenticator : null;
@@ -70,8 +71,12 @@ function interceptUnary(admission: Admission, rule: Rule, handler: UnaryHandler)
     }
   }
 
-  function runInTurn(request: Uint8Array, call: UnaryCall, allowance: Allowance): void {
-    allowance.wait(request.length, call.deadlineMs, (error) => {
+  function runInTurn(borrowed: Uint8Array, call: UnaryCall, { user }: Caller, allowance: Allowance): void {
+    const request = Buffer.from(borrowed);
+    const held = member.memory.waiting_calls.tryReserve(user, request.length + CALL_BYTES);
+    // A call for which there is no room cannot wait at all.
+    allowance.wait(request.length, held === null ? 0 : call.deadlineMs, (error) => {
+      held?.release();
       if (error === null) runWhenSettled(request, call, true);
       // etcd's Go client, which sends this header, repeats a write only after the text of this code.
       else if (call.path !== RANGE && call.metadata.get(metadataKeys.clientApiVersion) !== undefined)

@@ -1,12 +1,14 @@
 /** As in etcd, lock and election errors keep their message but mostly have the status UNKNOWN (sem-200). */
 import { Status, type UnaryCall } from '@quorate/grpc-server';
 import { type ErrorCode, errorFacts, wireStatus } from '@quorate/proto';
+import { DomainError } from '../../errors.ts';
 import { statusOfError } from '../error-map.ts';
 
-/** Keeps only the statuses that clients act on: UNAVAILABLE and cancellation. */
+/** Keeps only the statuses that clients act on: UNAVAILABLE, cancellation and that of a quota. */
 export function unknownStatus(error: Error): { readonly status: Status; readonly message: string } {
   const { status, message } = statusOfError(error);
-  const isKept = status === Status.UNAVAILABLE || status === wireStatus('REQUEST_CANCELED');
+  const isQuota = error instanceof DomainError && error.code === 'QUOTA_EXCEEDED';
+  const isKept = isQuota || status === Status.UNAVAILABLE || status === wireStatus('REQUEST_CANCELED');
   return { status: isKept ? status : Status.UNKNOWN, message };
 }
 
