@@ -1,4 +1,6 @@
-/** Runs simulated clusters whose clients keep running into quotas. A refused write must have had no effect. */
+/**
+ * Runs simulated clusters whose clients keep running into quotas. A refused write must have had no effect.
+ */
 import { expect, test } from 'vitest';
 import { drawPlan } from './plan.ts';
 import { runPlan } from './simulation.ts';

@@ -54,7 +54,10 @@ export class QuotaOperator {
       const counted = records.reduce((sum, { key, value }) => sum + key.length + value.length, 0);
       if (keys === records.length && bytes === counted) continue;
       const detail = `${keys} keys and ${bytes} bytes, but has ${records.length} and ${counted}`;
-      throw invariants.broken('quotas count exactly', `${name} counts under ${Buffer.from(prefix)} ${detail}`);
+      throw invariants.broken(
+        'quotas count exactly',
+        `${name} counts under ${Buffer.from(prefix)} ${detail}`,
+      );
     }
     const rows = all.map(({ key, row }) => Buffer.concat([key, row]).toString('hex')).join(' ');
     if (this.#rows.getOrInsert(appliedIndex, rows) !== rows)
