@@ -26,6 +26,9 @@ import { OfflineError } from './errors.ts';
 import { createStore, OFFLINE_ENV } from './files.ts';
 import { writeLog } from './new-log.ts';
 
+/** Formatting a report costs a tenth as much as loading a record. */
+const RECORDS_PER_REPORT = 100;
+
 export interface NewFolder {
   readonly dataDirectory: string;
   /** Null: inside the data folder. */
@@ -74,11 +77,14 @@ export function makeFolder(
 
 function reporting(builder: StoreBuilder, { onProgress }: NewFolder): StoreBuilder {
   let count = 0;
+  let nextReport = 0;
   return {
     putMeta: (table, key, value) => builder.putMeta(table, key, value),
     addRecords(records) {
       builder.addRecords(records);
       count += records.length;
+      if (count < nextReport) return;
+      nextReport = count + RECORDS_PER_REPORT;
       onProgress?.(count);
     },
     finish: (info, done) => builder.finish(info, done),
