@@ -18,6 +18,9 @@ import { findEtcd } from '@quorate/testing';
 import findReference from '../../tests/reference/global-setup.ts';
 import { type Case, type Group, groups, quick } from './cases.ts';
 import { CTL_START_CASE, compareCtlStart } from './ctl-start.ts';
+import { comparePastCounts, PAST_COUNT_CASE } from './features/past-count.ts';
+import { compareRestores, RESTORE_CASE } from './features/restore.ts';
+import type { Course } from './features/support.ts';
 import { median, type Run, SERVERS, type ServerName } from './figures.ts';
 import { buildGoGenerator } from './go-generator.ts';
 import { GeneratorProcess } from './load/generator-process.ts';
@@ -57,6 +60,8 @@ const extras = [
   { file: 'sdk.md', names: sdkRows.map(({ name }) => name), compare: compareClients },
   { file: 'raft-library.md', names: [RAFT_LIBRARY_CASE], compare: compareLibraries },
   { file: 'ctl.md', names: [CTL_START_CASE], compare: () => compareCtlStart(10 * repeats) },
+  { file: 'restore.md', names: [RESTORE_CASE], compare: () => compareRestores(featureCourse()) },
+  { file: 'past-count.md', names: [PAST_COUNT_CASE], compare: () => comparePastCounts(featureCourse()) },
 ].filter(({ names }) => names.some((name) => wanted.test(name)));
 const folder = values.list ? '' : (values.out ?? defaultFolder());
 const repeats = Number(values.repeats ?? (values.quick ? 1 : 3));
@@ -74,6 +79,10 @@ if (values.list) {
     writeFileSync(join(folder, file), `${table}\n`);
     console.log(table);
   }
+}
+
+function featureCourse(): Course {
+  return { repeats, dataDirectory: values['data-dir'], scale: values.quick ? 0.02 : 1 };
 }
 
 function compareLibraries(): Promise<string> {
