@@ -24,7 +24,7 @@ import {
   type SeenDelivery,
   type Sighting,
 } from './checkers.ts';
-import { eventually, http, resolverAt, startTarget } from './support.ts';
+import { currentSrvTargets, eventually, http, startTarget } from './support.ts';
 import { type Bed, Loops, now, numberWorkload, TTL_SEC, unanswered, type Workload } from './workload.ts';
 
 const SEED = process.env.QUORATE_SEED ?? String(Date.now());
@@ -158,11 +158,11 @@ async function registryWorkload(bed: Bed, dnsPorts: readonly number[]): Promise<
   const views = Object.entries<(member: number) => Promise<string[]>>({
     http: async (member) =>
       (await call<Listing>('GET /services/web', undefined, member)).instances.map(({ id }) => id),
-    // A new resolver each time, so that nothing is cached.
-    dns: (member) =>
-      resolverAt(dnsPorts[member]!, 1000)
-        .resolveSrv('web.quorate.internal')
-        .then((records) => records.map(({ name }) => name.split('.')[0]!), unanswered),
+    // An answer that is marked as stale promises nothing.
+    async dns(member) {
+      const targets = (await currentSrvTargets(dnsPorts[member]!, 'web.quorate.internal')) ?? unanswered();
+      return targets.map((name) => name.split('.')[0]!);
+    },
     naming: () => idsBelow('/quorate/services/web/endpoints/'),
     ephemeral: () => idsBelow('e/'),
   }).map(([name, read]) => ({ name, read, sightings: [] as Sighting[] }));

@@ -288,7 +288,11 @@ describe('discovery', () => {
 
   test.each([
     { name: 'a/b' },
-    { address: 'localhost' },
+    { address: '10.0.0.256' },
+    { address: 'db/path' },
+    { meta: { port: 1 } },
+    { meta: ['a'] },
+    { weight: 0 },
     { ttlSec: undefined },
     { ttl: 5 },
     { session: '0', ttlSec: undefined },
@@ -434,8 +438,23 @@ describe('discovery', () => {
     await eventually(async () => expect(await statusAfter({})).not.toBe('passing'));
     code = 200;
     await eventually(async () => expect(await statusAfter({})).toBe('passing'));
-    expect(await statusAfter({ port: 1 })).not.toBe('passing');
+    const other = await startTarget(() => 503);
+    expect(await statusAfter({ port: other.port })).not.toBe('passing');
     await registry.deregister('again', 'a');
+  });
+
+  test('the command line registers a host name with metadata and a weight', async () => {
+    const { port } = await startTarget();
+    const check = '{"type":"http","intervalMs":100,"timeoutMs":10000}';
+    await ctl(
+      `service register named localhost ${port} --id=a --weight=5 --meta={"zone":"a"} --check=${check}`,
+    );
+    await eventually(async () =>
+      expect((await call('GET /services/named')).body.instances).toMatchObject([
+        { address: 'localhost', weight: 5, meta: { zone: 'a' } },
+      ]),
+    );
+    await registry.deregister('named', 'a');
   });
 
   test('DNS serves the exposed services and nothing else', async () => {
@@ -446,6 +465,7 @@ describe('discovery', () => {
     await registry.register({ ...instance, id: 'b', port: 81 });
     await registry.register({ ...instance, id: 'c', address: 'fd00::10.0.0.1' });
     await eventually(async () => expect(await dns().resolveSrv('_web._tcp.test')).toHaveLength(3));
+    expect(await dns().resolveSrv('eu.web.test')).toMatchObject([{ name: 'a.web.test' }]);
     expect(await dns().resolve4('web.test')).toEqual(['10.0.0.1']);
     expect(await dns().resolve6('web.test')).toEqual(['fd00::a00:1']);
     expect(await dns().resolveTxt('a.web.test')).toEqual([['v1 eu']]);

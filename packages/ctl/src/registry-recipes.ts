@@ -86,6 +86,8 @@ export const recipes: readonly (Command | CommandGroup)[] = [
       },
       ttl: { type: 'int', default: '0', help: 'seconds without a heartbeat until the instance is removed' },
       check: { type: 'string', default: '', help: 'health check as JSON, such as {"type":"tcp"}' },
+      meta: { type: 'string', default: '', help: 'metadata as JSON, such as {"zone":"a"}' },
+      weight: { type: 'int', default: '100', help: 'share of the requests that the instance should get' },
     }),
     command('service watch', '<name>', 'Prints the healthy instances whenever they change', filter),
   ]),

@@ -5,10 +5,14 @@ export interface Registration {
   readonly name: string;
   /** Unique within the service. Default: derived from address and port. */
   readonly id?: string | undefined;
-  /** An IP address. */
+  /** An IP address or a host name. */
   readonly address: string;
   readonly port: number;
   readonly tags?: string[] | undefined;
+  /** Anything that its clients should know, up to 16 KiB of JSON. DNS does not reveal it. */
+  readonly meta?: Readonly<Record<string, string>> | undefined;
+  /** Its share of the requests, from 1 to 65,535, which SRV records carry. Without one, it counts as 100. */
+  readonly weight?: number | undefined;
   /** The instance is removed after this long without a heartbeat. */
   readonly ttlSec?: number | undefined;
   readonly check?: CheckWithDefaults | undefined;

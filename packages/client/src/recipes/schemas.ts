@@ -42,19 +42,44 @@ const Check = v.variant('type', [
 ]);
 
 /** Valibot's own pattern for IPv6 misses some forms that end in an IPv4 address. */
-function isIpAddress(text: string): boolean {
+export function isIpAddress(text: string): boolean {
   return v.IPV4_REGEX.test(text) || (/^[\da-f:.]+$/i.test(text) && URL.canParse(`http://[${text}]`));
 }
 
+/** The last label begins with a letter, so that a mistyped IP address does not pass for a name. */
+const HOST_NAME = /^(?=.{1,253}$)(\w[\w-]{0,62}\.)*[a-z][\w-]{0,62}\.?$/i;
+
+const MAX_META_BYTES = 16 * 1024;
+
+/** Valibot's own `record` would accept an array, and silently drop a key such as `constructor`. */
+const Meta = v.pipe(
+  v.custom<Record<string, string>>(
+    (meta) =>
+      Object.prototype.toString.call(meta) === '[object Object]' &&
+      Object.values(meta as object).every((value) => typeof value === 'string'),
+    'expected an object whose values are strings',
+  ),
+  v.check(
+    (meta) => v.is(text(MAX_META_BYTES), JSON.stringify(meta)),
+    `expected at most ${MAX_META_BYTES} bytes of JSON`,
+  ),
+);
+
+/** Fields that earlier releases lack have no default, since those refuse a record with an unknown one. */
 export const RegistrationSchema = v.strictObject({
   name: Label,
   id: v.optional(Label),
-  address: v.pipe(v.string(), v.check(isIpAddress, 'expected an IP address')),
+  address: v.pipe(
+    v.string(),
+    v.check((text) => isIpAddress(text) || HOST_NAME.test(text), 'expected an IP address or a host name'),
+  ),
   port: Port,
   tags: v.optional(
     v.pipe(v.array(v.pipe(text(128), v.regex(/^[!-~]+$/, 'expected ASCII without spaces'))), v.maxLength(16)),
     [],
   ),
+  meta: v.optional(Meta),
+  weight: v.optional(integer(1, 65_535)),
   ttlSec: v.optional(TtlSec),
   check: v.optional(Check),
 });

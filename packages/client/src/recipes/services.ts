@@ -1,5 +1,6 @@
 /** Registers and finds service instances. The keys are described in `service-records.ts`. */
 
+import { sha256 } from '@noble/hashes/sha2.js';
 import { checkOptions, is, type Rules } from '../check-options.ts';
 import { ClientError, localError } from '../errors.ts';
 import { ABORT_RULES, type AbortOptions } from '../options.ts';
@@ -24,7 +25,7 @@ import {
   listedRange,
   readListing,
 } from './listing.ts';
-import { Label, RegistrationSchema } from './schemas.ts';
+import { isIpAddress, Label, RegistrationSchema } from './schemas.ts';
 import { parseServiceKey, SERVICES_PREFIX, serviceKey } from './service-records.ts';
 import { validate } from './validation.ts';
 
@@ -59,7 +60,7 @@ export class ServiceRegistry {
       throw localError('INVALID_ARGUMENT', 'an instance cannot have both a TTL and a session');
     if (check !== undefined && client.keyPrefix?.length)
       throw localError('INVALID_ARGUMENT', 'the cluster runs no health checks within a namespace');
-    const id = fields.id ?? `ip-${address.toLowerCase().replace(/[.:]/g, '-')}-${port}`;
+    const id = fields.id ?? defaultId(address.toLowerCase(), port);
     const lease = ttlSec === undefined ? (session?.leaseId ?? 0n) : (await client.lease.grant(ttlSec)).id;
     try {
       await client.kv.put(instanceKey(name, id), JSON.stringify(fields), { lease });
@@ -156,6 +157,12 @@ export class ServiceRegistry {
 function isRefusal(error: unknown): boolean {
   if (!(error instanceof ClientError) || isTimeout(error)) return false;
   return error.fromServer && error.retry !== 'if-idempotent' && error.status !== 'CANCELLED';
+}
+
+function defaultId(address: string, port: number): string {
+  if (isIpAddress(address)) return `ip-${address.replace(/[.:]/g, '-')}-${port}`;
+  // A host name may be too long for a label, and `a.b` must not replace `a-b`.
+  return `host-${sha256(new TextEncoder().encode(address)).subarray(0, 8).toHex()}-${port}`;
 }
 
 function instanceKey(name: string, id: string): string {

@@ -156,7 +156,9 @@ export const actions = {
       tags: flags.list('tags'),
       id: flags.string('id') || undefined,
       ttlSec: Number(flags.int('ttl')) || undefined,
-      check: flags.has('check') ? parseCheck(flags.string('check')) : undefined,
+      check: jsonFlag(flags, 'check'),
+      meta: jsonFlag(flags, 'meta'),
+      weight: flags.has('weight') ? Number(flags.int('weight')) : undefined,
     };
     const registered = await new ServiceRegistry(client).register(registration, sessionOf(flags));
     print(registered, [registered.id]);
@@ -208,11 +210,11 @@ function parseSession(text: string): bigint {
 }
 
 /** `register` validates the fields. */
-function parseCheck(text: string): Registration['check'] {
+function jsonFlag<Name extends 'check' | 'meta'>(flags: FlagValues, name: Name): Registration[Name] {
   try {
-    return JSON.parse(text);
+    return flags.has(name) ? JSON.parse(flags.string(name)) : undefined;
   } catch {
-    throw badArgs('--check is not JSON');
+    throw badArgs(`--${name} is not JSON`);
   }
 }
 

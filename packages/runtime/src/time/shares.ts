@@ -30,7 +30,7 @@ export const SHARES = {
   watches: { priority: 'request', slices: 1, maxSlices: 8 },
   /** TLS handshakes begin, or their certificates are verified. */
   handshakes: { priority: 'request', slices: 5 },
-  /** DNS answers and the lines of recipes' streams are built. */
+  /** DNS answers and the lines of recipes' streams are built, and the registry's checks and updates begin. */
   recipes: { priority: 'request', slices: 1 },
   /** Reads, hashes and large responses go on after their first slice. */
   scans: { priority: 'background', slices: 4 },

@@ -4,7 +4,10 @@ import type { CheckTarget } from '../config/registry.ts';
 
 const familyOf = (address: string) => (isIPv6(address) ? 'ipv6' : 'ipv4');
 
-export function allowList(targets: readonly CheckTarget[]): (address: string, port: number) => boolean {
+export type AllowList = (address: string, port: number) => boolean;
+
+/** It takes IP addresses, and allows no name. */
+export function allowList(targets: readonly CheckTarget[]): AllowList {
   // Unspecified and IPv4-mapped addresses are aliases of others, so no rule can allow them.
   const aliases = { ipv4: new net.BlockList(), ipv6: new net.BlockList() };
   aliases.ipv4.addSubnet('0.0.0.0', 8);

@@ -1,17 +1,19 @@
 /**
  * An authoritative DNS responder for one zone of SkyDNS records. It neither recurses nor transfers the zone,
- * and reads only below the services that the operator exposed. Reads are linearizable, so a member without a
- * quorum answers SERVFAIL instead of listing instances that may be dead.
+ * and reads only below the services that the operator exposed.
+ *
+ * Reads are linearizable while a leader confirms them. Otherwise the member answers from its own state, since
+ * a list that may be old serves a client better than none. Such an answer is marked as stale (RFC 8914). It
+ * never says that a name does not exist, which another member may know better.
  */
-import net, { isIP } from 'node:net';
-import { type KeyValue, type Kv, op, parseRecord, prefix } from '@quorate/client/internal';
+import { between, type KeyValue, type Kv, op, prefix } from '@quorate/client/internal';
 import { WorkQueue } from '@quorate/runtime';
-import dns, { type Answer, type Packet, type Question } from 'dns-packet';
-import type { InferOutput } from 'valibot';
+import dns, { type Answer, type Packet, type PacketOpt, type Question } from 'dns-packet';
 import type { Zone } from '../config/registry.ts';
 import type { Env } from '../env.ts';
+import { addressOf, collectAnswers, HOST_NAME, hasTag, soaOf } from './dns-answers.ts';
 import { encodeRecord, encodeResponse, HEADER_BYTES } from './dns-compression.ts';
-import { DNS_TTL_SEC, isExposed, keyOfName, nameOfKey, SkyDnsRecord } from './skydns.ts';
+import { isExposed, keyOfName } from './skydns.ts';
 
 const Rcode = {
   NOERROR: 0,
@@ -30,22 +32,37 @@ const EDNS_UDP_BYTES = 1232;
 const TCP_BYTES = 65_535;
 export const MAX_QUERY_BYTES = EDNS_UDP_BYTES;
 const MAX_RECORDS = 256;
+const LOCAL_PAGE = { serializable: true, limit: MAX_RECORDS };
 const MAX_CONCURRENT_LOOKUPS = 256;
 const LOOKUP_TIMEOUT_MS = 2_000;
-const HOST_NAME = /^(?=.{1,253}$)[\w-]{1,63}(\.[\w-]{1,63})*\.?$/;
+/** Shorter than a resolver's patience, so that a stale answer still reaches it. */
+const CONFIRM_TIMEOUT_MS = 500;
+/** The option for extended errors, with the code "Stale Answer". The types of dns-packet lack it. */
+const STALE_ANSWER = { code: 15, data: Buffer.from([0, 3]) } as unknown as PacketOpt;
 
-type NamedRecord = InferOutput<typeof SkyDnsRecord> & { readonly name: string };
-type Result = { readonly rcode: number } & Pick<Packet, 'answers' | 'authorities' | 'additionals'>;
+interface Result extends Pick<Packet, 'answers' | 'authorities' | 'additionals'> {
+  readonly rcode: number;
+  readonly isStale?: boolean;
+}
+
+/** What a name selects of a service. The records at and below `key` come first, and else those with `tag`. */
+interface Selector {
+  readonly service: string;
+  readonly key: string | null;
+  readonly tag: string | null;
+}
 
 export class DnsResponder {
   readonly #kv: Kv;
   readonly #env: Env;
   readonly #zone: Zone;
+  readonly #hasLeader: () => boolean;
   /** Anybody may ask, so lookups get only a small share of each turn. */
   readonly #queue: WorkQueue;
   #lookups = 0;
 
-  constructor(kv: Kv, env: Env, zone: Zone) {
+  constructor(kv: Kv, env: Env, zone: Zone, hasLeader: () => boolean) {
+    this.#hasLeader = hasLeader;
     this.#kv = kv;
     this.#env = env;
     this.#zone = zone;
@@ -83,7 +100,7 @@ export class DnsResponder {
             extendedRcode: rcode >> 4,
             ednsVersion: 0,
             flags: edns.flags & dns.DNSSEC_OK,
-            options: [],
+            options: result.isStale ? [STALE_ANSWER] : [],
           },
         ]
       : [];
@@ -109,25 +126,30 @@ export class DnsResponder {
     if (question.class !== 'IN' || isTransfer || !`.${name}`.endsWith(`.${domain}`))
       return { rcode: Rcode.REFUSED };
     if (name === domain && question.type === 'SOA') return { rcode: Rcode.NOERROR, answers: [soaOf(domain)] };
-    // NXDOMAIN would tell resolvers that nothing exists below these names either (RFC 8020).
-    if ([domain, `_tcp.${domain}`, `_udp.${domain}`].includes(name)) return this.#noAnswer(Rcode.NOERROR);
-    // `_web._tcp` is the RFC 2782 spelling of `web`.
-    const relative = name.slice(0, -domain.length - 1).replace(/^_([^.]+)\._(tcp|udp)$/, '$1');
-    const isVisible = HOST_NAME.test(name) && isExposed(this.#zone, relative.split('.').at(-1)!);
-    if (!isVisible) return this.#noAnswer(Rcode.NXDOMAIN);
-    return this.#lookUp(question, keyOfName(`${relative}.${domain}`), maxBytes);
+    const relative = name.slice(0, -domain.length - 1);
+    // NXDOMAIN would tell resolvers that nothing exists below the zone, `_tcp` or `_TAG` either (RFC 8020).
+    if (/^(_[^.]*)?$/.test(relative)) return this.#noAnswer(Rcode.NOERROR);
+    const selector = selectorOf(relative, domain);
+    if (!HOST_NAME.test(name) || !isExposed(this.#zone, selector.service))
+      return this.#noAnswer(Rcode.NXDOMAIN);
+    return this.#lookUp(question, selector, maxBytes);
   }
 
-  async #lookUp(question: Question, key: string, maxBytes: number): Promise<Result> {
+  async #lookUp(question: Question, selector: Selector, maxBytes: number): Promise<Result> {
     if (this.#lookups >= MAX_CONCURRENT_LOOKUPS) return { rcode: Rcode.SERVFAIL };
     this.#lookups++;
     try {
-      // Reads that wait for the leader together all end in one turn, so only a cheap one does. After it the
-      // local store is recent enough for the costly one to be linearizable too.
-      await this.#kv.count(key, { timeoutMs: LOOKUP_TIMEOUT_MS });
-      return await this.#queue.admitAsync(async () =>
-        this.#answer(question, await this.#readLocally(key), maxBytes),
-      );
+      const serviceKey = keyOfName(`${selector.service}.${this.#zone.domain}`);
+      const isStale = !(await this.#confirm(serviceKey));
+      const { key, tag } = selector;
+      const answer = (found: readonly KeyValue[]): Result => this.#answer(question, found, maxBytes);
+      let result =
+        key === null ? answer([]) : await this.#queue.admitAsync(async () => answer(await this.#readSubtree(key)));
+      if (result.rcode === Rcode.NXDOMAIN && tag !== null) {
+        const tagged = await this.#readTagged(serviceKey, tag);
+        result = await this.#queue.admitAsync(async () => answer(tagged));
+      }
+      return isStale && result.rcode === Rcode.NXDOMAIN ? { rcode: Rcode.SERVFAIL } : { ...result, isStale };
     } catch {
       return { rcode: Rcode.SERVFAIL };
     } finally {
@@ -135,12 +157,39 @@ export class DnsResponder {
     }
   }
 
+  /**
+   * Reads that wait for the leader together all end in one turn, so only a cheap one does.
+   * @returns whether the local store is now recent enough for the costly ones to be linearizable too
+   */
+  async #confirm(key: string): Promise<boolean> {
+    if (!this.#hasLeader()) return false;
+    return this.#kv.count(key, { timeoutMs: CONFIRM_TIMEOUT_MS }).then(
+      () => true,
+      () => false,
+    );
+  }
+
   /** @returns the keys at and below `key` */
-  async #readLocally(key: string): Promise<KeyValue[]> {
-    const options = { serializable: true, limit: MAX_RECORDS };
-    const read = this.#kv.txn().do(op.get(key, options), op.get(prefix(`${key}/`), options));
+  async #readSubtree(key: string): Promise<KeyValue[]> {
+    const read = this.#kv.txn().do(op.get(key, LOCAL_PAGE), op.get(prefix(`${key}/`), LOCAL_PAGE));
     const { responses } = await read.commit({ timeoutMs: LOOKUP_TIMEOUT_MS });
     return responses.flatMap((response) => (response.kind === 'range' ? response.kvs : []));
+  }
+
+  /** Each page takes its own turn in the queue, so that a large service holds up no other lookup. */
+  async #readTagged(serviceKey: string, tag: string): Promise<KeyValue[]> {
+    const found: KeyValue[] = [];
+    let { key, end } = prefix(`${serviceKey}/`);
+    for (let hasMore = true; hasMore && found.length < MAX_RECORDS;) {
+      hasMore = await this.#queue.admitAsync(async () => {
+        const options = { ...LOCAL_PAGE, timeoutMs: LOOKUP_TIMEOUT_MS };
+        const { kvs, more } = await this.#kv.range(between(key, end), options);
+        found.push(...kvs.filter((kv) => hasTag(kv, tag)));
+        if (more) key = Buffer.concat([kvs.at(-1)!.key, Uint8Array.of(0)]);
+        return more;
+      });
+    }
+    return found.slice(0, MAX_RECORDS);
   }
 
   #answer(question: Question, found: readonly KeyValue[], maxBytes: number): Result {
@@ -161,29 +210,19 @@ export class DnsResponder {
   }
 }
 
-/** Parses records only until their distinct answers overflow the packet. */
-function collectAnswers(question: Question, found: readonly KeyValue[], maxBytes: number) {
-  const records: NamedRecord[] = [];
-  const answers = new Map<string, Answer>();
-  let bytes = 0;
-  for (const kv of found) {
-    if (bytes > maxBytes) break;
-    const record = parseNamedRecord(kv);
-    if (record === null) continue;
-    records.push(record);
-    for (const answer of answersOf(question, record)) {
-      const identity = answer.type === 'TXT' ? record.text : JSON.stringify({ ...answer, ttl: 0 });
-      if (!answers.has(identity)) bytes += encodeRecord(answer, question).length;
-      answers.set(identity, answer);
-    }
-  }
-  return { records, answers: [...answers.values()] };
-}
-
-function parseNamedRecord(kv: KeyValue): NamedRecord | null {
-  const record = parseRecord(SkyDnsRecord, kv);
-  const name = nameOfKey(kv.name);
-  return record !== null && HOST_NAME.test(name) ? { ...record, name } : null;
+/** @param relative a name without the zone, in lower case */
+function selectorOf(relative: string, domain: string): Selector {
+  // `_web._tcp` is the RFC 2782 spelling of `web`. As in Consul, a tag may stand in the protocol's place.
+  const [, service, protocol] = /^_([^.]+)\._([^.]+)$/.exec(relative) ?? [];
+  if (service !== undefined && protocol !== 'tcp' && protocol !== 'udp')
+    return { service, key: null, tag: protocol! };
+  const name = service ?? relative;
+  const dot = name.lastIndexOf('.');
+  return {
+    service: name.slice(dot + 1),
+    key: keyOfName(`${name}.${domain}`),
+    tag: dot === -1 ? null : name.slice(0, dot),
+  };
 }
 
 /** Accepts exactly one question and at most an OPT record; nothing else reaches the decoder. */
@@ -204,37 +243,4 @@ function decodeQuery(message: Buffer) {
   } catch {
     return null;
   }
-}
-
-function answersOf({ name, type }: Question, record: NamedRecord): Answer[] {
-  const { host, port, priority, weight, ttl } = record;
-  if (type === 'SRV') {
-    const target = isIP(host) === 0 ? host : record.name;
-    return HOST_NAME.test(target) ? [{ name, type, ttl, data: { target, port, priority, weight } }] : [];
-  }
-  if (type === 'TXT') {
-    // A string in a TXT record holds 255 bytes.
-    const text = Buffer.from(record.text);
-    const data = Array.from({ length: Math.ceil(text.length / 255) }, (_, i) =>
-      text.subarray(i * 255, (i + 1) * 255),
-    );
-    return data.length > 0 ? [{ name, type, ttl, data }] : [];
-  }
-  // ANY may be answered with a subset of the records (RFC 8482).
-  return addressOf({ ...record, name }).filter((answer) => [answer.type, 'ANY'].includes(type));
-}
-
-function addressOf({ name, host, ttl }: NamedRecord): Answer[] {
-  const family = host.includes('%') ? 0 : isIP(host);
-  if (family === 0) return [];
-  if (family === 4) return [{ name, type: 'A', ttl, data: host }];
-  return [
-    { name, type: 'AAAA', ttl, data: new net.SocketAddress({ address: host, family: 'ipv6' }).address },
-  ];
-}
-
-function soaOf(domain: string): Answer {
-  const timers = { refresh: 3600, retry: 600, expire: 86_400, minimum: DNS_TTL_SEC };
-  const data = { mname: domain, rname: `hostmaster.${domain}`, serial: 1, ...timers };
-  return { name: domain, type: 'SOA', ttl: DNS_TTL_SEC, data };
 }

@@ -8,6 +8,7 @@ import { ROOT_ONLY, read, write } from '../auth/access.ts';
 import { isRegistryAccess } from '../auth/registry-caller.ts';
 import { loadConfig } from '../config/load.ts';
 import { parseCheckTarget } from '../config/registry.ts';
+import { Histogram } from '../runtime/histogram.ts';
 import { allowList } from './allow-list.ts';
 import { Checks, MAX_CONCURRENT_PROBES } from './checks.ts';
 import { DnsResponder } from './dns.ts';
@@ -53,22 +54,29 @@ test("the registry's identity can write derived records and nothing else", () =>
 function scheduled(count: number, status: Instance['status'] = 'passing') {
   const env = new SimEnv();
   const probes: ((failure: string | null) => void)[] = [];
-  const checks = new Checks(
-    env,
-    () => new Promise((resolve) => probes.push(resolve)),
-    () => {},
-  );
+  const probe = () => new Promise<string | null>((resolve) => probes.push(resolve));
+  const checks = new Checks(env, probe, new Histogram([]), () => {});
   const check = { type: 'tcp', intervalMs: 100, timeoutMs: 100, failures: 2 } as const;
-  const common = { name: 'a', address: '::1', port: 1, tags: [], revision: 1, reason: '', check };
-  const instances = Array.from({ length: count }, (_, i): Instance => ({ ...common, id: `${i}`, status }));
-  checks.assign(instances);
+  const common = {
+    name: 'a',
+    address: '::1',
+    port: 1,
+    tags: [],
+    revision: 1,
+    createRevision: 1,
+    reason: '',
+    check,
+  };
+  const instances = Array.from({ length: count }, (_, i) => ({ ...common, id: `${i}`, status }));
+  for (const instance of instances) checks.update(instance.id, instance);
+  env.advance(101);
   const finishOne = async (failure: string | null) => {
     probes.shift()!(failure);
     await Promise.resolve();
     env.advance(101);
-    return checks.resultOf(instances[0]!)?.status;
+    return checks.update('0', instances[0]!)?.status;
   };
-  return { checks, instances, probes, finishOne };
+  return { env, checks, instances, probes, finishOne };
 }
 
 test('only consecutive failures count', async () => {
@@ -82,8 +90,9 @@ test('concurrent probes are bounded, and none starts for a removed instance', as
   const { checks, probes, finishOne } = scheduled(MAX_CONCURRENT_PROBES + 5);
   await finishOne(null);
   expect(probes).toHaveLength(MAX_CONCURRENT_PROBES);
-  checks.assign([]);
-  await finishOne(null);
+  checks.clear();
+  probes.shift()!(null);
+  await setImmediate();
   expect(probes).toHaveLength(MAX_CONCURRENT_PROBES - 1);
 });
 
@@ -91,18 +100,20 @@ test.each([
   ['passing', 'failing'],
   ['failing', 'passing'],
 ] as const)('the check of a %s instance does not wait for a backlog of %s ones', async (status, crowd) => {
-  const { checks, instances, probes, finishOne } = scheduled(4 * MAX_CONCURRENT_PROBES, crowd);
+  const { env, checks, instances, probes, finishOne } = scheduled(4 * MAX_CONCURRENT_PROBES, crowd);
   const other = { ...instances[0]!, name: 'b', status };
-  checks.assign([...instances, other]);
+  checks.update('other', other);
+  env.advance(101);
   await finishOne(null);
   probes.reverse();
   await finishOne(null);
-  expect(checks.resultOf(other)?.status).toBe('passing');
+  expect(checks.update('other', other)?.status).toBe('passing');
 });
 
-test('DNS fails without a quorum, ignores responses and survives damaged queries', async () => {
-  const kv = new Kv({ unary: () => Promise.reject(new Error('no leader')) });
-  const responder = new DnsResponder(kv, new SimEnv(), { domain: 'test', services: ['web'] });
+test('DNS fails without its store, ignores responses and survives damaged queries', async () => {
+  const kv = new Kv({ unary: () => Promise.reject(new Error('stopped')) });
+  const env = Object.assign(new SimEnv(), { afterPoll: queueMicrotask });
+  const responder = new DnsResponder(kv, env, { domain: 'test', services: ['web'] }, () => true);
   const questions = [{ name: 'wEb.Test', type: 'A' } as const];
   const query = dns.encode({ id: 7, questions, additionals: [{ type: 'OPT', name: '.' } as dns.OptAnswer] });
   const response = (await responder.respond(query, 'udp'))!;
@@ -126,7 +137,7 @@ function serving(records: readonly object[]) {
   const reply = { header: {}, responses: [{ responseRange: { header: {}, kvs } }] };
   const kv = new Kv({ unary: async ({ response }) => response.decode(response.encode(reply as never)) });
   const env = new SimEnv();
-  const responder = new DnsResponder(kv, env, { domain: 'test', services: ['web'] });
+  const responder = new DnsResponder(kv, env, { domain: 'test', services: ['web'] }, () => true);
   const query = dns.encode({ questions: [{ name: 'web.test', type: 'A' }] });
   const responses: dns.DecodedPacket[] = [];
   const ask = (protocol: 'udp' | 'tcp') =>

@@ -23,10 +23,11 @@ export const SkyDnsRecord = v.object({
 /** Marks a record that the registry wrote. It never changes or deletes any other. */
 export const ManagedRecord = v.object({ managedBy: v.literal('quorate') });
 
-export function recordOf({ address, port, tags }: Instance): string {
+export function recordOf({ address, port, weight, tags }: Instance): string {
   return JSON.stringify({
     host: address,
     port,
+    weight,
     text: tags.join(' '),
     ttl: DNS_TTL_SEC,
     managedBy: 'quorate',

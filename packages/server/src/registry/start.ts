@@ -8,12 +8,15 @@ import type { Feature } from '../http/feature.ts';
 import type { ServedMember } from '../member/views.ts';
 import type { DescriptorReserve } from '../runtime/node/descriptor-reserve.ts';
 import { LocalClient } from '../services/local-client.ts';
-import { allowList } from './allow-list.ts';
-import type { Probe } from './checks.ts';
+import { HostResolver } from '../transport/host-resolver.ts';
+import { allowedProbe } from './allowed-probe.ts';
 import { DnsResponder } from './dns.ts';
+import { reconcileWhileLeading } from './leading.ts';
 import { listenForDns } from './node/dns-listener.ts';
 import { probe } from './node/health-probe.ts';
-import { Reconciler } from './reconciler.ts';
+
+/** Names that hang must leave a thread for the lookups of peers. libuv runs only two at a time. */
+const MAX_LOOKUPS = 1;
 
 /** Runs until the member stops. @throws the error of a DNS listener that cannot be bound */
 export async function startRegistry(
@@ -24,7 +27,7 @@ export async function startRegistry(
 ): Promise<Feature> {
   const { env } = member;
   const client = new LocalClient({ handlers, env, metadata: REGISTRY_CREDENTIALS, peer: 'service registry' });
-  const responder = new DnsResponder(client.kv, env, config.zone);
+  const responder = new DnsResponder(client.kv, env, config.zone, () => member.leader !== 0n);
   for (const url of config.dnsListeners) {
     // Otherwise `::` would also take the port of a listener for IPv4.
     const ipv6Only = config.dnsListeners.some(
@@ -38,21 +41,6 @@ export async function startRegistry(
     env.log.log('info', 'serving DNS', { ...url, ...config.zone });
   }
 
-  const isAllowed = allowList(config.checkTargets);
-  const probeIfAllowed: Probe = async (address, port, check, signal) =>
-    isAllowed(address, port) ? probe(address, port, check, signal) : 'not allowed by --health-check-allow';
-  let reconciler: Reconciler | null = null;
-  const onLeader = (leader: bigint): void => {
-    reconciler?.stop();
-    reconciler = null;
-    if (leader !== member.memberId || member.ended) return;
-    const started = new Reconciler(client, env, config.zone, probeIfAllowed);
-    reconciler = started;
-    // Not from inside the consensus driver, which is what announces a new leader.
-    env.afterPoll(() => void started.run());
-  };
-  member.onLeaderChange(onLeader);
-  onLeader(member.leader);
-  void member.halted.then(() => reconciler?.stop());
-  return {};
+  const allowed = allowedProbe(config.checkTargets, new HostResolver(env, undefined, MAX_LOOKUPS), probe);
+  return { metrics: reconcileWhileLeading(member, client.kv, config.zone, allowed) };
 }

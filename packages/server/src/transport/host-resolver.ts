@@ -1,5 +1,5 @@
 /**
- * Limits DNS lookups for peers.
+ * Limits DNS lookups, as for peers and health checks.
  *
  * A lookup occupies one of libuv's four pool threads until it completes, so a hanging name server could block
  * them all. Lookups of one name are therefore shared, and their total is limited. The socket is given the
@@ -14,6 +14,8 @@ import type { Env } from '../env.ts';
 
 /** Leaves one pool thread for other work. */
 const MAX_LOOKUPS = 3;
+/** Names may come from clients, so only the latest ones are remembered. */
+const MAX_REMEMBERED_HOSTS = 50_000;
 
 /** There are no addresses after an error, or if the host needs no lookup. */
 export type LookupDone = (error: Error | null, addresses?: LookupAddress[]) => void;
@@ -30,10 +32,12 @@ export class HostResolver {
   /** By host name, if its latest lookup succeeded. */
   readonly #lastAddresses = new Map<string, LookupAddress[]>();
   /** Host names whose lookup has not started. */
-  #waiting: string[] = [];
+  readonly #waiting = new Set<string>();
+  readonly #maxLookups: number;
   #running = 0;
 
-  constructor(env: Env, lookup: Lookup = systemLookup) {
+  constructor(env: Env, lookup: Lookup = systemLookup, maxLookups = MAX_LOOKUPS) {
+    this.#maxLookups = maxLookups;
     this.#env = env;
     this.#lookup = lookup;
   }
@@ -51,6 +55,7 @@ export class HostResolver {
     };
     const timer = this.#env.setTimer(timeoutMs, () => {
       waiters.delete(waiter);
+      if (waiters.size === 0 && this.#waiting.delete(host)) this.#waiters.delete(host);
       const addresses = this.#lastAddresses.get(host);
       done(addresses === undefined ? new Error(`no address for ${host} in time`) : null, addresses);
     });
@@ -58,25 +63,30 @@ export class HostResolver {
     this.#run();
   }
 
-  /** Queues a lookup unless there is one. It cannot be cancelled, so it may outlast its waiters. */
+  /**
+   * Queues a lookup unless there is one. Once begun it cannot be cancelled, so it may outlast its waiters.
+   */
   #waitersFor(host: string): Set<LookupDone> {
     let waiters = this.#waiters.get(host);
     if (waiters === undefined) {
       waiters = new Set();
       this.#waiters.set(host, waiters);
-      this.#waiting.push(host);
+      this.#waiting.add(host);
     }
     return waiters;
   }
 
   #run(): void {
-    while (this.#running < MAX_LOOKUPS && this.#waiting.length > 0) {
-      const host = this.#waiting.shift()!;
+    for (const host of this.#waiting) {
+      if (this.#running >= this.#maxLookups) return;
+      this.#waiting.delete(host);
       this.#running++;
       this.#lookup(host, (error, addresses) => {
         this.#running--;
-        if (addresses === undefined) this.#lastAddresses.delete(host);
-        else this.#lastAddresses.set(host, addresses);
+        this.#lastAddresses.delete(host);
+        if (addresses !== undefined) this.#lastAddresses.set(host, addresses);
+        if (this.#lastAddresses.size > MAX_REMEMBERED_HOSTS)
+          this.#lastAddresses.delete(this.#lastAddresses.keys().next().value!);
         const waiters = this.#waiters.get(host) ?? [];
         this.#waiters.delete(host);
         this.#run();

@@ -68,7 +68,10 @@ const Key = v.pipe(Text, v.nonEmpty('a key or prefix is required'));
 const VALUE = { value: v.optional(Text), valueBase64: v.optional(Base64) };
 /** `parseRegistration` checks their values. */
 const REGISTRATION = Object.fromEntries(
-  ['name', 'id', 'address', 'port', 'tags', 'ttlSec', 'check'].map((name) => [name, v.optional(v.unknown())]),
+  ['name', 'id', 'address', 'port', 'tags', 'meta', 'weight', 'ttlSec', 'check'].map((name) => [
+    name,
+    v.optional(v.unknown()),
+  ]),
 );
 
 function invalid(message: string): never {

@@ -5,7 +5,7 @@ import { hostPort } from '@quorate/client/recipes';
 import { GrpcClient, Status } from '@quorate/grpc-server';
 import { grpcStatusName, HealthCheckResponse_ServingStatus, services } from '@quorate/proto';
 import { whenDialAllowed } from '../../runtime/node/descriptor-reserve.ts';
-import type { Probe } from '../checks.ts';
+import type { AddressProbe } from '../allowed-probe.ts';
 
 const { Check } = services['grpc.health.v1.Health'];
 
@@ -14,7 +14,7 @@ const MAX_RESPONSE_BYTES = 16 * 1024;
 
 type Done = (failure: string | null) => void;
 
-export const probe: Probe = async (address, port, check, signal) => {
+export const probe: AddressProbe = async (address, port, check, signal, host = address) => {
   // Waiting is no verdict: a shortage of descriptors here says nothing about the instance.
   await whenDialAllowed(signal);
   if (signal.aborted) return 'timed out';
@@ -25,8 +25,8 @@ export const probe: Probe = async (address, port, check, signal) => {
   signal.addEventListener('abort', abort);
   socket.on('error', ({ code }: NodeJS.ErrnoException) => done(code ?? 'connection failed'));
   socket.once('connect', () => {
-    if (check.type === 'http') probeHttp(socket, hostPort(address, port), check.path, done);
-    else if (check.type === 'grpc') probeGrpc(socket, hostPort(address, port), check.service, done);
+    if (check.type === 'http') probeHttp(socket, hostPort(host, port), check.path, done);
+    else if (check.type === 'grpc') probeGrpc(socket, hostPort(host, port), check.service, done);
     else done(null);
   });
   try {

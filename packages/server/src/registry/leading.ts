@@ -1,0 +1,33 @@
+/** Gives each term in which this member leads a reconciler of its own. */
+import type { Kv } from '@quorate/client/internal';
+import type { Zone } from '../config/registry.ts';
+import type { ServedMember } from '../member/views.ts';
+import { exponentialBuckets, Histogram } from '../runtime/histogram.ts';
+import type { MetricsSource } from '../runtime/metrics-source.ts';
+import type { Probe } from './checks.ts';
+import { Reconciler } from './reconciler.ts';
+
+/** Runs until the member stops. */
+export function reconcileWhileLeading(member: ServedMember, kv: Kv, zone: Zone, probe: Probe): MetricsSource {
+  const { env, store } = member;
+  const lagSeconds = new Histogram(exponentialBuckets(0.001, 2, 17));
+  let reconciler: Reconciler | null = null;
+  const onLeader = (leader: bigint): void => {
+    reconciler?.stop();
+    const isLeading = leader === member.memberId && !member.ended;
+    reconciler = isLeading ? new Reconciler({ kv, store, env, zone, probe, lagSeconds }) : null;
+    reconciler?.updateAll();
+  };
+  member.onLeaderChange(onLeader);
+  member.onApplied((batch) => reconciler?.onApplied(batch));
+  member.onStoreReplaced(() => reconciler?.updateAll());
+  onLeader(member.leader);
+  void member.halted.then(() => reconciler?.stop());
+  return {
+    collect(sink) {
+      sink.value('quorate_registry_checks', reconciler?.checkCount ?? 0);
+      sink.value('quorate_registry_pending_updates', reconciler?.markedCount ?? 0);
+      sink.histogram('quorate_registry_check_lag_seconds', lagSeconds);
+    },
+  };
+}
