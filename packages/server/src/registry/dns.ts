@@ -144,7 +144,9 @@ export class DnsResponder {
       const { key, tag } = selector;
       const answer = (found: readonly KeyValue[]): Result => this.#answer(question, found, maxBytes);
       let result =
-        key === null ? answer([]) : await this.#queue.admitAsync(async () => answer(await this.#readSubtree(key)));
+        key === null
+          ? answer([])
+          : await this.#queue.admitAsync(async () => answer(await this.#readSubtree(key)));
       if (result.rcode === Rcode.NXDOMAIN && tag !== null) {
         const tagged = await this.#readTagged(serviceKey, tag);
         result = await this.#queue.admitAsync(async () => answer(tagged));
