@@ -19,8 +19,15 @@ import findReference from '../../tests/reference/global-setup.ts';
 import { type Case, type Group, groups, quick } from './cases.ts';
 import { CTL_START_CASE, compareCtlStart } from './ctl-start.ts';
 import { comparePastCounts, PAST_COUNT_CASE } from './features/past-count.ts';
+import {
+  measureRegistryChanges,
+  measureRegistryChecks,
+  REGISTRY_CHANGE_CASE,
+  REGISTRY_CHECKS_CASE,
+} from './features/registry.ts';
 import { compareRestores, RESTORE_CASE } from './features/restore.ts';
 import type { Course } from './features/support.ts';
+import { compareV2, V2_CASE } from './features/v2.ts';
 import { median, type Run, SERVERS, type ServerName } from './figures.ts';
 import { buildGoGenerator } from './go-generator.ts';
 import { GeneratorProcess } from './load/generator-process.ts';
@@ -60,6 +67,13 @@ const extras = [
   { file: 'sdk.md', names: sdkRows.map(({ name }) => name), compare: compareClients },
   { file: 'raft-library.md', names: [RAFT_LIBRARY_CASE], compare: compareLibraries },
   { file: 'ctl.md', names: [CTL_START_CASE], compare: () => compareCtlStart(10 * repeats) },
+  {
+    file: 'registry.md',
+    names: [REGISTRY_CHANGE_CASE],
+    compare: () => measureRegistryChanges(featureCourse()),
+  },
+  { file: 'checks.md', names: [REGISTRY_CHECKS_CASE], compare: () => measureRegistryChecks(featureCourse()) },
+  { file: 'v2.md', names: [V2_CASE], compare: () => compareV2(featureCourse()) },
   { file: 'restore.md', names: [RESTORE_CASE], compare: () => compareRestores(featureCourse()) },
   { file: 'past-count.md', names: [PAST_COUNT_CASE], compare: () => comparePastCounts(featureCourse()) },
 ].filter(({ names }) => names.some((name) => wanted.test(name)));

@@ -154,7 +154,9 @@ test('DNS queries that do not fit into the time slice wait for a later turn', as
   const { env, ask, turn, responses } = serving([{ host: '10.0.0.1' }]);
   env.costPerLookMs = 10;
   for (let i = 0; i < 3; i++) ask('udp');
-  for (const answered of [1, 2, 3]) {
+  await setImmediate();
+  expect(responses).toHaveLength(1);
+  for (const answered of [2, 3]) {
     await turn();
     expect(responses).toHaveLength(answered);
   }
