@@ -5,8 +5,8 @@ import { inByteOrder } from '../auth/auth-store.ts';
 import type { LimitOperation } from '../limits/operations.ts';
 import { MAX_PREFIX_BYTES, type Quota } from '../limits/quota.ts';
 import type { ServedMember } from '../member/views.ts';
+import { confirmReadFor } from './confirm-read.ts';
 import type { ResponseHeader } from './header.ts';
-import type { ReadAdmission } from './read-admission.ts';
 import { fail, proposeFor, type Route, unaryRoute } from './unary.ts';
 
 const Quorate = services['quoratepb.Quorate'];
@@ -15,7 +15,7 @@ const Quorate = services['quoratepb.Quorate'];
 const MIN_HISTORY_BYTES = 16 * 1024 * 1024;
 const BAD_BOUND = `a bound must be between 0 and ${Number.MAX_SAFE_INTEGER}`;
 
-export function limitHandlers(member: ServedMember, header: ResponseHeader, reads: ReadAdmission): Route[] {
+export function limitHandlers(member: ServedMember, header: ResponseHeader): Route[] {
   const { store, quotas, userLimits } = member;
 
   function describe(quota: Quota): Init<WireQuota> {
@@ -55,7 +55,7 @@ export function limitHandlers(member: ServedMember, header: ResponseHeader, read
     answer: (request: Request) => Init<Response>,
   ): Route {
     return unaryRoute(member, method, (request, call, encodedBytes) =>
-      reads.confirm(call.deadlineMs, encodedBytes, (error) =>
+      confirmReadFor(member, call, encodedBytes, (error) =>
         reply(call, method, error, () => answer(request)),
       ),
     );

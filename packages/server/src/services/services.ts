@@ -100,7 +100,7 @@ export function createServices(member: ServedMember, options: ServiceOptions = {
           if (stopServingOnDefragment) health.setDefragmenting(false);
         };
       }),
-      ...limitHandlers(member, header, reads),
+      ...limitHandlers(member, header),
       ...lockHandlers(queue, header),
       ...election.handlers,
       ...health.handlers,
