@@ -148,7 +148,7 @@ describe('coordination', () => {
       expect(await queue.take({ waitMs: 0 })).toBeNull();
     }
     expect(await Promise.all(takes)).toEqual(['left', 'a', 'b', 'c']);
-    expect(await ctl('queue stats fair')).toBe('ready: 0\ndelivered: 3\nwaiting: 0');
+    expect(await ctl('queue stats fair')).toBe('ready: 0\ndelivered: 3\nwaiting: 0\ndelayed: 0\ndead: 0');
   });
 
   test('behind a long line, a consumer gets the first item that nobody in it is due', async () => {
@@ -226,10 +226,58 @@ describe('coordination', () => {
       await ctl(`queue ack q ${body.receipt}`);
     }
     expect(await status('POST /queues/q/take')).toBe(204);
-    expect(await client.kv.count(prefix('/quorate/queues/q/'))).toBe(1);
+    const { kvs } = await client.kv.range(prefix('/quorate/queues/q/'));
+    expect(kvs.map(({ name }) => name.split('/').at(-1))).toEqual(['cursor', 'sequence']);
+  });
+
+  test('batches, delays and dead letters work over HTTP and on the command line', async () => {
+    await call('POST /queues/jobs', { value: 'later', delayMs: 3_600_000 });
+    await ctl('queue push jobs later --delay 1h');
+    for (const value of 'abcdefgh') await call('POST /queues/jobs', { value });
+    type Batch = { deliveries: { id: string; receipt: string }[] };
+    const { deliveries: viaHttp } = (await call<Batch>('POST /queues/jobs/take', { limit: 4, ttlSec: 600 }))
+      .body;
+    const { deliveries: viaCtl } = JSON.parse(
+      await ctl('queue take jobs --limit 9 --ttl 600 -w json'),
+    ) as Batch;
+    const [a, b, c, d, e, f, g, h] = [...viaHttp, ...viaCtl].map(({ receipt }) => receipt);
+    expect((await call('POST /queues/jobs/take', { limit: 4 })).body).toEqual({ deliveries: [] });
+    await ctl(`queue ack jobs ${a} ${b}`);
+    expect((await call('POST /queues/jobs/ack', { receipts: [b, c] })).body).toEqual({
+      acked: [false, true],
+    });
+    await expect(ctl(`queue ack jobs ${c} ${d}`)).rejects.toThrow(`has ended: ${c}\n`);
+    await call('POST /queues/jobs/release', { receipt: e, delayMs: 3_600_000 });
+    await ctl(`queue release jobs ${f} --delay 1h`);
+    await call('POST /queues/jobs/bury', { receipt: g, reason: 'bad' });
+    await ctl(`queue bury jobs ${h} --reason worse`);
+    const stats = { ready: 0, delivered: 0, waiting: 0, delayed: 4, dead: 2 };
+    expect((await call('GET /queues/jobs')).body).toEqual(stats);
+    const [first, second] = viaCtl.slice(2).map(({ id }) => id);
+    const { body } = await call(`GET /queues/jobs/dead?after=${first}&limit=5`);
+    expect(body).toMatchObject({ deadLetters: [{ id: second, value: 'h', attempts: 1, reason: 'worse' }] });
+    expect(JSON.parse(await ctl(`queue dead jobs --after ${first} -w json`))).toEqual(body);
+    expect(await status(`POST /queues/jobs/dead/${first}/revive`)).toBe(204);
+    await ctl(`queue discard jobs ${second}`);
+    expect(await status(`DELETE /queues/jobs/dead/${second}`)).toBe(404);
+    await expect(ctl(`queue revive jobs ${second}`)).rejects.toThrow('no such dead letter');
+    expect((await call('GET /queues/jobs')).body).toEqual({ ...stats, ready: 1, dead: 0 });
+  });
+
+  test('queue consume gives each item to a program, whose exit code decides', async () => {
+    const queue = new Queue(client, 'shell');
+    await queue.push('input');
+    await expect(ctl('queue consume shell -- /no/such/program')).rejects.toThrow('/no/such/program');
+    expect(await ctl('queue consume shell -- /bin/cat', true)).toBe('input');
+    await queue.push('fails');
+    expect(await ctl('queue consume shell --max-attempts 1 -- /bin/false', true)).toContain('exit status 1');
+    expect(await queue.stats()).toMatchObject({ ready: 0, delivered: 0, dead: 1 });
   });
 
   test.each([
+    ['POST /queues/strict/ack', {}, 'either receipt or receipts'],
+    ['POST /queues/strict/take', { limit: 0 }, 'above 0'],
+    ['GET /queues/strict/dead?limit=many', undefined, 'limit'],
     ['POST /counters/strict?delta=10', undefined, 'it belongs in the JSON body'],
     ['POST /queues/strict/take', { wait: 1 }, 'it belongs in the query'],
     ['POST /queues/strict/take?ttlSec=1', undefined, 'ttlSec'],

@@ -5,6 +5,7 @@ export { searchPage, textPattern } from './inspect/search-page.ts';
 export { Kv } from './kv.ts';
 export { between, type KeyRange, type KeySelector, keyAfter, prefix, toRange } from './range.ts';
 export { type ListingRead, type ListingReader, listedRange, readListing } from './recipes/listing.ts';
+export { itemToJson } from './recipes/queue/json.ts';
 export {
   checkTarget,
   type HealthRecord,

@@ -6,17 +6,17 @@ import { localError } from './errors.ts';
 import type { Kv } from './kv.ts';
 import { copyRange, type KeyRange, type KeySelector, prefixEnd } from './range.ts';
 import { type KeyValue, withBytes } from './response.ts';
-import type { Comparison } from './txn.ts';
+import type { Comparison, Op } from './txn.ts';
 import type { Watch, WatchBatch, WatchEvent } from './watch.ts';
 
 const KV = services['etcdserverpb.KV'];
 
-/** Marks a condition whose key has its prefix already. */
+/** Marks a condition or an operation whose key has its prefix already. */
 const ABSOLUTE = Symbol('absolute');
 
-/** A condition that means the same key in whichever namespace it is used. */
-export function absolute(comparison: Comparison): Comparison {
-  return Object.assign(comparison, { [ABSOLUTE]: true });
+/** A condition or an operation that means the same key in whichever namespace it is used. */
+export function absolute<Part extends Comparison | Op>(part: Part): Part {
+  return Object.assign(part, { [ABSOLUTE]: true });
 }
 
 type Caller = ConstructorParameters<typeof Kv>[0];
@@ -127,7 +127,7 @@ export class KeyPrefix {
     });
     return {
       compare: compare.map((each) => (ABSOLUTE in each ? each : this.request(each))),
-      success: success.map(toOp),
+      success: success.map((each) => (ABSOLUTE in each ? each : toOp(each))),
       failure: failure.map(toOp),
     };
   }

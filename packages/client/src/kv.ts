@@ -61,7 +61,8 @@ const RULES = {
 
 /** Reads and writes keys. */
 export class Kv {
-  private readonly rpc: Pick<RpcClient, 'unary'>;
+  /** @internal */
+  readonly rpc: Pick<RpcClient, 'unary'>;
 
   constructor(rpc: Pick<RpcClient, 'unary'>) {
     this.rpc = rpc;

@@ -35,6 +35,8 @@ export interface Transaction {
   put(key: Bytes, value: Bytes, options?: Lifetime): void;
   /** Deletes one key when the transaction commits. */
   delete(key: Bytes): void;
+  /** @internal Adds an operation on a key that the function does not use otherwise, as `Txn.do` does. */
+  do(added: Op): void;
 }
 
 const RULES: Rules<TransactOptions> = { guard: is.object, signal: is.signal };
@@ -79,6 +81,7 @@ class Run implements Transaction {
   /** By the key or range that each is about. */
   private readonly conditions = new Map<string, Comparison>();
   private readonly writes = new Map<string, Write>();
+  private readonly added: Op[] = [];
 
   constructor(client: Namespace, signal: AbortSignal | undefined) {
     this.client = client;
@@ -125,13 +128,18 @@ class Run implements Transaction {
     this.write({ key: copyBytes(key), value: null, lifetime: {} });
   }
 
+  do(added: Op): void {
+    this.checkIsRunning();
+    this.added.push(added);
+  }
+
   /** @returns false after a conflict */
   async commit(guard: Comparison | undefined): Promise<boolean> {
     // Reads at one revision are serializable as they are.
-    if (this.writes.size === 0 && guard === undefined) return true;
+    if (this.writes.size + this.added.length === 0 && guard === undefined) return true;
     const { kv, lease } = this.client;
     const leaseByTtl = new Map<number, bigint>();
-    const ops: Op[] = [];
+    const ops = [...this.added];
     for (const { key, value, lifetime } of this.writes.values()) {
       const { ttlSec, ...options } = lifetime;
       if (ttlSec !== undefined && !leaseByTtl.has(ttlSec))
@@ -159,9 +167,13 @@ class Run implements Transaction {
   }
 
   private write(write: Write): void {
+    this.checkIsRunning();
+    this.writes.set(idOf(write.key), write);
+  }
+
+  private checkIsRunning(): void {
     if (this.isOver)
       throw localError('INVALID_ARGUMENT', 'the function of this transaction has already ended');
-    this.writes.set(idOf(write.key), write);
   }
 
   private async read(range: KeyRange): Promise<RangeResult> {

@@ -1,4 +1,5 @@
 import { expect, test, vi } from 'vitest';
+import { fromStatus } from '../src/errors.ts';
 import {
   Barrier,
   Counter,
@@ -8,11 +9,12 @@ import {
   ServiceRegistry,
 } from '../src/recipes/index.ts';
 
-/** A client whose server never answers. */
+/** A client whose server runs no procedures, and never answers anything else. */
 function frozenClient() {
   const ask = vi.fn(() => new Promise(() => {}));
   const txn = { if: () => txn, do: () => txn, commit: ask };
-  return { ask, client: { kv: { get: ask, range: ask, txn: () => txn } } as unknown as RecipeClient };
+  const rpc = { unary: () => Promise.reject(fromStatus(12, 'unknown service')) };
+  return { ask, client: { kv: { get: ask, range: ask, txn: () => txn, rpc } } as unknown as RecipeClient };
 }
 
 const calls: [string, (client: RecipeClient, signal: AbortSignal) => Promise<unknown>][] = [

@@ -128,6 +128,22 @@ describe.each(kinds)('on %s', (kind) => {
     await eventually(async () => expect(await texts()).toEqual({ kept: 'new' }));
   });
 
+  test('competing programs share a queue and a counter', async () => {
+    await times(60, (i) => new Queue(app, 'q').push(`${i}`));
+    const stopping = new AbortController();
+    const seen: string[] = [];
+    await times(3, () => {
+      const own = client.namespace(root);
+      const handler = async ({ value }: { value: Uint8Array }) => {
+        seen.push(toText(value));
+        if ((await new Counter(own, 'c').add()) === 60) stopping.abort();
+      };
+      return new Queue(own, 'q').consume(handler, { ...HOLD, concurrency: 50, signal: stopping.signal });
+    });
+    expect([seen.length, new Set(seen).size]).toEqual([60, 60]);
+    expect(await new Queue(app, 'q').stats()).toMatchObject({ ready: 0, delivered: 0 });
+  });
+
   test('results print as text and pass JSON.stringify', async () => {
     await using session = await openLeaseSession(app, HOLD);
     await app.kv.put('k', 'hello', { lease: session.leaseId });

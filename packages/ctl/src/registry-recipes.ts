@@ -5,10 +5,13 @@ import type { FlagSpecs } from './flags.ts';
 
 type Action = keyof typeof import('./commands/recipes.ts').actions;
 
-/** @param usage `<required>` and `[optional]` arguments, which also determine how many are accepted */
+/**
+ * @param usage `<required>` and `[optional]` arguments, which also determine how many are accepted. One that
+ *   ends in `...` may be repeated.
+ */
 function command(action: Action, usage: string, summary: string, flags: FlagSpecs = {}): Command {
   const required = usage.split('<').length - 1;
-  const optional = usage.split('[').length - 1;
+  const optional = usage.includes('...') ? Number.POSITIVE_INFINITY : usage.split('[').length - 1;
   return {
     name: action.split(' ').at(-1)!,
     usage: `[options] ${usage}`.trim(),
@@ -37,6 +40,12 @@ const wait: FlagSpecs = {
     help: 'give up after this long; without the flag there is no limit',
   },
 };
+const delay: FlagSpecs = {
+  delay: { type: 'duration', default: '0s', help: 'deliver the item only after this long' },
+};
+const deliveryTtl: FlagSpecs = {
+  ttl: { type: 'int', default: '30', help: 'seconds until the item is delivered again' },
+};
 const tags: FlagSpecs = { tags: { type: 'list', default: '', help: 'tags, separated by commas' } };
 const filter: FlagSpecs = {
   ...tags,
@@ -60,15 +69,40 @@ export const recipes: readonly (Command | CommandGroup)[] = [
     sequential: { type: 'bool', default: 'false', help: 'append the next sequence number to the key' },
   }),
   group('queue', 'Queue related commands', [
-    command('queue ack', '<name> <receipt>', 'Removes a delivered item'),
+    command('queue ack', '<name> <receipt>...', 'Removes delivered items'),
+    command('queue bury', '<name> <receipt>', 'Makes a delivered item a dead letter', {
+      reason: { type: 'string', default: '', help: 'why it was given up' },
+    }),
+    command(
+      'queue consume',
+      '<name> -- <command> [argument]...',
+      'Runs a command with each item as its input',
+      {
+        ...deliveryTtl,
+        concurrency: { type: 'int', default: '1', help: 'how many commands may run at once' },
+        'max-attempts': { type: 'int', default: '5', help: 'deliveries until an item becomes a dead letter' },
+        backoff: {
+          type: 'duration',
+          default: '0s',
+          help: 'the delay after a failure; without the flag it doubles from 1s up to 1h',
+        },
+      },
+    ),
+    command('queue dead', '<name>', 'Lists dead letters', {
+      after: { type: 'string', default: '', help: 'begin after the dead letter with this ID' },
+      limit: { type: 'int', default: '100', help: 'the most to list, up to 1000' },
+    }),
+    command('queue discard', '<name> <id>...', 'Deletes dead letters'),
     command('queue extend', '<name> <receipt>', 'Restarts the TTL of a delivery'),
     command('queue list', '', 'Lists the queues with their counts'),
-    command('queue push', '<name> [value]', 'Appends an item; without a value, all of standard input'),
-    command('queue release', '<name> <receipt>', 'Returns a delivered item to the queue'),
+    command('queue push', '<name> [value]', 'Appends an item; without a value, all of standard input', delay),
+    command('queue release', '<name> <receipt>', 'Returns a delivered item to the queue', delay),
+    command('queue revive', '<name> <id>...', 'Puts dead letters back into the queue'),
     command('queue stats', '<name>', 'Counts items and waiting consumers'),
     command('queue take', '<name>', 'Waits for an item and prints its receipt and value', {
       ...wait,
-      ttl: { type: 'int', default: '30', help: 'seconds until the item is delivered again' },
+      ...deliveryTtl,
+      limit: { type: 'int', default: '1', help: 'take as many ready items, and at most 50' },
     }),
   ]),
   command('sequence', '<prefix>', 'Lists sequential keys, oldest first'),

@@ -196,7 +196,7 @@ describe.each(servers)('against %s', (name, start) => {
     expect(await ctl('queue push jobs')).toMatchObject({ code: 128 });
     expect(await output('queue take mail')).toMatch(/\ntwo\nlines\n$/);
     expect(await output('queue list')).toBe(
-      'jobs\t1 ready, 0 delivered, 0 waiting\nmail\t0 ready, 1 delivered, 0 waiting\n',
+      'jobs\t1 ready, 0 delivered, 0 waiting, 0 delayed, 0 dead\nmail\t0 ready, 1 delivered, 0 waiting, 0 delayed, 0 dead\n',
     );
   });
 

@@ -22,6 +22,16 @@ export { type Json, type JsonDialect, messageFromJson, messageToJson } from './j
 export { etcdApi, limits, metadataKeys } from './limits.ts';
 export { methods } from './methods.ts';
 export { pipeline, RecordKind, RecordWriter, readRecords } from './pipeline.ts';
+export {
+  MAX_CLAIMED_ITEMS,
+  type ProcedureFound,
+  type ProcedureRead,
+  type ProcedureRecord,
+  type ProcedureResult,
+  parseCounter,
+  procedureOf,
+  QUEUE_ITEM_ID,
+} from './procedures.ts';
 export { isQueueKey } from './queue-keys.ts';
 export {
   appendOwnStatus,

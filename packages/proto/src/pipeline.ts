@@ -9,11 +9,12 @@ import { services } from './gen/services.ts';
 
 const { Range, Put, DeleteRange, Txn } = services['etcdserverpb.KV'];
 const { LeaseGrant, LeaseRevoke, LeaseTimeToLive } = services['etcdserverpb.Lease'];
+const { Run } = services['quoratepb.Recipes'];
 
 export const pipeline = {
   path: '/quorate.Pipeline/Calls',
   /** A record names one by its position here, so the list must not change. */
-  methods: [Range, Put, DeleteRange, Txn, LeaseGrant, LeaseRevoke, LeaseTimeToLive].map(
+  methods: [Range, Put, DeleteRange, Txn, LeaseGrant, LeaseRevoke, LeaseTimeToLive, Run].map(
     ({ path }): string => path,
   ) as readonly string[],
   /** A longer request takes a stream of its own, and a longer response is sent in parts. */

@@ -55,7 +55,7 @@ export const SESSION_RULES: Rules<SessionOptions> = {
 };
 
 /** A watch on a partitioned member stays silent, so waiters repeat their linearizable read this often. */
-const RECHECK_MS = 3_000;
+export const RECHECK_MS = 3_000;
 
 /** The time limit of a loop that alternates between reading and waiting. */
 export class Wait {
@@ -86,9 +86,9 @@ export class Wait {
     return this.persist(() => unlessAborted(read, this.signal));
   }
 
-  /** Resolves when it is time to read again. */
-  async forChange(selector: KeySelector, revision: number): Promise<void> {
-    const waitMs = Math.max(0, Math.min(RECHECK_MS, this.deadlineMs - performance.now()));
+  /** Resolves when it is time to read again, which is after `recheckMs` at the latest. */
+  async forChange(selector: KeySelector, revision: number, recheckMs = RECHECK_MS): Promise<void> {
+    const waitMs = Math.max(0, Math.min(recheckMs, this.deadlineMs - performance.now()));
     await this.client.waitForChange(selector, revision, waitMs, this.signal).catch((error: unknown) => {
       if (!isHistoryLost(error)) throw error;
     });

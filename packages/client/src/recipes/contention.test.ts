@@ -5,7 +5,6 @@ import { localError } from '../errors.ts';
 import { Kv } from '../kv.ts';
 import type { RecipeClient } from './client.ts';
 import { contend } from './contention.ts';
-import { Counter } from './counter.ts';
 import { createSequentialKey } from './keys.ts';
 
 afterEach(() => {
@@ -36,10 +35,9 @@ function contendedKey() {
   return { client: { kv: new Kv({ unary } as never) } as RecipeClient, counts };
 }
 
-test.each([
-  ['a counter', (client: RecipeClient) => new Counter(client, 'c').add()],
-  ['a sequence', (client: RecipeClient) => createSequentialKey(client, 's', '')],
-])('each of a crowd at %s needs only a few attempts', async (_name, write) => {
+const write = (client: RecipeClient) => createSequentialKey(client, 's', '');
+
+test('each of a crowd at a sequence needs only a few attempts', async () => {
   vi.useFakeTimers();
   const random = new Random(1);
   vi.spyOn(Math, 'random').mockImplementation(() => random.int(1_000) / 1_000);
@@ -52,7 +50,7 @@ test.each([
 test('the callers of one group take turns', async () => {
   vi.useFakeTimers();
   const { client, counts } = contendedKey();
-  const add = () => new Counter({ ...client, group: counts }, 'c').add();
+  const add = () => write({ ...client, group: counts });
   await Promise.all([...Array.from({ length: 500 }, add), vi.runAllTimersAsync()]);
   expect(counts).toEqual({ writes: 500, attempts: 500 });
 });

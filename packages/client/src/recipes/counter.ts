@@ -1,13 +1,18 @@
+import { parseCounter } from '@quorate/proto';
 import { checkOptions } from '../check-options.ts';
 import { localError } from '../errors.ts';
 import { ABORT_RULES, type AbortOptions } from '../options.ts';
-import type { KeyValue } from '../response.ts';
-import { compare, op } from '../txn.ts';
-import { unlessAborted } from '../waiting.ts';
-import type { RecipeClient } from './client.ts';
+import { op } from '../txn.ts';
+import { hasCode, throwIfAborted, unlessAborted } from '../waiting.ts';
+import { type RecipeClient, Wait } from './client.ts';
 import { contend } from './contention.ts';
+import { Line } from './line.ts';
+import { type ProcedureCall, type ProcedureOutcome, runInClient, runOnMember } from './procedure.ts';
 import { Name } from './schemas.ts';
 import { validate } from './validation.ts';
+
+/** A caller that dies in line holds up the others for this long. */
+const WAITER_TTL_SEC = 3;
 
 /** A linearizable integer that starts at 0, stored as decimal text. */
 export class Counter {
@@ -21,33 +26,55 @@ export class Counter {
 
   /** The current value. */
   async get(): Promise<number> {
-    return countOf(await this.client.kv.get(this.key));
+    const count = parseCounter((await this.client.kv.get(this.key))?.text ?? '0');
+    if (count === null) throw localError('INVALID_ARGUMENT', `${this.key} does not hold a counter`);
+    return count;
   }
 
   /**
+   * Concurrent additions are served in the order of their arrival. An addition that fails with CANCELLED has
+   * not happened.
    * @returns the new value
    * @throws ClientError INVALID_ARGUMENT unless `delta` and the sum are safe integers
    */
   async add(delta = 1, options: AbortOptions = {}): Promise<number> {
-    checkOptions(options, ABORT_RULES);
+    const { signal } = checkOptions(options, ABORT_RULES);
+    if (!Number.isSafeInteger(delta))
+      throw localError('INVALID_ARGUMENT', 'a counter holds integers of magnitude below 2^53');
+    throwIfAborted(signal);
     const { client, key } = this;
-    return contend(client, key, options.signal, async () => {
-      const current = await unlessAborted(() => client.kv.get(key), options.signal);
-      const sum = countOf(current) + delta;
-      if (!Number.isSafeInteger(delta) || !Number.isSafeInteger(sum))
-        throw localError('INVALID_ARGUMENT', 'a counter holds integers of magnitude below 2^53');
-      const result = await client.kv
-        .txn()
-        .if(compare.modRevision(key, '=', current?.modRevision ?? 0))
-        .do(op.put(key, String(sum)))
-        .commit();
-      return result.succeeded ? sum : null;
-    });
+    const call = { key, add: { delta: BigInt(delta) } };
+    const outcome =
+      (await runOnMember(client, call)) ??
+      (await contend(client, key, signal, () =>
+        this.addInLine(call, signal).catch((error: unknown) => {
+          // A user who may write only the counter's own key competes without a place in the line.
+          if (hasCode(error, 'PERMISSION_DENIED')) return runInClient(client, call, signal);
+          if (hasCode(error, 'LEASE_NOT_FOUND')) return null;
+          throw error;
+        }),
+      ));
+    return outcome.sum!;
   }
-}
 
-function countOf(kv: KeyValue | null): number {
-  if (kv === null) return 0;
-  if (/^-?\d+$/.test(kv.text) && Number.isSafeInteger(Number(kv.text))) return Number(kv.text);
-  throw localError('INVALID_ARGUMENT', `${kv.name} does not hold a counter`);
+  /** A caller that finds others waiting, or loses to another, waits for its turn. So none is kept out. */
+  private async addInLine(call: ProcedureCall, signal: AbortSignal | undefined): Promise<ProcedureOutcome> {
+    const { client } = this;
+    const line = new Line(client, `${this.key}/waiters/`, WAITER_TTL_SEC);
+    const wait = new Wait(client, { signal });
+    try {
+      for (;;) {
+        const standing = await unlessAborted(() => line.read(), signal);
+        if (standing.ahead === 0) {
+          const leaving = standing.isInLine ? [op.delete(line.key)] : [];
+          const outcome = await runInClient(client, call, signal, ...leaving);
+          if (outcome !== null) return outcome;
+        }
+        if (!standing.isInLine) await line.join(standing);
+        else if (standing.predecessor !== null) await wait.forChange(standing.predecessor, standing.revision);
+      }
+    } finally {
+      void line.leave();
+    }
+  }
 }

@@ -1,12 +1,13 @@
 /** The command-line form of each recipe. With `-w json` the output is that of the HTTP API. */
 import { type Client, toText } from '@quorate/client/core';
-import { jsonField } from '@quorate/client/internal';
+import { itemToJson, jsonField } from '@quorate/client/internal';
 import {
   Barrier,
   Counter,
   createKey,
   createSequentialKey,
   hostPort,
+  type Job,
   type Listing,
   listSequentialKeys,
   QUEUES_PREFIX,
@@ -21,8 +22,10 @@ import type { FlagValues } from '../flags.ts';
 import { interruption } from '../interrupt.ts';
 import { encodeRaw } from '../raw-text.ts';
 import { readAll } from '../stdin.ts';
+import { NotStartedError, runJob } from './queue-job.ts';
 
 interface Invocation {
+  readonly context: Context;
   readonly client: Client;
   readonly flags: FlagValues;
   readInput(): Promise<Uint8Array>;
@@ -33,7 +36,8 @@ interface Invocation {
 
 type Action = (invocation: Invocation, ...args: string[]) => Promise<unknown>;
 
-const WAITING: readonly string[] = ['barrier wait', 'queue take', 'service watch'];
+const WAITING: readonly string[] = ['barrier wait', 'queue consume', 'queue take', 'service watch'];
+const ENDED = 'the delivery has ended';
 
 export async function runAction(
   name: keyof typeof actions,
@@ -58,7 +62,10 @@ export async function runAction(
   try {
     // A wrong address fails here, since the recipe would wait for it.
     if (WAITING.includes(name)) await client.cluster.memberList({ serializable: true });
-    await action({ client, flags, readInput: () => readAll(context.io.stdin), catchSignals, print }, ...args);
+    await action(
+      { context, client, flags, readInput: () => readAll(context.io.stdin), catchSignals, print },
+      ...args,
+    );
   } finally {
     stop();
   }
@@ -117,29 +124,74 @@ export const actions = {
       if (isFolder) queues.push({ name, ...(await new Queue(client, name).stats()) });
     }
     const lines = queues.map(
-      ({ name, ready, delivered, waiting }) =>
-        `${name}\t${ready} ready, ${delivered} delivered, ${waiting} waiting`,
+      ({ name, ...stats }) =>
+        `${name}\t${Object.entries(stats)
+          .map(([label, count]) => `${count} ${label}`)
+          .join(', ')}`,
     );
     print({ queues }, lines);
   },
-  async 'queue push'({ client, readInput, print }, name, word?: string) {
+  async 'queue push'({ client, flags, readInput, print }, name, word?: string) {
     const queue = new Queue(client, name);
     const value = word === undefined ? await readInput() : encodeRaw(word);
     // A command that failed earlier in a pipe must not leave an empty job.
     if (word === undefined && value.length === 0)
       throw badArgs('queue push needs a value, or input from stdin');
-    const id = await queue.push(value);
+    const id = await queue.push(value, { delayMs: flags.durationMs('delay') });
     print({ id }, [id]);
   },
   async 'queue take'({ client, flags, catchSignals, print }, name) {
     const options = { ...waitOf(flags), ttlSec: Number(flags.int('ttl')), signal: catchSignals() };
-    const delivery = await orFail(new Queue(client, name).take(options), 'no item is ready');
-    const { id, value, ...rest } = delivery;
-    print({ id, ...jsonField('value', value), ...rest }, [delivery.receipt, value]);
+    const taken = await new Queue(client, name).takeMany(Number(flags.int('limit')), options);
+    if (taken.length === 0) throw new CommandError(ExitCode.ERROR, 'no item is ready');
+    const deliveries = taken.map(itemToJson);
+    print(
+      flags.has('limit') ? { deliveries } : deliveries[0]!,
+      taken.flatMap(({ receipt, value }) => [receipt, value]),
+    );
   },
-  'queue ack': onDelivery('ack'),
-  'queue release': onDelivery('release'),
-  'queue extend': onDelivery('extend'),
+  async 'queue ack'({ client }, name, ...receipts) {
+    const acked = await new Queue(client, name).ackMany(receipts);
+    const ended = receipts.filter((_, at) => !acked[at]);
+    const which = receipts.length > 1 ? `: ${ended.join(' ')}` : '';
+    if (ended.length > 0) throw new CommandError(ExitCode.ERROR, ENDED + which);
+  },
+  'queue release': ({ client, flags }, name, receipt) =>
+    orFail(new Queue(client, name).release(receipt, { delayMs: flags.durationMs('delay') }), ENDED),
+  'queue bury': ({ client, flags }, name, receipt) =>
+    orFail(new Queue(client, name).bury(receipt, { reason: flags.string('reason') }), ENDED),
+  'queue extend': ({ client }, name, receipt) => orFail(new Queue(client, name).extend(receipt), ENDED),
+  async 'queue consume'({ context, client, flags, catchSignals }, name, ...command) {
+    const unrunnable = new AbortController();
+    const signal = AbortSignal.any([catchSignals(), unrunnable.signal]);
+    const handler = (job: Job): Promise<void> =>
+      runJob(context, command, job, signal).catch((error: unknown) => {
+        // A misspelt command would otherwise turn the whole queue into dead letters.
+        if (error instanceof NotStartedError) unrunnable.abort(error);
+        throw error;
+      });
+    await new Queue(client, name).consume(handler, {
+      concurrency: Number(flags.int('concurrency')),
+      maxAttempts: Number(flags.int('max-attempts')),
+      backoff: flags.has('backoff') ? flags.durationMs('backoff') : undefined,
+      ttlSec: Number(flags.int('ttl')),
+      onError: (error, { id, attempt }) =>
+        context.io.stderr(`Warning: item ${id}, attempt ${attempt}: ${(error as Error).message}\n`),
+      signal,
+    });
+    if (unrunnable.signal.aborted) throw new CommandError(ExitCode.ERROR, unrunnable.signal.reason.message);
+  },
+  async 'queue dead'({ client, flags, print }, name) {
+    const page = { after: flags.string('after') || undefined, limit: Number(flags.int('limit')) };
+    const letters = await new Queue(client, name).deadLetters(page);
+    const lines = letters.flatMap(({ id, value, attempts, buriedAt, reason }) => [
+      `${id}\t${attempts} attempts\t${buriedAt}\t${JSON.stringify(reason)}`,
+      value,
+    ]);
+    print({ deadLetters: letters.map(itemToJson) }, lines);
+  },
+  'queue revive': onDeadLetters('revive'),
+  'queue discard': onDeadLetters('discard'),
   async 'queue stats'({ client, print }, name) {
     const stats = await new Queue(client, name).stats();
     print(
@@ -187,9 +239,10 @@ export const actions = {
   },
 } satisfies Record<string, Action>;
 
-function onDelivery(action: 'ack' | 'release' | 'extend'): Action {
-  return ({ client }, name, receipt) =>
-    orFail(new Queue(client, name)[action](receipt), 'the delivery has ended');
+function onDeadLetters(action: 'revive' | 'discard'): Action {
+  return async ({ client }, name, ...ids) => {
+    for (const id of ids) await orFail(new Queue(client, name)[action](id), `no such dead letter: ${id}`);
+  };
 }
 
 async function orFail<T>(pending: Promise<T | null | false>, message: string): Promise<T> {

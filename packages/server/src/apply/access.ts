@@ -1,6 +1,7 @@
 /** What an operation touches, and so which permissions its caller needs. */
 import { type Access, ANY_USER, type Requirement, ROOT_ONLY, read, write } from '../auth/access.ts';
 import type { Operation, TxnStep } from './operations.ts';
+import { accessOfProcedure } from './procedure.ts';
 import { subtree } from './v2/layout.ts';
 
 /** Of a range, put, delete or transaction: both branches count, at every depth (sem-143 to sem-145). */
@@ -68,6 +69,8 @@ export function accessOfOperation(operation: Operation): Access | null {
     case 'delete-range':
     case 'txn':
       return accessOfStep(operation);
+    case 'procedure':
+      return accessOfProcedure(operation.request);
     case 'v2-write':
       return accessOfV2('write', operation.path);
     case 'lease-revoke':

@@ -37,6 +37,7 @@ import type { Alarms } from './alarms.ts';
 import { AnswerLimit } from './answer-limit.ts';
 import { type Answer, applyDeleteRange, applyPut } from './kv.ts';
 import type { DeleteRangeOperation, Operation, TxnOperation } from './operations.ts';
+import { applyProcedure } from './procedure.ts';
 import { costBytes } from './quota.ts';
 import type { Outcome } from './results.ts';
 import { applyRevisionJump } from './revision-jump.ts';
@@ -205,6 +206,8 @@ export class Applier {
           answerOf(operation, isAwaited),
           this.#failpoint,
         );
+      case 'procedure':
+        return applyProcedure(transaction, leases, operation.request);
       case 'compact':
         if (operation.revision <= store.compactRevision || store.gaps.has(operation.revision))
           throw new DomainError('COMPACTED');
@@ -314,6 +317,7 @@ const FORBIDDEN_WHEN_CORRUPT: ReadonlySet<Operation['kind']> = new Set<Operation
   'put',
   'delete-range',
   'txn',
+  'procedure',
   'compact',
   'lease-grant',
   'lease-revoke',

@@ -20,6 +20,7 @@
  * Decoded bytes are views into the entry, so copy them to keep them. Read next: `./applier.ts`.
  */
 
+import { RunRequest } from '@quorate/proto';
 import type { Caller } from '../auth/access.ts';
 import { AUTH_CHANGES, type AuthChange, decodeAuthChange, encodeAuthChange } from '../auth/changes.ts';
 import type { RequestId } from '../membership/change.ts';
@@ -69,6 +70,7 @@ const KIND = {
   'quota-delete': 27,
   'quota-count': 28,
   'user-limits': 29,
+  procedure: 30,
 } as const satisfies Record<Operation['kind'], number>;
 
 /** It stands with `maxAnswerBytes` before the kind of a delete or a txn that has that limit. */
@@ -150,6 +152,9 @@ function writeOperation(out: Writer, operation: Operation): void {
       return;
     case 'txn':
       writeTxn(out, operation);
+      return;
+    case 'procedure':
+      out.bytes(RunRequest.encode(operation.request));
       return;
     case 'compact':
       out.byte(flags(operation.physical));
@@ -271,6 +276,8 @@ function readOperation(input: Reader, kind = input.byte()): Operation {
     }
     case KIND.txn:
       return readTxn(input, 0);
+    case KIND.procedure:
+      return { kind: 'procedure', request: readProcedure(input) };
     case KIND.compact: {
       const physical = flag(input.byte(), 0);
       return { kind: 'compact', physical, revision: input.number() };
@@ -363,6 +370,17 @@ function readOperation(input: Reader, kind = input.byte()): Operation {
     default:
       throw new EntryError(`operation kind ${kind} is not known`);
   }
+}
+
+function readProcedure(input: Reader): RunRequest {
+  let request: RunRequest;
+  try {
+    request = RunRequest.decode(input.bytes());
+  } catch (error) {
+    throw new EntryError('a procedure cannot be decoded', { cause: error });
+  }
+  if (request.key.length === 0) throw new EntryError('a procedure has no key');
+  return request;
 }
 
 function readAuthChange(input: Reader): AuthChange {

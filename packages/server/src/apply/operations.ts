@@ -5,6 +5,7 @@
  * Revisions and limits are clamped to safe integers when decoded; leases and ids stay `bigint`.
  */
 
+import type { RunRequest } from '@quorate/proto';
 import type { AuthChange } from '../auth/changes.ts';
 import type {
   LeaseCheckpointOperation,
@@ -82,6 +83,12 @@ export interface TxnOperation {
 export type TxnStep =
   RangeOperation | PutOperation | DeleteRangeOperation | TxnOperation | { readonly kind: 'none' };
 
+/** See `procedure.ts`. */
+export interface ProcedureOperation {
+  readonly kind: 'procedure';
+  readonly request: RunRequest;
+}
+
 export interface CompactOperation {
   readonly kind: 'compact';
   readonly revision: number;
@@ -150,6 +157,7 @@ export type Operation =
   | PutOperation
   | DeleteRangeOperation
   | TxnOperation
+  | ProcedureOperation
   | CompactOperation
   | RevisionJumpOperation
   | LeaseGrantOperation

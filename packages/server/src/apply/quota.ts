@@ -37,6 +37,9 @@ export function costBytes(operation: Operation | TxnStep): number {
       return PUT_BYTES + operation.key.length + operation.value.length;
     case 'v2-write':
       return isDeletion(operation.action) ? 0 : PUT_BYTES + operation.path.length + operation.value.length;
+    case 'procedure':
+      // A claim is free, so that consumers can empty a queue that is at its quota.
+      return operation.request.add === undefined ? 0 : PUT_BYTES + operation.request.key.length;
     case 'lease-grant':
       return LEASE_BYTES;
     case 'txn':

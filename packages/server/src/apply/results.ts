@@ -1,5 +1,6 @@
 /** The outcomes of applying operations. Services encode them as responses. */
 import type { KeyRecord, RangePage, Selection } from '@quorate/mvcc';
+import type { ProcedureResult } from '@quorate/proto';
 import type { V2Outcome } from './v2/operations.ts';
 
 /** Filtered, sorted and limited. `revision` is the store's, for the header. */
@@ -36,6 +37,12 @@ export interface TxnOutcome {
   readonly responses: readonly KvOutcome[];
 }
 
+export interface ProcedureOutcome {
+  readonly kind: 'procedure';
+  readonly revision: number;
+  readonly result: ProcedureResult;
+}
+
 export interface CompactOutcome {
   readonly kind: 'compact';
   readonly revision: number;
@@ -67,6 +74,7 @@ export type Outcome =
   | PutOutcome
   | DeleteRangeOutcome
   | TxnOutcome
+  | ProcedureOutcome
   | CompactOutcome
   | LeaseGrantOutcome
   | AlarmOutcome

@@ -26,6 +26,7 @@ import { LockQueue } from './lock/lock-queue.ts';
 import { maintenanceHandlers } from './maintenance/maintenance.ts';
 import { createSnapshotService } from './maintenance/snapshot.ts';
 import type { SnapshotFiles } from './maintenance/snapshot-files.ts';
+import { recipeHandlers } from './recipes/recipes.ts';
 import { reflectionHandlers } from './reflection/reflection.ts';
 import { stateGuard } from './state-guard.ts';
 import type { Route } from './unary.ts';
@@ -102,6 +103,7 @@ export function createServices(member: ServedMember, options: ServiceOptions = {
       }),
       ...limitHandlers(member, header),
       ...lockHandlers(queue, header),
+      ...recipeHandlers(member, header),
       ...election.handlers,
       ...health.handlers,
       ...reflectionHandlers(member.env),

@@ -36,6 +36,7 @@ const ALLOWED: Record<string, [callers: string[], request?: object]> = {
   Authenticate: [CALLERS, { name: 'root', password: 'wrong' }],
   UserGet: [['idle', 'root'], { name: 'idle' }],
   RoleGet: [['reader', 'root'], { role: 'reader' }],
+  Run: [OWNERS, { key: Buffer.from('k/'), claim: { lease: 1 } }],
   Lock: [OWNERS, { name }],
   Unlock: [WRITERS, { key }],
   Campaign: [OWNERS, { name, lease: 1 }],

@@ -148,6 +148,7 @@ const REQUESTS: Record<string, object> = {
   Put: { key },
   DeleteRange: { key },
   Txn: { success: [{ requestPut: { key } }] },
+  Run: { key, add: { delta: 1n } },
   Compact: { revision: 1n },
   LeaseGrant: { TTL: 60n },
   LeaseRevoke: { ID: 7n },

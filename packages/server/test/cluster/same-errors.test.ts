@@ -153,7 +153,7 @@ const everywhere = (answer: string): Record<string, string> =>
 test('the table has every call but those of authentication', () => {
   const asked = new Set(ROWS.map(({ method }) => method.path));
   asked.add(Maintenance.Snapshot.path);
-  const all = Object.entries(services).filter(([name]) => !/Auth$|reflection/.test(name));
+  const all = Object.entries(services).filter(([name]) => !/Auth$|reflection|quoratepb/.test(name));
   const paths = all.flatMap(([, methods]) => Object.values(methods).map(({ path }) => path));
   expect(paths.filter((path) => !asked.has(path))).toEqual([]);
 });

@@ -40,7 +40,10 @@ test('every method of the protocol has its route', () => {
   const withoutRoute = methods
     .filter(({ path }) => !GATEWAY_ROUTES.some(({ method }) => method.path === path))
     .map(({ path }) => path);
-  expect(withoutRoute.filter((path) => !path.startsWith('/grpc.'))).toEqual(['/etcdserverpb.KV/RangeStream']);
+  expect(withoutRoute.filter((path) => !path.startsWith('/grpc.'))).toEqual([
+    '/etcdserverpb.KV/RangeStream',
+    '/quoratepb.Recipes/Run',
+  ]);
   const paths = GATEWAY_ROUTES.map(({ path }) => path);
   expect(new Set(paths).size).toBe(paths.length);
   expect(paths).toHaveLength(51);

@@ -1,6 +1,7 @@
 /** The HTTP form of each recipe. The semantics are all in `@quorate/client/recipes`. */
 import {
   fromStatus,
+  itemToJson,
   jsonField,
   type ListingReader,
   parseRegistration,
@@ -64,6 +65,8 @@ const TtlSec = seconds(1, 365 * 24 * 3600);
 const wait = v.optional(
   v.message(v.pipe(v.string(), v.transform(Number), seconds(0, 600)), 'expected seconds from 0 to 600'),
 );
+const receipt = v.string();
+const delayMs = v.optional(v.number());
 const Key = v.pipe(Text, v.nonEmpty('a key or prefix is required'));
 const VALUE = { value: v.optional(Text), valueBase64: v.optional(Base64) };
 /** `parseRegistration` checks their values. */
@@ -98,9 +101,13 @@ async function orFail(succeeded: Promise<boolean>, status: Status, message: stri
   throw fromStatus(status, message);
 }
 
-function onDelivery(action: 'ack' | 'release' | 'extend'): Route {
-  return route({ body: { receipt: v.string() } }, ({ client, body }, name) =>
-    orFail(new Queue(client, name)[action](body.receipt), Status.ABORTED, 'the delivery has ended'),
+function onDelivery(acted: Promise<boolean>): Promise<null> {
+  return orFail(acted, Status.ABORTED, 'the delivery has ended');
+}
+
+function onDeadLetter(action: 'revive' | 'discard'): Route {
+  return route({}, ({ client }, name, id) =>
+    orFail(new Queue(client, name)[action](id), Status.NOT_FOUND, 'no such dead letter'),
   );
 }
 
@@ -181,21 +188,50 @@ export const ROUTES: Readonly<Record<string, Route>> = {
   ),
 
   'GET /queues/*': route({}, ({ client }, name) => new Queue(client, name).stats()),
-  'POST /queues/*': route({ body: VALUE }, async ({ client, body }, name) => ({
-    id: await new Queue(client, name).push(givenValue(body) ?? invalid('value or valueBase64 is required')),
-  })),
+  'POST /queues/*': route({ body: { ...VALUE, delayMs } }, async ({ client, body }, name) => {
+    const value = givenValue(body) ?? invalid('value or valueBase64 is required');
+    return { id: await new Queue(client, name).push(value, { delayMs: body.delayMs }) };
+  }),
   'POST /queues/*/take': route(
-    { query: { wait }, body: { ttlSec: v.optional(TtlSec) } },
+    { query: { wait }, body: { ttlSec: v.optional(TtlSec), limit: v.optional(v.number()) } },
     async (request, name) => {
-      const delivery = await new Queue(request.client, name).take({ ...request.body, ...waiting(request) });
-      if (delivery === null) return null;
-      const { id, value, ...rest } = delivery;
-      return { id, ...jsonField('value', value), ...rest };
+      const { ttlSec, limit } = request.body;
+      const taken = await new Queue(request.client, name).takeMany(limit ?? 1, {
+        ttlSec,
+        ...waiting(request),
+      });
+      const deliveries = taken.map(itemToJson);
+      return limit === undefined ? (deliveries[0] ?? null) : { deliveries };
     },
   ),
-  'POST /queues/*/ack': onDelivery('ack'),
-  'POST /queues/*/release': onDelivery('release'),
-  'POST /queues/*/extend': onDelivery('extend'),
+  'POST /queues/*/ack': route(
+    { body: { receipt: v.optional(receipt), receipts: v.optional(v.array(receipt)) } },
+    async ({ client, body }, name) => {
+      const queue = new Queue(client, name);
+      if ((body.receipt === undefined) === (body.receipts === undefined))
+        invalid('give either receipt or receipts');
+      return body.receipts
+        ? { acked: await queue.ackMany(body.receipts) }
+        : onDelivery(queue.ack(body.receipt!));
+    },
+  ),
+  'POST /queues/*/release': route({ body: { receipt, delayMs } }, ({ client, body }, name) =>
+    onDelivery(new Queue(client, name).release(body.receipt, { delayMs: body.delayMs })),
+  ),
+  'POST /queues/*/bury': route({ body: { receipt, reason: v.optional(Text) } }, ({ client, body }, name) =>
+    onDelivery(new Queue(client, name).bury(body.receipt, { reason: body.reason })),
+  ),
+  'POST /queues/*/extend': route({ body: { receipt } }, ({ client, body }, name) =>
+    onDelivery(new Queue(client, name).extend(body.receipt)),
+  ),
+  'GET /queues/*/dead': route(
+    { query: { after: v.optional(v.string()), limit: v.optional(v.pipe(v.string(), v.transform(Number))) } },
+    async ({ client, query }, name) => ({
+      deadLetters: (await new Queue(client, name).deadLetters(query)).map(itemToJson),
+    }),
+  ),
+  'POST /queues/*/dead/*/revive': onDeadLetter('revive'),
+  'DELETE /queues/*/dead/*': onDeadLetter('discard'),
 
   'GET /counters/*': route({}, async ({ client }, name) => ({
     value: await new Counter(client, name).get(),

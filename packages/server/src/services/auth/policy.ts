@@ -9,6 +9,7 @@ import { prefix } from '@quorate/client/internal';
 import { AlarmRequest_AlarmAction, type Codec, type ErrorCode, services } from '@quorate/proto';
 import { accessOfStep } from '../../apply/access.ts';
 import type { TxnStep } from '../../apply/operations.ts';
+import { accessOfProcedure } from '../../apply/procedure.ts';
 import { type Access, ANY_USER, type Requirement, ROOT_ONLY, read, write } from '../../auth/access.ts';
 import {
   decodeDeleteRangeRequest,
@@ -122,6 +123,7 @@ export function accessRules(maxTxnOps: number): ReadonlyMap<string, Rule | typeo
       RoleGrantPermission: fixed('write', ROOT_ONLY),
       RoleRevokePermission: fixed('write', ROOT_ONLY),
     },
+    'quoratepb.Recipes': { Run: derived('write', services['quoratepb.Recipes'].Run, accessOfProcedure) },
     'v3lockpb.Lock': {
       Lock: derived('read', lock.Lock, joinQueue),
       Unlock: derived('write', lock.Unlock, ({ key }) => [write(key)]),

@@ -1,0 +1,81 @@
+/** Runs a recipe's procedure within one entry. `@quorate/proto` defines the procedures. */
+import type { KeyRecord, Steps, WriteTransaction } from '@quorate/mvcc';
+import {
+  type ProcedureFound,
+  type ProcedureRead,
+  type ProcedureRecord,
+  procedureOf,
+  type RunRequest,
+} from '@quorate/proto';
+import { type Access, read, write } from '../auth/access.ts';
+import { DomainError } from '../errors.ts';
+import { currentRevision, type Leases } from './kv.ts';
+import { keyText } from './range.ts';
+import type { ProcedureOutcome } from './results.ts';
+
+/** @throws DomainError, before anything is written */
+export function* applyProcedure(
+  transaction: WriteTransaction,
+  leases: Leases,
+  request: RunRequest,
+): Steps<ProcedureOutcome> {
+  const procedure = procedureOf(request);
+  if (procedure === null) throw new DomainError('NOT_CAPABLE');
+  let step = procedure.next();
+  while (!step.done) {
+    const found: ProcedureFound[] = [];
+    for (const each of step.value) found.push(yield* find(transaction, request.key, each));
+    step = procedure.next(found);
+  }
+  const { writes, result } = step.value;
+  for (const [, , lease = 0n] of writes)
+    if (lease !== 0n && !leases.exists(lease)) throw new DomainError('LEASE_NOT_FOUND');
+  for (const [name, text, lease = 0n] of writes) {
+    const key = keyOf(request.key, name);
+    if (text === null) transaction.deleteRange({ key, end: null });
+    else transaction.put(key, Buffer.from(text), lease);
+  }
+  return { kind: 'procedure', revision: currentRevision(transaction), result };
+}
+
+/** A claim touches only keys whose name after the queue's prefix begins with a lower-case letter. */
+export function accessOfProcedure({ key, add, claim }: RunRequest): Access {
+  if (add !== undefined || claim === undefined) return [read(key), write(key)];
+  const range = [keyOf(key, 'a'), keyOf(key, '{')] as const;
+  return [read(...range), write(...range), { kind: 'write-lease', id: claim.lease }];
+}
+
+function* find(
+  transaction: WriteTransaction,
+  root: Uint8Array,
+  { name, end, limit = 0, wants }: ProcedureRead,
+): Steps<ProcedureFound> {
+  const key = keyOf(root, name);
+  const toRecord = (record: KeyRecord): ProcedureRecord => ({
+    name: keyText(record.key).slice(root.length),
+    text: wants === 'values' ? keyText(record.value) : '',
+    version: record.version,
+    modRevision: record.modRevision,
+  });
+  if (end === undefined) {
+    const record = transaction.get(key);
+    return record === null ? { count: 0, records: [] } : { count: 1, records: [toRecord(record)] };
+  }
+  const { count, records } = yield* transaction.rangeInSteps({
+    key,
+    end: keyOf(root, end),
+    revision: 0,
+    limit,
+    countOnly: wants === 'count',
+    keysOnly: wants === 'keys',
+  });
+  return { count, records: records.map(toRecord) };
+}
+
+function keyOf(root: Uint8Array, name: string): Uint8Array {
+  if (name === '') return root;
+  const key = Buffer.allocUnsafe(root.length + Buffer.byteLength(name));
+  key.set(root);
+  key.write(name, root.length);
+  return key;
+}
