@@ -12,12 +12,13 @@
  * must lie outside the prefix. The destination's user needs to read as well as write.
  */
 
-import { concatBytes, copyBytes, idOf } from './bytes.ts';
+import { type Bytes, concatBytes, copyBytes, idOf } from './bytes.ts';
 import { checkOptions, is, type Rules } from './check-options.ts';
+import { absolute } from './key-prefix.ts';
 import type { Namespace } from './namespace.ts';
 import { allKeys, between, keyAfter, prefix as withPrefix } from './range.ts';
 import { compare, op } from './txn.ts';
-import { throughOutages } from './waiting.ts';
+import { hasCode, throughOutages } from './waiting.ts';
 
 export interface MirrorOptions {
   /** Keys that are copied; all when empty. */
@@ -49,6 +50,13 @@ const RULES: Rules<MirrorOptions> = {
   signal: is.signal,
 };
 
+/**
+ * Written after a write got no answer. It lies outside every namespace, and all mirrors of a cluster share
+ * it.
+ */
+const FENCE_KEY = '/quorate/mirror-fence';
+/** Far longer than a request stays in any network or queue. */
+const FENCE_TTL_SEC = 3_600;
 const PAGE_KEYS = 1_000;
 const DEFAULT_TXN_OPS = 128;
 /** A request may hold 1.5 MiB; a page of large values is written in several. */
@@ -73,19 +81,42 @@ export async function* mirror(
   const patiently = <T>(attempt: () => Promise<T>): Promise<T> =>
     throughOutages(attempt, { signal, deadlineMs: performance.now() + timeoutMs });
   let destinationRevision = 0;
-  // An attempt that got no answer may still arrive, so each one spares the keys that were written after it
-  // was sent.
-  const tryWrite = (changes: readonly Change[]) =>
-    destination.kv
+  let mayUseFence = true;
+  // An attempt that got no answer may still arrive. So each one holds only while neither its keys nor the
+  // fence have been written since it was sent. The fence is needed because a deleted key has no revision.
+  const tryWrite = (changes: readonly Change[]) => {
+    const unchanged = (key: Bytes) => compare.modRevision(key, '<', destinationRevision + 1);
+    const fence = mayUseFence ? [absolute(unchanged(FENCE_KEY))] : [];
+    return destination.kv
       .txn()
-      .if(...changes.map(({ key }) => compare.modRevision(key, '<', destinationRevision + 1)))
+      .if(...[...fence, ...changes.map(({ key }) => unchanged(key))].slice(0, Math.max(1, maxTxnOps)))
       .do(...changes.map(({ key, value }) => (value === null ? op.delete(key) : op.put(key, value))))
       .commit(call);
+  };
+  const raiseFence = async (): Promise<void> => {
+    const { id: lease } = await destination.lease.grant(FENCE_TTL_SEC, call);
+    const raising = destination.kv.txn().do(absolute(op.put(FENCE_KEY, '', { lease })));
+    destinationRevision = (await raising.commit(call)).header.revision;
+  };
   const write = async (changes: readonly Change[]): Promise<void> => {
-    for (;;) {
-      const { succeeded, header } = await patiently(() => tryWrite(changes));
-      destinationRevision = header.revision;
-      if (succeeded) return;
+    let isWritten = false;
+    let attempts = 0;
+    let answers = 0;
+    while (!isWritten) {
+      try {
+        const { succeeded, header } = await patiently(() => {
+          attempts++;
+          return tryWrite(changes);
+        });
+        answers++;
+        destinationRevision = header.revision;
+        if (succeeded && attempts > answers && mayUseFence) await patiently(raiseFence);
+        isWritten = succeeded;
+      } catch (error) {
+        // The user's rights may cover only the destination's keys.
+        if (mayUseFence && hasCode(error, 'PERMISSION_DENIED')) mayUseFence = false;
+        else throw error;
+      }
     }
   };
 

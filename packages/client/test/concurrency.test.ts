@@ -470,8 +470,12 @@ describe.each(kinds)('on %s', (kind) => {
     await expect(first.proclaim('late')).rejects.toMatchObject({ code: 'ELECTION_NOT_LEADER' });
   });
 
-  test("a mirror's write that arrives late does not replace a newer value", async () => {
-    await client.kv.put('late-from/a', 'old');
+  test.each([
+    ['replace a newer value', 'late', 'new'],
+    ['bring back a deleted key', 'gone', undefined],
+  ])("a mirror's write that arrives late does not %s", async (_, name, newer) => {
+    const [from, to] = [`${name}-from/`, `${name}-to/`];
+    await client.kv.put(`${from}a`, 'old');
     const { commit } = Txn.prototype;
     const delayed: Txn[] = [];
     vi.spyOn(Txn.prototype, 'commit').mockImplementation(async function (this: Txn, options) {
@@ -479,12 +483,12 @@ describe.each(kinds)('on %s', (kind) => {
       delayed.push(this);
       throw localError('CONNECTION_LOST', 'no answer');
     });
-    const steps = mirror(client, client, { prefix: 'late-from/', destinationPrefix: 'late-to/' });
+    const steps = mirror(client, client, { prefix: from, destinationPrefix: to });
     await steps.next();
-    await client.kv.put('late-from/a', 'new');
+    await (newer === undefined ? client.kv.delete(`${from}a`) : client.kv.put(`${from}a`, newer));
     for await (const { keys } of steps) if (keys > 0) break;
     for (const txn of delayed) await txn.commit();
-    expect((await client.kv.get('late-to/a'))?.text).toBe('new');
+    expect((await client.kv.get(`${to}a`))?.text).toBe(newer);
   });
 
   test('an aborted observer fails, also when its leader has just resigned', async () => {
