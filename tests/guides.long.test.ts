@@ -25,6 +25,7 @@ const SETUP: Record<string, string> = {
 /** What a page's commands must print, besides succeeding. */
 const OUTPUT: Record<string, RegExp> = {
   'quick-start.md': /color\ngreen\n.*color\nblue\n.*SUCCESS.*one at a time.*"value":"cmVk"/s,
+  'setup.md': /127\.0\.0\.3:2380.*OK\n.*permission denied/s,
   'backup.md': /precious\nvalue\n.*files are intact.*precious\nvalue\n/s,
   'doctor.md': /ok +ports\n/,
   'clusters.md': /promoted.*removed.*greeting\nhello\n.*greeting\nhello\n/s,

@@ -7,6 +7,7 @@ export default {
     index: 'src/index.ts',
     offline: 'src/offline/index.ts',
     'local-port': 'src/node/local-port.ts',
+    pki: 'src/tls/pki.ts',
     testing: 'src/testing.ts',
     'connection-worker': 'src/threads/connection-worker.ts',
   },

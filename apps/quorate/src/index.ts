@@ -77,6 +77,7 @@ const ANY_PORT = ['http://127.0.0.1:0'];
 /** An embedded server reads no configuration file and makes no logger. */
 const EXECUTABLE_FLAGS = [
   'config-file',
+  'setup-dir',
   'version',
   'logger',
   'log-outputs',

@@ -53,7 +53,17 @@ const SETTLE_MS = 200;
 async function main(): Promise<void> {
   // Node would open a debugger to all local users.
   process.on('SIGUSR1', () => {});
-  const intent = await loadConfig(process.argv.slice(2), process.env);
+  let words = process.argv.slice(2);
+  if (['init', 'join', 'invite'].includes(words[0] ?? '')) {
+    const { runSetupCommand } = await import('./setup/commands.ts');
+    if (words.includes('--help')) words = ['--help'];
+    else {
+      const configFile = await runSetupCommand(words, process.env).catch(exitForSetup);
+      if (configFile === null) return;
+      words = ['--config-file', configFile];
+    }
+  }
+  const intent = await loadConfig(words, process.env);
   switch (intent.kind) {
     case 'help':
       process.stdout.write(helpText());
@@ -75,6 +85,13 @@ async function main(): Promise<void> {
   }
 }
 
+/** Such an error is not about the flags, so the help would not help. */
+function exitForSetup(error: unknown): never {
+  if (!(error instanceof Error && (error instanceof ConfigError || 'syscall' in error))) throw error;
+  process.stderr.write(`Error: ${error.message}\n`);
+  process.exit(EXIT_FAILURE);
+}
+
 async function serve(config: ServerConfig): Promise<void> {
   const log = createLogger(config.log);
   handleLogSignals(log, config);
@@ -94,6 +111,9 @@ async function serve(config: ServerConfig): Promise<void> {
     if (server !== null) void server.stop();
     else setTimeout(() => server === null && endBySignal(name), START_GRACE_MS).unref();
   });
+  const { setupDir } = config;
+  const upkeep = setupDir === null ? null : await import('./setup/upkeep.ts');
+  upkeep?.keepRenewing(setupDir!, log);
   try {
     server = await startServer(config, {
       ...nodeWorld(log),
@@ -113,6 +133,7 @@ async function serve(config: ServerConfig): Promise<void> {
     governProcess(config.memory.garbageBytes, youngGrowth, threads, server);
   }, SETTLE_MS).unref();
   server.whenJoined(() => announceReady(log));
+  server.whenJoined(() => void upkeep?.finishSetup(setupDir!, config, log));
   // A stop signal may have arrived during start-up.
   if (signal.received !== null) void server.stop();
   await server.member.halted;

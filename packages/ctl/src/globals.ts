@@ -1,6 +1,7 @@
 /** Flags that every command takes, and the environment variables behind them. */
 import { CommandError, ExitCode } from './exit.ts';
 import { FlagError, type FlagSpecs, FlagValues } from './flags.ts';
+import { addLocalMember } from './local-member.ts';
 
 export const globalFlags: FlagSpecs = {
   'auth-jwt-token': {
@@ -111,6 +112,7 @@ export function withEnvironment(
       );
     } else given.set(flag, value);
   }
+  addLocalMember(given, env);
   try {
     return new FlagValues(globalFlags, given);
   } catch (error) {

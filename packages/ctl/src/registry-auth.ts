@@ -17,6 +17,29 @@ const rangeFlags: FlagSpecs = {
 
 export const authentication: readonly CommandGroup[] = [
   {
+    name: 'cert',
+    wholeNameOnly: true,
+    summary: 'Certificate related commands',
+    commands: [
+      {
+        name: 'issue',
+        usage: '[options] <user>',
+        summary: 'Makes a client certificate for a user, on a member that quorate init or join set up',
+        description:
+          'It prints the flags that use the certificate. `user add` and roles decide what the user may do.',
+        flags: {
+          out: {
+            type: 'string',
+            default: '',
+            help: "folder for ca.crt, client.crt and client.key (default: the user's name)",
+          },
+          'valid-for': { type: 'duration', default: '8760h', help: 'time until the certificate expires' },
+        },
+        load: async () => (await import('./commands/cert.ts')).issue,
+      },
+    ],
+  },
+  {
     name: 'auth',
     summary: 'Turns authentication on or off',
     commands: [

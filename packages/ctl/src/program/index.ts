@@ -2,3 +2,4 @@
 
 export { buildVersion } from './build-version.ts';
 export { enablePrivateCompileCache } from './compile-cache.ts';
+export { setupDirectoryOf } from './setup-directory.ts';

@@ -5,6 +5,8 @@ import type { Settings } from './settings.ts';
 
 export interface BackupConfig extends BackupPolicy {
   readonly location: BackupLocation;
+  /** As the flag gave it. */
+  readonly locationText: string;
   /** The public keys that files are encrypted to. Without any, they are not encrypted. */
   readonly recipients: readonly string[];
   /** How much log the member keeps for the backup while the storage is unavailable. */
@@ -34,6 +36,7 @@ export function backupConfig(settings: Settings): BackupConfig | null {
     );
   return {
     location,
+    locationText: text,
     recipients,
     snapshotIntervalMs,
     retentionMs: retentionMs || Number.POSITIVE_INFINITY,

@@ -26,6 +26,8 @@ import { checkBindUrl, type EndpointUrl, isSecure } from './urls.ts';
 export interface ServerConfig extends ClusterConfig {
   readonly name: string;
   readonly dataDir: string;
+  /** Null unless `quorate init` or `quorate join` made this member. */
+  readonly setupDir: string | null;
   /** Null to keep the log inside `dataDir`. */
   readonly walDir: string | null;
   readonly listenClientUrls: readonly EndpointUrl[];
@@ -125,6 +127,7 @@ export function resolveConfig(settings: Settings): ServerConfig {
   const config: ServerConfig = {
     name,
     dataDir,
+    setupDir: settings.string('setup-dir') || null,
     walDir: settings.string('wal-dir') || null,
     listenClientUrls,
     listenClientHttpUrls: bindUrls(settings, 'listen-client-http-urls'),

@@ -157,6 +157,7 @@ const GROUPS = {
       'Log kept in the data folder while the backup cannot be written.'),
   },
   security: {
+    'setup-dir': used('string', '', 'The folder of `quorate init` or `join`, whose certificates the member renews.'),
     'cert-file': used('string', '', 'Certificate chain (PEM) of the client and metrics listeners.',
       'client-transport-security.cert-file'),
     'key-file': used('string', '', 'Private key of --cert-file.', 'client-transport-security.key-file'),

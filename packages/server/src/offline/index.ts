@@ -4,6 +4,7 @@
  */
 
 export { DiskError, describeVerification, dumpWal, verifyWal, type WalVerification } from '@quorate/wal';
+export { Pki } from '../tls/pki.ts';
 export { type BackupRange, type BackupVerification, listBackup, verifyBackup } from './backup/inspect.ts';
 export { writeBackupKey } from './backup/keys.ts';
 export type { RestoreTarget } from './backup/plan.ts';

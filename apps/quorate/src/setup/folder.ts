@@ -1,0 +1,124 @@
+/**
+ * The folder that `init` and `join` make:
+ *
+ *     quorate.yaml   the configuration, which is written last
+ *     pki/           the authorities and this member's certificates
+ *     endpoint       this member's client URL, for ctl
+ *     unfinished     what is left to do once the member runs
+ *     data/          the data folder
+ */
+import { randomBytes } from 'node:crypto';
+import { closeSync, existsSync, fsyncSync, openSync, readFileSync, rmSync } from 'node:fs';
+import { isIP } from 'node:net';
+import { join, resolve } from 'node:path';
+import { type Client, connect } from '@quorate/client';
+import { Pki, replaceFile } from '@quorate/server/pki';
+
+export interface Place {
+  readonly name: string;
+  /** The name or address under which the others and the clients reach this member. */
+  readonly host: string;
+  readonly clientPort: number;
+  readonly peerPort: number;
+}
+
+/** The founder turns authentication on and invites others. A member that has joined promotes itself. */
+export type Unfinished =
+  | { readonly kind: 'init'; readonly invitePort: number; readonly invitations: number }
+  | { readonly kind: 'join'; readonly memberId: string; readonly endpoints: readonly string[] };
+
+/** Settings of the configuration file, by the names of their flags. */
+export type Flags = Readonly<Record<string, string>>;
+
+export const urlOf = (host: string, port: number): string =>
+  `https://${isIP(host) === 6 ? `[${host}]` : host}:${port}`;
+export const hostOf = (url: string): string => new URL(url).hostname.replace(/^\[|\]$/g, '');
+/** A name may stand for any of the machine's addresses. Every port demands a certificate or a token. */
+export const listenHostOf = (host: string): string => (isIP(host) === 0 ? '0.0.0.0' : host);
+
+export class SetupFolder {
+  readonly path: string;
+  readonly configFile: string;
+  readonly dataDirectory: string;
+  readonly pki: Pki;
+
+  constructor(path: string) {
+    this.path = resolve(path);
+    this.configFile = join(this.path, 'quorate.yaml');
+    this.dataDirectory = join(this.path, 'data');
+    this.pki = new Pki(this.path, { wallMs: Date.now, randomBytes });
+  }
+
+  get endpoint(): string {
+    return readFileSync(join(this.path, 'endpoint'), 'utf8').trim();
+  }
+
+  get unfinished(): Unfinished | null {
+    const file = join(this.path, 'unfinished');
+    return existsSync(file) ? JSON.parse(readFileSync(file, 'utf8')) : null;
+  }
+
+  markFinished(): void {
+    rmSync(join(this.path, 'unfinished'));
+  }
+
+  connectAsRoot(endpoints: readonly string[] = [this.endpoint]): Client {
+    const [cert, key] = (['crt', 'key'] as const).map((kind) =>
+      readFileSync(this.pki.pathOf('root', kind)),
+    ) as [Buffer, Buffer];
+    return connect({ endpoints, tls: { cert, key, ca: readFileSync(this.pki.pathOf('client-ca', 'crt')) } });
+  }
+
+  /** Makes the folder one that a member starts from. The certificates must be there. */
+  configure(place: Place, flags: Flags, unfinished: Unfinished): void {
+    replaceFile(join(this.path, 'endpoint'), `${urlOf(place.host, place.clientPort)}\n`);
+    replaceFile(join(this.path, 'unfinished'), JSON.stringify(unfinished));
+    // After a power cut, the configuration must not be there without the keys.
+    for (const folder of [join(this.path, 'pki'), this.path]) syncFolder(folder);
+    replaceFile(this.configFile, this.#configText(place, flags));
+    syncFolder(this.path);
+  }
+
+  #configText({ name, host, clientPort, peerPort }: Place, flags: Flags): string {
+    // Every JSON string is a YAML string.
+    const lines = (settings: Readonly<Record<string, string | boolean>>, indent = ''): string =>
+      Object.entries(settings)
+        .map(([key, value]) => `${indent}${key}: ${JSON.stringify(value)}\n`)
+        .join('');
+    const tls = (own: 'server' | 'peer', authority: 'client-ca' | 'peer-ca'): string =>
+      lines(
+        {
+          'cert-file': this.pki.pathOf(own, 'crt'),
+          'key-file': this.pki.pathOf(own, 'key'),
+          'trusted-ca-file': this.pki.pathOf(authority, 'crt'),
+          'client-cert-auth': true,
+        },
+        '  ',
+      );
+    const general = lines({
+      name,
+      'data-dir': this.dataDirectory,
+      'setup-dir': this.path,
+      'listen-client-urls': urlOf(listenHostOf(host), clientPort),
+      'advertise-client-urls': urlOf(host, clientPort),
+      'listen-peer-urls': urlOf(listenHostOf(host), peerPort),
+      'initial-advertise-peer-urls': urlOf(host, peerPort),
+      ...flags,
+    });
+    return `# Any flag of \`quorate --help\` can be added here. Changes apply at the next start.
+${general}client-transport-security:
+${tls('server', 'client-ca')}peer-transport-security:
+${tls('peer', 'peer-ca')}  # Only members have certificates of this authority, so it does not matter from which address they call.
+  skip-client-san-verification: true
+`;
+  }
+}
+
+function syncFolder(path: string): void {
+  const descriptor = openSync(path, 'r');
+  try {
+    fsyncSync(descriptor);
+  } finally {
+    closeSync(descriptor);
+  }
+}

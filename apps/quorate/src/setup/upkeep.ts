@@ -1,0 +1,102 @@
+/** What a member with `--setup-dir` does besides serving: it renews its certificates, and ends its setup. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { type Client, ClientError } from '@quorate/client';
+import { services } from '@quorate/proto';
+import type { Logger, ServerConfig } from '@quorate/server';
+import { type Flags, SetupFolder } from './folder.ts';
+import { invite } from './invitation.ts';
+
+const RENEWAL_CHECK_MS = 60 * 60_000;
+const RETRY_MS = 500;
+export const INVITATION_VALIDITY_MS = 60 * 60_000;
+
+/** The first check precedes the start, since the certificates may have expired while the member was down. */
+export function keepRenewing(setupDirectory: string, log: Logger): void {
+  const { pki } = new SetupFolder(setupDirectory);
+  const renew = (): void => {
+    try {
+      const names = pki.renewDue();
+      if (names.length > 0) log.log('info', 'renewed certificates', { names });
+    } catch (error) {
+      log.log('error', 'certificates could not be renewed', { error });
+    }
+  };
+  renew();
+  setInterval(renew, RENEWAL_CHECK_MS).unref();
+}
+
+/** Each step may be repeated, so a member that crashes here goes on at its next start. Never rejects. */
+export async function finishSetup(setupDirectory: string, config: ServerConfig, log: Logger): Promise<void> {
+  try {
+    const folder = new SetupFolder(setupDirectory);
+    const { unfinished } = folder;
+    if (unfinished === null) return;
+    {
+      await using client = folder.connectAsRoot(
+        unfinished.kind === 'join' ? unfinished.endpoints : undefined,
+      );
+      const step =
+        unfinished.kind === 'join'
+          ? () => promote(client, BigInt(`0x${unfinished.memberId}`))
+          : () => enableAuth(client);
+      await untilDone(step, log);
+    }
+    folder.markFinished();
+    log.log('info', unfinished.kind === 'join' ? 'joined the cluster as a voter' : 'authentication is on');
+    if (unfinished.kind !== 'init' || unfinished.invitations === 0) return;
+    await invite(folder, {
+      count: unfinished.invitations,
+      port: unfinished.invitePort,
+      validityMs: INVITATION_VALIDITY_MS,
+      flags: inheritedFlags(config),
+      print: (text) => process.stdout.write(text),
+    });
+  } catch (error) {
+    log.log('error', 'the setup could not be finished', { error });
+  }
+}
+
+/** Without compaction a database fills up, and few programs read history that is older than a day. */
+export const DEFAULT_FLAGS: Flags = { 'auto-compaction-retention': '24h' };
+
+/** A new member backs up to the same place, and to the same keys, as the one that invites it. */
+export function inheritedFlags({ backup }: ServerConfig): Flags {
+  if (backup === null) return DEFAULT_FLAGS;
+  return {
+    ...DEFAULT_FLAGS,
+    'backup-to': backup.locationText,
+    'backup-encrypt-to': backup.recipients.join(),
+  };
+}
+
+async function untilDone(step: () => Promise<void>, log: Logger): Promise<void> {
+  for (let last = ''; ; await sleep(RETRY_MS)) {
+    try {
+      return await step();
+    } catch (error) {
+      if (!(error instanceof ClientError)) throw error;
+      if (error.code !== last) log.log('info', 'waiting to finish the setup', { reason: error.message });
+      last = error.code;
+    }
+  }
+}
+
+const unless =
+  (code: ClientError['code']) =>
+  (error: unknown): void => {
+    if (!(error instanceof ClientError && error.code === code)) throw error;
+  };
+
+/** Until then, only root has a certificate. */
+async function enableAuth({ auth }: Client): Promise<void> {
+  await auth.addUser('root', null).catch(unless('USER_ALREADY_EXIST'));
+  await auth.addRole('root').catch(unless('ROLE_ALREADY_EXIST'));
+  await auth.grantRole('root', 'root');
+  await auth.enable();
+}
+
+/** The leader refuses until the learner has caught up. */
+async function promote(client: Client, id: bigint): Promise<void> {
+  const { MemberPromote } = services['etcdserverpb.Cluster'];
+  await client.call(MemberPromote, { ID: id }, 'write').catch(unless('MEMBER_NOT_LEARNER'));
+}
