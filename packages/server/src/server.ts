@@ -121,7 +121,6 @@ async function serve(
       ...httpConfig(config),
       transport: everywhere,
       hasStalledThread: (): boolean => threads?.hasStalledThread ?? false,
-      v2: v2.routes ?? null,
     });
     opened.push(() => front.close(0));
     const threads =

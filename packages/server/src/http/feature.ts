@@ -2,7 +2,7 @@
  * An optional part of the server. Each is one folder, whose `start.ts` returns this. What a feature does on
  * its own, such as timers and listeners, ends with the member.
  */
-import type { IncomingMessage, ServerResponse } from 'node:http';
+import type { FastifyPluginAsync } from 'fastify';
 import type { MetricsSource } from '../runtime/metrics-source.ts';
 
 export interface Feature {
@@ -12,10 +12,15 @@ export interface Feature {
   stop?(): Promise<void>;
 }
 
-/** Serves the HTTP requests under a feature's paths. */
+/** The HTTP side of a feature. It is served to clients, behind the checks of Host and Origin. */
 export interface FeatureRoutes {
-  readonly maxBodyBytes: number;
-  handle(request: IncomingMessage, response: ServerResponse, isForgeable: boolean): void;
+  /**
+   * The server registers this when it loads Fastify, which is usually at the first HTTP request.
+   * @internal
+   */
+  readonly plugin: FastifyPluginAsync;
+  /** The size of the largest request body that the routes take. The default is no body. */
+  readonly maxBodyBytes?: number;
   /** Ends the requests that would never end by themselves. */
-  close(): void;
+  close?(): void;
 }

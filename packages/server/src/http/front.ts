@@ -38,8 +38,6 @@ export interface HttpFrontConfig {
   /** Serve health and metrics on their own listeners as well. */
   readonly hasMetricsListeners: boolean;
   readonly enableGateway: boolean;
-  /** Null without --enable-v2. */
-  readonly v2: FeatureRoutes | null;
   readonly access: AccessRules;
   readonly extensiveMetrics: boolean;
   readonly maxMessageBytes: number;
@@ -57,6 +55,8 @@ export interface HttpFront {
   readonly httpTransport: GrpcServer | null;
   readonly metricsTransport: GrpcServer | null;
   addMetrics(source: MetricsSource): void;
+  /** Call it before the server listens. */
+  addRoutes(routes: FeatureRoutes): void;
   /** Starts loading the apps ahead of the first request. */
   prepare(): void;
   /** Waits up to `graceMs` for open requests, then closes all HTTP connections. Idempotent. */
@@ -90,6 +90,7 @@ export function createHttpFront(
     diskSpaceMetrics(env, 'log', walDirectoryOf(dataDirectory, walDirectory)),
     diskSpaceMetrics(env, 'store', `${dataDirectory}/${STORE_FOLDER}`),
   ];
+  const features: FeatureRoutes[] = [];
   let isClosed = false;
   const apps = new Map<'client' | 'metrics', Promise<HttpApp>>();
   const createApp = async (surface: 'client' | 'metrics'): Promise<HttpApp> => {
@@ -111,7 +112,7 @@ export function createHttpFront(
       observer,
     };
     return createHttpApp({
-      v2: config.v2,
+      features: surface === 'client' ? features : [],
       surface,
       member,
       access,
@@ -143,13 +144,14 @@ export function createHttpFront(
     httpTransport,
     metricsTransport,
     addMetrics: (source) => sources.push(source),
+    addRoutes: (routes) => features.push(routes),
     prepare() {
       client.prepare();
       if (metricsTransport !== null) metrics.prepare();
     },
     async close(graceMs) {
       isClosed = true;
-      config.v2?.close();
+      for (const routes of features) routes.close?.();
       closing ??= Promise.all([
         httpTransport?.close({ graceMs }),
         metricsTransport?.close({ graceMs }),

@@ -6,6 +6,7 @@ import type { Feature } from '../http/feature.ts';
 import type { ServedMember } from '../member/views.ts';
 import { startV2Expiry } from './expiry.ts';
 import type { TrafficSource } from './http/stats.ts';
+import { v2Routes } from './routes.ts';
 
 /** It has routes only with --enable-v2. */
 export async function startV2(
@@ -19,5 +20,5 @@ export async function startV2(
   if (config.autoCompaction === null)
     member.env.log.log('warn', 'v2 clients never compact: set --auto-compaction-retention');
   const api = await import('./api.ts');
-  return { routes: new api.V2Api(member, passwords, traffic, config.clientCertAuth) };
+  return { routes: v2Routes(new api.V2Api(member, passwords, traffic, config.clientCertAuth)) };
 }

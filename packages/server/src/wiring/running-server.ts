@@ -99,6 +99,7 @@ export class RunningServer implements Server {
   /** Serves the feature's metrics, and stops it with the server. */
   add(feature: Feature): void {
     this.#features.push(feature);
+    if (feature.routes !== undefined) this.#front.addRoutes(feature.routes);
     if (feature.metrics !== undefined) this.#front.addMetrics(feature.metrics);
   }
 

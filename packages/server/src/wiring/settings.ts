@@ -107,7 +107,7 @@ function discoverer(config: ServerConfig, discovery: DiscoveryConfig, { env }: W
 
 export function httpConfig(
   config: ServerConfig,
-): Omit<HttpFrontConfig, 'transport' | 'v2' | 'hasStalledThread'> {
+): Omit<HttpFrontConfig, 'transport' | 'hasStalledThread'> {
   return {
     hasOwnListeners: config.listenClientHttpUrls.length > 0,
     hasMetricsListeners: config.listenMetricsUrls.length > 0,

@@ -57,14 +57,6 @@ describe('status', () => {
     expect(memstats.external).toBeLessThan(1e9);
   });
 
-  test('the coordination API is loaded again after that has failed', async () => {
-    const port = await start();
-    vi.doMock('../../src/http/recipes/api.ts', () => Promise.reject(new Error('EIO')));
-    await expect(ask(port, '/counters/c')).rejects.toThrow('socket hang up');
-    vi.doUnmock('../../src/http/recipes/api.ts');
-    expect((await ask(port, '/counters/c')).status).toBe(200);
-  });
-
   test('a joining member refuses v2 requests', async () => {
     const port = await start({ 'enable-v2': 'true' });
     vi.spyOn(http.server.member, 'isJoining', 'get').mockReturnValue(true);

@@ -453,9 +453,12 @@ function sendError(
 
 /** Closes the connection after responding if the request body is still arriving. */
 function closeUnlessRead(response: ServerResponse): void {
-  const { 'content-length': length = '0', 'transfer-encoding': encoding } = response.req.headers;
-  const hasBody = length !== '0' || encoding !== undefined;
-  if (hasBody && !response.req.complete) response.setHeader('Connection', 'close');
+  if (hasUnreadBody(response.req)) response.setHeader('Connection', 'close');
+}
+
+export function hasUnreadBody({ headers, complete }: IncomingMessage): boolean {
+  const { 'content-length': length = '0', 'transfer-encoding': encoding } = headers;
+  return !complete && (length !== '0' || encoding !== undefined);
 }
 
 function refuseBody(response: ServerResponse, problem: BodyProblem): void {

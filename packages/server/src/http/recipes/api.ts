@@ -1,37 +1,30 @@
-/** Serves `routes.ts`: reads the request, runs the recipe with the caller's credentials, sends the result. */
+/**
+ * Runs a recipe with the caller's credentials, and sends the result. Streams and large results bypass
+ * Fastify's reply, because they are written in parts under the member's limits on memory.
+ */
 import { once } from 'node:events';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { ClientError, fromStatus } from '@quorate/client/internal';
 import { type HandlerTable, peerAddressOf, Status } from '@quorate/grpc-server';
 import { WorkQueue } from '@quorate/runtime';
+import type { FastifyReply, FastifyRequest } from 'fastify';
 import type { Env } from '../../env.ts';
 import { LocalClient } from '../../services/local-client.ts';
 import { chunksOf } from '../chunk-queue.ts';
 import { ByteBudget, readBody } from '../gateway/body.ts';
-import { type GatewayOptions, SMALL_BYTES, send, sendChunks } from '../gateway/gateway.ts';
-import type { ResponseMemoryLimiter } from '../gateway/memory-limiter.ts';
+import { type GatewayOptions, SMALL_BYTES, sendChunks } from '../gateway/gateway.ts';
+import { ResponseMemoryLimiter } from '../gateway/memory-limiter.ts';
 import { HeaderError, metadataOf } from '../gateway/metadata.ts';
-import { errorBody, errorLine, httpCodeOf } from '../gateway/status.ts';
-import { parseQuery } from './fields.ts';
+import { errorLine } from '../gateway/status.ts';
 import { limitRanges } from './limit-ranges.ts';
-import { mayWait, ROUTES } from './routes.ts';
+import { mayWait, type RecipeRequest, type Route } from './routes.ts';
 import { SharedListings } from './shared-listings.ts';
 
 const MAX_BODY_BYTES = 64 * 1024;
 /** Of each kind, so that waiters cannot keep out heartbeats, or the requests that they wait for. */
 const MAX_OPEN_REQUESTS = 4_096;
 const NO_STORE = { 'Cache-Control': 'no-store' };
-const JSON_HEADERS = { ...NO_STORE, 'Content-Type': 'application/json' };
-
-const PATTERNS = Object.entries(ROUTES).map(([line, route]) => ({
-  pattern: new RegExp(`^${line.replaceAll('*', '([^/]+)')}$`),
-  route,
-}));
-
-interface RouteCall {
-  readonly kind: 'waiting' | 'brief';
-  run(): Promise<AsyncIterable<object> | object | null>;
-}
+export const JSON_HEADERS = { ...NO_STORE, 'Content-Type': 'application/json' };
 
 export class RecipeApi {
   readonly #handlers: HandlerTable;
@@ -46,7 +39,8 @@ export class RecipeApi {
   readonly #streamWrites: WorkQueue;
   readonly #open = { waiting: 0, brief: 0 };
 
-  constructor({ handlers, env, scheduler }: GatewayOptions, limiter: ResponseMemoryLimiter) {
+  constructor({ handlers, env, scheduler }: GatewayOptions) {
+    const limiter = new ResponseMemoryLimiter(env);
     this.#handlers = handlers;
     this.#limitedHandlers = limitRanges(handlers, limiter);
     this.#env = env;
@@ -56,28 +50,37 @@ export class RecipeApi {
     this.#streamWrites = new WorkQueue(env, 'recipes');
   }
 
-  async handle(request: IncomingMessage, response: ServerResponse): Promise<void> {
-    // The caller may have left while this module was loading.
-    if (request.destroyed) return;
+  close(): void {
+    this.#limiter.close();
+  }
+
+  /** Never rejects. */
+  async serve(route: Route, request: FastifyRequest, reply: FastifyReply): Promise<void> {
+    const response = reply.raw;
+    // A body can end after its connection has closed, and nothing would end that call.
+    if (response.destroyed) return;
     const aborter = new AbortController();
+    const { signal } = aborter;
     response.once('close', () => aborter.abort());
-    let call: RouteCall | undefined;
+    const query = request.query as RecipeRequest['query'];
+    const { name = '', id = '' } = request.params as Record<string, string>;
+    const kind = mayWait(query) ? 'waiting' : 'brief';
     try {
-      call = await this.#parse(request, aborter.signal);
-      // Counted once the body is here, so that strangers cannot take every place by sending slowly.
-      if (++this.#open[call.kind] > MAX_OPEN_REQUESTS)
+      // It is counted once the body is here, so that strangers cannot take every place by sending slowly.
+      if (++this.#open[kind] > MAX_OPEN_REQUESTS)
         throw fromStatus(Status.RESOURCE_EXHAUSTED, 'too many open requests');
-      const result = await call.run();
-      if (result === null) response.writeHead(204, NO_STORE).end();
-      else if (Symbol.asyncIterator in result) await this.#stream(result, response, aborter.signal);
-      else if (!aborter.signal.aborted) this.#send(response, this.#listings.lineOf(result));
+      const client = this.#clientOf(request, signal);
+      const readListing = this.#listings.read;
+      const result = await route.run({ client, readListing, body: request.body, query, signal }, name, id);
+      if (result === null) reply.code(204).headers(NO_STORE).send();
+      else if (Symbol.asyncIterator in result) await this.#stream(result, response, signal);
+      else if (!signal.aborted) this.#send(reply, this.#listings.lineOf(result));
     } catch (error) {
-      if (aborter.signal.aborted) return;
-      const [status, message] = this.#describe(error);
-      if (response.headersSent) response.end(errorLine(status, message));
-      else send(response, httpCodeOf(status), JSON_HEADERS, `${errorBody(status, message)}\n`);
+      if (signal.aborted) return;
+      if (response.headersSent) response.end(errorLine(...this.describe(error)));
+      else reply.send(error);
     } finally {
-      if (call !== undefined) this.#open[call.kind]--;
+      this.#open[kind]--;
     }
   }
 
@@ -104,39 +107,26 @@ export class RecipeApi {
     }
   }
 
-  #send(response: ServerResponse, parts: readonly string[]): void {
-    if (lengthOf(parts) <= SMALL_BYTES) send(response, 200, JSON_HEADERS, parts.join(''));
+  #send(reply: FastifyReply, parts: readonly string[]): void {
+    if (lengthOf(parts) <= SMALL_BYTES) reply.headers(JSON_HEADERS).send(parts.join(''));
     else {
-      response.writeHead(200, JSON_HEADERS);
+      const response = reply.hijack().raw.writeHead(200, JSON_HEADERS);
       sendChunks(response, chunksOfLine(parts), lengthOf(parts), this.#limiter, this.#scheduler);
     }
   }
 
-  async #parse(request: IncomingMessage, signal: AbortSignal): Promise<RouteCall> {
-    const { url = '', method, headers, socket } = request;
-    const [path = ''] = url.split('?', 1);
-    for (const { pattern, route } of PATTERNS) {
-      const match = pattern.exec(`${method} ${path}`);
-      if (match === null) continue;
-      const body = await this.#readJson(request);
-      const client = new LocalClient({
-        handlers: method === 'GET' ? this.#limitedHandlers : this.#handlers,
-        env: this.#env,
-        metadata: metadataOf(headers),
-        peer: peerAddressOf(socket),
-        callerGone: signal,
-      });
-      const query = parseQuery(url.slice(path.length));
-      const recipeRequest = { client, readListing: this.#listings.read, body, query, signal };
-      return {
-        kind: mayWait(query) ? 'waiting' : 'brief',
-        run: async () => route(recipeRequest, match[1] ?? '', match[2] ?? ''),
-      };
-    }
-    throw fromStatus(Status.NOT_FOUND, 'no route for this method and path');
+  #clientOf({ method, headers, socket }: FastifyRequest, callerGone: AbortSignal): LocalClient {
+    return new LocalClient({
+      handlers: method === 'GET' ? this.#limitedHandlers : this.#handlers,
+      env: this.#env,
+      metadata: metadataOf(headers),
+      peer: peerAddressOf(socket),
+      callerGone,
+    });
   }
 
-  async #readJson(request: IncomingMessage): Promise<unknown> {
+  /** An empty body is `{}`. */
+  async readJson(request: IncomingMessage): Promise<unknown> {
     const text = await new Promise<string>((resolve, reject) =>
       readBody(request, MAX_BODY_BYTES, this.#budget, this.#env, (problem, body) => {
         if (problem === null) return resolve(body);
@@ -151,7 +141,7 @@ export class RecipeApi {
     }
   }
 
-  #describe(error: unknown): [Status, string] {
+  describe(error: unknown): [Status, string] {
     if (error instanceof HeaderError) return [Status.INVALID_ARGUMENT, error.message];
     if (error instanceof ClientError)
       return [error.code === 'USER_EMPTY' ? Status.UNAUTHENTICATED : Status[error.status], error.message];

@@ -2,7 +2,7 @@
  * What a recipe's route takes in its query and in its body. Everything else is refused, because a route that
  * ignored it would do something other than what was asked.
  */
-import { localError, validate } from '@quorate/client/internal';
+import { localError } from '@quorate/client/internal';
 import * as v from 'valibot';
 
 export type Fields<Entries extends v.ObjectEntries> = v.InferOutput<v.ObjectSchema<Entries, undefined>>;
@@ -54,16 +54,16 @@ export function parseQuery(search: string): Record<string, string | string[]> {
 }
 
 /** @param other the fields that belong in the other place */
-export function readFields<Entries extends v.ObjectEntries>(
+export function refuseUnknownFields(
   place: 'query' | 'body',
   given: unknown,
-  entries: Entries,
+  entries: v.ObjectEntries,
   other: v.ObjectEntries,
-): Fields<Entries> {
+): void {
   if (typeof given !== 'object' || given === null || Array.isArray(given))
     throw localError('INVALID_ARGUMENT', `the ${place} must be a JSON object`);
   const unknown = Object.keys(given).find((name) => !Object.hasOwn(entries, name));
-  if (unknown === undefined) return validate(v.object(entries), given);
+  if (unknown === undefined) return;
   const advice = Object.hasOwn(other, unknown)
     ? `it belongs in the ${place === 'query' ? 'JSON body' : 'query'}`
     : `it takes ${Object.keys(entries).join(', ') || 'none'}`;

@@ -19,7 +19,7 @@ import {
 } from '@quorate/client/recipes';
 import { Status } from '@quorate/grpc-server';
 import * as v from 'valibot';
-import { Base64, type Fields, Flag, Repeated, readFields, Text } from './fields.ts';
+import { Base64, type Fields, Flag, Repeated, Text } from './fields.ts';
 
 export interface RecipeRequest<Query = Readonly<Record<string, unknown>>, Body = unknown> {
   readonly client: RecipeClient;
@@ -32,24 +32,25 @@ export interface RecipeRequest<Query = Readonly<Record<string, unknown>>, Body =
 }
 
 /** Gets the path segments that matched a `*`. Null is sent as 204, and an iterable as lines of JSON. */
-type Route<Request = RecipeRequest> = (
+type Run<Request> = (
   request: Request,
   name: string,
   id: string,
 ) => Promise<AsyncIterable<object> | object | null>;
 
+export interface Route {
+  readonly query: v.ObjectEntries;
+  readonly body: v.ObjectEntries;
+  /** Its request has passed both schemas. */
+  readonly run: Run<RecipeRequest>;
+}
+
 /** A route that takes exactly these fields. */
 function route<Query extends v.ObjectEntries, Body extends v.ObjectEntries>(
   { query = {} as Query, body = {} as Body }: { query?: Query; body?: Body },
-  run: Route<RecipeRequest<Fields<Query>, Fields<Body>>>,
+  run: Run<RecipeRequest<Fields<Query>, Fields<Body>>>,
 ): Route {
-  return (request, name, id) => {
-    const fields = {
-      query: readFields('query', request.query, query, body),
-      body: readFields('body', request.body, body, query),
-    };
-    return run({ ...request, ...fields }, name, id);
-  };
+  return { query, body, run: run as Run<RecipeRequest> };
 }
 
 /** A lease id in hexadecimal, as the command line prints it. */
@@ -92,7 +93,7 @@ function waiting({ query, signal }: RecipeRequest<{ readonly wait?: number | und
 
 /** Whether a request may stay open until somebody else acts. */
 export function mayWait(query: RecipeRequest['query']): boolean {
-  return query.stream === 'true' || Number(query.wait) > 0;
+  return query.stream === true || Number(query.wait) > 0;
 }
 
 /** Turns a recipe's `false` into an error status, so that `curl --fail` notices. */
