@@ -25,6 +25,7 @@ type job struct {
 	Workload    string
 	Endpoints   []string
 	CA          string
+	User        string
 	Connections int
 	Callers     int
 	Keys        int
@@ -90,6 +91,10 @@ var workloads = map[string]func(job, *meter){
 	"list-sorted":     onPods(listSortedKeys),
 	"list-sorted-txn": onPods(listSortedKeysInTxn),
 
+	"paced-get":      paced(get),
+	"paced-put":      paced(put),
+	"lists-and-puts": listsAndLargePuts,
+
 	"get-beside-scans":   beside(scanValues, get),
 	"put-beside-scans":   beside(scanValues, put),
 	"get-beside-saves":   beside(saveSnapshot, get),
@@ -115,6 +120,7 @@ func main() {
 
 func (j job) connect(i int) *clientv3.Client {
 	config := clientv3.Config{Endpoints: []string{j.Endpoints[i%len(j.Endpoints)]}, Logger: zap.NewNop()}
+	config.Username, config.Password = j.User, j.User
 	if j.CA != "" {
 		config.TLS = &tls.Config{RootCAs: x509.NewCertPool()}
 		config.TLS.RootCAs.AppendCertsFromPEM([]byte(j.CA))

@@ -63,6 +63,9 @@ export interface GoLoad {
     | 'survivors'
     | 'connections'
     | 'reconnect'
+    | 'paced-get'
+    | 'paced-put'
+    | 'lists-and-puts'
     | 'get-beside-scrapes'
     | `${'get' | 'put'}-beside-${'scans' | 'saves'}`;
   readonly connections: number;
@@ -78,6 +81,10 @@ export interface GoJob extends GoLoad {
   readonly endpoints: readonly string[];
   /** PEM. When set, connections use TLS. */
   readonly ca?: string;
+  /** Its password is its name. */
+  readonly user?: string;
+  /** Whether the generator takes only the CPU time that the server and other generators leave. */
+  readonly isIdlePriority?: boolean;
   readonly serverPids: readonly number[];
   readonly serverFolder: string;
   readonly warmupSec: number;
@@ -103,7 +110,8 @@ export async function runGoJob(job: GoJob, onMeasuring: () => void): Promise<Job
   const program = await buildGoGenerator();
   if (program === null) throw new Error('this case needs Go');
   const pinning = job.core === null ? [] : ['taskset', '-c', String(job.core)];
-  const [command, ...args] = [...pinning, program, JSON.stringify(job)];
+  const priority = job.isIdlePriority ? ['chrt', '--idle', '0'] : [];
+  const [command, ...args] = [...pinning, ...priority, program, JSON.stringify(job)];
   const timeout = Math.ceil(job.warmupSec + job.seconds + GRACE_SEC) * 1_000;
   const child = spawnBound(command, args, { stdio: ['pipe', 'pipe', 'pipe'], timeout });
   const errors = text(child.stderr);

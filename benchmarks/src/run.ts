@@ -18,6 +18,7 @@ import { findEtcd } from '@quorate/testing';
 import findReference from '../../tests/reference/global-setup.ts';
 import { type Case, type Group, groups, quick } from './cases.ts';
 import { CTL_START_CASE, compareCtlStart } from './ctl-start.ts';
+import { compareFairness, FAIRNESS_CASE } from './features/fairness.ts';
 import { comparePastCounts, PAST_COUNT_CASE } from './features/past-count.ts';
 import {
   measureRegistryChanges,
@@ -73,6 +74,11 @@ const extras = [
     compare: () => measureRegistryChanges(featureCourse()),
   },
   { file: 'checks.md', names: [REGISTRY_CHECKS_CASE], compare: () => measureRegistryChecks(featureCourse()) },
+  {
+    file: 'fairness.md',
+    names: [FAIRNESS_CASE],
+    compare: () => compareFairness(featureCourse(), installed()),
+  },
   { file: 'v2.md', names: [V2_CASE], compare: () => compareV2(featureCourse()) },
   { file: 'restore.md', names: [RESTORE_CASE], compare: () => compareRestores(featureCourse()) },
   { file: 'past-count.md', names: [PAST_COUNT_CASE], compare: () => comparePastCounts(featureCourse()) },
@@ -95,6 +101,10 @@ if (values.list) {
   }
 }
 
+function installed(): ServerName[] {
+  return values.servers.split(',').map(serverName).filter(isInstalled);
+}
+
 function featureCourse(): Course {
   return { repeats, dataDirectory: values['data-dir'], scale: values.quick ? 0.02 : 1 };
 }
@@ -106,7 +116,7 @@ function compareLibraries(): Promise<string> {
 
 /** These settle quickly, so their defaults are shorter. */
 function compareClients(): Promise<string> {
-  const servers = values.servers.split(',').map(serverName).filter(isInstalled);
+  const servers = installed();
   return compareSdks(
     sdkRows.filter(({ server }) => servers.includes(server)),
     {
@@ -126,7 +136,7 @@ function selected(all: readonly Group[]): Group[] {
 }
 
 async function main(): Promise<void> {
-  const servers = values.servers.split(',').map(serverName).filter(isInstalled);
+  const servers = installed();
   const runs: Run[] = [];
   const generator = await GeneratorProcess.start();
   try {

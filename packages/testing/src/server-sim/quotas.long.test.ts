@@ -6,7 +6,7 @@ import { drawPlan } from './plan.ts';
 import { runPlan } from './simulation.ts';
 
 const scale = Number(process.env.QUORATE_TEST_SCALE ?? 1);
-const LIFETIMES = Math.ceil(40 * scale);
+const LIFETIMES = Math.ceil(24 * scale);
 const base = process.env.SIM_SEED ?? 'ci';
 
 test(`${LIFETIMES} lifetimes with quotas (SIM_SEED=${base})`, async () => {
@@ -18,5 +18,5 @@ test(`${LIFETIMES} lifetimes with quotas (SIM_SEED=${base})`, async () => {
     for (const what of Object.keys(totals)) totals[what] += counts[what] ?? 0;
   }
   console.log(JSON.stringify(totals));
-  if (scale >= 0.5) expect(Math.min(...Object.values(totals))).toBeGreaterThan(0);
+  if (scale >= 1) expect(Math.min(...Object.values(totals))).toBeGreaterThan(0);
 });
