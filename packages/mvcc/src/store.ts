@@ -13,10 +13,13 @@ import { metaTable } from './format/tables.ts';
 import { DEFAULT_LIMITS, mapSizeFor, type StoreLimits, type StoreOptions } from './options.ts';
 import { PageRead } from './range-cache/page-read.ts';
 import { SelectionRead } from './range-cache/selection-read.ts';
+import { annotationFrom } from './read/annotations.ts';
 import { ChildrenRead } from './read/children-read.ts';
 import { readEvents } from './read/events.ts';
 import { HistoryHash } from './read/hash.ts';
+import { HistoryFoldRead } from './read/history-fold.ts';
 import type { HistoryPin, HistoryRead } from './read/history-pins.ts';
+import { KeyHistoryRead } from './read/key-history.ts';
 import { skipQuiet } from './read/quiet-scan.ts';
 import { readEventsOf } from './read/range-events.ts';
 import { beginRange, readAtOnce } from './read/range-read.ts';
@@ -39,6 +42,9 @@ import {
   type Done,
   type EventBatch,
   type HashResult,
+  type HistoryFold,
+  type HistoryOptions,
+  type KeyHistory,
   type KeyRange,
   type KeyRecord,
   type PageOptions,
@@ -46,6 +52,7 @@ import {
   type RangePage,
   type RangeResult,
   ReadCancelledError,
+  type RevisionAnnotation,
   type RowVisitor,
   type Selection,
   type SelectionOptions,
@@ -286,6 +293,24 @@ export class MvccStore implements Store {
 
   children(parent: Uint8Array, done: Callback<readonly KeyRecord[]>, caller?: Cancellable): void {
     this.#scan({ revision: this.revision }, () => new ChildrenRead(this.#view, parent), done, caller);
+  }
+
+  history(options: HistoryOptions, done: Callback<KeyHistory>, caller?: Cancellable): void {
+    this.#scan({ revision: 0 }, () => new KeyHistoryRead(this.#view, options), done, caller);
+  }
+
+  foldHistory<T>(
+    range: KeyRange,
+    begin: () => HistoryFold<T>,
+    done: Callback<T>,
+    caller?: Cancellable,
+  ): void {
+    this.#scan({ revision: 0 }, () => new HistoryFoldRead(this.#view, range, begin()), done, caller);
+  }
+
+  annotationFrom(revision: number): RevisionAnnotation | null {
+    this.#checkOpen();
+    return annotationFrom(this.#view, revision);
   }
 
   /** A read that has held up a compaction for too long starts again, if its revision allows. */

@@ -200,6 +200,57 @@ export interface Selection extends Omit<RangePage, 'lastKey'> {
   readonly scannedBytes: number;
 }
 
+export interface HistoryOptions {
+  readonly key: Uint8Array;
+  /** Later records are left out. 0 or less: now. */
+  readonly revision: number;
+  /** The result ends with the revision that reaches either limit. Both are at least 1. */
+  readonly limit: number;
+  readonly maxBytes: number;
+  readonly keysOnly: boolean;
+}
+
+export interface KeyVersion {
+  readonly record: KeyRecord;
+  /** See `WriteTransaction.annotation`. */
+  readonly annotation: Uint8Array;
+}
+
+export interface KeyHistory {
+  /** The newest comes first. */
+  readonly versions: readonly KeyVersion[];
+  /** Whether a limit has left out older ones. */
+  readonly more: boolean;
+  /** Those of the store when the read began. */
+  readonly revision: number;
+  readonly compactRevision: number;
+}
+
+export interface RevisionAnnotation {
+  readonly revision: number;
+  readonly annotation: Uint8Array;
+}
+
+/** Where the parts of a record lie in `bytes`. The value's bytes are unchecked, and must not be read. */
+export interface RecordView {
+  readonly bytes: Uint8Array;
+  readonly keyStart: number;
+  readonly keyEnd: number;
+  readonly valueStart: number;
+  readonly valueEnd: number;
+  readonly annotationStart: number;
+  readonly annotationEnd: number;
+  /** False for an older version and for a deletion. */
+  readonly isCurrent: boolean;
+}
+
+export interface HistoryFold<T> {
+  /** Gets the records in key order, each key's newest first. It must not keep the view or call the store. */
+  add(record: RecordView): void;
+  /** @param revision that of the store when the read began. Later records were left out. */
+  result(revision: number): T;
+}
+
 /** The result has grown beyond `PageOptions.maxBytes`. */
 export class ReadTooLargeError extends Error {
   override readonly name = 'ReadTooLargeError';
@@ -272,6 +323,11 @@ export interface MeasuredKeys {
 export interface WriteTransaction {
   /** The main revision of this transaction's writes. */
   readonly revision: number;
+  /**
+   * Is stored with each later change, up to 65,535 bytes. It is no part of events or of HashKV, and is empty
+   * at first.
+   */
+  annotation: Uint8Array;
   /** Number of key changes so far (puts, tombstones). */
   readonly changeCount: number;
   /** Whether `run` has suspended this transaction, and expects the same steps again. */
@@ -372,6 +428,15 @@ export interface Store {
    * names its revision, or with `RangeError` if `parent` is empty or ends in 0xff.
    */
   children(parent: Uint8Array, done: Callback<readonly KeyRecord[]>, caller?: Cancellable): void;
+  /** The records of a key that the compaction has left, deletions too. Yields and fails like `range`. */
+  history(options: HistoryOptions, done: Callback<KeyHistory>, caller?: Cancellable): void;
+  /**
+   * Shows a fold all such records of the keys in `range`. Yields and fails like `range`.
+   * @param begin is called again if the read has to start again
+   */
+  foldHistory<T>(range: KeyRange, begin: () => HistoryFold<T>, done: Callback<T>, caller?: Cancellable): void;
+  /** The first readable revision from `revision` on that has changed a key, or null if there is none. */
+  annotationFrom(revision: number): RevisionAnnotation | null;
   /** `range` without yielding, for the applier and tests. */
   rangeSync(options: RangeOptions): RangeResult;
   /** The total length of the current keys in `range`. Visits them in the index, without yielding. */

@@ -56,6 +56,7 @@ export class StoreTransaction implements WriteTransaction, WriteCounts {
   readonly index: number;
   readonly term: number;
   readonly revision: number;
+  annotation: Uint8Array = EMPTY;
   puts = 0;
   putBytes = 0;
   createdKeys = 0;
@@ -217,6 +218,7 @@ export class StoreTransaction implements WriteTransaction, WriteCounts {
     // A compacted tombstone may already be removed, so start a new chain.
     const isForgotten = before?.tombstone && before.main < pins.keptRevision(compactRevision);
     fields.key = key;
+    fields.annotation = this.annotation;
     fields.main = this.revision;
     fields.sub = this.changeCount;
     if (before !== null && !isForgotten) linkRecord(fields, before, records);

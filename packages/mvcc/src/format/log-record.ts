@@ -7,7 +7,7 @@
  *   value CRC  4 bytes  if the value is large
  *   previous   10 bytes revision of the predecessor, if any
  *   jump       10 bytes revision of the jump target, unless that is the predecessor
- *   annotation a varint length and bytes, if annotated. Readers skip it (STORE-FORMAT.md)
+ *   annotation a varint length and bytes, if annotated (STORE-FORMAT.md)
  *   event      mvccpb.Event without prev_kv, ready to send: [08 01 for a delete] 12 length KeyValue
  *
  * A dangling pointer at or below the compact revision ends the chain. Above it, it means corruption.
@@ -41,6 +41,7 @@ const LARGE_VALUE_BYTES = 2_048;
 export class RecordFields implements HeadEntry {
   key: Uint8Array = EMPTY;
   value: Uint8Array = EMPTY;
+  annotation: Uint8Array = EMPTY;
   main = 0;
   sub = 0;
   createRevision = 0;
@@ -95,7 +96,8 @@ function hasJump(f: RecordFields): boolean {
 }
 
 function headerBytesOf(f: RecordFields): number {
-  const bytes = f.value.length >= LARGE_VALUE_BYTES ? FIXED_BYTES + CHECKSUM_BYTES : FIXED_BYTES;
+  let bytes = f.value.length >= LARGE_VALUE_BYTES ? FIXED_BYTES + CHECKSUM_BYTES : FIXED_BYTES;
+  if (f.annotation.length > 0) bytes += varintBytes(f.annotation.length) + f.annotation.length;
   if (f.previousMain === 0) return bytes;
   return bytes + POINTER_BYTES + (hasJump(f) ? POINTER_BYTES : 0);
 }
@@ -120,6 +122,12 @@ export function writeRecord(target: Uint8Array, offset: number, f: RecordFields)
       at += POINTER_BYTES;
     }
   }
+  if (f.annotation.length > 0) {
+    flags |= ANNOTATED;
+    at = writeVarint(target, at, f.annotation.length);
+    target.set(f.annotation, at);
+    at += f.annotation.length;
+  }
   target[offset + CHECKSUM_BYTES] = flags;
   writeUint32(target, offset + CHECKSUM_BYTES + 1, f.depth);
   if (f.tombstone) {
@@ -141,6 +149,8 @@ export class RecordHeader {
   /** Equal to the previous pointer if the record has no jump. */
   jumpMain = 0;
   jumpSub = 0;
+  /** The annotation reaches from here to the event. */
+  annotationStart = 0;
   /** Offsets of the event and of the `KeyValue` inside it. */
   eventStart = 0;
   keyValueStart = 0;
@@ -168,7 +178,11 @@ export function readRecordHeader(source: Uint8Array, start: number, into: Record
       at += POINTER_BYTES;
     }
   }
-  if (flags & ANNOTATED) at = readVarint(source, at) + varintEnd;
+  into.annotationStart = at;
+  if (flags & ANNOTATED) {
+    at = readVarint(source, at) + varintEnd;
+    into.annotationStart = varintEnd;
+  }
   into.eventStart = at;
   at += into.tombstone ? 3 : 1;
   readVarint(source, at);

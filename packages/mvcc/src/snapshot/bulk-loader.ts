@@ -88,6 +88,7 @@ export class BulkLoader {
     const fields = new RecordFields();
     fields.load(main, sub, tombstone, parts);
     fields.key = key;
+    if (record.annotation) fields.annotation = record.annotation;
     fields.value = record.encoded.subarray(parts.valueStart, parts.valueEnd);
     if (before !== null) {
       linkRecord(fields, before, this.#records);

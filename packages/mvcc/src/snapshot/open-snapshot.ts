@@ -11,7 +11,7 @@ import { copyBytes, EMPTY, equalBytes, fromLatin1, latin1 } from '../bytes.ts';
 import { openMetaRow } from '../format/meta-row.ts';
 import { META, metaTable } from '../format/tables.ts';
 import { LogCursor } from '../read/log-cursor.ts';
-import { retain } from '../read/retain.ts';
+import { retain, retainCopy } from '../read/retain.ts';
 import { RevisionMap } from '../read/revision-map.ts';
 import type { SlicedWork } from '../read/sliced.ts';
 import type { ReadView } from '../read/view.ts';
@@ -197,8 +197,9 @@ export class SnapshotReader implements SlicedWork<OpenSnapshot> {
   #readRecords(maxBytes: number): SnapshotRecord[] {
     const records: SnapshotRecord[] = [];
     for (let hasEnded = false; !hasEnded && records.length === 0;) {
-      hasEnded = this.#visitRecords(maxBytes, ({ main, sub, tombstone, encoded }) => {
-        records.push({ main, sub, tombstone, encoded: retain(encoded, 0, encoded.length, null) });
+      hasEnded = this.#visitRecords(maxBytes, ({ main, sub, tombstone, encoded, annotation }) => {
+        const record = { main, sub, tombstone, encoded: retain(encoded, 0, encoded.length, null) };
+        records.push(annotation ? { ...record, annotation: retainCopy(annotation) } : record);
       });
     }
     return records;
@@ -211,11 +212,13 @@ export class SnapshotReader implements SlicedWork<OpenSnapshot> {
     let bytes = 0;
     const outOfTime = (): boolean => monotonicMs() >= deadlineMs;
     const hasEnded = this.#records.scan(outOfTime, (main, sub, frame) => {
-      const { tombstone, keyValueStart } = this.#records.header;
+      const { tombstone, annotationStart, eventStart, keyValueStart } = this.#records.header;
       if (main < pin.info.compactRevision && (tombstone || this.#superseded.get(main, sub))) return true;
       const encoded = frame.bytes.subarray(keyValueStart, frame.end);
-      visit({ main, sub, tombstone, encoded });
-      bytes += encoded.length;
+      const annotation =
+        annotationStart < eventStart ? frame.bytes.subarray(annotationStart, eventStart) : undefined;
+      visit({ main, sub, tombstone, encoded, annotation });
+      bytes += encoded.length + eventStart - annotationStart;
       return bytes < maxBytes;
     });
     pin.onRead(bytes);

@@ -16,7 +16,7 @@ import {
   readEnd,
   readInfo,
 } from './chunks.ts';
-import { RECORD_FRAME_BYTES } from './source.ts';
+import { IS_ANNOTATED, IS_TOMBSTONE, RECORD_FRAME_BYTES } from './source.ts';
 import type { SnapshotInfo } from './types.ts';
 
 export class ChunkReceiver {
@@ -87,10 +87,20 @@ export class ChunkReceiver {
       const end = start + (start <= payload.length ? readUint32(payload, at + 13) : Number.POSITIVE_INFINITY);
       if (end > payload.length) throw damaged(this.#sequence, 'a record in it is cut short');
       const flags = payload[at]!;
-      if (flags > 1) throw damaged(this.#sequence, 'a record in it has unknown flags');
+      if (flags > (IS_TOMBSTONE | IS_ANNOTATED))
+        throw damaged(this.#sequence, 'a record in it has unknown flags');
       const main = readMain(payload, at + 1);
       const sub = readSub(payload, at + 1);
-      this.#loader.add({ main, sub, tombstone: flags === 1, encoded: payload.subarray(start, end) });
+      const isAnnotated = (flags & IS_ANNOTATED) !== 0;
+      const kvStart = isAnnotated ? start + 2 + ((payload[start]! << 8) | payload[start + 1]!) : start;
+      if (kvStart > end) throw damaged(this.#sequence, 'an annotation in it is cut short');
+      this.#loader.add({
+        main,
+        sub,
+        tombstone: (flags & IS_TOMBSTONE) !== 0,
+        encoded: payload.subarray(kvStart, end),
+        annotation: isAnnotated ? payload.subarray(start + 2, kvStart) : undefined,
+      });
       this.#records++;
       at = end;
     }

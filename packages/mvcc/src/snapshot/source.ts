@@ -20,6 +20,9 @@ import type { SnapshotRecord, SnapshotSource } from './types.ts';
 
 /** Per-record overhead in a chunk: flags, revision and length. */
 export const RECORD_FRAME_BYTES = 17;
+/** The flags of a record in a chunk. */
+export const IS_TOMBSTONE = 1;
+export const IS_ANNOTATED = 2;
 /** Leaves room in a block for the record that crosses it. */
 const FULL_BYTES = BLOCK_BYTES - (16 << 10);
 /** A record waits for at most so many slices, or the receiver could take a sparse log for a stall. */
@@ -72,21 +75,27 @@ function* encodeChunks(snapshot: OpenSnapshot): Generator<Uint8Array, undefined>
   yield sealed(writeEnd(totals), CHUNK_END);
 }
 
-/** `{ flags 1 (1: tombstone), main 8, sub 4, length 4, KeyValue }*`, with room for the header in front. */
+/** `{ flags 1, main 8, sub 4, length 4, [length 2, annotation], KeyValue }*`, after room for the header. */
 function* packRecords(
   snapshot: OpenSnapshot,
 ): Generator<Uint8Array, { chunk: Uint8Array; records: number; hasEnded: boolean }> {
   let chunk = new Uint8Array(BLOCK_BYTES);
   let records = 0;
   let end = CHUNK_HEADER_BYTES;
-  const pack = ({ main, sub, tombstone, encoded }: SnapshotRecord): void => {
+  const pack = ({ main, sub, tombstone, encoded, annotation }: SnapshotRecord): void => {
     const at = end;
-    end += RECORD_FRAME_BYTES + encoded.length;
+    const length = (annotation ? 2 + annotation.length : 0) + encoded.length;
+    end += RECORD_FRAME_BYTES + length;
     if (end > chunk.length) chunk = grown(chunk, end + BLOCK_BYTES);
-    chunk[at] = tombstone ? 1 : 0;
+    chunk[at] = (tombstone ? IS_TOMBSTONE : 0) | (annotation ? IS_ANNOTATED : 0);
     writeRevisionKey(chunk, at + 1, main, sub);
-    writeUint32(chunk, at + 13, encoded.length);
-    chunk.set(encoded, at + RECORD_FRAME_BYTES);
+    writeUint32(chunk, at + 13, length);
+    if (annotation) {
+      chunk[at + RECORD_FRAME_BYTES] = annotation.length >>> 8;
+      chunk[at + RECORD_FRAME_BYTES + 1] = annotation.length;
+      chunk.set(annotation, at + RECORD_FRAME_BYTES + 2);
+    }
+    chunk.set(encoded, end - encoded.length);
     records++;
   };
   for (let slices = 1; ; slices++) {

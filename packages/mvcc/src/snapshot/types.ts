@@ -17,6 +17,8 @@ export interface SnapshotRecord {
   readonly tombstone: boolean;
   /** `mvccpb.KeyValue` bytes as they go on the wire; for a tombstone key and mod revision alone. */
   readonly encoded: Uint8Array;
+  /** See `WriteTransaction.annotation`. Absent if it is empty. */
+  readonly annotation?: Uint8Array | undefined;
 }
 
 export interface MetaRow {
@@ -42,7 +44,7 @@ export interface StoreSnapshot extends SnapshotInfo {
   /** The next records in revision order, up to about `maxBytes` or 2 ms; empty at the end. Safe to keep. */
   readRecords(maxBytes: number): readonly SnapshotRecord[];
   /**
-   * Like `readRecords`, without copies: a record's `encoded` is valid only during its visit. It returns after
+   * Like `readRecords`, without copies: a record's bytes are valid only during its visit. It returns after
    * one time slice, even if that held only compacted records.
    * @returns whether it has reached the end
    */

@@ -41,6 +41,7 @@ import { applyProcedure } from './procedure.ts';
 import { costBytes } from './quota.ts';
 import type { Outcome } from './results.ts';
 import { applyRevisionJump } from './revision-jump.ts';
+import { NO_STAMP } from './stamp.ts';
 import type { StateHash } from './state-hash.ts';
 import { applyTxn } from './txn.ts';
 import { applyV2Expire, applyV2Write } from './v2/apply.ts';
@@ -92,10 +93,12 @@ export class Applier {
     operation: Operation,
     caller: Caller | null = null,
     isAwaited = false,
+    stamp: Uint8Array = NO_STAMP,
   ): Applied {
     const { store, auth } = this.#state;
     this.#failpoint('beforeApplyEntry');
     let transaction = store.begin(index, term);
+    transaction.annotation = stamp;
     let outcome: Outcome | null = null;
     let refusal: DomainError | null = null;
     let work: Outcome | Steps<Outcome> | null = transaction.isResumed ? this.#unfinished : null;

@@ -226,13 +226,13 @@ export class ApplyLoop {
       this.#appliedIndex = entry.index;
       return null;
     }
-    const { origin, sequence, operation, caller } = this.#decode(entry);
+    const { origin, sequence, operation, caller, stamp } = this.#decode(entry);
     // A put has no reads to save, and is too frequent to pay for the question.
     const isAwaited = operation.kind === 'put' || this.#host.isAwaited(origin, sequence);
     const { onTimed } = this.#host;
     const isTimed = onTimed !== null || operation.kind !== 'put';
     const startedMs = isTimed ? this.#env.monotonicMs() : 0;
-    const applied = this.#applier.apply(entry.index, entry.term, operation, caller, isAwaited);
+    const applied = this.#applier.apply(entry.index, entry.term, operation, caller, isAwaited, stamp);
     const elapsedMs = isTimed ? this.#env.monotonicMs() - startedMs : 0;
     onTimed?.(operation, applied.refusal === null, this.#earlierMs + elapsedMs);
     if (elapsedMs >= STALL_MS) this.#host.onStall(startedMs);

@@ -1,10 +1,11 @@
 /**
  * Log entries of type `normal`: one operation each, with the id of the request it came from.
  *
- *     byte 0       format version: 1, or 2 for an entry with a caller
+ *     byte 0       format version: 1, or 2 for an entry with a caller. With a stamp they are 3 and 4.
  *     bytes 1-4    origin: drawn by the proposing process when it started, little endian
  *     bytes 5-8    sequence: counts that process's proposals, little endian
- *     version 2    the caller's user name and password id
+ *     version 3, 4 the stamp (`stamp.ts`), after its length in two bytes, little endian
+ *     version 2, 4 the caller's user name and password id
  *     one byte     kind of operation
  *     then         its fields in the order of `apply/operations.ts`
  *
@@ -26,6 +27,7 @@ import { AUTH_CHANGES, type AuthChange, decodeAuthChange, encodeAuthChange } fro
 import type { RequestId } from '../membership/change.ts';
 import type { Compare, Operation, TxnOperation, TxnStep } from './operations.ts';
 import { MAX_TXN_DEPTH } from './operations.ts';
+import { MAX_STAMP_BYTES, NO_STAMP, readTime, TIME_BYTES, writeTime } from './stamp.ts';
 import { isValidPath } from './v2/layout.ts';
 import { type V2WriteOperation, WRITE_ACTIONS } from './v2/operations.ts';
 
@@ -39,10 +41,16 @@ export interface DecodedEntry extends RequestId {
   readonly operation: Operation;
   /** Null for an anonymous request, and for what a member proposes on its own behalf. */
   readonly caller: Caller | null;
+  /** Empty if the entry has none. */
+  readonly stamp: Uint8Array;
 }
 
 export const ENTRY_VERSION = 1;
-const VERSION_WITH_CALLER = 2;
+/** These are added to the version. */
+const WITH_CALLER = 1;
+const WITH_STAMP = 2;
+/** Where the time of an entry with a stamp begins. */
+const TIME_AT = 11;
 
 const KIND = {
   put: 1,
@@ -85,12 +93,14 @@ export function encodeEntry(
   sequence: number,
   operation: Operation,
   caller: Caller | null = null,
+  stamp: Uint8Array = NO_STAMP,
 ): Uint8Array {
   const out = slab;
   out.reset();
-  out.byte(caller === null ? ENTRY_VERSION : VERSION_WITH_CALLER);
+  out.byte(ENTRY_VERSION + (caller === null ? 0 : WITH_CALLER) + (stamp.length === 0 ? 0 : WITH_STAMP));
   out.uint32(origin);
   out.uint32(sequence);
+  if (stamp.length > 0) out.stamp(stamp);
   if (caller !== null) {
     out.bytes(userNames.encode(caller.user));
     out.number(caller.passwordId);
@@ -109,26 +119,51 @@ export function encodeEntry(
 /** @throws EntryError */
 export function decodeEntry(data: Uint8Array): DecodedEntry {
   const input = new Reader(data);
-  const version = input.byte();
-  if (version !== ENTRY_VERSION && version !== VERSION_WITH_CALLER)
-    throw new EntryError(`entry format ${version} is not known`);
+  const parts = input.byte() - ENTRY_VERSION;
+  if (parts < 0 || parts > WITH_CALLER + WITH_STAMP)
+    throw new EntryError(`entry format ${data[0]} is not known`);
   const origin = input.uint32();
   const sequence = input.uint32();
+  const stamp = parts & WITH_STAMP ? input.stamp() : NO_STAMP;
   const caller =
-    version === ENTRY_VERSION ? null : { user: userNames.decode(input.bytes()), passwordId: input.number() };
+    parts & WITH_CALLER ? { user: userNames.decode(input.bytes()), passwordId: input.number() } : null;
   const kind = input.byte();
   const operation = kind === ANSWER_LIMIT ? readLimited(input) : readOperation(input, kind);
   input.expectEnd();
-  return { origin, sequence, operation, caller };
+  return { origin, sequence, operation, caller, stamp };
+}
+
+function hasStamp(data: Uint8Array): boolean {
+  return data.length > TIME_AT + TIME_BYTES && ((data[0]! - ENTRY_VERSION) & WITH_STAMP) !== 0;
+}
+
+/** The time of a valid entry, or null if it has no stamp. */
+export function timeOfEntry(data: Uint8Array): number | null {
+  return hasStamp(data) ? readTime(data, TIME_AT) : null;
+}
+
+/** A copy of an entry that has a stamp, with another time. */
+export function withTime(data: Uint8Array, timeMs: number): Uint8Array {
+  const copy = new Uint8Array(data);
+  writeTime(copy, TIME_AT, timeMs);
+  return copy;
+}
+
+/** Whether two entries are equal, apart from the time that a leader may have corrected. */
+export function isSameEntry(one: Uint8Array, other: Uint8Array): boolean {
+  if (Buffer.compare(one, other) === 0) return true;
+  const timeMs = timeOfEntry(other);
+  return timeMs !== null && hasStamp(one) && Buffer.compare(withTime(one, timeMs), other) === 0;
 }
 
 /** The lease that a valid entry revokes or expires, or null. It reads only the first bytes. */
 export function leaseEndedBy(data: Uint8Array): bigint | null {
   const input = new Reader(data);
-  const version = input.byte();
+  const parts = input.byte() - ENTRY_VERSION;
   input.uint32();
   input.uint32();
-  if (version === VERSION_WITH_CALLER) {
+  if (parts & WITH_STAMP) input.skip(input.uint16());
+  if (parts & WITH_CALLER) {
     input.bytes();
     input.number();
   }
@@ -639,6 +674,14 @@ class Writer {
     this.#end += value.length;
   }
 
+  stamp(value: Uint8Array): void {
+    this.#reserve(2 + value.length);
+    this.#buffer[this.#end] = value.length;
+    this.#buffer[this.#end + 1] = value.length >>> 8;
+    this.#buffer.set(value, this.#end + 2);
+    this.#end += 2 + value.length;
+  }
+
   text(value: string): void {
     const length = Buffer.byteLength(value);
     this.number(length);
@@ -688,6 +731,15 @@ class Reader {
     return this.#data[this.#at++]!;
   }
 
+  uint16(): number {
+    return this.byte() | (this.byte() << 8);
+  }
+
+  skip(count: number): void {
+    this.#need(count);
+    this.#at += count;
+  }
+
   uint32(): number {
     this.#need(4);
     const data = this.#data;
@@ -729,7 +781,16 @@ class Reader {
   bytes(): Uint8Array {
     const length = this.number();
     if (length < 0) throw new EntryError('negative length');
-    if (length === 0) return NO_BYTES;
+    return length === 0 ? NO_BYTES : this.#view(length);
+  }
+
+  stamp(): Uint8Array {
+    const length = this.uint16();
+    if (length < TIME_BYTES || length > MAX_STAMP_BYTES) throw new EntryError('stamp has a wrong length');
+    return this.#view(length);
+  }
+
+  #view(length: number): Uint8Array {
     this.#need(length);
     this.#memory ??= this.#data.buffer;
     const value = new Uint8Array(this.#memory, this.#data.byteOffset + this.#at, length);

@@ -83,6 +83,8 @@ export interface DriverOptions {
   appliedTerm(): number;
   /** Validates proposals forwarded by a follower. @throws ProtocolError to keep them out of the log */
   checkForwarded?(entries: readonly Entry[]): void;
+  /** Returns those proposals as they are to be appended. */
+  amendForwarded?(entries: readonly Entry[]): readonly Entry[];
   /** Whether a forwarded configuration change is safe now. If not, that copy is dropped for good. */
   admitsChange?(entry: Entry, from: NodeId): boolean;
   /** Receives each entry that this member appends as the leader, before any other member has it. */
@@ -575,7 +577,8 @@ export class Driver {
       if (message.type === MessageType.snapshot) throw new ProtocolError('a snapshot without its content');
       if (message.type === MessageType.propose) {
         this.#options.checkForwarded?.(message.entries);
-        this.#queueForwarded(message);
+        const entries = this.#options.amendForwarded?.(message.entries) ?? message.entries;
+        this.#queueForwarded({ ...message, entries });
         return;
       }
       this.#options.node.step(message);

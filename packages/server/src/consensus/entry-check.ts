@@ -6,10 +6,13 @@
  */
 
 import { decodeConfChange, type Entry, EntryType, ProtocolError } from '@quorate/raft';
-import { decodeEntry, encodeEntry } from '../apply/entry-codec.ts';
+import { decodeEntry, encodeEntry, timeOfEntry, withTime } from '../apply/entry-codec.ts';
 import type { Operation, TxnStep } from '../apply/operations.ts';
 import type { Caller } from '../auth/access.ts';
 import { decodeChange } from '../membership/change.ts';
+
+/** A forwarded entry whose time is further from the leader's clock gets the leader's time. */
+const MAX_SKEW_MS = 100;
 
 /** @throws EntryError if the operation cannot be encoded, or cannot be decoded again */
 export function encodeChecked(
@@ -17,8 +20,9 @@ export function encodeChecked(
   sequence: number,
   operation: Operation,
   caller: Caller | null = null,
+  stamp?: Uint8Array,
 ): Uint8Array {
-  const data = encodeEntry(origin, sequence, operation, caller);
+  const data = encodeEntry(origin, sequence, operation, caller, stamp);
   if (!alwaysDecodes(operation)) decodeEntry(data);
   return data;
 }
@@ -43,6 +47,15 @@ export function checkForwarded(entries: readonly Entry[]): void {
       throw new ProtocolError(`a proposal that cannot be decoded: ${(error as Error).message}`);
     }
   }
+}
+
+/** Keeps the times of revisions in order although a follower's clock is wrong. The entries must be valid. */
+export function withLeadersTime(entries: readonly Entry[], wallMs: number): readonly Entry[] {
+  return entries.map((entry) => {
+    const timeMs = entry.type === EntryType.normal ? timeOfEntry(entry.data) : null;
+    if (timeMs === null || Math.abs(timeMs - wallMs) <= MAX_SKEW_MS) return entry;
+    return { ...entry, data: withTime(entry.data, wallMs) };
+  });
 }
 
 /** Accepts only the kinds that members propose. Bootstrap and raft-internal changes are never forwarded. */

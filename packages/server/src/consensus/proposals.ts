@@ -7,6 +7,7 @@
  * Deadlines are checked once per tick, so a request needs no timer.
  */
 
+import { isSameEntry } from '../apply/entry-codec.ts';
 import type { Outcome } from '../apply/results.ts';
 import { type Cancellable, DomainError } from '../errors.ts';
 import type { WriteTimeline } from '../runtime/timeline.ts';
@@ -172,7 +173,7 @@ export class Proposals {
     if (origin !== this.origin) return null;
     const proposal = this.#pending.get(sequence);
     if (proposal === undefined) return null;
-    if (proposal.data !== data && Buffer.compare(proposal.data, data) !== 0) return null;
+    if (proposal.data !== data && !isSameEntry(proposal.data, data)) return null;
     this.#remove(proposal);
     proposal.committedMs = committedMs;
     return proposal.done;

@@ -27,6 +27,7 @@ import type { Applied } from '../apply/applier.ts';
 import { ApplyLoop } from '../apply/apply-loop.ts';
 import { EntryError } from '../apply/entry-codec.ts';
 import type { Operation } from '../apply/operations.ts';
+import { NO_STAMP, Stamps } from '../apply/stamp.ts';
 import type { Caller } from '../auth/access.ts';
 import type { AuthStore } from '../auth/auth-store.ts';
 import { ClusterAdmin } from '../cluster/admin.ts';
@@ -37,7 +38,7 @@ import { type Accounts, openAccounts } from '../config/accounts.ts';
 import { limitsOf, type MemberConfig, type MemberLimits } from '../config/member-config.ts';
 import type { Recheck } from '../consensus/config-changes.ts';
 import { Driver } from '../consensus/driver.ts';
-import { checkForwarded, encodeChecked } from '../consensus/entry-check.ts';
+import { checkForwarded, encodeChecked, withLeadersTime } from '../consensus/entry-check.ts';
 import type { ActingHost } from '../consensus/host.ts';
 import { LeaderWatch } from '../consensus/leader-watch.ts';
 import { LogRetention } from '../consensus/log-retention.ts';
@@ -112,6 +113,7 @@ export class Member implements ActingHost, MeasuredMember, CachedMember, LoggedM
   readonly #recovered: { readonly commit: number; readonly lastIndex: number };
   readonly #confs: ConfHistory;
   readonly #proposals: Proposals;
+  readonly #stamps = new Stamps();
   readonly #reads: Reads;
   readonly #admission: WriteAdmission;
   readonly #driver: Driver;
@@ -210,6 +212,7 @@ export class Member implements ActingHost, MeasuredMember, CachedMember, LoggedM
       formation: this.#formation,
       appliedTerm: () => store.appliedTerm,
       checkForwarded,
+      amendForwarded: (entries) => withLeadersTime(entries, env.wallMs()),
       admitsChange: (entry, from) => this.cluster.admitsForwarded(entry, from),
       onCommitted: (entries) => this.#applyLoop.push(entries),
       onSnapshot: (snapshot, restartLog) => {
@@ -295,7 +298,8 @@ export class Member implements ActingHost, MeasuredMember, CachedMember, LoggedM
     deadlineMs: number,
     done: ProposalDone,
     caller: Caller | null = null,
-    call: Cancellable | null = null,
+    call: (Cancellable & { readonly peer?: string }) | null = null,
+    peer = call?.peer ?? '',
   ): void {
     const nowMs = this.env.monotonicMs();
     if (this.#lifecycle.isClosing) done(new DomainError('SERVER_STOPPED'), null);
@@ -304,7 +308,7 @@ export class Member implements ActingHost, MeasuredMember, CachedMember, LoggedM
     else if (this.#admission.isOverloaded(operation)) done(new DomainError('TOO_MANY_REQUESTS'), null);
     else if (this.#admission.isFutile(operation)) done(new DomainError('CORRUPT_CLUSTER'), null);
     else if (this.#admission.exceedsQuota(operation, nowMs)) this.#admission.refuseOverQuota(done);
-    else this.proposeInternal(operation, deadlineMs, done, caller, call, nowMs);
+    else this.proposeInternal(operation, deadlineMs, done, caller, call, nowMs, peer);
   }
 
   proposeInternal(
@@ -314,15 +318,19 @@ export class Member implements ActingHost, MeasuredMember, CachedMember, LoggedM
     caller: Caller | null = null,
     call: Cancellable | null = null,
     nowMs = this.env.monotonicMs(),
+    peer = '',
   ): void {
     if (levelOfOperation(operation) > this.featureLevel) {
       done(new DomainError('NOT_CAPABLE'), null);
       return;
     }
     const sequence = this.#proposals.nextSequence();
+    const stamp = this.hasFeature('stamps')
+      ? this.#stamps.of(operation, this.env.wallMs(), caller?.user ?? '', peer)
+      : NO_STAMP;
     let data: Uint8Array;
     try {
-      data = encodeChecked(this.#proposals.origin, sequence, operation, caller);
+      data = encodeChecked(this.#proposals.origin, sequence, operation, caller, stamp);
     } catch (error) {
       if (!(error instanceof EntryError)) throw error;
       done(error, null);

@@ -66,6 +66,7 @@ export interface ServedMember
    * @param caller whose permissions the applier checks; null: an anonymous one
    * @param call until it is cancelled, an operation that a leader has lost goes to the next one. Without it,
    *   such an operation fails with NO_LEADER.
+   * @param peer the client's address, for the revision's stamp. Default: that of `call`.
    */
   propose(
     operation: Operation,
@@ -73,7 +74,8 @@ export interface ServedMember
     deadlineMs: number,
     done: ProposalDone,
     caller?: Caller | null,
-    call?: Cancellable | null,
+    call?: (Cancellable & { readonly peer?: string }) | null,
+    peer?: string,
   ): void;
   /** What a read that `peer` passed on in `term` must see at most; null if it needs `confirmRead`. */
   readIndexFor(peer: bigint, term: number): number | null;

@@ -21,8 +21,9 @@ export function propose(
   operation: Operation,
   bytes: number,
   caller: Caller | null,
+  peer = '',
 ): Promise<Outcome> {
-  return promised((done) => member.propose(operation, bytes, NO_DEADLINE, done, caller));
+  return promised((done) => member.propose(operation, bytes, NO_DEADLINE, done, caller, null, peer));
 }
 
 export function confirmRead(member: ServedMember): Promise<void> {

@@ -56,6 +56,7 @@ export function createElectionService(
       lostCode: 'ELECTION_NOT_LEADER',
       encodedBytes,
       caller: waitingCallerOf(call),
+      peer: call.peer,
     } as const;
     queue.acquire(request, call, (error, head) => {
       if (error !== null) {

@@ -68,6 +68,7 @@ export interface AcquireRequest {
   readonly lostCode: ErrorCode;
   readonly encodedBytes: number;
   readonly caller: Caller | null;
+  readonly peer: string;
 }
 
 /** A position in a queue. The create revision tells it apart from a later key of the same name. */
@@ -443,8 +444,8 @@ class Waiter implements Cancellable {
       if (this.#gaveUp !== null) this.#cleanUp();
       else next();
     };
-    const { encodedBytes, caller } = this.#request;
-    this.#queue.member.propose(operation, encodedBytes, Number.POSITIVE_INFINITY, done, caller, this);
+    const { encodedBytes, caller, peer } = this.#request;
+    this.#queue.member.propose(operation, encodedBytes, Number.POSITIVE_INFINITY, done, caller, this, peer);
   }
 
   #submitDeletion(txn: TxnOperation, done: ProposalDone): void {
@@ -458,7 +459,7 @@ class Waiter implements Cancellable {
   /** Does not go to the next leader: by then the caller may hold the lock through another member. */
   #submitCleanup(operation: Operation, done: ProposalDone): void {
     const { member, cleanupDeadlineMs } = this.#queue;
-    member.propose(operation, 0, cleanupDeadlineMs, done, this.#request.caller);
+    member.propose(operation, 0, cleanupDeadlineMs, done, this.#request.caller, null, this.#request.peer);
   }
 }
 

@@ -25,6 +25,7 @@ export function lockHandlers(queue: LockQueue, header: ResponseHeader): Route[] 
       lostCode: 'SESSION_EXPIRED',
       encodedBytes,
       caller: waitingCallerOf(call),
+      peer: call.peer,
     } as const;
     queue.acquire(request, call, (error, head) => {
       if (error !== null) failUnknown(call, error);

@@ -144,6 +144,7 @@ export class KeysEndpoint {
       operation,
       bytes,
       callerOf(identity),
+      exchange.peer,
     )) as V2Outcome;
     this.#stats.count(action, !('error' in result));
     if ('error' in result) {
