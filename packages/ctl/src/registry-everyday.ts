@@ -12,11 +12,17 @@ const level: FlagSpecs = {
 const commands: readonly Command[] = [
   {
     name: 'diff',
-    usage: '[options] --from <revision> <key> [range_end]',
-    summary: 'Shows what changed in a key or prefix between two revisions',
+    usage: '[options] --from <revision> | --at <time> <key> [range_end]',
+    summary: 'Shows what changed in a key or prefix between two revisions or times',
     flags: {
       from: { type: 'int', default: '0', help: 'the earlier revision' },
       to: { type: 'int', default: '0', help: 'the later revision (default: the current one)' },
+      at: {
+        type: 'string',
+        default: '',
+        help: 'the earlier time: 2027-01-31T14:05:00Z, or an age such as 10m',
+      },
+      'to-time': { type: 'string', default: '', help: 'the later time' },
       prefix: getFlags.prefix!,
       'from-key': getFlags['from-key']!,
     },
@@ -29,6 +35,16 @@ const commands: readonly Command[] = [
     description: 'The exit code is 1 if there is a warning or a critical finding. -w json serves scripts.',
     flags: {},
     load: async () => (await import('./commands/doctor.ts')).doctor,
+  },
+  {
+    name: 'du',
+    usage: '[options] [prefix]',
+    summary: 'Shows what the keys under a prefix take up, and who wrote them',
+    flags: {
+      separator: level.separator!,
+      limit: { type: 'int', default: '10', help: 'the most rows of each list' },
+    },
+    load: async () => (await import('./commands/du.ts')).du,
   },
   {
     name: 'edit',
@@ -50,7 +66,7 @@ const commands: readonly Command[] = [
   {
     name: 'history',
     usage: '<key>',
-    summary: 'Lists the versions of a key since the last compaction',
+    summary: 'Lists the versions of a key since the last compaction, with time and author',
     flags: {},
     load: async () => (await import('./commands/history.ts')).history,
   },
@@ -71,6 +87,19 @@ const commands: readonly Command[] = [
     summary: 'Lists the keys and folders directly under a prefix',
     flags: level,
     load: async () => (await import('./commands/browse.ts')).ls,
+  },
+  {
+    name: 'top',
+    usage: '[options]',
+    summary: 'Shows who calls the cluster: by user, client, method, prefix and key',
+    flags: {
+      once: { type: 'bool', default: 'false', help: 'print one measurement and end' },
+      interval: { type: 'duration', default: '2s', help: 'how long each measurement takes' },
+      limit: { type: 'int', default: '5', help: 'the most rows of each list' },
+      depth: { type: 'int', default: '2', help: 'how many folders of a key make up its prefix' },
+      separator: level.separator!,
+    },
+    load: async () => (await import('./commands/top.ts')).top,
   },
   {
     name: 'tree',

@@ -42,7 +42,14 @@ const keyValue: readonly (Command | CommandGroup)[] = [
     name: 'get',
     usage: '[options] <key> [range_end]',
     summary: 'Gets the key or a range of keys',
-    flags: getFlags,
+    flags: {
+      ...getFlags,
+      at: {
+        type: 'string',
+        default: '',
+        help: 'Read as of this time: 2027-01-31T14:05:00Z, or an age such as 10m',
+      },
+    },
     load: async () => (await import('./commands/kv.ts')).get,
   },
   {

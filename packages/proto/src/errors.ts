@@ -295,6 +295,11 @@ const facts = {
   // etcd accepts no connection while it joins. Its Go client has this text for that, and repeats even writes.
   MEMBER_JOINING: fact('(no connection)', 'UNAVAILABLE', 'there is no connection available', 'later'),
   // Ours alone.
+  TEXT_TOO_LONG: fact(
+    'TextTooLong',
+    'INVALID_ARGUMENT',
+    'the text to search for is longer than 1024 characters, or the separator longer than 16 bytes',
+  ),
   TIME_UNKNOWN: fact(
     'TimeUnknown',
     'OUT_OF_RANGE',

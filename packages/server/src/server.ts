@@ -110,7 +110,7 @@ async function serve(
     const disk = { hasRoomForCopy: () => hasRoomForCopy(member), isTight: () => isDiskTight(member) };
     const space = new AutoSpace(member, config.autoSpace, disk, services.maintenanceMetrics);
     void member.halted.then(() => space.stop());
-    const diagnostics = await startDiagnostics(member, services.handlers, config);
+    const diagnostics = await startDiagnostics(member, services, config);
     const v2 = await startV2(member, config, services.passwords, peers.peerTraffic);
     const refusals = new RefusalMetrics(env);
     const everywhere: HttpFrontConfig['transport'] = {
@@ -130,6 +130,7 @@ async function serve(
         member,
         config,
         requests: diagnostics.requests,
+        calls: services.calls,
         http: front.handOver,
         tls: tls.client,
         limits: transportLimits(config, planned.plan.count),

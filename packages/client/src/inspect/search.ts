@@ -1,5 +1,4 @@
 /** Search by text, a bounded part of a range at a time. Quorate searches itself. Others send their keys. */
-import type * as wire from '@quorate/proto';
 import { EMPTY_BYTES } from '@quorate/proto';
 import { type Bytes, checkInt64, toBytes, toCount } from '../bytes.ts';
 import { checkOptions, is, type Rules } from '../check-options.ts';
@@ -9,8 +8,8 @@ import { printable } from '../printable.ts';
 import { type KeyRange, keyAfter } from '../range.ts';
 import { KeyValue } from '../response.ts';
 import { rangePages } from './range-pages.ts';
-import { searchPage, textPattern } from './search-page.ts';
 import { callOptionsOf, ifSupported, QUORATE } from './service.ts';
+import { excerptOf, textPattern } from './text-match.ts';
 
 export interface SearchMatch {
   /** It has no value. */
@@ -77,22 +76,17 @@ export async function search(
       remaining: toCount(found.remaining),
     });
   const pattern = textPattern(text, matchCase);
-  const matches: { record: wire.KeyValue; excerpt: string }[] = [];
+  const matches: SearchMatch[] = [];
   let [pages, scanned, remaining, last] = [0, 0, 0, key];
   for await (const { kvs, count } of rangePages(client, keys, call)) {
-    const seen = searchPage(kvs, pattern, matches, limit);
-    scanned += seen;
-    remaining = toCount(count) - seen;
-    last = kvs[seen - 1]?.key ?? last;
+    remaining = toCount(count);
+    for (const kv of kvs) {
+      if (matches.length >= limit) break;
+      const excerpt = excerptOf(kv, pattern);
+      if (excerpt !== null) matches.push({ kv: new KeyValue({ ...kv, value: EMPTY_BYTES }), excerpt });
+      [scanned, remaining, last] = [scanned + 1, remaining - 1, kv.key];
+    }
     if (matches.length >= limit || ++pages === MAX_PAGES) break;
   }
-  return printable({
-    matches: matches.map(({ record, excerpt }) => ({
-      kv: new KeyValue({ ...record, value: EMPTY_BYTES }),
-      excerpt,
-    })),
-    next: remaining > 0 ? keyAfter(last) : null,
-    scanned,
-    remaining,
-  });
+  return printable({ matches, next: remaining > 0 ? keyAfter(last) : null, scanned, remaining });
 }

@@ -1,5 +1,6 @@
 /** backup list, verify, restore and keygen. They read the backup's files directly and need no server. */
 import type { BackupSource, RestoreTarget } from '@quorate/server/offline';
+import { parseTimeMs } from '../at-time.ts';
 import type { CommandLine, Run } from '../command.ts';
 import type { Context } from '../context.ts';
 import { badArgs, CommandError, ExitCode } from '../exit.ts';
@@ -11,7 +12,6 @@ import { bumpOf, targetOf } from './snapshot.ts';
 
 const HEADER = ['stream', 'from revision', 'to revision', 'from time', 'to time', 'snapshots', 'size'];
 /** The zone is required: the members of a new cluster may be restored on machines in different ones. */
-const RFC_3339 = /^(\d{4}-\d\d-\d\d)T\d\d:\d\d:\d\d(?:\.\d+)?(?:Z|[+-]\d\d:\d\d)$/;
 
 const timeText = (timeMs: number): string => new Date(timeMs).toISOString();
 
@@ -95,10 +95,8 @@ export function pointOf({ flags }: CommandLine): RestoreTarget {
     return { kind: 'revision', revision: Number(revision) };
   }
   if (!flags.has('to-time')) return { kind: 'latest' };
-  const day = RFC_3339.exec(time)?.[1];
-  const timeMs = Date.parse(time);
-  // `Date.parse` reads February 30 as a day in March.
-  if (day === undefined || Number.isNaN(timeMs) || !timeText(Date.parse(day)).startsWith(day)) {
+  const timeMs = parseTimeMs(time);
+  if (timeMs === null) {
     throw badArgs('--to-time must be a time with its zone, such as 2027-01-31T14:05:00Z');
   }
   return { kind: 'time', timeMs };

@@ -70,14 +70,19 @@ function recordOf({ path, isFolder, keys }: Child): Record<string, Uint8Array | 
   return isFolder ? { prefix: path, keys } : { key: path };
 }
 
-function levelOf(command: string, { args, flags }: CommandLine): Level {
+function levelOf(command: string, line: CommandLine): Level {
+  const { args, flags } = line;
   if (args.length > 1) throw badArgs(`${command} takes one prefix`);
-  const separator = encodeRaw(flags.string('separator'));
-  if (separator.length === 0) throw badArgs('--separator must not be empty');
-  return { prefix: encodeRaw(args[0] ?? ''), separator, revision: flags.int('rev') };
+  return { prefix: encodeRaw(args[0] ?? ''), separator: separatorOf(line), revision: flags.int('rev') };
 }
 
-function positive({ flags }: CommandLine, name: string): number {
+export function separatorOf({ flags }: CommandLine): Uint8Array {
+  const separator = encodeRaw(flags.string('separator'));
+  if (separator.length === 0) throw badArgs('--separator must not be empty');
+  return separator;
+}
+
+export function positive({ flags }: CommandLine, name: string): number {
   if (flags.int(name) < 1n) throw badArgs(`--${name} must be at least 1`);
   return Number(flags.int(name));
 }

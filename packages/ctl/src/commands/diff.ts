@@ -1,5 +1,6 @@
 /** diff: what changed in a key or a range between two revisions. */
 import type { KeyValue } from '@quorate/proto';
+import { revisionAt, timeFlag } from '../at-time.ts';
 import type { Run } from '../command.ts';
 import { badArgs } from '../exit.ts';
 import { displayChange, displayLine } from '../output/display.ts';
@@ -9,15 +10,19 @@ import { keyRange } from './kv-requests.ts';
 
 export const diff: Run = async (context, { args, flags }) => {
   if (args.length === 0 || args.length > 2) throw badArgs('diff takes a key and an optional range_end');
-  if (flags.int('from') < 1n) throw badArgs('diff needs --from, the revision to compare with');
+  const [fromTime, toTime] = [timeFlag(flags, 'at', 'from'), timeFlag(flags, 'to-time', 'to')];
+  if (fromTime === null && flags.int('from') < 1n)
+    throw badArgs('diff needs --from or --at, the revision or the time to compare with');
   if (flags.has('to') && flags.int('to') < 1n) throw badArgs('--to must be at least 1');
   const range = keyRange(args, flags);
   await using listing = new Listing(context);
   const client = await context.client();
-  const to = flags.has('to') ? flags.int('to') : await currentRevision(client, range.key);
+  const from = fromTime === null ? flags.int('from') : await revisionAt(client, fromTime);
+  const given = toTime === null ? flags.int('to') : await revisionAt(client, toTime);
+  const to = given > 0n ? given : await currentRevision(client, range.key);
   const keysAt = (revision: bigint): AsyncIterator<KeyValue, void> =>
     rangeKeys(client, { ...range, revision });
-  for await (const [before, after] of byKey(keysAt(flags.int('from')), keysAt(to)))
+  for await (const [before, after] of byKey(keysAt(from), keysAt(to)))
     await listChange(listing, (before ?? after)!.key, before?.value ?? null, after?.value ?? null);
 };
 

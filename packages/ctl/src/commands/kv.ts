@@ -1,6 +1,7 @@
 /** get, put, del and compaction. */
 import { type Client, rangePages } from '@quorate/client/core';
 import { type Init, type RangeRequest, RangeResponse, services } from '@quorate/proto';
+import { revisionAt, timeFlag } from '../at-time.ts';
 import type { Run } from '../command.ts';
 import type { Context } from '../context.ts';
 import { badArgs, CommandError, ExitCode } from '../exit.ts';
@@ -14,13 +15,15 @@ const KV = services['etcdserverpb.KV'];
 
 export const get: Run = async (context, { args, flags }) => {
   const request = getRequest(args, flags);
+  const time = timeFlag(flags, 'at', 'rev');
   const writeOut = context.globals.string('write-out');
   if (flags.bool('count-only') && writeOut !== 'fields')
     throw badArgs('--count-only is only for `--write-out=fields`');
   const valueOnly = flags.bool('print-value-only');
   if (valueOnly && writeOut !== 'simple') throw badArgs('print-value-only is only for `--write-out=simple`');
   const client = await (flags.bool('stream') ? context.client() : context.quickClient());
-  await printRange(context, await pagesOf(context, client, request, flags.bool('stream')), valueOnly);
+  const then = time === null ? request : { ...request, revision: await revisionAt(client, time) };
+  await printRange(context, await pagesOf(context, client, then, flags.bool('stream')), valueOnly);
 };
 
 async function pagesOf(

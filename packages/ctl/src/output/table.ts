@@ -1,4 +1,6 @@
 /** Draws a table with centred upper-case headers and right-aligned cells. */
+import type { Paint } from './terminal.ts';
+
 export interface Table {
   readonly header: readonly string[];
   readonly rows: readonly (readonly string[])[];
@@ -24,4 +26,21 @@ export function drawTable({ header, rows, textColumns = 0 }: Table): string {
   const body = rows.map((row) => line(row, aligned)).join('');
   const divider = rows.length === 0 ? '' : rule(['├', '┼', '┤']);
   return rule(['┌', '┬', '┐']) + line(titles, centred) + divider + body + rule(['└', '┴', '┘']);
+}
+
+/** So that tables below each other line up. */
+const MIN_COLUMN_WIDTH = 9;
+
+/** Columns of numbers without rules. The last one holds names, which may have any length. */
+export function drawColumns(
+  header: readonly string[],
+  rows: readonly (readonly string[])[],
+  paint: Paint,
+): string {
+  const widths = header.map((_, i) =>
+    Math.max(MIN_COLUMN_WIDTH, ...[header, ...rows].map((row) => row[i]!.length)),
+  );
+  const line = (cells: readonly string[]): string =>
+    cells.map((cell, i) => (i < cells.length - 1 ? cell.padStart(widths[i]!) : cell)).join('  ');
+  return `${[paint('bold', line(header).trimEnd()), ...rows.map(line)].join('\n')}\n`;
 }

@@ -14,6 +14,11 @@ export function painter(io: Io, stream: 'stdout' | 'stderr' = 'stdout'): Paint {
   return (style, text) => styleText(style, text, { validateStream: false });
 }
 
+/** What empties the screen for the next picture, or null if standard output is no such terminal. */
+export function clearScreen(io: Io): string | null {
+  return isCapable(io, 'stdout') ? '\x1b[H\x1b[2J' : null;
+}
+
 const REDRAW_MS = 100;
 const CLEAR_LINE = '\r\x1b[K';
 

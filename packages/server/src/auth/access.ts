@@ -39,3 +39,9 @@ export function read(key: Uint8Array, rangeEnd: Uint8Array = SINGLE_KEY): Requir
 export function write(key: Uint8Array, rangeEnd: Uint8Array = SINGLE_KEY): Requirement {
   return { kind: 'write', key, rangeEnd };
 }
+
+/** The key that a call is about: the first that it writes, or else the first that it reads. */
+export function firstKey(access: Access): Uint8Array | null {
+  const need = access.find(({ kind }) => kind === 'write') ?? access.find(({ kind }) => kind === 'read');
+  return need !== undefined && 'key' in need ? need.key : null;
+}

@@ -14,7 +14,7 @@ import { readMemoryLimitBytes } from './control-groups.ts';
 import { ConfigError } from './errors.ts';
 import { featureGates, type GateName } from './feature-gates.ts';
 import type { FlagName } from './flags.ts';
-import { type LoggerOptions, logConfig } from './log.ts';
+import { type AuditConfig, auditConfig, type LoggerOptions, logConfig } from './log.ts';
 import type { CorruptionCheckOptions, LeaseCheckpoints } from './member-config.ts';
 import { type MemoryConfig, memoryConfig } from './memory.ts';
 import { type RegistryConfig, registryConfig } from './registry.ts';
@@ -83,6 +83,7 @@ export interface ServerConfig extends ClusterConfig {
   readonly slowRequestMs: number;
   /** Null: off. */
   readonly tracing: TracingConfig | null;
+  readonly audit: AuditConfig | null;
   /** The gates that are on. */
   readonly featureGates: ReadonlySet<GateName>;
   /** Threads for client connections. */
@@ -172,6 +173,7 @@ export function resolveConfig(settings: Settings): ServerConfig {
     log: logConfig(settings),
     slowRequestMs: settings.number('warning-unary-request-duration') || DEFAULT_SLOW_REQUEST_MS,
     tracing: tracingConfig(settings),
+    audit: auditConfig(settings),
     featureGates: gates,
     transportThreads: transportThreads(settings),
     reusePort: settings.bool('socket-reuse-port'),

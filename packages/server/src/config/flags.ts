@@ -225,6 +225,8 @@ const GROUPS = {
       'Size of a file in MiB; days and number of rotated files to keep (0: no limit).'),
     'warning-unary-request-duration': used('duration', '300ms',
       'Log slower calls, with the time of each step.'),
+    'audit-log-file': used('string', '', 'Append a line of JSON for each write, denial and administrative call.'),
+    'audit-log-reads': used('bool', 'false', 'Add reads to the audit log.'),
   },
   tracing: {
     'enable-distributed-tracing': used('bool', 'false', 'OpenTelemetry tracing.'),

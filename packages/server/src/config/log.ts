@@ -73,6 +73,18 @@ export function logConfig(settings: Settings): LoggerOptions {
   };
 }
 
+export interface AuditConfig {
+  readonly file: string;
+  readonly withReads: boolean;
+}
+
+/** Returns null if the audit log is off. @throws ConfigError */
+export function auditConfig(settings: Settings): AuditConfig | null {
+  const [file, withReads] = [settings.string('audit-log-file'), settings.bool('audit-log-reads')];
+  if (file === '' && withReads) throw new ConfigError('--audit-log-reads needs --audit-log-file');
+  return file === '' ? null : { file, withReads };
+}
+
 function parseRotation(text: string): LogRotation {
   const invalid = new ConfigError(
     `--log-rotation-config-json must be like ${JSON.stringify(DEFAULT_ROTATION)}, with no negative number`,

@@ -17,7 +17,6 @@ export type ProposalDone = (error: Error | null, outcome: Outcome | null) => voi
 
 interface Proposal extends WriteTimeline {
   readonly sequence: number;
-  readonly data: Uint8Array;
   deadlineMs: number;
   readonly done: ProposalDone;
   readonly call: Cancellable | null;

@@ -2,15 +2,20 @@
 
 import { type CallContext, type Handler, type HandlerTable, Status } from '@quorate/grpc-server';
 import { grpcStatusName } from '@quorate/proto';
+import { accessOfOperation } from '../apply/access.ts';
+import { decodeEntry } from '../apply/entry-codec.ts';
+import { firstKey } from '../auth/access.ts';
 import type { MeasuredMember } from '../member/views.ts';
+import { prefixOf } from '../runtime/folders.ts';
 import { exponentialBuckets, Histogram, OutcomeHistograms } from '../runtime/histogram.ts';
 import type { MetricsSink, MetricsSource } from '../runtime/metrics-source.ts';
+import { printable } from '../runtime/printable.ts';
 import { ThrottledLog } from '../runtime/throttled-log.ts';
 import { STEP_HINTS, stepsOf, type Timeline } from '../runtime/timeline.ts';
 import type { Tracing } from './tracing.ts';
 
-/** These wait for other clients, so a long duration says nothing about the member. */
-const BLOCKING_METHODS = ['Lock', 'Campaign'];
+/** These wait for other clients or for a time, so a long duration says nothing about the member. */
+const BLOCKING_METHODS = ['Lock', 'Campaign', 'Top'];
 /** Per method. Under overload every request is slow, and logging each would make it worse. */
 const LOG_INTERVAL_MS = 1000;
 const REQUEST_BUCKETS = exponentialBuckets(0.001, 2, 14);
@@ -23,12 +28,24 @@ interface Method {
   readonly seconds: OutcomeHistograms;
 }
 
+/** The `observerData` of a Range of many keys. A write's key is still in its entry when the call ends. */
+class ListData {
+  readonly timeline: Timeline | null;
+  readonly key: Uint8Array;
+
+  constructor(timeline: Timeline | null, key: Uint8Array) {
+    this.timeline = timeline;
+    this.key = key;
+  }
+}
+
 export class RequestMonitor implements MetricsSource {
   /** The given handlers, wrapped so that each call is linked to the proposal or read that it starts. */
   readonly handlers: HandlerTable;
   readonly #member: MonitoredMember;
   readonly #slowMs: number;
   readonly #tracing: Tracing | null;
+  readonly #userOf: (call: CallContext) => string;
   readonly #log: ThrottledLog;
   readonly #methods = new Map<string, Method>();
   #last: Method | undefined;
@@ -38,7 +55,14 @@ export class RequestMonitor implements MetricsSource {
   readonly #hashKvSeconds = new Histogram(exponentialBuckets(0.01, 2, 15));
   readonly #slowByStep = new Map(Object.keys(STEP_HINTS).map((step) => [step, 0]));
 
-  constructor(member: MonitoredMember, handlers: HandlerTable, slowMs: number, tracing: Tracing | null) {
+  constructor(
+    member: MonitoredMember,
+    handlers: HandlerTable,
+    slowMs: number,
+    tracing: Tracing | null,
+    userOf = (_call: CallContext): string => '',
+  ) {
+    this.#userOf = userOf;
     this.#member = member;
     this.#slowMs = slowMs;
     this.#tracing = tracing;
@@ -51,19 +75,24 @@ export class RequestMonitor implements MetricsSource {
     if (handler.kind !== 'unary' || BLOCKING_METHODS.includes(name)) return handler;
     this.#methods.set(path, { path, name, seconds: new OutcomeHistograms(REQUEST_BUCKETS) });
     const member = this.#member;
+    const isRange = name === 'Range';
     return {
       kind: 'unary',
       handle(request, call) {
+        const key = isRange ? listedKey(request) : null;
+        // A short list may end before its handler returns.
+        if (key !== null) call.observerData = new ListData(null, key);
         member.newestTimeline = null;
         handler.handle(request, call);
-        call.observerData = member.newestTimeline;
+        call.observerData = key === null ? member.newestTimeline : new ListData(member.newestTimeline, key);
       },
     };
   }
 
   callEnded(path: string, status: Status, elapsedMs: number, call: CallContext): void {
     const method = this.#methodOf(path);
-    const timeline = (call.observerData ?? null) as Timeline | null;
+    const data = (call.observerData ?? null) as ListData | Timeline | null;
+    const timeline = data instanceof ListData ? data.timeline : data;
     if (method !== undefined) this.#observe(method, status === Status.OK, elapsedMs, timeline);
     const isSlow = method !== undefined && elapsedMs > this.#slowMs;
     const isTraced = this.#tracing?.samples(call, isSlow) ?? false;
@@ -79,14 +108,23 @@ export class RequestMonitor implements MetricsSource {
     if (!isSlow) return;
     const longest = steps.reduce((a, b) => (b.endMs - b.startMs > a.endMs - a.startMs ? b : a)).name;
     this.#slowByStep.set(longest, this.#slowByStep.get(longest)! + 1);
-    this.#log.log(path, 'warn', 'slow request', {
+    this.#log.log(path, 'warn', 'slow request', () => ({
       method: path,
       remote: call.peer,
+      ...this.#subjectOf(call, data instanceof ListData ? data.key : writtenKey(timeline)),
       status: grpcStatusName(status),
       'took-ms': Math.round(elapsedMs),
       'steps-ms': Object.fromEntries(steps.map((step) => [step.name, Math.round(step.endMs - step.startMs)])),
       hint: STEP_HINTS[longest],
-    });
+    }));
+  }
+
+  #subjectOf(call: CallContext, key: Uint8Array | null): { user?: string; prefix?: string } {
+    const user = this.#userOf(call);
+    return {
+      ...(user !== '' && { user: printable(user) }),
+      ...(key !== null && { prefix: printable(prefixOf(key, 2)) }),
+    };
   }
 
   #methodOf(path: string): Method | undefined {
@@ -117,6 +155,25 @@ export class RequestMonitor implements MetricsSource {
     sink.histogram('etcd_mvcc_hash_duration_seconds', this.#hashSeconds);
     sink.histogram('etcd_mvcc_hash_rev_duration_seconds', this.#hashKvSeconds);
     for (const [step, count] of this.#slowByStep) sink.value('quorate_slow_requests_total', count, { step });
+  }
+}
+
+/**
+ * A copy of a Range's first key, if that is short and followed by a range's end. Decoding would slow gets.
+ */
+function listedKey(request: Uint8Array): Uint8Array | null {
+  const end = 2 + (request[1] ?? 0);
+  const isList = request[0] === 0x0a && end < 2 + 0x80 && end < request.length && request[end] === 0x12;
+  return isList ? new Uint8Array(request.subarray(2, end)) : null;
+}
+
+function writtenKey(timeline: Timeline | null): Uint8Array | null {
+  if (timeline?.kind !== 'write') return null;
+  try {
+    return firstKey(accessOfOperation(decodeEntry(timeline.data).operation) ?? []);
+  } catch {
+    // A change of members has an entry of another form.
+    return null;
   }
 }
 

@@ -25,7 +25,7 @@ import type { Wal } from '@quorate/wal';
 import type { Alarm } from '../apply/alarms.ts';
 import type { Applied } from '../apply/applier.ts';
 import { ApplyLoop } from '../apply/apply-loop.ts';
-import { EntryError } from '../apply/entry-codec.ts';
+import { decodeEntry, EntryError } from '../apply/entry-codec.ts';
 import type { Operation } from '../apply/operations.ts';
 import { NO_STAMP, Stamps } from '../apply/stamp.ts';
 import type { Caller } from '../auth/access.ts';
@@ -307,7 +307,8 @@ export class Member implements ActingHost, MeasuredMember, CachedMember, LoggedM
     else if (encodedBytes > this.limits.maxRequestBytes) done(new DomainError('REQUEST_TOO_LARGE'), null);
     else if (this.#admission.isOverloaded(operation)) done(new DomainError('TOO_MANY_REQUESTS'), null);
     else if (this.#admission.isFutile(operation)) done(new DomainError('CORRUPT_CLUSTER'), null);
-    else if (this.#admission.exceedsQuota(operation, nowMs)) this.#admission.refuseOverQuota(done);
+    else if (this.#admission.exceedsQuota(operation, nowMs))
+      this.#admission.refuseOverQuota(operation, caller, done);
     else this.proposeInternal(operation, deadlineMs, done, caller, call, nowMs, peer);
   }
 
@@ -414,7 +415,7 @@ export class Member implements ActingHost, MeasuredMember, CachedMember, LoggedM
     // Writes through other members fill this disk too, so every entry is checked. The write that crosses
     // the quota has been applied, so it succeeds, and the alarm stops the next (sem-177).
     if (refusal === null && this.#admission.hasFilledQuota(operation, committedMs ?? 0))
-      this.#admission.refuseOverQuota(null);
+      this.#admission.refuseOverQuota(operation, decodeEntry(data).caller, null);
     done?.(refusal, outcome);
     this.#lifecycle.checkDrained();
   }

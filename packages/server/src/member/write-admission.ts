@@ -4,10 +4,12 @@ import { AlarmAction, AlarmKind, type Alarms } from '../apply/alarms.ts';
 import type { Operation } from '../apply/operations.ts';
 import { costBytes, Quota } from '../apply/quota.ts';
 import type { Accounts } from '../config/accounts.ts';
+import type { Caller } from '../auth/access.ts';
 import { EXPIRY_LIMIT_FACTOR, MAX_APPLY_BACKLOG } from '../consensus/backlog.ts';
 import type { ActingHost } from '../consensus/host.ts';
 import type { ProposalDone, Proposals } from '../consensus/proposals.ts';
 import { DomainError, type Done } from '../errors.ts';
+import { FullWarning } from './full-warning.ts';
 import type { MemberLifecycle } from './lifecycle.ts';
 
 /** Proposals queue while there is no leader or the disk is slow. Beyond this they are refused. */
@@ -22,6 +24,7 @@ export class WriteAdmission {
   readonly #alarms: Alarms;
   readonly #lifecycle: MemberLifecycle;
   readonly #quota: Quota;
+  readonly #warning: FullWarning;
   readonly #maxPendingBytes: number;
   /** Over-quota requests that wait for the NOSPACE alarm to be applied. */
   readonly #overQuota: (ProposalDone | null)[] = [];
@@ -37,6 +40,7 @@ export class WriteAdmission {
     this.#proposals = proposals;
     this.#alarms = alarms;
     this.#lifecycle = lifecycle;
+    this.#warning = new FullWarning(member);
     this.#quota = new Quota(limits.quotaBytes, () => store.sizes().totalBytes);
     this.#maxPendingBytes = memory.proposals.maxBytes;
     // Only the large writes of clients have reservations, and so owners.
@@ -68,8 +72,8 @@ export class WriteAdmission {
   }
 
   /** Raises NOSPACE before answering, so that a retry on another member is refused as well. */
-  refuseOverQuota(done: ProposalDone | null): void {
-    const { memberId, limits } = this.#member;
+  refuseOverQuota(operation: Operation, caller: Caller | null, done: ProposalDone | null): void {
+    const { memberId } = this.#member;
     this.hasExceededQuota = true;
     const waiting = this.#overQuota;
     if (waiting.length >= MAX_PENDING_PROPOSALS || !this.#canRaise(memberId, AlarmKind.noSpace)) {
@@ -78,7 +82,7 @@ export class WriteAdmission {
     }
     waiting.push(done);
     if (waiting.length > 1) return;
-    this.#member.log('warn', 'the database exceeds its quota', { 'quota-bytes': limits.quotaBytes });
+    this.#warning.log(operation, caller);
     this.#raise(memberId, AlarmKind.noSpace, () => {
       for (const waiter of waiting.splice(0)) waiter?.(new DomainError('NO_SPACE'), null);
     });

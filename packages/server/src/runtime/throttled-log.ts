@@ -4,6 +4,8 @@ import type { Env, LogLevel } from '../env.ts';
 /** Causes derive from untrusted input, so the table is cleared when it reaches this size. */
 const MAX_CAUSES = 256;
 
+type Fields = Record<string, unknown>;
+
 export class ThrottledLog {
   readonly #env: Env;
   readonly #intervalMs: number;
@@ -14,7 +16,8 @@ export class ThrottledLog {
     this.#intervalMs = intervalMs;
   }
 
-  log(cause: string, level: LogLevel, message: string, fields: Record<string, unknown>): void {
+  /** @param given a function is called only if the line is logged */
+  log(cause: string, level: LogLevel, message: string, given: Fields | (() => Fields)): void {
     const nowMs = this.#env.monotonicMs();
     const known = this.#causes.get(cause);
     if (known !== undefined && nowMs - known.sinceMs < this.#intervalMs) {
@@ -23,6 +26,7 @@ export class ThrottledLog {
     }
     if (known === undefined && this.#causes.size >= MAX_CAUSES) this.#causes.clear();
     this.#causes.set(cause, { sinceMs: nowMs, suppressed: 0 });
+    const fields = typeof given === 'function' ? given() : given;
     const repeats = known?.suppressed ?? 0;
     this.#env.log.log(level, message, repeats === 0 ? fields : { ...fields, 'held-back': repeats });
   }

@@ -8,6 +8,8 @@ export type Timeline = WriteTimeline | ReadTimeline;
 
 export interface WriteTimeline {
   readonly kind: 'write';
+  /** The log entry. */
+  readonly data: Uint8Array;
   readonly startedMs: number;
   /** When raft accepted the proposal. From then on it may be applied even if the caller stops waiting. */
   submittedMs: number | null;

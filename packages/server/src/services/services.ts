@@ -8,6 +8,8 @@ import { DEFAULT_AUTH } from '../config/auth.ts';
 import { MaintenanceMetrics } from '../member/maintenance-metrics.ts';
 import type { ServedMember } from '../member/views.ts';
 import { bcryptHasher } from '../node/bcrypt.ts';
+import { ObservedCalls } from './activity/observed-calls.ts';
+import { createTopService } from './activity/top.ts';
 import { authHandlers } from './auth/auth.ts';
 import { Authenticator } from './auth/authenticator.ts';
 import { intercept } from './auth/interceptor.ts';
@@ -17,6 +19,7 @@ import { clusterHandlers } from './cluster/cluster.ts';
 import { createElectionService } from './election/election.ts';
 import { ResponseHeader } from './header.ts';
 import { createHealthService } from './health/health.ts';
+import { inspectHandlers } from './inspect/inspect.ts';
 import { kvHandlers } from './kv/kv.ts';
 import { LeaderLossMonitor } from './leader-loss.ts';
 import { createLeaseService } from './lease/lease.ts';
@@ -36,6 +39,7 @@ export interface Services {
   readonly handlers: HandlerTable;
   /** Shared with the v2 API, so that one bound on guessing holds for both. */
   readonly passwords: Passwords;
+  readonly calls: ObservedCalls;
   /** Streams, watches and events, for metrics. */
   watchStats(): WatchStats;
   readonly maintenanceMetrics: MaintenanceMetrics;
@@ -75,6 +79,8 @@ export function createServices(member: ServedMember, options: ServiceOptions = {
   const leaderLoss = new LeaderLossMonitor(member);
   const election = createElectionService(queue, header, leaderLoss);
   const health = createHealthService(member);
+  const calls = new ObservedCalls(authenticator);
+  const top = createTopService(member, header, calls, watch);
   const maintenanceMetrics = new MaintenanceMetrics(member.env);
   const snapshot =
     snapshotFiles === undefined
@@ -83,11 +89,12 @@ export function createServices(member: ServedMember, options: ServiceOptions = {
   const wouldDefragmentFillDisk = () =>
     wouldCopyFillDisk(member.config.dataDirectory, snapshotFiles?.unfinishedCount ?? 0);
   const close = (): void => {
-    for (const service of [watch, lease, election, queue, leaderLoss, health, snapshot]) service?.close();
+    for (const service of [watch, lease, election, queue, leaderLoss, health, snapshot, top])
+      service?.close();
   };
   void member.halted.then(close);
   return {
-    handlers: guarded(authenticator, [
+    handlers: guarded(authenticator, calls, [
       ...authHandlers(member, header, passwords, tokens),
       ...kvHandlers(member, header, options.excessResponseBytes),
       ...watch.handlers,
@@ -105,17 +112,26 @@ export function createServices(member: ServedMember, options: ServiceOptions = {
       ...lockHandlers(queue, header),
       ...recipeHandlers(member, header),
       ...election.handlers,
+      ...inspectHandlers(member, header),
+      ...top.handlers,
       ...health.handlers,
       ...reflectionHandlers(member.env),
       ...(snapshot?.handlers ?? []),
     ]),
     passwords,
+    calls,
     watchStats: () => watch.stats(),
     maintenanceMetrics,
     close,
   };
 }
 
-function guarded(authenticator: Authenticator, handlers: readonly Route[]): Map<string, Handler> {
-  return new Map(intercept(authenticator, handlers).map((entry) => stateGuard(authenticator.member, entry)));
+function guarded(
+  authenticator: Authenticator,
+  calls: ObservedCalls,
+  handlers: readonly Route[],
+): Map<string, Handler> {
+  return new Map(
+    intercept(authenticator, handlers, calls).map((entry) => stateGuard(authenticator.member, entry)),
+  );
 }

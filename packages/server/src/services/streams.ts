@@ -67,6 +67,10 @@ export class OpenCalls {
     this.#leaderLoss = leaderLoss;
   }
 
+  get calls(): Iterable<OpenCall> {
+    return this.#open;
+  }
+
   get closed(): boolean {
     return this.#closed;
   }

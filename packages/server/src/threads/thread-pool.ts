@@ -24,6 +24,7 @@ import type { RequestMonitor } from '../diagnostics/request-monitor.ts';
 import type { Timer } from '../env.ts';
 import type { CachedMember } from '../member/views.ts';
 import type { MetricsSink, MetricsSource } from '../runtime/metrics-source.ts';
+import type { ObservedCalls } from '../services/activity/observed-calls.ts';
 import type { TlsEndpoint } from '../tls/endpoint.ts';
 import type { ConnectionTaker, Security } from '../tls/listen.ts';
 import { ConnectionThread } from './connection-thread.ts';
@@ -46,6 +47,7 @@ export interface ThreadPoolOptions {
   readonly workers: SpareWorkers;
   readonly member: CachedMember;
   readonly config: ServerConfig;
+  readonly calls: Pick<ObservedCalls, 'changed' | 'seesReads'>;
   readonly requests: RequestMonitor;
   readonly http: HttpHandOver | undefined;
   readonly tls: TlsEndpoint | null;
@@ -83,6 +85,7 @@ export class ThreadPool implements ConnectionTaker, MetricsSource {
       ...(http ? httpHandlers(http, new InputBudget(member.env)) : []),
     ]);
     member.auth.observers.add({ onChange: () => this.#broadcast(this.#cachedGetsSwitch()) });
+    options.calls.changed.add(() => this.#broadcast(this.#cachedGetsSwitch()));
     tls?.reloaded.add(() => this.#broadcast({ kind: 'credentials', credentials: tls.copyCredentials() }));
   }
 
@@ -234,10 +237,10 @@ export class ThreadPool implements ConnectionTaker, MetricsSource {
     return thread;
   }
 
-  /** Permissions are checked, and traces recorded, on the main thread alone. */
+  /** Permissions are checked, and calls traced or observed, on the main thread alone. */
   #cachedGetsSwitch(): ToThread {
-    const { member, config } = this.#options;
-    const isEnabled = !member.auth.isEnabled && config.tracing === null;
+    const { member, config, calls } = this.#options;
+    const isEnabled = !member.auth.isEnabled && config.tracing === null && !calls.seesReads;
     return { kind: 'cached-gets', keyCache: isEnabled ? this.#permits.cache.memory : null };
   }
 

@@ -46,6 +46,10 @@ const ALLOWED: Record<string, [callers: string[], request?: object]> = {
   Observe: [READERS, { name }],
   QuotaList: [READERS, { prefix: name }],
   LimitList: [['idle', 'root'], { user: 'idle' }],
+  History: [READERS, { key }],
+  RevisionAt: [USERS],
+  Usage: [READERS, { prefix: name }],
+  Search: [READERS, keys('k..l')],
 };
 // Watch reports a denial in a response message. `isolation.test.ts` and `races.test.ts` cover it.
 const METHODS = methods.filter(({ service }) => service !== 'etcdserverpb.Watch');

@@ -145,6 +145,8 @@ const REQUESTS: Record<string, object> = {
   Lock: { name: key, lease: 7n },
   Unlock: { key },
   Range: { key },
+  History: { key },
+  Search: { key },
   Put: { key },
   DeleteRange: { key },
   Txn: { success: [{ requestPut: { key } }] },
@@ -163,7 +165,16 @@ const REQUESTS: Record<string, object> = {
 };
 const UNAVAILABLE = 14;
 /** Answered from local state. MoveLeader is refused because this member is not the leader. */
-const ANSWERED = ['Status', 'Hash', 'HashKV', 'Defragment', 'LeaseLeases', 'MemberPromote', 'MoveLeader'];
+const ANSWERED = [
+  'Status',
+  'Hash',
+  'HashKV',
+  'Defragment',
+  'LeaseLeases',
+  'MemberPromote',
+  'MoveLeader',
+  'Top',
+];
 
 describe('without a leader', () => {
   const methods = Object.entries(services)

@@ -19,6 +19,7 @@ const { KV, Watch, Lease, Cluster, Maintenance } = {
 };
 const Lock = services['v3lockpb.Lock'];
 const Election = services['v3electionpb.Election'];
+const Quorate = services['quoratepb.Quorate'];
 const Health = services['grpc.health.v1.Health'];
 const leaderKey = { name: key, key: Buffer.from('k/7'), rev: 2n, lease: 7n };
 
@@ -78,6 +79,11 @@ const ROWS: readonly Row[] = [
   row(Election.Leader, { name: key }),
   row(Election.Observe, { name: key }),
   row(Election.Resign, { leader: leaderKey }),
+  row(Quorate.History, { key }),
+  row(Quorate.RevisionAt, {}),
+  row(Quorate.Usage, {}),
+  row(Quorate.Search, { key }),
+  row(Quorate.Top, {}),
   row(Health.Check, {}),
   row(Health.List, {}),
   row(Health.Watch, {}),
@@ -202,6 +208,11 @@ test('sem-009 sem-016 without a leader, for callers that do not', async () => {
     'Maintenance/HashKV': ANSWER.ok,
     'Maintenance/MoveLeader': '9 etcdserver: not leader',
     'Maintenance/Downgrade': ANSWER.read,
+    'Quorate/History': ANSWER.read,
+    'Quorate/RevisionAt': ANSWER.read,
+    'Quorate/Usage': ANSWER.read,
+    'Quorate/Search': ANSWER.read,
+    'Quorate/Top': ANSWER.ok,
     'Lock/Lock': ANSWER.noLeader,
     'Lock/Unlock': ANSWER.noLeader,
     'Election/Campaign': ANSWER.noLeader,

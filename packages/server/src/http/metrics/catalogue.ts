@@ -122,6 +122,7 @@ quorate_memory_budget_bytes | gauge | consumer | The size of each account of mem
 quorate_memory_waiters | gauge | consumer | Calls that wait for room in an account.
 quorate_memory_refused_total | counter | consumer | Calls and watches that an account had no room for.
 quorate_memory_limit_bytes | gauge | - | The limit that queues and caches are sized for, or 0.
+quorate_audit_lines_lost_total | counter | - | Lines that are missing from the audit log.
 quorate_slow_requests_total | counter | step | Calls slower than --warning-unary-request-duration, by longest step.
 quorate_trace_spans_dropped_total | counter | reason | Spans that found their queue full, or whose export failed.
 quorate_cluster_members | gauge | role | Voters and learners in the cluster.

@@ -50,6 +50,12 @@ export class Authenticator {
     return this.authorize(caller, access) ?? caller;
   }
 
+  /** Whose valid credentials the call has, whatever they allow. */
+  identify(call: CallContext): Caller | null {
+    const verdict = this.member.ended ? null : this.admit(call, null);
+    return typeof verdict === 'string' ? null : verdict;
+  }
+
   /** Checks a caller that was admitted before against the permissions as they are now. */
   authorize(caller: Caller | null, access: Access): Denial | null {
     return authorize(this.#state, caller, access);

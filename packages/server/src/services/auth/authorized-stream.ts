@@ -14,6 +14,7 @@ import type { AuthObserver, Grants } from '../../auth/auth-store.ts';
 import type { Denial } from '../../auth/authorize.ts';
 import { DomainError } from '../../errors.ts';
 import type { Allowance } from '../../limits/throttle.ts';
+import { lengthOf, type ObservedCalls } from '../activity/observed-calls.ts';
 import { resumableStatusOf, statusOfCode, statusOfError, type WireStatus } from '../error-map.ts';
 import { writeParts } from '../streams.ts';
 import { type Admission, statusOfDenial } from './admission.ts';
@@ -34,6 +35,7 @@ export class AuthorizedStream
   onPermissionsReduced: (() => void) | null = null;
   readonly #admission: Admission;
   readonly #rule: Rule;
+  readonly #calls: ObservedCalls;
   readonly #service: StreamListener;
   readonly #stopObserving: () => void;
   readonly #cancelListeners: ((reason: 'cancelled') => void)[] = [];
@@ -51,8 +53,15 @@ export class AuthorizedStream
   #isEnded = false;
   #isAborted = false;
 
-  constructor(inner: StreamCall, admission: Admission, rule: Rule, handler: StreamHandler) {
+  constructor(
+    inner: StreamCall,
+    admission: Admission,
+    rule: Rule,
+    handler: StreamHandler,
+    calls: ObservedCalls,
+  ) {
     super(inner, null);
+    this.#calls = calls;
     this.#admission = admission;
     this.#rule = rule;
     this.#stopObserving = admission.authenticator.member.auth.observers.add(this);
@@ -79,7 +88,7 @@ export class AuthorizedStream
     // A stream of answers to one request takes no second one.
     else if (this.#rule.kind === 'read') return;
     else if (member.auth.isEnabled) this.#admit(message);
-    else this.#service.onMessage(message);
+    else this.#pass(message);
   }
 
   onHalfClose(): void {
@@ -120,12 +129,14 @@ export class AuthorizedStream
   write(message: Uint8Array): boolean {
     const allowance = this.#allowance();
     allowance?.spend(message.length);
+    if (this.#calls.isObserved) this.#calls.onStreamResponse(this, message.length);
     return this.#mayGoOn(this.inner.write(message), allowance);
   }
 
   writeParts(parts: readonly Uint8Array[], onSent?: () => void): boolean {
     const allowance = this.#allowance();
-    allowance?.spend(parts.reduce((sum, { length }) => sum + length, 0));
+    allowance?.spend(lengthOf(parts));
+    if (this.#calls.isObserved) this.#calls.onStreamResponse(this, lengthOf(parts));
     return this.#mayGoOn(writeParts(this.inner, parts, onSent), allowance);
   }
 
@@ -181,7 +192,7 @@ export class AuthorizedStream
       this.#abort(statusOfError(error as Error));
       return;
     }
-    if (access === null) this.#service.onMessage(message);
+    if (access === null) this.#pass(message);
     else if (this.check(access) === null && this.#allowance()?.tryTake(message.length) !== false)
       this.#deliver(message, access);
     else this.#holdUntilSettled(message, access);
@@ -193,6 +204,11 @@ export class AuthorizedStream
     if (this.#standingAccess === null && auth.isEnabled && this.caller !== null)
       this.#checkedGrants = auth.grantsOf(this.caller.user);
     this.#standingAccess = this.#rule.kind === 'read' ? access : ANY_USER;
+    this.#pass(message);
+  }
+
+  #pass(message: Uint8Array): void {
+    if (this.#calls.isObserved) this.#calls.onStreamRequest(this, message, null);
     this.#service.onMessage(message);
   }
 
@@ -203,6 +219,8 @@ export class AuthorizedStream
     const decide = (error: Error | null): void => {
       if (this.#isEnded) return;
       const denial = error === null ? this.check(access) : null;
+      if (denial !== null && this.#calls.isObserved)
+        this.#calls.onStreamRequest(this, message, statusOfCode(denial));
       if (error instanceof DomainError && error.code === 'TOO_MANY_REQUESTS')
         this.#abort(resumableStatusOf(error));
       else if (error !== null) this.#abort(statusOfError(error));

@@ -14,12 +14,13 @@ import { type Access, ANY_USER, type Caller, ROOT } from '../../auth/access.ts';
 import type { Denial } from '../../auth/authorize.ts';
 import { CALL_BYTES } from '../../config/memory.ts';
 import type { Allowance } from '../../limits/throttle.ts';
+import { ObservedCalls } from '../activity/observed-calls.ts';
 import { endIfAbandoned, fail, refuse, replyParts } from '../unary.ts';
 import { Admission, statusOfDenial } from './admission.ts';
 import type { Authenticator } from './authenticator.ts';
 import { AuthorizedCall } from './authorized-call.ts';
 import { AuthorizedStream } from './authorized-stream.ts';
-import { accessRules, PUBLIC, type Rule } from './policy.ts';
+import { accessRules, MAX_ANONYMOUS_BYTES, PUBLIC, type Rule } from './policy.ts';
 
 type Route = readonly [path: string, handler: Handler];
 
@@ -30,20 +31,25 @@ interface Decision {
   readonly access: Access | null;
 }
 
-/** A larger request is decoded only for an authenticated caller. */
-const MAX_ANONYMOUS_BYTES = 16 * 1024;
 const RANGE = services['etcdserverpb.KV'].Range.path;
 
 /** @throws Error for a path that the policy does not know: the server does not start */
-export function intercept(authenticator: Authenticator, routes: readonly Route[]): Route[] {
+export function intercept(
+  authenticator: Authenticator,
+  routes: readonly Route[],
+  calls: ObservedCalls = new ObservedCalls(authenticator),
+): Route[] {
   const rules = accessRules(authenticator.member.limits.maxTxnOps);
   const admission = new Admission(authenticator);
   return routes.map(([path, handler]): Route => {
     const rule = rules.get(path);
     if (rule === undefined) throw new Error(`${path} has no access rule`);
-    if (rule === PUBLIC) return [path, handler];
-    if (handler.kind === 'unary') return [path, interceptUnary(admission, rule, handler)];
-    return [path, { kind: 'stream', open: (call) => new AuthorizedStream(call, admission, rule, handler) }];
+    if (rule === PUBLIC) return calls.wrap([path, handler]);
+    if (handler.kind === 'unary') return calls.wrap([path, interceptUnary(admission, rule, handler)]);
+    return [
+      path,
+      { kind: 'stream', open: (call) => new AuthorizedStream(call, admission, rule, handler, calls) },
+    ];
   });
 }
 

@@ -39,6 +39,9 @@ export interface Rule {
   validate?(request: Uint8Array): ErrorCode | null;
 }
 
+/** A larger request is decoded only for an authenticated caller. */
+export const MAX_ANONYMOUS_BYTES: number = 16 * 1024;
+
 /** Served to anybody, whatever credentials come with it. */
 export const PUBLIC = 'public';
 

@@ -18,7 +18,8 @@ import {
 import { limits, watchCancelReasons } from '@quorate/proto';
 import type { Owner, Reservation } from '@quorate/runtime';
 import type { ServedMember } from '../../member/views.ts';
-import { ownerOf } from '../auth/authorized-call.ts';
+import type { ObservedStream } from '../activity/observed-calls.ts';
+import { ownerOf, waitingCallerOf } from '../auth/authorized-call.ts';
 import { AuthorizedStream, LOG_IN_AGAIN } from '../auth/authorized-stream.ts';
 import { accessOfWatch } from '../auth/policy.ts';
 import { statusOfCode, statusOfError, type WireStatus } from '../error-map.ts';
@@ -63,6 +64,14 @@ export interface WatchCallOptions {
   readonly onNoMemory: (peer: string, watches: number) => void;
   /** Called once, when the call has ended for whatever reason. */
   readonly onEnd: () => void;
+}
+
+/** The watches of one call, for `top`. */
+export interface OpenWatches {
+  readonly call: ObservedStream;
+  readonly watches: Iterable<Watch>;
+  /** How many revisions it has yet to pass. */
+  lagOf(watch: Watch): number;
 }
 
 export class WatchCall implements WatchConsumer, StreamListener {
@@ -121,6 +130,15 @@ export class WatchCall implements WatchConsumer, StreamListener {
       this.#paused = true;
       this.#call.pause();
     }
+  }
+
+  openWatches(): OpenWatches {
+    const { path, peer } = this.#call;
+    return {
+      call: { path, peer, caller: waitingCallerOf(this.#call) },
+      watches: this.#stream.watches(),
+      lagOf: ({ next, feed }) => Math.max(0, this.#revision() + 1 - Math.max(next, feed?.cursor ?? 0)),
+    };
   }
 
   /** A client may half-close and keep receiving events. */

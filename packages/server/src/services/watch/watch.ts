@@ -12,7 +12,7 @@ import type { ResponseHeader } from '../header.ts';
 import { LeaderLossMonitor } from '../leader-loss.ts';
 import { IGNORE, OpenCalls } from '../streams.ts';
 import type { Service } from '../unary.ts';
-import { WatchCall } from './watch-stream.ts';
+import { type OpenWatches, WatchCall } from './watch-stream.ts';
 
 export const WATCH_PATH = '/etcdserverpb.Watch/Watch';
 
@@ -26,6 +26,7 @@ const MAX_CANCELS_PER_TURN = 10_000;
 
 export interface WatchService extends Service {
   stats(): WatchStats;
+  openWatches(): Iterable<OpenWatches>;
 }
 
 /** What the service needs of a member. */
@@ -98,6 +99,7 @@ export function createWatchService(member: WatchMember, header: ResponseHeader):
   return {
     handlers: [[WATCH_PATH, { kind: 'stream', open: openCall }]],
     stats: () => hub.stats(),
+    openWatches: () => Iterator.from(open.calls).map((call) => (call as WatchCall).openWatches()),
     close() {
       open.close();
       leaderLoss.close();
