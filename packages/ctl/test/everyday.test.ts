@@ -39,8 +39,13 @@ describe.each(servers)('against %s', (name, start) => {
     });
     return { ...outcome, stdout: Buffer.from(outcome.stdout, 'latin1').toString() };
   }
+  /** Leaves out the times and authors, which `inspect.test.ts` is about. */
+  async function history(line) {
+    const { code, stdout, stderr } = await ctl(line);
+    return { code, stdout: stdout.replace(/, at .*/g, ''), stderr: stderr.replace(/.* no times .*\n/, '') };
+  }
   async function output(line, input) {
-    const { code, stdout, stderr } = await ctl(line, input);
+    const { code, stdout, stderr } = await (/^history/.test(line) ? history(line) : ctl(line, input));
     expect({ code, stderr }).toEqual({ code: 0, stderr: '' });
     return stdout;
   }
@@ -367,7 +372,7 @@ describe.each(servers)('against %s', (name, start) => {
       `revision ${first}: version 1\n    one\nrevision ${first + 1}: deleted\n${later}`,
     );
     await client.kv.compact(first + 3);
-    expect(await ctl('history h')).toEqual({
+    expect(await history('history h')).toEqual({
       code: 0,
       stdout: later,
       stderr: `The history before revision ${first + 3} has been compacted.\n`,

@@ -31,6 +31,7 @@ const DENIALS: ReadonlySet<ErrorCode | undefined> = new Set<ErrorCode>([
 ]);
 const SHOWN_FIELDS: ReadonlySet<string> = new Set([
   ...['name', 'user', 'role', 'perm', 'permType', 'key', 'rangeEnd', 'prefix'],
+  ...['maxKeys', 'maxBytes', 'maxTotalBytes', 'callsPerSec', 'bytesPerSec', 'maxWatches', 'maxLeases'],
   ...['ID', 'TTL', 'memberID', 'targetID', 'peerURLs', 'isLearner', 'action', 'alarm', 'revision', 'version'],
 ]);
 /** The keys of the others are all that is shown of them. */

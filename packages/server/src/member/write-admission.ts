@@ -3,8 +3,8 @@
 import { AlarmAction, AlarmKind, type Alarms } from '../apply/alarms.ts';
 import type { Operation } from '../apply/operations.ts';
 import { costBytes, Quota } from '../apply/quota.ts';
-import type { Accounts } from '../config/accounts.ts';
 import type { Caller } from '../auth/access.ts';
+import type { Accounts } from '../config/accounts.ts';
 import { EXPIRY_LIMIT_FACTOR, MAX_APPLY_BACKLOG } from '../consensus/backlog.ts';
 import type { ActingHost } from '../consensus/host.ts';
 import type { ProposalDone, Proposals } from '../consensus/proposals.ts';

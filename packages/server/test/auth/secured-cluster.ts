@@ -4,7 +4,7 @@ import { type Init, type MethodDescriptor, Permission_Type, services } from '@qu
 import type { PasswordHasher } from '../../src/auth/passwords.ts';
 import type { MemberConfig } from '../../src/config/member-config.ts';
 import type { Member } from '../../src/member/member.ts';
-import { createServices } from '../../src/services/services.ts';
+import { createServices, type Services } from '../../src/services/services.ts';
 import { TestStreamCall } from '../support/calls.ts';
 import { call } from '../support/direct-calls.ts';
 import { SimCluster } from '../support/sim-cluster.ts';
@@ -37,7 +37,7 @@ export class SecuredCluster extends SimCluster {
   readonly tokens = new Map([['forger', 'aaaaaaaaaaaaaaaa.5']]);
   /** The member that calls go to unless they name another: the first leader. */
   entry!: Member;
-  readonly #handlers = new WeakMap<Member, HandlerTable>();
+  readonly #services = new WeakMap<Member, Services>();
   readonly #hasher = instantHasher();
 
   static async start(size = 1, seed = 1, config: Partial<MemberConfig> = {}): Promise<SecuredCluster> {
@@ -53,15 +53,16 @@ export class SecuredCluster extends SimCluster {
 
   override async start(...given: Parameters<SimCluster['start']>): Promise<Member> {
     const member = await super.start(...given);
-    this.#handlers.set(
-      member,
-      createServices(member, { hasher: this.#hasher, clientCertAuth: true }).handlers,
-    );
+    this.#services.set(member, createServices(member, { hasher: this.#hasher, clientCertAuth: true }));
     return member;
   }
 
   handlers(member = this.entry): HandlerTable {
-    return this.#handlers.get(member)!;
+    return this.services(member).handlers;
+  }
+
+  services(member = this.entry): Services {
+    return this.#services.get(member)!;
   }
 
   headersOf(user: string): Record<string, string> {

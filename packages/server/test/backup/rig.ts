@@ -187,7 +187,11 @@ export class Rig {
     symlinkSync('/proc/self/mem', join(this.source.location, path));
   }
 
-  async restore(target: RestoreTarget = { kind: 'latest' }, options: Partial<BackupRestoreOptions> = {}) {
+  async restore(
+    target: RestoreTarget = { kind: 'latest' },
+    options: Partial<BackupRestoreOptions> = {},
+    inspect = (_store: Store): void => {},
+  ) {
     const dataDirectory = join(this.folder, 'restored');
     const restored = await restoreBackup({
       ...this.source,
@@ -210,6 +214,7 @@ export class Rig {
       inThread: true,
     });
     const state = stateOf(store);
+    inspect(store);
     await store.close();
     rmSync(dataDirectory, { recursive: true });
     return { ...restored, state };

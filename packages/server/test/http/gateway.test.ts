@@ -46,7 +46,7 @@ test('every method of the protocol has its route', () => {
   ]);
   const paths = GATEWAY_ROUTES.map(({ path }) => path);
   expect(new Set(paths).size).toBe(paths.length);
-  expect(paths).toHaveLength(51);
+  expect(paths.filter((path) => !path.startsWith('/v3/quorate/'))).toHaveLength(51);
 });
 
 describe('calls', () => {

@@ -1,0 +1,23 @@
+import { Origin } from '@quorate/proto';
+import { expect, test } from 'vitest';
+import { eventually } from './rig.ts';
+import { addSegments, withSegments } from './scenarios.ts';
+
+test('a restore has the time of every revision, from the snapshot and from the log', async () => {
+  const rig = await withSegments(0);
+  await eventually(() => expect(rig.member.hasFeature('stamps')).toBe(true));
+  await addSegments(rig, 1);
+  await rig.nextSnapshot();
+  await addSegments(rig, 2);
+  const stampsOf = (store) =>
+    Array.from({ length: store.revision - 1 }, (_, n) =>
+      Origin.decode(store.annotationFrom(n + 2).annotation),
+    );
+  const stamps = stampsOf(rig.member.store);
+  expect(stamps.filter(({ timeMs }) => timeMs > 0n).length).toBeGreaterThanOrEqual(3);
+  let restored;
+  await rig.restore(undefined, {}, (store) => {
+    restored = stampsOf(store);
+  });
+  expect(restored).toEqual(stamps);
+});
