@@ -3,9 +3,9 @@ import { mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
-import { connect, isUnsupported, op, prefix } from '@quorate/client';
+import { type Client, connect, isUnsupported, op, prefix } from '@quorate/client';
 import { connect as connectWeb } from '@quorate/client/web';
-import { findEtcd, startEtcd, startQuorate } from '@quorate/testing';
+import { findEtcd, type ServerProcess, startEtcd, startQuorate } from '@quorate/testing';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { run } from '../src/index.ts';
 import { ours } from './harness.ts';
@@ -40,10 +40,16 @@ async function during(work, call) {
 
 describe('a member with users', () => {
   const auditFile = join(folder, 'audit.log');
-  let server, root, bob;
+  let server: ServerProcess;
+  let root: Client;
+  let bob: Client;
   const ctl = (line) => ctlOf(server, line, { ETCDCTL_USER: 'root:secret' });
   const login = (user) =>
-    connect({ endpoints: server.endpoint, auth: { user, password: 'secret' }, callTimeoutMs: 60_000 });
+    connect({
+      endpoints: server.endpoint,
+      auth: { username: user, password: 'secret' },
+      callTimeoutMs: 60_000,
+    });
 
   beforeAll(async () => {
     const flags = [
@@ -127,9 +133,9 @@ describe('a member with users', () => {
     expect([(await put('secret')).status, (await put('wrong')).status]).toEqual([201, 401]);
     await eventually(() =>
       expect(
-        lines(readFileSync(auditFile, 'utf8')).filter(({ method }) => method === 'PUT /v2/keys/old'),
+        lines(readFileSync(auditFile, 'utf8')).filter(({ method }) => method === 'PUT /v2/keys'),
       ).toMatchObject([
-        { kind: 'write', user: 'root', status: 'OK' },
+        { kind: 'write', user: 'root', keys: [{ write: '/old' }], status: 'OK' },
         { kind: 'denial', user: '' },
       ]),
     );
@@ -180,7 +186,8 @@ const servers = Object.entries({ quorate: startQuorate, ...(findEtcd() !== null 
 
 describe.each(servers)('against %s', (name, start) => {
   const isEtcd = name === 'etcd';
-  let server, client;
+  let server: ServerProcess;
+  let client: Client;
   beforeAll(async () => {
     server = await start();
     client = connect(server.endpoint);

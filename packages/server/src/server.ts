@@ -111,7 +111,7 @@ async function serve(
     const space = new AutoSpace(member, config.autoSpace, disk, services.maintenanceMetrics);
     void member.halted.then(() => space.stop());
     const diagnostics = await startDiagnostics(member, services, config);
-    const v2 = await startV2(member, config, services.passwords, peers.peerTraffic);
+    const v2 = await startV2(member, config, services, peers.peerTraffic);
     const refusals = new RefusalMetrics(env);
     const everywhere: HttpFrontConfig['transport'] = {
       limits: transportLimits(config),

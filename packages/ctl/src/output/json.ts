@@ -49,10 +49,16 @@ const GO_ESCAPES = /[<>&\u2028\u2029]/g;
 const TERMINAL_ESCAPES = /[\x7f-\x9f\u2028-\u202e\u2066-\u2069]/g;
 
 function quoteJson(text: string, asText: boolean): string {
-  return JSON.stringify(text).replace(
-    asText ? TERMINAL_ESCAPES : GO_ESCAPES,
-    (char) => `\\u${char.charCodeAt(0).toString(16).padStart(4, '0')}`,
-  );
+  return JSON.stringify(text).replace(asText ? TERMINAL_ESCAPES : GO_ESCAPES, escapeChar);
+}
+
+/** The same JSON, without characters that a terminal acts on. */
+export function forTerminal(json: string): string {
+  return json.replace(TERMINAL_ESCAPES, escapeChar);
+}
+
+function escapeChar(char: string): string {
+  return `\\u${char.charCodeAt(0).toString(16).padStart(4, '0')}`;
 }
 
 function bufferOf(bytes: Uint8Array): Buffer {

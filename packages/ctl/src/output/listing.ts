@@ -1,6 +1,6 @@
 /** Prints the results of the everyday commands while they arrive: as lines, or as one JSON object each. */
 import type { Context } from '../context.ts';
-import { type Json, writeJson } from './json.ts';
+import { forTerminal, type Json, writeJson } from './json.ts';
 import { checkFormat } from './report.ts';
 import { type Paint, painter } from './terminal.ts';
 
@@ -28,7 +28,7 @@ export class Listing implements AsyncDisposable {
     };
     if (this.#format === 'simple') append(lines?.(this.#paint) ?? '');
     else {
-      writeJson(record, append, this.#format === 'json-text');
+      writeJson(record, (text) => append(forTerminal(text)), this.#format === 'json-text');
       append('\n');
     }
     if (this.#pending.length >= PIECE_LENGTH) await this.#flush();

@@ -14,6 +14,7 @@ import { cleanPath } from '../http/clean-path.ts';
 import { ByteBudget } from '../http/gateway/body.ts';
 import type { ServedMember } from '../member/views.ts';
 import { formatId } from '../membership/ids.ts';
+import type { ObservedCalls } from '../services/activity/observed-calls.ts';
 import { statusOfError } from '../services/error-map.ts';
 import { AccountStore } from './auth/account-store.ts';
 import { Guard } from './auth/guard.ts';
@@ -22,6 +23,7 @@ import { AuthEndpoint } from './http/auth.ts';
 import { type BodyLimits, Exchange, JSON_TYPE, toJson } from './http/exchange.ts';
 import { KeysEndpoint } from './http/keys.ts';
 import { changeMembers, listMachines, listMembers } from './http/members.ts';
+import { observeExchange } from './http/observe.ts';
 import { Stats, type TrafficSource } from './http/stats.ts';
 import { WatchHub } from './watch-hub.ts';
 
@@ -48,6 +50,7 @@ export class V2Api {
   readonly #limits: BodyLimits;
   readonly #routes: readonly Route[];
   readonly #trustsCertificates: boolean;
+  readonly #calls: ObservedCalls;
 
   /** @param trustsCertificates --client-cert-auth: a certificate's common name is a user name */
   constructor(
@@ -55,7 +58,9 @@ export class V2Api {
     passwords: Passwords,
     traffic: TrafficSource,
     trustsCertificates: boolean,
+    calls: ObservedCalls,
   ) {
+    this.#calls = calls;
     this.#trustsCertificates = trustsCertificates;
     this.#member = member;
     this.#hub = new WatchHub(member);
@@ -69,9 +74,13 @@ export class V2Api {
   handle(request: IncomingMessage, response: ServerResponse, isForgeable: boolean): void {
     const commonName = this.#trustsCertificates ? commonNameOf(request.socket) : '';
     const exchange = new Exchange(request, response, commonName, this.#limits);
+    const onEnd = this.#calls.isObserved ? observeExchange(exchange, this.#calls, this.#member.env) : null;
     this.#route(exchange, isForgeable)
       .catch((error: Error) => sendError(exchange, error))
-      .finally(() => exchange.release());
+      .finally(() => {
+        exchange.release();
+        onEnd?.();
+      });
   }
 
   /** Ends the requests that wait for events. */

@@ -1,9 +1,9 @@
 /** The part of v2 that every server loads. */
 
-import type { Passwords } from '../auth/passwords.ts';
 import type { ServerConfig } from '../config/config.ts';
 import type { Feature } from '../http/feature.ts';
 import type { ServedMember } from '../member/views.ts';
+import type { Services } from '../services/services.ts';
 import { startV2Expiry } from './expiry.ts';
 import type { TrafficSource } from './http/stats.ts';
 import { v2Routes } from './routes.ts';
@@ -12,7 +12,7 @@ import { v2Routes } from './routes.ts';
 export async function startV2(
   member: ServedMember,
   config: ServerConfig,
-  passwords: Passwords,
+  { passwords, calls }: Pick<Services, 'passwords' | 'calls'>,
   traffic: TrafficSource,
 ): Promise<Feature> {
   startV2Expiry(member);
@@ -20,5 +20,5 @@ export async function startV2(
   if (config.autoCompaction === null)
     member.env.log.log('warn', 'v2 clients never compact: set --auto-compaction-retention');
   const api = await import('./api.ts');
-  return { routes: v2Routes(new api.V2Api(member, passwords, traffic, config.clientCertAuth)) };
+  return { routes: v2Routes(new api.V2Api(member, passwords, traffic, config.clientCertAuth, calls)) };
 }

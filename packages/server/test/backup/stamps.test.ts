@@ -15,7 +15,7 @@ test('a restore has the time of every revision, from the snapshot and from the l
     );
   const stamps = stampsOf(rig.member.store);
   expect(stamps.filter(({ timeMs }) => timeMs > 0n).length).toBeGreaterThanOrEqual(3);
-  let restored;
+  let restored: unknown;
   await rig.restore(undefined, {}, (store) => {
     restored = stampsOf(store);
   });

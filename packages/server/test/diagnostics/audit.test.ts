@@ -115,7 +115,7 @@ test('the line of a slow request names its user and its prefix', async () => {
     [KV.Put, PutRequest.encode({ key })],
     [KV.Range, RangeRequest.encode({ key, rangeEnd: bytes('ann0') })],
   ]) {
-    let seen;
+    let seen: unknown;
     const handle = (borrowed, call) => {
       seen = call;
       monitor.handlers.get(path).handle(borrowed, call);

@@ -30,7 +30,7 @@ export class Recording implements CallObserver {
   readonly #sentBytes = new Map<ObservedStream, number>();
   readonly #userName = cached((user) => user);
   readonly #clientName = cached(hostOf);
-  readonly #methodName = cached((path) => path.replace(/^.*\./, ''));
+  readonly #methodName = cached((path) => path.replace(/^\/.*\./, ''));
 
   constructor(depth: number, separator: Uint8Array) {
     this.#depth = depth;

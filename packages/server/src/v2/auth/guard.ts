@@ -41,6 +41,8 @@ export interface Visitor {
   readonly commonName: string;
   readonly peer: string;
   readonly cancelled: boolean;
+  /** `admit` sets it to the name that the visitor has proven. */
+  user?: string;
 }
 
 const UNVERIFIED: Identity = { kind: 'unverified' };
@@ -66,6 +68,7 @@ export class Guard {
     const member = this.#member;
     if (need.kind === 'admin') await confirmRead(member);
     const known = withoutPassword(visitor);
+    visitor.user = nameOf(known);
     if (this.allows(known, need)) return known;
     const version = this.#version();
     let identity = await this.#identify(visitor);
@@ -74,6 +77,7 @@ export class Guard {
       await confirmRead(member);
       if (this.#version() !== version) identity = await this.#identify(visitor);
     }
+    visitor.user = nameOf(identity);
     if (identity === UNVERIFIED) this.#logFailure(visitor);
     this.check(identity, need);
     return identity;
@@ -149,6 +153,10 @@ export class Guard {
     this.#loggedMs = env.monotonicMs();
     this.#suppressed = 0;
   }
+}
+
+function nameOf(identity: Identity): string {
+  return identity.kind === 'v3' ? identity.caller.user : 'name' in identity ? identity.name : '';
 }
 
 /** The caller to name in a proposal, whom the applier checks again. */

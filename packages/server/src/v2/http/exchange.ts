@@ -37,6 +37,7 @@ export class Exchange implements Visitor {
   readonly commonName: string;
   /** The response is complete, or the client has gone. */
   cancelled = false;
+  user = '';
   readonly #limits: BodyLimits;
   #heldBytes = 0;
 
