@@ -119,10 +119,11 @@ describe('entry codec', () => {
       fc.record({ user: fc.string({ unit: 'grapheme' }), passwordId: fc.maxSafeNat() }),
       { freq: 2 },
     );
+    const stamps = fc.oneof(fc.constant(new Uint8Array(0)), fc.uint8Array({ minLength: 7, maxLength: 600, size: 'max' }));
     await fc.assert(
-      fc.property(uint32, uint32, operation, callers, (origin, sequence, given, caller) => {
-        const decoded = decodeEntry(encodeEntry(origin, sequence, given, caller));
-        expect(plain(decoded)).toEqual(plain({ origin, sequence, operation: given, caller }));
+      fc.property(uint32, uint32, operation, callers, stamps, (origin, sequence, given, caller, stamp) => {
+        const decoded = decodeEntry(encodeEntry(origin, sequence, given, caller, stamp));
+        expect(plain(decoded)).toEqual(plain({ origin, sequence, operation: given, caller, stamp }));
       }),
       { numRuns: 500 },
     );
