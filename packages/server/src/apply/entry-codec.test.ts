@@ -119,7 +119,10 @@ describe('entry codec', () => {
       fc.record({ user: fc.string({ unit: 'grapheme' }), passwordId: fc.maxSafeNat() }),
       { freq: 2 },
     );
-    const stamps = fc.oneof(fc.constant(new Uint8Array(0)), fc.uint8Array({ minLength: 7, maxLength: 600, size: 'max' }));
+    const stamps = fc.oneof(
+      fc.constant(new Uint8Array(0)),
+      fc.uint8Array({ minLength: 7, maxLength: 600, size: 'max' }),
+    );
     await fc.assert(
       fc.property(uint32, uint32, operation, callers, stamps, (origin, sequence, given, caller, stamp) => {
         const decoded = decodeEntry(encodeEntry(origin, sequence, given, caller, stamp));
