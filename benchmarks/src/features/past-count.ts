@@ -1,13 +1,13 @@
 /** Times the count of a range at a past revision, after different kinds of later changes. */
 import { equal } from 'node:assert/strict';
-import { type Client, connect, type KeySelector, op, prefix } from '@quorate/client';
+import { between, type Client, connect, op, prefix } from '@quorate/client';
 import { findEtcd, type ServerProcess, startEtcd, startQuorate } from '@quorate/testing';
 import { type Course, inTurns, podKey, putPod, ratio, sizesOf, table, timeMs, writeAll } from './support.ts';
 
 export const PAST_COUNT_CASE = 'the count of a range at a past revision';
 
 const USUAL_KEYS = 10_000;
-const COUNTS_PER_TURN = 3;
+const COUNTS = 3;
 
 /** Each adds to the changes before it. */
 const CHANGES: Record<string, (client: Client, keys: number) => Promise<void>> = {
@@ -28,25 +28,27 @@ export async function comparePastCounts(course: Course): Promise<string> {
     for (const { endpoint } of servers) {
       const client = stack.use(connect({ endpoints: endpoint, callTimeoutMs: 60_000 }));
       await writeAll(client, keys, putPod);
-      contenders.push({ client, revision: (await client.kv.range('any')).header.revision });
+      const { revision } = (await client.kv.range('any')).header;
+      contenders.push({ client, revision, range: prefix('/registry/'), turns: 0 });
     }
     for (const [since, change] of Object.entries(CHANGES)) {
       for (const { client } of contenders) await change(client, keys);
-      // Each count asks for an earlier revision than the last, so that none is answered from a cache.
-      const counts = new Map<number, number>();
-      const [ours, theirs = Number.NaN] = (await inTurns(contenders, course.repeats, async (contender) => {
-        const range: KeySelector = prefix('/registry/pods/');
-        const tookMs = await timeMs(async () => {
-          for (let i = 0; i < COUNTS_PER_TURN; i++) {
-            const revision = Math.max(1, contender.revision--);
-            const { count } = await contender.client.kv.range(range, { revision, countOnly: true });
-            equal(count, counts.getOrInsert(revision, count));
-          }
-        });
-        return tookMs / COUNTS_PER_TURN;
-      })) as [number, number?];
-      rows.push([`since then ${since}`, keys, ours, theirs, ratio(theirs / ours)]);
+      for (const kind of ['a new range', 'the same range again, a revision earlier']) {
+        // The servers must agree on each count.
+        const counts = new Map<number, number>();
+        const [ours, theirs = Number.NaN] = (await inTurns(contenders, COUNTS * course.repeats, (contender) =>
+          timeMs(async () => {
+            const turn = ++contender.turns;
+            if (kind === 'a new range') contender.range = between('/registry/', `/registry0${turn}`);
+            const revision = contender.revision - (kind === 'a new range' ? 0 : 1 + (turn % COUNTS));
+            const options = { revision: Math.max(1, revision), countOnly: true };
+            const { count } = await contender.client.kv.range(contender.range, options);
+            equal(count, counts.getOrInsert(turn, count));
+          }),
+        )) as [number, number?];
+        rows.push([`since then ${since}`, kind, keys, ours, theirs, ratio(theirs / ours)]);
+      }
     }
   }
-  return table([PAST_COUNT_CASE, 'keys', 'Quorate, ms', 'etcd, ms', 'speed'], rows);
+  return table([PAST_COUNT_CASE, 'asked for', 'keys', 'Quorate, ms', 'etcd, ms', 'speed'], rows);
 }

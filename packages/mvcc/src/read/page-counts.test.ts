@@ -31,6 +31,12 @@ function put(store: MvccStore, ...keys: readonly string[]): void {
   transaction.commit();
 }
 
+function remove(store: MvccStore, from: string, to: string): void {
+  const transaction = store.begin(store.appliedIndex + 1, 1);
+  transaction.deleteRange({ key: bytes(from), end: bytes(to) });
+  transaction.commit();
+}
+
 /** All keys have changed since `revision`, and then one outside their range was created. */
 function overwrittenKeys(count: number) {
   const keys = numberedKeys(count);
@@ -139,9 +145,19 @@ test('a count of the past reads none of the updates that follow the last creatio
   const counts = new Map([[store.revision, 4_000]]);
   const updateAndCount = (): void => {
     put(store, ...keys.slice(1));
+    // Another range each time, so that no earlier count helps.
     for (const [revision, count] of counts) {
       const { result, turnCount } = inTurns<RangeResult>(turns, (done) =>
-        store.range({ key: bytes('k'), end: bytes('l'), revision, limit: 0, countOnly: true }, done),
+        store.range(
+          {
+            key: bytes('k'),
+            end: bytes(`l${store.revision}-${revision}`),
+            revision,
+            limit: 0,
+            countOnly: true,
+          },
+          done,
+        ),
       );
       expect([result.count, turnCount === 0]).toEqual([count, revision >= store.revision - 2]);
     }
@@ -224,4 +240,53 @@ test('a count gives up on the log as soon as its first transactions show that it
   expect(result.count).toBe(8_000);
   // The keys take 16 turns, and the whole budget for the log would take 63.
   expect(turnCount).toBeLessThan(30);
+});
+
+test('a count of the past follows from that of a nearby revision, however much has changed since', () => {
+  const keys = numberedKeys(3_000);
+  const { store, turns } = storeOfKeys(...keys);
+  const first = store.revision;
+  put(store, 'l');
+  put(store, 'm', 'z');
+  for (let round = 0; round < 3; round++) {
+    remove(store, 'k', 'z');
+    put(store, ...keys);
+  }
+  const countAt = (revision: number) =>
+    inTurns<RangeResult>(turns, (done) =>
+      store.range({ key: bytes('k'), end: bytes('z'), revision, limit: 0, countOnly: true }, done),
+    );
+  const counts = [1, 1, 0, 2].map((later) => countAt(first + later));
+  expect(counts.map(({ result }) => result.count)).toEqual([3_001, 3_001, 3_000, 3_002]);
+  expect(counts.map(({ turnCount }) => turnCount > 1)).toEqual([true, false, false, false]);
+});
+
+test('counts of the past are exact in any order, also while compactions overtake them', () => {
+  let seed = 7;
+  const below = (bound: number): number => {
+    seed = (seed * 48_271) % 2_147_483_647;
+    return seed % bound;
+  };
+  const keys = numberedKeys(2_000);
+  const { store, turns } = storeOfKeys(...keys);
+  const range = { key: bytes('k'), end: bytes('k0015'), limit: 0, countOnly: true };
+  const expected = new Map<number, number>();
+  for (let step = 0; step < 600; step++) {
+    const at = below(keys.length - 3);
+    if (below(2) === 0) put(store, ...keys.slice(at, at + 3));
+    else remove(store, keys[at]!, keys[at + 3]!);
+    expected.set(store.revision, store.rangeSync({ ...range, revision: 0 }).count);
+  }
+  for (let step = 0; step < 200; step++) {
+    const readable = [...expected.keys()].filter((revision) => revision > store.compactRevision);
+    const revision = readable[below(readable.length)]!;
+    const { result } = inTurns<RangeResult>(turns, (done) => {
+      store.range({ ...range, revision }, done);
+      if (step % 20 !== 19 || revision === store.revision) return;
+      const transaction = store.begin(store.appliedIndex + 1, 1);
+      transaction.compact(revision);
+      transaction.commit();
+    });
+    expect(result.count).toBe(expected.get(revision));
+  }
 });

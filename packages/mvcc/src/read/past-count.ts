@@ -5,7 +5,7 @@ import { type ByteRange, compareBytes } from '../bytes.ts';
 import { KeyValueParts, readKeyValue } from '../format/key-value.ts';
 import type { Steps } from '../steps.ts';
 import { LogCursor } from './log-cursor.ts';
-import type { Remainder } from './page-counts.ts';
+import type { KnownCount, Remainder } from './page-counts.ts';
 import type { ReadView } from './view.ts';
 
 /** Yields between batches, and ends with the count, or with -1 if visiting the keys is cheaper. */
@@ -35,7 +35,11 @@ export function countPast(
   const between = earlier === null ? Number.POSITIVE_INFINITY : view.heads.count(earlier.low, range.low);
   const current = between === 0 ? 0 : view.heads.count(range.low, range.high);
   if (earlier !== null && between <= current) return fromEarlierPage(view, range.low, revision, earlier);
-  return fromLog(view, range, revision, last, current);
+  // The log is whole only from the compact revision on.
+  const known = view.pages.nearest(revision, range, view.compactRevision);
+  const isNearer = known !== null && Math.abs(known.revision - revision) < last - revision;
+  if (isNearer) return fromLog(view, range, revision, known, Math.max(current, known.left));
+  return fromLog(view, range, revision, { revision: Math.max(last, revision), left: current }, current);
 }
 
 /** Subtracts the keys between the end of that page and `low`. */
@@ -53,36 +57,42 @@ function* fromEarlierPage(view: ReadView, low: Uint8Array, revision: number, ear
   return left;
 }
 
-/** Starts from the count at revision `last`, and takes back what was created and deleted after `revision`. */
+/**
+ * Starts from the count at another revision, and corrects it by what was created and deleted in between.
+ * @param budget the cost of visiting the keys instead
+ */
 function* fromLog(
   view: ReadView,
   { low, high }: ByteRange,
   revision: number,
-  last: number,
-  current: number,
+  known: KnownCount,
+  budget: number,
 ): PastCount {
-  const budget = current;
-  if (RECORD_COST * (last - revision) > budget) return -1;
+  const first = Math.min(revision, known.revision);
+  const last = Math.max(revision, known.revision);
+  if (RECORD_COST * (last - first) > budget) return -1;
   let cost = 0;
   let isWorthIt = true;
-  let count = current;
-  const log = new LogCursor(view.records, revision + 1, last);
-  const takeBack: RecordVisitor = (main, _sub, { bytes, start, end }) => {
+  let growth = 0;
+  const log = new LogCursor(view.records, first + 1, last);
+  const tally: RecordVisitor = (main, _sub, { bytes, start, end }) => {
     const { tombstone, keyValueStart } = log.header;
     readKeyValue(bytes, keyValueStart, end, parts);
     if (tombstone || parts.version === 1) {
       const key = bytes.subarray(parts.keyStart, parts.keyEnd);
       if (compareBytes(low, key) <= 0 && (high === null || compareBytes(key, high) < 0))
-        count += tombstone ? 1 : -1;
+        growth += tombstone ? -1 : 1;
     }
     cost += RECORD_COST + (end - start) / BYTES_PER_COST;
-    const expectedCost = (cost * (last - revision)) / (main - revision);
+    const expectedCost = (cost * (last - first)) / (main - first);
     isWorthIt = cost <= SAMPLE_SHARE * budget || expectedCost <= budget;
     return isWorthIt;
   };
-  while (!log.scan(() => true, takeBack)) {
-    if (!isWorthIt) return -1;
+  // Only `revision` is pinned, so a compaction may remove the records before it at any yield.
+  while (first === revision || first >= view.compactRevision) {
+    if (log.scan(() => true, tally)) return first === revision ? known.left - growth : known.left + growth;
+    if (!isWorthIt) break;
     yield;
   }
-  return count;
+  return -1;
 }
