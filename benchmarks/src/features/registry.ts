@@ -14,7 +14,7 @@ export const REGISTRY_CHECKS_CASE = 'registry: checks keep their interval';
 
 const USUAL_INSTANCES = 2_000;
 const INSTANCES_PER_SERVICE = 20;
-const CHANGES = 300;
+const CHANGES = 500;
 const INTERVAL_MS = 5_000;
 const PATIENCE_MS = 120_000;
 
@@ -24,13 +24,19 @@ export async function measureRegistryChanges(course: Course): Promise<string> {
   for (const instances of sizesOf(USUAL_INSTANCES, course)) {
     await using bed = await startRegistry(instances, { port: 80, ttlSec: 3_600 });
     const registry = new ServiceRegistry(bed.client);
+    const session = { leaseId: (await bed.client.lease.grant(3_600)).id };
+    const { header } = await bed.client.kv.range('any');
+    const published = bed.client.watch('/quorate/services/s0/endpoints/i0', {
+      startRevision: header.revision + 1,
+    });
+    const events = published[Symbol.asyncIterator]();
     const change = async (port: number): Promise<void> => {
-      const { header } = await bed.client.kv.range('any');
-      await registry.register({ name: 's0', id: 'i0', address: '127.0.0.1', port, ttlSec: 3_600 });
-      await bed.client.waitForChange('/quorate/services/s0/endpoints/i0', header.revision, PATIENCE_MS);
+      await registry.register({ name: 's0', id: 'i0', address: '127.0.0.1', port }, { session });
+      await events.next();
     };
+    let port = 1_000;
     const changeAll = async (): Promise<void> => {
-      for (let i = 0; i < changes; i++) await change(1_000 + (i % 2));
+      for (let i = 0; i < changes; i++) await change(port++);
     };
     // The first round warms the code up.
     await changeAll();

@@ -1,5 +1,4 @@
 /** Runs one health check on its own connection. No redirect is followed and no response text is kept. */
-import { get, type IncomingMessage } from 'node:http';
 import { connect, type Socket } from 'node:net';
 import { hostPort } from '@quorate/client/recipes';
 import { GrpcClient, Status } from '@quorate/grpc-server';
@@ -11,6 +10,15 @@ const { Check } = services['grpc.health.v1.Health'];
 
 /** As much as Node accepts for the head of an HTTP response. */
 const MAX_RESPONSE_BYTES = 16 * 1024;
+
+/**
+ * Node's own reads are of 64 KiB, which would all be parsed before the budget is looked at. All probes share
+ * this buffer, since each read is copied at once.
+ */
+const readBuffer = Buffer.allocUnsafeSlow(MAX_RESPONSE_BYTES);
+/** Only the status counts, and small endpoints often get line ends wrong. */
+const RESPONSE_HEAD = /^\s*HTTP\/\d\.\d +(\d{3})\b.*?\n\r?\n/s;
+const SWITCHING_PROTOCOLS = 101;
 
 type Done = (failure: string | null) => void;
 
@@ -40,27 +48,36 @@ export const probe: AddressProbe = async (address, port, check, signal, host = a
 
 /** Without a budget, endless 1xx responses or HTTP/2 frames would keep the main thread busy. */
 function connectWithBudget(host: string, port: number, done: Done): Socket {
-  // Node's own reads are of 64 KiB, which would all be parsed before the budget is looked at.
-  const buffer = Buffer.allocUnsafe(MAX_RESPONSE_BYTES);
   const callback = (length: number): boolean => {
     // Parsing comes first, so that a verdict stands however long the body after it is.
-    socket.emit('data', Buffer.copyBytesFrom(buffer, 0, length));
+    socket.emit('data', Buffer.copyBytesFrom(readBuffer, 0, length));
     const hasBudget = socket.bytesRead < MAX_RESPONSE_BYTES;
     if (!hasBudget) done('response too long');
     return hasBudget;
   };
-  const socket = connect({ host, port, onread: { buffer, callback } });
+  const socket = connect({ host, port, onread: { buffer: readBuffer, callback } });
   return socket;
 }
 
+/**
+ * Node's HTTP client would double the cost of a probe. The schema allows no space or line end in either text.
+ */
 function probeHttp(socket: Socket, host: string, path: string, done: Done): void {
-  const headers = { host, 'user-agent': 'quorate-health-check' };
-  // Only the status counts, and small endpoints often get line ends or lengths wrong.
-  const judge = ({ statusCode = 0 }: IncomingMessage): void =>
-    done(statusCode >= 200 && statusCode < 300 ? null : `HTTP status ${statusCode}`);
-  get({ createConnection: () => socket, path, headers, insecureHTTPParser: true }, judge)
-    .on('upgrade', judge)
-    .on('error', () => done('no HTTP response'));
+  let text = '';
+  socket.on('end', () => done('no HTTP response'));
+  socket.on('data', (bytes: Buffer) => {
+    text += bytes.toString('latin1');
+    for (let head = RESPONSE_HEAD.exec(text); head !== null; head = RESPONSE_HEAD.exec(text)) {
+      const status = Number(head[1]);
+      if (status >= 200 || status < 100 || status === SWITCHING_PROTOCOLS)
+        return done(status >= 200 && status < 300 ? null : `HTTP status ${status}`);
+      text = text.slice(head[0].length);
+    }
+    if (!'HTTP/'.startsWith(text.trimStart().slice(0, 5))) done('no HTTP response');
+  });
+  socket.write(
+    `GET ${path} HTTP/1.1\r\nHost: ${host}\r\nUser-Agent: quorate-health-check\r\nConnection: close\r\n\r\n`,
+  );
 }
 
 function probeGrpc(socket: Socket, authority: string, service: string, done: Done): void {
