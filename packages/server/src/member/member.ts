@@ -3,73 +3,59 @@
  *
  *     propose ─▶ proposals ─▶ driver ─▶ raft, WAL ─▶ apply loop ─▶ applier ─▶ store
  *                    ▲                                   │
- *                    └───────────── #respond ◀───────────┘
+ *                    └───────────── requests ◀───────────┘
  *
- * The class has four sections: wiring, requests, status, and reactions to the driver and the apply loop.
+ * This class connects those parts. `applied-state.ts` has the state, and `requests.ts` the waiting requests.
  * Others see it through the interfaces of `views.ts` and `../consensus/host.ts`, which document its members.
  * `start-member.ts` opens the data folder and constructs it. Read next: `../consensus/driver.ts`.
  */
 
-import type { EventBatch, Store } from '@quorate/mvcc';
 import {
   type ConfState,
   EMPTY_CONF,
   type Entry,
-  encodeConfChange,
   NONE,
   type RawNode,
   type SnapshotMeta,
   type SoftState,
 } from '@quorate/raft';
 import type { Wal } from '@quorate/wal';
-import type { Alarm } from '../apply/alarms.ts';
 import type { Applied } from '../apply/applier.ts';
 import { ApplyLoop } from '../apply/apply-loop.ts';
-import { decodeEntry, EntryError } from '../apply/entry-codec.ts';
 import type { Operation } from '../apply/operations.ts';
-import { NO_STAMP, Stamps } from '../apply/stamp.ts';
-import type { Caller } from '../auth/access.ts';
-import type { AuthStore } from '../auth/auth-store.ts';
 import { ClusterAdmin } from '../cluster/admin.ts';
 import { Formation } from '../cluster/formation.ts';
 import { concernsPeers, Peers } from '../cluster/peers.ts';
 import { Publisher } from '../cluster/publisher.ts';
 import { type Accounts, openAccounts } from '../config/accounts.ts';
 import { limitsOf, type MemberConfig, type MemberLimits } from '../config/member-config.ts';
-import type { Recheck } from '../consensus/config-changes.ts';
 import { Driver } from '../consensus/driver.ts';
-import { checkForwarded, encodeChecked, withLeadersTime } from '../consensus/entry-check.ts';
+import { checkForwarded, withLeadersTime } from '../consensus/entry-check.ts';
 import type { ActingHost } from '../consensus/host.ts';
 import { LeaderWatch } from '../consensus/leader-watch.ts';
 import { LogRetention } from '../consensus/log-retention.ts';
 import { PendingRevocations } from '../consensus/pending-revocations.ts';
-import { type ProposalDone, Proposals } from '../consensus/proposals.ts';
-import { Reads, type Urgency } from '../consensus/reads.ts';
+import { Proposals } from '../consensus/proposals.ts';
+import { Reads } from '../consensus/reads.ts';
 import { timeoutError } from '../consensus/timeout-reason.ts';
 import { WalStorage } from '../consensus/wal-storage.ts';
 import type { Env, LogLevel } from '../env.ts';
-import { type Cancellable, DomainError, type Done } from '../errors.ts';
+import { DomainError, type Done } from '../errors.ts';
 import { StateMonitor } from '../integrity/state-monitor.ts';
-import type { Lessor } from '../lease/lessor.ts';
-import type { Quotas } from '../limits/quotas.ts';
 import { Throttle } from '../limits/throttle.ts';
-import type { UserLimits } from '../limits/user-limits.ts';
-import { type DecodedChange, encodeChange, type MembershipChange } from '../membership/change.ts';
-import { ConfHistory } from '../membership/conf-history.ts';
-import { type Feature, levelOfOperation } from '../membership/features.ts';
+import type { DecodedChange } from '../membership/change.ts';
 import { formatId } from '../membership/ids.ts';
-import type { MemberInfo } from '../membership/members.ts';
-import type { Failpoint } from '../runtime/failpoints.ts';
 import type { Histogram } from '../runtime/histogram.ts';
-import { Listeners } from '../runtime/listeners.ts';
 import { STEP_HINTS, type Timeline } from '../runtime/timeline.ts';
 import { TurnEnd } from '../runtime/turn-end.ts';
 import { SnapshotInstaller } from '../snapshots/installer.ts';
 import { OutgoingSnapshots } from '../snapshots/outgoing.ts';
 import type { Network, Presence } from '../transport/network.ts';
 import type { ActivityMetrics } from './activity-metrics.ts';
+import { AppliedState } from './applied-state.ts';
 import { MemberLifecycle } from './lifecycle.ts';
 import { raftConfigOf } from './raft-config.ts';
+import { Requests } from './requests.ts';
 import type { MemberResources } from './resources.ts';
 import { Upkeep } from './upkeep.ts';
 import type { CachedMember, LoggedMember, MeasuredMember, MemberCounts } from './views.ts';
@@ -78,19 +64,13 @@ import { WriteAdmission } from './write-admission.ts';
 
 const DEFAULT_SLOW_APPLY_MS = 100;
 
-export class Member implements ActingHost, MeasuredMember, CachedMember, LoggedMember {
+export class Member extends AppliedState implements ActingHost, MeasuredMember, CachedMember, LoggedMember {
   readonly config: MemberConfig;
   readonly limits: MemberLimits;
   readonly memory: Accounts;
   readonly clusterId: bigint;
-  readonly memberId: bigint;
   readonly env: Env;
   readonly turnEnd: TurnEnd;
-  readonly store: Store;
-  readonly lessor: Lessor;
-  readonly auth: AuthStore;
-  readonly quotas: Quotas;
-  readonly userLimits: UserLimits;
   readonly throttle: Throttle;
   readonly network: Network;
   readonly cluster: ClusterAdmin;
@@ -104,18 +84,15 @@ export class Member implements ActingHost, MeasuredMember, CachedMember, LoggedM
   newestTimeline: Timeline | null = null;
   readonly revocations = new PendingRevocations();
 
-  readonly #state: MemberResources['state'];
   readonly #wal: Wal;
   readonly #storage: WalStorage;
   readonly #node: RawNode;
-  readonly #failpoint: Failpoint;
   /** The log's commit index and last index at start-up. */
   readonly #recovered: { readonly commit: number; readonly lastIndex: number };
-  readonly #confs: ConfHistory;
   readonly #proposals: Proposals;
-  readonly #stamps = new Stamps();
   readonly #reads: Reads;
   readonly #admission: WriteAdmission;
+  readonly #requests: Requests;
   readonly #driver: Driver;
   readonly #applyLoop: ApplyLoop;
   readonly #retention: LogRetention;
@@ -127,18 +104,10 @@ export class Member implements ActingHost, MeasuredMember, CachedMember, LoggedM
   readonly #upkeep: Upkeep;
   readonly #lifecycle: MemberLifecycle;
   readonly #publisher: Publisher;
-  readonly #appliedListeners = new Listeners<EventBatch>();
-  readonly #progressListeners = new Listeners<void>();
-  readonly #leaderListeners = new Listeners<bigint>();
-  readonly #storeReplacedListeners = new Listeners<void>();
-  readonly #statusListeners = new Listeners<void>();
   #leaderElectedMs = Number.NEGATIVE_INFINITY;
-  #isLearner = true;
-  #isAlone = false;
-  #isStale = false;
-  #isHopeless = (): boolean => false;
 
   constructor(config: MemberConfig, world: World, resources: MemberResources) {
+    super(resources);
     const { env, failpoint } = world;
     const { identity, wal, hardState, state, network } = resources;
     const { store, members } = state;
@@ -146,28 +115,18 @@ export class Member implements ActingHost, MeasuredMember, CachedMember, LoggedM
     this.limits = limitsOf(config);
     this.memory = openAccounts(env, config);
     this.clusterId = identity.clusterId;
-    this.memberId = identity.memberId;
     this.env = env;
     this.turnEnd = new TurnEnd(env);
-    this.store = store;
-    this.lessor = state.leases;
-    this.auth = state.auth;
-    this.quotas = resources.applier.quotas;
-    this.userLimits = resources.applier.userLimits;
     this.throttle = new Throttle(env, this.userLimits);
     this.network = network;
     this.commitSeconds = resources.commitSeconds;
     this.activity = resources.activity;
     this.#reads = new Reads(env, this.limits.electionTimeoutMs);
-    this.#state = state;
     this.#wal = wal;
-    this.#failpoint = failpoint;
     this.#recovered = { commit: hardState.commit, lastIndex: wal.lastIndex() };
-    this.#confs = new ConfHistory(store.appliedIndex, members.conf);
-    this.#updateMembership();
 
     const conf = members.conf ?? EMPTY_CONF;
-    const snapshots = new OutgoingSnapshots(store, env, this.#confs);
+    const snapshots = new OutgoingSnapshots(store, env, this.confs);
     const storage = new WalStorage(wal, { hardState, conf }, snapshots);
     const node = resources.createNode(raftConfigOf(this, storage, conf));
     this.#storage = storage;
@@ -178,9 +137,9 @@ export class Member implements ActingHost, MeasuredMember, CachedMember, LoggedM
       resources.applier,
       env,
       {
-        onEvents: (events) => this.#appliedListeners.emit(events),
+        onEvents: (events) => this.events.applied.emit(events),
         isAwaited: (origin, sequence) => this.#proposals.has(origin, sequence),
-        onOutcome: this.#respond.bind(this),
+        onOutcome: this.#onOutcome.bind(this),
         onConfChange: (entry) => this.#applyConfChange(entry),
         onConfChangeApplied: this.#onConfChangeApplied.bind(this),
         onProgress: (index) => this.#onApplyProgress(index),
@@ -227,18 +186,26 @@ export class Member implements ActingHost, MeasuredMember, CachedMember, LoggedM
     });
     this.syncSeconds = this.#driver.syncs.seconds;
     this.#installer = new SnapshotInstaller(this, this.#driver, world);
-    this.#installer.storeReplaced.add((meta) => this.#reloadState(meta));
+    this.#installer.storeReplaced.add((meta) => this.#onStoreReplaced(meta));
     this.#installer.installed.add((meta) => this.#onSnapshotInstalled(meta));
-    this.#retention = new LogRetention(this, wal, snapshots, this.#confs, world);
+    this.#retention = new LogRetention(this, wal, snapshots, this.confs, world);
     this.#leaderWatch = new LeaderWatch(this, node, this.#driver);
 
     this.#peers = new Peers(this, members, resources);
-    this.#stateMonitor = new StateMonitor(this, state.stateHash, this.#confs);
+    this.#stateMonitor = new StateMonitor(this, state.stateHash, this.confs);
     snapshots.withholdWhile(() => this.#stateMonitor.isDisputed);
     this.#upkeep = new Upkeep(this, members, this.#stateMonitor);
     this.cluster = new ClusterAdmin(this, members, this.#driver, this.#leaderWatch);
     this.#lifecycle = new MemberLifecycle(this, this.#proposals, resources, () => this.#halt());
     this.#admission = new WriteAdmission(this, this.#proposals, state.alarms, this.#lifecycle);
+    this.#requests = new Requests(this, {
+      driver: this.#driver,
+      proposals: this.#proposals,
+      reads: this.#reads,
+      admission: this.#admission,
+      lifecycle: this.#lifecycle,
+      failpoint,
+    });
     this.#publisher = new Publisher(this, members, this.#lifecycle, this.#upkeep.versions);
     this.leaving = this.#lifecycle.leaving;
     this.halted = this.#lifecycle.halted;
@@ -292,132 +259,32 @@ export class Member implements ActingHost, MeasuredMember, CachedMember, LoggedM
 
   // Requests
 
-  propose(
-    operation: Operation,
-    encodedBytes: number,
-    deadlineMs: number,
-    done: ProposalDone,
-    caller: Caller | null = null,
-    call: (Cancellable & { readonly peer?: string }) | null = null,
-    peer = call?.peer ?? '',
-  ): void {
-    const nowMs = this.env.monotonicMs();
-    if (this.#lifecycle.isClosing) done(new DomainError('SERVER_STOPPED'), null);
-    else if (this.#awaitsJump) done(new DomainError('MEMBER_JOINING'), null);
-    else if (encodedBytes > this.limits.maxRequestBytes) done(new DomainError('REQUEST_TOO_LARGE'), null);
-    else if (this.#admission.isOverloaded(operation)) done(new DomainError('TOO_MANY_REQUESTS'), null);
-    else if (this.#admission.isFutile(operation)) done(new DomainError('CORRUPT_CLUSTER'), null);
-    else if (this.#admission.exceedsQuota(operation, nowMs))
-      this.#admission.refuseOverQuota(operation, caller, done);
-    else this.proposeInternal(operation, deadlineMs, done, caller, call, nowMs, peer);
+  propose(...request: Parameters<Requests['propose']>): void {
+    this.#requests.propose(...request);
   }
 
-  proposeInternal(
-    operation: Operation,
-    deadlineMs: number,
-    done: ProposalDone,
-    caller: Caller | null = null,
-    call: Cancellable | null = null,
-    nowMs = this.env.monotonicMs(),
-    peer = '',
-  ): void {
-    if (levelOfOperation(operation) > this.featureLevel) {
-      done(new DomainError('NOT_CAPABLE'), null);
-      return;
-    }
-    const sequence = this.#proposals.nextSequence();
-    const stamp = this.hasFeature('stamps')
-      ? this.#stamps.of(operation, this.env.wallMs(), caller?.user ?? '', peer)
-      : NO_STAMP;
-    let data: Uint8Array;
-    try {
-      data = encodeChecked(this.#proposals.origin, sequence, operation, caller, stamp);
-    } catch (error) {
-      if (!(error instanceof EntryError)) throw error;
-      done(error, null);
-      return;
-    }
-    this.#register(sequence, data, nowMs, deadlineMs, done, call);
-    this.#driver.propose(sequence);
+  proposeInternal(...request: Parameters<Requests['proposeInternal']>): void {
+    this.#requests.proposeInternal(...request);
   }
 
-  proposeConfChange(
-    change: MembershipChange,
-    deadlineMs: number,
-    done: Done,
-    recheck: Recheck | null = null,
-  ): void {
-    if (this.#lifecycle.isClosing) {
-      done(new DomainError('SERVER_STOPPED'));
-      return;
-    }
-    const sequence = this.#proposals.nextSequence();
-    const request = { origin: this.#proposals.origin, sequence };
-    const data = encodeConfChange(encodeChange(request, change, recheck !== null));
-    this.#register(sequence, data, this.env.monotonicMs(), deadlineMs, (error) => done(error), null);
-    this.#driver.proposeConfChange(sequence, recheck);
+  proposeConfChange(...request: Parameters<Requests['proposeConfChange']>): void {
+    this.#requests.proposeConfChange(...request);
   }
 
-  confirmRead(deadlineMs: number, done: Done, urgency: Urgency | null = null): void {
-    if (this.#lifecycle.isClosing) {
-      done(new DomainError('SERVER_STOPPED'));
-      return;
-    }
-    const nowMs = this.env.monotonicMs();
-    this.newestTimeline = this.#reads.add(
-      Math.min(deadlineMs, nowMs + this.limits.requestTimeoutMs),
-      this.#isStale && urgency === null ? this.#endingStaleness(done) : done,
-      nowMs,
-      urgency,
-    );
-    this.#driver.scheduleTurn();
+  confirmRead(...request: Parameters<Requests['confirmRead']>): void {
+    this.#requests.confirmRead(...request);
   }
 
-  #endingStaleness(done: Done): Done {
-    return (error) => {
-      if (error === null) this.#isStale = false;
-      done(error);
-    };
-  }
-
-  readIndexFor(peer: bigint, term: number): number | null {
-    return this.#driver.readIndexFor(peer, term);
+  markStale(isHopeless: () => boolean): void {
+    this.#requests.markStale(isHopeless);
   }
 
   raiseCorruptAlarm(memberId: bigint): void {
     this.#admission.raiseCorruptAlarm(memberId);
   }
 
-  #register(
-    sequence: number,
-    data: Uint8Array,
-    nowMs: number,
-    deadlineMs: number,
-    done: ProposalDone,
-    call: Cancellable | null,
-  ): void {
-    const untilMs = Math.min(deadlineMs, nowMs + this.limits.requestTimeoutMs);
-    this.newestTimeline = this.#proposals.add(sequence, data, nowMs, untilMs, done, call);
-  }
-
-  /** Runs for every applied operation, and answers the request if it is waiting on this member. */
-  #respond(origin: number, sequence: number, data: Uint8Array, operation: Operation, applied: Applied): void {
-    const { refusal, outcome } = applied;
-    if (refusal === null && concernsPeers(operation)) this.#peers.update();
-    if (operation.kind === 'revision-jump') this.#onRevisionJump();
-    if (refusal === null) this.activity.applied(operation, this.isLeader);
-    const { committedMs } = this.#applyLoop;
-    const done = this.#proposals.take(origin, sequence, data, committedMs);
-    if (done !== null) {
-      this.#isStale = false;
-      this.#failpoint('beforeAnswer');
-    }
-    // Writes through other members fill this disk too, so every entry is checked. The write that crosses
-    // the quota has been applied, so it succeeds, and the alarm stops the next (sem-177).
-    if (refusal === null && this.#admission.hasFilledQuota(operation, committedMs ?? 0))
-      this.#admission.refuseOverQuota(operation, decodeEntry(data).caller, null);
-    done?.(refusal, outcome);
-    this.#lifecycle.checkDrained();
+  readIndexFor(peer: bigint, term: number): number | null {
+    return this.#driver.readIndexFor(peer, term);
   }
 
   // Status
@@ -438,37 +305,17 @@ export class Member implements ActingHost, MeasuredMember, CachedMember, LoggedM
     return this.#driver.role === 'leader';
   }
 
-  get isLearner(): boolean {
-    return this.#isLearner;
-  }
-
-  get isAlone(): boolean {
-    return this.#isAlone;
-  }
-
   get isStale(): boolean {
-    return this.#isStale || this.#awaitsJump;
-  }
-
-  /** The cluster was restored, and its next revision may still be one that clients have seen before. */
-  get #awaitsJump(): boolean {
-    return this.store.gaps.openAfter !== null;
+    return this.#requests.isStale;
   }
 
   get isStranded(): boolean {
-    return this.#isStale && this.#isHopeless();
+    return this.#requests.isStranded;
   }
 
-  /** Makes it stale until a read has been confirmed or a write answered, and stranded while `isHopeless`. */
-  markStale(isHopeless: () => boolean): void {
-    this.#isStale = true;
-    this.#isHopeless = isHopeless;
-  }
-
-  get isJoining(): boolean {
-    return (
-      this.#isLearner && this.#state.members.get(this.memberId) === null && !this.isRemoved(this.memberId)
-    );
+  /** Whether a write has run into this member's quota since start-up. */
+  get hasExceededQuota(): boolean {
+    return this.#admission.hasExceededQuota;
   }
 
   get committedIndex(): number {
@@ -491,41 +338,8 @@ export class Member implements ActingHost, MeasuredMember, CachedMember, LoggedM
     return this.#proposals.size;
   }
 
-  get clusterVersion(): string | null {
-    return this.#state.members.clusterVersion;
-  }
-
-  get featureLevel(): number {
-    return this.#state.members.featureLevel;
-  }
-
-  hasFeature(feature: Feature): boolean {
-    return this.#state.members.hasFeature(feature);
-  }
-
-  get downgradeTarget(): string | null {
-    return this.#state.members.downgradeTarget;
-  }
-
   get isPublished(): boolean {
     return this.#publisher.isPublished;
-  }
-
-  members(): readonly MemberInfo[] {
-    return this.#state.members.list();
-  }
-
-  isRemoved(memberId: bigint): boolean {
-    return this.#state.members.isRemoved(memberId);
-  }
-
-  /** Whether a write has run into this member's quota since start-up. */
-  get hasExceededQuota(): boolean {
-    return this.#admission.hasExceededQuota;
-  }
-
-  get stateHash(): bigint {
-    return this.#state.stateHash.now.hash;
   }
 
   logEntries(low: number, high: number, maxBytes: number): readonly Entry[] {
@@ -538,10 +352,6 @@ export class Member implements ActingHost, MeasuredMember, CachedMember, LoggedM
 
   retainLogFrom(index: number): void {
     this.#retention.backupIndex = index;
-  }
-
-  alarms(): readonly Alarm[] {
-    return this.#state.alarms.list();
   }
 
   counts(): MemberCounts {
@@ -558,30 +368,6 @@ export class Member implements ActingHost, MeasuredMember, CachedMember, LoggedM
       isInstalling: this.#installer.isInstalling,
       promotions: this.cluster.promotions,
     };
-  }
-
-  onApplied(listener: (batch: EventBatch) => void): void {
-    this.#appliedListeners.add(listener);
-  }
-
-  onAppliedFirst(listener: (batch: EventBatch) => void): void {
-    this.#appliedListeners.prepend(listener);
-  }
-
-  onStatusChange(listener: () => void): void {
-    this.#statusListeners.add(listener);
-  }
-
-  onProgress(listener: () => void): void {
-    this.#progressListeners.add(listener);
-  }
-
-  onStoreReplaced(listener: () => void): void {
-    this.#storeReplacedListeners.add(listener);
-  }
-
-  onLeaderChange(listener: (leader: bigint) => void): void {
-    this.#leaderListeners.add(listener);
   }
 
   // Reactions to the driver, the apply loop and the snapshot installer
@@ -612,11 +398,11 @@ export class Member implements ActingHost, MeasuredMember, CachedMember, LoggedM
   }
 
   #onSoftState({ leader }: SoftState, previous: SoftState): void {
-    this.#statusListeners.emit();
+    this.events.status.emit();
     if (leader !== previous.leader) {
       if (leader !== NONE) this.#leaderElectedMs = this.env.monotonicMs();
       this.log('info', 'leader changed', { leader: formatId(leader), term: this.term });
-      this.#leaderListeners.emit(leader);
+      this.events.leader.emit(leader);
     }
     if (this.isLeader !== (previous.role === 'leader')) {
       if (this.isLeader) this.lessor.promote(this, this.limits.electionTimeoutMs);
@@ -630,14 +416,29 @@ export class Member implements ActingHost, MeasuredMember, CachedMember, LoggedM
 
   #onRevisionJump(): void {
     this.log('info', 'skipped the revisions that may have been lost', { revision: this.store.revision });
-    this.#statusListeners.emit();
-    this.#storeReplacedListeners.emit();
+    this.events.status.emit();
+    this.events.storeReplaced.emit();
+  }
+
+  /** Runs for every applied operation. */
+  #onOutcome(
+    origin: number,
+    sequence: number,
+    data: Uint8Array,
+    operation: Operation,
+    applied: Applied,
+  ): void {
+    const { refusal } = applied;
+    if (refusal === null && concernsPeers(operation)) this.#peers.update();
+    if (operation.kind === 'revision-jump') this.#onRevisionJump();
+    if (refusal === null) this.activity.applied(operation, this.isLeader);
+    this.#requests.answer(origin, sequence, data, operation, applied, this.#applyLoop.committedMs);
   }
 
   #onApplyProgress(index: number): void {
     this.#driver.applied(index);
     this.#stateMonitor.applied(index);
-    this.#progressListeners.emit();
+    this.events.progress.emit();
     this.#evictEntries();
     this.#maybeServe();
   }
@@ -660,57 +461,34 @@ export class Member implements ActingHost, MeasuredMember, CachedMember, LoggedM
 
   #applyConfChange(entry: Entry): ConfState | null {
     const conf = this.#driver.applyConfChange(entry);
-    if (conf !== null) this.#confs.changed(entry.index, conf);
-    this.#updateMembership();
+    if (conf !== null) this.confs.changed(entry.index, conf);
+    this.updateMembership();
     return conf;
   }
 
   #onConfChangeApplied(entry: Entry, { request, change }: DecodedChange, applied: Applied): void {
-    const { refusal, outcome } = applied;
+    const { refusal } = applied;
     if (refusal === null && change !== null) {
       this.log('info', 'membership changed', { change: change.kind, member: formatId(change.id) });
       this.#peers.update();
       if (change.kind === 'remove' && change.id === this.memberId) this.#lifecycle.sendClientsAway();
     }
-    if (request === null) return;
-    // A change is proposed repeatedly, so the refusal of one copy need not be the last word.
-    const isInDoubt = refusal !== null && this.#proposals.isInDoubt(request.sequence);
-    const error = isInDoubt ? new DomainError('REQUEST_TIMED_OUT') : refusal;
-    this.#proposals.take(request.origin, request.sequence, entry.data)?.(error, outcome);
+    if (request !== null) this.#requests.answerConfChange(request, entry.data, applied);
   }
 
-  /** Cached because every request checks it. A snapshot changes it too. */
-  #updateMembership(): void {
-    const conf = this.#confs.current;
-    this.#isLearner = !conf?.voters.includes(this.memberId);
-    this.#isAlone =
-      !this.#isLearner && conf!.voters.length + conf!.votersOutgoing.length + conf!.learners.length === 1;
-    this.#statusListeners.emit();
-  }
-
-  /** Rebuilds every in-memory copy of the store's tables after a snapshot has replaced them. */
-  #reloadState({ index, conf }: SnapshotMeta): void {
-    const { members, alarms, stateHash } = this.#state;
-    members.reload();
-    alarms.reload();
-    this.lessor.reload();
-    this.auth.reload();
-    this.quotas.reload();
-    this.userLimits.reload();
-    stateHash.reload(this.store);
-    this.#confs.restart(index, members.conf ?? conf);
-    this.#updateMembership();
-    this.#applyLoop.restartAt(index);
-    this.#retention.restartAt(index);
+  #onStoreReplaced(snapshot: SnapshotMeta): void {
+    this.reload(snapshot);
+    this.#applyLoop.restartAt(snapshot.index);
+    this.#retention.restartAt(snapshot.index);
     // Not only once the log has restarted, since clients read the new store meanwhile.
-    this.#storeReplacedListeners.emit();
+    this.events.storeReplaced.emit();
   }
 
   #onSnapshotInstalled({ index }: SnapshotMeta): void {
     this.log('info', 'installed a snapshot', { index, revision: this.store.revision });
     this.#retention.releaseReplaced();
     this.#peers.update();
-    if (this.#state.members.isRemoved(this.memberId)) this.#lifecycle.leave();
+    if (this.isRemoved(this.memberId)) this.#lifecycle.leave();
     this.#maybeServe();
   }
 
@@ -721,8 +499,8 @@ export class Member implements ActingHost, MeasuredMember, CachedMember, LoggedM
   #maybeServe(): void {
     const { appliedIndex } = this;
     if (this.#lifecycle.phase !== 'starting' || appliedIndex < this.#recovered.commit) return;
-    const isSoleVoter = !this.#isLearner && this.#confs.current?.voters.length === 1;
-    if (isSoleVoter && (!this.isLeader || appliedIndex < this.#recovered.lastIndex || this.#awaitsJump))
+    const isSoleVoter = !this.isLearner && this.confs.current?.voters.length === 1;
+    if (isSoleVoter && (!this.isLeader || appliedIndex < this.#recovered.lastIndex || this.awaitsJump))
       return;
     this.log('info', 'applied the recovered log', { 'applied-index': appliedIndex });
     this.#lifecycle.serve();
@@ -732,7 +510,7 @@ export class Member implements ActingHost, MeasuredMember, CachedMember, LoggedM
 
   /** Stops all activity and fails every pending request. */
   #halt(): void {
-    this.#statusListeners.emit();
+    this.events.status.emit();
     this.#driver.end();
     this.#leaderWatch.close();
     this.#installer.close();
