@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { type Client, connect, prefix } from '@quorate/client';
 import { findEtcd, type ServerProcess, startEtcd, startQuorate } from '@quorate/testing';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
-import { etcdutl, ours } from './harness.ts';
+import { etcdctl, etcdutl, ours } from './harness.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'quorate-quota-'));
 const BACKUP = join(folder, 'backup');
@@ -105,6 +105,15 @@ test('the SDK repeats the writes that a limit refuses, and each takes effect onc
   await output('limit set slow --calls-per-sec 20');
   await Promise.all(Array.from({ length: 50 }, () => clients.slow.kv.put('slow/counted', '')));
   expect((await clients.root.kv.get('slow/counted'))?.version).toBe(50);
+});
+
+test.skipIf(findEtcd() === null)("etcd's Go client repeats a refused write too", async () => {
+  await output('limit set slow --bytes-per-sec 1000');
+  // The debt lasts for two seconds, of which a call waits only the last.
+  await clients.slow.kv.put('slow/debt', Buffer.alloc(3_000));
+  const env = { ETCDCTL_ENDPOINTS: server.endpoint, ETCDCTL_USER: 'slow:slow' };
+  const args = ['put', 'slow/go', 'v', '--command-timeout=60s', '--dial-timeout=60s'];
+  expect(await etcdctl({ args, env })).toMatchObject({ code: 0, stdout: 'OK\n' });
 });
 
 test('a limit holds for every way in', async () => {

@@ -22,6 +22,8 @@ interface Span {
 
 export class Quota {
   readonly prefix: Uint8Array;
+  /** The key of its row. */
+  readonly key: Uint8Array;
   bounds: QuotaBounds;
   /** The keys below `cursor`, and the size of those keys and their values. */
   keys = 0;
@@ -36,6 +38,7 @@ export class Quota {
   constructor(prefix: Uint8Array, bounds: QuotaBounds) {
     const { maxKeys, maxBytes, maxTotalBytes } = bounds;
     this.prefix = this.cursor = new Uint8Array(prefix);
+    this.key = new Uint8Array(Buffer.concat([KEY_MARK, prefix]));
     this.bounds = { maxKeys, maxBytes, maxTotalBytes };
   }
 
@@ -55,21 +58,22 @@ export class Quota {
     return quota;
   }
 
-  get key(): Uint8Array {
-    return Buffer.concat([KEY_MARK, this.prefix]);
-  }
-
   get row(): Uint8Array {
     const { bounds, cursor } = this;
     const numberBytes = 8 * (FIXED_NUMBERS + 2 * this.#spans.length);
     const row = Buffer.allocUnsafe(numberBytes + (cursor === null ? 0 : 1 + cursor.length));
-    let at = 0;
-    for (const number of [bounds.maxKeys, bounds.maxBytes, bounds.maxTotalBytes, this.keys, this.bytes])
-      at = row.writeDoubleBE(number, at);
-    at = row.writeDoubleBE(this.#spans.length, at);
-    for (const { revision, bytes } of this.#spans)
-      at = row.writeDoubleBE(bytes, row.writeDoubleBE(revision, at));
-    if (cursor !== null) row.set(cursor, row.writeUInt8(1, at));
+    const view = new DataView(row.buffer, row.byteOffset, row.length);
+    const numbers = [
+      bounds.maxKeys,
+      bounds.maxBytes,
+      bounds.maxTotalBytes,
+      this.keys,
+      this.bytes,
+      this.#spans.length,
+    ];
+    for (const { revision, bytes } of this.#spans) numbers.push(revision, bytes);
+    for (let at = 0; at < numbers.length; at++) view.setFloat64(8 * at, numbers[at]!);
+    if (cursor !== null) row.set(cursor, row.writeUInt8(1, numberBytes));
     return row;
   }
 

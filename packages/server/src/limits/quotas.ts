@@ -21,7 +21,7 @@ import type { QuotaSetOperation } from './operations.ts';
 import { QUOTAS_TABLE, Quota } from './quota.ts';
 
 /** Every member must use the same number, as it decides which writes are refused during a count. */
-const KEYS_PER_COUNT = 4_096;
+const KEYS_PER_COUNT = 2_048;
 /** About what the store adds to each version. Without it, tiny values could fill the store unnoticed. */
 const VERSION_BYTES = 64;
 

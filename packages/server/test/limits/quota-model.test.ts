@@ -132,12 +132,12 @@ it('rewriting one key fills the quota with history, and a compaction frees what 
 it('many keys are counted over several entries, with writes on both sides of the count in between', () => {
   const state = appliedState();
   const keyOf = (number: number) => `a/${String(number).padStart(5, '0')}`;
-  state.apply(txn(...Array.from({ length: 10_000 }, (_, number) => put(keyOf(number), number % 7))));
+  state.apply(txn(...Array.from({ length: 5_000 }, (_, number) => put(keyOf(number), number % 7))));
   state.apply(set('a/', { maxKeys: 20_000 }));
   let entries = 0;
   for (; state.quotas.isCounting; entries++) {
-    for (const at of [10, 4_095, 4_096, 8_190, 9_000]) state.apply(put(keyOf(at + entries), 100));
-    state.apply(remove(keyOf(4_090 * (entries + 1)), keyOf(4_090 * (entries + 1) + 20)));
+    for (const at of [10, 2_047, 2_048, 4_094, 4_500]) state.apply(put(keyOf(at + entries), 100));
+    state.apply(remove(keyOf(2_040 * (entries + 1)), keyOf(2_040 * (entries + 1) + 20)));
     state.apply({ kind: 'quota-count' });
   }
   expect(entries).toBe(2);

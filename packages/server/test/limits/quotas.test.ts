@@ -51,11 +51,11 @@ it('a bad quota is refused, and history has a bound by default', async () => {
 
 it('the next leader finishes a count that the former one began', async () => {
   const cluster = await SecuredCluster.start(3, 1, { maxTxnOps: 10_000 });
-  const success = Array.from({ length: 9_000 }, (_, number) => ({ requestPut: put(`a/${number}`) }));
+  const success = Array.from({ length: 5_000 }, (_, number) => ({ requestPut: put(`a/${number}`) }));
   await cluster.root(KV.Txn, { success });
-  expect((await cluster.root(QuotaSet, { prefix, maxKeys: 9_000 })).quota?.counting).toBe(true);
+  expect((await cluster.root(QuotaSet, { prefix, maxKeys: 5_000 })).quota?.counting).toBe(true);
   cluster.crash(cluster.nameOf(cluster.entry));
   cluster.entry = await cluster.leader();
-  await cluster.eventually(() => cluster.running.every(({ quotas }) => quotas.get(prefix)?.keys === 9_000));
+  await cluster.eventually(() => cluster.running.every(({ quotas }) => quotas.get(prefix)?.keys === 5_000));
   expect((await refusalOf(cluster.root(KV.Put, put('a/new'))))[0]).toBe(Status.RESOURCE_EXHAUSTED);
 });
